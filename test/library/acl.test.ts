@@ -1,4 +1,4 @@
-/** Users over real connections: who may log in, what they may do, and what happens when that changes. */
+/** ACLs over real connections: authentication, permissions, and the effects of changing them. */
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';
@@ -13,7 +13,7 @@ function connect({ port }: RespdServer, username?: string, password?: string): R
   return opened.redis({ url }, { username, password, enableReadyCheck: false });
 }
 
-/** What a command of this connection fails with, `OK` if it doesn't. */
+/** A command's error message, or `OK` if it succeeds. */
 async function errorOf(reply: Promise<unknown>): Promise<string> {
   return reply.then(
     () => 'OK',
@@ -30,7 +30,7 @@ function logOf(reply: unknown): Record<string, unknown>[] {
 }
 
 describe('a client', () => {
-  test('logs in with name and password, and may do what its user may', async () => {
+  test("authenticates with a name and password, and gets its user's permissions", async () => {
     const server = await opened.server();
     const admin = connect(server);
     await admin.acl('SETUSER', 'alice', 'on', '>secret', '~a:*', '+@read', '+set', '+acl|whoami');
@@ -45,7 +45,7 @@ describe('a client', () => {
     expect(await admin.client('LIST')).toMatch(/ user=alice /);
   });
 
-  test('with a wrong password, an unknown name or a user that is off is told the same', async () => {
+  test('gets the same WRONGPASS error for a wrong password, an unknown user and a disabled user', async () => {
     const server = await opened.server();
     const redis = connect(server);
     await redis.acl('SETUSER', 'off', '>x');
@@ -64,7 +64,7 @@ describe('a client', () => {
     expect(entries[0]!['client-info']).toContain(' cmd=hello ');
   });
 
-  test('that has to log in may do so while the default user may do nothing', async () => {
+  test('can authenticate while the default user is disabled and has no permissions', async () => {
     const server = await opened.server();
     const admin = connect(server);
     await admin.acl('SETUSER', 'root', 'on', '>x', '+@all', '~*', '&*');
@@ -72,15 +72,15 @@ describe('a client', () => {
     await other.ping();
     await admin.auth('root', 'x');
     await admin.acl('SETUSER', 'default', 'off', '-@all');
-    // Who has been let in stays, with the rights that the user has now.
+    // An authenticated client stays connected, with the user's current permissions.
     expect(await errorOf(other.ping())).toMatch(/^NOPERM User default has no permissions/);
     expect(await errorOf(connect(server).ping())).toBe('NOAUTH Authentication required.');
     expect(await connect(server, 'root', 'x').ping()).toBe('PONG');
   });
 });
 
-describe('a password of the default user', () => {
-  test('is requirepass, until rules say otherwise', async () => {
+describe("the default user's password", () => {
+  test('follows requirepass until ACL SETUSER changes it', async () => {
     const server = await opened.server({ requirepass: 'one' });
     const redis = connect(server, undefined, 'one');
     expect(await redis.ping()).toBe('PONG');
@@ -96,7 +96,7 @@ describe('a password of the default user', () => {
     expect(await errorOf(redis.auth('x'))).toMatch(/^ERR AUTH <password> called without any/);
   });
 
-  test('that is taken away lets those in that wait for it', async () => {
+  test('when removed, admits connections that have not authenticated yet', async () => {
     const server = await opened.server({ requirepass: 'one' });
     const waiting = connect(server);
     expect(await errorOf(waiting.ping())).toBe('NOAUTH Authentication required.');
@@ -106,7 +106,7 @@ describe('a password of the default user', () => {
 });
 
 describe('a transaction', () => {
-  test('is refused at the command that the user may not run', async () => {
+  test('is aborted if ACLs deny a queued command', async () => {
     const server = await opened.server();
     const admin = connect(server);
     await admin.acl('SETUSER', 'u', 'on', 'nopass', '+multi', '+exec', '+incr', '~k');
@@ -120,7 +120,7 @@ describe('a transaction', () => {
     expect([entry!.context, entry!.object, entry!.reason]).toEqual(['multi', 'other', 'key']);
   });
 
-  test('looks at rights again when it is executed', async () => {
+  test('rechecks permissions at EXEC', async () => {
     const server = await opened.server();
     const admin = connect(server);
     await admin.acl('SETUSER', 'u', 'on', 'nopass', '+multi', '+exec', '+incr', '+get', '~k');
@@ -142,8 +142,8 @@ describe('a transaction', () => {
   });
 });
 
-describe('when rights change', () => {
-  test('a client that waits for a key is refused when the key comes', async () => {
+describe('when permissions change', () => {
+  test('a blocked client that lost access to its key gets NOPERM when the key is ready', async () => {
     const server = await opened.server();
     const admin = connect(server);
     await admin.acl('SETUSER', 'u', 'on', 'nopass', '+@all', '~*');
@@ -159,7 +159,7 @@ describe('when rights change', () => {
     );
   });
 
-  test('clients that listen to what they may not any more are disconnected', async () => {
+  test('subscribers that lose access to their channel are disconnected', async () => {
     const server = await opened.server();
     const admin = connect(server);
     await admin.acl('SETUSER', 'u', 'on', 'nopass', '+@all', '&news', '&log.*');
@@ -174,7 +174,7 @@ describe('when rights change', () => {
     expect(other.status).toBe('ready');
   });
 
-  test('a user that is deleted takes its connections along, after the reply', async () => {
+  test("ACL DELUSER closes the user's connections after replying", async () => {
     const server = await opened.server();
     const admin = connect(server);
     await admin.acl('SETUSER', 'u', 'on', 'nopass', '+@all', '~*');
@@ -192,7 +192,7 @@ describe('when rights change', () => {
     );
   });
 
-  test('a rule that is wrong leaves the user as it was', async () => {
+  test('an invalid ACL SETUSER rule leaves the user unchanged', async () => {
     const redis = connect(await opened.server());
     await redis.acl('SETUSER', 'u', 'on', '+get');
     expect(await errorOf(redis.acl('SETUSER', 'u', 'off', '+nosuch'))).toBe(
@@ -205,7 +205,7 @@ describe('when rights change', () => {
 });
 
 describe('SORT', () => {
-  test('takes BY and GET of keys only from those who may read all keys', async () => {
+  test('allows BY and GET patterns only for users that can read all keys', async () => {
     const server = await opened.server();
     const admin = connect(server);
     await admin.rpush('l', '2', '1');
@@ -253,7 +253,7 @@ describe('the ACL file', () => {
     return { server, file: join(dir, 'users.acl') };
   }
 
-  test('holds the users that a server starts with', async () => {
+  test('is loaded at startup', async () => {
     const { server } = await withFile('user alice on >secret +@all ~*\n');
     const alice = connect(server, 'alice', 'secret');
     expect(await alice.acl('USERS')).toEqual(['alice', 'default']);
@@ -262,7 +262,7 @@ describe('the ACL file', () => {
     );
   });
 
-  test('is written whole by ACL SAVE, without passwords', async () => {
+  test('is written by ACL SAVE with hashed passwords', async () => {
     const { server, file } = await withFile('');
     const redis = connect(server);
     await redis.acl('SETUSER', 'u', 'on', '>secret', '(~a +get)');
@@ -275,7 +275,7 @@ describe('the ACL file', () => {
     expect((await stat(file)).mode & 0o777).toBe(0o644);
   });
 
-  test('replaces all users when it is loaded, and ends their connections', async () => {
+  test('replaces all users on ACL LOAD, and disconnects removed ones', async () => {
     const { server, file } = await withFile('user alice on nopass +@all ~* &*\n');
     const alice = connect(server, 'alice', 'x');
     const admin = connect(server);
@@ -288,7 +288,7 @@ describe('the ACL file', () => {
     expect(await errorOf(admin.flushall())).toMatch(/^NOPERM/);
   });
 
-  test('that is wrong changes nothing', async () => {
+  test('with errors changes nothing on ACL LOAD', async () => {
     const { server, file } = await withFile('user alice on nopass\n');
     const redis = connect(server);
     await writeFile(file, 'user bob on nopass\nuser bob off\nuser carl on nonsense\n');
@@ -299,7 +299,7 @@ describe('the ACL file', () => {
     expect(await redis.acl('USERS')).toEqual(['alice', 'default']);
   });
 
-  test('that is wrong or missing keeps a server from starting', async () => {
+  test('that is missing prevents startup', async () => {
     const dir = opened.folder();
     const failure = createServer({ dir, aclfile: 'missing.acl' });
     await expect(failure).rejects.toThrow(ConfigError);
@@ -308,7 +308,7 @@ describe('the ACL file', () => {
     );
   });
 
-  test('is asked for by ACL LOAD and SAVE', async () => {
+  test('must be configured for ACL LOAD and ACL SAVE', async () => {
     const redis = connect(await opened.server());
     for (const subcommand of ['LOAD', 'SAVE'] as const) {
       expect(await errorOf(redis.call('ACL', subcommand))).toMatch(

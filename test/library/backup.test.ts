@@ -13,7 +13,7 @@ async function start(options = {}) {
   return { client: await opened.client(server), dir, folder: join(dir, 'backupdir'), server };
 }
 
-test('a backup holds the data as they were when it was sealed', async () => {
+test('a backup contains the data as of BACKUP SEAL, and is removed after backup-sealed-ttl', async () => {
   const { client, dir, folder, server } = await start({ clock: 'manual', 'backup-sealed-ttl': 5 });
   for (const request of ['SELECT 3', 'MULTI', 'INCR n', 'BACKUP START', 'INCR n', 'EXEC'])
     await ask(client, request);
@@ -35,7 +35,7 @@ test('a backup holds the data as they were when it was sealed', async () => {
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test('a backup that is given up leaves nothing, and files of others are never touched', async () => {
+test('BACKUP ABORT leaves no files, and START and CLEANUP do not touch unrelated files', async () => {
   const { client, folder } = await start();
   expect(await ask(client, 'BACKUP SEAL')).toBe('-ERR No backup ready to seal');
   await ask(client, 'BACKUP START');

@@ -1,4 +1,4 @@
-/** respd inside another program: what createServer promises. */
+/** The contract of createServer, which embeds respd in another program. */
 import { createConnection } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { ConfigError, createServer, ListenError } from '../../src/index.js';
@@ -7,7 +7,7 @@ import { Opened } from '../support/opened.js';
 const opened = new Opened();
 
 describe('createServer', () => {
-  test('gives a server on a free port of the loopback address', async () => {
+  test('starts a server on a free loopback port', async () => {
     const server = await opened.server({ port: 0 });
     expect(server.port).toBeGreaterThan(0);
     expect(server.url).toBe(`redis://127.0.0.1:${server.port}`);
@@ -16,7 +16,7 @@ describe('createServer', () => {
     expect(await redis.get('a')).toBe('1');
   });
 
-  test('fifty servers in one process do not know of each other', async () => {
+  test('runs fifty independent servers in one process', async () => {
     const servers = await Promise.all(Array.from({ length: 50 }, () => opened.server()));
     expect(new Set(servers.map(({ port }) => port)).size).toBe(50);
     const clients = servers.map((server) => opened.redis(server));
@@ -27,7 +27,7 @@ describe('createServer', () => {
     expect(info).toContain('total_connections_received:1\r\n');
   });
 
-  test('takes directives as options, in natural forms', async () => {
+  test('accepts directives as options, with JavaScript values', async () => {
     const server = await opened.server({
       maxclients: 50,
       'proto-max-bulk-len': '1mb',
@@ -49,7 +49,7 @@ describe('createServer', () => {
     await expect(bad).rejects.toMatchObject({ directive: 'maxclients', code: 'BAD_VALUE' });
   });
 
-  test('refuses a port that is taken with a ListenError, and leaves nothing open', async () => {
+  test('rejects with a ListenError if the port or HTTP port is in use', async () => {
     const server = await opened.server();
     const taken = createServer({ port: server.port });
     await expect(taken).rejects.toThrow(ListenError);
@@ -59,7 +59,7 @@ describe('createServer', () => {
     await expect(takenByHttp).rejects.toMatchObject({ ...told, kind: 'http' });
   });
 
-  test('has no config file to rewrite, and says so', async () => {
+  test('has no config file, so CONFIG REWRITE fails', async () => {
     const redis = opened.redis(await opened.server({ 'enable-debug-command': 'yes' }));
     const rewrites = [redis.config('REWRITE'), redis.call('DEBUG', 'CONFIG-REWRITE-FORCE-ALL')];
     for (const rewrite of rewrites) await expect(rewrite).rejects.toThrow('without a config file');
@@ -93,7 +93,7 @@ describe('createServer', () => {
 });
 
 describe('a manual clock', () => {
-  test('moves expiry only by advance', async () => {
+  test('expires keys only when advanced', async () => {
     const server = await opened.server({ clock: 'manual', startMs: 1_000_000 });
     const redis = opened.redis(server);
     await redis.set('k', 'v', 'PX', 100);
@@ -104,7 +104,7 @@ describe('a manual clock', () => {
     expect(await redis.time()).toEqual(['1000', '101000']);
   });
 
-  test('runs the periodic work', async () => {
+  test('runs cron tasks such as the idle client timeout', async () => {
     const server = await opened.server({ clock: 'manual', timeout: 10 });
     const redis = opened.redis(server);
     await redis.ping();
@@ -130,7 +130,7 @@ describe('a manual clock', () => {
     expect(await reply).toBe('PONG');
   });
 
-  test('during CLIENT PAUSE a key that is due is hidden, and goes afterwards', async () => {
+  test('during CLIENT PAUSE hides an expired key, and deletes it afterwards', async () => {
     const server = await opened.server({ clock: 'manual' });
     const redis = opened.redis(server);
     await redis.set('k', 'v', 'PX', 100);

@@ -1,4 +1,4 @@
-/** createCluster and createSentinels, with their faults. */
+/** createCluster and createSentinels, including fault injection. */
 import { readFileSync } from 'node:fs';
 import { Cluster, Redis } from 'ioredis';
 import { describe, expect, test } from 'vitest';
@@ -30,7 +30,7 @@ describe('a cluster', () => {
     [2, 2],
     [1, 0],
   ])(
-    'of %i masters with %i replicas each is whole before any time has passed',
+    'of %i masters with %i replicas each is up without advancing the clock',
     async (masters, replicas) => {
       const cluster = await start({ masters, replicas, startMs: 1e12 });
       for (const node of cluster.nodes) {
@@ -55,7 +55,7 @@ describe('a cluster', () => {
     expect(await clientOf(cluster, { tls, password: 'secret' }).incr('k')).toBe(2);
   });
 
-  test('replaces a master that is killed, paused or cut off, and takes it back', async () => {
+  test('fails over a master that is killed, paused or partitioned, and lets it rejoin', async () => {
     const cluster = await start();
     const redis = clientOf(cluster);
     const first = cluster.masterOf('k');
@@ -84,7 +84,7 @@ describe('a cluster', () => {
     expect(await redis.incr('k')).toBe(3);
   });
 
-  test('leaves a slot halfway', async () => {
+  test('can hold a slot in mid-migration, replying ASK and TRYAGAIN', async () => {
     const cluster = await start({ data: { '{a}1': 1, '{a}2': 2 } });
     const source = cluster.masterOf('a');
     const slot = await cluster.openSlot('a');
@@ -96,7 +96,7 @@ describe('a cluster', () => {
     expect(await clientOf(cluster).mget('{a}1', '{a}2')).toEqual(['1', '2']);
   });
 
-  test('goes through a month at once, and keeps its masters', async () => {
+  test('advances a month in one step without a failover', async () => {
     const cluster = await start();
     const redis = clientOf(cluster);
     await redis.expire('k', 30 * 86_400 + 1);
@@ -106,7 +106,7 @@ describe('a cluster', () => {
   });
 
   test.runIf(process.platform === 'linux')(
-    'sends a client on at the address by which it has come',
+    'redirects a client to the address that it connected to',
     async () => {
       const cluster = await start({ bind: ['127.0.0.1', '127.0.0.2'] });
       const client = await opened.client(cluster.nodes[0], '127.0.0.2');
@@ -114,7 +114,7 @@ describe('a cluster', () => {
     },
   );
 
-  test('says what it waits for in vain, and what it does not take', async () => {
+  test('explains why settled() timed out, and rejects invalid requests and options', async () => {
     const cluster = await start({ replicas: 0 });
     await cluster.kill(cluster.nodes[1]);
     await expect(cluster.settled(20)).rejects.toThrow('nobody has taken the place of node 1');
@@ -125,7 +125,7 @@ describe('a cluster', () => {
 });
 
 test.each(['manual', 'real'] as const)(
-  'Sentinels replace a master, by the %s clock',
+  'Sentinels fail over a master with the %s clock',
   async (clock) => {
     const all = opened.keep(
       await createSentinels({ clock, data: { k: 1 }, requirepass: 'secret' }),

@@ -1,4 +1,4 @@
-/** maxmemory as clients see it: what goes, what is refused, and that memory stays within the limit. */
+/** maxmemory as clients see it: evictions, OOM errors, and memory staying within the limit. */
 import { describe, expect, it } from 'vitest';
 import { Opened } from '../support/opened.js';
 import { type RespClient, run, showReply } from '../support/resp-client.js';
@@ -19,7 +19,7 @@ async function infoNumber(ask: (line: string) => Promise<string>, field: string)
   return Number(new RegExp(`${field}:(\\d+)`).exec(await ask('INFO everything'))![1]);
 }
 
-/** Sets the limit to what is in use and so many bytes more. */
+/** Sets maxmemory to used_memory plus `room` bytes. */
 async function limit(ask: (line: string) => Promise<string>, room: number): Promise<number> {
   const bytes = (await infoNumber(ask, 'used_memory')) + room;
   await ask(`CONFIG SET maxmemory ${bytes}`);
@@ -29,7 +29,7 @@ async function limit(ask: (line: string) => Promise<string>, room: number): Prom
 const OOM = "OOM command not allowed when used memory > 'maxmemory'.";
 
 describe('maxmemory', () => {
-  it('under noeviction refuses what needs memory, alone and in transactions, and nothing else', async () => {
+  it('under noeviction rejects writes and queuing in MULTI with OOM, but allows GET and DEL', async () => {
     const { ask } = await start();
     await ask('SET k v');
     await ask('CONFIG SET maxmemory 1');
@@ -37,7 +37,7 @@ describe('maxmemory', () => {
     expect(await ask('GET k')).toContain('v');
     expect(await ask('DEL k')).toContain('1');
     await ask('MULTI');
-    expect(await ask('GET k')).toContain(OOM); // what is queued takes memory, too
+    expect(await ask('GET k')).toContain(OOM); // queued commands use memory too
     expect(await ask('EXEC')).toContain('EXECABORT');
     await ask('CONFIG SET maxmemory 0');
     await ask('MULTI');
@@ -48,7 +48,7 @@ describe('maxmemory', () => {
     expect(await ask('GET a')).toContain('1');
   });
 
-  it('with allkeys-lru keeps memory within the limit while keys come in, and says what it evicts', async () => {
+  it('with allkeys-lru keeps memory within the limit under writes, and publishes evicted events', async () => {
     const { client, port, ask } = await start();
     await ask('CONFIG SET maxmemory-policy allkeys-lru');
     await ask('CONFIG SET notify-keyspace-events Ee');
@@ -67,7 +67,7 @@ describe('maxmemory', () => {
     expect(showReply(reply)).toContain('evicted');
   });
 
-  it('evicts only keys that expire under a volatile policy, and refuses once there are none', async () => {
+  it('under a volatile policy evicts only keys with a TTL, then replies OOM', async () => {
     const { ask } = await start();
     await ask('CONFIG SET maxmemory-policy volatile-ttl');
     await ask('SET stays 1');
@@ -79,7 +79,7 @@ describe('maxmemory', () => {
     expect(await ask('EXISTS stays')).toContain('1');
   });
 
-  it('counts big values that are evicted lazily, if that is allowed', async () => {
+  it('counts large evicted values in lazyfreed_objects only with lazyfree-lazy-eviction', async () => {
     const { ask } = await start();
     await ask('CONFIG SET maxmemory-policy allkeys-random');
     const members = Array.from({ length: 1000 }, (_, i) => `member:${i}`).join(' ');

@@ -1,4 +1,4 @@
-/** A server in a test that fakes timers: it answers, and its time can be the test's. */
+/** A server keeps working under a test's fake timers, and can follow the faked time. */
 import { afterEach, expect, test, vi } from 'vitest';
 import { Opened } from '../support/opened.js';
 import { type Arg, type RespClient, showReply } from '../support/resp-client.js';
@@ -12,7 +12,7 @@ async function ask(client: RespClient, ...args: Arg[]): Promise<string> {
   return showReply(await client.send(...args));
 }
 
-test('answers while timers are faked, and saves and closes', async () => {
+test('a server replies, saves and closes under fake timers', async () => {
   const dir = opened.folder();
   const server = await opened.server({ dir });
   vi.useFakeTimers();
@@ -22,31 +22,31 @@ test('answers while timers are faked, and saves and closes', async () => {
   expect(await ask(client, 'EVAL', "return redis.call('GET', 'a')", '0')).toBe('"1"');
 });
 
-test('can be made while timers are faked', async () => {
+test('a server can be created under fake timers', async () => {
   vi.useFakeTimers();
   const client = await opened.client(await opened.server());
   expect(await ask(client, 'PING')).toBe('+PONG');
 });
 
-test("with `clock: 'date'` keys expire and waits end as the test's time goes on", async () => {
+test("with `clock: 'date'` keys expire and blocked clients time out as fake time advances", async () => {
   vi.useFakeTimers();
   const server = await opened.server({ clock: 'date' });
   const [client, other] = [await opened.client(server), await opened.client(server)];
   await ask(client, 'SET', 'session', 'x', 'EX', '60');
   await ask(client, 'SET', 'gone', 'x', 'EX', '60');
   const waits = ask(other, 'BLPOP', 'queue', '30');
-  // It waits from the moment on in which it has come.
+  // The timeout starts when the command arrives.
   await expect.poll(() => ask(client, 'INFO', 'clients')).toContain('blocked_clients:1');
   vi.advanceTimersByTime(59_000);
   expect(await ask(client, 'GET', 'session')).toBe('"x"');
   expect(await waits).toMatch(/^null/);
   vi.advanceTimersByTime(1_001);
   expect(await ask(client, 'GET', 'session')).toMatch(/^null/);
-  // The other goes by periodic work, without being asked for.
+  // The other key is deleted by active expiry.
   await expect.poll(() => ask(client, 'DBSIZE')).toBe(':0');
 });
 
-test("with `clock: 'date'` a leap of years takes no time, and real time is as good", async () => {
+test("with `clock: 'date'` a server handles a jump of 20 years, and a return to real timers", async () => {
   vi.useFakeTimers();
   const server = await opened.server({ clock: 'date', hz: 500 });
   const client = await opened.client(server);

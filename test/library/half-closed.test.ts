@@ -1,4 +1,4 @@
-/** What a client gets that has sent its last request and ended its side, as `nc` does with a file. */
+/** Clients that half-close the connection after their last request, as `nc` does with a file. */
 import { type AddressInfo, createServer as createSocketServer } from 'node:net';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { RespdServer } from '../../src/index.js';
@@ -15,7 +15,7 @@ beforeEach(async () => {
   other = await opened.client(server);
 });
 
-/** Sends lines in one go, ends, and gives all that is answered. */
+/** Sends the lines in one write, half-closes, and returns all replies. */
 async function say(...lines: string[]): Promise<string> {
   const text = lines.map((line) => `${line}\r\n`).join('');
   return (await overTcp(server.port, [Buffer.from(text)])).toString('latin1');
@@ -24,24 +24,24 @@ async function say(...lines: string[]): Promise<string> {
 const LOOP = 'for i = 1, 3e7 do end return 1';
 const LONG_SCRIPT = `EVAL "${LOOP}" 0`;
 
-describe('a client that has ended its side', () => {
-  test('is answered all that it has sent before', async () => {
+describe('a half-closed client', () => {
+  test('gets the replies to everything it sent', async () => {
     expect(await say('SET k v', 'GET k', 'PING')).toBe('+OK\r\n$1\r\nv\r\n+PONG\r\n');
   });
 
-  test('is answered when its script is done, and what it has sent behind it', async () => {
+  test('gets the replies to a long script and to the commands after it', async () => {
     expect(await say(LONG_SCRIPT, 'SET k v', LONG_SCRIPT, 'GET k')).toBe(
       ':1\r\n+OK\r\n:1\r\n$1\r\nv\r\n',
     );
   });
 
-  test("is answered when another's script is done", async () => {
+  test("gets its replies after another client's script finishes", async () => {
     const running = other.send('EVAL', LOOP, '0');
     expect(await say('SET k v', 'GET k')).toBe('+OK\r\n$1\r\nv\r\n');
     expect(showReply(await running)).toBe(':1');
   });
 
-  test('is answered when MIGRATE is done, and so is another whose write has to wait for that', async () => {
+  test('gets its replies after MIGRATE finishes, as does a writer that MIGRATE held up', async () => {
     const silent = createSocketServer();
     await new Promise<void>((listening) => silent.listen(0, '127.0.0.1', listening));
     const { port } = silent.address() as AddressInfo;
@@ -53,18 +53,18 @@ describe('a client that has ended its side', () => {
     silent.close();
   });
 
-  test('is answered when the rewrite of the log has begun', async () => {
+  test('gets the reply to BGREWRITEAOF', async () => {
     expect(await say('BGREWRITEAOF', 'PING')).toMatch(/^\+Background[^\r]*\r\n\+PONG\r\n$/);
   });
 
-  test('waits no more: it gets what was due, and takes nothing from the list', async () => {
+  test('does not block in BLPOP: it gets the earlier replies and pops nothing', async () => {
     expect(await say('PING', 'BLPOP list 0', 'PING')).toBe('+PONG\r\n');
     expect(await say(LONG_SCRIPT, 'BLPOP list 0', 'PING')).toBe(':1\r\n');
     expect(await ask(other, 'RPUSH list v')).toBe(':1');
     expect(await ask(other, 'LLEN list')).toBe(':1');
   });
 
-  test('gives up what CLIENT PAUSE holds', async () => {
+  test('loses the commands that CLIENT PAUSE holds', async () => {
     expect(await ask(other, 'CLIENT PAUSE 100000 WRITE')).toBe('+OK');
     expect(await say('PING', 'SET k v')).toBe('+PONG\r\n');
     expect(await ask(other, 'CLIENT UNPAUSE')).toBe('+OK');

@@ -1,4 +1,4 @@
-/** What a server of the library has for tests. */
+/** The test helpers of an embedded server. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -13,8 +13,8 @@ function fileOf(content: string | Buffer): string {
   return path;
 }
 
-describe('first data', () => {
-  test('have the type of their value, and need no password', async () => {
+describe('seed data', () => {
+  test('gets its Redis type from the JavaScript value, and needs no password', async () => {
     const list = Array.from({ length: 150_000 }, (_, i) => i);
     const data = {
       größe: 1.5,
@@ -43,7 +43,7 @@ describe('first data', () => {
   });
 
   const text = '\ufeff# people\r\nset name "Zoë K"\r\n\r\nSELECT 2\r\nMULTI\r\nINCR n\r\nEXEC';
-  test.each(['utf8', 'utf16le'] as const)('come from a file in %s', async (encoding) => {
+  test.each(['utf8', 'utf16le'] as const)('is loaded from a dataFile in %s', async (encoding) => {
     const server = await opened.server({ dataFile: fileOf(Buffer.from(text, encoding)) });
     expect([server.call('GET', 'name'), server.keys('*', 2)]).toEqual(['Zoë K', ['n']]);
   });
@@ -52,12 +52,12 @@ describe('first data', () => {
     ['SET a b\nINCR a', /data.redis:2: INCR a: ERR value is not an integer/],
     ['SET a "b', /:1: .*unbalanced quotes/],
     ['SET\u00a0a b', /no-break|non-breaking/i],
-  ])('name the line that is wrong: %j', async (content, error) => {
+  ])('errors name the problem in the dataFile: %j', async (content, error) => {
     await expect(createServer({ dataFile: fileOf(content) })).rejects.toThrow(error);
   });
 });
 
-test('a snapshot brings back keys, their times to live and functions; watchers notice', async () => {
+test("restore() brings back a snapshot's keys, TTLs and functions, and triggers WATCH", async () => {
   const server = await opened.server({ clock: 'manual' });
   const redis = opened.redis(server);
   await redis.function(
@@ -86,7 +86,7 @@ test('a snapshot brings back keys, their times to live and functions; watchers n
   ]).toEqual([['k'], ['s'], 60, 7]);
 });
 
-test('call serves clients that wait, and refuses what needs a connection', async () => {
+test('call() wakes blocked clients, and rejects commands that need a connection', async () => {
   const server = await opened.server({ clock: 'manual' });
   const popped = [1, 2].map(() => opened.redis(server).blpop('jobs', 5));
   await server.waitFor({ blocked: 2, connected: 2 });
@@ -103,7 +103,7 @@ test('call serves clients that wait, and refuses what needs a connection', async
   await expect(server.waitFor({ bloked: 1 })).rejects.toThrow('takes { connected');
 });
 
-test('commands fail or hang on demand, and each is recorded once', async () => {
+test('fail() and hang() inject faults, and record() logs each command once', async () => {
   const server = await opened.server();
   const seen = server.record();
   server.fail();
@@ -138,7 +138,7 @@ test('ioredis works without a socket', async () => {
   expect(await redis.quit()).toBe('OK');
 });
 
-test('tls makes a certificate that clients can check', async () => {
+test('the tls option generates a certificate that clients can verify', async () => {
   const server = await opened.server({ tls: true });
   expect([server.url, server.port]).toEqual([`rediss://127.0.0.1:${server.tlsPort}`, 0]);
   expect(await opened.redis(server, { tls: { ca: readFileSync(server.caFile) } }).ping()).toBe(

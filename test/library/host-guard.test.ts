@@ -1,4 +1,4 @@
-/** Whatever a server's background work throws, the process that hosts it lives on. */
+/** An exception in a server's background work does not crash the host process. */
 import { once } from 'node:events';
 import { afterEach, beforeEach, expect, type MockInstance, test, vi } from 'vitest';
 import type { Server } from '../../src/app/server.js';
@@ -53,7 +53,7 @@ test('an error in a listener of an outgoing connection closes that connection', 
   expect(warnings).toHaveBeenCalledOnce();
 });
 
-test('a log that throws holds up neither the start nor replication', async () => {
+test('a logger that throws does not stop startup or replication', async () => {
   const log = { notice: fail, warning: fail };
   const master = await opened.server({ log, data: { k: 'v' } });
   const replica = await opened.server({ log, replicaof: { host: '127.0.0.1', port: master.port } });

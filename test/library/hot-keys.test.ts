@@ -11,7 +11,7 @@ async function connect(): Promise<(...requests: string[]) => Promise<string>> {
 }
 
 describe('HOTKEYS', () => {
-  it('names the keys that cause most traffic, those of transactions included', async () => {
+  it('reports the keys with the most traffic, including those in transactions', async () => {
     const ask = await connect();
     expect(await ask('HOTKEYS GET')).toBe('null-bulk');
     expect(await ask('HOTKEYS START METRICS 2 CPU NET COUNT 2')).toContain('OK');
@@ -33,18 +33,18 @@ describe('HOTKEYS', () => {
     expect(await ask('HOTKEYS GET')).toBe('null-bulk');
   });
 
-  it('counts each command of a pipeline, whose time they share', async () => {
+  it('counts each command of a pipeline', async () => {
     const client = await opened.client(await opened.server());
     await run(client, 'HOTKEYS START METRICS 2 CPU NET');
     await client.request('GET a\r\n'.repeat(30), 30);
     await client.request('GET b\r\nMGET a b\r\n', 2);
     const report = await run(client, 'HOTKEYS STOP', 'HOTKEYS GET');
-    // Of GET, 16 bytes are the request's and 5 the reply's; MGET has 24 and 14, for two keys.
+    // GET has a 16-byte request and a 5-byte reply; MGET has 24 and 14, shared by two keys.
     expect(report).toMatch(/"by-net-bytes" \["a" :649 "b" :40\]/);
     expect(report).toMatch(/"by-cpu-time-us" \["a" :\d+ "b" :\d+\]/);
   });
 
-  it('says what is wrong with its arguments', async () => {
+  it('rejects invalid arguments', async () => {
     const ask = await connect();
     expect(await ask('HOTKEYS START')).toContain('METRICS parameter is required');
     expect(await ask('HOTKEYS START METRICS 3 CPU NET x')).toContain('METRICS count must be > 0');
@@ -55,7 +55,7 @@ describe('HOTKEYS', () => {
     expect(await ask('HOTKEYS START METRICS 1 CPU COUNT 65')).toContain('between 1 and 64');
     expect(await ask('HOTKEYS START METRICS 1 CPU SAMPLE 0')).toContain('must be positive');
     expect(await ask('HOTKEYS START METRICS 1 CPU SLOTS 1 0')).toContain('non-cluster mode');
-    // What a server to come may know is let pass.
+    // Unknown metrics are ignored, for forward compatibility.
     expect(await ask('HOTKEYS START METRICS 2 GPU CPU')).toContain('OK');
   });
 });

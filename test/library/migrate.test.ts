@@ -12,12 +12,12 @@ const opened = new Opened();
 
 interface FakeTarget {
   readonly port: number;
-  /** Waits until something has come, and gives it. */
+  /** Waits until data has arrived, and returns it. */
   received(): Promise<string>;
   answer(text: string): void;
 }
 
-/** A target that says what the test has it say. */
+/** A target whose replies the test controls. */
 async function fakeTarget(): Promise<FakeTarget> {
   let peer: Socket | undefined;
   let text = '';
@@ -58,7 +58,7 @@ const IO_ERROR = {
 };
 
 describe('MIGRATE', () => {
-  test('moves a key with its time to live, and COPY leaves it', async () => {
+  test('moves a key with its TTL, and keeps it with COPY', async () => {
     const [here, there] = [await opened.server(), await opened.server()];
     const [source, target] = [await opened.client(here), await opened.client(there)];
     await run(source, 'RPUSH list a b c', 'SET k v PX 90000', 'SET kept v');
@@ -73,7 +73,7 @@ describe('MIGRATE', () => {
     expect(stats).toContain('migrate_cached_sockets:1');
   });
 
-  test('of several keys moves those that are there and that the target takes', async () => {
+  test('KEYS moves the keys that exist and that the target accepts', async () => {
     const [here, there] = [await opened.server(), await opened.server()];
     const [source, target] = [await opened.client(here), await opened.client(there)];
     await run(source, 'MSET a 1 b 2 c 3 d 4');
@@ -89,7 +89,7 @@ describe('MIGRATE', () => {
     expect(await ask(source, 'DBSIZE')).toBe(':0');
   });
 
-  test('authenticates, and tells what the target says if that fails', async () => {
+  test("authenticates, relays the target's errors, and redacts passwords in the slow log", async () => {
     const [here, there] = [await opened.server(), await opened.server({ requirepass: 'secret' })];
     const source = await opened.client(here);
     await run(source, 'MSET a 1 b 2', 'CONFIG SET slowlog-log-slower-than 0');
@@ -107,7 +107,7 @@ describe('MIGRATE', () => {
     expect(log).toContain('"AUTH2" "(redacted)" "(redacted)"');
   });
 
-  test('has others read but not write until the target has answered', async () => {
+  test('lets other clients read but not write until the target replies', async () => {
     const there = await fakeTarget();
     const here = await opened.server();
     const [source, reader, writer] = [
@@ -131,7 +131,7 @@ describe('MIGRATE', () => {
     expect(await ask(reader, 'GET k')).toBe('"x"');
   });
 
-  test('is done to its end when its client goes away meanwhile', async () => {
+  test('completes even if its client disconnects', async () => {
     const there = await fakeTarget();
     const here = await opened.server();
     const [source, other] = [await opened.client(here), await opened.client(here)];
@@ -146,7 +146,7 @@ describe('MIGRATE', () => {
     expect(await ask(other, 'DEL k')).toBe(':0');
   });
 
-  test('gives up when nothing happens, and keeps what was not acknowledged', async () => {
+  test('times out with IOERR, and keeps unacknowledged keys', async () => {
     const there = await fakeTarget();
     const source = await opened.client(await opened.server());
     await run(source, 'MSET a 1 b 2');
@@ -158,7 +158,7 @@ describe('MIGRATE', () => {
     expect(await ask(source, 'KEYS *')).toBe('["b"]');
   });
 
-  test('gives up on a target that talks nonsense or is not there', async () => {
+  test('fails with IOERR if the target sends a malformed reply or is unreachable', async () => {
     const there = await fakeTarget();
     const source = await opened.client(await opened.server());
     await ask(source, 'SET k v');
@@ -176,7 +176,7 @@ describe('MIGRATE', () => {
     expect(await ask(source, 'APPEND k w')).toBe(':2');
   });
 
-  test('connects anew when the link that it had kept is dead', async () => {
+  test('reconnects if its cached connection is dead', async () => {
     const source = await opened.client(await opened.server());
     await run(source, 'MSET a 1 b 2');
     const there = await createServer({});
@@ -187,7 +187,7 @@ describe('MIGRATE', () => {
     expect(await ask(source, `MIGRATE 127.0.0.1 ${port} b 0 5000`)).toBe('+OK');
   });
 
-  test('is propagated as DEL of what the target has taken', async () => {
+  test('is propagated as a DEL of the migrated keys', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'respd-migrate-'));
     try {
       const [here, there] = [await createServer({ dir, appendonly: true }), await opened.server()];
@@ -207,7 +207,7 @@ describe('MIGRATE', () => {
     }
   });
 
-  test('refuses what makes no sense', async () => {
+  test('rejects invalid arguments and use in a transaction', async () => {
     const source = await opened.client(await opened.server());
     await ask(source, 'SET k v');
     const error = async (...rest: (string | number)[]) =>

@@ -1,6 +1,6 @@
 /**
- * What modules have written into a dump besides keys is kept to the byte, as long as there are keys: the
- * dump may go back to a server that has the modules.
+ * Module aux data in an RDB file is preserved byte for byte until the keys are flushed, so the file
+ * can go back to a server that has the modules.
  */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { ask, type RespClient, run } from '../support/resp-client.js';
 
 const opened = new Opened();
 
-/** Data of a module type: opcode, number of the type, when to load it, a string, a double, the end. */
+/** Module aux data: opcode, module type ID, when to load it, a string, a double, the end marker. */
 const moduleData = (type: number, when: number, text: string): Buffer =>
   Buffer.concat([
     Buffer.from([0xf7, 0x81, 1, 2, 3, 4, 5, 6, 7, type, 2, when, 5, text.length]),
@@ -45,7 +45,7 @@ function folderWithDump(): string {
   return dir;
 }
 
-/** Where the parts are in a file, in their order; -1: nowhere. */
+/** The offset of each part in a file; -1 if it is missing. */
 function places(path: string): number[] {
   const file = readFileSync(path);
   return [BEFORE, Buffer.from([1, 107, 1, 118]), BEHIND, OTHER].map((part) => file.indexOf(part));
@@ -66,7 +66,7 @@ const base = (dir: string): string => {
   return join(folder, readdirSync(folder).find((name) => name.includes('.base.'))!);
 };
 
-test('Each save writes it again, where it was; the log says so once', async () => {
+test('SAVE and BGSAVE preserve module aux data in order, and loading it is logged once', async () => {
   const dir = folderWithDump();
   const client = await start(dir);
   expect(lines.filter((line) => /'AQIDBAUGB'/.test(line))).toHaveLength(1);
@@ -81,7 +81,7 @@ test('Each save writes it again, where it was; the log says so once', async () =
 });
 
 test.each(['yes', 'no'] as const)(
-  'A log begins with it, and has it after a rewrite with aof-use-rdb-preamble %s',
+  'The AOF base keeps module aux data, also after a rewrite with aof-use-rdb-preamble %s',
   async (preamble) => {
     const dir = folderWithDump();
     const options = { appendonly: true, 'aof-use-rdb-preamble': preamble === 'yes' };
@@ -96,7 +96,7 @@ test.each(['yes', 'no'] as const)(
   },
 );
 
-test('FLUSHALL removes it, also where a log is loaded again', async () => {
+test('FLUSHALL removes module aux data, also when replayed from the AOF', async () => {
   const dir = folderWithDump();
   const client = await start(dir, { appendonly: true });
   expect(await run(client, 'FLUSHALL', 'SET k v', 'SAVE')).toBe('+OK');
@@ -107,7 +107,7 @@ test('FLUSHALL removes it, also where a log is loaded again', async () => {
   expect(places(join(dir, 'dump.rdb')).filter((at) => at >= 0)).toHaveLength(1);
 });
 
-test('Keys of an unknown module type are carried along, and the log names one', async () => {
+test('Keys of an unknown module type are preserved, and the server log names one', async () => {
   const dir = opened.folder();
   const key = Buffer.from([7, 1, 109, 0x81, 1, 2, 3, 4, 5, 6, 7, 1, 2, 5, 0]);
   writeFileSync(

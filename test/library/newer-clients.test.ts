@@ -1,4 +1,4 @@
-/** What clients and tools of Redis 8 and Valkey ask of the server itself. */
+/** Server features that Redis 8 and Valkey clients and tools rely on. */
 import { expect, test } from 'vitest';
 import type { CreateServerOptions } from '../../src/index.js';
 import { Opened } from '../support/opened.js';
@@ -16,7 +16,7 @@ async function start(options: CreateServerOptions = {}) {
   return { server, one: await connect(), other: await connect() };
 }
 
-test('INFO, HELLO and scripts tell the version and zone that are configured', async () => {
+test('INFO, HELLO and scripts report the configured redis-version and availability-zone', async () => {
   const { one, server } = await start({ 'redis-version': '8.8.1', 'availability-zone': 'north' });
   expect(await one('HELLO 2')).toMatch(/version 8\.8\.1 .* availability_zone north/);
   expect(await one('INFO server')).toMatch(/redis_version:8\.8\.1.*availability_zone:north/s);
@@ -32,7 +32,7 @@ test('INFO, HELLO and scripts tell the version and zone that are configured', as
 });
 
 test.each(['allkeys-lrm', 'volatile-lrm'] as const)(
-  '%s evicts what was written longest ago',
+  '%s evicts the least recently modified key',
   async (policy) => {
     const { one, server } = await start({ clock: 'manual', 'maxmemory-policy': policy });
     for (const key of ['written', 'read', 'left']) {
@@ -48,7 +48,7 @@ test.each(['allkeys-lrm', 'volatile-lrm'] as const)(
   },
 );
 
-test('COMMANDLOG notes large requests and replies, without secrets', async () => {
+test('COMMANDLOG records large requests and replies, with secrets redacted', async () => {
   const { one } = await start({
     'commandlog-request-larger-than': 100,
     'commandlog-reply-larger-than': 1000,
@@ -66,7 +66,7 @@ test('COMMANDLOG notes large requests and replies, without secrets', async () =>
   expect(await one('COMMANDLOG LEN other')).toContain('type should be one of');
 });
 
-test('CLIENT LIST and KILL take filters, and their opposites', async () => {
+test('CLIENT LIST and CLIENT KILL accept filters and their NOT- forms', async () => {
   const { one, other, server } = await start({ clock: 'manual' });
   await one('PING');
   expect(await one('CLIENT INFO')).toContain('tot-net-in=40 tot-net-out=7 tot-cmds=1 ');
@@ -123,7 +123,7 @@ test('INFO counts watches, subscribers and the sizes of keys', async () => {
   ]);
 });
 
-test('after a failover, clients that can follow are sent to the new master', async () => {
+test('after FAILOVER, clients with CLIENT CAPA redirect get REDIRECT to the new master', async () => {
   const { one, other, server } = await start({ 'repl-diskless-sync-delay': 0 });
   const next = await start({ replicaof: `127.0.0.1 ${server.port}` });
   const redirect = `-REDIRECT 127.0.0.1:${next.server.port}`;
@@ -143,7 +143,7 @@ test('after a failover, clients that can follow are sent to the new master', asy
   expect(await next.one('DEL k')).toBe(':1');
 });
 
-test('a user can be kept to some databases', async () => {
+test('the ACL rule db= restricts a user to some databases', async () => {
   const { one, other } = await start();
   await other('ACL SETUSER u on nopass ~* &* +@all db=3 db=2,1');
   expect(await other('ACL LIST')).toContain('~* &* db=1,2 +@all');

@@ -11,7 +11,10 @@ const PERMISSION = process.allowedNodeEnvironmentFlags.has('--permission')
   ? '--permission'
   : '--experimental-permission';
 
-/** Prints how often a child was asked for. Its argument: the server's options, and whether fork fails. */
+/**
+ * A host program that prints its number of spawn calls. Its argument is the server's options plus
+ * `failsFork`.
+ */
 const HOST = `
 import childProcess from 'node:child_process';
 import { syncBuiltinESMExports } from 'node:module';
@@ -45,12 +48,12 @@ test('a server without files starts no child', async () => {
   expect(await runHost({})).toEqual({ keys: 40, spawns: 0 });
 });
 
-test('a failing fork does not end the host', async () => {
+test('a failing fork does not crash the host', async () => {
   const outcome = await runHost({ dir: opened.folder(), failsFork: true });
   expect(outcome).toEqual({ keys: 40, spawns: attempts });
 });
 
-test('nor does the permission model', async () => {
+test('a spawn denied by the permission model does not crash the host', async () => {
   const outcome = await runHost({ dir: opened.folder() }, PERMISSION, '--allow-fs-read=*');
   expect(outcome).toEqual({ keys: 40, spawns: attempts });
 });

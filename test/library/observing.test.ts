@@ -34,8 +34,8 @@ async function slow(): Promise<string[]> {
   });
 }
 
-describe('a client that monitors', () => {
-  /** What it is told, without time and address. */
+describe('a MONITOR client', () => {
+  /** The next MONITOR lines, without time and address. */
   async function told(lines: number): Promise<string[]> {
     const found: string[] = [];
     while (found.length < lines) {
@@ -46,19 +46,19 @@ describe('a client that monitors', () => {
     return found;
   }
 
-  it('is told of every command that has run, by database', async () => {
+  it('sees every executed command with its database', async () => {
     expect(await ask(one, 'MONITOR')).toBe('+OK');
     await run(other, 'SET k v', 'SELECT 3', 'GET k');
     expect(await told(3)).toEqual(['0 "SET" "k" "v"', '3 "SELECT" "3"', '3 "GET" "k"']);
   });
 
-  it('is told of a transaction when it runs, EXEC last', async () => {
+  it('sees a transaction when it runs, with EXEC last', async () => {
     await ask(one, 'MONITOR');
     await run(other, 'MULTI', 'SET k v', 'EXEC');
     expect(await told(3)).toEqual(['0 "MULTI"', '0 "SET" "k" "v"', '0 "EXEC"']);
   });
 
-  it('is told once of a command that waits', async () => {
+  it('sees a blocking command once', async () => {
     await ask(one, 'MONITOR');
     const third = await RespClient.connect(server.port);
     const popped = ask(third, 'BLPOP list 0');
@@ -71,13 +71,13 @@ describe('a client that monitors', () => {
     expect(lines.at(-1)).toBe('0 "PING"');
   });
 
-  it('is not told of what is refused, nor of administration', async () => {
+  it('does not see rejected or admin commands', async () => {
     await ask(one, 'MONITOR');
     await run(other, 'NOSUCH', 'GET', 'CONFIG GET port', 'SLOWLOG LEN', 'PING');
     expect(await told(1)).toEqual(['0 "PING"']);
   });
 
-  it('does not learn secrets', async () => {
+  it('sees passwords redacted', async () => {
     await ask(one, 'MONITOR');
     await run(other, 'AUTH me secret', 'HELLO 3 AUTH me secret');
     expect(await told(2)).toEqual([
@@ -86,31 +86,31 @@ describe('a client that monitors', () => {
     ]);
   });
 
-  it('sees bytes as C writes them', async () => {
+  it('sees binary arguments with C-style escapes', async () => {
     await ask(one, 'MONITOR');
     await other.send('ECHO', Buffer.from([0, 7, 10, 34, 92, 255]));
     expect(await told(1)).toEqual(['0 "ECHO" "\\x00\\a\\n\\"\\\\\\xff"']);
   });
 
-  it('may not touch data, and is told of its own commands behind their replies', async () => {
+  it('cannot access the keyspace, and sees its own commands after their replies', async () => {
     await ask(one, 'MONITOR');
     expect(await ask(one, 'GET k')).toBe("-ERR Replica can't interact with the keyspace");
     expect(await ask(one, 'PING')).toBe('+PONG');
     expect(await told(1)).toEqual(['0 "PING"']);
   });
 
-  it('is one no more after RESET', async () => {
+  it('stops monitoring after RESET', async () => {
     expect(await run(one, 'MONITOR', 'RESET')).toBe('+RESET');
     await ask(other, 'PING');
     expect(await run(one, 'GET k')).toBe('null-bulk');
   });
 
-  it('has the letter O', async () => {
+  it('has the flag O in CLIENT LIST', async () => {
     await ask(one, 'MONITOR');
     expect(await ask(other, 'CLIENT LIST')).toMatch(/ flags=O /);
   });
 
-  it('cannot begin inside of a transaction', async () => {
+  it('cannot start inside a transaction', async () => {
     expect(await run(one, 'MULTI', 'MONITOR', 'EXEC')).toBe(
       "[-ERR MONITOR isn't allowed for DENY BLOCKING client]",
     );
@@ -118,19 +118,19 @@ describe('a client that monitors', () => {
 });
 
 describe('the slow log', () => {
-  it('has every command when its threshold is 0, also of a pipeline', async () => {
+  it('records every command when its threshold is 0, including pipelined ones', async () => {
     await ask(other, 'SLOWLOG RESET');
     await Promise.all([ask(one, 'SET k v'), ask(one, 'GET k'), ask(one, 'KEYS *')]);
     expect(await slow()).toEqual(['SLOWLOG RESET', 'SET k v', 'GET k', 'KEYS *']);
   });
 
-  it('has what a transaction runs, but neither EXEC nor what is queued or refused', async () => {
+  it("records a transaction's commands when they run, but not EXEC or rejected commands", async () => {
     await ask(other, 'SLOWLOG RESET');
     await run(one, 'MULTI', 'SET k v', 'EXEC', 'GET', 'NOSUCH');
     expect(await slow()).toEqual(['SLOWLOG RESET', 'MULTI', 'SET k v']);
   });
 
-  it('has a command that waits once, when it is served', async () => {
+  it('records a blocking command once, when it is served', async () => {
     await ask(other, 'SLOWLOG RESET');
     const popped = ask(one, 'BLPOP list 0');
     await ask(other, 'PING');
@@ -140,7 +140,7 @@ describe('the slow log', () => {
     expect((await slow()).filter((line) => line.startsWith('BLPOP'))).toEqual(['BLPOP list 0']);
   });
 
-  it('has only what is slow, and can be switched off', async () => {
+  it('records only commands above the threshold, and is disabled by -1', async () => {
     await run(other, 'CONFIG SET slowlog-log-slower-than 10000', 'SLOWLOG RESET');
     await run(one, 'PING', 'DEBUG SLEEP 0.02');
     expect(await slow()).toEqual(['DEBUG SLEEP 0.02']);
@@ -149,7 +149,7 @@ describe('the slow log', () => {
     expect(await slow()).toEqual([]);
   });
 
-  it('is cut when its length is lowered', async () => {
+  it('is trimmed when slowlog-max-len is lowered', async () => {
     await run(one, 'PING', 'PING', 'PING', 'PING');
     await ask(other, 'CONFIG SET slowlog-max-len 2');
     expect(await ask(other, 'SLOWLOG LEN')).toBe(':2');
@@ -164,7 +164,7 @@ describe('the slow log', () => {
 });
 
 describe('latency monitoring', () => {
-  it('notes slow commands by kind, and forgets them', async () => {
+  it('records slow commands as events, and LATENCY RESET clears them', async () => {
     await run(one, 'CONFIG SET latency-monitor-threshold 10', 'DEBUG SLEEP 0.03');
     expect(await ask(one, 'LATENCY HISTORY command')).toMatch(/^\[\[:\d{10} :[34]\d\]\]$/);
     expect(await ask(one, 'LATENCY LATEST')).toMatch(/^\[\["command" :\d{10} :(\d+) :\1\]/);
@@ -177,7 +177,7 @@ describe('latency monitoring', () => {
     );
   });
 
-  it('counts the calls that have run, by command and subcommand', async () => {
+  it('counts executed calls by command and subcommand in LATENCY HISTOGRAM', async () => {
     await run(one, 'CONFIG RESETSTAT', 'SET k v', 'SET k v', 'SET', 'CLIENT ID', 'MULTI', 'GET k');
     await ask(one, 'DISCARD');
     const calls = async (names: string) =>
@@ -189,11 +189,11 @@ describe('latency monitoring', () => {
   });
 });
 
-describe('what is counted', () => {
+describe('INFO', () => {
   const field = async (name: string, section: string) =>
     new RegExp(`${name}:([^\\\\\r]*)`).exec(await ask(other, `INFO ${section}`))?.[1];
 
-  it('is what has run, also in a transaction, and EXEC has not failed with it', async () => {
+  it('counts executed commands, also in a transaction, and does not charge their errors to EXEC', async () => {
     const before = Number(await field('total_commands_processed', 'stats'));
     await run(
       one,
@@ -214,7 +214,7 @@ describe('what is counted', () => {
     expect(await field('cmdstat_get', 'commandstats')).toMatch(/calls=0,usec=0,.*rejected_calls=1/);
   });
 
-  it('is the longest turn of the event loop', async () => {
+  it('reports the longest event-loop iteration in eventloop_duration_max', async () => {
     await run(one, 'DEBUG SLEEP 0.3', 'CONFIG RESETSTAT');
     await run(one, 'CLIENT REPLY ON', 'PING');
     await new Promise((done) => setTimeout(done, 60));

@@ -1,4 +1,4 @@
-/** createServer's own options: what they do, and that a wrong one is told at once. */
+/** createServer's own options, and their validation. */
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 import { ConfigError, createServer } from '../../src/index.js';
@@ -7,8 +7,8 @@ import { Opened } from '../support/opened.js';
 
 const opened = new Opened();
 
-describe('a log', () => {
-  test('may be like console: levels that it lacks fall back', async () => {
+describe('the log option', () => {
+  test('accepts a console-like logger, with fallbacks for missing levels', async () => {
     const lines: string[] = [];
     const to = (level: string) => (line: string) => void lines.push(`${level}: ${line}`);
     const log = { debug: to('debug'), info: to('info'), warn: to('warn') };
@@ -19,7 +19,7 @@ describe('a log', () => {
     await createServer({ log: console, loglevel: 'warning' }).then((one) => one.close());
   });
 
-  test('may have a single level, and `loglevel` says what it sees', async () => {
+  test('accepts a logger with a single level, filtered by loglevel', async () => {
     const lines: string[] = [];
     const log = { warning: (line: string) => void lines.push(line) };
     await createServer({ log }).then((server) => server.close());
@@ -28,8 +28,8 @@ describe('a log', () => {
   });
 });
 
-describe('users', () => {
-  test('are those of redis.conf, one or several', async () => {
+describe('the user option', () => {
+  test('accepts ACL rules as in redis.conf', async () => {
     const server = await opened.server({
       user: ['default off', 'ann on >secret ~app:* +@all -@dangerous'],
     });
@@ -39,7 +39,7 @@ describe('users', () => {
     await expect(opened.redis(server).ping()).rejects.toThrow('NOAUTH');
   });
 
-  test('with a bad rule are refused with the rule', async () => {
+  test('is rejected with an error that quotes the invalid rule', async () => {
     const wrong = createServer({ user: 'ann on +nosuch' });
     await expect(wrong).rejects.toMatchObject({ directive: 'user', code: 'BAD_VALUE' });
     await expect(wrong).rejects.toThrow("'+nosuch'");
@@ -63,14 +63,14 @@ test('url is right for a Unix socket, with a password', async () => {
   expect(await opened.redis(server).ping()).toBe('PONG');
 });
 
-test("`'any'` takes a free port for HTTP too, and 0 none", async () => {
+test("`'any'` picks a free HTTP port, and 0 disables HTTP", async () => {
   const server = await opened.server({ port: 'any', 'http-port': 'any' });
   const { status } = await fetch(`http://127.0.0.1:${server.httpPort}/health`);
   expect(status).toBe(200);
   expect((await opened.server({ 'http-port': 0 })).httpPort).toBe(0);
 });
 
-test('a test process ends though a server was not closed, any other goes on', () => {
+test('an unclosed server keeps the process alive, except under node:test', () => {
   const run = (before: string) => {
     const code = `${before}; const { createServer } = await import(${JSON.stringify(distFile('index.js'))});
       const server = await createServer({ 'http-port': 'any' }); console.log(server.url);
@@ -82,7 +82,7 @@ test('a test process ends though a server was not closed, any other goes on', ()
   expect(run('')).toContain('still there');
 });
 
-test('`files: false` loads nothing, whatever the folder holds', async () => {
+test('`files: false` does not load an existing RDB file', async () => {
   const dir = opened.folder();
   const first = await createServer({ dir, save: '3600 1' });
   await (await opened.client(first)).send('SET', 'a', '1');
@@ -91,7 +91,7 @@ test('`files: false` loads nothing, whatever the folder holds', async () => {
   expect(await opened.redis(server).dbsize()).toBe(0);
 });
 
-test('`await using` closes', async () => {
+test('`await using` closes the server', async () => {
   let port: number;
   {
     await using server = await createServer();

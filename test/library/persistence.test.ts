@@ -1,4 +1,4 @@
-/** Servers inside a program whose data outlive them. */
+/** Persistence for embedded servers. */
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 const POINTS = [{ seconds: 3600, changes: 1 }];
 
-/** Starts a server, sends it one request and ends it. */
+/** Starts a server, sends it one request and closes it. */
 async function once(options: CreateServerOptions, ...words: string[]): Promise<string> {
   const server = await createServer(options);
   const client = await RespClient.connect(server.port);
@@ -30,7 +30,7 @@ test('Keys are saved when a server with save points is closed, and loaded by the
   expect(await once({ dir }, 'GET', 'k')).toBe('"v"');
 });
 
-test('Changes are in the append-only file when a server that has one is closed', async () => {
+test('With appendonly, writes are in the AOF after close() and are loaded by the next server', async () => {
   await once({ dir, appendonly: true }, 'SET', 'k', 'v');
   expect(await once({ dir, appendonly: true }, 'GET', 'k')).toBe('"v"');
 });
@@ -47,14 +47,14 @@ test('Without any of dir, dbfilename, save and appendonly nothing is loaded or s
   }
 });
 
-test('Data that can not be loaded refuse the start, saying what is wrong', async () => {
+test('A corrupt RDB file rejects createServer with a LoadError that gives the offset', async () => {
   writeFileSync(join(dir, 'dump.rdb'), 'REDIS0011c');
   const start = createServer({ dir });
   await expect(start).rejects.toThrow(LoadError);
   await expect(start).rejects.toThrow(/dump\.rdb is damaged: offset \d+/);
 });
 
-test('A server that can not save says so when it is closed, and has ended', async () => {
+test('close() rejects if the final save fails, and still stops the server', async () => {
   const server = await createServer({ dir, save: POINTS });
   mkdirSync(join(dir, 'dump.rdb'));
   await expect(server.close()).rejects.toThrow(/has ended, but its data could not be saved/);

@@ -21,7 +21,7 @@ afterEach(async () => {
 });
 
 describe('with ioredis', () => {
-  it('messages come by channel and by pattern', async () => {
+  it('messages are delivered by channel and by pattern', async () => {
     expect(await listener.subscribe('news', 'sport')).toBe(2);
     expect(await listener.psubscribe('n?ws')).toBe(3);
     const message = once(listener, 'message');
@@ -32,7 +32,7 @@ describe('with ioredis', () => {
     expect(await speaker.pubsub('NUMSUB', 'news', 'none')).toEqual(['news', 1, 'none', 0]);
   });
 
-  it('messages come by shard channel', async () => {
+  it('messages are delivered by shard channel', async () => {
     await listener.ssubscribe('orders');
     const message = once(listener, 'smessage');
     expect(await speaker.spublish('orders', '1')).toBe(1);
@@ -48,13 +48,13 @@ describe('with ioredis', () => {
     expect(await listener.get('k')).toBe(null);
   });
 
-  it('a client that is gone listens no more', async () => {
+  it('a disconnected client is unsubscribed', async () => {
     await listener.subscribe('news');
     listener.disconnect();
     await expect.poll(() => speaker.pubsub('CHANNELS')).toEqual([]);
   });
 
-  it('what happens to keys is published, from CONFIG SET on', async () => {
+  it('keyspace notifications are published while notify-keyspace-events is set', async () => {
     const events: string[] = [];
     listener.on('pmessage', (_, channel, message) => events.push(`${channel} ${message}`));
     await listener.psubscribe('__key*__:*');

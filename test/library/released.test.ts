@@ -1,4 +1,4 @@
-/** Programs that were written for an earlier release find all that they use. */
+/** Everything that programs written for an earlier release could use still exists. */
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,18 +11,18 @@ import { RELEASED } from './released.js';
 
 const opened = new Opened();
 
-test('exports, options and members of the library are there', async () => {
+test('the released exports, options and members still exist', async () => {
   expect(Object.keys(library)).toEqual(expect.arrayContaining(RELEASED.exports));
   const log = { debug() {}, verbose() {}, notice() {}, warning() {} };
   const server = await opened.server({ ...(RELEASED.options as library.CreateServerOptions), log });
   expect(RELEASED.members.filter((name) => !(name in server))).toEqual([]);
 });
 
-test('directives are known', () => {
+test('the released directives are still known', () => {
   expect(RELEASED.directives.filter((name) => findDirective(name) === undefined)).toEqual([]);
 });
 
-test('routes and metrics are served', async () => {
+test('the released routes and metrics are still served', async () => {
   const server = await opened.server({ 'http-port': 'any' });
   const get = (path: string) => fetch(`http://127.0.0.1:${server.httpPort}${path}`);
   const answers = await Promise.all(RELEASED.routes.map(async (path) => (await get(path)).status));
@@ -31,7 +31,7 @@ test('routes and metrics are served', async () => {
   expect(RELEASED.metrics.filter((name) => !text.includes(`# TYPE redis_${name} `))).toEqual([]);
 });
 
-test('flags are understood', () => {
+test('the released command-line flags are still accepted', () => {
   const file = join(opened.folder(), 'log.aof');
   writeFileSync(file, '#TS:1700000000\r\n*1\r\n$4\r\nPING\r\n');
   const rest = { '--truncate-to-timestamp': ['1800000000', file], '--fix': [file] };

@@ -1,16 +1,16 @@
 /**
- * What programs could use in release 0.1.0, by name. It stays in every later release: nothing is taken off
- * these lists.
+ * The public names of release 0.1.0. Every later release must keep them, so never remove anything
+ * from these lists.
  */
 const words = (text: string) => text.trim().split(/\s+/);
 
 export const RELEASED = {
   exports: words(`ConfigError ListenError LoadError TlsConfigError createServer`),
-  /** Of what createServer gives. */
+  /** Members of the server that createServer returns. */
   members: words('advance attach close httpPort port tlsPort url'),
-  /** Of createServer, besides the directives. */
+  /** Options of createServer, other than directives. */
   options: { clock: 'manual', debugArena: true, random: () => 0.5, startMs: 1 },
-  /** What the programs take. */
+  /** Command-line flags, by program. */
   flags: {
     'main.js': ['-v', '--version', '--check-system'],
     'check-rdb.js': ['--json', '--summary'],

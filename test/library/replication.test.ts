@@ -1,4 +1,4 @@
-/** Servers in one process that follow each other. */
+/** Replication between servers in one process. */
 import { readdirSync } from 'node:fs';
 import type { Redis } from 'ioredis';
 import { expect, test } from 'vitest';
@@ -12,7 +12,7 @@ async function untilConnected(redis: Redis): Promise<void> {
   }
 }
 
-test('a server has the data of the one that it follows, and goes on alone when told to', async () => {
+test("a replica gets its master's data, and accepts writes after REPLICAOF NO ONE", async () => {
   const before = readdirSync('.');
   const master = await opened.server({ requirepass: 'secret' });
   const writer = opened.redis(master);
@@ -38,7 +38,7 @@ test('a server has the data of the one that it follows, and goes on alone when t
   expect(readdirSync('.')).toEqual(before);
 });
 
-test('a range of members among different scores is the same on a replica of another encoding', async () => {
+test('BYLEX ranges over different scores give the same data on a replica with another encoding', async () => {
   const master = await opened.server();
   const replica = await opened.server({
     replicaof: `127.0.0.1 ${master.port}`,

@@ -57,41 +57,47 @@ describe('a copy of a stream', () => {
   const runAll = (client: RespClient, lines: string[]) =>
     client.pipeline(lines.map((line) => line.split(' ')));
 
-  test.each(SEEDS)('is whole after a rewrite and after RESTORE (seed %i)', async (seed) => {
-    const client = await start({ dir: opened.folder(), appendonly: true });
-    await runAll(client, streamWorkload(seed, 200));
-    const before = await look(client);
-    for (const preamble of ['no', 'yes']) {
-      await run(client, `CONFIG SET aof-use-rdb-preamble ${preamble}`, 'BGREWRITEAOF');
-      await expect
-        .poll(() => ask(client, 'INFO persistence'), { interval: 5, timeout: 20_000 })
-        .toMatch(/aof_rewrite_in_progress:0.*aof_rewrite_scheduled:0/);
-      await run(client, 'DEBUG LOADAOF');
-      expect(await look(client), `preamble ${preamble}`).toBe(before);
-    }
-    const { bytes } = (await client.send('DUMP', 's')) as { bytes: Buffer };
-    await client.send('RESTORE', 's', 0, bytes, 'REPLACE');
-    expect(await look(client)).toBe(before);
-  });
+  test.each(SEEDS)(
+    'is identical after an AOF rewrite and after RESTORE (seed %i)',
+    async (seed) => {
+      const client = await start({ dir: opened.folder(), appendonly: true });
+      await runAll(client, streamWorkload(seed, 200));
+      const before = await look(client);
+      for (const preamble of ['no', 'yes']) {
+        await run(client, `CONFIG SET aof-use-rdb-preamble ${preamble}`, 'BGREWRITEAOF');
+        await expect
+          .poll(() => ask(client, 'INFO persistence'), { interval: 5, timeout: 20_000 })
+          .toMatch(/aof_rewrite_in_progress:0.*aof_rewrite_scheduled:0/);
+        await run(client, 'DEBUG LOADAOF');
+        expect(await look(client), `preamble ${preamble}`).toBe(before);
+      }
+      const { bytes } = (await client.send('DUMP', 's')) as { bytes: Buffer };
+      await client.send('RESTORE', 's', 0, bytes, 'REPLACE');
+      expect(await look(client)).toBe(before);
+    },
+  );
 
-  test.each(SEEDS)('on a replica with other defaults and in its AOF (seed %i)', async (seed) => {
-    const master = await start({ 'stream-idmp-maxsize': 4, 'stream-node-max-entries': 3 });
-    // The workload uses IDMP with even seeds.
-    const limits =
-      seed % 2 === 0
-        ? { 'stream-idmp-maxsize': 1, 'stream-idmp-duration': 7 }
-        : { 'stream-idmp-maxsize': 4 };
-    const replica = await start({ dir: opened.folder(), appendonly: true, ...limits });
-    const lines = streamWorkload(seed, 300);
-    await runAll(master, lines.slice(0, seed * 10));
-    await run(replica, `REPLICAOF 127.0.0.1 ${master.port}`);
-    await expect
-      .poll(() => ask(replica, 'INFO'), { interval: 5, timeout: 20_000 })
-      .toMatch(/aof_rewrite_in_progress:0.*aof_rewrite_scheduled:0.*master_link_status:up/);
-    await runAll(master, [...lines.slice(seed * 10), 'WAIT 1 0']);
-    const wanted = withoutFields(await look(master), 'seen-time');
-    expect(withoutFields(await look(replica), 'seen-time')).toBe(wanted);
-    await run(replica, 'DEBUG LOADAOF');
-    expect(withoutFields(await look(replica), 'seen-time')).toBe(wanted);
-  });
+  test.each(SEEDS)(
+    'matches on a replica with other defaults, and in its AOF (seed %i)',
+    async (seed) => {
+      const master = await start({ 'stream-idmp-maxsize': 4, 'stream-node-max-entries': 3 });
+      // The workload uses IDMP with even seeds.
+      const limits =
+        seed % 2 === 0
+          ? { 'stream-idmp-maxsize': 1, 'stream-idmp-duration': 7 }
+          : { 'stream-idmp-maxsize': 4 };
+      const replica = await start({ dir: opened.folder(), appendonly: true, ...limits });
+      const lines = streamWorkload(seed, 300);
+      await runAll(master, lines.slice(0, seed * 10));
+      await run(replica, `REPLICAOF 127.0.0.1 ${master.port}`);
+      await expect
+        .poll(() => ask(replica, 'INFO'), { interval: 5, timeout: 20_000 })
+        .toMatch(/aof_rewrite_in_progress:0.*aof_rewrite_scheduled:0.*master_link_status:up/);
+      await runAll(master, [...lines.slice(seed * 10), 'WAIT 1 0']);
+      const wanted = withoutFields(await look(master), 'seen-time');
+      expect(withoutFields(await look(replica), 'seen-time')).toBe(wanted);
+      await run(replica, 'DEBUG LOADAOF');
+      expect(withoutFields(await look(replica), 'seen-time')).toBe(wanted);
+    },
+  );
 });

@@ -39,7 +39,7 @@ async function start(options: CreateServerOptions = {}): Promise<RespdServer> {
   });
 }
 
-/** What a client with a certificate (or `null`: none) connects with. */
+/** Connection options with the named client certificate, or none for `null`. */
 function clientFiles(name: string | null = 'client'): ConnectionOptions {
   const read = (file: string) => readFileSync(files.path(file));
   const own = name === null ? {} : { cert: read(`${name}.crt`), key: read(`${name}.key`) };
@@ -65,7 +65,10 @@ async function ask(one: RespClient, ...words: string[]): Promise<string> {
   return showReply(await one.send(...words));
 }
 
-/** Whether a PING comes through; the error if not. (In TLS 1.3 a client learns of it late.) */
+/**
+ * Returns the reply to PING, or the error. In TLS 1.3 a client learns of a rejection only after its
+ * handshake.
+ */
 async function ping(server: RespdServer, options: ConnectionOptions): Promise<string> {
   return new Promise((resolve) => {
     const socket = connectTls({ port: server.tlsPort, ...options }, () => socket.write('PING\r\n'));
@@ -89,7 +92,7 @@ function ended(socket: Socket): Promise<void> {
 }
 
 describe('a TLS port', () => {
-  test('serves beside the port for clear text, from the same data', async () => {
+  test('serves the same data as the plaintext port', async () => {
     const server = await start();
     const one = await client(server);
     expect(await ask(one, 'SET', 'a', 'over TLS')).toBe(await ask(one, 'SET', 'a', 'over TLS'));
@@ -136,7 +139,7 @@ describe('a TLS port', () => {
     }
   });
 
-  test('carries big requests and replies, and pieces of any size', async () => {
+  test('handles large requests and replies, and byte-by-byte input', async () => {
     const server = await start();
     const one = await client(server);
     const big = Buffer.alloc(8 * MIB, 'x');
@@ -152,7 +155,7 @@ describe('a TLS port', () => {
     expect(String(chunk)).toBe('$5\r\nhello\r\n');
   });
 
-  test('lets a slow reader be slow, and serves others meanwhile', async () => {
+  test('buffers output for a slow reader while serving other clients', async () => {
     const server = await start();
     const one = await client(server);
     await one.send('SET', 'big', Buffer.alloc(4 * MIB, 'x'));
@@ -183,7 +186,7 @@ describe('a TLS port', () => {
     expect(chunks.length).toBe(1);
   });
 
-  test('answers a client that has ended its side, and announces its own end', async () => {
+  test('replies to a half-closed client, and closes connections cleanly', async () => {
     const server = await start();
     const socket = await secure(server, { ...clientFiles(), allowHalfOpen: true } as object);
     let text = '';
@@ -204,7 +207,7 @@ describe('a TLS port', () => {
     await announced;
   });
 
-  test('lets clients resume sessions, of both versions, unless it is told not to', async () => {
+  test('resumes TLS 1.2 and 1.3 sessions unless tls-session-caching is no', async () => {
     const server = await start();
     const admin = await opened.client(server);
     for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
@@ -216,7 +219,7 @@ describe('a TLS port', () => {
     }
   });
 
-  test('does not resume a session that was made under other rules', async () => {
+  test('does not resume a session from before tls-auth-clients was enabled', async () => {
     const server = await start({ 'tls-auth-clients': 'no' });
     const session = await sessionOf(server, 'TLSv1.3', null);
     await ask(await opened.client(server), 'CONFIG', 'SET', 'tls-auth-clients', 'yes');
@@ -250,8 +253,8 @@ async function resumes(server: RespdServer, maxVersion: 'TLSv1.2' | 'TLSv1.3'): 
   return socket.isSessionReused();
 }
 
-describe('clients’ certificates', () => {
-  test('are required by default, and must be of a known authority', async () => {
+describe('client certificates', () => {
+  test('are required by default, and must be signed by a trusted CA', async () => {
     const server = await start();
     expect(await ping(server, clientFiles('client'))).toBe('+PONG');
     expect(await ping(server, clientFiles(null))).not.toBe('+PONG');
@@ -260,26 +263,26 @@ describe('clients’ certificates', () => {
     await logged('certificate verify failed (addr=127.0.0.1:');
   });
 
-  test('may be left away with optional, but a bad one is refused', async () => {
+  test('may be omitted with tls-auth-clients optional, but an untrusted one is rejected', async () => {
     const server = await start({ 'tls-auth-clients': 'optional' });
     expect(await ping(server, clientFiles(null))).toBe('+PONG');
     expect(await ping(server, clientFiles('client'))).toBe('+PONG');
     expect(await ping(server, clientFiles('stranger'))).not.toBe('+PONG');
   });
 
-  test('are not asked for with no, which needs no authority', async () => {
+  test('are not requested with tls-auth-clients no, which needs no CA', async () => {
     const server = await start({ 'tls-auth-clients': 'no', 'tls-ca-cert-file': '' });
     expect(await ping(server, clientFiles(null))).toBe('+PONG');
     expect(await ping(server, clientFiles('stranger'))).toBe('+PONG');
-    // Without an authority nobody is trusted, least of all everybody that the system trusts.
+    // Without a configured CA no client is trusted; the system's CAs are not used.
     const admin = await opened.client(server);
     expect(await ask(admin, 'CONFIG', 'SET', 'tls-auth-clients', 'yes')).toContain('OK');
     expect(await ping(server, clientFiles('client'))).not.toBe('+PONG');
   });
 });
 
-describe('a handshake that fails', () => {
-  test('is logged, counted, and disturbs nobody', async () => {
+describe('an incomplete TLS handshake', () => {
+  test('is logged, is not counted as a connection, and does not affect other clients', async () => {
     const server = await start();
     const one = await client(server);
     const raw = connectTcp(server.tlsPort, '127.0.0.1');
@@ -298,7 +301,7 @@ describe('a handshake that fails', () => {
     expect(await ask(one, 'INFO', 'stats')).toMatch(/total_connections_received:1\D/);
   });
 
-  test('has a time limit', async () => {
+  test('times out', async () => {
     const server = await start({ clock: 'manual' });
     const silent = connectTcp(server.tlsPort, '127.0.0.1');
     await new Promise((resolve) => silent.once('connect', resolve));
@@ -308,7 +311,7 @@ describe('a handshake that fails', () => {
     await logged('Error accepting a client connection: Connection timed out (addr=');
   });
 
-  test('takes a place while it lasts; one too many is closed before it begins', async () => {
+  test('counts towards maxclients, and excess connections are closed before their handshake', async () => {
     const server = await start({ maxclients: 2 });
     const one = await client(server);
     const silent = connectTcp(server.tlsPort, '127.0.0.1');
@@ -323,7 +326,7 @@ describe('a handshake that fails', () => {
     await expect.poll(() => ping(server, clientFiles())).toBe('+PONG');
   });
 
-  test('does not keep the server from ending', async () => {
+  test('does not block shutdown', async () => {
     const server = await start();
     const silent = connectTcp(server.tlsPort, '127.0.0.1');
     await new Promise((resolve) => silent.once('connect', resolve));
@@ -336,7 +339,7 @@ async function peerName(socket: TLSSocket): Promise<string> {
   return String(socket.getPeerCertificate().subject.CN);
 }
 
-test('certificates that were replaced on disk are served, once they fit their key', async () => {
+test('certificates replaced on disk are reloaded once they match their key', async () => {
   const [cert, key] = ['renewed.crt', 'renewed.key'].map(files.path) as [string, string];
   copyFileSync(files.path('server.crt'), cert);
   copyFileSync(files.path('server.key'), key);
@@ -382,19 +385,22 @@ describe('CONFIG SET', () => {
     ['tls-ciphersuites', 'AES128-SHA256', 'Failed to configure ciphersuites: AES128-SHA256'],
     ['tls-protocols', 'TLSv4', 'Invalid tls-protocols specified.'],
     ['tls-dh-params-file', 'client.key', 'failed to read DH params.'],
-  ])('refuses %s %s, says why in the log, and goes on', async (name, value, words) => {
-    const server = await start();
-    const one = await client(server);
-    const text = value.endsWith('.crt') || value.endsWith('.key') ? files.path(value) : value;
-    const path = value.startsWith('/') ? value : text;
-    const reply = await ask(one, 'CONFIG', 'SET', name, path);
-    expect(reply).toContain(
-      `ERR CONFIG SET failed (possibly related to argument '${name}') - ${RELOAD_FAILED}`,
-    );
-    expect(log.join('\n')).toContain(words);
-    expect(await ask(one, 'CONFIG', 'GET', name)).not.toContain(path || 'nothing');
-    expect(await ping(server, clientFiles())).toBe('+PONG');
-  });
+  ])(
+    'rejects %s %s, logs the reason and keeps the old configuration',
+    async (name, value, words) => {
+      const server = await start();
+      const one = await client(server);
+      const text = value.endsWith('.crt') || value.endsWith('.key') ? files.path(value) : value;
+      const path = value.startsWith('/') ? value : text;
+      const reply = await ask(one, 'CONFIG', 'SET', name, path);
+      expect(reply).toContain(
+        `ERR CONFIG SET failed (possibly related to argument '${name}') - ${RELOAD_FAILED}`,
+      );
+      expect(log.join('\n')).toContain(words);
+      expect(await ask(one, 'CONFIG', 'GET', name)).not.toContain(path || 'nothing');
+      expect(await ping(server, clientFiles())).toBe('+PONG');
+    },
+  );
 
   test('applies password and encrypted key together', async () => {
     const server = await start();
@@ -424,7 +430,7 @@ describe('CONFIG SET', () => {
     expect((await secure(server)).getCipher().name).toBe('TLS_CHACHA20_POLY1305_SHA256');
   });
 
-  test('switches a port between clear text and TLS while clients stay', async () => {
+  test('switches a port between plaintext and TLS without dropping clients', async () => {
     const port = await freePort();
     const server = await start({ port: await freePort(), 'tls-port': port });
     const one = await client(server);
@@ -441,7 +447,7 @@ describe('CONFIG SET', () => {
     expect(await ping(server, clientFiles())).toBe('+PONG');
   });
 
-  test('opens the first TLS port of a server, if it has certificates', async () => {
+  test('enables tls-port at run time once a certificate is configured', async () => {
     const server = await start({ 'tls-port': 0, 'tls-cert-file': '' });
     const one = await opened.client(server);
     const port = String(await freePort());
@@ -453,7 +459,7 @@ describe('CONFIG SET', () => {
   });
 });
 
-test('a server whose certificates can not be used does not start', async () => {
+test('a server with a mismatched or missing TLS key does not start', async () => {
   const starting = start({ 'tls-key-file': files.path('client.key') });
   await expect(starting).rejects.toThrow(TlsConfigError);
   await expect(start({ 'tls-key-file': '' })).rejects.toThrow('No tls-key-file configured!');

@@ -11,8 +11,8 @@ beforeEach(async () => {
   server = await opened.server();
 });
 
-describe('a client that keeps copies of keys', () => {
-  it('never keeps one for good that is out of date', async () => {
+describe('a client with CLIENT TRACKING', () => {
+  it('is left with no stale cache entry', async () => {
     const reader = await opened.client(server);
     await reader.send('HELLO', 3);
     await reader.send('CLIENT', 'TRACKING', 'ON');
@@ -39,7 +39,7 @@ describe('a client that keeps copies of keys', () => {
     }
   });
 
-  it('may use ioredis: one connection reads, another one gets the messages', async () => {
+  it('can be ioredis, with invalidations redirected to a second connection', async () => {
     const reader = opened.redis(server);
     const listener = opened.redis(server);
     const writer = opened.redis(server);
@@ -59,7 +59,7 @@ describe('a client that keeps copies of keys', () => {
     expect(messages).toEqual([['__redis__:invalidate', 'price']]);
   });
 
-  it('leaves nothing behind: the keys of clients that have gone go with their next change', async () => {
+  it('that disconnects has its tracked keys dropped when they next change', async () => {
     const clients = await Promise.all(Array.from({ length: 20 }, () => opened.client(server)));
     for (const client of clients) {
       await client.send('HELLO', 3);
@@ -78,7 +78,7 @@ describe('a client that keeps copies of keys', () => {
     expect(await count('tracking_total_keys')).toBe(0);
   });
 
-  it('gets one message per prefix for many changes, the same bytes as all the others', async () => {
+  it('in BCAST mode gets the same invalidation bytes as all others with its prefix', async () => {
     const clients = await Promise.all(Array.from({ length: 50 }, () => opened.client(server)));
     for (const client of clients) {
       await client.send('HELLO', 3);

@@ -1,4 +1,4 @@
-/** Clients that wait for keys, over real sockets and in real time. */
+/** Blocked clients, over real sockets and in real time. */
 import { Redis } from 'ioredis';
 import { describe, expect, test } from 'vitest';
 import { createServer } from '../../src/index.js';
@@ -10,8 +10,8 @@ async function waitFor(redis: Redis, waiting: number): Promise<void> {
   while (!(await redis.info('clients')).includes(`blocked_clients:${waiting}\r\n`));
 }
 
-describe('clients that wait', () => {
-  test('share out what comes, everything once', async () => {
+describe('blocked clients', () => {
+  test('receive every element exactly once', async () => {
     const server = await opened.server();
     const writer = opened.redis(server);
     const got: string[] = [];
@@ -36,7 +36,7 @@ describe('clients that wait', () => {
     expect(got.sort()).toEqual(expected.sort());
   });
 
-  test('lose nothing when they vanish while they wait', async () => {
+  test('consume no element if they disconnect while blocked', async () => {
     const server = await opened.server();
     const writer = opened.redis(server);
     const survivor = opened.redis(server);
@@ -54,7 +54,7 @@ describe('clients that wait', () => {
     }
   });
 
-  test('are answered null not before their time, and soon after it', async () => {
+  test('time out with null no earlier than their timeout, and soon after it', async () => {
     const redis = opened.redis(await opened.server());
     for (const ms of [1, 5, 20, 50]) {
       const begin = performance.now();
@@ -65,7 +65,7 @@ describe('clients that wait', () => {
     }
   });
 
-  test('obey a clock that is moved by hand', async () => {
+  test('time out by a manual clock', async () => {
     const server = await opened.server({ clock: 'manual' });
     const redis = opened.redis(server);
     const reply = redis.bzpopmin('k', 3600);
