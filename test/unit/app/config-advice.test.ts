@@ -11,7 +11,10 @@ interface World {
   readonly isOpen?: boolean;
 }
 
-/** What is said at the start with these lines of a config file, and then of each CONFIG SET. */
+/**
+ * Returns the warnings logged at startup with these config lines, and a function that returns those
+ * of a CONFIG SET.
+ */
 function advice(lines: readonly string[], world: World = {}) {
   const config = makeConfig();
   for (const line of lines) {
@@ -37,12 +40,12 @@ function advice(lines: readonly string[], world: World = {}) {
   return { atStart, set };
 }
 
-describe('An administrator', () => {
-  it('is told nothing of the defaults', () => {
+describe('The server log', () => {
+  it('has no warning about the default configuration', () => {
     expect(advice([]).atStart).toEqual([]);
   });
 
-  it('is asked whether a few bytes are really meant', () => {
+  it('warns about a maxmemory below 1 MB', () => {
     const { atStart, set } = advice(['maxmemory 100']);
     const question =
       'WARNING: You specified a maxmemory value that is less than 1MB (current value is 100 bytes). ' +
@@ -52,7 +55,7 @@ describe('An administrator', () => {
     expect(set('maxmemory', '100')).toEqual([question]);
   });
 
-  it('hears when a new limit is below what is used', () => {
+  it('warns when a new maxmemory is below the current usage', () => {
     const { set } = advice([], { usedBytes: 3e9 });
     expect(set('maxmemory', '2000m')).toEqual([
       expect.stringMatching(
@@ -61,7 +64,7 @@ describe('An administrator', () => {
     ]);
   });
 
-  it('hears when the system would end the server before maxmemory does anything', () => {
+  it('warns when the OOM killer would strike before maxmemory is reached', () => {
     expect(advice(['maxmemory 2gb'], { usableBytes: GB }).atStart).toEqual([
       "WARNING: maxmemory is 2.00G, but this container may use only 1.00G of the machine's 16.00G: " +
         'the system would end the server before anything is evicted. Set maxmemory to 768mb or less.',
@@ -73,7 +76,7 @@ describe('An administrator', () => {
     expect(advice(['maxmemory 512mb'], { usableBytes: GB }).atStart).toEqual([]);
   });
 
-  it('hears that an ACL file decides, not requirepass', () => {
+  it('warns that requirepass has no effect with an ACL file', () => {
     const lines = ['aclfile users.acl', 'requirepass secret'];
     expect(advice(lines).atStart).toEqual([
       "WARNING: requirepass is without effect: the users are those of 'users.acl'. They let everybody " +
@@ -85,7 +88,7 @@ describe('An administrator', () => {
     expect(set('requirepass', 'other')[0]).toContain('ACL SAVE');
   });
 
-  it('hears in one line what is set and has no effect', () => {
+  it('lists the directives that are set but have no effect, in one line', () => {
     const { atStart, set } = advice(['io-threads-do-reads yes', 'disable-thp no', 'timeout 5']);
     expect(atStart).toEqual([
       'WARNING: without effect in this version of respd: io-threads-do-reads, disable-thp',
@@ -96,7 +99,7 @@ describe('An administrator', () => {
     expect(set('timeout', '6')).toEqual([]);
   });
 
-  it('hears who may come in without a password', () => {
+  it('warns when other machines can reach a server without a password', () => {
     const open = /whoever reaches this machine may read and change all data/;
     expect(advice(['protected-mode no']).atStart).toEqual([expect.stringMatching(open)]);
     expect(advice(['bind 0.0.0.0']).atStart[0]).toMatch(/refuses all who come .* to 0\.0\.0\.0\./);

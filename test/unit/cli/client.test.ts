@@ -7,7 +7,7 @@ import { jsonReply, readableReply } from '../../../src/resp/reply-text.js';
 import { Link } from '../../../src/server/network/link.js';
 import { streamPair } from '../../../src/server/stream-pair.js';
 
-/** All replies in these bytes, which come in pieces of this size. */
+/** Parses all replies in these bytes, which arrive in chunks of `size`. */
 async function read(bytes: Buffer, size: number) {
   const [near, far] = streamPair();
   const link = new Link(near);
@@ -34,7 +34,7 @@ const REPLIES = [
 ];
 const wire = (text: string) => Buffer.from(`${text} `.replaceAll(' ', '\r\n'));
 
-test.each(REPLIES)('shows %j, however it is cut', async (text, readable, json) => {
+test.each(REPLIES)('formats %j, however it is chunked', async (text, readable, json) => {
   for (const size of [1, 2, 3, 5, 100]) {
     const replies = await read(wire(text), size);
     expect(replies.map((reply) => [readableReply(reply), jsonReply(reply)])).toEqual([
@@ -43,7 +43,7 @@ test.each(REPLIES)('shows %j, however it is cut', async (text, readable, json) =
   }
 });
 
-test('damaged replies end the connection at worst', async () => {
+test('corrupt replies at worst close the connection', async () => {
   const whole = wire(REPLIES.map(([text]) => text).join(' '));
   const damage = fc.array(fc.tuple(fc.nat(whole.length - 1), fc.constantFrom(...whole)), {
     maxLength: 4,
@@ -70,7 +70,7 @@ test.each([
   ['hset h f', 'value [field value ...]'],
   ['config get', 'parameter [parameter ...]'],
   ['nonsense', ''],
-])('hints behind %j: %j', (line, wanted) => {
+])('the argument hint after %j is %j', (line, wanted) => {
   expect(hint(line)).toBe(wanted);
 });
 
@@ -82,7 +82,7 @@ test('completes commands, subcommands and options', () => {
   ]);
 });
 
-test('takes a URL apart, and leaves the command alone', () => {
+test('parses a URL, and leaves the command untouched', () => {
   expect(
     parseClientOptions(['-u', 'rediss://ann:p%40@[::1]:7/3', 'LRANGE', 'a', '-2', '-1']),
   ).toMatchObject({

@@ -1,4 +1,4 @@
-/** What of the errors that nobody has caught is the system's, and no reason to end the server. */
+/** Which uncaught errors count as system errors, which are no reason to stop the server. */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -14,7 +14,7 @@ const thrownBy = (run: () => unknown) => {
   throw new Error('it did not fail');
 };
 
-it('an error of a system call, or of Node.js alone, is the system’s', async () => {
+it('an error from a system call, or with only Node.js frames, is a system error', async () => {
   expect(isOfSystem(thrownBy(() => readFileSync('/no/such/file')))).toBe(true);
   const [error] = await once(createServer().listen('/no/such/folder/s'), 'error').catch((e) => [e]);
   expect(isOfSystem(error)).toBe(true);
@@ -24,7 +24,7 @@ it('an error of a system call, or of Node.js alone, is the system’s', async ()
   expect(isOfSystem(inside)).toBe(true);
 });
 
-it('an error from the midst of the server is not', () => {
+it("an error from the server's own code is not a system error", () => {
   expect(isOfSystem(thrownBy(() => (undefined as unknown as string).length))).toBe(false);
   expect(isOfSystem('text')).toBe(false);
 });

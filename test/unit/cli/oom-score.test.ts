@@ -37,7 +37,7 @@ describe('oom-score-adj', () => {
     expect(readFileSync(path, 'utf8')).toBe('22\n');
   });
 
-  it('adds to the present score, is it, or puts the old one back', async () => {
+  it('adds to the original score, sets an absolute one, or restores the original', async () => {
     const { config } = started();
     await config.set(
       [
@@ -55,7 +55,7 @@ describe('oom-score-adj', () => {
     expect(score()).toBe(22);
   });
 
-  it('has a value of its own for replicas', async () => {
+  it('uses a separate value for replicas', async () => {
     const { config, oom } = started();
     await config.set(
       [
@@ -72,7 +72,7 @@ describe('oom-score-adj', () => {
     expect(score()).toBe(32);
   });
 
-  it('stays within what the kernel takes', async () => {
+  it("is clamped to the kernel's range", async () => {
     const { config } = started();
     await config.set(
       [
@@ -84,7 +84,7 @@ describe('oom-score-adj', () => {
     expect(score()).toBe(1000);
   });
 
-  it('says so when the score can not be set, and keeps the old configuration', async () => {
+  it('fails CONFIG SET and keeps the old value if the score cannot be written', async () => {
     const { config, warnings } = started();
     rmSync(path);
     const { error } = await config.set([['oom-score-adj', 'yes']], ORIGIN);

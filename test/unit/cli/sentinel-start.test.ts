@@ -4,7 +4,7 @@ import { dropServerDirectives } from '../../../src/cli/sentinel-start.js';
 import { Config } from '../../../src/server/config/config.js';
 import { nodeFiles } from '../../../src/server/config/node-files.js';
 
-test('a Sentinel has neither data nor threads, and says so where they are asked for', () => {
+test('a Sentinel ignores appendonly and io-threads, with a warning', () => {
   const config = new Config({ workingDirectory: tmpdir(), directories: nodeFiles() });
   config.initialize('appendonly', true);
   config.initialize('io-threads', 4);

@@ -42,7 +42,7 @@ describe('the command line', () => {
     expect(parse('--port', '1').configFile).toBeUndefined();
   });
 
-  it('reads standard input for a dash at its beginning or end, and only there', () => {
+  it('reads standard input only for a dash as the first or last argument', () => {
     expect(parse('-').readsStdin).toBe(true);
     expect(parse('-', '--port', '1')).toMatchObject({ readsStdin: true, optionsText: 'port "1" ' });
     expect(parse('a.conf', '--port', '1', '-').readsStdin).toBe(true);
@@ -74,7 +74,7 @@ describe('the command line', () => {
     expect(shown(name, ...args)).toBe(expected);
   });
 
-  it('makes a sentinel of the server by an option or by its name', () => {
+  it('selects Sentinel mode by --sentinel or by the program name', () => {
     expect(parse('s.conf', '--sentinel').isSentinel).toBe(true);
     expect(parse('s.conf').isSentinel).toBe(false);
     const named = { ...CONTEXT, programName: '/usr/bin/redis-sentinel' };
@@ -89,7 +89,7 @@ describe('the command line', () => {
     [['--check-system'], { mode: 'say', status: 0 }],
     [['--test-memory'], { mode: 'say', status: 1 }],
     [['--test-memory', '100'], { mode: 'say', status: 1 }],
-  ])('may ask for something else than to run: %j', (args, expected) => {
+  ])('may select another mode than running the server: %j', (args, expected) => {
     expect(parseCommandLine(args, CONTEXT)).toMatchObject(expected);
   });
 
@@ -140,7 +140,7 @@ describe('the command line', () => {
       "Error in user declaration 'default': Duplicate user found. " +
         'A user can only be defined once in config files',
     ],
-  ])('is refused in the words of Redis: %j', (args, text, reason) => {
+  ])("is rejected with Redis's error message: %j", (args, text, reason) => {
     expect(fatal(...args)).toMatch(/^respd: an option of the command line is wrong.\n/);
     expect(
       fatal(...args)
@@ -149,7 +149,7 @@ describe('the command line', () => {
     ).toEqual([`>>> ${text}`, reason]);
   });
 
-  it('never throws anything else, whatever it is given', () => {
+  it('never causes an error other than ConfigError', () => {
     const words = [
       '--',
       '-',

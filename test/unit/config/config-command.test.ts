@@ -10,9 +10,9 @@ import { makeConfig } from './memory-files.js';
 
 interface Session {
   readonly log: string[];
-  /** Runs CONFIG with these words; what is written, or the error that is thrown. */
+  /** Runs CONFIG with these arguments, and returns the reply or the thrown error. */
   run(...words: string[]): string;
-  /** What was written after the command had returned. */
+  /** The reply that is written once the client is unblocked. */
   later(): Promise<string>;
 }
 
@@ -65,7 +65,7 @@ describe('CONFIG', () => {
     expect(session.run('get', 'nothing')).toBe('*0\r\n');
   });
 
-  it('SET answers at once, or in the error words of Redis', () => {
+  it("SET replies OK, or with Redis's error message", () => {
     const session = makeSession(makeConfig());
     expect(session.run('set', 'hz', '20', 'timeout', '5')).toBe('+OK\r\n');
     expect(session.run('set', 'hz', '20', 'timeout')).toBe('-ERR syntax error\r\n');
@@ -74,7 +74,7 @@ describe('CONFIG', () => {
     );
   });
 
-  it('SET blocks the client while a change takes its time', async () => {
+  it('SET blocks the client while an asynchronous change is applied', async () => {
     const config = makeConfig();
     config.onChange(['port'], async () => undefined);
     const session = makeSession(config);
@@ -89,7 +89,7 @@ describe('CONFIG', () => {
     expect(session.log).toEqual(['stats reset', 'commands reset']);
   });
 
-  it('REWRITE needs a config file, and logs what became of it', () => {
+  it('REWRITE needs a config file, and logs the outcome', () => {
     const config = makeConfig();
     const session = makeSession(config);
     expect(session.run('rewrite')).toBe('-ERR The server is running without a config file\r\n');

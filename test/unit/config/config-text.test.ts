@@ -7,13 +7,13 @@ import {
   toLatin1,
 } from '../../../src/server/config/config-text.js';
 
-describe('the text of a value', () => {
-  it('is its UTF-8', () => {
+describe('a config value as a string', () => {
+  it('is decoded from and encoded to UTF-8', () => {
     expect(textFromBytes(Buffer.from('grün €'))).toBe('grün €');
     expect(Buffer.from(bytesFromText('grün €')).toString()).toBe('grün €');
   });
 
-  it('gives back any bytes it was made of', () => {
+  it('round-trips arbitrary bytes', () => {
     const piece = fc.oneof(
       fc.uint8Array({ maxLength: 4 }),
       fc.string({ unit: 'binary' }).map((text) => new Uint8Array(Buffer.from(text))),

@@ -22,7 +22,7 @@ const failed = (name: string, reason: string): string =>
   `ERR CONFIG SET failed (possibly related to argument '${name}') - ${reason}`;
 
 describe('CONFIG GET', () => {
-  it('answers each name once, however many patterns match it', () => {
+  it('returns each name once, however many patterns match it', () => {
     const names = makeConfig()
       .get(['maxmemory*', 'maxmemory', 'MAXMEMORY-P*'])
       .map(([n]) => n);
@@ -35,11 +35,11 @@ describe('CONFIG GET', () => {
     ]);
   });
 
-  it('gives a name without pattern characters back as it was written', () => {
+  it('returns a name without glob characters as the client spelled it', () => {
     expect(makeConfig().get(['MaxMemory', 'maxmemory'])).toEqual([['MaxMemory', '0']]);
   });
 
-  it('answers nothing for a name that is none', () => {
+  it('returns nothing for an unknown name', () => {
     expect(makeConfig().get(['bla', 'toString', 'bla*'])).toEqual([]);
   });
 
@@ -50,7 +50,7 @@ describe('CONFIG GET', () => {
     ]);
   });
 
-  it('never shows a spelling that is only understood, unless asked for it', () => {
+  it('shows an alternative spelling only when it is asked for by exact name', () => {
     const config = makeConfig();
     expect(config.get(['active-defrag-e*'])).toEqual([]);
     expect(config.get(['active-defrag-enabled'])).toEqual([['active-defrag-enabled', 'no']]);
@@ -76,7 +76,7 @@ describe('CONFIG SET', () => {
     expect(config.values.hz).toBe(20);
   });
 
-  it('says which values are not what they were', () => {
+  it('reports which values changed', () => {
     expect(setNow(makeConfig(), 'timeout', '0', 'hz', '11').changed).toEqual(['hz']);
   });
 
@@ -114,7 +114,7 @@ describe('CONFIG SET', () => {
     expect(setNow(config, 'dir', 'missing').error).toBe(failed('dir', 'No such file or directory'));
   });
 
-  it('keeps bytes that are no UTF-8', () => {
+  it('keeps bytes that are not valid UTF-8', () => {
     const config = makeConfig();
     const secret = '\xff\x00\xc3\xa4';
     config.setLatin1([['masterauth', secret]], LOCAL);
@@ -125,7 +125,7 @@ describe('CONFIG SET', () => {
   });
 });
 
-describe('hooks', () => {
+describe('config change hooks', () => {
   it('run once for several directives that changed together, with the values before and after', () => {
     const config = makeConfig();
     const seen: unknown[] = [];
@@ -148,7 +148,7 @@ describe('hooks', () => {
     expect(calls).toBe(1);
   });
 
-  it('do not run at startup, nor after they were taken away', () => {
+  it('do not run at startup, nor after they are removed', () => {
     const config = makeConfig();
     let calls = 0;
     const remove = config.onChange(['timeout'], () => void calls++);
@@ -158,7 +158,7 @@ describe('hooks', () => {
     expect(calls).toBe(0);
   });
 
-  it('that fail bring all old values back and run again, and the error is blamed on a directive', () => {
+  it('that fail roll back all values and run again, and the error names a directive', () => {
     const warnings: string[] = [];
     const config = makeConfig(warnings);
     const ports: number[] = [];
@@ -180,7 +180,7 @@ describe('hooks', () => {
     ]);
   });
 
-  it('that throw have failed too, and one that cannot go back is logged', () => {
+  it('that throw count as failed, and a failed rollback is logged', () => {
     const warnings: string[] = [];
     const config = makeConfig(warnings);
     config.onChange(['hz'], () => {
@@ -210,7 +210,7 @@ describe('hooks', () => {
     expect(config.set([['timeout', '4']], LOCAL)).not.toBeInstanceOf(Promise);
   });
 
-  it('that fail later roll back later', async () => {
+  it('that fail asynchronously are rolled back too', async () => {
     const config = makeConfig();
     config.onChange(['bind'], async ({ bind }) =>
       bind[0] === '9.9.9.9' ? 'Failed to bind to specified addresses.' : undefined,
@@ -222,7 +222,7 @@ describe('hooks', () => {
 });
 
 describe('initialize', () => {
-  it('takes natural values', () => {
+  it('accepts JavaScript values', () => {
     const config = makeConfig();
     config.initialize('maxmemory', '100mb');
     config.initialize('repl-backlog-size', 2 ** 21);
@@ -254,7 +254,7 @@ describe('initialize', () => {
     expect(values['latency-tracking-info-percentiles']).toEqual([99.95]);
   });
 
-  it('takes the empty forms', () => {
+  it('accepts empty values', () => {
     const config = makeConfig();
     config.initialize('save', '');
     config.initialize('bind', []);

@@ -14,7 +14,7 @@ import { HIDDEN, IMMUTABLE, PROTECTED, SHOWN } from './facts-7.2.6.js';
 import { HOME, makeConfig } from './memory-files.js';
 
 const SOURCE = fileURLToPath(new URL('../../../src', import.meta.url));
-/** Directives that Redis does not have, with what each is there for. */
+/** Directives that Redis 7.2 does not have, each with its reason. */
 const OUR_OWN: Readonly<Record<string, string>> = {
   'http-port': 'metrics and a page to look at are beside Redis 7.2',
   'http-bind': 'where that port is',
@@ -148,19 +148,19 @@ describe('the directives', () => {
     expect(unread.filter(([, { inert }]) => !inert).map(([name]) => name)).toEqual([]);
   });
 
-  it('stand in one chapter each', () => {
+  it('belong to exactly one group each', () => {
     const grouped = DIRECTIVE_GROUPS.flatMap(({ directives }) => Object.keys(directives));
     expect(grouped).toEqual(Object.keys(DIRECTIVES));
     expect(new Set(grouped).size).toBe(grouped.length);
   });
 
-  it.each(all)('%s says what it is for in a sentence', (_name, directive) => {
+  it.each(all)('%s has a description that is a sentence', (_name, directive) => {
     expect(directive.about).toMatch(/^[A-Z"].*\.$/s);
     expect(directive.note ?? 'A note.').toMatch(/^[A-Za-z].*\.$/s);
   });
 
   it.each(all)(
-    "%s takes the text of its own default, and rewrites it to a line that isn't needed",
+    '%s accepts its own default, which CONFIG REWRITE omits unless Redis always writes it',
     (name, directive) => {
       const config = makeConfig();
       const before = config.textOf(name as keyof typeof DIRECTIVES);
@@ -174,7 +174,7 @@ describe('the directives', () => {
     },
   );
 
-  it('are found by name, alias and old spelling in any case of letters', () => {
+  it('are found by name, alias and old spelling, ignoring case', () => {
     expect(findDirective('MaxMemory')?.primary).toBe('maxmemory');
     expect(findDirective('slave-priority')?.primary).toBe('replica-priority');
     expect(findDirective('active-defrag-enabled')?.primary).toBe('activedefrag');

@@ -1,4 +1,4 @@
-/** Lines that are not quite as Redis wants them: read as they are meant, or refused with the cause. */
+/** Slightly malformed config lines: they are either read as intended, or rejected with a hint. */
 import { describe, expect, it } from 'vitest';
 import { ConfigError, fatalConfigText } from '../../../src/server/config/config-error.js';
 import { loadConfig } from '../../../src/server/config/file.js';
@@ -28,7 +28,7 @@ const hintOf = (line: string) => errorOf(() => load(line)).hint;
 const hintOfOptions = (optionsText: string) =>
   errorOf(() => loadConfig(makeConfig(), new MemoryFiles(), { optionsText })).hint;
 
-describe('A "#" behind a value', () => {
+describe('A "#" after a value', () => {
   it.each([
     'requirepass my #1secret',
     'requirepass secret # a comment',
@@ -49,7 +49,7 @@ describe('A "#" behind a value', () => {
     );
   });
 
-  it('is never cut off a user line', () => {
+  it('is never stripped from a user line', () => {
     const rules = { checkUser: (words: readonly string[]) => wrongDigest(words) };
     const files = new MemoryFiles({ [FILE]: 'user alice on >pw ~* # all keys\n' });
     const error = errorOf(() => loadConfig(makeConfig(), files, { configFile: FILE }, rules));
@@ -57,7 +57,7 @@ describe('A "#" behind a value', () => {
     expect(error.hint).toBe('A comment stands in a line of its own.');
   });
 
-  it('begins a comment behind a directive that can have none in its value', () => {
+  it("begins a comment if the directive's value cannot contain one", () => {
     const { values } = load('port 7000 #local\nmaxmemory 1gb # of 4\nlogfile a.log # ours\n');
     expect([values.port, values.maxmemory, values.logfile]).toEqual([7000, 1024 ** 3, 'a.log']);
   });
@@ -67,14 +67,14 @@ function wrongDigest(words: readonly string[]) {
   return words.includes('#') ? { rule: '#', reason: 'bad digest' } : undefined;
 }
 
-describe('A blank that only looks like one', () => {
-  it('parts a name from its value, and stands before and behind', () => {
+describe('A non-breaking space', () => {
+  it('counts as whitespace around a name and its value', () => {
     const text = `${NBSP}port${NBSP}7000${NBSP}\nrequirepass${NBSP}"a${NBSP}b"\n${NBSP}# x\n`;
     const { values } = load(text);
     expect([values.port, values.requirepass]).toEqual([7000, `a${NBSP}b`]);
   });
 
-  it('is kept in a value that may be any text, and the log says so', () => {
+  it('is kept inside a free-form value, with a warning', () => {
     const { values, warnings } = load(`\nrequirepass my${NBSP}secret\nport 1\n`);
     expect(values.requirepass).toBe(`my${NBSP}secret`);
     expect(warnings).toEqual([
@@ -83,7 +83,7 @@ describe('A blank that only looks like one', () => {
     ]);
   });
 
-  it('is no reason for CONFIG REWRITE to give a line up', () => {
+  it('does not make CONFIG REWRITE discard the line', () => {
     const text = `port${NBSP}7000 # ours\n`;
     const { config } = load(text);
     config.set([['port', '7001']], { isLocal: true });
@@ -91,7 +91,7 @@ describe('A blank that only looks like one', () => {
   });
 });
 
-describe('A file of another system', () => {
+describe('A config file from another platform', () => {
   const meant = 'port 7000\nrequirepass secret\n';
   it.each([
     ['a byte order mark', Buffer.from(`\ufeff${meant}`)],
@@ -107,7 +107,7 @@ describe('A file of another system', () => {
   });
 });
 
-describe('A line that is refused', () => {
+describe('A rejected config line', () => {
   it.each([
     ['maxmemory 1 gb', 'maxmemory 1gb'],
     ['maxmemory 1.5gb', 'maxmemory 1536mb'],
@@ -134,28 +134,28 @@ describe('A line that is refused', () => {
     ['bind 127.0.0.1:6380', 'bind 127.0.0.1'],
     ['bind 127.0.0.1,[::1]:6380', 'bind 127.0.0.1 ::1'],
     ['replicaof 10.0.0.1:6379', 'replicaof 10.0.0.1 6379'],
-  ])('says what to write: %s', (line, right) => {
+  ])('gets a hint with the correct form: %s', (line, right) => {
     expect(hintOf(line)).toMatch(new RegExp(`(?:^|\\. )Write: ${right.replace('"', '\\"')}$`));
     load(right);
   });
 
-  it('of which nothing better is known says what Redis does', () => {
+  it('gets no hint if no correction is known', () => {
     for (const line of ['blablub 3', 'port abc', 'save 900']) expect(hintOf(line)).toBeUndefined();
   });
 
-  it('names a share of the memory as an amount', () => {
+  it('with a percentage for maxmemory gets a hint with an absolute size', () => {
     expect(hintOf('maxmemory 50%')).toMatch(
       /not a share of the memory\. Write: maxmemory \d+[mg]b$/,
     );
   });
 
-  it('names characters and quotes that nobody sees to be wrong', () => {
+  it('gets a hint about typographic quotes, control characters and unbalanced quotes', () => {
     expect(hintOf('save \u201c\u201d')).toContain('a typographic quote (U+201C) in it');
     expect(hintOf('port \u001b[31m7000')).toContain('a control character (U+001B) in it');
     expect(hintOf("requirepass it's")).toContain('between quotes of the other kind');
   });
 
-  it('of the command line is told as an option', () => {
+  it('from the command line gets its hint in option syntax', () => {
     expect(hintOfOptions('prot 6380 ')).toMatch(/Write: --port 6380$/);
     expect(hintOfOptions('tls yes ')).toMatch(/Write: --tls$/);
     expect(hintOfOptions('port=6380 ')).toMatch(/Write: --port 6380$/);
@@ -172,7 +172,7 @@ describe('A line that is refused', () => {
     );
   });
 
-  it('may be an option that was taken for a file', () => {
+  it('may be an option that was mistaken for a config file', () => {
     const hintOfFile = (configFile: string) =>
       errorOf(() => loadConfig(makeConfig(), new MemoryFiles(), { configFile })).hint;
     expect(hintOfFile('/home/port')).toBe('An option begins with two dashes. Write: --port');
@@ -181,7 +181,7 @@ describe('A line that is refused', () => {
     expect(hintOfFile('/home/redis.conf')).toBeUndefined();
   });
 
-  it('has the hint behind the lines that tools look for', () => {
+  it('has its hint after the standard error lines that tools parse', () => {
     const text = fatalConfigText(
       errorOf(() => load('appendonly on\n')),
       '7.2.6',
@@ -197,7 +197,7 @@ describe('A line that is refused', () => {
   });
 });
 
-it('A directive of Valkey is taken, and stays in the file; what it asks for is noted', () => {
+it('A Valkey directive is accepted and kept by CONFIG REWRITE, with a warning if it asks for a missing feature', () => {
   const { warnings } = load('dual-channel-replication-enabled no\nprefetch-batch-max-size 64\n');
   expect(warnings).toEqual([
     "WARNING: 'prefetch-batch-max-size' is of another server: without effect here.",

@@ -203,7 +203,7 @@ export const SHOWN: Readonly<Record<string, string>> = {
   'zset-max-ziplist-value': '64',
 };
 
-/** What is only shown to who asks for its exact name. */
+/** Hidden directives, which CONFIG GET shows only for their exact name. */
 export const HIDDEN: Readonly<Record<string, string>> = {
   'aof-disable-auto-gc': 'no',
   'cluster-ping-interval': '0',
@@ -254,7 +254,7 @@ export const IMMUTABLE: readonly string[] = [
 /** What CONFIG SET calls protected. */
 export const PROTECTED: readonly string[] = ['dbfilename', 'dir'];
 
-/** CONFIG SETs, and the error, or the text that CONFIG GET shows of the first name afterwards. */
+/** CONFIG SET arguments, with the error, or with what CONFIG GET then shows for the first name. */
 export const SETS: readonly {
   readonly set: readonly string[];
   readonly error?: string;

@@ -53,7 +53,7 @@ describe('a config file', () => {
     expect(shown(loaded, 'requirepass')).toBe('A"b');
   });
 
-  it('lets the last of several lines win, by whatever name it calls the directive', () => {
+  it('lets the last of several lines win, even under an alias', () => {
     const loaded = load('hash-max-listpack-entries 20\nhash-max-ziplist-entries 21\n');
     expect(shown(loaded, 'hash-max-listpack-entries')).toBe('21');
   });
@@ -74,7 +74,7 @@ describe('a config file', () => {
     expect(shown(load('save 900 1\n', {}, { optionsText: 'save ""' }), 'save')).toBe('');
   });
 
-  it('changes only the classes of clients that a buffer limit names', () => {
+  it('changes only the client classes that client-output-buffer-limit names', () => {
     const loaded = load(
       'client-output-buffer-limit normal 1 2 3\nclient-output-buffer-limit "pubsub 4 5 6"\n',
     );
@@ -93,15 +93,15 @@ describe('a config file', () => {
     expect(load("bind ''\n").config.values.bind).toEqual([]);
   });
 
-  it('still takes three directives that mean nothing any more', () => {
+  it('still accepts three obsolete directives', () => {
     load('list-max-ziplist-entries 5\nlist-max-ziplist-value 5\nlua-replicate-commands yes\n');
   });
 
-  it('knows active-defrag-enabled as another word for activedefrag', () => {
+  it('accepts active-defrag-enabled as an alias of activedefrag', () => {
     expect(load('active-defrag-enabled yes\n').config.values.activedefrag).toBe(true);
   });
 
-  it('may hold comments behind complete directives', () => {
+  it('may have a comment after a complete directive', () => {
     const loaded = load(
       [
         'port 7000 # the port',
@@ -136,7 +136,7 @@ describe('a config file', () => {
     expect([hz, timeout, port]).toEqual([20, 2, 3]);
   });
 
-  it('makes one database of many in cluster mode, and says so', () => {
+  it('reduces databases to 1 in cluster mode, with a warning', () => {
     const { config, extras } = load('cluster-enabled yes\n');
     expect(config.values.databases).toBe(1);
     expect(extras.warnings).toEqual([
@@ -146,14 +146,14 @@ describe('a config file', () => {
 });
 
 describe('include', () => {
-  it('reads another file at its place, relative to dir as it is by then', () => {
+  it('reads another file in place, relative to the current dir', () => {
     const files = { [`${HOME}/a.conf`]: 'hz 11\n', [`${HOME}/d/a.conf`]: 'hz 12\n' };
     expect(load('hz 5\ninclude a.conf\n', files).config.values.hz).toBe(11);
     expect(load('dir d\ninclude a.conf\n', files).config.values.hz).toBe(12);
     expect(load('include a.conf\nhz 5\n', files).config.values.hz).toBe(5);
   });
 
-  it('reads all files that match a pattern in order, and none is fine too', () => {
+  it('reads all files that match a pattern in order, and accepts no match', () => {
     const files = {
       '/d/2.conf': 'timeout 2\n',
       '/d/1.conf': 'timeout 1\nhz 11\n',
@@ -172,19 +172,19 @@ describe('include', () => {
     );
   });
 
-  it('names the inner file and line of an error, and goes on counting after it', () => {
+  it('reports an error with the included file and line, and keeps counting lines after it', () => {
     const inner = errorOf(() => load('port 1\ninclude /a.conf\n', { '/a.conf': '\nbla\n' }));
     expect([inner.file, inner.line]).toEqual(['/a.conf', 2]);
     const outer = errorOf(() => load('include /a.conf\nbla\n', { '/a.conf': '\n\n\n' }));
     expect([outer.file, outer.line]).toEqual([FILE, 2]);
   });
 
-  it('ends when a file includes itself', () => {
+  it('fails when a file includes itself', () => {
     expect(errorOf(() => load(`include ${FILE}\n`)).code).toBe('TOO_MANY_INCLUDES');
   });
 });
 
-describe('lines that are no directives', () => {
+describe('special config lines (rename-command, user, sentinel, loadmodule)', () => {
   const rules: FileRules = {
     commandExists: (name) => ['get', 'set', 'flushdb'].includes(name.toLowerCase()),
     checkUser: (words) =>
@@ -231,17 +231,17 @@ describe('lines that are no directives', () => {
     expect(errorOf(() => withRules(text)).reason).toBe(reason);
   });
 
-  it('may rename a command to a name that another one gave up', () => {
+  it('may rename a command to a name that an earlier rename freed', () => {
     withRules('rename-command get a\nrename-command set get\nrename-command a b\n');
   });
 
-  it('are not taken for a sentinel when the server is none', () => {
+  it('for Sentinel are rejected outside Sentinel mode', () => {
     expect(errorOf(() => load('sentinel monitor a b 1 2\n')).reason).toBe(
       'sentinel directive while not in sentinel mode',
     );
   });
 
-  it('that load or configure a module that is built in are taken, with a warning', () => {
+  it('that load or configure a built-in module are accepted with a warning', () => {
     const names = ['rejson', 'redisearch', 'redisbloom', 'redistimeseries', 'libvalkey_bloom'];
     const lines = names.map((name) => `loadmodule /modules/${name}.so\n`).join('');
     expect(load(`${lines}lookahead 16\nsearch-workers 4\n`).extras.warnings).toEqual([
@@ -258,7 +258,7 @@ describe('lines that are no directives', () => {
 });
 
 describe('an error in a config file', () => {
-  it('is told in the lines that tools look for, and names the file', () => {
+  it("is reported in Redis's format, with the file name", () => {
     const error = errorOf(() => load('port 1\n\n  bla "x  y" z \n'));
     expect(error).toMatchObject({
       code: 'UNKNOWN_DIRECTIVE',
@@ -280,7 +280,7 @@ describe('an error in a config file', () => {
     );
   });
 
-  it('of the command line has a line number behind those of the file', () => {
+  it('from the command line has a line number after those of the file', () => {
     const lineOf = (text: string): number | undefined =>
       errorOf(() => load(text, {}, { optionsText: 'hz "1" \nbla "1" ' })).line;
     expect(lineOf('port 1\n')).toBe(4);
@@ -318,11 +318,11 @@ describe('an error in a config file', () => {
     ['lua-replicate-commands yes no', 'Bad directive or wrong number of arguments'],
     ['bla # comment', 'Bad directive or wrong number of arguments'],
     ['port abc # comment', 'wrong number of arguments'],
-  ])('has the words of Redis: %s', (text, reason) => {
+  ])("has Redis's error message: %s", (text, reason) => {
     expect(errorOf(() => load(`${text}\n`)).reason).toBe(reason);
   });
 
-  it('may concern the whole', () => {
+  it('may concern the configuration as a whole, not one line', () => {
     const conflict = errorOf(() => load('cluster-enabled yes\nreplicaof a 1\n'));
     expect(conflict.reason).toBe('replicaof directive not allowed in cluster mode');
     const log = errorOf(() => load('logfile forbidden.log\n'));
@@ -360,11 +360,11 @@ describe('a rewritten file', () => {
     ['without a rewrite', 'user ann on\n', 'user ann on\n', undefined],
     ['within the main file', `${SIGNED}user ann on\nuser ann on\n`, '', undefined],
     ['in an include and an option', SIGNED, 'user ann on\n', 'user ann on'],
-  ])('is no excuse for a duplicate user %s', (_, main, included, options) => {
+  ])('still may not have a duplicate user %s', (_, main, included, options) => {
     expect(errorOf(() => usersOf(main, included, options)).reason).toContain('Duplicate user');
   });
 
-  it('has a relative --dir in it already', () => {
+  it('does not have a relative --dir applied a second time', () => {
     const files = new MemoryFiles({ [FILE]: `${SIGNED}dir /srv/data\n` });
     files.resolveDirectory = (_, path) => (path === '/srv/data' ? path : new Refusal('not there'));
     const dirAfter = (optionsText: string) => {

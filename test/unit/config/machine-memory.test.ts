@@ -5,13 +5,13 @@ const GB = 1024 ** 3;
 const SECOND = '/sys/fs/cgroup';
 const FIRST = '/sys/fs/cgroup/memory';
 
-/** What may be used of 16 GB, with these files. */
+/** The usable memory, in GB, of a 16 GB machine with these files. */
 function usable(files: Readonly<Record<string, string>>): number {
   return machineMemory((path) => files[path] ?? '', 16 * GB).usableBytes / GB;
 }
 
-describe('The memory that a process may have', () => {
-  it('is all there is, where nothing limits it', () => {
+describe('The usable memory of a process', () => {
+  it("is the machine's total if no cgroup limits it", () => {
     expect(usable({})).toBe(16);
     expect(usable({ '/proc/self/cgroup': '0::/\n', [`${SECOND}/memory.max`]: 'max\n' })).toBe(16);
     const unlimited = '9223372036854771712\n';
@@ -23,7 +23,7 @@ describe('The memory that a process may have', () => {
     ).toBe(16);
   });
 
-  it('is the least of what its control group and those above it may have', () => {
+  it("is the lowest limit of its cgroup and that cgroup's ancestors", () => {
     const files = {
       '/proc/self/cgroup': '0::/system.slice/respd.service\n',
       [`${SECOND}/system.slice/memory.max`]: `${2 * GB}\n`,
@@ -32,7 +32,7 @@ describe('The memory that a process may have', () => {
     expect(usable(files)).toBe(2);
   });
 
-  it('is found in a container, which sees its own group at the top', () => {
+  it('is found in a container, which sees its own cgroup as the root', () => {
     const limit = `${GB / 2}\n`;
     expect(usable({ '/proc/self/cgroup': '0::/\n', [`${SECOND}/memory.max`]: limit })).toBe(0.5);
     const first = {

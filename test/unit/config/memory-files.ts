@@ -1,4 +1,4 @@
-/** `ConfigFiles` in memory: a test says which files there are. */
+/** An in-memory `ConfigFiles`, holding the files that a test provides. */
 import { posix } from 'node:path';
 import { Config } from '../../../src/server/config/config.js';
 import { Refusal } from '../../../src/server/config/directive.js';

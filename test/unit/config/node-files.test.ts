@@ -21,7 +21,7 @@ beforeEach(() => {
 afterEach(() => rmSync(home, { recursive: true, force: true }));
 
 describe('files on disk', () => {
-  it('are replaced whole, keep their mode, and leave nothing beside them', () => {
+  it('are replaced whole, keep their mode, and leave no temporary file', () => {
     const path = join(home, 'redis.conf');
     writeFileSync(path, 'old', { mode: 0o600 });
     expect(nodeFiles().replace(path, Buffer.from('new'))).toBeUndefined();
@@ -30,7 +30,7 @@ describe('files on disk', () => {
     if (process.platform !== 'win32') expect(statSync(path).mode & 0o777).toBe(0o600);
   });
 
-  it('fail with the words of the system', () => {
+  it("fail with the system's error message", () => {
     const files = nodeFiles();
     const missing = join(home, 'missing', 'x');
     const failure = new FileFailure('ENOENT', 'No such file or directory');
@@ -41,7 +41,7 @@ describe('files on disk', () => {
     expect(files.list(missing)).toMatchObject({ code: 'ENOENT' });
   });
 
-  it('lie in directories that are resolved against another one', () => {
+  it('have their directory resolved against a base directory', () => {
     const files = nodeFiles();
     mkdirSync(join(home, 'sub'));
     writeFileSync(join(home, 'file'), '');
