@@ -9,7 +9,7 @@ import type { BigArray } from '../../../src/datastructs/memory/release.js';
 
 const hasher = new SipHasher(1, 2);
 
-/** Values of a Dict as strings, beside a Map that says what they should be. */
+/** A Dict with string values, beside a Map with its expected contents. */
 class Model {
   readonly arena = new Arena({ debug: true });
   readonly dict = new Dict(this.arena);
@@ -41,7 +41,7 @@ class Model {
     this.expected.set(key, { value, meta });
   }
 
-  /** Changes a value's length as APPEND and SETRANGE do: what was there stays. */
+  /** Changes a value's length as APPEND and SETRANGE do, keeping the existing bytes. */
   resize(key: string, length: number): void {
     const was = this.expected.get(key);
     const e = this.find(key);
@@ -109,7 +109,7 @@ const lengths = fc.oneof(
   { weight: 3, arbitrary: fc.constantFrom(0, 63, 64, 65, 126, 127, 128, 129, 255, 256) },
   { weight: 2, arbitrary: fc.constantFrom(16_380, 16_383, 16_384, 16_390, 32_760, 32_770, 70_000) },
 );
-/** Few different keys, so that they meet again; some beyond 32 KiB. */
+/** Few distinct keys, so that they recur; some are longer than 32 KiB. */
 const keys = fc.oneof(
   { weight: 8, arbitrary: fc.integer({ min: 0, max: 300 }).map((n) => `k${n}`) },
   {
@@ -219,7 +219,7 @@ describe.each([
     );
   });
 
-  it('returns by SCAN every key that is there throughout, whatever else happens', () => {
+  it('returns in SCAN every key that is present throughout, despite other changes', () => {
     const property = fc.property(
       fc.nat(400),
       fc.array(steps, { minLength: 1, maxLength: 40, size: 'max' }),
@@ -246,13 +246,13 @@ describe.each([
 });
 
 describe('a dict', () => {
-  it('keeps SCAN whole when the table shrinks and grows again under it', () => {
+  it('loses no key in a SCAN while the table shrinks and grows again', () => {
     const change = fc.record({
-      /** Keys beside the stable ones, from now on. */
+      /** The number of extra keys from this change on. */
       fillers: fc.constantFrom(0, 0, 50, 500, 4000),
-      /** SCAN steps before that. */
+      /** SCAN steps before this change. */
       after: fc.nat(200),
-      /** Whether the rehash is through before SCAN goes on. */
+      /** Whether the rehash completes before the SCAN continues. */
       settled: fc.boolean(),
     });
     const property = fc.property(
@@ -313,7 +313,8 @@ describe('a dict', () => {
   });
 
   it('removes the right entry from a chain that a removal has just moved to the new table', () => {
-    // All in one bucket of the old table; the removal's own lookup moves the chain, turned around.
+    // All keys are in one bucket of the old table; the removal's own lookup moves and reverses the
+    // chain.
     const model = new Model(() => 1 << 20);
     for (let i = 0; i < 4; i++) model.set(`k${i}`, 'v', i);
     for (let victim = 0; victim < 4; victim++) {
@@ -425,7 +426,7 @@ describe('a dict', () => {
     }
   });
 
-  it('draws every entry about equally often', () => {
+  it('samples every entry about equally often', () => {
     const model = new Model();
     for (let i = 0; i < 400; i++) model.set(`k${i}`, '', 0);
     for (let i = 0; i < 400; i++) if (i % 10 !== 0) model.remove(`k${i}`);
@@ -446,7 +447,7 @@ describe('a dict', () => {
     }
   });
 
-  it('draws an entry from a table that is almost empty', () => {
+  it('samples an entry from a table that is almost empty', () => {
     const model = new Model();
     for (let i = 0; i < 20_000; i++) model.set(`k${i}`, '', 0);
     for (let i = 0; i < 20_000; i++) if (i !== 777) model.remove(`k${i}`);
@@ -457,7 +458,7 @@ describe('a dict', () => {
     expect(model.dict.randomEntry(Math.random)).toBe(0);
   });
 
-  it('begins entry numbers anew once it is empty, and gives their memory back when trimmed', () => {
+  it('restarts entry numbers once it is empty, and frees their memory when trimmed', () => {
     const dict = new Dict(new Arena());
     const key = Buffer.alloc(4);
     const fill = (n: number) => {
@@ -476,7 +477,7 @@ describe('a dict', () => {
     const given: BigArray[] = [];
     const give = (array: BigArray) => given.push(array);
     while (dict.trim(give));
-    // Both segments after the first lie in one buffer, which goes when neither is needed.
+    // Both segments after the first share one buffer, which is freed when neither is needed.
     expect(given.map((array) => array.buffer.byteLength)).toEqual([SEGMENT_BYTES]);
     dict.shrinkIfSparse();
     expect(dict.tableBytes).toBeLessThan(full / 2);
@@ -488,7 +489,7 @@ describe('a dict', () => {
     }
   });
 
-  it('hands over few buffers of some size when it is thrown away, and copies all of them', () => {
+  it('hands over only a few large buffers when it is discarded, and a copy is independent of them', () => {
     const dict = new Dict(new Arena());
     const key = Buffer.alloc(4);
     const n = 600_000;
@@ -507,7 +508,7 @@ describe('a dict', () => {
     }
   });
 
-  it('leaves giving memory back to its arena when members go one by one', () => {
+  it('leaves freeing memory to its arena when members are removed one by one', () => {
     const discarded: BigArray[] = [];
     const dict = new Dict(new Arena({ discarded }));
     const key = Buffer.alloc(4);
@@ -515,7 +516,7 @@ describe('a dict', () => {
       key.writeInt32LE(i);
       dict.insert(key, 0, 4, hasher.hash(key, 0, 4), 0, i);
     }
-    // Buckets from its growth.
+    // Ignore the bucket arrays that its growth discarded.
     while (dict.rehashAt >= 0) dict.rehashStep();
     discarded.length = 0;
     const slabs = () => discarded.filter((array) => array.buffer.byteLength === SEGMENT_BYTES);
@@ -540,7 +541,7 @@ describe('a dict', () => {
     expect(copy.tableBytes).toBe((12 << 18) + (4 << 19));
   });
 
-  it('tells how long its chains are', () => {
+  it('reports its chain lengths', () => {
     const model = new Model(() => 5);
     for (let i = 0; i < 3; i++) model.set(`k${i}`, '', 0);
     expect(model.dict.chainLengths(0)).toEqual([3, undefined, undefined, 1]);

@@ -21,7 +21,7 @@ describe('heavy hitters', () => {
     expect(hitters.total).toBe(11);
   });
 
-  it('are found among very many names, with sums that are never too small and hardly too great', () => {
+  it('are found among many names, with sums that are never too low and under 5% too high', () => {
     const random = new Random(3);
     const hitters = new HeavyHitters(10);
     const sums = new Map<string, number>();
@@ -42,12 +42,12 @@ describe('heavy hitters', () => {
     }
   });
 
-  it('never have too small a sum, though they are given up and taken in again', () => {
+  it('never have too low a sum, even after being evicted and admitted again', () => {
     const random = new Random(5);
     const hitters = new HeavyHitters(1);
     const sums = new Map<string, number>();
     for (let i = 0; i < 40_000; i++) {
-      // What is hot moves on all the time.
+      // The hot names keep changing.
       const name = `${Math.floor(i / 200) - random.below(random.chance(0.7) ? 5 : 150)}`;
       const amount = 1 + random.below(3);
       add(hitters, name, amount);
@@ -59,14 +59,14 @@ describe('heavy hitters', () => {
     }
   });
 
-  it('come and go as what is asked for changes', () => {
+  it('follow a change in the workload', () => {
     const hitters = new HeavyHitters(1);
     for (let i = 0; i < 200; i++) add(hitters, `early ${i}`, 10);
     for (let i = 0; i < 100; i++) add(hitters, 'late', 1);
     expect(hitters.top()[0]!.name.toString()).toBe('late');
   });
 
-  it('keep names as they are, whatever bytes they have', () => {
+  it('have binary-safe names', () => {
     const hitters = new HeavyHitters(1);
     add(hitters, Uint8Array.of(0, 255, 128, 10), 1);
     expect([...hitters.top()[0]!.name]).toEqual([0, 255, 128, 10]);

@@ -52,7 +52,7 @@ function added(items: readonly Uint8Array[], sparseMax = SPARSE_MAX): HyperLogLo
   return hll;
 }
 
-/** As `toEqual`, of arrays for which that takes long. */
+/** A faster `toEqual` for long arrays. */
 function expectSame(actual: Uint8Array, expected: Uint8Array): void {
   expect(Buffer.compare(actual, expected)).toBe(0);
 }
@@ -99,7 +99,7 @@ describe('registers', () => {
   const changes = fc.array(fc.tuple(index, fc.integer({ min: 1, max: 51 })), { maxLength: 200 });
   const small = fc.array(fc.tuple(index, fc.integer({ min: 1, max: 32 })), { maxLength: 200 });
 
-  it('are six bits each, and keep apart', () => {
+  it('are six bits each, and do not overlap', () => {
     fc.assert(
       fc.property(changes, (sets) => {
         const dense = new Uint8Array(DENSE_BYTES);
@@ -177,11 +177,14 @@ describe('registers', () => {
 });
 
 describe('the estimate', () => {
-  it.each([1, 10, 100, 1000, 10_000, 50_000])('of %i elements is near', (n) => {
-    const hll = added(elements(0, n));
-    const estimated = count(hll.buf, hll.off, hll.len);
-    expect(Math.abs(estimated - n)).toBeLessThanOrEqual(Math.max(1, n * TOLERANCE));
-  });
+  it.each([1, 10, 100, 1000, 10_000, 50_000])(
+    'of %i elements is within six standard errors',
+    (n) => {
+      const hll = added(elements(0, n));
+      const estimated = count(hll.buf, hll.off, hll.len);
+      expect(Math.abs(estimated - n)).toBeLessThanOrEqual(Math.max(1, n * TOLERANCE));
+    },
+  );
 
   it('does not depend on order, nor on repetition, nor on the encoding', () => {
     const item = fc.uint8Array({ maxLength: 12 });
@@ -203,7 +206,7 @@ describe('the estimate', () => {
     expect(countRegisters(union)).toBe(count(together.buf, together.off, together.len));
   });
 
-  it('of nothing is 0, and its cache remembers it until it is told to forget', () => {
+  it('of an empty set is 0, and a cached count is kept until it is invalidated', () => {
     expect(count(EMPTY_HYPERLOGLOG, 0, EMPTY_HYPERLOGLOG.length)).toBe(0);
     const bytes = EMPTY_HYPERLOGLOG.slice();
     cacheCount(bytes, 0, 1234567890123);
@@ -213,8 +216,8 @@ describe('the estimate', () => {
   });
 });
 
-describe('damaged bytes', () => {
-  it('are no HyperLogLog without its header, or of the wrong length when dense', () => {
+describe('corrupt bytes', () => {
+  it('are rejected for a bad header, or for the wrong length when dense', () => {
     const ok = (bytes: Uint8Array) => isHyperLogLog(bytes, 0, bytes.length);
     expect(ok(EMPTY_HYPERLOGLOG)).toBe(true);
     expect(ok(EMPTY_HYPERLOGLOG.slice(0, HEADER_BYTES - 1))).toBe(false);
@@ -226,7 +229,7 @@ describe('damaged bytes', () => {
     expect(ok(dense)).toBe(false);
   });
 
-  it('of sparse runs are found out, or valid, and never read beyond their end', () => {
+  it('in sparse runs are detected by count, merge and conversion alike', () => {
     const runs = fc.uint8Array({ maxLength: 30 });
     fc.assert(
       fc.property(
@@ -249,7 +252,7 @@ describe('damaged bytes', () => {
     );
   });
 
-  it('do not spoil the next string that is opened', () => {
+  it('do not affect the next string that is opened', () => {
     const hll = opened(Uint8Array.from([...EMPTY_HYPERLOGLOG.subarray(0, 16), 0x00]));
     expect(hll.set(5000, 1, SPARSE_MAX)).toBe(Outcome.Corrupted);
     hll.open(EMPTY_HYPERLOGLOG, 0, EMPTY_HYPERLOGLOG.length);

@@ -7,7 +7,7 @@ import { HeapBytes } from '../../../src/datastructs/memory/byte-store.js';
 const INT64_MIN = -(2n ** 63n);
 const INT64_MAX = 2n ** 63n - 1n;
 
-/** Integers of every width, and those where widths and exactness end. */
+/** Integers of every width, and those at the limits of each width and of exact doubles. */
 const integer = fc.oneof(
   fc.bigInt({ min: -40n, max: 40n }),
   fc.bigInt({ min: -40_000n, max: 40_000n }),
@@ -56,7 +56,7 @@ function widthOf(value: bigint): number {
   return BigInt.asIntN(32, value) === value ? 4 : 8;
 }
 
-/** The format as its description says it, by other means than the code under test. */
+/** Builds the format from its description, independently of the code under test. */
 function expectedBytes(values: readonly bigint[], width: number): Buffer {
   const bytes = Buffer.alloc(8 + values.length * width);
   bytes.writeUInt32LE(width, 0);
@@ -111,7 +111,7 @@ describe('An intset', () => {
     expect(set.width).toBe(8);
   });
 
-  test('takes only the canonical text of a 64-bit integer', () => {
+  test('accepts only the canonical form of a 64-bit integer', () => {
     const set = empty();
     const texts = ['', '-', '+1', '01', '-0', ' 1', '1 ', '1.0', 'a', '9223372036854775808'];
     for (const text of texts) expect(load(set, text), text).toBe(false);

@@ -8,7 +8,7 @@ import {
   HeapBytes,
 } from '../../../src/datastructs/memory/byte-store.js';
 
-/** A store that moves at every resize and spoils what it leaves, as an arena may. */
+/** A store that moves at every resize and poisons the old memory, as an arena may. */
 class MovingBytes implements ByteStore {
   readonly range = new ByteRange();
   private moves = 0;
@@ -31,7 +31,7 @@ function emptyIn(store: ByteStore): Listpack {
   return new Listpack(store);
 }
 
-/** The text's bytes within others, as an argument lies in a request. */
+/** The string's bytes inside a larger buffer, like an argument in a request. */
 function bytesOf(text: string): [Uint8Array, number, number] {
   return [Buffer.from(`<<${text}>>`, 'latin1'), 2, text.length];
 }
@@ -55,7 +55,7 @@ function backward(lp: Listpack): string[] {
   return found;
 }
 
-/** Says whether the listpack is well formed and holds just these. */
+/** Asserts that the listpack is well formed and holds exactly these elements. */
 function expectElements(lp: Listpack, expected: readonly string[]): void {
   expect(elements(lp)).toEqual(expected);
   expect(backward(lp)).toEqual([...expected].reverse());
@@ -70,7 +70,7 @@ function hex(lp: Listpack): string {
   return Buffer.from(buf.subarray(off, off + len)).toString('hex');
 }
 
-/** Where an integer takes one form and its neighbour another. */
+/** The boundaries between integer encodings. */
 const INTEGER_EDGES = [
   0n,
   127n,
@@ -84,7 +84,7 @@ const INTEGER_EDGES = [
   2n ** 53n,
   2n ** 63n,
 ];
-/** Texts around these lengths take another header or another back length. */
+/** Strings around these lengths need a different header or backlen. */
 const LENGTH_EDGES = [
   0, 20, 21, 63, 64, 125, 126, 127, 128, 4095, 4096, 16377, 16378, 16380, 65535,
 ];
@@ -181,7 +181,7 @@ function apply(lp: Listpack, model: string[], { op, at, n, text }: Step): void {
 }
 
 describe('a listpack', () => {
-  it('holds what an array would, forth and back, wherever its bytes move', () => {
+  it('holds what an array would, in both directions, wherever its bytes move', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const lp = emptyIn(new MovingBytes());
@@ -193,7 +193,7 @@ describe('a listpack', () => {
     );
   });
 
-  it('finds an element by its text or number, passing over the others', () => {
+  it('finds a string or integer element, honouring the skip count', () => {
     fc.assert(
       fc.property(
         fc.array(element, { maxLength: 30 }),
@@ -242,7 +242,7 @@ describe('a listpack', () => {
     );
   });
 
-  it('says beforehand how many bytes an element will take', () => {
+  it('predicts how many bytes an element will take', () => {
     fc.assert(
       fc.property(element, (text) => {
         const lp = emptyIn(new HeapBytes());
@@ -261,7 +261,7 @@ describe('a listpack', () => {
     expect(backward(lp).map((text) => text.length)).toEqual([...lengths].reverse());
   });
 
-  it('counts beyond the 65535 that its header can say', () => {
+  it('counts beyond the 65535 elements that its header can hold', () => {
     const lp = emptyIn(new HeapBytes());
     for (let i = 0; i < 65_534; i++) lp.appendInteger(i & 127);
     expect(hex(lp).slice(8, 12)).toBe('feff');
@@ -275,7 +275,7 @@ describe('a listpack', () => {
     expectElements(lp, []);
   });
 
-  it('finds in a list of pairs only what is in a first place', () => {
+  it('matches only the first element of each pair with a skip of 1', () => {
     const lp = emptyIn(new HeapBytes());
     for (const text of ['f', 'v', 'v', '5', '5', 'f']) lp.append(...bytesOf(text));
     expect(lp.find(lp.first(), ...bytesOf('v'), 1)).toBe(lp.seek(2));
@@ -326,7 +326,7 @@ describe('the bytes of a listpack', () => {
     },
   );
 
-  it('of an empty one are the header and the end', () => {
+  it('of an empty one are the header and the terminator', () => {
     expect(hex(emptyIn(new MovingBytes()))).toBe('070000000000ff');
   });
 });

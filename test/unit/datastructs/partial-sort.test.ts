@@ -4,8 +4,8 @@ import { partialSort } from '../../../src/datastructs/partial-sort.js';
 
 const ascending = (a: number, b: number) => a - b;
 
-describe('sorting a part', () => {
-  it('puts there what sorting all would, and loses nothing', () => {
+describe('a partial sort', () => {
+  it('matches a full sort within its range, and loses no element', () => {
     const items = fc.array(fc.integer({ min: 0, max: 50 }), { minLength: 1, maxLength: 300 });
     fc.assert(
       fc.property(items, fc.nat(), fc.nat(), (values, a, b) => {
@@ -39,7 +39,7 @@ describe('sorting a part', () => {
     expect(comparisons).toBeLessThan(400_000);
   });
 
-  it('leaves nothing and one element as they are', () => {
+  it('handles an empty array and a single element', () => {
     const none: number[] = [];
     partialSort(none, ascending, 0, -1);
     const one = [1];

@@ -16,8 +16,8 @@ function change(table: Table, key: string, by?: string): void {
   table.change(Buffer.from(key, 'latin1'), by);
 }
 
-describe('the table of prefixes', () => {
-  it('tells each prefix once of the keys that begin with it, both in order', () => {
+describe('the client tracking prefix table', () => {
+  it('reports the changed keys of each prefix once, both in sorted order', () => {
     const table: Table = new PrefixTable();
     for (const prefix of ['user:', 'item:', '']) table.join(Buffer.from(prefix), 'A');
     for (const key of ['user:2', 'item:1', 'user:1', 'user:2', 'x']) change(table, key, 'B');
@@ -30,7 +30,7 @@ describe('the table of prefixes', () => {
     expect(told(table)).toEqual([]);
   });
 
-  it('leaves out the keys that a client has changed last', () => {
+  it('omits the keys that the client itself changed last', () => {
     const table: Table = new PrefixTable();
     table.join(Buffer.alloc(0), 'A');
     change(table, 'mine', 'A');

@@ -13,7 +13,7 @@ interface Settings {
   threshold?: number;
 }
 
-/** A quicklist in a checked arena, beside the array that says what it should hold. */
+/** A quicklist in a checked arena, beside an array with its expected contents. */
 class Model {
   readonly arena = new Arena({ debug: true });
   readonly list: Quicklist;
@@ -103,7 +103,7 @@ function text(bytes: { buf: Uint8Array; off: number; len: number }): string {
   return Buffer.from(bytes.buf.subarray(bytes.off, bytes.off + bytes.len)).toString('latin1');
 }
 
-/** Chain, counts and headers; nothing within the depth is compressed. */
+/** Checks links, counts and headers, and that no node within the compress depth is compressed. */
 function checkNodes({ count, depth, nodes }: Quicklist): void {
   const chain: number[] = [];
   for (let n = nodes.head; n !== 0; n = nodes.next(n)) chain.push(n);
@@ -176,7 +176,7 @@ const SETTINGS: [string, Settings][] = [
 ];
 
 describe.each(SETTINGS)('a quicklist of %s', (_, settings) => {
-  it('holds what an array would after any changes, and gives all memory back', () => {
+  it('holds what an array would after any changes, and leaks no memory', () => {
     fc.assert(
       fc.property(fc.array(STEP, { maxLength: 30 }), (steps) => {
         const model = new Model(settings);
@@ -190,7 +190,7 @@ describe.each(SETTINGS)('a quicklist of %s', (_, settings) => {
     );
   });
 
-  it('has a copy that is its own', () => {
+  it('has an independent copy', () => {
     const model = new Model(settings);
     for (let i = 0; i < 60; i++) model.push(ListEnd.Tail, 'abc'.repeat(i % 17));
     const copy = model.list.copy(model.arena);
@@ -256,7 +256,7 @@ describe('a long quicklist', () => {
     checkNodes(model.list);
   });
 
-  it('compresses what is inside', () => {
+  it('compresses its interior nodes', () => {
     const plain = new Model({ fill: -2 });
     const packed = new Model({ fill: -2, depth: 1 });
     for (const model of [plain, packed]) {

@@ -4,7 +4,7 @@ import { Arena } from '../../../src/datastructs/memory/arena.js';
 import { RaxIterator } from '../../../src/datastructs/rax/iterator.js';
 import { NOT_FOUND, Rax } from '../../../src/datastructs/rax/rax.js';
 
-/** Short keys over few letters share beginnings; ids share eight bytes and more. */
+/** Short keys over a small alphabet share prefixes, and so do the keys that resemble stream IDs. */
 const key = fc.oneof(
   fc.string({ unit: fc.constantFrom('a', 'b', 'c'), maxLength: 7 }),
   fc
@@ -32,7 +32,9 @@ function contents(rax: Rax): [string, number][] {
   return found;
 }
 
-/** Nodes that a tree of these keys has in Redis's shape: the heads of runs, branches, leaves. */
+/**
+ * The number of nodes that Redis's rax has for these keys: compressed nodes, branches and leaves.
+ */
 function nodesOf(keys: readonly string[]): number {
   const count = (group: readonly string[], depth: number): number => {
     const rest = group.filter((k) => k.length > depth);
@@ -93,7 +95,7 @@ describe('a radix tree', () => {
     );
   });
 
-  it('is sought for a key and its neighbours, and walked from there to both ends', () => {
+  it('seeks to a key or its neighbours, and iterates from there to both ends', () => {
     fc.assert(
       fc.property(fc.array(key, { maxLength: 40 }), key, (names, wanted) => {
         const rax = new Rax(new Arena({ debug: true }));
@@ -122,7 +124,7 @@ describe('a radix tree', () => {
     );
   });
 
-  it('may change while it is walked over', () => {
+  it('may change during iteration', () => {
     const rax = new Rax(new Arena());
     for (const name of ['a', 'ab', 'abc', 'b', 'ca']) rax.set(bytes(name), 0, name.length, 1);
     const it = new RaxIterator().attach(rax);

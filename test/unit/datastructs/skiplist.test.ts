@@ -14,7 +14,7 @@ interface Pair {
   score: number;
 }
 
-/** A dict and a skip list, beside a sorted array that says what they should be. */
+/** A dict and a skip list, beside a sorted array with their expected contents. */
 class Model {
   readonly dict = new Dict(new Arena({ debug: true }));
   readonly list: SkipList;
@@ -127,7 +127,7 @@ describe('a skip list', () => {
     );
   });
 
-  // Many runs, which are split and joined. Scores tie with fences in all ways.
+  // Many runs, which are split and merged. Scores tie with the fences in every way.
   it.each([
     ['all the same', () => 0],
     ['of a few kinds', (below) => [-Infinity, -0, 0, 1, 2.5, Infinity][below(6)]],
@@ -135,40 +135,46 @@ describe('a skip list', () => {
     ['all different', (below) => below(1e9) / 7],
     ['rising', (_, step) => step],
     ['falling', (_, step) => -step],
-  ])('grows, shrinks and grows again, warmed or not, with scores that are %s', (name, scoreOf) => {
-    const below = seeded(name.length);
-    const model = new Model(below(1e9));
-    const other = new Model();
-    for (let i = 0; i < 300; i++) other.set(`m${i}`, i);
-    let step = 0;
-    for (const share of [90, 50, 10, 0, 95, 30]) {
-      for (let round = 0; round < 80; round++) {
-        const batch = Array.from({ length: 16 }, () => [`m${below(3000)}`, scoreOf(below, step++)]);
-        const scores = Float64Array.from(batch, ([, score]) => score);
-        for (const warmed of [model, other].filter(() => below(2) === 0)) {
-          const entries = Int32Array.from(batch, ([member]) => warmed.entry(member));
-          warmed.list.prefetch(entries, scores, batch.length);
-        }
-        for (const [member, score] of batch) {
-          const { expected } = model;
-          const rank = below(expected.length + 1);
-          if (below(100) < share) model.set(member, score);
-          else if (below(60) === 0) model.removeRange(rank, below(120));
-          else if (below(4) === 0)
-            model.removeRange(below(2) * Math.max(expected.length - 1, 0), 1);
-          else model.remove(expected[rank]?.member ?? member);
-        }
-        const score = model.expected[below(model.expected.length + 1)]?.score ?? scores[0];
-        expect([false, true].map((orEqual) => model.list.countScoresBelow(score, orEqual))).toEqual(
-          [
+  ])(
+    'grows, shrinks and grows again, with or without prefetch, with scores that are %s',
+    (name, scoreOf) => {
+      const below = seeded(name.length);
+      const model = new Model(below(1e9));
+      const other = new Model();
+      for (let i = 0; i < 300; i++) other.set(`m${i}`, i);
+      let step = 0;
+      for (const share of [90, 50, 10, 0, 95, 30]) {
+        for (let round = 0; round < 80; round++) {
+          const batch = Array.from({ length: 16 }, () => [
+            `m${below(3000)}`,
+            scoreOf(below, step++),
+          ]);
+          const scores = Float64Array.from(batch, ([, score]) => score);
+          for (const warmed of [model, other].filter(() => below(2) === 0)) {
+            const entries = Int32Array.from(batch, ([member]) => warmed.entry(member));
+            warmed.list.prefetch(entries, scores, batch.length);
+          }
+          for (const [member, score] of batch) {
+            const { expected } = model;
+            const rank = below(expected.length + 1);
+            if (below(100) < share) model.set(member, score);
+            else if (below(60) === 0) model.removeRange(rank, below(120));
+            else if (below(4) === 0)
+              model.removeRange(below(2) * Math.max(expected.length - 1, 0), 1);
+            else model.remove(expected[rank]?.member ?? member);
+          }
+          const score = model.expected[below(model.expected.length + 1)]?.score ?? scores[0];
+          expect(
+            [false, true].map((orEqual) => model.list.countScoresBelow(score, orEqual)),
+          ).toEqual([
             model.expected.filter((pair) => pair.score < score).length,
             model.expected.filter((pair) => pair.score <= score).length,
-          ],
-        );
-        if (round % 20 === 19) model.check();
+          ]);
+          if (round % 20 === 19) model.check();
+        }
       }
-    }
-  });
+    },
+  );
 
   it('counts the members below one where all scores are the same', () => {
     const model = new Model();
@@ -196,7 +202,7 @@ describe('a skip list', () => {
     model.check();
   });
 
-  it('joins runs that have become small, so that their pages serve other places', () => {
+  it('merges runs that have become small, so that their pages are reused', () => {
     const model = new Model();
     for (let i = 0; i < 2000; i++) model.set(`m${i}`, i);
     const { bytes } = model.list;
@@ -206,7 +212,7 @@ describe('a skip list', () => {
     model.check();
   });
 
-  it('uses the memory of removed members again', () => {
+  it('reuses the memory of removed members', () => {
     const model = new Model();
     for (let i = 0; i < 1000; i++) model.set(`m${i}`, i);
     const { bytes } = model.list;
@@ -229,7 +235,7 @@ describe('a skip list', () => {
     expect(list.bytes / list.size).toBeLessThan(bytes * 1.1);
   });
 
-  it('goes on over many segments', () => {
+  it('spans many segments', () => {
     const list = new SkipList(new Dict(new Arena()), 7);
     fill(list, 200_000, (i) => (i * 7919) % 200_000);
     for (let rank = 0; rank < 200_000; rank += 997) {
@@ -242,7 +248,7 @@ describe('a skip list', () => {
     expect(list.score(list.at(10))).toBe(199_990);
   });
 
-  it('is not changed by being warmed', () => {
+  it('is not changed by a prefetch', () => {
     const model = new Model();
     model.list.prefetch(new Int32Array(2), Float64Array.of(1, 2), 2);
     for (let i = 0; i < 500; i++) model.set(`m${i}`, (i * 37) % 101);

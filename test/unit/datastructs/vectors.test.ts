@@ -8,8 +8,8 @@ import { seeded } from '../../support/seeded.js';
 
 const idsOf = (search: Generator<void, Neighbour[]>) => atOnce(search).map(({ id }) => id);
 
-describe('a graph', () => {
-  test('keeps its links mutual and single through any changes', () => {
+describe('an HNSW graph', () => {
+  test('keeps its links bidirectional and unique through any changes', () => {
     const below = seeded(1);
     const graph = new Hnsw({ work: 1, distance: (a, b) => (a ^ b) % 7 }, 4);
     for (let step = 0; step < 2000; step++) {
@@ -41,7 +41,7 @@ describe('a graph', () => {
   });
 });
 
-describe('an index of vectors', () => {
+describe('a vector index', () => {
   const filled = (metric: Metric) => {
     const below = seeded(2);
     const any = () => new Float32Array(9).map(() => below(1000) / 500 - 1);
@@ -67,7 +67,7 @@ describe('an index of vectors', () => {
   });
 
   test.each(['l2', 'ip', 'cosine'] as const)(
-    'finds the nearest by %s, linked or waiting, after removals',
+    'finds the nearest neighbours by %s, including unlinked vectors, after removals',
     (metric) => {
       const { index, any } = filled(metric);
       for (let id = 0; id < 1100; id += 3) index.delete(id);
@@ -92,7 +92,7 @@ describe('an index of vectors', () => {
     },
   );
 
-  test('bears changes during a search', () => {
+  test('tolerates changes during a search', () => {
     const below = seeded(3);
     const any = () => new Float32Array(700).fill(below(999), 0, 1).fill(below(999), 1, 2);
     const index = new VectorIndex({
@@ -118,7 +118,7 @@ describe('an index of vectors', () => {
   });
 });
 
-test('sorted names are a sorted array, through any changes', () => {
+test('SortedNames matches a sorted array through any changes', () => {
   const below = seeded(4);
   const names = new SortedNames<{ name: string }>();
   const model = new Set<string>();

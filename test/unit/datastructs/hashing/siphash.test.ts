@@ -47,7 +47,7 @@ function reference(c: number, d: number, k0: number, k1: number, data: Uint8Arra
 }
 
 describe('the keyed hash', () => {
-  it('stands beside a reference that gives the published values of HalfSipHash-2-4', () => {
+  it('is tested against a reference that gives the published values of HalfSipHash-2-4', () => {
     const key = [0x03020100, 0x07060504] as const;
     const published = ['a9359f5b', '27475ab8', 'fa62a603', '8afee704'];
     published.forEach((expected, length) => {
@@ -58,7 +58,7 @@ describe('the keyed hash', () => {
     });
   });
 
-  it('is HalfSipHash-1-3 for every key, place and length', () => {
+  it('is HalfSipHash-1-3 for every key, offset and length', () => {
     const property = fc.property(
       fc.integer(),
       fc.integer(),

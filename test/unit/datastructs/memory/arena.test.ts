@@ -83,7 +83,7 @@ const sizes = fc.oneof(
 );
 
 describe('an arena', () => {
-  it('keeps every block intact whatever is taken and given back', () => {
+  it('keeps every block intact through any allocations and frees', () => {
     const step = fc.oneof(
       { weight: 3, arbitrary: fc.record({ size: sizes, times: fc.integer({ min: 1, max: 40 }) }) },
       {
@@ -120,9 +120,9 @@ describe('an arena', () => {
     }
   });
 
-  it('finds the room of other pages after the first page, full with one block, is emptied', () => {
+  it('reuses free blocks in other pages after the first page, full with one block, is emptied', () => {
     const model = new Model();
-    // The first page has room for one block of 32 KiB only, as address 0 stays unused.
+    // The first page fits only one block of 32 KiB, because address 0 stays unused.
     for (let i = 0; i < 7; i++) model.alloc(32_768);
     const [first, second] = model.live;
     model.free(1);
@@ -148,7 +148,7 @@ describe('an arena', () => {
     }
   });
 
-  it('says that two sizes share a class just when they take the same bytes', () => {
+  it('puts two sizes in one class exactly when their blocks are the same size', () => {
     const both = fc.tuple(sizes, sizes);
     fc.assert(
       fc.property(both, ([a, b]) => {
@@ -168,7 +168,7 @@ describe('an arena', () => {
     model.check();
   });
 
-  it('gives empty segments back when it is trimmed, and uses their numbers again', () => {
+  it('frees empty segments when it is trimmed, and reuses their numbers', () => {
     const model = new Model();
     const fill = () => {
       for (let i = 0; i < 11_000; i++) for (const size of [500, 3000, 9000]) model.alloc(size);
@@ -218,7 +218,7 @@ describe('an arena', () => {
   });
 });
 
-describe('an arena with checks', () => {
+describe('an arena in debug mode', () => {
   it('refuses a block that is freed twice', () => {
     const arena = new Arena({ debug: true });
     const address = arena.alloc(100);
@@ -244,18 +244,18 @@ describe('an arena with checks', () => {
   });
 });
 
-describe('big arrays that nobody needs any more', () => {
-  it('go to whoever frees them later, from an arena and from those made beside it', () => {
+describe('discarded big arrays', () => {
+  it('are queued for later release, by an arena and by its siblings', () => {
     const discarded: BigArray[] = [];
     const arena = new Arena({ discarded });
     const table = new Int32Array(RELEASE_MIN / 4);
     arena.discard(table);
     arena.sibling().discard(table);
-    arena.discard(new Int32Array(8)); // not worth it
+    arena.discard(new Int32Array(8)); // too small to be worth it
     expect(discarded).toEqual([table, table]);
   });
 
-  it('are freed at once by an arena of no one', () => {
+  it('are freed at once by an arena without a discard queue', () => {
     const table = new Int32Array(RELEASE_MIN / 4);
     new Arena().discard(table);
     expect(table.length).toBe(0);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { HeapBytes } from '../../../../src/datastructs/memory/byte-store.js';
 
-describe('a buffer of its own', () => {
+describe('a HeapBytes store', () => {
   it('begins with a copy of what it is given', () => {
     const given = Uint8Array.from([1, 2, 3]);
     const store = new HeapBytes(given);

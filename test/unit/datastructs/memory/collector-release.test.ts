@@ -16,8 +16,8 @@ function setup() {
   return { collect, collector, release, tick };
 }
 
-describe('leaving arrays to the collector', () => {
-  it('asks for one collection when no more come', () => {
+describe('leaving arrays to the garbage collector', () => {
+  it('requests one collection once no more arrays arrive', () => {
     const { collect, collector, tick } = setup();
     for (let i = 0; i < 10; i++) {
       expect(collector.takes(new Uint8Array(MIB))).toBe(true);
@@ -28,14 +28,14 @@ describe('leaving arrays to the collector', () => {
     expect(collect).toHaveBeenCalledOnce();
   });
 
-  it('asks for none for little memory', () => {
+  it('requests no collection for a small amount', () => {
     const { collect, collector, tick } = setup();
     collector.takes(new Uint8Array(MIB));
     tick(100);
     expect(collect).not.toHaveBeenCalled();
   });
 
-  it('takes any amount that comes slowly', () => {
+  it('accepts any amount that arrives slowly', () => {
     const { collector, tick } = setup();
     const segment = new Uint8Array(32 * MIB);
     for (let i = 0; i < 100; i++) {
@@ -44,7 +44,7 @@ describe('leaving arrays to the collector', () => {
     }
   });
 
-  it('releases a segment that somebody still refers to after two collections', () => {
+  it('releases a segment explicitly if it is still referenced after two collections', () => {
     const { collect, collector, release, tick } = setup();
     const segment = new Uint8Array(32 * MIB);
     collector.takes(segment);
@@ -56,7 +56,7 @@ describe('leaving arrays to the collector', () => {
     expect(collector.takes(new Uint8Array(MIB))).toBe(false);
   });
 
-  it('takes nothing more once too much has come at once, and collects what it has', () => {
+  it('accepts nothing more after a burst exceeds the allowance, and collects what it has', () => {
     const { collect, collector, tick } = setup();
     tick(1000);
     for (let bytes = 0; bytes < ALLOWANCE_BYTES; bytes += MIB) {

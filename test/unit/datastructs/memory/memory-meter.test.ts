@@ -10,7 +10,7 @@ beforeEach(() => {
   meter.onFull = () => told++;
 });
 
-test('without a limit there is always room', () => {
+test('a memory meter without a limit is never exceeded', () => {
   meter.add(1e15);
   expect(meter.usedBytes).toBe(1e15);
   expect(meter.isExceeded).toBe(false);
@@ -18,7 +18,7 @@ test('without a limit there is always room', () => {
   expect(told).toBe(0);
 });
 
-test('it tells once when the limit is exceeded, and again after a limit was set', () => {
+test('a memory meter calls onFull once when the limit is exceeded, and again after setLimit', () => {
   meter.setLimit(100);
   meter.add(100);
   expect(meter.isExceeded).toBe(false);
@@ -34,7 +34,7 @@ test('it tells once when the limit is exceeded, and again after a limit was set'
   expect(told).toBe(2);
 });
 
-test('a limit below what is used is told of at once', () => {
+test('a limit below the current usage calls onFull at once', () => {
   meter.add(100);
   meter.setLimit(99);
   expect(told).toBe(1);
@@ -42,7 +42,7 @@ test('a limit below what is used is told of at once', () => {
   expect(meter.isExceeded).toBe(false);
 });
 
-test('it knows whether there is room for more', () => {
+test('hasRoomFor checks whether more bytes fit within the limit', () => {
   meter.setLimit(100);
   meter.add(60);
   expect(meter.hasRoomFor(40)).toBe(true);

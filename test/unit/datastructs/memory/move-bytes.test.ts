@@ -14,7 +14,7 @@ const length = fc.nat(130);
 const short = fc.uint8Array({ maxLength: 4, max: 3 });
 
 describe('bytes', () => {
-  it('move within a buffer as if they were taken out first', () => {
+  it('move within a buffer like memmove, even if the ranges overlap', () => {
     fc.assert(
       fc.property(bytes, place, place, length, (buf, to, from, len) => {
         const expected = Uint8Array.from(buf);
@@ -25,7 +25,7 @@ describe('bytes', () => {
     );
   });
 
-  it('are copied to another buffer, and nothing beside them', () => {
+  it('are copied to another buffer without touching their neighbours', () => {
     fc.assert(
       fc.property(bytes, place, place, length, (source, from, to, len) => {
         const target = new Uint8Array(200);
@@ -38,7 +38,7 @@ describe('bytes', () => {
     );
   });
 
-  it('are in the order of memcmp, a beginning before what goes on', () => {
+  it('compare like memcmp, with a prefix before the longer string', () => {
     fc.assert(
       fc.property(short, short, (a, b) => {
         const order = compareBytes(a, 0, a.length, b, 0, b.length);

@@ -17,10 +17,10 @@ async function until(isTrue: () => boolean): Promise<void> {
   }
 }
 
-describe('the thread that releases arrays', () => {
+describe('the release thread', () => {
   afterEach(() => thread.stop());
 
-  it('takes big arrays, whose memory is given back soon after', async () => {
+  it('detaches big arrays, and frees their memory soon after', async () => {
     thread.start();
     expect(thread.isStarted).toBe(true);
     await until(() => thread.isUp);
@@ -39,7 +39,7 @@ describe('the thread that releases arrays', () => {
     expect(small.length).toBe(100);
   });
 
-  it('has short arrays released on the spot while it is not up', async () => {
+  it('releases short arrays synchronously while it is not running', async () => {
     const before = new Int32Array(RELEASE_MIN);
     thread.release(before);
     expect(before.length).toBe(0);
@@ -53,7 +53,7 @@ describe('the thread that releases arrays', () => {
     expect(thread.isUp).toBe(false);
   });
 
-  it('is started by the first long array, which waits for it', async () => {
+  it('is started by the first long array, which is queued until it runs', async () => {
     const long = new Uint8Array(33 * MIB);
     thread.release(long);
     expect(thread.hasQueued).toBe(true);
@@ -63,7 +63,7 @@ describe('the thread that releases arrays', () => {
     expect(long.length).toBe(0);
   });
 
-  it('releases what waits for it when it is stopped, and is not started then', async () => {
+  it('releases the queued arrays when it is stopped, and then does not start', async () => {
     const long = new Uint8Array(33 * MIB);
     thread.release(long);
     thread.stop();

@@ -7,7 +7,7 @@ function viewsOf({ buffer }: Uint8Array<ArrayBuffer>) {
 }
 
 describe('scratch objects', () => {
-  it('let go of abandoned memory, also in what they were opened on, and of no other', () => {
+  it('drop their views of abandoned memory, even nested ones, and keep other views', () => {
     const [gone, kept] = [new Uint8Array(RELEASE_MIN), new Uint8Array(RELEASE_MIN)];
     const cursor = scratch({
       ...viewsOf(gone),
@@ -25,11 +25,14 @@ describe('scratch objects', () => {
     expect(Object.values(cursor.other).every(({ buffer }) => buffer === kept.buffer)).toBe(true);
   });
 
-  it.each([false, true])('may look at released memory (abandoned before: %s)', (isAbandoned) => {
-    const segment = new Uint8Array(RELEASE_MIN);
-    scratch(viewsOf(segment));
-    if (isAbandoned) abandon(segment);
-    release(segment);
-    expect(clearScratch).not.toThrow();
-  });
+  it.each([false, true])(
+    'may hold views of released memory (abandoned before: %s)',
+    (isAbandoned) => {
+      const segment = new Uint8Array(RELEASE_MIN);
+      scratch(viewsOf(segment));
+      if (isAbandoned) abandon(segment);
+      release(segment);
+      expect(clearScratch).not.toThrow();
+    },
+  );
 });

@@ -16,7 +16,7 @@ describe('a slab', () => {
     expect(first).toEqual([0, 1, 9, 17]);
   });
 
-  it('leaves its segments apart', () => {
+  it('has segments that do not overlap', () => {
     const first = segmentAfter(new Int32Array(8), 8);
     const second = segmentAfter(first, 8);
     first.fill(1);
@@ -25,7 +25,7 @@ describe('a slab', () => {
     expect([...second]).toEqual(Array(8).fill(2));
   });
 
-  it('gives the place of a segment that is not needed any more to the next one', () => {
+  it('reuses the position of a dropped segment for the next one', () => {
     const first = segmentAfter(new Int32Array(8), 8);
     const second = segmentAfter(first, 8);
     expect(segmentAfter(first, 8).byteOffset).toBe(second.byteOffset);

@@ -3,7 +3,7 @@ import { SpareBuffers } from '../../../../src/datastructs/memory/spare-buffers.j
 
 const MIB = 1 << 20;
 
-test('a spare buffer goes once, and only to whom it fits well', () => {
+test('a spare buffer is handed out once, and only for a size close to its own', () => {
   const spare = new SpareBuffers();
   const buffer = Buffer.allocUnsafeSlow(MIB);
   spare.add(buffer);
@@ -12,7 +12,7 @@ test('a spare buffer goes once, and only to whom it fits well', () => {
   expect(spare.take(MIB)).toBeUndefined();
 });
 
-test('what is too long, or too much, is discarded and not given out as well', () => {
+test('spare buffers that are too large or too many are discarded, and never handed out', () => {
   const all = [9, 8, 8, 8, 8, 1].map((mib) => Buffer.allocUnsafeSlow(mib * MIB));
   const discarded = [];
   const spare = new SpareBuffers((buffer) => discarded.push(all.indexOf(buffer)));
@@ -22,7 +22,7 @@ test('what is too long, or too much, is discarded and not given out as well', ()
   expect(taken).toEqual([-1, 4, 3, 2, -1, 5]);
 });
 
-test('they are discarded once no more come', () => {
+test('spare buffers are discarded once no new ones arrive', () => {
   let discarded = 0;
   const spare = new SpareBuffers(() => discarded++);
   for (let i = 0; i < 3; i++) {
