@@ -1,4 +1,4 @@
-/** The request that a script's command is gathered into. */
+/** The buffer in which the arguments of a script's command are assembled. */
 import { describe, expect, test } from 'vitest';
 import { RequestBuffer } from '../../../src/scripting/request-buffer.js';
 
@@ -9,8 +9,8 @@ function put(request: RequestBuffer, ...words: string[]): string {
   return Array.from({ length: args.count }, (_, i) => args.text(i)).join(' ');
 }
 
-describe('the request of a script', () => {
-  test('holds the words of the last command, whatever was there before', () => {
+describe("a script's request buffer", () => {
+  test('holds the arguments of the last command, whatever it held before', () => {
     const request = new RequestBuffer();
     expect(put(request, 'GET', 'k')).toBe('GET k');
     expect(put(request, 'GET', 'longer')).toBe('GET longer');
@@ -20,7 +20,7 @@ describe('the request of a script', () => {
     expect(put(request, 'GET', 'k')).toBe('GET k');
   });
 
-  test('keeps its words while it grows, and after a large one', () => {
+  test('keeps its arguments while it grows, and after a large one', () => {
     const request = new RequestBuffer();
     const large = 'x'.repeat(3_000_000);
     expect(put(request, 'SET', 'k', large)).toBe(`SET k ${large}`);

@@ -5,7 +5,7 @@ import { addLongDouble, formatLongDouble, parseLongDouble } from '../../../src/t
 
 const sum = new DecimalSum();
 
-/** '': it can't tell. */
+/** Returns '' if the fast path declines. */
 function quick(a: string, b: string): string {
   const bytes = Buffer.from(`${a}${b}7`);
   const length = sum.add(bytes, 0, a.length, bytes, a.length, b.length);
@@ -33,15 +33,15 @@ const decimal = fc
       `${sign}${whole}.${(digit.repeat(times) + rest).slice(0, 17)}`,
   );
 
-describe('The quick sum of decimals', () => {
-  it('is that of long doubles, or none', () => {
+describe('The fast path for decimal sums', () => {
+  it('equals the long double sum, or declines', () => {
     fc.assert(
       fc.property(decimal, decimal, (a, b) => ['', exact(a, b)].includes(quick(a, b))),
       { seed: 1, numRuns: 5000 },
     );
   });
 
-  it.each(['0.1', '-19.99', '3', '0.000001'])('follows a counter that goes by %s', (step) => {
+  it.each(['0.1', '-19.99', '3', '0.000001'])('handles a counter that steps by %s', (step) => {
     let value = '1000';
     for (let i = 0; i < 200; i++) {
       const next = exact(value, step);
@@ -54,7 +54,7 @@ describe('The quick sum of decimals', () => {
     expect([quick('-0', '-0.0'), quick('-0.1', '0.1')]).toEqual(['0', '0']);
   });
 
-  it('leaves other spellings, and what is no number, to others', () => {
+  it('declines other notations and non-numbers', () => {
     const long = ['1234567890123456', '0.123456789012345678', '0.1x34567890123'];
     for (const text of [
       '',

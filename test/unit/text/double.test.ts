@@ -119,8 +119,8 @@ describe('parseDouble', () => {
     );
   });
 
-  it('reads decimals in the middle between two doubles, and beside it, to the nearest', () => {
-    // An odd number of 54 bits is in the middle; so is it by a power of two.
+  it('rounds decimals at and near the midpoint of two doubles to the nearest', () => {
+    // An odd 54-bit number is a midpoint, and remains one when divided by a power of two.
     fc.assert(
       fc.property(fc.bigInt(2n ** 52n, 2n ** 53n - 1n), fc.nat(5), fc.nat(2), (n, halvings, by) => {
         const middle = (2n * n + 1n) * 5n ** BigInt(halvings) + BigInt(by) - 1n;

@@ -72,7 +72,7 @@ describe('globMatch', () => {
     ['[\\A]', 'a', false],
     ['[Z-a]', 'z', false],
     ['\xc4', '\xe4', false],
-  ])('without case, %j against %j: %s', (pattern, text, matches) => {
+  ])('ignoring case, %j against %j: %s', (pattern, text, matches) => {
     expect(globMatchText(pattern, text, true)).toBe(matches);
   });
 

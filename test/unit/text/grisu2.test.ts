@@ -66,7 +66,7 @@ describe('grisu2', () => {
     );
   });
 
-  it('does so for powers of two, whose neighbours are not equally far, and beside them', () => {
+  it('also does for powers of two, whose neighbours are not equidistant, and next to them', () => {
     for (let exponent = -1074; exponent < 1024; exponent += 3) {
       for (const factor of [1, 1 + 2 ** -52, 1.5]) {
         const n = 2 ** exponent * factor;

@@ -9,7 +9,7 @@ import {
 
 const NO_LIMIT = 512 * 1024 * 1024;
 
-/** The textbook table and Redis's way back through it. */
+/** The textbook dynamic programming table, and Redis's backtracking through it. */
 function byTable(a: Uint8Array, b: Uint8Array): { length: number; matches: LcsMatch[] } {
   const table = Array.from({ length: a.length + 1 }, () => new Int32Array(b.length + 1));
   for (let i = 1; i <= a.length; i++) {
@@ -75,7 +75,7 @@ describe('longestCommonSubsequence', () => {
     }
   });
 
-  it('finds equal strings in one run, across word borders', () => {
+  it('finds equal strings in one run, across 32-bit word boundaries', () => {
     for (const length of [1, 31, 32, 33, 63, 64, 65, 100]) {
       const text = Buffer.alloc(length, 'a');
       expect(longestCommonSubsequence(text, text, NO_LIMIT)!.matches).toEqual([

@@ -110,7 +110,7 @@ describe('INCRBYFLOAT', () => {
     );
   });
 
-  it('adds short decimals as people do', () => {
+  it('adds short decimals without visible rounding error', () => {
     const cents = fc.integer({ min: -1_000_000_000, max: 1_000_000_000 });
     fc.assert(
       fc.property(cents, cents, (a, b) => {
@@ -145,7 +145,7 @@ describe('INCRBYFLOAT', () => {
 });
 
 describe('the limits of long doubles', () => {
-  it('takes texts of up to 5119 bytes', () => {
+  it('accepts strings of up to 5119 bytes', () => {
     expect(increment('0'.repeat(5118).concat('1'), '1')).toBe('2');
     expect(increment('0'.repeat(5119).concat('1'), '1')).toBe(INVALID);
     expect(increment(`0.${'1'.repeat(5117)}`, '0')).toBe('0.11111111111111111');

@@ -19,7 +19,7 @@ describe('A text file', () => {
     expect(plainFile(bytes).toString()).toBe(TEXT);
   });
 
-  it('keeps bytes that are no text, a NUL among them', () => {
+  it('keeps non-text bytes, including NUL', () => {
     const bytes = Buffer.from([112, 0xff, 0, 0xa0, 10]);
     expect(plainFile(bytes).equals(bytes)).toBe(true);
     expect(plainFile(Buffer.alloc(0)).length).toBe(0);

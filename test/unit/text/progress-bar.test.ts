@@ -1,4 +1,4 @@
-/** A bar where a person waits, and nothing elsewhere. */
+/** The progress bar: drawn on a terminal, and silent elsewhere. */
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ProgressBar } from '../../../src/text/progress-bar.js';
 
@@ -32,7 +32,7 @@ describe('A progress bar', () => {
     expect(written).toHaveLength(5);
   });
 
-  test('leaves an empty line, and is there again at once', () => {
+  test('erases its line when cleared, and is redrawn at once', () => {
     const one = bar();
     one.clear();
     expect(written).toEqual([]);
@@ -45,14 +45,14 @@ describe('A progress bar', () => {
     expect(written[1]).toBe(ERASE);
   });
 
-  test('is a percentage alone where there is no room', () => {
+  test('shows no bar on a narrow terminal', () => {
     const one = bar(true, 30);
     now = 90_000;
     one.show(0.5);
     expect(written).toEqual([`${ERASE}Loading   50 %, 1 min left`]);
   });
 
-  test('is nothing where nobody looks', () => {
+  test('writes nothing if the output is not a TTY', () => {
     const one = bar(false);
     now = 5000;
     one.show(0.5);

@@ -38,12 +38,12 @@ describe('splitArgs', () => {
     ['a\vb c', ['a\vb', 'c']],
     ['a\0b', ['a']],
     ['\xe4 \xff', ['\xe4', '\xff']],
-  ])('takes %j apart into %j', (line, expected) => {
+  ])('splits %j into %j', (line, expected) => {
     expect(words(line)).toEqual(expected);
   });
 
   it.each(['"', "'", 'a "b', "a 'b", '"a"b', "'a'b", '"a""b"', '"a\\"', "'a\\'", '"a\0"', 'a"'])(
-    'refuses %j: its quotes are unbalanced, or something sticks to the closing one',
+    'refuses %j: its quotes are unbalanced, or a closing quote is not followed by a space',
     (line) => {
       expect(words(line)).toBeUndefined();
     },
@@ -65,7 +65,7 @@ describe('splitArgs', () => {
     );
   });
 
-  it('takes any bytes without failing, and never makes more of them', () => {
+  it('accepts any bytes without throwing, and never returns more bytes than it got', () => {
     fc.assert(
       fc.property(fc.uint8Array(), (line) => {
         const total = splitArgs(line)?.reduce((sum, word) => sum + word.length, 0) ?? 0;

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { formatDouble, writeDouble } from '../../../src/text/double.js';
 
-test('a double that is written in place is spelled as its text is', () => {
+test('writeDouble writes the same characters as formatDouble', () => {
   const decimal = fc.tuple(fc.integer(), fc.nat(6)).map(([n, places]) => n / 10 ** places);
   const buf = Buffer.alloc(40);
   const property = fc.property(

@@ -30,18 +30,21 @@ describe('strtod', () => {
     ['1e400', Infinity, ''],
     ['1e-400', 0, ''],
     ['0x1p-1074', 5e-324, ''],
-  ])('takes the number at the beginning of %s', (text, value, rest) => {
+  ])('parses the number at the beginning of %s', (text, value, rest) => {
     expect(read(text)).toEqual([value, rest]);
   });
 
-  it('takes nan, with something in brackets or not', () => {
+  it('parses nan, with or without a parenthesized suffix', () => {
     expect(read('nan(0x1)]')).toEqual([Number.NaN, ']']);
     expect(read('NaN(')).toEqual([Number.NaN, '(']);
   });
 
-  it.each(['', '-', '.', '+.', 'e5', 'x', '- 1', ' 1', 'in'])('takes nothing of "%s"', (text) => {
-    expect(read(text)[1]).toBe(text);
-  });
+  it.each(['', '-', '.', '+.', 'e5', 'x', '- 1', ' 1', 'in'])(
+    'consumes nothing of "%s"',
+    (text) => {
+      expect(read(text)[1]).toBe(text);
+    },
+  );
 
   it('rounds once, however many digits there are', () => {
     // Exactly between 1 and the next double.
@@ -53,7 +56,7 @@ describe('strtod', () => {
     expect(read(`0.${'0'.repeat(5000)}1e5000`)[0]).toBe(0.1);
   });
 
-  it('reads in pieces what it reads at once', () => {
+  it('gives the same result incrementally as in one call', () => {
     const parts = fc.constantFrom('1', '0', '9', '.', 'e', '-', '+', '0x', 'f', 'p', 'inf', 'nan');
     const texts = fc.array(parts, { maxLength: 12 }).map((list) => list.join(''));
     fc.assert(

@@ -4,7 +4,7 @@ import { LuaRig } from './lua-rig.js';
 const run = (source: string) => new LuaRig().run(source);
 
 describe('Values and operators', () => {
-  it('reckons in doubles and shows them with 14 digits', () => {
+  it('computes in doubles and prints them with 14 digits', () => {
     expect(run('return 1/3, 1e15, 2^53, 10/2, -0.0, 1e100')).toBe(
       '0.33333333333333 1e+15 9.007199254741e+15 5 -0 1e+100',
     );
@@ -20,11 +20,11 @@ describe('Values and operators', () => {
     expect(run('return 5 % 3, -5 % 3, 5 % -3, 5.5 % 2')).toBe('2 1 -1 1.5');
   });
 
-  it('turns strings into numbers where it reckons, numbers into strings where it joins', () => {
+  it('coerces strings to numbers in arithmetic, and numbers to strings in concatenation', () => {
     expect(run("return '10' + 5, '0x10' * 2, ' 5 ' - 1, 1 .. 2, 10 .. ''")).toBe('15 32 4 12 10');
   });
 
-  it('gives and/or the value that decided', () => {
+  it('returns the deciding operand from and/or', () => {
     expect(run('return nil and 1, false or 2, 0 and 3, 1 or error()')).toBe('nil 2 3 1');
   });
 
@@ -34,7 +34,7 @@ describe('Values and operators', () => {
     ).toBe('255 35 10 nil');
   });
 
-  it('keeps names of JavaScript apart from those of the script', () => {
+  it("keeps JavaScript's names apart from those of the script", () => {
     const names = 'local constructor, this, arguments, eval = 1, 2, 3, 4';
     expect(run(`${names} return constructor + this + arguments + eval`)).toBe('10');
     expect(
@@ -42,7 +42,7 @@ describe('Values and operators', () => {
     ).toBe('1 nil nil');
   });
 
-  it('takes quotes and line ends in strings for what they are', () => {
+  it('treats quotes and line ends in strings as data', () => {
     expect(run("return 'a\\'; throw 1; //\\n`$(x)`' .. '\\226\\128\\168'")).toBe(
       "a'; throw 1; //\n`$(x)`\xe2\x80\xa8",
     );
@@ -50,7 +50,7 @@ describe('Values and operators', () => {
 });
 
 describe('Functions', () => {
-  it('gives each turn of a loop variables of its own', () => {
+  it('gives each loop iteration its own local variables', () => {
     const source = `
       local f = {}
       for i = 1, 3 do local j = i * 10 f[i] = function() j = j + i return j end end
@@ -58,7 +58,7 @@ describe('Functions', () => {
     expect(run(source)).toBe('11 12 22 33');
   });
 
-  it('takes and gives any number of values', () => {
+  it('accepts and returns any number of values', () => {
     const source = `
       local function f(...) return select('#', ...), ... end
       local a, b, c = f(nil, nil)
@@ -71,7 +71,7 @@ describe('Functions', () => {
     expect(run('local function f(...) return arg.n, arg[2] end return f(7, 8, 9)')).toBe('3 8');
   });
 
-  it('returns by calls a million deep without growing', () => {
+  it('makes a million tail calls without growing the stack', () => {
     const source = `
       local function f(n) if n == 0 then return 'done' end return f(n - 1) end
       local function g(n) for i = 1, 1 do end if n == 0 then return 'done' end return g(n - 1) end
@@ -93,7 +93,7 @@ describe('Functions', () => {
     ]);
   });
 
-  it('finds its globals where setfenv says', () => {
+  it('looks up globals in the environment that setfenv sets', () => {
     const source = `
       local function f() return x end
       local g = setfenv(function() return x end, {x = 'own'})
@@ -103,7 +103,7 @@ describe('Functions', () => {
     expect(run(source)).toBe('shared own mine');
   });
 
-  it('knows the globals of the functions at all levels of the stack', () => {
+  it('finds the environment of every stack level with getfenv', () => {
     const source = `
       local function tag(name, f) return setfenv(f, {name = name, getfenv = getfenv}) end
       local inner = tag('inner', function(n) local env = getfenv(n) return env.name end)
@@ -117,7 +117,7 @@ describe('Functions', () => {
     );
   });
 
-  it('begins a plain form anew as a generator when it meets a metamethod', () => {
+  it('restarts a plain function as a generator when it meets a metamethod', () => {
     const source = `
       local t = setmetatable({}, {__add = function(a, b) for i = 1, 1 do end return b end})
       local count = 0
@@ -135,7 +135,7 @@ describe('Tables', () => {
     );
   };
 
-  it('gives pairs in the order of PUC', () => {
+  it('iterates with pairs in the order of PUC Lua', () => {
     expect(keys("local t = {} for i = 1, 10 do t['k' .. i] = i end")).toBe(
       'k9 k8 k1 k3 k2 k10 k6 k7 k4 k5 ',
     );
@@ -144,13 +144,13 @@ describe('Tables', () => {
     );
   });
 
-  it('lets pairs be removed while they are gone through', () => {
+  it('allows removing keys during iteration', () => {
     expect(
       run('local t = {1, 2, 3, a = 1, b = 2} for k in pairs(t) do t[k] = nil end return next(t)'),
     ).toBe('nil');
   });
 
-  it('measures arrays with holes as PUC does', () => {
+  it('computes the length of arrays with holes as PUC Lua does', () => {
     expect(
       run(
         'local t = {1, 2, nil, 4} local u = {1, nil, 3} local v = {n = 1} v[1] = 1 v[2] = 2 v[4] = 4 return #t, #u, #v',
@@ -159,7 +159,7 @@ describe('Tables', () => {
   });
 });
 
-describe('Messages', () => {
+describe('Error messages', () => {
   const message = (source: string) => run(`return select(2, pcall(function() ${source} end))`);
 
   it.each([
@@ -182,7 +182,7 @@ describe('Messages', () => {
     expect(message(source)).toBe(`user_script:1: ${expected}`);
   });
 
-  it('tell the place that the level says', () => {
+  it('give the position that the level argument selects', () => {
     const source = `
       local function f(level) error('here', level) end
       local function g(level)
@@ -217,7 +217,7 @@ describe('Messages', () => {
     expect(text.replace(/^user_script:\d+: /, '')).toBe(expected);
   });
 
-  it('say what a character is that looks like a plain one', () => {
+  it('name a lookalike Unicode character', () => {
     const errorOf = (text: string) =>
       new LuaRig().compileError(Buffer.from(text).toString('latin1'));
     expect(errorOf('-- \u00a0\nreturn\u00a01')).toBe(
@@ -230,7 +230,7 @@ describe('Messages', () => {
     expect(errorOf('return é')).toBe("user_script:1: unexpected symbol near '\u00c3'");
   });
 
-  it('tell what was begun where', () => {
+  it('give the line of the unclosed block', () => {
     expect(new LuaRig().compileError('if x then\n\n')).toBe(
       "user_script:3: 'end' expected (to close 'if' at line 1) near '<eof>'",
     );
@@ -238,7 +238,7 @@ describe('Messages', () => {
 });
 
 describe('Coroutines', () => {
-  it('give values back and forth', () => {
+  it('pass values through resume and yield', () => {
     const source = `
       local co = coroutine.create(function(a, b)
         local c = coroutine.yield(a + b)
@@ -263,8 +263,8 @@ describe('Coroutines', () => {
   });
 });
 
-describe('Functions that are made many times', () => {
-  it('each have the variables of their own making, also through other functions', () => {
+describe('Closures that are created many times', () => {
+  it('each capture their own upvalues, even through nested functions', () => {
     const source = `
       local made, calls = {}, 0
       for i = 1, 3 do

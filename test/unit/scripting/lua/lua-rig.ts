@@ -27,7 +27,7 @@ export class LuaRig {
     return this.lua.start(this.lua.compile(source, '@user_script'), args);
   }
 
-  /** What a script returns, each value as tostring gives it; an error instead: its text. */
+  /** Runs a script and returns its results as tostring formats them, or the error message. */
   run(source: string, args: LuaValue[] = []): string {
     const run = this.start(source, args);
     run.resume();
@@ -35,7 +35,7 @@ export class LuaRig {
     return run.result.map((value) => this.lua.rawToString(value)).join(' ');
   }
 
-  /** The message with which a source does not compile. */
+  /** Returns the compile error of a source. */
   compileError(source: string): string {
     try {
       this.lua.compile(source, '@user_script');

@@ -5,7 +5,7 @@ import {
   stringToUnsigned,
 } from '../../../../src/scripting/lua/number-text.js';
 
-describe('A number as text', () => {
+describe('A Lua number converted to a string:', () => {
   it.each([
     [0, '0'],
     [-0, '-0'],
@@ -33,7 +33,7 @@ describe('A number as text', () => {
   });
 });
 
-describe('Text as a number', () => {
+describe('A string converted to a Lua number:', () => {
   it.each([
     ['10', 10],
     [' 10\t', 10],

@@ -1,8 +1,11 @@
-/** Where errors were raised, as the client is told, and where a script was that is killed. */
+/**
+ * Source positions: where an error was raised, as reported to the client, and where a suspended
+ * script stopped.
+ */
 import { describe, expect, it } from 'vitest';
 import { LuaRig } from './lua-rig.js';
 
-/** "@user_script:1" for the error with which a script ends. */
+/** Returns the position of the error that ends a script, such as "@user_script:1". */
 function placeOf(source: string): string {
   const run = new LuaRig().start(source);
   run.resume();
@@ -10,7 +13,7 @@ function placeOf(source: string): string {
   return place === undefined ? 'nowhere' : `${place.source}:${place.line}`;
 }
 
-describe('An error that nobody catches tells its place', () => {
+describe('An uncaught error reports its position', () => {
   it.each([
     ['if its message does', 'local x\nreturn x.y', '@user_script:2'],
     ['if it is a table', 'error({})', '@user_script:1'],
@@ -32,7 +35,7 @@ describe('An error that nobody catches tells its place', () => {
     expect(placeOf(source)).toBe(expected);
   });
 
-  it('with keys that are constants once PUC has computed them', () => {
+  it('with keys that PUC Lua folds to constants', () => {
     expect(new LuaRig().run("local t = {} t[2 ^ 53 and ('a')]()")).toBe(
       "error: user_script:1: attempt to call field 'a' (a nil value)",
     );
@@ -45,7 +48,7 @@ describe('An error that nobody catches tells its place', () => {
   });
 });
 
-describe('A script that pauses knows where', () => {
+describe('A suspended script knows its line', () => {
   it.each([
     ['a loop', '\nwhile true do end', 2],
     ['a loop of some lines', 'local i = 0\nwhile true do\ni = i + 1\nend', 3],

@@ -1,4 +1,4 @@
-/** Replies as Lua's values, and Lua's values as replies. */
+/** Conversion of RESP replies to Lua values, and of Lua values to replies. */
 import { describe, expect, test } from 'vitest';
 import { ReplyWriter } from '../../../../src/resp/reply-writer.js';
 import { errorText, ReplyReader } from '../../../../src/scripting/lua/from-reply.js';
@@ -25,14 +25,14 @@ function table(entries: Record<string, LuaValue> | LuaValue[]): LuaTable {
   return made;
 }
 
-describe('a reply as a value', () => {
+describe('a reply is converted to a Lua value', () => {
   const reader = new ReplyReader({ charge() {} });
   const read = (text: string) => {
     const bytes = Buffer.from(`xx${text.replaceAll(' ', '\r\n')}\r\n`, 'latin1');
     return plain(reader.read(bytes, 2, bytes.length));
   };
 
-  test('of RESP2', () => {
+  test('from RESP2', () => {
     expect(read('$3 foo')).toBe('foo');
     expect(read(`$40 ${'\xff'.repeat(40)}`)).toBe('\xff'.repeat(40));
     expect(read('$0 ')).toBe('');
@@ -46,7 +46,7 @@ describe('a reply as a value', () => {
     expect(read('*0')).toEqual({});
   });
 
-  test('that is an error, which is counted already', () => {
+  test('from an error, marked as already counted', () => {
     const bytes = Buffer.from('-WRONGTYPE no such luck\r\n');
     expect(plain(reader.read(bytes, 0, bytes.length))).toEqual({
       err: 'WRONGTYPE no such luck',
@@ -54,7 +54,7 @@ describe('a reply as a value', () => {
     });
   });
 
-  test('of RESP3', () => {
+  test('from RESP3', () => {
     expect(read('_ ')).toBe(undefined);
     expect(read('#t')).toBe(true);
     expect(read('#f')).toBe(false);
@@ -69,15 +69,15 @@ describe('a reply as a value', () => {
   });
 });
 
-describe('an error of the server', () => {
-  test('has its own code behind a dash, and else none', () => {
+describe('a server error message', () => {
+  test('keeps its error code after a dash, and otherwise gets ERR', () => {
     expect(errorText('-READONLY no writes')).toBe('READONLY no writes');
     expect(errorText('-READONLY')).toBe('ERR READONLY');
     expect(errorText('no code\r\n')).toBe('ERR no code');
   });
 });
 
-describe('a value as a reply', () => {
+describe('a Lua value as a reply', () => {
   function write(value: LuaValue, resp3 = false, scriptResp3 = false): string {
     const reply = new ReplyWriter();
     reply.open(resp3);
@@ -85,7 +85,7 @@ describe('a value as a reply', () => {
     return Buffer.concat(reply.take()).toString('latin1').trimEnd().replaceAll('\r\n', ' ');
   }
 
-  test('is what it stands for', () => {
+  test("follows Redis's conversion rules", () => {
     expect(write('a\r\nb')).toBe('$4 a b');
     expect(write(5.9)).toBe(':5');
     expect(write(-0.5)).toBe(':0');
@@ -100,7 +100,7 @@ describe('a value as a reply', () => {
     expect(write(table([table([1]), table([]), 2]))).toBe('*3 *1 :1 *0 :2');
   });
 
-  test('has truth as integers, unless the script has chosen RESP3', () => {
+  test('has booleans as 1 and null, unless the script has chosen RESP3', () => {
     expect(write(true)).toBe(':1');
     expect(write(false)).toBe('$-1');
     expect(write(true, true)).toBe(':1');
@@ -124,7 +124,7 @@ describe('a value as a reply', () => {
     expect(write(table({ err: 1, ok: 2, 1: 3 }))).toBe('*0');
   });
 
-  test('that has no end is cut off where the interpreter of Redis has no room', () => {
+  test("that is recursive is cut off at Redis's Lua stack limit", () => {
     const endless = table([]);
     endless.set(1, endless);
     const text = write(endless);
@@ -132,7 +132,7 @@ describe('a value as a reply', () => {
     expect(text.match(/\*1/g)).toHaveLength(7995);
   });
 
-  test('counts as an error where it is one', () => {
+  test('that is an error counts in the error statistics, unless it is marked as counted', () => {
     const counted: string[] = [];
     const reply = new ReplyWriter((code) => counted.push(code));
     reply.open(false);

@@ -31,7 +31,7 @@ describe('A script that runs long', () => {
     expect(run.resume()).toBe(true);
   });
 
-  it('goes on where it was', () => {
+  it('resumes where it was suspended', () => {
     const rig = new LuaRig();
     const run = rig.start(`
       local s = 0
@@ -43,7 +43,7 @@ describe('A script that runs long', () => {
     expect(pauses).toBeGreaterThan(10);
   });
 
-  it('may put a long text together bit by bit', () => {
+  it('may build a long string by repeated concatenation', () => {
     const source = `
       local s, t = string.rep('x', 5000), string.rep('x', 5000)
       for i = 1, 20000 do s = s .. i % 10 t = i % 10 .. t end
@@ -51,7 +51,7 @@ describe('A script that runs long', () => {
     expect(new LuaRig().run(source)).toBe('25000 901234567890 098765432109 true');
   });
 
-  it('cannot catch an error that is final', () => {
+  it('cannot catch a fatal error', () => {
     const rig = new LuaRig();
     rig.lua.globals.set(
       'die',
@@ -63,7 +63,7 @@ describe('A script that runs long', () => {
     expect(rig.run(script)).toBe('error: final');
   });
 
-  it('leaves an interpreter that runs the next one', () => {
+  it('leaves the interpreter usable after it is killed', () => {
     const rig = new LuaRig();
     const run = rig.start(
       'local function f() return pcall(function() while true do end end) end f()',
@@ -74,8 +74,8 @@ describe('A script that runs long', () => {
   });
 });
 
-describe('A script that takes memory', () => {
-  /** A heap whose use is what has been counted. */
+describe('A script that allocates memory', () => {
+  /** A fake heap that grows by 20 MiB at each reading. */
   const limited = () => {
     let used = 0;
     let collected = 0;
@@ -101,14 +101,14 @@ describe('A script that takes memory', () => {
     expect(rig.run(source)).toBe('error: not enough memory');
   });
 
-  it('is charged for repeated texts that it keeps, for they are there as a whole', () => {
+  it('is charged in full for string.rep results that it keeps', () => {
     const rig = new LuaRig({ memoryLimit: 64 * 1024 * 1024 });
     const source =
       "local t = {} for i = 1, 500 do t[i] = string.rep('y', 2 ^ 20) end return 'kept'";
     expect(rig.run(source)).toBe('error: not enough memory');
   });
 
-  it('may catch it, and the next script has all of it again', () => {
+  it('may catch the error, and the next script has the full limit again', () => {
     const { rig } = limited();
     expect(rig.run("return pcall(string.rep, 'x', 1e9)")).toBe('false not enough memory');
     expect(rig.run("return #string.rep('x', 1e6)")).toBe('1000000');
@@ -129,7 +129,7 @@ describe('A script that takes memory', () => {
 describe('A chunk that was compiled before', () => {
   const run = (source: string) => new LuaRig().run(source);
 
-  it('is another function, with variables and globals of its own', () => {
+  it('is a new function, with its own upvalues and environment', () => {
     expect(
       run(`
       local source = 'local n = 0 return function() n = n + 1 return n, y end'
@@ -144,7 +144,7 @@ describe('A chunk that was compiled before', () => {
     ).toBe('false 3 mine 1 all');
   });
 
-  it('is known by the name that it is given this time', () => {
+  it('uses the chunk name that it is given this time', () => {
     expect(
       run(`
       local source = 'local t = nil return t.x'
@@ -157,7 +157,7 @@ describe('A chunk that was compiled before', () => {
     );
   });
 
-  it('makes way for others', () => {
+  it('still runs correctly when many others displace it from the cache', () => {
     expect(
       run(`
       local sum = 0

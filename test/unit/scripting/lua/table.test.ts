@@ -22,7 +22,7 @@ function pairsOf(table: Table<Value>): [Value, Value][] {
   return pairs;
 }
 
-describe('A table of Lua', () => {
+describe('A Lua table', () => {
   it('holds what a Map holds, whatever is set and removed', () => {
     fc.assert(
       fc.property(steps, fc.nat({ max: 20 }), fc.nat({ max: 20 }), (list, array, hash) => {
@@ -42,7 +42,7 @@ describe('A table of Lua', () => {
     );
   });
 
-  it('measures itself by a border', () => {
+  it('has a length that is a border', () => {
     fc.assert(
       fc.property(steps, (list) => {
         const table = new Table<Value>();
@@ -67,7 +67,7 @@ describe('A table of Lua', () => {
     );
   });
 
-  it('has its names in the same order by a shape as by a dict, whichever of them are nil', () => {
+  it('orders its string keys the same with a shape as with a dict, whichever values are nil', () => {
     const name = fc.nat({ max: 40 }).map((n) => `k${n}`);
     const value = fc.option(fc.nat(), { nil: undefined, freq: 3 });
     const changes = fc.array(fc.tuple(name, value), { maxLength: 120, size: 'max' });
@@ -85,7 +85,7 @@ describe('A table of Lua', () => {
     );
   });
 
-  it('keeps a shape with a few nil values, and gives it up when names come and go', () => {
+  it('keeps its shape with a few nil values, and drops it when keys churn', () => {
     const table = new Table<Value>();
     const replace = (i: number) => {
       table.set(`name${i}`, undefined);
@@ -98,7 +98,7 @@ describe('A table of Lua', () => {
     expect(pairsOf(table)).toEqual([['name100', 99]]);
   });
 
-  it('keeps the order of keys that got their places with others in between', () => {
+  it('keeps its keys through removals and later insertions', () => {
     const table = new Table<Value>();
     for (const k of ['x', 'y', 'z']) table.set(k, 1);
     table.set('y', undefined);
@@ -110,7 +110,7 @@ describe('A table of Lua', () => {
 });
 
 describe('A table that grows large', () => {
-  /** Does the same to two tables, one of which has all its keys in their places after each step. */
+  /** Applies the same steps to two tables, and forces one to finish rehashing after each step. */
   function both(act: (table: Table<unknown>, i: number) => void, steps: number): void {
     const late = new Table<unknown>();
     const settled = new Table<unknown>();
@@ -128,13 +128,13 @@ describe('A table that grows large', () => {
     return keys;
   }
 
-  it('has the order that it would have without moving its keys by and by', () => {
+  it('has the same key order with incremental rehashing as without', () => {
     both((table, i) => table.set(`key ${i}`, i), 70_000);
     both((table, i) => table.set(i * 1.5, i), 70_000);
     both((table, i) => table.set(i % 3 === 0 ? 1e9 + i : `${i}`, i), 36_000);
   });
 
-  it('has it too if keys vanish meanwhile, or come without a value', () => {
+  it('keeps that order if keys are removed or set to nil meanwhile', () => {
     const act = (table: Table<unknown>, i: number) => {
       table.set(`k${i}`, i);
       if (i > 16_400 && i % 7 === 0) table.set(`k${i - 9}`, undefined);

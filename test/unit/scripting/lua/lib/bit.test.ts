@@ -6,7 +6,7 @@ import { FakeLua } from '../../../../support/fake-lua.js';
 const lua = new FakeLua();
 const bit = bitLibrary(lua);
 
-describe('the library bit', () => {
+describe('the bit library', () => {
   it.each<[string, LuaValue[], LuaValue]>([
     ['tobit', [0xffffffff], -1],
     ['tobit', [-0], 0],

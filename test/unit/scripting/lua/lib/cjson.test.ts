@@ -75,13 +75,13 @@ describe('cjson.encode', () => {
     );
   });
 
-  it('wants one argument', () => {
+  it('requires exactly one argument', () => {
     const message = "user_script:1: bad argument #1 to 'encode' (expected 1 argument)";
     expect(errorOf(() => lua.run(cjson, 'encode'))).toBe(message);
     expect(errorOf(() => lua.run(cjson, 'encode', 1, 2))).toBe(message);
   });
 
-  it('writes long strings in pieces, and says the same however often it is stopped', () => {
+  it('encodes long strings in chunks, with the same result however often it is suspended', () => {
     const value = list('é"'.repeat(50_000), table(['k'.repeat(10_000), 1]));
     const whole = encode(value);
     expect(whole).toBe(`["${'é\\"'.repeat(50_000)}",{"${'k'.repeat(10_000)}":1}]`);
@@ -91,7 +91,7 @@ describe('cjson.encode', () => {
     lua.pauseEvery = Number.POSITIVE_INFINITY;
   });
 
-  it('starts afresh when a call has been given up', () => {
+  it('starts afresh after an abandoned call', () => {
     const steps = cjson.get('encode') as unknown as {
       body(...args: LuaValue[]): Iterator<unknown>;
     };
@@ -102,7 +102,7 @@ describe('cjson.encode', () => {
     expect(encode(list(1))).toBe('[1]');
   });
 
-  it('is charged for what it writes before it is written', () => {
+  it('is charged for its output before it writes it', () => {
     const small = new FakeLua();
     small.memory = 1_000_000;
     const library = cjsonLibrary(small);
@@ -159,7 +159,7 @@ describe('cjson.decode', () => {
     expect(errorOf(() => decode(text))).toBe(`user_script:1: ${message}`);
   });
 
-  it('reads the same however often it is stopped, within strings and numbers too', () => {
+  it('decodes the same however often it is suspended, even within strings and numbers', () => {
     const digits = '123456789'.repeat(2000);
     const text = `[${' '.repeat(20_000)}"${'x'.repeat(20_000)}\\n${'y'.repeat(20_000)}",0.${digits}]`;
     lua.pauseEvery = 1;
@@ -172,7 +172,7 @@ describe('cjson.decode', () => {
 });
 
 describe('the options of cjson', () => {
-  it('are read when called without arguments, and kept by each table of the library', () => {
+  it('are returned by a call without arguments, and are separate for each cjson.new instance', () => {
     const other = lua.run(cjson, 'new')[0] as LuaTable;
     expect(lua.run(other, 'encode_sparse_array')).toEqual([false, 2, 10]);
     expect(lua.run(other, 'encode_sparse_array', true, 3)).toEqual([true, 3, 10]);
@@ -182,7 +182,7 @@ describe('the options of cjson', () => {
     expect(other.get('null')).toBe(nothing);
   });
 
-  it('say how sparse arrays are written', () => {
+  it('control how sparse arrays are encoded', () => {
     const other = lua.run(cjson, 'new')[0] as LuaTable;
     lua.run(other, 'encode_sparse_array', true);
     expect(encode(table([50, 1]), other)).toBe('{"50":1}');
@@ -190,7 +190,7 @@ describe('the options of cjson', () => {
     expect(encode(table([12, 1]), other)).toBe(`[${'null,'.repeat(11)}1]`);
   });
 
-  it('say how many digits numbers have, and what becomes of infinity', () => {
+  it('control the precision of numbers, and the encoding of infinity and NaN', () => {
     const other = lua.run(cjson, 'new')[0] as LuaTable;
     lua.run(other, 'encode_number_precision', 3);
     expect(encode(list(Math.PI, 1000, 2.125), other)).toBe('[3.14,1e+03,2.12]');
@@ -200,7 +200,7 @@ describe('the options of cjson', () => {
     expect(encode(list(-Infinity, Number.NaN), other)).toBe('[-inf,nan]');
   });
 
-  it('can forbid numbers that are none in JSON', () => {
+  it('can forbid numbers that are not valid JSON', () => {
     const strict = lua.run(cjson, 'new')[0] as LuaTable;
     lua.run(strict, 'decode_invalid_numbers', false);
     const error = (text: string) => errorOf(() => decode(text, strict));

@@ -66,7 +66,7 @@ describe('cmsgpack.pack', () => {
     expect(pack(value)).toBe(hex);
   });
 
-  it('puts several values one behind the other', () => {
+  it('concatenates several values', () => {
     expect(pack(1, 'a', undefined)).toBe('01a161c0');
   });
 
@@ -76,13 +76,13 @@ describe('cmsgpack.pack', () => {
     expect(pack(loop)).toBe(`${'91'.repeat(16)}c0`);
   });
 
-  it('wants input', () => {
+  it('requires an argument', () => {
     expect(errorOf(() => lua.run(cmsgpack, 'pack'))).toBe(
       "user_script:1: bad argument #0 to 'pack' (MessagePack pack needs input.)",
     );
   });
 
-  it('writes the same however often it is stopped', () => {
+  it('packs the same however often it is suspended', () => {
     const value = table(['list', table()], ['text', 'x'.repeat(100_000)]);
     for (let i = 1; i <= 70_000; i++) (value.get('list') as LuaTable).set(i, i);
     const whole = pack(value);
@@ -131,7 +131,7 @@ describe('cmsgpack.unpack', () => {
 });
 
 describe('cmsgpack.unpack_one and unpack_limit', () => {
-  it('say where to go on, -1 at the end', () => {
+  it('return the next offset, or -1 at the end', () => {
     expect(lua.run(cmsgpack, 'unpack_one', '\x01\x02')).toEqual([1, 1]);
     expect(lua.run(cmsgpack, 'unpack_one', '\x01\x02', 1)).toEqual([-1, 2]);
     expect(lua.run(cmsgpack, 'unpack_limit', '\x01\x02\x03', 2)).toEqual([2, 1, 2]);

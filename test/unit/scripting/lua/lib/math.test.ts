@@ -5,7 +5,7 @@ import { scriptRunner } from '../../../../support/lua-script.js';
 const { run } = scriptRunner();
 
 describe("Lua's math", () => {
-  it('takes numbers apart and puts them together', () => {
+  it('has frexp, ldexp and modf', () => {
     expect(run('return math.frexp(10)')).toEqual([0.625, 4]);
     expect(run('return math.frexp(2^-1074)')).toEqual([0.5, -1073]);
     expect(run('return math.ldexp(0.625, 4), math.ldexp(1, -1074), math.ldexp(1, 5000)')).toEqual([
@@ -17,13 +17,13 @@ describe("Lua's math", () => {
     expect(run('return math.modf(math.huge)')).toEqual([Number.POSITIVE_INFINITY, 0]);
   });
 
-  it('has powers of ten that are what is written', () => {
+  it('computes powers of ten that equal their literals', () => {
     expect(
       run('return math.pow(10, 23) == 1e23, math.pow(10, -5) == 1e-5, math.pow(1, 0/0)'),
     ).toEqual([true, true, 1]);
   });
 
-  it('takes strings for numbers, and checks the second of two arguments first', () => {
+  it('coerces strings to numbers, and checks the second of two arguments first', () => {
     expect(run("return math.max('3', 2), math.fmod(-5, '3'), math.mod == math.fmod")).toEqual([
       3,
       -2,
@@ -48,14 +48,14 @@ describe('math.random', () => {
     ).toEqual(['0.1708280361121651', 75, -4]);
   });
 
-  it('goes on where the script before has left it, if they share a generator', () => {
+  it('repeats its sequence when it is reseeded', () => {
     const random = new LuaRandom(0);
     const first = [random.next(), random.next()];
     random.seed(0);
     expect([random.next(), random.next()]).toEqual(first);
   });
 
-  it('refuses intervals without numbers', () => {
+  it('rejects an empty interval', () => {
     expect(() => run('local x = math.random(0)')).toThrow(
       "bad argument #1 to 'random' (interval is empty)",
     );

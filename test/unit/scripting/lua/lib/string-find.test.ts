@@ -4,7 +4,7 @@ import { scriptRunner } from '../../../../support/lua-script.js';
 const { run, pauses } = scriptRunner();
 
 describe("Lua's patterns", () => {
-  it('find a place, its captures, and positions as captures', () => {
+  it('return the match position, captures and position captures', () => {
     expect(run("return ('key = value'):find('^(%w+)%s*=%s*(%w+)$')")).toEqual([
       1,
       11,
@@ -15,7 +15,7 @@ describe("Lua's patterns", () => {
     expect(run("return ('abc'):find('b', 1, true), ('a.c'):find('.', 2, true)")).toEqual([2, 2, 2]);
   });
 
-  it('know classes, sets, repetitions, balanced text, frontiers and references', () => {
+  it('support classes, sets, repetitions, %b, %f and back references', () => {
     expect(run("return ('  trim me '):match('^%s*(.-)%s*$')")).toEqual(['trim me']);
     expect(run("return ('f(a(b)c)d'):match('%b()')")).toEqual(['(a(b)c)']);
     expect(run("return ('THE (quick) fox'):find('%f[%a]%a+%f[%A]', 5)")).toEqual([6, 10]);
@@ -23,12 +23,12 @@ describe("Lua's patterns", () => {
     expect(run("return ('x-]^y'):gsub('[]^-]', '.')")).toEqual(['x...y', 3]);
   });
 
-  it('end at their first zero byte, unless they are searched as they are', () => {
+  it('end at their first zero byte, except in a plain search', () => {
     expect(run("return ('a\\0b'):match('a\\0c+')")).toEqual(['a']);
     expect(run("return ('a\\0b'):find('\\0b')")).toEqual([2, 3]);
   });
 
-  it('that are malformed are so only where matching comes to it', () => {
+  it('that are malformed raise an error only when matching reaches the bad part', () => {
     expect(run("return ('abc'):find('x[')")).toEqual([undefined]);
     expect(() => run("return ('abc'):find('b[')")).toThrow("malformed pattern (missing ']')");
     expect(() => run("return ('abc'):find('b%')")).toThrow("malformed pattern (ends with '%')");
@@ -46,7 +46,7 @@ describe("Lua's patterns", () => {
     ).toEqual([1, 1500]);
   });
 
-  it('are gone through by gmatch, where ^ stands for itself', () => {
+  it('are iterated by gmatch, where ^ is a literal', () => {
     const words =
       "local r = {} for k, v in ('a=1, b=2'):gmatch('(%w+)=(%w+)') do r[#r+1] = k .. v end";
     expect(run(`${words} return unpack(r)`)).toEqual(['a1', 'b2']);
@@ -54,7 +54,7 @@ describe("Lua's patterns", () => {
     expect(run("return ('a^b'):gmatch('^b')()")).toEqual(['^b']);
   });
 
-  it('that take for ever let others be served meanwhile', () => {
+  it('that run long are suspended, so that other clients are served', () => {
     expect(pauses("return (('a'):rep(60)):find('.-.-.-b')")).toBeGreaterThan(0);
     expect(pauses("return (('a'):rep(200000)):find('^(.*)b%1')")).toBeGreaterThan(0);
     expect(pauses("return (('('):rep(200000)):find('^%b()')")).toBeGreaterThan(0);
@@ -63,7 +63,7 @@ describe("Lua's patterns", () => {
     ).toBeGreaterThan(0);
   });
 
-  it('give the same wherever they are interrupted', () => {
+  it('give the same result wherever they are suspended', () => {
     const source = `
       local s = ('ab(c)'):rep(3000)
       local n = 0

@@ -8,14 +8,14 @@ function format(...args: string[]): unknown {
 }
 
 describe('string.format', () => {
-  it('puts in strings, cut and brought to a width', () => {
+  it('formats strings with a width and a precision', () => {
     expect(format("'%s|%5s|%-5s|%.2s'", "'abc'", "'abc'", "'abc'", "'abc'")).toBe(
       'abc|  abc|abc  |ab',
     );
     expect(format("'100%%'")).toBe('100%');
   });
 
-  it('takes integers for 64 bits, as casts of C make them of doubles', () => {
+  it('converts doubles to 64-bit integers as a C cast does', () => {
     expect(format("'%d'", '2^53 + 2')).toBe('9007199254740994');
     expect(format("'%d'", '-3.99')).toBe('-3');
     expect(format("'%d'", '1e300')).toBe('-9223372036854775808');
@@ -26,7 +26,7 @@ describe('string.format', () => {
     );
   });
 
-  it('rounds what lies in the middle to the even digit', () => {
+  it('rounds ties to even', () => {
     expect(format("'%.0f %.0f %.1f %.2f'", '0.5', '2.5', '0.25', '1.005')).toBe('0 2 0.2 1.00');
     expect(format("'%.0e %.1e %.2g'", '9.5', '1.25', '125')).toBe('1e+01 1.2e+00 1.2e+02');
   });
@@ -52,7 +52,7 @@ describe('string.format', () => {
     expect(format("'%s'", "('x'):rep(99) .. '\\0y'")).toBe(`${'x'.repeat(99)}\0y`);
   });
 
-  it('says what is wrong with a format when it comes to it', () => {
+  it('reports an invalid format when it reaches it', () => {
     expect(() => format("'%d %y'", '1')).toThrow("bad argument #3 to 'format' (no value)");
     expect(() => format("'%y'", '1')).toThrow("script:1: invalid option '%y' to 'format'");
     expect(() => format("'%'", '1')).toThrow("invalid option '%' to 'format'");

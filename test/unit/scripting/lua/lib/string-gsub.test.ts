@@ -28,18 +28,18 @@ describe('string.gsub', () => {
     expect(run(source)).toEqual(['aa-bb', 2]);
   });
 
-  it('matches between the bytes too, but not behind a match that ended there', () => {
+  it('matches the empty string between bytes and at the end', () => {
     expect(run("return ('abc'):gsub('', '-')")).toEqual(['-a-b-c-', 4]);
     expect(run("return ('abc'):gsub('%w*', 'x')")).toEqual(['xx', 2]);
   });
 
-  it('stops after as many as it is told, and at once if the pattern is anchored', () => {
+  it('stops after n replacements, and after one if the pattern is anchored', () => {
     expect(run("return ('aaa'):gsub('a', 'b', 2)")).toEqual(['bba', 2]);
     expect(run("return ('aaa'):gsub('a', 'b', -1)")).toEqual(['aaa', 0]);
     expect(run("return ('aaa'):gsub('^a', 'b')")).toEqual(['baa', 1]);
   });
 
-  it('says what it cannot put in', () => {
+  it('rejects invalid replacements and captures', () => {
     expect(() => run("return (('a'):gsub('a', function() return {} end))")).toThrow(
       'script:1: invalid replacement value (a table)',
     );
@@ -50,7 +50,7 @@ describe('string.gsub', () => {
     );
   });
 
-  it('lets others be served, and the function may yield to a coroutine', () => {
+  it('is suspended in a long run, with a string or a function as the replacement', () => {
     expect(pauses("return (('ab'):rep(50000):gsub('b', '%0%0'))")).toBeGreaterThan(0);
     expect(pauses("return (('ab'):rep(50000):gsub('b', function() end))")).toBeGreaterThan(0);
   });

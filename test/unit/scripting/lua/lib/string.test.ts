@@ -8,14 +8,14 @@ describe("Lua's strings", () => {
     expect(run("return ('x'):rep(3), ('abc'):upper(), #'a\\0b'")).toEqual(['xxx', 'ABC', 3]);
   });
 
-  it('are of bytes: letters beyond ASCII have no case', () => {
+  it('are bytes: non-ASCII characters have no case', () => {
     expect(run("return ('\\196\\228\\255\\223aZ'):upper(), ('\\196\\228aZ'):lower()")).toEqual([
       '\xc4\xe4\xff\xdfAZ',
       '\xc4\xe4az',
     ]);
   });
 
-  it('count positions from the end if they are negative, and take numbers for strings', () => {
+  it('count negative positions from the end, and are coerced from numbers', () => {
     expect(run("return ('hello'):sub(-3, -2), string.sub(12345, '2')")).toEqual(['ll', '2345']);
     expect(run("return ('hello'):byte(-1), ('hello'):byte(10)")).toEqual([111]);
   });
@@ -32,7 +32,7 @@ describe("Lua's strings", () => {
     );
   });
 
-  it('are no code: what string.dump gives cannot be loaded', () => {
+  it('cannot carry bytecode: the output of string.dump does not load', () => {
     expect(() => run('string.dump(string.dump)')).toThrow('unable to dump given function');
     expect(run('return loadstring(string.dump(function() end))')[0]).toBeUndefined();
     expect(() => run('string.dump(1)')).toThrow(
@@ -40,13 +40,13 @@ describe("Lua's strings", () => {
     );
   });
 
-  it('give no more bytes at once than fit a stack of C', () => {
+  it('return no more values from byte than fit the C stack', () => {
     expect(() => run("local a = ('x'):rep(8000):byte(1, -1)")).toThrow(
       'script:1: stack overflow (string slice too long)',
     );
   });
 
-  it('are repeated, be they long', () => {
+  it('are repeated correctly, even to a great length', () => {
     expect(
       run("local s = ('abc'):rep(700001) return #s, s:sub(1048570, 1048580), s:sub(-4)"),
     ).toEqual([2100003, 'abcabcabcab', 'cabc']);
@@ -61,7 +61,7 @@ describe("Lua's strings", () => {
     ]);
   });
 
-  it('that are long are changed in pieces, between which others are served', () => {
+  it('that are long are processed in chunks, between which other clients are served', () => {
     expect(
       run("local s = ('aB\\228'):rep(10000) return s:upper() == ('AB\\228'):rep(10000)"),
     ).toEqual([true]);
@@ -71,7 +71,7 @@ describe("Lua's strings", () => {
     expect(pauses("return ('abc'):rep(100000):reverse()")).toBeGreaterThan(5);
   });
 
-  it('have their functions in a table of which gfind is gmatch', () => {
+  it('have the string table as __index, with gfind as an alias of gmatch', () => {
     expect(run('return string.gfind == string.gmatch')).toEqual([true]);
     expect(lua.stringMetatable?.get('__index')).toBe(lua.globals.get('string'));
   });

@@ -77,7 +77,7 @@ describe('struct.unpack', () => {
     expect(unpack(format, hex)).toEqual(values);
   });
 
-  it('begins where it is told to, counted from 1', () => {
+  it('starts at the given 1-based offset', () => {
     expect(unpack('b', '010203', 3)).toEqual([3, 4]);
     expect(errorOf(() => unpack('b', '01', 0))).toBe(
       "user_script:1: bad argument #3 to 'unpack' (offset must be 1 or greater)",
@@ -103,13 +103,13 @@ describe('struct.size', () => {
     ['bhlT', 19],
     ['!bl', 16],
     ['c10x', 11],
-    // Letters that mean nothing are no error here.
+    // Unknown letters are not an error here.
     ['zb', 1],
   ])('of %s is %i', (format, size) => {
     expect(lua.run(struct, 'size', format)).toEqual([size]);
   });
 
-  it('is refused for what has none', () => {
+  it('is refused for variable-size and invalid options', () => {
     const error = (format: string) => errorOf(() => lua.run(struct, 'size', format));
     expect(error('s')).toBe(
       "user_script:1: bad argument #1 to 'size' (option 's' has no fixed size)",
@@ -122,7 +122,7 @@ describe('struct.size', () => {
 });
 
 describe('a format of any length', () => {
-  it('can be stopped in', () => {
+  it('can be suspended midway', () => {
     lua.pauseEvery = 1;
     expect(lua.run(struct, 'size', 'x'.repeat(10_000))).toEqual([10_000]);
     expect(lua.pauses).toBeGreaterThan(100);

@@ -5,7 +5,7 @@ import { scriptRunner } from '../../../../support/lua-script.js';
 const { run, pauses, lua } = scriptRunner();
 
 describe("Lua's tables", () => {
-  it('take elements in and give them back', () => {
+  it('support insert and remove', () => {
     expect(
       run('local t = {1, 2} table.insert(t, 3) table.insert(t, 1, 0) return unpack(t)'),
     ).toEqual([0, 1, 2, 3]);
@@ -18,7 +18,7 @@ describe("Lua's tables", () => {
     );
   });
 
-  it('are joined', () => {
+  it('are joined by concat', () => {
     expect(
       run(
         "return table.concat({1, 'a', 2.5}, ', '), table.concat({}, 'x'), table.concat({1, 2, 3}, '', 2, 3)",
@@ -32,7 +32,7 @@ describe("Lua's tables", () => {
     ).toEqual([4501]);
   });
 
-  it('are counted and visited as Lua 5.0 did', () => {
+  it('support the Lua 5.0 functions getn, foreach and foreachi, and maxn', () => {
     expect(run('return table.getn({1, 2}), table.maxn({[10] = 1, [2.5] = 1, x = 1})')).toEqual([
       2, 10,
     ]);
@@ -43,7 +43,7 @@ describe("Lua's tables", () => {
     expect(() => run('table.setn({}, 1)')).toThrow("'setn' is obsolete");
   });
 
-  it('that are read-only stay as they are, and the message names no place', () => {
+  it('that are read-only cannot be modified, and the error has no position', () => {
     const fixed = new LuaTable();
     fixed.setIndex(1, 'b');
     fixed.setIndex(2, 'a');
@@ -59,7 +59,7 @@ describe("Lua's tables", () => {
     }
   });
 
-  it('that are large are worked on in strides, between which others are served', () => {
+  it('that are large are processed in steps, between which other clients are served', () => {
     const filled = 'local t = {} for i = 1, 20000 do t[i] = -i end';
     expect(run(`${filled} table.insert(t, 2, 'x') return #t, t[1], t[2], t[3], t[20001]`)).toEqual([
       20001,
@@ -102,7 +102,7 @@ describe('table.sort', () => {
     expect(run(source)).toEqual(['12 9 3 6 1 4 7 10 2 8 11 5']);
   });
 
-  it('notices an order that cannot be, and what cannot be compared', () => {
+  it('rejects an invalid order function and incomparable values', () => {
     expect(() => run('table.sort({3, 1, 2, 4, 5}, function() return true end)')).toThrow(
       'script:1: invalid order function for sorting',
     );
