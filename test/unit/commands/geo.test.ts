@@ -193,7 +193,7 @@ describe('GEORADIUS and GEORADIUSBYMEMBER', () => {
     expect(run('GEORADIUS s 15 37 200 km WITHDIST STORE d')).toContain(error);
   });
 
-  it('skip the radius and unit checks only in GEORADIUSBYMEMBER when the key is missing', () => {
+  it('differ for a missing key: only GEORADIUS still validates the radius', () => {
     expect(run('GEORADIUSBYMEMBER none x -1 parsec')).toBe('*0\r\n');
     expect(run('GEORADIUS none 1 1 -1 parsec')).toBe('-ERR radius cannot be negative\r\n');
   });

@@ -232,8 +232,8 @@ describe('a failed AOF write', () => {
   });
 });
 
-describe('a new incr file', () => {
-  test('starts with SELECT, while the previous file is fsynced and closed in the background', () => {
+describe('the AOF writer', () => {
+  test('starts a new incr file with SELECT, and fsyncs and closes the old one in the background', () => {
     set();
     writer.flush();
     const fd = disk.open('/a.2.incr.aof', 'fresh');
@@ -247,7 +247,7 @@ describe('a new incr file', () => {
     expect(onDisk()).toBe(SELECT + SET);
   });
 
-  test("does not wait for the previous file's fsync, and is fsynced after it", () => {
+  test("writes to a new incr file without waiting for the old one's fsync", () => {
     set();
     seconds++;
     writer.flush();
@@ -263,7 +263,7 @@ describe('a new incr file', () => {
     expect(writer.syncedSequence).toBe(offset);
   });
 
-  test('is not needed before close, which writes and fsyncs the buffer', () => {
+  test('writes and fsyncs its buffer on close', () => {
     set();
     writer.close();
     expect(onDisk()).toBe(SELECT + SET);
@@ -271,7 +271,7 @@ describe('a new incr file', () => {
     expect(writer.flush()).toBe(true);
   });
 
-  test('is not needed for a transaction, which is written between MULTI and EXEC', () => {
+  test('wraps the commands of a transaction in MULTI and EXEC', () => {
     writer.multi();
     set();
     writer.exec();

@@ -15,7 +15,7 @@ describe("Lua's patterns", () => {
     expect(run("return ('abc'):find('b', 1, true), ('a.c'):find('.', 2, true)")).toEqual([2, 2, 2]);
   });
 
-  it('support classes, sets, repetitions, %b, %f and back references', () => {
+  it('support classes, sets, repetitions, balanced matches, frontiers and back references', () => {
     expect(run("return ('  trim me '):match('^%s*(.-)%s*$')")).toEqual(['trim me']);
     expect(run("return ('f(a(b)c)d'):match('%b()')")).toEqual(['(a(b)c)']);
     expect(run("return ('THE (quick) fox'):find('%f[%a]%a+%f[%A]', 5)")).toEqual([6, 10]);
