@@ -1,21 +1,20 @@
 /**
- * What every server of the corpus is given: each type, small and large, integers of every width, odd and
- * compressible bytes, deadlines, and commands of which the log keeps another one than was sent.
- *
- * Servers know different commands. So requests come in groups, each with a command that tells whether a
- * server knows all that the group needs. "Large" is what leaves the compact encoding, by one long member
- * or by their number; the data are short, for the files are kept.
+ * The data that every corpus server is given: each type, small and large, integers of every width,
+ * binary and compressible strings, TTLs, and commands that are rewritten for the AOF.
+ * Servers support different commands, so requests come in groups, each with a probe command.
+ * "Large" values leave the compact encoding through one long member or the member count. The data
+ * is kept small because the files are checked in.
  */
 import { INTEGERS, noise, ODD, range } from '../interchange/data.js';
 import type { Arg } from '../support/resp-client.js';
 
 export interface Group {
-  /** A command that only servers know which know the others too, and their options. */
+  /** A probe command: a server that has it also supports the group's other commands and options. */
   readonly needs: string;
   readonly requests: readonly Arg[][];
 }
 
-/** Unix ms, in the year 2096: far enough for whoever runs the tests. */
+/** Unix ms, in the year 2096. */
 const LATER_MS = 4_000_000_000_123;
 /** Longer than any compact encoding keeps by default. */
 const LONG = 'm'.repeat(65);
@@ -77,7 +76,7 @@ const values: Arg[][] = [
   ['PFADD', 'hyperloglog', ...numbered(50, 'visitor ')],
 ];
 
-/** What a log keeps in other words, and what a rewrite has to find again. */
+/** Commands that the AOF stores in rewritten form, and state that an AOF rewrite must reproduce. */
 const changes: Arg[][] = [
   ['SETEX', 'later:seconds', 2_000_000_000, 'x'],
   ['PSETEX', 'later:ms', 2_000_000_000_000, 'x'],
@@ -182,7 +181,7 @@ export const CONTENTS: readonly Group[] = [
     // Redis 6.2.
     needs: 'GETEX',
     requests: [
-      // Redis 5 can't load its own log of a stream that never had an entry.
+      // Redis 5 cannot load its own AOF of a stream that never had an entry.
       ['XGROUP', 'CREATE', 'stream:groups', 'alone', '$', 'MKSTREAM'],
       ['GETEX', 'never', 'PXAT', LATER_MS],
       ['COPY', 'hash:small', 'hash:copy'],
@@ -245,7 +244,7 @@ export const CONTENTS: readonly Group[] = [
   },
 ];
 
-/** Leaves the data as they are: the end of a log, behind a snapshot. */
+/** Commands with no net effect, appended to the AOF after a rewrite. */
 export const AFTERWARDS: readonly Arg[][] = [
   ['SET', 'passing', 1],
   ['RPUSH', 'list:small', 'passing'],

@@ -1,7 +1,7 @@
 /**
- * Files that real servers wrote, from Redis 2.8 on and of respd's own past, load into respd: as RDB file,
- * as append-only file, by RESTORE. respd must then say of the data what their writer said, and again once
- * it has saved and loaded them itself. See write.ts for what there is, and how to write it anew.
+ * Loads files written by real servers (Redis 2.8 and later, and earlier respd versions) as RDB
+ * files, as AOFs and with RESTORE. respd must report the same data as their writer did, also after
+ * saving and reloading it. write.ts describes the files and how to regenerate them.
  */
 import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -15,11 +15,11 @@ import { UNUSED_STREAM_FACTS } from '../support/stream-facts.js';
 import { type Facts, factsOf, type KeyFacts, type Tree } from './facts.js';
 
 const FILES = fileURLToPath(new URL('./files', import.meta.url));
-/** A deadline that was worked out of a time to live is off by so much at most. */
+/** The tolerance for an expiry time derived from a TTL. */
 const ABOUT_MS = 1000;
-/** An idle time grows between the writing, the asking and the loading. */
+/** The tolerance for idle times, which grow between writing, querying and loading. */
 const TEST_SECONDS = 120;
-/** What a log of commands can't tell, or Redis doesn't write to it. */
+/** Stream fields that AOF commands cannot express, or that Redis does not write. */
 const NOT_IN_LOGS = ['seen-time', 'active-time', 'iids-duplicates'];
 
 /** Folders with append-only files. */
@@ -44,14 +44,14 @@ const sets = readdirSync(FILES).flatMap((writer) => [
   { writer, set: 'plain', policy: 'allkeys-lfu' },
 ]);
 
-describe.each(sets)('what $writer wrote ($set)', ({ writer, set, policy }) => {
+describe.each(sets)('files written by $writer ($set)', ({ writer, set, policy }) => {
   const dir = join(FILES, writer, set);
   const all = JSON.parse(readFileSync(join(dir, 'facts.json'), 'utf8')) as Facts;
-  // Its digest leaves the deadlines of fields out, unlike that of Redis.
+  // Unlike Redis, Valkey 9 omits hash field TTLs from its digest.
   const told = writer.startsWith('valkey-9') ? { ...all, digest: undefined } : all;
   const logs = LOGS.filter((log) => existsSync(join(dir, log)));
 
-  it('is right to respd-check-rdb and respd-check-aof', () => {
+  it('pass respd-check-rdb and respd-check-aof', () => {
     expect(checkRdb([join(dir, 'dump.rdb')])).toMatchObject({ code: 0, err: '' });
     for (const log of logs) {
       const path = join(dir, log, 'appendonly.aof');
@@ -61,7 +61,7 @@ describe.each(sets)('what $writer wrote ($set)', ({ writer, set, policy }) => {
     }
   });
 
-  it('loads as an RDB file, and again once respd has saved it', async () => {
+  it('load as an RDB file, and again after respd has saved it', async () => {
     const folder = copyOf(join(dir, 'dump.rdb'));
     const client = await serve(policy, { dir: folder });
     expect(await ask(client, 'SAVE')).toBe('+OK');
@@ -69,7 +69,7 @@ describe.each(sets)('what $writer wrote ($set)', ({ writer, set, policy }) => {
     compare(await factsOf(await serve(policy, { dir: folder })), told);
   });
 
-  it('comes back by RESTORE', async () => {
+  it('load with RESTORE', async () => {
     const client = await serve(policy, {});
     const requests = readFileSync(join(dir, 'restore.resp'));
     const count = requests.toString('latin1').match(/^\*\d+\r\n\$\d+\r\n[A-Z]/gm)!.length;
@@ -78,14 +78,14 @@ describe.each(sets)('what $writer wrote ($set)', ({ writer, set, policy }) => {
     compare(await factsOf(client), told);
   });
 
-  it.each(logs)('loads as an append-only file: %s', async (log) => {
+  it.each(logs)('load as an AOF: %s', async (log) => {
     const files = readdirSync(join(dir, log)).map((name) => join(dir, log, name));
     const client = await serve(policy, { dir: copyOf(...files), appendonly: true });
     compare(await factsOf(client), told, log !== 'preamble');
   });
 });
 
-/** @param isLog whether the data come of commands alone */
+/** @param isLog whether the data came from AOF commands alone */
 function compare(facts: Facts, told: Facts, isLog = false): void {
   expect(Object.keys(facts.keys)).toEqual(Object.keys(told.keys));
   const wrong = Object.entries(told.keys).flatMap(([name, key]) =>
@@ -96,7 +96,7 @@ function compare(facts: Facts, told: Facts, isLog = false): void {
   if (told.digest !== undefined) expect(facts.digest).toBe(told.digest);
 }
 
-/** What respd says otherwise of a key. */
+/** How respd's facts about a key differ from the writer's. */
 function differences(found: KeyFacts, told: KeyFacts, isLog: boolean): string[] {
   const { idle: foundIdle = 0, expires = 0, uses: foundUses, ...foundRest } = found;
   const { idle, expiresAbout, uses, ...toldRest } = told;
@@ -115,7 +115,10 @@ function differences(found: KeyFacts, told: KeyFacts, isLog: boolean): string[] 
   return [...wrong, ...missing(foundRest as Tree, rest as Tree, isLog ? NOT_IN_LOGS : [])];
 }
 
-/** Where something is otherwise than it was told: respd may tell more than an old server. */
+/**
+ * The differences from what the writer reported. Extra fields are allowed, as respd reports more
+ * than old servers.
+ */
 function missing(found: Tree, told: Tree, ignored: readonly string[], at = ''): string[] {
   if (told === null || typeof told !== 'object' || found === null || typeof found !== 'object') {
     return found === told ? [] : [`${at} is ${JSON.stringify(found)}, not ${JSON.stringify(told)}`];

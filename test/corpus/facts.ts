@@ -1,12 +1,12 @@
 /**
- * What a server says of its data: asked of the server that wrote a file, kept beside the file, and asked
- * of respd once it has loaded the file. What a server can't tell is left out.
+ * Facts about a server's data. They are collected from the server that wrote a file, stored next to
+ * it, and compared with respd's after loading. Facts that a server cannot report are omitted.
  */
 import { createHash } from 'node:crypto';
 import { type Arg, type Reply, type RespClient, showReply } from '../support/resp-client.js';
 
 export interface Facts {
-  /** DEBUG DIGEST: of all data. Before Redis 7.2 it had another way to write scores. */
+  /** DEBUG DIGEST. Omitted before Redis 7.2, which formatted scores differently. */
   readonly digest?: Tree;
   /** Of each key, by database and name (latin1). */
   readonly keys: Readonly<Record<string, KeyFacts>>;
@@ -15,15 +15,15 @@ export interface Facts {
 }
 
 export interface KeyFacts {
-  /** A fingerprint of what the type's own command says of the value. */
+  /** A hash of the value, as read with the type's own command. */
   readonly content: string;
   /** PEXPIRETIME, Unix ms. */
   readonly expires?: number;
-  /** Worked out of the time to live, which may be some ms off. */
+  /** The expiry time derived from PTTL, which may be a few ms off. */
   readonly expiresAbout?: number;
   /** HPEXPIRETIME of all fields, in their names' order. */
   readonly fieldsExpire?: Tree;
-  /** OBJECT IDLETIME, where it is more than the time that all this takes. */
+  /** OBJECT IDLETIME, if it is at least IDLE_MIN. */
   readonly idle?: number;
   /** OBJECT FREQ. */
   readonly uses?: number;
@@ -60,7 +60,7 @@ export async function factsOf(client: RespClient): Promise<Facts> {
   };
 }
 
-/** Whether it is as Redis 7.2 or newer. */
+/** Whether the server is Redis 7.2 or newer, or compatible. */
 async function isRecent(client: RespClient): Promise<boolean> {
   const info = bytesOf(await client.send('INFO', 'server')).toString();
   const [, major, minor] = /^redis_version:(\d+)\.(\d+)/m.exec(info)!;
@@ -73,7 +73,7 @@ export async function databases(client: RespClient): Promise<number[]> {
   return [...info.matchAll(/^db(\d+):/gm)].map(([, index]) => Number(index));
 }
 
-/** A key's deadline as its server tells it, in Unix ms; undefined: it has none. */
+/** A key's expiry time in Unix ms; empty if it has no TTL. */
 export async function expiryOf(
   client: RespClient,
   key: Buffer,
@@ -89,7 +89,7 @@ export async function expiryOf(
 }
 
 async function keyFacts(client: RespClient, key: Buffer): Promise<KeyFacts> {
-  // First of all: whoever reads a value changes both.
+  // Query these first, because reading the value changes both.
   const idle = await known(client, 'OBJECT', 'IDLETIME', key);
   const uses = (await known(client, 'OBJECT', 'FREQ', key)) as number | undefined;
   const type = String(tree(await client.send('TYPE', key)));
@@ -133,7 +133,7 @@ function double(text: string): string {
   return /inf$/.test(text) ? text : String(Number(text));
 }
 
-/** HPEXPIRETIME of all fields, if one has a deadline. */
+/** HPEXPIRETIME of all fields, if any has a TTL. */
 async function fieldsExpire(client: RespClient, key: Buffer): Promise<Tree | undefined> {
   const fields = items(await client.send('HKEYS', key)).map((field) => bytesOf(field));
   fields.sort(Buffer.compare);
@@ -144,7 +144,7 @@ async function fieldsExpire(client: RespClient, key: Buffer): Promise<Tree | und
 async function streamFacts(client: RespClient, key: Buffer): Promise<Tree> {
   const full = await known(client, 'XINFO', 'STREAM', key, 'FULL', 'COUNT', 0);
   if (full !== undefined) {
-    // The entries are in the key's content, and what the tree of nodes looks like is each server's own.
+    // The entries are covered by `content`, and the radix tree's shape is server-specific.
     const {
       entries,
       'radix-tree-keys': _,
@@ -161,13 +161,13 @@ async function streamFacts(client: RespClient, key: Buffer): Promise<Tree> {
   return { length: length!, 'last-generated-id': last! };
 }
 
-/** The answer to a request; undefined if it is an error, as from a server that doesn't know it. */
+/** The reply to a request; undefined for an error, such as an unknown command. */
 async function known(client: RespClient, ...request: Arg[]): Promise<Tree | undefined> {
   const reply = await client.send(...request);
   return reply.kind === 'error' ? undefined : tree(reply);
 }
 
-/** Lists of names and values, at any depth, as objects: servers tell more as they grow. */
+/** Converts name-value lists at any depth to objects, since newer servers add fields. */
 function named(of: Tree): Tree {
   if (!Array.isArray(of)) return of;
   const names = of.filter((_, i) => i % 2 === 0);

@@ -1,19 +1,19 @@
 /**
- * Writes the corpus: fills servers of the past with data, and keeps the files that they write, together
- * with what they say of these data. respd must load all of it (corpus.test.ts).
+ * Writes the corpus: fills older servers with data, and stores the files that they write together
+ * with their facts about the data. respd must load all of it (corpus.test.ts).
  *
  *     npm run corpus -- redis-2.8.24=/path/to/redis-server 'respd-0.1=node /path/to/dist/main.js' …
  *
- * Each server fills a folder of its name under files/ with two sets:
+ * Each server gets a folder under files/ with two sets:
  *
- *     compressed  rdbcompression yes, an LRU policy; the log as it was written, and one with a preamble
- *     plain       rdbcompression no, an LFU policy; a log that was rewritten
+ *     compressed  rdbcompression yes, an LRU policy; the original AOF, and one with an RDB preamble
+ *     plain       rdbcompression no, an LFU policy; a rewritten AOF
  *
- * and each set has
+ * Each set has:
  *
- *     dump.rdb        what SAVE wrote
- *     restore.resp    requests that bring the same data from DUMP's payloads
- *     log, preamble, rewritten   folders with the append-only files
+ *     dump.rdb        written by SAVE
+ *     restore.resp    RESTORE commands with the DUMP payloads of the same data
+ *     log, preamble, rewritten   folders with the AOFs
  *     facts.json      see facts.ts
  */
 
@@ -34,10 +34,10 @@ const USES = 77;
 /** What the append-only file is called: before Redis 7 a file, from then on a folder. */
 const LOGS = ['appendonly.aof', 'appendonlydir'];
 
-/** What all servers take, and what only some do: those are set where they are known. */
+/** Arguments that all servers accept. SETTINGS are applied only where they exist. */
 const ARGS = [
   ...['--save', '', '--appendonly', 'yes', '--appendfsync', 'always'],
-  // With a limit, each integer has an age of its own.
+  // With maxmemory set, integers are not shared, so each has its own idle time.
   ...['--maxmemory', '1gb'],
 ];
 const SETTINGS: readonly [string, string][] = [
@@ -68,8 +68,8 @@ async function fill(client: RespClient): Promise<void> {
 }
 
 /**
- * Gives a key another age or number of uses.
- * @returns whether the server can, and so writes them to its files
+ * Sets a key's idle time or LFU counter.
+ * @returns whether the server supports that, and so writes it to its files
  */
 async function touch(client: RespClient, key: string, ...how: Arg[]): Promise<boolean> {
   const payload = bytesOf(await client.send('DUMP', key));
@@ -77,7 +77,7 @@ async function touch(client: RespClient, key: string, ...how: Arg[]): Promise<bo
   return reply.kind !== 'error';
 }
 
-/** Has the log written anew, and adds to it. */
+/** Rewrites the AOF and appends to it. */
 async function rewrite(client: RespClient): Promise<void> {
   await must(client, 'BGREWRITEAOF');
   const isBusy = /aof_rewrite_(in_progress|scheduled):1/;
@@ -118,10 +118,13 @@ async function restoring(client: RespClient, facts: Facts): Promise<Buffer> {
   return Buffer.concat(requests.map(encodeCommand));
 }
 
-/** Keeps the data as they are now, but for the log. @param hasAges whether files have ages and uses */
+/**
+ * Stores the current data, except the AOF. @param hasAges whether the files have idle times and LFU
+ * counters
+ */
 async function keep(client: RespClient, dir: string, to: string, hasAges: boolean): Promise<void> {
   await mkdir(to, { recursive: true });
-  // First of all: whoever reads a value changes its age and its uses.
+  // Save first, because reading a value changes its idle time and LFU counter.
   await must(client, 'SAVE');
   await cp(join(dir, 'dump.rdb'), join(to, 'dump.rdb'));
   const all = await factsOf(client);

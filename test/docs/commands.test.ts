@@ -26,7 +26,7 @@ test('commands.md lists every command', () => {
   else expect(text).toBe(wanted);
 });
 
-test('the version in package.json is the one the server tells', () => {
+test('the version in package.json is the one that the server reports', () => {
   const pkg = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');
   expect(JSON.parse(pkg).version).toBe(RESPD_VERSION);
 });

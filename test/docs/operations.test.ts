@@ -74,8 +74,8 @@ describeWithProgram('redis-cli', 'the commands of docs/operations.md', () => {
   });
 
   test.each([
-    ['without a log', []],
-    ['with one', ['appendonly yes']],
+    ['without an AOF', []],
+    ['with an AOF', ['appendonly yes']],
   ])('back up and restore, %s', (_what, lines) => {
     configure(...lines);
     run('systemctl start respd; redis-cli SET a before');
@@ -111,7 +111,7 @@ describeWithProgram('redis-cli', 'the commands of docs/operations.md', () => {
     expect(run('redis-cli INCR a')).toBe('3\n');
   });
 
-  test('rotate the log', () => {
+  test('rotate the server log', () => {
     configure();
     run('systemctl start respd');
     block('rotate');

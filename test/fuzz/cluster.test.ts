@@ -1,4 +1,6 @@
-/** Damaged and lying packets, and files of nodes edited at random: a node stays sound, and can start again. */
+/**
+ * Fuzzes cluster bus packets and nodes.conf: a node's state must stay consistent and reloadable.
+ */
 import { expect, it } from 'vitest';
 import { decodePacket, encodePacket, HEADER_LENGTH } from '../../src/cluster/bus/codec.js';
 import { NodeFlag, type Packet } from '../../src/cluster/bus/packet.js';
@@ -49,7 +51,7 @@ function expectSound(view: ClusterView): void {
   expect(again.nodes.size).toBe(all.filter((node) => !node.is(NodeFlag.Handshake)).length);
 }
 
-/** A packet that is well formed, and wrong. */
+/** A well-formed packet with false contents. */
 function lie(packet: Packet, view: ClusterView, draws: Draws): Packet {
   const id = () => (draws.chance(0.9) ? draws.pick(view.all).id : draws.id());
   const slots = draws.pick(view.all).slots;
@@ -94,7 +96,7 @@ function lie(packet: Packet, view: ClusterView, draws: Draws): Packet {
   ]);
 }
 
-/** As it is read after some of its bytes have changed, and it has come in two pieces. */
+/** Corrupts some of a packet's bytes and decodes it from two chunks. */
 function damage(packet: Packet, draws: Draws): Packet | undefined {
   const bytes = encodePacket(packet);
   while (draws.chance(0.4)) {
@@ -110,44 +112,52 @@ function damage(packet: Packet, draws: Draws): Packet | undefined {
   return read;
 }
 
-it.each(SEEDS)('Nodes stay sound whatever their peers send (%i)', (seed) => {
-  const group = new Group(new World(seed), 5, 3);
-  const draws = group.world.draws('lies');
-  for (const machine of group.machines) {
-    machine.translate = (packet) => {
-      const wrong = draws.chance(0.2) ? damage(lie(packet, machine.view, draws), draws) : undefined;
-      return wrong ?? machine.detached(packet);
-    };
-  }
-  group.start();
-  for (let round = 0; round < 3; round++) {
-    group.run(2000);
-    expect(group.world.failure).toBeUndefined();
-    for (const { view } of group.machines) expectSound(view);
-  }
-});
-
-it.each(SEEDS)('A file of nodes is refused, or gives a sound node (%i)', (seed) => {
-  const group = new Group(new World(seed), 5, 3);
-  const draws = group.world.draws('edits');
-  for (let round = 0; round < 60; round++) {
-    const { disk, host } = draws.pick(group.machines);
-    const parts = group.layout.fileOf(host).split(/([ ,\n])/);
-    do {
-      const words = draws.pick([WORDS, parts, group.layout.ids, EPOCHS.map(String)]);
-      parts[2 * draws.below(parts.length / 2)] = draws.pick(words);
-    } while (draws.chance(0.3));
-    const view = newView();
-    try {
-      readNodes(parts.join(''), view);
-    } catch (error) {
-      expect(error).toBeInstanceOf(NodesFileError);
-      continue;
+it.each(SEEDS)(
+  'Nodes stay consistent when peers send corrupt or false packets (seed %i)',
+  (seed) => {
+    const group = new Group(new World(seed), 5, 3);
+    const draws = group.world.draws('lies');
+    for (const machine of group.machines) {
+      machine.translate = (packet) => {
+        const wrong = draws.chance(0.2)
+          ? damage(lie(packet, machine.view, draws), draws)
+          : undefined;
+        return wrong ?? machine.detached(packet);
+      };
     }
-    expectSound(view);
-    disk.text = parts.join('');
-  }
-  group.start();
-  group.run(3000);
-  expect(group.world.failure).toBeUndefined();
-});
+    group.start();
+    for (let round = 0; round < 3; round++) {
+      group.run(2000);
+      expect(group.world.failure).toBeUndefined();
+      for (const { view } of group.machines) expectSound(view);
+    }
+  },
+);
+
+it.each(SEEDS)(
+  'A mutated nodes.conf is either rejected or loads as a consistent node (seed %i)',
+  (seed) => {
+    const group = new Group(new World(seed), 5, 3);
+    const draws = group.world.draws('edits');
+    for (let round = 0; round < 60; round++) {
+      const { disk, host } = draws.pick(group.machines);
+      const parts = group.layout.fileOf(host).split(/([ ,\n])/);
+      do {
+        const words = draws.pick([WORDS, parts, group.layout.ids, EPOCHS.map(String)]);
+        parts[2 * draws.below(parts.length / 2)] = draws.pick(words);
+      } while (draws.chance(0.3));
+      const view = newView();
+      try {
+        readNodes(parts.join(''), view);
+      } catch (error) {
+        expect(error).toBeInstanceOf(NodesFileError);
+        continue;
+      }
+      expectSound(view);
+      disk.text = parts.join('');
+    }
+    group.start();
+    group.run(3000);
+    expect(group.world.failure).toBeUndefined();
+  },
+);

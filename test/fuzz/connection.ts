@@ -1,4 +1,4 @@
-/** One conversation: sends chunks, then hangs up its side, and returns all that was answered. */
+/** Sends chunks on one connection, half-closes it, and returns everything received. */
 import { createConnection } from 'node:net';
 import { Duplex } from 'node:stream';
 

@@ -1,7 +1,7 @@
 /**
- * Whatever bytes a client sends, the server goes on, and answers each request once and in order.
- *
- * FUZZ_SEED has other streams sent, FUZZ_STREAMS says how many of each kind.
+ * Whatever bytes a client sends, the server keeps running and answers each request once and in
+ * order.
+ * FUZZ_SEED selects other streams, and FUZZ_STREAMS sets how many of each kind.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
@@ -32,8 +32,8 @@ beforeAll(async () => {
 afterAll(() => server.close());
 
 /**
- * Runs `body` for many streams, each with numbers of its own. Tells how to run one that fails again:
- * with all before it, for what they have left in the server.
+ * Runs `body` for many streams, each with its own seed. A failure prints how to reproduce it,
+ * including the earlier streams, whose data remains in the server.
  */
 async function forEachStream(
   count: number,
@@ -49,7 +49,7 @@ async function forEachStream(
   }
 }
 
-/** Has every other stream sent over TCP, the rest through memory, and returns all answers. */
+/** Sends even streams over TCP and odd ones in memory, and returns all replies. */
 async function answersTo(random: Random, n: number, bytes: Buffer): Promise<Reply[]> {
   const chunks = cut(random, bytes);
   const answer = await (n % 2 === 0
@@ -59,8 +59,8 @@ async function answersTo(random: Random, n: number, bytes: Buffer): Promise<Repl
 }
 
 /**
- * A stream that breaks the protocol goes over TCP in one piece: whoever still writes when the server
- * has closed is reset by the kernel, and may lose answers that have come already.
+ * A stream with a protocol error goes over TCP in one piece. A client that writes after the server
+ * has closed gets a reset, and may lose replies that had already arrived.
  */
 function tcpChunks(chunks: readonly Buffer[], { error }: Reading): readonly Buffer[] {
   return error === undefined ? chunks : [Buffer.concat(chunks)];
@@ -73,7 +73,7 @@ function decode(answer: Buffer): Reply[] {
   return replies;
 }
 
-/** Holds the replies against the requests: one for each, every ECHO's its own. */
+/** Checks that there is one reply per request, and that each ECHO returns its argument. */
 function expectAnswers(replies: readonly Reply[], { requests, error }: Reading): void {
   const expected = requests.length + (error === undefined ? 0 : 1);
   expect(replies.length, 'number of replies').toBe(expected);
@@ -100,7 +100,7 @@ function plainStream(random: Random): Buffer {
 }
 
 describe('a server under fuzzed bytes', () => {
-  it('answers whole requests once each and in order, however they are cut', async () => {
+  it('answers complete requests once each and in order, however they are split', async () => {
     await forEachStream(STREAMS, async (random, n) => {
       const bytes = plainStream(random);
       const reading = readRequests(bytes);
@@ -111,7 +111,7 @@ describe('a server under fuzzed bytes', () => {
     await expectAlive();
   });
 
-  it('answers what is whole of broken streams, tells the error and closes', async () => {
+  it('answers the valid prefix of a corrupt stream, then reports the protocol error', async () => {
     await forEachStream(STREAMS, async (random, n) => {
       const bytes = mutate(random, plainStream(random));
       expectAnswers(await answersTo(random, n, bytes), readRequests(bytes));
@@ -119,7 +119,7 @@ describe('a server under fuzzed bytes', () => {
     await expectAlive();
   });
 
-  it('survives bytes that mean nothing', async () => {
+  it('survives random bytes', async () => {
     await forEachStream(STREAMS, async (random, n) => {
       const bytes = Buffer.alloc(random.below(2000));
       for (let i = 0; i < bytes.length; i++) {
@@ -153,7 +153,7 @@ describeWithRedis('fuzzed bytes, sent to respd and a real redis-server', () => {
   });
   afterAll(() => redis.stop());
 
-  it('are answered alike, byte for byte', async () => {
+  it('get identical replies', async () => {
     const own = await createServer();
     await forEachStream(STREAMS, async (random) => {
       const whole = plainStream(random);

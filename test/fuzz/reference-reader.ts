@@ -1,8 +1,7 @@
 /**
- * How Redis 7.2 takes a client's bytes apart, written as plainly as can be: what fuzz tests hold
- * the server's reader against. It sees the whole stream at once, so nothing here depends on how it
- * was cut, and copies every argument. Its limits (64 KiB lines) are left out: the streams are short.
- *
+ * A minimal reimplementation of Redis 7.2's request parser, the reference for the fuzz tests. It
+ * sees the whole stream at once, so chunk boundaries do not matter, and it copies every argument.
+ * The 64 KiB line limits are omitted because the streams are short.
  * Source: processInputBuffer and what it calls in Redis's networking.c.
  */
 import { splitArgs } from '../../src/text/quote.js';
@@ -84,7 +83,7 @@ class Cursor {
     return this.stream.subarray(this.at - length, this.at);
   }
 
-  /** Bytes up to the LF, a CR before it left out, as C's strchr finds it: not behind a NUL. */
+  /** The bytes up to the LF, without a preceding CR. Like C's strchr, the search stops at a NUL. */
   takeLine(): Buffer {
     const end = this.find('\n');
     const line = this.stream.subarray(this.at, end);
@@ -92,7 +91,7 @@ class Cursor {
     return line.at(-1) === 13 ? line.subarray(0, -1) : line;
   }
 
-  /** A canonical 64-bit integer behind one byte of type, up to CR and one more byte. */
+  /** A canonical 64-bit integer after the type byte, ended by CR and one more byte. */
   length(error: string): bigint {
     const end = this.expectLine();
     const digits = this.stream.toString('latin1', this.at + 1, end);
@@ -103,7 +102,7 @@ class Cursor {
     return value;
   }
 
-  /** @returns where the CR of a line stands that has one more byte behind it */
+  /** @returns the position of the line's CR, which must be followed by one more byte */
   expectLine(): number {
     const end = this.find('\r');
     if (end + 1 >= this.stream.length) throw UNFINISHED;

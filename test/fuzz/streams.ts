@@ -1,9 +1,9 @@
-/** Random streams of requests, whole and broken, and random ways to cut them. */
+/** Generates valid and corrupt request streams, and splits them at random. */
 import type { CommandSpec } from '../../src/server/api/command.js';
 import type { Random } from '../differential/random.js';
 import { encodeCommand } from '../support/resp-client.js';
 
-/** What protocols are made of, and what breaks them. */
+/** Protocol fragments, valid and invalid. */
 const PIECES = [
   ...['*', '$', '\r', '\n', '\r\n', '\0', '-', '0', '1', '9', ' ', '"', "'", '\\', '\xff', '\v'],
   ...[

@@ -66,7 +66,9 @@ export class SlotMigration {
     await this.resumeWhile(() => true);
   }
 
-  /** Every case meets the copy where it stands: those that do not wait for it run before it goes on. */
+  /**
+   * Starts every case while the copy is held. Those that do not block on it run before it resumes.
+   */
   async playAtOnce(): Promise<void> {
     const { source, stage } = this;
     let running = stage.workload.ownSteps.length;
@@ -102,7 +104,7 @@ export class SlotMigration {
     );
   }
 
-  /** Lets the copy go on, but never into the handover. */
+  /** Resumes the copy, but stops before the handover. */
   private async resumeWhile(holds: () => boolean): Promise<void> {
     if (!this.isCopying) return;
     await this.cluster.resume(this.cluster.nodes[1]);

@@ -11,7 +11,10 @@ import { addAll, addUntilRefused, BATCH_ITEMS, info, REMEDY, withHeap } from './
 
 const HEAP_MB = 36;
 const HEAP_BYTES = HEAP_MB * 2 ** 20;
-/** Of the heap's growth. The rest is code that was compiled meanwhile, and spare room in tables. */
+/**
+ * The share of heap growth that used_memory must count. The rest is newly compiled code and spare
+ * table capacity.
+ */
 const COUNTED_SHARE = 0.7;
 /** A server for each load would take long; in one for all, their compiled code would fill the heap. */
 const LOADS_PER_SERVER = 7;

@@ -28,7 +28,7 @@ const start = (heapMb: number, ...args: string[]) =>
   opened.process(spawn(heapMb, opened.folder(), ...args));
 
 describe('a full heap', () => {
-  test('is relieved by eviction though maxmemory is far away, and strings are spared', async () => {
+  test('triggers eviction far below maxmemory, sparing string keys', async () => {
     const [client, server] = await start(
       64,
       '--maxmemory',
@@ -58,7 +58,7 @@ describe('a full heap', () => {
   test.each([
     { what: 'keys', script: FILL_SCRIPT },
     { what: 'tables', script: 'local t = {} for i = 1, ARGV[1] do t[i] = {i} end' },
-  ])('ends a script that makes $what without end', async ({ script }) => {
+  ])('aborts a script that keeps creating $what', async ({ script }) => {
     const [client] = await start(SMALL_MB);
     await addAll(client, SETS, 0, 4000);
     expect(await client.send('EVAL', script, 0, 1e8)).toMatchObject({
@@ -95,7 +95,7 @@ describe('a full heap', () => {
   });
 });
 
-describe('data that do not fit', () => {
+describe('data that does not fit in the heap', () => {
   async function expectClearEnd(server: ServerProcess): Promise<void> {
     expect(await server.ended).toEqual({ code: 1, signal: null });
     expect(server.output).toMatch(/data do not fit into the JavaScript heap/);
@@ -105,13 +105,13 @@ describe('data that do not fit', () => {
   test.each([
     { file: 'an RDB file', args: [], save: 'SAVE' },
     { file: 'an AOF', args: ['--appendonly', 'yes'], save: 'WAITAOF 1 0 0' },
-  ])('end the load of $file with a message', async ({ args, save }) => {
+  ])('aborts the load of $file with a message', async ({ args, save }) => {
     const [client, writer] = await start(512, ...args);
     await addAll(client, SETS, 0, 40_000);
     await run(client, save);
     await writer.kill();
     await expectClearEnd(spawn(SMALL_MB, writer.dir, ...args));
-    // They take more than is allowed for writes here, and still load.
+    // The data exceeds this heap's limit for writes, but still loads.
     const [reader] = await opened.process(spawn(56, writer.dir, ...args));
     expect(await text(reader, 'DBSIZE')).toBe(':40000');
   });
@@ -120,7 +120,7 @@ describe('data that do not fit', () => {
     { when: 'in a full sync', before: 40_000, load: 'disabled' },
     { when: 'in a diskless full sync', before: 40_000, load: 'swapdb' },
     { when: 'in the replication stream', before: 0, load: 'disabled' },
-  ])('stop a replica $when with a message', async ({ before, load }) => {
+  ])('stops a replica $when with a message', async ({ before, load }) => {
     const master = await opened.server({ debugArena: false, 'repl-diskless-sync-delay': 0 });
     const client = await opened.client(master);
     await addAll(client, SETS, 0, before);
@@ -171,18 +171,15 @@ describe("the heap's size", () => {
   const startWith = (NODE_OPTIONS: string, ...args: string[]) =>
     opened.process(ServerProcess.withEnvironment({ NODE_OPTIONS }, opened.folder(), ...args));
 
-  test.runIf(sized)(
-    'follows the memory where maxmemory needs it, or the log has the flag',
-    async () => {
-      const [client, server] = await startWith('', ...LARGE_MAXMEMORY);
-      if ('execve' in process) expect(await info(client, 'js_heap_limit')).toBe(sizedBytes);
-      else expect(server.output).toContain(`NODE_OPTIONS=${sized}`);
-      expect(await info(client, 'process_id')).toBe(server.pid);
-      expect(await server.kill('SIGTERM')).toEqual({ code: 0, signal: null });
-    },
-  );
+  test.runIf(sized)('is raised to fit maxmemory, or the server log suggests the flag', async () => {
+    const [client, server] = await startWith('', ...LARGE_MAXMEMORY);
+    if ('execve' in process) expect(await info(client, 'js_heap_limit')).toBe(sizedBytes);
+    else expect(server.output).toContain(`NODE_OPTIONS=${sized}`);
+    expect(await info(client, 'process_id')).toBe(server.pid);
+    expect(await server.kill('SIGTERM')).toEqual({ code: 0, signal: null });
+  });
 
-  test.runIf(sized)('of a daemon follows the memory', async () => {
+  test.runIf(sized)('of a daemon is sized from the available memory', async () => {
     const dir = opened.folder();
     const args = ['--daemonize', 'yes', '--pidfile', join(dir, 'pid')];
     const parent = ServerProcess.withEnvironment({ NODE_OPTIONS: '' }, dir, ...args);
@@ -194,7 +191,7 @@ describe("the heap's size", () => {
     expect(limit).toBe(sizedBytes);
   });
 
-  test("is the user's where one is given", async () => {
+  test('follows an explicit --max-old-space-size', async () => {
     const [client] = await startWith('--max-old-space-size=100', ...LARGE_MAXMEMORY);
     expect(await info(client, 'js_heap_limit')).toBe(100 * 2 ** 20);
   });

@@ -33,7 +33,7 @@ export async function addAll(client: RespClient, load: HeapLoad, from: number, t
   }
 }
 
-/** @returns how many items there was room for */
+/** @returns how many items were added before the OOM error */
 export async function addUntilRefused(
   connect: () => Promise<RespClient>,
   load: HeapLoad,

@@ -22,7 +22,7 @@ function respd(args: string, input = ''): Promise<{ status: unknown; out: string
 }
 
 describe('respd cli in a pipe', () => {
-  test('runs lines, and fails if one has', async () => {
+  test('runs each line, and exits with 1 if any fails', async () => {
     const { url } = await opened.server({ requirepass: 'p@ss' });
     const input =
       '\ufeffSET a "ü \\x41"\r\n\r\n# note\nINCR a\nGET "a\nMGET a b\nINCRBY n -9007199254740993';
@@ -33,7 +33,7 @@ describe('respd cli in a pipe', () => {
     });
   });
 
-  test('streams messages until the server goes', async () => {
+  test('prints Pub/Sub messages until the server closes', async () => {
     const server = await opened.server();
     const result = respd(`cli -p ${server.port} --json SUBSCRIBE news`);
     await server.waitFor({ subscribed: 1, timeoutMs: PATIENCE.timeout });
@@ -45,7 +45,7 @@ describe('respd cli in a pipe', () => {
     });
   });
 
-  test('says why it does not get in', async () => {
+  test('explains connection, TLS and option errors', async () => {
     expect((await respd(`cli -p ${await freePort()} PING`)).err).toContain('No server listens at');
     expect((await respd(`cli -u ${(await opened.server({ tls: true })).url} PING`)).err).toContain(
       '--cacert',
@@ -55,7 +55,7 @@ describe('respd cli in a pipe', () => {
 });
 
 describeWithProgram('tmux', 'respd cli in a terminal', () => {
-  test('completes, hints, remembers, and comes back from MONITOR', async () => {
+  test('has completion, hints and history, and leaves MONITOR on Ctrl-C', async () => {
     const server = await opened.server();
     const home = opened.folder();
     const tmux = (...args: string[]) =>
@@ -104,7 +104,7 @@ describe('respd cluster', () => {
     return child;
   }
 
-  test('comes back with data and identity, and leaves no node behind', async () => {
+  test('restarts with its data and node IDs, and leaves no process running when killed', async () => {
     const [dir, port] = [opened.folder(), await freePortRow(4)];
     const first = await start(`--masters 2 --port ${port} --dir ${dir}`);
     const { out } = await respd(`cli -p ${port}`, 'CLUSTER MYID\nINCR a');
@@ -122,7 +122,7 @@ describe('respd cluster', () => {
       await expect.poll(() => freePort(port + i), PATIENCE).toBe(port + i);
   });
 
-  test('ends as a whole if a port is taken', async () => {
+  test('stops all nodes if one port is in use', async () => {
     const [dir, port] = [opened.folder(), await freePortRow(2)];
     await opened.server({ port: port + 1 });
     const { out, status } = await respd(

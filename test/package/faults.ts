@@ -1,4 +1,7 @@
-/** The faults of createCluster beside the same faults of six real nodes, as a cluster client meets them. */
+/**
+ * Compares createCluster's injected faults with the same faults on six redis-server nodes, as a
+ * cluster client sees them.
+ */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { Cluster } from 'ioredis';
@@ -10,7 +13,7 @@ import { text } from '../support/resp-client.js';
 import { folder } from './project.js';
 
 const opened = new Opened();
-/** Of the tag {b}, which the first master has. */
+/** The slot of the hash tag {b}, which the first master owns. */
 const SLOT = 3300;
 
 /** Nodes are numbers: 0 to 2 are masters at first, 3 to 5 their replicas. */
@@ -44,7 +47,7 @@ async function real() {
     pause: signal('SIGSTOP'),
     resume: signal('SIGCONT'),
     failover: (i) => takeOver(nodes[(i + 3) % 6]),
-    // To the one node, that is the same as a cut.
+    // For the remaining node, this is the same as a partition.
     isolate: (i) => [...nodes.keys()].filter((other) => other !== i).forEach(signal('SIGSTOP')),
     settled: () => settled(nodes),
     async openSlot() {
@@ -118,7 +121,7 @@ describeWithProgram('redis-server', 'faults on demand', () => {
     await slot.finish();
     expect(await both).toEqual(['x', 'y']);
 
-    // With an old map of slots the client would ask a node that is stopped, and wait for ever.
+    // With a stale slot map the client would query a stopped node and hang.
     await all.settled();
     await new Promise((resolve) => redis.refreshSlotsCache(resolve));
     await redis.get('{b}1');

@@ -1,6 +1,7 @@
 /**
- * Runs the examples of the README and of docs, a page in a folder. What stands behind `=>` must be the result. A
- * comment before an example makes it a file, or says that test/docs runs it, or why nothing can.
+ * Runs the examples of the README and docs, each page in its own folder. The text after `=>` must
+ * be the result. A comment before an example makes it a file, says that test/docs runs it, or
+ * explains why it cannot run.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +12,7 @@ import { folder, ROOT, run, write } from './project.js';
 const DOCS = readdirSync(join(ROOT, 'docs')).filter((name) => name.endsWith('.md'));
 const PAGES = ['README.md', ...DOCS.map((name) => `docs/${name}`)];
 const EXAMPLE = /(?:<!-- (.*) -->\n)?```(\w*)\n([\s\S]*?)```/g;
-/** Each stands for a free one. */
+/** Ports in the examples, each replaced by a free one. */
 const PORTS = [7000, 7001, 7002, 7003, 7004, 7005, 6380, 6381, 26379];
 /** A page names these imports in its first example only. */
 const IMPORTS = ["import { Redis } from 'ioredis';", "import { createServer } from 'respd';"];
@@ -26,7 +27,7 @@ serve() {
   if [ "$1" = respd-sentinel ]; then until grep -q +slave $log; do sleep 0.1; done; fi
 }`;
 
-test.each(PAGES)('the examples of %s do what they say', async (page) => {
+test.each(PAGES)('the examples of %s run and give the documented results', async (page) => {
   const first = await freePortRow(PORTS.length);
   const text = readFileSync(join(ROOT, page), 'utf8').replace(
     new RegExp(`\\b(${PORTS.join('|')})\\b`, 'g'),

@@ -12,7 +12,7 @@ import './faults.js';
 import './manual.js';
 import './source-maps.js';
 
-/** A test as web developers write it, with time in their hands. ioredis needs the real nextTick. */
+/** A typical application test with fake timers. ioredis needs the real nextTick. */
 const FAKED = `
 test('a session expires', async () => {
   tool.useFakeTimers(options);
@@ -178,7 +178,7 @@ test('a cluster of 3 + 3 is ready in 300 ms', () => {
   expect(Math.min(...times)).toBeLessThan(300);
 });
 
-test.runIf(existsSync(join(ROOT, '.git')))('respd from git has its dist', () => {
+test.runIf(existsSync(join(ROOT, '.git')))('installing respd from git builds dist', () => {
   write('git/package.json', '{"private": true}');
   const git = (...args: string[]) => execFileSync('git', args, { cwd: join(folder, 'git') });
   git('clone', '--quiet', '--no-hardlinks', ROOT, 'source');

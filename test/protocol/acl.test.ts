@@ -1,4 +1,4 @@
-/** Users on the wire: the shapes of replies in both protocols, and what those may send who are nobody. */
+/** ACL replies in RESP2 and RESP3, and the request limits for unauthenticated clients. */
 import { afterEach, describe, expect, it } from 'vitest';
 import { createServer } from '../../src/index.js';
 import { RespClient, showReply } from '../support/resp-client.js';
@@ -49,8 +49,8 @@ describe('ACL LOG', () => {
   });
 });
 
-describe('a client that has not logged in', () => {
-  it('may send small requests only, and then as any other', async () => {
+describe('an unauthenticated client', () => {
+  it('is limited to small requests before AUTH and after RESET', async () => {
     const client = await connect({ requirepass: 'x' });
     expect(showReply(await client.send('GET', 'a'))).toContain('NOAUTH Authentication required.');
     await client.send('AUTH', 'x');
@@ -61,7 +61,7 @@ describe('a client that has not logged in', () => {
     expect(raw.toString()).toBe('-ERR Protocol error: unauthenticated multibulk length\r\n');
   });
 
-  it('may send any once no password is wanted any more', async () => {
+  it('may send large requests once requirepass is removed', async () => {
     const server = await createServer({ requirepass: 'x' });
     const waiting = await RespClient.connect(server.port);
     const admin = await RespClient.connect(server.port);
@@ -71,7 +71,7 @@ describe('a client that has not logged in', () => {
     await admin.send('CONFIG', 'SET', 'requirepass', '');
     const many = Array.from({ length: 20 }, (_, i) => `k${i}`);
     expect((await waiting.send('MGET', ...many)).kind).toBe('array');
-    // HELLO wants one to have logged in all the same.
+    // HELLO still requires authentication.
     expect(showReply(await waiting.send('HELLO', '3'))).toContain('NOAUTH HELLO must be called');
   });
 });

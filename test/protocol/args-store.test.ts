@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { Args } from '../../src/resp/args.js';
 import { ArgsStore } from '../../src/resp/args-store.js';
 
-it('A store keeps requests of any size, also when it is used again', () => {
+it('ArgsStore copies requests of any size, also after clear()', () => {
   const store = new ArgsStore();
   const lengths = fc.array(fc.nat(50), { minLength: 1, maxLength: 40, size: 'max' });
   fc.assert(

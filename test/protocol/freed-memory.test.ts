@@ -1,6 +1,7 @@
 /**
- * No command leaves a reference behind that keeps flushed memory from the garbage collector: scratch.ts.
- * A new command is tried by itself, if bench/lib/data-sets.mjs has data for its family.
+ * No command retains a reference that keeps flushed memory from being garbage-collected: see
+ * scratch.ts. A new command is covered automatically if bench/lib/data-sets.mjs has data for its
+ * family.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -21,7 +22,7 @@ setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc');
 const opened = new Opened();
 
-/** Compact, and not. */
+/** One size with a compact encoding and one without. */
 const SIZES = [10, 1000].map((count) => ({ count, bytes: 10 * count }));
 
 /** That family has a script only. */
@@ -33,7 +34,7 @@ function survivorsOf(buffers: WeakRef<object>[]): number {
   return buffers.filter((buffer) => buffer.deref() !== undefined).length;
 }
 
-test.each(FAMILIES)('commands on %s', async (family) => {
+test.each(FAMILIES)('commands on %s retain no flushed memory', async (family) => {
   const server = await opened.server({ hz: 500, debugArena: false });
   const taken: WeakRef<object>[] = [];
   // Not a spy: that would keep its arguments.

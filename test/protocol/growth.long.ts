@@ -1,6 +1,7 @@
 /**
- * A command's cost grows with its value as its declaration says. Steps are counted, not time:
- * bench/lib/steps.mjs. A new command is tried by itself, if bench/lib/data-sets.mjs has data for its family.
+ * A command's cost grows with its value as its declared complexity says. Steps are counted instead
+ * of time: see bench/lib/steps.mjs. A new command is covered automatically if
+ * bench/lib/data-sets.mjs has data for its family.
  */
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -16,7 +17,7 @@ interface Row {
   steps: [usual: number, tenTimes: number, hundredTimes: number];
 }
 
-/** Room for a logarithm, and for chance in hash tables and skip lists. */
+/** Allows for a logarithm, and for randomness in hash tables and skip lists. */
 const SLACK = 3;
 /** Steps that one block of a list or stream may take, wherever in it the element lies. */
 const BLOCK_STEPS = 2000;
@@ -35,13 +36,13 @@ function exceeds({ steps: [usual, tenTimes, hundredTimes] }: Row, factor: number
   return hundredTimes > SLACK * factor * Math.max(usual, tenTimes) + BLOCK_STEPS;
 }
 
-it('takes no more steps on a big value where the complexity is constant or a logarithm', () => {
+it('commands of constant or logarithmic complexity take about the same steps on a large value', () => {
   const constant = rows.filter((row) => !row.mayGrow);
   expect(constant.length).toBeGreaterThan(150);
   expect(constant.filter((row) => exceeds(row, 1))).toEqual([]);
 });
 
-it('takes steps in proportion to the elements everywhere else', () => {
+it('all other commands grow at most linearly with the number of elements', () => {
   const linear = rows.filter((row) => row.mayGrow);
   expect(linear.length).toBeGreaterThan(100);
   expect(linear.filter((row) => exceeds(row, 10))).toEqual([]);

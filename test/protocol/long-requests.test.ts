@@ -1,4 +1,4 @@
-/** Requests and strings of megabytes, whose buffers go from one to the next. */
+/** Multi-megabyte requests and strings, whose buffers are reused. */
 import { expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
 import { text } from '../support/resp-client.js';
@@ -6,7 +6,7 @@ import { text } from '../support/resp-client.js';
 const MIB = 1 << 20;
 const opened = new Opened();
 
-test('clients that send the same are charged the same, whatever came before', async () => {
+test('clients with equal partial requests report the same qbuf-free, whatever buffer was used before', async () => {
   const server = await opened.server();
   const control = await opened.client(server);
   await control.send('ECHO', Buffer.alloc(MIB + 100_000));
@@ -22,7 +22,7 @@ test('clients that send the same are charged the same, whatever came before', as
   expect(new Set(await charged()).size).toBe(1);
 });
 
-test('none of them shows bytes of one before it', async () => {
+test('a reused buffer leaks no bytes of an earlier value', async () => {
   const server = await opened.server();
   const clients = [opened.redis(server), opened.redis(server)];
   for (let round = 0; round < 6; round++) {

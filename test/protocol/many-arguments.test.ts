@@ -1,4 +1,7 @@
-/** A call in JavaScript takes only some 120,000 arguments. A request may have more, and the log must get it. */
+/**
+ * A JavaScript call takes only some 120,000 arguments. A request may have more, and must still
+ * reach the AOF.
+ */
 import { expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
 import { encodeCommand, showReply, text } from '../support/resp-client.js';
@@ -37,7 +40,7 @@ test.each([
     ['HEXPIRE', 'k', 1000, ...fields],
     ['HGETEX', 'k', 'PERSIST', ...fields],
   ],
-])('%s with very many arguments is run and logged', async (_, ...requests) => {
+])('%s with very many arguments runs and replays from the AOF', async (_, ...requests) => {
   const options = { dir: opened.folder(), appendonly: 'yes', 'enable-debug-command': 'yes' };
   const client = await opened.client(await opened.server(options));
   for (const request of requests) {

@@ -1,4 +1,4 @@
-/** What streams have learned in Redis 8. */
+/** Stream features added in Redis 8. */
 import { expect, test } from 'vitest';
 import { describeReplies, type Row, say } from '../support/module-type.js';
 import { Opened } from '../support/opened.js';
@@ -15,7 +15,7 @@ const ids = (line: string, ...all: number[]): Row => [
   new RegExp(`^[^-]*${all.map((n) => `"${n}-0"[^-]*`).join('')}$`),
 ];
 
-describeReplies('removing with regard to groups', [
+describeReplies('XDELEX, XACKDEL and trimming with ACKED and DELREF', [
   ...FILLED,
   ['XDELEX none IDS 2 1 2', '[:-1 :-1]'],
   ['XDELEX s IDS 2 1', /must match/],
@@ -36,7 +36,7 @@ describeReplies('removing with regard to groups', [
   ['XDELEX s ACKED IDS 1 6', '[:1]'],
 ]);
 
-describeReplies('releasing and claiming', [
+describeReplies('XNACK and XREADGROUP CLAIM', [
   ...FILLED,
   ['XNACK s g SILENT IDS 2 3 6', ':1'],
   ['XNACK s g FATAL IDS 1 2', ':1'],
@@ -51,7 +51,7 @@ describeReplies('releasing and claiming', [
   [`${READ} e CLAIM 9999999 STREAMS s >`, /\["6-0" \["f" "v"\] :0 :0\]/],
 ]);
 
-describeReplies('limits over all streams', [
+describeReplies('MAXCOUNT and MAXSIZE across streams', [
   ...FILLED,
   'COPY s t',
   ids('XREAD COUNT 2 MAXCOUNT 3 STREAMS s t 0 4', 1, 2, 5),
@@ -62,7 +62,7 @@ describeReplies('limits over all streams', [
   ids('XPENDING t g - + 9 d', 5),
 ]);
 
-describeReplies('messages that are sent twice', [
+describeReplies('idempotent XADD (IDMP)', [
   ['XCFGSET s IDMP-MAXSIZE 2', '-ERR no such key'],
   'XADD s 9999999999999 f v',
   ['XCFGSET s IDMP-MAXSIZE 2', '+OK'],
@@ -88,7 +88,7 @@ async function start(options: object, lines: readonly string[] = []) {
   return Object.assign(client, { server });
 }
 
-test('a reader who waits gets an entry when it is old enough, or released', async () => {
+test('a blocked XREADGROUP CLAIM gets an entry once it is idle long enough or released by XNACK', async () => {
   const client = await start({ clock: 'manual' }, [
     ...FILLED,
     'XGROUP SETID s g $',
@@ -106,7 +106,7 @@ test('a reader who waits gets an entry when it is old enough, or released', asyn
   }
 });
 
-test('a message is forgotten after its time', async () => {
+test('an IDMP ID expires after stream-idmp-duration', async () => {
   const add = 'XADD s IDMP p m * f v';
   const client = await start({ clock: 'manual', startMs: 1000, 'stream-idmp-duration': 1 }, [add]);
   await client.server.advance(999);
@@ -116,7 +116,7 @@ test('a message is forgotten after its time', async () => {
 });
 
 test.each(['log', 'commands', 'dump'])(
-  'all of it outlasts a restart: %s',
+  'IDMP, XNACK and XACKDEL state survives a restart: %s',
   async (form) => {
     const options = {
       dir: opened.folder(),

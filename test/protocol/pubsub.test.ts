@@ -1,4 +1,4 @@
-/** Pub/Sub to the byte: what a client that listens is sent, in RESP2 and RESP3. */
+/** The exact bytes that a subscriber receives, in RESP2 and RESP3. */
 import { connect, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createServer, type RespdServer } from '../../src/index.js';
@@ -60,8 +60,8 @@ const bulk = (text: string) => `$${text.length}\r\n${text}\r\n`;
 const told = (type: string, word: string, name: string | null, count: number, null_ = '$-1') =>
   `${type}3\r\n${bulk(word)}${name === null ? `${null_}\r\n` : bulk(name)}:${count}\r\n`;
 
-describe('in RESP2, a client that listens', () => {
-  it('is told of each name, with how many it listens to', async () => {
+describe('in RESP2, a subscriber', () => {
+  it('gets a confirmation with the subscription count for each channel', async () => {
     const one = await Wire.open(server.port);
     expect(await one.send(['SUBSCRIBE a b a', 'PSUBSCRIBE p*', 'SSUBSCRIBE s'], ':1\r\n')).toBe(
       told('*', 'subscribe', 'a', 1) +
@@ -82,7 +82,7 @@ describe('in RESP2, a client that listens', () => {
     );
   });
 
-  it('may do little else', async () => {
+  it('may run only subscriber-mode commands until RESET', async () => {
     const one = await Wire.open(server.port);
     await one.send(['SUBSCRIBE a'], ':1\r\n');
     const why =
@@ -97,7 +97,7 @@ describe('in RESP2, a client that listens', () => {
     expect(await one.send(['PUBLISH a m'], '\r\n')).toBe(':0\r\n');
   });
 
-  it('leaves the mode with its last subscription', async () => {
+  it('leaves subscriber mode with its last subscription', async () => {
     const one = await Wire.open(server.port);
     await one.send(['SUBSCRIBE a'], ':1\r\n');
     expect(await one.send(['UNSUBSCRIBE a', 'GET k'], '$-1\r\n')).toBe(
@@ -106,7 +106,7 @@ describe('in RESP2, a client that listens', () => {
   });
 });
 
-describe('in RESP3, a client that listens', () => {
+describe('in RESP3, a subscriber', () => {
   it('gets pushes, between the replies to its other commands', async () => {
     const [one, other] = [await Wire.open(server.port), await Wire.open(server.port)];
     await one.send(['HELLO 3'], '*0\r\n');
@@ -122,7 +122,7 @@ describe('in RESP3, a client that listens', () => {
     );
   });
 
-  it('gets what it publishes itself behind the reply', async () => {
+  it('gets its own published message after the reply', async () => {
     const one = await Wire.open(server.port);
     await one.send(['HELLO 3', 'SUBSCRIBE a', 'PSUBSCRIBE *'], ':2\r\n');
     const message = `>3\r\n${bulk('message')}${bulk('a')}${bulk('me')}`;
@@ -144,7 +144,7 @@ describe('in RESP3, a client that listens', () => {
 });
 
 describe('subscribing', () => {
-  it('inside of a transaction answers in its place; to shard channels it is refused', async () => {
+  it('works inside a transaction, except with SSUBSCRIBE', async () => {
     const one = await Wire.open(server.port);
     const requests = ['MULTI', 'SUBSCRIBE a', 'SSUBSCRIBE s', 'EXEC', 'PING'];
     expect(await one.send(requests, `${bulk('pong')}${bulk('')}`)).toBe(
@@ -154,7 +154,7 @@ describe('subscribing', () => {
     );
   });
 
-  it('is told of, and messages come, while replies are off', async () => {
+  it('is confirmed, and messages arrive, under CLIENT REPLY OFF', async () => {
     const [one, other] = [await Wire.open(server.port), await Wire.open(server.port)];
     expect(await one.send(['CLIENT REPLY OFF', 'SUBSCRIBE a', 'PING'], ':1\r\n')).toBe(
       told('*', 'subscribe', 'a', 1),

@@ -1,4 +1,4 @@
-/** Long replies go through blocks that are used again: nobody gets another's bytes. */
+/** Long replies use pooled blocks. No client may receive another's bytes. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { REPLY_BLOCK_BYTES } from '../../src/resp/reply-blocks.js';
@@ -23,7 +23,7 @@ function writeArray(
   return Buffer.concat(parts);
 }
 
-test('replies stay whole until they are sent, in this turn or the next', () => {
+test('replies stay intact until they are sent, in this turn or the next', () => {
   const length = fc.oneof(fc.nat(50), fc.nat(20_000), fc.nat(400_000));
   const turn = fc.array(fc.tuple(fc.array(length, { maxLength: 4 }), fc.boolean()), {
     maxLength: 4,
@@ -51,7 +51,7 @@ test('replies stay whole until they are sent, in this turn or the next', () => {
   fc.assert(property, { seed: 28, numRuns: 60 });
 });
 
-test('long replies that are read need no new memory', () => {
+test('long replies reuse the blocks of replies already sent', () => {
   const reply = new ReplyWriter();
   const value = Buffer.alloc(3 * REPLY_BLOCK_BYTES - 100);
   const used = new Set<ArrayBufferLike>();

@@ -85,7 +85,7 @@ describe('each kind of reply', () => {
     expect(resp3(write)).toBe(inResp3);
   });
 
-  it('a bulk string tells its length in as many digits as it needs', () => {
+  it('a bulk string has a correct length prefix at every size', () => {
     for (const length of [1, 9, 10, 11, 42, 95, 96, 97, 99, 100, 101, 999, 1000, 65_536, 65_537]) {
       const text = 'x'.repeat(length);
       expect(resp2((r) => bulk(r, text))).toBe(`$${length}\r\n${text}\r\n`);
@@ -105,11 +105,11 @@ describe('each kind of reply', () => {
 });
 
 describe('an error', () => {
-  it('is one line: breaks are cut off its ends and blanks within', () => {
+  it('is one line: trailing line breaks are removed and inner ones become spaces', () => {
     expect(resp2((r) => r.error('ERR a\r\nb\nc\r\n\r\n'))).toBe('-ERR a  b c\r\n');
   });
 
-  it('is counted, and told by its code', () => {
+  it('is counted and reported by its error code', () => {
     const codes: string[] = [];
     const reply = new ReplyWriter((code) => codes.push(code));
     reply.open(false);
@@ -123,7 +123,7 @@ describe('an error', () => {
   });
 });
 
-describe('an aggregate whose length comes later', () => {
+describe('an aggregate with a deferred length', () => {
   it('gets its header put before it', () => {
     const write = (r: ReplyWriter) => {
       r.ok();
@@ -215,7 +215,7 @@ describe('replies larger than the shared buffer', () => {
     expect(Buffer.concat(reply.take()).includes('b')).toBe(false);
   });
 
-  it('are moved out in chunks worth their name, wherever they begin', () => {
+  it('are moved out in a few large chunks, wherever they begin', () => {
     for (const before of [0, 100_000, SHARED / 2 + 1, SHARED - 100, SHARED - 10]) {
       const reply = new ReplyWriter();
       reply.open(false);
@@ -229,14 +229,14 @@ describe('replies larger than the shared buffer', () => {
       for (let i = 0; i < 100_000; i++) reply.int(1234);
       expect(reply.overflow.length).toBeLessThan(10);
       expect(Buffer.concat(reply.take()).toString('latin1')).toBe(':1234\r\n'.repeat(100_000));
-      // … leave those before them alone.
+      // The earlier replies must be unchanged.
       expect(old.buf.subarray(0, old.end).every((byte) => byte === 120)).toBe(true);
     }
   });
 });
 
 describe('truncating', () => {
-  it('takes back what was written since', () => {
+  it('discards what was written after the mark', () => {
     const write = (r: ReplyWriter) => {
       r.ok();
       const mark = r.size;
@@ -266,7 +266,7 @@ describe('truncating', () => {
     }
   });
 
-  it('gives up an aggregate that was under way, so that later replies can leave the buffer', () => {
+  it('abandons an open deferred aggregate, so that later replies can leave the buffer', () => {
     const reply = new ReplyWriter();
     reply.open(false);
     const mark = reply.size;
@@ -280,7 +280,7 @@ describe('truncating', () => {
 });
 
 describe('the shared buffer', () => {
-  it('holds the stretches of several clients one after the other', () => {
+  it('holds the replies of several clients consecutively', () => {
     const reply = new ReplyWriter();
     const stretches: Buffer[] = [];
     for (let i = 0; i < 3; i++) {
@@ -293,7 +293,7 @@ describe('the shared buffer', () => {
     expect(reply.pos).toBe(0);
   });
 
-  it('has its size again after a turn that made it grow', () => {
+  it('returns to its normal size after a turn that made it grow', () => {
     const reply = new ReplyWriter();
     reply.open(false);
     const begun = reply.beginDeferred();

@@ -24,7 +24,10 @@ interface Rules {
   onRequest?: (request: string[], rules: Rules) => void;
 }
 
-/** Reads chunks as a connection does: keeps what is unfinished, asks when it is worth asking. */
+/**
+ * Reads chunks as a connection does: buffers an incomplete request, and parses only once `needed`
+ * bytes are there.
+ */
 function read(chunks: Iterable<Buffer>, rules: Rules = {}): Outcome {
   const reader = new RequestReader();
   const progress = new RequestProgress();
@@ -88,7 +91,7 @@ function requestsOf(reader: RequestReader): string[][] {
     }
     requests.push(request);
   }
-  // As warming does; the next parse must not keep them.
+  // Prefetching sets the hashes; the next parse must reset them.
   reader.hashes.fill(7);
   return requests;
 }
@@ -136,14 +139,14 @@ describe('RESP requests', () => {
     ['a hundred arguments', Array.from({ length: 100 }, (_, i) => `arg${i}`)],
   ];
 
-  it.each(requests)('with %s are the same however they are cut', (_name, request) => {
+  it.each(requests)('with %s are the same however they are split', (_name, request) => {
     const stream = encode(request);
     const outcome = expectSameHoweverCut(stream);
     expect(outcome.requests).toEqual([request]);
     expect(outcome.knownAt).toEqual([stream.length]);
   });
 
-  it('in a pipeline are known each at its last byte', () => {
+  it('in a pipeline are each parsed at their last byte', () => {
     const stream = requests.map(([, request]) => encode(request)).join('');
     const outcome = read(byteByByte(stream));
     expect(outcome.requests).toEqual(requests.map(([, request]) => request));
@@ -151,11 +154,11 @@ describe('RESP requests', () => {
     expect(outcome.knownAt).toEqual(requests.map(([, r]) => (at += encode(r).length)));
   });
 
-  it('need no CRLF behind an argument, only two bytes', () => {
+  it('accept any two bytes in place of the CRLF after an argument', () => {
     expect(whole('*2\r\n$3\r\nGETxx$1\r\nkyy').requests).toEqual([['GET', 'k']]);
   });
 
-  it('need no LF behind a length, only one byte', () => {
+  it('accept any byte in place of the LF after a length', () => {
     expect(whole('*2\rx$3\ryGET\r\n$1\rzk\r\n').requests).toEqual([['GET', 'k']]);
     expect(whole(`*10\rx${'$1\r\na\r\n'.repeat(10)}`).requests).toEqual([Array(10).fill('a')]);
     expect(whole(`*1\r\n$100\rx${LONG.slice(0, 100)}\r\n`).requests).toEqual([
@@ -164,7 +167,7 @@ describe('RESP requests', () => {
   });
 
   it.each(['*0\r\n', '*-1\r\n', '*-10\r\n', '*-1073741824\r\n', '*-9223372036854775808\r\n'])(
-    'without arguments (%j) are passed over without a reply',
+    'without arguments (%j) are skipped without a reply',
     (empty) => {
       const outcome = expectSameHoweverCut(`${empty}*1\r\n$4\r\nPING\r\n${empty}`);
       expect(outcome).toMatchObject({ requests: [['PING']], error: undefined, pending: 0 });
@@ -188,13 +191,13 @@ describe('RESP requests', () => {
     expect(whole(full.map(encode).join('')).requests).toEqual(full);
   });
 
-  it('say how many bytes to wait and to make room for', () => {
+  it('report how many bytes to wait for and to allocate', () => {
     const reader = new RequestReader();
     const stream = bytes('*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1000\r\nvvv');
     reader.parse(stream, 0, stream.length, true);
     expect(reader.needed).toBe(stream.length - 3 + 1002);
     expect(reader.neededBytes).toBe(reader.needed);
-    // Behind an argument that is under way, the next line is worth a look at its first byte.
+    // After an incomplete argument, parsing resumes at the next line's first byte.
     const middle = bytes('*3\r\n$3\r\nSET\r\n$1000\r\n');
     reader.parse(middle, 0, middle.length, true);
     expect(reader.needed).toBe(middle.length + 1002 + 1);
@@ -219,7 +222,7 @@ describe('a request of more arguments than the tables hold', () => {
     }
   });
 
-  it('is looked through once, not from its beginning with every read', () => {
+  it('is scanned once, not from the start on every read', () => {
     const reader = new RequestReader();
     const progress = new RequestProgress();
     const buf = bytes(stream);
@@ -235,7 +238,7 @@ describe('a request of more arguments than the tables hold', () => {
     expect(progress.left).toBe(0);
   });
 
-  it('tells a broken length as soon as it is there', () => {
+  it('reports an invalid length as soon as it arrives', () => {
     const broken = `*20000\r\n${'$1\r\na\r\n'.repeat(10)}$x\r\n`;
     const outcome = read(byteByByte(`${broken}$1\r\na\r\n`));
     expect(outcome.error).toBe('Protocol error: invalid bulk length');
@@ -260,7 +263,7 @@ describe('inline requests', () => {
     ['\r\n', []],
     ['\n\n\r\n', []],
     [' \t\v\f\r \r\n', []],
-    // Redis: VT and FF are passed over before a word, and belong to it within.
+    // As in Redis, VT and FF are skipped before an argument but kept within one.
     ['\v\fa\vb\fc \vd\r\n', [['a\vb\fc', 'd']]],
     ['a\rb\r\r\n', [['a', 'b']]],
     ['SET k \xff\xe9\r\n', [['SET', 'k', '\xff\xe9']]],
@@ -273,7 +276,7 @@ describe('inline requests', () => {
   ];
   lines[lines.length - 1]![1] = [['GET', 'a'], ['PING'], ['GET', 'b c'], ['GET', 'd']];
 
-  it.each(lines)('%j are the same however they are cut', (stream, requests) => {
+  it.each(lines)('%j are the same however they are split', (stream, requests) => {
     const outcome = expectSameHoweverCut(stream);
     expect(outcome).toMatchObject({ requests, error: undefined, pending: 0 });
   });
@@ -309,7 +312,7 @@ describe('inline requests', () => {
   });
 });
 
-describe('broken requests', () => {
+describe('malformed requests', () => {
   const broken: [stream: string, error: string][] = [
     ['*x\r\n', 'invalid multibulk length'],
     ['*\r\n', 'invalid multibulk length'],
@@ -347,13 +350,13 @@ describe('broken requests', () => {
     ['SET "k\\"\r\n', 'unbalanced quotes in request'],
   ];
 
-  it.each(broken)('%j are told as such, however they are cut', (stream, error) => {
+  it.each(broken)('%j give a protocol error, however they are split', (stream, error) => {
     const outcome = expectSameHoweverCut(stream);
     expect(outcome).toMatchObject({ requests: [], error: `Protocol error: ${error}` });
     expect(outcome.errorAt).toBe(stream.length);
   });
 
-  it.each(broken)('%j are told after the requests before them', (stream, error) => {
+  it.each(broken)('%j give their error after the preceding requests', (stream, error) => {
     const outcome = expectSameHoweverCut(`${encode(['SET', 'k', LONG])}PING\r\n${stream}`);
     expect(outcome.requests).toEqual([['SET', 'k', LONG], ['PING']]);
     expect(outcome.error).toBe(`Protocol error: ${error}`);
@@ -375,7 +378,7 @@ describe('broken requests', () => {
     ['*1\r\n$\0\r\n', 'too big bulk count string'],
     ['*5000\r\n$', 'too big bulk count string'],
     ['\0', 'too big inline request'],
-  ])('%j and a flood behind it end at 64 KiB', (start, error) => {
+  ])('%j followed by an endless line fail at 64 KiB', (start, error) => {
     const line = start.slice(start.lastIndexOf('\r\n$') < 0 ? 0 : start.lastIndexOf('\r\n$') + 2);
     const lineStart = start.startsWith('*1\r\nx') ? 4 : start.length - line.length;
     const full = `${start}${'0'.repeat(INLINE_MAX_SIZE)}`.slice(0, lineStart + INLINE_MAX_SIZE);
@@ -394,7 +397,7 @@ describe('broken requests', () => {
     expect(huge.error).toBe('Protocol error: invalid bulk length');
   });
 
-  it('may have been allowed by a request ahead of them', () => {
+  it('are judged by a limit that an earlier pipelined request has raised', () => {
     const stream = `CONFIG\r\n*1\r\n$2000\r\n${'x'.repeat(2000)}\r\n`;
     const rules = (): Rules => ({
       maxBulkLength: 1000,
@@ -423,12 +426,12 @@ describe('a client that has not authenticated', () => {
     );
   });
 
-  it('hears of a bad length first', () => {
+  it('gets the invalid length error before the unauthenticated one', () => {
     expect(whole('*2147483648\r\n', unknown()).error).toContain('invalid multibulk length');
     expect(whole('*1\r\n$536870913\r\n', unknown()).error).toContain('invalid bulk length');
   });
 
-  it('may send more behind an AUTH in the same pipeline', () => {
+  it('may send more after an AUTH in the same pipeline', () => {
     const long = ['MSET', ...Array(20).fill(LONG)];
     const rules = (): Rules => ({
       authenticated: false,
@@ -449,7 +452,7 @@ describe('for any bytes', () => {
   const arg = fc.uint8Array({ maxLength: 150 }).map((a) => Buffer.from(a));
   const request = fc.array(arg, { minLength: 1, maxLength: 12 });
 
-  it('what was sent is what is read, cut anywhere', () => {
+  it('requests are parsed as sent, however they are split', () => {
     fc.assert(
       fc.property(
         fc.array(request, { maxLength: 8 }),
@@ -464,7 +467,7 @@ describe('for any bytes', () => {
     );
   });
 
-  it('the outcome does not hang on where they are cut', () => {
+  it('the outcome does not depend on where they are split', () => {
     const token = fc.constantFrom(
       ...['*', '$', '1', '2', '0', '-', '\r\n', '\r', '\n', '\0', 'a', ' ', '"', "'", '\\'],
       ...['*1\r\n', '*2\r\n', '$1\r\na\r\n', '$3\r\nSET\r\n', '$10\r\n0123456789\r\n', 'PING\r\n'],

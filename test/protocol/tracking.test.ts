@@ -1,9 +1,12 @@
-/** Client-side caching, to the byte: what is sent, to whom, and between which replies. */
+/**
+ * The exact bytes of client-side caching: which invalidations are sent, to whom, and between which
+ * replies.
+ */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type RigClient, WaitingRig } from '../support/waiting-rig.js';
 
 const OK = '+OK';
-/** An invalidation as RESP3 and as RESP2 have it; none: of all keys. */
+/** An invalidation in RESP3 (`push`) or RESP2 (`message`). No keys means all keys. */
 function push(...keys: string[]): string {
   return `>2 $10 invalidate ${keys.length === 0 ? '_' : array(keys)}`;
 }
@@ -35,20 +38,20 @@ async function toldOf(...requests: string[]): Promise<string> {
 }
 
 describe('CLIENT TRACKING ON', () => {
-  it('tells of a change of a key that was read, once for each reading', async () => {
+  it('invalidates a key once after each read', async () => {
     await rig.ask(one, 'CLIENT TRACKING ON', 'GET k', 'GET k');
     expect(await toldOf('SET k 1', 'SET k 2')).toBe(push('k'));
     await rig.ask(one, 'MGET k l');
     expect(await toldOf('SET unread 1', 'MSET l 1 k 2')).toBe(`${push('l')} ${push('k')}`);
   });
 
-  it('remembers keys of reading commands, even if they fail, but not of writing ones', async () => {
+  it('tracks the keys of read commands, even failed ones, but not of writes', async () => {
     await rig.ask(other, 'SET s text');
     await rig.ask(one, 'CLIENT TRACKING ON', 'LLEN s', 'SET w 1', 'GETDEL x');
     expect(await toldOf('DEL s w x')).toBe(push('s'));
   });
 
-  it('sends nothing to a client that speaks RESP2, which could not tell it from a reply', async () => {
+  it('sends nothing to a RESP2 client without REDIRECT', async () => {
     await rig.ask(one, 'HELLO 2', 'CLIENT TRACKING ON', 'GET k');
     expect(await toldOf('SET k 1')).toBe('');
     expect(rig.info('stats', 'tracking_total_keys')).toBe('0');
@@ -56,7 +59,7 @@ describe('CLIENT TRACKING ON', () => {
     expect(await toldOf('SET k 2')).toBe(push('k'));
   });
 
-  it('tells the client of its own changes behind their reply, unless it says NOLOOP', async () => {
+  it("invalidates the client's own writes after their reply, unless NOLOOP is set", async () => {
     await rig.ask(one, 'CLIENT TRACKING ON', 'GET k');
     expect(await rig.ask(one, 'SET k 1', 'GET k')).toBe(`${OK} ${push('k')} $1 1`);
     await rig.ask(one, 'CLIENT TRACKING ON NOLOOP');
@@ -64,20 +67,20 @@ describe('CLIENT TRACKING ON', () => {
     expect(await toldOf('SET k 3')).toBe(push('k'));
   });
 
-  it('tells of the changes of a transaction behind the reply to EXEC', async () => {
+  it("invalidates a transaction's writes after the reply to EXEC", async () => {
     await rig.ask(one, 'CLIENT TRACKING ON', 'GET a');
     const reply = await rig.ask(one, 'MULTI', 'INCR a', 'GET b', 'SET b 1', 'EXEC');
     expect(reply).toBe(`${OK} +QUEUED +QUEUED +QUEUED *3 :1 _ ${OK} ${push('a')} ${push('b')}`);
   });
 
-  it('tells a client that has waited of what its command changes, behind its reply', async () => {
+  it('invalidates the writes of a blocked command after its reply', async () => {
     await rig.ask(one, 'CLIENT TRACKING ON', 'GET to');
     await rig.ask(one, 'BLMOVE from to LEFT LEFT 0');
     await rig.ask(other, 'RPUSH from x');
     expect(one.taken()).toBe(`$1 x ${push('to')}`);
   });
 
-  it('tells of keys that expire, found by a command or by the cycle', async () => {
+  it('invalidates keys that expire, on access or actively', async () => {
     await rig.ask(one, 'CLIENT TRACKING ON', 'MSET a 1 b 2', 'PEXPIRE a 10', 'MGET a b');
     await rig.ask(other, 'DEBUG SET-ACTIVE-EXPIRE 0');
     await rig.advance(20);
@@ -90,7 +93,7 @@ describe('CLIENT TRACKING ON', () => {
     expect(one.taken()).toBe(push('b'));
   });
 
-  it('sends a null for all keys when databases are flushed, but not when they are swapped', async () => {
+  it('sends a null invalidation on FLUSHDB and FLUSHALL, but nothing on SWAPDB', async () => {
     await rig.ask(one, 'CLIENT TRACKING ON', 'GET k');
     expect(await toldOf('SWAPDB 0 1')).toBe('');
     expect(await toldOf('SELECT 3', 'FLUSHDB')).toBe(push());
@@ -98,7 +101,7 @@ describe('CLIENT TRACKING ON', () => {
     expect(await rig.ask(one, 'FLUSHALL', 'PING')).toBe(`${OK} ${push()} +PONG`);
   });
 
-  it('sends messages whatever CLIENT REPLY says', async () => {
+  it('sends invalidations regardless of CLIENT REPLY', async () => {
     await rig.ask(one, 'CLIENT TRACKING ON', 'GET k', 'CLIENT REPLY OFF');
     expect(await toldOf('SET k 1')).toBe(push('k'));
     await rig.ask(one, 'GET k');
@@ -137,7 +140,7 @@ describe('OPTIN and OPTOUT', () => {
     expect(await toldOf('MSET a 1 b 1')).toBe(push('b'));
   });
 
-  it('keep the choice for a command that waits, and no longer', async () => {
+  it('keep the choice while a command blocks, and no longer', async () => {
     await rig.ask(one, 'CLIENT TRACKING ON OPTIN', 'CLIENT CACHING YES');
     await rig.ask(one, 'XREAD BLOCK 50 STREAMS s 0');
     await rig.advance(100);
@@ -147,20 +150,20 @@ describe('OPTIN and OPTOUT', () => {
 });
 
 describe('CLIENT TRACKING ON BCAST', () => {
-  it('tells at the end of the turn, all keys of a prefix in one message', async () => {
+  it('sends one invalidation per prefix at the end of the turn', async () => {
     await rig.ask(one, 'CLIENT TRACKING ON BCAST PREFIX user: PREFIX item:');
     const requests = ['SET user:2 1', 'SET user:1 1', 'SET other 1', 'SET item:1 1', 'DEL user:2'];
     expect(await toldOf(...requests)).toBe(`${push('item:1')} ${push('user:1', 'user:2')}`);
   });
 
-  it('tells a client of its own changes behind all replies of the turn', async () => {
+  it("invalidates a client's own writes after all replies of the turn", async () => {
     await rig.ask(one, 'CLIENT TRACKING ON BCAST');
     expect(await rig.ask(one, 'SET a 1', 'SET b 1', 'PING')).toBe(
       `${OK} ${OK} +PONG ${push('a', 'b')}`,
     );
   });
 
-  it('leaves out, with NOLOOP, what the client has changed last itself', async () => {
+  it('with NOLOOP omits keys that the client itself changed last', async () => {
     await rig.ask(one, 'CLIENT TRACKING ON BCAST NOLOOP');
     expect(await rig.ask(one, 'SET a 1')).toBe(OK);
     expect(await toldOf('SET a 2')).toBe(push('a'));
@@ -216,7 +219,7 @@ describe('REDIRECT', () => {
     id = (await rig.ask(third, 'CLIENT ID')).slice(1);
   });
 
-  it('sends messages of RESP2 to a client that is subscribed', async () => {
+  it('sends RESP2 messages to a subscribed client', async () => {
     await rig.ask(one, 'HELLO 2', `CLIENT TRACKING ON REDIRECT ${id}`, 'GET k');
     await rig.ask(other, 'SET k 1');
     expect(third.taken()).toBe('');
@@ -227,7 +230,7 @@ describe('REDIRECT', () => {
     expect(one.taken()).toBe('');
   });
 
-  it('sends pushes to a client of RESP3, behind the reply if it makes the change itself', async () => {
+  it('sends pushes to a RESP3 client, after the reply if it made the change itself', async () => {
     await rig.ask(third, 'HELLO 3');
     await rig.ask(one, 'HELLO 2', `CLIENT TRACKING ON REDIRECT ${id}`, 'GET k', 'GET l');
     await rig.ask(other, 'SET k 1');
@@ -235,7 +238,7 @@ describe('REDIRECT', () => {
     expect(await rig.ask(third, 'PING', 'SET l 1', 'PING')).toBe(`+PONG ${OK} ${push('l')} +PONG`);
   });
 
-  it('tells a client of RESP3 that the other one is gone', async () => {
+  it('sends tracking-redir-broken to a RESP3 client when the target disconnects', async () => {
     await rig.ask(one, `CLIENT TRACKING ON REDIRECT ${id}`, 'GET k');
     third.hangUp();
     await rig.settle();
@@ -247,8 +250,8 @@ describe('REDIRECT', () => {
   });
 });
 
-describe('what a client can ask', () => {
-  it('is what is set: TRACKINGINFO, GETREDIR, LIST', async () => {
+describe('the tracking state', () => {
+  it('is reported by CLIENT TRACKINGINFO, GETREDIR and INFO', async () => {
     expect(await rig.ask(one, 'CLIENT TRACKINGINFO', 'CLIENT GETREDIR')).toBe(
       '%3 $5 flags ~1 $3 off $8 redirect :-1 $8 prefixes *0 :-1',
     );
@@ -265,7 +268,7 @@ describe('what a client can ask', () => {
 });
 
 describe('tracking-table-max-keys', () => {
-  it('has keys forgotten before the next command, which is told before its reply', async () => {
+  it('evicts tracked keys before the next command, and invalidates them before its reply', async () => {
     await rig.ask(one, 'CLIENT TRACKING ON', 'MGET a b c');
     expect(rig.info('stats', 'tracking_total_keys')).toBe('3');
     await rig.ask(other, 'CONFIG SET tracking-table-max-keys 2');
@@ -275,8 +278,8 @@ describe('tracking-table-max-keys', () => {
   });
 });
 
-describe('keys that are evicted to make room for a command', () => {
-  /** Has `one` read a key that goes before the next command. */
+describe('keys evicted by maxmemory before a command', () => {
+  /** Makes `one` track a key that will be evicted. */
   async function fill(): Promise<void> {
     const limit = rig.server.memory.used() + 100_000;
     await rig.ask(other, `CONFIG SET maxmemory ${limit} maxmemory-policy volatile-random`);
@@ -285,17 +288,17 @@ describe('keys that are evicted to make room for a command', () => {
   }
   const TOO_MUCH = 'SETBIT big 1600000 0';
 
-  it('are told of before its reply', async () => {
+  it('are invalidated before its reply', async () => {
     await fill();
     expect(await rig.ask(one, TOO_MUCH, 'GETBIT big 0')).toBe(`:0 ${push('k')} :0`);
   });
 
-  it('are told of before an error', async () => {
+  it('are invalidated before an OOM error', async () => {
     await fill();
     expect(await rig.ask(one, TOO_MUCH, 'SET l 1')).toMatch(`:0 ${push('k')} -OOM `);
   });
 
-  it('are told of though the reply is not wanted', async () => {
+  it('are invalidated even under CLIENT REPLY SKIP or OFF', async () => {
     await fill();
     expect(await rig.ask(one, TOO_MUCH, 'CLIENT REPLY SKIP', 'GETBIT big 0', 'PING')).toBe(
       `:0 ${push('k')} +PONG`,

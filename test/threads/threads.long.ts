@@ -1,4 +1,7 @@
-/** `io-threads`, on a Node.js that can hand over sockets: the package `node` brings one. */
+/**
+ * Tests `io-threads` on a Node.js version that can transfer sockets to threads, installed from the
+ * package `node`.
+ */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -34,7 +37,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(home, { recursive: true, force: true }));
 
-/** `admin` comes by the Unix socket, so no thread has it. */
+/** `admin` connects by the Unix socket, so no I/O thread serves it. */
 async function start(args: string[] = [], temporary = opened.folder()) {
   const port = await freePort();
   const command = [
@@ -87,7 +90,7 @@ test.each([
   },
 );
 
-test('a client learns that it was killed while a worker saves', async () => {
+test('CLIENT KILL closes the connection while a BGSAVE worker runs', async () => {
   const { admin, client } = await start(['--rdb-key-save-delay', '600000000']);
   const one = await client();
   await one.pipeline([['MSET', 'a', 1, 'b', 2], ['BGSAVE']]);
@@ -96,7 +99,7 @@ test('a client learns that it was killed while a worker saves', async () => {
   expect(await text(admin, 'INFO persistence')).toContain('rdb_bgsave_in_progress:1');
 });
 
-test('who ends its side gets all its replies', async () => {
+test('a half-closed client gets all its replies', async () => {
   const { admin, port } = await start();
   await admin.send('SET', 'big', BIG);
   let bytes = 0;
@@ -105,7 +108,7 @@ test('who ends its side gets all its replies', async () => {
   expect(bytes).toBe(10 * (BIG.length + 12));
 });
 
-test('blocking, pauses, messages, MONITOR, CLIENT KILL and maxclients', async () => {
+test('blocking commands, CLIENT PAUSE, Pub/Sub, MONITOR, CLIENT KILL and maxclients work with I/O threads', async () => {
   const { admin, client, port, until } = await start(['--maxclients', '4']);
   const [one, listener, monitor] = [await client(), await client(), await client()];
   expect(String(await connect(port, '127.0.0.1').toArray())).toMatch('max number of clients');
@@ -128,18 +131,21 @@ test('blocking, pauses, messages, MONITOR, CLIENT KILL and maxclients', async ()
 test.each([
   ['client-output-buffer-limit', 'pubsub 20mb 0 0', 'overcoming of output buffer limits'],
   ['maxmemory-clients', '20mb', 'Evicting client'],
-])('a client that never reads is ended by %s, and holds up nobody', async (name, value, line) => {
-  const { admin, client, server } = await start(['--io-threads', '2']);
-  await admin.send('CONFIG', 'SET', name, value);
-  const [deaf, other] = [await client(), await client()];
-  await deaf.send('SUBSCRIBE', 'news');
-  deaf.stream.pause();
-  for (let i = 0; i < 16; i++) await other.send('PUBLISH', 'news', BIG);
-  await server.logs(new RegExp(line));
-});
+])(
+  'a client that never reads is disconnected by %s, without blocking others',
+  async (name, value, line) => {
+    const { admin, client, server } = await start(['--io-threads', '2']);
+    await admin.send('CONFIG', 'SET', name, value);
+    const [deaf, other] = [await client(), await client()];
+    await deaf.send('SUBSCRIBE', 'news');
+    deaf.stream.pause();
+    for (let i = 0; i < 16; i++) await other.send('PUBLISH', 'news', BIG);
+    await server.logs(new RegExp(line));
+  },
+);
 
 test.each(['yes', 'no'])(
-  'a replica gets data and stream: repl-diskless-sync %s',
+  'a replica gets the full sync and the replication stream: repl-diskless-sync %s',
   async (diskless) => {
     const { admin, port } = await start([
       '--repl-diskless-sync',
@@ -160,7 +166,7 @@ test.each(['yes', 'no'])(
   },
 );
 
-test('what is on its way to a replica that does not read is no memory of clients', async () => {
+test('output queued for a stalled replica does not count in its tot-mem', async () => {
   const { admin, port, until } = await start(['--repl-diskless-sync-delay', '0']);
   const replica = connect(port, '127.0.0.1').pause();
   opened.keep({ close: () => replica.destroy() });
@@ -172,7 +178,7 @@ test('what is on its way to a replica that does not read is no memory of clients
   expect(Number(total)).toBeLessThan(10_000);
 });
 
-test('TLS: all threads resume a session, tell of failures, and follow CONFIG SET', async () => {
+test('TLS on I/O threads resumes sessions, logs handshake failures and follows CONFIG SET', async () => {
   const { path, remove } = await makeCertificates();
   opened.keep({ close: remove });
   const port = await freePort();
@@ -203,7 +209,7 @@ test('TLS: all threads resume a session, tell of failures, and follow CONFIG SET
   await server.logs(/Error accepting a client connection: .*certificate.* \(addr=127/);
 });
 
-test('a thread that dies takes its connections and nothing else; the third is not replaced', async () => {
+test('a crashed I/O thread loses only its own connections, and the third is not replaced', async () => {
   const { client, server, until } = await start();
   const [lost, kept] = [await client(), await client()];
   const work = async (one: RespClient) => {
@@ -233,7 +239,7 @@ test('SHUTDOWN loses no reply, and leaves no file', async () => {
   expect(readdirSync(temporary).filter((name) => name.startsWith('respd-io'))).toEqual([]);
 });
 
-test('a program ends once it has closed its server with threads', () => {
+test('a program exits after closing a server with I/O threads', () => {
   const program = `require(${JSON.stringify(distFile('index.cjs'))}).createServer({ 'io-threads': 2 }).then((server) => {
     const socket = net.connect(server.port, '127.0.0.1').end('INFO stats\\r\\n');
     socket.on('end', () => server.close()).pipe(process.stdout);

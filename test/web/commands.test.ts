@@ -1,4 +1,4 @@
-/** Commands by HTTP: in the REST form of Upstash, and from the page. */
+/** Commands over HTTP: the Upstash-style REST API and the web UI. */
 import { Redis as Upstash } from '@upstash/redis';
 import { describe, expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
@@ -46,7 +46,7 @@ describe('REST', () => {
     },
   );
 
-  test('takes words from the path, and keeps all digits', async () => {
+  test('takes arguments from the path, and preserves 64-bit integers', async () => {
     const { post, server } = await start({ 'http-token': token, clock: 'manual' });
     expect(await post(`/set/a%2F%C3%BC?EX=9&_token=${token}`, 'v', {})).toBe('200 {"result":"OK"}');
     expect(server.call('TTL', 'a/ü')).toBe(9);
@@ -70,7 +70,7 @@ describe('REST', () => {
     expect(server.keys()).toEqual([]);
   });
 
-  test('needs the token, and gives the rights of its user', async () => {
+  test('requires http-token, and applies the ACLs of http-token-user', async () => {
     expect(await (await start()).post('/', '["PING"]', {})).toMatch(/^401 .*set http-token/);
     const { post, server } = await start({
       'http-token': token,
@@ -86,7 +86,7 @@ describe('REST', () => {
   });
 });
 
-describe('the page', () => {
+describe('the web UI', () => {
   test.each([
     [{}, {}, /^403 /],
     [{ 'http-write': true }, {}, /^200 {"text":"OK"/],
@@ -101,7 +101,7 @@ describe('the page', () => {
     expect(await post('/api/command', '{"line":"SET a 1"}', all)).toMatch(answer);
   });
 
-  test('is in none of its figures', async () => {
+  test('excludes its own requests from the statistics that it shows', async () => {
     const { cookie, url } = await start({ data: { a: 1 } });
     const headers = { cookie: await cookie() };
     const ask = async (name: string) => (await fetch(`${url}/api/${name}`, { headers })).json();

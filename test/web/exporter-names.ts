@@ -1,5 +1,5 @@
 /**
- * Which metric the well-known exporter makes of which field of INFO, as of August 2026: pairs of names.
+ * The metric name that redis_exporter gives each INFO field, as of August 2026.
  * Source: https://github.com/oliver006/redis_exporter (names only).
  */
 const NAMES = `

@@ -7,7 +7,7 @@ import { describeWithProgram, findProgram, freePort } from '../support/programs.
 const EXPORTER = 'prometheus-redis-exporter';
 /** About the exporter itself, and not about the server. */
 const ITS_OWN = /^redis_(exporter|target_scrape|last_key_groups)_|^(go|process|promhttp)_/;
-/** What other metrics than these may change between two scrapes, if only by being asked. */
+/** Metrics that stay the same between two scrapes. Scraping itself may change the others. */
 const STEADY =
   /^redis_(db_keys|db_keys_expiring|config_|cluster_enabled|connected_slaves|evicted_keys|expired_keys|instance_info|keyspace_|memory_max|pubsub_|rdb_changes|rejected_|slowlog_length|up$)|cmd="(get|set|lpush|zadd)"/;
 
@@ -47,8 +47,8 @@ async function scrapeWhenUp(url: string): Promise<Metrics> {
   }
 }
 
-describeWithProgram(EXPORTER, 'the well-known exporter', () => {
-  it('scrapes respd without an error, and /metrics says the same', async () => {
+describeWithProgram(EXPORTER, 'redis_exporter', () => {
+  it('scrapes respd without errors, and its metrics match /metrics', async () => {
     const server = await createServer({ 'http-port': await freePort() });
     const redis = new Redis(server.port);
     await redis.set('a', '1', 'EX', 1000);
@@ -57,7 +57,7 @@ describeWithProgram(EXPORTER, 'the well-known exporter', () => {
     await redis.lpush('list', 'x');
     await redis.zadd('zset', 1, 'm');
     await redis.call('LPUSH', 'a', 'x').catch(() => {});
-    // Nothing that a busy machine makes slow is to be noted between the two.
+    // Keep a busy machine from adding slow log entries between the two scrapes.
     await redis.config('SET', 'slowlog-log-slower-than', '-1');
     const port = await freePort();
     const exporter = spawn(findProgram(EXPORTER)!, [

@@ -6,7 +6,7 @@ import { describeWithProgram, findProgram, freePort } from '../support/programs.
 
 const CHROMIUM = 'chromium';
 
-describeWithProgram(CHROMIUM, 'the page in a browser', () => {
+describeWithProgram(CHROMIUM, 'the web UI in a browser', () => {
   let browser: Browser;
   let server: RespdServer;
   let redis: Redis;
@@ -44,7 +44,7 @@ describeWithProgram(CHROMIUM, 'the page in a browser', () => {
 
   const open = (view = '') => page.goto(`http://127.0.0.1:${server.httpPort}/${view}`);
 
-  it('shows figures and curves that go on by themselves', async () => {
+  it('shows live statistics and charts', async () => {
     await redis.mset('a', '1', 'b', '2');
     await open();
     await page.getByRole('heading', { name: 'Throughput' }).waitFor();
@@ -56,7 +56,7 @@ describeWithProgram(CHROMIUM, 'the page in a browser', () => {
     await page.getByRole('cell', { name: 'mset' }).waitFor();
   });
 
-  it('shows who follows whom, and how far behind', async () => {
+  it('shows the replication status on a master and on its replica', async () => {
     const replica = await createServer({
       replicaof: `127.0.0.1 ${server.port}`,
       'http-port': 'any',
@@ -87,14 +87,14 @@ describeWithProgram(CHROMIUM, 'the page in a browser', () => {
     expect(await page.getByRole('button', { name: 'other' }).count()).toBe(0);
   });
 
-  it('never takes a key or value for markup', async () => {
+  it('never renders a key or value as HTML', async () => {
     await redis.set('<img src=x onerror=alert(1)>', '<script>alert(2)</script>');
     await open('#keys');
     await page.getByRole('button', { name: '<img src=x' }).click();
     await page.getByText('<script>alert(2)</script>').waitFor();
   });
 
-  it('finds the biggest and hottest keys', async () => {
+  it('lists the biggest keys', async () => {
     await redis.set('big', 'x'.repeat(100_000));
     await redis.set('small', 'x');
     await open('#top');
@@ -112,7 +112,7 @@ describeWithProgram(CHROMIUM, 'the page in a browser', () => {
     expect(await page.getByRole('cell', { name: 'respd-web' }).count()).toBe(0);
   });
 
-  it('finds one key among many, lays out its JSON, and has it in the address', async () => {
+  it('finds one key among many, pretty-prints its JSON, and keeps it in the URL', async () => {
     for (let i = 0; i < 10_000; i++) server.call('SET', `${i % 2 ? 'user' : 'cart'}:${i}`, i);
     server.call('SET', 'odd[1]', '{"id":12345678901234567890,"tags":[]}');
     await open('#keys');
@@ -137,7 +137,7 @@ describeWithProgram(CHROMIUM, 'the page in a browser', () => {
     expect(await page.getByRole('button', { name: 'Delete' }).count()).toBe(0);
   });
 
-  it('runs commands and changes keys where that is allowed', async () => {
+  it('runs commands and edits keys with http-write', async () => {
     await redis.config('SET', 'http-write', 'yes');
     await open('#console');
     for (const line of [
@@ -163,7 +163,7 @@ describeWithProgram(CHROMIUM, 'the page in a browser', () => {
     expect(server.keys()).toEqual([]);
   });
 
-  it('asks for a user where there is a password', async () => {
+  it('requires a login when requirepass is set', async () => {
     await redis.config('SET', 'requirepass', 'secret');
     await open();
     await page.getByLabel('Password').fill('wrong');
@@ -176,7 +176,7 @@ describeWithProgram(CHROMIUM, 'the page in a browser', () => {
     await page.getByRole('heading', { name: 'Log in' }).waitFor();
   });
 
-  it('works by keyboard, in the dark and in the light', async () => {
+  it('works by keyboard, and switches between dark and light themes', async () => {
     await redis.set('key', 'value');
     await open();
     await page.getByRole('heading', { name: 'Throughput' }).waitFor();

@@ -61,7 +61,7 @@ interface Request {
   body: string;
 }
 
-/** A browser as far as cookies go. */
+/** A minimal browser that keeps a cookie. */
 class Visitor {
   private cookie = '';
 
@@ -79,14 +79,14 @@ class Visitor {
 }
 
 describe('/health', () => {
-  it('says that the server serves', async () => {
+  it('returns 200 while the server is healthy', async () => {
     await serve();
     expect(await get('/health')).toMatchObject({ status: 200, text: '{"status":"ok"}' });
   });
 });
 
 describe('/metrics', () => {
-  it('tells what INFO tells, under the names of the well-known exporter', async () => {
+  it("exposes INFO under redis_exporter's metric names", async () => {
     await serve({ 'slowlog-log-slower-than': -1 }); // on a busy machine any command may be slow
     await redis.set('a', '1');
     await redis.set('b', '2', 'EX', 100);
@@ -141,7 +141,7 @@ describe('/metrics', () => {
   });
 });
 
-describe('what the page asks', () => {
+describe("the web UI's API", () => {
   it('shows keys of all types with their values, byte for byte', async () => {
     await serve();
     const visitor = new Visitor();
@@ -178,7 +178,7 @@ describe('what the page asks', () => {
     expect(await value('stream')).toMatchObject({ rows: [['1-1', 'f: v']] });
   });
 
-  it('shows a long value page by page', async () => {
+  it('paginates long values', async () => {
     await serve();
     const visitor = new Visitor();
     const members = Array.from({ length: 250 }, (_, i) => `m${i}`);
@@ -208,7 +208,7 @@ describe('what the page asks', () => {
     expect(json.keys[0].bytes).toBeGreaterThan(10000);
   });
 
-  it('tells figures, clients and the slow log', async () => {
+  it('returns the overview, clients and slow log', async () => {
     await serve({ 'slowlog-log-slower-than': 0 });
     const visitor = new Visitor();
     await redis.set('key', 'value');
@@ -220,7 +220,7 @@ describe('what the page asks', () => {
     expect(slow.map((entry: Json) => entry.command.join(' '))).toContain('set key value');
   });
 
-  it('gives a file once to a browser that asks whether it has changed', async () => {
+  it('answers 304 for a static file with a matching ETag', async () => {
     await serve();
     const first = await get('/style.css');
     expect(first.status).toBe(200);
@@ -231,7 +231,7 @@ describe('what the page asks', () => {
     expect(other.status).toBe(200);
   });
 
-  it('leaves the access clock of the keys it shows alone', async () => {
+  it('does not reset the idle time of the keys that it shows', async () => {
     await serve({ clock: 'manual' });
     await redis.set('key', 'value');
     server.advance(10_000);
@@ -239,7 +239,7 @@ describe('what the page asks', () => {
     expect(await redis.object('IDLETIME', 'key')).toBe(10);
   });
 
-  it('answers 404 for a key that is not there and for an unknown question', async () => {
+  it('answers 404 for a missing key or unknown endpoint, and 400 for an invalid database', async () => {
     await serve();
     expect((await new Visitor().ask('key?key=YQ')).status).toBe(404);
     expect((await new Visitor().ask('constructor')).status).toBe(404);
@@ -247,7 +247,7 @@ describe('what the page asks', () => {
   });
 });
 
-describe('who may look', () => {
+describe('a visitor of the web UI', () => {
   it('has to log in where the default user has a password', async () => {
     await serve({ requirepass: 'secret' });
     const visitor = new Visitor();
@@ -260,7 +260,7 @@ describe('who may look', () => {
     expect((await visitor.ask('overview')).status).toBe(401);
   });
 
-  it('sees what ACL lets that user see', async () => {
+  it("sees only what the user's ACLs allow", async () => {
     await serve();
     await redis.mset('mine:1', 'a', 'other', 'b');
     await redis.call('ACL', 'SETUSER', 'eve', 'on', '>pw', '~mine:*', '+@read', '+@connection');
@@ -272,7 +272,7 @@ describe('who may look', () => {
     expect((await visitor.ask('slowlog')).status).toBe(403);
   });
 
-  it('must call the server by a name that is its own', async () => {
+  it('must use a local Host header or one listed in http-hosts', async () => {
     await serve();
     const named = (host: string) => get('/', { headers: { host } });
     expect((await named('evil.example')).status).toBe(421);
@@ -283,14 +283,14 @@ describe('who may look', () => {
     expect((await named('evil.example')).status).toBe(421);
   });
 
-  it('may not be sent by a page of another site', async () => {
+  it('cannot log in with a cross-site request', async () => {
     await serve();
     const headers = { 'sec-fetch-site': 'cross-site' };
     const answer = await get('/api/login', { method: 'POST', headers, body: '{}' });
     expect(answer.status).toBe(403);
   });
 
-  it('gets a clear error for what is no request of the page', async () => {
+  it('gets a 4xx status for invalid requests', async () => {
     await serve();
     expect((await get('/nothing')).status).toBe(404);
     expect((await get('/../package.json')).status).toBe(404);
@@ -303,7 +303,7 @@ describe('who may look', () => {
 });
 
 describe('monitoring', () => {
-  it('finds what the well-known exporter makes of each field of INFO', async () => {
+  it("finds redis_exporter's metric for each numeric INFO field", async () => {
     await serve();
     const info = await redis.info('everything');
     const { text } = await get('/metrics');
@@ -313,14 +313,14 @@ describe('monitoring', () => {
     expect(missing).toEqual([]);
   });
 
-  it('may use any name of this machine', async () => {
+  it('may use any Host header', async () => {
     await serve();
     const headers = { host: 'redis:8080' };
     expect((await get('/metrics', { headers })).text).toContain('redis_connected_clients');
     expect((await get('/health', { headers })).status).toBe(200);
   });
 
-  it('learns from /health that writes are refused, and from /health/live that the server lives', async () => {
+  it('gets 503 from /health during MISCONF, but 200 from /health/live', async () => {
     const dir = join(opened.folder(), 'data');
     mkdirSync(dir);
     await serve({ save: '3600 1', dir });
@@ -337,7 +337,7 @@ describe('monitoring', () => {
 });
 
 describe('http-port', () => {
-  it('is followed at run time', async () => {
+  it('can be changed at run time', async () => {
     await serve();
     const before = server.httpPort;
     const after = await freePort();
@@ -349,7 +349,7 @@ describe('http-port', () => {
     expect(server.httpPort).toBe(0);
   });
 
-  it('that is taken is refused', async () => {
+  it('that is in use is rejected by CONFIG SET', async () => {
     await serve();
     await expect(redis.config('SET', 'http-port', String(server.port))).rejects.toThrow(
       "Can't listen for HTTP",
