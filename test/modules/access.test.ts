@@ -1,6 +1,7 @@
 /**
- * What ACL asks of the commands of modules, and of commands that compare a value. The rules for modules are those
- * of RediSearch, valkey-search and RedisTimeSeries, whichever is strictest. A new command is covered by itself.
+ * The ACL requirements of module commands, and of commands that compare a value. The module rules
+ * are the strictest of RediSearch, valkey-search and RedisTimeSeries. A new command is covered
+ * automatically.
  */
 import { beforeEach, describe, expect, test } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
@@ -34,7 +35,7 @@ const ask = async (line: string | string[]) =>
   showReply(await user.send(...(Array.isArray(line) ? line : line.split(' '))));
 const run = (...lines: string[]) => admin.pipeline(lines.map((line) => line.split(' ')));
 
-/** The commands that are not refused with every one of their options. */
+/** The commands that are allowed with at least one of their options. */
 async function allowed(forms: readonly Form[], rules: string): Promise<string[]> {
   await grant(rules);
   const names = new Set<string>();
@@ -73,7 +74,7 @@ describe('commands of modules that name keys', () => {
     expect(await allowed(withTwo, '~k1')).toEqual([]);
   });
 
-  test('need write access to write, and read access to show anything but a size', async () => {
+  test('need write access to write, and read access to return anything but a size', async () => {
     expect(await allowed(forms.filter(isWrite), '%R~*')).toEqual([]);
     expect(await allowed(forms, '%W~*')).toEqual(['json.debug', 'json.mset']);
   });
@@ -99,7 +100,7 @@ describe('commands that name an index', () => {
   });
 
   test('need write access too if they change it', async () => {
-    // Where the name is taken, these do nothing.
+    // These do nothing if the name already exists.
     const writes = forms.filter(
       (form) => isWrite(form) && !creates(form) && !form.name.endsWith('aliasaddifnx'),
     );
@@ -118,7 +119,7 @@ describe('commands that name an index', () => {
   });
 });
 
-test('restrictive categories hold the commands that the modules put there', async () => {
+test('-@write, -@admin and -@dangerous deny the module commands in those categories', async () => {
   expect(await allowed(MODULE_FORMS.filter(isWrite), '~* -@write')).toEqual([]);
   const named = (...names: string[]) => MODULE_FORMS.filter(({ name }) => names.includes(name));
   expect(await allowed(named('ft._list', 'ft.config|get', 'ft.config|set'), '~* -@admin')).toEqual(
@@ -150,7 +151,7 @@ test('a write to a time series needs access to the destinations of its rules', a
   expect(await ask('TS.INCRBY raw 1')).not.toContain('NOPERM');
 });
 
-test('no reply tells a write-only user what a string holds', async () => {
+test("no reply reveals a string's value to a write-only user", async () => {
   await grant('%W~*');
   const forms = formsOf(coreCommands).filter(({ spec }) =>
     ['string', 'bitmap'].includes(spec.group),

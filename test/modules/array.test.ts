@@ -76,7 +76,7 @@ describeModuleType({
   ],
 });
 
-test('an array holds what a map would', () => {
+test('SparseArray matches a Map model under random writes and deletions', () => {
   const index = fc.bigInt(0n, 900n);
   const step = fc.tuple(
     index,

@@ -251,7 +251,7 @@ describeModuleType({
   ],
 });
 
-test('DUMP gives all of a document that is printed in several steps', async () => {
+test('DUMP and RESTORE preserve a document that is serialized in several steps', async () => {
   await using server = await createServer();
   const text = JSON.stringify(Array.from({ length: 50_000 }, (_, i) => `item ${i}`));
   server.call('JSON.SET', 'k', '$', text);

@@ -36,8 +36,8 @@ function* damaged(text: string): Generator<string> {
     yield [...text].toSpliced(below(text.length), below(3), text[below(text.length)]).join('');
 }
 
-describe('the parsers of JSON', () => {
-  test('give back any value', () => {
+describe('the JSON and JSONPath parsers', () => {
+  test('round-trip any value', () => {
     const stringUnit = fc.constantFrom(...'au"\\/\n\0é€😀');
     const property = fc.property(fc.json({ stringUnit, maxDepth: 3 }), (text) => {
       expect(JSON.parse(reprinted(text))).toEqual(JSON.parse(text));
@@ -53,7 +53,7 @@ describe('the parsers of JSON', () => {
       ).toEqual(unless(SyntaxError, () => JSON.parse(text)));
   });
 
-  test('run a damaged path, or refuse it', () => {
+  test('evaluate a mutated path or reject it with a JsonError', () => {
     const document = new JsonDocument(new Arena(), parse('{"a":[{"b":"x"},2,[3]]}'));
     const paths = damaged('$..a[?(@.b =~ "x+" || !(@[0:2].sum() % 2 in [1,{"c":0}]) && @~)].*');
     const results = [...paths].map((path) =>
@@ -65,7 +65,7 @@ describe('the parsers of JSON', () => {
 });
 
 describe('a JSON document', () => {
-  test('follows a model while it grows and shrinks', async () => {
+  test('matches a model while it grows and shrinks', async () => {
     const redis = opened.redis(await opened.server());
     const below = seeded(2);
     const text = () => 'é\n\u0001x'.repeat(below([3, 3, 40, 500, 2000][below(5)]));
@@ -112,7 +112,7 @@ describe('a JSON document', () => {
     }
   });
 
-  test('shares all but one part with what it was before a small change', () => {
+  test('copies only one part on a small change', () => {
     const before = parse(`{${Array.from({ length: 20_000 }, (_, i) => `"n${i}":${i}`)}}`);
     const budget = new Budget(1000);
     const matches = atOnce(findMatches(before, compileJsonPath('n15000'), budget));
@@ -121,7 +121,7 @@ describe('a JSON document', () => {
     expect(parts.filter((part) => !before.big!.parts.includes(part))).toHaveLength(1);
   });
 
-  test('leaves no block behind', () => {
+  test('leaks no arena blocks', () => {
     const arenas = [new Arena({ debug: true }), new Arena({ debug: true })];
     const document = new JsonDocument(arenas[0], parse('1'));
     for (const length of [100, 20_000, 1]) document.store(parse(`"${'x'.repeat(length)}"`));
@@ -141,7 +141,7 @@ describe('a JSON document', () => {
     expect(await read).toBe('"[500]"');
   });
 
-  test('works with node-redis, and tells of each change', async () => {
+  test('works with node-redis, and sends a keyspace notification for each change', async () => {
     const { url } = await opened.server({ 'notify-keyspace-events': 'KA' });
     const { json } = opened.keep(await createClient({ url }).connect());
     const listener = opened.keep(await createClient({ url }).connect());
@@ -163,7 +163,7 @@ describe('a JSON document', () => {
   });
 });
 
-describe('JSON in dumps', () => {
+describe('JSON in DUMP payloads', () => {
   const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex');
   /** Type 7, the name and the version in 64 bits, the parts, the end. */
   const value = (version: number, parts: string) =>
@@ -207,7 +207,7 @@ describe('JSON in dumps', () => {
     [4, string(CBOR), '{"a":[null,true,-1,18446744073709551615,-1.5,1.0,0.1,"\\"",[]]}'],
     [4, string(TYPED), '[[1,2],[-2],[0.0000152587890625],[1.5],[1.5],[9223372036854775807]]'],
   ])(
-    'is read in version %i, and refused or valid if it is damaged',
+    'is read in version %i, and is rejected or still valid when corrupted',
     async (version, parts, text) => {
       const { client, restore } = await start();
       expect(await restore(value(version, parts))).toBe('+OK');
@@ -222,7 +222,7 @@ describe('JSON in dumps', () => {
     },
   );
 
-  test('is refused if it is nested without end', async () => {
+  test('is rejected if it is nested too deeply', async () => {
     const { restore } = await start();
     expect(await restore(value(4, string('81'.repeat(16_000))))).toMatch(/^-ERR Bad data/);
     expect(await restore(value(0, '024040 0201'.repeat(16_000)))).toMatch(/^-ERR Bad data/);

@@ -1,4 +1,4 @@
-/** Libraries that were written for Redis's search, as they are. */
+/** Runs unmodified libraries that were written for RediSearch. */
 import {
   FluentRedisVectorStore,
   Num,

@@ -1,6 +1,6 @@
 /**
- * Index definitions in the layouts of older RediSearch versions. The test encodes them part by part, without
- * respd's writer, and puts them in front of the keys of a dump.
+ * Index definitions in the layouts of older RediSearch versions. The test encodes them part by
+ * part, without respd's writer, and puts them before the keys of an RDB file.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

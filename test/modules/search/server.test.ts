@@ -1,4 +1,4 @@
-/** Indexes and the rest of the server. */
+/** How search indexes interact with the rest of the server. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -44,7 +44,7 @@ async function start(options = {}, lines = BUILD) {
 const fill = (count: number) =>
   `EVAL "for i = 1, ${count} do redis.call('HSET', 'd:' .. i, 'n', i, 't', 'w' .. i) end" 0`;
 
-test('indexes come back from a dump, the log, its rewrite and a snapshot', async () => {
+test('indexes survive an RDB reload, an AOF replay, an AOF rewrite and a snapshot restore', async () => {
   const { server, ask, run, look } = await start({
     dir: opened.folder(),
     appendonly: true,
@@ -63,24 +63,27 @@ test('indexes come back from a dump, the log, its rewrite and a snapshot', async
   expect(await look()).toEqual(before);
 });
 
-test.each(['disabled', 'swapdb'])("a replica has its master's indexes alone (%s)", async (way) => {
-  const master = await start({ clock: 'manual' });
-  const replica = await start({ dir: opened.folder(), 'repl-diskless-load': way }, [
-    'FT.CREATE own SCHEMA t TEXT',
-    `REPLICAOF 127.0.0.1 ${master.server.port}`,
-  ]);
-  await expect.poll(replica.look).toEqual(await master.look());
-  await master.run(
-    'FT.DROPINDEX other DD',
-    'FT.CREATE idx TEMPORARY 2 SCHEMA t TEXT',
-    'HSET a t b',
-  );
-  await expect.poll(replica.keys).toBe('[:1 "a"]');
-  expect(await master.keys()).toBe('[:1 "a"]');
-  master.server.advance(3000);
-  await expect.poll(replica.keys).toBe('-No such index idx');
-  expect(await replica.ask('DBSIZE')).toBe(':0');
-});
+test.each(['disabled', 'swapdb'])(
+  "a replica has exactly its master's indexes (repl-diskless-load %s)",
+  async (way) => {
+    const master = await start({ clock: 'manual' });
+    const replica = await start({ dir: opened.folder(), 'repl-diskless-load': way }, [
+      'FT.CREATE own SCHEMA t TEXT',
+      `REPLICAOF 127.0.0.1 ${master.server.port}`,
+    ]);
+    await expect.poll(replica.look).toEqual(await master.look());
+    await master.run(
+      'FT.DROPINDEX other DD',
+      'FT.CREATE idx TEMPORARY 2 SCHEMA t TEXT',
+      'HSET a t b',
+    );
+    await expect.poll(replica.keys).toBe('[:1 "a"]');
+    expect(await master.keys()).toBe('[:1 "a"]');
+    master.server.advance(3000);
+    await expect.poll(replica.keys).toBe('-No such index idx');
+    expect(await replica.ask('DBSIZE')).toBe(':0');
+  },
+);
 
 test('a TEMPORARY index that was in use on the master survives a promotion', async () => {
   const master = await start({ clock: 'manual' }, [
@@ -97,7 +100,7 @@ test('a TEMPORARY index that was in use on the master survives a promotion', asy
   await expect.poll(() => replica.ask('DBSIZE')).toBe(':0');
 });
 
-test('a dump has the layout of RediSearch, and one of a later version is carried along', async () => {
+test("an RDB file has RediSearch's layout, and index data of a later version is preserved", async () => {
   const options = { dir: opened.folder(), rdbchecksum: false };
   const file = join(options.dir, 'dump.rdb');
   await (
@@ -117,7 +120,7 @@ test('a dump has the layout of RediSearch, and one of a later version is carried
   expect(readFileSync(file, 'hex')).toContain(later);
 });
 
-test('an index follows whatever happens to the keys of database 0', async () => {
+test('an index follows renames, overwrites, SWAPDB, flushes and expiry in database 0', async () => {
   const { server, ask, run, keys } = await start({ clock: 'manual' });
   for (const [lines, found] of [
     ['RENAME d:1 out', '[:0]'],
@@ -143,7 +146,7 @@ test('an index follows whatever happens to the keys of database 0', async () => 
   expect(await ask('EXEC')).toBe('[null-bulk :801 +OK []]');
 });
 
-test('an index shows and deletes no keys that its user may not', async () => {
+test('an index neither shows nor deletes keys that ACLs deny', async () => {
   const { ask, run, keys } = await start();
   await run('FT.AGGREGATE idx * WITHCURSOR COUNT 1', 'SELECT 1');
   for (const pattern of ['~d:', '~d:?', '~d:1*', '%W~d:*', '~* db=1']) {
@@ -177,7 +180,7 @@ test('an index counts as used memory, and shrinks with eviction', async () => {
   expect(await ask('FT.SEARCH idx * LIMIT 0 0')).toBe(`[${left}]`);
 });
 
-test('a long query lets others go on, and ends at its timeout', async () => {
+test('a long query does not block other clients, and stops at its timeout', async () => {
   const { server, ask, run } = await start({}, [...BUILD, fill(3000), 'FT.SEARCH idx *']);
   const slow = `FT.SEARCH idx "${'~@n:[0 inf] '.repeat(300)}" LIMIT 0 0`;
   const answer = ask(slow);
@@ -193,7 +196,7 @@ test('a long query lets others go on, and ends at its timeout', async () => {
   expect(await ask(`${slow} TIMEOUT 1`)).toBe('-Timeout limit was reached');
 });
 
-test('random queries find what a loop over the documents finds', async () => {
+test('random queries match a linear scan of the documents', async () => {
   const { server, ask } = await start({}, BUILD.slice(0, 2));
   const below = seeded(1);
   type Fields = { n: number; g: number; t: number };
@@ -230,7 +233,7 @@ test('random queries find what a loop over the documents finds', async () => {
   }
 });
 
-test('damaged commands get errors of their own', async () => {
+test('mutated commands cause no internal error', async () => {
   const { client } = await start();
   const below = seeded(2);
   const odd = [

@@ -1,4 +1,4 @@
-/** What the sketches promise, whatever they are given. */
+/** The guarantees of the sketches, for any input. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { murmur32 } from '../../../src/datastructs/hashing/murmur32.js';
@@ -37,7 +37,7 @@ test.each([
 });
 
 test.each([100, 1_234_567, 400_000_000])(
-  'a Bloom filter for %i sets the bits that exact arithmetic names',
+  'a Bloom filter for %i items sets the bits that exact arithmetic predicts',
   (capacity) => {
     const filter = bloom(capacity);
     filter.add(...item('foo'), Infinity);
@@ -57,7 +57,7 @@ test('a Bloom filter has the false positives of Redis', () => {
   expect([wrong.length, wrong[0], wrong[1]]).toEqual([41, 5, 64]);
 });
 
-test('a Bloom filter of any age forgets nothing', () => {
+test('a Bloom filter has no false negatives with any option flags', () => {
   fc.assert(
     fc.property(streams, fc.constantFrom(0, 1, 4, 5), (stream, options) => {
       const filter = bloom(3, options);
@@ -68,7 +68,7 @@ test('a Bloom filter of any age forgets nothing', () => {
   );
 });
 
-test('a cuckoo filter keeps what was not deleted', () => {
+test('a cuckoo filter can delete every added item, and is then empty', () => {
   fc.assert(
     fc.property(streams, fc.integer({ min: 1, max: 4 }), (stream, bucketSize) => {
       const filter = new CuckooFilter({ buckets: 8, bucketSize, maxIterations: 5, expansion: 1 });
@@ -84,7 +84,7 @@ test('a cuckoo filter keeps what was not deleted', () => {
   );
 });
 
-test('a count-min sketch never says too little', () => {
+test('a count-min sketch never underestimates', () => {
   fc.assert(
     fc.property(streams, (stream) => {
       const sketch = new CountMin(20, 3, new Uint8Array(240));
@@ -114,7 +114,7 @@ test('a top-k list finds the frequent items among many rare ones', () => {
   ).toBe('01234');
 });
 
-test('a count is worn down with the chance decay^count', () => {
+test('a top-k count decays with probability decay^count', () => {
   const cell = new Uint32Array(2);
   const topK = new TopK({ k: 1, width: 1, depth: 1, decay: 0.5 }, new Uint8Array(cell.buffer));
   let tries = 0;

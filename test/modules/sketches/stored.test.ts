@@ -1,4 +1,4 @@
-/** Sketches as bytes: dumps, chunks, the log. */
+/** Serialized sketches: RDB files, SCANDUMP chunks and the AOF. */
 import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -74,7 +74,7 @@ test.each([
 });
 
 // Redis 7.4 with RedisBloom 2.8.20 wrote dump.rdb after commands.txt.
-test('a dump of RedisBloom holds what the same commands make here', async () => {
+test('an RDB file from RedisBloom holds the same sketches as the same commands create in respd', async () => {
   const file = (name: string) => new URL(`./files/${name}`, import.meta.url);
   const dir = opened.folder();
   copyFileSync(file('dump.rdb'), join(dir, 'dump.rdb'));
@@ -95,7 +95,7 @@ test('the chunks of a Bloom filter are those of Redis', async () => {
 });
 
 test.each(['BF', 'CF'])(
-  '%s.LOADCHUNK restores a filter, and bears any damage to its header',
+  '%s.LOADCHUNK restores a filter, and a corrupt header causes no internal error',
   async (family) => {
     const client = await start([`${family}.INSERT k CAPACITY 16 ITEMS ${numbers(30)}`], {
       'proto-max-bulk-len': '1mb',
@@ -118,7 +118,7 @@ test.each(['BF', 'CF'])(
   },
 );
 
-test('the log gives the same sketches after other directives, refused growth, reads and chance', async () => {
+test('an AOF replay gives the same sketches despite other directives, refused growth, reads and randomness', async () => {
   const options = { dir: opened.folder(), appendonly: true };
   const first = await start(
     [

@@ -1,4 +1,4 @@
-/** Time series among other keys: labels and rules while keys come and go, dumps, users, waiting. */
+/** Time series as keys: labels and rules as keys change, RDB files, ACLs and blocking reads. */
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -92,7 +92,7 @@ test.each([
   ['RENAME d e', '["s"]'],
   ['DEL s d', '[]'],
   ['FLUSHDB', '[]'],
-])('a snapshot under way does not see %s', async (change, keys) => {
+])('a running BGSAVE does not see %s', async (change, keys) => {
   const client = await start({ dir: opened.folder() });
   expect(await run(client, ...RULE, 'TS.ADD s 1 5', 'BGSAVE', change, 'TS.QUERYINDEX a=b')).toBe(
     keys,
@@ -104,7 +104,7 @@ test.each([
   expect(await run(client, 'TS.ADD s 20 1', 'TS.GET d')).toBe('[:0 +5]');
 });
 
-test('a replica gets the times, defaults and rules of its master', async () => {
+test("a replica uses its master's timestamps, defaults and compaction rules", async () => {
   const master = await start({
     'repl-diskless-sync-delay': 0,
     'ts-compaction-policy': 'max:1s:1d:5m',
@@ -133,7 +133,7 @@ test('a replica gets the times, defaults and rules of its master', async () => {
 test.each([
   ['TS.MADD s 10 2 s 20 3', '[[:0 +5] [:10 +2]]'],
   ['DEL d', '[]'],
-])('TS.READ waits until %s', async (line, reply) => {
+])('TS.READ BLOCK is unblocked by %s', async (line, reply) => {
   const client = await start();
   await run(client, ...RULE, 'TS.ADD s 1 5');
   const answer = say(await opened.client(client.server), 'TS.READ d $ BLOCK 0 2');
@@ -144,7 +144,7 @@ test.each([
   expect(await answer).toBe(reply);
 });
 
-test('the log keeps the default rule of a series with the most labels', async () => {
+test('the AOF keeps the default compaction rule of a series with the maximum number of labels', async () => {
   const options = { dir: opened.folder(), appendonly: true, 'ts-compaction-policy': 'max:1s:1d' };
   const first = await start(options);
   const add = `TS.ADD k 1 5 LABELS${' a b'.repeat(10_000)}`;
@@ -154,7 +154,7 @@ test('the log keeps the default rule of a series with the most labels', async ()
   expect(await run(await start(options), 'TS.GET k_MAX_1000 LATEST')).toBe('[:0 +5]');
 });
 
-test('long results come whole and in order', async () => {
+test('long results are complete and ordered', async () => {
   const client = await start();
   const keys = Array.from({ length: 600 }, (_, i) => `"k${i}"`);
   await run(client, ...keys.map((_, i) => `TS.ADD k${i} ${(7 * i) % 600} 1 LABELS a b`));
@@ -165,7 +165,7 @@ test('long results come whole and in order', async () => {
   );
 });
 
-test('a payload has the layout of Redis, byte by byte', async () => {
+test("a DUMP payload has Redis's layout, byte for byte", async () => {
   const client = await start({ rdbcompression: false });
   await run(
     client,
@@ -186,8 +186,9 @@ test('a payload has the layout of Redis, byte by byte', async () => {
   expect(bytes.subarray(0, -10).toString('hex')).toBe(parts.join('').replaceAll(' ', ''));
 });
 
-// Written by RedisTimeSeries (commit b04f067a, toward 8.10) in Redis 7.4. The values are what that server went on to give.
-test('the open buckets in a dump of Redis close as they do there', async () => {
+// Written by RedisTimeSeries (commit b04f067a, toward 8.10) in Redis 7.4. The expected values are
+// that server's.
+test('open compaction buckets in an RDB file from Redis close with the same values as in Redis', async () => {
   const dir = opened.folder();
   copyFileSync(new URL('./files/rules.rdb', import.meta.url), join(dir, 'dump.rdb'));
   const client = await start({ dir });

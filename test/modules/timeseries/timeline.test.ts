@@ -1,4 +1,4 @@
-/** Chunks and the queries over them, beside a plain model. */
+/** Compares chunks and their queries with a simple model. */
 import { expect, test } from 'vitest';
 import { queryRows } from '../../../src/modules/timeseries/commands/query.js';
 import { parseRange } from '../../../src/modules/timeseries/commands/range-options.js';
@@ -36,7 +36,7 @@ function query(
   );
 }
 
-test.each(ENCODINGS)('%s chunks hold what a map holds', (encoding) => {
+test.each(ENCODINGS)('%s chunks match a Map model', (encoding) => {
   const below = seeded(1);
   for (let round = 0; round < 20; round++) {
     const timeline = timelineOf(encoding, 48 + 8 * below(12));

@@ -233,11 +233,11 @@ describeModuleType({
 const opened = new Opened();
 const start = async () => opened.client(await opened.server({ 'enable-debug-command': 'yes' }));
 
-describe('the dump of a vector set', () => {
+describe('the DUMP payload of a vector set', () => {
   const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex');
   const head = (size: number) => `0781bde72da2bb1eb400 0202 020${size} 025000 0200`;
   const VECTOR = '05080000803f00000000';
-  /** In the oldest form, which does not note the longest link. */
+  /** A node in the oldest format, which does not store the longest link. */
   const node = (name: string, uid: number, links: number[], level = 0) => {
     const numbers = [5 + links.length, uid, level, links.length, 32, ...links];
     return `0501${name} ${VECTOR} ${Buffer.from(numbers.flatMap((n) => [2, n])).toString('hex')} 02803f800000`;
@@ -259,7 +259,7 @@ describe('the dump of a vector set', () => {
     );
   });
 
-  test('is refused unless its graph is sound', async () => {
+  test('is rejected unless its graph is consistent', async () => {
     const client = await start();
     const restore = (nodes: string) => load(client, hex(`${head(2)}${nodes} 00`));
     const faults = {
@@ -344,7 +344,7 @@ describe('a filter', () => {
     expect(() => new Filter('.a').accepts(`{"a":"${'x'.repeat(300_000)}"}`)).toThrow(ReplyError);
   });
 
-  test('of any text is refused or gives an answer', () => {
+  test('of arbitrary text either evaluates or fails with a ReplyError', () => {
     const below = seeded(2);
     const parts = '.a .b 1 -2 e " \' "x" \\ ( ) [ ] , ! - ** in == < and null . \xff'.split(' ');
     let answers = 0;
