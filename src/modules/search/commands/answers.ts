@@ -104,9 +104,11 @@ export function send({ reply }: Call, answer: Answer): void {
 
 function* reply(call: Call, work: Work<Answer>): Work {
   const answer = yield* work;
-  yield* call.server.longReads.reply(function* (writer) {
-    for (const writing = new Writing(writer, answer); !writing.some(PARTS_AT_ONCE); ) yield;
-  });
+  yield* call.server.longReads.reply((writer) => write(writer, answer));
+}
+
+function* write(writer: ReplyWriter, answer: Answer): Work {
+  for (const writing = new Writing(writer, answer); !writing.some(PARTS_AT_ONCE); ) yield;
 }
 
 /** Makes a handler that runs `work` as a long read and sends its result. */
