@@ -186,7 +186,7 @@ export class Recount {
     if (object instanceof LargeString) return object.buf.byteLength;
     if (object instanceof DictSet) return SET_BYTES + this.hashed(object.dict, shared);
     if (object instanceof HashTable) {
-      const { deadlines: table } = object as unknown as { deadlines: ExpiryTable | undefined };
+      const { expiries: table } = object as unknown as { expiries: ExpiryTable | undefined };
       const ttls = table === undefined ? 0 : FIELD_TTLS_BYTES + deadlines(table);
       return HASH_BYTES + this.hashed(object.dict, shared) + ttls;
     }
