@@ -1,9 +1,10 @@
 /** SORT's and SORT_RO's options. */
+import { keySlot } from '../../keyspace/key-slot.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { ClientGate } from '../../server/api/client.js';
-import { hasPlace } from './pattern.js';
+import { hasPlace, namesElement, patternSlot } from './pattern.js';
 
 export interface SortOptions {
   /** Argument index of BY's pattern, or 0. */
@@ -21,19 +22,20 @@ export interface SortOptions {
   readonly destination: number;
 }
 
-const NO_BY_IN_CLUSTER = new ReplyError('ERR BY option of SORT denied in Cluster mode.');
+const OTHER_SLOTS =
+  'denied in Cluster mode when keys formed by the pattern may be in different slots.';
+const NO_BY_IN_CLUSTER = new ReplyError(`ERR BY option of SORT ${OTHER_SLOTS}`);
 const NO_BY_BY_ACL = new ReplyError(
   'ERR BY option of SORT denied due to insufficient ACL permissions.',
 );
 const NO_GET_BY_ACL = new ReplyError(
   'ERR GET option of SORT denied due to insufficient ACL permissions.',
 );
-const NO_GET_IN_CLUSTER = new ReplyError('ERR GET option of SORT denied in Cluster mode.');
+const NO_GET_IN_CLUSTER = new ReplyError(`ERR GET option of SORT ${OTHER_SLOTS}`);
 
 /** @param mayStore whether STORE is an option @throws ReplyError */
 export function parseSortOptions(call: Call, mayStore: boolean): SortOptions {
   const { args } = call;
-  const inCluster = call.server.config.values['cluster-enabled'];
   let by = 0;
   let unsorted = false;
   const gets: number[] = [];
@@ -56,16 +58,22 @@ export function parseSortOptions(call: Call, mayStore: boolean): SortOptions {
       by = ++i;
       // As in Redis, a pattern without `*` turns sorting off even if another BY follows.
       if (!hasPlace(args.view(by))) unsorted = true;
-      else if (inCluster) throw NO_BY_IN_CLUSTER;
+      else if (mayLeaveSlot(call, by)) throw NO_BY_IN_CLUSTER;
       else if (!mayReadAllKeys(call)) throw NO_BY_BY_ACL;
     } else if (rest >= 1 && args.is(i, 'GET')) {
-      if (inCluster) throw NO_GET_IN_CLUSTER;
+      if (mayLeaveSlot(call, i + 1)) throw NO_GET_IN_CLUSTER;
       if (!mayReadAllKeys(call)) throw NO_GET_BY_ACL;
       gets.push(++i);
     } else throw SYNTAX_ERROR;
     i++;
   }
   return { by, unsorted, gets, descending, alpha, limitStart, limitCount, destination };
+}
+
+/** Whether the pattern in argument `i` can name a key outside the sorted key's cluster slot. */
+function mayLeaveSlot({ args, server }: Call, i: number): boolean {
+  if (!server.config.values['cluster-enabled'] || namesElement(args.view(i))) return false;
+  return patternSlot(args.view(i)) !== keySlot(args.buf, args.off(1), args.len(1));
 }
 
 /** The keys that BY and GET read are unknown in advance, so the user needs access to all keys. */

@@ -13,6 +13,7 @@
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { scratch } from '../../datastructs/memory/scratch.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
+import { keySlot } from '../../keyspace/key-slot.js';
 import { isString, KindSet } from '../../keyspace/kinds.js';
 import { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
@@ -25,6 +26,22 @@ const ARROW = Buffer.from('->');
 /** Whether a pattern has a star. */
 export function hasPlace(pattern: Buffer): boolean {
   return textOf(pattern).includes(STAR);
+}
+
+/** Whether a pattern is `#`. */
+export function namesElement(pattern: Buffer): boolean {
+  const text = textOf(pattern);
+  return text.length === 1 && text[0] === HASH;
+}
+
+/**
+ * The hash slot of all keys that a pattern can name. Undefined if a glob character comes before the
+ * end of the hash tag. Only `*` is special to SORT, but Redis 8 and Valkey reject the others too.
+ */
+export function patternSlot(pattern: Buffer): number | undefined {
+  const text = pattern.toString('latin1');
+  const tagged = /^[^{]*\{[^}]+\}/.exec(text)?.[0];
+  return /[*?[\\]/.test(tagged ?? text) ? undefined : keySlot(pattern, 0, pattern.length);
 }
 
 export class Pattern {
@@ -53,7 +70,7 @@ export class Pattern {
   constructor(pattern: Buffer) {
     const bytes = Buffer.from(pattern);
     const text = textOf(bytes);
-    this.isElement = text.length === 1 && text[0] === HASH;
+    this.isElement = namesElement(bytes);
     this.key.count = 1;
     const star = text.indexOf(STAR);
     const arrow = star < 0 ? -1 : text.indexOf(ARROW, star + 1);
