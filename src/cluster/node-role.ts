@@ -113,11 +113,11 @@ export class NodeRole implements ServerFacts {
   }
 
   hasKeys(): boolean {
-    return this.parts.keyspace.databases[0]!.size > 0;
+    return this.parts.keyspace.databases.some((db) => db.size > 0);
   }
 
   keysIn(slot: number): number {
-    return this.parts.keyspace.databases[0]!.slotIndex.count(slot);
+    return this.parts.keyspace.keysInSlot(slot);
   }
 
   random(): number {

@@ -4,6 +4,7 @@
  * their commands.
  */
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
+import type { Keyspace } from '../keyspace/keyspace.js';
 import type { ClientApi } from '../server/api/client.js';
 import type { Clock } from '../server/api/clock.js';
 import { Served, type SlotRoutes } from '../server/api/cluster/slot-routes.js';
@@ -36,9 +37,10 @@ export class Routes implements SlotRoutes {
   constructor(
     clock: Clock,
     private readonly config: Config,
+    keyspace: Keyspace,
     private readonly pauses: PausesApi,
   ) {
-    this.router = new SlotRouter(this, clock, config);
+    this.router = new SlotRouter(this, clock, config, keyspace);
   }
 
   /** Rebuilds the table from `view`. */

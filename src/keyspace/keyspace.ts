@@ -108,6 +108,13 @@ export class Keyspace {
     });
   }
 
+  /** The number of keys in a hash slot, in all databases. Only for cluster mode. */
+  keysInSlot(slot: number): number {
+    let count = 0;
+    for (const { slotIndex } of this.databases) count += slotIndex.count(slot);
+    return count;
+  }
+
   /** Bytes of all keys, values and tables. Recomputes the total that `meter` tracks. */
   get usedBytes(): number {
     let total = 0;

@@ -105,7 +105,7 @@ function configOf(directives: DirectiveOptions, own: OwnOptions): Config {
     if (config.values.replicaof !== null) {
       throw new ConfigError('CONFLICT', 'not allowed in cluster mode', { directive: 'replicaof' });
     }
-    config.force('databases', 1);
+    config.force('databases', config.values['cluster-databases']);
   }
   // Without persistence, a full sync should not write an RDB file either.
   if (!own.hasFiles && directives['repl-diskless-load'] === undefined) {

@@ -70,8 +70,8 @@ export class Nodes {
     return masters;
   }
 
-  async replicaOf(master: TestNode): Promise<TestNode> {
-    const node = await this.start();
+  async replicaOf(master: TestNode, options: CreateServerOptions = {}): Promise<TestNode> {
+    const node = await this.start(options);
     await this.meetAll(node);
     await this.until(node, `CLUSTER REPLICATE ${master.id}`, '+OK');
     await this.until(node, 'INFO replication', 'master_link_status:up');

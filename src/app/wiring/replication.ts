@@ -44,8 +44,9 @@ export function makeReplication(server: WiredServer, options: ServerOptions): Re
 }
 
 /** The slot routing of a cluster node. The gate needs it, so it is created long before the node itself. */
-export function makeRoutes({ clock, config, mode, pauses }: WiredServer): Routes | undefined {
-  return mode === 'cluster' ? new (onDemand(Routes))(clock, config, pauses) : undefined;
+export function makeRoutes(server: WiredServer): Routes | undefined {
+  const { clock, config, keyspace, mode, pauses } = server;
+  return mode === 'cluster' ? new (onDemand(Routes))(clock, config, keyspace, pauses) : undefined;
 }
 
 export function makeCluster(server: WiredServer, options: ServerOptions): Cluster | undefined {

@@ -35,7 +35,8 @@ export abstract class Move {
   private updatedMs: number;
   /** Unix time in ms at which commands for the slots were blocked. */
   private pausedAtMs: number | undefined = undefined;
-  private readonly dict: Dict;
+  /** The dict of each database. A flush replaces it. */
+  private readonly dicts: readonly Dict[];
 
   constructor(
     protected readonly parts: MoveParts,
@@ -46,7 +47,7 @@ export abstract class Move {
     this.heardMs = parts.clock.monotonicNow();
     this.createdMs = parts.clock.now();
     this.updatedMs = this.createdMs;
-    this.dict = parts.keyspace.databases[0]!.dict;
+    this.dicts = parts.keyspace.databases.map(({ dict }) => dict);
   }
 
   /** Called ten times a second. */
@@ -130,7 +131,8 @@ export abstract class Move {
   protected obstacle(): string | undefined {
     const { clock, cluster, config, keyspace } = this.parts;
     const { target } = this.plan;
-    if (keyspace.databases[0]!.dict !== this.dict) return 'The data were flushed';
+    if (keyspace.databases.some(({ dict }, i) => dict !== this.dicts[i]))
+      return 'The data were flushed';
     if (!this.areSlotsAtSource) return 'The source no longer owns all of the slots';
     if (!target.isMaster || !cluster.view.nodes.has(target.id)) {
       return 'The target is no longer a master of this cluster';

@@ -27,6 +27,8 @@ const HANDOVER_MS = 2000;
 const KEEPALIVE_MS = 1000;
 /** Backpressure: copying pauses while more than this is waiting in the send buffer. */
 const WINDOW_BYTES = 256 * 1024;
+/** The errors of a target that has fewer databases than the slots use. */
+const LACKS_DATABASE = /DB index is out of range|not allowed in cluster mode/;
 
 export class SlotExport extends Move {
   readonly operation = 'EXPORT';
@@ -226,8 +228,10 @@ export class SlotExport extends Move {
     const { lastReply, onAnswer } = this;
     this.heardMs = this.parts.clock.monotonicNow();
     this.lastReply = reply;
-    if (reply instanceof Error) this.end('failed', `The target has answered: ${reply.message}`);
-    else if (Buffer.isBuffer(reply) && reply.equals(this.token)) {
+    if (reply instanceof Error) {
+      const hint = LACKS_DATABASE.test(reply.message) ? '. Raise its cluster-databases' : '';
+      this.end('failed', `The target has answered: ${reply.message}${hint}`);
+    } else if (Buffer.isBuffer(reply) && reply.equals(this.token)) {
       this.onAnswer = undefined;
       onAnswer?.(lastReply);
     }

@@ -84,7 +84,7 @@ export class SlotImport extends Move implements KeyspaceObserver {
 
   keyEvent(): void {}
 
-  // `Move.obstacle` detects a flush, and a cluster node has one database.
+  // `Move.obstacle` detects a flush, and a cluster node rejects SWAPDB.
   flushed(): void {}
 
   swapped(): void {}

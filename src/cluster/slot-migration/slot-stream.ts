@@ -11,6 +11,9 @@
  * another slot. Commands that name no key are blocked while any slot is held (slot-router.ts), and
  * propagate one DEL per key. A time series compaction rule can span slots if it was loaded from a
  * standalone server's RDB file. Slots linked like that are copied as one group.
+ *
+ * The stream returns to database 0 after each slot and each forwarded write, so the two kinds of
+ * commands can be interleaved.
  */
 
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
@@ -21,7 +24,7 @@ import { Kind } from '../../keyspace/kinds.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import { EntryCommands } from '../../persistence/aof/entry-commands.js';
 import { ChunkWriter } from '../../persistence/rdb/chunk-writer.js';
-import type { Args } from '../../resp/args.js';
+import { Args } from '../../resp/args.js';
 import { encodedBytesMax, writeArgs } from '../../resp/encode-args.js';
 import { PropagateTo } from '../../server/api/propagation.js';
 import { firstSlot } from '../../server/execution/slot-router.js';
@@ -67,9 +70,7 @@ export class SlotStream implements PropagationSink {
 
   /** Queues a command after the writes forwarded so far. */
   add(args: Args): void {
-    const { others } = this;
-    others.reserve(encodedBytesMax(args));
-    others.length = writeArgs(others.buf, others.length, args);
+    append(this.others, args);
   }
 
   /** Bytes queued by `add` and not yet taken. */
@@ -104,9 +105,17 @@ export class SlotStream implements PropagationSink {
   }
 
   private *copySlot(slot: number): Work {
+    for (const db of this.parts.keyspace.databases) {
+      if (db.slotIndex.count(slot) === 0) continue;
+      if (db.index > 0) append(this.out, select(db.index));
+      yield* this.copyKeys(db, slot);
+      if (db.index > 0) append(this.out, select(0));
+    }
+  }
+
+  private *copyKeys(db: Database, slot: number): Work {
     const { encoder, out } = this;
-    const { clock, keyspace } = this.parts;
-    const db = keyspace.databases[0]!;
+    const { clock } = this.parts;
     let lookAt = out.length + STEP_BYTES;
     for (let e = db.slotIndex.first(slot); e !== 0; e = db.slotIndex.next(e)) {
       if (db.kind(e) === Kind.Module) this.addLinkedSlots(db, e);
@@ -133,13 +142,15 @@ export class SlotStream implements PropagationSink {
 
   // ---- PropagationSink
 
-  command(_db: number, args: Args): void {
+  command(db: number, args: Args): void {
     const { commands } = this.parts;
     const name = args.text(0);
     const top = commands.byName(name) ?? commands.byOriginalName(name);
     const command = top?.subcommands?.get(args.text(1).toLowerCase()) ?? top;
     if (command === undefined || !this.copied.has(firstSlot(command, args))) return;
+    if (db > 0) this.add(select(db));
     this.add(args);
+    if (db > 0) this.add(select(0));
     this.onWritten();
   }
 
@@ -147,4 +158,13 @@ export class SlotStream implements PropagationSink {
   multi(): void {}
 
   exec(): void {}
+}
+
+function select(db: number): Args {
+  return Args.from(['SELECT', String(db)]);
+}
+
+function append(writer: ChunkWriter, args: Args): void {
+  writer.reserve(encodedBytesMax(args));
+  writer.length = writeArgs(writer.buf, writer.length, args);
 }

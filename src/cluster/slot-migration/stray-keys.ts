@@ -151,10 +151,11 @@ export class StrayKeys {
   /** Deletes the keys of a slot. @returns false if time ran out first */
   private empty(slot: number, untilUs: number): boolean {
     const { clock, keyspace } = this.parts;
-    const db = keyspace.databases[0]!;
-    for (let i = 0; db.slotIndex.count(slot) > 0; i++) {
-      if (i % STEP_KEYS === 0 && clock.micros() > untilUs) return false;
-      keyspace.disown(db, db.slotIndex.first(slot));
+    for (const db of keyspace.databases) {
+      for (let i = 0; db.slotIndex.count(slot) > 0; i++) {
+        if (i % STEP_KEYS === 0 && clock.micros() > untilUs) return false;
+        keyspace.disown(db, db.slotIndex.first(slot));
+      }
     }
     this.dropped.delete(slot);
     return true;

@@ -45,12 +45,15 @@ export function* replySlotStats(call: Call): Work {
   });
 }
 
-function metricsOf({ db, server }: Call): Map<string, Metric> {
+function metricsOf({ keyspace, server }: Call): Map<string, Metric> {
   const isOn = (what: string) =>
     ['yes', what].some((word) => server.config.values['cluster-slot-stats-enabled'].includes(word));
   const counters = server.traffic.slots!;
-  const metrics = new Map<string, Metric>([['key-count', (slot) => db.slotIndex.count(slot)]]);
-  if (isOn('mem')) metrics.set('memory-bytes', (slot) => memoryBytes(db, slot));
+  const metrics = new Map<string, Metric>([['key-count', (slot) => keyspace.keysInSlot(slot)]]);
+  if (isOn('mem'))
+    metrics.set('memory-bytes', (slot) =>
+      keyspace.databases.reduce((sum, db) => sum + memoryBytes(db, slot), 0),
+    );
   if (isOn('cpu')) metrics.set('cpu-usec', (slot) => counters.usec[slot]!);
   if (isOn('net')) {
     metrics.set('network-bytes-in', (slot) => counters.bytesIn[slot]!);

@@ -44,7 +44,7 @@ const addslotsrange: CommandSpec = {
 
 const countkeysinslot: CommandSpec = {
   name: 'countkeysinslot',
-  summary: "Counts this node's keys in a slot.",
+  summary: "Counts this node's keys in a slot, in the selected database.",
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(1)',
@@ -103,7 +103,7 @@ const flushslots: CommandSpec = {
 
 const getkeysinslot: CommandSpec = {
   name: 'getkeysinslot',
-  summary: "Returns up to a given number of this node's keys in a slot.",
+  summary: "Returns up to a given number of this node's keys in a slot, in the selected database.",
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(N) for N keys asked for.',

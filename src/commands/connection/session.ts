@@ -4,6 +4,7 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { ClientFlag } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
+import { isSingleDatabaseCluster } from '../single-database.js';
 
 const INT_MIN = -0x80000000;
 const INT_MAX = 0x7fffffff;
@@ -33,9 +34,9 @@ export const select: CommandSpec = {
   args: [{ name: 'index', type: 'integer' }],
   reply: 'OK',
   run(call: Call) {
-    const { args, client, keyspace, reply, server } = call;
+    const { args, client, keyspace, reply } = call;
     const index = args.intWithin(1, INT_MIN, INT_MAX, NOT_AN_INT);
-    if (index !== 0 && server.config.values['cluster-enabled']) throw NOT_IN_CLUSTER_MODE;
+    if (index !== 0 && isSingleDatabaseCluster(call)) throw NOT_IN_CLUSTER_MODE;
     const db = keyspace.databases[index];
     if (db === undefined) throw DB_INDEX_OUT_OF_RANGE;
     client.db = db;

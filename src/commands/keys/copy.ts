@@ -8,12 +8,10 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
+import { isSingleDatabaseCluster } from '../single-database.js';
 import { copyEntry, databaseArgument, moveEntry } from './transfer.js';
 
 const NO_MOVE_IN_CLUSTER = new ReplyError('ERR MOVE is not allowed in cluster mode');
-const NO_COPY_IN_CLUSTER = new ReplyError(
-  'ERR Copying to another database is not allowed in cluster mode',
-);
 
 export const copy: CommandSpec = {
   name: 'copy',
@@ -34,9 +32,6 @@ export const copy: CommandSpec = {
   run(call: Call) {
     const { args, db, reply } = call;
     const { target, replaces } = parseOptions(call);
-    if (call.server.config.values['cluster-enabled'] && (db.index !== 0 || target.index !== 0)) {
-      throw NO_COPY_IN_CLUSTER;
-    }
     if (target === db && args.same(1, 2)) throw SAME_OBJECT;
     const e = call.read(1);
     if (e === 0) {
@@ -76,7 +71,7 @@ export const move: CommandSpec = {
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     const { args, db, reply } = call;
-    if (call.server.config.values['cluster-enabled']) throw NO_MOVE_IN_CLUSTER;
+    if (isSingleDatabaseCluster(call)) throw NO_MOVE_IN_CLUSTER;
     const target = databaseArgument(call, 2);
     if (target === db) throw SAME_OBJECT;
     const e = call.write(1);

@@ -120,22 +120,23 @@ class LocalCluster extends Deployment implements RespdCluster {
     if (target === source) throw new Error('A slot needs another master to go to.');
     const setSlot = (at: Member, how: string, whom: Member) =>
       at.server.direct.run(['CLUSTER', 'SETSLOT', slot, how, idOf(whom)]);
+    const { databases } = source.inside.keyspace;
     setSlot(target, 'IMPORTING', source);
     setSlot(source, 'MIGRATING', target);
     return {
       move: async (...keys) => {
         const other = keys.find((one) => slotOf(one) !== slot);
         if (other !== undefined) throw new RangeError(`${other} is not in the slot of ${key}.`);
-        for (const one of keys) moveKey(Buffer.from(one), source, target);
+        for (const { index } of databases) {
+          for (const one of keys) moveKey(Buffer.from(one), index, source, target);
+        }
       },
       finish: async () => {
-        const names = source.server.direct.run([
-          'CLUSTER',
-          'GETKEYSINSLOT',
-          slot,
-          viewOf(source).facts.keysIn(slot),
-        ]);
-        for (const name of names as Buffer[]) moveKey(name, source, target);
+        const request = ['CLUSTER', 'GETKEYSINSLOT', slot, viewOf(source).facts.keysIn(slot)];
+        for (const { index } of databases) {
+          const names = source.server.direct.run(request, index) as Buffer[];
+          for (const name of names) moveKey(name, index, source, target);
+        }
         for (const node of [target, source]) setSlot(node, 'NODE', target);
         await this.settled();
       },
@@ -143,13 +144,13 @@ class LocalCluster extends Deployment implements RespdCluster {
   }
 }
 
-function moveKey(name: Buffer, source: Member, target: Member): void {
+function moveKey(name: Buffer, db: number, source: Member, target: Member): void {
   const { direct } = source.server;
-  const expiresMs = Math.max(0, direct.run(['PEXPIRETIME', name]) as number);
-  const payload = direct.run(['DUMP', name]) as Buffer | null;
+  const expiresMs = Math.max(0, direct.run(['PEXPIRETIME', name], db) as number);
+  const payload = direct.run(['DUMP', name], db) as Buffer | null;
   if (payload === null) return;
-  target.server.direct.run(['RESTORE', name, expiresMs, payload, 'ABSTTL']);
-  direct.run(['DEL', name]);
+  target.server.direct.run(['RESTORE', name, expiresMs, payload, 'ABSTTL'], db);
+  direct.run(['DEL', name], db);
 }
 
 /** Whether `node` has an open bus link to `truth`, and sees its role and slots as `truth` itself does. */

@@ -271,7 +271,10 @@ export class RdbReader extends ItemReader {
     const db = this.options.keyspace.databases[index];
     if (db === undefined) {
       const { length } = this.options.keyspace.databases;
-      throw input.fault(`the file has a database ${index}, and there are only ${length}`);
+      throw input.fault(
+        `the file has a database ${index}, and there are only ${length} ` +
+          "(set by 'databases', or by 'cluster-databases' in cluster mode)",
+      );
     }
     this.flush();
     this.db = db;

@@ -370,13 +370,14 @@ class ConfigReader {
         directive: 'replicaof',
       });
     }
-    if (values['cluster-enabled'] && values.databases > 1) {
+    if (!values['cluster-enabled']) return;
+    if (values['cluster-databases'] === 1 && values.databases > 1) {
       this.extras.warnings.push(
         `WARNING: Changing databases number from ${values.databases} to 1 since we are in ` +
           'cluster mode',
       );
-      this.config.force('databases', 1);
     }
+    this.config.force('databases', values['cluster-databases']);
   }
 }
 

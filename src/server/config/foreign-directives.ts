@@ -37,7 +37,6 @@ const FOREIGN: Readonly<Record<string, string>> = {
   'cluster-announce-client-port': '0',
   'cluster-announce-client-tls-port': '0',
   'cluster-config-save-behavior': 'sync',
-  'cluster-databases': '1',
   'cluster-manual-failover-timeout': '5000',
   'cluster-message-gossip-perc': '10',
   'cluster-slot-migration-log-max-len': '1000',

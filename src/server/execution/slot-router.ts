@@ -8,7 +8,9 @@
  * Source:
  * https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#redirection-and-resharding
  */
+import type { Database } from '../../keyspace/database.js';
 import { keySlot } from '../../keyspace/key-slot.js';
+import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Args } from '../../resp/args.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
 import type { Clock } from '../api/clock.js';
@@ -40,6 +42,7 @@ export class SlotRouter {
     private readonly routes: SlotRoutes,
     private readonly clock: Clock,
     private readonly config: Config,
+    private readonly keyspace: Keyspace,
   ) {
     this.served = routes.served;
   }
@@ -123,35 +126,68 @@ export class SlotRouter {
     if (routes.isMine(slot)) {
       if (routes.holds(slot, bits)) return SLOT_HELD;
       if (!routes.isMigrating(slot) || isMigrate) return undefined;
-      const { all, missing } = this.countKeys(client, requests);
+      const { all, missing, spansDatabases } = this.countKeys(client, command, requests);
+      if (spansDatabases) return TRY_AGAIN;
       if (missing === 0) return undefined;
       return missing < all ? TRY_AGAIN : `ASK ${slot} ${routes.targetAddress(slot, client)}`;
     }
     if (routes.isImporting(slot)) {
       if (isMigrate) return undefined;
       if ((client.gate & ClientGate.Asking) !== 0 || command.spec.flags.includes('asking')) {
-        const { all, missing } = this.countKeys(client, requests);
-        return all > 1 && missing > 0 ? TRY_AGAIN : undefined;
+        const { all, missing, spansDatabases } = this.countKeys(client, command, requests);
+        return spansDatabases || (all > 1 && missing > 0) ? TRY_AGAIN : undefined;
       }
     }
     const suitsReplica = isOfChannels(command) || readsAtReplica(client, bits);
     return suitsReplica && routes.isMasters(slot) ? undefined : this.moved(slot, client);
   }
 
-  /** Counts the distinct keys and how many of them are missing, without side effects. */
-  private countKeys({ db }: Client, requests: readonly Request[]) {
+  /**
+   * Counts the distinct keys and how many of them are missing, without side effects. A request that
+   * spans databases cannot run in an open slot, because its destination may be on the other node.
+   */
+  private countKeys(client: Client, current: Command, requests: readonly Request[]) {
+    let { db } = client;
+    // A request that is being queued will run in the database that its transaction has selected.
+    if (current.fullName !== 'exec' && this.keyspace.databases.length > 1) {
+      for (const queued of client.transaction?.queue ?? []) db = this.selectedBy(queued) ?? db;
+    }
+    let spansDatabases = false;
     const now = this.clock.now();
     const all = new Set<string>();
     const missing = new Set<string>();
-    for (const { args, command } of requests) {
+    for (const request of requests) {
+      const { args, command } = request;
+      db = this.selectedBy(request) ?? db;
+      spansDatabases ||= (this.destinationOf(request) ?? db) !== db;
       if (isOfChannels(command) || hasCursor(command)) continue;
       for (const i of slotArguments(command, args)) {
         const e = db.find(args.buf, args.off(i), args.len(i), 0);
-        all.add(args.text(i));
-        if (e === 0 || (db.isVolatile(e) && db.expiry(e) < now)) missing.add(args.text(i));
+        const name = `${db.index} ${args.text(i)}`;
+        all.add(name);
+        if (e === 0 || (db.isVolatile(e) && db.expiry(e) < now)) missing.add(name);
       }
     }
-    return { all: all.size, missing: missing.size };
+    return { all: all.size, missing: missing.size, spansDatabases };
+  }
+
+  /** The database that a valid SELECT switches to. */
+  private selectedBy({ args, command }: Request): Database | undefined {
+    return command.fullName === 'select' ? this.databaseAt(args, 1) : undefined;
+  }
+
+  /** The database that MOVE or COPY … DB writes to. */
+  private destinationOf({ args, command }: Request): Database | undefined {
+    if (command.fullName === 'move') return this.databaseAt(args, 2);
+    if (command.fullName !== 'copy') return undefined;
+    for (let i = args.count - 2; i >= 3; i--)
+      if (args.is(i, 'DB')) return this.databaseAt(args, i + 1);
+    return undefined;
+  }
+
+  private databaseAt(args: Args, i: number): Database | undefined {
+    const index = args.text(i);
+    return /^(0|[1-9]\d*)$/.test(index) ? this.keyspace.databases[Number(index)] : undefined;
   }
 
   private moved(slot: number, client: Client): string {

@@ -34,6 +34,7 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'backup-sealed-ttl': 'of Redis 8.10',
   'replica-refuse-empty-master': 'a master that has lost its data takes those of its replicas, too',
   'json-max-write-steps': 'a path that explodes must not stop the server',
+  'cluster-databases': 'Valkey 9 has it',
   'cluster-one-host': 'a cluster on a laptop has clients that come by several addresses',
   'bf-error-rate': 'Redis 8 has it',
   'bf-initial-size': 'Redis 8 has it',

@@ -16,6 +16,10 @@ export const clusterDirectives = {
     about: 'The file in dir in which the node stores its view of the cluster. Do not edit it.',
     immutable: true,
   }),
+  'cluster-databases': integer({ min: 1, max: INT_MAX }, 1, {
+    about: 'The number of databases in cluster mode. Use the same value on all nodes.',
+    immutable: true,
+  }),
   'cluster-node-timeout': integer({ min: 0, max: LONG_MAX }, 15000, {
     unit: 'milliseconds',
     about:

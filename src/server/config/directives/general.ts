@@ -101,7 +101,7 @@ export const generalDirectives = {
     hidden: true,
   }),
   databases: integer({ min: 1, max: INT_MAX }, 16, {
-    about: 'The number of databases for SELECT. Cluster mode always has one.',
+    about: 'The number of databases for SELECT. Cluster mode uses cluster-databases instead.',
     immutable: true,
   }),
   'always-show-logo': yesNo('no', {

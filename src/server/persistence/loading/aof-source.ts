@@ -237,7 +237,7 @@ export class AofSource implements LoadSource {
     if (command.fullName === 'select')
       this.fail(
         `SELECT ${this.batch!.args.text(1)} fails (${error}) reading the append only file ` +
-          `${this.load.fileName}. Check the directives 'databases' and 'cluster-enabled'.`,
+          `${this.load.fileName}. Check the directives 'databases', 'cluster-enabled' and 'cluster-databases'.`,
       );
     else this.tellError(command.fullName, error);
   }
