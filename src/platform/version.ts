@@ -5,3 +5,14 @@ export const REDIS_VERSION = '7.2.6';
 
 /** respd's own version. It repeats package.json, so that no file has to be read at run time. */
 export const RESPD_VERSION = '0.3.0';
+
+/** Converts `major.minor.patch` to 0x00MMmmpp, like `redis.REDIS_VERSION_NUM`. The patch is optional. */
+export function versionNumber(version: string): number {
+  const [major = 0, minor = 0, patch = 0] = version.split('.').map(Number);
+  return (major << 16) | (minor << 8) | patch;
+}
+
+/** Whether `version` is `since` or later. */
+export function isAtLeast(version: string, since: string): boolean {
+  return versionNumber(version) >= versionNumber(since);
+}

@@ -69,7 +69,7 @@ test('COMMANDLOG records large requests and replies, with secrets redacted', asy
 test('CLIENT LIST and CLIENT KILL accept filters and their NOT- forms', async () => {
   const { one, other, server } = await start({ clock: 'manual' });
   await one('PING');
-  expect(await one('CLIENT INFO')).toContain('tot-net-in=40 tot-net-out=7 tot-cmds=1 ');
+  expect(await one('CLIENT LIST')).toContain('tot-net-in=40 tot-net-out=7 tot-cmds=1 ');
   await one('CLIENT SETNAME one');
   for (const words of ['SETNAME other', 'CAPA x redirect', 'SETINFO LIB-NAME l', 'NO-TOUCH ON'])
     await other(`CLIENT ${words}`);

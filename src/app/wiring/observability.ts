@@ -14,6 +14,7 @@ export function makeSlowLog({ clock, config }: WiredServer): SlowLog {
   return new SlowLog(
     () => clock.now(),
     () => config.values['slowlog-max-len'],
+    config.values,
   );
 }
 

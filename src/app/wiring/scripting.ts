@@ -1,8 +1,9 @@
 /** Wires scripts and functions. The Lua engine is loaded when the first script arrives. */
 import { moduleLoaders } from '../../modules/loaders.js';
 import { onDemand } from '../../platform/on-demand.js';
+import { isAtLeast, versionNumber } from '../../platform/version.js';
 import { LateEngine } from '../../scripting/late-engine.js';
-import { LuaEngine } from '../../scripting/lua/engine.js';
+import { LuaEngine, type LuaEngineOptions } from '../../scripting/lua/engine.js';
 import type { Config } from '../../server/config/config.js';
 import { OUT_OF_MEMORY, ServerGate } from '../../server/execution/gate.js';
 import { DebugForks } from '../../server/scripting/debug-forks.js';
@@ -30,7 +31,7 @@ export function makeScripting(
     config,
     forks: options.isFork ? undefined : makeDebugForks(server, options, newServer),
     engines: options.engines ?? [
-      new LateEngine('LUA', () => new (onDemand(LuaEngine))({ version: scriptVersion(config) })),
+      new LateEngine('LUA', () => new (onDemand(LuaEngine))(luaOptions(config))),
     ],
     gate: server.gate,
     nested: server.execution.nested,
@@ -76,9 +77,12 @@ function makeDebugForks(
   });
 }
 
-/** `redis.REDIS_VERSION` and `redis.REDIS_VERSION_NUM` (0x00MMmmpp). */
-function scriptVersion({ values }: Config): { text: string; number: number } {
+function luaOptions({ values }: Config): LuaEngineOptions {
   const text = values['redis-version'];
-  const [major, minor, patch] = text.split('.').map(Number);
-  return { text, number: (major! << 16) | (minor! << 8) | patch! };
+  return {
+    version: { text, number: versionNumber(text) },
+    hasOs: isAtLeast(text, '7.4'),
+    hasJsonArrays: isAtLeast(text, '8.0'),
+    hidesDeprecated: !values['lua-enable-deprecated-api'],
+  };
 }

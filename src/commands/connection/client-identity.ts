@@ -1,8 +1,9 @@
 /** CLIENT ID, INFO, LIST, GETNAME, SETNAME, SETINFO and CAPA: the identity of connections. */
+import { versionNumber } from '../../platform/version.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { type ClientApi, ClientFlag, ClientGate } from '../../server/api/client.js';
-import { clientInfo } from '../../server/api/client-info.js';
+import { clientInfo, exactClientInfo, type RunningCommand } from '../../server/api/client-info.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { untilNul } from '../../text/c-string.js';
 import { filterArgs, filteredClients, isFilterWord } from './client-filter.js';
@@ -26,7 +27,7 @@ export const clientId: CommandSpec = {
 
 export const clientInfoCommand: CommandSpec = {
   name: 'info',
-  summary: 'Returns the CLIENT LIST line of this connection.',
+  summary: 'Describes this connection in the format of CLIENT LIST.',
   since: '6.2.0',
   group: 'connection',
   complexity: 'O(1)',
@@ -35,7 +36,7 @@ export const clientInfoCommand: CommandSpec = {
   tips: ['nondeterministic_output'],
   reply: 'verbatim',
   run(call: Call) {
-    call.reply.verbatim(`${line(call, call.client)}\n`);
+    call.reply.verbatim(lines(call, [call.client], exactClientInfo));
   },
 };
 
@@ -82,9 +83,7 @@ export const clientList: CommandSpec = {
   ],
   reply: 'verbatim',
   run(call: Call) {
-    let text = '';
-    for (const client of listed(call)) text += `${line(call, client)}\n`;
-    call.reply.verbatim(text);
+    call.reply.verbatim(lines(call, listed(call), clientInfo));
   },
 };
 
@@ -102,18 +101,26 @@ function listed(call: Call): Iterable<ClientApi> {
   return found;
 }
 
-function line(call: Call, client: ClientApi): string {
-  const nowMs = call.server.clock.monotonicMs;
-  if (client !== call.client) return clientInfo(client, nowMs);
-  const { args, command, reply } = call;
+function lines(call: Call, clients: Iterable<ClientApi>, format: typeof exactClientInfo): string {
+  const { clock, config } = call.server;
+  const version = versionNumber(config.values['redis-version']);
+  let text = '';
+  for (const client of clients) {
+    const running = client === call.client ? runningCommand(call) : undefined;
+    text += `${format(client, clock.monotonicMs, version, running)}\n`;
+  }
+  return text;
+}
+
+function runningCommand({ args, client, command, reply }: Call): RunningCommand {
   let argumentBytes = 0;
   for (let i = 0; i < args.count; i++) argumentBytes += args.len(i);
-  return clientInfo(client, nowMs, {
+  return {
     // Inside a transaction, the current command is reported as EXEC.
     name: (client.flags & ClientFlag.Multi) === 0 ? command.fullName : 'exec',
     argumentBytes,
     replyBytes: reply.size,
-  });
+  };
 }
 
 export const clientGetname: CommandSpec = {

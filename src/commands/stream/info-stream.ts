@@ -2,10 +2,11 @@
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
-import type { Idempotency } from '../../keyspace/stream/idempotency.js';
+import { Idempotency } from '../../keyspace/stream/idempotency.js';
 import { deliveries, deliveryTime } from '../../keyspace/stream/pending.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
+import { isAtLeast } from '../../platform/version.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
 import {
@@ -40,16 +41,18 @@ export function replyStreamFull(call: Call, stream: Stream, count: number): void
   replyRange(reply, stream, FIRST, LAST, count);
   reply.bulkText('groups');
   reply.array(stream.groups?.size ?? 0);
-  for (const group of stream.groups ?? []) replyGroup(reply, stream, group, count);
+  for (const group of stream.groups ?? []) replyGroup(call, stream, group, count);
 }
 
 /**
  * Starts the reply map. Redis 7 clients count its fields and reject unknown ones, so the Redis 8
- * fields appear only if their feature is in use.
+ * fields appear only if their feature is in use or `redis-version` has them.
  * @param more number of fields that the caller adds
  */
-function replyCommon({ now, reply }: Call, stream: Stream, more: number): void {
-  const facts = stream.idempotency === undefined ? [] : idempotencyFacts(stream.idempotency, now);
+function replyCommon({ keyspace, now, reply, server }: Call, stream: Stream, more: number): void {
+  const hasIdmp =
+    stream.idempotency !== undefined || isAtLeast(server.config.values['redis-version'], '8.6');
+  const facts = hasIdmp ? idempotencyFacts(Idempotency.of(stream, keyspace.limits), now) : [];
   reply.map(7 + facts.length + more);
   reply.bulkText('length');
   reply.int(stream.length);
@@ -88,9 +91,15 @@ function replyOne(reply: ReplyWriter, cursor: EntryCursor): void {
   else reply.nil();
 }
 
-function replyGroup(reply: ReplyWriter, stream: Stream, group: ConsumerGroup, count: number): void {
+function replyGroup(
+  { reply, server }: Call,
+  stream: Stream,
+  group: ConsumerGroup,
+  count: number,
+): void {
   const { releasedCount } = group;
-  reply.map(releasedCount > 0 ? 8 : 7);
+  const hasNacked = releasedCount > 0 || isAtLeast(server.config.values['redis-version'], '8.8');
+  reply.map(hasNacked ? 8 : 7);
   reply.bulkText('name');
   reply.bulk(group.name, 0, group.name.length);
   reply.bulkText('last-delivered-id');
@@ -98,7 +107,7 @@ function replyGroup(reply: ReplyWriter, stream: Stream, group: ConsumerGroup, co
   replyProgress(reply, stream, group);
   reply.bulkText('pel-count');
   reply.int(group.pel.size);
-  if (releasedCount > 0) {
+  if (hasNacked) {
     reply.bulkText('nacked-count');
     reply.int(releasedCount);
   }

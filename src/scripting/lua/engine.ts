@@ -28,7 +28,7 @@ import {
   RedisLibrary,
   type ServerVersion,
 } from './redis-lib.js';
-import { forbidUnknown, openLibraries, protect } from './sandbox.js';
+import { forbidUnknown, type LibraryOptions, openLibraries, protect } from './sandbox.js';
 import { ReplyMaker } from './to-reply.js';
 import { LuaError, type LuaFunction, LuaTable, type LuaValue } from './value.js';
 
@@ -37,7 +37,7 @@ const LIBRARY_CHUNK = '@user_function';
 /** Memory of an interpreter with its libraries, in bytes (measured: 39 KB of V8's heap). */
 const INTERPRETER_BYTES = 40 * 1024;
 
-export interface LuaEngineOptions {
+export interface LuaEngineOptions extends LibraryOptions {
   readonly version: ServerVersion;
 }
 
@@ -55,7 +55,7 @@ class State implements HostHolder, ExecutionHome {
 
   constructor(options: LuaEngineOptions, random: LuaRandom) {
     const { lua } = this;
-    openLibraries(lua, random);
+    openLibraries(lua, random, options);
     this.redis = new RedisLibrary(lua, this, options.version);
     for (const name of API_NAMES) lua.globals.setString(name, this.redis.table);
     if (lua.stringMetatable !== undefined) protect(lua.stringMetatable);

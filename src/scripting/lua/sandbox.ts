@@ -16,6 +16,7 @@ import { cmsgpackLibrary } from './lib/cmsgpack.js';
 import { openCoroutine } from './lib/coroutine.js';
 import { mathLibrary } from './lib/math.js';
 import type { LuaRandom } from './lib/math-random.js';
+import { osLibrary } from './lib/os.js';
 import { stringLibrary } from './lib/string.js';
 import { structLibrary } from './lib/struct.js';
 import { tableLibrary } from './lib/table.js';
@@ -32,19 +33,32 @@ import {
 
 /** Standard functions that scripts must not have. */
 const REMOVED = ['print', 'dofile', 'loadfile', 'require', 'module'] as const;
+const DEPRECATED = ['getfenv', 'setfenv', 'newproxy'] as const;
+
+/** How the libraries differ from those of Redis 7.2.6. */
+export interface LibraryOptions {
+  /** Adds `os.clock`. */
+  readonly hasOs?: boolean;
+  /** Adds `cjson.decode_array_with_array_mt`. */
+  readonly hasJsonArrays?: boolean;
+  /** Removes getfenv, setfenv and newproxy. */
+  readonly hidesDeprecated?: boolean;
+}
 
 /** Loads the libraries into the interpreter's globals, which must still be writable. */
-export function openLibraries(lua: Lua, random: LuaRandom): void {
+export function openLibraries(lua: Lua, random: LuaRandom, options: LibraryOptions = {}): void {
   const { globals } = lua;
   openBase(lua);
   openCoroutine(lua);
   globals.setString('table', tableLibrary(lua));
   globals.setString('string', stringLibrary(lua));
   globals.setString('math', mathLibrary(lua, random));
-  globals.setString('cjson', cjsonLibrary(lua));
+  globals.setString('cjson', cjsonLibrary(lua, options.hasJsonArrays));
   globals.setString('struct', structLibrary(lua));
   globals.setString('cmsgpack', cmsgpackLibrary(lua));
   globals.setString('bit', bitLibrary(lua));
+  if (options.hasOs) globals.setString('os', osLibrary(lua));
+  if (options.hidesDeprecated) for (const name of DEPRECATED) globals.setString(name, undefined);
   for (const name of REMOVED) globals.setString(name, undefined);
   const pcall = functionOf(globals, 'pcall');
   globals.setString('pcall', lua.stepped('pcall', pcallWithTexts(pcall)));

@@ -12,6 +12,7 @@
  * Its password is `requirepass`, unless later rules change it.
  */
 import { resolve } from 'node:path';
+import { versionNumber } from '../../platform/version.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { untilNul } from '../../text/c-string.js';
@@ -24,7 +25,7 @@ import type {
   UserDescription,
 } from '../api/acl.js';
 import { type ClientApi, ClientGate } from '../api/client.js';
-import { clientInfo } from '../api/client-info.js';
+import { exactClientInfo } from '../api/client-info.js';
 import type { Clock } from '../api/clock.js';
 import type { Command } from '../api/command-table.js';
 import type { Log } from '../api/log.js';
@@ -363,8 +364,9 @@ export class Acl implements AclApi {
     username: string,
     context: DenialContext,
   ): void {
-    const { clock } = this.parts;
-    const info = clientInfo(client, clock.monotonicNow());
+    const { clock, config } = this.parts;
+    const version = versionNumber(config.values['redis-version']);
+    const info = exactClientInfo(client, clock.monotonicNow(), version);
     this.log.add({ reason, context, object, username, clientInfo: info }, clock);
   }
 

@@ -1,15 +1,16 @@
 /**
- * Formats a client as one line of `name=value` fields, for CLIENT LIST, CLIENT INFO and the server
- * log.
+ * Formats a client as one line of `name=value` fields, for CLIENT LIST, CLIENT INFO, ACL LOG and
+ * the server log.
  *
  * Tools split the line at spaces and look fields up by name, so every field is present, in Redis's
  * order, even where its meaning differs here. All clients share one reply buffer, so `rbp` is the
- * client's largest recent output in one turn, and `rbs` is that rounded up to a buffer size. Fields
- * added after Redis 7.2 come last.
+ * client's largest recent output in one turn, and `rbs` is that rounded up to a buffer size. Queued
+ * output is never shared, so `omem-shared` is 0.
  *
  * Source: https://redis.io/docs/latest/commands/client-list/ and catClientInfoString in
  * networking.c.
  */
+import { versionNumber } from '../../platform/version.js';
 import { untilNul } from '../../text/c-string.js';
 import type { ClientApi } from './client.js';
 import { ClientFlag } from './client.js';
@@ -42,13 +43,27 @@ export interface RunningCommand {
   replyBytes: number;
 }
 
+/** The Redis versions that added fields. */
+const V7_4 = versionNumber('7.4');
+const V8_0 = versionNumber('8.0');
+const V8_2 = versionNumber('8.2');
+const V8_8 = versionNumber('8.8');
+
 /**
- * Builds the line, without a line break.
+ * Builds the line of CLIENT INFO and ACL LOG, without a line break. It has exactly the fields of
+ * one Redis version, because clients such as go-redis reject a field that they do not know.
  * @param nowMs monotonic time
+ * @param version a `versionNumber`; versions before 7.2 get the fields of 7.2
  * @param running given for the client whose command is running
  */
-export function clientInfo(client: ClientApi, nowMs: number, running?: RunningCommand): string {
+export function exactClientInfo(
+  client: ClientApi,
+  nowMs: number,
+  version: number,
+  running?: RunningCommand,
+): string {
   const fresh = client.freshOutputBytes;
+  const queued = client.outputBytes - fresh;
   const { subscriptions: subscribed } = client;
   return (
     `id=${client.id} addr=${client.addr} laddr=${client.laddr} fd=${client.fd}` +
@@ -56,17 +71,52 @@ export function clientInfo(client: ClientApi, nowMs: number, running?: RunningCo
     ` idle=${seconds(client.lastInteractionMs, nowMs)} flags=${clientFlags(client.flags)}` +
     ` db=${client.db.index} sub=${subscribed?.channels.size ?? 0} psub=${subscribed?.patterns.size ?? 0}` +
     ` ssub=${subscribed?.shardChannels.size ?? 0} multi=${client.queuedCommands}` +
+    (version >= V7_4 ? ` watch=${client.watchedKeys}` : '') +
     ` qbuf=${client.queryBufferBytes} qbuf-free=${client.queryBufferFree}` +
     ` argv-mem=${running?.argumentBytes ?? client.argumentBytes} multi-mem=${client.queuedBytes}` +
     ` rbs=${client.replyShareBytes} rbp=${client.replyPeakBytes}` +
-    ` obl=${fresh + (running?.replyBytes ?? 0)} oll=${client.outputChunks}` +
-    ` omem=${client.outputBytes - fresh} tot-mem=${client.memoryBytes + (running?.argumentBytes ?? 0)}` +
+    ` obl=${fresh + (running?.replyBytes ?? 0)} oll=${client.outputChunks} omem=${queued}` +
+    (version >= V8_8 ? ` omem-shared=0 omem-unshared=${queued}` : '') +
+    ` tot-mem=${client.memoryBytes + (running?.argumentBytes ?? 0)}` +
     ` events=${eventsOf(client)} cmd=${running?.name ?? client.lastCommand}` +
     ` user=${untilNul(client.user.name)} redir=${client.tracking?.redirect ?? -1} resp=${client.resp}` +
     ` lib-name=${untilNul(client.libName)} lib-ver=${untilNul(client.libVer)}` +
-    ` watch=${client.watchedKeys} capa=${clientCapabilities(client.flags)}` +
-    ` tot-net-in=${client.totalBytesIn} tot-net-out=${client.totalBytesOut}` +
-    ` tot-cmds=${client.totalRequests} read-events=${client.totalReads}`
+    (version >= V8_0 ? ` io-thread=${client.ioThread}` : '') +
+    (version >= V8_2 ? trafficFields(client) : '') +
+    (version >= V8_8 ? readFields(client, running !== undefined) : '')
+  );
+}
+
+/**
+ * Builds the line of CLIENT LIST and the server log: that of `exactClientInfo`, followed by the
+ * fields that CLIENT LIST has in every version.
+ */
+export function clientInfo(
+  client: ClientApi,
+  nowMs: number,
+  version = 0,
+  running?: RunningCommand,
+): string {
+  return (
+    exactClientInfo(client, nowMs, version, running) +
+    (version < V7_4 ? ` watch=${client.watchedKeys}` : '') +
+    ` capa=${clientCapabilities(client.flags)}` +
+    (version < V8_2 ? trafficFields(client) : '') +
+    (version < V8_8 ? ` read-events=${client.totalReads}` : '')
+  );
+}
+
+function trafficFields({ totalBytesIn, totalBytesOut, totalRequests }: ClientApi): string {
+  return ` tot-net-in=${totalBytesIn} tot-net-out=${totalBytesOut} tot-cmds=${totalRequests}`;
+}
+
+/** The average pipeline length is the number of requests per read that ran any. */
+function readFields(client: ClientApi, isRunning: boolean): string {
+  const requests = client.totalRequests + Number(isRunning);
+  const pipelines = Math.max(client.totalReads - client.idleReads, Math.min(requests, 1));
+  return (
+    ` read-events=${client.totalReads}` +
+    ` avg-pipeline-len-sum=${requests} avg-pipeline-len-cnt=${pipelines}`
   );
 }
 

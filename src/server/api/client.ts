@@ -150,6 +150,10 @@ export interface ClientApi {
   readonly totalBytesIn: number;
   readonly totalBytesOut: number;
   readonly totalRequests: number;
+  /** The reads that ran no request, for example because it was incomplete. */
+  readonly idleReads: number;
+  /** The number of the I/O thread that owns the socket, or 0 for the main thread. */
+  readonly ioThread: number;
   readonly watchedKeys: number;
   /** All memory of this client, in bytes. */
   readonly memoryBytes: number;

@@ -147,6 +147,7 @@ export class Client implements ClientApi {
   lastWriteOffset = DOUBLE_FIELD;
   lastCommand = 'NULL';
   totalReads = DOUBLE_FIELD;
+  idleReads = 0;
   totalBytesIn = DOUBLE_FIELD;
   totalBytesOut = DOUBLE_FIELD;
   totalRequests = DOUBLE_FIELD;
@@ -380,6 +381,10 @@ export class Client implements ClientApi {
 
   get outputChunks(): number {
     return this.output.count + (this.transport.buffered > 0 ? 1 : 0);
+  }
+
+  get ioThread(): number {
+    return this.transport.ioThread ?? 0;
   }
 
   get fd(): number {

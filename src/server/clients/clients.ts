@@ -497,7 +497,10 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     }
     // A partial request or a replica's keepalive newline is activity too. Commands record their
     // own.
-    if (client.totalRequests === totalRequests) client.lastInteractionMs = clock.monotonicNow();
+    if (client.totalRequests === totalRequests) {
+      client.lastInteractionMs = clock.monotonicNow();
+      client.idleReads++;
+    }
     if (client.inEnd !== client.inStart) this.checkQueryBuffer(client);
     if ((client.flags & ClientFlag.Behind) !== 0) this.output.followInput(client);
     turn.flushIfLarge();

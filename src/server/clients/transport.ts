@@ -47,6 +47,8 @@ export interface TransportEvents {
 export interface Transport {
   /** The socket's file descriptor, for reporting only; -1 if unknown. */
   readonly descriptor: number;
+  /** The number of the I/O thread that owns the socket, from 1. */
+  readonly ioThread?: number;
   /**
    * Starts delivering events; earlier input waits in the socket until then. A second call replaces
    * the listener.

@@ -11,6 +11,7 @@
  *
  * The rules and error texts follow config.c of Redis 7.2.
  */
+import { isAtLeast } from '../../platform/version.js';
 import { LOADING } from '../../resp/errors.js';
 import { untilNul } from '../../text/c-string.js';
 import { globMatchText } from '../../text/glob.js';
@@ -72,6 +73,9 @@ interface DueHook {
 }
 
 const NOT_DONE = 'ERR CONFIG SET failed - another one is not done yet';
+const UNSUPPORTED = 'respd supports only the default value';
+/** The first version from which every Redis release hides getfenv, setfenv and newproxy. */
+const HIDES_DEPRECATED_LUA = '8.2.2';
 const PATTERN_CHARACTERS = /[[*?]/;
 
 export class Config {
@@ -94,6 +98,8 @@ export class Config {
   private readonly hooks: Hook[] = [];
   /** The directives that have been set at startup. */
   private readonly mentioned = new Set<DirectiveName>();
+  /** The directives whose default `loadDefault` has replaced. */
+  private readonly otherDefaults = new Set<DirectiveName>();
   /** The asynchronous CONFIG SET in progress, if any. */
   private running: Promise<SetResult> | undefined = undefined;
 
@@ -120,6 +126,21 @@ export class Config {
     if (parsed instanceof Refusal) return parsed.reason;
     this.mentioned.add(registered.primary);
     this.store(registered.primary, parsed);
+    if (registered.primary === 'redis-version' && isAtLeast(parsed as string, HIDES_DEPRECATED_LUA))
+      this.loadDefault('lua-enable-deprecated-api', 'no');
+    return undefined;
+  }
+
+  /**
+   * Replaces a directive's default, because another line implies a value. A line that names the directive
+   * itself wins, whether it comes earlier or later.
+   * @returns the error text, if the value is invalid
+   */
+  loadDefault(name: DirectiveName, text: string): string | undefined {
+    const parsed = this.parse(findDirective(name)!, [text]);
+    if (parsed instanceof Refusal) return parsed.reason;
+    this.otherDefaults.add(name);
+    if (!this.mentioned.has(name)) this.store(name, parsed);
     return undefined;
   }
 
@@ -217,7 +238,11 @@ export class Config {
   /** The lines that CONFIG REWRITE writes for a directive, and whether each is required. */
   rewriteLines(name: DirectiveName): { text: string; isNeeded: boolean }[] {
     const directive = directiveOf(name);
-    return directive.kind.rewrite(this.stored[name], directive.default);
+    const lines = directive.kind.rewrite(this.stored[name], directive.default);
+    // Without a line, the replaced default would apply again after a restart.
+    return this.otherDefaults.has(name)
+      ? lines.map(({ text }) => ({ text, isNeeded: true }))
+      : lines;
   }
 
   private *matching(pattern: string): Iterable<[shown: string, registered: RegisteredName]> {
@@ -226,9 +251,11 @@ export class Config {
       if (registered !== undefined) yield [pattern, registered];
       return;
     }
+    const version = this.values['redis-version'];
     for (const registered of registeredNames()) {
+      const { isListed, listedSince } = registered;
       if (
-        registered.isListed &&
+        (isListed || (listedSince !== undefined && isAtLeast(version, listedSince))) &&
         (pattern === '*' || globMatchText(pattern, registered.name, true))
       ) {
         yield [registered.name, registered];
@@ -348,9 +375,17 @@ export class Config {
       const args = kind.takesMany ? wordsBetweenBlanks(text) : [text];
       const parsed = kind.parse(args, this.contextOf(registered.primary, 'command'));
       if (parsed instanceof Refusal) return setFailed(registered.name, parsed.reason);
+      if (this.isUnsupported(registered, parsed)) return setFailed(registered.name, UNSUPPORTED);
       this.store(registered.primary, parsed);
     }
     return undefined;
+  }
+
+  /** Whether the value would newly request behavior that respd lacks. */
+  private isUnsupported({ directive, primary }: RegisteredName, parsed: unknown): boolean {
+    const { kind, unsupported } = directive;
+    if (unsupported !== true) return false;
+    return !kind.equal(parsed, directive.default) && !kind.equal(parsed, this.stored[primary]);
   }
 
   /** The hooks to run, in the order of the pairs that trigger them. */

@@ -86,12 +86,21 @@ export interface DirectiveFacts {
   readonly unit?: TimeUnit;
   /** The directive is accepted and reported, but has no effect. */
   readonly inert?: true;
+  /**
+   * An inert directive whose other values would change what clients or operators observe. CONFIG SET
+   * rejects them, and a config file causes a warning.
+   */
+  readonly unsupported?: true;
+  /** The first `redis-version` for which CONFIG GET lists the directive. Its exact name always works. */
+  readonly since?: string;
   /** Explains why the directive has no effect in respd, or a different one than in Redis. */
   readonly note?: string;
   /** An equivalent second name. */
   readonly alias?: string;
-  /** Further names that are accepted, but never listed. */
+  /** Further names that are accepted, but not listed by default. */
   readonly alsoRead?: readonly string[];
+  /** The first `redis-version` for which CONFIG GET lists the names in `alsoRead`. */
+  readonly alsoListedSince?: string;
   /** The directive can be set only at startup. */
   readonly immutable?: true;
   /** CONFIG GET returns the directive only for its exact name, not for a pattern. */

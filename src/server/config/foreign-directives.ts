@@ -1,37 +1,21 @@
 /**
- * Directives of other Redis and Valkey versions. respd accepts and ignores them, so that config files for
- * those servers load. Each name maps to the value that requests nothing; any other value causes a warning.
+ * Directives of Valkey and Redis 6 that respd ignores in a config file, so that the files of those servers
+ * load. CONFIG GET and SET do not know them. Each name maps to the value that requests nothing; any other
+ * value causes a warning.
  */
 const FOREIGN: Readonly<Record<string, string>> = {
   // Redis 6
   'gopher-enabled': 'no',
-  // Redis 7.4 and Valkey 8
-  'max-new-connections-per-cycle': '10',
-  'max-new-tls-connections-per-cycle': '1',
   // Valkey 8
   'cluster-announce-client-ipv4': '',
   'cluster-announce-client-ipv6': '',
   'cluster-blacklist-ttl': '60',
+  'debug-context': '',
   'dual-channel-replication-enabled': 'no',
+  'enable-debug-assert': 'no',
   'events-per-io-thread': '2',
   'extended-redis-compatibility': 'no',
-  'prefetch-batch-max-size': '16',
   unixsocketgroup: '',
-  // Redis 8
-  'aof-load-corrupt-tail-max-size': '0',
-  'array-slice-size': '4096',
-  'array-sparse-kmax': '10',
-  'array-sparse-kmin': '5',
-  'cluster-compatibility-sample-ratio': '0',
-  'cluster-slot-migration-handoff-max-lag-bytes': '1mb',
-  'cluster-slot-migration-max-archived-tasks': '32',
-  'cluster-slot-migration-write-pause-timeout': '10000',
-  'key-memory-histograms': 'no',
-  lookahead: '16',
-  'replica-full-sync-buffer-limit': '0',
-  'slowlog-entry-max-argc': '32',
-  'slowlog-entry-max-string-len': '128',
-  'tls-auth-clients-user': 'off',
   // Valkey 9
   'active-defrag-cycle-us': '500',
   'cluster-announce-client-port': '0',
@@ -42,8 +26,11 @@ const FOREIGN: Readonly<Record<string, string>> = {
   'cluster-slot-migration-log-max-len': '1000',
   'hash-seed': '',
   'import-mode': 'no',
+  'io-threads-always-active': 'no',
   'log-timestamp-format': 'legacy',
-  'lua-enable-insecure-api': 'no',
+  'min-io-threads-avoid-copy-reply': '7',
+  'min-string-size-avoid-copy-reply': '16384',
+  'min-string-size-avoid-copy-reply-threaded': '65536',
   mptcp: 'no',
   'rdb-version-check': 'strict',
   'repl-mptcp': 'no',

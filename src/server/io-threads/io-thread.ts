@@ -40,6 +40,7 @@ export class IoThread implements RingTransportHost {
    */
   constructor(
     private readonly parts: SocketThreadsParts,
+    readonly number: number,
     private readonly onEnd: (why: string) => void,
   ) {
     this.stats = parts.stats;

@@ -50,7 +50,7 @@ export class IoThreads implements SocketThreads {
       );
       return;
     }
-    for (let i = 1; i < count; i++) this.add();
+    for (let i = 1; i < count; i++) this.add(i);
     await this.starting;
   }
 
@@ -75,8 +75,8 @@ export class IoThreads implements SocketThreads {
     return chosen !== undefined;
   }
 
-  private add(): void {
-    const thread: IoThread = new IoThread(this.parts, (why) => this.ended(thread, why));
+  private add(number: number): void {
+    const thread: IoThread = new IoThread(this.parts, number, (why) => this.ended(thread, why));
     const started = thread.start().then((runs) => {
       if (!runs) return;
       thread.useTls(this.tls);
@@ -98,6 +98,6 @@ export class IoThreads implements SocketThreads {
       ? 'Another one is started.'
       : `That was ${this.deathsMs.length} in a minute: the server goes on without it.`;
     log.warning(`An I/O thread has ended (${why}), and its connections are closed. ${next}`);
-    if (isReplaced) this.add();
+    if (isReplaced) this.add(thread.number);
   }
 }

@@ -16,6 +16,8 @@ import type { Channel } from './channel.js';
 import { RECORD_BYTES, ToThread, WINDOW_BYTES } from './records.js';
 
 export interface RingTransportHost {
+  /** The thread's number, from 1. */
+  readonly number: number;
   readonly channel: Channel;
   readonly stats: Stats;
   /** Transports that found the ring full. Their `drained` is called when it has space again. */
@@ -41,6 +43,10 @@ export class RingTransport implements Transport {
     private readonly id: number,
     public descriptor: number,
   ) {}
+
+  get ioThread(): number {
+    return this.host.number;
+  }
 
   listen(events: TransportEvents): void {
     this.events = events;

@@ -4,8 +4,8 @@
  *     newest                                   oldest
  *     [ id 41 ][ id 40 ][ id 39 ] … [ id 12 ]           at most `slowlog-max-len`
  *
- * An entry holds a truncated copy of the request: at most 32 arguments of 128 bytes, with a note of
- * how much was omitted. Secret arguments are redacted (redacted-args.ts).
+ * An entry holds a truncated copy of the request: by default 32 arguments of 128 bytes, with a note
+ * of how much was omitted. Secret arguments are redacted (redacted-args.ts).
  * execution/command-stats.ts and slow-commands.ts decide which commands are recorded.
  *
  * COMMANDLOG uses the same class for large requests and replies (traffic.ts).
@@ -17,10 +17,16 @@ import type { Command } from '../api/command-table.js';
 import type { SlowLogApi, SlowLogEntry } from '../api/slowlog.js';
 import { REDACTED, redactedArgs } from './redacted-args.js';
 
-/** The maximum number of stored arguments. If there are more, the last one says how many. */
-const MAX_ARGS = 32;
-/** The maximum number of stored bytes per argument. */
-const MAX_ARG_BYTES = 128;
+/** The directives that limit an entry. If arguments are omitted, the last one says how many. */
+interface EntryLimits {
+  readonly 'slowlog-entry-max-argc': number;
+  readonly 'slowlog-entry-max-string-len': number;
+}
+
+const DEFAULT_LIMITS: EntryLimits = {
+  'slowlog-entry-max-argc': 32,
+  'slowlog-entry-max-string-len': 128,
+};
 
 export class SlowLog implements SlowLogApi {
   private readonly entries = new Denque<SlowLogEntry>();
@@ -30,6 +36,7 @@ export class SlowLog implements SlowLogApi {
   constructor(
     private readonly now: () => number,
     private readonly maxLength: () => number,
+    private readonly limits = DEFAULT_LIMITS,
   ) {}
 
   get length(): number {
@@ -41,7 +48,7 @@ export class SlowLog implements SlowLogApi {
       id: this.nextId++,
       timeSec: Math.floor(this.now() / 1000),
       cost: Math.floor(cost),
-      args: shortened(command, args),
+      args: shortened(command, args, this.limits),
       addr: client.addr,
       clientName: client.name,
     });
@@ -66,20 +73,21 @@ export class SlowLog implements SlowLogApi {
 }
 
 /** The truncated and redacted copy of a request. */
-function shortened(command: Command, args: Args): Uint8Array[] {
+function shortened(command: Command, args: Args, limits: EntryLimits): Uint8Array[] {
+  const { 'slowlog-entry-max-argc': maxArgs, 'slowlog-entry-max-string-len': maxBytes } = limits;
   const redacted = redactedArgs(command, args);
-  const isLong = args.count > MAX_ARGS;
-  const shown = isLong ? MAX_ARGS - 1 : args.count;
+  const isLong = args.count > maxArgs;
+  const shown = isLong ? maxArgs - 1 : args.count;
   const kept: Uint8Array[] = [];
   for (let i = 0; i < shown; i++)
-    kept.push(redacted.includes(i) ? REDACTED : shortenedArg(args, i));
+    kept.push(redacted.includes(i) ? REDACTED : shortenedArg(args, i, maxBytes));
   if (isLong) kept.push(Buffer.from(`... (${args.count - shown} more arguments)`));
   return kept;
 }
 
-function shortenedArg(args: Args, i: number): Uint8Array {
-  const missing = args.len(i) - MAX_ARG_BYTES;
+function shortenedArg(args: Args, i: number, maxBytes: number): Uint8Array {
+  const missing = args.len(i) - maxBytes;
   if (missing <= 0) return args.bytes(i);
   const note = Buffer.from(`... (${missing} more bytes)`);
-  return Buffer.concat([args.view(i).subarray(0, MAX_ARG_BYTES), note]);
+  return Buffer.concat([args.view(i).subarray(0, maxBytes), note]);
 }

@@ -46,13 +46,11 @@ describe('CLIENT LIST and INFO', () => {
     'id addr laddr fd name age idle flags db sub psub ssub multi qbuf qbuf-free argv-mem ' +
     'multi-mem rbs rbp obl oll omem tot-mem events cmd user redir resp lib-name lib-ver';
 
-  it('have the fields of Redis 7.2, in its order, and then newer ones', async () => {
+  it('have the fields of Redis 7.2 in its order, and only CLIENT LIST has newer ones', async () => {
+    const namesIn = (line: string) => line.slice(1, -3).replace(/=\S*/g, '');
     const info = await one('CLIENT INFO');
-    const names = info
-      .slice(1, -3)
-      .split(' ')
-      .map((field) => field.replace(/=.*/, ''));
-    expect(names.join(' ')).toBe(
+    expect(namesIn(info)).toBe(FIELDS);
+    expect(namesIn(await one(`CLIENT LIST ID ${/id=(\d+)/.exec(info)![1]}`))).toBe(
       `${FIELDS} watch capa tot-net-in tot-net-out tot-cmds read-events`,
     );
     expect(info.endsWith('\\n"')).toBe(true);

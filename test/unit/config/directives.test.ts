@@ -10,12 +10,17 @@ import {
   isSensitive,
   registeredNames,
 } from '../../../src/server/config/directives/index.js';
+import { redis8Directives } from '../../../src/server/config/directives/redis-8.js';
 import { HIDDEN, IMMUTABLE, PROTECTED, SHOWN } from './facts-7.2.6.js';
 import { HOME, makeConfig } from './memory-files.js';
 
 const SOURCE = fileURLToPath(new URL('../../../src', import.meta.url));
 /** Directives that Redis 7.2 does not have, each with its reason. */
 const OUR_OWN: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(Object.keys(redis8Directives).map((name) => [name, 'Redis 8.8 has it'])),
+  'lua-enable-deprecated-api': 'of Redis 8.2',
+  'slowlog-entry-max-argc': 'of Redis 8.8',
+  'slowlog-entry-max-string-len': 'of Redis 8.8',
   'http-port': 'metrics and a page to look at are beside Redis 7.2',
   'http-bind': 'where that port is',
   'http-hosts': 'who may call it by which name',

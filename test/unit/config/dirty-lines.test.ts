@@ -198,10 +198,10 @@ describe('A rejected config line', () => {
 });
 
 it('A Valkey directive is accepted and kept by CONFIG REWRITE, with a warning if it asks for a missing feature', () => {
-  const { warnings } = load('dual-channel-replication-enabled no\nprefetch-batch-max-size 64\n');
+  const { warnings } = load('dual-channel-replication-enabled no\nevents-per-io-thread 64\n');
   expect(warnings).toEqual([
-    "WARNING: 'prefetch-batch-max-size' is of another server: without effect here.",
+    "WARNING: 'events-per-io-thread' is of another server: without effect here.",
   ]);
-  const line = 'prefetch-batch-max-size 64\n';
+  const line = 'events-per-io-thread 64\n';
   expect(rewriteConfigText(line, makeConfig())).toMatch(new RegExp(`^${line}`));
 });

@@ -17,7 +17,7 @@ import type { LuaRuntime } from '../runtime.js';
 import { type LuaError, LuaTable, type LuaValue, type Userdata } from '../value.js';
 import type { ByteSink } from './byte-sink.js';
 import { MAX_C_STACK } from './c-stack.js';
-import type { JsonOptions } from './cjson-options.js';
+import { ARRAY_MARK, type JsonOptions } from './cjson-options.js';
 import { JsonTokens, TOKEN_NAMES, Token } from './cjson-tokens.js';
 
 /** Tokens between two budget checks. */
@@ -201,6 +201,16 @@ export class JsonDecoder {
     this.bytes += TABLE_BYTES;
     this.frame = new Frame(index, frame, depth);
     this.state = state;
+    if (index === 0 && this.options.decodeArrayWithMark) this.markAsArray(this.frame.table);
+  }
+
+  /** As in Redis, each array gets its own read-only metatable. */
+  private markAsArray(table: LuaTable): void {
+    const metatable = new LuaTable();
+    metatable.setString(ARRAY_MARK, true);
+    metatable.isReadonly = true;
+    table.metatable = metatable;
+    this.bytes += TABLE_BYTES + VALUE_BYTES;
   }
 
   private close(frame: Frame): void {

@@ -16,7 +16,7 @@ import type { LuaRuntime } from '../runtime.js';
 import { type LuaError, LuaTable, type LuaValue, typeName, type Userdata } from '../value.js';
 import type { ByteSink } from './byte-sink.js';
 import { MAX_C_STACK } from './c-stack.js';
-import { InvalidNumbers, type JsonOptions } from './cjson-options.js';
+import { ARRAY_MARK, InvalidNumbers, type JsonOptions } from './cjson-options.js';
 
 /** The characters of a string that are written in one step. */
 const PIECE = 2048;
@@ -252,6 +252,9 @@ export class JsonEncoder {
       throw this.lua.error(`Cannot serialise, excessive nesting (${depth})`);
     }
     this.frame = new Frame(table, frame, depth);
+    if (!this.options.knowsArrayMark) return;
+    const mark = table.metatable?.getString(ARRAY_MARK);
+    if (mark !== undefined && mark !== false) this.beginArray(this.frame, table.length);
   }
 
   private close(frame: Frame, bracket: number): void {
@@ -290,11 +293,14 @@ export class JsonEncoder {
     const isSparse = sparseRatio > 0 && end > Math.imul(keyCount, sparseRatio) && end > sparseSafe;
     if (isSparse && !sparseConvert) throw this.refusal(frame.table, 'excessively sparse array');
     if (isSparse || end <= 0) this.beginObject(frame);
-    else {
-      this.sink.byte(BRACKET);
-      frame.state = LIST;
-      frame.position = 1;
-    }
+    else this.beginArray(frame, end);
+  }
+
+  private beginArray(frame: Frame, length: number): void {
+    this.sink.byte(BRACKET);
+    frame.state = LIST;
+    frame.position = 1;
+    frame.end = length;
   }
 
   private beginObject(frame: Frame): void {

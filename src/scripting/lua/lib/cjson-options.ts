@@ -3,6 +3,9 @@
 /** How to encode numbers that JSON cannot represent. */
 export const InvalidNumbers = { Refuse: 0, Allow: 1, Null: 2 } as const;
 
+/** The metatable field that marks a table as an array, so that an empty one is encoded as `[]`. */
+export const ARRAY_MARK = '__is_cjson_array';
+
 export class JsonOptions {
   /**
    * A table whose keys are all positive integers is an array up to its largest key. It is
@@ -23,4 +26,9 @@ export class JsonOptions {
   /** Significant digits of numbers. */
   precision = 14;
   keepBuffer = true;
+  /** Whether decoded arrays get a metatable with ARRAY_MARK. */
+  decodeArrayWithMark = false;
+
+  /** @param knowsArrayMark whether the encoder looks for ARRAY_MARK, as in Redis 8 */
+  constructor(readonly knowsArrayMark: boolean) {}
 }

@@ -4,7 +4,7 @@
  *     {"a":[1,null]}   <->   {a = {1, cjson.null}}
  *
  * JSON null is a distinct Lua value, because nil would remove its key from a table. An empty table
- * is encoded as `{}`, because nothing marks it as an array. Each `cjson` table has its own options
+ * is encoded as `{}`, unless its metatable marks it as an array (Redis 8). Each `cjson` table has its own options
  * (JsonOptions), and `cjson.new()` returns another one. As in Redis, changed options persist after
  * the script ends.
  *
@@ -31,17 +31,20 @@ const INVALID_NUMBERS = ['off', 'on', 'null'];
 interface Shared {
   readonly nothing: Userdata;
   readonly sink: ByteSink;
+  readonly knowsArrayMark: boolean;
 }
 
-export function cjsonLibrary(lua: LuaRuntime): LuaTable {
+/** @param knowsArrayMark whether the library has `decode_array_with_array_mt` */
+export function cjsonLibrary(lua: LuaRuntime, knowsArrayMark = false): LuaTable {
   return newTable(lua, {
     nothing: new Userdata('userdata', undefined, true),
     sink: new ByteSink(lua),
+    knowsArrayMark,
   });
 }
 
 function newTable(lua: LuaRuntime, shared: Shared): LuaTable {
-  const options = new JsonOptions();
+  const options = new JsonOptions(shared.knowsArrayMark);
   const table = new LuaTable();
   addConversions(lua, shared, options, table);
   addOptions(lua, options, table);
@@ -109,6 +112,12 @@ function addOptions(lua: LuaRuntime, options: JsonOptions, to: LuaTable): void {
     options.decodeInvalidNumbers =
       choice(lua, allow, 1, Number(options.decodeInvalidNumbers), SWITCH) === 1;
     return options.decodeInvalidNumbers;
+  });
+  if (!options.knowsArrayMark) return;
+  add('decode_array_with_array_mt', 1, ([marks]) => {
+    options.decodeArrayWithMark =
+      choice(lua, marks, 1, Number(options.decodeArrayWithMark), SWITCH) === 1;
+    return options.decodeArrayWithMark;
   });
 }
 

@@ -25,7 +25,7 @@ export const generalDirectives = {
     {
       about:
         'The Redis version that INFO, HELLO and scripts report. Some clients choose their ' +
-        'commands by it.',
+        'commands by it. CLIENT INFO, XINFO STREAM, CONFIG GET and the Lua libraries follow it.',
       immutable: true,
       hidden: true,
     },

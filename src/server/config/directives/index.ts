@@ -13,6 +13,7 @@ import { defragDirectives, lazyFreeDirectives, memoryDirectives } from './memory
 import { networkDirectives } from './network.js';
 import { observeDirectives, scriptingDirectives } from './observability.js';
 import { appendOnlyDirectives, snapshotDirectives } from './persistence.js';
+import { redis8Directives } from './redis-8.js';
 import { replicationDirectives } from './replication.js';
 import { searchDirectives } from './search.js';
 import { securityDirectives } from './security.js';
@@ -51,6 +52,7 @@ export const DIRECTIVE_GROUPS: readonly DirectiveGroup[] = [
   { title: 'Time series', directives: seriesDirectives },
   { title: 'Search', directives: searchDirectives },
   { title: 'Threads and operating system', directives: systemDirectives },
+  { title: 'Directives of Redis 8 that have no effect', directives: redis8Directives },
 ];
 
 export const DIRECTIVES = {
@@ -72,6 +74,7 @@ export const DIRECTIVES = {
   ...seriesDirectives,
   ...searchDirectives,
   ...systemDirectives,
+  ...redis8Directives,
 };
 
 type Directives = typeof DIRECTIVES;
@@ -90,8 +93,10 @@ export interface RegisteredName {
   readonly primary: DirectiveName;
   readonly directive: AnyDirective;
   readonly isPrimary: boolean;
-  /** Whether CONFIG GET lists this name for a glob pattern. */
+  /** Whether CONFIG GET lists this name for a glob pattern, whatever `redis-version` is. */
   readonly isListed: boolean;
+  /** Otherwise, the first `redis-version` for which it does. */
+  readonly listedSince?: string;
 }
 
 const REGISTERED: ReadonlyMap<string, RegisteredName> = new Map(
@@ -123,17 +128,26 @@ export function isSensitive(name: string): boolean {
 }
 
 function namesOf(primary: DirectiveName, directive: AnyDirective): RegisteredName[] {
-  const isShown = directive.hidden !== true;
+  const { hidden, since: listedSince } = directive;
+  const isListed = hidden !== true && listedSince === undefined;
   const aliases = directive.alias === undefined ? [] : [directive.alias];
   return [
-    { name: primary, primary, directive, isPrimary: true, isListed: isShown },
-    ...aliases.map((name) => ({ name, primary, directive, isPrimary: false, isListed: isShown })),
+    { name: primary, primary, directive, isPrimary: true, isListed, listedSince },
+    ...aliases.map((name) => ({
+      name,
+      primary,
+      directive,
+      isPrimary: false,
+      isListed,
+      listedSince,
+    })),
     ...(directive.alsoRead ?? []).map((name) => ({
       name,
       primary,
       directive,
       isPrimary: false,
       isListed: false,
+      listedSince: directive.alsoListedSince,
     })),
   ];
 }

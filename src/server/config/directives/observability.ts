@@ -1,5 +1,5 @@
 /** Monitoring directives (slow log, latency, keyspace notifications), and the threshold for slow scripts. */
-import { LONG_MAX } from '../c-numbers.js';
+import { INT_MAX, LONG_MAX } from '../c-numbers.js';
 import { notificationClasses, percentiles } from '../types/list.js';
 import { integer, yesNo } from '../types/scalar.js';
 
@@ -10,6 +10,14 @@ export const scriptingDirectives = {
     about:
       'Milliseconds after which a running script causes other clients to get BUSY errors. The ' +
       'script is not stopped.',
+  }),
+  'lua-enable-deprecated-api': yesNo('yes', {
+    alsoRead: ['lua-enable-insecure-api'],
+    about:
+      'Gives scripts getfenv, setfenv and newproxy. The default is no if redis-version is 8.2.2 ' +
+      'or later.',
+    immutable: true,
+    hidden: true,
   }),
 };
 
@@ -24,6 +32,14 @@ export const observeDirectives = {
   'slowlog-max-len': integer({ min: 0, max: LONG_MAX }, 128, {
     alsoRead: ['commandlog-slow-execution-max-len'],
     about: 'The maximum number of entries in the slow log.',
+  }),
+  'slowlog-entry-max-argc': integer({ min: 2, max: INT_MAX }, 32, {
+    about: 'The maximum number of arguments that a slow log entry stores.',
+    since: '8.8',
+  }),
+  'slowlog-entry-max-string-len': integer({ min: 1, max: LONG_MAX }, 128, {
+    about: 'The maximum number of bytes that a slow log entry stores of each argument.',
+    since: '8.8',
   }),
   'commandlog-request-larger-than': integer({ min: -1, max: LONG_MAX }, -1, {
     about:

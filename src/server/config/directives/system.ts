@@ -51,6 +51,7 @@ export const systemDirectives = {
   server_cpulist: optionalText({
     inert: true,
     alsoRead: ['server-cpulist'],
+    alsoListedSince: '7.4',
     about: 'In Redis, the CPU affinity of the server.',
     note: NO_AFFINITY,
     immutable: true,
@@ -58,6 +59,7 @@ export const systemDirectives = {
   bio_cpulist: optionalText({
     inert: true,
     alsoRead: ['bio-cpulist'],
+    alsoListedSince: '7.4',
     about: 'In Redis, the CPU affinity of background threads.',
     note: NO_AFFINITY,
     immutable: true,
@@ -65,6 +67,7 @@ export const systemDirectives = {
   aof_rewrite_cpulist: optionalText({
     inert: true,
     alsoRead: ['aof-rewrite-cpulist'],
+    alsoListedSince: '7.4',
     about: 'In Redis, the CPU affinity of an AOF rewrite.',
     note: NO_AFFINITY,
     immutable: true,
@@ -72,6 +75,7 @@ export const systemDirectives = {
   bgsave_cpulist: optionalText({
     inert: true,
     alsoRead: ['bgsave-cpulist'],
+    alsoListedSince: '7.4',
     about: 'In Redis, the CPU affinity of a background save.',
     note: NO_AFFINITY,
     immutable: true,

@@ -1,0 +1,85 @@
+/** What `redis-version` changes besides the reported number. */
+import { expect, test } from 'vitest';
+import type { CreateServerOptions } from '../../src/index.js';
+import { Opened } from '../support/opened.js';
+import { ask, run, showReply } from '../support/resp-client.js';
+
+const opened = new Opened();
+
+async function start(version: string, options: CreateServerOptions = {}) {
+  const client = await opened.client(await opened.server({ 'redis-version': version, ...options }));
+  const lua = async (script: string) => showReply(await client.send('EVAL', script, 0));
+  return { client, lua };
+}
+
+const fieldsIn = (reply: string) => [...reply.matchAll(/([a-z-]+)=/g)].map(([, name]) => name);
+
+test.each([
+  ['7.2.6', 30, 'lib-ver'],
+  ['7.4.0', 31, 'lib-ver'],
+  ['8.0.0', 32, 'io-thread'],
+  ['8.2.0', 35, 'tot-cmds'],
+  ['8.8.0', 40, 'avg-pipeline-len-cnt'],
+])(
+  'CLIENT INFO and ACL LOG of %s have %i fields, and CLIENT LIST adds the rest',
+  async (version, count, last) => {
+    const { client } = await start(version);
+    const fields = fieldsIn(await ask(client, 'CLIENT INFO'));
+    expect([fields.length, fields.at(-1)]).toEqual([count, last]);
+    expect(fieldsIn(await run(client, 'AUTH nobody x', 'ACL LOG'))).toEqual(fields);
+    const always = ['watch', 'capa', 'tot-net-in', 'tot-net-out', 'tot-cmds', 'read-events'];
+    expect(fieldsIn(await ask(client, 'CLIENT LIST'))).toEqual([
+      ...new Set([...fields, ...always]),
+    ]);
+  },
+);
+
+test('the pipeline fields count requests, and the reads that ran them', async () => {
+  const { client } = await start('8.8.0');
+  await client.pipeline([['PING'], ['PING'], ['PING']]);
+  expect(await ask(client, 'CLIENT INFO')).toContain('len-sum=4 avg-pipeline-len-cnt=2');
+});
+
+test.each([
+  ['7.2.6', undefined, 'getfenv setfenv newproxy'],
+  ['7.2.6', false, ''],
+  ['8.8.0', undefined, 'os'],
+  ['8.8.0', true, 'getfenv setfenv newproxy os'],
+])(
+  'scripts of %s with lua-enable-deprecated-api %s see "%s"',
+  async (version, isEnabled, names) => {
+    const { lua } = await start(version, { 'lua-enable-deprecated-api': isEnabled });
+    const script = `local found = {}
+    for _, name in ipairs{'getfenv', 'setfenv', 'newproxy', 'os'} do
+      if rawget(_G, name) then found[#found + 1] = name end
+    end
+    return table.concat(found, ' ')`;
+    expect(await lua(script)).toBe(`"${names}"`);
+  },
+);
+
+test('os.clock advances while a script runs', async () => {
+  const { lua } = await start('8.8.0');
+  expect(await lua('local t = os.clock() while os.clock() - t < 0.002 do end return 1')).toBe(':1');
+});
+
+test('CONFIG lists the directives of the version, and rejects behavior that respd lacks', async () => {
+  const [old, { client }] = [await start('7.2.6'), await start('8.8.0')];
+  expect(await ask(old.client, 'CONFIG GET lookahea?')).toBe('[]');
+  expect(await run(client, 'CONFIG SET lookahead 4', 'CONFIG GET lookahea?')).toBe(
+    '["lookahead" "4"]',
+  );
+  expect(await ask(client, 'CONFIG SET tls-auth-clients-user off')).toBe('+OK');
+  expect(await ask(client, 'CONFIG SET lookahead 5 tls-auth-clients-user CN')).toContain(
+    "'tls-auth-clients-user') - respd supports only the default value",
+  );
+  expect(await ask(client, 'CONFIG GET lookahead')).toBe('["lookahead" "4"]');
+});
+
+test('the slowlog-entry directives limit what an entry stores', async () => {
+  const { client } = await start('8.8.0', { 'slowlog-log-slower-than': 0 });
+  await ask(client, 'CONFIG SET slowlog-entry-max-argc 3 slowlog-entry-max-string-len 4');
+  expect(await run(client, 'SADD abcdef a b', 'SLOWLOG GET 1')).toContain(
+    '["SADD" "abcd... (2 more bytes)" "... (2 more arguments)"]',
+  );
+});
