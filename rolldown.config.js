@@ -70,6 +70,7 @@ const server = {
   input: {
     index: 'build/index.js',
     cli: 'build/cli/run.js',
+    'command-help': 'build/cli/client/command-help.js',
     jest: 'build/runners/jest.js',
     'jest-worker': 'build/runners/jest-worker.js',
   },
@@ -88,6 +89,34 @@ const server = {
     chunkFileNames: '[name].cjs',
     codeSplitting: { groups: [chunkFrom(resolve('build/app/server.js'), 'server')] },
   },
+};
+
+/** A CommonJS bundle that shares no chunk with the server, so that it loads without the server. */
+const apart = (prefix, input, plugins = []) => ({
+  input,
+  external: isPackage,
+  platform: 'node',
+  plugins: [sourceMaps, ...plugins, executable],
+  output: { ...server.output, chunkFileNames: `${prefix}-[name].cjs`, codeSplitting: true },
+});
+
+/** The client's `help` and completion need the command table, which is in the server's bundle. */
+const helpFromServer = {
+  name: 'help-from-server',
+  resolveId: (id) =>
+    id === './command-help.js' ? { id: './command-help.cjs', external: true } : null,
+};
+
+const client = apart(
+  'client',
+  { client: 'build/cli/client/run-client.js', 'respd-cli': 'build/cli/client/respd-cli.js' },
+  [helpFromServer],
+);
+
+const MAIN_IMPORTS = {
+  './cli/preload.js': 'preload.cjs',
+  './cli/run.js': 'cli.cjs',
+  './cli/client/run-client.js': 'client.cjs',
 };
 
 /** A small ES module entry point that loads the CommonJS bundle. */
@@ -119,7 +148,9 @@ const worker = tool('snapshot-worker', 'persistence/snapshot/worker-main.js');
 
 export default defineConfig([
   server,
-  entry('main', 'main.js', (path) => (path === './cli/run.js' ? 'cli.cjs' : undefined)),
+  client,
+  apart('preload', { preload: 'build/cli/preload.js' }),
+  entry('main', 'main.js', (path) => MAIN_IMPORTS[path]),
   entry('index', 'index.js'),
   entry('vitest', 'runners/vitest.js'),
   entry('vitest-worker', 'runners/vitest-worker.js'),

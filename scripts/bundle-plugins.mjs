@@ -7,6 +7,7 @@ import { RolldownMagicString } from 'rolldown';
 import { chunksOf, replaceInChunk } from './source-maps.mjs';
 
 const NAMED_IMPORT = /^(import|export) \{([^}]*)\} from ['"](\.[^'"]*)['"];$/gm;
+const AWAITED_IMPORT = /await import\(['"](\.[^'"]*)['"]\)/g;
 /** The module of each lazily loaded chunk, by chunk name. */
 const sources = new Map();
 
@@ -95,7 +96,11 @@ export function fromCommonJs(fileOf) {
   return {
     name: 'from-common-js',
     transform(source) {
-      const code = source.replace(NAMED_IMPORT, (line, verb, list, path) => {
+      const required = source.replace(AWAITED_IMPORT, (call, path) => {
+        const file = fileOf(path);
+        return file === undefined ? call : `createRequire(import.meta.url)('./${file}')`;
+      });
+      const code = required.replace(NAMED_IMPORT, (line, verb, list, path) => {
         const file = fileOf(path);
         if (file === undefined) return line;
         const constant = `const {${list}} = createRequire(import.meta.url)('./${file}');`;

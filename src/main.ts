@@ -2,19 +2,28 @@
 /**
  * The command line: `respd [FILE] [--directive value …] [-]`. See cli/run.ts.
  *
- * Helm charts and scripts call Redis's programs by name. When this file is called as
- * redis-check-aof or redis-check-rdb (through a link), it runs that tool from the same directory.
- * `redis-check-rdb --version` prints the Redis version, which they parse.
+ * Helm charts and scripts call Redis's programs by name. When this file is called as redis-cli,
+ * valkey-cli, redis-check-aof or redis-check-rdb (through a link), it runs that program without
+ * loading the server. `redis-check-rdb --version` prints the Redis version, which they parse.
  */
-import './cli/preload.js';
 import { basename } from 'node:path';
-import { runCommandLine } from './cli/run.js';
+import { namesSubprogram } from './cli/subprogram-name.js';
 import { REDIS_VERSION } from './platform/version.js';
 
 const programName = process.argv[1] ?? 'respd';
-const tool = /^redis-(check-(?:aof|rdb))/.exec(basename(programName))?.[1];
+const name = basename(programName);
+const tool = /^redis-(check-(?:aof|rdb))/.exec(name)?.[1];
+const client = (['redis-cli', 'valkey-cli'] as const).find((each) => name.startsWith(each));
 const args = process.argv.slice(2);
-if (tool === undefined) await runCommandLine(args, programName);
-else if (tool === 'check-rdb' && /^(?:-v|--version)$/.test(args.join(' '))) {
+if (tool === 'check-rdb' && /^(?:-v|--version)$/.test(args.join(' '))) {
   process.stdout.write(`redis-check-rdb ${REDIS_VERSION}\n`);
-} else await import(`./${tool}.js`);
+} else if (tool !== undefined) {
+  await import(`./${tool}.js`);
+} else if (client !== undefined || namesSubprogram(args, 'cli')) {
+  const { runClientProcess } = await import('./cli/client/run-client.js');
+  await runClientProcess(client === undefined ? args.slice(1) : args, client ?? 'respd cli');
+} else {
+  await import('./cli/preload.js');
+  const { runCommandLine } = await import('./cli/run.js');
+  await runCommandLine(args, programName);
+}

@@ -1,5 +1,5 @@
 /**
- * The program's first import: loads the server from the code cache. The build's cache fits only the
+ * Runs before the server is imported: loads the server from the code cache. The build's cache fits only the
  * Node.js version that built it. Other versions, from 22.8 on, keep a compile cache of their own.
  * That cache is placed inside the package, because write access to it allows running code in the
  * server.

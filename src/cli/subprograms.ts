@@ -1,25 +1,16 @@
-/** Dispatches to `respd cli` and `respd cluster`, whose code is loaded only when they run. */
-import { statSync } from 'node:fs';
+/** Dispatches to `respd cluster`, whose code is loaded only when it runs. main.ts starts `respd cli`. */
+import { namesSubprogram } from './subprogram-name.js';
 import { UsageError } from './usage-error.js';
 
-/** Each resolves to its exit status. */
-const SUBPROGRAMS = new Map<string, (args: readonly string[]) => Promise<number>>([
-  ['cli', async (args) => (await import('./client/run-client.js')).runClient(args)],
-  ['cluster', async (args) => (await import('./cluster/run-cluster.js')).runCluster(args)],
-]);
-
-/**
- * @returns false if the arguments are for a server, as they are when a configuration file has that
- *   name
- */
-export async function runSubprogram([name = '', ...args]: readonly string[]): Promise<boolean> {
-  const run = SUBPROGRAMS.get(name);
-  if (run === undefined || statSync(name, { throwIfNoEntry: false })?.isFile()) return false;
+/** @returns false if the arguments are for a server */
+export async function runSubprogram(args: readonly string[]): Promise<boolean> {
+  if (!namesSubprogram(args, 'cluster')) return false;
   try {
-    process.exitCode = await run(args);
+    const { runCluster } = await import('./cluster/run-cluster.js');
+    process.exitCode = await runCluster(args.slice(1));
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    process.stderr.write(`respd ${name}: ${error.message}\n`);
+    process.stderr.write(`respd cluster: ${error.message}\n`);
     process.exitCode = 1;
   }
   return true;

@@ -2,9 +2,10 @@
  * Invoked under the name of a Redis program, respd acts as that program. Helm charts and scripts
  * rely on this.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
@@ -35,4 +36,22 @@ test('redis-check-aof and redis-check-rdb check files', () => {
   );
   expect(wrong.status).toBe(1);
   expect(wrong.stdout).toContain('Wrong signature');
+});
+
+test.each([
+  ['main.js', 'redis-cli', []],
+  ['main.js', 'valkey-cli', []],
+  ['main.js', 'respd', ['cli']],
+  ['respd-cli.cjs', 'redis-cli', []],
+])('%s as %s %j runs the client without loading the server', async (file, name, args) => {
+  const { port } = await opened.server();
+  const folder = opened.folder();
+  const [link, probe] = [join(folder, name), join(folder, 'probe.cjs')];
+  symlinkSync(distFile(file), link);
+  writeFileSync(probe, "process.on('exit', () => console.error(Object.keys(require.cache)));");
+  const command = ['-r', probe, link, ...args, '-p', String(port), 'ping'];
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, command);
+  expect(stdout).toBe('PONG\n');
+  expect(stderr).toContain('client');
+  expect(stderr).not.toContain('server.cjs');
 });

@@ -1,133 +1,328 @@
-/** Parses the arguments of `respd cli`. Options have the same names as in redis-cli. */
+/** Parses the arguments of the client. Options have the same names as in redis-cli. */
 import { unescape as decode } from 'node:querystring';
 import { nearest } from '../../server/config/guesses.js';
 import { UsageError, wholeNumber } from '../usage-error.js';
 
-export interface ClientOptions {
-  host: string;
-  port: number;
+/** The name that the client runs under. It decides the output format and the exit status. */
+export type Program = 'respd cli' | 'redis-cli' | 'valkey-cli';
+
+/** Something that the client does instead of sending a command. */
+export type Mode = 'scan' | 'pipe' | 'rdb' | 'bigkeys' | 'memkeys' | 'stat' | 'latency' | 'cluster';
+
+const DEFAULTS = {
+  host: '127.0.0.1',
+  port: 6379,
   /** The path of a Unix socket; empty for TCP. */
-  path: string;
-  user: string;
-  password: string;
-  db: number;
-  usesTls: boolean;
-  /** File paths, under the names of Node's TLS options. */
-  readonly tlsFiles: { ca?: string; cert?: string; key?: string };
+  path: '',
+  /** The preferred IP version. */
+  family: undefined as 4 | 6 | undefined,
+  /** 0 for no limit. */
+  connectTimeoutMs: 0,
+  user: '',
+  password: undefined as string | undefined,
+  asksPassword: false,
+  warnsOfPassword: true,
+  db: 0,
+  clientName: '',
+  usesTls: false,
+  /** The paths of PEM files, and of a directory of CA certificates. */
+  caFile: '',
+  caDirectory: '',
+  certFile: '',
+  keyFile: '',
+  serverName: '',
+  isInsecure: false,
+  /** OpenSSL cipher lists, for TLS 1.2 and for TLS 1.3. */
+  ciphers: '',
+  cipherSuites: '',
   /** The RESP version. By default 2, or 3 with --json. */
-  protocol: number | undefined;
+  protocol: undefined as 2 | 3 | undefined,
+  followsRedirections: false,
   /** By default `readable` in a terminal, and `raw` otherwise. */
-  format: 'readable' | 'raw' | 'json' | undefined;
-  wantsHelp: boolean;
-  command: readonly string[];
-}
+  format: undefined as 'readable' | 'raw' | 'csv' | 'json' | 'quoted-json' | undefined,
+  /** In raw output: the string between the elements of a reply, and the string after a reply. */
+  elementDelimiter: '\n',
+  replyDelimiter: '\n',
+  showsPushes: undefined as boolean | undefined,
+  failsOnError: false,
+  /** Negative for no limit. */
+  repeat: 1,
+  intervalMs: 0,
+  appendsStdin: false,
+  /** The argument that standard input replaces. */
+  stdinTag: undefined as string | undefined,
+  hasQuotedInput: false,
+  scriptFile: undefined as string | undefined,
+  mode: undefined as Mode | undefined,
+  pattern: undefined as string | undefined,
+  hasQuotedPattern: false,
+  scanCount: 10,
+  memorySamples: undefined as number | undefined,
+  pipeTimeoutSeconds: 30,
+  rdbFile: '',
+  wantsFunctionsOnly: false,
+  wantsHistory: false,
+  isVerbose: false,
+  wantsHelp: false,
+  wantsVersion: false,
+};
 
-export const CLIENT_HELP = `Usage: respd cli [OPTION ...] [COMMAND ...]
+const CLUSTER_DEFAULTS = {
+  subcommand: '',
+  isConfirmed: false,
+  replicas: 0,
+  addsReplica: false,
+  masterId: undefined as string | undefined,
+  from: undefined as string | undefined,
+  to: undefined as string | undefined,
+  slots: 0,
+  migrateTimeoutMs: 60_000,
+  keysPerMigrate: 10,
+  replacesKeys: false,
+  /** Each has the form `ID=WEIGHT`. */
+  weights: [] as readonly string[],
+  thresholdPercent: 2,
+  usesEmptyMasters: false,
+  isSimulation: false,
+  searchesOwners: false,
+  onlyRole: undefined as 'master' | 'replica' | undefined,
+};
 
-Runs COMMAND. Without one, reads commands from standard input or an interactive prompt.
+export type ClusterManagerOptions = typeof CLUSTER_DEFAULTS;
+export type ClientOptions = typeof DEFAULTS & {
+  readonly program: Program;
+  readonly cluster: ClusterManagerOptions;
+  /** The arguments that are not options. */
+  readonly command: string[];
+};
 
-  -u URL              redis://user:password@host:port/db, rediss://... or unix:///path
-  -h HOST, -p PORT    server address (default: 127.0.0.1 and 6379)
-  -s PATH             connect to a Unix socket
-  -a PASSWORD         password, also read from REDISCLI_AUTH; --user NAME selects an ACL user
-  -n DB               database number
-  --tls               use TLS; --cacert FILE names the CA, and --cert FILE --key FILE a
-                      client certificate
-  -2, -3              use RESP2 (the default) or RESP3
-  --json              print each reply as a line of JSON; implies RESP3
-  --raw, --no-raw     print bare values (the default in a pipe), or values with their types
-
-Cluster redirections are followed. The exit status is 1 if any command failed.
-`;
+/** Sets fields; as a function, from the option's values. */
+type Option<T> = Partial<T> | ((value: OptionValues) => Partial<T>);
 
 const MAX_PORT = 65535;
-const MAX_DB = 2 ** 31 - 1;
+const MAX_INT = 2 ** 31 - 1;
 
-/** @param value consumes the next argument */
-type Option = (value: () => string, options: ClientOptions) => Partial<ClientOptions>;
+const OPTIONS: Readonly<Record<string, Option<typeof DEFAULTS>>> = {
+  '-u': (value) => optionsOfUrl(value.string(), value.isRedisCli),
+  '-h': (value) => ({ host: value.string() }),
+  '-p': (value) => ({ port: value.port() }),
+  '-s': (value) => ({ path: value.string() }),
+  '-4': { family: 4 },
+  '-6': { family: 6 },
+  '-t': (value) => ({
+    connectTimeoutMs: value.decimal('Invalid connection timeout for -t.') * 1000,
+  }),
+  '-a': (value) => ({ password: value.string() }),
+  '--user': (value) => ({ user: value.string() }),
+  '--askpass': { asksPassword: true },
+  '--no-auth-warning': { warnsOfPassword: false },
+  '-n': (value) => ({ db: value.integer() }),
+  '--name': (value) => ({ clientName: value.string() }),
+  '--tls': { usesTls: true },
+  '--cacert': (value) => ({ caFile: value.string() }),
+  '--cacertdir': (value) => ({ caDirectory: value.string() }),
+  '--cert': (value) => ({ certFile: value.string() }),
+  '--key': (value) => ({ keyFile: value.string() }),
+  '--sni': (value) => ({ serverName: value.string() }),
+  '--insecure': { isInsecure: true },
+  '--tls-ciphers': (value) => ({ ciphers: value.string() }),
+  '--tls-ciphersuites': (value) => ({ cipherSuites: value.string() }),
+  '-2': { protocol: 2 },
+  '-3': { protocol: 3 },
+  '-c': { followsRedirections: true },
+  '--raw': { format: 'raw' },
+  '--no-raw': { format: 'readable' },
+  '--csv': { format: 'csv' },
+  '--json': { format: 'json' },
+  '--quoted-json': { format: 'quoted-json' },
+  '-d': (value) => ({ elementDelimiter: value.string() }),
+  '-D': (value) => ({ replyDelimiter: value.string() }),
+  '--show-pushes': (value) => ({ showsPushes: /^y/i.test(value.string()) }),
+  '-e': { failsOnError: true },
+  '-r': (value) => ({ repeat: value.signedInteger() }),
+  '-i': (value) => ({ intervalMs: value.decimal() * 1000 }),
+  '-x': { appendsStdin: true },
+  '-X': (value) => ({ stdinTag: value.string() }),
+  '--quoted-input': { hasQuotedInput: true },
+  '--eval': (value) => ({ scriptFile: value.string() }),
+  '--scan': { mode: 'scan' },
+  '--pattern': (value) => ({ pattern: value.string(), hasQuotedPattern: false }),
+  '--quoted-pattern': (value) => ({ pattern: value.string(), hasQuotedPattern: true }),
+  '--count': (value) => ({ scanCount: value.integer() }),
+  '--pipe': { mode: 'pipe' },
+  '--pipe-timeout': (value) => ({ pipeTimeoutSeconds: value.integer() }),
+  '--rdb': (value) => ({ mode: 'rdb', rdbFile: value.string() }),
+  '--functions-rdb': (value) => ({
+    mode: 'rdb',
+    rdbFile: value.string(),
+    wantsFunctionsOnly: true,
+  }),
+  '--bigkeys': { mode: 'bigkeys' },
+  '--memkeys': { mode: 'memkeys' },
+  '--memkeys-samples': (value) => ({ mode: 'memkeys', memorySamples: value.integer() }),
+  '--stat': { mode: 'stat' },
+  '--latency': { mode: 'latency' },
+  '--latency-history': { mode: 'latency', wantsHistory: true },
+  '--verbose': { isVerbose: true },
+  '--help': { wantsHelp: true },
+  '--version': { wantsVersion: true },
+};
 
-const OPTIONS = new Map<string, Option>([
-  ['-u', (value) => optionsOfUrl(value())],
-  ['-h', (value) => ({ host: value() })],
-  ['-p', (value) => ({ port: wholeNumber('-p', value(), 1, MAX_PORT) })],
-  ['-s', (value) => ({ path: value() })],
-  ['-a', (value) => ({ password: value() })],
-  ['--user', (value) => ({ user: value() })],
-  ['-n', (value) => ({ db: wholeNumber('-n', value(), 0, MAX_DB) })],
-  ['--tls', () => ({ usesTls: true })],
-  [
-    '--cacert',
-    (value, { tlsFiles }) => ({ usesTls: true, tlsFiles: { ...tlsFiles, ca: value() } }),
-  ],
-  [
-    '--cert',
-    (value, { tlsFiles }) => ({ usesTls: true, tlsFiles: { ...tlsFiles, cert: value() } }),
-  ],
-  ['--key', (value, { tlsFiles }) => ({ usesTls: true, tlsFiles: { ...tlsFiles, key: value() } })],
-  ['-2', () => ({ protocol: 2 })],
-  ['-3', () => ({ protocol: 3 })],
-  ['--json', () => ({ format: 'json' })],
-  ['--raw', () => ({ format: 'raw' })],
-  ['--no-raw', () => ({ format: 'readable' })],
-  ['--help', () => ({ wantsHelp: true })],
-  // redis-cli needs this to follow redirections; `respd cli` always does.
-  ['-c', () => ({})],
-]);
-const LONG_NAMES = new Map([
-  ['--url', '-u'],
-  ['--host', '-h'],
-  ['--port', '-p'],
-  ['--pass', '-a'],
-]);
+const CLUSTER_OPTIONS: Readonly<Record<string, Option<ClusterManagerOptions>>> = {
+  '--cluster': (value) => ({ subcommand: value.string() }),
+  '--cluster-yes': { isConfirmed: true },
+  '--cluster-replicas': (value) => ({ replicas: value.integer() }),
+  '--cluster-slave': { addsReplica: true },
+  '--cluster-master-id': (value) => ({ masterId: value.string() }),
+  '--cluster-from': (value) => ({ from: value.string() }),
+  '--cluster-to': (value) => ({ to: value.string() }),
+  '--cluster-slots': (value) => ({ slots: value.integer() }),
+  '--cluster-timeout': (value) => ({ migrateTimeoutMs: value.integer() }),
+  '--cluster-pipeline': (value) => ({ keysPerMigrate: Math.max(value.integer(), 1) }),
+  '--cluster-replace': { replacesKeys: true },
+  '--cluster-weight': (value) => ({ weights: value.assignments() }),
+  '--cluster-threshold': (value) => ({ thresholdPercent: value.decimal() }),
+  '--cluster-use-empty-masters': { usesEmptyMasters: true },
+  '--cluster-simulate': { isSimulation: true },
+  '--cluster-search-multiple-owners': { searchesOwners: true },
+  '--cluster-only-masters': { onlyRole: 'master' },
+  '--cluster-only-replicas': { onlyRole: 'replica' },
+};
+
+/** Other spellings, including valkey-cli's. */
+const ALIASES: Readonly<Record<string, string>> = {
+  '--url': '-u',
+  '--host': '-h',
+  '--port': '-p',
+  '--pass': '-a',
+  '-v': '--version',
+  '--cluster-replica': '--cluster-slave',
+  '--cluster-primary-id': '--cluster-master-id',
+  '--cluster-use-empty-primaries': '--cluster-use-empty-masters',
+  '--cluster-only-primaries': '--cluster-only-masters',
+};
+
+const UNSUPPORTED =
+  /^--(ldb.*|hotkeys|keystats.*|latency-dist|intrinsic-latency|lru-test|replica|slave|vset-recall.*)$/;
 
 /** @throws UsageError */
-export function parseClientOptions(args: readonly string[], password = ''): ClientOptions {
+export function parseClientOptions(
+  args: readonly string[],
+  program: Program = 'respd cli',
+): ClientOptions {
+  const isRedisCli = program !== 'respd cli';
   const rest = [...args];
-  const options: ClientOptions = {
-    host: '127.0.0.1',
-    port: 6379,
-    path: '',
-    user: '',
-    password,
-    db: 0,
-    usesTls: false,
-    tlsFiles: {},
-    protocol: undefined,
-    format: undefined,
-    wantsHelp: args.join() === '-h',
-    command: rest,
-  };
-  while (!options.wantsHelp && rest[0]?.startsWith('-')) {
-    const name = rest.shift()!;
-    const option = OPTIONS.get(LONG_NAMES.get(name) ?? name);
-    if (option === undefined) {
-      const meant = name.length > 2 && nearest(name, [...OPTIONS.keys(), ...LONG_NAMES.keys()]);
-      throw new UsageError(
-        `There is no option ${name}. ${meant ? `Write: ${meant}` : 'See respd cli --help.'}`,
-      );
+  const cluster = { ...CLUSTER_DEFAULTS };
+  const options: ClientOptions = { ...DEFAULTS, program, cluster, command: [] };
+  const seen = new Set<string>();
+  while (rest.length > 0 && !options.wantsHelp) {
+    const arg = rest.shift()!;
+    if (!arg.startsWith('-')) {
+      options.command.push(arg);
+      // Options may follow the arguments of --cluster, but not a command.
+      if (cluster.subcommand === '') break;
+      continue;
     }
-    const value = () => {
-      if (rest.length === 0) throw new UsageError(`${name} needs a value.`);
-      return rest.shift()!;
-    };
-    Object.assign(options, option(value, options));
+    const name = arg === '-h' && rest.length === 0 ? '--help' : (ALIASES[arg] ?? arg);
+    const option = OPTIONS[name] ?? CLUSTER_OPTIONS[name];
+    if (option === undefined) throw unknownOption(arg, isRedisCli);
+    if (name === '--cluster-weight' && seen.has(name))
+      throw new UsageError('--cluster-weight can be given only once: --cluster-weight n1=w n2=w');
+    seen.add(name);
+    const values = new OptionValues(arg, rest, isRedisCli);
+    const fields = typeof option === 'function' ? option(values) : option;
+    Object.assign(name in OPTIONS ? options : cluster, fields);
+  }
+  for (const arg of rest) options.command.push(arg);
+  for (const pair of isRedisCli ? ['-2 -3', '-4 -6', '-x -X'] : ['-x -X']) {
+    if (pair.split(' ').every((name) => seen.has(name)))
+      throw new UsageError(`Options ${pair.replace(' ', ' and ')} are mutually exclusive.`);
+  }
+  if (seen.has('--cluster')) options.mode = 'cluster';
+  if (!isRedisCli) {
+    options.followsRedirections = true;
+    options.usesTls ||= ['--cacert', '--cacertdir', '--cert', '--key'].some((name) =>
+      seen.has(name),
+    );
   }
   return options;
 }
 
-function optionsOfUrl(text: string): Partial<ClientOptions> {
-  const isUrl = /^(rediss?|unix):\/\//i.test(text) && URL.canParse(text);
-  if (!isUrl) throw new UsageError('-u takes a URL such as redis://127.0.0.1:6379.');
+function unknownOption(name: string, isRedisCli: boolean): UsageError {
+  if (UNSUPPORTED.test(name)) return new UsageError(`respd's client does not support ${name}.`);
+  if (isRedisCli) return new UsageError(`Unrecognized option or bad number of args for: '${name}'`);
+  const names = Object.keys({ ...OPTIONS, ...CLUSTER_OPTIONS, ...ALIASES });
+  const meant = name.length > 2 && nearest(name, names);
+  return new UsageError(
+    `There is no option ${name}. ${meant ? `Write: ${meant}` : 'See respd cli --help.'}`,
+  );
+}
+
+/** Consumes the values of one option. redis-cli reads a malformed number as 0; `respd cli` rejects it. */
+class OptionValues {
+  constructor(
+    private readonly name: string,
+    private readonly rest: string[],
+    readonly isRedisCli: boolean,
+  ) {}
+
+  string(): string {
+    if (this.rest.length > 0) return this.rest.shift()!;
+    throw this.isRedisCli
+      ? unknownOption(this.name, true)
+      : new UsageError(`${this.name} needs a value.`);
+  }
+
+  integer(min = 0, max = MAX_INT): number {
+    if (this.isRedisCli) return Number.parseInt(this.string(), 10) || 0;
+    return wholeNumber(this.name, this.string(), min, max);
+  }
+
+  /** Any negative number becomes -1. */
+  signedInteger(): number {
+    if (!/^-\d+$/.test(this.rest[0] ?? '')) return this.integer();
+    this.rest.shift();
+    return -1;
+  }
+
+  port(): number {
+    const port = this.integer(1, MAX_PORT);
+    if (port < 0 || port > MAX_PORT) throw new UsageError('Invalid server port.');
+    return port;
+  }
+
+  decimal(failure = `${this.name} takes a number that is not negative.`): number {
+    const value = Number(this.string());
+    if (value >= 0 && Number.isFinite(value)) return value;
+    throw new UsageError(failure);
+  }
+
+  /** One or more values of the form `name=value`. */
+  assignments(): string[] {
+    const values = [this.string()];
+    while (/^[^-].*=/.test(this.rest[0] ?? '')) values.push(this.string());
+    return values;
+  }
+}
+
+function optionsOfUrl(text: string, isRedisCli: boolean): Partial<ClientOptions> {
+  if (!/^(rediss?|valkeys?|unix):\/\//i.test(text) || !URL.canParse(text)) {
+    throw new UsageError(
+      isRedisCli ? 'Invalid URI scheme' : '-u takes a URL such as redis://127.0.0.1:6379.',
+    );
+  }
   const { hostname, password, pathname, port, protocol, searchParams, username } = new URL(text);
   const isUnix = protocol === 'unix:';
+  // redis-cli reads `redis://secret@host` as a password without a user.
+  const hasOnlyPassword = isRedisCli && /^\w+:\/\/[^:@/]*@/.test(text);
   const given = {
     host: hostname.replace(/^\[|\]$/g, ''),
     port: Number(port),
     path: isUnix && decode(pathname),
-    user: decode(username),
-    password: searchParams.get('password') ?? decode(password),
-    db: !isUnix && wholeNumber('The path of a URL', pathname.slice(1) || '0', 0, MAX_DB),
-    usesTls: protocol === 'rediss:',
+    user: !hasOnlyPassword && decode(username),
+    password: searchParams.get('password') ?? decode(hasOnlyPassword ? username : password),
+    db: !isUnix && wholeNumber('The path of a URL', pathname.slice(1) || '0', 0, MAX_INT),
+    usesTls: protocol === 'rediss:' || protocol === 'valkeys:',
   };
   return Object.fromEntries(Object.entries(given).filter(([, value]) => value));
 }

@@ -1,77 +1,80 @@
-/** `respd cli`: a command-line client for machines without redis-cli. */
-import { createInterface } from 'node:readline';
-import type { TypedReply } from '../../resp/reply-tagger.js';
-import { jsonReply, rawValues, readableReply } from '../../resp/reply-text.js';
+/**
+ * The command-line client: `respd cli`, and respd under the name redis-cli. It is bundled apart from
+ * the server, and loads each tool only when it runs, because health checks start it every few seconds.
+ */
 import { CommandError } from '../../server/network/link.js';
-import { splitArgs } from '../../text/quote.js';
 import { UsageError } from '../usage-error.js';
-import { CLIENT_HELP, type ClientOptions, parseClientOptions } from './client-options.js';
-import { failureText, Session } from './session.js';
-import { converse } from './terminal.js';
+import { type ClientOptions, type Program, parseClientOptions } from './client-options.js';
+import { commandWords } from './command-words.js';
+import type { Dialect } from './dialect.js';
+import { RedisDialect } from './redis-dialect.js';
+import { RespdDialect } from './respd-dialect.js';
+import { askPassword, type Stdio } from './stdio.js';
+import { usageText, versionText } from './usage.js';
 
-const LINE_END = Buffer.from('\n');
+const PASSWORD_WARNING =
+  "Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe.\n";
 
-/** @returns the exit status @throws UsageError */
-export async function runClient(args: readonly string[]): Promise<number> {
-  const { env, stdin, stdout } = process;
-  const options = parseClientOptions(args, env['REDISCLI_AUTH']);
-  if (options.wantsHelp) {
-    stdout.write(CLIENT_HELP);
-    return 0;
-  }
+/** Runs the client as this process. */
+export async function runClientProcess(args: readonly string[], program: Program): Promise<void> {
   // EPIPE is normal, as in `respd cli MONITOR | head`.
-  stdout.on('error', ({ code }) => process.exit(code === 'EPIPE' ? 0 : 1));
-  const { command, format = stdout.isTTY ? 'readable' : 'raw' } = options;
-  const session = new Session(options, (reply, request) => show(format, reply, request));
+  process.stdout.on('error', ({ code }) => process.exit(code === 'EPIPE' ? 0 : 1));
+  process.exitCode = await runClient(args, program, process);
+}
+
+/** @returns the exit status */
+export async function runClient(
+  args: readonly string[],
+  program: Program,
+  stdio: Stdio,
+): Promise<number> {
   try {
-    if (command.length > 0)
-      return (await session.run(command.map((word) => Buffer.from(word)))) ? 0 : 1;
-    if (!stdin.isTTY) return await runPiped(session);
-    await (await session.connected()).request(['PING']);
-    await converse(session, (line) => runLine(session, Buffer.from(line)));
+    const options = parseClientOptions(args, program);
+    if (options.wantsHelp || options.wantsVersion) {
+      stdio.stdout.write(options.wantsHelp ? usageText(program) : versionText(program));
+      return 0;
+    }
+    await applyEnvironment(options, stdio);
+    return await runInDialect(options, stdio);
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    stdio.stderr.write(`${program === 'respd cli' ? 'respd cli: ' : ''}${error.message}\n`);
+    return 1;
+  }
+}
+
+/** Completes the options from environment variables and the terminal. */
+async function applyEnvironment(options: ClientOptions, stdio: Stdio): Promise<void> {
+  const { password, program, warnsOfPassword } = options;
+  const variable = (name: string) =>
+    (program === 'valkey-cli' ? stdio.env[`VALKEYCLI_${name}`] : undefined) ??
+    stdio.env[`REDISCLI_${name}`];
+  if (password !== undefined && warnsOfPassword && program !== 'respd cli')
+    stdio.stderr.write(PASSWORD_WARNING);
+  options.password = options.asksPassword
+    ? await askPassword(stdio)
+    : (password ?? variable('AUTH'));
+  options.cluster.isConfirmed ||= variable('CLUSTER_YES') === '1';
+  options.format ??= stdio.stdout.isTTY ? 'readable' : 'raw';
+}
+
+/** @throws UsageError */
+async function runInDialect(options: ClientOptions, stdio: Stdio): Promise<number> {
+  const dialect: Dialect =
+    options.program === 'respd cli'
+      ? new RespdDialect(options, stdio)
+      : new RedisDialect(options, stdio);
+  try {
+    if (options.mode !== undefined) throw new UsageError(`--${options.mode} is not supported.`);
+    if (options.command.length > 0 || options.scriptFile !== undefined)
+      return await dialect.runCommand(await commandWords(options, stdio));
+    if (!stdio.stdin.isTTY) return await dialect.runPiped();
+    await dialect.prepareTerminal();
+    await (await import('./terminal.js')).converse(dialect);
     return 0;
   } catch (error) {
-    throw error instanceof CommandError ? new UsageError(failureText(session, error)) : error;
+    throw error instanceof CommandError ? new UsageError(dialect.failureText(error)) : error;
   } finally {
-    session.close();
-    stdin.destroy();
+    dialect.session.close();
   }
-}
-
-/** Runs each line as it arrives, without changing its bytes. */
-async function runPiped(session: Session): Promise<number> {
-  const input = process.stdin.setEncoding('latin1');
-  let status = 0;
-  for await (const line of createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })) {
-    if (/^(\xff\xfe|\xfe\xff)/.test(line) || line.slice(0, 2).includes('\0')) {
-      throw new UsageError('The input is UTF-16. Save it as UTF-8.');
-    }
-    const withoutMark = line.replace(/^\xef\xbb\xbf/, '');
-    if (!(await runLine(session, Buffer.from(withoutMark, 'latin1')))) status = 1;
-  }
-  return status;
-}
-
-/** @returns whether the command succeeded */
-async function runLine(session: Session, line: Buffer): Promise<boolean> {
-  if (/^\s*(#|$)/.test(line.toString('latin1'))) return true;
-  const words = splitArgs(line);
-  if (words !== undefined)
-    return words.length === 0 || session.run(words.map((word) => Buffer.from(word)));
-  process.stderr.write('A quote is not closed, or no blank follows it. The line was not sent.\n');
-  return false;
-}
-
-function show(
-  format: ClientOptions['format'],
-  reply: TypedReply,
-  request?: readonly Buffer[],
-): void {
-  const { stderr, stdout } = process;
-  if (format === 'json') stdout.write(`${jsonReply(reply)}\n`);
-  else if (format === 'readable') stdout.write(`${readableReply(reply, request)}\n`);
-  else
-    (reply.type === 'error' ? stderr : stdout).write(
-      Buffer.concat(rawValues(reply).flatMap((value) => [value, LINE_END])),
-    );
 }

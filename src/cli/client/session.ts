@@ -1,46 +1,49 @@
 /**
- * The connection of `respd cli`. After a disconnect or a redirection it reconnects, as the same
- * user and to the same database.
+ * The client's connection for commands. After a disconnect or a redirection it reconnects, as the
+ * same user and to the same database.
  */
-import { readFileSync } from 'node:fs';
-import { connect, isIP } from 'node:net';
-import type { Duplex } from 'node:stream';
-import { connect as connectTls } from 'node:tls';
 import type { TypedReply } from '../../resp/reply-tagger.js';
-import { type Argument, CommandError, Link } from '../../server/network/link.js';
+import { CommandError, Link } from '../../server/network/link.js';
 import type { ClientOptions } from './client-options.js';
+import { addressOf, dial, type Handshake, handshakeOf, shakeHands } from './connection.js';
 
 /** The commands that are followed by an endless stream of replies. */
 const STREAMS = /^(monitor|[ps]?subscribe)$/;
 /** In RESP3 these have no reply, only pushes. */
 const UNSUBSCRIBES = /^[ps]?unsubscribe$/;
-const REDIRECTION = /^(MOVED|ASK) \d+ (.*):(\d+)$/;
+const REDIRECTION = /^(MOVED|ASK) (\d+) (.*):(\d+)$/;
 const MAX_REDIRECTIONS = 16;
+
+export interface SessionEvents {
+  /** @param request undefined for a message of MONITOR or Pub/Sub */
+  onReply(reply: TypedReply, request?: readonly Buffer[]): void;
+  /** Receives RESP3 pushes outside Pub/Sub. */
+  onPush(message: TypedReply): void;
+  onRedirection?(slot: string, address: string): void;
+  /** If present, the connection stays in use after the server has refused a handshake command. */
+  onRefusal?(error: CommandError): void;
+}
 
 export class Session {
   private link: Link | undefined = undefined;
   private isInTransaction = false;
-  /** The commands that set up a new connection (AUTH, HELLO, SELECT), by name. */
-  private readonly greetings = new Map<string, readonly Argument[]>();
+  private readonly handshake: Handshake;
+  /** The server has refused a handshake command, which AUTH may make possible. */
+  private isHandshakeIncomplete = false;
 
   constructor(
     private readonly options: ClientOptions,
-    private readonly show: (reply: TypedReply, request?: readonly Buffer[]) => void,
+    private readonly events: SessionEvents,
   ) {
-    const { db, format, password, protocol = format === 'json' ? 3 : 2, user } = options;
-    if (password !== '' || user !== '')
-      this.greetings.set('auth', ['AUTH', ...(user === '' ? [] : [user]), password]);
-    if (protocol === 3) this.greetings.set('hello', ['HELLO', 3]);
-    if (db !== 0) this.greetings.set('select', ['SELECT', db]);
+    this.handshake = handshakeOf(options);
   }
 
   get address(): string {
-    const { host, path, port } = this.options;
-    return path || `${host}:${port}`;
+    return addressOf(this.options);
   }
 
   get prompt(): string {
-    const db = String(this.greetings.get('select')?.[1] ?? 0);
+    const db = String(this.handshake.get('select')?.[1] ?? 0);
     return `${this.address}${db === '0' ? '' : `[${db}]`}${this.isInTransaction ? '(TX)' : ''}> `;
   }
 
@@ -58,21 +61,30 @@ export class Session {
       if (isAsked) await link.command('ASKING');
       const reply = await this.ask(link, name, words);
       if (reply === undefined) return true;
-      const [, kind, host, port] =
+      const [, kind, slot, host, port] =
         REDIRECTION.exec(reply.type === 'error' ? String(reply.bytes) : '') ?? [];
-      if (kind === undefined || this.isInTransaction || redirections === MAX_REDIRECTIONS) {
-        this.note(name, words, reply.type !== 'error');
-        this.show(reply, words);
-        return reply.type !== 'error';
+      const mayFollow =
+        this.options.followsRedirections &&
+        !this.isInTransaction &&
+        redirections < MAX_REDIRECTIONS;
+      if (kind === undefined || !mayFollow) {
+        const hasWorked = reply.type !== 'error';
+        this.note(name, words, hasWorked);
+        this.events.onReply(reply, words);
+        if (name === 'auth' && hasWorked && this.isHandshakeIncomplete && !this.isInTransaction)
+          await this.sendHandshake(link);
+        return hasWorked;
       }
       isAsked = kind === 'ASK';
-      this.close();
-      Object.assign(this.options, {
-        host: host || this.options.host,
-        port: Number(port),
-        path: '',
-      });
+      this.switchServer(host || this.options.host, Number(port));
+      this.events.onRedirection?.(slot!, this.address);
     }
+  }
+
+  /** Makes the next command connect to another server. */
+  switchServer(host: string, port: number): void {
+    this.close();
+    Object.assign(this.options, { host, port, path: '' });
   }
 
   /** Closes the connection, which also ends a blocked command. */
@@ -91,32 +103,28 @@ export class Session {
       this.close();
       throw new CommandError('CLOSED the connection has ended, and the transaction with it');
     }
-    const link = new Link(this.dial());
-    link.onMessage = (message) => this.show(message);
-    this.link = link;
-    try {
-      for (const words of this.greetings.values()) await link.command(...words);
-    } catch (error) {
-      link.close();
-      throw error;
-    }
+    // The link exists before the socket is connected, so that `close` can abort the attempt.
+    const link = await dial(this.options, (socket) => {
+      this.link = new Link(socket);
+      return this.link;
+    });
+    link.onMessage = (message) => this.events.onPush(message);
+    await this.sendHandshake(link);
     return link;
   }
 
-  private dial(): Duplex {
-    const { host, path, port, tlsFiles, usesTls } = this.options;
-    if (path !== '') return connect({ path });
-    if (!usesTls) return connect({ host, port, noDelay: true });
+  private async sendHandshake(link: Link): Promise<void> {
+    const { onRefusal } = this.events;
     try {
-      const files = Object.entries(tlsFiles).map(([name, file]) => [name, readFileSync(file)]);
-      return connectTls({
-        host,
-        port,
-        servername: isIP(host) === 0 ? host : undefined,
-        ...Object.fromEntries(files),
-      });
+      await shakeHands(link, this.handshake);
+      this.isHandshakeIncomplete = false;
     } catch (error) {
-      throw new CommandError(`CLOSED ${(error as Error).message}`);
+      if (onRefusal === undefined || !link.isOpen) {
+        link.close();
+        throw error;
+      }
+      this.isHandshakeIncomplete = true;
+      onRefusal(error as CommandError);
     }
   }
 
@@ -149,7 +157,7 @@ export class Session {
     return new Promise((resolve, reject) => {
       link.onClose = reject;
       link.onMessage = (message) => {
-        if (--left > 0 && message.type !== 'error') return onMessage(message);
+        if (--left > 0 && message.type !== 'error') return this.events.onReply(message);
         link.onMessage = onMessage;
         resolve(message);
       };
@@ -161,20 +169,8 @@ export class Session {
     if (['exec', 'discard', 'reset'].includes(name)) this.isInTransaction = false;
     if (!hasWorked || this.isInTransaction) return;
     if (name === 'multi') this.isInTransaction = true;
-    if (name === 'reset') this.greetings.clear();
+    if (name === 'reset') this.handshake.clear();
     if (['auth', 'hello', 'select'].includes(name) && words.length > 1)
-      this.greetings.set(name, words);
+      this.handshake.set(name, words);
   }
-}
-
-/** The message for a failed connection, with a hint where one helps. */
-export function failureText({ address }: Session, { code, message }: CommandError): string {
-  if (code !== 'CLOSED') return message;
-  const reason = message.slice(code.length + 1);
-  if (reason.includes('ECONNREFUSED'))
-    return `No server listens at ${address}. -p names another port.`;
-  const hint = /verify|self.signed/.test(reason)
-    ? ' --cacert names the file of its authority.'
-    : '';
-  return `${address}: ${reason.trim()}.${hint}`;
 }

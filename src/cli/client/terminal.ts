@@ -1,22 +1,19 @@
-/** Interactive `respd cli`: prompt, history, completion, and hints after the cursor. */
+/** The interactive client: prompt, history, completion, and hints after the cursor. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
 import { CommandError } from '../../server/network/link.js';
 import { complete, helpText, hint } from './command-help.js';
-import { failureText, type Session } from './session.js';
+import type { Dialect } from './dialect.js';
 
 const HISTORY_LINES = 1000;
 /** Lines that may contain a password are not written to the history file. */
 const SECRET = /^\W*(auth|hello|migrate|acl\W+setuser|config\W+set|sentinel\W+(set|config))\b/i;
 const CLEAR_RIGHT = '\x1b[K';
 
-/** @param runLine sends what was typed, and shows the reply */
-export async function converse(
-  session: Session,
-  runLine: (line: string) => Promise<unknown>,
-): Promise<void> {
+export async function converse(dialect: Dialect): Promise<void> {
+  const { session } = dialect;
   const { env, stdin: input, stdout: output } = process;
   const file = env['RESPD_HISTFILE'] ?? join(homedir(), '.respd_history');
   const history = readHistory(file);
@@ -51,10 +48,10 @@ export async function converse(
     if (first === 'quit' || first === 'exit') break;
     try {
       if (first === 'help') output.write(`${helpText(rest)}\n`);
-      else await runLine(line);
+      else await dialect.runLine(Buffer.from(line));
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;
-      output.write(`${failureText(session, error)}\n`);
+      output.write(`${dialect.failureText(error)}\n`);
     }
     prompt();
   }

@@ -1,0 +1,90 @@
+/** The dialect of `respd cli`: any failed command makes the exit status 1, and errors explain themselves. */
+import type { TypedReply } from '../../resp/reply-tagger.js';
+import { jsonReply, rawValues, readableReply } from '../../resp/reply-text.js';
+import type { CommandError } from '../../server/network/link.js';
+import { splitArgs } from '../../text/quote.js';
+import { UsageError } from '../usage-error.js';
+import type { ClientOptions } from './client-options.js';
+import type { Dialect } from './dialect.js';
+import { formatReply } from './redis-format.js';
+import { Session } from './session.js';
+import { inputLines, pause, type Stdio } from './stdio.js';
+
+export class RespdDialect implements Dialect {
+  readonly session: Session;
+
+  constructor(
+    private readonly options: ClientOptions,
+    private readonly stdio: Stdio,
+  ) {
+    this.session = new Session(options, {
+      onReply: (reply, request) => this.show(reply, request),
+      onPush: (message) => options.showsPushes !== false && this.show(message),
+    });
+  }
+
+  async runCommand(words: readonly Buffer[]): Promise<number> {
+    const { failsOnError, intervalMs, repeat } = this.options;
+    let status = 0;
+    for (let done = 0; done !== repeat && !(failsOnError && status === 1); done++) {
+      if (done > 0) await pause(this.stdio, intervalMs);
+      if (!(await this.session.run(words))) status = 1;
+    }
+    return status;
+  }
+
+  async runPiped(): Promise<number> {
+    let status = 0;
+    for await (const line of inputLines(this.stdio)) {
+      if (/^(\xff\xfe|\xfe\xff)/.test(line) || line.slice(0, 2).includes('\0')) {
+        throw new UsageError('The input is UTF-16. Save it as UTF-8.');
+      }
+      const withoutMark = line.replace(/^\xef\xbb\xbf/, '');
+      if (!(await this.runLine(Buffer.from(withoutMark, 'latin1')))) status = 1;
+      if (status === 1 && this.options.failsOnError) break;
+    }
+    return status;
+  }
+
+  async prepareTerminal(): Promise<void> {
+    await (await this.session.connected()).request(['PING']);
+  }
+
+  /** @returns whether the command succeeded */
+  async runLine(line: Buffer): Promise<boolean> {
+    if (/^\s*(#|$)/.test(line.toString('latin1'))) return true;
+    const words = splitArgs(line);
+    if (words !== undefined)
+      return words.length === 0 || this.session.run(words.map((word) => Buffer.from(word)));
+    this.stdio.stderr.write(
+      'A quote is not closed, or no blank follows it. The line was not sent.\n',
+    );
+    return false;
+  }
+
+  failureText({ code, message }: CommandError): string {
+    if (code !== 'CLOSED') return message;
+    const { address } = this.session;
+    const reason = message.slice(code.length + 1);
+    if (reason.includes('ECONNREFUSED'))
+      return `No server listens at ${address}. -p names another port.`;
+    const hint = /verify|self.signed/.test(reason)
+      ? ' --cacert names the file of its authority.'
+      : '';
+    return `${address}: ${reason.trim()}.${hint}`;
+  }
+
+  private show(reply: TypedReply, request?: readonly Buffer[]): void {
+    const { stderr, stdout } = this.stdio;
+    const { elementDelimiter, format, replyDelimiter } = this.options;
+    if (format === 'json') stdout.write(`${jsonReply(reply)}\n`);
+    else if (format === 'readable') stdout.write(`${readableReply(reply, request)}\n`);
+    else if (format !== 'raw') stdout.write(formatReply(reply, this.options));
+    else {
+      const values = rawValues(reply);
+      const [between, last] = [Buffer.from(elementDelimiter), Buffer.from(replyDelimiter)];
+      const pieces = values.flatMap((value, i) => [value, i < values.length - 1 ? between : last]);
+      (reply.type === 'error' ? stderr : stdout).write(Buffer.concat(pieces));
+    }
+  }
+}
