@@ -16,6 +16,7 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { INT64_MAX } from '../../text/int64.js';
 import { oneKey } from '../key-specs.js';
+import { propagateRestore } from './restore-propagation.js';
 
 const BUSY_KEY = new ReplyError('BUSYKEY Target key name already exists.');
 const INVALID_IDLE = new ReplyError('ERR Invalid IDLETIME value, must be >= 0');
@@ -115,8 +116,8 @@ function restoreKey(call: Call): void {
   if (expiry !== 0n) {
     db.setExpiry(e, expiry);
     call.noteExpiry(db, e);
-    if (!options.isAbsolute) propagateAbsolute(call, expiry);
   }
+  if (call.propagating) propagateRestore(call, e, expiry, options.isAbsolute);
   setClock(call, e, options);
   call.changed(1, EventClass.Generic, 'restore');
   call.replaced(db, 1, oldType, typeOf(db, e));
@@ -146,15 +147,6 @@ function notifyDeleted(call: Call): void {
   const lazy = call.server.config.values['lazyfree-lazy-server-del'];
   call.propagateAs(lazy ? 'UNLINK' : 'DEL', call.args.view(1));
   call.changed(1, EventClass.Generic, 'del');
-}
-
-/** Propagates the request with an absolute expiry time and ABSTTL. */
-function propagateAbsolute(call: Call, expiry: bigint): void {
-  if (!call.propagating) return;
-  const { args } = call;
-  const request: (string | Uint8Array)[] = [];
-  for (let i = 0; i < args.count; i++) request.push(i === 2 ? String(expiry) : args.view(i));
-  call.propagateRequest([...request, 'ABSTTL']);
 }
 
 function setClock({ db, server }: Call, e: number, { idle, uses }: Options): void {

@@ -16,10 +16,12 @@
  *              12   Redis 7.4          hash field TTLs
  *              13   Redis 8.6          IDMP state of streams
  *              14   Redis 8.8          arrays; released stream entries (XNACK)
+ *              80   Valkey 9           version 11, plus its own type for hash field TTLs
  *
  * The default target is 10, so that Redis 7.0 can read the output. A value that the target cannot
  * represent is written in the first version that can. `neededVersion` tracks the result, and
- * belongs in the file header.
+ * belongs in the file header. No file can mix the types of 80 with those of 13 and 14, so the caller
+ * must check `forcedVersion` before it chooses 80 for a file.
  */
 
 import { Listpack } from '../../datastructs/listpack.js';
@@ -51,15 +53,17 @@ import {
   RdbOpcode,
   RdbType,
   RdbVersion,
+  versionOfType,
 } from './format.js';
 import { PartWriter } from './module-parts.js';
-import { hasOwnActiveTimes } from './needed-version.js';
+import { hasFieldTtls, hasOwnActiveTimes } from './needed-version.js';
 import {
   writeHash,
   writeLargeString,
   writeList,
   writeQuicklist,
   writeSet,
+  writeValkeyExpiry,
   writeZset,
 } from './walk-collections.js';
 import { writeStream } from './walk-stream.js';
@@ -68,7 +72,7 @@ import { writeStream } from './walk-stream.js';
 export const UsageField = { None: 0, Idle: 1, Freq: 2 } as const;
 
 export interface EncoderSettings {
-  /** The target version, 9 to 12. The default is 10. */
+  /** The target version, 9 to 12, or 80. The default is 10. */
   readonly version?: number;
   /** One of UsageField. */
   readonly usage?: number;
@@ -193,13 +197,14 @@ export class EntryEncoder {
 
   private typeOf(db: Database, e: number): number {
     const type = this.formOf(db, e);
-    const needed = TYPE_VERSIONS[type] ?? RDB_VERSION_MIN;
+    const needed = versionOfType(type);
     if (needed > this.neededVersion) this.neededVersion = needed;
     return type;
   }
 
   private formOf(db: Database, e: number): number {
     const hasListpacks = this.version >= RdbVersion.Listpacks;
+    const isValkey = this.version === RdbVersion.Valkey;
     switch (db.kind(e)) {
       case Kind.ListListpack:
       case Kind.ListQuicklist:
@@ -217,10 +222,11 @@ export class EntryEncoder {
       case Kind.HashListpack:
         return hasListpacks ? RdbType.HashListpack : RdbType.Hash;
       case Kind.HashListpackEx:
-        if (db.fieldExpiry(e) !== Number.POSITIVE_INFINITY) return RdbType.HashListpackEx;
+        if (hasFieldTtls(db, e)) return isValkey ? RdbType.ValkeyHash : RdbType.HashListpackEx;
         return hasListpacks ? RdbType.HashListpack : RdbType.Hash;
       case Kind.HashDictEx:
-        return (db.objectOf(e) as HashTable).hasFieldTtls ? RdbType.HashMetadata : RdbType.Hash;
+        if (!hasFieldTtls(db, e)) return RdbType.Hash;
+        return isValkey ? RdbType.ValkeyHash : RdbType.HashMetadata;
       case Kind.HashDict:
       case Kind.HashWide:
         return RdbType.Hash;
@@ -356,25 +362,11 @@ export class EntryEncoder {
       for (hash.rewind(); hash.next(); ) {
         out.string(hash.field, hash.fieldOff, hash.fieldLen);
         out.string(hash.value, hash.valueOff, hash.valueLen);
+        if (type === RdbType.ValkeyHash) writeValkeyExpiry(out, hash.expiresAt);
       }
     }
   }
 }
-
-/** The RDB version that introduced each type, if it is above RDB_VERSION_MIN. */
-const TYPE_VERSIONS: Readonly<Record<number, number>> = {
-  [RdbType.HashListpack]: RdbVersion.Listpacks,
-  [RdbType.ZsetListpack]: RdbVersion.Listpacks,
-  [RdbType.ListQuicklist2]: RdbVersion.Listpacks,
-  [RdbType.StreamListpacks2]: RdbVersion.Listpacks,
-  [RdbType.SetListpack]: RdbVersion.SetListpacks,
-  [RdbType.StreamListpacks3]: RdbVersion.SetListpacks,
-  [RdbType.HashMetadata]: RdbVersion.FieldExpiry,
-  [RdbType.HashListpackEx]: RdbVersion.FieldExpiry,
-  [RdbType.StreamListpacks4]: RdbVersion.Idempotency,
-  [RdbType.StreamListpacks5]: RdbVersion.Arrays,
-  [RdbType.Array]: RdbVersion.Arrays,
-};
 
 /** Converts a hash listpack with TTL elements, none of them set, to plain field-value pairs. */
 function pairsOf(hash: HashFields): HeapBytes {

@@ -14,7 +14,7 @@
 import type { Crc64 } from '../crc64.js';
 import { CRC64_BYTES } from '../crc64.js';
 import type { ChunkWriter } from './chunk-writer.js';
-import { RDB_MAGIC, RdbOpcode } from './format.js';
+import { RdbOpcode, rdbHeaderText } from './format.js';
 import type { ModuleData } from './module-data.js';
 
 export class FileWriter {
@@ -22,7 +22,7 @@ export class FileWriter {
 
   /** The first RDB_HEADER_BYTES bytes. */
   header(version: number): void {
-    const text = Buffer.from(RDB_MAGIC + String(version).padStart(4, '0'), 'latin1');
+    const text = Buffer.from(rdbHeaderText(version), 'latin1');
     this.out.bytes(text, 0, text.length);
   }
 

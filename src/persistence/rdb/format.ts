@@ -116,15 +116,43 @@ export const RdbVersion = {
   Arrays: 14,
   /** Redis 8.10: hash templates. respd only reads this version. */
   Templates: 15,
-  /** Valkey 9: version 11 plus Valkey's own hash field TTLs. respd only reads this version. */
+  /** Valkey 9: version 11 plus Valkey's own hash field TTLs, and nothing of 12 and later. */
   Valkey: 80,
 } as const;
 
 export const RDB_VERSION_MIN = RdbVersion.Streams;
 export const RDB_VERSION_MAX = RdbVersion.Templates;
 
-export const RDB_MAGIC = 'REDIS';
+const RDB_MAGIC = 'REDIS';
+const VALKEY_MAGIC = 'VALKEY';
 export const RDB_HEADER_BYTES = 9;
+
+/** `REDIS0011` or `VALKEY080`. */
+export function rdbHeaderText(version: number): string {
+  const magic = version === RdbVersion.Valkey ? VALKEY_MAGIC : RDB_MAGIC;
+  return magic + String(version).padStart(RDB_HEADER_BYTES - magic.length, '0');
+}
+
+/** The RDB version that introduced each type that respd writes, if it is above RDB_VERSION_MIN. */
+const TYPE_VERSIONS: Readonly<Record<number, number>> = {
+  [RdbType.HashListpack]: RdbVersion.Listpacks,
+  [RdbType.ZsetListpack]: RdbVersion.Listpacks,
+  [RdbType.ListQuicklist2]: RdbVersion.Listpacks,
+  [RdbType.StreamListpacks2]: RdbVersion.Listpacks,
+  [RdbType.SetListpack]: RdbVersion.SetListpacks,
+  [RdbType.StreamListpacks3]: RdbVersion.SetListpacks,
+  [RdbType.HashMetadata]: RdbVersion.FieldExpiry,
+  [RdbType.HashListpackEx]: RdbVersion.FieldExpiry,
+  [RdbType.StreamListpacks4]: RdbVersion.Idempotency,
+  [RdbType.StreamListpacks5]: RdbVersion.Arrays,
+  [RdbType.Array]: RdbVersion.Arrays,
+  [RdbType.ValkeyHash]: RdbVersion.Valkey,
+};
+
+/** The oldest RDB version, from RDB_VERSION_MIN up, that has this type. */
+export function versionOfType(type: number): number {
+  return TYPE_VERSIONS[type] ?? RDB_VERSION_MIN;
+}
 
 export interface RdbHeader {
   /** The version's digits as they appear in the file. */
@@ -136,7 +164,7 @@ export interface RdbHeader {
 /** Parses `REDIS0011` or `VALKEY080`. @returns undefined for any other signature */
 export function parseRdbHeader(bytes: Uint8Array): RdbHeader | undefined {
   const text = Buffer.from(bytes.subarray(0, RDB_HEADER_BYTES)).toString('latin1');
-  const magic = [RDB_MAGIC, 'VALKEY'].find((word) => text.startsWith(word));
+  const magic = [RDB_MAGIC, VALKEY_MAGIC].find((word) => text.startsWith(word));
   if (magic === undefined) return undefined;
   const digits = text.slice(magic.length);
   const version = Number.parseInt(digits, 10) || 0;

@@ -4,7 +4,7 @@
  *
  *     { opcode 245 | code } … | version: 2 | crc64: 8 |
  *
- * The footer names RDB version 11, that of Redis 7.2.
+ * The footer names RDB version 10, the first that has functions.
  */
 import { ChunkWriter } from './chunk-writer.js';
 import { RdbFault } from './fault.js';
@@ -18,7 +18,7 @@ export function writeFunctions(libraries: Iterable<Uint8Array>, compresses: bool
   const out = new ChunkWriter(compresses);
   const file = new FileWriter(out);
   for (const code of libraries) file.functions(code);
-  return sealPayload(out, RdbVersion.SetListpacks);
+  return sealPayload(out, RdbVersion.Listpacks);
 }
 
 /**

@@ -7,6 +7,8 @@
  * that.
  */
 import type { Database } from '../../keyspace/database.js';
+import type { HashTable } from '../../keyspace/hash/hash-table.js';
+import { Kind } from '../../keyspace/kinds.js';
 import type { OwnedObject } from '../../keyspace/object-table.js';
 import { entriesUpTo } from '../../keyspace/stream/lag.js';
 import { Stream } from '../../keyspace/stream/stream.js';
@@ -37,12 +39,31 @@ export function streamsVersion(databases: readonly Database[]): number {
   for (const { objects } of databases.filter((db) => db.hasHadStreams)) {
     for (let id = 0; id < objects.top; id++) {
       const object = objects.get(id);
-      if (!(object instanceof Stream)) continue;
-      if (hasOwnActiveTimes(object)) return RdbVersion.SetListpacks;
-      if (hasOwnCounters(object)) version = RdbVersion.Listpacks;
+      if (object instanceof Stream) version = Math.max(version, versionOfStream(object));
+      if (version === RdbVersion.SetListpacks) return version;
     }
   }
   return version;
+}
+
+/**
+ * The version in which to offer a value to a server that refuses its default DUMP payload: 80 for a
+ * hash with field TTLs, otherwise the oldest that drops nothing.
+ */
+export function fallbackVersion(db: Database, e: number): number {
+  if (hasFieldTtls(db, e)) return RdbVersion.Valkey;
+  return db.kind(e) === Kind.Stream ? versionOfStream(db.objectOf(e) as Stream) : RDB_VERSION_MIN;
+}
+
+export function hasFieldTtls(db: Database, e: number): boolean {
+  const kind = db.kind(e);
+  if (kind === Kind.HashDictEx) return (db.objectOf(e) as HashTable).hasFieldTtls;
+  return kind === Kind.HashListpackEx && db.fieldExpiry(e) !== Number.POSITIVE_INFINITY;
+}
+
+function versionOfStream(stream: Stream): number {
+  if (hasOwnActiveTimes(stream)) return RdbVersion.SetListpacks;
+  return hasOwnCounters(stream) ? RdbVersion.Listpacks : RDB_VERSION_MIN;
 }
 
 /** A log message that names the stream fields lost in a version below `streamsVersion`. */

@@ -84,6 +84,23 @@ export function payloadVersion(bytes: Uint8Array, end: number): number {
   return bytes[end - FOOTER_BYTES]! | (bytes[end - FOOTER_BYTES + 1]! << 8);
 }
 
+/**
+ * A copy of a payload with another version in its footer. CRC64 is linear, so the new checksum
+ * follows from the old one and the two bytes that change.
+ */
+export function withVersion(payload: Uint8Array, version: number): Buffer {
+  const copy = Buffer.from(payload);
+  const at = copy.length - FOOTER_BYTES;
+  const change = Buffer.alloc(VERSION_BYTES);
+  change.writeUInt16LE(copy.readUInt16LE(at) ^ version);
+  const crc = new Crc64();
+  crc.update(change, 0, VERSION_BYTES);
+  copy.writeUInt16LE(version, at);
+  const sumAt = at + VERSION_BYTES;
+  copy.writeBigUInt64LE(copy.readBigUInt64LE(sumAt) ^ crc.toBigInt(), sumAt);
+  return copy;
+}
+
 /** Verifies a payload's footer: its version and, if `checksSum`, its checksum. */
 export function isPayload(
   bytes: Uint8Array,

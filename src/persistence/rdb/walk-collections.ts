@@ -12,7 +12,7 @@ import type { HashTable } from '../../keyspace/hash/hash-table.js';
 import type { LargeString } from '../../keyspace/object-table.js';
 import type { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';
 import type { ChunkWriter } from './chunk-writer.js';
-import { NodeContainer, RdbType } from './format.js';
+import { NO_EXPIRY, NodeContainer, RdbType } from './format.js';
 
 const PIECE_BYTES = 64 * 1024;
 
@@ -88,8 +88,14 @@ export function* writeHash(
     dict.locate(e);
     out.string(dict.buf, dict.keyOff, dict.keyLen);
     out.string(dict.buf, dict.valOff, dict.valLen);
+    if (type === RdbType.ValkeyHash) writeValkeyExpiry(out, table.expiresAt(e));
     if (out.length >= limit.at) yield;
   }
+}
+
+/** Writes the expiry time that follows a field's value in Valkey. @param expiresAt 0 for none */
+export function writeValkeyExpiry(out: ChunkWriter, expiresAt: number): void {
+  out.int64(expiresAt === 0 ? NO_EXPIRY : expiresAt);
 }
 
 export function* writeQuicklist(out: ChunkWriter, limit: StepLimit, list: Quicklist): Work {

@@ -9,6 +9,7 @@
  */
 import { join } from 'node:path';
 import type { Disk } from '../../persistence/disk.js';
+import { RdbVersion } from '../../persistence/rdb/format.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { Config } from '../../server/api/config.js';
 import type { Log } from '../../server/api/log.js';
@@ -58,7 +59,10 @@ export class FullSyncFile {
   begin(replicas: readonly Replica[], format: SyncFormat, position: StreamPosition): boolean {
     const { config, disk, onBroken, rdbSaves } = this.parts;
     const named = config.values['rdb-version'];
-    const isRdbFile = named === 'auto' ? !format.isLossy : Number(named) === format.version;
+    const isRdbFile =
+      named === 'auto'
+        ? !format.isLossy && format.version !== RdbVersion.Valkey
+        : Number(named) === format.version;
     const saving: Saving = { replicas: new Set(replicas), position, format, isRdbFile };
     const hasBegun = rdbSaves.saveForReplicas(format.version, isRdbFile, (path) => {
       this.saving = undefined;

@@ -2,7 +2,7 @@
  * Chooses the RDB version of a full sync. A replica rejects a version that is too new for it, and
  * only Valkey and respd announce what they can read.
  *
- *     sent REPLCONF version    the newest that it reads
+ *     sent REPLCONF version    the newest that it reads; for Valkey 9, version 80 if there are hash field TTLs
  *     wants only the snapshot  the oldest that holds all data, since it is a backup
  *     any other replica        the oldest that holds all data, but streams raise it to 10 at most, which Redis 7.0
  *                              reads. After two failed attempts it is assumed to be Redis 6.2, and gets 9.
@@ -50,8 +50,12 @@ export class RdbVersions {
     );
     const needed = isAll && mayLose ? streamsVersion(databases) : RDB_VERSION_MIN;
     const versionOf = (replica: Replica) =>
-      Math.max(forced, this.readBy(replica), Math.min(needed, this.triedOn(replica)));
-    const held = (replica: Replica) => Math.min(needed, versionOf(replica));
+      this.needsValkeyFormat(replica, forced)
+        ? RdbVersion.Valkey
+        : Math.max(forced, this.readBy(replica), Math.min(needed, this.triedOn(replica)));
+    // Replicas share a snapshot if this is equal.
+    const held = (replica: Replica) =>
+      versionOf(replica) === RdbVersion.Valkey ? -1 : Math.min(needed, versionOf(replica));
     const group = waiting.filter((replica) => held(replica) === held(waiting[0]!));
     const version = group.reduce((least, one) => Math.min(least, versionOf(one)), Infinity);
     const format = { version, isLossy: version < needed };
@@ -75,6 +79,7 @@ export class RdbVersions {
   }
 
   private note(replica: Replica, { isLossy, version }: SyncFormat, forced: number): void {
+    if (version === RdbVersion.Valkey) return;
     const { capabilities, name } = replica;
     const known = this.readBy(replica);
     if (replica.version === '') {
@@ -94,7 +99,12 @@ export class RdbVersions {
     );
   }
 
-  /** The newest version that the replica is known to read. */
+  private needsValkeyFormat(replica: Replica, forced: number): boolean {
+    if (replica.version !== '') return replica.isValkey9 && forced === RdbVersion.FieldExpiry;
+    return this.rdb.config.values['rdb-version'] === '80' && forced <= RdbVersion.FieldExpiry;
+  }
+
+  /** The newest of Redis's versions that the replica is known to read. */
   private readBy({ version }: Replica): number {
     if (version === '') return this.configured ?? RDB_VERSION_MIN;
     const [major = 0, minor = 0] = version.split('.').map(Number);
@@ -114,6 +124,7 @@ export class RdbVersions {
 
   private get configured(): number | undefined {
     const version = this.rdb.config.values['rdb-version'];
+    if (version === '80') return RdbVersion.SetListpacks;
     return version === 'auto' ? undefined : Number(version);
   }
 }

@@ -95,6 +95,11 @@ export class Replica {
     return this.options.address || addr.slice(0, addr.lastIndexOf(':')).replace(/[[\]]/g, '');
   }
 
+  /** Whether it is Valkey 9 or later, which has hash field TTLs in an RDB format of its own. */
+  get isValkey9(): boolean {
+    return !this.capabilities.respd && Number.parseInt(this.version, 10) >= 9;
+  }
+
   get facts(): ReplicaFacts {
     const { ip, options, state } = this;
     const ackedOffset = Math.max(0, this.ackedOffset);

@@ -71,6 +71,10 @@ export class Replicas implements ReplicasApi {
     return this.replicas.size;
   }
 
+  get hasValkey9(): boolean {
+    return [...this.replicas.values()].some((replica) => replica.isValkey9);
+  }
+
   all(): Iterable<Replica> {
     return this.replicas.values();
   }

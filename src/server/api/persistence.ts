@@ -59,6 +59,20 @@ export interface DumpPayloadsApi {
   serialize(db: Database, e: number): Buffer;
 
   /**
+   * The payload to propagate for an entry that was just restored from `payload`. Redis 8 and Valkey
+   * 9 mark every payload with their own RDB version, which the other one and older servers refuse.
+   * The result has a version that they all read, if the value allows it.
+   * @param forValkey whether Valkey must be able to read a hash with field TTLs
+   * @returns undefined for such a hash if no payload suits both Redis and Valkey
+   */
+  portable(
+    db: Database,
+    e: number,
+    payload: Uint8Array,
+    forValkey: boolean,
+  ): Uint8Array | undefined;
+
+  /**
    * Parses a DUMP payload.
    * @param value receives the value for `db`; the caller must store or drop it before doing
    *   anything else

@@ -46,6 +46,8 @@ export interface ReplicaFacts {
 
 export interface ReplicasApi {
   readonly count: number;
+  /** Whether any of them is Valkey 9 or later. */
+  readonly hasValkey9: boolean;
   /** In connection order. */
   facts(): readonly ReplicaFacts[];
   /** The client's announced options, for REPLCONF to modify. */

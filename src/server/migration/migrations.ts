@@ -13,6 +13,9 @@
  * Connections are cached for ten seconds. If one turns out to be dead before the first reply, the
  * command retries once on a new connection.
  *
+ * Keys whose RDB version the target refuses are sent once more in another one. This is how Valkey 9
+ * gets hashes with field TTLs, and Redis 6.2 small collections.
+ *
  * Source: https://redis.io/docs/latest/commands/migrate/ and cluster.c of Redis 7.2.
  */
 
@@ -44,6 +47,8 @@ const LINKS_MAX = 64;
 const LINK_TTL_MS = 10_000;
 /** The polling interval while waiting for a suspended script to finish. */
 const SCRIPT_POLL_MS = 1;
+/** RESTORE's errors for a payload whose version or type is unknown. */
+const FORMAT_REFUSED = /DUMP payload version|Unsupported RDB|Bad data format/;
 
 export interface MigrationsParts {
   readonly clock: Clock;
@@ -62,8 +67,10 @@ class MigrationWait implements BlockReason, ResumedCommand {
   readonly client: Client;
   readonly command: RegisteredCommand;
   readonly request: Args;
-  readonly accepted: boolean[] = [];
-  error: string | undefined = undefined;
+  /** For each key that the target has replied to: its error, or undefined if it was accepted. */
+  readonly errors: (string | undefined)[] = [];
+  /** The indexes of the keys that are being sent again; undefined in the first attempt. */
+  resent: readonly number[] | undefined = undefined;
   mayRetry = true;
   /** The command's execution time so far, in microseconds. */
   usec = 0;
@@ -71,7 +78,7 @@ class MigrationWait implements BlockReason, ResumedCommand {
   constructor(
     call: WaitingCall,
     readonly target: MigrationTarget,
-    readonly requests: RestoreRequests,
+    public requests: RestoreRequests,
     readonly finish: (result: MigrationResult) => void,
   ) {
     this.client = call.client as Client;
@@ -150,7 +157,8 @@ export class Migrations implements MigrationApi {
     if (credentials.length > 0) preface.push(encodeRequest('AUTH', ...credentials));
     if (link.database !== database) preface.push(encodeRequest('SELECT', String(database)));
     let isAfterPreface = 0;
-    let hasReplies = false;
+    let replies = 0;
+    let hasErrors = false;
     let prefaceError: string | undefined;
     link.usedMs = this.parts.clock.monotonicNow();
     const { count, pieces } = wait.requests;
@@ -161,20 +169,33 @@ export class Migrations implements MigrationApi {
           prefaceError ??= error;
           return;
         }
-        hasReplies = true;
-        wait.error ??= prefaceError ?? error;
-        wait.accepted.push((prefaceError ?? error) === undefined);
+        hasErrors ||= (prefaceError ?? error) !== undefined;
+        wait.errors[wait.resent?.[replies] ?? replies] = prefaceError ?? error;
+        replies++;
       },
       onEnd: (failure, isTimeout) => {
-        link.database = wait.error === undefined && failure === undefined ? database : -1;
+        link.database = !hasErrors && failure === undefined ? database : -1;
         if (failure !== undefined) this.drop(name, link);
-        const isFirst = !hasReplies && wait.mayRetry && failure !== 'connect';
+        const isFirst = replies === 0 && wait.mayRetry && failure !== 'connect';
         if (failure !== undefined && !isTimeout && isFirst && !this.isStopped) {
           wait.mayRetry = false;
           this.attempt(wait);
-        } else this.conclude(wait, failure);
+        } else if (failure !== undefined || !this.resendRefused(wait)) this.conclude(wait, failure);
       },
     });
+  }
+
+  /** Sends the keys whose format the target refused again, once. @returns whether there are any */
+  private resendRefused(wait: MigrationWait): boolean {
+    if (wait.resent !== undefined || wait.requests.areGone) return false;
+    const refused = wait.errors.flatMap((error, i) =>
+      FORMAT_REFUSED.test(error ?? '') ? [i] : [],
+    );
+    if (refused.length === 0) return false;
+    wait.resent = refused;
+    wait.requests = wait.requests.fallback(refused);
+    this.parts.clock.defer(() => this.encode(wait));
+    return true;
   }
 
   /** Returns a cached or new link; undefined if none can be opened. */
@@ -216,7 +237,9 @@ export class Migrations implements MigrationApi {
       clock.setTimer(() => this.conclude(wait, failure), SCRIPT_POLL_MS);
       return;
     }
-    const { accepted, client, error, finish } = wait;
+    const { client, errors, finish } = wait;
+    const accepted = errors.map((one) => one === undefined);
+    const error = errors.find((one) => one !== undefined);
     const begin = clock.micros();
     pauses.lift('migration');
     resumed.resume(wait, clock.now(), () => {

@@ -8,6 +8,7 @@ import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Work } from '../../datastructs/work.js';
 import { runFor } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
+import { fallbackVersion } from '../../persistence/rdb/needed-version.js';
 import { PayloadWriter } from '../../persistence/rdb/payload.js';
 import type { Clock } from '../api/clock.js';
 import type { Config } from '../api/config.js';
@@ -24,6 +25,8 @@ export class RestoreRequests {
     private readonly db: Database,
     private readonly keys: MigratedKeys,
     private readonly parts: { readonly clock: Clock; readonly config: Config },
+    /** Whether the target has refused these keys' default payloads. */
+    private readonly isFallback = false,
   ) {
     this.dict = db.dict;
     this.steps = this.encode();
@@ -38,6 +41,13 @@ export class RestoreRequests {
     return this.db.dict !== this.dict;
   }
 
+  /** Requests for some of the keys again, each in its `fallbackVersion`. */
+  fallback(indexes: readonly number[]): RestoreRequests {
+    const { db, keys, parts } = this;
+    const entries = indexes.map((i) => keys.entries[i]!);
+    return new RestoreRequests(db, { ...keys, entries }, parts, true);
+  }
+
   /** Serializes one slice. @returns whether everything is serialized */
   encodeSome(): boolean {
     return runFor(this.steps, this.parts.clock, SLICE_US.migrate);
@@ -45,9 +55,10 @@ export class RestoreRequests {
 
   private *encode(): Work {
     const { db, keys, pieces } = this;
-    const writer = new PayloadWriter();
+    const usual = new PayloadWriter();
     const tail = Buffer.from(keys.replaces ? `\r\n${bulk('REPLACE')}` : '\r\n');
     for (const e of keys.entries) {
+      const writer = this.isFallback ? new PayloadWriter(fallbackVersion(db, e)) : usual;
       const payload: Buffer[] = [];
       const before = this.bytes;
       for (const piece of writer.pieces(db, e, this.parts.config.values.rdbcompression)) {

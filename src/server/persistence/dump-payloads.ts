@@ -6,9 +6,19 @@
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Database } from '../../keyspace/database.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
+import { isObject } from '../../keyspace/kinds.js';
 import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
+import type { OwnedObject } from '../../keyspace/object-table.js';
+import { RdbType, RdbVersion, versionOfType } from '../../persistence/rdb/format.js';
 import { LoadContext } from '../../persistence/rdb/load-context.js';
-import { isPayload, PayloadWriter, readPayload } from '../../persistence/rdb/payload.js';
+import { fallbackVersion, hasFieldTtls } from '../../persistence/rdb/needed-version.js';
+import {
+  isPayload,
+  PayloadWriter,
+  payloadVersion,
+  readPayload,
+  withVersion,
+} from '../../persistence/rdb/payload.js';
 import { type PayloadFlaw, PayloadSteps } from '../../persistence/rdb/payload-steps.js';
 import type { Clock } from '../api/clock.js';
 import type { Config } from '../api/config.js';
@@ -35,12 +45,32 @@ export class DumpPayloads implements DumpPayloadsApi {
   }
 
   serialize(db: Database, e: number): Buffer {
+    const { rdbcompression, 'rdb-version': named } = this.parts.config.values;
+    if (named !== 'auto' && Number(named) === fallbackVersion(db, e)) {
+      return new PayloadWriter(Number(named)).write(db, e, rdbcompression);
+    }
     let writer = this.payloads?.deref();
     if (writer === undefined) {
       writer = new PayloadWriter();
       this.payloads = new WeakRef(writer);
     }
-    return writer.write(db, e, this.parts.config.values.rdbcompression);
+    return writer.write(db, e, rdbcompression);
+  }
+
+  portable(
+    db: Database,
+    e: number,
+    payload: Uint8Array,
+    forValkey: boolean,
+  ): Uint8Array | undefined {
+    const version = payloadVersion(payload, payload.length);
+    if (version <= RdbVersion.SetListpacks) return payload;
+    const type = payload[0]!;
+    if (type < RdbType.ValkeyHash) return withVersion(payload, versionOfType(type));
+    if (hasFieldTtls(db, e))
+      return forValkey || version === RdbVersion.Valkey ? undefined : payload;
+    const needsRedis8 = isObject(db.kind(e)) && (db.objectOf(e) as OwnedObject).needsRedis8;
+    return needsRedis8 === true ? payload : this.serialize(db, e);
   }
 
   deserialize(

@@ -32,12 +32,12 @@ export const snapshotDirectives = {
     about: 'Writes a CRC64 checksum at the end of RDB files, and verifies it when loading.',
     immutable: true,
   }),
-  'rdb-version': oneOf(['auto', '9', '10', '11', '12'], 'auto', {
+  'rdb-version': oneOf(['auto', '9', '10', '11', '12', '80'], 'auto', {
     about:
-      'The RDB format version to write: 9 for Redis 5 and 6, 10 for 7.0, 11 for 7.2, or 12 for ' +
-      '7.4. auto picks the oldest version, from 10 up, that can hold the data. Versions 9 and ' +
-      '10 drop some stream metadata, and log a warning. Replicas that do not report their ' +
-      'version also get this format.',
+      'The RDB format version to write: 9 for Redis 5 and 6, 10 for 7.0, 11 for 7.2, 12 for ' +
+      '7.4, or 80 for Valkey 9. auto picks the oldest version, from 10 up, that can hold the ' +
+      'data. Versions 9 and 10 drop some stream metadata, and log a warning. Replicas that do ' +
+      'not report their version also get this format.',
   }),
   'rdb-repair-streams': yesNo('no', {
     about:

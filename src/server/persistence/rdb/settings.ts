@@ -7,7 +7,11 @@ import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { UsageField } from '../../../persistence/rdb/entry-encoder.js';
 import { RdbVersion } from '../../../persistence/rdb/format.js';
 import type { ModuleData } from '../../../persistence/rdb/module-data.js';
-import { streamLossText, streamsVersion } from '../../../persistence/rdb/needed-version.js';
+import {
+  forcedVersion,
+  streamLossText,
+  streamsVersion,
+} from '../../../persistence/rdb/needed-version.js';
 import type { SaveSettings } from '../../../persistence/rdb/save-file.js';
 import { RdbFormat } from '../../../persistence/snapshot/rdb-format.js';
 import { StreamedRdb } from '../../../persistence/snapshot/streamed-rdb.js';
@@ -37,6 +41,16 @@ export function rdbSettings(parts: RdbSettingsParts, isAofBase: boolean): SaveSe
   const named = config.values['rdb-version'];
   if (named === 'auto') return settingsOf(parts, undefined, isAofBase);
   const version = Number(named);
+  if (
+    version === RdbVersion.Valkey &&
+    forcedVersion(keyspace.databases, []) > RdbVersion.FieldExpiry
+  ) {
+    log.warning(
+      "RDB version 80 cannot hold arrays, or streams that use IDMP or XNACK. Saving in Redis 8's " +
+        'format, which Valkey cannot read.',
+    );
+    return settingsOf(parts, undefined, isAofBase);
+  }
   if (version < RdbVersion.SetListpacks && version < streamsVersion(keyspace.databases))
     log.warning(`${streamLossText(version)}. To save them, set rdb-version auto.`);
   return settingsOf(parts, version, isAofBase);
