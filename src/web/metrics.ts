@@ -13,6 +13,9 @@ import { addSentinel } from './sentinel-metrics.js';
 
 /** The numeric values of INFO's status strings. */
 const WORDS: Readonly<Record<string, number>> = { ok: 1, up: 1, err: 0, fail: 0, down: 0 };
+/** A replica's INFO fields whose metrics are labeled with the master's address. */
+const MASTER_LINK_FIELDS =
+  /^(master_(link_status|last_io_seconds_ago|sync_in_progress)|slave_repl_offset)$/;
 const CONFIG_GAUGES = ['maxclients', 'maxmemory', 'io-threads'];
 
 /**
@@ -23,7 +26,7 @@ export async function scrape(link: Link): Promise<{ text: string; contentType: s
   const info = parseInfo(await link.text('INFO', 'everything'));
   const { Registry } = await import('prom-client');
   const metrics = new Metrics(new Registry());
-  metrics.gauge('up', 'Whether the server has answered.', 1);
+  metrics.gauge('up', 'Whether the server is up.', 1);
   addFields(metrics, info);
   addInstance(metrics, info);
   if (info.has('sentinel')) {
@@ -48,16 +51,24 @@ function addFields(metrics: Metrics, info: InfoFields): void {
       const gauge = GAUGES[field];
       const counter = COUNTERS[field];
       const help = `INFO's ${field}`;
-      if (gauge !== undefined) metrics.gauge(gauge, help, value);
+      const labels = MASTER_LINK_FIELDS.test(field) ? masterLabels(info) : {};
+      if (gauge !== undefined) metrics.add('gauge', gauge, help, [[labels, value]]);
       else if (counter !== undefined) metrics.add('counter', counter, help, [[{}, value]]);
     }
   }
 }
 
+function masterLabels(info: InfoFields): Record<string, string> {
+  return {
+    master_host: infoField(info, 'master_host') ?? '',
+    master_port: infoField(info, 'master_port') ?? '',
+  };
+}
+
 function addInstance(metrics: Metrics, info: InfoFields): void {
   const labels: Record<string, string> = {};
   for (const name of INSTANCE_LABELS) labels[name] = infoField(info, name) ?? '';
-  metrics.add('gauge', 'instance_info', 'What server this is.', [[labels, 1]]);
+  metrics.add('gauge', 'instance_info', 'Version, role and identity of the server.', [[labels, 1]]);
   const forkUsec = numberOf(infoField(info, 'latest_fork_usec') ?? '');
   metrics.gauge('latest_fork_seconds', 'Time of the last fork.', forkUsec / 1e6);
   const uptime = numberOf(infoField(info, 'uptime_in_seconds') ?? '');
@@ -94,8 +105,8 @@ function addKeyspace(metrics: Metrics, info: InfoFields, databases: number): voi
     ttl.push([{ db }, Number(parts['avg_ttl']) / 1000]);
   }
   metrics.add('gauge', 'db_keys', 'Keys by database.', byDatabase(keys));
-  metrics.add('gauge', 'db_keys_expiring', 'Keys with a time to live.', byDatabase(expiring));
-  metrics.add('gauge', 'db_avg_ttl_seconds', 'Mean time that such keys have left.', ttl);
+  metrics.add('gauge', 'db_keys_expiring', 'Keys with a TTL.', byDatabase(expiring));
+  metrics.add('gauge', 'db_avg_ttl_seconds', 'Average remaining TTL.', ttl);
 }
 
 function byDatabase(values: ReadonlyMap<string, number>): Sample[] {
@@ -133,15 +144,19 @@ function addCommands(metrics: Metrics, info: InfoFields): void {
     rejected,
   );
   metrics.add('counter', 'commands_failed_calls_total', 'Calls that ended in an error.', failed);
-  metrics.add('summary', 'latency_percentiles_usec', 'Time that calls have taken.', latency);
+  metrics.add('summary', 'latency_percentiles_usec', 'Command latency.', latency);
   const errors: Sample[] = [];
   for (const [field, text] of info.get('errorstats') ?? []) {
     errors.push([{ err: field.slice('errorstat_'.length) }, Number(infoParts(text)['count'])]);
   }
-  metrics.add('counter', 'errors_total', 'Error replies by their first word.', errors);
+  metrics.add('counter', 'errors_total', 'Error replies by error code.', errors);
 }
 
 function addReplication(metrics: Metrics, info: InfoFields): void {
+  if (infoField(info, 'role') === 'slave') {
+    const labels = { ...masterLabels(info), read_only: infoField(info, 'slave_read_only') ?? '' };
+    metrics.add('gauge', 'slave_info', "The replica's master and mode.", [[labels, 1]]);
+  }
   const offsets: Sample[] = [];
   const lags: Sample[] = [];
   for (const [field, text] of info.get('replication') ?? []) {
@@ -151,8 +166,8 @@ function addReplication(metrics: Metrics, info: InfoFields): void {
     offsets.push([labels, Number(offset)]);
     if (lag !== undefined) lags.push([labels, Number(lag)]);
   }
-  metrics.add('gauge', 'connected_slave_offset_bytes', "How far a replica's data is.", offsets);
-  metrics.add('gauge', 'connected_slave_lag_seconds', 'Since when it was not heard of.', lags);
+  metrics.add('gauge', 'connected_slave_offset_bytes', "A replica's replication offset.", offsets);
+  metrics.add('gauge', 'connected_slave_lag_seconds', "Time since a replica's last ACK.", lags);
 }
 
 async function addCluster(metrics: Metrics, link: Link): Promise<void> {
@@ -171,9 +186,13 @@ async function addSlowLog(metrics: Metrics, link: Link): Promise<void> {
     metrics.gauge('slowlog_length', 'Entries of the slow log.', length);
   if (!Array.isArray(entries)) return;
   const last = entries[0] as Reply[] | undefined;
-  metrics.gauge('slowlog_last_id', 'Number of its newest entry.', Number(last?.[0] ?? 0));
+  metrics.gauge('slowlog_last_id', 'ID of the newest slow log entry.', Number(last?.[0] ?? 0));
   const seconds = Number(last?.[2] ?? 0) / 1e6;
-  metrics.gauge('last_slow_execution_duration_seconds', 'How long that took.', seconds);
+  metrics.gauge(
+    'last_slow_execution_duration_seconds',
+    'Duration of the newest slow log entry.',
+    seconds,
+  );
 }
 
 async function addLatency(metrics: Metrics, link: Link): Promise<void> {
@@ -186,8 +205,13 @@ async function addLatency(metrics: Metrics, link: Link): Promise<void> {
     last.push([labels, Number(event[1])]);
     spikes.push([labels, Number(event[2]) / 1000]);
   }
-  metrics.add('gauge', 'latency_spike_last', 'When such an event was last noted, Unix time.', last);
-  metrics.add('gauge', 'latency_spike_duration_seconds', 'How long it took.', spikes);
+  metrics.add('gauge', 'latency_spike_last', 'Unix time of the latest latency spike.', last);
+  metrics.add(
+    'gauge',
+    'latency_spike_duration_seconds',
+    'Duration of the latest latency spike.',
+    spikes,
+  );
 }
 
 /** A field's numeric value; NaN if it has none. */

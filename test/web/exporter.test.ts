@@ -1,9 +1,10 @@
 import { spawn } from 'node:child_process';
-import { Redis } from 'ioredis';
 import { expect, it } from 'vitest';
-import { createServer } from '../../src/index.js';
+import type { RespdServer } from '../../src/index.js';
+import { Opened } from '../support/opened.js';
 import { describeWithProgram, findProgram, freePort } from '../support/programs.js';
 
+const opened = new Opened();
 const EXPORTER = 'prometheus-redis-exporter';
 /** About the exporter itself, and not about the server. */
 const ITS_OWN = /^redis_(exporter|target_scrape|last_key_groups)_|^(go|process|promhttp)_/;
@@ -47,41 +48,61 @@ async function scrapeWhenUp(url: string): Promise<Metrics> {
   }
 }
 
+/** Compares names, types, labels and steady values. @returns the exporter's metrics */
+async function expectSameMetrics(server: RespdServer): Promise<Metrics> {
+  const port = await freePort();
+  const exporter = spawn(findProgram(EXPORTER)!, [
+    `--redis.addr=redis://127.0.0.1:${server.port}`,
+    `--web.listen-address=127.0.0.1:${port}`,
+  ]);
+  opened.keep({ close: () => exporter.kill() });
+  const theirs = await scrapeWhenUp(`http://127.0.0.1:${port}/metrics`);
+  const ours = await scrape(`http://127.0.0.1:${server.httpPort}/metrics`);
+  expect(theirs.values.get('redis_exporter_last_scrape_error{err=""}')).toBe(0);
+  expect(theirs.values.get('redis_up{}')).toBe(1);
+  for (const [name, type] of theirs.types) {
+    if (!ITS_OWN.test(name)) expect([name, ours.types.get(name)]).toEqual([name, type]);
+  }
+  for (const [name, value] of theirs.values) {
+    if (ITS_OWN.test(name) || name.includes('cmd="client|') || name.includes('cmd="config|'))
+      continue;
+    expect([...ours.values.keys()]).toContain(name);
+    if (STEADY.test(name)) expect([name, ours.values.get(name)]).toEqual([name, value]);
+  }
+  return theirs;
+}
+
+async function serve(options = {}): Promise<RespdServer> {
+  // Keep a busy machine from adding slow log entries between the two scrapes.
+  return opened.server({
+    'http-port': await freePort(),
+    'slowlog-log-slower-than': -1,
+    ...options,
+  });
+}
+
 describeWithProgram(EXPORTER, 'redis_exporter', () => {
   it('scrapes respd without errors, and its metrics match /metrics', async () => {
-    const server = await createServer({ 'http-port': await freePort() });
-    const redis = new Redis(server.port);
+    const server = await serve();
+    const redis = opened.redis(server);
     await redis.set('a', '1', 'EX', 1000);
     await redis.get('a');
     await redis.get('nothing');
     await redis.lpush('list', 'x');
     await redis.zadd('zset', 1, 'm');
     await redis.call('LPUSH', 'a', 'x').catch(() => {});
-    // Keep a busy machine from adding slow log entries between the two scrapes.
-    await redis.config('SET', 'slowlog-log-slower-than', '-1');
-    const port = await freePort();
-    const exporter = spawn(findProgram(EXPORTER)!, [
-      `--redis.addr=redis://127.0.0.1:${server.port}`,
-      `--web.listen-address=127.0.0.1:${port}`,
-    ]);
-    try {
-      const theirs = await scrapeWhenUp(`http://127.0.0.1:${port}/metrics`);
-      const ours = await scrape(`http://127.0.0.1:${server.httpPort}/metrics`);
-      expect(theirs.values.get('redis_exporter_last_scrape_error{err=""}')).toBe(0);
-      expect(theirs.values.get('redis_up{}')).toBe(1);
-      for (const [name, type] of theirs.types) {
-        if (!ITS_OWN.test(name)) expect([name, ours.types.get(name)]).toEqual([name, type]);
-      }
-      for (const [name, value] of theirs.values) {
-        if (ITS_OWN.test(name) || name.includes('cmd="client|') || name.includes('cmd="config|'))
-          continue;
-        expect([...ours.values.keys()]).toContain(name);
-        if (STEADY.test(name)) expect([name, ours.values.get(name)]).toEqual([name, value]);
-      }
-    } finally {
-      exporter.kill();
-      redis.disconnect();
-      await server.close();
-    }
+    await expectSameMetrics(server);
+  });
+
+  it('has the same labels as /metrics for a replica and its master', async () => {
+    const master = await serve({ 'repl-diskless-sync-delay': 0 });
+    const replica = await serve({ replicaof: `127.0.0.1 ${master.port}` });
+    await expect.poll(() => master.call('INFO', 'replication')).toContain('state=online');
+    await expect.poll(() => replica.call('INFO', 'replication')).toContain('link_status:up');
+    const { values } = await expectSameMetrics(replica);
+    const labels = `master_host="127.0.0.1",master_port="${master.port}"`;
+    expect(values.get(`redis_slave_info{${labels},read_only="1"}`)).toBe(1);
+    expect(values.get(`redis_master_link_up{${labels}}`)).toBe(1);
+    await expectSameMetrics(master);
   });
 });
