@@ -7,12 +7,17 @@
  * SIGHUP and SIGALRM are ignored. So are SIGQUIT and a few others, with a log line. They would end
  * a Redis server unless its parent had set them to be ignored. Node.js resets that disposition at
  * startup, and no data should be lost because of it.
+ *
+ * Windows has no SIGTERM. There, closing the console (SIGHUP) and Ctrl-Break (SIGBREAK) take its
+ * place.
  */
 
 import type { Server } from '../app/server.js';
 import type { Log } from '../server/api/log.js';
 
-const IGNORED = ['SIGHUP', 'SIGALRM'] as const;
+const IS_WINDOWS = process.platform === 'win32';
+const TERMINATING = IS_WINDOWS ? ['SIGTERM', 'SIGHUP', 'SIGBREAK'] : ['SIGTERM'];
+const IGNORED = IS_WINDOWS ? [] : ['SIGHUP', 'SIGALRM'];
 const REFUSED = ['SIGQUIT', 'SIGUSR2', 'SIGVTALRM', 'SIGIO', 'SIGPWR', 'SIGXCPU'] as const;
 
 export function handleSignals(server: Server, log: Log): void {
@@ -26,10 +31,12 @@ export function handleSignals(server: Server, log: Log): void {
     logSignal('SIGINT');
     lifecycle.shutdownBySignal(config.values['shutdown-on-sigint']);
   });
-  process.on('SIGTERM', () => {
-    logSignal('SIGTERM');
-    lifecycle.shutdownBySignal(config.values['shutdown-on-sigterm']);
-  });
+  for (const name of TERMINATING) {
+    process.on(name, () => {
+      logSignal(name);
+      lifecycle.shutdownBySignal(config.values['shutdown-on-sigterm']);
+    });
+  }
   const logSignal = (name: string) => {
     log.warning(
       server.loading.isActive

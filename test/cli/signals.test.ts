@@ -2,6 +2,8 @@
  * Signals that must not stop the server, and the Node.js inspector. The inspector allows remote
  * code execution, so a signal must not open it.
  */
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
 import { ask } from '../support/resp-client.js';
@@ -48,4 +50,18 @@ test('--inspect in NODE_OPTIONS takes effect and is logged as a warning', async 
   expect(server.output).toMatch(
     /# Node\.js's debugger listens on 127\.0\.0\.1:\d+: who can connect/,
   );
+});
+
+// Only process.platform is faked. Windows itself reports a closed console as SIGHUP.
+test.runIf(process.platform === 'linux')('on Windows, closing the console saves', async () => {
+  const dir = opened.folder();
+  const preload = join(dir, 'windows.cjs');
+  writeFileSync(preload, "Object.defineProperty(process, 'platform', { value: 'win32' });");
+  const env = { NODE_OPTIONS: `--require ${preload}` };
+  const [, server] = await opened.process(
+    ServerProcess.withEnvironment(env, dir, '--save', '3600 1'),
+  );
+  process.kill(server.pid, 'SIGHUP');
+  expect(await server.ended).toEqual({ code: 0, signal: null });
+  expect(existsSync(join(dir, 'dump.rdb'))).toBe(true);
 });

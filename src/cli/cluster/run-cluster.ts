@@ -62,7 +62,7 @@ class Nodes {
   /** Resolves when all nodes have exited. */
   async run(): Promise<void> {
     process.on('SIGINT', () => (this.isEnding ? this.killAll() : this.endAll()));
-    for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => this.endAll());
+    for (const signal of ['SIGTERM', 'SIGHUP', 'SIGBREAK']) process.on(signal, () => this.endAll());
     process.stdout.on('error', () => this.endAll());
     await Promise.all(this.ports.map((port) => this.runNode(port)));
   }
