@@ -224,6 +224,9 @@ function readConfig(
   });
   const commands = commandsOf(request);
   if (request.isSentinel) applySentinelDefaults(config);
+  // Set by the container image, where every client comes from another address.
+  if (process.env['RESPD_DEFAULT_PROTECTED_MODE'] === 'no')
+    config.loadDefault('protected-mode', 'no');
   return orConfigFailure(() => {
     const extras = loadConfig(
       config,
