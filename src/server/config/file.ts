@@ -24,12 +24,14 @@ import {
   mayRepeat,
   type Origin,
 } from './declarations.js';
+import { Refusal } from './directive.js';
 import { findDirective } from './directives/index.js';
-import { asksForMore, isBuiltInModule, isForeign } from './foreign-directives.js';
+import { asksForMore, isForeign } from './foreign-directives.js';
 import { hintFor, hintForFile } from './hints.js';
 import { type ConfigFiles, FileFailure } from './host.js';
 import { isPathPattern, matchingPaths } from './include-glob.js';
 import { readingsOf } from './line-readings.js';
+import { loadModule } from './modules.js';
 import { wordsOf } from './types/list.js';
 
 /** The sources to read. Paths are absolute. */
@@ -232,18 +234,7 @@ class ConfigReader {
     const declaration = { ...place, words: args, origin: originOf(place, depth) };
     if (name === 'user' && args.length >= 1) return badValue(this.addUser(declaration));
     if (name === 'sentinel') return badValue(this.addSentinel(declaration));
-    if (name === 'loadmodule' && args.length >= 1) {
-      if (isBuiltInModule(args[0]!)) {
-        const rest = args.length > 1 ? ' Its arguments are without effect.' : '';
-        this.extras.warnings.push(
-          `Module ${args[0]} is not loaded: its commands are built in.${rest}`,
-        );
-        return undefined;
-      }
-      return badValue(
-        `Can't load module from ${args[0]}: respd cannot run modules, which are in C`,
-      );
-    }
+    if (name === 'loadmodule' && args.length >= 1) return badValue(this.addModule(args));
     if (name.includes('.')) {
       return badValue(
         args.length === 0
@@ -271,6 +262,13 @@ class ConfigReader {
       this.readText(text, file, depth + 1);
     }
     this.line = outerLine;
+    return undefined;
+  }
+
+  private addModule([path, ...args]: readonly string[]): string | undefined {
+    const messages = loadModule(this.config, path!, args);
+    if (messages instanceof Refusal) return messages.reason;
+    this.extras.warnings.push(...messages);
     return undefined;
   }
 

@@ -39,14 +39,7 @@ const FOREIGN: Readonly<Record<string, string>> = {
 };
 
 /** Prefixes of whole families of such directives, including those of modules. */
-const FAMILIES = /^(hash-rdb-load-|rdma-|(search|vset)-|(search|json|bf)\.)./;
-/** The file names of the modules whose commands are built into respd. */
-const BUILT_IN =
-  /(^|[\\/])(lib)?(redis|redi|re|valkey)?[-_]?(json|search|bloom|timeseries)\.(so|dylib)$/i;
-
-export function isBuiltInModule(path: string): boolean {
-  return BUILT_IN.test(path);
-}
+const FAMILIES = /^(hash-rdb-load-|rdma-|(search|vset)-|(search|json|bf|redisgears_2)\.)./;
 
 /** Whether this lower-case name is a directive of another server. */
 export function isForeign(name: string): boolean {

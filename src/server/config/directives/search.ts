@@ -29,3 +29,22 @@ export const searchDirectives = {
     about: 'The maximum LIMIT of FT.AGGREGATE.',
   }),
 };
+
+/** The directives by the names that FT.CONFIG and `loadmodule` use. */
+export const SEARCH_OPTIONS = new Map(
+  Object.entries({
+    TIMEOUT: 'search-timeout',
+    ON_TIMEOUT: 'search-on-timeout',
+    DEFAULT_DIALECT: 'search-default-dialect',
+    MINPREFIX: 'search-min-prefix',
+    MAXEXPANSIONS: 'search-max-prefix-expansions',
+    MAXPREFIXEXPANSIONS: 'search-max-prefix-expansions',
+    MAXSEARCHRESULTS: 'search-max-search-results',
+    MAXAGGREGATERESULTS: 'search-max-aggregate-results',
+  } as const),
+);
+
+/** Converts such an option's value to the directive's. The result limits take -1 for no limit. */
+export function searchOptionValue(directive: string, value: string): string {
+  return directive.endsWith('-results') && value === '-1' ? String(MAX) : value;
+}
