@@ -106,7 +106,12 @@ export class DatabasesCron {
   }
 
   applyConfig(config: Config): void {
-    applyKeyspaceConfig(config, this.parts.keyspace);
+    const { keyspace, pauses } = this.parts;
+    applyKeyspaceConfig(config, keyspace);
+    config.follow(['import-mode'], (values) => {
+      if (values['import-mode']) pauses.set('import', { waits: 'expiry' });
+      else pauses.lift('import');
+    });
   }
 
   resetStats(): void {

@@ -29,7 +29,7 @@ export interface ScanOptions {
   count: number;
   /** TYPE's argument in lowercase; undefined for any type. */
   type: string | undefined;
-  /** HSCAN's NOVALUES: fields alone. */
+  /** HSCAN's NOVALUES or ZSCAN's NOSCORES: only fields or members. */
   noValues: boolean;
 }
 
@@ -50,12 +50,16 @@ export function parseCursor(args: Args, i: number): number {
   return Number(BigInt.asUintN(32, parts[1] === '-' ? -magnitude : magnitude));
 }
 
-/** Reads the options from argument `from` on. @throws ReplyError */
+/**
+ * Reads the options from argument `from` on.
+ * @param noValuesOption the command's keyword for `noValues`
+ * @throws ReplyError
+ */
 export function parseScanOptions(
   args: Args,
   from: number,
   takesType: boolean,
-  takesNoValues = false,
+  noValuesOption?: 'NOVALUES' | 'NOSCORES',
 ): ScanOptions {
   const options: ScanOptions = {
     pattern: undefined,
@@ -64,7 +68,7 @@ export function parseScanOptions(
     noValues: false,
   };
   for (let i = from; i < args.count; i += 2) {
-    if (takesNoValues && args.is(i, 'NOVALUES')) {
+    if (noValuesOption !== undefined && args.is(i, noValuesOption)) {
       options.noValues = true;
       i--;
       continue;

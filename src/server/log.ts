@@ -1,6 +1,7 @@
 /**
- * The server log: Redis's format for terminals and files (tools depend on its wording), or pino's
- * JSON lines. Pino is loaded only for JSON, because loading it takes a quarter of the startup time.
+ * The server log: Redis's format for terminals and files (tools depend on its wording), Valkey's
+ * logfmt, or pino's JSON lines.
+ * Pino is loaded only for JSON, because loading it takes a quarter of the startup time.
  *
  *     4711:M 21 Nov 2026 10:15:00.123 * Ready to accept connections tcp
  *
@@ -16,10 +17,16 @@ export type LogLevel = 'debug' | 'verbose' | 'notice' | 'warning' | 'nothing';
 
 const LEVELS = { debug: 20, verbose: 25, notice: 30, warning: 40 };
 const MARKS = { debug: '.', verbose: '-', notice: '*', warning: '#' };
+const LOGFMT_ROLES: Readonly<Record<string, string>> = {
+  M: 'primary',
+  S: 'replica',
+  C: 'RDB/AOF',
+  X: 'sentinel',
+};
 type LineLevel = keyof typeof LEVELS;
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
-export type LogFormat = 'redis' | 'json' | 'legacy';
+export type LogFormat = 'redis' | 'json' | 'legacy' | 'logfmt';
 
 export interface LogOptions {
   level: LogLevel;
@@ -59,7 +66,8 @@ export function openLog(options: LogOptions): OpenLog {
     if (format === 'json') {
       json ??= jsonLogger(write);
       json[level](message);
-    } else write(`${process.pid}:${role()} ${redisTime(new Date())} ${MARKS[level]} ${message}\n`);
+    } else if (format === 'logfmt') write(logfmtLine(role(), level, message));
+    else write(`${process.pid}:${role()} ${redisTime(new Date())} ${MARKS[level]} ${message}\n`);
   };
   const log: OpenLog = {
     debug: (message) => line('debug', message),
@@ -75,6 +83,13 @@ export function openLog(options: LogOptions): OpenLog {
     finish: () => output.finish(),
   };
   return log;
+}
+
+function logfmtLine(role: string, level: LineLevel, message: string): string {
+  return (
+    `pid=${process.pid} role=${LOGFMT_ROLES[role]} timestamp="${redisTime(new Date())}" ` +
+    `level=${level} message=${JSON.stringify(message)}\n`
+  );
 }
 
 function thresholdOf(level: LogLevel): number {

@@ -182,6 +182,8 @@ export const COUNTERS: Readonly<Record<string, string>> = {
   eventloop_cycles: 'eventloop_cycles_total',
   eventloop_duration_sum: 'eventloop_duration_sum_usec_total',
   eventloop_duration_cmd_sum: 'eventloop_duration_cmd_sum_usec_total',
+  client_query_buffer_limit_disconnections: 'client_query_buffer_limit_disconnections_total',
+  client_output_buffer_limit_disconnections: 'client_output_buffer_limit_disconnections_total',
   reply_buffer_shrinks: 'reply_buffer_shrinks_total',
   reply_buffer_expands: 'reply_buffer_expands_total',
 };

@@ -81,7 +81,6 @@ const WRONG = [
   "'CONFIG'",
   "'CLIENT', 'ID'",
   "'EVAL', 'return 1', 0",
-  "'XREAD', 'BLOCK', 0, 'STREAMS', 'none', '$'",
   "'WATCH', KEY",
   "'SELECT', 99",
   "'SET', KEY, ARG, 'NOPE'",

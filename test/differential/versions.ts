@@ -152,6 +152,19 @@ export const VERSION_DIFFERENCES: readonly VersionDifference[] = [
     avoids: (request: Request) => /aggregate count/i.test(request.join(' ')),
   })),
   {
+    command: 'bitcount',
+    since: '9.0',
+    what: 'The end of the range is optional, as in Valkey.',
+    explains: ({ request, theirs }) =>
+      request.length === 3 && errorText(theirs) === 'ERR syntax error',
+  },
+  {
+    command: 'zscan',
+    since: '9.0',
+    what: 'It takes NOSCORES, as in Valkey.',
+    avoids: (request) => request.some((word) => /^noscores$/i.test(String(word))),
+  },
+  {
     command: 'hscan',
     since: '7.4',
     what: 'It takes NOVALUES.',

@@ -288,6 +288,18 @@ describe('the ACL file', () => {
     expect(await errorOf(admin.flushall())).toMatch(/^NOPERM/);
   });
 
+  test('keeps the clients of remaining users on ACL LOAD, with the new permissions', async () => {
+    const { server, file } = await withFile('user alice on nopass +@all ~* &*\n');
+    const alice = connect(server, 'alice', 'x');
+    const id = await alice.client('ID');
+    await writeFile(file, 'user alice on nopass +@all ~* &* -get\n');
+    expect(await alice.acl('LOAD')).toBe('OK');
+    expect(await alice.client('ID')).toBe(id);
+    expect(await errorOf(alice.get('k'))).toMatch(/^NOPERM/);
+    await alice.acl('SETUSER', 'alice', '+get');
+    expect(await alice.get('k')).toBe(null);
+  });
+
   test('with errors changes nothing on ACL LOAD', async () => {
     const { server, file } = await withFile('user alice on nopass\n');
     const redis = connect(server);

@@ -168,3 +168,17 @@ test('the ACL rule db= restricts a user to some databases', async () => {
   await other('ACL SETUSER u alldbs');
   expect(await one('FLUSHALL')).toBe('+OK');
 });
+
+test('import-mode suspends active expiry until it is turned off', async () => {
+  const { one, other, server } = await start({ clock: 'manual', 'import-mode': true });
+  await one('CLIENT IMPORT-SOURCE ON');
+  await one('SET k v PX 100');
+  await one('HSETEX h PX 100 FIELDS 1 f v');
+  await server.advance(2000);
+  expect([await other('GET k'), await other('DBSIZE')]).toEqual(['null-bulk', ':2']);
+  expect([await one('GET k'), await one('HGETALL h')]).toEqual(['v', 'f v']);
+  expect(await one('CLIENT INFO')).toContain('flags=I ');
+  await one('CONFIG SET import-mode no');
+  await server.advance(2000);
+  expect(await other('DBSIZE')).toBe(':0');
+});

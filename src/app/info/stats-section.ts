@@ -72,6 +72,8 @@ function* otherLines(context: InfoContext): Generator<InfoLine> {
   yield ['total_writes_processed', stats.writesProcessed];
   yield ['io_threaded_reads_processed', stats.threadedReads];
   yield ['io_threaded_writes_processed', stats.threadedWrites];
+  yield ['client_query_buffer_limit_disconnections', stats.queryBufferLimitDisconnections];
+  yield ['client_output_buffer_limit_disconnections', stats.clientOutputLimitDisconnections];
   yield ['reply_buffer_shrinks', 0];
   yield ['reply_buffer_expands', 0];
   yield ['eventloop_cycles', stats.turns];

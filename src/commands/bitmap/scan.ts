@@ -41,10 +41,16 @@ export const bitcount: CommandSpec = {
       name: 'range',
       type: 'block',
       optional: true,
-      args: [{ name: 'start', type: 'integer' }, END, UNIT],
+      args: [
+        { name: 'start', type: 'integer' },
+        { name: 'end-unit-block', type: 'block', optional: true, args: [END, UNIT] },
+      ],
     },
   ],
-  history: [['7.0.0', 'Takes `BYTE` or `BIT`.']],
+  history: [
+    ['7.0.0', 'Takes `BYTE` or `BIT`.'],
+    ['8.0.0', '`end` is optional, as in Valkey.'],
+  ],
   reply: 'integer',
   run(call: Call) {
     const { args, db, reply } = call;
@@ -53,14 +59,14 @@ export const bitcount: CommandSpec = {
       reply.int(0);
       return;
     }
-    if (args.count === 3 || args.count > 5) throw SYNTAX_ERROR;
+    if (args.count > 5) throw SYNTAX_ERROR;
     let start = 0;
     let end = -1;
     let unit = 8;
     if (args.count > 2) {
       start = args.int(2);
-      end = args.int(3);
-      if (isReversed(args, start, end)) {
+      if (args.count > 3) end = args.int(3);
+      if (args.count > 3 && isReversed(args, start, end)) {
         reply.int(0);
         return;
       }

@@ -1,8 +1,11 @@
-/** How the server treats a connection: CLIENT REPLY, NO-EVICT, NO-TOUCH. */
+/** How the server treats a connection: CLIENT REPLY, NO-EVICT, NO-TOUCH, IMPORT-SOURCE. */
 import { SYNTAX_ERROR } from '../../resp/errors.js';
+import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { ClientFlag, ClientGate } from '../../server/api/client.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+
+const NOT_IMPORTING = new ReplyError('ERR Server is not in import mode');
 
 const ON_OR_OFF: ArgSpec = {
   name: 'enabled',
@@ -40,6 +43,22 @@ export const clientNoTouch: CommandSpec = {
   reply: 'OK',
   run(call: Call) {
     switchFlag(call, ClientFlag.NoTouch);
+  },
+};
+
+export const clientImportSource: CommandSpec = {
+  name: 'import-source',
+  summary: 'Lets this connection read and write expired keys while the server is in import mode.',
+  since: '8.1.0',
+  group: 'connection',
+  complexity: 'O(1)',
+  arity: 3,
+  flags: ['noscript', 'loading', 'stale'],
+  args: [ON_OR_OFF],
+  reply: 'OK',
+  run(call: Call) {
+    if (!call.server.config.values['import-mode'] && !call.args.is(2, 'OFF')) throw NOT_IMPORTING;
+    switchFlag(call, ClientFlag.ImportSource);
   },
 };
 

@@ -11,7 +11,7 @@ import {
   clientSetname,
 } from './client-identity.js';
 import { clientKill } from './client-kill.js';
-import { clientNoEvict, clientNoTouch, clientReply } from './client-modes.js';
+import { clientImportSource, clientNoEvict, clientNoTouch, clientReply } from './client-modes.js';
 import { clientPause, clientUnblock, clientUnpause } from './client-pause.js';
 import {
   clientCaching,
@@ -81,6 +81,8 @@ const HELP = [
   '    Exempt this connection from client eviction (maxmemory-clients).',
   'NO-TOUCH (ON|OFF)',
   "    Stop this connection's commands from updating the LRU/LFU data of keys.",
+  'IMPORT-SOURCE (ON|OFF)',
+  '    Let this connection read and write expired keys while import-mode is on.',
   'HELP',
   '    Print this help.',
 ];
@@ -115,6 +117,7 @@ export const client: CommandSpec = {
     clientGetredir,
     clientHelp,
     clientId,
+    clientImportSource,
     clientInfoCommand,
     clientKill,
     clientList,

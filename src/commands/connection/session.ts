@@ -20,6 +20,7 @@ const RESET_FLAGS =
   ClientFlag.ReplyOff |
   ClientFlag.ReplySkipNext |
   ClientFlag.NoEvict |
+  ClientFlag.ImportSource |
   ClientFlag.Readonly |
   ClientFlag.NoTouch;
 

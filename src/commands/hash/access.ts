@@ -73,7 +73,7 @@ export function findLive(call: Call, i: number): boolean {
  */
 export function meet(call: Call, i: number): number {
   if (!find(call, i)) return Met.None;
-  if (!FIELDS.isExpired(call.now) || call.isReplayed) return Met.Live;
+  if (!FIELDS.isExpired(call.expiryNow) || call.isReplayed) return Met.Live;
   if (!removesExpiredFields(call)) return Met.None;
   dropExpiredField(call.keyspace, FIELDS);
   return Met.Dropped;

@@ -107,7 +107,7 @@ export const hpersist: CommandSpec = {
 };
 
 function persistField(call: Call, i: number): number {
-  if (!find(call, i) || (FIELDS.isExpired(call.now) && !call.isReplayed)) return NO_FIELD;
+  if (!find(call, i) || (FIELDS.isExpired(call.expiryNow) && !call.isReplayed)) return NO_FIELD;
   if (FIELDS.expiresAt === 0) return NO_DEADLINE;
   FIELDS.setFieldExpiry(0);
   noteField(call, i);

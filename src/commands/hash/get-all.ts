@@ -28,19 +28,19 @@ export const hgetall: CommandSpec = {
   summary: 'Returns all fields of a hash with their values.',
   reply: { mapOf: 'bulk' },
   run(call: Call) {
-    const { now, reply } = call;
+    const { expiryNow, reply } = call;
     if (!openForRead(call)) {
       reply.map(0);
       return;
     }
-    reply.map(FIELDS.count - FIELDS.countExpired(now));
+    reply.map(FIELDS.count - FIELDS.countExpired(expiryNow));
     const { pairs } = FIELDS;
     if (pairs !== undefined) {
       replyElements(reply, pairs, pairs.first(), pairs.count, 1);
       return;
     }
     for (FIELDS.rewind(); FIELDS.next(); ) {
-      if (FIELDS.isExpired(now)) continue;
+      if (FIELDS.isExpired(expiryNow)) continue;
       replyField(call);
       replyValue(call);
     }
@@ -53,11 +53,11 @@ export const hkeys: CommandSpec = {
   summary: 'Returns all fields of a hash.',
   reply: { arrayOf: 'bulk' },
   run(call: Call) {
-    const { now } = call;
+    const { expiryNow } = call;
     if (!beginArray(call)) return;
     const { pairs } = FIELDS;
     if (pairs !== undefined) replyElements(call.reply, pairs, pairs.first(), FIELDS.count, 2);
-    else for (FIELDS.rewind(); FIELDS.next(); ) if (!FIELDS.isExpired(now)) replyField(call);
+    else for (FIELDS.rewind(); FIELDS.next(); ) if (!FIELDS.isExpired(expiryNow)) replyField(call);
   },
 };
 
@@ -67,11 +67,11 @@ export const hvals: CommandSpec = {
   summary: 'Returns all values of a hash.',
   reply: { arrayOf: 'bulk' },
   run(call: Call) {
-    const { now } = call;
+    const { expiryNow } = call;
     if (!beginArray(call)) return;
     const { pairs } = FIELDS;
     if (pairs !== undefined) replyElements(call.reply, pairs, pairs.seek(1), FIELDS.count, 2);
-    else for (FIELDS.rewind(); FIELDS.next(); ) if (!FIELDS.isExpired(now)) replyValue(call);
+    else for (FIELDS.rewind(); FIELDS.next(); ) if (!FIELDS.isExpired(expiryNow)) replyValue(call);
   },
 };
 
@@ -81,6 +81,6 @@ export const hvals: CommandSpec = {
  */
 function beginArray(call: Call): boolean {
   const found = openForRead(call);
-  call.reply.array(found ? FIELDS.count - FIELDS.countExpired(call.now) : 0);
+  call.reply.array(found ? FIELDS.count - FIELDS.countExpired(call.expiryNow) : 0);
   return found;
 }

@@ -87,7 +87,7 @@ function parseCount(call: Call): number {
 /** Opens the hash and deletes its expired fields. @returns whether any fields remain */
 function openFresh(call: Call): boolean {
   if (!openForRead(call)) return false;
-  if (removesExpiredFields(call)) removeExpiredFields(call.keyspace, FIELDS, call.now);
+  if (removesExpiredFields(call)) removeExpiredFields(call.keyspace, FIELDS, call.expiryNow);
   return FIELDS.count > 0;
 }
 

@@ -42,7 +42,7 @@ export const hscan: CommandSpec = {
       replyNothingScanned(reply);
       return;
     }
-    const options = parseScanOptions(args, 3, false, true);
+    const options = parseScanOptions(args, 3, false, 'NOVALUES');
     FIELDS.open(db, e);
     const { table } = FIELDS;
     const found: number[] = [];
@@ -61,7 +61,7 @@ export const hscan: CommandSpec = {
 };
 
 function isWanted(call: Call, options: ScanOptions): boolean {
-  if (FIELDS.isExpired(call.now)) return false;
+  if (FIELDS.isExpired(call.expiryNow)) return false;
   return matches(options, FIELDS.field, FIELDS.fieldOff, FIELDS.fieldLen);
 }
 

@@ -66,8 +66,8 @@ function replyTimes(call: Call, unitMs: number, fromMs: number): void {
   const first = parseFieldList(call, 2);
   reply.array(args.count - first);
   for (let i = first; i < args.count; i++) {
-    if (!found || !find(call, i) || FIELDS.isExpired(call.now)) reply.int(NO_FIELD);
+    if (!found || !find(call, i) || FIELDS.isExpired(call.expiryNow)) reply.int(NO_FIELD);
     else if (FIELDS.expiresAt === 0) reply.int(NO_DEADLINE);
-    else reply.int(Math.ceil((FIELDS.expiresAt - fromMs) / unitMs));
+    else reply.int(Math.ceil(Math.max(FIELDS.expiresAt - fromMs, 0) / unitMs));
   }
 }

@@ -134,7 +134,7 @@ export function isWanted(call: Call, e: number, options: ScanOptions): boolean {
 }
 
 function isExpired(call: Call, db: Database, e: number): boolean {
-  return db.isVolatile(e) && db.expiry(e) < call.now;
+  return db.isVolatile(e) && db.expiry(e) < call.expiryNow;
 }
 
 /** Replies with an array that holds this key, or an empty one if it is missing or expired. */

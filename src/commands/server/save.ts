@@ -6,6 +6,9 @@ import type { CommandSpec } from '../../server/api/command.js';
 
 const SAVE_FAILED = new ReplyError('ERR');
 const SAVING_ALREADY = new ReplyError('ERR Background save already in progress');
+const NOT_SAVING = new ReplyError(
+  'ERR Background saving is currently not in progress or scheduled',
+);
 const REWRITING = new ReplyError(
   "ERR Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE in order " +
     'to schedule a BGSAVE whenever possible.',
@@ -36,13 +39,39 @@ export const bgsave: CommandSpec = {
   arity: -1,
   flags: ['admin', 'noscript', 'no_async_loading'],
   args: [
-    { name: 'schedule', type: 'pure-token', token: 'SCHEDULE', optional: true, since: '3.2.2' },
+    {
+      name: 'operation',
+      type: 'oneof',
+      optional: true,
+      args: [
+        { name: 'schedule', type: 'pure-token', token: 'SCHEDULE', since: '3.2.2' },
+        { name: 'cancel', type: 'pure-token', token: 'CANCEL', since: '8.1.0' },
+      ],
+    },
   ],
-  history: [['3.2.2', 'Takes `SCHEDULE`.']],
+  history: [
+    ['3.2.2', 'Takes `SCHEDULE`.'],
+    ['8.1.0', 'Takes `CANCEL`, as in Valkey.'],
+  ],
   reply: {
-    oneOf: [{ const: 'Background saving started' }, { const: 'Background saving scheduled' }],
+    oneOf: [
+      { const: 'Background saving started' },
+      { const: 'Background saving scheduled' },
+      { const: 'Background saving cancelled' },
+      { const: 'Scheduled background saving cancelled' },
+    ],
   },
   run({ args, canBlock, reply, server }: Call) {
+    if (args.count === 2 && args.is(1, 'CANCEL')) {
+      const cancelled = server.persistence.cancelSave();
+      if (cancelled === undefined) throw NOT_SAVING;
+      reply.status(
+        cancelled === 'running'
+          ? 'Background saving cancelled'
+          : 'Scheduled background saving cancelled',
+      );
+      return;
+    }
     const waits = args.count === 2 && args.is(1, 'SCHEDULE');
     if (args.count > 1 && !waits) throw SYNTAX_ERROR;
     switch (server.persistence.saveInBackground(waits, !canBlock)) {

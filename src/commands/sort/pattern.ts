@@ -100,7 +100,7 @@ export class Pattern {
     const { db } = call;
     if (((KindSet.Hash >>> db.kind(e)) & 1) === 0) return false;
     fields.open(db, e);
-    if (!fields.find(field, 0, field.length) || fields.isExpired(call.now)) return false;
+    if (!fields.find(field, 0, field.length) || fields.isExpired(call.expiryNow)) return false;
     return this.found(fields.value, fields.valueOff, fields.valueLen);
   }
 

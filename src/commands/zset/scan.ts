@@ -33,7 +33,13 @@ export const zscan: CommandSpec = {
   arity: -3,
   flags: ['readonly'],
   keys: [READ_KEY],
-  args: [KEY, { name: 'cursor', type: 'integer' }, ...SCAN_ARGS],
+  args: [
+    KEY,
+    { name: 'cursor', type: 'integer' },
+    ...SCAN_ARGS,
+    { name: 'noscores', type: 'pure-token', token: 'NOSCORES', optional: true, since: '8.0.0' },
+  ],
+  history: [['8.0.0', 'Takes `NOSCORES`, as in Valkey.']],
   tips: ['nondeterministic_output'],
   reply: { tuple: ['bulk', { arrayOf: 'bulk' }] },
   run(call: Call) {
@@ -44,7 +50,7 @@ export const zscan: CommandSpec = {
       replyNothingScanned(reply);
       return;
     }
-    const options = parseScanOptions(args, 3, false);
+    const options = parseScanOptions(args, 3, false, 'NOSCORES');
     const zset = reader.open(db, e);
     if (zset instanceof ZsetSkiplist) scanSome(reply, zset, cursor, options);
     else replyAll(reply, zset, options);
@@ -60,8 +66,8 @@ function replyAll(reply: ReplyWriter, zset: Zset, options: ScanOptions): void {
     zset.read(p);
     if (!matches(options, zset.buf, zset.off, zset.len)) continue;
     reply.bulk(zset.buf, zset.off, zset.len);
-    reply.bulkText(formatDouble(zset.score(p)));
-    elements += 2;
+    if (!options.noValues) reply.bulkText(formatDouble(zset.score(p)));
+    elements += options.noValues ? 1 : 2;
   }
   reply.endDeferred(begun, 'array', elements);
 }
@@ -82,11 +88,11 @@ function scanSome(
 
   reply.array(2);
   reply.bulkInt(cursor);
-  reply.array(2 * found.length);
+  reply.array((options.noValues ? 1 : 2) * found.length);
   for (const e of found) {
     zset.readEntry(e);
     reply.bulk(zset.buf, zset.off, zset.len);
-    reply.bulkText(scoreText(zset.score(zset.list.positionOf(e))));
+    if (!options.noValues) reply.bulkText(scoreText(zset.score(zset.list.positionOf(e))));
   }
 }
 

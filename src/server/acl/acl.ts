@@ -465,7 +465,7 @@ export class Acl implements AclApi {
   }
 
   /** Disconnects clients subscribed to channels that their user may no longer access. */
-  private endForbiddenSubscribers(user: User, next: User, by: ClientApi): void {
+  private endForbiddenSubscribers(user: User, next: User, by: ClientApi | undefined): void {
     if (next.selectors.some(({ allChannels }) => allChannels)) return;
     const allowed = next.selectors.flatMap(({ channels }) => channels);
     const names = new Set(allowed.map(({ text }) => text));
@@ -505,8 +505,9 @@ export class Acl implements AclApi {
   }
 
   /**
-   * Replaces all users with those in the file. @returns its errors, in which case nothing has
-   * changed
+   * Replaces all users with those in the file. A client is disconnected only if its user is gone
+   * or has lost a channel that it is subscribed to.
+   * @returns the file's errors, in which case nothing has changed
    */
   private readFile(by: ClientApi | undefined): string | undefined {
     const name = this.parts.config.values.aclfile;
@@ -516,16 +517,23 @@ export class Acl implements AclApi {
     }
     const users = readAclFile(plainFile(content).toString('latin1'), name, this.context);
     if (typeof users === 'string') return users;
-    const before = this.users;
+    if (!users.has(DEFAULT_USER)) users.set(DEFAULT_USER, this.makeUser(DEFAULT_USER));
+    for (const [userName, user] of this.users) {
+      const loaded = users.get(userName);
+      if (loaded === undefined) this.endClientsOf(user, by);
+      else {
+        // The existing object is kept, because its clients refer to it.
+        this.endForbiddenSubscribers(user, loaded, by);
+        user.become(loaded);
+        users.set(userName, user);
+      }
+    }
     this.users = users;
-    this.defaultUser.become(users.get(DEFAULT_USER) ?? this.makeUser(DEFAULT_USER));
-    users.set(DEFAULT_USER, this.defaultUser);
     this.bytes = -this.defaultUser.bytes;
     for (const user of users.values()) {
       user.derivePermissions();
       this.bytes += user.bytes;
     }
-    for (const user of before.values()) if (user !== this.defaultUser) this.endClientsOf(user, by);
     this.updateGates();
     return undefined;
   }

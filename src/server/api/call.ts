@@ -376,7 +376,17 @@ export class Call {
 
   /** Whether the expiry time `atMs` has already passed, so that setting it deletes the key. */
   isPast(atMs: number | bigint): boolean {
-    return atMs <= this.now && !this.isReplayed;
+    return atMs <= this.expiryNow && !this.isReplayed;
+  }
+
+  /**
+   * The time to compare expiry times with. It is `now`, or 0 for the source of an import (CLIENT
+   * IMPORT-SOURCE), which sends its own deletions.
+   */
+  get expiryNow(): number {
+    if ((this.client.flags & ClientFlag.ImportSource) === 0) return this.now;
+    const { config, replication } = this.server;
+    return config.values['import-mode'] && !replication.isReplica ? 0 : this.now;
   }
 
   /**
@@ -390,7 +400,8 @@ export class Call {
 
   /** Whether the key has expired. If so, it is deleted, or only hidden (see `removesExpired`). */
   private isExpired(db: Database, e: number): boolean {
-    if (db.expiry(e) >= this.now || this.isReplayed) return false;
+    const atMs = db.expiry(e);
+    if (atMs >= this.now || this.isReplayed || atMs >= this.expiryNow) return false;
     if (this.removesExpired) this.keyspace.expire(db, e);
     return true;
   }

@@ -31,6 +31,7 @@ const LETTERS: readonly (readonly [flag: number, letter: string])[] = [
   [ClientFlag.Readonly, 'r'],
   [ClientFlag.NoEvict, 'e'],
   [ClientFlag.NoTouch, 'T'],
+  [ClientFlag.ImportSource, 'I'],
 ];
 
 /** Details of the calling client that only the running command knows. */

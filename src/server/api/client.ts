@@ -57,6 +57,8 @@ export const ClientFlag = {
   Readonly: 1 << 22,
   /** CLIENT CAPA redirect: a standalone replica redirects the client to the master. */
   FollowsRedirect: 1 << 23,
+  /** CLIENT IMPORT-SOURCE ON: in `import-mode`, keys do not expire for this client. */
+  ImportSource: 1 << 24,
 } as const;
 
 /** The bits of `gate`: conditions that send this client's commands through the full checks. */

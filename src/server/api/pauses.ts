@@ -19,6 +19,8 @@ export type PausePurpose =
   | 'failover'
   /** A replica has too much pending output. */
   | 'slow replica'
+  /** `import-mode` is on, so the source of the import expires keys. */
+  | 'import'
   /** The server is a replica, so only its master expires keys. */
   | 'replica';
 

@@ -47,6 +47,9 @@ export interface PersistenceApi {
    */
   saveInBackground(waits: boolean, isInExec: boolean): BackgroundSave;
 
+  /** BGSAVE CANCEL. @returns which save was cancelled, if there was one */
+  cancelSave(): 'running' | 'scheduled' | undefined;
+
   /** Called after all keys were flushed; updates the RDB file if save points are configured. */
   flushed(): void;
 }

@@ -11,6 +11,7 @@
  *     loading       eviction         the dataset is loaded; the gate handles commands meanwhile
  *     failover      writes           the failover ends or times out
  *     replica       expiry           the server is a master again
+ *     import        expiry           `import-mode` is turned off
  *     slow replica  writes           a short delay has let the replica read some output
  *
  * Each level includes the weaker ones: expiry < eviction < writes < all. The strongest pause is

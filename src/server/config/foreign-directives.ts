@@ -25,7 +25,6 @@ const FOREIGN: Readonly<Record<string, string>> = {
   'cluster-message-gossip-perc': '10',
   'cluster-slot-migration-log-max-len': '1000',
   'hash-seed': '',
-  'import-mode': 'no',
   'io-threads-always-active': 'no',
   'log-timestamp-format': 'legacy',
   'min-io-threads-avoid-copy-reply': '7',

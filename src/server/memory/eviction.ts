@@ -57,6 +57,14 @@ const LINEAR_MICROS = 50;
 const TENACITY_FACTOR = 1.15;
 const TENACITY_MAX = 100;
 
+/** The directives that `effectivePolicy` reads. */
+export const POLICY_DIRECTIVES = ['maxmemory-policy', 'import-mode'] as const;
+
+/** In `import-mode`, a full server rejects writes instead of evicting the imported keys. */
+export function effectivePolicy(values: Config['values']): Config['values']['maxmemory-policy'] {
+  return values['import-mode'] ? 'noeviction' : values['maxmemory-policy'];
+}
+
 export class Eviction implements MemoryGate {
   /**
    * Whether memory is over the limit with nothing to evict, so that commands needing memory are
@@ -90,11 +98,11 @@ export class Eviction implements MemoryGate {
     });
     keyspace.meter.onFull = () => parts.gate.set(ServerGate.MemoryLimited, true);
     const apply = (): undefined => {
-      this.evictor.policy = values['maxmemory-policy'];
+      this.evictor.policy = effectivePolicy(values);
       this.setLimit(values.maxmemory);
     };
     apply();
-    config.onChange(['maxmemory', 'maxmemory-policy'], apply);
+    config.onChange(['maxmemory', ...POLICY_DIRECTIVES], apply);
   }
 
   /** INFO's total_eviction_exceeded_time, in microseconds. */

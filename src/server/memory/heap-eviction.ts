@@ -9,6 +9,7 @@
 import { Evictor } from '../../keyspace/eviction/evictor.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Config } from '../config/config.js';
+import { effectivePolicy, POLICY_DIRECTIVES } from './eviction.js';
 
 /** Each run evicts at most this many keys, plus twice the number added since the last run. */
 const KEYS_AT_ONCE = 64;
@@ -28,8 +29,8 @@ export class HeapEviction {
       samples: () => values['maxmemory-samples'],
       takesObjectsOnly: true,
     });
-    config.follow(['maxmemory-policy'], (now) => {
-      this.evictor.policy = now['maxmemory-policy'];
+    config.follow(POLICY_DIRECTIVES, (now) => {
+      this.evictor.policy = effectivePolicy(now);
     });
   }
 

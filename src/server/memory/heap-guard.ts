@@ -26,6 +26,7 @@ import type { Log } from '../api/log.js';
 import type { Config } from '../config/config.js';
 import { type Gate, type HeapGate, ServerGate } from '../execution/gate.js';
 import { LogThrottle } from '../log-throttle.js';
+import { POLICY_DIRECTIVES } from './eviction.js';
 import { HeapEviction } from './heap-eviction.js';
 
 export interface HeapGuardParts {
@@ -143,7 +144,7 @@ export class HeapGuard implements HeapGate {
     this.inputLeft = 0;
     this.eviction = new HeapEviction(parts.keyspace, parts.config);
     parts.keyspace.meter.onMilestone = () => this.checkBeforeNextCommand();
-    parts.config.follow(['maxmemory-policy'], () => {
+    parts.config.follow(POLICY_DIRECTIVES, () => {
       this.nextMeasurementUs = 0;
     });
   }

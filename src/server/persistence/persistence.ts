@@ -173,6 +173,10 @@ export class Persistence implements PersistenceApi {
     return this.rdbSaves.saveInBackground(waits, isInExec);
   }
 
+  cancelSave(): 'running' | 'scheduled' | undefined {
+    return this.rdbSaves.cancel();
+  }
+
   flushed(): void {
     // This comes first, because `rdbSaves.flushed` saves at once.
     this.moduleKeep.flushed();

@@ -113,7 +113,7 @@ describe('BITCOUNT and BITPOS', () => {
     expect(run('BITPOS none 0')).toBe(':0\r\n');
     expect(run('BITPOS none 1')).toBe(':-1\r\n');
     expect(run('BITPOS k 2')).toBe('-ERR The bit argument must be 1 or 0.\r\n');
-    expect(run('BITCOUNT k 1')).toBe('-ERR syntax error\r\n');
+    expect(run('BITCOUNT k 1 2 BIT x')).toBe('-ERR syntax error\r\n');
   });
 });
 

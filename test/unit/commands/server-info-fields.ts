@@ -49,6 +49,7 @@ export const INFO_FIELDS: Readonly<Record<string, string>> = {
     'tracking_total_items tracking_total_prefixes unexpected_error_replies ' +
     'total_error_replies dump_payload_sanitizations total_reads_processed ' +
     'total_writes_processed io_threaded_reads_processed io_threaded_writes_processed ' +
+    'client_query_buffer_limit_disconnections client_output_buffer_limit_disconnections ' +
     'reply_buffer_shrinks reply_buffer_expands eventloop_cycles eventloop_duration_sum ' +
     'eventloop_duration_cmd_sum instantaneous_eventloop_cycles_per_sec ' +
     'instantaneous_eventloop_duration_usec acl_access_denied_auth acl_access_denied_cmd ' +

@@ -21,6 +21,7 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'lua-enable-deprecated-api': 'of Redis 8.2',
   'slowlog-entry-max-argc': 'of Redis 8.8',
   'slowlog-entry-max-string-len': 'of Redis 8.8',
+  'import-mode': 'of Valkey 8.1',
   'http-port': 'metrics and a page to look at are beside Redis 7.2',
   'http-bind': 'where that port is',
   'http-hosts': 'who may call it by which name',

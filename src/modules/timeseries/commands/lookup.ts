@@ -26,7 +26,7 @@ export function existing(call: Call, e: number): Series {
 export function liveEntry(call: Call, name: string): number {
   const { db } = call;
   const e = entryNamed(db, name);
-  if (e === 0 || !db.isVolatile(e) || db.expiry(e) >= call.now || call.isReplayed) return e;
+  if (e === 0 || !db.isVolatile(e) || db.expiry(e) >= call.expiryNow || call.isReplayed) return e;
   if ((call.command.bits & CommandBit.Write) !== 0) call.keyspace.expire(db, e);
   return 0;
 }

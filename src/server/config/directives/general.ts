@@ -48,10 +48,10 @@ export const generalDirectives = {
       'daemonize yes.',
     immutable: true,
   }),
-  'log-format': oneOf(['redis', 'json', 'legacy'], 'redis', {
+  'log-format': oneOf(['redis', 'json', 'legacy', 'logfmt'], 'redis', {
     about:
-      'The format of the server log: redis for Redis-style lines, or json for one JSON object ' +
-      'per line. legacy is the same as redis.',
+      'The format of the server log: redis for Redis-style lines, json for one JSON object ' +
+      'per line, or logfmt for name=value pairs. legacy is the same as redis.',
   }),
   'syslog-enabled': yesNo('no', {
     inert: true,

@@ -45,16 +45,26 @@ export const replicationDirectives = {
       'Starts a diskless full sync early once this many replicas are waiting. 0 always waits ' +
       'for the whole delay.',
   }),
-  'repl-diskless-load': oneOf(['disabled', 'on-empty-db', 'swapdb', 'flushdb'], 'disabled', {
+  'import-mode': yesNo('no', {
     about:
-      'Whether a replica loads a full sync directly from the socket: disabled (it writes an ' +
-      'RDB file first), on-empty-db (only if it has no data), or swapdb (it keeps serving the ' +
-      'old data from memory until the load is complete).',
-    note:
-      'In respd, flushdb is the same as on-empty-db: old data is dropped only after the new ' +
-      'data has arrived completely.',
-    denyWhileLoading: true,
+      'Suspends active expiry and eviction while a tool copies data into this master. A client ' +
+      'that has sent CLIENT IMPORT-SOURCE ON also sees expired keys.',
   }),
+  'repl-diskless-load': oneOf(
+    ['disabled', 'on-empty-db', 'swapdb', 'flushdb'],
+    'disabled',
+    {
+      about:
+        'Whether a replica loads a full sync directly from the socket: disabled (it writes an ' +
+        'RDB file first), on-empty-db (only if it has no data), or swapdb (it keeps serving the ' +
+        'old data from memory until the load is complete).',
+      note:
+        'In respd, flushdb (flush-before-load in Valkey) is the same as on-empty-db: old data is dropped only after the new ' +
+        'data has arrived completely.',
+      denyWhileLoading: true,
+    },
+    { 'flush-before-load': 'flushdb' },
+  ),
   'replica-refuse-empty-master': yesNo('no', {
     about:
       'Makes a replica that has keys refuse a full sync from a master that has none. This ' +

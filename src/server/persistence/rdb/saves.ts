@@ -129,6 +129,20 @@ export class RdbSaves {
     return this.begin(replicaRdb(this.parts, version), onEnd, isRdbFile);
   }
 
+  /** BGSAVE CANCEL: cancels the running save or, if there is none, the scheduled one. */
+  cancel(): 'running' | 'scheduled' | undefined {
+    const { log } = this.parts;
+    if (this.isActive) {
+      log.notice('Background saving will be aborted due to user request');
+      this.kill();
+      return 'running';
+    }
+    if (!this.isScheduled) return undefined;
+    log.notice('Scheduled background saving will be cancelled due to user request');
+    this.isScheduled = false;
+    return 'scheduled';
+  }
+
   /** Cancels the running save, if any. */
   kill(): void {
     if (this.isActive) this.parts.snapshots.kill();
