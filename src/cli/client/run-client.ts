@@ -65,7 +65,12 @@ async function runInDialect(options: ClientOptions, stdio: Stdio): Promise<numbe
       ? new RespdDialect(options, stdio)
       : new RedisDialect(options, stdio);
   try {
-    if (options.mode !== undefined) throw new UsageError(`--${options.mode} is not supported.`);
+    if (options.mode === 'cluster') {
+      const { runClusterManager } = await import('./cluster-manager/run-cluster-manager.js');
+      return await runClusterManager(options, stdio);
+    }
+    if (options.mode !== undefined)
+      return await (await import('./tools/run-tool.js')).runTool(options.mode, options, stdio);
     if (options.command.length > 0 || options.scriptFile !== undefined)
       return await dialect.runCommand(await commandWords(options, stdio));
     if (!stdio.stdin.isTTY) return await dialect.runPiped();

@@ -1,0 +1,84 @@
+/** `--cluster info` and `--cluster check`. Other subcommands run the check before they change anything. */
+import { SLOT_COUNT } from '../../../keyspace/key-slot.js';
+import { twoDecimals } from '../../../text/memory-units.js';
+import { slotsBetween } from './nodes-table.js';
+import type { Topology } from './topology.js';
+
+export async function showInfo(topology: Topology): Promise<void> {
+  const { manager, masters } = topology;
+  let total = 0;
+  for (const node of masters) {
+    const keys = Number(await node.command('DBSIZE'));
+    total += keys;
+    manager.print(
+      `${node.address} (${node.id.slice(0, 8)}...) -> ${keys} keys | ${node.slots.length} slots | ` +
+        `${topology.replicasOf(node).length} slaves.`,
+    );
+  }
+  manager.print(`[OK] ${total} keys in ${masters.length} masters.`);
+  manager.print(`${twoDecimals(total / SLOT_COUNT)} keys per slot on average.`);
+}
+
+/** @returns whether the cluster is healthy */
+export async function checkCluster(
+  topology: Topology,
+  { listsNodes = true } = {},
+): Promise<boolean> {
+  const { isConsistent, manager, nodes } = topology;
+  manager.print(`>>> Performing Cluster Check (using node ${nodes[0]!.address})`);
+  if (listsNodes) for (const node of nodes) manager.print(topology.describe(node));
+  manager.print(
+    isConsistent
+      ? '[OK] All nodes agree about slots configuration.'
+      : "[ERR] Nodes don't agree about configuration!",
+  );
+  const results = [isConsistent, checkOpenSlots(topology), checkCoverage(topology)];
+  if (manager.settings.searchesOwners) results.push(await checkOwners(topology));
+  return results.every(Boolean);
+}
+
+function checkOpenSlots({ manager, nodes }: Topology): boolean {
+  manager.print('>>> Check for open slots...');
+  const open = new Set<number>();
+  for (const { address, self } of nodes) {
+    for (const state of ['migrating', 'importing'] as const) {
+      if (self[state].length === 0) continue;
+      manager.print(`[WARNING] Node ${address} has slots in ${state} state ${self[state]}.`);
+      for (const slot of self[state]) open.add(slot);
+    }
+  }
+  if (open.size > 0) manager.print(`[WARNING] The following slots are open: ${[...open]}.`);
+  return open.size === 0;
+}
+
+function checkCoverage({ manager, nodes }: Topology): boolean {
+  manager.print('>>> Check slots coverage...');
+  const isCovered = new Set(nodes.flatMap(({ slots }) => slots)).size === SLOT_COUNT;
+  manager.print(
+    isCovered
+      ? `[OK] All ${SLOT_COUNT} slots covered.`
+      : `[ERR] Not all ${SLOT_COUNT} slots are covered by nodes.\n`,
+  );
+  return isCovered;
+}
+
+/** A master counts as an owner if it claims the slot or has keys in it. */
+async function checkOwners({ manager, masters }: Topology): Promise<boolean> {
+  manager.print('>>> Check for multiple slot owners...');
+  const all = slotsBetween(0, SLOT_COUNT - 1);
+  const owners = all.map((): string[] => []);
+  for (const node of masters) {
+    const claimed = new Set(node.slots);
+    const holds = await Promise.all(
+      all.map((slot) => claimed.has(slot) || node.command('CLUSTER', 'COUNTKEYSINSLOT', slot)),
+    );
+    for (const slot of all) if (holds[slot]) owners[slot]!.push(`    ${node.address}`);
+  }
+  const shared = all.filter((slot) => owners[slot]!.length > 1);
+  for (const slot of shared)
+    manager.print(
+      `[WARNING] Slot ${slot} has ${owners[slot]!.length} owners:\n${owners[slot]!.join('\n')}`,
+    );
+  if (shared.length === 0) manager.print('[OK] No multiple owners found.');
+  return shared.length === 0;
+}

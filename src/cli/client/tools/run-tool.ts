@@ -1,0 +1,34 @@
+/** Runs the client's tools that work on one connection, such as --scan and --pipe. */
+import type { ClientOptions, Mode } from '../client-options.js';
+import { openConnection } from '../connection.js';
+import type { Stdio } from '../stdio.js';
+import { findBigKeys } from './big-keys.js';
+import { measureLatency, showStatistics } from './monitoring.js';
+import { pipe } from './pipe.js';
+import { downloadRdb } from './rdb.js';
+import { listKeys } from './scan.js';
+import type { Tool } from './tool.js';
+
+const TOOLS: Readonly<Record<Exclude<Mode, 'cluster'>, Tool>> = {
+  scan: listKeys,
+  pipe,
+  rdb: downloadRdb,
+  bigkeys: findBigKeys,
+  memkeys: findBigKeys,
+  stat: showStatistics,
+  latency: measureLatency,
+};
+
+/** @returns the exit status @throws UsageError, CommandError */
+export async function runTool(
+  name: keyof typeof TOOLS,
+  options: ClientOptions,
+  stdio: Stdio,
+): Promise<number> {
+  const context = { ...(await openConnection(options)), options, stdio };
+  try {
+    return await TOOLS[name](context);
+  } finally {
+    context.link.close();
+  }
+}
