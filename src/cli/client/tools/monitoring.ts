@@ -56,7 +56,7 @@ class Latencies {
 
   add(ms: number): void {
     this.min = Math.min(this.min, Math.floor(ms));
-    this.max = Math.max(this.max, Math.round(ms));
+    this.max = Math.max(this.max, Math.ceil(ms));
     this.total += ms;
     this.count++;
   }
