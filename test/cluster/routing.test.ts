@@ -96,7 +96,7 @@ test('CLUSTERDOWN is reported to clients, in Prometheus metrics and in the web U
 test("SORT accepts BY and GET patterns with the key's hash tag", async () => {
   const [a] = await nodes.masters(1);
   await run(a.client, 'RPUSH {a}l 1 2', 'MSET {a}w1 9 {a}w2 8', 'HSET {a}h2 f two');
-  expect(await a.ask('SORT {a}l BY {a}w* GET # GET {a}h*->f LIMIT 0 1')).toBe('["2", "two"]');
+  expect(await a.ask('SORT {a}l BY {a}w* GET # GET {a}h*->f LIMIT 0 1')).toBe('["2" "two"]');
   for (const pattern of ['w*', '{b}w*', '*{a}', '{a*}', '?{a}*', '{}{a}*']) {
     expect(await a.ask(`SORT {a}l BY ${pattern}`)).toMatch(/^-ERR BY .* different slots/);
     expect(await a.ask(`SORT_RO {a}l GET ${pattern}`)).toMatch(/^-ERR GET .* different slots/);
