@@ -63,12 +63,21 @@ const NOWHERE: WorkerLauncher = {
 };
 
 /** Starts when the server is in real use, and resolves when the warm-up is over. */
-export function warmUp({ config, cron, keyspace, stats }: Server): Promise<void> {
+export function warmUp({ commands, config, cron, keyspace, stats }: Server): Promise<void> {
   let isBegun = false;
+  // A resharding sends thousands of CLUSTER commands, which the warm-up does not speed up.
+  const clusterCalls = () => {
+    let calls = 0;
+    for (const command of commands.byOriginalName('cluster')?.subcommands?.values() ?? [])
+      calls += command.calls;
+    return calls;
+  };
   return new Promise((done) => {
     cron.every(0, () => {
       if (isBegun) return;
-      isBegun = stats.commandsProcessed >= USED_COMMANDS || keyspace.usedBytes >= USED_BYTES;
+      isBegun =
+        stats.commandsProcessed - clusterCalls() >= USED_COMMANDS ||
+        keyspace.usedBytes >= USED_BYTES;
       if (isBegun) setImmediate(() => run(config.values.dir, done));
     });
   });
