@@ -71,8 +71,10 @@ export class Cluster implements ClusterApi, ServerPart {
       ...parts,
       onConnection: (transport, peer) => this.accept(transport, peer),
     });
-    this.role = new NodeRole(parts, (onConfirmed) =>
-      this.state.probeMaster(this.nowMs, onConfirmed),
+    this.role = new NodeRole(
+      parts,
+      () => this.reports.myId,
+      (onConfirmed) => this.state.probeMaster(this.nowMs, onConfirmed),
     );
     const settings = clusterSettings(config, network, this.listener);
     this.state = new ClusterState(this.outputs(), this.role, settings);
@@ -114,7 +116,7 @@ export class Cluster implements ClusterApi, ServerPart {
       this.firstSync = new FirstSync(this.parts.replication, this.state);
     this.moves.strays.removeAll();
     this.state.command(this.nowMs, (admin) => admin.adoptKeys());
-    this.store.save();
+    this.store.checkpoint();
     this.tick();
   }
 
@@ -130,7 +132,7 @@ export class Cluster implements ClusterApi, ServerPart {
 
   stop(): void {
     this.moves.stop();
-    if (this.timer !== undefined) this.store.save();
+    if (this.timer !== undefined) this.store.checkpoint();
     this.parts.clock.clearTimer(this.timer);
     this.timer = undefined;
     this.bus.closeAll();
@@ -158,7 +160,7 @@ export class Cluster implements ClusterApi, ServerPart {
       this.role.noteShard(this.state.view.myself);
       this.moves.tick();
     }
-    this.store.saveIfStale();
+    this.store.tick();
     routes.confirm(this.nowMs);
   }
 
@@ -211,8 +213,15 @@ export class Cluster implements ClusterApi, ServerPart {
     this.state.command(this.nowMs, run);
   }
 
+  changeSlot(run: (admin: ClusterAdmin) => void): void {
+    this.moves.requireNone();
+    this.store.expectSlotChanges();
+    this.state.command(this.nowMs, run);
+    this.store.saveIfStale();
+  }
+
   saveConfig(): void {
-    if (this.store.save()) return;
+    if (this.store.checkpoint()) return;
     throw new ReplyError(`ERR error saving the cluster node config: ${this.store.failure}`);
   }
 

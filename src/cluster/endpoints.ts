@@ -2,7 +2,7 @@
 import type { ClientApi } from '../server/api/client.js';
 import { ipOf } from '../server/clients/peers.js';
 import type { Config } from '../server/config/config.js';
-import { NodeFlag } from './bus/packet.js';
+import { NO_CLIENT_ADDRESS, NodeFlag } from './bus/packet.js';
 import { type NodeFacts, nodeFacts } from './node-line.js';
 import type { ClusterNode } from './state/cluster-node.js';
 import type { ClusterView } from './state/view.js';
@@ -18,9 +18,21 @@ export function factsFor(
   view: ClusterView,
   { values }: Config,
 ): NodeFacts {
-  const facts = nodeFacts(view, node);
+  const facts = announcedTo(client, nodeFacts(view, node));
   const isHere = values['cluster-one-host'] || (node === view.myself && facts.ip === '');
   return isHere ? { ...facts, ip: ipOf(client.laddr) || facts.ip } : facts;
+}
+
+/** Applies the node's `cluster-announce-client-…` values, for the client's IP version. */
+export function announcedTo(client: ClientApi, facts: NodeFacts): NodeFacts {
+  if (facts.clientAddress === NO_CLIENT_ADDRESS) return facts;
+  const { ipv4, ipv6, port, tlsPort } = facts.clientAddress;
+  return {
+    ...facts,
+    ip: (client.addr.startsWith('[') ? ipv6 : ipv4) || facts.ip,
+    port: facts.port === 0 ? 0 : port || facts.port,
+    tlsPort: facts.tlsPort === 0 ? 0 : tlsPort || facts.tlsPort,
+  };
 }
 
 /**

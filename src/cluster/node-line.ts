@@ -7,7 +7,7 @@
  */
 
 import type { SlotRange } from '../server/api/cluster/slot-moves.js';
-import { NodeFlag } from './bus/packet.js';
+import { type ClientAddress, NO_CLIENT_ADDRESS, NodeFlag } from './bus/packet.js';
 import type { ClusterNode } from './state/cluster-node.js';
 import type { ClusterView } from './state/view.js';
 
@@ -31,6 +31,7 @@ export interface NodeFacts {
   readonly busPort: number;
   readonly hostname: string;
   readonly nodeName: string;
+  readonly clientAddress: ClientAddress;
 }
 
 /** Other nodes' values come from the bus; this node's come from its configuration. */
@@ -44,6 +45,7 @@ export function nodeFacts({ myself, settings }: ClusterView, node: ClusterNode):
     busPort: announced.busPort,
     hostname: announced.hostname,
     nodeName: announced.nodeName,
+    clientAddress: announced.clientAddress ?? NO_CLIENT_ADDRESS,
   };
 }
 

@@ -28,6 +28,7 @@ export class NodeRole implements ServerFacts {
   /** @param confirmMaster see `MasterIdentity.confirm` */
   constructor(
     private readonly parts: ClusterParts,
+    private readonly myId: () => string,
     private readonly confirmMaster: (onConfirmed: () => void) => void,
   ) {}
 
@@ -72,6 +73,7 @@ export class NodeRole implements ServerFacts {
     this.master = master;
     this.parts.replication.link.identity = master && {
       nodeId: master.id,
+      replicaId: this.myId(),
       confirm: this.confirmMaster,
     };
   }

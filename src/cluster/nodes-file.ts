@@ -13,7 +13,7 @@
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
 import { BUS_PORT_OFFSET } from '../server/api/cluster/cluster.js';
 import type { SlotRange } from '../server/api/cluster/slot-moves.js';
-import { ID_LENGTH, NodeFlag, printableName } from './bus/packet.js';
+import { type ClientAddress, ID_LENGTH, NodeFlag, printableName } from './bus/packet.js';
 import { FLAG_NAMES, nodeFacts, nodeLine } from './node-line.js';
 import { ClusterNode } from './state/cluster-node.js';
 import { Roles } from './state/roles.js';
@@ -46,9 +46,17 @@ export function writeNodes(view: ClusterView): string {
 }
 
 function addressField(view: ClusterView, node: ClusterNode): string {
-  const { busPort, hostname, ip, nodeName, port, tlsPort } = nodeFacts(view, node);
+  const { busPort, clientAddress, hostname, ip, nodeName, port, tlsPort } = nodeFacts(view, node);
   const name = nodeName === '' ? '' : `,nodename=${printableName(nodeName)}`;
-  return `${ip}:${port}@${busPort},${hostname},tls-port=${tlsPort}${name},shard-id=${node.shardId}`;
+  return `${ip}:${port}@${busPort},${hostname},tls-port=${tlsPort}${name}${clientFields(clientAddress)},shard-id=${node.shardId}`;
+}
+
+/** Valkey's fields for the client address. Each is written only if it is set. */
+function clientFields({ ipv4, ipv6, port, tlsPort }: ClientAddress): string {
+  const field = (name: string, value: string | number) => (value ? `,client-${name}=${value}` : '');
+  return (
+    field('ipv4', ipv4) + field('ipv6', ipv6) + field('tcp-port', port) + field('tls-port', tlsPort)
+  );
 }
 
 // ---- reading
@@ -71,6 +79,7 @@ interface Address {
   readonly busPort: number;
   readonly hostname: string;
   readonly nodeName: string;
+  readonly clientAddress: ClientAddress;
   /** Empty in files from Redis before 7.2. */
   readonly shardId: string;
 }
@@ -173,6 +182,12 @@ function readAddress(text: string, usesTls: boolean): Address {
     busPort: portNumber(bus ?? String(port + BUS_PORT_OFFSET)),
     hostname,
     nodeName: values.get('nodename') ?? '',
+    clientAddress: {
+      ipv4: values.get('client-ipv4') ?? '',
+      ipv6: values.get('client-ipv6') ?? '',
+      port: ofKind('client-tcp-port', false),
+      tlsPort: ofKind('client-tls-port', false),
+    },
     shardId: values.has('shard-id') ? nodeId(values.get('shard-id')!) : '',
   };
 }
@@ -238,8 +253,8 @@ function addNode({ address, epoch, flags, id }: NodeRecord, view: ClusterView): 
   const isMyself = (flags & NodeFlag.Myself) !== 0;
   if (isMyself) view.rename(view.myself, id);
   const node = isMyself ? view.myself : new ClusterNode(id, flags, nowMs);
-  const { busPort, hostname, ip, nodeName, port, shardId, tlsPort } = address;
-  Object.assign(node, { busPort, flags, hostname, ip, nodeName, port, tlsPort });
+  const { busPort, clientAddress, hostname, ip, nodeName, port, shardId, tlsPort } = address;
+  Object.assign(node, { busPort, clientAddress, flags, hostname, ip, nodeName, port, tlsPort });
   node.shardId = shardId || id;
   if (!isMyself && ip === '') node.flags |= NodeFlag.NoAddress;
   // A replica's line holds its master's config epoch.

@@ -2,14 +2,20 @@
  * Loads and saves nodes.conf (the format is in nodes-file.ts). If the file cannot be written, Redis
  * exits. respd logs the error and keeps serving, but refuses anything that must be persisted first,
  * such as a vote.
+ *
+ * During a series of CLUSTER SETSLOT commands, the file is replaced once a second, and the versions
+ * in between go to a journal (nodes-journal.ts). A new epoch, vote or role always replaces the file,
+ * so that a server that does not read the journal still finds them.
  */
 import { dirname, resolve } from 'node:path';
+import type { Disk } from '../persistence/disk.js';
 import { hasFile, readSmallFile, replaceSmallFile } from '../persistence/small-file.js';
 import { LoadError } from '../server/persistence/loading/data-loader.js';
 import { plainFile } from '../text/plain-file.js';
 import { systemErrorText } from '../text/system-error.js';
 import { NEWBORN_LINE } from './bootstrap.js';
 import { NodesFileError, readNodes, writeNodes } from './nodes-file.js';
+import { NodesJournal } from './nodes-journal.js';
 import type { NodesLock } from './nodes-lock.js';
 import type { ClusterParts } from './parts.js';
 import type { StrayKeys } from './slot-migration/stray-keys.js';
@@ -20,12 +26,22 @@ const EPOCHS = /^\s*vars .*lastVoteEpoch\s+\d/m;
 /** A respd-specific variable, which Redis ignores. See slot-migration/stray-keys.ts. */
 const STRAYS = /^vars straySlots (\S+)/m;
 const MYSELF = /^\s*\S+\s+\S+\s+\S*myself/m;
+/** How long nodes.conf may lag behind its journal. */
+const JOURNAL_MS = 1000;
+
+/** The failure that a write must survive. 'crash' skips an fsync. */
+type Outlasts = 'crash' | 'power failure';
 
 export class NodesStore {
   /** The error of the last write, or undefined if it succeeded. */
   failure: string | undefined = undefined;
   private isStale = false;
   private readonly path: string;
+  private readonly journal: NodesJournal | undefined;
+  /** The file as this process last replaced it. Undefined after a failed write. */
+  private file: { text: string; epochsAndRole: string; atMs: number } | undefined = undefined;
+  /** Monotonic time of the last CLUSTER SETSLOT. */
+  private setslotMs = Number.NEGATIVE_INFINITY;
 
   constructor(
     private readonly parts: ClusterParts,
@@ -35,6 +51,7 @@ export class NodesStore {
   ) {
     const { values } = parts.config;
     this.path = resolve(values.dir, values['cluster-config-file']);
+    this.journal = parts.disk && new NodesJournal(parts.disk, this.path);
   }
 
   // ---- reading
@@ -91,7 +108,7 @@ export class NodesStore {
     if (disk === undefined || !hasFile(disk, path)) return '';
     // After a power failure, unwritten blocks may read as zeros.
     const text = plainFile(readSmallFile(disk, path)).toString('latin1');
-    return text.split('\0', 1)[0]!;
+    return this.journal!.recover(text.split('\0', 1)[0]!);
   }
 
   // ---- writing
@@ -101,11 +118,23 @@ export class NodesStore {
     return this.write('power failure');
   }
 
-  /**
-   * @param outlasts the failure that the write must survive. 'crash' skips the fsync of the
-   *   directory.
-   */
-  private write(outlasts: 'crash' | 'power failure'): boolean {
+  /** Like `save`, but always to nodes.conf itself. */
+  checkpoint(): boolean {
+    this.file = undefined;
+    return this.save();
+  }
+
+  /** Announces a CLUSTER SETSLOT, which more of them may follow. */
+  expectSlotChanges(): void {
+    this.setslotMs = this.parts.clock.monotonicNow();
+  }
+
+  tick(): void {
+    if (this.journal?.isOpen && !this.mayUseJournal()) this.checkpoint();
+    else this.saveIfStale();
+  }
+
+  private write(outlasts: Outlasts): boolean {
     const { disk, log } = this.parts;
     this.isStale = false;
     if (disk === undefined) return true;
@@ -114,8 +143,7 @@ export class NodesStore {
     const text = writeNodes(this.view) + (strays === '' ? '' : `vars straySlots ${strays}\n`);
     const before = this.failure;
     try {
-      replaceSmallFile(disk, this.path, Buffer.from(text, 'latin1'));
-      if (outlasts === 'power failure') disk.syncFolder(dirname(this.path));
+      if (!this.appendToJournal(text, outlasts)) this.replaceFile(disk, text, outlasts);
       this.failure = undefined;
       if (before !== undefined) log.notice(`${this.path} can be written again.`);
     } catch (error) {
@@ -130,6 +158,45 @@ export class NodesStore {
     // The state machine retries every second until a save succeeds.
     this.view.isSaveOwed = this.failure !== undefined;
     return this.failure === undefined;
+  }
+
+  private mayUseJournal(): boolean {
+    const { file } = this;
+    if (file === undefined) return false;
+    const ageMs = this.parts.clock.monotonicNow() - Math.min(file.atMs, this.setslotMs);
+    return ageMs < JOURNAL_MS && file.epochsAndRole === this.epochsAndRole();
+  }
+
+  private epochsAndRole(): string {
+    const { currentEpoch, lastVoteEpoch, myself } = this.view;
+    return `${currentEpoch} ${lastVoteEpoch} ${myself.configEpoch} ${myself.id} ${myself.master?.id}`;
+  }
+
+  /** @returns false if the file must be replaced instead */
+  private appendToJournal(text: string, outlasts: Outlasts): boolean {
+    if (!this.mayUseJournal()) return false;
+    try {
+      this.journal!.append(this.file!.text, text, outlasts === 'power failure');
+      return true;
+    } catch {
+      // If the disk is at fault, replacing the file reports it.
+      return false;
+    }
+  }
+
+  private replaceFile(disk: Disk, text: string, outlasts: Outlasts): void {
+    const journal = this.journal!;
+    // The new file invalidates the journal, so it must be as durable as any record was.
+    const isDurable = outlasts === 'power failure' || journal.isOpen;
+    this.file = undefined;
+    journal.close();
+    replaceSmallFile(disk, this.path, Buffer.from(text, 'latin1'));
+    if (isDurable) {
+      disk.syncFolder(dirname(this.path));
+      journal.remove();
+    }
+    const atMs = this.parts.clock.monotonicNow();
+    this.file = { text, epochsAndRole: this.epochsAndRole(), atMs };
   }
 
   /** Schedules a save for the next `saveIfStale`. @returns false if the last write failed */

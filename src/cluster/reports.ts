@@ -12,8 +12,9 @@ import type {
 } from '../server/api/cluster/cluster.js';
 import type { Config } from '../server/config/config.js';
 import type { Bus } from './bus/bus.js';
+import type { BusConnection } from './bus/bus-connection.js';
 import { NodeFlag } from './bus/packet.js';
-import { endpointOf, factsFor, portFor } from './endpoints.js';
+import { announcedTo, endpointOf, factsFor, portFor } from './endpoints.js';
 import { type NodeFacts, nodeFacts, nodeLine } from './node-line.js';
 import { unknownNode } from './state/admin.js';
 import type { ClusterNode } from './state/cluster-node.js';
@@ -122,11 +123,14 @@ export class Reports implements ClusterReports {
     }));
   }
 
+  /** A node's outbound link is followed by its inbound link. redis-py relies on that order. */
   links(): LinkFacts[] {
-    return [...this.bus.all()].flatMap(({ createdUnixMs, isInbound, node, sendBytes }) =>
-      node === undefined
-        ? []
-        : { isInbound, nodeId: node.id, createdUnixMs, queuedBytes: sendBytes },
+    return this.view.all.flatMap(({ id, inbound, link }) =>
+      ([link, inbound] as (BusConnection | undefined)[]).flatMap((connection) => {
+        if (connection === undefined) return [];
+        const { createdUnixMs, isInbound, sendBytes } = connection;
+        return { isInbound, nodeId: id, createdUnixMs, queuedBytes: sendBytes };
+      }),
     );
   }
 
@@ -139,7 +143,7 @@ export class Reports implements ClusterReports {
     // As in Redis, a node that has met no other reports an empty IP here.
     const facts = config.values['cluster-one-host']
       ? factsFor(client, node, view, config)
-      : nodeFacts(view, node);
+      : announcedTo(client, nodeFacts(view, node));
     const { busPort, hostname, ip } = facts;
     const address = `${ip}:${portFor(client, facts)}@${busPort}${hostname && `,${hostname}`}`;
     return nodeLine(this.view, node, address);

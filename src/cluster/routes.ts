@@ -47,13 +47,12 @@ export class Routes implements SlotRoutes {
   update(view: ClusterView): void {
     this.view = view;
     const { isUp, myself, slots } = view;
-    const { owners } = slots;
     const { served } = this;
     served.fill(Served.Nobody);
     if (!isUp) return;
     const master = myself.master ?? myself;
     const who = master === myself ? Served.All : Served.Readers;
-    for (let slot = 0; slot < SLOT_COUNT; slot++) if (owners[slot] === master) served[slot] = who;
+    for (const { from, to } of slots.rangesOf(master)) served.fill(who, from, to + 1);
     for (const slot of slots.migrating.keys()) served[slot] = Served.Nobody;
     for (const { from, to } of view.disputed) served.fill(Served.Nobody, from, to + 1);
     for (const hold of this.held.values())

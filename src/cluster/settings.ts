@@ -63,6 +63,14 @@ export function clusterSettings(
       get nodeName() {
         return values['cluster-announce-human-nodename'] ?? '';
       },
+      get clientAddress() {
+        return {
+          ipv4: values['cluster-announce-client-ipv4'] ?? '',
+          ipv6: values['cluster-announce-client-ipv6'] ?? '',
+          port: values['cluster-announce-client-port'],
+          tlsPort: values['cluster-announce-client-tls-port'],
+        };
+      },
     },
   };
 }

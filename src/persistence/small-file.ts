@@ -75,8 +75,10 @@ async function fillLater(disk: Disk, fd: number, bytes: Uint8Array): Promise<voi
   }
 }
 
-function writeAll(disk: Disk, fd: number, bytes: Uint8Array): void {
-  for (let at = 0; at < bytes.length; ) at += disk.writeAt(fd, bytes, at, bytes.length - at, at);
+export function writeAll(disk: Disk, fd: number, bytes: Uint8Array, position = 0): void {
+  for (let at = 0; at < bytes.length; ) {
+    at += disk.writeAt(fd, bytes, at, bytes.length - at, position + at);
+  }
 }
 
 function finished(begin: (done: Done) => void): Promise<void> {

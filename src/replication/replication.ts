@@ -116,7 +116,12 @@ export class Replication implements ReplicationApi, ServerPart {
     const { backlog, history } = this;
     this.stream = new ReplicationStream({ backlog, history, propagation });
     this.replicas = this.makeReplicas();
-    this.lastAcks = new LastAcks({ history, log: parts.log, replicas: this.replicas });
+    this.lastAcks = new LastAcks({
+      history,
+      log: parts.log,
+      replicas: this.replicas,
+      tellReplicas: (request) => this.tellReplicas(request),
+    });
     this.replicationCron = this.makeCron();
     propagation.stream = this.history;
     this.waits = new AckWaits({

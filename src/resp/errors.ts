@@ -34,3 +34,10 @@ export function invalidExpire(command: string): ReplyError {
 export function wrongArity(command: string): ReplyError {
   return new ReplyError(`ERR wrong number of arguments for '${command}' command`);
 }
+
+/** Redis 8 and Valkey 9 show this reply in the status of the migration that they have started. */
+export const FOREIGN_MIGRATION = new ReplyError(
+  'ERR This node is respd, whose atomic slot migration works only with other respd nodes. Cancel ' +
+    'this migration if it is retried, and move the slots with redis-cli --cluster reshard or ' +
+    'valkey-cli --cluster reshard',
+);

@@ -56,6 +56,8 @@ export interface ShutdownReplicas {
   forget(): void;
   /** Logs which replicas are in sync and which lag. */
   report(): void;
+  /** Tells a replica that is in sync to start a cluster failover, or logs why none can. */
+  handOver(): void;
 }
 
 export interface LifecycleParts {
@@ -71,6 +73,8 @@ export interface LifecycleParts {
    * Sentinel.
    */
   lacksData(): boolean;
+  /** Whether this is a cluster master with slots. */
+  ownsSlots(): boolean;
   /** Whether a script is suspended. Signals are handled after it has finished. */
   isBusy(): boolean;
   /** Whether the cron is paused (DEBUG PAUSE-CRON), which also delays signals. */
@@ -80,7 +84,7 @@ export interface LifecycleParts {
 }
 
 /** The keywords of `shutdown-on-sigterm` and `shutdown-on-sigint`. */
-export type ShutdownWord = 'default' | 'save' | 'nosave' | 'now' | 'force';
+export type ShutdownWord = 'default' | 'save' | 'nosave' | 'now' | 'force' | 'safe' | 'failover';
 
 interface WaitingForReplicas {
   readonly untilMs: number;
@@ -147,6 +151,8 @@ export class ServerLifecycle implements Lifecycle {
       save: words.includes('save') ? true : words.includes('nosave') ? false : undefined,
       now: words.includes('now'),
       force: words.includes('force'),
+      safe: words.includes('safe'),
+      failover: words.includes('failover'),
     };
     if (!this.parts.isCronPaused()) setImmediate(() => this.runRequested());
   }
@@ -185,16 +191,21 @@ export class ServerLifecycle implements Lifecycle {
   }
 
   private async tryToEnd(options: ShutdownOptions): Promise<boolean> {
-    const { log, replicas, stop } = this.parts;
+    const { log, ownsSlots, replicas, stop } = this.parts;
     log.notice('User requested shutdown...');
     if (!options.now && !replicas().areInSync && (await this.waitForReplicas()) === 'aborted') {
       return false;
     }
     replicas().report();
-    if (!this.endWork(options.force) || !(await this.saveIfNeeded(options))) {
+    if (
+      !this.isSafe(options) ||
+      !this.endWork(options.force) ||
+      !(await this.saveIfNeeded(options))
+    ) {
       log.warning('Errors trying to shut down the server. Check the logs for more information.');
       return false;
     }
+    if (options.failover && ownsSlots()) replicas().handOver();
     await stop();
     return true;
   }
@@ -226,6 +237,15 @@ export class ServerLifecycle implements Lifecycle {
     if (waiting === undefined) return;
     const isOver = this.parts.clock.monotonicNow() >= waiting.untilMs;
     if (isOver || this.parts.replicas().areInSync) waiting.end('over');
+  }
+
+  /** @returns false if the shutdown must be cancelled */
+  private isSafe({ force, safe }: ShutdownOptions): boolean {
+    const { log, ownsSlots } = this.parts;
+    if (!safe || !ownsSlots()) return true;
+    const outcome = force ? 'Exit anyway.' : "Can't exit.";
+    log.warning(`This master has slots, and the cluster may go down without it. ${outcome}`);
+    return force;
   }
 
   /** @returns false if the shutdown must be cancelled */

@@ -1,6 +1,14 @@
 /** A single cluster node: nodes.conf, its lock and the cluster bus port. */
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmdirSync,
+  writeFileSync,
+} from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
@@ -112,4 +120,33 @@ test('a master that cannot save the epoch that resolves a collision stops servin
   await nodes.until(a, 'GET bar', `MOVED 5061 ${b.address}`);
   const updates = /update_sent:(\d+)/.exec(await b.text('CLUSTER INFO'))![1];
   expect(Number(updates)).toBeLessThan(100);
+});
+
+test('a crash during a resharding loses no SETSLOT, and epochs are in nodes.conf itself', async () => {
+  const dirs = [opened.folder(), opened.folder()];
+  const unused = [...dirs];
+  const [a, b] = await nodes.masters(2, () => ({ dir: unused.shift() }));
+  const [file, journal] = ['nodes.conf', 'nodes.conf.journal'];
+  const afterCrash = async (damage: (dir: string) => void) => {
+    const dir = opened.folder();
+    for (const name of [file, journal]) cpSync(join(dirs[0]!, name), join(dir, name));
+    damage(dir);
+    const node = await nodes.start({ dir });
+    const lines = await node.text('CLUSTER NODES');
+    await nodes.stop(node);
+    expect(existsSync(join(dir, journal))).toBe(false);
+    return lines;
+  };
+  for (const slot of [9000, 9001]) {
+    await a.ask(`CLUSTER SETSLOT ${slot} IMPORTING ${b.id}`);
+    await a.ask(`CLUSTER SETSLOT ${slot} NODE ${a.id}`);
+  }
+  await a.ask(`CLUSTER SETSLOT 9002 IMPORTING ${b.id}`);
+  expect(readFileSync(join(dirs[0]!, file), 'latin1')).toContain('3 connected 0-8191 9000\n');
+  const torn = (dir: string) => appendFileSync(join(dir, journal), 'half a record\nend 12\n');
+  expect(await afterCrash(torn)).toContain(`0-8191 9000-9001 [9002-<-${b.id}]`);
+  expect(await afterCrash((dir) => writeFileSync(join(dir, file), FILE))).not.toContain(b.id);
+  a.server.advance(1100);
+  expect(readFileSync(join(dirs[0]!, file), 'latin1')).toContain('9000-9001 [9002');
+  expect(existsSync(join(dirs[0]!, journal))).toBe(false);
 });

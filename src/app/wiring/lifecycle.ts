@@ -18,6 +18,7 @@ export function makeLifecycle(server: WiredServer, isStarting: () => boolean): S
     log,
     pauses,
     lacksData: () => isStarting() || server.loading.isActive || server.mode === 'sentinel',
+    ownsSlots: () => server.cluster?.state.view.myself.isVoter ?? false,
     isBusy: () => server.scripting.isSuspended,
     isCronPaused: () => server.cron.paused || server.scripting.isSuspended,
     stop: () => server.stop(),

@@ -8,14 +8,16 @@
  * Received packets are untrusted. The decoder rejects a packet with inconsistent lengths, malformed
  * node IDs or out-of-range numbers.
  */
-import { isIP } from 'node:net';
+import { isIP, isIPv4, isIPv6 } from 'node:net';
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import {
+  type ClientAddress,
   type Extensions,
   type GossipEntry,
   type Header,
   ID_LENGTH,
   MessageFlag,
+  NO_CLIENT_ADDRESS,
   type OpenSlots,
   PACKET_TYPES,
   type Packet,
@@ -62,6 +64,11 @@ const Extension = {
   NodeName: 1,
   Forgotten: 2,
   ShardId: 3,
+  /** Redis 8 uses this number for its internal secret. */
+  ClientIpv4: 4,
+  ClientIpv6: 5,
+  ClientPort: 6,
+  ClientTlsPort: 7,
   OpenSlots: 0x7273,
 } as const;
 /**
@@ -155,7 +162,7 @@ function encodeGossip(entry: GossipEntry): Buffer {
 }
 
 function extensionsOf(extensions: Extensions): Buffer[] {
-  const { forgotten = [], hostname, nodeName, openSlots, shardId } = extensions;
+  const { clientAddress, forgotten = [], hostname, nodeName, openSlots, shardId } = extensions;
   const all: Buffer[] = [];
   if (hostname !== undefined) all.push(extension(Extension.Hostname, `${hostname}\0`));
   if (nodeName !== undefined) all.push(extension(Extension.NodeName, `${nodeName}\0`));
@@ -165,14 +172,28 @@ function extensionsOf(extensions: Extensions): Buffer[] {
     all.push(buf);
   }
   if (shardId !== undefined) all.push(extension(Extension.ShardId, shardId));
+  if (clientAddress !== undefined) all.push(...clientAddressExtensions(clientAddress));
   if (openSlots !== undefined)
     all.push(extension(Extension.OpenSlots, openSlots.map(encodeGroup).join('')));
   return all;
 }
 
+function clientAddressExtensions({ ipv4, ipv6, port, tlsPort }: ClientAddress): Buffer[] {
+  const all: Buffer[] = [];
+  if (ipv4 !== '') all.push(extension(Extension.ClientIpv4, `${ipv4}\0`));
+  if (ipv6 !== '') all.push(extension(Extension.ClientIpv6, `${ipv6}\0`));
+  if (port !== 0) all.push(extension(Extension.ClientPort, uint16(port)));
+  if (tlsPort !== 0) all.push(extension(Extension.ClientTlsPort, uint16(tlsPort)));
+  return all;
+}
+
+function uint16(n: number): string {
+  return String.fromCharCode(n >> 8, n & 0xff);
+}
+
 function encodeGroup({ isMigrating, partner, slots }: OpenSlots): string {
   const numbers = [Number(isMigrating), slots.length, ...slots];
-  return partner + numbers.map((n) => String.fromCharCode(n >> 8, n & 0xff)).join('');
+  return partner + numbers.map(uint16).join('');
 }
 
 function extension(type: number, data: string): Buffer {
@@ -307,6 +328,7 @@ function readExtensions(buf: Buffer, begin: number, count: number): Extensions |
   let nodeName: string | undefined;
   let shardId: string | undefined;
   let openSlots: OpenSlots[] | undefined;
+  let clientAddress: ClientAddress | undefined;
   const forgotten: { id: string; seconds: number }[] = [];
   let at = begin;
   for (let i = 0; i < count; i++) {
@@ -324,10 +346,26 @@ function readExtensions(buf: Buffer, begin: number, count: number): Extensions |
       const seconds = readNumber(buf, dataAt + ID_LENGTH);
       const id = text(buf, dataAt, ID_LENGTH);
       if (seconds !== undefined && ID.test(id)) forgotten.push({ id, seconds });
+    } else if (length > EXTENSION_HEAD) {
+      const field = clientAddressField(type, data, buf.readUInt16BE(dataAt));
+      if (field !== undefined) clientAddress = { ...NO_CLIENT_ADDRESS, ...clientAddress, ...field };
     }
     at += length;
   }
-  return at === buf.length ? { hostname, nodeName, shardId, forgotten, openSlots } : undefined;
+  if (at !== buf.length) return undefined;
+  return { clientAddress, hostname, nodeName, shardId, forgotten, openSlots };
+}
+
+/** @param ip @param port the extension's data, read as a string and as a number */
+function clientAddressField(
+  type: number,
+  ip: string,
+  port: number,
+): Partial<ClientAddress> | undefined {
+  if (type === Extension.ClientIpv4 && isIPv4(ip)) return { ipv4: ip };
+  if (type === Extension.ClientIpv6 && isIPv6(ip)) return { ipv6: ip };
+  if (type === Extension.ClientPort) return { port };
+  return type === Extension.ClientTlsPort ? { tlsPort: port } : undefined;
 }
 
 function readGroups(buf: Buffer, begin: number, end: number): OpenSlots[] | undefined {

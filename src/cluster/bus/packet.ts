@@ -36,6 +36,8 @@ export const NodeFlag = {
   NoFailover: 512,
   /** The node supports ping extensions. */
   Extensions: 1024,
+  /** Set by Valkey 8 and later, which accept a short PUBLISH header. respd never sets it. */
+  LightPublish: 2048,
 } as const;
 
 /** Bits of `Header.messageFlags`. */
@@ -103,7 +105,21 @@ export interface OpenSlots {
   readonly slots: readonly number[];
 }
 
+/**
+ * Valkey's `cluster-announce-client-…` values: a node's address for clients, where it differs from
+ * its address for other nodes. '' and 0 mean that it does not.
+ */
+export interface ClientAddress {
+  readonly ipv4: string;
+  readonly ipv6: string;
+  readonly port: number;
+  readonly tlsPort: number;
+}
+
+export const NO_CLIENT_ADDRESS: ClientAddress = { ipv4: '', ipv6: '', port: 0, tlsPort: 0 };
+
 export interface Extensions {
+  readonly clientAddress?: ClientAddress | undefined;
   /** Undefined if the sender announces none. */
   readonly hostname?: string | undefined;
   readonly nodeName?: string | undefined;

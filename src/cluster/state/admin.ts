@@ -68,6 +68,26 @@ export class Admin {
     if (myself.master !== master) roles.follow(master);
   }
 
+  /** CLUSTER REPLICATE NO ONE. Does nothing on a master. */
+  detach(): void {
+    const { roles, view } = this.parts;
+    if (view.myself.isMaster) return;
+    view.log('notice', 'Stopping replication to become an empty master (user request).');
+    this.becomeEmptyMaster();
+    view.slots.close();
+    view.changed(true);
+    roles.onChange();
+  }
+
+  /** Leaves the shard, and deletes the data that came from it. */
+  private becomeEmptyMaster(): void {
+    const { roles, view } = this.parts;
+    roles.setMaster(view.myself);
+    view.myself.shardId = view.facts.newId();
+    view.outputs.follow(undefined);
+    view.outputs.dropAll();
+  }
+
   failover(how: 'plain' | 'force' | 'takeover'): void {
     const { election, manual, roles, view } = this.parts;
     const { master } = view.myself;
@@ -93,17 +113,12 @@ export class Admin {
 
   /** CLUSTER RESET. @param isHard also takes new node and shard IDs, and resets the epochs to 0 */
   reset(isHard: boolean): void {
-    const { election, manual, roles, view } = this.parts;
+    const { election, manual, view } = this.parts;
     const { myself } = view;
     if (myself.isMaster && view.facts.hasKeys()) {
       throw new ReplyError("ERR CLUSTER RESET can't be called with master nodes containing keys");
     }
-    if (!myself.isMaster) {
-      roles.setMaster(myself);
-      myself.shardId = view.facts.newId();
-      view.outputs.follow(undefined);
-      view.outputs.dropAll();
-    }
+    if (!myself.isMaster) this.becomeEmptyMaster();
     view.slots.close();
     manual.end();
     election.reset();

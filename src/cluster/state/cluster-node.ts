@@ -1,7 +1,7 @@
 /** The local view of one cluster node (`clusterNode` in Redis), and of a link to it. */
 
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
-import { NodeFlag } from '../bus/packet.js';
+import { NO_CLIENT_ADDRESS, NodeFlag } from '../bus/packet.js';
 
 /** A bus connection. Each pair of nodes has two, one opened by each side. */
 export interface BusLink {
@@ -23,6 +23,8 @@ export class ClusterNode {
   shardId: string;
   /** Whether the node's packets carry respd's marker. */
   isRespd = false;
+  /** Whether it is Valkey or respd, which have the `cluster-announce-client-…` extensions. */
+  knowsClientAddresses = false;
   ip = '';
   /** Client ports, 0 if absent. */
   port = 0;
@@ -30,6 +32,7 @@ export class ClusterNode {
   busPort = 0;
   hostname = '';
   nodeName = '';
+  clientAddress = NO_CLIENT_ADDRESS;
   /** A replica's master, once it is known. */
   master: ClusterNode | undefined = undefined;
   readonly replicas = new Set<ClusterNode>();

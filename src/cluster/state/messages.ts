@@ -168,7 +168,7 @@ export class Messages {
    */
   private extensionsFor({ isInbound, node: receiver }: BusLink): Extensions {
     const { bans, myself, nowMs, settings, slots } = this.view;
-    const { hostname, nodeName } = settings.announced;
+    const { clientAddress, hostname, nodeName } = settings.announced;
     if (!receiver?.is(NodeFlag.Extensions)) return { hostname: hostname || undefined };
     const forgotten: { id: string; seconds: number }[] = [];
     for (const [id, untilMs] of bans) {
@@ -180,6 +180,8 @@ export class Messages {
       nodeName: nodeName || undefined,
       shardId: myself.shardId,
       forgotten,
+      // Redis 8 would take the IPv4 address for its internal secret.
+      clientAddress: receiver.knowsClientAddresses ? clientAddress : undefined,
       // Only over the outbound link, so that updates arrive in order.
       openSlots: !isInbound && this.readsOpenSlots(receiver) ? listOpenSlots(slots) : undefined,
     };

@@ -3,7 +3,7 @@
  * server, and settings. The server implements them with real sockets, clocks and files, and the
  * simulation with its own.
  */
-import type { Packet } from '../bus/packet.js';
+import type { ClientAddress, Packet } from '../bus/packet.js';
 import type { BusLink, ClusterNode } from './cluster-node.js';
 
 /** Side effects of the state machine. They must be carried out immediately and in call order. */
@@ -86,5 +86,6 @@ export interface ClusterSettings {
     readonly busPort: number;
     readonly hostname: string;
     readonly nodeName: string;
+    readonly clientAddress?: ClientAddress;
   };
 }

@@ -2,10 +2,12 @@
  * Processes a bus packet: identifies and validates the sender, applies the header, and dispatches
  * by type. Redis: `clusterProcessPacket`.
  */
+import { isDeepStrictEqual } from 'node:util';
 import {
   type Extensions,
   type Header,
   MessageFlag,
+  NO_CLIENT_ADDRESS,
   NodeFlag,
   type Packet,
   type PingPacket,
@@ -123,6 +125,7 @@ export class Receiver {
     sender.offset = header.offset;
     sender.offsetMs = view.nowMs;
     sender.isRespd = header.isRespd;
+    sender.knowsClientAddresses = header.isRespd || (header.flags & NodeFlag.LightPublish) !== 0;
     sender.flags = (sender.flags & ~NodeFlag.NoFailover) | (header.flags & NodeFlag.NoFailover);
     if ((header.messageFlags & MessageFlag.Extensions) !== 0) sender.flags |= NodeFlag.Extensions;
     senderRole.take(sender, header);
@@ -182,6 +185,7 @@ export class Receiver {
       probe.answered(sender, header, link);
     }
     this.takeNames(sender, extensions);
+    this.takeClientAddress(sender, extensions);
     this.takeBans(sender, extensions);
     gossip.hear(packet, sender);
     claims.updateReplica(sender, header, link);
@@ -195,6 +199,16 @@ export class Receiver {
     if (sender.hostname === hostname && sender.nodeName === nodeName) return;
     sender.hostname = hostname;
     sender.nodeName = nodeName;
+    this.parts.view.changed();
+  }
+
+  private takeClientAddress(sender: ClusterNode, extensions: Extensions): void {
+    const { clientAddress = NO_CLIENT_ADDRESS, shardId } = extensions;
+    // A sender that does not know this node yet omits most extensions, including the shard ID.
+    // Redis 8 repeats, as its own secret, the IPv4 address that a Valkey node has sent it.
+    if (shardId === undefined || !sender.knowsClientAddresses) return;
+    if (isDeepStrictEqual(sender.clientAddress, clientAddress)) return;
+    sender.clientAddress = clientAddress;
     this.parts.view.changed();
   }
 

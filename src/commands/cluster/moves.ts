@@ -1,6 +1,6 @@
 /** CLUSTER subcommands for atomic slot migration, as in Valkey 9. */
 import type { Args } from '../../resp/args.js';
-import { SYNTAX_ERROR } from '../../resp/errors.js';
+import { FOREIGN_MIGRATION, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { SlotOrder, SlotRange } from '../../server/api/cluster/slot-moves.js';
@@ -12,6 +12,8 @@ import { CHANGES_CLUSTER, MAX_GIVEN_EPOCH, SLOT_RANGES } from './specs.js';
 
 const NO_RANGES = new ReplyError('ERR No slot ranges specified');
 const NO_END = new ReplyError('ERR No end slot for final slot range');
+/** The SYNCSLOTS steps with which Valkey 9 (the first two) and Redis 8 open a connection. */
+const FOREIGN_OPENINGS = ['ESTABLISH', 'CAPA', 'CONF', 'SYNC', 'RDBCHANNEL'];
 const COMMON = { since: '9.0.0', group: 'cluster', flags: CHANGES_CLUSTER } as const;
 
 const migrateslots: CommandSpec = {
@@ -138,6 +140,7 @@ const syncslots: CommandSpec = {
   run(call: Call) {
     const { args, client, reply } = call;
     const { moves } = clusterOf(call);
+    if (FOREIGN_OPENINGS.some((step) => args.is(2, step))) throw FOREIGN_MIGRATION;
     if (args.is(2, 'BEGIN') && args.count === 6) {
       reply.int(moves.beginImport(client, args.text(3), args.text(4), args.text(5)));
       return;

@@ -1,9 +1,10 @@
 /** CLUSTER subcommands for nodes: membership, roles and epochs. */
 
 import { isIP } from 'node:net';
-import { SYNTAX_ERROR } from '../../resp/errors.js';
+import { SYNTAX_ERROR, wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
+import { ClientFlag } from '../../server/api/client.js';
 import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { badSubcommand } from '../bad-subcommand.js';
@@ -85,8 +86,17 @@ const failover: CommandSpec = {
     },
   ],
   reply: 'OK',
-  run: changing((call, admin) => admin.failover(option(call, ['force', 'takeover']) ?? 'plain')),
+  run: changing((call, admin) => {
+    if (!isShutdownHandover(call)) admin.failover(option(call, ['force', 'takeover']) ?? 'plain');
+    else if (call.args.text(4) === clusterOf(call).reports.myId) admin.failover('force');
+  }),
 };
+
+/** Whether this is `FORCE REPLICAID id`, which SHUTDOWN FAILOVER sends to all replicas. */
+function isShutdownHandover({ args, client }: Call): boolean {
+  const isFromMaster = (client.flags & ClientFlag.Master) !== 0;
+  return isFromMaster && args.count === 5 && args.is(2, 'FORCE') && args.is(3, 'REPLICAID');
+}
 
 const forget: CommandSpec = {
   name: 'forget',
@@ -234,15 +244,36 @@ const replicas: CommandSpec = {
 
 const replicate: CommandSpec = {
   name: 'replicate',
-  summary: 'Makes this node a replica of a master.',
+  summary: 'Makes this node a replica of a master, or with NO ONE an empty master.',
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(1)',
-  arity: 3,
+  arity: -3,
   flags: CHANGES_CLUSTER,
-  args: NODE_ID,
+  args: [
+    {
+      name: 'master',
+      type: 'oneof',
+      args: [
+        ...NODE_ID,
+        {
+          name: 'no-one',
+          type: 'block',
+          since: '9.0.0',
+          args: [
+            { name: 'no', type: 'pure-token', token: 'NO' },
+            { name: 'one', type: 'pure-token', token: 'ONE' },
+          ],
+        },
+      ],
+    },
+  ],
   reply: 'OK',
-  run: changing(({ args }, admin) => admin.replicate(args.text(2))),
+  run: changing(({ args }, admin) => {
+    if (args.count === 3) admin.replicate(args.text(2));
+    else if (args.count === 4 && args.is(2, 'NO') && args.is(3, 'ONE')) admin.detach();
+    else throw wrongArity('cluster|replicate');
+  }),
 };
 
 const reset: CommandSpec = {

@@ -5,16 +5,14 @@ import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { changing, clusterOf } from './cluster-of.js';
 import { replyRange, replyShard } from './replies.js';
-import { listedSlots, rangedSlots, slotArg, slotsToBe } from './slot-args.js';
+import { runSetslot } from './setslot.js';
+import { listedSlots, rangedSlots, slotsToBe } from './slot-args.js';
 import { CHANGES_CLUSTER, SLOT_RANGES } from './specs.js';
 
 const SLOT: ArgSpec = { name: 'slot', type: 'integer' };
 const SLOTS: readonly ArgSpec[] = [{ ...SLOT, multiple: true }];
 const BAD_SLOT = new ReplyError('ERR Invalid slot');
 const BAD_SLOT_OR_COUNT = new ReplyError('ERR Invalid slot or number of keys');
-const BAD_ACTION = new ReplyError(
-  'ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP',
-);
 
 const addslots: CommandSpec = {
   name: 'addslots',
@@ -165,19 +163,10 @@ const setslot: CommandSpec = {
         { name: 'stable', type: 'pure-token', token: 'STABLE' },
       ],
     },
+    { name: 'timeout', type: 'integer', token: 'TIMEOUT', optional: true, since: '8.0.0' },
   ],
   reply: 'OK',
-  run: changing((call, admin) => {
-    const { args } = call;
-    clusterOf(call).moves.requireNone();
-    const slot = slotArg(args, 2);
-    if (args.count === 4 && args.is(3, 'STABLE')) admin.stabilize(slot);
-    else if (args.count !== 5) throw BAD_ACTION;
-    else if (args.is(3, 'MIGRATING')) admin.migrate(slot, args.text(4));
-    else if (args.is(3, 'IMPORTING')) admin.import(slot, args.text(4));
-    else if (args.is(3, 'NODE')) admin.assign(slot, args.text(4));
-    else throw BAD_ACTION;
-  }),
+  run: runSetslot,
 };
 
 const shards: CommandSpec = {

@@ -1,7 +1,7 @@
 /** AUTH and HELLO: authentication and protocol negotiation. */
 
 import type { Args } from '../../resp/args.js';
-import { SYNTAX_ERROR } from '../../resp/errors.js';
+import { FOREIGN_MIGRATION, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
@@ -11,6 +11,8 @@ import { replyModules } from '../reply-modules.js';
 import { checkName } from './names.js';
 
 const DEFAULT_USER = 'default';
+/** The user as which a Redis 8 node logs in to import slots. No ACL user has a space in its name. */
+const REDIS_NODE_USER = 'internal connection';
 
 const WRONG_PASSWORD = new ReplyError(
   'WRONGPASS invalid username-password pair or user is disabled.',
@@ -46,6 +48,7 @@ export const auth: CommandSpec = {
     const { args, reply, server } = call;
     if (args.count > 3) throw SYNTAX_ERROR;
     if (args.count === 3) {
+      if (server.cluster !== undefined && args.text(1) === REDIS_NODE_USER) throw FOREIGN_MIGRATION;
       authenticate(call, args.text(1), args.view(2));
     } else {
       if (server.acl.defaultNeedsNoPassword) throw NO_PASSWORD_SET;

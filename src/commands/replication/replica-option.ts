@@ -35,6 +35,9 @@ const SETTERS: Readonly<Record<string, Setter | undefined>> = {
   version(options, args, i) {
     options.version = args.text(i);
   },
+  'set-cluster-node-id'(options, args, i) {
+    options.nodeId = args.text(i);
+  },
   'rdb-only'(options, args, i) {
     options.rdbOnly = args.intWithin(i, 0, 1) === 1;
   },

@@ -9,6 +9,7 @@ import type { ShutdownOptions } from '../../server/api/server.js';
 const MUST_NOT_WAIT = new ReplyError(
   "ERR SHUTDOWN without NOW or ABORT isn't allowed for DENY BLOCKING client",
 );
+const NEEDS_CLUSTER = new ReplyError('ERR SHUTDOWN FAILOVER is only supported in cluster mode.');
 
 export const shutdown: CommandSpec = {
   name: 'shutdown',
@@ -30,6 +31,8 @@ export const shutdown: CommandSpec = {
     },
     { name: 'now', type: 'pure-token', token: 'NOW', optional: true, since: '7.0.0' },
     { name: 'force', type: 'pure-token', token: 'FORCE', optional: true, since: '7.0.0' },
+    { name: 'safe', type: 'pure-token', token: 'SAFE', optional: true, since: '9.0.0' },
+    { name: 'failover', type: 'pure-token', token: 'FAILOVER', optional: true, since: '9.0.0' },
     { name: 'abort', type: 'pure-token', token: 'ABORT', optional: true, since: '7.0.0' },
   ],
   history: [['7.0.0', 'Added `NOW`, `FORCE` and `ABORT`.']],
@@ -40,6 +43,7 @@ export const shutdown: CommandSpec = {
       server.lifecycle.abortShutdown(client);
       return;
     }
+    if (options.failover && server.cluster === undefined) throw NEEDS_CLUSTER;
     if (!options.now && !canBlock) throw MUST_NOT_WAIT;
     const { busyError } = server.scripting;
     if (options.save !== false && busyError !== undefined) throw new ReplyError(busyError);
@@ -56,10 +60,13 @@ function parseOptions(args: Args): ShutdownOptions | 'abort' {
     else if (args.is(i, 'NOSAVE') && options.save !== true) options.save = false;
     else if (args.is(i, 'NOW')) options.now = true;
     else if (args.is(i, 'FORCE')) options.force = true;
+    else if (args.is(i, 'SAFE')) options.safe = true;
+    else if (args.is(i, 'FAILOVER')) options.failover = true;
     else if (args.is(i, 'ABORT')) abort = true;
     else throw SYNTAX_ERROR;
   }
   if (!abort) return options;
-  if (options.save !== undefined || options.now || options.force) throw SYNTAX_ERROR;
+  const { failover, force, now, safe, save } = options;
+  if (save !== undefined || now || force || safe || failover) throw SYNTAX_ERROR;
   return 'abort';
 }

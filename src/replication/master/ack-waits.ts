@@ -10,9 +10,11 @@
  * Source: `waitCommand`, `waitaofCommand` and `processClientsWaitingReplicas` in Redis 7.2's
  * replication.c.
  */
+import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { AckWaitsApi, AwaitedSync } from '../../server/api/ack-waits.js';
 import type { BlockReason, ClientApi } from '../../server/api/client.js';
+import { NO_REPLICAS } from '../../server/execution/gate.js';
 import type { Replica } from './replica.js';
 
 const SWITCHED_OFF = 'ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.';
@@ -72,6 +74,23 @@ export class AckWaits implements AckWaitsApi {
         reply.array(2);
         reply.int(this.syncedHere(client));
         reply.int(this.synced(client));
+      },
+    });
+  }
+
+  runWhenAcked(client: ClientApi, offset: number, deadlineMs: number, run: () => void): void {
+    const isDone = () => this.countOnline((replica) => replica.ackedOffset < offset) === 0;
+    this.wait(client, deadlineMs, {
+      isDone,
+      report(reply) {
+        try {
+          if (!isDone()) throw new ReplyError(NO_REPLICAS);
+          run();
+          reply.ok();
+        } catch (error) {
+          if (!(error instanceof ReplyError)) throw error;
+          reply.error(error.text);
+        }
       },
     });
   }

@@ -3,6 +3,7 @@
  * sent. The GETACK advances the offset but changes no data, so replicas need to acknowledge only
  * the offset before it.
  */
+import { Args } from '../../resp/args.js';
 import type { Log } from '../../server/api/log.js';
 import type { ShutdownReplicas } from '../../server/lifecycle.js';
 import type { History } from '../history.js';
@@ -13,6 +14,8 @@ export interface LastAcksParts {
   readonly history: History;
   readonly log: Log;
   readonly replicas: Replicas;
+  /** Appends a command to the replication stream. */
+  tellReplicas(request: Args): void;
 }
 
 export class LastAcks implements ShutdownReplicas {
@@ -48,6 +51,23 @@ export class LastAcks implements ShutdownReplicas {
     }
     const { count } = replicas;
     log.notice(`${count - behind.length} of ${count} replicas are in sync when shutting down.`);
+  }
+
+  handOver(): void {
+    const { log, replicas, tellReplicas } = this.parts;
+    const all = [...replicas.all()];
+    const behind = this.behind();
+    const successor = all.find((replica) => !behind.includes(replica));
+    // Every replica receives the command, and one that has announced no node ID would reject it.
+    if (all.some(({ options }) => options.nodeId === '')) {
+      log.warning('Unable to perform auto failover on shutdown since there are legacy replicas.');
+    } else if (successor === undefined) {
+      log.warning('Unable to find a replica to perform the auto failover on shutdown.');
+    } else {
+      const { nodeId } = successor.options;
+      log.notice(`Perform auto failover to replica ${nodeId} on shutdown.`);
+      tellReplicas(Args.from(['CLUSTER', 'FAILOVER', 'FORCE', 'REPLICAID', nodeId]));
+    }
   }
 
   private behind(): Replica[] {

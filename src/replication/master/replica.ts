@@ -233,6 +233,7 @@ export function newReplicaOptions(): ReplicaOptions {
     address: '',
     capabilities: { eof: false, psync2: false, respd: false },
     version: '',
+    nodeId: '',
     rdbOnly: false,
     filter: undefined,
   };

@@ -29,6 +29,8 @@ export type PsyncPosition = Pick<StreamPosition, 'id' | 'offset'>;
  */
 export interface MasterIdentity {
   readonly nodeId: string;
+  /** This node's own ID, by which SHUTDOWN FAILOVER on the master names its successor. */
+  readonly replicaId: string;
   /** Calls back only if that node shows on the cluster bus that it is still at this address. */
   confirm(onConfirmed: () => void): void;
 }
@@ -143,7 +145,7 @@ export class Handshake {
     }
     log.notice('Master replied to PING, replication can continue...');
     this.step = facts.password.length > 0 ? 'auth' : 'port';
-    this.send(Buffer.concat(introduction(facts)));
+    this.send(Buffer.concat(introduction(facts, this.identity)));
     return undefined;
   }
 
@@ -227,14 +229,19 @@ export class Handshake {
 }
 
 /** The pipelined requests: AUTH and the REPLCONFs. */
-function introduction({ address, password, port, user }: ReplicaFacts): Buffer[] {
+function introduction(
+  { address, password, port, user }: ReplicaFacts,
+  identity?: MasterIdentity,
+): Buffer[] {
   const requests: Buffer[] = [];
   if (password.length > 0) {
     requests.push(encodeRequest('AUTH', ...(user.length > 0 ? [user] : []), password));
   }
   requests.push(encodeRequest('REPLCONF', 'listening-port', String(port)));
   if (address !== '') requests.push(encodeRequest('REPLCONF', 'ip-address', address));
-  requests.push(encodeRequest('REPLCONF', 'version', READS_VALKEY, 'capa', 'respd'));
+  // Last in its request, because a master stops at the first option that it does not know.
+  const nodeId = identity === undefined ? [] : ['set-cluster-node-id', identity.replicaId];
+  requests.push(encodeRequest('REPLCONF', 'version', READS_VALKEY, 'capa', 'respd', ...nodeId));
   requests.push(encodeRequest('REPLCONF', 'capa', 'eof', 'capa', 'psync2'));
   return requests;
 }

@@ -24,6 +24,11 @@ export interface AckWaitsApi {
    * @param deadlineMs monotonic time; 0 for no timeout
    */
   awaitAcks(client: ClientApi, replicas: number, deadlineMs: number): void;
+  /**
+   * Blocks the client until all online replicas have acknowledged `offset`, then calls `run` and
+   * replies with OK or its ReplyError. At the deadline it replies with NOREPLICAS instead.
+   */
+  runWhenAcked(client: ClientApi, offset: number, deadlineMs: number, run: () => void): void;
   /** Blocks the client until `wanted` is met, then replies with `syncedHere` and `synced`. */
   awaitSync(client: ClientApi, wanted: AwaitedSync): void;
 }

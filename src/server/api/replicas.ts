@@ -22,6 +22,8 @@ export interface ReplicaOptions {
   };
   /** Empty unless announced; only Valkey and respd announce it. */
   version: string;
+  /** Its cluster node ID. Empty unless announced; only Valkey 9 and respd announce it. */
+  nodeId: string;
   /** It wants only the RDB snapshot, not the command stream. */
   rdbOnly: boolean;
   /** Limits the snapshot to the functions or to nothing; undefined for everything. */

@@ -95,6 +95,10 @@ export interface ShutdownOptions {
   save?: boolean;
   now: boolean;
   force: boolean;
+  /** Refuses to stop a cluster master that has slots. */
+  safe?: boolean;
+  /** Makes a replica of this cluster master start a failover. */
+  failover?: boolean;
 }
 
 export interface Lifecycle {

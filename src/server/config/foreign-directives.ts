@@ -7,8 +7,6 @@ const FOREIGN: Readonly<Record<string, string>> = {
   // Redis 6
   'gopher-enabled': 'no',
   // Valkey 8
-  'cluster-announce-client-ipv4': '',
-  'cluster-announce-client-ipv6': '',
   'cluster-blacklist-ttl': '60',
   'debug-context': '',
   'dual-channel-replication-enabled': 'no',
@@ -18,8 +16,6 @@ const FOREIGN: Readonly<Record<string, string>> = {
   unixsocketgroup: '',
   // Valkey 9
   'active-defrag-cycle-us': '500',
-  'cluster-announce-client-port': '0',
-  'cluster-announce-client-tls-port': '0',
   'cluster-config-save-behavior': 'sync',
   'cluster-manual-failover-timeout': '5000',
   'cluster-message-gossip-perc': '10',

@@ -2,6 +2,7 @@
  * Validators for individual string directives. Each returns undefined for a valid value, and otherwise the
  * error text, which is Redis's where Redis has the directive.
  */
+import { isIPv4, isIPv6 } from 'node:net';
 
 const HOST_NAME_LIMIT_BYTES = 256;
 const HOST_NAME = /^[A-Za-z0-9.-]*$/;
@@ -36,6 +37,14 @@ export function checkHostName(name: string): string | undefined {
   }
   if (HOST_NAME.test(name)) return undefined;
   return 'Hostnames may only contain alphanumeric characters, hyphens or dots';
+}
+
+export function checkIpv4(ip: string): string | undefined {
+  return ip === '' || isIPv4(ip) ? undefined : 'Invalid IPv4 address';
+}
+
+export function checkIpv6(ip: string): string | undefined {
+  return ip === '' || isIPv6(ip) ? undefined : 'Invalid IPv6 address';
 }
 
 export function checkNodeName(name: string): string | undefined {

@@ -93,6 +93,8 @@ export interface ClusterAdmin {
   meet(ip: string, port: number, busPort: number): void;
   forget(id: string): void;
   replicate(id: string): void;
+  /** CLUSTER REPLICATE NO ONE. */
+  detach(): void;
   failover(how: 'plain' | 'force' | 'takeover'): void;
   reset(isHard: boolean): void;
 
@@ -118,6 +120,8 @@ export interface ClusterApi {
   readonly moves: SlotMovesApi;
   /** Applies changes, then saves and broadcasts the configuration. */
   change(run: (admin: ClusterAdmin) => void): void;
+  /** Like `change`, for CLUSTER SETSLOT. It has saved the change when it returns. */
+  changeSlot(run: (admin: ClusterAdmin) => void): void;
   /** @throws ReplyError */
   saveConfig(): void;
   /** Describes the cluster's problems and how to fix them, in sentences. */

@@ -2,7 +2,7 @@
 import { INT_MAX, LONG_MAX } from '../c-numbers.js';
 import { someOf } from '../types/keywords.js';
 import { ANY_SIZE, integer, memory, oneOf, optionalText, text, yesNo } from '../types/scalar.js';
-import { checkHostName, checkNodeName } from '../value-checks.js';
+import { checkHostName, checkIpv4, checkIpv6, checkNodeName } from '../value-checks.js';
 
 const COUNT = { min: 0, max: INT_MAX };
 const PORT = { min: 0, max: 65535 };
@@ -81,6 +81,20 @@ export const clusterDirectives = {
   }),
   'cluster-announce-bus-port': integer(PORT, 0, {
     about: 'The cluster bus port to advertise. 0 uses the real port.',
+  }),
+  'cluster-announce-client-ipv4': optionalText(
+    { about: 'The address to advertise to IPv4 clients, if it differs from the one for nodes.' },
+    { check: checkIpv4 },
+  ),
+  'cluster-announce-client-ipv6': optionalText(
+    { about: 'The address to advertise to IPv6 clients, if it differs from the one for nodes.' },
+    { check: checkIpv6 },
+  ),
+  'cluster-announce-client-port': integer(PORT, 0, {
+    about: 'The port to advertise to clients. 0 uses the same port as for nodes.',
+  }),
+  'cluster-announce-client-tls-port': integer(PORT, 0, {
+    about: 'The TLS port to advertise to clients. 0 uses the same port as for nodes.',
   }),
   'cluster-announce-hostname': optionalText(
     { about: 'The host name to advertise.' },

@@ -143,10 +143,14 @@ export const generalDirectives = {
     about: 'The maximum seconds that a shutdown is delayed while replicas are behind.',
   }),
   'shutdown-on-sigint': shutdownWords({
-    about: 'The SHUTDOWN flags to use on SIGINT: default, or any of save, nosave, now and force.',
+    about:
+      'The SHUTDOWN flags to use on SIGINT: default, or any of save, nosave, now, force, ' +
+      'safe and failover.',
   }),
   'shutdown-on-sigterm': shutdownWords({
-    about: 'The SHUTDOWN flags to use on SIGTERM: default, or any of save, nosave, now and force.',
+    about:
+      'The SHUTDOWN flags to use on SIGTERM: default, or any of save, nosave, now, force, ' +
+      'safe and failover.',
   }),
   'ignore-warnings': text('', {
     inert: true,

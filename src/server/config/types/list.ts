@@ -381,11 +381,12 @@ export function notificationClasses(fallback: string, facts: DirectiveFacts): Di
 
 // -------------------------------------------------------------------------------- shutdown words
 
-export type ShutdownWord = 'save' | 'nosave' | 'now' | 'force';
+export type ShutdownWord = 'save' | 'nosave' | 'now' | 'force' | 'safe' | 'failover';
 type ShutdownWords = readonly ShutdownWord[];
 type ShutdownNatural = ShutdownWords | string;
 
-const SHUTDOWN_WORDS: readonly ShutdownWord[] = ['save', 'nosave', 'now', 'force'];
+const REDIS_SHUTDOWN_WORDS: readonly ShutdownWord[] = ['save', 'nosave', 'now', 'force'];
+const SHUTDOWN_WORDS: readonly ShutdownWord[] = [...REDIS_SHUTDOWN_WORDS, 'safe', 'failover'];
 const NO_SHUTDOWN_WORDS = 'default';
 
 const SHUTDOWN: Kind<ShutdownWords, ShutdownWords, ShutdownNatural> = {
@@ -395,7 +396,7 @@ const SHUTDOWN: Kind<ShutdownWords, ShutdownWords, ShutdownNatural> = {
     const given = args.map((arg) => arg.toLowerCase());
     const known: readonly string[] = [NO_SHUTDOWN_WORDS, ...SHUTDOWN_WORDS];
     if (given.length === 0 || !given.every((word) => known.includes(word))) {
-      return notOneOf(known);
+      return notOneOf([NO_SHUTDOWN_WORDS, ...REDIS_SHUTDOWN_WORDS]);
     }
     if (given.includes('save') && given.includes('nosave')) {
       return new Refusal("shutdown options SAVE and NOSAVE can't be used simultaneously");

@@ -1,0 +1,81 @@
+/**
+ * `nodes.conf.journal`: a cheaper way to save nodes.conf during a resharding, which changes it
+ * several times per slot. Appending to an open file costs a fraction of replacing one.
+ *
+ *     <a complete nodes.conf>
+ *     end <checksum of the file on disk and of this version>
+ *
+ * The last intact record replaces nodes.conf at startup. The checksum rejects a torn record, and a
+ * journal whose nodes.conf has since been rewritten, edited or removed.
+ */
+import { dirname } from 'node:path';
+import { murmur32 } from '../datastructs/hashing/murmur32.js';
+import type { Disk } from '../persistence/disk.js';
+import { readSmallFile, writeAll } from '../persistence/small-file.js';
+
+const RECORD_END = /^end (\w+)\n/m;
+
+/** All methods throw the disk's errors. */
+export class NodesJournal {
+  private readonly path: string;
+  private fd: number | undefined = undefined;
+  private length = 0;
+  private isFolderSynced = false;
+  /** Whether the file may exist, possibly from an earlier run. */
+  private mayExist = true;
+
+  constructor(
+    private readonly disk: Disk,
+    private readonly configPath: string,
+  ) {
+    this.path = `${configPath}.journal`;
+  }
+
+  get isOpen(): boolean {
+    return this.fd !== undefined;
+  }
+
+  /** @param base the content of nodes.conf @returns the newest version, which may be `base` */
+  recover(base: string): string {
+    if (!this.disk.isFile(this.path)) return base;
+    const parts = readSmallFile(this.disk, this.path).toString('latin1').split(RECORD_END);
+    for (let i = parts.length - 3; i >= 0; i -= 2) {
+      if (parts[i + 1] === checksum(base, parts[i]!)) return parts[i]!;
+    }
+    return base;
+  }
+
+  /** @param isDurable whether the record must survive a power failure */
+  append(base: string, text: string, isDurable: boolean): void {
+    const { disk } = this;
+    this.mayExist = true;
+    this.fd ??= disk.open(this.path, 'whole', this.configPath);
+    const record = Buffer.from(`${text}end ${checksum(base, text)}\n`, 'latin1');
+    writeAll(disk, this.fd, record, this.length);
+    this.length += record.length;
+    if (!isDurable) return;
+    disk.sync(this.fd);
+    if (!this.isFolderSynced) disk.syncFolder(dirname(this.path));
+    this.isFolderSynced = true;
+  }
+
+  /** Closes the file, but keeps it for `recover`. */
+  close(): void {
+    const { fd } = this;
+    this.fd = undefined;
+    this.length = 0;
+    this.isFolderSynced = false;
+    if (fd !== undefined) this.disk.close(fd);
+  }
+
+  /** Called once nodes.conf is up to date and durable. */
+  remove(): void {
+    if (this.mayExist) this.disk.remove(this.path);
+    this.mayExist = false;
+  }
+}
+
+function checksum(base: string, text: string): string {
+  const bytes = Buffer.from(base + text, 'latin1');
+  return String(murmur32(bytes, 0, bytes.length, 0) >>> 0);
+}
