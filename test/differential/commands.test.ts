@@ -34,8 +34,13 @@ const OLD_FACTS = [
   ...['zrank arity', 'zrevrank arity'],
 ];
 
-/** As in Redis 8.8 and Valkey 9.1, which have these commands in `@blocking`. */
-const LATER_FACTS = ['wait categories', 'waitaof categories'];
+/** As in Redis 8.8 and Valkey 9.1: in `@blocking`, allowed in scripts, or allowed while loading. */
+const LATER_FACTS = [
+  ...['wait categories', 'waitaof categories', 'waitaof flags'],
+  ...['info', 'myid', 'myshardid', 'nodes'].map((name) => `cluster|${name} flags`),
+];
+/** These have Valkey's syntax. */
+const LATER_DOCS = /^(bgsave|bitcount|zscan) (arguments|history)$/;
 
 describeWithRedis('The command table', () => {
   const version = redisVersion() ?? '';
@@ -79,7 +84,8 @@ describeWithRedis('The command table', () => {
       docFacts(reply as Facts, version),
     );
     expect(Object.keys(theirs!).sort()).toEqual(shared);
-    if (!isOld) expect(differences(ours!, theirs!)).toEqual([]);
+    if (!isOld)
+      expect(differences(ours!, theirs!).filter((fact) => !LATER_DOCS.test(fact))).toEqual([]);
     for (const name of shared) {
       const known = tokensOf(ours![name]!);
       expect(tokensOf(theirs![name]!).filter((token) => !known.includes(token))).toEqual([]);

@@ -68,6 +68,20 @@ function allDirectives(client: RespClient, peer: Successor): Promise<Map<string,
   return configOf(client, ['*', ...new Set(strings.flatMap(suffixes))]);
 }
 
+/** For each command and subcommand, the situations in which its flags refuse it. */
+async function refusalsOf(client: RespClient): Promise<Map<string, string[]>> {
+  const commands = (await ask(client, 'COMMAND')).matchAll(/\["([^"]+)" :-?\d+ \[([^\]]*)\]/g);
+  return new Map(
+    [...commands].map(([, name, flags]) => [
+      name!,
+      [
+        ...['noscript', 'no_multi', 'denyoom'].filter((flag) => flags!.includes(`+${flag}`)),
+        ...['loading', 'stale'].filter((flag) => !flags!.includes(`+${flag}`)),
+      ],
+    ]),
+  );
+}
+
 describe.skipIf(LACKS_SUCCESSORS)('redis-version 8.8.0 compared with Redis 8.8', () => {
   const PEER = 'REDIS_8_SERVER';
 
@@ -136,12 +150,13 @@ describe.skipIf(LACKS_SUCCESSORS).each(SUCCESSORS)('compared with %s', (peer) =>
     }
   });
 
-  it('XREAD and XREADGROUP with BLOCK return at once in a script', () =>
+  it('WAITAOF, and XREAD and XREADGROUP with BLOCK, return at once in a script', () =>
     compare(
       peer,
       {},
       scripts(
         "redis.call('XADD', 's', 1, 'a', 'b') return redis.call('XGROUP', 'CREATE', 's', 'g', 0)",
+        "return redis.call('WAITAOF', 0, 1, 0)",
         ...['0', '$'].map(
           (id) => `return redis.call('XREAD', 'BLOCK', 0, 'STREAMS', 's', '${id}')`,
         ),
@@ -149,6 +164,13 @@ describe.skipIf(LACKS_SUCCESSORS).each(SUCCESSORS)('compared with %s', (peer) =>
           "return redis.call('XREADGROUP', 'GROUP', 'g', 'c', 'BLOCK', 0, 'STREAMS', 's', '>')",
         ),
       ),
+    ));
+
+  it('HEXPIRE is allowed above maxmemory', () =>
+    compare(
+      peer,
+      {},
+      replies('HSET h f v, CONFIG SET maxmemory 1, HSET h g v, HEXPIRE h 100 FIELDS 1 f'),
     ));
 
   it('ACL LOAD disconnects only removed users and forbidden subscribers', () => {
@@ -183,6 +205,22 @@ describe.skipIf(LACKS_SUCCESSORS).each(SUCCESSORS)('compared with %s', (peer) =>
       await reader.closed();
       return (await text(admin, 'INFO stats')).match(/client_\w+_limit_disconnections:\d+/g);
     }));
+});
+
+it.skipIf(LACKS_SUCCESSORS)('no command flag refuses what both successors accept', async () => {
+  const servers: { readonly port: number }[] = [await opened.server()];
+  for (const peer of SUCCESSORS) servers.push(await startSuccessor(opened, peer));
+  const [ours, ...theirs] = await Promise.all(
+    servers.map(async (server) => refusalsOf(await opened.client(server))),
+  );
+  expect(ours!.get('cluster|info')).toEqual([]);
+  const stricter = [...ours!].flatMap(([name, refusals]) =>
+    refusals
+      .filter((refusal) => theirs.every((peer) => peer.get(name)?.includes(refusal) === false))
+      .map((refusal) => `${name} ${refusal}`),
+  );
+  // CLUSTER SYNCSLOTS is internal, and has another protocol in each server.
+  expect(stricter.filter((fact) => !fact.startsWith('cluster|syncslots'))).toEqual([]);
 });
 
 describe.skipIf(LACKS_SUCCESSORS)('compared with Valkey 9.1', () => {

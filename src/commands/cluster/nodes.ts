@@ -118,7 +118,7 @@ const info: CommandSpec = {
   group: 'cluster',
   complexity: 'O(1)',
   arity: 2,
-  flags: ['stale'],
+  flags: ['loading', 'stale'],
   tips: ['nondeterministic_output'],
   reply: 'bulk',
   run(call: Call) {
@@ -189,7 +189,7 @@ const myid: CommandSpec = {
   group: 'cluster',
   complexity: 'O(1)',
   arity: 2,
-  flags: ['stale'],
+  flags: ['loading', 'stale'],
   reply: 'bulk',
   run(call: Call) {
     call.reply.bulkText(clusterOf(call).reports.myId);
@@ -203,7 +203,7 @@ const myshardid: CommandSpec = {
   group: 'cluster',
   complexity: 'O(1)',
   arity: 2,
-  flags: ['stale'],
+  flags: ['loading', 'stale'],
   tips: ['nondeterministic_output'],
   reply: 'bulk',
   run(call: Call) {
@@ -218,7 +218,7 @@ const nodes: CommandSpec = {
   group: 'cluster',
   complexity: 'O(N) for N nodes.',
   arity: 2,
-  flags: ['stale'],
+  flags: ['loading', 'stale'],
   tips: ['nondeterministic_output'],
   reply: 'bulk',
   run(call: Call) {

@@ -21,7 +21,7 @@ const FORM = {
   group: 'hash',
   complexity: 'O(N) for N fields named.',
   arity: -6,
-  flags: ['write', 'denyoom', 'fast'],
+  flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'update'])],
   reply: { arrayOf: { oneOf: [{ const: -2 }, { const: 0 }, { const: 1 }, { const: 2 }] } },
 } as const;

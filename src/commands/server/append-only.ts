@@ -54,7 +54,7 @@ export const waitaof: CommandSpec = {
   group: 'generic',
   complexity: 'O(1)',
   arity: 4,
-  flags: ['noscript'],
+  flags: [],
   categories: ['-keyspace', 'blocking', 'connection'],
   args: [
     { name: 'numlocal', type: 'integer' },
