@@ -63,7 +63,8 @@ describe.skipIf(!PROGRAM)('respd compared with Redis 8.8 (needs REDIS_8_SERVER)'
 function avoids(request: Request): boolean {
   const [name, ...args] = request.map((word) => word.toString('latin1', 0, 30).toUpperCase());
   if (name === 'SET') return isOddSet(args.slice(2));
-  // Redis 8.8 accepts these commands' options in any order, and words their errors differently.
+  // respd also accepts Valkey's forms of these commands, and has Redis 7.4's errors. The test in
+  // permutations/ compares the other forms.
   return /^H(EXPIREAT|GETEX|SETEX)$/.test(name!) && !isPlainFieldRequest(name!, args);
 }
 
@@ -78,8 +79,8 @@ function isOddSet(options: readonly string[]): boolean {
       has(/^PXAT$/, (ms) => Number(ms) < LATER_S * 1000)
     );
   }
-  // Redis accepts NX and XX after a comparison, and replies twice to GET with a bad digest.
-  return has(/^[NX]X$/) || (has(/^GET$/) && has(/^IFD/, (digest) => digest.length !== 16));
+  // Redis replies twice to GET with a bad digest.
+  return has(/^GET$/) && has(/^IFD/, (digest) => digest.length !== 16);
 }
 
 function isPlainFieldRequest(name: string, args: readonly string[]): boolean {

@@ -104,9 +104,9 @@ export function noteField(call: Call, i: number): void {
   call.keyspace.fieldListener?.fieldChanged(call.args.view(i));
 }
 
-/** Calls `noteField` for each field-value pair from argument `first` on. */
-export function notePairs(call: Call, first: number): void {
-  for (let i = first; i < call.args.count; i += 2) noteField(call, i);
+/** Calls `noteField` for each field-value pair from argument `first` up to `end`. */
+export function notePairs(call: Call, first: number, end = call.args.count): void {
+  for (let i = first; i < end; i += 2) noteField(call, i);
 }
 
 export function replyField(call: Call): void {

@@ -13,7 +13,16 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { EXPIRE_CONDITION } from '../expire-condition.js';
 import { oneKey } from '../key-specs.js';
 import { FIELDS, find, KEY, Met, meet, noteField, openForWrite } from './access.js';
-import { FIELDS_ARG, MILLISECOND, parseFieldExpiry, parseFieldList, SECOND } from './field-list.js';
+import {
+  FIELDS_ARG,
+  fieldListError,
+  MILLISECOND,
+  MISSING_FIELDS,
+  parseFieldExpiry,
+  parseFieldList,
+  SECOND,
+} from './field-list.js';
+import { FieldOption, type FieldSyntax, parseFieldRequest } from './field-options.js';
 
 /** Declaration fields shared by the commands. */
 const FORM = {
@@ -34,8 +43,16 @@ const REMOVED = 2;
 
 const NOT_ABOVE_ZERO = new ReplyError('ERR Parameter `numFields` should be greater than 0');
 
-type Condition = 'NX' | 'XX' | 'GT' | 'LT';
-const CONDITIONS: readonly Condition[] = ['NX', 'XX', 'GT', 'LT'];
+const { NX, XX, GT, LT } = FieldOption;
+
+/** As in EXPIRE, XX may be combined with GT or LT. */
+const SYNTAX: FieldSyntax = {
+  accepted: NX | XX | GT | LT,
+  exclusive: [NX | XX, NX | GT | LT].map((options) => [options, MISSING_FIELDS]),
+  width: 1,
+  badCount: NOT_ABOVE_ZERO,
+  errorFor: fieldListError,
+};
 
 export const hexpire: CommandSpec = {
   ...FORM,
@@ -116,22 +133,21 @@ function persistField(call: Call, i: number): number {
 
 /** @param unitMs the unit of the time in argument 2 @param fromMs its origin, in Unix ms */
 function expireFields(call: Call, unitMs: number, fromMs: number): void {
-  const { args, reply } = call;
+  const { reply } = call;
   const found = openForWrite(call);
   const atMs = parseFieldExpiry(call, 2, unitMs, fromMs);
-  const condition = CONDITIONS.find((word) => args.is(3, word));
-  const first = parseFieldList(call, condition === undefined ? 3 : 4, NOT_ABOVE_ZERO);
-  reply.array(args.count - first);
+  const { bits, first, end } = parseFieldRequest(call, 3, SYNTAX);
+  reply.array(end - first);
   if (!found) {
-    for (let i = first; i < args.count; i++) reply.int(NO_FIELD);
+    for (let i = first; i < end; i++) reply.int(NO_FIELD);
     return;
   }
   FIELDS.allowFieldTtls();
   const changed: number[] = [];
   let dropped = 0;
-  for (let i = first; i < args.count; i++) {
+  for (let i = first; i < end; i++) {
     const met = meet(call, i);
-    const result = met === Met.Live ? expireField(call, atMs, condition) : NO_FIELD;
+    const result = met === Met.Live ? expireField(call, atMs, bits) : NO_FIELD;
     if (result > UNMET) changed.push(i);
     if (met === Met.Dropped) dropped++;
     reply.int(result);
@@ -148,8 +164,8 @@ function expireFields(call: Call, unitMs: number, fromMs: number): void {
 }
 
 /** Sets the expiry time of the current field. @returns the reply for that field */
-function expireField(call: Call, atMs: number, condition: Condition | undefined): number {
-  if (condition !== undefined && !isMet(condition, FIELDS.expiresAt, atMs)) return UNMET;
+function expireField(call: Call, atMs: number, conditions: number): number {
+  if (!isMet(conditions, FIELDS.expiresAt, atMs)) return UNMET;
   if (call.isPast(atMs)) {
     FIELDS.remove();
     return REMOVED;
@@ -158,12 +174,11 @@ function expireField(call: Call, atMs: number, condition: Condition | undefined)
   return DONE;
 }
 
-/** Whether the condition allows changing the expiry time from `current` (0: never) to `atMs`. */
-function isMet(condition: Condition, current: number, atMs: number): boolean {
-  if (condition === 'NX') return current === 0;
-  if (condition === 'LT') return current === 0 || atMs < current;
-  if (condition === 'GT') return current !== 0 && atMs > current;
-  return current !== 0;
+/** Whether the conditions allow changing the expiry time from `current` (0: never) to `atMs`. */
+function isMet(conditions: number, current: number, atMs: number): boolean {
+  if (current === 0) return (conditions & (XX | GT)) === 0;
+  const unmet = NX | (atMs > current ? 0 : GT) | (atMs < current ? 0 : LT);
+  return (conditions & unmet) === 0;
 }
 
 /**

@@ -3,20 +3,25 @@
  *
  *     … FIELDS numfields field [field …]
  */
+import { MAX_FIELD_EXPIRY_MS } from '../../keyspace/hash/hash-fields.js';
 import { invalidExpire, wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec } from '../../server/api/command.js';
+import { INT64_MAX } from '../../text/int64.js';
 import { FIELD_LIST } from './access.js';
 
 export const NOT_POSITIVE = new ReplyError('ERR Number of fields must be a positive integer');
-const MISSING_FIELDS = new ReplyError(
+export const MISSING_FIELDS = new ReplyError(
   'ERR Mandatory argument FIELDS is missing or not at the right position',
 );
 const COUNT_MISMATCH = new ReplyError(
   'ERR The `numfields` parameter must match the number of arguments',
 );
 const NEGATIVE_TIME = new ReplyError('ERR invalid expire time, must be >= 0');
+
+/** The ways in which a request with a field list can be malformed. */
+export type FieldFault = 'no fields' | 'no count' | 'no time' | 'count mismatch' | 'unknown option';
 
 export const NUM_FIELDS: ArgSpec = { name: 'numfields', type: 'integer' };
 /** `FIELDS numfields field [field …]` */
@@ -36,52 +41,42 @@ export const TIME_ARGS: readonly ArgSpec[] = [
 
 export const SECOND = 1000;
 export const MILLISECOND = 1;
-/** Redis keeps two bits of a field's 48-bit time for later use. */
-const MAX_DEADLINE = 2 ** 46 - 1;
-
-/** An expiry option (EX, PX, EXAT or PXAT) and how to interpret its argument. */
-export interface TimeForm {
-  readonly word: string;
-  readonly unitMs: number;
-  /** Whether it counts from now. */
-  readonly relative: boolean;
-}
-
-export const TIME_FORMS: readonly TimeForm[] = [
-  { word: 'EX', unitMs: SECOND, relative: true },
-  { word: 'PX', unitMs: MILLISECOND, relative: true },
-  { word: 'EXAT', unitMs: SECOND, relative: false },
-  { word: 'PXAT', unitMs: MILLISECOND, relative: false },
-];
 
 /**
  * Parses `FIELDS numfields field …`, which must start at argument `i` and end the request.
- * @param notPositive the error for an invalid `numfields`
  * @returns the argument index of the first field
  * @throws ReplyError
  */
-export function parseFieldList(call: Call, i: number, notPositive = NOT_POSITIVE): number {
+export function parseFieldList(call: Call, i: number): number {
   const { args } = call;
   if (i >= args.count || !args.is(i, 'FIELDS')) throw MISSING_FIELDS;
   if (i + 1 === args.count) throw wrongArity(call.command.fullName);
-  const count = args.intWithin(i + 1, 1, Number.POSITIVE_INFINITY, notPositive, notPositive);
+  const count = args.intWithin(i + 1, 1, Number.POSITIVE_INFINITY, NOT_POSITIVE, NOT_POSITIVE);
   if (count !== args.count - i - 2) throw COUNT_MISMATCH;
   return i + 2;
 }
 
+/** The errors of HGETEX and the HEXPIRE commands for a malformed field list. */
+export function fieldListError(fault: FieldFault, call: Call): ReplyError {
+  if (fault === 'no count' || fault === 'no time') return wrongArity(call.command.fullName);
+  return fault === 'count mismatch' ? COUNT_MISMATCH : MISSING_FIELDS;
+}
+
 /**
- * Parses an expiry time for fields.
+ * Parses an expiry time for fields. Valkey accepts any time that fits into 64 bits.
  * @param i the argument that holds the time
  * @param unitMs its unit
  * @param fromMs its origin
- * @returns Unix ms
+ * @returns Unix ms, clamped to the range from 1 (0 means no TTL) to MAX_FIELD_EXPIRY_MS
  * @throws ReplyError
  */
 export function parseFieldExpiry(call: Call, i: number, unitMs: number, fromMs: number): number {
   const time = call.args.int(i);
   if (time < 0) throw NEGATIVE_TIME;
-  if (time > Math.floor(MAX_DEADLINE / unitMs) || time * unitMs > MAX_DEADLINE - fromMs) {
+  const atMs = time * unitMs + fromMs;
+  if (atMs <= MAX_FIELD_EXPIRY_MS) return Math.max(atMs, 1);
+  if (call.args.int64(i) * BigInt(unitMs) + BigInt(fromMs) > INT64_MAX) {
     throw invalidExpire(call.command.fullName);
   }
-  return time * unitMs + fromMs;
+  return MAX_FIELD_EXPIRY_MS;
 }

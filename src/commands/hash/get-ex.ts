@@ -12,15 +12,24 @@ import { notifyRemoved } from './delete.js';
 import { changedFields, notifyDropped, propagateFieldExpiries, removedFields } from './expire.js';
 import {
   FIELDS_ARG,
-  parseFieldExpiry,
+  fieldListError,
+  MISSING_FIELDS,
+  NOT_POSITIVE,
   parseFieldList,
   TIME_ARGS,
-  TIME_FORMS,
 } from './field-list.js';
+import { FieldOption, type FieldSyntax, parseFieldRequest, TIMES } from './field-options.js';
 
-const KEEP = -1;
 /** The expiry time that removes a TTL. */
 const PERSIST = 0;
+
+const SYNTAX: FieldSyntax = {
+  accepted: TIMES | FieldOption.PERSIST,
+  exclusive: [[TIMES | FieldOption.PERSIST, MISSING_FIELDS]],
+  width: 1,
+  badCount: NOT_POSITIVE,
+  errorFor: fieldListError,
+};
 
 export const hgetex: CommandSpec = {
   name: 'hgetex',
@@ -48,18 +57,12 @@ export const hgetex: CommandSpec = {
   ],
   reply: { arrayOf: { oneOf: ['bulk', 'null'] } },
   run(call: Call) {
-    const { args } = call;
     const found = openForWrite(call);
-    const form = TIME_FORMS.find(({ word }) => args.is(2, word));
-    let atMs = args.is(2, 'PERSIST') ? PERSIST : KEEP;
-    if (form !== undefined) {
-      atMs = parseFieldExpiry(call, 3, form.unitMs, form.relative ? call.now : 0);
-    }
-    const first = parseFieldList(call, form !== undefined ? 4 : atMs === PERSIST ? 3 : 2);
-    if (!found) replyNone(call, first);
-    else if (form === undefined && atMs === KEEP) replyAll(call, first, keepField);
-    else if (form === undefined) persistAll(call, first);
-    else expireAll(call, first, atMs);
+    const { bits, atMs, first, end } = parseFieldRequest(call, 2, SYNTAX);
+    if (!found) replyNone(call, end - first);
+    else if (bits === 0) replyAll(call, first, end, keepField);
+    else if (bits === FieldOption.PERSIST) persistAll(call, first, end);
+    else expireAll(call, first, end, atMs);
   },
 };
 
@@ -75,25 +78,24 @@ export const hgetdel: CommandSpec = {
   args: [KEY, FIELDS_ARG],
   reply: { arrayOf: { oneOf: ['bulk', 'null'] } },
   run(call: Call) {
+    const { args } = call;
     const found = openForWrite(call);
     const first = parseFieldList(call, 2);
     if (!found) {
-      replyNone(call, first);
+      replyNone(call, args.count - first);
       return;
     }
-    const removed = replyAll(call, first, removeField);
+    const removed = replyAll(call, first, args.count, removeField);
     if (removed.length === 0) return;
-    const { args } = call;
     for (const i of removed) noteField(call, i);
     notifyRemoved(call, removed.length);
     call.propagateRequest(['HDEL', args.view(1), ...removed.map((i) => args.view(i))]);
   },
 };
 
-function replyNone(call: Call, first: number): void {
-  const { args, reply } = call;
-  reply.array(args.count - first);
-  for (let i = first; i < args.count; i++) reply.nil();
+function replyNone({ reply }: Call, count: number): void {
+  reply.array(count);
+  for (let i = 0; i < count; i++) reply.nil();
 }
 
 /**
@@ -101,12 +103,12 @@ function replyNone(call: Call, first: number): void {
  * @param change modifies the current field and returns whether anything changed
  * @returns the argument indexes of the changed fields
  */
-function replyAll(call: Call, first: number, change: () => boolean): number[] {
-  const { args, reply } = call;
+function replyAll(call: Call, first: number, end: number, change: () => boolean): number[] {
+  const { reply } = call;
   const changed: number[] = [];
   let dropped = 0;
-  reply.array(args.count - first);
-  for (let i = first; i < args.count; i++) {
+  reply.array(end - first);
+  for (let i = first; i < end; i++) {
     const met = meet(call, i);
     if (met === Met.Live) {
       replyValue(call);
@@ -135,8 +137,8 @@ function persistField(): boolean {
   return true;
 }
 
-function persistAll(call: Call, first: number): void {
-  const changed = replyAll(call, first, persistField);
+function persistAll(call: Call, first: number, end: number): void {
+  const changed = replyAll(call, first, end, persistField);
   if (changed.length === 0) return;
   const { args } = call;
   FIELDS.commitChanges();
@@ -145,14 +147,14 @@ function persistAll(call: Call, first: number): void {
   call.propagateRequest(['HPERSIST', args.view(1), 'FIELDS', String(names.length), ...names]);
 }
 
-function expireAll(call: Call, first: number, atMs: number): void {
+function expireAll(call: Call, first: number, end: number, atMs: number): void {
   if (call.isPast(atMs)) {
-    const removed = replyAll(call, first, removeField);
+    const removed = replyAll(call, first, end, removeField);
     if (removed.length > 0) removedFields(call, removed);
     return;
   }
   FIELDS.allowFieldTtls();
-  const changed = replyAll(call, first, () => {
+  const changed = replyAll(call, first, end, () => {
     FIELDS.setFieldExpiry(atMs);
     return true;
   });

@@ -135,7 +135,7 @@ export const msetex: CommandSpec = {
     const { args, reply } = call;
     const end = 2 + 2 * args.intWithin(1, 1, 0x7fffffff, BAD_NUMKEYS, BAD_NUMKEYS);
     if (end > args.count) throw TOO_FEW_PAIRS;
-    const found = parseOptions(args, end, MSETEX_OPTIONS);
+    const found = parseOptions(args, end, MSETEX_OPTIONS, call.isReplayed);
     const bits = optionBits(found);
     const atMs = timeArgument(found) === 0 ? 0 : expiresAt(call, timeArgument(found), bits);
     if (!allMeet(call, end, bits)) {

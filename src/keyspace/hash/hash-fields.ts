@@ -44,6 +44,8 @@ const TRIPLET = 3;
 /** Size of the prefix of a HashListpackEx, which holds its slot in `Database.fieldExpires`. */
 export const FIELD_SLOT_BYTES = 4;
 const NO_SLOT = -1;
+/** The latest expiry time of a field, in Unix ms. It is the limit of Redis's RDB format. */
+export const MAX_FIELD_EXPIRY_MS = 2 ** 48 - 2;
 /** Maximum length of an expiry time in decimal. */
 const TIME_DIGITS = 20;
 const NEVER = Number.POSITIVE_INFINITY;

@@ -9,7 +9,7 @@ import { Listpack } from '../../datastructs/listpack.js';
 import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import { writeUint32 } from '../../datastructs/memory/uint32.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
-import { FIELD_SLOT_BYTES } from '../../keyspace/hash/hash-fields.js';
+import { FIELD_SLOT_BYTES, MAX_FIELD_EXPIRY_MS } from '../../keyspace/hash/hash-fields.js';
 import { HashTable } from '../../keyspace/hash/hash-table.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { DictSet } from '../../keyspace/set/dict-set.js';
@@ -20,7 +20,7 @@ import { checkIntset, checkListpack } from './check-listpack.js';
 import { RdbType } from './format.js';
 import type { RdbInput, StringSlot } from './input.js';
 import type { LoadContext } from './load-context.js';
-import { FIELD_DEADLINE_MAX, finishHash } from './load-hash.js';
+import { finishHash } from './load-hash.js';
 import { ListLoader } from './load-list.js';
 import { type ElementReader, ZiplistReader, ZipmapReader } from './old-blobs.js';
 
@@ -248,7 +248,7 @@ function checkTimes(input: RdbInput, lp: Listpack): number {
     p = lp.next(lp.next(p));
     const time = lp.isInteger(p) ? lp.integer(p) : Number.NaN;
     const isRising = time === 0 || (time >= before && (isFirst || before !== 0));
-    if (!isRising || !(time >= 0 && time <= FIELD_DEADLINE_MAX)) {
+    if (!isRising || !(time >= 0 && time <= MAX_FIELD_EXPIRY_MS)) {
       throw input.fault(BAD_HASH);
     }
     if (isFirst) first = time;

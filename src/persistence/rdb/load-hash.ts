@@ -1,6 +1,7 @@
 /** Loads hashes that are stored field by field, with or without field TTLs. */
 
 import type { DetachedValue } from '../../keyspace/detached-value.js';
+import { MAX_FIELD_EXPIRY_MS } from '../../keyspace/hash/hash-fields.js';
 import { HashTable } from '../../keyspace/hash/hash-table.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { NO_EXPIRY, RdbType } from './format.js';
@@ -8,8 +9,6 @@ import type { RdbInput } from './input.js';
 import { type LoadContext, PREALLOCATE_MAX } from './load-context.js';
 import type { ValueLoader } from './value-loader.js';
 
-/** The maximum expiry time of a hash field, in Unix ms (Redis's limit). */
-export const FIELD_DEADLINE_MAX = 2 ** 48 - 2;
 /** Minimum encoded size of a field and its value. */
 const PAIR_BYTES = 2;
 
@@ -115,7 +114,7 @@ export class TimedHashLoader implements ValueLoader {
   private readField(input: RdbInput): number {
     const told = input.count();
     const expiresAt = told === 0 ? 0 : told + this.base;
-    if (!(expiresAt >= 0 && expiresAt <= FIELD_DEADLINE_MAX)) {
+    if (!(expiresAt >= 0 && expiresAt <= MAX_FIELD_EXPIRY_MS)) {
       throw input.fault(`invalid expireAt time: ${expiresAt}`);
     }
     input.string(this.context.first);
@@ -123,13 +122,13 @@ export class TimedHashLoader implements ValueLoader {
     return expiresAt;
   }
 
-  /** Valkey allows expiry times beyond the year 10,000. They are clamped to FIELD_DEADLINE_MAX. */
+  /** Valkey allows expiry times beyond the year 10,000. They are clamped to MAX_FIELD_EXPIRY_MS. */
   private readValkeyField(input: RdbInput): number {
     input.string(this.context.first);
     input.string(this.context.second);
     const told = input.int64();
     if (told < NO_EXPIRY) throw input.fault(`invalid expireAt time: ${told}`);
-    return told === NO_EXPIRY ? 0 : Math.min(Math.max(told, 1), FIELD_DEADLINE_MAX);
+    return told === NO_EXPIRY ? 0 : Math.min(Math.max(told, 1), MAX_FIELD_EXPIRY_MS);
   }
 
   private begin(input: RdbInput): void {

@@ -95,9 +95,10 @@ describe.each([
       const errors: Record<string, string> = {
         'HEXPIRE h x FIELDS 1 a': 'value is not an integer or out of range',
         'HEXPIRE h -1 FIELDS 1 a': 'invalid expire time, must be >= 0',
-        [`HEXPIRE h ${2 ** 46} FIELDS 1 a`]: "invalid expire time in 'hexpire' command",
-        [`HPEXPIRE h ${2 ** 46 - NOW} FIELDS 1 a`]: "invalid expire time in 'hpexpire' command",
-        [`HPEXPIREAT h ${2 ** 46} FIELDS 1 a`]: "invalid expire time in 'hpexpireat' command",
+        [`HEXPIRE h ${2n ** 54n} FIELDS 1 a`]: "invalid expire time in 'hexpire' command",
+        [`HPEXPIRE h ${2n ** 63n - BigInt(NOW)} FIELDS 1 a`]:
+          "invalid expire time in 'hpexpire' command",
+        [`HPEXPIREAT h ${2n ** 63n} FIELDS 1 a`]: 'value is not an integer or out of range',
         'HEXPIRE h 1 NY FIELDS 1 a': missing,
         'HEXPIRE h 1 NX XX FIELDS 1 a': missing,
         'HEXPIRE h 1 FIELDS 0 a': 'Parameter `numFields` should be greater than 0',
@@ -116,9 +117,19 @@ describe.each([
       for (const [request, text] of Object.entries(errors)) {
         expect([request, run(request)]).toEqual([request, `-ERR ${text}\r\n`]);
       }
-      const at = 2 ** 46 - 1;
+      const at = 281474976710000;
       expect(run(`HPEXPIREAT h ${at} FIELDS 1 a`)).toBe(ints(1));
       expect(run('HPEXPIRETIME h FIELDS 1 a')).toBe(ints(at));
+      expect(run(`HPEXPIREAT h ${2n ** 63n - 1n} FIELDS 1 a`)).toBe(ints(1));
+      expect(run('HPEXPIRETIME h FIELDS 1 a')).toBe(ints(2 ** 48 - 2));
+    });
+
+    it('accept conditions after the fields, repeated, and XX with GT or LT', () => {
+      run('HSET h a 1');
+      expect(run('HEXPIRE h 5000 FIELDS 1 a XX LT')).toBe(ints(0));
+      expect(run('HEXPIRE h 5000 FIELDS 1 a NX')).toBe(ints(1));
+      expect(run('HEXPIRE h 500 NX NX FIELDS 1 a')).toBe(ints(0));
+      expect(run('HEXPIRE h 500 XX LT FIELDS 1 a')).toBe(ints(1));
     });
   });
 
@@ -307,12 +318,13 @@ describe.each([
         'HSETEX h EX 1 PX 1 FIELDS 1 a 1': lifetimes,
         'HSETEX h KEEPTTL EX 1 FIELDS 1 a 1': lifetimes,
         'HSETEX h FNX FXX FIELDS 1 a 1': 'Only one of FXX or FNX arguments can be specified',
-        'HSETEX h NX FIELDS 1 a 1': 'unknown argument: NX',
+        'HSETEX h GT FIELDS 1 a 1': 'unknown argument: GT',
+        'HSETEX h NX XX FIELDS 1 a 1': 'syntax error',
         'HSETEX h FIELDS 0 a 1': 'invalid number of fields',
         'HSETEX h FIELDS 1 a 1 b': "wrong number of arguments for 'hsetex' command",
         'HSETEX h FIELDS 2 a 1': "wrong number of arguments for 'hsetex' command",
-        'HSETEX h FNX KEEPTTL FNX EX': 'Only one of FXX or FNX arguments can be specified',
-        'HSETEX h FNX FNX EX 1': 'Only one of FXX or FNX arguments can be specified',
+        'HSETEX h FNX KEEPTTL FXX EX': 'Only one of FXX or FNX arguments can be specified',
+        'HSETEX h FNX FNX EX 1': "wrong number of arguments for 'hsetex' command",
         'HSETEX h FNX EX 5 PX': lifetimes,
         'HSETEX h EX -5 FIELDS 1 a 1': 'invalid expire time, must be >= 0',
       };
