@@ -1,10 +1,13 @@
 /** Values whose later writes depend on earlier reads, on saves or on the configuration stay equal on all copies. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { CreateServerOptions } from '../../src/index.js';
 import { ChunkWriter } from '../../src/persistence/rdb/chunk-writer.js';
 import { sealPayload } from '../../src/persistence/rdb/payload.js';
 import { Nodes } from '../cluster/nodes.js';
+import { readCommands } from '../support/aof-file.js';
 import { Opened } from '../support/opened.js';
 import { ask, type RespClient, run } from '../support/resp-client.js';
 import { seeded } from '../support/seeded.js';
@@ -100,4 +103,12 @@ test("a series without a duplicate policy follows the master's default on a repl
   await master.send('RESTORE', 'k', 0, sealPayload(out, 9), 'REPLACE');
   await run(master, 'TS.ADD k 1 1', 'TS.ADD k 1 2', 'TS.MADD k 1 4 k 2 1', 'WAIT 1 0');
   expect(await ask(replica, 'TS.RANGE k - +')).toBe('[[:1 +7] [:2 +1]]');
+});
+
+test('VADD is propagated without its CAS option, which Redis 8.8 cannot load', async () => {
+  const dir = opened.folder();
+  const client = await start({ dir, appendonly: true, appendfsync: 'always' });
+  await ask(client, 'VADD CAS VALUES 1 1 CAS cas SETATTR CAS CAS');
+  const aof = readFileSync(join(dir, 'appendonlydir', 'appendonly.aof.1.incr.aof'));
+  expect(readCommands(aof).commands.at(-1)!.join(' ')).toBe('VADD CAS VALUES 1 1 CAS SETATTR CAS');
 });

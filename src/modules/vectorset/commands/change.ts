@@ -1,5 +1,6 @@
 /** VADD, VREM and VSETATTR. They are propagated verbatim, and emit no keyspace events. */
 
+import { asSent } from '../../../commands/as-sent.js';
 import { valueAt, valueChanged } from '../../../commands/declare/lookup.js';
 import { Kind } from '../../../keyspace/kinds.js';
 import type { Args } from '../../../resp/args.js';
@@ -43,6 +44,8 @@ interface Addition {
   readonly reduceTo: number | undefined;
   quantization?: Quantization;
   attribute?: string;
+  /** Argument indexes of the CAS options. */
+  casAt?: Set<number>;
   m: number;
   ef: number;
 }
@@ -58,6 +61,11 @@ export function vadd(call: Call): void {
   if (e === 0) call.addObject(1, Kind.Module, set);
   call.reply.bool(elements.size > size);
   valueChanged(call, 1, set);
+  const { casAt } = addition;
+  // Redis 8.8 crashes when it loads a VADD with CAS from the AOF.
+  if (casAt !== undefined && call.propagating) {
+    call.propagateRequest(asSent(call).filter((_, i) => !casAt.has(i)));
+  }
 }
 
 export function vrem(call: Call): void {
@@ -94,7 +102,10 @@ function parseAddition(args: Args): Addition {
   };
   for (let i = at + 1; i < args.count; i++) {
     // CAS lets Redis search for neighbours in a thread. It does not change the result.
-    if (args.is(i, 'CAS')) continue;
+    if (args.is(i, 'CAS')) {
+      addition.casAt = (addition.casAt ?? new Set<number>()).add(i);
+      continue;
+    }
     const quantization = QUANTIZATIONS.find(({ option }) => args.is(i, option));
     if (quantization !== undefined) {
       addition.quantization ??= quantization;
