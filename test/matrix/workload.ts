@@ -66,6 +66,7 @@ export class Samples {
     await client.send('FUNCTION', 'LOAD', libraryCode('restored'));
     const values = {
       port: server.port,
+      definition: serializedIndex(),
       dump: (await client.send('DUMP', 'list')).bytes,
       functions: (await client.send('FUNCTION', 'DUMP')).bytes,
       bloomHeader: (await client.send('BF.SCANDUMP', 'bloom', 0)).items[1].bytes,
@@ -78,6 +79,15 @@ export class Samples {
   close(): Promise<void> {
     return this.server.close();
   }
+}
+
+/** An index without fields in RediSearch's encoding 25, where 2 tags an integer and 5 a string. */
+function serializedIndex(): Buffer {
+  const text = (word: string) => [5, word.length + 1, ...Buffer.from(word), 0];
+  const zeros = (count: number) => Array.from({ length: count }, () => [2, 0]).flat();
+  const score = [4, ...Buffer.from(Float64Array.of(1).buffer)];
+  const rule = [...text('HASH'), 2, 1, ...text('restored:'), ...zeros(4), ...score, ...zeros(2)];
+  return Buffer.from([...text('restored'), ...zeros(2), ...rule, ...zeros(2)]);
 }
 
 export interface WorkloadOptions {

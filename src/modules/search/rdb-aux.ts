@@ -88,11 +88,14 @@ class Writer extends PartWriter {
 class Reader extends PartReader {
   readonly version: number;
 
-  constructor({ bytes, id }: ModuleData, oldest: number, newest: number) {
-    super(bytes.subarray(HEAD_BYTES, -1), (reason) => new Error(reason));
-    this.version = moduleVersion(id);
-    if (this.version < oldest || this.version > newest)
-      throw this.fault(`version ${this.version} is not known`);
+  constructor(parts: Uint8Array, version: number, oldest: number, newest: number) {
+    super(parts, (reason) => new Error(reason));
+    this.version = version;
+    if (version < oldest || version > newest) throw this.fault(`version ${version} is not known`);
+  }
+
+  static of({ bytes, id }: ModuleData, oldest: number, newest: number): Reader {
+    return new Reader(bytes.subarray(HEAD_BYTES, -1), moduleVersion(id), oldest, newest);
   }
 
   text(): string {
@@ -164,7 +167,7 @@ function saveList<T>(
 }
 
 export function loadDictionaries(data: ModuleData): Dictionaries {
-  const input = new Reader(data, 0, 1);
+  const input = Reader.of(data, 0, 1);
   const word = () => {
     const text = input.text();
     input.double();
@@ -214,26 +217,35 @@ function saveDefinition(out: Writer, definition: Definition): void {
 }
 
 export function loadDefinitions(data: ModuleData): Definition[] {
-  const input = new Reader(data, Since.Rules, Since.Rerank);
-  return input.rest(() => {
-    const definition = new Definition(input.text());
-    const bits = input.unsigned();
-    definition.options = namesOf(bits ^ INVERTED, INDEX_OPTIONS);
-    definition.fields = input.list(() => loadField(input));
-    definition.on = input.text() === 'JSON' ? 'JSON' : 'HASH';
-    definition.prefixes = input.texts();
-    for (const name of RULE_TEXTS) definition[name] = input.texts()[0];
-    definition.score = input.double();
-    definition.language = input.oneOf(LANGUAGES);
-    definition.indexesAll = input.version >= Since.IndexAll && input.unsigned() === 1;
-    if (bits & Has.StopWords) definition.stopWords = new Set(input.texts());
-    if (bits & Has.Synonyms)
-      input.list(() => definition.synonyms.join(input.text(), input.texts()));
-    const idleMs = input.unsigned();
-    if (bits & Has.IdleTime) definition.temporaryMs = idleMs;
-    definition.aliases = new WordSet(input.texts());
-    return definition;
-  });
+  const input = Reader.of(data, Since.Rules, Since.Rerank);
+  return input.rest(() => loadDefinition(input));
+}
+
+/** Reads one index, as Redis sends it during a slot migration. @throws Error */
+export function deserializeDefinition(parts: Uint8Array, version: number): Definition {
+  const input = new Reader(parts, version, Since.Rules, Since.Rerank);
+  const definition = loadDefinition(input);
+  if (input.remaining > 0) throw input.fault('there is more behind its end');
+  return definition;
+}
+
+function loadDefinition(input: Reader): Definition {
+  const definition = new Definition(input.text());
+  const bits = input.unsigned();
+  definition.options = namesOf(bits ^ INVERTED, INDEX_OPTIONS);
+  definition.fields = input.list(() => loadField(input));
+  definition.on = input.text() === 'JSON' ? 'JSON' : 'HASH';
+  definition.prefixes = input.texts();
+  for (const name of RULE_TEXTS) definition[name] = input.texts()[0];
+  definition.score = input.double();
+  definition.language = input.oneOf(LANGUAGES);
+  definition.indexesAll = input.version >= Since.IndexAll && input.unsigned() === 1;
+  if (bits & Has.StopWords) definition.stopWords = new Set(input.texts());
+  if (bits & Has.Synonyms) input.list(() => definition.synonyms.join(input.text(), input.texts()));
+  const idleMs = input.unsigned();
+  if (bits & Has.IdleTime) definition.temporaryMs = idleMs;
+  definition.aliases = new WordSet(input.texts());
+  return definition;
 }
 
 function saveFields(out: Writer, { fields, on }: Definition): void {

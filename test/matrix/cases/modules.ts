@@ -81,6 +81,7 @@ const INDEXES: readonly (readonly [names: string, args: string])[] = [
   ['FT.CREATE FT._CREATEIFNX _FT._CREATEIFNX', `@new PREFIX 1 @hash SCHEMA f1 AS n NUMERIC`],
   ['FT.CREATE', `@new TEMPORARY 9000000 PREFIX 1 temporary: ${SCHEMA}`],
   ['FT.CREATE', '@new ON JSON PREFIX 1 @json SCHEMA $.n AS n NUMERIC; JSON.SET @json $.n %n'],
+  ['FT._RESTOREIFNX _FT._RESTOREIFNX', 'SCHEMA 25 %definition'],
   ['FT.ALTER FT._ALTERIFNX _FT._ALTERIFNX', '@index SCHEMA ADD more NUMERIC'],
   ['FT.DROPINDEX FT._DROPINDEXIFX _FT._DROPINDEXIFX', '@index DD'],
   ['FT.DROPINDEX', '@index'],

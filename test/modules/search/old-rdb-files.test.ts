@@ -112,3 +112,13 @@ test.each([
     /HNSW.*FLOAT32.*dim\W+3\b.*IP.*\bM\W+7\b.*ef_construction\W+90\b.*FLAT.*dim\W+3\b.*IP/,
   );
 });
+
+test('_FT._RESTOREIFNX creates a serialized index once, and rejects a malformed one', async () => {
+  const server = await opened.server();
+  const definition = Buffer.concat(indexParts(24).map(encode));
+  const restore = (bytes: Buffer) => server.call('_FT._RESTOREIFNX', 'SCHEMA', 24, bytes);
+  server.call('HSET', 'doc:x', 'plain', vector(1, 0, 0));
+  expect(() => restore(definition.subarray(0, 30))).toThrow('Failed to deserialize schema');
+  expect([restore(definition), restore(definition)]).toEqual(['OK', 'OK']);
+  expect(server.call('FT.SEARCH', 'alias', '*', 'NOCONTENT')).toEqual([1, 'doc:x']);
+});

@@ -12,6 +12,7 @@ import {
   deleteAlias,
   dropIndex,
   onlyIf,
+  restoreIndex,
   setAlias,
   updateSynonyms,
 } from './manage.js';
@@ -22,6 +23,7 @@ import { changeDictionary, dumpDictionary, spellcheck, tagValues } from './vocab
 const handlers: Record<string, Handler> = {
   'ft.create': create,
   'ft._createifnx': onlyIf('new', create),
+  'ft._restoreifnx': restoreIndex,
   'ft.alter': (call) => alter(call, 'refused'),
   'ft._alterifnx': (call) => alter(call, 'skipped'),
   'ft.dropindex': dropIndex,

@@ -97,6 +97,12 @@ export const searchCommands = declareCommands(
     ),
     ...repeatable('IFX', command(REMOVES, 2, 'FT.ALIASDEL alias', 'Removes an alias.')),
     ...[
+      command(
+        { ...ADDS, categories: ['dangerous'] },
+        4,
+        'FT._RESTOREIFNX SCHEMA version:int definition',
+        'Internal: creates an index that a slot migration has sent, unless it exists.',
+      ),
       command(ADDS, 3, 'FT.ALIASUPDATE alias index', 'Adds an alias, or moves it to this index.'),
       command(
         ADDS,

@@ -3,11 +3,15 @@
 import type { Handler } from '../../../commands/declare/declare.js';
 import { atOnce } from '../../../datastructs/work.js';
 import { EventClass } from '../../../keyspace/events.js';
+import type { Args } from '../../../resp/args.js';
+import { SYNTAX_ERROR } from '../../../resp/errors.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import { entryOf } from '../indexing/source.js';
 import { searchOf } from '../part.js';
+import { deserializeDefinition } from '../rdb-aux.js';
+import type { Definition } from '../schema.js';
 import { folded } from '../text/words.js';
 import { checkAccess, indexAt } from './access.js';
 import { parseDefinition, parseFields } from './schema.js';
@@ -40,6 +44,31 @@ export function create(call: Call): void {
   const index = search.create(definition);
   if (scans && search.db.size > 0) search.rescan(index);
   changed(call);
+}
+
+/** Creates an index from its serialized definition, unless the index exists. */
+export function restoreIndex(call: Call): void {
+  const search = searchOf(call);
+  if (!call.args.is(1, 'SCHEMA')) throw SYNTAX_ERROR;
+  const definition = definitionAt(call.args, 2);
+  if (search.find(definition.name) !== undefined) {
+    call.reply.ok();
+    return;
+  }
+  checkAccess(call, definition);
+  search.rescan(search.create(definition));
+  changed(call);
+}
+
+/** @param i the argument index of the encoding version, which the serialized definition follows */
+function definitionAt(args: Args, i: number): Definition {
+  const version = args.int(i);
+  try {
+    return deserializeDefinition(args.view(i + 1), version);
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : 'it is truncated';
+    throw new ReplyError(`ERR Failed to deserialize schema: ${reason}`);
+  }
 }
 
 export function alter(call: Call, knownFields: 'refused' | 'skipped'): void {
