@@ -1,6 +1,7 @@
 /** A replica that fails to apply a command of its master. */
 import { expect, test } from 'vitest';
 import type { CreateServerOptions } from '../../src/index.js';
+import { Args } from '../../src/resp/args.js';
 import { Nodes } from '../cluster/nodes.js';
 import { Opened } from '../support/opened.js';
 import { ask, run, text } from '../support/resp-client.js';
@@ -101,6 +102,13 @@ test("a writable replica keeps its clients' writes", async () => {
   await run(replica, 'SET n text');
   await run(master, 'INCR n', 'WAIT 1 0');
   expect(await replica.info('replica_diverged')).toBe('0');
+});
+
+test('a writable replica diverges on a command whose syntax it rejects', async () => {
+  const { master, replica } = await pair({ 'replica-read-only': false });
+  master.server.server.replication.tellReplicas(Args.from(['SET', 'k', 'v', 'NEW-OPTION']));
+  await run(master, 'SET other v');
+  await expect.poll(() => replica.info('replica_divergences')).toBe('1');
 });
 
 test('in a cluster it is explained, and elected only if no other replica is left', async () => {

@@ -51,6 +51,8 @@ export interface ApplierHost {
 
 /** Maximum logged length of an error. */
 const ERROR_SHOWN = 4096;
+/** Errors that no local write can have caused. */
+const UNRELATED_TO_KEYS = /^(OOM|ERR (syntax error|wrong number of arguments|unknown argument))/;
 
 export function makeApplier(
   host: ApplierHost,
@@ -101,7 +103,7 @@ function isDivergence({ config }: ApplierHost, error: string, command: string): 
   if (config.values['replica-read-only']) return true;
   // On a writable replica, local clients may have changed the key. A full sync would delete their
   // writes.
-  return command === 'select' || command === '<unknown>' || error.startsWith('OOM');
+  return command === 'select' || command === '<unknown>' || UNRELATED_TO_KEYS.test(error);
 }
 
 /** Logs a failed command from the master, and applies `propagation-error-behavior`. */
