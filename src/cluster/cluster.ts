@@ -34,6 +34,7 @@ import { Reports } from './reports.js';
 import { clusterSettings } from './settings.js';
 import { SlotMoves } from './slot-migration/slot-moves.js';
 import { ClusterState } from './state/cluster-state.js';
+import { forgetSetslots } from './state/open-slots.js';
 import type { ClusterOutputs } from './state/outside.js';
 
 /** The period of the cluster cron, independent of `hz`. */
@@ -75,6 +76,7 @@ export class Cluster implements ClusterApi, ServerPart {
       parts,
       () => this.reports.myId,
       (onConfirmed) => this.state.probeMaster(this.nowMs, onConfirmed),
+      () => this.state.command(this.nowMs, () => forgetSetslots(this.state.view)),
     );
     const settings = clusterSettings(config, network, this.listener);
     this.state = new ClusterState(this.outputs(), this.role, settings);

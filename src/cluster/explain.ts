@@ -76,7 +76,7 @@ export class Explainer {
       }
     }
     const isExpected = (slot: number) =>
-      slots.owners[slot] === myself || slots.importing.has(slot) || this.moves.strays.has(slot);
+      this.state.view.serves(slot) || this.moves.strays.has(slot);
     const foreign = all.filter((slot) => facts.keysIn(slot) > 0 && !isExpected(slot));
     if (foreign.length > 0) {
       yield `This node has keys of ${named(foreign)} that no client is sent to. Run ${FIX} with --cluster-search-multiple-owners.`;

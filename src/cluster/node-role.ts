@@ -25,11 +25,12 @@ export class NodeRole implements ServerFacts {
   /** Unix time minus monotonic time. */
   private dateOffsetMs = 0;
 
-  /** @param confirmMaster see `MasterIdentity.confirm` */
+  /** The two callbacks are those of `MasterIdentity`. */
   constructor(
     private readonly parts: ClusterParts,
     private readonly myId: () => string,
     private readonly confirmMaster: (onConfirmed: () => void) => void,
+    private readonly onFullSync: () => void,
   ) {}
 
   /**
@@ -75,6 +76,7 @@ export class NodeRole implements ServerFacts {
       nodeId: master.id,
       replicaId: this.myId(),
       confirm: this.confirmMaster,
+      onFullSync: this.onFullSync,
     };
   }
 

@@ -62,6 +62,10 @@ export class Reports implements ClusterReports {
     return this.view.slots.owners[slot] !== undefined;
   }
 
+  serves(slot: number): boolean {
+    return this.view.serves(slot);
+  }
+
   summary(): ClusterSummary {
     const { bus, view } = this;
     let slotsFail = 0;

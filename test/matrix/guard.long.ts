@@ -1,12 +1,13 @@
 /** Every command under the mutation guard: the matrix's cases, and generated requests with wrong arguments too. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { commandsOf } from '../../src/app/mode.js';
+import type { CreateServerOptions } from '../../src/index.js';
 import { formsOf } from '../differential/forms.js';
 import { MutationGuard } from '../support/mutation-guard.js';
 import { Opened } from '../support/opened.js';
 import { RandomWrites } from '../support/random-writes.js';
 import { START_MS } from './fixtures.js';
-import { CASES, runStep, Samples, Workload } from './workload.js';
+import { CASES, runStep, Samples, succeed, Workload } from './workload.js';
 
 const opened = new Opened();
 let samples: Samples;
@@ -16,13 +17,20 @@ beforeAll(async () => {
 });
 afterAll(() => samples.close());
 
-async function start() {
+/** Cases that need cluster mode. Slot 3300 holds a key. */
+const SLOT_CASES = [
+  'CLUSTER FLUSHSLOT 3300',
+  'CLUSTER DELSLOTS 3300; TRIMSLOTS RANGES 1 3300 3300',
+];
+
+async function start(options: CreateServerOptions = {}) {
   const server = await opened.server({
     clock: 'manual',
     startMs: START_MS,
     'proto-max-bulk-len': '1mb',
     databases: 5,
     debugArena: false,
+    ...options,
   });
   return { server, client: await opened.client(server) };
 }
@@ -43,6 +51,16 @@ test('every write command has a case that changes something, and announces each 
     violations.push(...guard.violations);
     await opened.closeLast();
     await opened.closeLast();
+  }
+  for (const line of SLOT_CASES) {
+    const { server, client } = await start({ 'cluster-enabled': true });
+    await succeed(client, 'CLUSTER ADDSLOTSRANGE 0 16383');
+    server.advance(5000);
+    await succeed(client, 'SET {b} v');
+    const guard = new MutationGuard(server.server);
+    for (const request of line.split('; ')) await succeed(client, request);
+    for (const name of guard.propagated) propagated.add(name);
+    violations.push(...guard.violations);
   }
   expect(violations).toEqual([]);
   const writes = formsOf(commandsOf({})).filter(({ spec }) => spec.flags.includes('write'));

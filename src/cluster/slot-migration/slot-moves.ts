@@ -10,7 +10,12 @@
 
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ClientApi } from '../../server/api/client.js';
-import type { MoveFacts, SlotMovesApi, SlotOrder } from '../../server/api/cluster/slot-moves.js';
+import type {
+  MoveFacts,
+  SlotMovesApi,
+  SlotOrder,
+  SlotRange,
+} from '../../server/api/cluster/slot-moves.js';
 import { ID_LENGTH } from '../bus/packet.js';
 import type { ClusterParts } from '../parts.js';
 import type { ClusterNode } from '../state/cluster-node.js';
@@ -238,6 +243,14 @@ export class SlotMoves implements SlotMovesApi {
     this.strays.restore(message);
     this.view.outputs.save(true);
     return true;
+  }
+
+  masterImports(name: string, ranges: readonly SlotRange[]): void {
+    this.strays.masterImports(name, toSlots(ranges));
+  }
+
+  masterImportEnded(name: string): void {
+    this.strays.masterImportEnded(name);
   }
 
   private importOf(client: ClientApi): SlotImport {

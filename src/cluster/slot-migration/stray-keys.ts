@@ -6,7 +6,7 @@
  * A restarted node or a promoted replica must know which slots are affected. Otherwise it would
  * keep their keys for an administrator to rescue (`Admin.adoptKeys`). The slots are therefore saved
  * in nodes.conf, and sent to replicas as a PUBLISH in the replication stream, which is harmless to
- * Redis replicas.
+ * Redis replicas. Redis and Valkey masters report their imports with CLUSTER SYNCSLOTS instead.
  */
 
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
@@ -36,6 +36,8 @@ export class StrayKeys {
    * reports them.
    */
   private readonly mastersLost = new Set<number>();
+  /** The slots of the unfinished imports of a Redis or Valkey master, by the name of the import. */
+  private readonly mastersImports = new Map<string, readonly number[]>();
   private told = '';
   private toldMs = 0;
   private isScheduled = false;
@@ -51,7 +53,25 @@ export class StrayKeys {
   }
 
   toString(): string {
-    return slotsText([...this.dropped, ...this.expected, ...this.inherited, ...this.mastersLost]);
+    return slotsText([...this.dropped, ...this.expected, ...this.fromMaster()]);
+  }
+
+  /** The slots that this node empties when it becomes a master, unless it serves them. */
+  private fromMaster(): number[] {
+    return [...this.inherited, ...this.mastersLost, ...[...this.mastersImports.values()].flat()];
+  }
+
+  masterImports(name: string, slots: readonly number[]): void {
+    this.mastersImports.set(name, slots);
+    this.view.outputs.save(false);
+  }
+
+  /** The slots stay stray on a replica until its master owns them or has emptied them. */
+  masterImportEnded(name: string): void {
+    const slots = this.mastersImports.get(name) ?? [];
+    this.mastersImports.delete(name);
+    if (!this.view.myself.isMaster) for (const slot of slots) this.mastersLost.add(slot);
+    this.view.outputs.save(false);
   }
 
   /** @param text the result of `toString`, from before a restart or from the master */
@@ -87,24 +107,24 @@ export class StrayKeys {
 
   /** Called when the node's role or slots may have changed. */
   changed(): void {
-    const { myself, slots } = this.view;
-    if (!myself.isMaster) {
+    const { view } = this;
+    if (!view.myself.isMaster) {
       // A replica deletes nothing itself: its master propagates the deletions.
       this.inherited = [...this.inherited, ...this.dropped];
       this.dropped.clear();
       return;
     }
-    const isServed = (slot: number) => slots.owners[slot] === myself || slots.importing.has(slot);
     for (const slot of this.dropped) {
-      if (!isServed(slot)) continue;
+      if (!view.serves(slot)) continue;
       this.empty(slot, Number.POSITIVE_INFINITY);
       if (this.dropped.size === 0) this.noteChange();
     }
-    const inherited = [...this.inherited, ...this.mastersLost];
+    const inherited = this.fromMaster();
+    this.mastersImports.clear();
     this.mastersLost.clear();
     this.inherited = [];
     if (inherited.length === 0) return;
-    this.drop(inherited.filter((slot) => !isServed(slot)));
+    this.drop(inherited.filter((slot) => !view.serves(slot)));
     this.noteChange();
   }
 

@@ -5,12 +5,14 @@
 
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import { ReplyError } from '../../resp/reply-error.js';
+import type { SetslotAction } from '../../server/api/cluster/cluster.js';
 import { NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { Election } from './election.js';
 import type { Handshakes } from './handshakes.js';
 import type { ManualFailover } from './manual-failover.js';
 import type { Messages } from './messages.js';
+import { mirrorSetslot } from './open-slots.js';
 import type { Roles } from './roles.js';
 import { toRanges } from './slot-map.js';
 import { type ClusterView, MAX_PLAIN_EPOCH } from './view.js';
@@ -266,6 +268,10 @@ export class Admin {
     else if (slots.ownerOf(slot) !== node) view.give(toRanges([slot]), node);
     if (!hasKeys && slots.migrating.delete(slot)) this.openSlotsChanged();
     if (wasMine && myself.slotCount === 0 && settings.allowsMigration) roles.followSuccessor(node);
+  }
+
+  mirrorSetslot(slot: number, action: SetslotAction, id: string): void {
+    mirrorSetslot(this.parts.view, slot, action, id);
   }
 
   private checkOwner(): void {

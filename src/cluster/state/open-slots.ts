@@ -1,8 +1,10 @@
 /**
  * Keeps open (MIGRATING or IMPORTING) slots open across a failover at either end, which Redis 7.2
  * does not. A master sends its open slots to its replicas in a respd-only ping extension, and the
- * other end of the migration switches to the promoted replica.
+ * other end of the migration switches to the promoted replica. A Valkey master propagates its
+ * CLUSTER SETSLOT commands instead.
  */
+import type { SetslotAction } from '../../server/api/cluster/cluster.js';
 import type { OpenSlots } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { SlotTable } from './slot-table.js';
@@ -42,6 +44,37 @@ export function mirrorOpenSlots(view: ClusterView, list: readonly OpenSlots[]): 
     for (const slot of closed) open.delete(slot);
     if (closed.size > 0) view.isChanged = true;
   }
+}
+
+/**
+ * Applies the master's CLUSTER SETSLOT on a replica. A slot that the master gives away stays open
+ * until the new owner claims it, which also decides whether this shard has lost its last slot.
+ */
+export function mirrorSetslot(
+  view: ClusterView,
+  slot: number,
+  action: SetslotAction,
+  id: string,
+): void {
+  const { myself, nodes, shardMaster, slots } = view;
+  if (myself.isMaster) return;
+  const node = nodes.get(id);
+  const isKept = action === 'NODE' && node === shardMaster;
+  if (action === 'STABLE' || isKept) {
+    slots.migrating.delete(slot);
+    slots.importing.delete(slot);
+    if (isKept) view.give([{ from: slot, to: slot }], shardMaster);
+  } else if (node !== undefined && action !== 'NODE') {
+    (action === 'MIGRATING' ? slots.migrating : slots.importing).set(slot, node);
+  }
+  view.changed();
+}
+
+/** Called after a full sync, which may have skipped the CLUSTER SETSLOT that closed a slot. */
+export function forgetSetslots(view: ClusterView): void {
+  if (view.shardMaster.isRespd || !view.slots.hasOpen) return;
+  view.slots.close();
+  view.changed();
 }
 
 /**

@@ -144,6 +144,11 @@ export class ClusterView {
     this.changed();
   }
 
+  /** Whether this node owns the slot, or is importing it key by key. */
+  serves(slot: number): boolean {
+    return this.slots.owners[slot] === this.myself || this.slots.importing.has(slot);
+  }
+
   private haveReplicas(): boolean {
     return this.all.some((node) => node.isMaster && node.replicas.size > 0);
   }

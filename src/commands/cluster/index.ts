@@ -12,6 +12,7 @@ import { migration } from './migration.js';
 import { moveSubcommands } from './moves.js';
 import { nodeSubcommands } from './nodes.js';
 import { asking, readonly, readwrite } from './session.js';
+import { flushslot, trimslots } from './slot-deletion.js';
 import { slotSubcommands } from './slots.js';
 import { clusterscan, slotStats } from './surveys.js';
 
@@ -19,6 +20,7 @@ const SUBCOMMANDS = [
   ...nodeSubcommands,
   ...slotSubcommands,
   ...moveSubcommands,
+  flushslot,
   migration,
   slotStats,
 ];
@@ -50,4 +52,5 @@ export const clusterCommands: readonly CommandSpec[] = [
   clusterscan,
   readonly,
   readwrite,
+  trimslots,
 ];

@@ -1,17 +1,15 @@
 /** CLUSTER subcommands for atomic slot migration, as in Valkey 9. */
 import type { Args } from '../../resp/args.js';
 import { FOREIGN_MIGRATION, SYNTAX_ERROR } from '../../resp/errors.js';
-import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { SlotOrder, SlotRange } from '../../server/api/cluster/slot-moves.js';
+import type { SlotOrder } from '../../server/api/cluster/slot-moves.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { replyFields } from '../reply-fields.js';
 import { clusterOf } from './cluster-of.js';
-import { slotArg } from './slot-args.js';
+import { replaySyncslots, unlessFromMaster } from './from-master.js';
+import { readRanges } from './slot-args.js';
 import { CHANGES_CLUSTER, MAX_GIVEN_EPOCH, SLOT_RANGES } from './specs.js';
 
-const NO_RANGES = new ReplyError('ERR No slot ranges specified');
-const NO_END = new ReplyError('ERR No end slot for final slot range');
 /** The SYNCSLOTS steps with which Valkey 9 (the first two) and Redis 8 open a connection. */
 const FOREIGN_OPENINGS = ['ESTABLISH', 'CAPA', 'CONF', 'SYNC', 'RDBCHANNEL'];
 const COMMON = { since: '9.0.0', group: 'cluster', flags: CHANGES_CLUSTER } as const;
@@ -50,30 +48,6 @@ function readOrders(args: Args): SlotOrder[] {
     orders.push({ ranges, targetId: args.text(i + 1) });
   }
   return orders;
-}
-
-function readRanges(args: Args, first: number): SlotRange[] {
-  const ranges: SlotRange[] = [];
-  const rangeOfSlot = new Map<number, string>();
-  for (let i = first; i < args.count && /^-?\d+$/.test(args.text(i)); i += 2) {
-    if (i + 1 === args.count) throw NO_END;
-    const from = slotArg(args, i);
-    const to = slotArg(args, i + 1);
-    if (from > to) {
-      throw new ReplyError(`ERR Start slot number ${from} is greater than end slot number ${to}.`);
-    }
-    const range = `${from}-${to}`;
-    for (let slot = from; slot <= to; slot++) {
-      const other = rangeOfSlot.get(slot);
-      if (other !== undefined) {
-        throw new ReplyError(`ERR Slot range ${range} overlaps with previous range ${other}.`);
-      }
-      rangeOfSlot.set(slot, range);
-    }
-    ranges.push({ from, to });
-  }
-  if (ranges.length === 0) throw NO_RANGES;
-  return ranges;
 }
 
 export function rangesText({ ranges }: SlotOrder): string {
@@ -129,15 +103,15 @@ const syncslots: CommandSpec = {
   name: 'syncslots',
   summary: 'Internal: performs a step of a slot migration between two nodes.',
   complexity: 'O(N) for N slots.',
-  arity: -4,
+  arity: -3,
   flags: [...CHANGES_CLUSTER, 'noscript', 'no_multi'],
   docFlags: ['syscmd'],
   args: [
     { name: 'step', type: 'string' },
-    { name: 'argument', type: 'string', multiple: true },
+    { name: 'argument', type: 'string', optional: true, multiple: true },
   ],
   reply: { oneOf: ['OK', 'integer'] },
-  run(call: Call) {
+  run: unlessFromMaster(replaySyncslots, (call) => {
     const { args, client, reply } = call;
     const { moves } = clusterOf(call);
     if (FOREIGN_OPENINGS.some((step) => args.is(2, step))) throw FOREIGN_MIGRATION;
@@ -152,7 +126,7 @@ const syncslots: CommandSpec = {
     else if (args.is(2, 'TAKE')) moves.finishImport(client, args.intWithin(3, 0, MAX_GIVEN_EPOCH));
     else throw SYNTAX_ERROR;
     reply.ok();
-  },
+  }),
 };
 
 export const moveSubcommands: readonly CommandSpec[] = [

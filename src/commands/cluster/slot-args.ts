@@ -4,9 +4,12 @@ import type { Args } from '../../resp/args.js';
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
+import type { SlotRange } from '../../server/api/cluster/slot-moves.js';
 import { clusterOf } from './cluster-of.js';
 
 const BAD_SLOT = new ReplyError('ERR Invalid or out of range slot');
+const NO_RANGES = new ReplyError('ERR No slot ranges specified');
+const NO_END = new ReplyError('ERR No end slot for final slot range');
 
 export function slotArg(args: Args, i: number): number {
   return args.intWithin(i, 0, SLOT_COUNT - 1, BAD_SLOT, BAD_SLOT);
@@ -26,6 +29,31 @@ export function* rangedSlots({ args, command }: Call, first = 2): Generator<numb
     }
     for (let slot = from; slot <= to; slot++) yield slot;
   }
+}
+
+/** Parses the ranges after Valkey's SLOTSRANGE, up to the first argument that is not a number. */
+export function readRanges(args: Args, first: number): SlotRange[] {
+  const ranges: SlotRange[] = [];
+  const rangeOfSlot = new Map<number, string>();
+  for (let i = first; i < args.count && /^-?\d+$/.test(args.text(i)); i += 2) {
+    if (i + 1 === args.count) throw NO_END;
+    const from = slotArg(args, i);
+    const to = slotArg(args, i + 1);
+    if (from > to) {
+      throw new ReplyError(`ERR Start slot number ${from} is greater than end slot number ${to}.`);
+    }
+    const range = `${from}-${to}`;
+    for (let slot = from; slot <= to; slot++) {
+      const other = rangeOfSlot.get(slot);
+      if (other !== undefined) {
+        throw new ReplyError(`ERR Slot range ${range} overlaps with previous range ${other}.`);
+      }
+      rangeOfSlot.set(slot, range);
+    }
+    ranges.push({ from, to });
+  }
+  if (ranges.length === 0) throw NO_RANGES;
+  return ranges;
 }
 
 /**

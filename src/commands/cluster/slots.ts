@@ -4,6 +4,7 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { changing, clusterOf } from './cluster-of.js';
+import { replaySetslot, unlessFromMaster } from './from-master.js';
 import { replyRange, replyShard } from './replies.js';
 import { runSetslot } from './setslot.js';
 import { listedSlots, rangedSlots, slotsToBe } from './slot-args.js';
@@ -166,7 +167,7 @@ const setslot: CommandSpec = {
     { name: 'timeout', type: 'integer', token: 'TIMEOUT', optional: true, since: '8.0.0' },
   ],
   reply: 'OK',
-  run: runSetslot,
+  run: unlessFromMaster(replaySetslot, runSetslot),
 };
 
 const shards: CommandSpec = {

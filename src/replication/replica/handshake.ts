@@ -33,6 +33,8 @@ export interface MasterIdentity {
   readonly replicaId: string;
   /** Calls back only if that node shows on the cluster bus that it is still at this address. */
   confirm(onConfirmed: () => void): void;
+  /** Called after a full sync from that node, before its replication stream is applied. */
+  onFullSync(): void;
 }
 
 /** The values that this replica sends in the handshake. */

@@ -55,10 +55,10 @@ export type ConnectionEnd =
       readonly rest: Buffer;
       readonly id: string | undefined;
     }
-  /** A transient failure: retry soon. */
+  /** A failure before any full sync has begun: retry soon. */
   | { readonly kind: 'lost' }
-  /** The snapshot could not be stored or loaded: retry with backoff. */
-  | { readonly kind: 'refused' };
+  /** The snapshot was cut short, or could not be stored or loaded: retry with backoff. */
+  | { readonly kind: 'sync failed' };
 
 export class MasterConnection {
   state: ConnectionState = 'connecting';
@@ -206,7 +206,7 @@ export class MasterConnection {
   private synced(from: PsyncPosition | undefined, end: FullSyncEnd): void {
     if (this.hasEnded) return;
     if (end.kind !== 'loaded') {
-      this.end({ kind: end.kind === 'refused' ? 'refused' : 'lost' });
+      this.end({ kind: 'sync failed' });
       return;
     }
     const { db, rest } = end;

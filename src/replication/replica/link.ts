@@ -7,8 +7,9 @@
  *
  * An established link is reconnected immediately, while the master's backlog still allows a partial
  * resync. A failed attempt is retried within a second, with jitter. The delay grows exponentially
- * only if the snapshot could not be loaded: the next attempt will probably fail too, and each one
- * costs the master a snapshot.
+ * with consecutive full syncs that fail, because each one costs the master a snapshot. A full sync
+ * also counts as failed if the link breaks right after it, as when the master has dropped the
+ * replica for its output buffer limit during the load.
  * Source of the behavior:
  * https://redis.io/docs/latest/operate/oss_and_stack/management/replication/
  */
@@ -44,9 +45,11 @@ export interface MasterLinkParts extends ConnectionParts {
   makeId(): string;
 }
 
-/** The retry delay, and its maximum after snapshots that could not be loaded. */
+/** The retry delay, and its maximum after failed full syncs. */
 const RETRY_MS = 1000;
 const RETRY_MAX_MS = 60_000;
+/** A full sync has succeeded once the link has stayed up for this long. */
+const SETTLED_MS = 1000;
 const KEEPALIVE_MS = 1000;
 
 export class MasterLink {
@@ -66,8 +69,8 @@ export class MasterLink {
   /** Monotonic time of the next attempt. */
   private retryMs = DOUBLE_FIELD;
   private keptAliveMs = DOUBLE_FIELD;
-  /** Number of consecutive snapshots that could not be loaded. */
-  private refusals = 0;
+  /** Number of consecutive full syncs that have failed, or have not settled yet. */
+  private failedSyncs = 0;
 
   constructor(private readonly parts: MasterLinkParts) {
     this.retryMs = 0;
@@ -112,7 +115,7 @@ export class MasterLink {
   expect(master: MasterAddress): void {
     this.master = master;
     this.currentAttempts = this.totalAttempts = 0;
-    this.refusals = 0;
+    this.failedSyncs = 0;
   }
 
   /** Disconnects and forgets the master. */
@@ -139,6 +142,8 @@ export class MasterLink {
       return;
     }
     if (this.isConnected && this.parts.commands.needsResync) {
+      // Divergence has its own backoff.
+      this.failedSyncs = 0;
       this.parts.commands.leave();
       this.lost();
       return;
@@ -196,10 +201,12 @@ export class MasterLink {
       case 'lost':
         this.retryLater(RETRY_MS);
         return;
-      case 'refused':
-        this.retryLater(Math.min(RETRY_MAX_MS, RETRY_MS * 2 ** this.refusals++));
+      case 'sync failed':
+        this.failedSyncs++;
+        this.backOff();
         return;
       case 'continued':
+        this.failedSyncs = 0;
         this.parts.log.notice(
           'MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.',
         );
@@ -208,6 +215,8 @@ export class MasterLink {
         );
         return;
       case 'synced': {
+        this.failedSyncs++;
+        this.identity?.onFullSync();
         // After SYNC there is no replication ID. A random one ensures that no later PSYNC matches.
         const { id, offset } = end.from ?? { id: this.parts.makeId(), offset: 0 };
         const at = { id, offset, db: end.db };
@@ -221,7 +230,6 @@ export class MasterLink {
 
   /** Marks the link as up, and passes the connection to the stream applier. */
   private use(stream: Duplex, begin: (transport: Transport, peer: Peer) => void): void {
-    this.refusals = 0;
     this.isConnected = true;
     this.upSinceMs = this.parts.clock.monotonicNow();
     this.pastDownMs += this.upSinceMs - (this.downSinceMs ?? this.upSinceMs);
@@ -246,7 +254,21 @@ export class MasterLink {
     this.isConnected = false;
     this.downSinceMs = this.parts.clock.monotonicNow();
     this.currentAttempts = 0;
-    if (this.master !== undefined) this.connect('Reconnecting to');
+    if (this.downSinceMs - this.upSinceMs >= SETTLED_MS) this.failedSyncs = 0;
+    if (this.master === undefined) return;
+    if (this.failedSyncs > 1) this.backOff();
+    else this.connect('Reconnecting to');
+  }
+
+  private backOff(): void {
+    const { failedSyncs, parts } = this;
+    const longestMs = Math.min(RETRY_MAX_MS, RETRY_MS * 2 ** (failedSyncs - 1));
+    if (failedSyncs > 1) {
+      parts.log.warning(
+        `${failedSyncs} full syncs in a row have failed. Retrying within ${longestMs / 1000} seconds.`,
+      );
+    }
+    this.retryLater(longestMs);
   }
 
   /**

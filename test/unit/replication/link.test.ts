@@ -216,6 +216,43 @@ test('a replica that fails to load the RDB retries with exponential backoff, up 
   expect(pauses).toEqual([1, 2, 4, 8, 16, 32, 60, 60]);
 });
 
+/** Fails six full syncs in this way. @returns the seconds before each retry */
+async function pausesAfter(fail: () => Promise<void>): Promise<number[]> {
+  const pauses: number[] = [];
+  for (let i = 0; i < 6; i++) {
+    await master.shakeHands();
+    const from = clock.monotonicNow();
+    const { length } = master.connections;
+    await fail();
+    while (master.connections.length === length) await wait(500);
+    pauses.push((clock.monotonicNow() - from) / 1000);
+  }
+  return pauses;
+}
+
+test('a replica backs off when full syncs are cut short, until one has succeeded', async () => {
+  const cutShort = async () => {
+    await master.say(`+FULLRESYNC ${ID} 0\r\n$100\r\nREDIS`);
+    master.last.hangUp();
+    await settle();
+  };
+  expect(await pausesAfter(cutShort)).toEqual([1, 2, 4, 8, 16, 32]);
+  await master.shakeHands();
+  await master.say(`+FULLRESYNC ${ID} 0\r\n$1\r\nx`);
+  await wait(1000);
+  commands.lose();
+  expect(link.state).toBe('connecting');
+  expect((await pausesAfter(cutShort))[0]).toBe(1);
+});
+
+test('a replica backs off when the link breaks right after each full sync', async () => {
+  const pauses = await pausesAfter(async () => {
+    await master.say(`+FULLRESYNC ${ID} 0\r\n$1\r\nx`);
+    commands.lose();
+  });
+  expect(pauses).toEqual([0, 2, 4, 8, 16, 32]);
+});
+
 describe('repl-timeout drops a master that is silent', () => {
   beforeEach(() => config.force('repl-timeout', 5));
 

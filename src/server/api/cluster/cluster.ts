@@ -86,7 +86,11 @@ export interface ClusterReports {
   links(): readonly LinkFacts[];
   countFailureReports(id: string): number;
   hasOwner(slot: number): boolean;
+  /** Whether this node owns the slot, or is importing it key by key. */
+  serves(slot: number): boolean;
 }
+
+export type SetslotAction = 'IMPORTING' | 'MIGRATING' | 'NODE' | 'STABLE';
 
 /** Methods throw a ReplyError if the operation is not possible. */
 export interface ClusterAdmin {
@@ -107,6 +111,8 @@ export interface ClusterAdmin {
   import(slot: number, id: string): void;
   stabilize(slot: number): void;
   assign(slot: number, id: string): void;
+  /** Applies a CLUSTER SETSLOT that this replica's master has propagated. Never throws. */
+  mirrorSetslot(slot: number, action: SetslotAction, id: string): void;
 
   /** @returns whether this node's config epoch changed */
   bumpEpoch(): boolean;

@@ -72,4 +72,7 @@ export interface SlotMovesApi {
    * @returns true if it was an internal message about slots, which clients must not receive
    */
   hearMaster(channel: string, message: string): boolean;
+  /** Records an atomic import that a Redis or Valkey master reports in its stream or AOF. */
+  masterImports(name: string, ranges: readonly SlotRange[]): void;
+  masterImportEnded(name: string): void;
 }
