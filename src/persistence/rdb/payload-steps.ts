@@ -21,7 +21,7 @@ import { RdbInput } from './input.js';
 import { isBlob } from './load-blob.js';
 import { LoadContext } from './load-context.js';
 import { isValueType, loaderOf, readBlob } from './load-value.js';
-import { FOOTER_BYTES, isPayload, payloadVersion } from './payload.js';
+import { FOOTER_BYTES, isPayload, lacksChecksum, payloadVersion } from './payload.js';
 
 /** Bytes per step: when parsing items, and when only checksumming or copying. */
 const ITEM_STEP_BYTES = 1024;
@@ -90,6 +90,7 @@ export class PayloadSteps {
   }
 
   private *hasRightSum(): Work<boolean> {
+    if (lacksChecksum(this.payload, 0, this.payload.length)) return true;
     const crc = new Crc64();
     const end = this.payload.length - CRC64_BYTES;
     for (let at = 0; at < end; at += PLAIN_STEP_BYTES) {

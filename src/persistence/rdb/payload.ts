@@ -101,6 +101,25 @@ export function withVersion(payload: Uint8Array, version: number): Buffer {
   return copy;
 }
 
+/**
+ * Whether the checksum is 0, which means that none was computed. Redis 8 sends such payloads in an
+ * atomic slot migration.
+ */
+export function lacksChecksum(bytes: Uint8Array, off: number, len: number): boolean {
+  if (len < FOOTER_BYTES) return false;
+  for (let i = off + len - CRC64_BYTES; i < off + len; i++) if (bytes[i] !== 0) return false;
+  return true;
+}
+
+/** A copy of a payload with its checksum computed. */
+export function withChecksum(payload: Uint8Array): Buffer {
+  const copy = Buffer.from(payload);
+  const crc = new Crc64();
+  crc.update(copy, 0, copy.length - CRC64_BYTES);
+  crc.write(copy, copy.length - CRC64_BYTES);
+  return copy;
+}
+
 /** Verifies a payload's footer: its version and, if `checksSum`, its checksum. */
 export function isPayload(
   bytes: Uint8Array,

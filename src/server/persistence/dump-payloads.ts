@@ -14,9 +14,11 @@ import { LoadContext } from '../../persistence/rdb/load-context.js';
 import { fallbackVersion, hasFieldTtls } from '../../persistence/rdb/needed-version.js';
 import {
   isPayload,
+  lacksChecksum,
   PayloadWriter,
   payloadVersion,
   readPayload,
+  withChecksum,
   withVersion,
 } from '../../persistence/rdb/payload.js';
 import { type PayloadFlaw, PayloadSteps } from '../../persistence/rdb/payload-steps.js';
@@ -57,12 +59,8 @@ export class DumpPayloads implements DumpPayloadsApi {
     return writer.write(db, e, rdbcompression);
   }
 
-  portable(
-    db: Database,
-    e: number,
-    payload: Uint8Array,
-    forValkey: boolean,
-  ): Uint8Array | undefined {
+  portable(db: Database, e: number, given: Uint8Array, forValkey: boolean): Uint8Array | undefined {
+    const payload = lacksChecksum(given, 0, given.length) ? withChecksum(given) : given;
     const version = payloadVersion(payload, payload.length);
     if (version <= RdbVersion.SetListpacks) return payload;
     const type = payload[0]!;
@@ -81,7 +79,8 @@ export class DumpPayloads implements DumpPayloadsApi {
     value: DetachedValue,
     isTrusted: boolean,
   ): PayloadOutcome {
-    if (!isPayload(payload, off, len, !this.skipsChecksums)) return 'wrong footer';
+    const checksSum = !this.skipsChecksums && !lacksChecksum(payload, off, len);
+    if (!isPayload(payload, off, len, checksSum)) return 'wrong footer';
     const { context } = this;
     context.db = db;
     context.isDeep = this.sanitizes(isTrusted);

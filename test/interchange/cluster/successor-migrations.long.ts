@@ -86,6 +86,8 @@ async function startClusterReplica(critical: string[], master: Node, other: Node
   await until(client, `CLUSTER REPLICATE ${master.id}`, '+OK');
   await until(client, 'INFO replication', 'master_link_status:up');
   await until(client, 'CLUSTER INFO', 'cluster_state:ok');
+  // Valkey propagates CLUSTER SETSLOT only once the cluster bus has told it of a replica.
+  await until(master.client, `CLUSTER REPLICAS ${master.id}`, 'slave');
   await ask(client, 'READONLY');
   return client;
 }
@@ -121,7 +123,7 @@ describe.skipIf(LACKS_SUCCESSORS)('slot migrations of a Redis 8.8 or Valkey 9.1 
       const expected = await contents(a.client);
       for (const replica of [standalone, member]) {
         await expect.poll(() => contents(replica)).toEqual(expected);
-        expect(await text(replica, 'INFO replication')).toContain('replica_divergences:0');
+        expect(critical).toEqual([]);
       }
 
       const expectAofLoads = async () => {
@@ -154,18 +156,22 @@ describe.skipIf(LACKS_SUCCESSORS)('slot migrations of a Redis 8.8 or Valkey 9.1 
     await ask(a.client, `CLUSTER FLUSHSLOT ${SLOT}`);
     await until(replica, 'DBSIZE', ':0');
 
-    const actions = [
+    // Valkey replies once its replicas have acknowledged the command.
+    const setslot = async (...actions: string[]) => {
+      for (const action of actions) {
+        expect(await ask(a.client, `CLUSTER SETSLOT ${action} TIMEOUT 30000`)).toBe('+OK');
+      }
+    };
+    await setslot(`9002 IMPORTING ${b.id}`, `9002 NODE ${a.id}`);
+    // The takeover needs an epoch above the one under which the master has claimed that slot.
+    const epoch = /cluster_my_epoch:(\d+)/.exec(await text(a.client, 'CLUSTER INFO'))![1];
+    await until(replica, 'CLUSTER NODES', new RegExp(`${a.id} .* ${epoch} \\w+ 0-8000 9002\n`));
+    await setslot(
       `1 MIGRATING ${b.id}`,
       `2 MIGRATING ${b.id}`,
       '2 STABLE',
       `9001 IMPORTING ${b.id}`,
-      `9002 IMPORTING ${b.id}`,
-      `9002 NODE ${a.id}`,
-    ];
-    // Valkey replies once its replicas have acknowledged the command.
-    for (const action of actions) {
-      expect(await ask(a.client, `CLUSTER SETSLOT ${action} TIMEOUT 30000`)).toBe('+OK');
-    }
+    );
     expect(await ask(replica, 'CLUSTER FAILOVER TAKEOVER')).toBe('+OK');
     expect(await text(replica, 'CLUSTER NODES')).toContain(
       ` 0-8000 9002 [1->-${b.id}] [9001-<-${b.id}]\n`,

@@ -42,6 +42,16 @@ describe('DUMP and RESTORE', () => {
     expect(rig.run('DUMP nothing')).toBe('$-1\r\n');
   });
 
+  it('accept a payload without a checksum, and propagate it with one', () => {
+    const rig = makeRig();
+    rig.run('SET key v');
+    const payload = dump(rig, 'key');
+    expect(rig.run(['RESTORE', 'a', '0', Buffer.from(payload).fill(0, payload.length - 8)])).toBe(
+      '+OK\r\n',
+    );
+    expect(rig.propagated).toEqual([`RESTORE a 0 ${payload.toString('latin1')}`]);
+  });
+
   it('take a relative or absolute TTL, and propagate it as ABSTTL', () => {
     const rig = makeRig();
     rig.run('SET key v');
