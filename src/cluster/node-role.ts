@@ -25,7 +25,7 @@ export class NodeRole implements ServerFacts {
   /** Unix time minus monotonic time. */
   private dateOffsetMs = 0;
 
-  /** The two callbacks are those of `MasterIdentity`. */
+  /** The callbacks are those of `MasterIdentity`. */
   constructor(
     private readonly parts: ClusterParts,
     private readonly myId: () => string,
