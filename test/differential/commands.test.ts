@@ -41,6 +41,8 @@ const LATER_FACTS = [
 ];
 /** These have Valkey's syntax. */
 const LATER_DOCS = /^(bgsave|bitcount|zscan) (arguments|history)$/;
+/** As in Valkey 9, for CLUSTER REPLICATE NO ONE. */
+const VALKEY_FACTS = ['cluster|replicate arity', 'cluster|replicate arguments'];
 
 describeWithRedis('The command table', () => {
   const version = redisVersion() ?? '';
@@ -124,6 +126,7 @@ describeWithRedis('The command table', () => {
     return shared.flatMap((name) => {
       const facts = new Set([...Object.keys(ours[name] ?? {}), ...Object.keys(theirs[name]!)]);
       return [...facts]
+        .filter((fact) => !VALKEY_FACTS.includes(`${name} ${fact}`))
         .filter(
           (fact) => JSON.stringify(ours[name]?.[fact]) !== JSON.stringify(theirs[name]![fact]),
         )
