@@ -19,6 +19,7 @@ export const clusterDirectives = {
   'cluster-databases': integer({ min: 1, max: INT_MAX }, 1, {
     about: 'The number of databases in cluster mode. Use the same value on all nodes.',
     immutable: true,
+    hidden: true,
   }),
   'cluster-node-timeout': integer({ min: 0, max: LONG_MAX }, 15000, {
     unit: 'milliseconds',
