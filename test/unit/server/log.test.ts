@@ -58,6 +58,13 @@ describe('The server log', () => {
     ]);
   });
 
+  it("writes Valkey's name=value pairs in the format logfmt", () => {
+    openLog({ file, format: 'logfmt', level: 'notice' }).notice('a "quoted"\nline');
+    expect(lines().map((line) => line.replace(/timestamp="[^"]+"/, 'timestamp'))).toEqual([
+      `pid=${process.pid} role=primary timestamp level=notice message="a \\"quoted\\"\\nline"`,
+    ]);
+  });
+
   it('creates a new file when the old one is rotated away', () => {
     const log = openLog({ file, format: 'redis', level: 'notice' });
     log.notice('one');
