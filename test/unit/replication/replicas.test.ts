@@ -38,7 +38,7 @@ describe('REPLCONF', () => {
     const answers = await rig.ask(
       client,
       'REPLCONF listening-port 1 ip-address here capa eof capa dual-channel version 8.0.1',
-      'REPLCONF rdb-only 1 rdb-filter-only functions',
+      'REPLCONF rdb-only 1 rdb-filter-only functions set-cluster-node-id abc',
       'REPLCONF',
     );
     expect(answers).toBe('+OK +OK +OK');
@@ -48,6 +48,7 @@ describe('REPLCONF', () => {
       address: 'here',
       capabilities: { eof: true, psync2: false, respd: false },
       version: '8.0.1',
+      nodeId: 'abc',
       rdbOnly: true,
       filter: 'functions',
     });
