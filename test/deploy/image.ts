@@ -1,0 +1,84 @@
+/**
+ * Imitates the container image without a container engine: its links and variables are read from the
+ * Dockerfile, and commands run in Linux namespaces. The checkout is mounted inside a temporary folder,
+ * so that an unprivileged user can read it.
+ */
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { chmodSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'vitest';
+import { distFile } from '../support/dist.js';
+import type { Opened } from '../support/opened.js';
+
+const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
+const DOCKERFILE = readFileSync(join(CHECKOUT, 'Dockerfile'), 'utf8');
+const NAMESPACES = ['--mount', '--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
+
+/** Switching users needs real root, and not only a user namespace. */
+export const canRunImage =
+  process.getuid?.() === 0 && spawnSync('unshare', [...NAMESPACES, 'true']).status === 0;
+
+export function deployFile(name: string): string {
+  return readFileSync(join(CHECKOUT, 'deploy', name), 'utf8');
+}
+
+export class Container {
+  output = '';
+
+  constructor(private readonly child: ChildProcess) {
+    for (const stream of [child.stdout!, child.stderr!]) {
+      stream.on('data', (chunk) => {
+        this.output += chunk;
+      });
+    }
+  }
+
+  async logs(text: string): Promise<void> {
+    await expect.poll(() => this.output).toContain(text);
+  }
+
+  /** Ends all processes of the container. */
+  async close(): Promise<void> {
+    if (this.child.exitCode !== null || this.child.signalCode !== null) return;
+    this.child.kill('SIGKILL');
+    await once(this.child, 'exit');
+  }
+}
+
+export class Image {
+  readonly root: string;
+  readonly data: string;
+  private readonly env: Record<string, string>;
+
+  constructor(private readonly opened: Opened) {
+    const root = opened.folder();
+    this.root = root;
+    this.data = join(root, 'data');
+    chmodSync(root, 0o755);
+    for (const name of ['app', 'bin', 'data']) mkdirSync(join(root, name));
+    const main = distFile('main.js').replace(CHECKOUT, `${root}/app/`);
+    const links = [...DOCKERFILE.matchAll(/for name in (.*?); do ln -s respd \S*\/(\w+-)\$name/g)];
+    const names = links.flatMap(([, list, prefix]) => list.split(' ').map((name) => prefix + name));
+    for (const name of ['respd', ...names]) symlinkSync(main, join(root, 'bin', name));
+    symlinkSync(`${root}/app/deploy/entrypoint.sh`, join(root, 'bin', 'entrypoint.sh'));
+    const variables = [...DOCKERFILE.matchAll(/^ENV (\w+)=(.*)$/gm)].map((found) => found.slice(1));
+    this.env = {
+      ...Object.fromEntries(variables),
+      PATH: `${root}/bin:${dirname(process.execPath)}:/usr/sbin:/usr/bin:/sbin:/bin`,
+      RESPD_USER: 'nobody',
+      RESPD_DATA_DIR: this.data,
+    };
+  }
+
+  /** Starts a command as PID 1, in the data folder and with a loopback interface of its own. */
+  start(command: readonly string[], env: Record<string, string> = {}): Container {
+    const setup = 'mount --bind "$0" ../app && ip link set lo up && umask 022 && exec "$@"';
+    const child = spawn('unshare', [...NAMESPACES, 'sh', '-c', setup, CHECKOUT, ...command], {
+      cwd: this.data,
+      env: { ...this.env, ...env },
+    });
+    return this.opened.keep(new Container(child));
+  }
+}
