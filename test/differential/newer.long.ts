@@ -31,34 +31,42 @@ const FAMILIES = {
   hashes: 'hset hsetnx hdel hincrby hgetdel hpersist hexpireat hgetex hsetex',
 };
 
-describe.skipIf(!PROGRAM)('respd compared with Redis 8.8 (needs REDIS_8_SERVER)', () => {
-  const opened = new Opened();
-  beforeAll(() => void vi.stubEnv('REDIS_SERVER', PROGRAM));
-  afterAll(() => void vi.unstubAllEnvs());
+describe.skipIf(!PROGRAM && !process.env.CI)(
+  'respd compared with Redis 8.8 (needs REDIS_8_SERVER)',
+  () => {
+    const opened = new Opened();
+    beforeAll(() => void vi.stubEnv('REDIS_SERVER', PROGRAM));
+    afterAll(() => void vi.unstubAllEnvs());
 
-  describe.each(Object.entries(FAMILIES))('%s', (_, commands) => {
-    it.each(SEEDS)('gives the same replies and keyspace notifications (seed %i)', async (seed) => {
-      const names = commands.split(' ');
-      const respd = await opened.server({ ...LIMITS, debugArena: true });
-      const redis = await startRealRedis(Object.entries(LIMITS).flatMap(([k, v]) => [`--${k}`, v]));
-      opened.keep({ close: () => redis.stop() });
-      const tallies = await runStream({
-        seed,
-        count: COUNT,
-        oursPort: respd.port,
-        theirsPort: redis.port,
-        version: redisVersion()!,
-        forms: formsOf(coreCommands),
-        sends: ({ name }) => name === 'watch' || names.includes(name),
-        config: seed % 2 === 0 ? LOW_THRESHOLDS : [],
-        events: true,
-        avoids,
-        excuses,
-      });
-      expect(names.filter((name) => !tallies.get(name)?.succeeded)).toEqual([]);
+    describe.each(Object.entries(FAMILIES))('%s', (_, commands) => {
+      it.each(SEEDS)(
+        'gives the same replies and keyspace notifications (seed %i)',
+        async (seed) => {
+          const names = commands.split(' ');
+          const respd = await opened.server({ ...LIMITS, debugArena: true });
+          const redis = await startRealRedis(
+            Object.entries(LIMITS).flatMap(([k, v]) => [`--${k}`, v]),
+          );
+          opened.keep({ close: () => redis.stop() });
+          const tallies = await runStream({
+            seed,
+            count: COUNT,
+            oursPort: respd.port,
+            theirsPort: redis.port,
+            version: redisVersion()!,
+            forms: formsOf(coreCommands),
+            sends: ({ name }) => name === 'watch' || names.includes(name),
+            config: seed % 2 === 0 ? LOW_THRESHOLDS : [],
+            events: true,
+            avoids,
+            excuses,
+          });
+          expect(names.filter((name) => !tallies.get(name)?.succeeded)).toEqual([]);
+        },
+      );
     });
-  });
-});
+  },
+);
 
 function avoids(request: Request): boolean {
   const [name, ...args] = request.map((word) => word.toString('latin1', 0, 30).toUpperCase());

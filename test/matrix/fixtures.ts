@@ -11,7 +11,8 @@ export type Request = readonly Arg[];
 export const START_MS = 1_800_000_000_000;
 /** The hash tag before all keys of a workload that stays in one slot. */
 export const ONE_SLOT = '{one}';
-const DAY_MS = 86_400_000;
+/** An expiry time that no test reaches, on a manual clock or on the real one. */
+const LATE_MS = 5_000_000_000_000;
 const PADDING_COUNT = 140;
 
 const range = (count: number) => Array.from({ length: count }, (_, i) => i);
@@ -24,7 +25,7 @@ const either = <T>(size: Size, small: T, large: T) => (size === 'large' ? large 
 function hash(key: string, size: Size): Request[] {
   return [
     ['HSET', key, ...members(size).flatMap((member, i) => [`f${i}`, i < 10 ? i : member])],
-    ['HPEXPIREAT', key, START_MS + 30 * DAY_MS, 'FIELDS', 2, 'f1', 'f11'],
+    ['HPEXPIREAT', key, LATE_MS, 'FIELDS', 2, 'f1', 'f11'],
   ];
 }
 
@@ -72,7 +73,7 @@ function document(key: string, size: Size): Request[] {
 export const COPIED: Readonly<Record<string, (key: string, size: Size) => Request[]>> = {
   string: (key, size) => [['SET', key, members(size).join()]],
   number: (key) => [['SET', key, 10]],
-  volatile: (key, size) => [['SET', key, members(size).join(), 'PXAT', START_MS + 30 * DAY_MS]],
+  volatile: (key, size) => [['SET', key, members(size).join(), 'PXAT', LATE_MS]],
   // A HyperLogLog is at most 12 KB: sparse or dense.
   hll: (key, size) => [['PFADD', key, ...range(either(size, 20, 5000))]],
   list: (key, size) => [['RPUSH', key, ...members(size)]],

@@ -12,14 +12,19 @@ export type Successor = (typeof SUCCESSORS)[number];
 /** The condition for `skipIf`. */
 export const LACKS_SUCCESSORS = !process.env.CI && SUCCESSORS.some((name) => !process.env[name]);
 
+/** The path of the server program. @throws if the variable is not set */
+export function successorProgram(variable: Successor): string {
+  const program = process.env[variable];
+  if (!program) throw new Error(`${variable} must name the server.`);
+  return program;
+}
+
 export async function startSuccessor(
   opened: Opened,
   variable: Successor,
   args: readonly string[] = [],
 ): Promise<RealRedis> {
-  const program = process.env[variable];
-  if (!program) throw new Error(`${variable} must name the server.`);
-  vi.stubEnv('REDIS_SERVER', program);
+  vi.stubEnv('REDIS_SERVER', successorProgram(variable));
   // The variable is read before the first await.
   const starting = startRealRedis(args);
   vi.unstubAllEnvs();

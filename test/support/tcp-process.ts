@@ -1,4 +1,4 @@
-/** A respd or Redis process on its own TCP port. It can be killed and restarted as either kind. */
+/** A respd, Redis or Valkey process on its own TCP port. It can be restarted as another kind. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -8,8 +8,14 @@ import { freePort } from './programs.js';
 import { findRedisServer } from './real-redis.js';
 import { RespClient, text } from './resp-client.js';
 import { ServerProcess } from './server-process.js';
+import { type Successor, successorProgram } from './successors.js';
 
-export type Kind = 'respd' | 'redis';
+export type Kind = 'respd' | 'redis' | Successor;
+
+function programOf(kind: Kind): string[] {
+  if (kind === 'respd') return [process.execPath, distFile('main.js')];
+  return [kind === 'redis' ? findRedisServer()! : successorProgram(kind)];
+}
 
 export class TcpProcess {
   client!: RespClient;
@@ -35,12 +41,10 @@ export class TcpProcess {
   /** Starts the process on its existing files. */
   async run(kind = this.kind): Promise<void> {
     const config = readFileSync(this.file, 'utf8');
-    const program =
-      kind === 'respd' ? [process.execPath, distFile('main.js')] : [findRedisServer()!];
     const mode = /^sentinel /m.test(config) ? ['--sentinel'] : [];
     this.kind = kind;
     this.process = ServerProcess.other(
-      [...program, this.file],
+      [...programOf(kind), this.file],
       this.dir,
       '--port',
       String(this.port),
