@@ -43,8 +43,8 @@ test('the pipeline fields count requests, and the reads that ran them', async ()
 test.each([
   ['7.2.6', undefined, 'getfenv setfenv newproxy'],
   ['7.2.6', false, ''],
-  ['8.8.0', undefined, 'os'],
-  ['8.8.0', true, 'getfenv setfenv newproxy os'],
+  ['8.8.0', undefined, 'getfenv setfenv newproxy os'],
+  ['8.8.0', false, 'os'],
 ])(
   'scripts of %s with lua-enable-deprecated-api %s see "%s"',
   async (version, isEnabled, names) => {

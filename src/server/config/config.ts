@@ -74,8 +74,6 @@ interface DueHook {
 
 const NOT_DONE = 'ERR CONFIG SET failed - another one is not done yet';
 const UNSUPPORTED = 'respd supports only the default value';
-/** The first version from which every Redis release hides getfenv, setfenv and newproxy. */
-const HIDES_DEPRECATED_LUA = '8.2.2';
 const PATTERN_CHARACTERS = /[[*?]/;
 
 export class Config {
@@ -126,8 +124,6 @@ export class Config {
     if (parsed instanceof Refusal) return parsed.reason;
     this.mentioned.add(registered.primary);
     this.store(registered.primary, parsed);
-    if (registered.primary === 'redis-version' && isAtLeast(parsed as string, HIDES_DEPRECATED_LUA))
-      this.loadDefault('lua-enable-deprecated-api', 'no');
     return undefined;
   }
 

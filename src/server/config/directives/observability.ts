@@ -13,9 +13,7 @@ export const scriptingDirectives = {
   }),
   'lua-enable-deprecated-api': yesNo('yes', {
     alsoRead: ['lua-enable-insecure-api'],
-    about:
-      'Gives scripts getfenv, setfenv and newproxy. The default is no if redis-version is 8.2.2 ' +
-      'or later.',
+    about: 'Gives scripts getfenv, setfenv and newproxy.',
     immutable: true,
     hidden: true,
   }),
