@@ -68,11 +68,22 @@ export function nodeLine(
     unixMs(node.pongReceivedMs),
     node.epoch,
     isMyself || node.link?.isOpen ? 'connected' : 'disconnected',
-    ...ranges.map(({ from, to }) => (from === to ? from : `${from}-${to}`)),
+    ...(ranges.length === 0 ? [] : [rangesText(ranges)]),
     // A replica mirrors its master's open slots but hides them: tools would try to close them
     // there.
     ...(isMyself && node.isMaster ? openSlots(view) : []),
   ].join(' ');
+}
+
+/** A fragmented cluster has thousands of ranges, and a change leaves most nodes' lists as they are. */
+const RANGES_TEXTS = new WeakMap<readonly SlotRange[], string>();
+
+function rangesText(ranges: readonly SlotRange[]): string {
+  const text =
+    RANGES_TEXTS.get(ranges) ??
+    ranges.map(({ from, to }) => (from === to ? from : `${from}-${to}`)).join(' ');
+  RANGES_TEXTS.set(ranges, text);
+  return text;
 }
 
 /** MIGRATING and IMPORTING slots, sorted: `[5->-<target>]`, `[7-<-<source>]`. */

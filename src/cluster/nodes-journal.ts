@@ -3,13 +3,13 @@
  * several times per slot. Appending to an open file costs a fraction of replacing one.
  *
  *     <a complete nodes.conf>
- *     end <checksum of the file on disk and of this version>
+ *     end <SHA-1 of the file on disk><SHA-1 of this version>
  *
- * The last intact record replaces nodes.conf at startup. The checksum rejects a torn record, and a
+ * The last intact record replaces nodes.conf at startup. The checksums reject a torn record, and a
  * journal whose nodes.conf has since been rewritten, edited or removed.
  */
+import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
-import { murmur32 } from '../datastructs/hashing/murmur32.js';
 import type { Disk } from '../persistence/disk.js';
 import { readSmallFile, writeAll } from '../persistence/small-file.js';
 
@@ -20,6 +20,8 @@ export class NodesJournal {
   private readonly path: string;
   private fd: number | undefined = undefined;
   private length = 0;
+  /** The checksum of the nodes.conf that the open journal belongs to. */
+  private baseSum = '';
   private isFolderSynced = false;
   /** Whether the file may exist, possibly from an earlier run. */
   private mayExist = true;
@@ -39,8 +41,9 @@ export class NodesJournal {
   recover(base: string): string {
     if (!this.disk.isFile(this.path)) return base;
     const parts = readSmallFile(this.disk, this.path).toString('latin1').split(RECORD_END);
+    const baseSum = checksum(base);
     for (let i = parts.length - 3; i >= 0; i -= 2) {
-      if (parts[i + 1] === checksum(base, parts[i]!)) return parts[i]!;
+      if (parts[i + 1] === baseSum + checksum(parts[i]!)) return parts[i]!;
     }
     return base;
   }
@@ -49,8 +52,11 @@ export class NodesJournal {
   append(base: string, text: string, isDurable: boolean): void {
     const { disk } = this;
     this.mayExist = true;
-    this.fd ??= disk.open(this.path, 'whole', this.configPath);
-    const record = Buffer.from(`${text}end ${checksum(base, text)}\n`, 'latin1');
+    if (this.fd === undefined) {
+      this.fd = disk.open(this.path, 'whole', this.configPath);
+      this.baseSum = checksum(base);
+    }
+    const record = Buffer.from(`${text}end ${this.baseSum}${checksum(text)}\n`, 'latin1');
     writeAll(disk, this.fd, record, this.length);
     this.length += record.length;
     if (!isDurable) return;
@@ -75,7 +81,7 @@ export class NodesJournal {
   }
 }
 
-function checksum(base: string, text: string): string {
-  const bytes = Buffer.from(base + text, 'latin1');
-  return String(murmur32(bytes, 0, bytes.length, 0) >>> 0);
+/** Native, because the file of a fragmented cluster has about 100 KB. */
+function checksum(text: string): string {
+  return createHash('sha1').update(text, 'latin1').digest('hex');
 }
