@@ -159,6 +159,12 @@ export const VERSION_DIFFERENCES: readonly VersionDifference[] = [
       request.length === 3 && errorText(theirs) === 'ERR syntax error',
   },
   {
+    command: 'cluster|replicate',
+    since: '9.0',
+    what: 'It takes NO ONE, as in Valkey, so a request with more arguments counts as a call.',
+    avoids: (request) => request.length > 3,
+  },
+  {
     command: 'zscan',
     since: '9.0',
     what: 'It takes NOSCORES, as in Valkey.',

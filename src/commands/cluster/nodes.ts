@@ -269,11 +269,14 @@ const replicate: CommandSpec = {
     },
   ],
   reply: 'OK',
-  run: changing(({ args }, admin) => {
-    if (args.count === 3) admin.replicate(args.text(2));
-    else if (args.count === 4 && args.is(2, 'NO') && args.is(3, 'ONE')) admin.detach();
-    else throw wrongArity('cluster|replicate');
-  }),
+  run(call: Call) {
+    const { args } = call;
+    const isNoOne = args.count === 4 && args.is(2, 'NO') && args.is(3, 'ONE');
+    // As in Redis, this error takes precedence over the one for a disabled cluster mode.
+    if (args.count > 3 && !isNoOne) throw wrongArity('cluster|replicate');
+    clusterOf(call).change((admin) => (isNoOne ? admin.detach() : admin.replicate(args.text(2))));
+    call.reply.ok();
+  },
 };
 
 const reset: CommandSpec = {

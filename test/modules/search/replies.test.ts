@@ -66,6 +66,9 @@ describeReplies(
   [
     ...anew('SCHEMA t TEXT num NUMERIC'),
     ['FT.CREATE idx SCHEMA t TEXT', '-Index already exists'],
+    // old-rdb-files.test.ts restores a valid definition.
+    ['FT._RESTOREIFNX SCHEMA 25 x', /^-ERR Failed to deserialize schema/],
+    ['_FT._RESTOREIFNX SCHEMA 25 x', /^-ERR Failed to deserialize schema/],
     ['FT.SEARCH none *', '-No such index none'],
     ['FT.AGGREGATE none *', '-No such index none'],
     ['FT.INFO none', '-none: no such index'],
