@@ -23,16 +23,14 @@ export function planShards<T extends OnHost>(
 ): Shard<T>[] {
   const ordered = alternateHosts(nodes);
   const boundary = (i: number) => Math.round((i * SLOT_COUNT) / masterCount);
-  const shards = ordered
-    .slice(0, masterCount)
-    .map(
-      (master, i): Shard<T> => ({
-        master,
-        firstSlot: boundary(i),
-        lastSlot: boundary(i + 1) - 1,
-        replicas: [],
-      }),
-    );
+  const shards = ordered.slice(0, masterCount).map(
+    (master, i): Shard<T> => ({
+      master,
+      firstSlot: boundary(i),
+      lastSlot: boundary(i + 1) - 1,
+      replicas: [],
+    }),
+  );
   // Starting with the second one shifts the replicas against the masters by one host.
   const spare = [...ordered.slice(masterCount + 1), ...ordered.slice(masterCount, masterCount + 1)];
   const deal = ({ master, replicas }: Shard<T>) => {
