@@ -136,7 +136,7 @@ export class DatabasesCron {
       keyspace,
       clientBytes: () => memory.recentClientBytes(),
       sample: () => memory.sample(),
-      refresh: (now) => memory.refresh(now),
+      refresh: (now, minPauseMs) => memory.refresh(now, minPauseMs),
       isHeld: () => pauses.isPaused('eviction') || this.parts.ignoresMemoryLimit(),
       propagatePending: () => propagation.propagatePending(),
       latency,

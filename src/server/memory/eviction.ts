@@ -35,7 +35,7 @@ export interface EvictionParts {
   /** Recomputes that total. */
   sample(): void;
   /** Like `sample`, unless it ran very recently. @param now monotonic ms */
-  refresh(now: number): void;
+  refresh(now: number, minPauseMs?: number): void;
   /** Whether eviction is paused: by a suspended script, CLIENT PAUSE or loading. */
   isHeld(): boolean;
   latency: { add(event: 'eviction-cycle', ms: number): void };
@@ -133,7 +133,8 @@ export class Eviction implements MemoryGate {
     this.inputBytes += bytes;
     if (this.inputBytes < INPUT_NOTED) return;
     this.inputBytes = 0;
-    this.parts.refresh(this.parts.clock.micros() / 1000);
+    // One buffer can grow several times within a millisecond.
+    this.parts.refresh(this.parts.clock.micros() / 1000, 0);
     this.follow();
   }
 

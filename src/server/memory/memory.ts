@@ -72,9 +72,13 @@ export class MemoryTracker implements MemoryApi {
     return this.sampledBytes;
   }
 
-  /** Recounts client buffers and scripts, unless that was done very recently. @param now in ms */
-  refresh(now: number): void {
-    const pauseMs = Math.max(1, this.clientCount() / CLIENTS_PER_MS);
+  /**
+   * Recounts client buffers and scripts, unless that was done very recently.
+   * @param now in ms
+   * @param minPauseMs the shortest time between recounts; it is longer with many clients
+   */
+  refresh(now: number, minPauseMs = 1): void {
+    const pauseMs = Math.max(minPauseMs, this.clientCount() / CLIENTS_PER_MS);
     if (Math.abs(now - this.sampledAtMs) < pauseMs) return;
     this.sampledAtMs = now;
     this.sampledBytes = this.bytesToSample();
