@@ -20,6 +20,11 @@ const NAMESPACES = ['--mount', '--net', '--pid', '--fork', '--kill-child', '--mo
 export const canRunImage =
   process.getuid?.() === 0 && spawnSync('unshare', [...NAMESPACES, 'true']).status === 0;
 
+export function childrenOf(pid: number): number[] {
+  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
+  return children.split(' ').filter(Boolean).map(Number);
+}
+
 export function deployFile(name: string): string {
   return readFileSync(join(CHECKOUT, 'deploy', name), 'utf8');
 }
@@ -42,6 +47,8 @@ export class Container {
   /** Ends all processes of the container. */
   async close(): Promise<void> {
     if (this.child.exitCode !== null || this.child.signalCode !== null) return;
+    // Switching users cancels `unshare --kill-child`, so PID 1 is killed directly.
+    for (const pid of childrenOf(this.child.pid!)) process.kill(pid, 'SIGKILL');
     this.child.kill('SIGKILL');
     await once(this.child, 'exit');
   }

@@ -11,6 +11,7 @@ import { Opened } from '../support/opened.js';
 import { describeWithProgram } from '../support/programs.js';
 import { showReply } from '../support/resp-client.js';
 import { connectTo } from '../support/server-process.js';
+import { childrenOf } from './image.js';
 
 const DEPLOY = fileURLToPath(new URL('../../deploy/', import.meta.url));
 const IN_NAMESPACE = [
@@ -102,11 +103,6 @@ describe.runIf(hasNamespaces)('PID 1 of a container', () => {
     expect((await once(container, 'exit'))[0]).toBe(0);
   });
 });
-
-function childrenOf(pid: number): number[] {
-  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
-  return children.split(' ').filter(Boolean).map(Number);
-}
 
 function stateOf(pid: number): string | undefined {
   return execFileSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' })[0];
