@@ -5,6 +5,8 @@
  * with the client's options. Options may stand before or after the field list (Redis). An option
  * may be repeated, and the last time counts (Valkey).
  */
+
+import type { Args } from '../../resp/args.js';
 import type { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { type FieldFault, MILLISECOND, parseFieldExpiry, SECOND } from './field-list.js';
@@ -25,7 +27,7 @@ export const FieldOption = {
 } as const;
 
 const { EX, PX, EXAT, PXAT } = FieldOption;
-const KEYWORDS = Object.entries(FieldOption);
+const KEYWORDS = Object.entries(FieldOption).map(([word, bit]) => ({ word, bit }));
 
 /** The options that are followed by a time. */
 export const TIMES = EX | PX | EXAT | PXAT;
@@ -67,14 +69,12 @@ export function parseFieldRequest(call: Call, from: number, syntax: FieldSyntax)
       i = end - 1;
       continue;
     }
-    const option = (KEYWORDS.find(([word]) => args.is(i, word))?.[1] ?? 0) & syntax.accepted;
+    const option = optionAt(args, i, syntax.accepted);
     if (option === 0)
       throw syntax.errorFor(first === 0 ? 'unknown option' : 'count mismatch', call, i);
     // Valkey rewrites only the last of repeated times: `EX 1 EX 2` is propagated as `EX 1 PXAT …`.
     if (call.isReplayed && (option & TIMES) !== 0) bits &= ~TIMES;
-    for (const [options, error] of syntax.exclusive) {
-      if ((option & options) !== 0 && (bits & options & ~option) !== 0) throw error;
-    }
+    if (bits !== 0) checkExclusive(syntax, bits, option);
     bits |= option;
     if ((option & TIMES) === 0) continue;
     timeAt = ++i;
@@ -83,6 +83,19 @@ export function parseFieldRequest(call: Call, from: number, syntax: FieldSyntax)
   const atMs = timeAt === 0 ? 0 : expiryAt(call, timeAt, bits);
   if (first === 0) throw syntax.errorFor('no fields', call, args.count);
   return { bits, atMs, first, end };
+}
+
+/** The bit of the keyword at index `i`, or 0 if it is not an accepted option. */
+function optionAt(args: Args, i: number, accepted: number): number {
+  for (const { word, bit } of KEYWORDS) if ((bit & accepted) !== 0 && args.is(i, word)) return bit;
+  return 0;
+}
+
+/** @param bits the options before `option` */
+function checkExclusive(syntax: FieldSyntax, bits: number, option: number): void {
+  for (const [options, error] of syntax.exclusive) {
+    if ((option & options) !== 0 && (bits & options & ~option) !== 0) throw error;
+  }
 }
 
 /** @param i the argument index of `numfields` */
