@@ -205,7 +205,11 @@ describe.skipIf(LACKS_SUCCESSORS).each(SUCCESSORS)('respd and %s', (peer) => {
       await node.until(`CLUSTER REPLICATE ${id}`, 'OK');
       await catchUp(node, theirs);
     }
-    for (const node of [ours, theirs, twin]) await node.text('READONLY');
+    for (const node of [ours, theirs, twin]) {
+      // A Redis replica that does not know the promoted node yet keeps following the old master.
+      await node.until('CLUSTER NODES', new RegExp(`(slave ${id} [^\\n]* connected[\\s\\S]*){2}`));
+      await node.text('READONLY');
+    }
 
     for (const [seed, master, replica] of [
       [6, theirs, ours],
