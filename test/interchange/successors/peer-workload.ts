@@ -77,6 +77,9 @@ export async function runWorkload(
   await client.pipeline([['FLUSHALL'], ['FUNCTION', 'FLUSH']]);
   await workload.prepare(client);
   for (const step of workload.steps) await runStep(client, step);
+  // Wait out the workload's TTLs of 5 ms, so that nothing expires while the contents are read.
+  await client.send('SET', 'timer', '', 'PX', 10);
+  await expect.poll(async () => showReply(await client.send('EXISTS', 'timer'))).toBe(':0');
 }
 
 /** Queries that depend on the implementation: digests, and the graph of a vector set. */
