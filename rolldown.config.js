@@ -15,7 +15,9 @@ import {
   sourceMaps,
 } from './scripts/source-maps.mjs';
 
-const isPackage = (id) => !id.startsWith('.') && !isAbsolute(id);
+/** The only package that is bundled: see src/modules/search/text/stemmers.ts. */
+const STEMMERS = '@orama/stemmers';
+const isPackage = (id) => !id.startsWith('.') && !isAbsolute(id) && !id.startsWith(STEMMERS);
 const PAGE = new URL('./src/web/page/', import.meta.url);
 
 const pageFiles = {
@@ -25,6 +27,14 @@ const pageFiles = {
       const source = readFileSync(new URL(name, PAGE));
       this.emitFile({ type: 'asset', fileName: `page/${name}`, source });
     }
+  },
+};
+
+const stemmersLicense = {
+  name: 'stemmers-license',
+  generateBundle() {
+    const source = readFileSync(`node_modules/${STEMMERS}/LICENSE.md`);
+    this.emitFile({ type: 'asset', fileName: 'orama-stemmers.LICENSE.md', source });
   },
 };
 
@@ -77,7 +87,15 @@ const server = {
   external: isPackage,
   platform: 'node',
   checks: { pluginTimings: false },
-  plugins: [sourceMaps, onDemand, constantImports, pageFiles, asciiOnly, cachedCode],
+  plugins: [
+    sourceMaps,
+    onDemand,
+    constantImports,
+    pageFiles,
+    stemmersLicense,
+    asciiOnly,
+    cachedCode,
+  ],
   output: {
     ...SOURCE_MAP_OPTIONS,
     dir: 'dist',

@@ -7,8 +7,8 @@ import { randomUUID, X509Certificate } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { generate } from 'selfsigned';
 import { dateNow } from '../platform/timers.js';
+import { issueAuthority, issueForHosts } from './x509.js';
 
 export type CertificatePaths = Record<
   'tls-ca-cert-file' | 'tls-cert-file' | 'tls-key-file',
@@ -18,48 +18,28 @@ export type CertificatePaths = Record<
 const DAY_MS = 86_400_000;
 const VALID_DAYS = 365;
 const RENEW_DAYS = 30;
-/** The types of subject alternative names in X.509. */
-const DNS_NAME = 2;
-const IP_ADDRESS = 7;
+/** 127.0.0.1 and ::1. */
+const LOOPBACK = [Buffer.of(127, 0, 0, 1), Buffer.concat([Buffer.alloc(15), Buffer.of(1)])];
 
 /** Reuses the certificate in `folder` unless it expires soon, and otherwise creates one there. */
-export async function localCertificate(folder: string): Promise<CertificatePaths> {
+export function localCertificate(folder: string): CertificatePaths {
   const paths = {
     'tls-ca-cert-file': join(folder, 'ca.crt'),
     'tls-cert-file': join(folder, 'server.crt'),
     'tls-key-file': join(folder, 'server.key'),
   };
   if (isUsable(paths)) return paths;
-  const common = {
-    keyType: 'ec',
-    curve: 'P-256',
-    algorithm: 'sha256',
-    notBeforeDate: new Date(dateNow() - DAY_MS),
-    notAfterDate: new Date(dateNow() + VALID_DAYS * DAY_MS),
-  } as const;
-  const authority = await generate([{ name: 'commonName', value: `respd ${randomUUID()}` }], {
-    ...common,
-    extensions: [
-      { name: 'basicConstraints', cA: true, critical: true },
-      { name: 'keyUsage', keyCertSign: true, critical: true },
-    ],
-  });
-  const altNames = [
-    ...['localhost', hostname()].map((value) => ({ type: DNS_NAME, value }) as const),
-    ...['127.0.0.1', '::1'].map((ip) => ({ type: IP_ADDRESS, ip }) as const),
-  ];
-  const server = await generate([{ name: 'commonName', value: 'localhost' }], {
-    ...common,
-    ca: { cert: authority.cert, key: authority.private },
-    extensions: [
-      { name: 'extKeyUsage', serverAuth: true, clientAuth: true },
-      { name: 'subjectAltName', altNames },
-    ],
-  });
+  const validity = {
+    from: new Date(dateNow() - DAY_MS),
+    to: new Date(dateNow() + VALID_DAYS * DAY_MS),
+  };
+  const authority = issueAuthority(`respd ${randomUUID()}`, validity);
+  const server = issueForHosts(authority, validity, ['localhost', hostname()], LOOPBACK);
+  const key = server.privateKey.export({ type: 'pkcs8', format: 'pem' });
   mkdirSync(folder, { recursive: true });
-  writeFileSync(paths['tls-ca-cert-file'], authority.cert);
-  writeFileSync(paths['tls-key-file'], server.private, { mode: 0o600 });
-  writeFileSync(paths['tls-cert-file'], server.cert);
+  writeFileSync(paths['tls-ca-cert-file'], authority.pem);
+  writeFileSync(paths['tls-key-file'], key, { mode: 0o600 });
+  writeFileSync(paths['tls-cert-file'], server.pem);
   return paths;
 }
 

@@ -23,7 +23,7 @@ export async function applyQuickTls(config: Config, log: Log): Promise<void> {
   }
   if (values['tls-cert-file']) return;
   const { localCertificate } = await import('../app/local-certificate.js');
-  const paths = await localCertificate(join(values.dir, FOLDER));
+  const paths = localCertificate(join(values.dir, FOLDER));
   config.force('tls-cert-file', paths['tls-cert-file']);
   config.force('tls-key-file', paths['tls-key-file']);
   if (!hasAuthority) config.force('tls-ca-cert-file', paths['tls-ca-cert-file']);

@@ -24,8 +24,7 @@ const CONFIG_GAUGES = ['maxclients', 'maxmemory', 'io-threads'];
  */
 export async function scrape(link: Link): Promise<{ text: string; contentType: string }> {
   const info = parseInfo(await link.text('INFO', 'everything'));
-  const { Registry } = await import('prom-client');
-  const metrics = new Metrics(new Registry());
+  const metrics = new Metrics();
   metrics.gauge('up', 'Whether the server is up.', 1);
   addFields(metrics, info);
   addInstance(metrics, info);

@@ -10,6 +10,7 @@ import { folder, ROOT, run, write } from './project.js';
 import './client.js';
 import './faults.js';
 import './manual.js';
+import './size.js';
 import './source-maps.js';
 
 /** A typical application test with fake timers. ioredis needs the real nextTick. */

@@ -3,6 +3,8 @@
  * word is indexed.
  */
 import { createRequire } from 'node:module';
+import { onDemand } from '../../../platform/on-demand.js';
+import { STEMMERS } from './stemmers.js';
 import { decoded } from './words.js';
 
 /** In the order of their numbers in RDB files. */
@@ -27,7 +29,7 @@ function loadStemmer(language: string): Stemmer {
   // @orama/stemmers has the original Porter algorithm for English; RediSearch uses Snowball's
   //   Porter2.
   if (language === 'english') return load('porter2').stem;
-  return load(`@orama/stemmers/${language === 'hindi' ? 'indian' : language}`).stemmer;
+  return onDemand(STEMMERS)[language]!;
 }
 
 /** The name of the family of terms that have this word's stem. */
