@@ -1,13 +1,22 @@
 /**
  * Bundles tsc's output (build) into dist. Startup then reads a few files instead of hundreds, which cuts
- * the time to the first PONG by a third. Dependencies are not bundled. The static files of the web UI
- * are copied to dist/page.
+ * the time to the first PONG by a third. Dependencies are not bundled.
+ *
+ * To add an entry point of the library, list it in INPUTS, which gives dist/NAME.cjs, or add an `entry` for
+ * an ES module. Then add it to `exports` in package.json.
  */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, readdirSync, readFileSync } from 'node:fs';
+import { chmodSync, readFileSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { defineConfig } from 'rolldown';
-import { chunkFrom, constantImports, fromCommonJs, onDemand } from './scripts/bundle-plugins.mjs';
+import {
+  chunkFrom,
+  constantImports,
+  embedded,
+  fromCommonJs,
+  onDemand,
+  ownRegistry,
+} from './scripts/bundle-plugins.mjs';
 import {
   chunksOf,
   replaceInChunk,
@@ -17,18 +26,7 @@ import {
 
 /** The only package that is bundled: see src/modules/search/text/stemmers.ts. */
 const STEMMERS = '@orama/stemmers';
-const isPackage = (id) => !id.startsWith('.') && !isAbsolute(id) && !id.startsWith(STEMMERS);
-const PAGE = new URL('./src/web/page/', import.meta.url);
-
-const pageFiles = {
-  name: 'page-files',
-  generateBundle() {
-    for (const name of readdirSync(PAGE)) {
-      const source = readFileSync(new URL(name, PAGE));
-      this.emitFile({ type: 'asset', fileName: `page/${name}`, source });
-    }
-  },
-};
+const isPackage = (id) => !/^[.\0]/.test(id) && !isAbsolute(id) && !id.startsWith(STEMMERS);
 
 const stemmersLicense = {
   name: 'stemmers-license',
@@ -72,26 +70,30 @@ const executable = {
   },
 };
 
+/** The CommonJS entry points, which share the server's chunks. */
+const INPUTS = {
+  index: 'build/index.js',
+  cli: 'build/cli/run.js',
+  'command-help': 'build/cli/client/command-help.js',
+  jest: 'build/runners/jest.js',
+  'jest-worker': 'build/runners/jest-worker.js',
+};
+
 /**
  * The server is bundled as CommonJS, the only format that every Node.js 20 can load synchronously on
  * demand. The code that every server needs goes into one file, server.cjs.
  */
 const server = {
-  input: {
-    index: 'build/index.js',
-    cli: 'build/cli/run.js',
-    'command-help': 'build/cli/client/command-help.js',
-    jest: 'build/runners/jest.js',
-    'jest-worker': 'build/runners/jest-worker.js',
-  },
+  input: INPUTS,
   external: isPackage,
   platform: 'node',
   checks: { pluginTimings: false },
   plugins: [
     sourceMaps,
+    embedded,
     onDemand,
     constantImports,
-    pageFiles,
+    ownRegistry(INPUTS),
     stemmersLicense,
     asciiOnly,
     cachedCode,
@@ -101,7 +103,7 @@ const server = {
     dir: 'dist',
     format: 'cjs',
     strict: true,
-    cleanDir: false,
+    cleanDir: true,
     comments: false,
     entryFileNames: '[name].cjs',
     chunkFileNames: '[name].cjs',
@@ -115,7 +117,12 @@ const apart = (prefix, input, plugins = []) => ({
   external: isPackage,
   platform: 'node',
   plugins: [sourceMaps, ...plugins, executable],
-  output: { ...server.output, chunkFileNames: `${prefix}-[name].cjs`, codeSplitting: true },
+  output: {
+    ...server.output,
+    cleanDir: false,
+    chunkFileNames: `${prefix}-[name].cjs`,
+    codeSplitting: true,
+  },
 });
 
 /** The client's `help` and completion need the command table, which is in the server's bundle. */
@@ -146,25 +153,34 @@ const entry = (name, source, fileOf = () => 'index.cjs') => ({
   output: { ...SOURCE_MAP_OPTIONS, dir: 'dist', format: 'esm', cleanDir: false, comments: false },
 });
 
-/** A standalone program, bundled separately so that it loads only the code it uses. */
-const tool = (name, source = `tools/${name}.js`) => ({
-  input: { [name]: `build/${source}` },
+/** Standalone programs, bundled separately so that they load only the code they use. */
+const tools = (prefix, input) => ({
+  input,
   external: isPackage,
   platform: 'node',
+  treeshake: { moduleSideEffects: 'no-external' },
   plugins: [sourceMaps, executable],
   output: {
     ...SOURCE_MAP_OPTIONS,
     dir: 'dist',
     format: 'esm',
     cleanDir: false,
-    chunkFileNames: `${name}-[name].js`,
+    comments: false,
+    chunkFileNames: `${prefix}-[name].js`,
   },
 });
 
-/** The process that writes snapshots. */
-const worker = tool('snapshot-worker', 'persistence/snapshot/worker-main.js');
+/** The script of a worker process or thread. The server embeds it, so it can import no package. */
+const worker = (name, source) => ({
+  input: `build/${source}`,
+  platform: 'node',
+  output: { file: `build/workers/${name}.cjs`, format: 'cjs', strict: true, comments: false },
+});
 
 export default defineConfig([
+  worker('snapshot', 'persistence/snapshot/worker-main.js'),
+  worker('io', 'server/io-threads/worker-main.js'),
+  // This step empties dist.
   server,
   client,
   apart('preload', { preload: 'build/cli/preload.js' }),
@@ -172,9 +188,9 @@ export default defineConfig([
   entry('index', 'index.js'),
   entry('vitest', 'runners/vitest.js'),
   entry('vitest-worker', 'runners/vitest-worker.js'),
-  tool('check-aof'),
-  tool('check-rdb'),
-  tool('respd-sentinel', 'tools/sentinel.js'),
-  worker,
-  tool('io-worker', 'server/io-threads/worker-main.js'),
+  tools('check', {
+    'check-aof': 'build/tools/check-aof.js',
+    'check-rdb': 'build/tools/check-rdb.js',
+  }),
+  tools('sentinel', { 'respd-sentinel': 'build/tools/sentinel.js' }),
 ]);

@@ -13,6 +13,7 @@ const FILES = [
   'rolldown.config.js',
   'scripts/bundle-plugins.mjs',
   'scripts/cache-code.mjs',
+  'scripts/chunk-loader.cjs',
   'scripts/declarations.mjs',
   'scripts/source-maps.mjs',
   'tsconfig.json',

@@ -1,19 +1,39 @@
 /**
- * Rolldown plugins for lazy loading (src/platform/on-demand.ts). A plugin that edits code must keep the
- * source map valid: it returns a map from `transform`, and uses `replaceInChunk` in `generateBundle`.
+ * Rolldown plugins for lazy loading (src/platform/on-demand.ts, embedded.ts and chunk-loader.cjs). A plugin
+ * that edits code must keep the source map valid: it returns a map from `transform`, and uses
+ * `replaceInChunk` in `generateBundle`.
  */
+import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { RolldownMagicString } from 'rolldown';
+import { embeddedFile, embeddedFolder } from '../build/platform/embedded.js';
 import { chunksOf, replaceInChunk } from './source-maps.mjs';
 
 const NAMED_IMPORT = /^(import|export) \{([^}]*)\} from ['"](\.[^'"]*)['"];$/gm;
 const AWAITED_IMPORT = /await import\(['"](\.[^'"]*)['"]\)/g;
+const PACKAGE_IMPORT = /^import (?:\{ (\w+)(?: as (\w+))? \}|(\w+)) from ['"]([^.][^'"]*)['"];$/gm;
+const EMBEDDED_CALL = /\b(embeddedFile|embeddedFolder)\('([^']+)'\)/g;
+/** The prefixes of generated modules' IDs. */
+const PACKAGE = '\0package:';
+const EMBEDDED = '\0embedded:';
+const LOADER = 'chunk-loader.cjs';
 /** The module of each lazily loaded chunk, by chunk name. */
 const sources = new Map();
 
-/** Moves the module that exports `name` to its own chunk, and turns `onDemand(name)` into a `require`. */
+const asName = (path) => path.replace(/\W+/g, '-').replace(/^-/, '');
+
+/**
+ * Moves the module that exports `name` to its own chunk, and turns `onDemand(name)` into a `require`.
+ * For a package, that chunk only imports the package.
+ */
 export const onDemand = {
   name: 'on-demand',
+  resolveId: (id) => (id.startsWith(PACKAGE) ? id : null),
+  load(id) {
+    if (!id.startsWith(PACKAGE)) return null;
+    const [path, name] = id.slice(PACKAGE.length).split('#');
+    return `import { ${name} as imported } from '${path}'; export const value = imported;`;
+  },
   transform: {
     filter: { code: 'onDemand(' },
     async handler(source, importer) {
@@ -36,6 +56,13 @@ export const onDemand = {
           code.replaceAll(`onDemand(${each})`, `requireChunk("${file}").${each}`);
         }
       }
+      for (const [line, name = 'default', alias, whole, path] of source.matchAll(PACKAGE_IMPORT)) {
+        const call = `onDemand(${whole ?? alias ?? name})`;
+        if (!source.includes(call)) continue;
+        const id = `${PACKAGE}${path}#${name}`;
+        const file = this.emitFile({ type: 'chunk', id, name: `package-${asName(path)}` });
+        code.replace(line, '').replaceAll(call, `requireChunk("${file}").value`);
+      }
       return { code: code.toString(), map: code.generateMap({ hires: true }).toString() };
     },
   },
@@ -47,6 +74,72 @@ export const onDemand = {
     }
   },
 };
+
+/** Turns the calls of src/platform/embedded.ts into chunks that hold their results. Needs `onDemand`. */
+export const embedded = {
+  name: 'embedded',
+  resolveId: (id) => (id.startsWith(EMBEDDED) ? id : null),
+  load(id) {
+    if (!id.startsWith(EMBEDDED)) return null;
+    const [path, reader] = id.slice(EMBEDDED.length).split('#');
+    const read = { embeddedFile, embeddedFolder }[reader];
+    return `export const value = ${JSON.stringify(read(path))};`;
+  },
+  transform: {
+    filter: { code: 'platform/embedded.js' },
+    handler(source) {
+      const code = new RolldownMagicString(source);
+      for (const [call, reader, path] of source.matchAll(EMBEDDED_CALL)) {
+        const id = `${EMBEDDED}${path}#${reader}`;
+        const file = this.emitFile({ type: 'chunk', id, name: `embedded-${asName(path)}` });
+        code.replace(call, `requireChunk("${file}").value`);
+      }
+      return { code: code.toString(), map: code.generateMap({ hires: true }).toString() };
+    },
+  },
+};
+
+/**
+ * Makes the chunks load each other through chunk-loader.cjs instead of the host's module registry. Each
+ * chunk becomes a function, and each input gets a file NAME.cjs that loads its chunk. List this plugin after
+ * those that read or write `require` calls.
+ */
+export function ownRegistry(inputs) {
+  const load = (file) => `("${file}", () => require("./${file}"))`;
+  return {
+    name: 'own-registry',
+    outputOptions: (options) => ({
+      ...options,
+      entryFileNames: ({ name }) => (name in inputs ? '[name]-entry.cjs' : '[name].cjs'),
+    }),
+    generateBundle(_options, bundle) {
+      const emit = (fileName, source) => this.emitFile({ type: 'asset', fileName, source });
+      for (const chunk of chunksOf(bundle)) {
+        replaceInChunk(bundle, chunk, /\brequire\("\.\/([^"]+)"\)/g, (call, file) => {
+          return file in bundle ? `$load${load(file)}` : call;
+        });
+        if (!chunk.code.startsWith('"use strict";\n')) this.error(`Not strict: ${chunk.fileName}`);
+        // The first line has no mappings. The parentheses make V8 compile the function in one pass.
+        chunk.code = chunk.code
+          .replace('\n', ' module.exports = (function (module, exports, $load) {\n')
+          .replace(/(\n\/\/# sourceMappingURL=.*)?$/, '\n});$1');
+        if (!chunk.fileName.endsWith('-entry.cjs')) continue;
+        const names = chunk.exports.filter((name) => name !== 'default');
+        const lines = [
+          '"use strict";',
+          // Vite's dev server runs the files of a package in `ssr.noExternal` as ES modules.
+          'if (typeof module === "object") {',
+          `\tmodule.exports = require("./${LOADER}")${load(chunk.fileName)};`,
+          '}',
+          // Node.js reads the names for `import { … }` from this statement.
+          `0 && (module.exports = { ${names.join(', ')} });\n`,
+        ];
+        emit(`${chunk.name}.cjs`, lines.join('\n'));
+      }
+      emit(LOADER, readFileSync(new URL(LOADER, import.meta.url)));
+    },
+  };
+}
 
 /** A code-splitting group: `root` and all its static imports, direct or indirect, form one chunk. */
 export function chunkFrom(root, name) {
@@ -89,26 +182,33 @@ export const constantImports = {
 };
 
 /**
- * Makes an ES module entry point `require` its imports from the CommonJS bundle.
+ * Makes an ES module entry point take its imports from the CommonJS bundle. A static import stays one, so
+ * that other bundlers follow it. It has no default export in Vite's dev server (see `ownRegistry`).
  * @param fileOf maps an import path to the CommonJS file that exports it, or to undefined to bundle it
  */
 export function fromCommonJs(fileOf) {
+  const required = (file) => `createRequire(import.meta.url)('./${file}')`;
   return {
     name: 'from-common-js',
+    resolveId: (id) => (/^\.\/[\w-]+\.cjs$/.test(id) ? { id, external: true } : null),
     transform(source) {
-      const required = source.replace(AWAITED_IMPORT, (call, path) => {
-        const file = fileOf(path);
-        return file === undefined ? call : `createRequire(import.meta.url)('./${file}')`;
-      });
-      const code = required.replace(NAMED_IMPORT, (line, verb, list, path) => {
-        const file = fileOf(path);
-        if (file === undefined) return line;
-        const constant = `const {${list}} = createRequire(import.meta.url)('./${file}');`;
-        return verb === 'export' ? `export ${constant}` : constant;
-      });
+      const imports = new Set(["import { createRequire } from 'node:module';"]);
+      const code = source
+        .replace(AWAITED_IMPORT, (call, path) => {
+          const file = fileOf(path);
+          return file === undefined ? call : required(file);
+        })
+        .replace(NAMED_IMPORT, (line, verb, list, path) => {
+          const file = fileOf(path);
+          if (file === undefined) return line;
+          const name = file.replace(/\W/g, '_');
+          imports.add(`import * as ${name} from './${file}';`);
+          const constant = `const {${list}} = ${name}.default ?? ${required(file)};`;
+          return verb === 'export' ? `export ${constant}` : constant;
+        });
       if (code === source) return null;
       // `map: null` keeps the existing map, which is right because no line has moved.
-      return { code: `${code}\nimport { createRequire } from 'node:module';`, map: null };
+      return { code: [code, ...imports].join('\n'), map: null };
     },
   };
 }

@@ -4,7 +4,7 @@
  *
  *     tsc --watch reports no errors ──> stop the server ──> rolldown ──> start the server
  *
- * The server runs from dist, because BGSAVE and I/O threads start programs that exist only there. It is
+ * The server runs from dist, because BGSAVE and I/O threads run scripts that rolldown builds. It is
  * stopped before dist is rewritten, because it loads chunks lazily. After a compile error the old server
  * keeps running.
  */
@@ -31,7 +31,7 @@ let isQuitting = false;
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => quit(0));
 watchTypeScript();
-// The static files of the web UI are copied by rolldown; tsc does not see them.
+// The static files of the web UI are embedded by rolldown; tsc does not see them.
 watch('src/web/page', rebuild);
 
 function watchTypeScript() {

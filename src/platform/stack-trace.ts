@@ -29,7 +29,13 @@ export function mapUncaughtStacks(): void {
 }
 
 function mapStack(stack: string): string {
-  const folder = builtFile('');
+  let folder: string;
+  try {
+    folder = builtFile('');
+  } catch {
+    // Another bundler has made an ES module of this code, which has no `__filename` and none of these maps.
+    return stack;
+  }
   const prefixes = [pathToFileURL(folder).href, folder].map((prefix) =>
     prefix.replace(/[^\w/]/g, '\\$&'),
   );

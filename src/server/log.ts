@@ -8,8 +8,8 @@
  * The fields are pid, role (M master, S replica, C child, X sentinel), time, level (. debug, -
  * verbose, * notice, # warning) and message. log-output.ts writes the lines.
  */
-import { createRequire } from 'node:module';
-import type { pino as Pino } from 'pino';
+import { pino } from 'pino';
+import { onDemand } from '../platform/on-demand.js';
 import type { Log } from './api/log.js';
 import { LogOutput } from './log-output.js';
 
@@ -98,14 +98,13 @@ function thresholdOf(level: LogLevel): number {
 
 /** The caller filters by level, so this logger accepts everything. */
 function jsonLogger(write: (text: string) => void) {
-  const { pino } = createRequire(import.meta.url)('pino') as { pino: typeof Pino };
   const options = {
     base: { pid: process.pid },
     level: 'debug',
     customLevels: LEVELS,
     useOnlyCustomLevels: true,
   } as const;
-  return pino(options, { write });
+  return onDemand(pino)(options, { write });
 }
 
 /** `21 Nov 2026 10:15:00.123`, local time. */

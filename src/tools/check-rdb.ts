@@ -2,8 +2,9 @@
 /** The program `respd-check-rdb`. The checks are in check-rdb/. */
 import { nodeDisk } from '../persistence/disk.js';
 import { mapUncaughtStacks } from '../platform/stack-trace.js';
+import { RESPD_VERSION } from '../platform/version.js';
 import { runCheckRdb } from './check-rdb/command.js';
-import { randomUnit, ToolOutput, versionIn } from './node-host.js';
+import { randomUnit, ToolOutput } from './node-host.js';
 
 mapUncaughtStacks();
 const output = new ToolOutput('Checking');
@@ -11,7 +12,7 @@ const output = new ToolOutput('Checking');
 process.exitCode = runCheckRdb(process.argv.slice(2), {
   files: nodeDisk,
   isTerminal: process.stdout.isTTY === true,
-  version: () => versionIn(new URL('../package.json', import.meta.url)),
+  version: () => RESPD_VERSION,
   now: Date.now,
   random: randomUnit,
   print: output.print,

@@ -1,6 +1,6 @@
 /** Node.js I/O for the tools. Output is written synchronously, so that none is lost on exit. */
 import { randomBytes } from 'node:crypto';
-import { readFileSync, writeSync } from 'node:fs';
+import { writeSync } from 'node:fs';
 import { ProgressBar } from '../text/progress-bar.js';
 
 export const STDOUT = 1;
@@ -55,9 +55,4 @@ export class ToolOutput {
 /** A cryptographically random number in [0, 1). */
 export function randomUnit(): number {
   return randomBytes(6).readUIntBE(0, 6) / 2 ** 48;
-}
-
-/** Reads the version from a package.json. */
-export function versionIn(file: URL): string {
-  return (JSON.parse(readFileSync(file, 'utf8')) as { version: string }).version;
 }

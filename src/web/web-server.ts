@@ -9,7 +9,6 @@
  * web UI (sessions.ts), and uses HTTP Basic authentication for /metrics. Requests of the web UI are
  * checked for DNS rebinding and CSRF (http.ts).
  */
-import { readdirSync, readFileSync } from 'node:fs';
 import {
   createServer,
   type Server as HttpListener,
@@ -20,6 +19,7 @@ import type { AddressInfo } from 'node:net';
 import { extname } from 'node:path';
 import xxhash from 'xxhashjs';
 import type { Server } from '../app/server.js';
+import { embeddedFolder } from '../platform/embedded.js';
 import { setTimeout } from '../platform/timers.js';
 import { descriptorOf } from '../server/clients/transport.js';
 import { LogThrottle } from '../server/log-throttle.js';
@@ -48,8 +48,6 @@ const HEADERS_TIMEOUT_MS = 10_000;
 /** Concurrent connections per listening address: enough for a dozen browsers. */
 const MAX_CONNECTIONS = 100;
 
-/** The web UI's static files, next to this file (in the package, next to the bundle). */
-const PAGE = new URL('./page/', import.meta.url);
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
   '.css': 'text/css; charset=utf-8',
@@ -197,13 +195,18 @@ export class WebServer {
       return this.callApi(pathname.slice('/api/'.length), searchParams, request, response);
     }
     const file = pathname.slice(1) || 'index.html';
-    if (!readdirSync(PAGE).includes(file)) throw new HttpError(404, 'There is no such page.');
-    this.sendFile(request, response, file);
+    const page = embeddedFolder('src/web/page');
+    if (!Object.hasOwn(page, file)) throw new HttpError(404, 'There is no such page.');
+    this.sendFile(request, response, file, Buffer.from(page[file]!));
   }
 
   /** Serves a static file with an ETag, or 304 if the browser's copy is current. */
-  private sendFile(request: IncomingMessage, response: ServerResponse, name: string): void {
-    const content = readFileSync(new URL(name, PAGE));
+  private sendFile(
+    request: IncomingMessage,
+    response: ServerResponse,
+    name: string,
+    content: Buffer,
+  ): void {
     const tag = `"${xxhash.h32(content, 0).toString(16)}"`;
     const headers = { ETag: tag, 'Cache-Control': 'no-cache' };
     if (request.headers['if-none-match'] === tag) response.writeHead(304, headers).end();

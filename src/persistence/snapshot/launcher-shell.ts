@@ -9,6 +9,7 @@
  *     server                      shell              child
  *       |<------ pid 4711 ----------|                  |  waits
  *       |------- go -----------------------------------|  becomes the worker
+ *       |======= script ===============================|
  *       |<------ ready --------------------------------|
  *       |======= frames ===============================|
  *       |<------ {"bytes":…} --------------------------|
@@ -30,6 +31,7 @@ import {
   type WorkerProcess,
   workerCommand,
   workerEnvironment,
+  workerScript,
 } from './worker-process.js';
 
 /** The waiting child's exit code when the server is gone. */
@@ -102,6 +104,7 @@ export class LauncherShell {
     this.running = events;
     this.answer = undefined;
     this.commands.write('go\n');
+    this.input.write(workerScript());
     return { pid, input: this.input, kill: () => this.kill(pid) };
   }
 

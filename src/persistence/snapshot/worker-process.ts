@@ -3,13 +3,14 @@
  * worker-main.ts is the other side.
  *
  * A worker inherits almost none of the server's environment. It runs in its own session, so that
- * Ctrl-C reaches only the server.
+ * Ctrl-C reaches only the server. Its script is not a file, which a bundled server would not have, but
+ * precedes the frames on its standard input.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { parse } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
-import { builtFile } from '../../platform/built-file.js';
+import { embeddedFile } from '../../platform/embedded.js';
 import { setImmediate } from '../../platform/timers.js';
 import { systemErrorText } from '../../text/system-error.js';
 import { READY, type SaveAnswer } from './frames.js';
@@ -64,9 +65,24 @@ const KEPT_VARIABLES = ['SystemRoot', 'TZ'];
  */
 export const WORKER_FOLDER = parse(process.execPath).root;
 
+/** Reads the script, whose length is the argument, and runs it. It exits if the server is gone. */
+const BOOTSTRAP = [
+  "const fs = require('node:fs'), code = Buffer.alloc(Number(process.argv.at(-1)));",
+  'for (let at = 0; at < code.length; )',
+  'try { at += fs.readSync(0, code, at, code.length - at, null) || process.exit(1); }',
+  "catch (error) { if (error.code !== 'EAGAIN') throw error; }",
+  "require('node:vm').runInThisContext('(require => {' + code + '\\n})', 'snapshot-worker')(require);",
+].join(' ');
+
+/** The first thing to write to a worker's standard input. */
+export function workerScript(): string {
+  return embeddedFile('build/workers/snapshot.cjs');
+}
+
 /** The worker's command line. */
 export function workerCommand(): readonly [string, ...string[]] {
-  return [process.execPath, ...NODE_OPTIONS, builtFile('snapshot-worker.js')];
+  const length = String(Buffer.byteLength(workerScript()));
+  return [process.execPath, ...NODE_OPTIONS, '-e', BOOTSTRAP, length];
 }
 
 export function workerEnvironment(): NodeJS.ProcessEnv {
@@ -100,6 +116,7 @@ export function spawnWorker(events: WorkerEvents): WorkerProcess | undefined {
     return undefined;
   }
   follow(child, events);
+  input.write(workerScript());
   return { pid, input, kill: () => void child.kill('SIGKILL') };
 }
 

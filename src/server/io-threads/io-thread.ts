@@ -3,7 +3,8 @@
  */
 import type { Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';
-import { builtFile } from '../../platform/built-file.js';
+import { embeddedFile } from '../../platform/embedded.js';
+import { stackOf } from '../../platform/stack-trace.js';
 import { clearTimeout, setTimeout } from '../../platform/timers.js';
 import type { Peer } from '../clients/peers.js';
 import { descriptorOf } from '../clients/transport.js';
@@ -85,7 +86,8 @@ export class IoThread implements RingTransportHost {
   }
 
   private launch(workerData: ThreadData): Worker {
-    const worker = new Worker(builtFile('io-worker.js'), {
+    const worker = new Worker(embeddedFile('build/workers/io.cjs'), {
+      eval: true,
       workerData,
       execArgv: [],
       name: 'respd-io',
@@ -93,7 +95,7 @@ export class IoThread implements RingTransportHost {
     let failure: string | undefined;
     worker.on('message', () => this.channel.receive());
     worker.on('error', (error) => {
-      failure = String(error);
+      failure = stackOf(error);
     });
     worker.on('exit', (code) => this.ended(failure ?? `exit code ${code}`));
     this.worker = worker;

@@ -2,7 +2,8 @@
  * Stemming and phonetic codes (Double Metaphone). A language's stemmer is loaded when its first
  * word is indexed.
  */
-import { createRequire } from 'node:module';
+import doubleMetaphone from 'double-metaphone';
+import { stem } from 'porter2';
 import { onDemand } from '../../../platform/on-demand.js';
 import { STEMMERS } from './stemmers.js';
 import { decoded } from './words.js';
@@ -20,7 +21,6 @@ const SHORTEST_SOUND = 3;
 
 type Stemmer = (word: string) => string;
 
-const load = createRequire(import.meta.url);
 const stemmers: Record<string, Stemmer> = {};
 let metaphone: ((word: string) => string[]) | undefined;
 
@@ -28,7 +28,7 @@ function loadStemmer(language: string): Stemmer {
   if (WITHOUT_STEMMER.includes(language)) return (word) => word;
   // @orama/stemmers has the original Porter algorithm for English; RediSearch uses Snowball's
   //   Porter2.
-  if (language === 'english') return load('porter2').stem;
+  if (language === 'english') return onDemand(stem);
   return onDemand(STEMMERS)[language]!;
 }
 
@@ -40,7 +40,7 @@ export function stemOf(word: string, language: string): string {
 
 /** The name of the family of terms that sound like this word. */
 export function soundOf(word: string): string {
-  metaphone ??= load('double-metaphone');
+  metaphone ??= onDemand(doubleMetaphone);
   const hasSound = word.length >= SHORTEST_SOUND && word.length <= LONGEST_WORD;
-  return `<${(hasSound && metaphone!(decoded(word))[0]) || word}`;
+  return `<${(hasSound && metaphone(decoded(word))[0]) || word}`;
 }

@@ -1,0 +1,21 @@
+/**
+ * Text files that are part of the bundle, so that nothing is read from beside the code: another
+ * bundler may have moved it, or it may be in a zip archive (Yarn PnP).
+ *
+ * The build (scripts/bundle-plugins.mjs) replaces each call, whose argument must be a string
+ * literal, with a lazily loaded chunk. These functions run only when the sources run directly (tests).
+ * Paths are relative to the root of the repository.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+
+const ROOT = '../../';
+
+export function embeddedFile(path: string): string {
+  return readFileSync(new URL(ROOT + path, import.meta.url), 'utf8');
+}
+
+/** The files of a folder, by name. */
+export function embeddedFolder(path: string): Readonly<Record<string, string>> {
+  const names = readdirSync(new URL(ROOT + path, import.meta.url));
+  return Object.fromEntries(names.map((name) => [name, embeddedFile(`${path}/${name}`)]));
+}
