@@ -1,14 +1,11 @@
 /** `createServer`: validates the options, starts a server in this process, and loads its data. */
-import { LoadError } from '../server/persistence/loading/data-loader.js';
+import { Instance } from './instance.js';
 import { keepAwake } from './keep-awake.js';
-import { abandon, openServer } from './open-server.js';
 import type { CreateServerOptions } from './own-options.js';
 import { prepare } from './preparation.js';
 import { RunningServer } from './running-server.js';
 import type { RespdServer } from './server-types.js';
 import { runFirstCommands } from './testing/first-data.js';
-
-const STOPPED = 'a client has ended the server while its data were loaded';
 
 /**
  * Starts a Redis-compatible server in this process, and resolves when it is ready for clients.
@@ -24,15 +21,16 @@ const STOPPED = 'a client has ended the server while its data were loaded';
 export function createServer(options: CreateServerOptions = {}): Promise<RespdServer> {
   return keepAwake(async () => {
     const { commands, start } = await prepare('createServer', options);
-    const open = await openServer(start);
+    const instance = new Instance(start);
+    await instance.listen();
     try {
-      if (open.hasFiles && !(await open.server.load())) throw new LoadError(STOPPED, undefined);
-      open.server.begin();
-      await runFirstCommands(open.server, commands);
+      await instance.load();
+      instance.begin();
+      await runFirstCommands(instance.inside, commands);
     } catch (error) {
-      await abandon(open);
+      await instance.close();
       throw error;
     }
-    return new RunningServer(open);
+    return new RunningServer(instance);
   });
 }

@@ -31,6 +31,8 @@ export interface Surroundings {
   readonly isSentinel: boolean;
   /** Wraps the function that opens outgoing connections, so that tests can block them. */
   dialBy(sockets: Dial): Dial;
+  /** Called when the node has been killed or resumed, so that the traffic held for it is delivered. */
+  onStateChanged(): void;
 }
 
 /** @throws ConfigError, ListenError or TlsConfigError, in which case nothing is left open */

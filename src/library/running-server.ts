@@ -1,6 +1,5 @@
 /** The implementation of `RespdServer`. Its members are documented in server-types.ts. */
 
-import { isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { connectInside } from '../app/own-connection.js';
@@ -9,8 +8,8 @@ import { Args } from '../resp/args.js';
 import { ClientFlag } from '../server/api/client.js';
 import { CommandBit } from '../server/api/command-table.js';
 import { argumentBytes, CommandError, type Reply } from '../server/network/link.js';
-import { reachableAt } from '../server/network/listeners.js';
-import { keepAwake } from './keep-awake.js';
+import { expectNames } from './expect-names.js';
+import type { Instance } from './instance.js';
 import type { OpenServer } from './open-server.js';
 import type {
   CallReply,
@@ -24,11 +23,9 @@ import type {
 } from './server-types.js';
 import { connectorTo } from './testing/connector.js';
 import { DataCopy, flush } from './testing/data-copy.js';
-import { DirectCommands } from './testing/direct-commands.js';
-import { Interception } from './testing/interception.js';
+import type { DirectCommands } from './testing/direct-commands.js';
 import { until } from './until.js';
 
-const NOT_SAVED = 'The server has ended, but its data could not be saved: see its log.';
 /**
  * The default timeout of `waitFor`. It is below the usual test timeout, so that the more specific error is
  * reported.
@@ -36,44 +33,40 @@ const NOT_SAVED = 'The server has ended, but its data could not be saved: see it
 const PATIENCE_MS = 4000;
 
 export class RunningServer implements RespdServer {
-  private readonly server: Server;
-  private readonly interception: Interception;
-  private ownDirect: DirectCommands | undefined = undefined;
+  /** A `Connector` follows the server through its restarts. */
+  readonly Connector = connectorTo(() => {
+    if (this.instance.awaitsRestart) return 'refused';
+    return this.server.isStopped ? 'closed' : connectInside(this.server).near;
+  }) as new () => never;
 
-  constructor(private readonly open: OpenServer) {
-    this.server = open.server;
-    this.interception = new Interception(open.server);
+  constructor(private readonly instance: Instance) {}
+
+  private get open(): OpenServer {
+    return this.instance.open;
+  }
+
+  private get server(): Server {
+    return this.instance.inside;
   }
 
   get direct(): DirectCommands {
-    if (this.server.isStopped) throw new Error('The server is closed.');
-    this.ownDirect ??= new DirectCommands(this.server);
-    return this.ownDirect;
+    return this.instance.direct;
   }
 
   get port(): number {
-    return this.server.port;
+    return this.instance.addresses.port;
   }
 
   get tlsPort(): number {
-    return this.server.tlsPort;
+    return this.instance.addresses.tlsPort;
   }
 
   get httpPort(): number {
-    return this.open.web.port;
+    return this.instance.addresses.httpPort;
   }
 
   get url(): string {
-    const { requirepass, unixsocket } = this.server.config.values;
-    const password = encodeURIComponent(requirepass);
-    const listeners = this.server.network.listeners();
-    const network = listeners.find(({ port }) => port !== 0);
-    if (network === undefined && unixsocket) {
-      return `unix://${unixsocket}${password && `?password=${password}`}`;
-    }
-    const host = reachableAt(network?.addresses ?? []);
-    const scheme = network?.kind === 'tls' ? 'rediss' : 'redis';
-    return `${scheme}://${password && `:${password}@`}${isIPv6(host) ? `[${host}]` : host}:${network?.port ?? 0}`;
+    return this.instance.addresses.url;
   }
 
   get caFile(): string {
@@ -82,12 +75,7 @@ export class RunningServer implements RespdServer {
   }
 
   close(): Promise<void> {
-    return keepAwake(async () => {
-      await this.open.web.stop();
-      const isSafe = await this.server.lifecycle.end({ now: true, force: false });
-      await this.server.stop();
-      if (!isSafe) throw new Error(NOT_SAVED);
-    });
+    return this.instance.shutDown();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -100,14 +88,31 @@ export class RunningServer implements RespdServer {
   }
 
   attach(stream: DuplexStream): void {
-    this.server.attach(stream as Duplex);
+    if (this.server.isStopped) stream.destroy();
+    else this.server.attach(stream as Duplex);
   }
 
-  get Connector(): new () => never {
-    const { server } = this;
-    return connectorTo(() =>
-      server.isStopped ? undefined : connectInside(server).near,
-    ) as new () => never;
+  kill(): Promise<void> {
+    return this.instance.kill();
+  }
+
+  async restart(options: { data?: boolean } = {}): Promise<void> {
+    expectNames('restart', options, ['data']);
+    const { data = true } = options;
+    if (typeof data !== 'boolean') throw new TypeError('data must be true or false.');
+    await this.instance.restart(data);
+  }
+
+  pause(): Promise<void> {
+    return this.instance.pause();
+  }
+
+  resume(): Promise<void> {
+    return this.instance.resume();
+  }
+
+  dropConnections(): Promise<void> {
+    return this.instance.dropConnections();
   }
 
   flush(): void {
@@ -128,27 +133,29 @@ export class RunningServer implements RespdServer {
   }
 
   snapshot(): DataCopy {
-    return new DataCopy(this.direct);
+    return new DataCopy(this.direct.idleServer);
   }
 
   restore(snapshot: Snapshot): void {
     if (!(snapshot instanceof DataCopy))
       throw new TypeError('restore() takes what snapshot() has returned.');
-    snapshot.putBack(this.direct, 0);
+    snapshot.putBack(this.direct, Math.floor(this.server.clock.now()) - snapshot.takenMs);
   }
 
   record(): string[][] {
-    return this.interception.record();
+    return this.instance.interception.record();
   }
 
   fail(options: FaultOptions & { error?: string } = {}): Fault {
-    expectNames('fail', options, ['command', 'times', 'error']);
-    return this.interception.add(options, options.error ?? 'ERR failed on purpose');
+    return this.instance.interception.add('fail', options);
   }
 
   hang(options: FaultOptions = {}): Fault {
-    expectNames('hang', options, ['command', 'times']);
-    return this.interception.add(options, undefined);
+    return this.instance.interception.add('hang', options);
+  }
+
+  delay(options: FaultOptions & { ms: number }): Fault {
+    return this.instance.interception.add('delay', options);
   }
 
   async waitFor(counts: ClientCounts & { timeoutMs?: number }): Promise<void> {
@@ -166,18 +173,16 @@ export class RunningServer implements RespdServer {
     const having = (flag: number) =>
       [...clients.all()].filter(({ flags }) => (flags & flag) !== 0).length;
     const connected = clients.count - having(ClientFlag.Master | ClientFlag.Replica);
-    return { connected, blocked: clients.blockedCount, subscribed: having(ClientFlag.Pubsub) };
+    const { held } = this.instance.interception;
+    const delayed = [...clients.all()].filter(
+      (one) => one.blockedBy === undefined && held.has(one),
+    );
+    const blocked = clients.blockedCount + delayed.length;
+    return { connected, blocked, subscribed: having(ClientFlag.Pubsub) };
   }
 }
 
 function withTexts(reply: Reply): CallReply {
   if (Array.isArray(reply)) return reply.map(withTexts);
   return typeof reply === 'number' || reply === null ? reply : String(reply);
-}
-
-/** Rejects unknown options: a misspelled one could let a test pass without testing anything. */
-function expectNames(method: string, options: object, names: readonly string[]): void {
-  if (typeof options === 'object' && Object.keys(options).every((name) => names.includes(name)))
-    return;
-  throw new TypeError(`${method}() takes { ${names.join(', ')} }.`);
 }

@@ -41,6 +41,24 @@ export interface RespdServer extends AsyncDisposable {
   /** Connects ioredis without a socket: `new Redis({ Connector: server.Connector })`. */
   readonly Connector: new () => never;
 
+  /**
+   * Stops the server as a crash would: its connections and ports close, and it saves nothing. The object, its
+   * addresses, faults and recording stay valid for `restart`.
+   */
+  kill(): Promise<void>;
+  /**
+   * Kills the server if it is running, and starts it again on the same ports. A server with files loads them.
+   * One without files keeps its data, unless `data` is false. Cached scripts and CONFIG SET changes are lost.
+   * @throws the errors of `createServer`, or Error if the server is closed
+   */
+  restart(options?: { data?: boolean }): Promise<void>;
+  /** Freezes the server, as SIGSTOP would. Its connections stay open, but it answers nothing until `resume`. */
+  pause(): Promise<void>;
+  /** Resumes a paused server. */
+  resume(): Promise<void>;
+  /** Closes all connections, including replication links. The server keeps running, so clients can reconnect. */
+  dropConnections(): Promise<void>;
+
   /** Deletes the keys of all databases, and all search indexes. */
   flush(): void;
   /**
@@ -72,6 +90,11 @@ export interface RespdServer extends AsyncDisposable {
   /** Holds the next matching commands until the fault is ended. */
   hang(options?: FaultOptions): Fault;
   /**
+   * Runs the next matching commands at once, and sends each reply `ms` later by the server's clock. Later
+   * replies on the same connection wait too.
+   */
+  delay(options: FaultOptions & { ms: number }): Fault;
+  /**
    * Resolves when the server has at least the given numbers of clients.
    * @throws Error after `timeoutMs` of real time (default: 4,000)
    */
@@ -94,20 +117,25 @@ export interface FaultOptions {
    * commands such as AUTH, HELLO and INFO.
    */
   command?: string;
+  /**
+   * A glob pattern, as for KEYS. The fault applies only to commands with a matching key, including those that
+   * scripts and functions call.
+   */
+  key?: string;
   /** The number of commands to affect, or Infinity. Default: 1. */
   times?: number;
 }
 
-/** An injected fault: the result of `fail()` or `hang()`. */
+/** An injected fault: the result of `fail()`, `hang()` or `delay()`. */
 export interface Fault extends Disposable {
-  /** Removes the fault, and lets held commands run. `using` calls this method. */
+  /** Removes the fault, and releases held commands and replies. `using` calls this method. */
   end(): void;
 }
 
 export interface ClientCounts {
   /** Connected clients, not counting masters and replicas. */
   connected?: number;
-  /** Clients that wait in a blocking command such as BLPOP, or that `hang` holds. */
+  /** Clients that wait in a blocking command such as BLPOP, or that `hang`, `delay` or `pause` holds. */
   blocked?: number;
   /** Clients in pub/sub mode. */
   subscribed?: number;

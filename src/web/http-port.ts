@@ -46,6 +46,10 @@ export class HttpPort {
     await this.web?.stop();
   }
 
+  dropConnections(): void {
+    this.web?.dropConnections();
+  }
+
   /** @returns the error message for CONFIG SET if the new address cannot be used */
   private async restart(): Promise<string | undefined> {
     try {

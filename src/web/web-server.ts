@@ -129,6 +129,10 @@ export class WebServer {
     );
   }
 
+  dropConnections(): void {
+    for (const listener of this.listeners) listener.closeAllConnections();
+  }
+
   private async listen(
     entry: string,
     options: { readonly port: number; readonly ipv6Only: boolean },

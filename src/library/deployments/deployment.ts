@@ -6,7 +6,6 @@
 import { dateNow } from '../../platform/timers.js';
 import { ConfigError } from '../../server/config/config-error.js';
 import type { Dial } from '../../server/network/dial.js';
-import { keepAwake } from '../keep-awake.js';
 import { expect, isOn, OF_FILES, PORTS, type StartOptions } from '../own-options.js';
 import { type FirstCommand, runFirstCommands } from '../testing/first-data.js';
 import { nextTurn, until } from '../until.js';
@@ -105,6 +104,7 @@ export abstract class Deployment implements RespdDeployment {
       name,
       isSentinel,
       dialBy: (sockets) => this.dialOf(node, sockets),
+      onStateChanged: () => this.unblock(),
     });
     await node.listen();
     this.nodes.push(node);
@@ -112,7 +112,7 @@ export abstract class Deployment implements RespdDeployment {
   }
 
   async close(): Promise<void> {
-    await keepAwake(() => Promise.all(this.nodes.map((node) => node.close())));
+    await Promise.all(this.nodes.map((node) => node.close()));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -163,32 +163,19 @@ export abstract class Deployment implements RespdDeployment {
   }
 
   async kill(node: RespdNode): Promise<void> {
-    await keepAwake(() => this.member(node).kill());
-    this.unblock();
+    await this.member(node).kill();
   }
 
   async restart(node: RespdNode): Promise<void> {
-    await this.kill(node);
-    await keepAwake(() => this.member(node).restart());
+    await this.member(node).restart();
   }
 
   async pause(node: RespdNode): Promise<void> {
-    const member = this.member(node);
-    if (member.state !== 'running') return;
-    member.pause = member.server.hang({ command: '*', times: Number.POSITIVE_INFINITY });
-    member.inside.cron.paused = true;
+    await this.member(node).pause();
   }
 
   async resume(node: RespdNode): Promise<void> {
-    const member = this.member(node);
-    const { inside, pause } = member;
-    if (pause === undefined) return;
-    member.pause = undefined;
-    inside.cron.paused = false;
-    // The node must notice how much time has passed before it serves clients again.
-    inside.cluster?.state.tick(inside.clock.monotonicNow());
-    this.unblock();
-    pause.end();
+    await this.member(node).resume();
   }
 
   async cut(some: readonly RespdNode[], others: readonly RespdNode[] = this.nodes): Promise<void> {

@@ -40,7 +40,7 @@ export interface RespdNode {
   /** The role that the node itself believes it has. During a partition, other nodes may disagree. */
   readonly role: 'master' | 'replica' | 'sentinel';
   readonly state: 'running' | 'paused' | 'killed';
-  /** The node's server. Each restart creates a new object. */
+  /** The node's server. The object stays the same across restarts. */
   readonly server: RespdServer;
 }
 

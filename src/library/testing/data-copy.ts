@@ -2,6 +2,7 @@
  * An in-memory copy of a server's keys, search index definitions and function libraries. It backs
  * `snapshot()` and `restore()`, and carries a node's data across a restart.
  */
+import type { Server } from '../../app/server.js';
 import type { Database } from '../../keyspace/database.js';
 import { RDB_VERSION_MAX } from '../../persistence/rdb/format.js';
 import type { ModuleData } from '../../persistence/rdb/module-data.js';
@@ -10,59 +11,68 @@ import { Args } from '../../resp/args.js';
 import type { DirectCommands } from './direct-commands.js';
 
 const RESTORE = Buffer.from('RESTORE');
-const FOR_EVER = Buffer.from('0');
+const ABSTTL = Buffer.from('ABSTTL');
+
+interface SavedKey {
+  readonly name: Buffer;
+  readonly payload: Buffer;
+  /** Unix time in milliseconds, if the key has a TTL. */
+  readonly expiry: bigint | undefined;
+}
 
 export class DataCopy {
   /** Unix time in milliseconds, by the server's clock. */
   readonly takenMs: number;
-  /** A `RESTORE key ttl payload` request for each key, by database index. */
-  private readonly requests = new Map<number, Args[]>();
+  private readonly keys = new Map<number, SavedKey[]>();
   private readonly functions: Buffer;
   private readonly indexes: readonly ModuleData[];
 
-  constructor(direct: DirectCommands) {
-    this.takenMs = Math.floor(direct.server.clock.now());
-    this.functions = direct.run(['FUNCTION', 'DUMP']) as Buffer;
-    this.indexes = direct.server.modules.save();
-    for (const db of usedDatabases(direct)) this.requests.set(db.index, this.copy(db));
+  /** @param server may have been stopped */
+  constructor(server: Server) {
+    this.takenMs = Math.floor(server.clock.now());
+    this.functions = server.scripting.functions.dump();
+    this.indexes = server.modules.save();
+    for (const db of usedDatabases(server)) this.keys.set(db.index, this.copy(db));
   }
 
-  private copy(db: Database): Args[] {
+  private copy(db: Database): SavedKey[] {
     const writer = new PayloadWriter(RDB_VERSION_MAX, { keepsLinks: true });
-    const requests: Args[] = [];
+    const keys: SavedKey[] = [];
     for (let e = 1; e < db.dict.entryTop; e++) {
       if (!db.dict.isUsed(e) || (db.isVolatile(e) && db.expiry(e) <= this.takenMs)) continue;
-      const ttl = db.isVolatile(e) ? String(db.expiryExact(e) - BigInt(this.takenMs)) : FOR_EVER;
-      requests.push(Args.from([RESTORE, db.keyName(e), ttl, writer.write(db, e, false)]));
+      const expiry = db.isVolatile(e) ? db.expiryExact(e) : undefined;
+      keys.push({ name: db.keyName(e), payload: writer.write(db, e, false), expiry });
     }
-    return requests;
+    return keys;
   }
 
   /**
    * Replaces the server's data with this copy.
-   * @param passedMs is subtracted from each key's TTL
+   * @param shiftMs is added to each key's expiry time
    */
-  putBack(direct: DirectCommands, passedMs: number): void {
+  putBack(direct: DirectCommands, shiftMs: number): void {
     flush(direct);
     direct.run(['FUNCTION', 'RESTORE', this.functions, 'FLUSH']);
     direct.server.modules.take(this.indexes);
-    for (const [db, requests] of this.requests) {
-      direct.runAll(requests, db);
-      for (const args of passedMs > 0 ? requests : []) {
-        const ttl = args.int64(2);
-        if (ttl > 0n)
-          direct.run(['PEXPIRE', args.view(1), String(ttl - BigInt(Math.floor(passedMs)))], db);
-      }
-    }
+    const shift = BigInt(shiftMs);
+    const request = ({ name, payload, expiry }: SavedKey) =>
+      Args.from([
+        RESTORE,
+        name,
+        expiry === undefined ? '0' : String(expiry + shift),
+        payload,
+        ABSTTL,
+      ]);
+    for (const [db, keys] of this.keys) direct.runAll(keys.map(request), db);
   }
 }
 
 /** Deletes all keys. Unlike FLUSHALL, it writes no RDB file and skips empty databases. */
 export function flush(direct: DirectCommands): void {
-  for (const { index } of usedDatabases(direct)) direct.run(['FLUSHDB'], index);
+  for (const { index } of usedDatabases(direct.server)) direct.run(['FLUSHDB'], index);
 }
 
-function usedDatabases({ server }: DirectCommands): Database[] {
+function usedDatabases(server: Server): Database[] {
   return server.keyspace.databases.filter(
     ({ index, size }) => size > 0 || (index === 0 && !server.modules.isEmpty),
   );

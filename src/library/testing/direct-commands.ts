@@ -37,6 +37,12 @@ export class DirectCommands {
     server.acl.become(this.client, server.acl.superuser, true);
   }
 
+  /** The server, for access to its data. @throws CommandError while a script is suspended */
+  get idleServer(): Server {
+    if (this.server.scripting.isSuspended) throw new CommandError('BUSY a script is running');
+    return this.server;
+  }
+
   /**
    * Looks up the command and checks its arity.
    * @throws CommandError
@@ -71,8 +77,6 @@ export class DirectCommands {
     for (const args of requests) {
       const { errors } = writer;
       command ??= this.find(args);
-      // The cached key hashes may come from another server, which hashes differently.
-      args.hashes.fill(0);
       this.invoke(command, args, db);
       if (writer.errors === errors) writer.rewind();
       else this.takeReply();
@@ -81,8 +85,7 @@ export class DirectCommands {
 
   private invoke(command: RegisteredCommand, args: Args, db: number): void {
     const { client, writer } = this;
-    const { call, clock, execution, keyspace, replication, scripting, turn } = this.server;
-    if (scripting.isSuspended) throw new CommandError('BUSY a script is running');
+    const { call, clock, execution, keyspace, replication, turn } = this.idleServer;
     if (replication.isReplica && (command.bits & CommandBit.Write) !== 0)
       throw new CommandError(READ_ONLY);
     const database = keyspace.databases[db];

@@ -1,34 +1,35 @@
 /**
- * Implements `record`, `fail` and `hang` with an interceptor in the command processor. The interceptor is
- * installed only while one of them is active, so it costs nothing otherwise.
+ * Implements `record`, `fail`, `hang`, `delay` and the clients' side of `pause` with an interceptor in the
+ * command processor. The interceptor is installed only while one of them is active, so it costs nothing
+ * otherwise. The recording and the faults outlive a restart: `attach` moves them to the new server.
  */
 import type { Server } from '../../app/server.js';
-import { ReplyError } from '../../resp/reply-error.js';
-import { type ClientApi, ClientFlag } from '../../server/api/client.js';
+import type { Args } from '../../resp/args.js';
+import type { ReplyError } from '../../resp/reply-error.js';
+import { ClientFlag } from '../../server/api/client.js';
 import type { Command } from '../../server/api/command-table.js';
-import { toLatin1 } from '../../server/config/config-text.js';
+import type { Client } from '../../server/clients/client.js';
 import type { Interceptor } from '../../server/execution/command-processor.js';
-import { ServerGate } from '../../server/execution/gate.js';
-import type { Fault, FaultOptions } from '../server-types.js';
+import { ServerGate, type Verdict } from '../../server/execution/gate.js';
+import type { Fault } from '../server-types.js';
+import { type AnyFaultOptions, type FaultKind, FaultRule, GREETINGS } from './fault-rule.js';
+import { type Cause, HeldReplies } from './held-replies.js';
 
-interface Rule {
-  meets(command: Command): boolean;
-  /** The number of requests that the rule still applies to. */
-  left: number;
-  /** The error to reply with. If undefined, matching requests hang. */
-  readonly error: ReplyError | undefined;
-  readonly hanging: WeakSet<ClientApi>;
-}
+const PAUSE: Cause = { ms: Number.POSITIVE_INFINITY };
 
-/** Handshake commands, which client libraries and other servers send on their own. They are skipped by default. */
-const GREETINGS =
-  /^(auth|client|cluster|command|hello|info|psync|quit|readonly|replconf|select)(\||$)/;
-
-export class Interception {
-  private readonly rules = new Set<Rule>();
+export class Interception implements Interceptor {
+  isPaused = false;
+  held: HeldReplies = undefined!;
+  private server: Server = undefined!;
+  private readonly rules = new Set<FaultRule>();
   private recorded: string[][] | undefined = undefined;
 
-  constructor(private readonly server: Server) {}
+  attach(server: Server): void {
+    this.server = server;
+    this.held = new HeldReplies(server.clock);
+    this.isPaused = false;
+    this.update();
+  }
 
   record(): string[][] {
     this.recorded = [];
@@ -36,64 +37,103 @@ export class Interception {
     return this.recorded;
   }
 
-  /**
-   * @param error the error reply, or undefined to make the commands hang
-   * @throws RangeError for an unknown command, or `times` below 1
-   */
-  add({ command = '', times = 1 }: FaultOptions, error: string | undefined): Fault {
-    const named = this.server.commands.byName(command.trim().replace(/ +/, '|'));
-    if (named === undefined && command !== '' && command !== '*') {
-      throw new RangeError(`There is no command ${JSON.stringify(command)}.`);
-    }
-    if (!(times >= 1)) throw new RangeError('times must be 1 or more.');
-    const rule: Rule = {
-      meets: (one) =>
-        named === undefined
-          ? command === '*' || !GREETINGS.test(one.fullName)
-          : one === named || one.parent === named,
-      left: times,
-      error:
-        error === undefined ? undefined : new ReplyError(toLatin1(error).replace(/[\r\n]/g, ' ')),
-      hanging: new WeakSet(),
-    };
+  /** @throws TypeError or RangeError for an invalid option */
+  add(kind: FaultKind, options: AnyFaultOptions): Fault {
+    const rule = new FaultRule(kind, options, this.server.commands);
     this.rules.add(rule);
     this.update();
     const end = () => {
       this.rules.delete(rule);
       this.update();
+      this.held.release(rule);
       this.server.pauses.release();
     };
     return { end, [Symbol.dispose]: end };
   }
 
-  private update(): void {
-    const isOn = this.rules.size > 0 || this.recorded !== undefined;
-    this.server.gate.set(ServerGate.Intercepted, isOn);
-    this.server.execution.processor.interceptor = isOn ? this.intercept : undefined;
+  /** Holds all requests, and all output, such as the reply to a blocking command that times out. */
+  pause(): void {
+    const { clients, pauses } = this.server;
+    this.isPaused = true;
+    this.update();
+    pauses.set('frozen', { waits: 'all' });
+    for (const client of clients.all()) if (isOrdinary(client)) this.held.add(client, 0, PAUSE);
   }
 
-  private readonly intercept: Interceptor = (client, command, args, pass) => {
-    if ((client.flags & (ClientFlag.Master | ClientFlag.Replica)) !== 0) return pass();
+  resume(): void {
+    this.isPaused = false;
+    this.update();
+    this.held.release(PAUSE);
+    this.server.pauses.end('frozen');
+  }
+
+  private update(): void {
+    const isOn = this.rules.size > 0 || this.recorded !== undefined || this.isPaused;
+    this.server.gate.set(ServerGate.Intercepted, isOn);
+    this.server.execution.processor.interceptor = isOn ? this : undefined;
+  }
+
+  onRequest(
+    client: Client,
+    command: Command,
+    args: Args,
+    pass: () => Verdict,
+  ): Verdict | ReplyError {
+    if (!isOrdinary(client)) return pass();
+    if (this.isPaused) return 'postponed';
     const isRecorded = this.recorded !== undefined && !GREETINGS.test(command.fullName);
     const words = isRecorded
       ? Array.from({ length: args.count }, (_, i) => args.utf8(i))
       : undefined;
-    const outcome = this.faultFor(client, command) ?? pass();
-    // A postponed request passes through here again, and is recorded then.
-    if (words !== undefined && outcome !== 'postponed' && outcome !== 'preparing')
-      this.recorded!.push(words.with(0, words[0]!.toUpperCase()));
-    return outcome;
-  };
-
-  private faultFor(client: ClientApi, command: Command): ReplyError | 'postponed' | undefined {
     const rules = [...this.rules];
     if (rules.some(({ hanging }) => hanging.has(client))) return 'postponed';
-    const rule = rules.find(({ left, meets }) => left > 0 && meets(command));
-    if (rule === undefined) return undefined;
-    rule.left--;
-    if (rule.error === undefined) rule.hanging.add(client);
-    else if (rule.left <= 0) this.rules.delete(rule);
-    this.update();
-    return rule.error ?? 'postponed';
+    const met = rules.filter((rule) => rule.meetsRequest(command, args));
+    const unsentBytes = this.unsentBytes(client);
+    const fault = met.find(({ kind }) => kind !== 'delay');
+    const outcome = fault === undefined ? pass() : this.refuse(client, fault);
+    // A postponed request passes through here again, and is recorded and delayed then.
+    if (outcome === 'postponed' || outcome === 'preparing') return outcome;
+    if (words !== undefined) this.recorded!.push(words.with(0, words[0]!.toUpperCase()));
+    for (const rule of met) if (rule.kind === 'delay') this.holdReply(client, unsentBytes, rule);
+    return outcome;
   }
+
+  /** A script cannot wait halfway, so `hang` and `delay` let it run and hold its reply. */
+  inScript(client: Client, command: Command, args: Args): ReplyError | undefined {
+    if (!isOrdinary(client)) return undefined;
+    const met = [...this.rules].filter((rule) => rule.meetsInScript(command, args));
+    for (const rule of met) {
+      if (rule.kind !== 'fail') this.holdReply(client, this.unsentBytes(client), rule);
+    }
+    const failure = met.find(({ kind }) => kind === 'fail');
+    if (failure !== undefined) this.count(failure);
+    return failure?.error;
+  }
+
+  private refuse(client: Client, rule: FaultRule): ReplyError | 'postponed' {
+    this.count(rule);
+    if (rule.kind === 'fail') return rule.error;
+    rule.hanging.add(client);
+    return 'postponed';
+  }
+
+  private holdReply(client: Client, unsentBytes: number, rule: FaultRule): void {
+    if (this.held.add(client, unsentBytes, rule)) this.count(rule);
+  }
+
+  /** The output that precedes the reply to the client's running command. */
+  private unsentBytes(client: Client): number {
+    return client.ownOutputBytes + this.server.replyWriter.size;
+  }
+
+  private count(rule: FaultRule): void {
+    if (--rule.left > 0 || rule.kind === 'hang') return;
+    this.rules.delete(rule);
+    this.update();
+  }
+}
+
+/** Replication links are exempt, and so are the server's internal clients, whose ID is 0. */
+function isOrdinary({ flags, id }: Client): boolean {
+  return id !== 0 && (flags & (ClientFlag.Master | ClientFlag.Replica)) === 0;
 }

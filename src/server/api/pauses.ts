@@ -4,6 +4,8 @@
 export type PausePurpose =
   /** CLIENT PAUSE */
   | 'client'
+  /** A test has paused the whole server. */
+  | 'frozen'
   /** The server is shutting down. */
   | 'shutdown'
   /** MIGRATE is sending keys to another server. */

@@ -3,6 +3,7 @@
  *
  *     purpose       pauses           until
  *     client        writes or all    the CLIENT PAUSE timeout, or CLIENT UNPAUSE
+ *     frozen        all              a test calls `resume`
  *     shutdown      writes or all    the shutdown fails or is aborted
  *     migration     writes           the MIGRATE target has replied
  *     slot export   eviction         the slot is copied; the router holds its commands

@@ -31,7 +31,7 @@ import type { Peer } from './peers.js';
 import type { ClientSubscriptions } from './subscriptions.js';
 import type { TrackedClient } from './tracked-client.js';
 import type { Transaction } from './transaction.js';
-import type { Transport } from './transport.js';
+import type { Outlet, Transport } from './transport.js';
 import { type Unfinished, unfinishedRequest } from './unfinished-request.js';
 
 /** The services that a client needs from its server. */
@@ -191,6 +191,8 @@ export class Client implements ClientApi {
   /** Pending output held in shared memory: the replication stream, for a replica. */
   sharedOutput: { readonly pendingBytes: number } | undefined = undefined;
   readonly output: OutputQueue;
+  /** Where the output goes: the transport, unless a test holds replies back. */
+  outlet: Outlet;
   readonly outputWatch = new OutputWatch();
   /**
    * The largest recent output of one turn, capped at UNLIMITED_BYTES. Output up to this size skips
@@ -218,6 +220,7 @@ export class Client implements ClientApi {
     this.db = options.db;
     this.user = options.user;
     this.runner = options.runner;
+    this.outlet = transport;
     this.output = new OutputQueue(options.budget);
     this.replyPeakMs = options.createdMs;
     if (options.peer.isUnixSocket) this.flags |= ClientFlag.UnixSocket;
@@ -530,7 +533,7 @@ export class Client implements ClientApi {
     } else {
       this.queueSegment();
       const { sentBytes } = this.output;
-      this.output.sendTo(this.transport);
+      this.output.sendTo(this.outlet);
       if (this.output.sentBytes > sentBytes) this.host.outputTaken(this);
       this.host.outputShrank(this);
     }
@@ -540,7 +543,7 @@ export class Client implements ClientApi {
 
   /** Writes this turn's segment and queues whatever the transport does not accept. */
   private sendSegment(): void {
-    const at = this.transport.write(this.segBuf, this.segStart, this.segEnd);
+    const at = this.outlet.write(this.segBuf, this.segStart, this.segEnd);
     if (at === this.segEnd) {
       this.dropSegment();
       return;

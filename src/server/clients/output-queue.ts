@@ -13,7 +13,7 @@
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import type { OutputBudget } from './output-budget.js';
-import type { Transport } from './transport.js';
+import type { Outlet } from './transport.js';
 
 /** Chunks up to this many bytes are copied into blocks. */
 export const SMALL_BYTES = 4096;
@@ -96,7 +96,7 @@ export class OutputQueue {
   }
 
   /** Writes as much as the transport accepts. */
-  sendTo(transport: Transport): void {
+  sendTo(transport: Outlet): void {
     while (this.bytes > 0 && transport.hasRoom) {
       const first = this.chunks[this.head]!;
       const end = this.endOf(first);

@@ -78,6 +78,9 @@ export interface Transport {
   destroy(): void;
 }
 
+/** The part of a transport that a client writes its output to. */
+export type Outlet = Pick<Transport, 'hasRoom' | 'write'>;
+
 interface Handle {
   fd?: number;
 }

@@ -121,17 +121,22 @@ export interface CommandMeter {
 /** Gate bits that only observe commands and may stay set for a long time. */
 const OBSERVING = ServerGate.HotKeys | ServerGate.Measured;
 
-/**
- * A test hook that sees a request before the gate does.
- * @param pass processes the request normally
- * @returns the verdict, or an error to reply with
- */
-export type Interceptor = (
-  client: Client,
-  command: RegisteredCommand,
-  args: Args,
-  pass: () => Verdict,
-) => Verdict | ReplyError;
+/** The hooks of a test that records commands or injects faults. */
+export interface Interceptor {
+  /**
+   * Sees a request before the gate does.
+   * @param pass processes the request normally
+   * @returns the verdict, or an error to reply with
+   */
+  onRequest(
+    client: Client,
+    command: RegisteredCommand,
+    args: Args,
+    pass: () => Verdict,
+  ): Verdict | ReplyError;
+  /** Sees a command that a script is about to run. @returns an error to raise instead */
+  inScript(client: Client, command: RegisteredCommand, args: Args): ReplyError | undefined;
+}
 
 export class CommandProcessor {
   /** Set together with ServerGate.Intercepted. */
@@ -186,7 +191,7 @@ export class CommandProcessor {
 
   private intercept(client: Client, command: RegisteredCommand): Verdict {
     const { call, commandStats, reply } = this.parts;
-    const outcome = this.interceptor!(client, command, call.args, () =>
+    const outcome = this.interceptor!.onRequest(client, command, call.args, () =>
       this.pass(client, command, 'request'),
     );
     if (typeof outcome === 'string') return outcome;

@@ -45,7 +45,7 @@ export const ServerGate = {
   AsyncLoading: 1 << 11,
   /** The server is a replica with stale data or none yet; most commands may be rejected. */
   Stale: 1 << 12,
-  /** A test records requests, or makes them fail or hang (`CommandProcessor.interceptor`). */
+  /** A test records requests, or makes them fail or wait (`CommandProcessor.interceptor`). */
   Intercepted: 1 << 13,
   /** Request and reply sizes are being recorded (observability/traffic.ts). */
   Measured: 1 << 14,
@@ -488,6 +488,6 @@ export function mayWrite(command: Command): boolean {
   return (command.bits & CommandBit.Write) !== 0 || runsScript(command);
 }
 
-function runsScript({ bits, fullName }: Command): boolean {
+export function runsScript({ bits, fullName }: Command): boolean {
   return (bits & CommandBit.Noscript) !== 0 && RUNS_SCRIPT.has(fullName);
 }

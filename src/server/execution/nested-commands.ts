@@ -76,6 +76,7 @@ export class NestedCommands {
     call.args = args;
     if ((gate.bits | client.gate) === 0) runner.run(client, command, call, reply);
     else if (this.lacksHeap(client, command, reply)) return 0;
+    else if (this.isFailed(client, command, args, reply)) return 0;
     else processor.invoke(client, command, args, 'script');
     stats.commandsProcessed++;
     if (isTimed) {
@@ -86,6 +87,21 @@ export class NestedCommands {
     }
     commandStats.estimate(command);
     return 0;
+  }
+
+  /** Writes the error if a test has injected one for this command of a script. */
+  private isFailed(
+    client: Client,
+    command: RegisteredCommand,
+    args: Args,
+    reply: ReplyWriter,
+  ): boolean {
+    const { commandStats, processor } = this.parts;
+    const error = processor.interceptor?.inScript(client, command, args);
+    if (error === undefined) return false;
+    reply.error(error);
+    commandStats.rejected(command);
+    return true;
   }
 
   /**
