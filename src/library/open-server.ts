@@ -2,6 +2,7 @@
  * The first phase of starting a library server: builds it from the options and makes it listen. The caller
  * then loads the data and starts it.
  */
+import { existsSync, mkdirSync } from 'node:fs';
 import { Server } from '../app/server.js';
 import { NO_SHELL, ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
 import { AclStartError } from '../server/acl/acl.js';
@@ -12,6 +13,7 @@ import type { DirectiveName, DirectiveOptions } from '../server/config/directive
 import { nodeFiles } from '../server/config/node-files.js';
 import { DateClock } from '../server/date-clock.js';
 import { type Dial, socketDial } from '../server/network/dial.js';
+import { systemErrorText } from '../text/system-error.js';
 import { HttpPort } from '../web/http-port.js';
 import { logOfCaller } from './caller-log.js';
 import { HostGuard } from './host-guard.js';
@@ -101,6 +103,7 @@ function configOf(directives: DirectiveOptions, own: OwnOptions): Config {
   config.initialize('repl-diskless-sync-delay', 0);
   for (const [name, value] of Object.entries(directives)) {
     if (value === undefined) continue;
+    if (name === 'dir' && typeof value === 'string') createDirectory(value);
     config.initialize(name as DirectiveName, value as never);
   }
   if (config.values['cluster-enabled']) {
@@ -114,4 +117,13 @@ function configOf(directives: DirectiveOptions, own: OwnOptions): Config {
     config.initialize('repl-diskless-load', 'swapdb');
   }
   return config;
+}
+
+/** Unlike Redis and the `respd` command, the library creates a missing `dir`. */
+function createDirectory(path: string): void {
+  try {
+    if (!existsSync(path)) mkdirSync(path, { recursive: true });
+  } catch (error) {
+    throw new ConfigError('BAD_VALUE', systemErrorText(error), { directive: 'dir' });
+  }
 }

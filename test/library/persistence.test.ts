@@ -35,6 +35,16 @@ test('With appendonly, writes are in the AOF after close() and are loaded by the
   expect(await once({ dir, appendonly: true }, 'GET', 'k')).toBe('"v"');
 });
 
+test('A missing dir is created with its parents, and one that cannot be is an error', async () => {
+  const nested = join(dir, 'a', 'b');
+  await once({ dir: nested, save: POINTS }, 'SET', 'k', 'v');
+  expect(readdirSync(nested)).toEqual(['dump.rdb']);
+  for (const path of [join(nested, 'dump.rdb'), join(nested, 'dump.rdb', 'c')]) {
+    const error = { name: 'ConfigError', directive: 'dir', reason: 'Not a directory' };
+    await expect(createServer({ dir: path })).rejects.toMatchObject(error);
+  }
+});
+
 test('Without any of dir, dbfilename, save and appendonly nothing is loaded or saved', async () => {
   await once({ dir, save: POINTS }, 'SET', 'k', 'v');
   const before = process.cwd();
