@@ -76,7 +76,8 @@ const INPUTS = {
   cli: 'build/cli/run.js',
   'command-help': 'build/cli/client/command-help.js',
   jest: 'build/runners/jest.js',
-  'jest-worker': 'build/runners/jest-worker.js',
+  runners: 'build/runners/start.js',
+  vite: 'build/runners/vite.js',
 };
 
 /**
@@ -186,8 +187,14 @@ export default defineConfig([
   apart('preload', { preload: 'build/cli/preload.js' }),
   entry('main', 'main.js', (path) => MAIN_IMPORTS[path]),
   entry('index', 'index.js'),
-  entry('vitest', 'runners/vitest.js'),
-  entry('vitest-worker', 'runners/vitest-worker.js'),
+  entry('vitest', 'runners/vitest.js', () => 'runners.cjs'),
+  entry('vitest-worker', 'runners/vitest-worker.js', () => 'runners.cjs'),
+  entry('node-test', 'runners/node-test.js'),
+  apart('test', {
+    test: 'build/runners/test.js',
+    redirect: 'build/runners/redirect.js',
+    'jest-worker': 'build/runners/jest-worker.js',
+  }),
   tools('check', {
     'check-aof': 'build/tools/check-aof.js',
     'check-rdb': 'build/tools/check-rdb.js',

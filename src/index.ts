@@ -23,7 +23,10 @@ export type {
   SlotMove,
 } from './library/deployments/types.js';
 export type { CreateServerOptions } from './library/own-options.js';
+export { setupTestServer } from './library/remote/setup-test-server.js';
+export type { Recording, TestFault, TestServer } from './library/remote/types.js';
 export type { Fault, RespdServer, Snapshot } from './library/server-types.js';
+export { type SharedServerOptions, sharedServer } from './library/shared-server.js';
 export { ConfigError } from './server/config/config-error.js';
 export type { DirectiveOptions } from './server/config/directives/index.js';
 export { ListenError } from './server/network/listeners.js';

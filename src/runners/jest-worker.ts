@@ -1,9 +1,10 @@
 /**
- * Jest's `setupFiles: ['respd/jest/worker']`: sets REDIS_URL to this worker's server, which jest.ts has
- * started.
+ * Jest's `setupFiles: ['respd/jest/worker']`: sets the environment variables to this worker's server, which
+ * jest.ts has started.
  */
-import { env } from 'node:process';
+import { setVariables } from '../library/environment.js';
+import { testVariables } from '../library/remote/protocol.js';
 
-const url = env[`RESPD_URL_${env['JEST_WORKER_ID']}`];
-if (url === undefined) throw new Error("respd/jest/worker needs globalSetup: 'respd/jest'.");
-env['REDIS_URL'] = url;
+const descriptor = process.env[`RESPD_WORKER_${process.env['JEST_WORKER_ID']}`];
+if (descriptor === undefined) throw new Error("respd/jest/worker needs globalSetup: 'respd/jest'.");
+setVariables(testVariables(JSON.parse(descriptor)));

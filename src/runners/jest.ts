@@ -1,18 +1,28 @@
 /**
- * Jest's `globalSetup: 'respd/jest'`: starts one server for all tests, and sets REDIS_URL. If `setupFiles`
- * includes `respd/jest/worker`, it starts one server per worker. Jest's workers keep no state between test
- * files, so all servers run in the main process, and end with it.
+ * Jest's `globalSetup: 'respd/jest'`: starts one server for all tests, with the options in
+ * `testEnvironmentOptions: { respd }`, and sets the environment variables. If `setupFiles` includes
+ * `respd/jest/worker`, it starts one server per worker. Jest's workers keep no state between test files, so all
+ * servers run in the main process, and end with it.
  */
-import { createServer } from '../library/create-server.js';
+import type { CreateServerOptions } from '../library/own-options.js';
+import { setVariables, startForRunner, testVariables } from './start.js';
+
+/** The part of Jest's `ProjectConfig` that the setup uses. */
+interface ProjectConfig {
+  readonly setupFiles: readonly string[];
+  readonly testEnvironmentOptions?: { readonly respd?: CreateServerOptions };
+}
 
 export default async function setup(
   { maxWorkers }: { readonly maxWorkers: number },
-  { setupFiles }: { readonly setupFiles: readonly string[] },
+  { setupFiles, testEnvironmentOptions }: ProjectConfig,
 ): Promise<void> {
-  const count = setupFiles.some((path) => path.endsWith('jest-worker.cjs')) ? maxWorkers : 1;
-  for (let worker = 1; worker <= count; worker++) {
+  const isPerWorker = setupFiles.some((path) => path.endsWith('jest-worker.cjs'));
+  const start = () =>
+    startForRunner(testEnvironmentOptions?.respd, { isBesideTests: false, isPerWorker });
+  for (let worker = 1; worker <= (isPerWorker ? maxWorkers : 1); worker++) {
     // In watch mode the setup runs repeatedly, so existing servers are reused.
-    process.env[`RESPD_URL_${worker}`] ??= (await createServer({ keepsProcess: false })).url;
+    process.env[`RESPD_WORKER_${worker}`] ??= JSON.stringify((await start()).descriptor);
   }
-  process.env['REDIS_URL'] = process.env['RESPD_URL_1'];
+  setVariables(testVariables(JSON.parse(process.env['RESPD_WORKER_1']!)));
 }

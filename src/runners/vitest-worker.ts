@@ -1,10 +1,17 @@
 /**
- * vitest's `setupFiles: 'respd/vitest/worker'`: starts one server per worker, and sets REDIS_URL. The server
- * ends with the worker.
+ * vitest's `setupFiles: 'respd/vitest/worker'`: starts one server per worker, with the options in
+ * `provide: { respd }`, and sets the environment variables. The server ends with the worker.
  */
-import { createServer } from '../library/create-server.js';
+import type { CreateServerOptions } from '../library/own-options.js';
+import type { ControlledServer } from '../library/remote/controlled-server.js';
+import { setVariables, startForRunner, testVariables } from './start.js';
 
-/** A worker runs this module once per test file, so the URL is cached in a global. */
-const worker = globalThis as { respdUrl?: string };
-worker.respdUrl ??= (await createServer({ keepsProcess: false })).url;
-process.env['REDIS_URL'] = worker.respdUrl;
+const worker = globalThis as {
+  /** A worker runs this module once per test file, so the server is cached in a global. */
+  respdServer?: ControlledServer;
+  /** The values of vitest's `inject`. respd does not depend on vitest, so it cannot import that function. */
+  __vitest_worker__?: { providedContext: { respd?: CreateServerOptions } };
+};
+const options = worker.__vitest_worker__?.providedContext.respd;
+worker.respdServer ??= await startForRunner(options, { isBesideTests: true, isPerWorker: true });
+setVariables(testVariables(worker.respdServer.descriptor));

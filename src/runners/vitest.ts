@@ -1,8 +1,25 @@
-/** vitest's `globalSetup: 'respd/vitest'`: starts one server for all tests, and sets REDIS_URL. */
-import { createServer } from '../library/create-server.js';
+/**
+ * vitest's `globalSetup: 'respd/vitest'`: starts one server for all tests of a project, with the options in
+ * `provide: { respd }`, and sets the environment variables.
+ */
+import type { CreateServerOptions } from '../library/own-options.js';
+import { setVariables, startForRunner, testVariables } from './start.js';
 
-export async function setup(): Promise<() => Promise<void>> {
-  const server = await createServer({ keepsProcess: false });
-  process.env['REDIS_URL'] = server.url;
-  return () => server.close();
+/** The part of vitest's `TestProject` that the setup uses. */
+interface Project {
+  readonly config: {
+    readonly provide?: { readonly respd?: CreateServerOptions };
+    env?: Record<string, string | undefined>;
+  };
+}
+
+export async function setup({ config }: Project = { config: {} }): Promise<() => Promise<void>> {
+  const arrangement = { isBesideTests: false, isPerWorker: false };
+  const { descriptor, close } = await startForRunner(config.provide?.respd, arrangement);
+  const variables = testVariables(descriptor);
+  setVariables(variables);
+  // The setups of all projects share `process.env`, so each project also gets its own copy.
+  const defined = Object.entries(variables).filter(([, value]) => value !== undefined);
+  config.env = { ...Object.fromEntries(defined), ...config.env };
+  return close;
 }

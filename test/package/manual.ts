@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { freePortRow } from '../support/programs.js';
-import { folder, ROOT, run, write } from './project.js';
+import { folder, PORT_GUARD, ROOT, run, write } from './project.js';
 
 const DOCS = readdirSync(join(ROOT, 'docs')).filter((name) => name.endsWith('.md'));
 const PAGES = ['README.md', ...DOCS.map((name) => `docs/${name}`)];
@@ -37,6 +37,7 @@ test.each(PAGES)('the examples of %s run and give the documented results', async
   const home = `manual/${page}`;
   write(`${home}/package.json`, '{"type": "module"}');
   const script = [SHELL, `PATH='${folder}/node_modules/.bin':$PATH; cd ${home}`];
+  if (text.includes('respd/redirect')) script.push(`export '${PORT_GUARD}'`);
   for (const { 1: mark, 2: language, 3: code, index } of text.matchAll(EXAMPLE)) {
     if (mark?.startsWith('file: ')) write(`${home}/${mark.slice('file: '.length)}`, code);
     else if (mark !== undefined) expect(mark).toMatch(/^(recipe: |commands: |not run: )/);

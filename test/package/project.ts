@@ -8,6 +8,8 @@ import { afterAll, beforeAll } from 'vitest';
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 export const folder = mkdtempSync(join(tmpdir(), 'respd-package-'));
+/** An argument for `env` that keeps a command's processes away from port 6379. */
+export const PORT_GUARD = `NODE_OPTIONS=--require=${JSON.stringify(join(ROOT, 'test/package/port-guard.cjs'))}`;
 
 export function run(program: string, ...args: string[]): string {
   return execFileSync(program, args, {
@@ -37,6 +39,9 @@ beforeAll(() => {
     'ioredis',
     'ioredis-mock@8',
     '@upstash/redis',
+    'redis@6.4.0',
+    'bullmq@6.9.0',
+    'vite@8.4.6',
     'jest',
     'vitest',
     'typescript@5.9',

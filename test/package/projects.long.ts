@@ -8,8 +8,10 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { folder, ROOT, run, write } from './project.js';
 import './client.js';
+import './dev-servers.js';
 import './faults.js';
 import './manual.js';
+import './runners.js';
 import './size.js';
 import './source-maps.js';
 

@@ -1,0 +1,35 @@
+/** The environment variables that give application code the address of a server. */
+
+/** An undefined value stands for a variable that must not be set. */
+export type Variables = Readonly<Record<string, string | undefined>>;
+
+export type Address = { readonly host: string; readonly port: number } | { readonly path: string };
+
+/** @param url the `url` of a server */
+export function addressOf(url: string): Address {
+  if (url.startsWith('unix://'))
+    return { path: url.slice('unix://'.length).replace(/\?password=.*/, '') };
+  const { hostname, port } = new URL(url);
+  return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) };
+}
+
+/** @param url the `url` of a server */
+export function variablesOf(url: string): Variables {
+  const address = addressOf(url);
+  const isTcp = 'host' in address;
+  const password = (isTcp ? /\/\/:(.*)@/ : /\?password=(.*)/).exec(url)?.[1];
+  return {
+    REDIS_URL: url,
+    REDIS_HOST: isTcp ? address.host : undefined,
+    REDIS_PORT: isTcp ? String(address.port) : undefined,
+    REDIS_PASSWORD: password && decodeURIComponent(password),
+  };
+}
+
+/** Also deletes the undefined variables, whose old values would describe another server. */
+export function setVariables(variables: Variables): void {
+  for (const [name, value] of Object.entries(variables)) {
+    if (value === undefined) delete process.env[name];
+    else process.env[name] = value;
+  }
+}

@@ -1,0 +1,66 @@
+/** The public types of the handle that `respd/test` exports. */
+import type { RespdServer, Snapshot } from '../server-types.js';
+
+/** A method of `RespdServer` with the same parameters, which returns a promise. */
+type Remote<Name extends keyof RespdServer, Result> = RespdServer[Name] extends (
+  ...args: infer Args
+) => unknown
+  ? (...args: Args) => Promise<Result>
+  : never;
+
+/**
+ * The server that the test runner's setup has started. It may run in another process, so every method returns
+ * a promise. Otherwise the members behave as those of `RespdServer`.
+ */
+export interface TestServer
+  extends Pick<RespdServer, 'url' | 'port' | 'tlsPort' | 'httpPort' | 'caFile'> {
+  /**
+   * Ends all faults and outages, and deletes all keys. If the setup has `data` or `dataFile`, it restores the
+   * data that the server started with.
+   */
+  reset(): Promise<void>;
+  /** Deletes the keys of all databases, and all search indexes. */
+  flush: Remote<'flush', void>;
+  /** Moves a manual clock forward. */
+  advance: Remote<'advance', void>;
+  /** Returns the sorted names of the keys that match a KEYS pattern. */
+  keys: Remote<'keys', string[]>;
+  /** Runs a command in database 0, and returns its reply. */
+  call: Remote<'call', ReturnType<RespdServer['call']>>;
+  /** Takes a snapshot, which stays in the server's memory until the server ends. */
+  snapshot: Remote<'snapshot', Snapshot>;
+  /** Replaces all data with that of a snapshot. */
+  restore: Remote<'restore', void>;
+  /** Starts recording the commands that clients send, and ends the previous recording. */
+  record: Remote<'record', Recording>;
+  /** Makes the next matching commands return an error. */
+  fail: Remote<'fail', TestFault>;
+  /** Holds the next matching commands until the fault is ended. */
+  hang: Remote<'hang', TestFault>;
+  /** Delays the next matching commands. */
+  delay: Remote<'delay', TestFault>;
+  /** Resolves when the server has at least the given numbers of clients. */
+  waitFor: Remote<'waitFor', void>;
+  /** Closes the server's connections and ports, as a crash would. */
+  kill: Remote<'kill', void>;
+  /** Starts the server again on the same ports. */
+  restart: Remote<'restart', void>;
+  /** Freezes the server. Its connections stay open. */
+  pause: Remote<'pause', void>;
+  /** Resumes a paused server. */
+  resume: Remote<'resume', void>;
+  /** Closes all client connections. */
+  dropConnections: Remote<'dropConnections', void>;
+}
+
+/** An injected fault: the result of `fail()`, `hang()` or `delay()` of a `TestServer`. */
+export interface TestFault extends AsyncDisposable {
+  /** Removes the fault, and lets held commands run. `await using` calls this method. */
+  end(): Promise<void>;
+}
+
+/** The result of `record()` of a `TestServer`. */
+export interface Recording {
+  /** Returns the commands that have been recorded so far. */
+  commands(): Promise<string[][]>;
+}

@@ -1,0 +1,4 @@
+/** `respd/redirect`: a setup file that sends connections to localhost:6379 to the server of the runner's setup. */
+import { redirectDefaultAddress } from '../library/remote/redirect.js';
+
+redirectDefaultAddress();

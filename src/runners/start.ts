@@ -1,0 +1,38 @@
+/**
+ * What the setups for vitest and Jest share: they start a server after rejecting the options that cannot work
+ * in their arrangement of processes. The ES module entry points get all their imports from this file, which is
+ * part of the CommonJS bundle.
+ */
+import { type CreateServerOptions, expect, isOn } from '../library/own-options.js';
+import { type ControlledServer, startControlled } from '../library/remote/controlled-server.js';
+
+export { setVariables } from '../library/environment.js';
+export { testVariables } from '../library/remote/protocol.js';
+
+interface Arrangement {
+  /** Whether the server runs in the same thread and context as the tests. */
+  readonly isBesideTests: boolean;
+  /** Whether other servers start with the same options. */
+  readonly isPerWorker: boolean;
+}
+
+/** @throws the errors of `createServer` */
+export async function startForRunner(
+  options: CreateServerOptions | undefined,
+  { isBesideTests, isPerWorker }: Arrangement,
+): Promise<ControlledServer> {
+  expect(
+    'clock',
+    isBesideTests || options?.clock !== 'date',
+    "'real' or 'manual', because the fake timers of a test do not reach the server of a global setup",
+  );
+  for (const name of ['appendonly', 'save'] as const) {
+    const isShared = isPerWorker && isOn(options?.[name]);
+    expect(
+      name,
+      !isShared,
+      'no persistence, because the servers of all workers would write the same files',
+    );
+  }
+  return startControlled(options);
+}

@@ -1,0 +1,207 @@
+/** The setups for vitest, Jest and node:test, with `respd/test` and `respd/redirect`, under the real runners. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { folder, PORT_GUARD, ROOT, run, write } from './project.js';
+
+const NODE_24 = 'node@24.24.0';
+const OPTIONS = `{ clock: 'manual', requirepass: 'p@ss', data: { tags: new Set(['a']) } }`;
+
+const IMPORTS = {
+  '{ deepStrictEqual, ok, rejects }': 'node:assert',
+  '{ execFileSync }': 'node:child_process',
+  '{ appendFileSync }': 'node:fs',
+  '{ Socket }': 'node:net',
+  '{ Queue, Worker }': 'bullmq',
+  '{ Redis }': 'ioredis',
+  '{ createClient }': 'redis',
+  '{ server }': 'respd/test',
+};
+
+const HANDLE = `
+test('variables, options and the handle', async () => {
+  const { REDIS_HOST: host, REDIS_PORT: port, REDIS_PASSWORD: password, REDIS_URL: url } = process.env;
+  deepStrictEqual([server.url, password], [url, 'p@ss']);
+  const redis = new Redis({ host, port, password }).on('error', () => {});
+  await server.reset();
+  await redis.set('session', 'x', 'EX', 60);
+  await server.advance(61_000);
+  deepStrictEqual(await server.keys(), ['tags']);
+  await server.fail({ command: 'scard' });
+  await rejects(redis.scard('tags'), /on purpose/);
+  await server.kill();
+  await server.restart();
+  deepStrictEqual(await redis.scard('tags'), 1);
+  redis.disconnect();
+}, 60_000);`;
+
+const HARD_CODED = `
+test('clients without an address', async () => {
+  ok(Socket.hasPortGuard);
+  const ioredis = new Redis();
+  const nodeRedis = await createClient().connect();
+  await ioredis.set('a', 1);
+  deepStrictEqual([await nodeRedis.get('a'), await server.call('GET', 'a')], ['1', '1']);
+  const queue = new Queue('mail', { connection: {} });
+  const worker = new Worker('mail', async (job) => job.data.n + 1, { connection: {} });
+  const result = new Promise((resolve) => worker.on('completed', (_job, value) => resolve(value)));
+  await queue.add('send', { n: 1 });
+  deepStrictEqual(await result, 2);
+  await Promise.all([worker.close(), queue.close(), ioredis.quit(), nodeRedis.close()]);
+}, 60_000);`;
+
+/** Writes a test file with the imports that its code uses. */
+function writeTest(path: string, code: string): void {
+  const imports = Object.entries(IMPORTS)
+    .filter(([names]) => names.match(/\w+/g)!.some((name) => code.includes(name)))
+    .map(([names, from]) =>
+      path.endsWith('.cjs')
+        ? `const ${names} = require('${from}');`
+        : `import ${names} from '${from}';`,
+    );
+  write(`runners/${path}`, `${imports.join('\n')}${code}`);
+}
+
+/** Runs a command in a folder of `runners`, without the variables of the vitest that runs this file. */
+function runIn(name: string, command: string): string {
+  const path = `${folder}/node_modules/.bin:${process.env['PATH']}`;
+  const script = `cd runners/${name} && ${command}`;
+  return run('env', '-i', `PATH=${path}`, PORT_GUARD, 'NO_COLOR=1', 'sh', '-c', script);
+}
+
+function runTests(runner: 'jest' | 'vitest', name: string, settings: string, code: string): string {
+  const root = `${runner}-${name}`;
+  const config =
+    runner === 'jest' ? `transform: {}, ${settings}` : `test: { globals: true, ${settings} }`;
+  write(`runners/${root}/package.json`, '{}');
+  write(`runners/${root}/${runner}.config.mjs`, `export default { ${config} };`);
+  writeTest(`${root}/a.test.${runner === 'jest' ? 'cjs' : 'mjs'}`, code);
+  return runIn(root, runner === 'jest' ? 'jest' : 'vitest run');
+}
+
+describe('the runner setups', () => {
+  test.each([
+    ['vitest', 'global', `globalSetup: 'respd/vitest', provide: { respd: ${OPTIONS} }`],
+    ['vitest', 'worker', `setupFiles: 'respd/vitest/worker', provide: { respd: ${OPTIONS} }`],
+    [
+      'jest',
+      'worker',
+      `globalSetup: 'respd/jest', setupFiles: ['respd/jest/worker'], testEnvironmentOptions: { respd: ${OPTIONS} }`,
+    ],
+  ] as const)('%s (%s) takes options, and gives tests the handle', (runner, name, settings) => {
+    runTests(runner, name, settings, HANDLE);
+  });
+
+  test.each([
+    ['vitest', "setupFiles: ['respd/vitest/worker', 'respd/redirect']"],
+    ['jest', "globalSetup: 'respd/jest', setupFiles: ['respd/redirect']"],
+  ] as const)('%s redirects ioredis, node-redis and BullMQ', (runner, settings) => {
+    runTests(runner, 'redirect', settings, HARD_CODED);
+  });
+
+  test('each vitest project has its own server and options', () => {
+    const project = (name: string) =>
+      `{ test: { name: '${name}', globals: true, globalSetup: 'respd/vitest', env: { NAME: '${name}' }, provide: { respd: { data: { ${name}: 1 } } } } }`;
+    const code = `test('keys', async () => deepStrictEqual(await server.keys(), [process.env.NAME]));`;
+    const settings = `projects: [${project('a')}, ${project('b')}]`;
+    expect(runTests('vitest', 'projects', settings, code)).toContain('2 passed');
+  });
+
+  test.each(['vitest', 'jest'] as const)(
+    'the documented fake timers of %s suit both clients',
+    (runner) => {
+      const page = readFileSync(join(ROOT, 'docs/testing.md'), 'utf8');
+      const setting = new RegExp(`^\\| ${runner} \\| \`(fakeTimers: .*)\` \\|$`, 'im').exec(
+        page,
+      )![1];
+      const code = `test('commands', async () => {
+      ${runner === 'jest' ? 'jest' : 'vi'}.useFakeTimers();
+      const clients = [new Redis(server.url), await createClient({ url: server.url }).connect()];
+      for (const client of clients) deepStrictEqual([await client.ping(), await client.quit()], ['PONG', 'OK']);
+    }, 60_000);`;
+      runTests(runner, 'timers', `globalSetup: 'respd/${runner}', ${setting}`, code);
+    },
+  );
+
+  test.each(['node', NODE_24])(
+    'node:test on %s has a server per file, which child processes share',
+    (version) => {
+      let node = process.execPath;
+      if (version === NODE_24) {
+        write('runners/node-24/package.json', '{"private": true}');
+        run('npm', 'install', '--prefix', 'runners/node-24', NODE_24);
+        node = '../node-24/node_modules/.bin/node';
+      }
+      const head = "import { test } from 'node:test';";
+      const own = `${head} test('own server', async () => {
+      appendFileSync('urls', process.env.RESPD_TEST_SERVER + '\\n');
+      const args = ['--import', 'respd/node-test', '-p', 'process.env.REDIS_URL'];
+      deepStrictEqual(String(execFileSync(process.execPath, args)).trim(), server.url);
+    });`;
+      writeTest('node/a.mjs', own);
+      writeTest('node/b.mjs', own + HARD_CODED);
+      writeTest('node/c.mjs', head + HANDLE);
+      write('runners/node/urls', '');
+      write(
+        'runners/node/setup.mjs',
+        `import { setupTestServer } from 'respd';\nawait setupTestServer(${OPTIONS});`,
+      );
+      runIn('node', `${node} --import respd/node-test --import respd/redirect --test a.mjs b.mjs`);
+      expect(runIn('node', 'sort -u urls | wc -l').trim()).toBe('2');
+      runIn('node', `${node} --import ./setup.mjs --test c.mjs`);
+    },
+  );
+
+  test.each([
+    ['node16', 'node16', ['main.mts', 'main.cts']],
+    ['bundler', 'preserve', ['main.mts']],
+  ])('their types resolve with %s', (moduleResolution, module, files) => {
+    const common = `import { setupTestServer, sharedServer, type TestFault } from 'respd';
+      import jestSetup from 'respd/jest';
+      import 'respd/jest/worker';
+      import 'respd/redirect';
+      import { server } from 'respd/test';
+      import { respd } from 'respd/vite';
+      export async function use(): Promise<string[]> {
+        await jestSetup({ maxWorkers: 1 }, { setupFiles: [] });
+        await setupTestServer({ clock: 'manual' });
+        await sharedServer({ name: 'a', port: 1 });
+        await using _fault: TestFault = await server.delay({ ms: 1, key: 'a*' });
+        await server.restore(await server.snapshot());
+        // @ts-expect-error: not a number
+        await server.advance('1');
+        // @ts-expect-error: there is no such directive
+        respd({ maxmemry: 1 });
+        return server.keys();
+      }`;
+    write('runners/types/main.cts', common);
+    write(
+      'runners/types/main.mts',
+      `import 'respd/node-test';\nimport 'respd/vitest/worker';\n${common}`,
+    );
+    write(
+      'runners/types/config.mts',
+      `import type {} from 'respd/vitest';
+      import { respd } from 'respd/vite';
+      import { defineConfig } from 'vitest/config';
+      defineConfig({ plugins: [respd()], test: { provide: { respd: { clock: 'manual' } } } });
+      // @ts-expect-error: there is no such clock
+      defineConfig({ test: { provide: { respd: { clock: 'slow' } } } });`,
+    );
+    const check = (skipLibCheck: boolean, roots: string[]) => {
+      const compilerOptions = {
+        module,
+        moduleResolution,
+        skipLibCheck,
+        target: 'es2022',
+        strict: true,
+        types: [],
+      };
+      write('runners/types/tsconfig.json', JSON.stringify({ compilerOptions, files: roots }));
+      expect(runIn('types', 'tsc --noEmit || true')).toBe('');
+    };
+    check(false, files);
+    // The declarations of vitest and Vite need packages that are not installed.
+    check(true, ['config.mts']);
+  });
+});
