@@ -31,6 +31,8 @@ export interface ScanOptions {
   type: string | undefined;
   /** HSCAN's NOVALUES or ZSCAN's NOSCORES: only fields or members. */
   noValues: boolean;
+  /** WITHTYPE, Upstash's addition to SCAN: each key is followed by its type. */
+  withType: boolean;
 }
 
 /**
@@ -52,24 +54,25 @@ export function parseCursor(args: Args, i: number): number {
 
 /**
  * Reads the options from argument `from` on.
- * @param noValuesOption the command's keyword for `noValues`
+ * @param keyword the command's option that has no value
  * @throws ReplyError
  */
 export function parseScanOptions(
   args: Args,
   from: number,
   takesType: boolean,
-  noValuesOption?: 'NOVALUES' | 'NOSCORES',
+  keyword?: 'NOVALUES' | 'NOSCORES' | 'WITHTYPE',
 ): ScanOptions {
   const options: ScanOptions = {
     pattern: undefined,
     count: DEFAULT_COUNT,
     type: undefined,
     noValues: false,
+    withType: false,
   };
   for (let i = from; i < args.count; i += 2) {
-    if (noValuesOption !== undefined && args.is(i, noValuesOption)) {
-      options.noValues = true;
+    if (keyword !== undefined && args.is(i, keyword)) {
+      options[keyword === 'WITHTYPE' ? 'withType' : 'noValues'] = true;
       i--;
       continue;
     }

@@ -44,6 +44,17 @@ export function send(
   response.end(response.req.method === 'HEAD' ? undefined : body);
 }
 
+/** Sends the headers of a response whose length is not known. */
+export function beginStream(response: ServerResponse, contentType: string): void {
+  response.writeHead(200, {
+    ...SECURITY_HEADERS,
+    'Content-Type': contentType,
+    'Cache-Control': 'no-store',
+    // Keeps nginx from buffering the response.
+    'X-Accel-Buffering': 'no',
+  });
+}
+
 export function sendJson(
   response: ServerResponse,
   status: number,
@@ -51,6 +62,14 @@ export function sendJson(
   headers: Record<string, string> = {},
 ): void {
   send(response, status, JSON_TYPE, JSON.stringify(value), headers);
+}
+
+export type Target = Pick<URL, 'pathname' | 'searchParams'>;
+
+/** The path as it was sent, and the query. `URL` would resolve segments such as `%2E%2E`. */
+export function targetOf({ url = '/' }: IncomingMessage): Target {
+  const [, path, query] = /^(?:https?:\/\/[^/?]*)?([^?#]*)([^#]*)/i.exec(url)!;
+  return { pathname: path || '/', searchParams: new URLSearchParams(query) };
 }
 
 /** @throws HttpError if the body is longer than `maxBytes` */

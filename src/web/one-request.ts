@@ -3,6 +3,7 @@
  * with the response.
  */
 import type { ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
 import { connectInside } from '../app/own-connection.js';
 import type { Server } from '../app/server.js';
 import type { TypedReply } from '../resp/reply-tagger.js';
@@ -21,14 +22,21 @@ const NAME_MAX = 128;
 
 export class OneRequest {
   readonly link: Link;
+  /** The stream from which `link` reads. */
+  readonly stream: Duplex;
 
+  /** @param flags bits of ClientFlag for the connection */
   constructor(
     private readonly server: Server,
     response: ServerResponse,
     user: User,
+    flags = 0,
   ) {
     const { socket } = response.req;
-    this.link = new Link(connectInside(server, networkPeer(socket), user).near);
+    const { client, near } = connectInside(server, networkPeer(socket), user);
+    if (client !== undefined) client.flags |= flags;
+    this.stream = near;
+    this.link = new Link(near);
     if (socket.destroyed) this.link.close();
     else response.once('close', () => this.link.close());
   }

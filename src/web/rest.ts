@@ -6,6 +6,7 @@
  *     POST /pipeline     [["INCR", "n"], …]         one such object per command
  *     POST /multi-exec   the same, as a transaction
  *     GET  /set/k/v      the arguments are the path segments, then a POST's body, then the query
+ *     POST /subscribe/c  an event stream, as are /psubscribe and /monitor (event-stream.ts)
  *
  * Source: https://upstash.com/docs/redis/features/restapi
  */
@@ -15,8 +16,10 @@ import type { Server } from '../app/server.js';
 import type { TypedReply } from '../resp/reply-tagger.js';
 import { jsonReply } from '../resp/reply-text.js';
 import type { User } from '../server/acl/user.js';
+import { ClientFlag } from '../server/api/client.js';
 import { toLatin1 } from '../server/config/config-text.js';
-import { HttpError, JSON_TYPE, readBody, send } from './http.js';
+import { isStreamed, streamEvents } from './event-stream.js';
+import { HttpError, JSON_TYPE, readBody, send, type Target } from './http.js';
 import { COMMANDS_MAX_BYTES, OneRequest } from './one-request.js';
 
 const TOKEN_PARAMETER = '_token';
@@ -27,7 +30,7 @@ const LIST_PATHS = ['/pipeline', '/multi-exec'];
  * Whether a request is for the REST API. A bearer token is ignored unless `http-token` is set,
  * because a proxy in front of the web UI may add its own.
  */
-export function isRest({ config }: Server, request: IncomingMessage, url: URL): boolean {
+export function isRest({ config }: Server, request: IncomingMessage, url: Target): boolean {
   if (request.method === 'POST' && ['/', ...LIST_PATHS].includes(url.pathname)) return true;
   return Boolean(config.values['http-token']) && tokenOf(request, url) !== undefined;
 }
@@ -35,7 +38,7 @@ export function isRest({ config }: Server, request: IncomingMessage, url: URL): 
 export async function answerRest(
   server: Server,
   response: ServerResponse,
-  url: URL,
+  url: Target,
 ): Promise<void> {
   const { req: request } = response;
   if (!METHODS.includes(request.method!))
@@ -43,7 +46,13 @@ export async function answerRest(
   if ((request.headers['upstash-response-format'] ?? 'json') !== 'json') {
     throw new HttpError(400, 'ERR replies by HTTP are JSON only');
   }
-  const connection = new OneRequest(server, response, userOf(server, tokenOf(request, url)));
+  const user = userOf(server, tokenOf(request, url));
+  const connection = new OneRequest(server, response, user, ClientFlag.Rest);
+  if (isStreamed(url.pathname) && request.method !== 'HEAD') {
+    // The body is no argument here: @upstash/redis sends `[]`.
+    request.resume();
+    return streamEvents(connection, response, wordsOfPath(url.pathname));
+  }
   const body = await readBody(request, COMMANDS_MAX_BYTES);
   const encoding = request.headers['upstash-encoding'] === 'base64' ? 'base64' : 'utf8';
   const outcome = (reply: TypedReply) =>
@@ -62,7 +71,7 @@ export async function answerRest(
   send(response, reply.type === 'error' ? 400 : 200, JSON_TYPE, outcome(reply));
 }
 
-function tokenOf({ headers }: IncomingMessage, { searchParams }: URL): string | undefined {
+function tokenOf({ headers }: IncomingMessage, { searchParams }: Target): string | undefined {
   return (
     /^bearer +(.*)/i.exec(headers.authorization ?? '')?.[1] ??
     searchParams.get(TOKEN_PARAMETER) ??
@@ -107,22 +116,35 @@ async function transaction(
 
 // ---- parsing a request into arguments
 
+/** Numbers become strings as they were written: JSON.parse would change 1.10 and 64-bit integers. */
 function parseJson(body: Buffer): unknown {
-  const text = String(body);
   try {
-    return JSON.parse(/\d{16}/.test(text) ? withQuotedNumbers(text) : text);
+    return JSON.parse(withQuotedNumbers(String(body)));
   } catch {
     throw new HttpError(400, 'ERR the request holds no JSON');
   }
 }
 
-/** Quotes numbers, because JSON.parse would round 64-bit integers. */
 function withQuotedNumbers(json: string): string {
-  let isInString = false;
-  return json.replace(/\\.|"|-?\d[\d.e+-]*/gi, (token) => {
-    if (token === '"') isInString = !isInString;
-    return isInString || token === '"' ? token : `"${token}"`;
-  });
+  const tokens = /"|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?/gi;
+  let quoted = '';
+  let copied = 0;
+  for (let token = tokens.exec(json); token !== null; token = tokens.exec(json)) {
+    if (token[0] === '"') {
+      tokens.lastIndex = endOfString(json, tokens.lastIndex);
+    } else {
+      quoted += `${json.slice(copied, token.index)}"${token[0]}"`;
+      copied = tokens.lastIndex;
+    }
+  }
+  return quoted + json.slice(copied);
+}
+
+/** The index after the quote that closes the JSON string whose content starts at `from`. */
+function endOfString(json: string, from: number): number {
+  let at = from;
+  while (at < json.length && json[at] !== '"') at += json[at] === '\\' ? 2 : 1;
+  return at + 1;
 }
 
 function listOf(value: unknown): unknown[] {
@@ -137,13 +159,17 @@ function wordsOf(command: unknown): Buffer[] {
   });
 }
 
-function wordsOfUrl({ pathname, searchParams }: URL, body: Buffer): Buffer[] {
-  const byte = (_: string, hex: string) => String.fromCharCode(Number.parseInt(hex, 16));
-  const path = pathname.replace(/^\/|\/$/g, '').split('/');
+function wordsOfUrl({ pathname, searchParams }: Target, body: Buffer): Buffer[] {
   const query = [...searchParams].filter(([name]) => name !== TOKEN_PARAMETER).flat();
   return [
-    ...path.map((word) => Buffer.from(word.replace(/%([\da-f]{2})/gi, byte), 'latin1')),
+    ...wordsOfPath(pathname),
     ...(body.length > 0 ? [body] : []),
     ...query.filter((word) => word !== '').map((word) => Buffer.from(word)),
   ];
+}
+
+function wordsOfPath(pathname: string): Buffer[] {
+  const byte = (_: string, hex: string) => String.fromCharCode(Number.parseInt(hex, 16));
+  const segments = pathname.replace(/^\/|\/$/g, '').split('/');
+  return segments.map((word) => Buffer.from(word.replace(/%([\da-f]{2})/gi, byte), 'latin1'));
 }

@@ -26,6 +26,7 @@ import { LogThrottle } from '../server/log-throttle.js';
 import { CommandError } from '../server/network/link.js';
 import { addressOf, logAcceptErrors } from '../server/network/listeners.js';
 import { ENDPOINTS } from './api.js';
+import { limitConnections } from './connection-limit.js';
 import { History } from './history.js';
 import {
   basicCredentials,
@@ -35,6 +36,7 @@ import {
   readJson,
   send,
   sendJson,
+  targetOf,
 } from './http.js';
 import { scrape } from './metrics.js';
 import { runPageCommand } from './page-command.js';
@@ -45,8 +47,10 @@ const LOGIN_MAX_BYTES = 4096;
 /** The delay after a wrong password, to slow down guessing. */
 const LOGIN_PENALTY_MS = 500;
 const HEADERS_TIMEOUT_MS = 10_000;
-/** Concurrent connections per listening address: enough for a dozen browsers. */
+/** Concurrent connections per listening address without the REST API: enough for a dozen browsers. */
 const MAX_CONNECTIONS = 100;
+/** REST clients connect in bursts, and a connection beyond the backlog waits a second to retry. */
+const BACKLOG = 4096;
 
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
@@ -143,9 +147,9 @@ export class WebServer {
     });
     const { log, spareFiles } = this.server;
     const throttle = new LogThrottle();
-    listener.maxConnections = MAX_CONNECTIONS;
-    listener.on('drop', () => {
-      const text = `HTTP connections are refused: there are ${MAX_CONNECTIONS}.`;
+    const limit = () => connectionLimit(this.server);
+    limitConnections(listener, limit, () => {
+      const text = `HTTP connections are refused: there are ${limit()}.`;
       if (throttle.allows(text)) log.warning(text);
     });
     const { keepsProcess } = this.options;
@@ -158,7 +162,7 @@ export class WebServer {
       const host = await addressOf(isOptional ? entry.slice(1) : entry);
       await new Promise<void>((resolve, reject) => {
         listener.once('error', reject);
-        listener.listen({ host, ...options }, () => {
+        listener.listen({ host, backlog: BACKLOG, ...options }, () => {
           listener.off('error', reject);
           logAcceptErrors(listener, log);
           resolve();
@@ -173,7 +177,7 @@ export class WebServer {
   }
 
   private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const url = new URL(request.url ?? '/', 'http://localhost');
+    const url = targetOf(request);
     const { pathname, searchParams } = url;
     if (pathname === '/health/live') return sendJson(response, 200, { status: 'ok' });
     if (pathname === '/health') return this.health(response);
@@ -308,6 +312,11 @@ export class WebServer {
     }
     sendJson(response, status, { error: message }, headers);
   }
+}
+
+/** Each REST request and each event stream takes a connection, as a RESP client does. */
+function connectionLimit({ config: { values } }: Server): number {
+  return Math.max(MAX_CONNECTIONS, values['http-token'] ? values.maxclients : 0);
 }
 
 function healthOf({ lifecycle, loading, persistence }: Server): string {

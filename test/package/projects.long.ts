@@ -14,6 +14,7 @@ import './manual.js';
 import './runners.js';
 import './size.js';
 import './source-maps.js';
+import './upstash.js';
 
 /** A typical application test with fake timers. ioredis needs the real nextTick. */
 const FAKED = `

@@ -7,6 +7,7 @@
 import type { Database } from '../../keyspace/database.js';
 import { typeOf } from '../../keyspace/type-of.js';
 import type { Call } from '../../server/api/call.js';
+import { ClientFlag } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { globMatch, isPlainPattern } from '../../text/glob.js';
 import {
@@ -39,15 +40,19 @@ export const scan: CommandSpec = {
   run(call: Call) {
     const { args, db, reply } = call;
     const from = parseCursor(args, 1);
-    const options = parseScanOptions(args, 2, true);
+    const isRest = (call.client.flags & ClientFlag.Rest) !== 0;
+    const options = parseScanOptions(args, 2, true, isRest ? 'WITHTYPE' : undefined);
     const found: number[] = [];
     const wanted = (e: number) => isWanted(call, e, options);
     const cursor = scanDict(db.dict, from, options.count, wanted, found);
 
     reply.array(2);
     reply.bulkInt(cursor);
-    reply.array(found.length);
-    for (const e of found) replyKey(call, e);
+    reply.array(found.length * (options.withType ? 2 : 1));
+    for (const e of found) {
+      replyKey(call, e);
+      if (options.withType) reply.bulkText(typeOf(db, e));
+    }
   },
 };
 

@@ -2,6 +2,7 @@
 import { LAZY_FREE_FROM } from '../../keyspace/free-effort.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
+import { ClientFlag } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { helpCommand } from '../server/help.js';
 import { FLUSH_MODE, flushesLazily, isFlushMode } from './flush-mode.js';
@@ -27,8 +28,8 @@ const load: CommandSpec = {
   args: [{ name: 'script', type: 'string' }],
   tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
   reply: 'bulk',
-  run({ args, reply, server }: Call) {
-    reply.bulkText(server.scripting.load(args.text(2)));
+  run({ args, client, reply, server }: Call) {
+    reply.bulkText(server.scripting.load(args.text(2), (client.flags & ClientFlag.Rest) !== 0));
   },
 };
 

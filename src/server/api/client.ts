@@ -59,6 +59,8 @@ export const ClientFlag = {
   FollowsRedirect: 1 << 23,
   /** CLIENT IMPORT-SOURCE ON: in `import-mode`, keys do not expire for this client. */
   ImportSource: 1 << 24,
+  /** A request of the REST API, which may use Upstash's additions to commands. */
+  Rest: 1 << 25,
 } as const;
 
 /** The bits of `gate`: conditions that send this client's commands through the full checks. */

@@ -19,8 +19,13 @@ export interface ScriptingApi {
   /** SCRIPT DEBUG: sets the mode for the client's subsequent scripts. @throws ReplyError */
   debug(mode: 'yes' | 'sync' | 'no'): void;
 
-  /** Compiles and caches a script. @returns its SHA-1 @throws ReplyError */
-  load(source: string): string;
+  /**
+   * Compiles and caches a script.
+   * @param isRest whether the source came through the REST API
+   * @returns its SHA-1
+   * @throws ReplyError
+   */
+  load(source: string, isRest: boolean): string;
   /** @param sha case-insensitive */
   sourceOf(sha: string): string | undefined;
   /** Empties the script cache. @returns the number of scripts removed */

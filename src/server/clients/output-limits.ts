@@ -12,6 +12,7 @@ import { ClientFlag } from '../api/client.js';
 
 /** Output up to this many bytes is exempt from the limits. */
 export const UNLIMITED_BYTES = 16 * 1024;
+const REST_MONITOR = ClientFlag.Rest | ClientFlag.Monitor;
 
 export interface OutputLimit {
   readonly hardBytes: number;
@@ -26,12 +27,16 @@ export interface OutputLimitValues {
   readonly pubsub: OutputLimit;
 }
 
-/** The limit for a client's class. The master and monitors count as normal clients. */
+/**
+ * The limit for a client's class. The master and monitors count as normal clients, but a monitor's
+ * event stream over HTTP is limited like a subscriber's.
+ */
 export function outputLimitOf(values: OutputLimitValues, flags: number): OutputLimit {
   const isReplica = (flags & (ClientFlag.Replica | ClientFlag.Monitor)) === ClientFlag.Replica;
   if ((flags & ClientFlag.Master) !== 0) return values.normal;
   if (isReplica) return values.replica;
-  return (flags & ClientFlag.Pubsub) !== 0 ? values.pubsub : values.normal;
+  const isStream = (flags & REST_MONITOR) === REST_MONITOR;
+  return isStream || (flags & ClientFlag.Pubsub) !== 0 ? values.pubsub : values.normal;
 }
 
 /** Tracks how long one client has been over its soft limit. */

@@ -43,9 +43,13 @@ export class Runnables {
     this.functions = new Functions({ ...parts, engines: this.engines });
   }
 
-  /** Returns the cached script for a source, compiling it if necessary. @throws ReplyError */
-  ofSource(source: string): CachedScript {
-    return this.compiled(source, false);
+  /**
+   * Returns the cached script for a source, compiling it if necessary.
+   * @param isRest whether the source came through the REST API
+   * @throws ReplyError
+   */
+  ofSource(source: string, isRest = false): CachedScript {
+    return this.compiled(source, false, isRest);
   }
 
   /** Looks up a cached script by the 40 hex digits of its SHA-1 at buf[at]. */
@@ -57,13 +61,13 @@ export class Runnables {
 
   /** Compiles a script with debugger hooks. The result can be started only once. */
   forDebugging(source: string, probe: Probe): Script {
-    const { body, engine } = this.header(source);
+    const { body, engine } = this.header(source, false);
     return this.engine(engine).compileForDebugging(body, probe);
   }
 
   /** SCRIPT LOAD: compiles a script and pins it. @returns its SHA-1 @throws ReplyError */
-  load(source: string): string {
-    return this.compiled(source, true).name;
+  load(source: string, isRest: boolean): string {
+    return this.compiled(source, true, isRest).name;
   }
 
   /** @param sha case-insensitive */
@@ -91,7 +95,7 @@ export class Runnables {
     const known = this.cache.find(source);
     if (known !== undefined) return known.flags;
     try {
-      return this.header(source).flags;
+      return this.header(source, true).flags;
     } catch (error) {
       if (!(error instanceof ReplyError)) throw error;
       return ScriptFlag.Undeclared;
@@ -114,15 +118,16 @@ export class Runnables {
   }
 
   /** @param pins whether to keep the script until SCRIPT FLUSH @throws ReplyError */
-  private compiled(source: string, pins: boolean): CachedScript {
+  private compiled(source: string, pins: boolean, isRest: boolean): CachedScript {
     const { cache } = this;
     const known = cache.find(source);
-    if (known !== undefined) {
+    // A source with Upstash's flag is refused over RESP, whether or not it is cached.
+    if (known !== undefined && (isRest || (known.flags & ScriptFlag.KeyLocking) === 0)) {
       if (pins) cache.pin(known);
       cache.use(known);
       return known;
     }
-    const { body, engine, flags } = this.header(source);
+    const { body, engine, flags } = this.header(source, isRest);
     try {
       const script = this.engine(engine).compile(body);
       const added = new CachedScript(sha1(source), source, flags, script, pins);
@@ -142,7 +147,7 @@ export class Runnables {
   }
 
   /** @throws ReplyError */
-  private header(source: string): ScriptHeader {
-    return parseScriptHeader(source, this.hasEngine);
+  private header(source: string, isRest: boolean): ScriptHeader {
+    return parseScriptHeader(source, this.hasEngine, isRest);
   }
 }

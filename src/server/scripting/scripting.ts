@@ -203,7 +203,14 @@ export class Scripting implements ScriptingApi, ScriptGate {
       return;
     }
     const keyCount = keyCountOf(call.args, call.args.int(2));
-    this.start(call, 'script', this.runnables.ofSource(call.args.text(1)), keyCount, isReadonly);
+    const isRest = (call.client.flags & ClientFlag.Rest) !== 0;
+    this.start(
+      call,
+      'script',
+      this.runnables.ofSource(call.args.text(1), isRest),
+      keyCount,
+      isReadonly,
+    );
   }
 
   runCached(isReadonly: boolean): void {
@@ -520,8 +527,8 @@ export class Scripting implements ScriptingApi, ScriptGate {
 
   // ---- ScriptingApi
 
-  load(source: string): string {
-    return this.runnables.load(source);
+  load(source: string, isRest: boolean): string {
+    return this.runnables.load(source, isRest);
   }
 
   sourceOf(sha: string): string | undefined {

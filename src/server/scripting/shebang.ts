@@ -14,6 +14,7 @@ import { splitArgs } from '../../text/quote.js';
 import { ScriptFlag, scriptFlagBits } from './script-flags.js';
 
 const MARK = '#!';
+const KEY_LOCKING = 'allow-key-locking';
 const FLAGS = 'flags=';
 const NAME = 'name=';
 const DEFAULT_ENGINE = 'lua';
@@ -50,10 +51,14 @@ function refused(message: string, source: string): ReplyError {
   return new ReplyError(`ERR ${message}${advice === undefined ? '' : `. ${advice}`}`);
 }
 
-/** @throws ReplyError if there is a shebang and it is invalid */
+/**
+ * @param isRest whether Upstash's flag is accepted. Over RESP it is refused, as by Redis.
+ * @throws ReplyError if there is a shebang and it is invalid
+ */
 export function parseScriptHeader(
   source: string,
   hasEngine: (name: string) => boolean,
+  isRest: boolean,
 ): ScriptHeader {
   if (!source.startsWith(MARK)) {
     return { engine: DEFAULT_ENGINE, flags: ScriptFlag.Undeclared, body: source };
@@ -71,20 +76,21 @@ export function parseScriptHeader(
     if (!option.startsWith(FLAGS)) {
       throw new ReplyError(`ERR Unknown lua shebang option: ${option}`);
     }
-    flags |= parseFlags(option.slice(FLAGS.length));
+    flags |= parseFlags(option.slice(FLAGS.length), isRest);
   }
   return { engine, flags, body: source.slice(end) };
 }
 
-function parseFlags(list: string): number {
+function parseFlags(list: string, isRest: boolean): number {
   if (list === '') return 0;
-  const names = list.split(',');
+  const all = list.split(',');
+  const names = isRest ? all.filter((name) => name !== KEY_LOCKING) : all;
   for (const name of names) {
     if (!isScriptFlag(name)) {
       throw new ReplyError(`ERR Unexpected flag in script shebang: ${name}`);
     }
   }
-  return scriptFlagBits(names);
+  return scriptFlagBits(names) | (names.length < all.length ? ScriptFlag.KeyLocking : 0);
 }
 
 /** @throws ReplyError if the shebang is missing or invalid */
