@@ -21,13 +21,17 @@ const RENEW_DAYS = 30;
 /** 127.0.0.1 and ::1. */
 const LOOPBACK = [Buffer.of(127, 0, 0, 1), Buffer.concat([Buffer.alloc(15), Buffer.of(1)])];
 
-/** Reuses the certificate in `folder` unless it expires soon, and otherwise creates one there. */
-export function localCertificate(folder: string): CertificatePaths {
-  const paths = {
+export function certificatePaths(folder: string): CertificatePaths {
+  return {
     'tls-ca-cert-file': join(folder, 'ca.crt'),
     'tls-cert-file': join(folder, 'server.crt'),
     'tls-key-file': join(folder, 'server.key'),
   };
+}
+
+/** Reuses the certificate in `folder` unless it expires soon, and otherwise creates one there. */
+export function localCertificate(folder: string): CertificatePaths {
+  const paths = certificatePaths(folder);
   if (isUsable(paths)) return paths;
   const validity = {
     from: new Date(dateNow() - DAY_MS),

@@ -30,10 +30,11 @@ export function logStart({ config, log, mode }: ServerApi, request: RunRequest):
     log.notice('Configuration loaded');
   }
   const isTerminal = process.stdout.isTTY === true && values.logfile === '';
+  const port = values.port || values['tls-port'];
   if (isTerminal || values['always-show-logo']) {
-    for (const line of logo(mode, values.port, pid)) log.notice(line);
+    for (const line of logo(mode, port, pid)) log.notice(line);
   } else {
-    log.notice(`Running mode=${mode}, port=${values.port}.`);
+    log.notice(`Running mode=${mode}, port=${port}.`);
   }
 }
 

@@ -7,8 +7,11 @@ import type { RespdServer } from './server-types.js';
 
 export type Addresses = Pick<RespdServer, 'port' | 'tlsPort' | 'httpPort' | 'url'>;
 
-export function addressesOf({ server, web }: OpenServer): Addresses {
-  return { port: server.port, tlsPort: server.tlsPort, httpPort: web.port, url: urlOf(server) };
+/** @param hasTlsOption `tls: true`, under which `port` is the TLS port unless there is a plain one */
+export function addressesOf({ server, web }: OpenServer, hasTlsOption: boolean): Addresses {
+  const { tlsPort } = server;
+  const port = server.port || (hasTlsOption ? tlsPort : 0);
+  return { port, tlsPort, httpPort: web.port, url: urlOf(server) };
 }
 
 function urlOf(server: Server): string {

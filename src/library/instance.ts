@@ -13,6 +13,8 @@ import { type Addresses, addressesOf } from './addresses.js';
 import { keepAwake } from './keep-awake.js';
 import { abandon, type OpenServer, openServer, type Surroundings } from './open-server.js';
 import type { StartOptions } from './own-options.js';
+import { temporaryCertificateOf } from './preparation.js';
+import type { TemporaryCertificate } from './temporary-certificate.js';
 import { DataCopy } from './testing/data-copy.js';
 import { DirectCommands } from './testing/direct-commands.js';
 import { Interception } from './testing/interception.js';
@@ -29,6 +31,8 @@ const HAS_FILES =
 export class Instance {
   open: OpenServer = undefined!;
   readonly interception = new Interception();
+  /** Set with `tls: true`. */
+  private readonly certificate: TemporaryCertificate | undefined;
   private isClosed = false;
   /** Whether the stopped server still stands for the files of a killed master. A replica syncs instead. */
   private holdsData = false;
@@ -40,7 +44,9 @@ export class Instance {
   constructor(
     private options: StartOptions,
     private readonly among?: Surroundings,
-  ) {}
+  ) {
+    this.certificate = temporaryCertificateOf(options);
+  }
 
   get inside(): Server {
     return this.open.server;
@@ -58,7 +64,11 @@ export class Instance {
 
   /** While the server is down, these are the addresses that it will come back on. */
   get addresses(): Addresses {
-    return this.inside.isStopped ? this.lastAddresses : addressesOf(this.open);
+    return this.inside.isStopped ? this.lastAddresses : this.currentAddresses;
+  }
+
+  private get currentAddresses(): Addresses {
+    return addressesOf(this.open, this.certificate !== undefined);
   }
 
   get direct(): DirectCommands {
@@ -76,9 +86,16 @@ export class Instance {
 
   /** @throws the errors of `openServer` */
   async listen(): Promise<void> {
-    this.open = await openServer(this.options, this.among);
+    this.certificate?.retain(this);
+    try {
+      this.open = await openServer(this.options, this.among);
+    } catch (error) {
+      // After a failed first start, nobody calls `close`.
+      if (this.open === undefined) this.certificate?.release(this);
+      throw error;
+    }
     this.interception.attach(this.inside);
-    this.lastAddresses = addressesOf(this.open);
+    this.lastAddresses = this.currentAddresses;
     const { port, tlsPort } = this.inside;
     const ports = { port: port || undefined, 'tls-port': tlsPort, 'cluster-port': this.busPort };
     this.options = { ...this.options, ...ports, 'http-port': this.open.web.port };
@@ -194,6 +211,7 @@ export class Instance {
 
   private stop(): Promise<void> {
     this.interception.held.stop();
+    if (this.isClosed) this.certificate?.release(this);
     return abandon(this.open);
   }
 

@@ -61,7 +61,7 @@ export interface CreateServerOptions extends DirectiveOptions {
   dataFile?: string;
   /**
    * Serves TLS instead of plain TCP, with a temporary certificate. `server.caFile` is its CA certificate, and
-   * `server.tlsPort` is the port.
+   * `server.port` is the port.
    */
   tls?: boolean;
   /** Checks every freed block of memory. It is slow, and meant for respd's own tests. */

@@ -1,13 +1,10 @@
 /**
- * The work before the first server starts: parses `data` and `dataFile` into commands, and creates the
- * certificate for `tls: true`.
+ * The work before the first server starts: parses `data` and `dataFile` into commands, and turns
+ * `tls: true` into directives.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import type { CertificatePaths } from '../app/local-certificate.js';
 import { ConfigError } from '../server/config/config-error.js';
 import { type CreateServerOptions, expect, type StartOptions } from './own-options.js';
+import type { TemporaryCertificate } from './temporary-certificate.js';
 import { commandsOfData, commandsOfFile, type FirstCommand } from './testing/first-data.js';
 
 export interface Prepared<Options> {
@@ -15,8 +12,7 @@ export interface Prepared<Options> {
   readonly commands: readonly FirstCommand[];
 }
 
-/** All servers of the process share one certificate, so that clients need only one CA. */
-let certificate: Promise<CertificatePaths> | undefined;
+let certificate: TemporaryCertificate | undefined;
 
 /**
  * @param caller the name of the public function, for error messages
@@ -46,15 +42,14 @@ async function tlsDirectives(options: StartOptions): Promise<StartOptions> {
       directive: 'tls',
     });
   }
-  certificate ??= temporaryCertificate();
+  const { TemporaryCertificate } = await import('./temporary-certificate.js');
+  certificate ??= new TemporaryCertificate();
   const { port, 'tls-auth-clients': auth = 'no', 'tls-port': tlsPort } = options;
   const ports = tlsPort ? {} : { port: undefined, 'tls-port': port || 'any' };
-  return { ...(await certificate), ...ports, 'tls-auth-clients': auth };
+  return { ...certificate.paths, ...ports, 'tls-auth-clients': auth };
 }
 
-async function temporaryCertificate(): Promise<CertificatePaths> {
-  const { localCertificate } = await import('../app/local-certificate.js');
-  const folder = mkdtempSync(join(tmpdir(), 'respd-tls-'));
-  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-  return localCertificate(folder);
+/** The certificate of `tls: true`, if these options name it. */
+export function temporaryCertificateOf(options: StartOptions): TemporaryCertificate | undefined {
+  return options['tls-cert-file'] === certificate?.paths['tls-cert-file'] ? certificate : undefined;
 }

@@ -12,7 +12,7 @@ export interface DuplexStream {
 
 /** A running server: the result of `createServer`. */
 export interface RespdServer extends AsyncDisposable {
-  /** The plain TCP port, or 0 if there is none, as with `tls: true`. */
+  /** The plain TCP port. Without one, it is the TLS port with `tls: true`, and otherwise 0. */
   readonly port: number;
   /** The TLS port, or 0 if there is none. */
   readonly tlsPort: number;

@@ -1,8 +1,9 @@
 /** This thread's V8 heap: its limit, its size, and garbage collection on request. */
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { cachedDataVersionTag, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { resourceLimits } from 'node:worker_threads';
 import { IS_NODE } from './runtime.js';
+import { clearInterval, setInterval } from './timers.js';
 
 export interface Heap {
   /** The size of the old generation at which V8 aborts the process; Infinity if unknown. */
@@ -20,6 +21,10 @@ const MIB = 1024 * 1024;
 const YOUNG_MAX_BYTES = 192 * MIB;
 /** The young generation's maximum share of a default heap. */
 const YOUNG_MAX_SHARE = 0.25;
+const ABORT_CHECK_FLAG = 'detect-ineffective-gcs-near-heap-limit';
+/** The share of the limit above which that flag is off, and the interval at which it is measured. */
+const NEAR_LIMIT_SHARE = 2 / 3;
+const RECHECK_MS = 1000;
 
 let collect: Collect | undefined;
 
@@ -29,7 +34,8 @@ export const v8Heap: Heap = {
     : Number.POSITIVE_INFINITY,
   usedBytes: () => getHeapStatistics().used_heap_size,
   collect(type) {
-    collect ??= prepareCollector();
+    collect ??= exposedCollector();
+    if (isNearLimit()) suspendAbortCheck();
     // Node.js 20 treats any argument as a request for a minor collection.
     if (type === 'minor') collect({ type });
     else collect();
@@ -74,14 +80,35 @@ function flagBytes(flags: string, name: string): number | undefined {
   return value === undefined ? undefined : Number(value) * MIB;
 }
 
-function prepareCollector(): Collect {
-  // V8 aborts after four slow collections in a row that leave 80% in use, and would count ours.
-  setFlagsFromString('--no-detect-ineffective-gcs-near-heap-limit');
-  const { gc } = globalThis as { gc?: Collect };
-  if (gc !== undefined) return gc;
+/** V8's `gc` function. The flag that exposes it is set only for a moment, unless the host has set it. */
+function exposedCollector(): Collect {
+  const inNewContext = () => runInNewContext('globalThis.gc') as Collect | undefined;
+  const existing = (globalThis as { gc?: Collect }).gc ?? inNewContext();
+  if (existing !== undefined) return existing;
   setFlagsFromString('--expose-gc');
-  const exposed = runInNewContext('gc') as Collect;
-  // Contexts that the host program creates later must not get a global `gc`.
-  setFlagsFromString('--no-expose-gc');
-  return exposed;
+  try {
+    return inNewContext()!;
+  } finally {
+    setFlagsFromString('--no-expose-gc');
+  }
+}
+
+function isNearLimit(): boolean {
+  return v8Heap.usedBytes() > NEAR_LIMIT_SHARE * v8Heap.limitBytes;
+}
+
+/**
+ * V8 aborts after four slow collections in a row that leave 80% in use, and would count ours. This
+ * turns that check off until the heap has shrunk.
+ */
+function suspendAbortCheck(): void {
+  const flagsBefore = cachedDataVersionTag();
+  setFlagsFromString(`--no-${ABORT_CHECK_FLAG}`);
+  // The tag is a hash of the flags: the check was off already, by an earlier call or by the host.
+  if (cachedDataVersionTag() === flagsBefore) return;
+  const timer = setInterval(() => {
+    if (isNearLimit()) return;
+    clearInterval(timer);
+    setFlagsFromString(`--${ABORT_CHECK_FLAG}`);
+  }, RECHECK_MS).unref();
 }

@@ -140,9 +140,27 @@ test('ioredis works without a socket', async () => {
 
 test('the tls option generates a certificate that clients can verify', async () => {
   const server = await opened.server({ tls: true });
-  expect([server.url, server.port]).toEqual([`rediss://127.0.0.1:${server.tlsPort}`, 0]);
+  expect([server.url, server.port]).toEqual([
+    `rediss://127.0.0.1:${server.tlsPort}`,
+    server.tlsPort,
+  ]);
   expect(await opened.redis(server, { tls: { ca: readFileSync(server.caFile) } }).ping()).toBe(
     'PONG',
   );
   await expect(opened.redis(server).ping()).rejects.toThrow();
+});
+
+test('the files of the tls option outlast a kill, and come back unchanged for a later server', async () => {
+  const [first, second] = [await opened.server({ tls: true }), await opened.server({ tls: true })];
+  const { caFile, port } = first;
+  const ca = readFileSync(caFile);
+  await second.close();
+  await first.kill();
+  expect([first.port, readFileSync(caFile)]).toEqual([port, ca]);
+  await first.restart();
+  expect([first.port, first.tlsPort]).toEqual([port, port]);
+  await first.close();
+  expect(() => readFileSync(caFile)).toThrow('ENOENT');
+  const later = await opened.server({ tls: true });
+  expect([later.caFile, readFileSync(caFile)]).toEqual([caFile, ca]);
 });

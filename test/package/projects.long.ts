@@ -10,6 +10,7 @@ import { folder, ROOT, run, write } from './project.js';
 import './client.js';
 import './dev-servers.js';
 import './faults.js';
+import './host.js';
 import './manual.js';
 import './runners.js';
 import './size.js';

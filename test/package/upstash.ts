@@ -56,17 +56,20 @@ equal([await first.acquire(), await second.acquire()], [true, false]);
 equal([await first.extend(1000), await first.release(), await second.acquire()], [true, true, true]);
 
 const channel = new Realtime({ redis }).channel('room');
+let unsubscribe;
 const data = await new Promise(async (resolve) => {
-  await channel.subscribe({ events: ['note'], onData: (event) => resolve(event.data) });
+  unsubscribe = await channel.subscribe({ events: ['note'], onData: (event) => resolve(event.data) });
   await channel.emit('note', 'hello');
 });
 equal([data, (await channel.history()).length], ['hello', 1]);
-channel.unsubscribe();
+unsubscribe();
 
 const single = new Redis({ url, token: 't', retry: false, enableAutoPipelining: false });
 await Promise.all(Array.from({ length: 300 }, () => single.incr('n')));
 console.log(String(await redis.get('n')));
 await server.close();
+// @upstash/realtime keeps a timer after unsubscribe.
+process.exit();
 `;
 
 test('@upstash/ratelimit, lock and realtime work, and so do 300 parallel requests', () => {
