@@ -136,8 +136,10 @@ describe('in library mode', () => {
   /** Runs a host that holds `hostShare` of its heap and then adds up to `keys` sets. */
   function runHost(hostShare: number, keys: number): string {
     const program = `
-      import { getHeapStatistics } from 'node:v8';
+      import { setTimeout as sleep } from 'node:timers/promises';
+      import { cachedDataVersionTag, getHeapStatistics } from 'node:v8';
       import { createServer } from '${pathToFileURL(distFile('index.js'))}';
+      const flags = cachedDataVersionTag();
       const server = await createServer();
       const own = [];
       for (gc(); getHeapStatistics().used_heap_size < ${hostShare * 128 * 2 ** 20}; gc()) {
@@ -150,9 +152,16 @@ describe('in library mode', () => {
         outcome = error.message;
       }
       console.log(outcome, own.length > 0);
-      await server.close();`;
+      server.flush();
+      await server.close();
+      own.length = 0;
+      // Ends only if V8's flags return to what they were.
+      for (gc(); cachedDataVersionTag() !== flags; gc()) await sleep(100);`;
     const flags = ['--max-old-space-size=128', '--expose-gc', '--input-type=module'];
-    return execFileSync(process.execPath, [...flags, '-e', program], { encoding: 'utf8' });
+    return execFileSync(process.execPath, [...flags, '-e', program], {
+      encoding: 'utf8',
+      timeout: 60_000,
+    });
   }
 
   test("the host's objects count towards the limit", () => {
