@@ -234,7 +234,8 @@ module.exports = {
       to: {
         dependencyTypes: ['npm-dev'],
         // @types packages are needed to compile only; import type is all they can give.
-        pathNot: '^node_modules/@types/',
+        // The build copies the stemmers into dist.
+        pathNot: '^node_modules/(@types|@orama/stemmers)/',
       },
     },
     {
