@@ -27,6 +27,8 @@ const NEAR_LIMIT_SHARE = 2 / 3;
 const RECHECK_MS = 1000;
 
 let collect: Collect | undefined;
+/** Set while respd has turned off V8's abort check. */
+let recheck: NodeJS.Timeout | undefined;
 
 export const v8Heap: Heap = {
   limitBytes: IS_NODE
@@ -39,6 +41,7 @@ export const v8Heap: Heap = {
     // Node.js 20 treats any argument as a request for a minor collection.
     if (type === 'minor') collect({ type });
     else collect();
+    restoreAbortCheck();
   },
 };
 
@@ -106,9 +109,12 @@ function suspendAbortCheck(): void {
   setFlagsFromString(`--no-${ABORT_CHECK_FLAG}`);
   // The tag is a hash of the flags: the check was off already, by an earlier call or by the host.
   if (cachedDataVersionTag() === flagsBefore) return;
-  const timer = setInterval(() => {
-    if (isNearLimit()) return;
-    clearInterval(timer);
-    setFlagsFromString(`--${ABORT_CHECK_FLAG}`);
-  }, RECHECK_MS).unref();
+  recheck = setInterval(restoreAbortCheck, RECHECK_MS).unref();
+}
+
+function restoreAbortCheck(): void {
+  if (recheck === undefined || isNearLimit()) return;
+  clearInterval(recheck);
+  recheck = undefined;
+  setFlagsFromString(`--${ABORT_CHECK_FLAG}`);
 }
