@@ -5,7 +5,7 @@ import type { CreateServerOptions } from './own-options.js';
 import { prepare } from './preparation.js';
 import { RunningServer } from './running-server.js';
 import type { RespdServer } from './server-types.js';
-import { runFirstCommands } from './testing/first-data.js';
+import { seed } from './testing/seeding.js';
 
 /**
  * Starts a Redis-compatible server in this process, and resolves when it is ready for clients.
@@ -26,7 +26,7 @@ export function createServer(options: CreateServerOptions = {}): Promise<RespdSe
     try {
       await instance.load();
       instance.begin();
-      await runFirstCommands(instance.inside, commands);
+      await seed([instance], commands);
     } catch (error) {
       await instance.close();
       throw error;

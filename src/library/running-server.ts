@@ -4,17 +4,16 @@ import { resolve } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { connectInside } from '../app/own-connection.js';
 import type { Server } from '../app/server.js';
-import { Args } from '../resp/args.js';
 import { ClientFlag } from '../server/api/client.js';
-import { CommandBit } from '../server/api/command-table.js';
-import { argumentBytes, CommandError, type Reply } from '../server/network/link.js';
 import { expectNames } from './expect-names.js';
 import type { Instance } from './instance.js';
 import type { OpenServer } from './open-server.js';
 import type {
+  CallOptions,
   CallReply,
   ClientCounts,
   DuplexStream,
+  ExactReply,
   Fault,
   FaultOptions,
   RespdServer,
@@ -24,6 +23,7 @@ import type {
 import { connectorTo } from './testing/connector.js';
 import { DataCopy, flush } from './testing/data-copy.js';
 import type { DirectCommands } from './testing/direct-commands.js';
+import { callFromHost } from './testing/host-calls.js';
 import { until } from './until.js';
 
 /**
@@ -120,16 +120,16 @@ export class RunningServer implements RespdServer {
   }
 
   keys(pattern = '*', db = 0): string[] {
-    return (this.direct.run(['KEYS', pattern], db) as Buffer[]).map(String).sort();
+    const names = callFromHost(this.direct, { db }, ['KEYS', pattern]) as string[];
+    return names.sort();
   }
 
   call(command: string, ...args: Word[]): CallReply {
-    const words = [command, ...args];
-    const { bits, fullName } = this.direct.find(Args.from(words.map(argumentBytes)));
-    if ((bits & CommandBit.Noscript) !== 0 || fullName === 'select' || fullName === 'migrate') {
-      throw new CommandError(`ERR '${fullName}' needs a connection: send it by a client`);
-    }
-    return withTexts(this.direct.run(words));
+    return callFromHost(this.direct, {}, [command, ...args]) as CallReply;
+  }
+
+  callWith(options: CallOptions, command: string, ...args: Word[]): ExactReply {
+    return callFromHost(this.direct, options, [command, ...args]);
   }
 
   snapshot(): DataCopy {
@@ -139,6 +139,7 @@ export class RunningServer implements RespdServer {
   restore(snapshot: Snapshot): void {
     if (!(snapshot instanceof DataCopy))
       throw new TypeError('restore() takes what snapshot() has returned.');
+    snapshot.expectOwnKeys(this.direct);
     snapshot.putBack(this.direct, Math.floor(this.server.clock.now()) - snapshot.takenMs);
   }
 
@@ -180,9 +181,4 @@ export class RunningServer implements RespdServer {
     const blocked = clients.blockedCount + delayed.length;
     return { connected, blocked, subscribed: having(ClientFlag.Pubsub) };
   }
-}
-
-function withTexts(reply: Reply): CallReply {
-  if (Array.isArray(reply)) return reply.map(withTexts);
-  return typeof reply === 'number' || reply === null ? reply : String(reply);
 }

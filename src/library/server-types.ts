@@ -62,22 +62,26 @@ export interface RespdServer extends AsyncDisposable {
   /** Deletes the keys of all databases, and all search indexes. */
   flush(): void;
   /**
-   * Returns the sorted names of the matching keys.
+   * Returns the sorted names of the matching keys. A name that is not valid UTF-8 is returned as a Buffer.
    * @param pattern a KEYS pattern; default: `*`
    * @param db default: 0
    */
   keys(pattern?: string, db?: number): string[];
   /**
    * Runs a command synchronously in database 0, and returns its reply in RESP2 shape with strings decoded as
-   * UTF-8. Commands that need a connection, such as EVAL, CONFIG, MULTI and SELECT, are rejected.
-   * @throws Error if the reply is an error
+   * UTF-8. A string that is not valid UTF-8 is returned as a Buffer, and an integer beyond 2^53 as a bigint;
+   * use `callWith` if you expect those. Commands that need a connection, such as MULTI, SELECT and SUBSCRIBE,
+   * are rejected.
+   * @throws Error if the reply is an error, or TypeError for an argument such as undefined
    */
   call(command: string, ...args: Word[]): CallReply;
+  /** Like `call`, with a choice of the database and of the types in the reply. */
+  callWith(options: CallOptions, command: string, ...args: Word[]): ExactReply;
   /** Returns an in-memory copy of all keys, function libraries and search index definitions. */
   snapshot(): Snapshot;
   /**
-   * Replaces all keys, function libraries and search indexes with those of a snapshot. Each key gets the TTL
-   * that it had left when the snapshot was taken.
+   * Replaces all keys, function libraries and search indexes with those of a snapshot. Each key and hash field
+   * gets the TTL that it had left when the snapshot was taken.
    */
   restore(snapshot: Snapshot): void;
   /**
@@ -102,8 +106,19 @@ export interface RespdServer extends AsyncDisposable {
 }
 
 /** An argument of a command. Strings are sent as UTF-8. */
-export type Word = string | number | Uint8Array;
+export type Word = string | number | bigint | Uint8Array;
 export type CallReply = string | number | null | CallReply[];
+/** The reply of `callWith`. Each Uint8Array is a Buffer. */
+export type ExactReply = string | number | bigint | Uint8Array | null | ExactReply[];
+
+export interface CallOptions {
+  /** Returns every string as a Buffer. */
+  buffers?: boolean;
+  /** Returns every integer as a bigint. */
+  bigints?: boolean;
+  /** The database. Default: 0. */
+  db?: number;
+}
 
 /** An in-memory copy of a server's data: the result of `snapshot()`. */
 export interface Snapshot {

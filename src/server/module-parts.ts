@@ -3,6 +3,7 @@
  * to each.
  */
 import type { ModuleData } from '../persistence/rdb/module-data.js';
+import type { Args } from '../resp/args.js';
 import type {
   ModuleDataOwner,
   ModuleHost,
@@ -41,6 +42,10 @@ export class ModuleParts implements ModulesApi, ModuleDataOwner, ServerPart {
 
   save(): ModuleData[] {
     return this.parts.flatMap((part) => part.save());
+  }
+
+  requests(): Args[] {
+    return this.parts.flatMap((part) => part.requests());
   }
 
   take(loaded: readonly ModuleData[]): readonly ModuleData[] {

@@ -315,18 +315,24 @@ describe.each([
     );
   }
 
-  scenario("the library's snapshot and restore", async (stage) => {
+  scenario("the library's snapshot, restore and restart", async (stage) => {
     const [first, second] = halves(stage.workload.steps);
     const node = await stage.startPrepared();
     await stage.play(node, first);
+    const other = await stage.start(OTHER_DEFAULTS);
+    const replica = await startReplica(stage, other);
+    await stage.caughtUp(other, replica);
     const before = await readBack(node.client);
     const snapshot = node.server.snapshot();
-    const other = await stage.start(OTHER_DEFAULTS);
     other.server.restore(snapshot);
+    await stage.caughtUp(other, replica, 1);
     expectSame(before, await readBack(other.client));
+    expectSame(before, await readBack(replica.client));
     // The clock stands, because restore() counts TTLs from the time at which it is called.
     for (const step of second) await runStep(node.client, step);
     node.server.restore(snapshot);
     expectSame(before, await readBack(node.client));
+    await node.server.restart();
+    expectSame(before, await readBack(await opened.client(node.server)));
   });
 });

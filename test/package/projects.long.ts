@@ -12,6 +12,7 @@ import './dev-servers.js';
 import './faults.js';
 import './host.js';
 import './manual.js';
+import './outages.js';
 import './runners.js';
 import './size.js';
 import './source-maps.js';

@@ -7,7 +7,8 @@ import { dateNow } from '../../platform/timers.js';
 import { ConfigError } from '../../server/config/config-error.js';
 import type { Dial } from '../../server/network/dial.js';
 import { expect, isOn, OF_FILES, PORTS, type StartOptions } from '../own-options.js';
-import { type FirstCommand, runFirstCommands } from '../testing/first-data.js';
+import type { FirstCommand } from '../testing/first-data.js';
+import { seed } from '../testing/seeding.js';
 import { nextTurn, until } from '../until.js';
 import { Member } from './member.js';
 import type { RespdDeployment, RespdNode } from './types.js';
@@ -73,7 +74,7 @@ export abstract class Deployment implements RespdDeployment {
     try {
       await this.build();
       await until(() => this.lackAtStart(), PATIENCE_MS);
-      for (const { inside } of this.writers) await runFirstCommands(inside, commands);
+      await seed(this.writers, commands);
       await until(() => this.lag(), PATIENCE_MS);
       return this;
     } catch (error) {

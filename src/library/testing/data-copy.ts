@@ -1,11 +1,13 @@
 /**
  * An in-memory copy of a server's keys, search index definitions and function libraries. It backs
- * `snapshot()` and `restore()`, and carries a node's data across a restart.
+ * `snapshot()` and `restore()`, and carries a node's data across a restart. It is put back by commands, so
+ * that replicas, the AOF, WATCH and client tracking see the change.
  */
 import type { Server } from '../../app/server.js';
 import type { Database } from '../../keyspace/database.js';
+import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { RDB_VERSION_MAX } from '../../persistence/rdb/format.js';
-import type { ModuleData } from '../../persistence/rdb/module-data.js';
+import { hasFieldTtls } from '../../persistence/rdb/needed-version.js';
 import { PayloadWriter } from '../../persistence/rdb/payload.js';
 import { Args } from '../../resp/args.js';
 import type { DirectCommands } from './direct-commands.js';
@@ -13,11 +15,15 @@ import type { DirectCommands } from './direct-commands.js';
 const RESTORE = Buffer.from('RESTORE');
 const ABSTTL = Buffer.from('ABSTTL');
 
+type FieldExpiry = readonly [field: Buffer, atMs: number];
+
 interface SavedKey {
   readonly name: Buffer;
   readonly payload: Buffer;
   /** Unix time in milliseconds, if the key has a TTL. */
   readonly expiry: bigint | undefined;
+  /** The expiry times of a hash's fields, if any has a TTL. */
+  readonly fieldExpiries: readonly FieldExpiry[] | undefined;
 }
 
 export class DataCopy {
@@ -25,13 +31,13 @@ export class DataCopy {
   readonly takenMs: number;
   private readonly keys = new Map<number, SavedKey[]>();
   private readonly functions: Buffer;
-  private readonly indexes: readonly ModuleData[];
+  private readonly moduleRequests: readonly Args[];
 
   /** @param server may have been stopped */
   constructor(server: Server) {
     this.takenMs = Math.floor(server.clock.now());
     this.functions = server.scripting.functions.dump();
-    this.indexes = server.modules.save();
+    this.moduleRequests = server.modules.requests();
     for (const db of usedDatabases(server)) this.keys.set(db.index, this.copy(db));
   }
 
@@ -40,31 +46,65 @@ export class DataCopy {
     const keys: SavedKey[] = [];
     for (let e = 1; e < db.dict.entryTop; e++) {
       if (!db.dict.isUsed(e) || (db.isVolatile(e) && db.expiry(e) <= this.takenMs)) continue;
-      const expiry = db.isVolatile(e) ? db.expiryExact(e) : undefined;
-      keys.push({ name: db.keyName(e), payload: writer.write(db, e, false), expiry });
+      keys.push({
+        name: db.keyName(e),
+        payload: writer.write(db, e, false),
+        expiry: db.isVolatile(e) ? db.expiryExact(e) : undefined,
+        fieldExpiries: hasFieldTtls(db, e) ? fieldExpiriesOf(db, e) : undefined,
+      });
     }
     return keys;
   }
 
+  /** @throws CommandError if the server is a cluster node, and a key belongs to another node */
+  expectOwnKeys(direct: DirectCommands): void {
+    for (const keys of this.keys.values()) for (const { name } of keys) direct.expectOwnKey(name);
+  }
+
   /**
    * Replaces the server's data with this copy.
-   * @param shiftMs is added to each key's expiry time
+   * @param shiftMs is added to the expiry times of keys and hash fields
    */
   putBack(direct: DirectCommands, shiftMs: number): void {
     flush(direct);
     direct.run(['FUNCTION', 'RESTORE', this.functions, 'FLUSH']);
-    direct.server.modules.take(this.indexes);
-    const shift = BigInt(shiftMs);
-    const request = ({ name, payload, expiry }: SavedKey) =>
-      Args.from([
-        RESTORE,
-        name,
-        expiry === undefined ? '0' : String(expiry + shift),
-        payload,
-        ABSTTL,
-      ]);
-    for (const [db, keys] of this.keys) direct.runAll(keys.map(request), db);
+    for (const request of this.moduleRequests) direct.runRaw(request, 0);
+    for (const [db, keys] of this.keys) {
+      direct.runAll(
+        keys.map((key) => restoreRequest(key, shiftMs)),
+        db,
+      );
+      // At time 0, the fields have not expired yet.
+      if (shiftMs !== 0)
+        direct.runAll(
+          keys.flatMap((key) => fieldRequests(key, shiftMs)),
+          db,
+          0,
+        );
+    }
   }
+}
+
+function fieldExpiriesOf(db: Database, e: number): FieldExpiry[] {
+  const hash = new HashFields().open(db, e);
+  const found: FieldExpiry[] = [];
+  for (hash.rewind(); hash.next(); ) {
+    const { expiresAt, field, fieldLen, fieldOff } = hash;
+    if (expiresAt !== 0)
+      found.push([Buffer.from(field.subarray(fieldOff, fieldOff + fieldLen)), expiresAt]);
+  }
+  return found;
+}
+
+function restoreRequest({ name, payload, expiry }: SavedKey, shiftMs: number): Args {
+  const atMs = expiry === undefined ? '0' : String(expiry + BigInt(shiftMs));
+  return Args.from([RESTORE, name, atMs, payload, ABSTTL]);
+}
+
+function fieldRequests({ name, fieldExpiries = [] }: SavedKey, shiftMs: number): Args[] {
+  return fieldExpiries.map(([field, atMs]) =>
+    Args.from(['HPEXPIREAT', name, String(Math.max(1, atMs + shiftMs)), 'FIELDS', '1', field]),
+  );
 }
 
 /** Deletes all keys. Unlike FLUSHALL, it writes no RDB file and skips empty databases. */

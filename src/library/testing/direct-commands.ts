@@ -4,13 +4,16 @@
  */
 import Parser from 'redis-parser';
 import type { Server } from '../../app/server.js';
+import { keySlot } from '../../keyspace/key-slot.js';
 import { Args } from '../../resp/args.js';
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyWriter } from '../../resp/reply-writer.js';
 import { CommandBit } from '../../server/api/command-table.js';
 import type { Client } from '../../server/clients/client.js';
+import { NO_PEER } from '../../server/clients/peers.js';
 import type { RegisteredCommand } from '../../server/command-table/command-table.js';
 import { READ_ONLY, ServerGate, unknownCommand } from '../../server/execution/gate.js';
+import { NOT_SERVED } from '../../server/execution/slot-router.js';
 import {
   type Argument,
   argumentBytes,
@@ -18,14 +21,18 @@ import {
   type Reply,
 } from '../../server/network/link.js';
 
+/** A RESP2 reply in which an integer is a string of digits, so that it is exact. */
+export type RawReply = Buffer | string | null | Error | RawReply[];
+
 export class DirectCommands {
   private readonly client: Client;
   private readonly writer = new ReplyWriter();
-  private reply: Reply = null;
+  private reply: RawReply = null;
   private readonly parser = new Parser({
     returnBuffers: true,
+    stringNumbers: true,
     returnReply: (reply) => {
-      this.reply = reply as Reply;
+      this.reply = reply as RawReply;
     },
     returnError: ({ message }) => {
       this.reply = new CommandError(message);
@@ -33,7 +40,8 @@ export class DirectCommands {
   });
 
   constructor(readonly server: Server) {
-    this.client = server.clients.makeInternal();
+    this.client = server.clients.makeInternal({ ...NO_PEER, isLocal: true });
+    server.scripting.synchronousClient = this.client;
     server.acl.become(this.client, server.acl.superuser, true);
   }
 
@@ -60,30 +68,47 @@ export class DirectCommands {
     return command;
   }
 
+  /** @throws CommandError if this is a cluster master that neither owns nor imports the key's slot */
+  expectOwnKey(key: Uint8Array): void {
+    const { replication, routes } = this.server;
+    if (routes === undefined || replication.isReplica) return;
+    const slot = keySlot(key, 0, key.length);
+    if (routes.isMine(slot) || routes.isImporting(slot)) return;
+    const owner = routes.hasOwner(slot) ? routes.ownerAddress(slot, this.client) : undefined;
+    throw new CommandError(owner === undefined ? NOT_SERVED : `MOVED ${slot} ${owner}`);
+  }
+
   /**
    * @param words a command that replies synchronously, and its arguments
    * @throws CommandError if the reply is an error
    */
   run(words: readonly Argument[], db = 0): Reply {
-    const args = Args.from(words.map(argumentBytes));
+    return withNumbers(this.runRaw(Args.from(words.map(argumentBytes)), db));
+  }
+
+  /** Like `run`, with exact integers. */
+  runRaw(args: Args, db: number): RawReply {
     this.invoke(this.find(args), args, db);
     return this.takeReply();
   }
 
-  /** Like `run`, for many requests of the same command. Replies other than errors are discarded. */
-  runAll(requests: readonly Args[], db: number): void {
+  /**
+   * Like `run`, for many requests of the same command. Replies other than errors are discarded.
+   * @param nowMs the Unix time that the commands see; default: the clock's
+   */
+  runAll(requests: readonly Args[], db: number, nowMs?: number): void {
     const { writer } = this;
     let command: RegisteredCommand | undefined;
     for (const args of requests) {
       const { errors } = writer;
       command ??= this.find(args);
-      this.invoke(command, args, db);
+      this.invoke(command, args, db, nowMs);
       if (writer.errors === errors) writer.rewind();
       else this.takeReply();
     }
   }
 
-  private invoke(command: RegisteredCommand, args: Args, db: number): void {
+  private invoke(command: RegisteredCommand, args: Args, db: number, nowMs?: number): void {
     const { client, writer } = this;
     const { call, clock, execution, keyspace, replication, turn } = this.idleServer;
     if (replication.isReplica && (command.bits & CommandBit.Write) !== 0)
@@ -98,11 +123,16 @@ export class DirectCommands {
       call.args = args;
       call.canBlock = false;
       call.client = client;
-      call.now = clock.ms;
+      call.now = nowMs ?? clock.ms;
       call.reply = writer;
       execution.processor.invoke(client, command, args, 'again');
     });
     turn.schedule();
+    if (client.blockedBy === undefined) return;
+    client.unblock();
+    throw new CommandError(
+      `ERR '${command.fullName}' has started, but its reply needs a connection`,
+    );
   }
 
   private checkHeap(command: RegisteredCommand, args: Args): void {
@@ -117,9 +147,14 @@ export class DirectCommands {
     if (error !== undefined) throw new CommandError(error);
   }
 
-  private takeReply(): Reply {
+  private takeReply(): RawReply {
     this.parser.execute(Buffer.concat(this.writer.take()));
     if (this.reply instanceof Error) throw this.reply;
     return this.reply;
   }
+}
+
+function withNumbers(reply: RawReply): Reply {
+  if (Array.isArray(reply)) return reply.map(withNumbers);
+  return typeof reply === 'string' ? Number(reply) : reply;
 }

@@ -1,12 +1,6 @@
-/**
- * The options `data` and `dataFile`: turns them into commands, and runs those before the server is handed to
- * the caller.
- */
+/** Turns the options `data` and `dataFile` into commands. seeding.ts runs them. */
 import { readFileSync } from 'node:fs';
 import { types } from 'node:util';
-import { connectInside } from '../../app/own-connection.js';
-import type { Server } from '../../app/server.js';
-import { IN_PROCESS } from '../../server/clients/peers.js';
 import { ConfigError, type ConfigErrorPlace } from '../../server/config/config-error.js';
 import {
   fileText,
@@ -15,17 +9,14 @@ import {
   lineWords,
 } from '../../server/config/config-lines.js';
 import { bytesFromText } from '../../server/config/config-text.js';
-import { type Argument, Link } from '../../server/network/link.js';
-import { lookalikeAdvice } from '../../text/lookalikes.js';
+import type { Argument } from '../../server/network/link.js';
 import { systemErrorText } from '../../text/system-error.js';
+import { isWord } from './host-calls.js';
 
 export interface FirstCommand {
   readonly words: readonly Argument[];
   readonly place: ConfigErrorPlace;
 }
-
-/** In a cluster, every master gets all commands. These errors only mean that another master owns the key. */
-const ELSEWHERE = /^(MOVED|EXECABORT) /;
 
 /**
  * Converts the `data` option to commands.
@@ -37,7 +28,7 @@ export function commandsOfData(data: unknown): FirstCommand[] {
   return Object.entries(data).flatMap(([key, value]) => {
     const place = { directive: 'data', text: `data[${JSON.stringify(key)}]` };
     const [name, items] = writerOf(value);
-    if (!items.every(isArgument)) {
+    if (!items.every(isWord)) {
       const reason = 'expected a text, a number, bytes, or an array, object, Set or Map of these';
       throw new ConfigError('BAD_VALUE', reason, {
         ...place,
@@ -61,10 +52,6 @@ function isRecord(value: unknown): value is Record<string, unknown> {
   return Object.prototype.toString.call(value) === '[object Object]';
 }
 
-function isArgument(value: unknown): value is Argument {
-  return typeof value === 'string' || typeof value === 'number' || types.isUint8Array(value);
-}
-
 /**
  * Parses a file with one command per line, quoted as in redis-cli.
  * @throws ConfigError
@@ -86,27 +73,4 @@ export function commandsOfFile(file: string): FirstCommand[] {
     if (words === undefined) throw new ConfigError('BAD_LINE', 'unbalanced quotes', place);
     return words.length === 0 ? [] : { words, place };
   });
-}
-
-/** @throws ConfigError for the first command that fails */
-export async function runFirstCommands(
-  server: Server,
-  commands: readonly FirstCommand[],
-): Promise<void> {
-  if (commands.length === 0) return;
-  const link = new Link(connectInside(server, IN_PROCESS, server.acl.superuser).near);
-  const run = async ({ place, words }: FirstCommand) => {
-    const reply = await link.request(words);
-    const error = ('items' in reply ? reply.items : [reply]).find(({ type }) => type === 'error');
-    if (error?.type !== 'error' || ELSEWHERE.test(String(error.bytes))) return;
-    throw new ConfigError('BAD_VALUE', String(error.bytes), {
-      ...place,
-      hint: lookalikeAdvice(place.text!),
-    });
-  };
-  try {
-    await Promise.all(commands.map(run));
-  } finally {
-    link.close();
-  }
 }

@@ -44,6 +44,10 @@ export class SearchPart implements ModulePart {
     return this.engine?.save() ?? [];
   }
 
+  requests(): Args[] {
+    return this.engine?.requests() ?? [];
+  }
+
   take(loaded: readonly ModuleData[]): ModuleData[] {
     this.engine?.rebuild();
     return loaded.filter((data) => {

@@ -221,6 +221,13 @@ export function loadDefinitions(data: ModuleData): Definition[] {
   return input.rest(() => loadDefinition(input));
 }
 
+/** The command that creates an index with its aliases and synonyms. */
+export function restoreRequest(definition: Definition): (string | Uint8Array)[] {
+  const chunk = new ChunkWriter(false);
+  saveDefinition(new Writer(chunk, { at: Infinity }), definition);
+  return ['FT._RESTOREIFNX', 'SCHEMA', String(Since.Vamana), chunk.take()];
+}
+
 /** Reads one index, as Redis sends it during a slot migration. @throws Error */
 export function deserializeDefinition(parts: Uint8Array, version: number): Definition {
   const input = new Reader(parts, version, Since.Rules, Since.Rerank);

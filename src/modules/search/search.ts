@@ -26,12 +26,13 @@ import type { KeyspaceObserver } from '../../keyspace/events.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import { HeapMark, processHeap } from '../../platform/heap-gauge.js';
+import { Args } from '../../resp/args.js';
 import { Cursors } from './aggregate/cursors.js';
 import { SearchIndex } from './indexing/search-index.js';
 import { entryOf, textAt } from './indexing/source.js';
 import { SpreadMap } from './indexing/spread-map.js';
 import { checkLimit } from './limits.js';
-import { loadDefinitions, loadDictionaries, saveAll } from './rdb-aux.js';
+import { loadDefinitions, loadDictionaries, restoreRequest, saveAll } from './rdb-aux.js';
 import type { Definition } from './schema.js';
 import type { WordSet } from './words.js';
 
@@ -150,6 +151,15 @@ export class Search implements KeyspaceObserver {
       [...this.indexes.values()].map(({ definition }) => definition),
       this.dictionaries,
     );
+  }
+
+  /** The commands that recreate the indexes and dictionaries. */
+  requests(): Args[] {
+    const bytes = (text: string) => Buffer.from(text, 'latin1');
+    return [
+      ...[...this.indexes.values()].map(({ definition }) => restoreRequest(definition)),
+      ...[...this.dictionaries].map(([name, words]) => ['FT.DICTADD', name, ...words].map(bytes)),
+    ].map((words) => Args.from(words));
   }
 
   /** @throws if the record cannot be parsed; nothing has changed then */

@@ -32,6 +32,8 @@ export interface ModuleDataOwner {
 }
 
 export interface ModulePart extends ModuleDataOwner {
+  /** Commands for database 0 that recreate the state on an empty server, and so reach its replicas and AOF. */
+  requests(): Args[];
   /** Called on each run of the server's cron. */
   cron(): void;
   /** Called when the server becomes a master or a replica. */

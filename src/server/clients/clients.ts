@@ -211,11 +211,11 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /** Creates a client without a connection, for commands that the server runs itself. */
-  makeInternal(): Client {
+  makeInternal(peer = NO_PEER): Client {
     const { clock, executor, firstDatabase } = this.parts;
     const nowhere = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
     return new Client(StreamTransport.over(nowhere), this, {
-      peer: NO_PEER,
+      peer,
       id: 0,
       createdMs: clock.monotonicNow(),
       db: firstDatabase(),

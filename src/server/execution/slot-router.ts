@@ -26,7 +26,7 @@ export const NO_SLOT = -1;
 export const SLOT_HELD = 'TRYAGAIN The slot is moving to another node';
 export const CLUSTER_DOWN = 'CLUSTERDOWN The cluster is down';
 export const ONLY_READS = 'CLUSTERDOWN The cluster is down and only accepts read commands';
-const NOT_SERVED = 'CLUSTERDOWN Hash slot not served';
+export const NOT_SERVED = 'CLUSTERDOWN Hash slot not served';
 const CROSS_SLOT = "CROSSSLOT Keys in request don't hash to the same slot";
 const TRY_AGAIN = 'TRYAGAIN Multiple keys request during rehashing of slot';
 

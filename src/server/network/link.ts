@@ -23,7 +23,7 @@ export class CommandError extends Error {
 }
 
 /** Strings are sent as UTF-8. */
-export type Argument = string | number | Uint8Array;
+export type Argument = string | number | bigint | Uint8Array;
 
 export class Link {
   /** Receives push messages, and replies for which no request is waiting. */

@@ -79,6 +79,7 @@ const HAS_WRITTEN = new ReplyError(
     'NOSAVE command.',
 );
 const KILLED = 'Script killed by user with SCRIPT KILL...';
+const TOO_SLOW = 'Script killed: a synchronous call must end within busy-reply-threshold.';
 const KILL_COMMAND = { script: 'SCRIPT KILL', function: 'FUNCTION KILL' } as const;
 
 export interface ScriptingParts {
@@ -141,6 +142,8 @@ export class Scripting implements ScriptingApi, ScriptGate {
   private readonly debugging: Debugging;
   /** Whether a script from the AOF or a master is suspended and needs `resumeReplay`. */
   isReplayLeft = false;
+  /** The client of the library's `call`. Its scripts cannot be suspended, since the caller waits. */
+  synchronousClient: Client | undefined = undefined;
   readonly calls: ScriptCalls;
 
   // The running script.
@@ -315,11 +318,21 @@ export class Scripting implements ScriptingApi, ScriptGate {
       this.execution = script.start(calls, call.args, FIRST_KEY, keyCount);
       calls.sliceEndUs = 0;
       if (this.slice(call)) this.finish(call, client);
+      else if (client === this.synchronousClient) this.runToEnd(call, client);
       else this.leave(call);
     } catch (error) {
       this.end(client);
       throw error;
     }
+  }
+
+  /** Nothing could send SCRIPT KILL meanwhile, so the script is killed at `busy-reply-threshold`. */
+  private runToEnd(call: Call, client: Client): void {
+    const { clock, config } = this.parts;
+    const limitMs = config.values['busy-reply-threshold'] || Number.POSITIVE_INFINITY;
+    this.calls.sliceEndUs = clock.micros() + limitMs * 1000;
+    while (!this.slice(call)) if (this.calls.shouldYield()) this.execution!.kill(TOO_SLOW);
+    this.finish(call, client);
   }
 
   /** Suspends a script that has not finished in its first time slice. */

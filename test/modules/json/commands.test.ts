@@ -255,6 +255,6 @@ test('DUMP and RESTORE preserve a document that is serialized in several steps',
   await using server = await createServer();
   const text = JSON.stringify(Array.from({ length: 50_000 }, (_, i) => `item ${i}`));
   server.call('JSON.SET', 'k', '$', text);
-  server.call('RESTORE', 'copy', 0, server.direct.run(['DUMP', 'k']));
+  server.call('RESTORE', 'copy', 0, server.callWith({ buffers: true }, 'DUMP', 'k'));
   expect(server.call('JSON.GET', 'copy')).toBe(text);
 });
