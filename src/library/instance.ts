@@ -5,6 +5,7 @@
  *
  * The operations run one after another, in the order of their calls.
  */
+import { performance } from 'node:perf_hooks';
 import type { Server } from '../app/server.js';
 import { writeNodes } from '../cluster/nodes-file.js';
 import { readDirectives, writeDirectives } from '../sentinel/directives.js';
@@ -20,6 +21,7 @@ import { DirectCommands } from './testing/direct-commands.js';
 import { Interception } from './testing/interception.js';
 import { nextTurn } from './until.js';
 
+const SCRIPT_GRACE_MS = 5000;
 const STOPPED = 'a client has ended the server while its data were loaded';
 const NOT_SAVED = 'The server has ended, but its data could not be saved: see its log.';
 const HALF_DONE =
@@ -166,6 +168,7 @@ export class Instance {
       // A cluster node must notice how much time has passed before it serves clients again.
       cluster?.state.tick(clock.monotonicNow());
       this.interception.resume();
+      this.open.web.serveHeld();
       this.among?.onStateChanged();
     });
   }
@@ -202,9 +205,13 @@ export class Instance {
   }
 
   private async crash(): Promise<void> {
-    const { config, isStopped, sentinel } = this.inside;
+    const { config, isStopped, scripting, sentinel } = this.inside;
     const isMaster = sentinel === undefined && config.values.replicaof === null;
     if (!isStopped) this.holdsData = isMaster && !this.open.hasFiles;
+    // Without files, a script's writes cannot be undone, so it gets some time to finish.
+    const endMs = performance.now() + SCRIPT_GRACE_MS;
+    const waits = () => !isStopped && this.holdsData && !scripting.isAnswering;
+    while (waits() && isHalfDone(this.inside) && performance.now() < endMs) await nextTurn();
     await this.stop();
     this.among?.onStateChanged();
   }

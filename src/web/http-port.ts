@@ -46,6 +46,11 @@ export class HttpPort {
     await this.web?.stop();
   }
 
+  /** Answers the requests that arrived while the server was paused. */
+  serveHeld(): void {
+    this.web?.serveHeld();
+  }
+
   dropConnections(): void {
     this.web?.dropConnections();
   }

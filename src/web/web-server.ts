@@ -76,6 +76,8 @@ export interface WebServerOptions {
 
 export class WebServer {
   private listeners: HttpListener[] = [];
+  /** The requests that arrived while a test had paused the server. */
+  private readonly held: (() => Promise<void>)[] = [];
   private readonly history: History;
   private readonly sessions: Sessions;
 
@@ -133,7 +135,12 @@ export class WebServer {
     );
   }
 
+  serveHeld(): void {
+    for (const serve of this.held.splice(0)) void serve();
+  }
+
   dropConnections(): void {
+    this.held.length = 0;
     for (const listener of this.listeners) listener.closeAllConnections();
   }
 
@@ -143,7 +150,10 @@ export class WebServer {
   ): Promise<void> {
     const isOptional = entry.startsWith('-');
     const listener = createServer({ headersTimeout: HEADERS_TIMEOUT_MS }, (request, response) => {
-      this.answer(request, response).catch((error) => this.fail(response, error));
+      const serve = () =>
+        this.answer(request, response).catch((error) => this.fail(response, error));
+      if (this.server.pauses.has('frozen')) this.held.push(serve);
+      else void serve();
     });
     const { log, spareFiles } = this.server;
     const throttle = new LogThrottle();

@@ -116,6 +116,19 @@ describe('kill() and restart()', () => {
     await server.restart({ data: false });
   });
 
+  test('let a slow script finish its writes', async () => {
+    const server = await opened.server();
+    const script = "for i = 1, 1e5 do redis.call('incr', 'n') end";
+    const seen = server.record();
+    opened
+      .redis(server)
+      .eval(script, 0)
+      .catch(() => {});
+    while (seen.length === 0) await nextTurn();
+    await server.restart();
+    expect(server.call('GET', 'n')).toBe('100000');
+  });
+
   test("on a node's server are those of the cluster", async () => {
     const cluster = opened.keep(await createCluster({ clock: 'manual', data: { k: 1 } }));
     const node = cluster.masterOf('k');
@@ -149,6 +162,17 @@ test('pause() holds requests, faults and timeouts until resume()', async () => {
   expect([await isPending(Promise.race(replies)), server.keys()]).toEqual([true, []]);
   await server.resume();
   expect(await Promise.all(replies)).toEqual([null, 'ReplyError: ERR failed on purpose', 1]);
+});
+
+test('pause() holds health checks', async () => {
+  const server = await opened.server({ 'http-port': 'any' });
+  const check = (signal?: AbortSignal) =>
+    fetch(`http://127.0.0.1:${server.httpPort}/health`, { signal });
+  await server.pause();
+  const held = check();
+  await expect(check(AbortSignal.timeout(100))).rejects.toThrow('timeout');
+  await server.resume();
+  expect((await held).status).toBe(200);
 });
 
 test('a paused replica applies nothing until resume()', async () => {

@@ -75,7 +75,10 @@ export class Controller {
       this.server.call('PING');
     } catch {
       // The server was killed or shut down, or is stuck in a script.
-      await this.server.restart();
+      // The data is replaced below, so it need not survive a script that has written half of it.
+      await this.server
+        .restart()
+        .catch((error) => this.server.restart({ data: false }).catch(() => Promise.reject(error)));
     }
     // Commands that were held must run before the data is replaced.
     await nextTurn();

@@ -117,6 +117,7 @@ async function send(server: Server, steps: readonly Step[]): Promise<(TypedReply
     if (reason !== undefined) add(reason);
     return reason === undefined && replies.length < steps.length ? 'loading' : undefined;
   }, Number.POSITIVE_INFINITY);
+  client?.close(false);
   link.close();
   return replies;
 }
