@@ -66,6 +66,8 @@ function levelsOf(
 
 function frames(limit: number): NodeJS.CallSite[] {
   const { prepareStackTrace, stackTraceLimit } = Error;
+  // Early releases of Node.js 20 have no such property, and must not be left with one.
+  const hadHook = Object.hasOwn(Error, 'prepareStackTrace');
   const holder: { stack?: unknown } = {};
   try {
     Error.prepareStackTrace = (_error, sites) => sites;
@@ -73,7 +75,8 @@ function frames(limit: number): NodeJS.CallSite[] {
     Error.captureStackTrace(holder, stackLevels);
     return holder.stack as NodeJS.CallSite[];
   } finally {
-    Error.prepareStackTrace = prepareStackTrace;
+    if (hadHook) Error.prepareStackTrace = prepareStackTrace;
+    else Reflect.deleteProperty(Error, 'prepareStackTrace');
     Error.stackTraceLimit = stackTraceLimit;
   }
 }
