@@ -82,9 +82,10 @@ function explain(cause: CrashCause): string[] {
 function stackTrace(cause: CrashCause): string {
   if (cause.kind === 'exception') return stackOf(cause.error);
   const limit = Error.stackTraceLimit;
-  Error.stackTraceLimit = STACK_LINES;
+  // An assignment would throw under --frozen-intrinsics.
+  Reflect.set(Error, 'stackTraceLimit', STACK_LINES);
   const stack = stackOf(new Error('stack'));
-  Error.stackTraceLimit = limit;
+  Reflect.set(Error, 'stackTraceLimit', limit);
   return stack.slice(stack.indexOf('\n') + 1);
 }
 

@@ -48,15 +48,16 @@ export async function openServer(options: StartOptions, among?: Surroundings): P
   }
   const manual = own.clock === 'manual' ? new ManualClock(own.startMs, onError) : undefined;
   const sockets = socketDial(config, own.keepsProcess);
+  const disk = guard.disk();
   // A server without persistence does not prepare for snapshots, so it starts no child process.
-  const launcher = new ProcessLauncher(own.hasFiles ? undefined : NO_SHELL);
+  const launcher = new ProcessLauncher({ disk, log }, own.hasFiles ? undefined : NO_SHELL);
   const server = new Server({
     config,
     clock: manual ?? new (own.clock === 'date' ? DateClock : RealClock)(own.keepsProcess, onError),
     log,
     isSentinel: among?.isSentinel,
     dial: guard.dial(among?.dialBy(sockets) ?? sockets),
-    disk: guard.disk(),
+    disk,
     workers: guard.workers(launcher),
     random: own.random,
     debugArena: own.debugArena,

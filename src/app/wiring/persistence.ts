@@ -23,19 +23,20 @@ export function makePropagation(server: WiredServer): Propagation {
 }
 
 export function makePersistence(server: WiredServer, options: ServerOptions): Persistence {
-  const { clients } = server;
+  const { clients, log } = server;
+  const disk = options.disk ?? nodeDisk;
   return new Persistence({
     call: server.call,
     clock: server.clock,
     commands: server.commands,
     config: server.config,
-    disk: options.disk ?? nodeDisk,
+    disk,
     gate: server.gate,
     runner: server.execution.runner,
     keyspace: server.keyspace,
     latency: server.latency,
-    launcher: options.workers ?? new ProcessLauncher(),
-    log: server.log,
+    launcher: options.workers ?? new ProcessLauncher({ disk, log }),
+    log,
     pauses: server.pauses,
     modules: server.modules,
     moduleLoaders,

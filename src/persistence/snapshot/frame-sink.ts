@@ -6,7 +6,6 @@
  * collection closer. Extra buffers are allocated only for entries that must be written although the
  * sink is full, because they are about to change.
  */
-import type { Writable } from 'node:stream';
 import type { ChunkWriter } from '../rdb/chunk-writer.js';
 import {
   FRAME_HEAD_BYTES,
@@ -27,6 +26,12 @@ const LOW_BYTES = FULL_BYTES / 2;
  */
 const KEPT_FRAMES = 4 * (FULL_BYTES / FRAME_MAX_BYTES);
 const FRAME_BYTES = FRAME_HEAD_BYTES + FRAME_MAX_PLACES * 4 + FRAME_MAX_BYTES;
+
+/** A worker's input. */
+export interface FrameInput {
+  /** @param done called when the buffer, which holds one whole frame, can be reused */
+  write(frame: Buffer, done: () => void): void;
+}
 
 /** A pool of frame buffers. */
 export class FramePool {
@@ -49,7 +54,7 @@ export class FrameSink implements SnapshotSink {
 
   /** @param onDrain called when the sink has drained after `isFull` returned true */
   constructor(
-    private readonly pipe: Writable,
+    private readonly pipe: FrameInput,
     private readonly pool: FramePool,
     private readonly onDrain: () => void,
   ) {}

@@ -26,6 +26,7 @@ import { READY, type SaveAnswer } from './frames.js';
 import {
   onLines,
   parseAnswer,
+  STDERR_KEPT,
   WORKER_FOLDER,
   type WorkerEvents,
   type WorkerProcess,
@@ -38,15 +39,19 @@ import {
 const GONE = 77;
 /** A shell reports death by a signal as this plus the signal number. */
 const SIGNALLED = 128;
-/** File descriptor 3 carries the "go" line, and 4 is the workers' stdin. */
+/**
+ * File descriptor 3 carries the "go" line, and 4 is the workers' stdin. A worker's stderr goes to stdout, so
+ * that it arrives before the "end" line, which the empty `echo` keeps on a line of its own.
+ */
 const SCRIPT = `
 exec 4<&0
 while :; do
-  ( read -r go <&3 || exit ${GONE}; exec "$@" <&4 3<&- 4<&- ) &
+  ( read -r go <&3 || exit ${GONE}; exec "$@" <&4 2>&1 3<&- 4<&- ) &
   echo "pid $!"
   wait $!
   s=$?
   [ $s = ${GONE} ] && exit
+  echo
   echo "end $s"
 done
 `;
@@ -61,6 +66,7 @@ export class LauncherShell {
   /** Callbacks of the running worker. */
   private running: WorkerEvents | undefined = undefined;
   private answer: SaveAnswer | undefined = undefined;
+  private stderr = '';
 
   /** @returns undefined if the shell does not exist or cannot be started */
   static start(path: string): LauncherShell | undefined {
@@ -103,6 +109,7 @@ export class LauncherShell {
     this.waiting = 0;
     this.running = events;
     this.answer = undefined;
+    this.stderr = '';
     this.commands.write('go\n');
     this.input.write(workerScript());
     return { pid, input: this.input, kill: () => this.kill(pid) };
@@ -124,18 +131,20 @@ export class LauncherShell {
   }
 
   private heard(line: string): void {
-    const [word, number] = line.split(' ');
+    const [, word, number] = /^(pid|end) (\d+)$/.exec(line) ?? [];
     if (word === 'pid') this.waiting = Number(number);
     else if (word === 'end') this.workerEnded(Number(number));
-    else if (word === READY) this.running?.onReady();
-    else this.answer = parseAnswer(line);
+    else if (line === READY) this.running?.onReady();
+    else if (line.startsWith('{"')) this.answer = parseAnswer(line);
+    else this.stderr = `${this.stderr}${line}\n`.slice(-STDERR_KEPT);
   }
 
   private workerEnded(status: number): void {
-    const { answer, running } = this;
+    const { answer, running, stderr } = this;
     this.running = undefined;
     if (answer === undefined || !('bytes' in answer)) this.close();
-    running?.onEnd({ answer, signal: status > SIGNALLED ? status - SIGNALLED : 0 });
+    const signal = status > SIGNALLED ? status - SIGNALLED : 0;
+    running?.onEnd({ answer, signal, exitCode: status, stderr });
   }
 
   /** The shell has exited. A worker that it started will see its input close. */
@@ -143,6 +152,8 @@ export class LauncherShell {
     this.close();
     const { running } = this;
     this.running = undefined;
-    running?.onEnd({ answer: undefined, signal: this.shell.signalCode === null ? 0 : 9 });
+    const { exitCode, signalCode } = this.shell;
+    const signal = signalCode === null ? 0 : 9;
+    running?.onEnd({ answer: undefined, signal, exitCode: exitCode ?? 0, stderr: this.stderr });
   }
 }

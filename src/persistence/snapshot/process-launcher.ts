@@ -1,8 +1,9 @@
 /**
  * Starts snapshot workers: directly while the server is small, and later through a launcher shell
- * that was started before it grew.
+ * that was started before it grew. supervised-worker.ts handles their failures.
  */
 import { LauncherShell } from './launcher-shell.js';
+import { SupervisedWorker, type SupervisionParts } from './supervised-worker.js';
 import {
   spawnWorker,
   type WorkerEvents,
@@ -18,11 +19,16 @@ export class ProcessLauncher implements WorkerLauncher {
   /** Limits attempts to start a shell to one per snapshot, in case they keep failing. */
   private mayPrepare = true;
 
-  constructor(private readonly shellPath = '/bin/sh') {}
+  constructor(
+    private readonly parts: SupervisionParts,
+    private readonly shellPath = '/bin/sh',
+  ) {}
 
-  launch(events: WorkerEvents): WorkerProcess | undefined {
+  launch(events: WorkerEvents): WorkerProcess {
     this.mayPrepare = true;
-    return this.shell?.isReady ? this.shell.launch(events) : spawnWorker(events);
+    const { shell } = this;
+    const launch = shell?.isReady ? shell.launch.bind(shell) : spawnWorker;
+    return new SupervisedWorker(launch, events, this.parts);
   }
 
   prepare(): void {

@@ -39,9 +39,9 @@ export class SaveWorker {
   constructor(
     private readonly job: SaveJob,
     private readonly disk: Disk,
-    pid: number,
+    fileId: number | string,
   ) {
-    this.temporaryName = job.temporary.join(String(pid));
+    this.temporaryName = job.temporary.join(String(fileId));
     this.path = join(job.directory, this.temporaryName);
     this.position = job.headerBytes;
     this.out = new ChunkWriter(job.compresses);

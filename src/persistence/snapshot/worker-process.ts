@@ -9,10 +9,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { parse } from 'node:path';
-import type { Readable, Writable } from 'node:stream';
+import type { Readable } from 'node:stream';
 import { embeddedFile } from '../../platform/embedded.js';
 import { setImmediate } from '../../platform/timers.js';
 import { systemErrorText } from '../../text/system-error.js';
+import type { FrameInput } from './frame-sink.js';
 import { READY, type SaveAnswer } from './frames.js';
 
 /** How a worker has ended. */
@@ -21,12 +22,18 @@ export interface WorkerEnd {
   readonly answer: SaveAnswer | undefined;
   /** The signal that killed it; 0 if none did. */
   readonly signal: number;
+  /** For a process that no signal has killed. */
+  readonly exitCode?: number;
+  /** The end of what a process has written to its standard error. */
+  readonly stderr?: string;
 }
 
 export interface WorkerProcess {
   readonly pid: number;
-  /** Its standard input, for frames. */
-  readonly input: Writable;
+  /** Stands for the PID in the name of the temporary file, if the PID is not unique. */
+  readonly fileId?: string | undefined;
+  /** Its standard input. */
+  readonly input: FrameInput;
   /** Kills it with SIGKILL. */
   kill(): void;
 }
@@ -49,6 +56,9 @@ export interface WorkerLauncher {
   /** Releases what `prepare` has set up. */
   stop(): void;
 }
+
+/** How many characters of a worker's standard error are kept for the log. */
+export const STDERR_KEPT = 8192;
 
 /** The worker needs only a small heap. */
 const NODE_OPTIONS = ['--max-semi-space-size=1', '--max-old-space-size=64', '--v8-pool-size=0'];
@@ -100,7 +110,7 @@ export function spawnWorker(events: WorkerEvents): WorkerProcess | undefined {
   let child: ChildProcess;
   try {
     child = spawn(node, args, {
-      stdio: ['pipe', 'pipe', 'ignore'],
+      stdio: 'pipe',
       env: workerEnvironment(),
       cwd: WORKER_FOLDER,
       detached: process.platform !== 'win32',
@@ -126,10 +136,16 @@ function follow(child: ChildProcess, events: WorkerEvents): void {
     if (line === READY) events.onReady();
     else answer = parseAnswer(line);
   });
+  let stderr = '';
+  child.stderr!.setEncoding('utf8').on('data', (text: string) => {
+    stderr = (stderr + text).slice(-STDERR_KEPT);
+  });
   // Ignore stream errors: the 'close' event reports the outcome.
-  for (const part of [child, child.stdin!, child.stdout!]) part.on('error', () => {});
-  child.once('close', (_code, signal) => {
-    events.onEnd({ answer, signal: signal === null ? 0 : constants.signals[signal] });
+  for (const part of [child, child.stdin!, child.stdout!, child.stderr!])
+    part.on('error', () => {});
+  child.once('close', (code, name) => {
+    const signal = name === null ? 0 : constants.signals[name];
+    events.onEnd({ answer, signal, exitCode: code ?? 0, stderr });
   });
 }
 

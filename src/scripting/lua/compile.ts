@@ -32,6 +32,9 @@ import { type EnvCell, LuaError, LuaFunction, LuaTable } from './value.js';
 /** The first byte of a bytecode chunk. It is rejected with the error of PUC Lua's parser. */
 const SIGNATURE = '\x1b';
 
+const NO_CODE_GENERATION =
+  'Lua is compiled to JavaScript, which the Node.js option --disallow-code-generation-from-strings forbids';
+
 /** Measured memory of a chunk: a fixed part, and bytes per character of its JavaScript. */
 const CHUNK_BYTES = 1000;
 const CODE_FACTOR = 3;
@@ -84,7 +87,7 @@ export function compile(
       bytes: CHUNK_BYTES + CODE_FACTOR * code.length,
     };
   } catch (error) {
-    throw tooComplex(error, chunk);
+    throw asLuaError(error, chunk);
   }
 }
 
@@ -112,12 +115,13 @@ export function makeMain(
       $records: records,
     });
   } catch (error) {
-    throw tooComplex(error, chunk);
+    throw asLuaError(error, chunk);
   }
 }
 
-/** Turns a V8 compile error into the parser's "too complex" error. Others are unchanged. */
-function tooComplex(error: unknown, { name }: Chunk): unknown {
+/** Turns V8's refusal to compile the code into a Lua error. Other errors are unchanged. */
+function asLuaError(error: unknown, { name }: Chunk): unknown {
+  if (error instanceof EvalError) return new LuaError(NO_CODE_GENERATION);
   const isRefusal = error instanceof RangeError || error instanceof SyntaxError;
   return isRefusal ? new LuaError(`${name}:1: function or expression too complex`) : error;
 }

@@ -11,6 +11,7 @@
  * A frame that has tail-called another Lua function counts as a level without a line, because PUC
  * Lua would have replaced it with the callee's frame.
  */
+import { runInNewContext } from 'node:vm';
 import type { Chunk, Site } from './site.js';
 
 /** The prefix of the script names of generated code. */
@@ -64,19 +65,28 @@ function levelsOf(
   return levels;
 }
 
+/** The classes of the realm in which stack traces are captured. */
+type Realm = Pick<typeof globalThis, 'Error' | 'Object'>;
+
+/** Under --frozen-intrinsics this realm's Error cannot be configured, but that of a new one can. */
+const realm: Realm = Object.isFrozen(Error)
+  ? runInNewContext('({ Error, Object })')
+  : { Error, Object };
+
 function frames(limit: number): NodeJS.CallSite[] {
-  const { prepareStackTrace, stackTraceLimit } = Error;
+  const { Error: errors } = realm;
+  const { prepareStackTrace, stackTraceLimit } = errors;
   // Early releases of Node.js 20 have no such property, and must not be left with one.
-  const hadHook = Object.hasOwn(Error, 'prepareStackTrace');
-  const holder: { stack?: unknown } = {};
+  const hadHook = Object.hasOwn(errors, 'prepareStackTrace');
+  const holder: { stack?: unknown } = new realm.Object() as object;
   try {
-    Error.prepareStackTrace = (_error, sites) => sites;
-    Error.stackTraceLimit = limit;
-    Error.captureStackTrace(holder, stackLevels);
+    errors.prepareStackTrace = (_error, sites) => sites;
+    errors.stackTraceLimit = limit;
+    errors.captureStackTrace(holder, stackLevels);
     return holder.stack as NodeJS.CallSite[];
   } finally {
-    if (hadHook) Error.prepareStackTrace = prepareStackTrace;
-    else Reflect.deleteProperty(Error, 'prepareStackTrace');
-    Error.stackTraceLimit = stackTraceLimit;
+    if (hadHook) errors.prepareStackTrace = prepareStackTrace;
+    else Reflect.deleteProperty(errors, 'prepareStackTrace');
+    errors.stackTraceLimit = stackTraceLimit;
   }
 }

@@ -108,7 +108,7 @@ export interface SnapshotsParts extends SnapshotWalkParts {
   readonly disk: Disk;
   readonly keyspace: Keyspace;
   readonly launcher: WorkerLauncher;
-  /** A worker has started. */
+  /** A worker process has started. */
   onWorker(pid: number): void;
 }
 
@@ -180,7 +180,7 @@ export class Snapshots {
     if (worker === undefined) return false;
     const running = new Running(request, worker, this.frames, this.parts);
     this.begun(running, begin);
-    this.parts.onWorker(worker.pid);
+    if (worker.pid !== process.pid) this.parts.onWorker(worker.pid);
     return true;
   }
 
@@ -304,7 +304,7 @@ class Running {
 
   private get temporaryPath(): string {
     const { directory, temporary } = this.request;
-    return join(directory, temporary.join(String(this.pid)));
+    return join(directory, temporary.join(this.worker.fileId ?? String(this.pid)));
   }
 
   ended({ answer, signal }: WorkerEnd): void {

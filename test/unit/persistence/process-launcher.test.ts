@@ -2,7 +2,9 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { nodeDisk } from '../../../src/persistence/disk.js';
 import { ProcessLauncher } from '../../../src/persistence/snapshot/process-launcher.js';
+import { silentLog } from '../../../src/server/silent-log.js';
 import { Opened } from '../../support/opened.js';
 
 const opened = new Opened();
@@ -13,12 +15,12 @@ it.skipIf(process.platform !== 'linux')(
     const shell = join(opened.folder(), 'sh');
     const tries = `${shell}.tries`;
     const count = () => (existsSync(tries) ? readFileSync(tries, 'latin1').length : 0);
-    const launcher = new ProcessLauncher(shell);
+    const launcher = new ProcessLauncher({ disk: nodeDisk, log: silentLog }, shell);
     opened.keep({ close: () => launcher.stop() });
     const launch = () =>
       new Promise<void>((resolve) => {
         const worker = launcher.launch({ onFailed() {}, onReady() {}, onEnd: () => resolve() });
-        worker!.kill();
+        worker.kill();
       });
     launcher.prepare(); // the shell does not exist yet
     writeFileSync(shell, `#!/bin/sh\nprintf . >>'${tries}'\n`, { mode: 0o755 });
