@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { folder, ROOT, run, write } from './project.js';
+import './bundlers.js';
 import './client.js';
 import './dev-servers.js';
 import './faults.js';

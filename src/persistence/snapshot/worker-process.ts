@@ -57,7 +57,7 @@ export interface WorkerLauncher {
   stop(): void;
 }
 
-/** How many characters of a worker's standard error are kept for the log. */
+/** How many characters of a worker's standard error are kept for the server log. */
 export const STDERR_KEPT = 8192;
 
 /** The worker needs only a small heap. */
