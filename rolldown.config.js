@@ -178,6 +178,9 @@ const worker = (name, source) => ({
   output: { file: `build/workers/${name}.cjs`, format: 'cjs', strict: true, comments: false },
 });
 
+/** vitest transforms its setup files, and prints a warning for a source map whose sources are not installed. */
+const unmapped = (config) => ({ ...config, output: { ...config.output, sourcemap: false } });
+
 export default defineConfig([
   worker('snapshot', 'persistence/snapshot/worker-main.js'),
   worker('io', 'server/io-threads/worker-main.js'),
@@ -187,14 +190,16 @@ export default defineConfig([
   apart('preload', { preload: 'build/cli/preload.js' }),
   entry('main', 'main.js', (path) => MAIN_IMPORTS[path]),
   entry('index', 'index.js'),
-  entry('vitest', 'runners/vitest.js', () => 'runners.cjs'),
-  entry('vitest-worker', 'runners/vitest-worker.js', () => 'runners.cjs'),
+  unmapped(entry('vitest', 'runners/vitest.js', () => 'runners.cjs')),
+  unmapped(entry('vitest-worker', 'runners/vitest-worker.js', () => 'runners.cjs')),
   entry('node-test', 'runners/node-test.js'),
-  apart('test', {
-    test: 'build/runners/test.js',
-    redirect: 'build/runners/redirect.js',
-    'jest-worker': 'build/runners/jest-worker.js',
-  }),
+  unmapped(
+    apart('test', {
+      test: 'build/runners/test.js',
+      redirect: 'build/runners/redirect.js',
+      'jest-worker': 'build/runners/jest-worker.js',
+    }),
+  ),
   tools('check', {
     'check-aof': 'build/tools/check-aof.js',
     'check-rdb': 'build/tools/check-rdb.js',

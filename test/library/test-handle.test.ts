@@ -62,6 +62,17 @@ describe('the handle', () => {
     await expect(server.flush()).rejects.toThrow('not reachable');
   });
 
+  test('carries bytes, BigInts and large values, and keeps the order of calls', async () => {
+    await setup();
+    const bytes = Buffer.alloc(300_000, 'ff00c8', 'hex');
+    void server.call('SET', 'bytes', bytes);
+    const reply = await server.callWith({ buffers: true }, 'GET', 'bytes');
+    expect(bytes.equals(reply as Buffer)).toBe(true);
+    const big = await server.callWith({ bigints: true, db: 1 }, 'INCRBY', 'n', '9007199254740993');
+    expect(big).toBe(9007199254740993n);
+    expect(await server.keys(undefined, 1)).toEqual(['n']);
+  });
+
   test("rejects with the server's errors, and for values that it cannot send", async () => {
     await setup({ data: { list: ['a'] } });
     await expect(server.call('GET', 'list')).rejects.toMatchObject({ code: 'WRONGTYPE' });

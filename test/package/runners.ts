@@ -76,7 +76,7 @@ function runTests(runner: 'jest' | 'vitest', name: string, settings: string, cod
   write(`runners/${root}/package.json`, '{}');
   write(`runners/${root}/${runner}.config.mjs`, `export default { ${config} };`);
   writeTest(`${root}/a.test.${runner === 'jest' ? 'cjs' : 'mjs'}`, code);
-  return runIn(root, runner === 'jest' ? 'jest' : 'vitest run');
+  return runIn(root, runner === 'jest' ? 'jest' : 'vitest run 2>&1');
 }
 
 describe('the runner setups', () => {
@@ -96,7 +96,7 @@ describe('the runner setups', () => {
     ['vitest', "setupFiles: ['respd/vitest/worker', 'respd/redirect']"],
     ['jest', "globalSetup: 'respd/jest', setupFiles: ['respd/redirect']"],
   ] as const)('%s redirects ioredis, node-redis and BullMQ', (runner, settings) => {
-    runTests(runner, 'redirect', settings, HARD_CODED);
+    expect(runTests(runner, 'redirect', settings, HARD_CODED)).not.toMatch(/sourcemap/i);
   });
 
   test('each vitest project has its own server and options', () => {

@@ -26,6 +26,7 @@ export class Controller {
     switch (method) {
       case 'advance':
       case 'call':
+      case 'callWith':
       case 'dropConnections':
       case 'flush':
       case 'keys':

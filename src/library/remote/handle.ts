@@ -39,6 +39,7 @@ export const handle: TestServer = {
   advance: (ms) => request('advance', ms),
   keys: (...args) => request('keys', ...args),
   call: (...args) => request('call', ...args),
+  callWith: (...args) => request('callWith', ...args),
   snapshot: () => request('snapshot'),
   restore: (snapshot) => request('restore', snapshot),
   async record() {

@@ -27,6 +27,8 @@ export interface TestServer
   keys: Remote<'keys', string[]>;
   /** Runs a command in database 0, and returns its reply. */
   call: Remote<'call', ReturnType<RespdServer['call']>>;
+  /** Like `call`, with a choice of database, and with Buffers or BigInts in the reply. */
+  callWith: Remote<'callWith', ReturnType<RespdServer['callWith']>>;
   /** Takes a snapshot, which stays in the server's memory until the server ends. */
   snapshot: Remote<'snapshot', Snapshot>;
   /** Replaces all data with that of a snapshot. */
