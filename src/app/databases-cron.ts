@@ -85,7 +85,7 @@ export class DatabasesCron {
   /** Registers the periodic jobs. */
   schedule(cron: Cron): void {
     cron.every(0, () => this.expireCycle.slow());
-    cron.every(0, () => this.expireOwn());
+    cron.every(0, () => this.expireOwn(() => this.parts.clock.micros()));
     cron.every(0, () => this.maintenance.run());
     cron.every(100, () => this.maintenance.collectorCron());
     cron.every(0, () => this.collectionMemory.run());
@@ -97,11 +97,20 @@ export class DatabasesCron {
     });
   }
 
-  /** Expires the keys that were written directly to a writable replica. */
-  private expireOwn(): void {
+  /** Active expiry without a time limit, for a manual clock. @returns as `ExpireCycle.complete` */
+  expireAll(): number {
+    this.expireOwn(() => 0);
+    return this.expireCycle.complete();
+  }
+
+  /**
+   * Expires the keys that were written directly to a writable replica.
+   * @param micros the stopwatch that limits the time slice
+   */
+  private expireOwn(micros: () => number): void {
     const { clock, keyspace, isActiveExpireOn, propagation } = this.parts;
     if (keyspace.ownExpiries === undefined || !isActiveExpireOn()) return;
-    keyspace.ownExpiries.run(clock.now(), () => clock.micros());
+    keyspace.ownExpiries.run(clock.now(), micros);
     propagation.propagatePending();
   }
 

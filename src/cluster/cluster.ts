@@ -93,6 +93,11 @@ export class Cluster implements ClusterApi, ServerPart {
     return this.parts.clock.monotonicNow();
   }
 
+  /** Whether nothing but heartbeats is under way. */
+  get isAtRest(): boolean {
+    return this.state.isAtRest && !this.moves.isRunning;
+  }
+
   // ---- lifecycle
 
   /**
@@ -155,7 +160,7 @@ export class Cluster implements ClusterApi, ServerPart {
 
   private tick(): void {
     const { clock, cron, routes } = this.parts;
-    this.timer = clock.setTimer(() => this.tick(), TICK_MS);
+    this.timer = clock.setTimer(() => this.tick(), TICK_MS, 'tick');
     if (!cron.paused) {
       this.bus.checkLimits();
       this.state.tick(this.nowMs);

@@ -14,8 +14,8 @@ const DATE_TOLERANCE_MS = 100;
 
 export class NodeRole implements ServerFacts {
   private master: ClusterNode | undefined = undefined;
-  /** Monotonic time at which this node started to follow `master`. */
-  private followedMs = 0;
+  /** The part of the link's `upCount` that concerns earlier masters. */
+  private earlierLinks = 0;
   /**
    * Last contact with a previous master of the same shard, or with this master at its old address.
    */
@@ -48,7 +48,7 @@ export class NodeRole implements ServerFacts {
 
   /** @param master undefined to become a master */
   follow(master: ClusterNode | undefined): void {
-    const { clock, replication, scripting } = this.parts;
+    const { replication, scripting } = this.parts;
     this.seenBeforeMs = master?.shardId === this.dataShard ? this.masterSeenMs : undefined;
     this.setMaster(master);
     if (master === undefined) replication.lead();
@@ -58,7 +58,8 @@ export class NodeRole implements ServerFacts {
       if (scripting.isSuspended) replication.changeId();
       replication.follow(this.addressOf(master));
     }
-    this.followedMs = clock.monotonicNow();
+    const isStillUp = replication.applier.master !== undefined;
+    this.earlierLinks = replication.link.upCount - (isStillUp ? 1 : 0);
   }
 
   /** Flushes the data set. Must be called within a command. */
@@ -87,7 +88,7 @@ export class NodeRole implements ServerFacts {
   private get seenSinceFollowedMs(): number | undefined {
     const { applier, link } = this.parts.replication;
     if (applier.master !== undefined) return applier.master.lastInteractionMs;
-    return (link.downSinceMs ?? 0) > this.followedMs ? link.downSinceMs : undefined;
+    return link.upCount > this.earlierLinks ? link.downSinceMs : undefined;
   }
 
   // ---- ServerFacts

@@ -102,6 +102,20 @@ export class ExpireCycle {
     this.runSlice(limit);
   }
 
+  /**
+   * Removes all expired keys and hash fields, however long that takes.
+   * @returns a lower bound on the next expiry time; Infinity if there is none, or if expiry is held up
+   */
+  complete(): number {
+    this.runSlice(Number.POSITIVE_INFINITY);
+    let next = Number.POSITIVE_INFINITY;
+    if (this.unfinished || !this.options.isActive()) return next;
+    for (const { expires, fieldExpires } of this.keyspace.databases) {
+      next = Math.min(next, expires.earliest(), fieldExpires.earliest());
+    }
+    return next;
+  }
+
   /** For CONFIG RESETSTAT. */
   resetCounters(): void {
     this.timeLimitReached = 0;

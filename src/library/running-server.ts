@@ -5,6 +5,7 @@ import type { Duplex } from 'node:stream';
 import { connectInside } from '../app/own-connection.js';
 import type { Server } from '../app/server.js';
 import { ClientFlag } from '../server/api/client.js';
+import { advance, expectPeriod } from './advance.js';
 import { expectNames } from './expect-names.js';
 import type { Instance } from './instance.js';
 import type { OpenServer } from './open-server.js';
@@ -83,8 +84,9 @@ export class RunningServer implements RespdServer {
   }
 
   advance(ms: number): void {
-    if (this.open.manual === undefined) throw new Error("advance() needs { clock: 'manual' }");
-    this.open.manual.advance(ms);
+    const { manual } = this.open;
+    expectPeriod(manual, ms);
+    advance(this.server, manual!, ms);
   }
 
   attach(stream: DuplexStream): void {

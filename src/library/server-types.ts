@@ -33,7 +33,8 @@ export interface RespdServer extends AsyncDisposable {
   close(): Promise<void>;
   /**
    * Moves a manual clock forward, and runs the timeouts and background tasks that fall in that period.
-   * @throws Error without `clock: 'manual'`
+   * When it returns, expired keys are gone and their events sent.
+   * @throws Error without `clock: 'manual'`, RangeError unless `ms` is a non-negative number
    */
   advance(ms: number): void;
   /** Serves a Duplex stream, such as one end of an in-memory pair, as a client connection. */

@@ -77,7 +77,7 @@ export class Sentinel implements ServerPart {
 
   private tick(): void {
     const { clock, cron } = this.parts;
-    this.timer = clock.setTimer(() => this.tick(), this.state.nextTickMs());
+    this.timer = clock.setTimer(() => this.tick(), this.state.nextTickMs(), 'tick');
     if (cron.paused) return;
     this.state.tick();
     this.scripts.tick();

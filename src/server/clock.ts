@@ -131,6 +131,7 @@ interface ManualTimer {
   /** `monotonicMs` */
   readonly atMs: number;
   readonly callback: () => void;
+  readonly isTick: boolean;
 }
 
 /**
@@ -156,7 +157,7 @@ export class ManualClock implements ServerClock {
   }
 
   get ms(): number {
-    return this.monotonicMs + this.offsetMs;
+    return Math.floor(this.monotonicMs + this.offsetMs);
   }
 
   set ms(ms: number) {
@@ -191,8 +192,9 @@ export class ManualClock implements ServerClock {
     return performance.now() * 1000;
   }
 
-  setTimer(callback: () => void, ms: number): TimerHandle {
+  setTimer(callback: () => void, ms: number, kind?: 'tick'): TimerHandle {
     const timer = {
+      isTick: kind === 'tick',
       atMs: this.monotonicMs + Math.max(0, ms),
       callback: guarded(callback, this.onError),
     };
@@ -210,11 +212,21 @@ export class ManualClock implements ServerClock {
 
   /** Advances the time by `ms`. */
   advance(ms: number): void {
+    this.run(ms, true);
+  }
+
+  /** Like `advance`, but ticks that fall due wait for the next `advance`. */
+  skip(ms: number): void {
+    this.run(ms, false);
+  }
+
+  private run(ms: number, withTicks: boolean): void {
     const end = this.monotonicMs + ms;
     for (;;) {
       let next: ManualTimer | undefined;
       for (const timer of this.timers) {
-        if (timer.atMs <= end && (next === undefined || timer.atMs < next.atMs)) next = timer;
+        if (timer.atMs > end || (timer.isTick && !withTicks)) continue;
+        if (next === undefined || timer.atMs < next.atMs) next = timer;
       }
       if (next === undefined) break;
       this.clearTimer(next);
@@ -228,7 +240,7 @@ export class ManualClock implements ServerClock {
    * Jumps ahead as if the process had slept for `ms`: each elapsed timer fires once, at the new
    * time.
    */
-  leap(ms: number): void {
+  protected leap(ms: number): void {
     this.monotonicMs += ms;
     for (const timer of this.timers.filter(({ atMs }) => atMs <= this.monotonicMs)) {
       if (!this.timers.includes(timer)) continue;

@@ -41,7 +41,7 @@ export class Cron {
   }
 
   start(): void {
-    this.timer = this.clock.setTimer(() => this.run(), 1000 / this.hz());
+    this.timer = this.clock.setTimer(() => this.run(), 1000 / this.hz(), 'tick');
   }
 
   stop(): void {

@@ -150,3 +150,31 @@ test.each(['manual', 'real'] as const)(
     expect(await redis.incr('k')).toBe(3);
   },
 );
+
+describe.each([
+  ['a cluster', createCluster],
+  ['a Sentinel deployment', createSentinels],
+])('the nodes of %s', (_name, create) => {
+  test.each([
+    ['a password', 'default on >secret ~* &* +@all'],
+    ['few commands', 'default on nopass ~* +@read'],
+    ['no access', ['default off', 'app on >secret ~* +@all -@dangerous']],
+  ])('connect to each other if `user` gives the default user %s', async (_what, user) => {
+    const deployment = opened.keep(await create({ clock: 'manual', user, data: { k: 1 } }));
+    const master = deployment.master ?? deployment.masterOf('k');
+    expect((await deployment.failover(master)).server.call('GET', 'k')).toBe('1');
+  });
+
+  test('are not started with credentials that cannot work', async () => {
+    await expect(create({ requirepass: 'secret', masterauth: 'wrong' })).rejects.toThrow(
+      /the nodes cannot connect to each other: user default .* another password/,
+    );
+  });
+});
+
+test('failover() of Sentinels tries again after an attempt has been aborted', async () => {
+  const deployment = opened.keep(await createSentinels({ clock: 'manual' }));
+  const { master } = deployment;
+  master.server.fail({ command: 'failover', times: 2 });
+  expect(await deployment.failover()).not.toBe(master);
+});

@@ -17,6 +17,7 @@ import './outages.js';
 import './runners.js';
 import './size.js';
 import './source-maps.js';
+import './time.js';
 import './upstash.js';
 
 /** A typical application test with fake timers. ioredis needs the real nextTick. */
@@ -160,6 +161,9 @@ test.each([
     import { createCluster, createServer } from 'respd';
     const server = await createServer({ tls: true, appendonly: true, dir: '${runtime}' });
     const redis = new Redis(server.url, { tls: { ca: readFileSync(server.caFile) } });
+    const nodes = await createCluster({ clock: 'manual', tls: true });
+    await nodes.kill(await nodes.failover(nodes.masters[0]));
+    await nodes.settled();
     const cluster = new Cluster((await createCluster()).addresses);
     console.log(await redis.eval("return redis.call('SET', 'a', 1)", 0), await cluster.set('a', 1));
     process.exit();`,

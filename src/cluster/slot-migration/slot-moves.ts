@@ -46,6 +46,10 @@ export class SlotMoves implements SlotMovesApi {
     this.strays = new StrayKeys(parts, cluster.view);
   }
 
+  get isRunning(): boolean {
+    return this.running.length > 0;
+  }
+
   tick(): void {
     for (const move of this.running) move.tick();
     this.strays.tick();

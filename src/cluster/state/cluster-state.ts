@@ -17,7 +17,7 @@ import { NodeFlag, type Packet } from '../bus/packet.js';
 import { Addresses } from './addresses.js';
 import { Admin } from './admin.js';
 import { Claims } from './claims.js';
-import type { BusLink } from './cluster-node.js';
+import type { BusLink, ClusterNode } from './cluster-node.js';
 import { Election } from './election.js';
 import { Failures } from './failures.js';
 import { Gossip } from './gossip.js';
@@ -121,6 +121,23 @@ export class ClusterState {
       this.health.checkTouch();
       this.health.update();
     });
+  }
+
+  /** Whether a manual failover is in progress. */
+  get isFailingOver(): boolean {
+    return this.manual.isPending;
+  }
+
+  /** Whether every node has answered its last PING, and no manual failover is pending. */
+  get isAtRest(): boolean {
+    const { all, myself } = this.view;
+    const hasAnswered = (node: ClusterNode) => node.link?.isOpen && node.pingSentMs === 0;
+    return !this.isFailingOver && all.every((node) => node === myself || hasAnswered(node));
+  }
+
+  /** Accepts a jump of a manual clock, during which all nodes were at rest. It is not a stall. */
+  skipTo(nowMs: number): void {
+    this.lastMs = nowMs;
   }
 
   private followSettings(): void {

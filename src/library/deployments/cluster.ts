@@ -9,7 +9,7 @@ import { keySlot } from '../../keyspace/key-slot.js';
 import { keepAwake } from '../keep-awake.js';
 import type { StartOptions } from '../own-options.js';
 import { prepare } from '../preparation.js';
-import { addressesOf, Deployment, expectCount } from './deployment.js';
+import { addressesOf, Deployment, expectCount, refusalOf } from './deployment.js';
 import type { Member } from './member.js';
 import type { CreateClusterOptions, RespdCluster, RespdNode, SlotMove } from './types.js';
 
@@ -40,7 +40,8 @@ class LocalCluster extends Deployment implements RespdCluster {
   }
 
   protected async build(): Promise<void> {
-    for (let i = 0; i < this.nodeCount; i++) await this.add(`node ${i}`, this.options);
+    await this.addFirst(this.nodeCount > this.masterCount ? 'replicas' : 'none');
+    for (let i = 1; i < this.nodeCount; i++) await this.add(`node ${i}`, this.options);
     const planned = this.nodes.map((node) => ({ id: idOf(node), ip: node.host, ...node.ports }));
     const files = firstNodesFiles(planned, this.masterCount);
     for (const [i, node] of this.nodes.entries()) {
@@ -104,10 +105,14 @@ class LocalCluster extends Deployment implements RespdCluster {
     const successor = this.replicasOf(master).find((node) => mainSide.includes(node));
     if (successor === undefined) throw new Error(`${master.name} has no replica that runs.`);
     const force = mainSide.includes(this.member(master)) ? [] : ['FORCE'];
-    successor.server.direct.run(['CLUSTER', 'FAILOVER', ...force]);
-    await this.until(() =>
-      successor.role === 'master' ? undefined : `${successor.name} was not elected`,
-    );
+    const begin = () => successor.server.direct.run(['CLUSTER', 'FAILOVER', ...force]);
+    await this.until(() => {
+      if (successor.role === 'master') return undefined;
+      // On an overloaded machine, an attempt can time out, or find the bus link down.
+      const { state } = successor.inside.cluster!;
+      const refusal = state.isFailingOver ? undefined : refusalOf(begin);
+      return `${successor.name} was not elected${refusal ? `: ${refusal}` : ''}`;
+    });
     await this.settled();
     return successor;
   }

@@ -3,25 +3,25 @@
  * connections between the nodes, advances their manual clocks together, and injects faults (kill, pause,
  * partition).
  */
+
 import { dateNow } from '../../platform/timers.js';
+import { ReplyError } from '../../resp/reply-error.js';
 import { ConfigError } from '../../server/config/config-error.js';
-import type { Dial } from '../../server/network/dial.js';
+import { CommandError } from '../../server/network/link.js';
+import { expectPeriod } from '../advance.js';
+import { keepAwake } from '../keep-awake.js';
 import { expect, isOn, OF_FILES, PORTS, type StartOptions } from '../own-options.js';
 import type { FirstCommand } from '../testing/first-data.js';
 import { seed } from '../testing/seeding.js';
-import { nextTurn, until } from '../until.js';
+import { until } from '../until.js';
+import { credentialsProblem, nodeUserOptions } from './credentials.js';
 import { Member } from './member.js';
+import { Network } from './network.js';
+import { STEP_MS, Timeline } from './timeline.js';
 import type { RespdDeployment, RespdNode } from './types.js';
-import { Wire } from './wire.js';
 
 const MAX_NODES = 100;
 const PATIENCE_MS = 30_000;
-/** Manual clocks advance in steps of STEP_MS. After each step, the event loop runs long enough for a round trip. */
-const STEP_MS = 100;
-const TURNS_PER_STEP = 4;
-/** A long `advance` steps only through its start and its end, each for STEPPED_MS plus a few node timeouts. */
-const STEPPED_MS = 10_000;
-const STEPPED_TIMEOUTS = 3;
 
 export abstract class Deployment implements RespdDeployment {
   readonly nodes: Member[] = [];
@@ -30,10 +30,19 @@ export abstract class Deployment implements RespdDeployment {
   protected abstract readonly timeoutMs: number;
   /** The options of every data node. */
   protected readonly options: StartOptions;
-  private readonly wires = new Set<Wire>();
+  private readonly network = new Network(this.nodes);
+  private readonly timeline = new Timeline(
+    this.nodes,
+    this.network,
+    () => (this.lack(this.nodes) ?? this.lag()) === undefined,
+  );
 
   /** @throws ConfigError if there are too many nodes, or an option is only for a single server */
-  constructor(options: StartOptions, nodes: number) {
+  constructor(
+    private readonly given: StartOptions,
+    nodes: number,
+  ) {
+    const options = given;
     if (nodes > MAX_NODES)
       throw new ConfigError('BAD_VALUE', `at most ${MAX_NODES} nodes fit into one process`);
     expect('clock', options.clock !== 'date', "'real' or 'manual'");
@@ -95,6 +104,19 @@ export abstract class Deployment implements RespdDeployment {
     return late && `${late.name} is behind its master`;
   }
 
+  /**
+   * Adds the first data node, after making sure that replicas and Sentinels will be able to authenticate.
+   * @throws ConfigError if they will not
+   */
+  protected async addFirst(peers: 'none' | 'replicas' | 'sentinels'): Promise<Member> {
+    const first = await this.add('node 0', this.options);
+    const problem = peers !== 'none' && credentialsProblem(first.inside, peers === 'sentinels');
+    if (!problem) return first;
+    Object.assign(this.options, nodeUserOptions(this.given, problem));
+    await this.nodes.pop()!.close();
+    return this.add('node 0', this.options);
+  }
+
   /** @returns a node that is listening but has not been started */
   protected async add(name: string, options: StartOptions, isSentinel = false): Promise<Member> {
     const own = { ...options };
@@ -104,8 +126,8 @@ export abstract class Deployment implements RespdDeployment {
     const node: Member = new Member(own, {
       name,
       isSentinel,
-      dialBy: (sockets) => this.dialOf(node, sockets),
-      onStateChanged: () => this.unblock(),
+      dialBy: (sockets) => this.network.dialOf(node, sockets),
+      onStateChanged: () => this.network.unblock(),
     });
     await node.listen();
     this.nodes.push(node);
@@ -113,6 +135,7 @@ export abstract class Deployment implements RespdDeployment {
   }
 
   async close(): Promise<void> {
+    this.network.close();
     await Promise.all(this.nodes.map((node) => node.close()));
   }
 
@@ -129,22 +152,6 @@ export abstract class Deployment implements RespdDeployment {
   }
 
   // ---- the network
-
-  private dialOf(from: Member, sockets: Dial): Dial {
-    return (target, onReady) => {
-      const to = this.nodes.find(({ ports }) => Object.values(ports).includes(target.port));
-      if (to === undefined) return sockets(target, onReady);
-      const isBlocked = () =>
-        from.unreachable.has(to) || from.state === 'paused' || to.state === 'paused';
-      const wire = new Wire((onOpen) => sockets(target, onOpen), onReady, isBlocked);
-      this.wires.add(wire);
-      return wire.on('close', () => this.wires.delete(wire));
-    };
-  }
-
-  private unblock(): void {
-    for (const wire of [...this.wires]) wire.releaseHeld();
-  }
 
   /** The running nodes on the larger side of any partition. */
   protected get mainSide(): Member[] {
@@ -193,7 +200,7 @@ export abstract class Deployment implements RespdDeployment {
 
   async heal(): Promise<void> {
     for (const { unreachable } of this.nodes) unreachable.clear();
-    this.unblock();
+    this.network.unblock();
   }
 
   // ---- time
@@ -207,34 +214,31 @@ export abstract class Deployment implements RespdDeployment {
   }
 
   protected until(lack: () => string | undefined, timeoutMs = PATIENCE_MS): Promise<void> {
-    return until(
-      lack,
-      timeoutMs,
-      this.options.clock === 'manual' ? () => this.step(STEP_MS) : undefined,
-    );
+    const pass = this.options.clock === 'manual' ? () => this.timeline.step(STEP_MS) : undefined;
+    return keepAwake(() => until(lack, timeoutMs, pass));
   }
 
   async advance(ms: number): Promise<void> {
-    if (this.options.clock !== 'manual') throw new Error("advance() needs { clock: 'manual' }");
-    if (!(Number.isFinite(ms) && ms >= 0)) throw new RangeError('advance() takes milliseconds.');
-    const steppedMs = STEPPED_MS + STEPPED_TIMEOUTS * this.timeoutMs;
-    if (ms <= 2 * steppedMs) return this.step(ms);
-    await this.step(steppedMs);
-    for (const { manualClock } of this.nodes) manualClock!.leap(ms - 2 * steppedMs);
-    await this.step(steppedMs);
-  }
-
-  private async step(ms: number): Promise<void> {
-    for (let leftMs = ms; leftMs > 0; leftMs -= STEP_MS) {
-      for (const { manualClock } of this.nodes) manualClock!.advance(Math.min(leftMs, STEP_MS));
-      for (let i = 0; i < TURNS_PER_STEP; i++) await nextTurn();
-    }
+    expectPeriod(this.nodes[0]!.manualClock, ms);
+    await keepAwake(() => this.timeline.advance(ms, this.timeoutMs));
   }
 }
 
 /** @throws ConfigError unless `count` is an integer of at least `least` */
 export function expectCount(name: string, count: number, least: number): void {
   expect(name, Number.isInteger(count) && count >= least, `a whole number, ${least} or more`);
+}
+
+/** Runs a command's action. @returns the error reply with which it was refused, if any */
+export function refusalOf(action: () => void): string | undefined {
+  try {
+    action();
+    return undefined;
+  } catch (error) {
+    if (error instanceof CommandError) return error.message;
+    if (error instanceof ReplyError) return error.text;
+    throw error;
+  }
 }
 
 export function addressesOf(nodes: readonly RespdNode[]): { host: string; port: number }[] {

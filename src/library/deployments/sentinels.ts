@@ -3,7 +3,7 @@ import type { Group } from '../../sentinel/state/group.js';
 import { keepAwake } from '../keep-awake.js';
 import { expect, type StartOptions } from '../own-options.js';
 import { prepare } from '../preparation.js';
-import { addressesOf, Deployment, expectCount } from './deployment.js';
+import { addressesOf, Deployment, expectCount, refusalOf } from './deployment.js';
 import type { Member } from './member.js';
 import type { CreateSentinelsOptions, RespdNode, RespdSentinels } from './types.js';
 
@@ -69,7 +69,7 @@ class LocalSentinels extends Deployment implements RespdSentinels {
 
   protected async build(): Promise<void> {
     const { options, plan, sentinels } = this;
-    const master = await this.add('node 0', options);
+    const master = await this.addFirst('sentinels');
     const replicaof = { host: master.host, port: master.port };
     for (let i = 1; i <= plan.replicas; i++) await this.add(`node ${i}`, { ...options, replicaof });
     const shared = Object.fromEntries(
@@ -153,11 +153,22 @@ class LocalSentinels extends Deployment implements RespdSentinels {
     const { mainSide, master, name } = this;
     const leader = mainSide.find(({ role }) => role === 'sentinel');
     if (leader === undefined) throw new Error('No Sentinel runs.');
+    const mayBePromoted = (node: Member) =>
+      mainSide.includes(node) && node.inside.config.values['replica-priority'] !== 0;
+    if (!this.replicas.some(mayBePromoted))
+      throw new Error('NOGOODSLAVE No suitable replica to promote');
     const { admin, view } = leader.inside.sentinel!.state;
-    view.wake();
-    admin.failover(groupOf(leader), mainSide.includes(master) ? 'coordinated' : 'forced');
-    await this.until(() => (this.master === master ? `${name} has the same master` : undefined));
-    await this.settled();
+    const begin = () => {
+      view.wake();
+      admin.failover(groupOf(leader), mainSide.includes(master) ? 'coordinated' : 'forced');
+    };
+    await this.until(() => {
+      if (this.master !== master) return this.lack(this.mainSide);
+      // On an overloaded machine, an attempt can time out, or find a node SDOWN for a moment.
+      const isBusy = mainSide.some((node) => node.role === 'sentinel' && groupOf(node).failover);
+      const refusal = isBusy ? undefined : refusalOf(begin);
+      return `${name} has the same master${refusal ? `: ${refusal}` : ''}`;
+    });
     return this.master;
   }
 }

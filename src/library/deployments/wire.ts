@@ -5,22 +5,33 @@
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 
+export interface WireOptions {
+  /** Called when the connection has been established. */
+  onReady(): void;
+  /** Called for each event that is delivered, in either direction. */
+  onEvent(): void;
+  isBlocked(): boolean;
+}
+
 export class Wire extends Duplex {
+  private isOpen = false;
   private socket: Duplex | undefined = undefined;
   /** Events from one end that have not been delivered to the other. */
   private readonly held: (() => void)[] = [];
 
   constructor(
     dial: (onReady: () => void) => Duplex,
-    onReady: () => void,
-    private readonly isBlocked: () => boolean,
+    private readonly options: WireOptions,
   ) {
     super({ allowHalfOpen: false });
     this.pass(() => {
-      const socket = dial(() => this.pass(onReady));
+      const socket = dial(() => {
+        this.isOpen = true;
+        this.pass(options.onReady);
+      });
       this.socket = socket;
       socket.on('data', (bytes) => {
-        if (isBlocked()) socket.pause();
+        if (options.isBlocked()) socket.pause();
         this.pass(() => (this.push(bytes) ? socket.resume() : socket.pause()));
       });
       socket.on('end', () => this.pass(() => this.push(null)));
@@ -29,13 +40,22 @@ export class Wire extends Duplex {
     });
   }
 
+  /** Whether the socket is still in its TCP or TLS handshake. */
+  get isConnecting(): boolean {
+    return !this.isOpen && this.socket?.destroyed === false;
+  }
+
   get localAddress(): string | undefined {
     return (this.socket as Socket | undefined)?.localAddress;
   }
 
   /** Delivers the held events. Call it whenever the connection may have been unblocked. */
   releaseHeld(): void {
-    while (this.held.length > 0 && !this.destroyed && !this.isBlocked()) this.held.shift()!();
+    const { held, options } = this;
+    while (held.length > 0 && !this.destroyed && !options.isBlocked()) {
+      options.onEvent();
+      held.shift()!();
+    }
   }
 
   private pass(event: () => void): void {

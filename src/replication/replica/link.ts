@@ -61,6 +61,8 @@ export class MasterLink {
   /** When the link last came up, and the total duration of earlier outages. */
   upSinceMs = 0;
   pastDownMs = 0;
+  /** The number of times that the link has come up. */
+  upCount = 0;
   /** Connection attempts since the link went down, and since the master was configured. */
   currentAttempts = 0;
   totalAttempts = 0;
@@ -231,6 +233,7 @@ export class MasterLink {
   /** Marks the link as up, and passes the connection to the stream applier. */
   private use(stream: Duplex, begin: (transport: Transport, peer: Peer) => void): void {
     this.isConnected = true;
+    this.upCount++;
     this.upSinceMs = this.parts.clock.monotonicNow();
     this.pastDownMs += this.upSinceMs - (this.downSinceMs ?? this.upSinceMs);
     const descriptor = stream instanceof Socket ? descriptorOf(stream) : -1;

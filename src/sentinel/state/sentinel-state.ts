@@ -12,7 +12,7 @@
 import { Admin } from './admin.js';
 import { Election } from './election.js';
 import { Failovers } from './failovers.js';
-import { DataServer, type Instance } from './group.js';
+import { DataServer, type Instance, type InstanceLink } from './group.js';
 import { Hellos } from './hellos.js';
 import { Infos } from './infos.js';
 import { Links } from './links.js';
@@ -74,11 +74,37 @@ export class SentinelState {
     }
   }
 
+  /** Whether every instance has answered its last PING, and neither TILT nor a failover is in progress. */
+  get isAtRest(): boolean {
+    const { groups, tilt } = this.view;
+    if (tilt.isOn || [...groups.values()].some(({ failover }) => failover !== undefined))
+      return false;
+    return this.instanceLinks().every(({ waitingSinceMs }) => waitingSinceMs === 0);
+  }
+
+  pingAtNextTick(): void {
+    for (const link of this.instanceLinks()) link.pingedMs = 0;
+  }
+
+  /** Accepts a jump of a manual clock, during which all instances were at rest. It does not cause TILT. */
+  skipTo(nowMs: number): void {
+    this.view.nowMs = nowMs;
+    for (const link of this.instanceLinks()) {
+      link.answeredMs = nowMs;
+      link.validReplyMs = nowMs;
+      if (link.hellos !== undefined) link.hellos.heardMs = nowMs;
+    }
+  }
+
   /** Closes all links. */
   stop(): void {
-    for (const { peers, servers } of this.view.groups.values()) {
-      for (const { instanceLink } of [...servers, ...peers]) this.links.disconnect(instanceLink);
-    }
+    for (const link of this.instanceLinks()) this.links.disconnect(link);
+  }
+
+  private instanceLinks(): InstanceLink[] {
+    return [...this.view.groups.values()].flatMap(({ peers, servers }) =>
+      [...servers, ...peers].map(({ instanceLink }) => instanceLink),
+    );
   }
 
   private watch(instance: Instance): void {

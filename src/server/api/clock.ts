@@ -24,8 +24,12 @@ export interface Clock {
    * A stopwatch in microseconds for measuring work. It runs even while a manual clock is stopped.
    */
   micros(): number;
-  /** Calls `callback` once, after `ms`. */
-  setTimer(callback: () => void, ms: number): TimerHandle;
+  /**
+   * Calls `callback` once, after `ms`.
+   * @param kind `'tick'` if the callback sets the timer again, as the cron does. A manual clock can skip
+   * time without running ticks.
+   */
+  setTimer(callback: () => void, ms: number, kind?: 'tick'): TimerHandle;
   clearTimer(timer: TimerHandle | undefined): void;
   /**
    * Calls `callback` after the event loop has handled pending I/O, even if the clock is stopped.

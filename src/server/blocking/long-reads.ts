@@ -100,7 +100,7 @@ export class LongReads implements LongReadsApi {
     const { clock, mustWait } = this.parts;
     const read: LongRead = this.waiting.values().next().value!;
     if (!read.client.closed && mustWait()) {
-      clock.setTimer(() => this.resume(), POLL_MS);
+      clock.setTimer(() => this.resume(), POLL_MS, 'tick');
       return;
     }
     this.isScheduled = false;

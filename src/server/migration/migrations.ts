@@ -234,7 +234,7 @@ export class Migrations implements MigrationApi {
     const { clock, isScriptSuspended, resumed, pauses } = this.parts;
     if (this.isStopped) return;
     if (isScriptSuspended()) {
-      clock.setTimer(() => this.conclude(wait, failure), SCRIPT_POLL_MS);
+      clock.setTimer(() => this.conclude(wait, failure), SCRIPT_POLL_MS, 'tick');
       return;
     }
     const { client, errors, finish } = wait;

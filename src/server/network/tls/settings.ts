@@ -21,10 +21,12 @@ import {
   type ConnectionOptions,
   connect,
   createSecureContext,
+  type SecureContext,
   type SecureContextOptions,
   type TLSSocket,
   type TlsOptions,
 } from 'node:tls';
+import { isDeepStrictEqual } from 'node:util';
 import { IS_NODE } from '../../../platform/runtime.js';
 import type { DirectiveValues } from '../../config/directives/index.js';
 import type { TlsSettings } from './acceptor.js';
@@ -55,6 +57,11 @@ interface Identity {
   readonly keyFile: string;
   readonly passphrase: string | null;
 }
+
+const clientContexts = new WeakMap<
+  DirectiveValues,
+  { readonly options: SecureContextOptions; readonly context: SecureContext }
+>();
 
 /**
  * The options of a `tls.Server`, except those that `acceptorSettings` adds. @throws TlsConfigError
@@ -115,9 +122,8 @@ export function acceptorSettings(options: TlsOptions, values: DirectiveValues): 
  * @throws TlsConfigError
  */
 export function clientOptions(values: DirectiveValues, host: string): ConnectionOptions {
-  const hasOwn = values['tls-client-cert-file'] && values['tls-client-key-file'];
   return {
-    ...contextOptions(values, hasOwn ? clientIdentity(values) : serverIdentity(values)),
+    secureContext: clientContext(values),
     ...(isIP(host) === 0 ? { servername: host } : {}),
     rejectUnauthorized: true,
     checkServerIdentity: () => undefined,
@@ -130,6 +136,18 @@ export function connectTls(
   where: { host: string; port: number },
 ): TLSSocket {
   return connect({ ...where, ...clientOptions(values, where.host) });
+}
+
+/** Creating a context takes milliseconds, so each server keeps its last one while its inputs are unchanged. */
+function clientContext(values: DirectiveValues): SecureContext {
+  const hasOwn = values['tls-client-cert-file'] && values['tls-client-key-file'];
+  const identity = hasOwn ? clientIdentity(values) : serverIdentity(values);
+  const options = contextOptions(values, identity, () => {});
+  const last = clientContexts.get(values);
+  if (last !== undefined && isDeepStrictEqual(last.options, options)) return last.context;
+  const context = createSecureContext(contextOptions(values, identity));
+  clientContexts.set(values, { options, context });
+  return context;
 }
 
 function hasAuthorities(values: DirectiveValues): boolean {
@@ -153,13 +171,17 @@ function clientIdentity(values: DirectiveValues): Identity {
 }
 
 /** The options common to both directions, validated one at a time to identify the faulty one. */
-function contextOptions(values: DirectiveValues, identity: Identity): SecureContextOptions {
+function contextOptions(
+  values: DirectiveValues,
+  identity: Identity,
+  check = validate,
+): SecureContextOptions {
   const { certFile, keyFile, passphrase } = identity;
   const at = (path: string) => resolve(values.dir, path);
   const options: SecureContextOptions = { ca: [] };
   const take = (more: SecureContextOptions, failure: string) => {
     Object.assign(options, more);
-    validate(options, failure);
+    check(options, failure);
   };
 
   options.minVersion = 'TLSv1';
