@@ -8,6 +8,7 @@ import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
+import { newNodeUser } from '../../server/acl/node-user.js';
 import { reachableAt } from '../../server/network/listeners.js';
 import { LAUNCHED } from '../launched.js';
 import { UsageError } from '../usage-error.js';
@@ -52,12 +53,15 @@ class Nodes {
   private listening = 0;
   private ready = 0;
   private isEnding = false;
+  private readonly credentials: string[][];
 
   constructor(
     private readonly options: ClusterOptions,
     private readonly dir: string,
     private readonly ports: readonly number[],
-  ) {}
+  ) {
+    this.credentials = credentialsOf(options);
+  }
 
   /** Resolves when all nodes have exited. */
   async run(): Promise<void> {
@@ -98,7 +102,7 @@ class Nodes {
       ['cluster-node-timeout', 5000],
       ['repl-diskless-sync-delay', 0],
       ['repl-ping-replica-period', 1],
-      ['masterauth', ...(valuesOf(this.options, 'requirepass') ?? [''])],
+      ...this.credentials,
       dir === undefined ? ['save', ''] : ['appendonly', 'yes'],
       ...directives,
       ['cluster-enabled', 'yes'],
@@ -154,6 +158,21 @@ class Nodes {
     // Ignore the error from a node that has just exited.
     for (const child of this.running) child.send(order, () => {});
   }
+}
+
+/** The directives with which a replica authenticates to its master. The user's own directives override them. */
+function credentialsOf(options: ClusterOptions): string[][] {
+  const changesDefault = options.directives.some(
+    ([name, user]) => name === 'user' && user?.split(' ')[0] === 'default',
+  );
+  if (!changesDefault || (valuesOf(options, 'masterauth') ?? valuesOf(options, 'masteruser')))
+    return [['masterauth', ...(valuesOf(options, 'requirepass') ?? [''])]];
+  const { name, password, rules } = newNodeUser();
+  return [
+    ['user', name, ...rules],
+    ['masteruser', name],
+    ['masterauth', password],
+  ];
 }
 
 function valuesOf({ directives }: ClusterOptions, directive: string): string[] | undefined {

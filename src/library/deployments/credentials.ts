@@ -2,14 +2,13 @@
  * The credentials with which the nodes of a deployment connect to each other. They are those of the default
  * user, unless the `user` option locks that user down. The nodes then get an ACL user of their own.
  */
-import { randomBytes } from 'node:crypto';
 import type { Server } from '../../app/server.js';
 import { Args } from '../../resp/args.js';
+import { newNodeUser } from '../../server/acl/node-user.js';
 import { mayLogIn } from '../../server/acl/user.js';
 import { ConfigError } from '../../server/config/config-error.js';
 import type { StartOptions } from '../own-options.js';
 
-const NODE_USER = 'respd-nodes';
 const OF_REPLICAS = ['PING', 'REPLCONF', 'PSYNC ? -1'];
 const OF_SENTINELS = [
   'INFO',
@@ -51,7 +50,7 @@ export function nodeUserOptions(given: StartOptions, problem: string): StartOpti
       { directive: 'masterauth' },
     );
   }
-  const password = randomBytes(24).toString('hex');
-  const user = [given.user ?? [], `${NODE_USER} on >${password} ~* &* +@all`].flat();
-  return { user, masteruser: NODE_USER, masterauth: password };
+  const { name, password, rules } = newNodeUser();
+  const user = [given.user ?? [], [name, ...rules].join(' ')].flat();
+  return { user, masteruser: name, masterauth: password };
 }

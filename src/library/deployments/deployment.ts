@@ -3,7 +3,6 @@
  * connections between the nodes, advances their manual clocks together, and injects faults (kill, pause,
  * partition).
  */
-
 import { dateNow } from '../../platform/timers.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { ConfigError } from '../../server/config/config-error.js';
@@ -42,12 +41,11 @@ export abstract class Deployment implements RespdDeployment {
     private readonly given: StartOptions,
     nodes: number,
   ) {
-    const options = given;
     if (nodes > MAX_NODES)
       throw new ConfigError('BAD_VALUE', `at most ${MAX_NODES} nodes fit into one process`);
-    expect('clock', options.clock !== 'date', "'real' or 'manual'");
+    expect('clock', given.clock !== 'date', "'real' or 'manual'");
     const directive = ([...OF_FILES, 'files', 'unixsocket', 'replicaof'] as const).find((name) =>
-      isOn(options[name]),
+      isOn(given[name]),
     );
     if (directive !== undefined) {
       throw new ConfigError(
@@ -56,14 +54,14 @@ export abstract class Deployment implements RespdDeployment {
         { directive },
       );
     }
-    const usesTls = Boolean(options['tls-port']) && options.port === undefined;
+    const usesTls = Boolean(given['tls-port']) && given.port === undefined;
     this.options = {
       'repl-ping-replica-period': 1,
       'tls-replication': usesTls,
       'tls-cluster': usesTls,
-      masterauth: options.requirepass,
+      masterauth: given.requirepass,
       startMs: dateNow(),
-      ...options,
+      ...given,
       files: false,
     };
   }
@@ -82,6 +80,7 @@ export abstract class Deployment implements RespdDeployment {
   async start(commands: readonly FirstCommand[]): Promise<this> {
     try {
       await this.build();
+      await this.connect();
       await until(() => this.lackAtStart(), PATIENCE_MS);
       await seed(this.writers, commands);
       await until(() => this.lag(), PATIENCE_MS);
@@ -90,6 +89,16 @@ export abstract class Deployment implements RespdDeployment {
       await this.close();
       throw error;
     }
+  }
+
+  /**
+   * Lets the nodes open their links without timeouts. All TLS handshakes share one thread, so with little CPU
+   * each would time out and start again.
+   */
+  private async connect(): Promise<void> {
+    for (const { inside } of this.nodes) inside.cron.paused = true;
+    await this.network.drain();
+    for (const { inside } of this.nodes) inside.cron.paused = false;
   }
 
   protected lackAtStart(): string | undefined {
