@@ -50,8 +50,6 @@ const NAME_TAKEN: ReadonlySet<string> = new Set(['ENOTDIR', 'EISDIR']);
 
 /** The data cannot be loaded, so the server cannot start. */
 export class LoadError extends Error {
-  override readonly name = 'LoadError';
-
   constructor(
     reason: string,
     /** The final message for the server log. The details have already been logged. */
