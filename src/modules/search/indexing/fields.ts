@@ -46,7 +46,7 @@ export abstract class Field<Parsed = unknown, Kept = unknown> {
   }
 
   /** Has no side effects. @throws ReplyError if the document cannot be indexed */
-  abstract parse(values: unknown[], isJson: boolean): Parsed[];
+  abstract parse(values: unknown[], isJson: boolean, language: string): Parsed[];
   /** @param old the previous version of the document, which is deleted afterwards */
   abstract add(doc: Doc, values: Parsed[], language: string, old: Doc | undefined): Kept[];
   abstract delete(doc: Doc): void;
@@ -78,12 +78,12 @@ export class TextField extends Field<string | undefined, Term> {
     super(spec, number);
   }
 
-  parse(values: unknown[]) {
+  parse(values: unknown[], _isJson: boolean, language: string) {
     const words: (string | undefined)[] = [];
     for (const text of this.scalars(values, 'string')) {
       if (words.length > 0) words.push(undefined);
       if (text === '' && this.spec.options.has('INDEXEMPTY')) words.push('');
-      for (const { word } of wordsOf(text)) {
+      for (const { word } of wordsOf(text, language)) {
         if (!this.stopWords.has(word)) checkLimit('values in a document', words.push(word));
       }
     }

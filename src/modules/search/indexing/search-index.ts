@@ -165,8 +165,9 @@ export class SearchIndex {
     let language: string;
     try {
       if (!this.hasRoom()) throw HEAP_FULL;
-      for (const field of this.fields) parsed.push(this.parse(doc, field));
-      language = this.readSpecialFields(doc);
+      language = this.language();
+      for (const field of this.fields) parsed.push(this.parse(doc, field, language));
+      this.readSpecialFields(doc);
     } catch (error) {
       if (!(error instanceof ReplyError)) throw error;
       for (const each of [this, ...this.fields.slice(parsed.length, parsed.length + 1)]) {
@@ -185,11 +186,11 @@ export class SearchIndex {
     this.added++;
   }
 
-  private parse(doc: Doc, field: Field): unknown[] | undefined {
+  private parse(doc: Doc, field: Field, language: string): unknown[] | undefined {
     const { options, path, type } = field.spec;
     const values = this.source.values(path);
     if (values.length === 0) return undefined;
-    const parsed = field.parse(values, this.definition.on === 'JSON');
+    const parsed = field.parse(values, this.definition.on === 'JSON', language);
     const first = options.has('SORTABLE')
       ? values.flat().find((value) => value !== null)
       : undefined;
@@ -205,15 +206,20 @@ export class SearchIndex {
     return parsed;
   }
 
-  /** Reads SCORE_FIELD, PAYLOAD_FIELD and LANGUAGE_FIELD. @returns the document's language */
-  private readSpecialFields(doc: Doc): string {
+  /** Reads SCORE_FIELD and PAYLOAD_FIELD. */
+  private readSpecialFields(doc: Doc): void {
     const { definition, source } = this;
     const read = (path: string | undefined) => (path === undefined ? undefined : source.text(path));
     const score = numberOf(read(definition.scoreField));
     doc.score = Number.isFinite(score) ? score : definition.score;
     doc.payload = read(definition.payloadField);
     doc.bytes += doc.payload?.length ?? 0;
-    const language = read(definition.languageField)?.toLowerCase();
+  }
+
+  private language(): string {
+    const { definition, source } = this;
+    const language =
+      definition.languageField && source.text(definition.languageField)?.toLowerCase();
     return language !== undefined && LANGUAGES.includes(language) ? language : definition.language;
   }
 

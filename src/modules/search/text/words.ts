@@ -1,4 +1,5 @@
 /** The tokenizer, case folding, and edit distances for fuzzy matching. */
+import { chineseWords } from './chinese.js';
 
 export const STOP_WORDS: ReadonlySet<string> = new Set(
   'a is the an and are as at be but by for if in into it no not of on or such that their then there these they this to was will with'.split(
@@ -47,13 +48,37 @@ export interface Word {
   readonly end: number;
 }
 
-export function* wordsOf(text: string): Generator<Word> {
+/** The words of a text, case-folded and unescaped, with their byte offsets. */
+export function* wordsOf(text: string, language?: string): Generator<Word> {
   for (let end = 0; end < text.length; end++) {
     const start = end;
     while (end < text.length && SEPARATES[text.charCodeAt(end)] === 0)
       end += text.charCodeAt(end) === BACKSLASH ? 2 : 1;
     let word = text.slice(start, end);
-    if (NOT_PLAIN.test(word)) word = folded(unescaped(word).replace(/[^ -~\x80-\xff]/g, ''));
+    if (NOT_PLAIN.test(word)) {
+      if (language === 'chinese' && NOT_ASCII.test(word) && !decoded(word).includes('\ufffd')) {
+        yield* segmented(decoded(word), start);
+        continue;
+      }
+      word = normalized(word);
+    }
+    if (word !== '') yield { word, start, end };
+  }
+}
+
+function normalized(raw: string): string {
+  return folded(unescaped(raw).replace(/[^ -~\x80-\xff]/g, ''));
+}
+
+function* segmented(text: string, offset: number): Generator<Word> {
+  let at = 0;
+  let end = offset;
+  for (const { segment, index } of chineseWords(text)) {
+    const raw = encoded(segment);
+    const start = end + Buffer.byteLength(text.slice(at, index));
+    at = index + segment.length;
+    end = start + raw.length;
+    const word = normalized(raw);
     if (word !== '') yield { word, start, end };
   }
 }
