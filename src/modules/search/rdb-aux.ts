@@ -28,6 +28,7 @@ import {
   VectorSpec,
 } from './schema.js';
 import { LANGUAGES } from './text/languages.js';
+import { folded } from './text/words.js';
 import { WordSet } from './words.js';
 
 /**
@@ -247,8 +248,9 @@ function loadDefinition(input: Reader): Definition {
   definition.score = input.double();
   definition.language = input.oneOf(LANGUAGES);
   definition.indexesAll = input.version >= Since.IndexAll && input.unsigned() === 1;
-  if (bits & Has.StopWords) definition.stopWords = new Set(input.texts());
-  if (bits & Has.Synonyms) input.list(() => definition.synonyms.join(input.text(), input.texts()));
+  if (bits & Has.StopWords) definition.stopWords = new Set(input.texts().map(folded));
+  if (bits & Has.Synonyms)
+    input.list(() => definition.synonyms.join(folded(input.text()), input.texts()));
   const idleMs = input.unsigned();
   if (bits & Has.IdleTime) definition.temporaryMs = idleMs;
   definition.aliases = new WordSet(input.texts());

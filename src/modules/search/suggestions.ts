@@ -9,10 +9,11 @@ import {
   ModuleValue,
   type ModuleWriter,
 } from '../../keyspace/module/module-value.js';
+import { decoded, foldedText } from './text/words.js';
 
 export interface Suggestion {
   readonly text: string;
-  /** The text decoded from UTF-8, in lower case. */
+  /** The text decoded from UTF-8 and case-folded. */
   readonly letters: string;
   readonly score: number;
   readonly payload: string;
@@ -23,8 +24,9 @@ const ENTRY_BYTES = 160;
 const DICTIONARY_BYTES = 420;
 const Since = { Payloads: 1, Counts: 2 };
 
+/** As in Redis, suggestions also match ß with s, and İ with i. */
 export function lettersOf(text: string): string {
-  return Buffer.from(text, 'latin1').toString().toLowerCase();
+  return foldedText(decoded(text)).replaceAll('ß', 'ss').replaceAll('i\u0307', 'i');
 }
 
 function bytesOf({ text, payload }: Suggestion): number {

@@ -39,4 +39,16 @@ export class Synonyms extends Map<string, WordSet> {
     this.bytes += all.bytes;
     this.set(word, all);
   }
+
+  /** The words of each group. */
+  byGroup(): Map<string, string[]> {
+    const words = new Map<string, string[]>();
+    for (const [word, groups] of this) {
+      for (const group of groups) {
+        if (!words.has(group)) words.set(group, []);
+        words.get(group)!.push(word);
+      }
+    }
+    return words;
+  }
 }

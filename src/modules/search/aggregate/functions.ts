@@ -3,7 +3,7 @@ import { distance } from '../../../datastructs/geo/distance.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { checkLimit, LIMITS } from '../limits.js';
 import { parsePoint } from '../shapes.js';
-import { decoded, encoded, folded } from '../text/words.js';
+import { decoded, encoded, lowerCased } from '../text/words.js';
 import { numberOf, textOf, type Value } from '../value.js';
 import { dayOfYear, formatTime, parseTime } from './time.js';
 
@@ -105,7 +105,7 @@ export const FUNCTIONS: ReadonlyMap<string, Entry> = new Map(
     ceil: math(Math.ceil),
     floor: math(Math.floor),
     upper: onText((text) => encoded(decoded(text).toUpperCase())),
-    lower: onText(folded),
+    lower: onText(lowerCased),
     substr: [3, 3, substr],
     strlen: [1, 1, (value) => textOf(value).length],
     startswith: [2, 2, (value, start) => Number(textOf(value).startsWith(textOf(start)))],

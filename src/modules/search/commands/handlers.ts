@@ -1,6 +1,7 @@
 /** The handlers of all FT.* commands. This file is loaded when the first of them runs. */
 import type { Handler } from '../../../commands/declare/declare.js';
 import { searchOf } from '../part.js';
+import { spelled } from '../text/words.js';
 import { indexAt } from './access.js';
 import { deleteCursor, readCursor } from './aggregate.js';
 import { inSlices, send, Unordered } from './answers.js';
@@ -53,7 +54,12 @@ const handlers: Record<string, Handler> = {
   'ft.syndump': (call) =>
     send(
       call,
-      new Map([...indexAt(call).definition.synonyms].map(([word, groups]) => [word, [...groups]])),
+      new Map(
+        [...indexAt(call).definition.synonyms].map(([word, groups]) => [
+          spelled(word),
+          [...groups],
+        ]),
+      ),
     ),
   'ft.sugadd': addSuggestion,
   'ft.sugdel': deleteSuggestion,

@@ -30,7 +30,7 @@ export function querying(run: Run): Handler {
 /** The lines of FT.EXPLAIN. The last one is empty. */
 export function explained(call: Call): string[] {
   const request = new Request(call, indexAt(call), Tokens.of(call.args, 2));
-  return [...explain(new SearchCommand(request).query), ''];
+  return [...explain(new SearchCommand(request).query, request), ''];
 }
 
 export function* profile(request: Request): Work<Answer> {

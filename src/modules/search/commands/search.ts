@@ -72,6 +72,12 @@ export class SearchCommand {
         'Cannot use highlight/summarize because NOOFFSETS was specified at index level',
       );
     }
+    for (const name of [this.highlight, this.summary].flatMap((style) => style?.fields ?? [])) {
+      const isKnown =
+        index.fields.some(({ spec }) => spec.name === name || spec.path === name) ||
+        this.wanted?.some((each) => each.name === name);
+      if (!isKnown) throw new ReplyError(`No such property \`${name}\``);
+    }
     const query = request.parse(text);
     if (inFields.length > 0)
       query.root = {
@@ -193,6 +199,7 @@ export class SearchCommand {
   }
 
   private *mark({ index, words, pace }: Plan, content: Map<string, string>): Work {
+    const language = index.language();
     for (const [name, text] of content) {
       if (
         !index.fields.some(
@@ -208,7 +215,7 @@ export class SearchCommand {
         yield* excerpt(
           text,
           words,
-          { tags: applying(this.highlight)?.tags, summary: applying(this.summary) },
+          { tags: applying(this.highlight)?.tags, summary: applying(this.summary), language },
           pace,
         ),
       );

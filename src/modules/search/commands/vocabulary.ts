@@ -8,7 +8,7 @@ import { checkLimit } from '../limits.js';
 import { best, Pace } from '../pace.js';
 import { searchOf } from '../part.js';
 import { childrenOf, type Node } from '../query/tree.js';
-import { nearTo } from '../text/words.js';
+import { folded, nearTo, spelled } from '../text/words.js';
 import { compareValues } from '../value.js';
 import { WordSet } from '../words.js';
 import { currentIndex } from './access.js';
@@ -16,11 +16,15 @@ import { type Answer, Double, Unordered } from './answers.js';
 import { Request } from './request.js';
 import { Tokens } from './tokens.js';
 
-function* inOrder({ server }: Call, words: Iterable<string>): Work<Answer> {
+function* inOrder(
+  { server }: Call,
+  words: Iterable<string>,
+  shown: (word: string) => string = String,
+): Work<Answer> {
   const pace = new Pace(server.clock);
   const all: string[] = [];
   for (const word of words) {
-    all.push(word);
+    all.push(shown(word));
     if (pace.spend(1)) yield;
   }
   return new Unordered(yield* best(all, Infinity, compareValues, pace));
@@ -30,7 +34,11 @@ export function* tagValues(call: Call): Work<Answer> {
   const field = (yield* currentIndex(call)).field(call.args.text(2));
   if (!(field instanceof TagField))
     throw new ReplyError(field ? 'Not a tag field' : 'No such field');
-  return yield* inOrder(call, field.terms.all.keys());
+  return yield* inOrder(
+    call,
+    field.terms.all.keys(),
+    field.spec.isCaseSensitive ? String : spelled,
+  );
 }
 
 export function dumpDictionary(call: Call): Work<Answer> {
@@ -69,20 +77,26 @@ export function* spellcheck(call: Call): Work<Answer> {
       DISTANCE: () => (edits = tokens.integer(1, 4)),
       TERMS() {
         const list = lists[tokens.oneOf(['INCLUDE', 'EXCLUDE'])];
-        const name = tokens.text();
-        const words = searchOf(call).dictionaries.get(name);
-        if (words === undefined) throw new ReplyError(`Dict does not exist: ${name}`);
-        list.push(words);
+        do {
+          const name = tokens.text();
+          const words = searchOf(call).dictionaries.get(name);
+          if (words === undefined) throw new ReplyError(`Dict does not exist: ${name}`);
+          list.push(words);
+        } while (!['', 'DIALECT', 'DISTANCE', 'TERMS'].includes(tokens.keyword));
       },
     })
     .end();
   const { resp3 } = call.reply;
   const results = new Map<string, Answer>();
   for (const word of wordsIn(request.parse(text).root)) {
-    if (index.terms.all.has(word) || lists.EXCLUDE.some((words) => words.has(word))) continue;
+    if (
+      index.terms.all.has(word) ||
+      lists.EXCLUDE.some((words) => words.has(word) || words.has(spelled(word)))
+    )
+      continue;
     const found = yield* corrections(request, word, edits, lists.INCLUDE);
     results.set(
-      word,
+      spelled(word),
       found.map(([other, score]) => (resp3 ? new Map([[other, score]]) : [score, other])),
     );
   }
@@ -105,8 +119,12 @@ function* corrections(
   for (const words of [terms.all, ...included]) {
     for (const other of words.keys()) {
       if (pace.isLate) break;
-      if (isNear(other))
-        scores.set(other, new Double((terms.all.get(other)?.size ?? 0) / (docs.size || 1)));
+      const isIndexed = words === terms.all;
+      const term = isIndexed ? other : folded(other);
+      if (isNear(term)) {
+        const score = new Double((terms.all.get(term)?.size ?? 0) / (docs.size || 1));
+        scores.set(isIndexed ? spelled(term) : other, score);
+      }
       if (pace.spend(1 + (word.length * other.length) / 16)) yield;
     }
   }

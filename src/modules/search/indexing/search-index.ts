@@ -17,7 +17,7 @@ import { isTrue } from '../aggregate/functions.js';
 import { checkLimit } from '../limits.js';
 import type { Definition, FieldSpec } from '../schema.js';
 import { LANGUAGES } from '../text/languages.js';
-import { folded, STOP_WORDS } from '../text/words.js';
+import { lowerCased, STOP_WORDS } from '../text/words.js';
 import { bytesOf, numberOf, type Value } from '../value.js';
 import { Doc } from './doc.js';
 import { type Field, GeoField, NumericField, ShapeField, TagField, TextField } from './fields.js';
@@ -195,7 +195,7 @@ export class SearchIndex {
       ? values.flat().find((value) => value !== null)
       : undefined;
     if (first !== undefined) {
-      const text = options.has('UNF') ? String(first) : folded(String(first));
+      const text = options.has('UNF') ? String(first) : lowerCased(String(first));
       doc.sortKeys ??= this.fields.map(() => null);
       doc.sortKeys[field.number] = type === 'NUMERIC' ? (parsed[0] as number) : text;
       doc.bytes += bytesOf(text);
@@ -216,7 +216,8 @@ export class SearchIndex {
     doc.bytes += doc.payload?.length ?? 0;
   }
 
-  private language(): string {
+  /** The language of the document that is open. */
+  language(): string {
     const { definition, source } = this;
     const language =
       definition.languageField && source.text(definition.languageField)?.toLowerCase();

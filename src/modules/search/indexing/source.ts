@@ -80,10 +80,10 @@ export class HashSource implements Source {
   }
 }
 
-/** @returns undefined if the path is not valid */
+/** In a schema, `$name` means `$.name`. @returns undefined if the path is not valid */
 export function jsonPathOf(path: string): JsonPath | undefined {
   try {
-    return compileJsonPath(decoded(path));
+    return compileJsonPath(decoded(path).replace(/^\$(?=\w)/, '$$.'));
   } catch {
     return undefined;
   }

@@ -5,7 +5,7 @@
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { GeoField } from '../indexing/fields.js';
 import { blobBytes, isFiniteVector, type VectorField } from '../indexing/vector-field.js';
-import { isOnEarth, type Point } from '../shapes.js';
+import type { Point } from '../shapes.js';
 import { numberOf } from '../value.js';
 import type { Bound, Node, VectorClause } from './tree.js';
 
@@ -23,7 +23,9 @@ export function circleOf(field: GeoField, [lon, lat, radius, unit]: string[]): N
   const centre: Point = [numberOf(lon), numberOf(lat)];
   const scale = METRES.get(unit.toLowerCase());
   if (scale === undefined) throw new ReplyError('Invalid GeoFilter unit');
-  if (!isOnEarth(centre)) throw new ReplyError('Invalid GeoFilter lat/lon');
+  // The center may be nearer to a pole than a stored point can be.
+  if (!(Math.abs(centre[0]) <= 180 && Math.abs(centre[1]) <= 90))
+    throw new ReplyError('Invalid GeoFilter lat/lon');
   if (!(numberOf(radius) > 0)) throw new ReplyError('Invalid GeoFilter radius');
   return { kind: 'circle', field, centre, metres: numberOf(radius) * scale };
 }

@@ -5,13 +5,15 @@
  *     or      = and { "|" and }
  *     and     = unary { unary }
  *     unary   = ("-" | "~") unary | atom [attributes]
- *     atom    = "(" or ")" | "*" | word | prefix* | *suffix | %fuzzy% | w'glob' | "a phrase"
+ *     atom    = "(" or ")" | "*" | term | %fuzzy% | "a phrase"
  *             | @field { "|" @field } ":" unary          text in these fields
  *             | @field ":" "{" tag { "|" tag } "}"
  *             | @field ":" "[" range, circle, shape or VECTOR_RANGE "]"
  *             | @field ("==" | "!=" | "<" | "<=" | ">" | ">=") number
  *             | "ismissing(" @field ")"
  *     attributes = "=>" "{" { $name ":" value [";"] } "}"
+ *
+ * Terms and tags are parsed in patterns.ts.
  *
  * Dialect 1 has other precedences: a run of plain words binds tightest, then `|`, then the implicit
  * AND. It has no parameters or KNN, and an unknown field matches nothing instead of failing.
@@ -31,20 +33,22 @@ import {
 } from '../indexing/fields.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import { VectorField } from '../indexing/vector-field.js';
-import { checkLimit } from '../limits.js';
-import { QUOTED, QueryScanner, WORD } from '../scanner.js';
+import { QUOTED, WORD } from '../scanner.js';
 import { parseShape, RELATIONS } from '../shapes.js';
 import { folded, unescaped, wordsOf } from '../text/words.js';
 import { numberOf } from '../value.js';
 import { boundOf, circleOf, setVectorOption, vectorClause } from './clauses.js';
+import { PatternScanner, TERM } from './patterns.js';
 import type { Node, Pattern, Query, QueryOptions } from './tree.js';
 
 /** Punctuation that is ignored between words. */
-const NOISE = /(?:[\t-\r ,.!#&+/<>?^`]|=(?!>)|(?<=[\w\x80-\xff])'|'(?![^']*'))+/y;
-const OLD_NOISE = /(?:[\t-\r ,.!#&+/<>?^`'$]|=(?!>))+/y;
-const AFFIXED = /\*?\$?(?:[\w\x80-\xff]|\\.)+\*?/sy;
-const TAG_PART = /(?:[^\t-\r \\|{}]|\\.)+/sy;
-const WILDCARD = /w'(?:[^'\\]|\\.)*'/sy;
+const NOISE =
+  /(?:[\0- \x7f,.!#&+/<>?^`]|\\(?=[A-Za-z0-9\x80-\xff])|=(?!>)|(?<=[\w\x80-\xff])'|'(?![^']*'))+/y;
+const OLD_NOISE = /(?:[\0- \x7f,.!#&+/<>?^`'$]|\\(?=[A-Za-z0-9\x80-\xff])|=(?!>))+/y;
+const PHRASE = new RegExp(`(?:${QUOTED.source})(?!\\*)`, 'sy');
+/** A `*` that stands alone, unlike those of `a.*` and `a-*`. */
+const MATCH_ALL = /(?<=(?:^|[\0- ()|\]}])[-~]*)\*(?=$|[\0- )|=@])/y;
+const OLD_MATCH_ALL = /\*(?![\w\x80-\xff\\"*])/y;
 const ARGUMENT = /\(? *[^\t-\r ,;()[\]{}|]+/y;
 
 type Maybe = Node | undefined;
@@ -59,17 +63,23 @@ function joined(kind: 'and' | 'or', parts: Maybe[]): Maybe {
   return children.length > 1 ? { kind, children } : children[0];
 }
 
-class Parser extends QueryScanner {
-  private readonly isOld: boolean;
-  private parts = 0;
+function invalidAttribute(name: string, value: string): ReplyError {
+  return new ReplyError(`Invalid value (${value}) for \`${name}\``);
+}
+
+class Parser extends PatternScanner {
+  private readonly language: string;
+  /** The fields of the enclosing `@field:`. */
+  private within: (Field | undefined)[] | undefined = undefined;
+  private synonymGroups: Map<string, string[]> | undefined = undefined;
 
   constructor(
     text: string,
     private readonly index: SearchIndex,
-    private readonly options: QueryOptions,
+    options: QueryOptions,
   ) {
-    super(text, options.params);
-    this.isOld = options.dialect === 1;
+    super(text, options);
+    this.language = options.language ?? index.definition.language;
   }
 
   query(): Query {
@@ -105,11 +115,6 @@ class Parser extends QueryScanner {
     return parts;
   }
 
-  private counted<T>(part: T): T {
-    checkLimit('parts in a query', ++this.parts);
-    return part;
-  }
-
   private unary(): Maybe {
     return this.nested(() => {
       if (!this.hasMore()) throw this.error();
@@ -132,17 +137,18 @@ class Parser extends QueryScanner {
     }
     if (this.peek() === '@') return this.clause();
     if (!this.isOld && this.match(/ismissing *\(/iy)) return this.missing();
-    const quoted = this.match(QUOTED);
+    const quoted = this.match(PHRASE);
     if (quoted !== undefined) return this.phrase(quoted.slice(1, -1));
     const marks = this.match(/%{1,3}/y);
     if (marks !== undefined) {
-      const text = folded(this.literal(this.need(AFFIXED)));
+      const text = folded(this.literal());
       this.expect(marks);
       return { kind: 'fuzzy', text, edits: marks.length };
     }
-    if (this.sees(AFFIXED) === undefined && this.take('*')) return { kind: 'all' };
+    if (this.isOld ? this.match(OLD_MATCH_ALL) : !this.within && this.match(MATCH_ALL))
+      return { kind: 'all' };
     const words = [this.word()];
-    while (this.isOld && this.hasMore() && this.sees(WORD)) words.push(this.counted(this.word()));
+    while (this.isOld && this.hasMore() && this.sees(TERM)) words.push(this.counted(this.word()));
     return joined('and', words);
   }
 
@@ -151,64 +157,67 @@ class Parser extends QueryScanner {
   }
 
   private word(): Maybe {
-    const node = this.wildcard() ?? this.affixed(this.need(AFFIXED));
+    const node = this.term();
     node.text = folded(node.text);
-    return node.kind === 'word' && this.isStopWord(node.text) ? undefined : node;
+    if (node.kind !== 'word') return node;
+    if (node.text === '') return this.emptyText();
+    if (this.isStopWord(node.text)) return undefined;
+    return this.language === 'chinese' ? this.segmented(node) : node;
+  }
+
+  /**
+   * Chinese has no spaces, so a term also matches as the words that it consists of. The whole term
+   * stays, because the segmenter may keep it in one piece in the context of a document.
+   */
+  private segmented(node: Pattern): Maybe {
+    const choices: Maybe[] = [node];
+    for (const text of [node.text, ...this.synonymsOf(node.text)]) {
+      const words = this.wordsIn(text.replace(/[^\w\x80-\xff]/g, '\\$&'));
+      if (words[0]?.text !== text) choices.push(joined('and', words));
+      // The term is only punctuation and stop words.
+      if (text === node.text && words.length === 0) return undefined;
+    }
+    return joined('or', choices);
+  }
+
+  /** The plan looks up each synonym as one term, which misses those that the segmenter splits. */
+  private synonymsOf(word: string): string[] {
+    const { synonyms } = this.index.definition;
+    const groups = synonyms.get(word);
+    const { isVerbatim, expander } = this.options;
+    if (groups === undefined || isVerbatim || !['DEFAULT', 'SYNONYM'].includes(expander)) return [];
+    this.synonymGroups ??= synonyms.byGroup();
+    const all = new Set([...groups].flatMap((group) => this.synonymGroups!.get(group)!));
+    all.delete(word);
+    return [...all];
+  }
+
+  private wordsIn(text: string): Pattern[] {
+    const words: Pattern[] = [];
+    for (const { word } of wordsOf(text, this.language))
+      if (!this.isStopWord(word)) words.push(this.counted({ kind: 'word', text: word }));
+    return words;
   }
 
   private phrase(text: string): Maybe {
-    if (text === '') return { kind: 'word', text, isExact: true };
-    const children: Node[] = [];
-    for (const { word } of wordsOf(text)) {
-      if (!this.isStopWord(word))
-        children.push(this.counted({ kind: 'word', text: word, isExact: true }));
-    }
+    if (text === '') return this.emptyText();
+    const children = this.wordsIn(text).map((word) => ({ ...word, isExact: true }));
     return children.length > 1 ? { kind: 'phrase', children } : children[0];
   }
 
-  private literal(raw: string): string {
-    return raw[0] === '$' && !this.isOld ? this.param(raw.slice(1)) : unescaped(raw);
-  }
-
-  private wildcard(): Pattern | undefined {
-    const raw = this.match(WILDCARD)?.slice(2, -1);
-    if (raw === undefined) return undefined;
-    const text = raw[0] === '$' ? this.literal(raw) : raw;
-    return {
-      kind: 'glob',
-      text: text.replace(/\\.|\[/gs, (part) => (part === '[' ? '\\[' : part)),
-    };
-  }
-
-  /** A word, with an optional `*` before it, after it, or both. */
-  private affixed(raw: string): Pattern {
-    const before = raw[0] === '*' ? '*' : '';
-    const after = raw.replace(/\\./gs, '_').endsWith('*') ? '*' : '';
-    const text = this.literal(raw.slice(before.length, raw.length - after.length));
-    if (before + after === '') return { kind: 'word', text };
-    // A prefix shorter than `search-min-prefix` becomes the empty pattern, which matches nothing.
-    if (text.length < this.options.minPrefix) return { kind: 'glob', text: '' };
-    return { kind: 'glob', text: before + text.replace(/[*?[\\]/g, '\\$&') + after };
-  }
-
-  private tag(): Pattern {
-    const wildcard = this.wildcard();
-    if (wildcard !== undefined) return wildcard;
-    const quoted = this.match(QUOTED)?.slice(1, -1);
-    if (quoted !== undefined)
-      return this.take('*')
-        ? this.affixed(`${quoted}*`)
-        : { kind: 'word', text: unescaped(quoted) };
-    let raw = this.need(TAG_PART);
-    while (this.sees(TAG_PART)) raw += ` ${this.counted(this.need(TAG_PART))}`;
-    return this.affixed(raw);
+  /** The empty string. Without INDEXEMPTY it is an error only if the query names the fields. */
+  private emptyText(): Node {
+    const canMatch = this.index.fields.some(
+      (field) => field instanceof TextField && field.spec.options.has('INDEXEMPTY'),
+    );
+    return canMatch || this.within ? { kind: 'word', text: '', isExact: true } : { kind: 'none' };
   }
 
   private fieldName(): Named {
     this.peek();
     const { at } = this;
-    this.take('@');
-    const field = this.index.field(unescaped(this.need(WORD)));
+    const name = this.take('@') ? undefined : this.quoted();
+    const field = this.index.field(name ?? unescaped(this.need(WORD)));
     if (field === undefined && !this.isOld) throw this.error('Unknown field', at);
     return { field, at };
   }
@@ -227,8 +236,14 @@ class Parser extends QueryScanner {
     this.expect(':');
     if (names.length === 1 && this.take('{')) return this.tags(named);
     if (names.length === 1 && this.take('[')) return this.bracket(named);
+    const outer = this.within;
+    this.within = names.map(({ field }) => field);
+    // No term can be in both of two different fields.
+    if (!this.isOld && outer && !outer.some((field) => this.within!.includes(field)))
+      throw this.error(undefined, named.at);
     const parts = [this.unary()];
     while (this.isOld && this.match(/\|(?! *[-~(]*@)/y)) parts.push(this.unary());
+    this.within = outer;
     const child = joined('or', parts);
     const wrong = names.find(({ field }) => !(field instanceof TextField));
     if (wrong !== undefined) return this.wrongType('TEXT', wrong);
@@ -236,25 +251,37 @@ class Parser extends QueryScanner {
   }
 
   private tags(named: Named): Node {
-    const children = this.choices(() => this.tag());
-    this.expect('}');
     const { field } = named;
+    const children = this.choices(() => {
+      const isParameter = this.peek() === '$';
+      const tag = this.tag();
+      // Unlike `""`, an empty parameter is no error in a field without INDEXEMPTY.
+      return isParameter && tag.text === '' && !field?.spec.options.has('INDEXEMPTY') ? [] : [tag];
+    }).flat();
+    this.expect('}');
     if (!(field instanceof TagField)) return this.wrongType('TAG', named);
     for (const child of children) child.text = field.normal(child.text);
-    return { kind: 'tags', field, children };
+    return children.length > 0 ? { kind: 'tags', field, children } : { kind: 'none' };
   }
 
-  private argument(): string {
+  /** @param isNumber whether a parameter must hold a number */
+  private argument(isNumber = false): string {
+    if (this.isOld && this.peek() === '$') throw this.error();
+    const quoted = isNumber ? undefined : this.quoted();
+    if (quoted !== undefined) return this.counted(quoted);
     const raw = this.counted(this.need(ARGUMENT)).replaceAll(' ', '');
     this.take(',');
     if (this.isOld) return raw.replace(/^\./, '');
     const [, open, sign, name] = /^(\(?)([-+]?)\$(.*)$/s.exec(raw) ?? [];
     if (name === undefined) return unescaped(raw);
-    return open + (sign === '-' ? -numberOf(this.param(name)) : this.param(name));
+    const value = this.param(name);
+    if (isNumber && Number.isNaN(numberOf(value.replace(/^\(/, ''))))
+      throw new ReplyError(`Invalid numeric value (${value}) for parameter \`${name}\``);
+    return open + (sign === '-' ? -numberOf(value) : value);
   }
 
   private comparison(named: Named, operator: string): Node {
-    const value = (operator.length === 1 ? '(' : '') + this.argument();
+    const value = (operator.length === 1 ? '(' : '') + this.argument(true);
     const child = this.range(
       named,
       operator[0] === '<' ? '-inf' : value,
@@ -271,8 +298,10 @@ class Parser extends QueryScanner {
 
   private bracket(named: Named): Node {
     const { field } = named;
-    const words = [this.argument()];
-    while (!this.take(']')) words.push(this.argument());
+    const numbers = field instanceof NumericField || field instanceof GeoField ? 3 : 0;
+    const words: string[] = [];
+    do words.push(this.argument(words.length < numbers));
+    while (!this.take(']'));
     const first = words[0].toUpperCase();
     if (first === 'VECTOR_RANGE' && words.length === 3 && !this.isOld) {
       if (!(field instanceof VectorField)) return this.wrongType('VECTOR', named);
@@ -287,7 +316,8 @@ class Parser extends QueryScanner {
     }
     if (words.length === 4)
       return field instanceof GeoField ? circleOf(field, words) : this.wrongType('GEO', named);
-    if (words.length > 2) throw this.error();
+    if (words.length > 2 || (words.length === 1 && (this.isOld || first[0] === '(')))
+      throw this.error();
     return this.range(named, words[0], words[1]);
   }
 
@@ -302,8 +332,9 @@ class Parser extends QueryScanner {
 
   private knn(): Query['knn'] {
     this.expect('[');
-    this.need(/KNN\b/iy);
-    const k = numberOf(this.argument());
+    if (!this.match(/KNN\b/iy))
+      throw this.error('Syntax error: Expecting Vector Similarity command');
+    const k = numberOf(this.argument(true));
     if (!Number.isSafeInteger(k) || k < 0) throw this.error();
     const { field, at } = this.fieldName();
     if (!(field instanceof VectorField)) throw this.error('Expected a VECTOR field', at);
@@ -321,13 +352,15 @@ class Parser extends QueryScanner {
       this.expect('$');
       const name = this.need(WORD).toLowerCase();
       this.expect(':');
-      set(name, this.argument());
+      const value = this.argument();
+      if (value === '') throw invalidAttribute(name, value);
+      set(name, value);
       this.take(';');
     }
   }
 
   private setAttribute(node: Node, name: string, value: string): void {
-    const invalid = new ReplyError(`Invalid value (${value}) for \`${name}\``);
+    const invalid = invalidAttribute(name, value);
     if (name === 'weight' || name === 'slop') {
       node[name] = numberOf(value);
       if (!(node[name] >= (name === 'slop' ? -1 : 0))) throw invalid;

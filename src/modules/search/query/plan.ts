@@ -250,7 +250,8 @@ export class Plan {
     }
     const fits = testOf(pattern);
     const found: Term[] = [];
-    for (const term of pattern.text === '' ? [] : terms.all.values()) {
+    for (const term of pattern.kind === 'glob' && pattern.text === '' ? [] : terms.all.values()) {
+      if (term.text === '' && pattern.kind === 'fuzzy' && this.options.dialect === 1) continue;
       const steps = 1 + (term.text.length * pattern.text.length) / 16;
       checkLimit('steps to test a document', steps);
       if (pace.spend(steps)) yield;

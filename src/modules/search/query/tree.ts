@@ -10,7 +10,7 @@ export interface Bound {
 
 export type Pattern =
   | { kind: 'word'; text: string; isExact?: boolean }
-  | { kind: 'glob'; text: string }
+  | { kind: 'glob'; text: string; isAffix?: boolean }
   | { kind: 'fuzzy'; text: string; edits: number };
 
 export interface VectorClause {

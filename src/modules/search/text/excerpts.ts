@@ -16,16 +16,18 @@ export interface Summary {
 interface Style {
   readonly tags: readonly string[] | undefined;
   readonly summary: Summary | undefined;
+  readonly language: string;
 }
 
 export function* excerpt(
   text: string,
   found: ReadonlySet<string>,
-  { tags = ['', ''], summary }: Style,
+  { tags = ['', ''], summary, language }: Style,
   pace: Pace,
 ): Work<string> {
+  if (text === '' && found.has('')) return tags.join('') + (summary?.separator ?? '');
   const words: Word[] = [];
-  for (const word of wordsOf(text)) {
+  for (const word of wordsOf(text, language)) {
     words.push(word);
     if (pace.spend(3)) yield;
   }

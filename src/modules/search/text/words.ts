@@ -9,6 +9,10 @@ export const STOP_WORDS: ReadonlySet<string> = new Set(
 
 const NOT_ASCII = /[^\0-\x7f]/;
 const NOT_PLAIN = /[^a-z0-9_]/;
+/** Lower-case characters that share their capital with another, such as the final sigma. */
+const VARIANTS = /[ςµſϐϑϕϖϰϱϵẛ]/g;
+/** σ in UTF-8. */
+const SIGMA = '\xcf\x83';
 const BACKSLASH = 92;
 const SEPARATES = Uint8Array.from({ length: 256 }, (_, c) =>
   Number(/[\t -/:-@[\]^`{-~]/.test(String.fromCharCode(c))),
@@ -23,10 +27,34 @@ export function encoded(text: string): string {
   return NOT_ASCII.test(text) ? Buffer.from(text).toString('latin1') : text;
 }
 
-/** Converts to lower case. Invalid UTF-8 is left unchanged. */
-export function folded(bytes: string): string {
+function converted(bytes: string, convert: (text: string) => string): string {
+  if (!NOT_ASCII.test(bytes)) return bytes.toLowerCase();
   const text = decoded(bytes);
-  return text.includes('\ufffd') ? bytes : encoded(text.toLowerCase());
+  return text.includes('\ufffd') ? bytes : encoded(convert(text));
+}
+
+/** Converts to lower case, for values that a client sees. Invalid UTF-8 is left unchanged. */
+export function lowerCased(bytes: string): string {
+  return converted(bytes, (text) => text.toLowerCase());
+}
+
+/**
+ * Case folding of decoded text. Unlike `toLowerCase`, it gives a character the same form wherever
+ * it is in a word, so the prefix of a word folds to a prefix of the folded word.
+ */
+export function foldedText(text: string): string {
+  return text.toLowerCase().replace(VARIANTS, (variant) => variant.toUpperCase().toLowerCase());
+}
+
+/** Case folding, for values that are compared. Invalid UTF-8 is left unchanged. */
+export function folded(bytes: string): string {
+  return converted(bytes, foldedText);
+}
+
+/** Restores the final sigma of a folded term, for replies. */
+export function spelled(term: string): string {
+  if (!term.includes(SIGMA)) return term;
+  return converted(term, (text) => text.replace(/(?<=[\p{L}\p{M}])σ(?![\p{L}\p{M}])/gu, 'ς'));
 }
 
 export function unescaped(text: string): string {
