@@ -24,7 +24,7 @@ const ENTRY_BYTES = 160;
 const DICTIONARY_BYTES = 420;
 const Since = { Payloads: 1, Counts: 2 };
 
-/** As in Redis, suggestions also match ß with s, and İ with i. */
+/** Suggestions fold further than terms: ß matches ss, and İ matches i. */
 export function lettersOf(text: string): string {
   return foldedText(decoded(text)).replaceAll('ß', 'ss').replaceAll('i\u0307', 'i');
 }

@@ -190,6 +190,11 @@ test('the empty string without INDEXEMPTY is an error only in a named field', ()
   expect(() => found('@f:""')).toThrow('INDEXEMPTY');
 });
 
+test('the center of a GEO query can be nearer to the pole than any point', () => {
+  index('SCHEMA f GEO', ['10,85']);
+  expect(found('@f:[10 86 200 km]')).toEqual(['10,85']);
+});
+
 test('a schema can write $.name as $name', () => {
   run('FT.CREATE idx ON JSON SCHEMA $name AS f TAG');
   run('JSON.SET k $ {"name":"x"}');
@@ -228,7 +233,7 @@ describe('case folding', () => {
     index('SCHEMA f TEXT', []);
     run('FT.DICTADD a Paris');
     run('FT.DICTADD b parks');
-    expect(run('FT.SPELLCHECK idx pars TERMS INCLUDE a b')).toEqual([
+    expect(run('FT.SPELLCHECK idx $w TERMS INCLUDE a b PARAMS 2 w pars DIALECT 2')).toEqual([
       [
         'TERM',
         'pars',

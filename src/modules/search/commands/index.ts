@@ -181,7 +181,7 @@ export const searchCommands = declareCommands(
     command(
       SEARCHES,
       -3,
-      `FT.SPELLCHECK index query [DISTANCE distance:int] [TERMS (INCLUDE|EXCLUDE) dict]... ${DIALECT}`,
+      `FT.SPELLCHECK index query [DISTANCE distance:int] [TERMS (INCLUDE|EXCLUDE) dict]... [PARAMS count:int (name value)...] ${DIALECT}`,
       'Suggests corrections for misspelled query terms.',
     ),
     command(

@@ -18,6 +18,7 @@ import {
   type IndexOption,
   type VectorSpec,
 } from '../schema.js';
+import { spelled } from '../text/words.js';
 import { indexAt } from './access.js';
 import { type Answer, Double, flattened } from './answers.js';
 
@@ -59,7 +60,7 @@ export function* info(call: Call): Work<Answer> {
       index_capacity: LIMITS['cursors of an index'],
       index_total: cursors.countOf(definition),
     },
-    stopwords_list: definition.stopWords && [...definition.stopWords],
+    stopwords_list: definition.stopWords && [...definition.stopWords].map(spelled),
     dialect_stats: new Map(
       [1, 2, 3, 4].map((n) => [`dialect_${n}`, Number(index.dialects.has(n))]),
     ),

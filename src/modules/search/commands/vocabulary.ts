@@ -74,6 +74,7 @@ export function* spellcheck(call: Call): Work<Answer> {
   tokens
     .options({
       DIALECT: request.commonOptions.DIALECT,
+      PARAMS: request.commonOptions.PARAMS,
       DISTANCE: () => (edits = tokens.integer(1, 4)),
       TERMS() {
         const list = lists[tokens.oneOf(['INCLUDE', 'EXCLUDE'])];
@@ -82,7 +83,7 @@ export function* spellcheck(call: Call): Work<Answer> {
           const words = searchOf(call).dictionaries.get(name);
           if (words === undefined) throw new ReplyError(`Dict does not exist: ${name}`);
           list.push(words);
-        } while (!['', 'DIALECT', 'DISTANCE', 'TERMS'].includes(tokens.keyword));
+        } while (!['', 'DIALECT', 'DISTANCE', 'PARAMS', 'TERMS'].includes(tokens.keyword));
       },
     })
     .end();

@@ -322,12 +322,10 @@ class Parser extends PatternScanner {
   }
 
   private missing(): Node {
-    const field = this.fieldName().field!;
+    const { field, at } = this.fieldName();
     this.expect(')');
-    if (field.spec.options.has('INDEXMISSING')) return { kind: 'missing', field };
-    throw new ReplyError(
-      `'ismissing' requires field '${field.spec.name}' to be defined with 'INDEXMISSING'`,
-    );
+    if (field?.spec.options.has('INDEXMISSING')) return { kind: 'missing', field };
+    throw this.error("'ismissing' requires defining the field with 'INDEXMISSING'", at);
   }
 
   private knn(): Query['knn'] {
