@@ -1,41 +1,18 @@
 /**
- * Applies a change at each match of a path. The matches are merged into a tree of locations first,
- * so each container on the way to them is rewritten only once. The result is a new root.
+ * Applies a change at each match of a path. Each container on the way to the matches is rewritten
+ * only once (places.ts), so the time is linear. The result is a new root.
  */
-import { follow } from './path/evaluate.js';
-import type { Key } from './path/tree.js';
-import { ARRAY, NULL, OBJECT } from './value/item.js';
+import { type Place, placesOf } from './places.js';
+import { NULL, OBJECT, viewOf } from './value/item.js';
 import { Cursor, Json } from './value/json.js';
 import type { Budget } from './value/limits.js';
-import { Rewriter } from './value/rewriter.js';
+import { Rewriter, withChild } from './value/rewriter.js';
 
 /**
  * @param match the index of the match
  * @returns the replacement: the value itself for no change, undefined to delete it
  */
 export type Edit = (value: Json, match: number) => Json | undefined;
-
-/** A value that is a match, or contains matches. */
-class Place {
-  readonly matches: number[] = [];
-  children: Map<number, Place> | undefined = undefined;
-
-  constructor(readonly value: Json) {}
-}
-
-function placesOf(root: Json, matches: readonly Json[], budget: Budget): Place {
-  const top = new Place(root);
-  const placeOf = (value: Json): Place => {
-    if (value.parent === undefined) return top;
-    budget.spend(2);
-    const outer = placeOf(value.parent);
-    const place = outer.children?.get(value.index) ?? new Place(value);
-    outer.children = (outer.children ?? new Map()).set(value.index, place);
-    return place;
-  };
-  for (let i = 0; i < matches.length; i++) placeOf(matches[i]!).matches.push(i);
-  return top;
-}
 
 /**
  * Edits nested matches before those that contain them. @returns the new root; the old one if
@@ -47,29 +24,55 @@ export function editMatches(
   edit: Edit,
   budget: Budget,
 ): Json | undefined {
-  const edited = (place: Place): Json | undefined => {
-    let out: Rewriter | undefined;
-    for (const [index, child] of [...(place.children ?? [])].sort((a, b) => a[0] - b[0])) {
-      const value = edited(child);
-      if (value !== child.value)
-        out = (out ?? new Rewriter(place.value, budget)).replace(index, value);
-    }
-    let value: Json | undefined = out?.finish() ?? place.value;
-    for (const match of place.matches) {
-      budget.spend(5, value && value.end - value.start);
-      value &&= edit(value, match);
-    }
-    return value;
-  };
+  const edited = (place: Place): Json | undefined =>
+    applyEach(place, withChildren(place, edited, budget), edit, budget);
   return edited(placesOf(root, matches, budget));
 }
 
-/** Removes duplicates, and matches that are nested in other matches. */
-export function outermost(root: Json, matches: Json[], budget: Budget): Json[] {
-  if (matches.length < 2) return matches;
-  const within = (place: Place): Json[] =>
-    place.matches.length > 0 ? [place.value] : [...place.children!.values()].flatMap(within);
-  return within(placesOf(root, matches, budget));
+/** Like `editMatches`, but skips duplicates, and matches that are nested in other matches. */
+export function editOutermost(
+  root: Json,
+  matches: readonly Json[],
+  edit: Edit,
+  budget: Budget,
+): Json | undefined {
+  const edited = (place: Place): Json | undefined =>
+    place.match < 0
+      ? withChildren(place, edited, budget)
+      : apply(place.value, place.match, edit, budget);
+  return edited(placesOf(root, matches, budget));
+}
+
+/** The value of a place, with each child that has a place replaced by its edited form. */
+function withChildren(
+  place: Place,
+  edited: (child: Place) => Json | undefined,
+  budget: Budget,
+): Json {
+  let out: Rewriter | undefined;
+  for (let child = place.first; child; child = child.next) {
+    const value = edited(child);
+    if (value === child.value) continue;
+    if (out === undefined && child.next === undefined)
+      return withChild(place.value, child.value.index, value, budget);
+    out = (out ?? new Rewriter(place.value, budget)).replace(child.value.index, value);
+  }
+  return out?.finish() ?? place.value;
+}
+
+function apply(value: Json, match: number, edit: Edit, budget: Budget): Json | undefined {
+  budget.spend(5, value.end - value.start);
+  const changed = edit(value, match);
+  budget.grow((changed?.size ?? 0) - value.size);
+  return changed;
+}
+
+/** Applies the edit once for each match at the place. */
+function applyEach(place: Place, old: Json, edit: Edit, budget: Budget): Json | undefined {
+  let value = place.match < 0 ? old : apply(old, place.match, edit, budget);
+  if (place.repeats !== undefined)
+    for (const match of place.repeats) value &&= apply(value, match, edit, budget);
+  return value;
 }
 
 /**
@@ -82,24 +85,38 @@ export function mergeMatches(
   patch: Json,
   budget: Budget,
 ): Json {
-  const levels: Json[][] = [];
-  for (const match of matches) {
-    levels[match.depth] ??= [];
-    levels[match.depth]!.push(match);
-  }
-  return levels.reduce((now, level) => {
-    const left =
-      now === root ? level : level.flatMap((match) => follow(now, keysTo(match), budget) ?? []);
-    return editMatches(now, left, (value) => merged(value, patch, budget), budget)!;
-  }, root);
+  const merge: Edit = (value) => merged(value, patch, budget);
+  const edited = (place: Place, old = place.value): Json => {
+    const now = applyEach(place, old, merge, budget)!;
+    if (now === place.value) return withChildren(place, edited, budget);
+    if (place.first === undefined || now.type !== place.value.type) return now;
+    // The merge may have moved the children, so they are found again by name.
+    const places = childrenByKey(place);
+    const out = new Rewriter(now, budget);
+    const cursor = new Cursor(now);
+    for (let child = cursor.next(); child; child = cursor.next()) {
+      budget.spend(1);
+      const inner = places.get(keyOf(cursor, child));
+      if (inner !== undefined) out.replace(child.index, edited(inner, child));
+    }
+    return out.finish();
+  };
+  return edited(placesOf(root, matches, budget));
 }
 
-function keysTo({ parent, index }: Json): Key[] {
-  if (parent === undefined) return [];
-  if (parent.type === ARRAY) return [...keysTo(parent), index];
-  const cursor = new Cursor(parent).skip(index);
-  cursor.next();
-  return [...keysTo(parent), cursor.name];
+function childrenByKey(place: Place): Map<string | number, Place> {
+  const places = new Map<string | number, Place>();
+  const cursor = new Cursor(place.value);
+  for (let child = place.first, at = 0; child; child = child.next) {
+    places.set(keyOf(cursor, cursor.skip(child.value.index - at).next()!), child);
+    at = child.value.index + 1;
+  }
+  return places;
+}
+
+/** The name or index of the child that the cursor returned last. */
+function keyOf(cursor: Cursor, child: Json): string | number {
+  return child.parent!.type === OBJECT ? viewOf(cursor.name).toString('latin1') : child.index;
 }
 
 /** JSON Merge Patch, RFC 7396. */

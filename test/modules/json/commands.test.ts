@@ -200,6 +200,7 @@ describeReplies('the limits of JSON', [
   `JSON.SET k $ ${nested(127)}`,
   [`JSON.SET k $[0] ${nested(127)}`, 'null-bulk'],
   [`JSON.ARRAPPEND k $ ${nested(127)}`, '-ERR recursion limit exceeded'],
+  'CONFIG SET json-max-write-steps 30000',
   ['JSON.DEL k $..*..*..*..*', '-ERR the path takes too many steps (json-max-write-steps)'],
   ['JSON.GET k', bulk(nested(127))],
   [`JSON.GET k ${'('.repeat(200)}`, /^-ERR .* nesting depth/],
@@ -208,6 +209,14 @@ describeReplies('the limits of JSON', [
   [`JSON.GET k (1${'.abs()'.repeat(1023)})`, '"[1]"'],
   'CONFIG SET proto-max-bulk-len 1mb',
   [`JSON.GET k INDENT ${'x'.repeat(1000)}`, /^-ERR the reply is longer/],
+  [
+    'JSON.SET k $ "\\xef\\xbb\\xbf{}"',
+    /^-expected value at line 1 column 1: .* UTF-8 byte order mark/,
+  ],
+  [
+    'JSON.SET k $ "\\xff\\xfe1\\x00"',
+    /^-Couldn't parse as UTF-8 string: .* UTF-16 byte order mark/,
+  ],
   ['JSON.SET k $ "\\"\\xff\\""', "-Couldn't parse as UTF-8 string"],
   `JSON.SET k $ '["${'a'.repeat(1000)}!"]'`,
   [`JSON.GET k '$[?@ =~ "^(a+)+$"]'`, '"[]"'],

@@ -6,7 +6,7 @@ import { clampIndex } from '../path/evaluate.js';
 import { ARRAY } from '../value/item.js';
 import type { Json } from '../value/json.js';
 import { Budget, MAX_DEPTH } from '../value/limits.js';
-import { detach, Rewriter } from '../value/rewriter.js';
+import { detach, Rewriter, withChild } from '../value/rewriter.js';
 import { checkCount, formatAt, parserAt, pathAt } from './arguments.js';
 import { FORMAT_OF_LEGACY, NO_ARRAY, NOT_INTEGER, OUT_OF_BOUNDS, TOO_DEEP } from './errors.js';
 import { JsonReply } from './json-reply.js';
@@ -71,10 +71,7 @@ export function arrpop(call: Call): void {
       const count = array.count();
       if (count === 0) return [array, null];
       const index = Math.min(clampIndex(wanted, count), count - 1);
-      return [
-        new Rewriter(array, budget).replace(index, undefined).finish(),
-        detach(array.child(index, budget)!),
-      ];
+      return [withChild(array, index, undefined, budget), detach(array.child(index, budget)!)];
     },
   });
   const out = new JsonReply(call.reply, new Budget());

@@ -3,7 +3,7 @@ import { atOnce } from '../../../datastructs/work.js';
 import { EventClass } from '../../../keyspace/events.js';
 import type { Call } from '../../../server/api/call.js';
 import type { JsonDocument } from '../document.js';
-import { type Edit, editMatches, outermost } from '../edit.js';
+import { type Edit, editOutermost } from '../edit.js';
 import { findMatches } from '../path/evaluate.js';
 import { Json } from '../value/json.js';
 import { doubleOf, isNumber, jsonNumber } from '../value/scalars.js';
@@ -13,19 +13,24 @@ import { store, writeBudget } from './write.js';
 
 const ZERO = jsonNumber(0n);
 
-function editOutermost(call: Call, { root }: JsonDocument, edit: Edit) {
+function editAtPath(call: Call, { root }: JsonDocument, edit: Edit) {
   const path = pathAt(call.args, 2);
   const budget = writeBudget(call, path);
-  const matches = outermost(root, atOnce(findMatches(root, path, budget)), budget);
-  const count = matches.filter((match, i) => edit(match, i) !== match).length;
-  return { count, root: editMatches(root, matches, edit, budget) };
+  let count = 0;
+  const counting: Edit = (value, match) => {
+    const changed = edit(value, match);
+    if (changed !== value) count++;
+    return changed;
+  };
+  const edited = editOutermost(root, atOnce(findMatches(root, path, budget)), counting, budget);
+  return { count, root: edited };
 }
 
 export function del(call: Call): void {
   const e = call.write(1);
   const document = documentAt(call, e);
   const { count = 0, root } =
-    document === undefined ? {} : editOutermost(call, document, () => undefined);
+    document === undefined ? {} : editAtPath(call, document, () => undefined);
   call.reply.int(count);
   if (count === 0) return;
   if (root !== undefined && root.size > 0) store(call, 1, document, root, 'json.del');
@@ -39,7 +44,7 @@ export function clear(call: Call): void {
   checkCount(call, 2, 3);
   const document = documentAt(call, call.write(1));
   if (document === undefined) throw NO_KEY;
-  const { count, root } = editOutermost(call, document, (value) => {
+  const { count, root } = editAtPath(call, document, (value) => {
     if (value.isContainer && value.size > 0) return Json.empty(value.type);
     return isNumber(value) && doubleOf(value) !== 0 ? ZERO : value;
   });

@@ -4,7 +4,7 @@
 
 import { ReplyError } from '../../../resp/reply-error.js';
 import { TYPE_NAMES } from '../value/item.js';
-import { JsonError } from '../value/limits.js';
+import { JsonError, TOO_BIG_TEXT } from '../value/limits.js';
 import { NOT_UTF8_TEXT } from '../value/parse.js';
 
 export const NOT_JSON = new ReplyError('Existing key has wrong Redis type');
@@ -27,7 +27,7 @@ export const COMPUTED = new ReplyError(
 export const OUT_OF_RANGE = new ReplyError('ERR array index out of range');
 export const OUT_OF_BOUNDS = new ReplyError('ERR index out of bounds');
 export const TOO_DEEP = new ReplyError('ERR recursion limit exceeded');
-export const TOO_BIG = new ReplyError('ERR the document would exceed the limit of 512 MB');
+export const TOO_BIG = new ReplyError(TOO_BIG_TEXT);
 export const OVERFLOW = new ReplyError('ERR numeric overflow');
 export const NOT_FINITE = new ReplyError('ERR result is not a number');
 export const BAD_NUMBER = new ReplyError('bad input number');

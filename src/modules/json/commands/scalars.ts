@@ -48,8 +48,8 @@ function compute(
 }
 
 /** In an array of only non-negative integers, Redis computes with unsigned 64-bit integers. */
-function isAmongUnsigned({ parent }: Json, budget: Budget): boolean {
-  if (parent?.type !== ARRAY) return false;
+function isUnsignedArray(parent: Json, budget: Budget): boolean {
+  if (parent.type !== ARRAY) return false;
   const cursor = new Cursor(parent);
   for (let child = cursor.next(); child; child = cursor.next()) {
     budget.spend(1);
@@ -63,6 +63,13 @@ function computing(arithmetic: Arithmetic): (call: Call) => void {
     const { args, reply } = call;
     const path = pathAt(args, 2);
     let operand: Numeric | undefined;
+    let unsigned: Map<Json, boolean> | undefined;
+    const isAmongUnsigned = ({ parent }: Json, budget: Budget): boolean => {
+      if (parent === undefined) return false;
+      unsigned ??= new Map();
+      if (!unsigned.has(parent)) unsigned.set(parent, isUnsignedArray(parent, budget));
+      return unsigned.get(parent)!;
+    };
     const results = update(call, path, {
       fits: isNumber,
       noMatch: reply.resp3 ? undefined : NO_NUMBER,

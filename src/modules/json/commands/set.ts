@@ -22,7 +22,7 @@ import { atOnce } from '../../../datastructs/work.js';
 import { SYNTAX_ERROR } from '../../../resp/errors.js';
 import type { Call } from '../../../server/api/call.js';
 import type { JsonDocument } from '../document.js';
-import { editMatches, mergeMatches, outermost } from '../edit.js';
+import { editMatches, editOutermost, mergeMatches } from '../edit.js';
 import { findMatches, follow } from '../path/evaluate.js';
 import type { JsonPath } from '../path/tree.js';
 import { OBJECT } from '../value/item.js';
@@ -91,19 +91,25 @@ class Assignment {
   }
 
   replace(root: Json, matches: Json[]): Json | undefined {
-    const places = this.withinDepthLimit(outermost(root, matches, this.budget));
-    return places && editMatches(root, places, () => this.value, this.budget);
+    let count = 0;
+    const assign = (match: Json) => {
+      if (!this.fitsAt(match)) return match;
+      count++;
+      return this.value;
+    };
+    const replaced = editOutermost(root, matches, assign, this.budget);
+    return count === 0 ? undefined : replaced;
   }
 
   merge(root: Json, matches: Json[]): Json | undefined {
-    const places = this.withinDepthLimit(matches);
-    return places && mergeMatches(root, places, this.value, this.budget);
+    const places = matches.filter((match) => this.fitsAt(match));
+    return places.length === 0 ? undefined : mergeMatches(root, places, this.value, this.budget);
   }
 
-  private withinDepthLimit(matches: Json[]): Json[] | undefined {
-    const places = matches.filter((match) => match.depth + this.height <= MAX_DEPTH);
-    this.isComplete = places.length === matches.length;
-    return places.length === 0 ? undefined : places;
+  private fitsAt(match: Json): boolean {
+    const fits = match.depth + this.height <= MAX_DEPTH;
+    this.isComplete &&= fits;
+    return fits;
   }
 }
 

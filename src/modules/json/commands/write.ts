@@ -19,7 +19,7 @@ import { documentAt } from './arguments.js';
 import { NO_ARRAY, NO_KEY, NO_STRING, TOO_BIG } from './errors.js';
 
 /**
- * The step limit of a write. A path to a single value needs none, since the request's size bounds
+ * The limits of a write. A path to a single value needs none, since the request's size bounds
  * its work. Commands from the master or the AOF have already been accepted, and must not be
  * refused.
  */
@@ -27,8 +27,9 @@ export function writeBudget(
   { isReplayed, server }: Call,
   { isSingle }: Pick<JsonPath, 'isSingle'>,
 ): Budget {
-  const limit = isSingle || isReplayed ? 0 : server.config.values['json-max-write-steps'];
-  return limit === 0 ? new Budget() : new Budget(limit, 'json-max-write-steps');
+  if (isSingle || isReplayed) return new Budget();
+  const limit = server.config.values['json-max-write-steps'] || Number.POSITIVE_INFINITY;
+  return new Budget(limit, 'json-max-write-steps', 2 * MAX_DOCUMENT_BYTES);
 }
 
 export function checkSize(call: Call, root: Json, document: JsonDocument | undefined): void {

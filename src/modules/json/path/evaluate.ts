@@ -80,10 +80,10 @@ class Evaluation {
       const selector = selectors[isDeep ? ++i : i]!;
       for (const value of values) {
         if (this.budget.shouldYield(1)) yield;
-        if (value.isContainer)
-          yield* isDeep
-            ? this.descend(selector, value, found)
-            : this.select(selector, value, found);
+        if (!value.isContainer) continue;
+        if (isDeep) yield* this.descend(selector, value, found);
+        else if (!this.selectsOne(selector, value, found))
+          yield* this.select(selector, value, found);
       }
       values = found;
     }
@@ -94,14 +94,23 @@ class Evaluation {
     yield* this.select(selector, container, found);
     const cursors = [new Cursor(container)];
     while (cursors.length > 0) {
-      const child = cursors[cursors.length - 1]!.next();
+      const child = cursors[cursors.length - 1]!.nextContainer(this.budget);
       if (this.budget.shouldYield(1)) yield;
       if (child === undefined) cursors.pop();
       else if (child.isContainer) {
-        yield* this.select(selector, child, found);
+        if (!this.selectsOne(selector, child, found)) yield* this.select(selector, child, found);
         cursors.push(new Cursor(child));
       }
     }
+  }
+
+  /** The fast path for one name or index, without a generator. @returns whether it applied */
+  private selectsOne(selector: Selector, container: Json, found: Json[]): boolean {
+    if (selector.kind !== 'keys' || selector.keys.length !== 1) return false;
+    this.budget.spend(2);
+    const child = container.child(selector.keys[0]!, this.budget);
+    if (child !== undefined) addMatch(found, child);
+    return true;
   }
 
   private *select(selector: Selector, container: Json, found: Json[]): Work {

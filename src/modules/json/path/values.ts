@@ -4,6 +4,7 @@
  */
 
 import type { Work } from '../../../datastructs/work.js';
+import { v8Heap } from '../../../platform/v8-heap.js';
 import { ARRAY, STRING } from '../value/item.js';
 import { Cursor, type Json } from '../value/json.js';
 import { type Budget, JsonError } from '../value/limits.js';
@@ -17,18 +18,27 @@ import {
 } from '../value/scalars.js';
 import type { Values } from './tree.js';
 
-const MAX_MATCHES = 1_000_000;
+/** Above this many matches, the free heap is checked at intervals. */
+const UNCHECKED_MATCHES = 1_000_000;
+const CHECK_INTERVAL = 65_536;
+/** The heap that a command may still need for each match, after it has found them all. */
+const MATCH_BYTES = 300;
+/** The heap size to assume on a runtime that does not report its limit. */
+const USUAL_HEAP_BYTES = 2 * 1024 ** 3;
 
 export const YES: Values = [JSON_TRUE];
 export const NO: Values = [JSON_FALSE];
 
 export function addMatch(matches: Json[], value: Json): void {
-  checkMatches(matches.push(value));
+  const count = matches.push(value);
+  if (count % CHECK_INTERVAL === 0) checkMatches(count);
 }
 
 export function checkMatches(count: number): void {
-  if (count > MAX_MATCHES)
-    throw new JsonError(`ERR the path exceeds the limit of ${MAX_MATCHES} matches`);
+  if (count <= UNCHECKED_MATCHES) return;
+  const heapBytes = Number.isFinite(v8Heap.limitBytes) ? v8Heap.limitBytes : USUAL_HEAP_BYTES;
+  if (count * MATCH_BYTES > heapBytes - v8Heap.usedBytes())
+    throw new JsonError(`ERR the path has more matches than fit into the heap (${count} so far)`);
 }
 
 export function newList(): Values {

@@ -200,6 +200,20 @@ export class Cursor {
     return container.adopt(child, this.index++);
   }
 
+  /** Like `next`, but first skips the scalars up to the next container or the end of the part. */
+  nextContainer(budget: Budget): Json | undefined {
+    const { bytes, end, index } = this;
+    const isObject = this.container.type === OBJECT;
+    while (this.big === undefined && this.at < end) {
+      const value = isObject ? endAt(bytes, this.at) : this.at;
+      if (typeAt(bytes, value) >= ARRAY) break;
+      this.at = endAt(bytes, value);
+      this.index++;
+    }
+    budget.spend(this.index - index);
+    return this.next();
+  }
+
   skip(count: number): this {
     const goal = this.index + count;
     const width = this.container.type === OBJECT ? 2 : 1;

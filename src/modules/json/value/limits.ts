@@ -9,15 +9,20 @@ export class JsonError extends Error {}
 /** The maximum nesting of arrays and objects. */
 export const MAX_DEPTH = 127;
 export const MAX_DOCUMENT_BYTES = 512 * 1024 * 1024;
+export const TOO_BIG_TEXT = 'ERR the document would exceed the limit of 512 MB';
 /** Skipping or copying this many bytes counts as one step. */
 const STEP_BYTES = 64;
 
 /** Counts the steps of one command against a limit. A step is a visit of one value. */
 export class Budget extends StepCounter {
-  /** @param name the name of the limit, for the error message */
+  /**
+   * @param name the name of the limit, for the error message
+   * @param growthBytes how many bytes a write may add
+   */
   constructor(
     private readonly limit = Number.POSITIVE_INFINITY,
     private readonly name = '',
+    private growthBytes = Number.POSITIVE_INFINITY,
   ) {
     super();
   }
@@ -26,6 +31,12 @@ export class Budget extends StepCounter {
     this.steps += steps + ((bytes / STEP_BYTES) | 0);
     if (this.steps > this.limit)
       throw new JsonError(`ERR the path takes too many steps (${this.name})`);
+  }
+
+  /** Counts added bytes, so that a write that is far too large fails before it is built. */
+  grow(bytes: number): void {
+    this.growthBytes -= bytes;
+    if (this.growthBytes < 0) throw new JsonError(TOO_BIG_TEXT);
   }
 
   /** Like `spend`. @returns whether it is time to yield */

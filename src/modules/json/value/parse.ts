@@ -35,6 +35,9 @@ const WORDS = new Map([JSON_TRUE, JSON_FALSE, JSON_NULL].map((word) => [word.byt
 const KEPT_ESCAPES = new Set(Buffer.from('"\\bfnrt'));
 /** A number of up to this many characters is exact as a double, and in range as an integer. */
 const SHORT_NUMBER = 16;
+/** Byte order marks, in hex. Redis rejects them too, and the errors start with its text. */
+const UTF8_MARK = 'efbbbf';
+const UTF16_MARKS = ['fffe', 'feff'];
 /** The output buffer for short texts. The next parse overwrites it. */
 const SCRATCH = Buffer.allocUnsafeSlow(32 * 1024);
 
@@ -229,7 +232,13 @@ export class JsonParser {
   }
 
   private error(reason: string, end = Math.min(this.at + 1, this.end)): JsonError {
-    if (!isUtf8(this.text.subarray(this.start, this.end))) return new JsonError(NOT_UTF8_TEXT);
+    const text = this.text.subarray(this.start, this.end);
+    if (!isUtf8(text))
+      return new JsonError(
+        UTF16_MARKS.includes(text.toString('hex', 0, 2))
+          ? `${NOT_UTF8_TEXT}: the JSON text starts with a UTF-16 byte order mark (BOM); convert it to UTF-8`
+          : NOT_UTF8_TEXT,
+      );
     let line = 1;
     let lineStart = this.start;
     for (let at = this.start; at < end; at++) {
@@ -237,7 +246,11 @@ export class JsonParser {
       line++;
       lineStart = at + 1;
     }
-    return new JsonError(`${reason} at line ${line} column ${end - lineStart}`);
+    const hint =
+      text.toString('hex', 0, 3) === UTF8_MARK
+        ? ': the JSON text starts with a UTF-8 byte order mark (BOM); remove it'
+        : '';
+    return new JsonError(`${reason} at line ${line} column ${end - lineStart}${hint}`);
   }
 }
 

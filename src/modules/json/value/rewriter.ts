@@ -17,9 +17,13 @@ import {
 import { Big, Json, PART_BYTES, Part } from './json.js';
 import { Budget } from './limits.js';
 import { filterBytes, writeFilter } from './name-filter.js';
+import { allocateJson } from './pool.js';
 
 /** The steps that an allocation counts for. */
 const ALLOCATION_STEPS = 3;
+
+const NO_SPARE = Json.empty(ARRAY);
+const MAX_SPARE_BYTES = 4096;
 
 export class Rewriter {
   private readonly type: number;
@@ -35,6 +39,9 @@ export class Rewriter {
   /** The pieces of the part that is being built. */
   private pieces: Part[] = [];
   private length = 0;
+  /** Space for added children, free from `spareAt` on. Neighbours there are copied as one piece. */
+  private spare = NO_SPARE;
+  private spareAt = 0;
 
   constructor(
     source: Json,
@@ -68,11 +75,19 @@ export class Rewriter {
 
   add(value: Json, name?: Json): this {
     const nameBytes = name === undefined ? 0 : itemBytes(name);
-    const bytes = Buffer.allocUnsafe(nameBytes + (value.big === undefined ? itemBytes(value) : 0));
+    const length = nameBytes + (value.big === undefined ? itemBytes(value) : 0);
+    if (this.spareAt + length > this.spare.end) {
+      const doubled = Math.min(2 * this.spare.size, MAX_SPARE_BYTES);
+      this.spare = allocateJson(this.type, Math.max(length, doubled));
+      this.spareAt = this.spare.start;
+    }
+    const { bytes } = this.spare;
+    const start = this.spareAt;
+    this.spareAt += length;
     this.budget.spend(ALLOCATION_STEPS);
-    if (name !== undefined) writeItem(bytes, 0, name);
-    if (value.big === undefined) writeItem(bytes, nameBytes, value);
-    this.addPiece(new Part(bytes, 0, bytes.length, 1, value.big));
+    if (name !== undefined) writeItem(bytes, start, name);
+    if (value.big === undefined) writeItem(bytes, start + nameBytes, value);
+    this.addPiece(new Part(bytes, start, start + length, 1, value.big));
     return this;
   }
 
@@ -80,7 +95,16 @@ export class Rewriter {
     if (piece.count === 0) return;
     const length = piece.end - piece.start;
     if (piece.big !== undefined || this.length + length > PART_BYTES) this.closePart();
-    this.pieces.push(piece);
+    const { pieces } = this;
+    const last = pieces.length > 0 ? pieces[pieces.length - 1] : undefined;
+    if (last?.bytes === piece.bytes && last.end === piece.start)
+      pieces[pieces.length - 1] = new Part(
+        last.bytes,
+        last.start,
+        piece.end,
+        last.count + piece.count,
+      );
+    else pieces.push(piece);
     this.length += length;
     if (piece.big !== undefined) this.closePart();
   }
@@ -88,8 +112,11 @@ export class Rewriter {
   /** Keeps the remaining children, and returns the new value. */
   finish(): Json {
     const { done, length, type } = this.keepUntil();
-    if (done.length === 0 && length <= PART_BYTES)
-      return new Json(type, this.join(Buffer.allocUnsafe(length)), 0, length);
+    if (done.length === 0 && length <= PART_BYTES) {
+      const value = allocateJson(type, length);
+      this.join(value.bytes, value.start);
+      return value;
+    }
     this.closePart();
     return Json.of(new Big(type, done));
   }
@@ -123,23 +150,47 @@ export class Rewriter {
       return;
     }
     const count = pieces.reduce((sum, piece) => sum + piece.count, 0);
-    const bytes = this.join(
-      Buffer.allocUnsafeSlow(length + (type === OBJECT ? filterBytes(count) : 0)),
-    );
+    const bytes = Buffer.allocUnsafeSlow(length + (type === OBJECT ? filterBytes(count) : 0));
+    this.join(bytes, 0);
     if (type === OBJECT) writeFilter(bytes, length);
     this.done.push(new Part(bytes, 0, length, count, pieces[0]!.big).own());
     this.pieces = [];
   }
 
-  private join(target: Uint8Array): Uint8Array {
-    this.budget.spend(ALLOCATION_STEPS, target.length);
-    let at = 0;
+  private join(target: Uint8Array, from: number): void {
+    let at = from;
     for (const { bytes, start, end } of this.pieces) {
       copyBytes(bytes, start, end - start, target, at);
       at += end - start;
     }
-    return target;
+    this.budget.spend(ALLOCATION_STEPS, at - from);
   }
+}
+
+/**
+ * Replaces one child of a container, or drops it if `value` is undefined. While everything is
+ * small, as it is for most matches of a path, this takes one allocation and no `Rewriter`.
+ */
+export function withChild(
+  container: Json,
+  index: number,
+  value: Json | undefined,
+  budget: Budget,
+): Json {
+  const { bytes, end, start, type } = container;
+  const added = value === undefined ? 0 : itemBytes(value);
+  if (container.big !== undefined || value?.big !== undefined || end - start + added > PART_BYTES)
+    return new Rewriter(container, budget).replace(index, value).finish();
+  const member = skipItems(bytes, start, type === OBJECT ? 2 * index : index);
+  const item = type === OBJECT ? endAt(bytes, member) : member;
+  const before = (value === undefined ? member : item) - start;
+  const rest = endAt(bytes, item);
+  const out = allocateJson(type, before + added + end - rest);
+  budget.spend(3 * ALLOCATION_STEPS, out.size);
+  copyBytes(bytes, start, before, out.bytes, out.start);
+  if (value !== undefined) writeItem(out.bytes, out.start + before, value);
+  copyBytes(bytes, rest, end - rest, out.bytes, out.start + before + added);
+  return out;
 }
 
 /** The size of a small value, including its head. */
@@ -159,9 +210,9 @@ export function detach(value: Json): Json {
   const { bytes, end, start, type } = value;
   if (value.big !== undefined) return value;
   if (end - start > PART_BYTES) return type === STRING ? cutString(value) : cutContainer(value);
-  const copy = Buffer.allocUnsafe(end - start);
-  copyBytes(bytes, start, end - start, copy, 0);
-  return new Json(type, copy, 0, copy.length);
+  const copy = allocateJson(type, end - start);
+  copyBytes(bytes, start, end - start, copy.bytes, copy.start);
+  return copy;
 }
 
 function cutString({ bytes, start, end }: Json): Json {

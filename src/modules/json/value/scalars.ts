@@ -6,6 +6,7 @@ import { parseDouble } from '../../../text/double.js';
 import { INT64_MAX, INT64_MIN } from '../../../text/int64.js';
 import { BOOLEAN, DOUBLE, INTEGER, NULL, type Span, STRING, viewOf } from './item.js';
 import { Json } from './json.js';
+import { allocateJson } from './pool.js';
 
 export function fitsInt64(n: bigint): boolean {
   return n >= INT64_MIN && n <= INT64_MAX;
@@ -33,7 +34,10 @@ export function jsonBoolean(value: boolean): Json {
 }
 
 export function jsonNumber(n: number | bigint): Json {
-  return typeof n === 'bigint' ? scalar(INTEGER, String(n)) : scalar(DOUBLE, doubleText(n));
+  const text = typeof n === 'bigint' ? String(n) : doubleText(n);
+  const value = allocateJson(typeof n === 'bigint' ? INTEGER : DOUBLE, text.length);
+  for (let i = 0; i < text.length; i++) value.bytes[value.start + i] = text.charCodeAt(i);
+  return value;
 }
 
 export function jsonString(text: string): Json {

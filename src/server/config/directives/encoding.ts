@@ -57,7 +57,7 @@ export const encodingDirectives = {
   'stream-node-max-entries': integer({ min: 0, max: LONG_MAX }, 100, {
     about: 'The maximum number of entries in one node of a stream. 0 means no limit.',
   }),
-  'json-max-write-steps': integer({ min: 0, max: LONG_MAX }, 30_000, {
+  'json-max-write-steps': integer({ min: 0, max: LONG_MAX }, 0, {
     about:
       'The maximum work of a JSON write whose path can match many values. One step visits one ' +
       'value. A write above the limit fails and changes nothing. 0 means no limit. See ' +
