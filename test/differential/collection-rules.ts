@@ -221,7 +221,7 @@ export const COLLECTION_RULES: Readonly<Record<string, Rule>> = {
   bzpopmax: WAITS_BEHIND,
   bzmpop: WAITS_FIRST,
 
-  // Arrays. Regular expression errors are worded differently.
+  // Arrays. Regular expressions have their own comparison, in array-regex.long.ts.
   argrep: {
     values: { start: ['-', '0', '3'], end: ['+', '1', '99'] },
     avoid: (request) => hasWord(request, 'RE'),

@@ -20,7 +20,7 @@ const TOO_MANY = new ReplyError(`ERR too many predicates, maximum is ${PREDICATE
 const STEP_BYTES = 512;
 const TEST_BYTES = 16;
 
-type Test = (value: Buffer) => boolean;
+type Test = (value: Buffer) => boolean | Work<boolean>;
 
 class Query {
   /** Compiled only after all options are parsed, because NOCASE may follow a predicate. */
@@ -60,7 +60,8 @@ function* search(call: Call): Work {
   for (const element of array.elements(from ?? array.length - 1n, to ?? array.length - 1n)) {
     let passes = needsAll;
     for (let i = 0; i < tests.length && passes === needsAll; i++) {
-      passes = tests[i]!(element[1]);
+      const result = tests[i]!(element[1]);
+      passes = typeof result === 'boolean' ? result : yield* result;
       bytes += TEST_BYTES + element[1].length;
       if (bytes < STEP_BYTES) continue;
       bytes = 0;

@@ -1,34 +1,142 @@
 /**
- * ARGREP's regular expressions. Matching takes linear time but cannot be interrupted, so the
- * pattern size and the cost of one match are limited.
+ * Matches ARGREP's regular expressions. A pattern is compiled to a nondeterministic automaton
+ * (Thompson, 1968), and all of its active states advance together, one byte at a time. So the time
+ * is linear in the length of the value, and a long match can yield between two bytes.
  */
-import { RE2JS, RE2JSException } from 're2js';
+import type { Work } from '../../datastructs/work.js';
 import { ReplyError } from '../../resp/reply-error.js';
-import { regexSize } from '../../text/regex-size.js';
+import {
+  type Assertion,
+  type ByteSet,
+  parseRegex,
+  type Regex,
+  WORD_BYTES,
+} from './regex-parser.js';
 
 const SIZE_MAX = 2048;
-const COST_MAX = 200_000;
+/** The limit on the nodes of a pattern's tree, with each repetition expanded. */
+const NODES_MAX = 4 * SIZE_MAX;
+/** A match yields after visiting this many states. */
+const STEP_VISITS = 4096;
 const EMPTY = new ReplyError('ERR regular expression is empty');
 const TOO_LONG = new ReplyError(`ERR regular expression is too long, maximum is ${SIZE_MAX} bytes`);
-const TOO_COSTLY = new ReplyError(
-  `ERR the size of the regular expression times the length of a value exceeds the limit of ${COST_MAX}`,
-);
+
+/**
+ * A state consumes a byte of `set`, or checks an assertion, or forks to `next` and `other`. The
+ * state without `next` accepts.
+ */
+class State {
+  /** The last step of the automaton that reached this state. */
+  reachedIn = 0;
+
+  constructor(
+    public next: State | undefined,
+    readonly other: State | undefined = undefined,
+    readonly set: ByteSet | undefined = undefined,
+    readonly assertion: Assertion | undefined = undefined,
+  ) {}
+}
 
 export function regexTest(
   pattern: Buffer,
   { nocase }: { nocase: boolean },
-): (value: Buffer) => boolean {
+): (value: Buffer) => Work<boolean> {
   if (pattern.length === 0) throw EMPTY;
-  const source = pattern.toString('latin1', 0, SIZE_MAX + 1);
-  if (source.length > SIZE_MAX || regexSize(source) > SIZE_MAX) throw TOO_LONG;
-  try {
-    const regex = RE2JS.compile(source, RE2JS.DOTALL | (nocase ? RE2JS.CASE_INSENSITIVE : 0));
-    return (value) => {
-      if (regex.programSize() * value.length > COST_MAX) throw TOO_COSTLY;
-      return regex.matcher(value.toString('latin1')).find();
-    };
-  } catch (error) {
-    if (!(error instanceof RE2JSException)) throw error;
-    throw new ReplyError(`ERR invalid regular expression: ${error.message}`);
+  if (pattern.length > SIZE_MAX) throw TOO_LONG;
+  const automaton = new Automaton(parseRegex(pattern.toString('latin1'), nocase));
+  return (value) => automaton.finds(value);
+}
+
+class Automaton {
+  private readonly start: State;
+  private nodes = 0;
+  private step = 0;
+  private visits = 0;
+  /** The states to visit at the current position. */
+  private pending: State[] = [];
+  /** The states to visit at the next position. */
+  private advanced: State[] = [];
+
+  constructor(regex: Regex) {
+    this.start = this.compile(regex, new State(undefined));
   }
+
+  /** Whether the pattern matches anywhere in the value. */
+  *finds(value: Buffer): Work<boolean> {
+    for (let at = 0; at <= value.length; at++) {
+      if (this.acceptsAt(value, at)) return true;
+      if (this.visits < STEP_VISITS) continue;
+      this.visits = 0;
+      yield;
+    }
+    return false;
+  }
+
+  /** Visits the states that are active before byte `at`, and advances those that consume it. */
+  private acceptsAt(value: Buffer, at: number): boolean {
+    const { advanced, pending } = this;
+    const step = ++this.step;
+    const byte = at < value.length ? value[at]! : -1;
+    for (let state: State | undefined = this.start; state; state = pending.pop()) {
+      if (state.reachedIn === step) continue;
+      state.reachedIn = step;
+      this.visits++;
+      const { assertion, next, other, set } = state;
+      if (next === undefined) {
+        pending.length = 0;
+        advanced.length = 0;
+        return true;
+      }
+      if (other !== undefined) pending.push(next, other);
+      else if (set === undefined) {
+        if (holds(assertion!, value, at)) pending.push(next);
+      } else if (byte >= 0 && set[byte] === 1) advanced.push(next);
+    }
+    this.pending = advanced;
+    this.advanced = pending;
+    return false;
+  }
+
+  /** @returns the first state of `regex`, whose matches continue at `next` */
+  private compile(regex: Regex, next: State): State {
+    if (++this.nodes > NODES_MAX) throw TOO_LONG;
+    switch (regex.kind) {
+      case 'byte':
+        return new State(next, undefined, regex.set);
+      case 'assertion':
+        return new State(next, undefined, undefined, regex.assertion);
+      case 'sequence':
+        return regex.items.reduceRight((rest, item) => this.compile(item, rest), next);
+      case 'choice':
+        return regex.items
+          .map((item) => this.compile(item, next))
+          .reduce((a, b) => new State(a, b));
+      case 'repeat':
+        return this.compileRepeat(regex.item, regex.min, regex.max, next);
+    }
+  }
+
+  private compileRepeat(item: Regex, min: number, max: number, next: State): State {
+    let first = next;
+    let required = min;
+    if (max === Infinity) {
+      const loop = new State(undefined, next);
+      loop.next = this.compile(item, loop);
+      first = required-- > 0 ? loop.next : loop;
+    } else for (let i = min; i < max; i++) first = new State(this.compile(item, first), next);
+    for (; required > 0; required--) first = this.compile(item, first);
+    return first;
+  }
+}
+
+/** As in Redis, both ends of the value are word boundaries. */
+function holds(assertion: Assertion, value: Buffer, at: number): boolean {
+  const isEnd = at === value.length;
+  if (assertion === '^') return at === 0;
+  if (assertion === '$') return isEnd;
+  const before = at === 0 ? 0 : WORD_BYTES[value[at - 1]!]!;
+  const after = isEnd ? 0 : WORD_BYTES[value[at]!]!;
+  if (assertion === '<') return before < after;
+  if (assertion === '>') return before > after;
+  return (at === 0 || isEnd || before !== after) === (assertion === 'b');
 }
