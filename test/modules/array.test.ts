@@ -31,7 +31,7 @@ describeReplies(
     ['ARGREP k - + EXACT ab MATCH . NOCASE', '[:1 :3]'],
     ['ARGREP k + - GLOB *2* RE ^[0-9] AND WITHVALUES', '[[:3 "2.5"]]'],
     ['ARGREP k - + RE \\<5', '[:3]'],
-    ['ARGREP k - + RE 2\\>', '[:3]'],
+    ['ARGREP k - + RE 2\\>', '[:3 :9]'],
     ['ARGREP k - + RE ^2{,2}[.]', '[:3]'],
     ['ARGREP k - + RE a{~1}', /approximate matching/],
     ['ARGREP k - + RE (', /invalid regular/],

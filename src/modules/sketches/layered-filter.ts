@@ -17,6 +17,9 @@ export abstract class LayeredFilter extends ModuleValue {
   /** Whether the item may have been added. */
   abstract has(src: Uint8Array, off: number, len: number): boolean;
 
+  /** Changes nothing if it returns TooBig. @param limitBytes the limit of a new layer */
+  abstract add(src: Uint8Array, off: number, len: number, limitBytes: number): Outcome;
+
   get version(): number {
     return 4;
   }

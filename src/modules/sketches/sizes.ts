@@ -6,10 +6,12 @@ export const OBJECT_BYTES = 300;
  * The limit of one array, whatever the configuration allows, because indexes are 32-bit integers.
  */
 export const MAX_ARRAY_BYTES = 2 ** 31 - 1;
+/** The limit of all arrays of a filter, because a value is loaded through one Buffer. */
+export const MAX_FILTER_BYTES = 2 ** 32 - 2 ** 24;
 
 /** @returns undefined if the size exceeds the limit, or the allocation fails */
 export function allocate(bytes: number, limitBytes: number): Uint8Array | undefined {
-  if (!(bytes <= limitBytes)) return undefined;
+  if (!(bytes <= Math.min(limitBytes, MAX_ARRAY_BYTES))) return undefined;
   try {
     return new Uint8Array(bytes);
   } catch {

@@ -26,6 +26,8 @@ const INT32_DIGITS = 11;
 /** Shorter strings are never compressed. */
 const COMPRESS_FROM = 21;
 const COMPRESS_SAVES = 4;
+/** The largest Buffer of Node.js 20. */
+const DOUBLED_MAX_BYTES = 2 ** 32;
 const WORD = 0x100000000;
 
 /** When strings are compressed: never, immediately, or later by the consumer of the chunks. */
@@ -164,7 +166,9 @@ export class ChunkWriter {
   reserve(more: number): void {
     const needed = this.length + more;
     if (needed <= this.buf.length) return;
-    const bigger = Buffer.allocUnsafeSlow(Math.max(needed, this.buf.length * 2));
+    const bigger = Buffer.allocUnsafeSlow(
+      Math.max(needed, Math.min(this.buf.length * 2, DOUBLED_MAX_BYTES)),
+    );
     bigger.set(this.buf.subarray(0, this.length));
     this.buf = bigger;
   }

@@ -136,6 +136,8 @@ export const ALLOCATOR = 'arena';
 export interface MemoryApi {
   /** Bytes in use, as INFO's used_memory. */
   used(): number;
+  /** The memory of the machine or container, less `used`. */
+  free(): number;
   peak(): number;
   resident(): number;
   /** Bytes in use right after startup. */

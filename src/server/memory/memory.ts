@@ -10,6 +10,7 @@
 import { clearScratch } from '../../datastructs/memory/scratch.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { DatabaseMemory, MemoryApi, MemoryReport } from '../api/server.js';
+import { machineMemory } from '../config/machine-memory.js';
 import { recent } from '../recent.js';
 
 /** Limits recounting: the buffers of at most this many clients are summed per millisecond. */
@@ -43,6 +44,8 @@ export class MemoryTracker implements MemoryApi {
    */
   private sampledBytes = 0;
   private sampledAtMs = 0;
+  /** Read on first use. */
+  private usableBytes = 0;
   private residentBytes = 0;
   private readonly recentResident = recent(() => this.resident());
   private readonly startupBytes: number;
@@ -104,6 +107,11 @@ export class MemoryTracker implements MemoryApi {
     if (used <= this.peakBytes) return;
     this.peakBytes = used;
     this.peakMs = this.now();
+  }
+
+  free(): number {
+    this.usableBytes ||= machineMemory().usableBytes;
+    return this.usableBytes - this.used();
   }
 
   /**

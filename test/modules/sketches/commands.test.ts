@@ -82,7 +82,7 @@ describeReplies(
     ['BF.RESERVE x 1 4', '-ERR error rate must be in the range (0.000000, 1.000000)'],
     ['BF.RESERVE x 0.1 0', '-ERR capacity must be in the range [1, 1073741824]'],
     ['BF.RESERVE x 0.1 4 EXPANSION', '-ERR no expansion'],
-    ['BF.RESERVE x 1e-9 1000000000', '-ERR Insufficient memory to create filter'],
+    ['BF.RESERVE x 1e-9 1000000000', /^-ERR Insufficient memory to create filter: .* 2 GB/],
     ['CONFIG SET bf-initial-size 0', /`bf-initial-size` must be in the range \[1, 1073741824]$/],
     ['CONFIG SET bf-error-rate x', /Invalid value for `bf-error-rate`$/],
     'CONFIG SET bf-error-rate 0.5 bf-initial-size 7 bf-expansion-factor 0',

@@ -99,6 +99,7 @@ test.each(['BF', 'CF'])(
   async (family) => {
     const client = await start([`${family}.INSERT k CAPACITY 16 ITEMS ${numbers(30)}`], {
       'proto-max-bulk-len': '1mb',
+      maxmemory: '2mb',
     });
     const all = await chunks(client, family);
     for (const chunk of all) await client.send(`${family}.LOADCHUNK`, 'copy', ...chunk);
@@ -122,7 +123,7 @@ test('an AOF replay gives the same sketches despite other directives, refused gr
   const options = { dir: opened.folder(), appendonly: true };
   const first = await start(
     [
-      'CONFIG SET bf-initial-size 7 cf-bucket-size 1 proto-max-bulk-len 1mb',
+      'CONFIG SET bf-initial-size 7 cf-bucket-size 1 proto-max-bulk-len 1mb maxmemory 2000000',
       'BF.ADD a x',
       'BF.MADD b x y',
       'CF.ADD c x',
@@ -143,4 +144,16 @@ test('an AOF replay gives the same sketches despite other directives, refused gr
   const before = await say(first, line);
   await first.server.close();
   expect(await say(await start([], options), line)).toBe(before);
+});
+
+test.each([
+  'BF.RESERVE k 0.000001 3000000',
+  'CF.RESERVE k 10000000',
+  'CMS.INITBYDIM k 1000000 3',
+  'TOPK.RESERVE k 10 500000 3 0.9',
+])('%s may exceed proto-max-bulk-len, but then not maxmemory', async (line) => {
+  const client = await start([], { 'proto-max-bulk-len': '1mb', maxmemory: '8mb' });
+  expect(await say(client, line)).toMatch(/Insufficient memory.*maxmemory/);
+  await say(client, 'CONFIG SET maxmemory 0');
+  expect(await say(client, line)).toBe('+OK');
 });

@@ -11,6 +11,7 @@ import { bloomHeader, readBloomHeader } from '../filter-headers.js';
 import { Outcome } from '../layered-filter.js';
 import { sumOf } from '../sizes.js';
 import {
+  addArgument,
   BAD_CAPACITY,
   CANNOT_GROW,
   EXISTS,
@@ -106,8 +107,8 @@ function reserve(call: Call): void {
 
 /** Adds argument `i`, and replies. @returns false if the filter is full or cannot grow */
 function addItem(call: Call, filter: BloomFilter, i: number): boolean {
-  const { args, reply } = call;
-  const outcome = filter.add(args.buf, args.off(i), args.len(i), limitBytes(call));
+  const { reply } = call;
+  const outcome = addArgument(call, filter, i);
   if (outcome === Outcome.Full || outcome === Outcome.TooBig) {
     if (outcome === Outcome.Full) replyItemError(call, FULL);
     else reply.error(CANNOT_GROW);

@@ -8,7 +8,15 @@ import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import { CountMin, MAX_COUNTER, type Weighted } from '../count-min.js';
 import { allocate } from '../sizes.js';
-import { checkSteps, existing, limitBytes, replyInfo, replyItemError, store } from './shared.js';
+import {
+  checkSteps,
+  existing,
+  limitBytes,
+  replyInfo,
+  replyItemError,
+  SIZE_RULE,
+  store,
+} from './shared.js';
 
 const error = (text: string) => new ReplyError(`CMS: ${text}`);
 const MISSING = error('key does not exist');
@@ -39,7 +47,7 @@ function create(call: Call, sizeOf: (args: Args) => Size): void {
   if (call.write(1) !== 0) throw error('key already exists');
   const [width, depth] = sizeOf(call.args);
   const bytes = allocate(4 * width * depth, limitBytes(call));
-  if (bytes === undefined) throw error('Insufficient memory to create the key');
+  if (bytes === undefined) throw error(`Insufficient memory to create the key: ${SIZE_RULE}`);
   store(call, new CountMin(width, depth, bytes));
   call.reply.ok();
 }

@@ -9,6 +9,7 @@ import { CuckooFilter } from '../cuckoo-filter.js';
 import { CUCKOO_HEADER_BYTES, cuckooHeader, readCuckooHeader } from '../filter-headers.js';
 import { Outcome } from '../layered-filter.js';
 import {
+  addArgument,
   BAD_CAPACITY,
   CANNOT_GROW,
   EXISTS,
@@ -98,7 +99,7 @@ function addItem(call: Call, filter: CuckooFilter, i: number, duplicates: Duplic
   const { args } = call;
   if (duplicates === 'skipped' && filter.has(args.buf, args.off(i), args.len(i)))
     return Outcome.Seen;
-  return filter.add(args.buf, args.off(i), args.len(i), limitBytes(call));
+  return addArgument(call, filter, i);
 }
 
 function add(call: Call, duplicates: Duplicates): void {

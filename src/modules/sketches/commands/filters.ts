@@ -3,8 +3,8 @@ import { Kind } from '../../../keyspace/kinds.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
-import type { LayeredFilter } from '../layered-filter.js';
-import { type ClassOf, checkSteps } from './shared.js';
+import { type LayeredFilter, Outcome } from '../layered-filter.js';
+import { type ClassOf, checkSteps, limitBytes, SIZE_RULE } from './shared.js';
 
 export const MAX_CAPACITY = 2 ** 30;
 export const MAX_EXPANSION = 32768;
@@ -14,9 +14,9 @@ export const NOT_FOUND = new ReplyError('ERR not found');
 export const EXISTS = new ReplyError('ERR item exists');
 export const BAD_CAPACITY = new ReplyError('Bad capacity');
 export const UNKNOWN_ARGUMENT = new ReplyError('Unknown argument received');
-export const NO_MEMORY = new ReplyError('ERR Insufficient memory to create filter');
+export const NO_MEMORY = new ReplyError(`ERR Insufficient memory to create filter: ${SIZE_RULE}`);
 export const CANNOT_GROW = new ReplyError(
-  'ERR the filter cannot grow: its next layer is too big (proto-max-bulk-len)',
+  `ERR the filter cannot grow by another sub-filter: ${SIZE_RULE}`,
 );
 
 /** The filter at argument 1. A key of another type counts as missing. */
@@ -24,6 +24,14 @@ export function readFilter<Filter>(call: Call, type: ClassOf<Filter>): Filter | 
   const e = call.read(1);
   const value = e !== 0 && call.db.kind(e) === Kind.Module ? call.db.objectOf(e) : undefined;
   return value instanceof type ? value : undefined;
+}
+
+/** Adds argument `i`. The memory limit is computed only when the filter must grow, which is rare. */
+export function addArgument(call: Call, filter: LayeredFilter, i: number): Outcome {
+  const { args } = call;
+  const outcome = filter.add(args.buf, args.off(i), args.len(i), 0);
+  if (outcome !== Outcome.TooBig) return outcome;
+  return filter.add(args.buf, args.off(i), args.len(i), limitBytes(call, filter.layerBytes));
 }
 
 export function replyHas({ args, reply }: Call, filter: LayeredFilter | undefined, i = 2): void {

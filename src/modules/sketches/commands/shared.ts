@@ -6,7 +6,7 @@ import type { ModuleValue } from '../../../keyspace/module/module-value.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
-import { MAX_ARRAY_BYTES } from '../sizes.js';
+import { MAX_FILTER_BYTES } from '../sizes.js';
 
 export type ClassOf<Value> = abstract new (...parts: never[]) => Value;
 
@@ -29,10 +29,20 @@ export function checkSteps(call: Call, steps: number): void {
   if (steps > MAX_STEPS && !call.isReplayed) throw TOO_MANY_STEPS;
 }
 
-/** The limit on a single allocation. */
-export function limitBytes(call: Call): number {
-  if (call.isReplayed) return MAX_ARRAY_BYTES;
-  return Math.min(call.server.config.values['proto-max-bulk-len'], MAX_ARRAY_BYTES);
+/** Why an allocation failed. It follows Redis's error text. */
+export const SIZE_RULE =
+  'it must fit into free memory and maxmemory, and take less than 2 GB (4 GB with all sub-filters)';
+
+/**
+ * The bytes that a command may allocate. Like a string, a sketch may always take
+ * `proto-max-bulk-len`. A larger one must fit, so that a mistyped size cannot exhaust the memory.
+ * @param heldBytes the size of the filter that is to grow
+ */
+export function limitBytes({ isReplayed, server }: Call, heldBytes = 0): number {
+  if (isReplayed) return Infinity;
+  const { maxmemory, 'proto-max-bulk-len': alwaysBytes } = server.config.values;
+  const freeBytes = Math.min(maxmemory || Infinity, server.memory.free());
+  return Math.min(Math.max(alwaysBytes, freeBytes), MAX_FILTER_BYTES - heldBytes);
 }
 
 /** Like `valueAt`, for a key that must exist. */

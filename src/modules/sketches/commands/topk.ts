@@ -15,6 +15,7 @@ import {
   propagateWords,
   replyInfo,
   replyItemError,
+  SIZE_RULE,
   store,
 } from './shared.js';
 
@@ -47,7 +48,7 @@ function reserve(call: Call): void {
   if (k > MAX_K && !call.isReplayed) throw error(`k must not be above ${MAX_K}`);
   const cells = allocate(CELL_BYTES * width * depth, limitBytes(call));
   if (cells === undefined)
-    throw new ReplyError('ERR Insufficient memory to create topk data structure');
+    throw new ReplyError(`ERR Insufficient memory to create topk data structure: ${SIZE_RULE}`);
   store(call, new TopK({ k, width, depth, decay }, cells));
   call.reply.ok();
 }
