@@ -104,6 +104,13 @@ describe('respd cluster', () => {
     return child;
   }
 
+  test('becomes ready if --user gives the default user a password', async () => {
+    const user = '--user default on >secret ~* &* +@all';
+    const child = await start(`--masters 1 --replicas 1 --port ${await freePortRow(2)} ${user}`);
+    child.kill('SIGINT');
+    expect(await once(child, 'close')).toEqual([0, null]);
+  });
+
   test('restarts with its data and node IDs, and leaves no process running when killed', async () => {
     const [dir, port] = [opened.folder(), await freePortRow(4)];
     const first = await start(`--masters 2 --port ${port} --dir ${dir}`);
