@@ -22,7 +22,7 @@ const LIMITS = { 'proto-max-bulk-len': '2mb', 'enable-debug-command': 'yes' } as
 /** Each family includes older commands that create data or have new events. */
 const FAMILIES = {
   'arrays by index': 'arset armset arget armget ardel ardelrange arscan arlen arcount arop argrep',
-  'arrays as rings': 'arinsert arring arseek arnext arlastitems',
+  'arrays as rings': 'arinsert arring arseek arnext arlastitems argetrange',
   streams: 'xadd xtrim xdelex xackdel xnack xcfgset xpending xgroup|create',
   strings: 'set digest delex msetex increx get rpush',
   counters: 'increx del persist',
