@@ -2,7 +2,7 @@
 
 import type { Call } from '../../../server/api/call.js';
 import { UINT64_MAX } from '../../../text/uint64.js';
-import { ARRAY, BOOLEAN, INTEGER, STRING } from '../value/item.js';
+import { ARRAY, BOOLEAN, DOUBLE, INTEGER, STRING } from '../value/item.js';
 import { Cursor, type Json } from '../value/json.js';
 import type { Budget } from '../value/limits.js';
 import { detach, joinStrings } from '../value/rewriter.js';
@@ -13,7 +13,7 @@ import {
   isNumber,
   isTrue,
   jsonBoolean,
-  jsonNumber,
+  jsonDigits,
   numberOf,
 } from '../value/scalars.js';
 import { checkCount, parserAt, pathAt } from './arguments.js';
@@ -22,9 +22,19 @@ import { replyEach, resize, update } from './write.js';
 
 type Numeric = number | bigint;
 
+/** An integer of up to this many characters is exact as a double. */
+const SAFE_DIGITS = 15;
+
+interface Operand {
+  readonly exact: Numeric;
+  readonly small: number | undefined;
+}
+
 interface Arithmetic {
   ofDoubles(a: number, b: number): number;
   ofIntegers(a: bigint, b: bigint): bigint;
+  /** Whether `ofDoubles` is exact when its operands and its result are safe integers. */
+  readonly isExact: boolean;
 }
 
 function compute(
@@ -62,7 +72,7 @@ function computing(arithmetic: Arithmetic): (call: Call) => void {
   return (call) => {
     const { args, reply } = call;
     const path = pathAt(args, 2);
-    let operand: Numeric | undefined;
+    let operand: Operand | undefined;
     let unsigned: Map<Json, boolean> | undefined;
     const isAmongUnsigned = ({ parent }: Json, budget: Budget): boolean => {
       if (parent === undefined) return false;
@@ -75,34 +85,56 @@ function computing(arithmetic: Arithmetic): (call: Call) => void {
       noMatch: reply.resp3 ? undefined : NO_NUMBER,
       change(value, budget, match) {
         operand ??= operandOf(call);
-        const result = compute(arithmetic, numberOf(value), operand, () =>
+        const small = smallResult(arithmetic, value, operand);
+        if (small !== undefined) return [jsonDigits(INTEGER, small), small];
+        const result = compute(arithmetic, numberOf(value), operand.exact, () =>
           isAmongUnsigned(match, budget),
         );
-        return [jsonNumber(result), result];
+        const text = typeof result === 'number' ? doubleText(result) : String(result);
+        return [jsonDigits(typeof result === 'number' ? DOUBLE : INTEGER, text), text];
       },
     });
     if (reply.resp3)
-      replyEach(call, { isLegacy: false }, results, (n) =>
-        typeof n === 'bigint' && fitsInt64(n) ? reply.int64(n) : reply.double(Number(n)),
+      replyEach(call, { isLegacy: false }, results, (text) =>
+        /[.e]/.test(text) || !fitsInt64(BigInt(text))
+          ? reply.double(Number(text))
+          : reply.int64(BigInt(text)),
       );
-    else if (path.isLegacy) replyEach(call, path, results, (n) => reply.bulkText(textOf(n)));
-    else reply.bulkText(`[${results.map(textOf).join()}]`);
+    else if (path.isLegacy) replyEach(call, path, results, (text) => reply.bulkText(text));
+    else reply.bulkText(`[${results.map((text) => text ?? 'null').join()}]`);
   };
 }
 
-function operandOf({ args }: Call): Numeric {
+function operandOf({ args }: Call): Operand {
   const value = parserAt(args, 3).parse();
   if (!isNumber(value)) throw BAD_NUMBER;
-  return numberOf(value);
+  return { exact: numberOf(value), small: smallInteger(value) };
 }
 
-function textOf(n: Numeric | undefined): string {
-  return typeof n === 'number' ? doubleText(n) : String(n ?? null);
+function smallInteger(value: Json): number | undefined {
+  return value.type === INTEGER && value.size <= SAFE_DIGITS ? doubleOf(value) : undefined;
 }
 
-export const numincrby = computing({ ofDoubles: (a, b) => a + b, ofIntegers: (a, b) => a + b });
-export const nummultby = computing({ ofDoubles: (a, b) => a * b, ofIntegers: (a, b) => a * b });
+/** The fast path for safe integers, without bigints. @returns the text of the result */
+function smallResult(arithmetic: Arithmetic, value: Json, { small }: Operand): string | undefined {
+  const n = smallInteger(value);
+  if (!arithmetic.isExact || n === undefined || small === undefined) return undefined;
+  const result = arithmetic.ofDoubles(n, small);
+  return Number.isSafeInteger(result) ? String(result) : undefined;
+}
+
+export const numincrby = computing({
+  ofDoubles: (a, b) => a + b,
+  ofIntegers: (a, b) => a + b,
+  isExact: true,
+});
+export const nummultby = computing({
+  ofDoubles: (a, b) => a * b,
+  ofIntegers: (a, b) => a * b,
+  isExact: true,
+});
 export const numpowby = computing({
+  isExact: false,
   ofDoubles: (a, b) => a ** b,
   ofIntegers(a, b) {
     if (b < 0n) throw OVERFLOW;

@@ -34,8 +34,12 @@ export function jsonBoolean(value: boolean): Json {
 }
 
 export function jsonNumber(n: number | bigint): Json {
-  const text = typeof n === 'bigint' ? String(n) : doubleText(n);
-  const value = allocateJson(typeof n === 'bigint' ? INTEGER : DOUBLE, text.length);
+  return typeof n === 'bigint' ? jsonDigits(INTEGER, String(n)) : jsonDigits(DOUBLE, doubleText(n));
+}
+
+/** @param text a number as JSON.GET prints it */
+export function jsonDigits(type: number, text: string): Json {
+  const value = allocateJson(type, text.length);
   for (let i = 0; i < text.length; i++) value.bytes[value.start + i] = text.charCodeAt(i);
   return value;
 }
