@@ -28,6 +28,10 @@ export class ModuleParts implements ModulesApi, ModuleDataOwner, ServerPart {
     return this.parts[this.kinds.indexOf(kind)] as Part;
   }
 
+  infoLines(): [string, number][] {
+    return this.parts.flatMap((part) => [...part.infoLines()]);
+  }
+
   schedule(cron: Cron): void {
     for (const part of this.parts) cron.every(0, () => part.cron());
   }

@@ -14,6 +14,7 @@ import type { ClusterReports } from '../../server/api/cluster/cluster.js';
 import type { CommandTableApi } from '../../server/api/command-table.js';
 import type { Config } from '../../server/api/config.js';
 import type { MigrationApi } from '../../server/api/migration.js';
+import type { ModulesApi } from '../../server/api/module.js';
 import type { PubsubApi } from '../../server/api/pubsub.js';
 import type { MemoryApi, ServerMode } from '../../server/api/server.js';
 import type { TrackingCounts } from '../../server/api/tracking.js';
@@ -40,6 +41,7 @@ export interface InfoContext {
   readonly rdbSaves: RdbSaves;
   readonly appendOnly: AppendOnly;
   readonly memory: MemoryApi;
+  readonly modules: ModulesApi;
   readonly pubsub: Pick<PubsubApi, 'topics'>;
   readonly replication: Replication;
   readonly mode: ServerMode;

@@ -20,9 +20,10 @@ export const modulesSection: InfoSection = {
   name: 'modules',
   aliases: ['module_list'],
   shown: 'default',
-  *lines({ commands }): Generator<InfoLine> {
+  *lines({ commands, modules }): Generator<InfoLine> {
     for (const { name, version } of commands.modules) {
       yield ['module', `name=${name},ver=${version},api=1,filters=0,usedby=[],using=[],options=[]`];
     }
+    yield* modules.infoLines();
   },
 };

@@ -50,6 +50,7 @@ export function makeInfo(server: WiredServer, options: ServerOptions): Info {
     rdbSaves: server.persistence.rdbSaves,
     appendOnly: server.appendOnly,
     memory: server.memory,
+    modules: server.modules,
     pubsub: server.pubsub,
     replication: server.replication,
     tracking: server.tracking,

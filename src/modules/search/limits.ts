@@ -18,7 +18,6 @@ export const LIMITS = {
   'bytes in a computed text': 1024 * 1024,
   'bytes in a result': 256 * 1024 * 1024,
   'bytes in a suggestion': 1024,
-  'cursors of an index': 128,
 } as const;
 
 /** @throws ReplyError that names the limit */

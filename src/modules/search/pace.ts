@@ -6,7 +6,6 @@
 import { siftDown } from '../../datastructs/heap.js';
 import type { Work } from '../../datastructs/work.js';
 import { StepCounter } from '../../datastructs/work.js';
-import { ReplyError } from '../../resp/reply-error.js';
 import { checkLimit } from './limits.js';
 
 export const TIMED_OUT = 'Timeout limit was reached';
@@ -19,11 +18,14 @@ export class Pace extends StepCounter {
 
   private beginMicros: number;
 
-  /** @param timeoutMs 0 for no timeout */
+  /**
+   * @param timeoutMs 0 for no timeout
+   * @param onLate called at each yield after the timeout; may throw to end the query
+   */
   constructor(
     private readonly clock: { micros(): number },
     public timeoutMs = 0,
-    private readonly onTimeout: 'return' | 'fail' = 'return',
+    private readonly onLate?: () => void,
   ) {
     super();
     this.beginMicros = clock.micros();
@@ -42,7 +44,7 @@ export class Pace extends StepCounter {
     if (!this.takeYield()) return false;
     this.isLate ||=
       this.timeoutMs > 0 && this.clock.micros() - this.beginMicros > this.timeoutMs * 1000;
-    if (this.isLate && this.onTimeout === 'fail') throw new ReplyError(TIMED_OUT);
+    if (this.isLate) this.onLate?.();
     return true;
   }
 

@@ -8,14 +8,18 @@ import { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
 import type { ModuleHost, ModulePart } from '../../server/api/module.js';
 import { Search } from './search.js';
+import { Timeouts } from './timeouts.js';
 
 /** The type names under which RediSearch stores index definitions and spell-check dictionaries. */
 const AUX_TYPES = ['ft_index0', 'scdtype00'];
 
 export class SearchPart implements ModulePart {
   private engine: Search | undefined = undefined;
+  readonly timeouts: Timeouts;
 
-  constructor(private readonly host: ModuleHost) {}
+  constructor(private readonly host: ModuleHost) {
+    this.timeouts = new Timeouts(host.clock, host.log);
+  }
 
   get search(): Search {
     const { clock, keyspace, mustWait } = this.host;
@@ -30,6 +34,17 @@ export class SearchPart implements ModulePart {
 
   get isEmpty(): boolean {
     return this.engine?.isEmpty ?? true;
+  }
+
+  *infoLines(): Generator<[string, number]> {
+    if (this.engine === undefined) return;
+    const indexes = [...this.engine.indexes.values()];
+    yield ['search_number_of_indexes', indexes.length];
+    yield ['search_global_total_user', this.engine.cursors.size];
+    yield ['search_shard_total_query_errors_timeout', this.timeouts.counts.error];
+    yield ['search_shard_total_query_warnings_timeout', this.timeouts.counts['partial result']];
+    for (const n of [1, 2, 3, 4])
+      yield [`search_dialect_${n}`, Number(indexes.some(({ dialects }) => dialects.has(n)))];
   }
 
   cron(): void {

@@ -1,14 +1,53 @@
 /** The values of result properties, with their conversions and their order. */
-import { parseDouble } from '../../text/double.js';
+import { formatDouble17g, parseDouble } from '../../text/double.js';
 import { formatG } from '../../text/format-g.js';
 
-export type Value = string | number | null | Value[] | Map<string, Value>;
+export type Value = string | number | null | JsonMatches | Value[] | Map<string, Value>;
+
+/** The FORMAT option. EXPAND sends numbers and JSON as RESP3 types instead of strings. */
+export type Format = 'STRING' | 'EXPAND';
+
+/**
+ * All matches of a JSONPath, as DIALECT 3 and FORMAT EXPAND load them. A reply shows all of them.
+ * Expressions, sorting and grouping use the first one.
+ */
+export class JsonMatches {
+  private scalar: string | number | null | undefined = undefined;
+
+  /** @param json an array of the matches */
+  constructor(readonly json: string) {}
+
+  /** The first match or, if that is an array, its first element. */
+  get first(): string | number | null {
+    if (this.scalar !== undefined) return this.scalar;
+    const [match] = JSON.parse(this.json);
+    const item = (Array.isArray(match) ? match[0] : match) ?? null;
+    if (typeof item === 'boolean') this.scalar = Number(item);
+    else this.scalar = typeof item === 'object' && item !== null ? JSON.stringify(item) : item;
+    return this.scalar ?? null;
+  }
+
+  /** The matches as lists and maps. Booleans become 0 and 1. */
+  expanded(): Value[] {
+    return JSON.parse(this.json, (_, item) => {
+      if (typeof item === 'boolean') return Number(item);
+      const isObject = typeof item === 'object' && item !== null && !Array.isArray(item);
+      return isObject ? new Map(Object.entries(item)) : item;
+    });
+  }
+}
+
+/** The value that expressions, sorting and grouping see. */
+export function plain(value: Value): Exclude<Value, JsonMatches> {
+  return value instanceof JsonMatches ? value.first : value;
+}
 
 const PLAIN_NUMBER = /^-?\d{1,20}(\.\d{1,20})?$/;
 
 /** @returns NaN if the value is not numeric */
 export function numberOf(value: Value | undefined): number {
   if (typeof value === 'number') return value;
+  if (value instanceof JsonMatches) return numberOf(value.first);
   if (typeof value !== 'string') return Number.NaN;
   return PLAIN_NUMBER.test(value)
     ? Number(value)
@@ -18,16 +57,28 @@ export function numberOf(value: Value | undefined): number {
 export function textOf(value: Value): string {
   if (typeof value === 'string') return value;
   if (value === null) return '(null)';
+  if (value instanceof JsonMatches) return textOf(value.first);
   if (typeof value !== 'number') return [...value.values()].map(textOf).join(',');
   if (Number.isSafeInteger(value)) return String(value);
+  // Redis prints every integer that fits in 64 bits in full.
+  if (Number.isInteger(value) && value >= -(2 ** 63) && value < 2 ** 63)
+    return String(BigInt(value));
   if (Number.isFinite(value)) return formatG(value, 12);
   return String(value).toLowerCase().replace('inity', '');
+}
+
+/** The value of WITHSORTKEYS, whose first character marks a number or a string. */
+export function sortKeyText(value: Value): string | null {
+  const key = plain(value);
+  if (typeof key === 'number') return `#${formatDouble17g(key)}`;
+  return typeof key === 'string' ? `$${key}` : null;
 }
 
 /** The approximate heap size of a value in a row. */
 export function bytesOf(value: Value | undefined): number {
   let bytes = 48;
   if (typeof value === 'string') bytes += value.length;
+  else if (value instanceof JsonMatches) bytes += value.json.length;
   else if (typeof value === 'object')
     for (const item of value?.values() ?? []) bytes += bytesOf(item);
   return bytes;
@@ -50,6 +101,8 @@ export function compareValues(a: Value, b: Value): number {
 }
 
 /** Missing values sort last in both directions. @param direction 1 or -1 */
-export function sortOrder(a: Value, b: Value, direction: number): number {
+export function sortOrder(left: Value, right: Value, direction: number): number {
+  const a = plain(left);
+  const b = plain(right);
   return compareValues(a, b) * (a === null || b === null ? -1 : direction);
 }

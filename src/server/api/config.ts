@@ -1,4 +1,8 @@
 /** Re-exports the configuration types that commands may use. */
 export type { Config } from '../config/config.js';
 export { isSensitive } from '../config/directives/index.js';
-export { SEARCH_OPTIONS, searchOptionValue } from '../config/directives/search.js';
+export {
+  SEARCH_OPTIONS,
+  searchDirectives,
+  searchOptionValue,
+} from '../config/directives/search.js';

@@ -34,6 +34,8 @@ export interface ModuleDataOwner {
 export interface ModulePart extends ModuleDataOwner {
   /** Commands for database 0 that recreate the state on an empty server, and so reach its replicas and AOF. */
   requests(): Args[];
+  /** The fields that the module adds to INFO modules. */
+  infoLines(): Iterable<[name: string, value: number]>;
   /** Called on each run of the server's cron. */
   cron(): void;
   /** Called when the server becomes a master or a replica. */
@@ -42,7 +44,7 @@ export interface ModulePart extends ModuleDataOwner {
 
 export type ModulePartClass<Part extends ModulePart = ModulePart> = new (host: ModuleHost) => Part;
 
-export interface ModulesApi {
+export interface ModulesApi extends Pick<ModulePart, 'infoLines'> {
   /** This server's instance of a class that is listed in src/modules/index.ts. */
   part<Part extends ModulePart>(kind: ModulePartClass<Part>): Part;
 }

@@ -85,6 +85,8 @@ const INDEXES: readonly (readonly [names: string, args: string])[] = [
   ['FT.ALTER FT._ALTERIFNX _FT._ALTERIFNX', '@index SCHEMA ADD more NUMERIC'],
   ['FT.DROPINDEX FT._DROPINDEXIFX _FT._DROPINDEXIFX', '@index DD'],
   ['FT.DROPINDEX', '@index'],
+  ['FT.DROP FT._DROPIFX _FT._DROPIFX', '@index'],
+  ['FT.DROP', '@index KEEPDOCS'],
   ['FT.ALIASADD FT._ALIASADDIFNX _FT._ALIASADDIFNX', '@new @index'],
   ['FT.ALIASUPDATE _FT.ALIASUPDATE', '@index:alias @index2'],
   ['FT.ALIASDEL FT._ALIASDELIFX _FT._ALIASDELIFX', '@index:alias'],

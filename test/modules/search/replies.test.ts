@@ -143,6 +143,11 @@ describeReplies(
       `${ft}._ALIASDELIFX none`,
       `${ft}._DROPINDEXIFX none _FORCEKEEPDOCS`,
     ]),
+    ...['FT.DROP', 'FT._DROPIFX', '_FT._DROPIFX'].flatMap((drop) => [
+      'FT.CREATE idx3 SCHEMA t TEXT',
+      `${drop} idx3 KEEPDOCS`,
+    ]),
+    ['FT.MGET idx doc1 none', '[["t" "name2"] null-bulk]'],
     ['FT.ALIASADD idx2 idx', '-Alias conflicts with an existing index name'],
     ['FT.ALIASADD x idx', '-Alias already exists'],
     ['FT.ALIASDEL idx', '-Alias does not exist'],
@@ -159,9 +164,9 @@ describeReplies(
     ['FT.SUGGET none x', '[]'],
     ['FT.SUGDEL ac "hello world"', ':1'],
     ['FT.SUGLEN ac', ':1'],
-    ['FT.CONFIG GET TIMEOUT', '[["TIMEOUT" "500"]]', '{"TIMEOUT": "500"}'],
+    ['FT.CONFIG GET TIMEOUT', '[["TIMEOUT" "10000"]]', '{"TIMEOUT": "10000"}'],
     'FT.CONFIG SET DEFAULT_DIALECT 2',
-    ['CONFIG GET search-default-*', /"2"/],
+    ['CONFIG GET search-default-d*', /"2"/],
     ...anew(
       `SCHEMA c TAG CASESENSITIVE SORTABLE WITHSUFFIXTRIE v ${vector()} t TEXT`,
       `a c x v ${blob(1, 1)}`,

@@ -181,7 +181,8 @@ test('an index counts as used memory, and shrinks with eviction', async () => {
 });
 
 test('a long query does not block other clients, and stops at its timeout', async () => {
-  const { server, ask, run } = await start({}, [...BUILD, fill(3000), 'FT.SEARCH idx *']);
+  const logfile = join(opened.folder(), 'log');
+  const { server, ask, run } = await start({ logfile }, [...BUILD, fill(3000), 'FT.SEARCH idx *']);
   const slow = `FT.SEARCH idx "${'~@n:[0 inf] '.repeat(300)}" LIMIT 0 0`;
   const answer = ask(slow);
   await expect
@@ -190,10 +191,18 @@ test('a long query does not block other clients, and stops at its timeout', asyn
   for (let i = 1; i <= 3000; i += 7) server.call('HSET', `d:${i}`, 'g', 'changed');
   expect(await answer).toMatch(/^\[:3000\]$/);
   expect(await ask('FT.SEARCH idx * NOCONTENT SORTBY n LIMIT 1 2')).toBe('[:3000 "d:2" "d:3"]');
-  await run('HELLO 3');
+  // RESP2 has no warnings, so it gets a partial result only if that is configured.
+  expect(await ask(`${slow} TIMEOUT 1`)).toBe('-Timeout limit was reached');
+  await run('FT.CONFIG SET ON_TIMEOUT return');
+  expect(await ask(`${slow} TIMEOUT 1`)).toMatch(/^\[:\d+\]$/);
+  await run('FT.CONFIG SET ON_TIMEOUT auto', 'HELLO 3');
   expect(await ask(`${slow} TIMEOUT 1`)).toContain('"warning": ["Timeout limit was reached"]');
   await run('FT.CONFIG SET ON_TIMEOUT fail');
   expect(await ask(`${slow} TIMEOUT 1`)).toBe('-Timeout limit was reached');
+  expect(await ask('INFO modules')).toMatch(
+    /query_errors_timeout:2\D.*query_warnings_timeout:2\D/s,
+  );
+  expect(readFileSync(logfile, 'utf8')).toContain('A query on index "idx" timed out after 1 ms');
 });
 
 test('random queries match a linear scan of the documents', async () => {

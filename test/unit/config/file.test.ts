@@ -244,11 +244,11 @@ describe('special config lines (rename-command, user, sentinel, loadmodule)', ()
   it('that load or configure a built-in module are accepted with a warning', () => {
     const names = ['rejson', 'redisearch', 'redisbloom', 'redistimeseries', 'libvalkey_bloom'];
     const lines = names.map((name) => `loadmodule /modules/${name}.so\n`).join('');
-    expect(load(`${lines}lookahead 16\nsearch-workers 4\n`).extras.warnings).toEqual([
+    expect(load(`${lines}lookahead 16\nsearch-threads 4\n`).extras.warnings).toEqual([
       ...names.map(
         (name) => `Module /modules/${name}.so is not loaded: its commands are built in.`,
       ),
-      "WARNING: 'search-workers' is of another server: without effect here.",
+      "WARNING: 'search-threads' is of another server: without effect here.",
     ]);
   });
 

@@ -1,8 +1,9 @@
 /** The cursors of FT.AGGREGATE … WITHCURSOR: suspended pipelines that wait for FT.CURSOR READ. */
-import { checkLimit } from '../limits.js';
+import { ReplyError } from '../../../resp/reply-error.js';
 import type { Pace } from '../pace.js';
 import type { Definition } from '../schema.js';
-import type { Rows } from './rows.js';
+import type { Format, Value } from '../value.js';
+import type { Row, Rows } from './rows.js';
 
 export interface Cursor {
   readonly definition: Definition;
@@ -10,6 +11,9 @@ export interface Cursor {
   readonly pace: Pace;
   readonly idleMs: number;
   readonly bytes: number;
+  readonly format: Format;
+  /** Present for WITHSORTKEYS. */
+  readonly sortKey?: (row: Row) => Value;
   /** The total that the reply reports for a batch of this many rows. */
   total(rows: number): number;
   count: number;
@@ -29,9 +33,14 @@ export class Cursors {
     return [...this.idle.values()].filter((cursor) => cursor.definition === definition).length;
   }
 
+  /** @throws ReplyError unless the index can have `count` more cursors */
+  checkCapacity(definition: Definition, count: number, limit: number): void {
+    if (this.countOf(definition) + count > limit)
+      throw new ReplyError(`Too many cursors of an index: the limit is ${limit}`);
+  }
+
   /** Stores an idle cursor. @returns its id */
   put(cursor: Cursor, id = ++this.lastId): number {
-    checkLimit('cursors of an index', this.countOf(cursor.definition) + 1);
     this.idle.set(id, cursor);
     this.bytes += cursor.bytes;
     return id;

@@ -4,15 +4,15 @@ import { ReplyError } from '../../../resp/reply-error.js';
 import { checkLimit, LIMITS } from '../limits.js';
 import { parsePoint } from '../shapes.js';
 import { decoded, encoded, lowerCased } from '../text/words.js';
-import { numberOf, textOf, type Value } from '../value.js';
+import { numberOf, plain, textOf, type Value } from '../value.js';
 import { dayOfYear, formatTime, parseTime } from './time.js';
 
 type Entry = readonly [fewest: number, most: number, run: (...values: Value[]) => Value];
 
 const SPLIT_MAX = 1024;
 
-export function isTrue(value: Value): boolean {
-  return Array.isArray(value) ? value.length > 0 : Boolean(value);
+export function isTrue(value: Value | undefined): boolean {
+  return Array.isArray(value) ? value.length > 0 : Boolean(plain(value ?? null));
 }
 
 export function needNumber(value: Value): number {
@@ -40,6 +40,11 @@ function onDate(run: (date: Date, more?: Value) => Value, most = 1): Entry {
       return date.getTime() >= 0 ? run(date, more) : null;
     },
   ];
+}
+
+function timefmt(date: Date, form: Value = '%FT%TZ'): Value {
+  if (typeof form !== 'string') throw new ReplyError('The format of timefmt() must be a string');
+  return formatTime(date, form);
 }
 
 function substr(value: Value, offset: Value, length: Value): string {
@@ -114,7 +119,7 @@ export const FUNCTIONS: ReadonlyMap<string, Entry> = new Map(
     split: [1, 3, split],
     to_number: [1, 1, needNumber],
     to_str: [1, 1, textOf],
-    timefmt: onDate((date, form = '%FT%TZ') => formatTime(date, textOf(form)), 2),
+    timefmt: onDate(timefmt, 2),
     parsetime: [2, 2, (text, form) => parseTime(textOf(text), textOf(form))],
     day: roundedTo(86_400),
     hour: roundedTo(3600),

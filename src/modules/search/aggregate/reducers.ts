@@ -5,7 +5,7 @@
 
 import type { Work } from '../../../datastructs/work.js';
 import { best, type Pace } from '../pace.js';
-import { bytesOf, numberOf, textOf, type Value } from '../value.js';
+import { bytesOf, JsonMatches, numberOf, textOf, type Value } from '../value.js';
 import { Row, type Rows, rowOrder, type SortKeys } from './rows.js';
 
 interface Accumulator {
@@ -26,11 +26,13 @@ function itemsOf(value: Value): Value[] {
 
 /** A Map key that is the same for equal values. */
 function identity(value: Value): string {
+  if (value instanceof JsonMatches) return identity(value.first);
   return typeof value === 'string' ? `"${value}` : JSON.stringify(value, forJson);
 }
 
 /** JSON has no maps, and would write null for inf, -inf and nan. */
 function forJson(_name: string, part: Value): unknown {
+  if (part instanceof JsonMatches) return part.first;
   if (part instanceof Map) return [...part];
   return typeof part === 'number' && !Number.isFinite(part) ? { number: String(part) } : part;
 }

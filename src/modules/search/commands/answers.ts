@@ -7,7 +7,7 @@ import type { Work } from '../../../datastructs/work.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
 import type { Pace } from '../pace.js';
-import { textOf, type Value } from '../value.js';
+import { type Format, JsonMatches, textOf, type Value } from '../value.js';
 
 export class Double {
   constructor(readonly value: number) {}
@@ -18,7 +18,7 @@ export class Unordered {
   constructor(readonly items: Answer[]) {}
 }
 
-/** Document properties: numbers inside are sent as strings, not as integers. */
+/** Document properties in FORMAT STRING: numbers and JSON inside are sent as strings. */
 export class Shown {
   constructor(readonly value: Value) {}
 }
@@ -30,6 +30,7 @@ export type Answer =
   | Double
   | Unordered
   | Shown
+  | JsonMatches
   | Answer[]
   | Map<string, Answer>
   | { [name: string]: Answer | undefined };
@@ -55,7 +56,8 @@ class Writing {
     const { open, reply } = this;
     for (let left = parts; left > 0 && open.length > 0; left--) {
       const list = open[open.length - 1];
-      const item = list.items[list.at++];
+      const next = list.items[list.at++];
+      const item = list.isShown && next instanceof JsonMatches ? next.json : next;
       if (item === undefined) open.pop();
       else if (typeof item === 'string') {
         reply.bulkText(item);
@@ -69,13 +71,15 @@ class Writing {
           isShown: list.isShown || item instanceof Shown,
         });
       else if (list.isShown) reply.bulkText(textOf(item));
-      else reply.int(item);
+      else if (Number.isSafeInteger(item)) reply.int(item);
+      else reply.double(item);
     }
     return open.length === 0;
   }
 
   private begin(item: object): Answer[] {
     if (item instanceof Shown) return [item.value];
+    if (item instanceof JsonMatches) return this.begin(item.expanded());
     if (item instanceof Unordered) {
       this.reply.set(item.items.length);
       return item.items;
@@ -116,13 +120,23 @@ export function inSlices(work: (call: Call) => Work<Answer>): (call: Call) => vo
   return (call) => call.server.longReads.run(reply(call, work(call)));
 }
 
+/** The properties of a result, in the requested format. */
+export function formatted(properties: Value, format: Format): Answer {
+  return format === 'STRING' ? new Shown(properties) : properties;
+}
+
 /** The RESP3 reply of FT.SEARCH and FT.AGGREGATE. */
-export function resultMap(total: number, results: Answer[], { warnings }: Pace): Answer {
+export function resultMap(
+  total: number,
+  results: Answer[],
+  { warnings }: Pace,
+  format: Format,
+): Answer {
   return {
     attributes: [],
     warning: [...warnings],
     total_results: total,
-    format: 'STRING',
+    format,
     results,
   };
 }

@@ -3,21 +3,22 @@ import type { Handler } from '../../../commands/declare/declare.js';
 import { searchOf } from '../part.js';
 import { spelled } from '../text/words.js';
 import { indexAt } from './access.js';
-import { deleteCursor, readCursor } from './aggregate.js';
 import { inSlices, send, Unordered } from './answers.js';
-import { getConfig, setConfig } from './config.js';
+import { describeConfig, getConfig, setConfig } from './config.js';
+import { deleteCursor, readCursor } from './cursor.js';
 import { info } from './info.js';
 import {
   alter,
   create,
   deleteAlias,
   dropIndex,
+  dropWithDocuments,
   onlyIf,
   restoreIndex,
   setAlias,
   updateSynonyms,
 } from './manage.js';
-import { explained, profile, QUERIES, querying } from './queries.js';
+import { explained, getDocuments, profile, QUERIES, querying } from './queries.js';
 import { addSuggestion, countSuggestions, deleteSuggestion, suggest } from './suggest.js';
 import { changeDictionary, dumpDictionary, spellcheck, tagValues } from './vocabulary.js';
 
@@ -29,6 +30,8 @@ const handlers: Record<string, Handler> = {
   'ft._alterifnx': (call) => alter(call, 'skipped'),
   'ft.dropindex': dropIndex,
   'ft._dropindexifx': onlyIf('known', dropIndex),
+  'ft.drop': dropWithDocuments,
+  'ft._dropifx': onlyIf('known', dropWithDocuments),
   'ft.aliasadd': (call) => setAlias(call, 'refused'),
   'ft._aliasaddifnx': onlyIf('new', (call) => setAlias(call, 'refused')),
   'ft.aliasupdate': (call) => setAlias(call, 'moved'),
@@ -37,6 +40,7 @@ const handlers: Record<string, Handler> = {
   'ft.aliaslist': (call) => send(call, new Unordered([...indexAt(call).definition.aliases])),
   'ft._list': (call) => send(call, new Unordered([...searchOf(call).indexes.keys()])),
   'ft.info': inSlices(info),
+  'ft.mget': inSlices(getDocuments),
   'ft.search': querying(QUERIES.SEARCH),
   'ft.aggregate': querying(QUERIES.AGGREGATE),
   'ft.hybrid': querying(QUERIES.HYBRID),
@@ -66,6 +70,7 @@ const handlers: Record<string, Handler> = {
   'ft.suglen': countSuggestions,
   'ft.sugget': inSlices(suggest),
   'ft.config|get': getConfig,
+  'ft.config|help': describeConfig,
   'ft.config|set': setConfig,
 };
 

@@ -1,17 +1,22 @@
 /**
  * FT.HYBRID runs a text query and a vector query, and fuses the top WINDOW results of each into one
  * ranking: by reciprocal rank fusion (RRF), or by a weighted sum of the scores (LINEAR).
+ *
+ * WITHCURSOR leaves the fusion to the client, as in Redis: the reply has one cursor for each query.
  */
 
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
-import { Row, type Rows, takeRows } from '../aggregate/rows.js';
+import type { Cursor } from '../aggregate/cursors.js';
+import { Row, type Rows, takeRows, visited } from '../aggregate/rows.js';
 import { VectorField } from '../indexing/vector-field.js';
 import { best } from '../pace.js';
 import { setVectorOption, vectorClause } from '../query/clauses.js';
 import { byScore, type Hit } from '../query/find.js';
+import type { Plan } from '../query/plan.js';
 import type { Node } from '../query/tree.js';
 import { type Answer, Double, Shown } from './answers.js';
+import { type Batches, cursorOver, parseBatches, suspend } from './cursor.js';
 import { Pipeline } from './pipeline.js';
 import type { Request } from './request.js';
 import type { Options, Tokens } from './tokens.js';
@@ -24,6 +29,12 @@ const SIMILARITY = {
 };
 const DISTANCE = '__hybrid_distance';
 const OWN_PROPERTIES = ['__key', '__score'];
+const SIDES = ['text', 'vector'] as const;
+
+/** The top WINDOW hits of both queries, best first. */
+interface Rankings extends Record<(typeof SIDES)[number], Hit[]> {
+  plan: Plan;
+}
 
 export class HybridCommand {
   private readonly pipeline: Pipeline;
@@ -40,6 +51,7 @@ export class HybridCommand {
   /** The property names given by YIELD_SCORE_AS. */
   private readonly names: { text?: string; vector?: string; both?: string } = {};
   private sorts = true;
+  private batches: Batches | undefined = undefined;
 
   constructor(private readonly request: Request) {
     const { tokens, commonOptions } = request;
@@ -55,10 +67,11 @@ export class HybridCommand {
         PARAMS,
         TIMEOUT,
         COMBINE: () => this.parseFusion(tokens),
+        WITHCURSOR: () => (this.batches = parseBatches(request)),
         NOSORT: () => (this.sorts = false),
       })
       .end();
-    if (!this.pipeline.hasLimit) this.pipeline.limit({ offset: 0, count: 10 });
+    if (!this.pipeline.hasLimit && !this.batches) this.pipeline.limit({ offset: 0, count: 10 });
     this.pipeline.countsAll = true;
   }
 
@@ -66,18 +79,52 @@ export class HybridCommand {
     const { request, pipeline } = this;
     const { clock } = request.call.server;
     const begin = clock.micros();
-    const flow = pipeline.build(this.fused(), [...OWN_PROPERTIES, ...Object.values(this.names)]);
-    const rows = yield* takeRows(flow, Infinity, request.pace);
-    const hidden = pipeline.hasLoad
-      ? OWN_PROPERTIES.filter((name) => !request.tokens.all.includes(`@${name}`))
-      : [];
-    for (const row of rows) for (const name of hidden) row.delete(name);
+    const rankings = yield* this.rankings();
+    if (this.batches) return yield* this.cursors(rankings);
+    const rows = yield* takeRows(this.piped(this.fused(rankings)), Infinity, request.pace);
     return {
       total_results: pipeline.total?.rows ?? rows.length,
       results: new Shown(rows),
       warnings: [...request.pace.warnings],
       execution_time: new Double(Math.round(clock.micros() - begin) / 1000),
     };
+  }
+
+  private piped(input: Rows): Rows {
+    const { pipeline, request } = this;
+    const rows = pipeline.build(input, [...OWN_PROPERTIES, ...Object.values(this.names)]);
+    const hidden = OWN_PROPERTIES.filter((name) => pipeline.hasLoad && !pipeline.named.has(name));
+    const hide = (row: Row) => {
+      for (const name of hidden) row.delete(name);
+      return true;
+    };
+    return visited(rows, hide, 1, request.pace);
+  }
+
+  private *cursors(rankings: Rankings): Work<Answer> {
+    const { request, pipeline } = this;
+    const cursors: Cursor[] = [];
+    for (const side of SIDES) {
+      const name = this.names[side];
+      const rows: Row[] = [];
+      let bytes = 0;
+      for (const { doc, score } of rankings[side]) {
+        const row = new Row(doc.order, doc, rankings.plan)
+          .set('__key', doc.key)
+          .set('__score', score);
+        rows.push(name === undefined ? row : row.set(name, score));
+        bytes += row.bytes;
+        if (request.pace.hold(row.bytes)) yield;
+      }
+      const flow = this.piped(
+        (function* () {
+          yield* rows;
+        })(),
+      );
+      cursors.push(cursorOver(request, pipeline, flow, bytes, this.batches));
+    }
+    const [SEARCH, VSIM] = suspend(request.call, cursors);
+    return { SEARCH, VSIM };
   }
 
   private naming(score: keyof HybridCommand['names'], tokens: Tokens): Options {
@@ -167,20 +214,21 @@ export class HybridCommand {
     return hits;
   }
 
-  private *fused(): Rows {
+  private *rankings(): Work<Rankings> {
+    const { request, fusion } = this;
+    const { plan, hits } = yield* request.find({ root: this.plainQuery(this.text) });
+    const text = yield* best(hits, fusion.window, byScore, request.pace);
+    const vector = yield* best(yield* this.nearest(), fusion.window, byScore, request.pace);
+    return { plan, text, vector };
+  }
+
+  private *fused({ plan, ...found }: Rankings): Rows {
     const { request, fusion, names } = this;
     const { pace } = request;
-    const { plan, hits } = yield* request.find({ root: this.plainQuery(this.text) });
-    const found = { text: hits, vector: yield* this.nearest() };
     const rows = new Map<string, Row>();
     const scoreOf = (row: Row) => Number(row.at('__score'));
-    for (const side of ['text', 'vector'] as const) {
-      for (const [i, { doc, score }] of (yield* best(
-        found[side],
-        fusion.window,
-        byScore,
-        pace,
-      )).entries()) {
+    for (const side of SIDES) {
+      for (const [i, { doc, score }] of found[side].entries()) {
         const row = rows.get(doc.key) ?? new Row(doc.order, doc, plan).set('__key', doc.key);
         const sum =
           scoreOf(row) +

@@ -20,6 +20,8 @@ const SEARCHES: Kind = {
 const CONFIGURES: Kind = { ...READS, flags: ['admin', 'noscript'] };
 const COMMON = '[TIMEOUT timeout:int] [PARAMS count:int (name value)...]';
 const DIALECT = '[DIALECT dialect:int]';
+const FORMAT = '[FORMAT (STRING|EXPAND)]';
+const CURSOR = '[WITHCURSOR [COUNT size:int] [MAXIDLE ms:int]]';
 const LIMIT = '[LIMIT offset:int num:int]';
 const FIELDS = '(field [AS alias] (TEXT|TAG|NUMERIC|GEO|GEOSHAPE|VECTOR) [option]...)...';
 const STEPS =
@@ -92,6 +94,19 @@ export const searchCommands = declareCommands(
       ),
     ),
     ...repeatable(
+      'IFX',
+      command(
+        {
+          ...REMOVES,
+          categories: ['dangerous'],
+          complexity: 'O(N) for N documents; with KEEPDOCS, O(1).',
+        },
+        -2,
+        'FT.DROP index [KEEPDOCS]',
+        'Drops an index and, without KEEPDOCS, deletes its documents.',
+      ),
+    ),
+    ...repeatable(
       'IFNX',
       command(ADDS, 3, 'FT.ALIASADD alias index', 'Adds an alias for an index.'),
     ),
@@ -131,6 +146,7 @@ export const searchCommands = declareCommands(
       'Returns the names of all indexes.',
     ),
     command(READS, 2, 'FT.INFO index', 'Returns the schema and statistics of an index.'),
+    command(READS, -3, 'FT.MGET index id...', 'Returns the fields of indexed documents.'),
     command(READS, 2, 'FT.SYNDUMP index', 'Returns all synonyms with their groups.'),
     command(READS, 2, 'FT.DICTDUMP dict', 'Returns the terms in a spellcheck dictionary.'),
     command(
@@ -147,14 +163,14 @@ export const searchCommands = declareCommands(
         '[INFIELDS count:int field...] [RETURN count:int (field [AS name])...] ' +
         '[SUMMARIZE [FIELDS count:int field...] [FRAGS num:int] [LEN size:int] [SEPARATOR separator]] ' +
         '[HIGHLIGHT [FIELDS count:int field...] [TAGS open close]] [SLOP slop:int] [INORDER] [LANGUAGE language] ' +
-        `[EXPANDER expander] [SCORER scorer] [PAYLOAD payload] [SORTBY field [ASC|DESC]] ${LIMIT} ${COMMON} ${DIALECT}`,
+        `[EXPANDER expander] [SCORER scorer] [PAYLOAD payload] [SORTBY field [ASC|DESC]] ${LIMIT} ${FORMAT} ${COMMON} ${DIALECT}`,
       'Returns the documents that match a query.',
     ),
     command(
       SEARCHES,
       -3,
-      `FT.AGGREGATE index query [VERBATIM] [ADDSCORES] [WITHCOUNT] ${STEPS} ` +
-        `[WITHCURSOR [COUNT size:int] [MAXIDLE ms:int]] [SCORER scorer] ${COMMON} ${DIALECT}`,
+      `FT.AGGREGATE index query [VERBATIM] [ADDSCORES] [WITHCOUNT] [WITHSORTKEYS] ${STEPS} ` +
+        `${CURSOR} [SCORER scorer] ${FORMAT} ${COMMON} ${DIALECT}`,
       'Runs a pipeline of grouping, computing and sorting steps over the results of a query.',
     ),
     command(
@@ -162,7 +178,7 @@ export const searchCommands = declareCommands(
       -7,
       'FT.HYBRID index (SEARCH query [SCORER scorer] [YIELD_SCORE_AS name]) ' +
         '(VSIM field vector [(KNN|RANGE) count:int arg...] [FILTER filter] [YIELD_SCORE_AS name]) ' +
-        `[COMBINE (RRF|LINEAR) count:int [arg]...] ${STEPS} [NOSORT] ${COMMON}`,
+        `[COMBINE (RRF|LINEAR) count:int [arg]...] ${STEPS} [NOSORT] ${CURSOR} ${COMMON}`,
       'Ranks documents by combining a text search with a vector search.',
     ),
     command(
@@ -230,6 +246,7 @@ export const searchCommands = declareCommands(
       subcommands: [
         command(CONFIGURES, 3, 'GET option', 'Returns the values of search options.'),
         command(CONFIGURES, 4, 'SET option value', 'Sets a search option.'),
+        command(CONFIGURES, 3, 'HELP option', 'Describes search options.'),
       ],
     },
   ],

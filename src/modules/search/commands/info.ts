@@ -6,7 +6,6 @@
 import type { Work } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
 import type { SearchIndex } from '../indexing/search-index.js';
-import { LIMITS } from '../limits.js';
 import { searchOf } from '../part.js';
 import {
   type Definition,
@@ -57,7 +56,7 @@ export function* info(call: Call): Work<Answer> {
     cursor_stats: {
       global_idle: cursors.size,
       global_total: cursors.size,
-      index_capacity: LIMITS['cursors of an index'],
+      index_capacity: call.server.config.values['search-index-cursor-limit'],
       index_total: cursors.countOf(definition),
     },
     stopwords_list: definition.stopWords && [...definition.stopWords].map(spelled),

@@ -85,11 +85,35 @@ export function alter(call: Call, knownFields: 'refused' | 'skipped'): void {
 
 export function dropIndex(call: Call): void {
   const index = indexAt(call, 1, () => 'Unknown Index name');
-  const { definition } = index;
-  let deletes = definition.temporaryMs > 0;
-  Tokens.of(call.args, 2)
+  let deletes = index.definition.temporaryMs > 0;
+  dropOption(call)
     .options({ DD: () => (deletes = true), _FORCEKEEPDOCS: () => (deletes = false) })
     .end();
+  drop(call, index, deletes);
+}
+
+/** FT.DROP, which deletes the documents by default. */
+export function dropWithDocuments(call: Call): void {
+  const index = indexAt(call, 1, () => 'Unknown Index name');
+  const tokens = dropOption(call);
+  const keeps = tokens.take('KEEPDOCS')
+    ? index.definition.temporaryMs === 0
+    : tokens.take('_FORCEKEEPDOCS');
+  // Some clients send an empty string in place of KEEPDOCS.
+  if (tokens.all[0] !== '') tokens.end();
+  drop(call, index, !keeps);
+}
+
+function dropOption({ args }: Call): Tokens {
+  if (args.count > 3)
+    throw new ReplyError(
+      `ERR wrong number of arguments for '${args.text(0).toLowerCase()}' command`,
+    );
+  return Tokens.of(args, 2);
+}
+
+function drop(call: Call, index: SearchIndex, deletes: boolean): void {
+  const { definition } = index;
   const keys = deletes ? documentsOf(call, index) : [];
   searchOf(call).drop(index);
   // A replica's index may lag or differ, so the deletions are propagated as explicit DELs.

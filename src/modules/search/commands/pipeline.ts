@@ -33,6 +33,7 @@ interface Arrangement {
 }
 
 const SORTED_ROWS = 10;
+const UNLIMITED_ROWS = 2 ** 31;
 const SAMPLE_MAX = 1000;
 const LOAD_COST = 8;
 
@@ -46,6 +47,10 @@ export class Pipeline {
    * rows.
    */
   total: { rows: number } | undefined = undefined;
+  /** The properties that LOAD, APPLY and GROUPBY name as their output. */
+  readonly named = new Set<string>();
+  /** The first property of the last SORTBY, for WITHSORTKEYS. */
+  sortedBy: string | undefined = undefined;
   private readonly steps: (() => void)[] = [];
   private arrangement: Arrangement | undefined = undefined;
   // The output of the last step so far, during `build`.
@@ -63,12 +68,14 @@ export class Pipeline {
       LOAD: () => {
         const wanted = tokens.take('*') ? undefined : request.wanted();
         this.hasLoad = true;
+        for (const { name } of wanted ?? []) this.named.add(name);
         this.add(() => this.load(wanted));
       },
       GROUPBY: () => this.parseGroup(tokens),
       APPLY: () => {
         const text = tokens.text();
         const name = tokens.take('AS') ? tokens.text() : text;
+        this.named.add(name);
         this.add(() => this.apply(text, name));
       },
       FILTER: () => {
@@ -80,8 +87,11 @@ export class Pipeline {
         if (this.arrangement?.keys) this.arrangement = undefined;
         const arrangement = this.arranged();
         arrangement.keys = tokens.list();
-        const count = tokens.take('MAX') ? tokens.integer() : 0;
-        if (count > 0) arrangement.page = { offset: 0, count };
+        if (!tokens.take('MAX')) return;
+        const count = tokens.integer() || SORTED_ROWS;
+        // LIMIT 0 0 asks only for the total, whatever follows it.
+        if (arrangement.page?.count !== 0)
+          arrangement.page = { offset: arrangement.page?.offset ?? 0, count };
       },
       LIMIT: () => this.limit(request.page('search-max-aggregate-results')),
     };
@@ -92,12 +102,38 @@ export class Pipeline {
     this.hasLimit = true;
   }
 
-  /** Chains the steps. @param properties the properties that the input rows have */
+  /** Ends the pipeline with the limit of `search-max-aggregate-results`. */
+  cap(): void {
+    const max = this.maxRows;
+    if (max >= UNLIMITED_ROWS) return;
+    this.steps.push(() => {
+      this.total ??= this.counted();
+      this.rows = paged(this.rows, 0, max, Infinity);
+    });
+  }
+
+  /**
+   * Chains the steps. Each call makes an independent chain.
+   * @param properties the properties that the input rows have
+   */
   build(rows: Rows, properties: Iterable<string>): Rows {
     this.rows = rows;
     this.known = new Set(properties);
+    this.isGrouped = this.hasAllFields = false;
+    this.total = undefined;
     for (const step of this.steps) step();
     return this.rows;
+  }
+
+  private get maxRows(): number {
+    return this.request.call.server.config.values['search-max-aggregate-results'];
+  }
+
+  /** Adds a stage that counts the rows. */
+  private counted(): { rows: number } {
+    const total = { rows: 0 };
+    this.visit(1, () => ++total.rows > 0);
+    return total;
   }
 
   private add(step: () => void): void {
@@ -127,13 +163,14 @@ export class Pipeline {
     if (this.known.has(name)) return name;
     if (this.isGrouped) throw notLoaded(name, from);
     const field = this.request.index.field(name);
-    if (field?.spec.options.has('SORTABLE') && !this.hasAllFields) {
+    const isSortable = field?.spec.options.has('SORTABLE');
+    if (field && isSortable && !this.hasAllFields && !this.request.loadsAllMatches) {
       this.visit(1, (row) => {
         const value = row.doc!.sortKeys?.[field.number] ?? null;
         if (value !== null) row.set(name, value);
         return true;
       });
-    } else if (name === '__key' || this.hasAllFields || (field && from === 'schema'))
+    } else if (name === '__key' || this.hasAllFields || isSortable || (field && from === 'schema'))
       this.load([{ path: name, name }]);
     else throw notLoaded(name, from);
     checkLimit('fields', this.known.add(name).size);
@@ -144,19 +181,20 @@ export class Pipeline {
   private load(wanted: Wanted[] | undefined): void {
     if (this.isGrouped) throw new ReplyError('LOAD cannot be applied after projectors or reducers');
     const { request } = this;
-    const { index, options } = request;
+    const { index } = request;
     this.hasAllFields ||= wanted === undefined;
     for (const { name } of wanted ?? []) this.known.add(name);
     this.visit(LOAD_COST + (wanted?.length ?? 0), (row) => {
       const { key } = row.doc!;
       if (!request.open(key)) return false;
-      for (const [name, text] of wanted ? [] : index.source.whole(options.dialect)) {
-        row.set(name, index.field(name) instanceof NumericField ? numberOf(text) : text);
+      for (const [name, value] of wanted ? [] : request.whole()) {
+        row.set(name, index.field(name) instanceof NumericField ? numberOf(value) : value);
       }
       let bytes = row.bytes;
       for (const { path, name } of wanted ?? []) {
-        const value =
-          path === '__key' ? key : (index.property(path, options.dialect) ?? row.get(path));
+        const value = path === '__key' ? key : (request.property(path) ?? row.get(path));
+        // FT.HYBRID's rows begin with these two, but its reply has them in the order of LOAD.
+        if (name === '__key' || name === '__score') row.delete(name);
         if (value !== undefined) row.set(name, value);
         checkLimit('bytes in a result', (bytes += bytesOf(value)));
       }
@@ -165,7 +203,7 @@ export class Pipeline {
   }
 
   private expression(text: string): Expression {
-    const expression = new Expression(text, this.request.options.params);
+    const expression = new Expression(text, this.request.options.params, 'null');
     for (const name of expression.properties) this.need(name, 'pipeline');
     return expression;
   }
@@ -189,15 +227,14 @@ export class Pipeline {
     return list.each(() => ({ name: this.need(list.property()), direction: list.direction() }));
   }
 
-  private arrange({
-    keys,
-    page: { offset, count } = { offset: 0, count: SORTED_ROWS },
-  }: Arrangement): void {
-    const by = keys && this.sortKeys(keys);
-    const total = { rows: 0 };
-    this.total = total;
-    this.visit(1, () => ++total.rows > 0);
-    if (by !== undefined) this.rows = sorted(this.rows, by, offset + count, this.request.pace);
+  private arrange({ keys, page }: Arrangement): void {
+    const by = keys ? this.sortKeys(keys.rewound()) : [];
+    const { offset, count } = page ?? { offset: 0, count: by.length > 0 ? SORTED_ROWS : Infinity };
+    this.total = this.counted();
+    if (by.length > 0) {
+      this.rows = sorted(this.rows, by, Math.min(offset + count, this.maxRows), this.request.pace);
+      this.sortedBy = by[0].name;
+    }
     const readsOn = this.countsAll || this.isGrouped || count === 0;
     this.rows = paged(this.rows, offset, offset + count, readsOn ? Infinity : offset + count);
   }
@@ -214,12 +251,14 @@ export class Pipeline {
       if (reducers.has(name) || names.includes(name))
         throw new ReplyError(`Property \`${name}\` specified more than once`);
       reducers.set(name, () => {
-        const reducer = this.reducer(kind, list);
-        list.end();
+        const args = list.rewound();
+        const reducer = this.reducer(kind, args);
+        args.end();
         return reducer;
       });
     }
     checkLimit('fields', names.length + reducers.size);
+    for (const name of [...names, ...reducers.keys()]) this.named.add(name);
     this.arrangement = undefined;
     this.add(() => {
       for (const name of names) this.need(name);
@@ -227,7 +266,7 @@ export class Pipeline {
       this.rows = grouped(this.rows, names, made, this.request.pace);
       this.known = new Set([...names, ...made.keys()]);
       this.isGrouped = true;
-      this.total = undefined;
+      this.total = this.sortedBy = undefined;
     });
   }
 

@@ -1,12 +1,16 @@
-/** The entry points for a query: run it, explain it (FT.EXPLAIN), or time it (FT.PROFILE). */
+/**
+ * The entry points for a query: run it, explain it (FT.EXPLAIN), or time it (FT.PROFILE). Also
+ * FT.MGET, which reads documents by key.
+ */
 
 import type { Handler } from '../../../commands/declare/declare.js';
 import type { Work } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
 import { explain } from '../query/explain.js';
+import { bytesOf, type Value } from '../value.js';
 import { currentIndex, indexAt } from './access.js';
 import { aggregate } from './aggregate.js';
-import { type Answer, Double, inSlices } from './answers.js';
+import { type Answer, Double, inSlices, Shown } from './answers.js';
 import { HybridCommand } from './hybrid.js';
 import { Request } from './request.js';
 import { SearchCommand } from './search.js';
@@ -23,8 +27,27 @@ export const QUERIES = {
 export function querying(run: Run): Handler {
   return inSlices(function* (call) {
     const index = yield* currentIndex(call, (name) => `No such index ${name}`);
-    return yield* run(new Request(call, index, Tokens.of(call.args, 2)));
+    const request = new Request(call, index, Tokens.of(call.args, 2));
+    const answer = yield* run(request);
+    index.dialects.add(request.options.dialect);
+    return answer;
   });
+}
+
+/** FT.MGET. A key that is not in the index gives null. */
+export function* getDocuments(call: Call): Work<Answer> {
+  const index = yield* currentIndex(call, () => 'Unknown Index name');
+  const request = new Request(call, index, Tokens.of(call.args, 2));
+  const documents: Value[] = [];
+  for (const key of request.tokens.all) {
+    const document =
+      index.docs.has(key) && request.open(key)
+        ? [...request.whole()].filter(([name]) => !request.isHidden(name)).flat()
+        : null;
+    documents.push(document);
+    if (request.pace.hold(bytesOf(document))) yield;
+  }
+  return new Shown(documents);
 }
 
 /** The lines of FT.EXPLAIN. The last one is empty. */

@@ -5,13 +5,14 @@ import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import { checkLimit } from '../limits.js';
-import { Pace } from '../pace.js';
-import { searchOf } from '../part.js';
+import { Pace, TIMED_OUT } from '../pace.js';
+import { SearchPart, searchOf } from '../part.js';
 import { type Found, find, type Prune } from '../query/find.js';
 import { parseQuery } from '../query/parser.js';
 import { Plan } from '../query/plan.js';
 import { SCORERS } from '../query/scoring.js';
 import { type Query, QueryOptions } from '../query/tree.js';
+import { type Format, JsonMatches, type Value } from '../value.js';
 import type { Options, Tokens } from './tokens.js';
 
 export interface Page {
@@ -25,9 +26,14 @@ export interface Wanted {
   readonly name: string;
 }
 
+const ALL_MATCHES_DIALECT = 3;
+
 export class Request {
   readonly options: QueryOptions;
   readonly pace: Pace;
+  format: Format = 'STRING';
+  private hasDialect = false;
+  private readonly timedOut: (outcome: 'error' | 'partial result') => void;
   /** The queries that have run, for FT.PROFILE. */
   readonly searches: { query: Query; found: number; micros: number }[] = [];
 
@@ -45,7 +51,28 @@ export class Request {
       values['search-min-prefix'],
       values['search-max-prefix-expansions'],
     );
-    this.pace = new Pace(clock, values['search-timeout'], values['search-on-timeout']);
+    this.options.scorer = values['search-default-scorer'];
+    this.options.tanhFactor = values['search-bm25std-tanh-factor'];
+    // A cursor outlives its call, so this callback must not read `call` later.
+    const { timeouts } = call.server.modules.part(SearchPart);
+    this.timedOut = (outcome) => {
+      timeouts.record(index.definition.name, this.pace.timeoutMs, outcome);
+      if (outcome === 'error') throw new ReplyError(TIMED_OUT);
+    };
+    const fails = values['search-on-timeout'] === 'fail';
+    this.pace = new Pace(
+      clock,
+      values['search-timeout'],
+      fails ? () => this.timedOut('error') : undefined,
+    );
+  }
+
+  /** Whether JSON properties are loaded with all matches of their paths. */
+  get loadsAllMatches(): boolean {
+    return (
+      this.index.definition.on === 'JSON' &&
+      (this.options.dialect >= ALL_MATCHES_DIALECT || this.format === 'EXPAND')
+    );
   }
 
   get commonOptions(): Options {
@@ -61,7 +88,16 @@ export class Request {
       SCORER: () => (options.scorer = tokens.oneOf(Object.keys(SCORERS))),
       PAYLOAD: () => (options.payload = tokens.text()),
       TIMEOUT: () => (this.pace.timeoutMs = tokens.integer()),
-      DIALECT: () => (options.dialect = tokens.integer(1, 4)),
+      DIALECT: () => {
+        options.dialect = tokens.integer(1, 4);
+        this.hasDialect = true;
+      },
+      FORMAT: () => {
+        if (!tokens.hasMore) throw new ReplyError('Need an argument for FORMAT');
+        const format = (['STRING', 'EXPAND'] as const).find((each) => tokens.take(each));
+        if (format === undefined) throw new ReplyError(`FORMAT ${tokens.keyword} is not supported`);
+        this.format = format;
+      },
       PARAMS: () =>
         tokens.list().each((list) => {
           const name = list.text();
@@ -95,17 +131,37 @@ export class Request {
   }
 
   parse(text: string): Query {
-    this.index.dialects.add(this.options.dialect);
+    if (this.format === 'EXPAND') this.checkExpand();
     return parseQuery(text, this.index, this.options);
   }
 
   *find(query: Query, prune?: Prune): Work<Found & { plan: Plan }> {
-    const { clock } = this.call.server;
+    const { clock, config } = this.call.server;
+    const wasPartial = this.pace.warnings.has(TIMED_OUT);
     const begin = clock.micros();
     const plan = new Plan(this.index, this.options, this.pace);
     const { hits, total } = yield* find(plan, query, this.call.now, prune);
     this.searches.push({ query, found: total, micros: clock.micros() - begin });
+    if (!wasPartial && this.pace.warnings.has(TIMED_OUT)) {
+      // A RESP2 reply has no place for the warning.
+      const isAllowed = this.call.reply.resp3 || config.values['search-on-timeout'] === 'return';
+      this.timedOut(isAllowed ? 'partial result' : 'error');
+    }
     return { plan, hits, total };
+  }
+
+  /** A property of the open key. @param name a field of the schema, or else a path */
+  property(name: string): Value | undefined {
+    if (!this.loadsAllMatches) return this.index.property(name);
+    const json = this.index.text(name, ALL_MATCHES_DIALECT);
+    return json === undefined ? undefined : new JsonMatches(json);
+  }
+
+  /** All properties of the open key. */
+  whole(): Map<string, Value> {
+    return this.loadsAllMatches
+      ? new Map([['$', this.property('$')!]])
+      : this.index.source.whole(1);
   }
 
   /**
@@ -115,6 +171,23 @@ export class Request {
     const { db } = searchOf(this.call);
     const e = this.index.open(db, key, this.call.now);
     return e !== 0 && !(db.isVolatile(e) && db.expiry(e) < this.call.now);
+  }
+
+  /** Whether a hash field only holds the document's payload, score or language. */
+  isHidden(name: string): boolean {
+    const { payloadField, scoreField, languageField } = this.index.definition;
+    return (
+      (name === payloadField || name === scoreField || name === languageField) &&
+      !this.index.field(name)
+    );
+  }
+
+  private checkExpand(): void {
+    if (!this.call.reply.resp3) throw new ReplyError('EXPAND format is only supported with RESP3');
+    if (this.index.definition.on !== 'JSON')
+      throw new ReplyError('EXPAND format is only supported with JSON');
+    if (this.hasDialect && this.options.dialect < ALL_MATCHES_DIALECT)
+      throw new ReplyError('EXPAND format requires dialect 3 or greater');
   }
 }
 

@@ -5,18 +5,17 @@
 
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
-import { formatDouble17g } from '../../../text/double.js';
 import type { Doc } from '../indexing/doc.js';
-import { type Field, GeoField, NumericField, TextField } from '../indexing/fields.js';
+import { type Field, NumericField, TextField } from '../indexing/fields.js';
 import { checkLimit } from '../limits.js';
 import { best } from '../pace.js';
-import { boundOf, circleOf } from '../query/clauses.js';
 import { byScore, type Hit } from '../query/find.js';
 import type { Plan } from '../query/plan.js';
-import type { Node, Query } from '../query/tree.js';
+import type { Query } from '../query/tree.js';
 import { excerpt, type Summary } from '../text/excerpts.js';
-import { bytesOf, sortOrder, textOf, type Value } from '../value.js';
-import { type Answer, Double, resultMap } from './answers.js';
+import { bytesOf, JsonMatches, sortKeyText, sortOrder, textOf, type Value } from '../value.js';
+import { type Answer, Double, formatted, resultMap } from './answers.js';
+import { type Filter, geoFilter, numericFilter } from './legacy-filters.js';
 import { notLoaded, type Page, type Request, type Wanted } from './request.js';
 
 export class SearchCommand {
@@ -38,7 +37,7 @@ export class SearchCommand {
     const { tokens, index } = request;
     const { shows } = this;
     const text = tokens.text();
-    const filters: Node[] = [];
+    const filters: Filter[] = [];
     let inFields: string[] = [];
     tokens
       .options(request.commonOptions, {
@@ -47,20 +46,20 @@ export class SearchCommand {
         EXPLAINSCORE: () => (shows.reasons = true),
         WITHPAYLOADS: () => (shows.payloads = true),
         WITHSORTKEYS: () => (shows.sortKeys = true),
-        FILTER: () =>
-          filters.push({
-            kind: 'range',
-            field: this.field(NumericField),
-            min: boundOf(tokens.text()),
-            max: boundOf(tokens.text()),
-          }),
-        GEOFILTER: () => filters.push(circleOf(this.field(GeoField), tokens.texts(4))),
-        INKEYS: () => filters.push({ kind: 'keys', keys: tokens.texts() }),
+        FILTER: () => filters.push(numericFilter(request)),
+        GEOFILTER: () => filters.push(geoFilter(request)),
+        INKEYS() {
+          const keys = tokens.texts();
+          filters.push(() => ({ kind: 'keys', keys }));
+        },
         INFIELDS: () => (inFields = tokens.texts()),
         RETURN: () => (this.wanted = request.wanted()),
         SUMMARIZE: () => this.parseSummary(),
         HIGHLIGHT: () => this.parseHighlight(),
         SORTBY: () => (this.sortBy = { name: tokens.property(), direction: tokens.direction() }),
+        MAX() {
+          throw new ReplyError('SORTBY MAX is not supported by FT.SEARCH');
+        },
         LIMIT: () => (this.page = request.page('search-max-search-results')),
       })
       .end();
@@ -85,12 +84,13 @@ export class SearchCommand {
         fields: inFields.flatMap((name) => index.field(name) ?? []),
         child: query.root,
       };
-    if (filters.length > 0) query.root = { kind: 'and', children: [query.root, ...filters] };
+    if (filters.length > 0)
+      query.root = { kind: 'and', children: [query.root, ...filters.map((build) => build())] };
     this.query = query;
   }
 
   *run(): Work<Answer> {
-    const { call, pace } = this.request;
+    const { call, pace, format } = this.request;
     const { shows } = this;
     const { plan, hits, total } = yield* this.request.find(this.query, (...some) =>
       this.first(...some),
@@ -104,20 +104,13 @@ export class SearchCommand {
         score: shows.scores ? this.score(plan, hit) : undefined,
         payload: shows.payloads ? (hit.doc.payload ?? null) : undefined,
         sortkey: shows.sortKeys ? sortKeyText(hit.sortKey) : undefined,
-        extra_attributes: content,
+        extra_attributes: content && formatted(content, format),
       };
       if (call.reply.resp3) rows.push({ ...row, values: [] });
       else for (const part of Object.values(row)) if (part !== undefined) rows.push(part);
       if (pace.hold(bytesOf(content))) yield;
     }
-    return call.reply.resp3 ? resultMap(total, rows, pace) : rows;
-  }
-
-  private field<T extends Field>(type: new (...parts: never[]) => T): T {
-    const { index, tokens } = this.request;
-    const field = index.field(tokens.property());
-    if (field instanceof type) return field;
-    throw tokens.bad('Unknown field, or one of another type');
+    return call.reply.resp3 ? resultMap(total, rows, pace, format) : rows;
   }
 
   private parseHighlight(): void {
@@ -144,8 +137,9 @@ export class SearchCommand {
 
   /** The hits up to the end of the page, sorted. */
   private *first(plan: Plan, hits: Hit[]): Work<Hit[]> {
-    const { index, pace } = this.request;
-    const count = this.page.offset + this.page.count;
+    const { call, index, pace } = this.request;
+    const max = call.server.config.values['search-max-search-results'];
+    const count = Math.min(this.page.offset + this.page.count, max);
     if (this.sortBy === undefined)
       return this.query.knn ? hits.slice(0, count) : yield* best(hits, count, byScore, pace);
     const { name, direction } = this.sortBy;
@@ -173,34 +167,42 @@ export class SearchCommand {
     return request.open(doc.key) ? request.index.property(field.spec.name) : null;
   }
 
-  private content({ distances }: Plan, { key }: Doc): Map<string, string> | null {
-    const { request, wanted } = this;
-    const { index, options } = request;
+  private content({ distances }: Plan, { key }: Doc): Map<string, Value> | null {
+    const { request, wanted, sortBy } = this;
+    const { index } = request;
     if (!request.open(key)) return null;
-    const content = new Map<string, string>();
+    const content = new Map<string, Value>();
     for (const [path, byKey] of distances) {
       const name = wanted === undefined ? path : wanted.find((each) => each.path === path)?.name;
-      if (name !== undefined && byKey.has(key)) content.set(name, textOf(byKey.get(key)!));
+      if (name !== undefined && byKey.has(key)) content.set(name, byKey.get(key)!);
     }
-    if (wanted === undefined) {
-      const { payloadField, scoreField, languageField } = index.definition;
-      for (const [name, text] of index.source.whole(options.dialect)) {
-        const isHidden = name === payloadField || name === scoreField || name === languageField;
-        if (!content.has(name) && (!isHidden || index.field(name))) content.set(name, text);
-      }
-    }
+    // Without RETURN, the sort field of a JSON document is sent before the document.
+    const sorted =
+      sortBy && index.definition.on === 'JSON' ? [{ path: sortBy.name, name: sortBy.name }] : [];
     let bytes = 0;
-    for (const { path, name } of wanted ?? []) {
-      const text = distances.has(path) ? undefined : index.text(path, options.dialect);
-      if (text !== undefined) content.set(name, text);
-      checkLimit('bytes in a result', (bytes += bytesOf(text)));
+    for (const { path, name } of wanted ?? sorted) {
+      const value = distances.has(path) ? undefined : this.returned(path, key);
+      if (value !== undefined) content.set(name, value);
+      checkLimit('bytes in a result', (bytes += bytesOf(value)));
     }
+    for (const [name, value] of wanted ? [] : request.whole())
+      if (!content.has(name) && !request.isHidden(name)) content.set(name, value);
     return content;
   }
 
-  private *mark({ index, words, pace }: Plan, content: Map<string, string>): Work {
+  /** A property for RETURN. A number is normalized (1.0 becomes 1) unless that would lose digits. */
+  private returned(path: string, key: string): Value | undefined {
+    const { request } = this;
+    const value = request.property(path) ?? (path === '__key' ? key : undefined);
+    if (typeof value !== 'number') return value;
+    const isExact = Math.abs(value) <= Number.MAX_SAFE_INTEGER && Number(textOf(value)) === value;
+    return isExact ? value : request.index.text(path);
+  }
+
+  private *mark({ index, words, pace }: Plan, content: Map<string, Value>): Work {
     const language = index.language();
-    for (const [name, text] of content) {
+    for (const [name, value] of content) {
+      const text = value instanceof JsonMatches ? value.json : textOf(value);
       if (
         !index.fields.some(
           (field) =>
@@ -236,9 +238,4 @@ export class SearchCommand {
       ],
     ];
   }
-}
-
-function sortKeyText(key: Value): string | null {
-  if (key === null) return null;
-  return typeof key === 'number' ? `#${formatDouble17g(key)}` : `$${key}`;
 }

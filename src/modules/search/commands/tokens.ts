@@ -115,6 +115,11 @@ export class Tokens {
     return new Tokens(this.texts(), this.option);
   }
 
+  /** A new cursor at the first argument. */
+  rewound(): Tokens {
+    return new Tokens(this.all, this.option);
+  }
+
   /** Calls `read` until no argument is left. */
   each<T>(read: (tokens: Tokens) => T): T[] {
     const items: T[] = [];

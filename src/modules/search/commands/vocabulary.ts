@@ -101,6 +101,7 @@ export function* spellcheck(call: Call): Work<Answer> {
       found.map(([other, score]) => (resp3 ? new Map([[other, score]]) : [score, other])),
     );
   }
+  index.dialects.add(request.options.dialect);
   return resp3 ? { results } : [...results].map((entry) => ['TERM', ...entry]);
 }
 

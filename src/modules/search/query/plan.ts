@@ -24,7 +24,7 @@ import type { SearchIndex } from '../indexing/search-index.js';
 import type { Term, Terms } from '../indexing/terms.js';
 import { checkLimit } from '../limits.js';
 import type { Pace } from '../pace.js';
-import { RELATIONS } from '../shapes.js';
+import { shapeCondition } from '../shapes.js';
 import { soundOf, stemOf } from '../text/languages.js';
 import { encoded, nearTo } from '../text/words.js';
 import {
@@ -81,7 +81,7 @@ export class Plan {
     readonly options: QueryOptions,
     readonly pace: Pace,
   ) {
-    const scorer = SCORERS[options.scorer](index, options.payload);
+    const scorer = SCORERS[options.scorer](index, options);
     this.scorer = index.definition.options.has('NOFREQS')
       ? { ...scorer, word: (doc) => scorer.word(doc, 1) }
       : scorer;
@@ -226,10 +226,8 @@ export class Plan {
     }
     const { field, relation, shape } = node;
     this.cost += shape.length * field.mostEdges;
-    const xs = shape.map(([[x]]) => x);
-    const min = relation === 'WITHIN' ? Math.min(...xs) : -Infinity;
-    const max = relation === 'DISJOINT' ? Infinity : Math.max(...xs);
-    return between(field, min, max, (stored) => RELATIONS[relation](stored, shape));
+    const { min, max, test } = shapeCondition(relation, shape, field.spec.isSpherical);
+    return between(field, min, max, test);
   }
 
   private *tags({ field, children }: Of<'tags'>): Work<Matcher> {

@@ -20,6 +20,7 @@ import type { Doc } from '../indexing/doc.js';
 import { TextField } from '../indexing/fields.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import type { Term } from '../indexing/terms.js';
+import type { QueryOptions } from './tree.js';
 
 export interface Scorer {
   /** Inverse document frequency. @param count the number of documents that contain the term */
@@ -30,7 +31,6 @@ export interface Scorer {
 
 const K1 = 1.2;
 const B = 0.75;
-const TANH_FACTOR = 4;
 
 function bm25({ docs: { size }, length }: SearchIndex): Scorer {
   const { fround, log, max } = Math;
@@ -74,18 +74,20 @@ function hamming(a = '', b = ''): number {
   return 1 / (1 + distance);
 }
 
-export const SCORERS: Readonly<Record<string, (index: SearchIndex, payload?: string) => Scorer>> = {
+export const SCORERS: Readonly<
+  Record<string, (index: SearchIndex, options: QueryOptions) => Scorer>
+> = {
   BM25: bm25,
   BM25STD: bm25,
   // find.ts divides these scores by the best one, once all are known.
   'BM25STD.NORM': bm25,
-  'BM25STD.TANH': (index) => ({
+  'BM25STD.TANH': (index, { tanhFactor }) => ({
     ...bm25(index),
-    total: (doc, sum) => Math.tanh((sum * doc.score) / TANH_FACTOR),
+    total: (doc, sum) => Math.tanh((sum * doc.score) / tanhFactor),
   }),
   TFIDF: (index) => tfIdf(index, (doc) => topFrequency(index, doc)),
   'TFIDF.DOCNORM': (index) => tfIdf(index, (doc) => doc.length),
   DISMAX: () => plain((_, sum) => sum),
   DOCSCORE: () => plain((doc) => doc.score),
-  HAMMING: (_, payload) => plain((doc) => hamming(doc.payload, payload)),
+  HAMMING: (_, { payload }) => plain((doc) => hamming(doc.payload, payload)),
 };

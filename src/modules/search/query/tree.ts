@@ -50,6 +50,7 @@ export class QueryOptions {
   slop = -1;
   inOrder = false;
   scorer = 'BM25STD';
+  tanhFactor = 4;
   expander = 'DEFAULT';
   payload: string | undefined = undefined;
 

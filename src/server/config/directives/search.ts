@@ -1,17 +1,47 @@
 /** Search directives (FT.*). FT.CONFIG exposes them under different names. */
-import { integer, oneOf } from '../types/scalar.js';
+import { integer, oneOf, yesNo } from '../types/scalar.js';
 
 const MAX = 2 ** 31;
+const SCORERS = [
+  'BM25STD',
+  'BM25STD.NORM',
+  'BM25STD.TANH',
+  'BM25',
+  'TFIDF',
+  'TFIDF.DOCNORM',
+  'DISMAX',
+  'DOCSCORE',
+  'HAMMING',
+];
+
+/** A directive that tunes the threads or the storage of RediSearch, and changes no result. */
+const tuning = (fallback: number, what: string) =>
+  integer({ min: 0, max: 2 ** 32 }, fallback, { inert: true, about: `In Redis, ${what}.` });
+/** A directive that changes results in Redis, and of which respd implements only the default. */
+const fixed = (value: number, about: string) =>
+  integer({ min: 0, max: 2 ** 32 }, value, { inert: true, unsupported: true, about });
 
 export const searchDirectives = {
-  'search-timeout': integer({ min: 0, max: MAX }, 500, {
+  'search-timeout': integer({ min: 0, max: MAX }, 10_000, {
     unit: 'milliseconds',
     about: 'The time limit of a query, in milliseconds. 0 means no limit.',
+    note: 'The default in Redis is 500. In respd, a long query does not block other clients.',
   }),
-  'search-on-timeout': oneOf(['return', 'fail'], 'return', {
+  'search-on-timeout': oneOf(['auto', 'return', 'fail'], 'auto', {
     about:
       'The result of a query that times out: return gives partial results, which only RESP3 ' +
-      'marks with a warning, and fail gives an error.',
+      'marks with a warning, and fail gives an error. auto gives partial results with the ' +
+      'warning in RESP3, and an error in RESP2.',
+    note: 'Redis has no auto, and its default is return.',
+  }),
+  'search-default-scorer': oneOf(
+    SCORERS,
+    'BM25STD',
+    { about: 'The scoring function of queries that have no SCORER option.' },
+    Object.fromEntries(SCORERS.map((name) => [name.toLowerCase(), name])),
+  ),
+  'search-bm25std-tanh-factor': integer({ min: 1, max: 10_000 }, 4, {
+    about: 'The scorer BM25STD.TANH divides the BM25 score by this number before it applies tanh.',
   }),
   'search-default-dialect': integer({ min: 1, max: 4 }, 1, {
     about: 'The dialect of queries that have no DIALECT option.',
@@ -23,10 +53,37 @@ export const searchDirectives = {
     about: 'The maximum number of terms that a prefix or wildcard pattern expands to.',
   }),
   'search-max-search-results': integer({ min: 0, max: MAX }, 1000000, {
-    about: 'The maximum LIMIT of FT.SEARCH.',
+    about: 'The maximum LIMIT of FT.SEARCH. No page extends beyond this many results.',
   }),
   'search-max-aggregate-results': integer({ min: 0, max: MAX }, MAX, {
-    about: 'The maximum LIMIT of FT.AGGREGATE.',
+    about: 'The maximum LIMIT of FT.AGGREGATE, and the maximum number of rows without a cursor.',
+  }),
+  'search-cursor-max-idle': integer({ min: 1, max: MAX }, 300_000, {
+    unit: 'milliseconds',
+    about: 'The default and the maximum of MAXIDLE: how long an unused cursor is kept.',
+  }),
+  'search-index-cursor-limit': integer({ min: 0, max: MAX }, 128, {
+    about: 'The maximum number of open cursors per index.',
+  }),
+  'search-min-stem-len': fixed(4, 'The minimum length of a word that is stemmed.'),
+  'search-multi-text-slop': fixed(
+    100,
+    'The distance for SLOP between the strings of a JSON array.',
+  ),
+  'search-workers': tuning(0, 'the number of threads that run queries'),
+  'search-min-operation-workers': tuning(4, 'the number of threads that index during a load'),
+  'search-bg-index-sleep-gap': tuning(100, 'the iterations of an initial scan between two pauses'),
+  'search-max-doctablesize': tuning(1_000_000, 'the number of buckets in the document table'),
+  'search-union-iterator-heap': tuning(20, 'the number of terms above which a union uses a heap'),
+  'search-tiered-hnsw-buffer-limit': tuning(1024, 'the vectors that may wait for an HNSW graph'),
+  'search-vss-max-resize': tuning(0, 'the bytes by which a vector index may grow at once'),
+  'search-gc-scan-size': tuning(100, 'the batch size of index garbage collection'),
+  'search-fork-gc-run-interval': tuning(30, 'the seconds between index garbage collections'),
+  'search-fork-gc-retry-interval': tuning(5, 'the seconds before a failed collection is retried'),
+  'search-fork-gc-clean-threshold': tuning(100, 'the deleted documents that start a collection'),
+  'search-no-gc': yesNo('no', {
+    inert: true,
+    about: 'In Redis, disables index garbage collection.',
   }),
 };
 
@@ -36,11 +93,28 @@ export const SEARCH_OPTIONS = new Map(
     TIMEOUT: 'search-timeout',
     ON_TIMEOUT: 'search-on-timeout',
     DEFAULT_DIALECT: 'search-default-dialect',
+    DEFAULT_SCORER: 'search-default-scorer',
+    BM25STD_TANH_FACTOR: 'search-bm25std-tanh-factor',
     MINPREFIX: 'search-min-prefix',
     MAXEXPANSIONS: 'search-max-prefix-expansions',
     MAXPREFIXEXPANSIONS: 'search-max-prefix-expansions',
     MAXSEARCHRESULTS: 'search-max-search-results',
     MAXAGGREGATERESULTS: 'search-max-aggregate-results',
+    CURSOR_MAX_IDLE: 'search-cursor-max-idle',
+    INDEX_CURSOR_LIMIT: 'search-index-cursor-limit',
+    MINSTEMLEN: 'search-min-stem-len',
+    MULTI_TEXT_SLOP: 'search-multi-text-slop',
+    WORKERS: 'search-workers',
+    MIN_OPERATION_WORKERS: 'search-min-operation-workers',
+    BG_INDEX_SLEEP_GAP: 'search-bg-index-sleep-gap',
+    MAXDOCTABLESIZE: 'search-max-doctablesize',
+    UNION_ITERATOR_HEAP: 'search-union-iterator-heap',
+    TIERED_HNSW_BUFFER_LIMIT: 'search-tiered-hnsw-buffer-limit',
+    VSS_MAX_RESIZE: 'search-vss-max-resize',
+    GCSCANSIZE: 'search-gc-scan-size',
+    FORK_GC_RUN_INTERVAL: 'search-fork-gc-run-interval',
+    FORK_GC_RETRY_INTERVAL: 'search-fork-gc-retry-interval',
+    FORK_GC_CLEAN_THRESHOLD: 'search-fork-gc-clean-threshold',
   } as const),
 );
 
