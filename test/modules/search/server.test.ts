@@ -181,8 +181,9 @@ test('an index counts as used memory, and shrinks with eviction', async () => {
 });
 
 test('a long query does not block other clients, and stops at its timeout', async () => {
-  const logfile = join(opened.folder(), 'log');
-  const { server, ask, run } = await start({ logfile }, [...BUILD, fill(3000), 'FT.SEARCH idx *']);
+  const logged: string[] = [];
+  const log = { warn: (line: string) => logged.push(line) };
+  const { server, ask, run } = await start({ log }, [...BUILD, fill(3000), 'FT.SEARCH idx *']);
   const slow = `FT.SEARCH idx "${'~@n:[0 inf] '.repeat(300)}" LIMIT 0 0`;
   const answer = ask(slow);
   await expect
@@ -202,7 +203,7 @@ test('a long query does not block other clients, and stops at its timeout', asyn
   expect(await ask('INFO modules')).toMatch(
     /query_errors_timeout:2\D.*query_warnings_timeout:2\D/s,
   );
-  expect(readFileSync(logfile, 'utf8')).toContain('A query on index "idx" timed out after 1 ms');
+  expect(logged.join()).toContain('A query on index "idx" timed out after 1 ms');
 });
 
 test('random queries match a linear scan of the documents', async () => {

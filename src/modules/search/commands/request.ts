@@ -86,6 +86,7 @@ export class Request {
       EXPANDER: () =>
         (options.expander = tokens.oneOf(['DEFAULT', 'SBSTEM', 'SYNONYM', 'PHONETIC'])),
       SCORER: () => (options.scorer = tokens.oneOf(Object.keys(SCORERS))),
+      BM25STD_TANH_FACTOR: () => (options.tanhFactor = tokens.integer(1, 10_000)),
       PAYLOAD: () => (options.payload = tokens.text()),
       TIMEOUT: () => (this.pace.timeoutMs = tokens.integer()),
       DIALECT: () => {

@@ -29,6 +29,8 @@ export class SearchCommand {
     sortKeys: false,
   };
   private wanted: Wanted[] | undefined = undefined;
+  /** The properties of LOAD. They are sent in addition to the document, and SORTBY can use them. */
+  private loaded: Wanted[] = [];
   private sortBy: { name: string; direction: number } | undefined = undefined;
   private highlight: { fields?: string[]; tags: string[] } | undefined = undefined;
   private summary: (Summary & { fields?: string[] }) | undefined = undefined;
@@ -54,6 +56,7 @@ export class SearchCommand {
         },
         INFIELDS: () => (inFields = tokens.texts()),
         RETURN: () => (this.wanted = request.wanted()),
+        LOAD: () => (this.loaded = request.wanted()),
         SUMMARIZE: () => this.parseSummary(),
         HIGHLIGHT: () => this.parseHighlight(),
         SORTBY: () => (this.sortBy = { name: tokens.property(), direction: tokens.direction() }),
@@ -145,9 +148,15 @@ export class SearchCommand {
     const { name, direction } = this.sortBy;
     const distances = plan.distances.get(name);
     const field = index.field(name);
-    if (!distances && !field) throw notLoaded(name, 'schema');
+    const loaded = this.loaded.find((each) => each.name === name);
+    if (!distances && !field && !loaded) throw notLoaded(name, 'schema');
+    const keyOf = (doc: Doc) => {
+      if (field) return this.sortKey(field, doc);
+      if (distances) return distances.get(doc.key);
+      return this.request.open(doc.key) ? this.returned(loaded!.path, doc.key) : null;
+    };
     for (const hit of hits) {
-      hit.sortKey ??= (field ? this.sortKey(field, hit.doc) : distances!.get(hit.doc.key)) ?? null;
+      hit.sortKey ??= keyOf(hit.doc) ?? null;
       if (pace.hold(bytesOf(hit.sortKey))) yield;
     }
     pace.release();
@@ -180,7 +189,7 @@ export class SearchCommand {
     const sorted =
       sortBy && index.definition.on === 'JSON' ? [{ path: sortBy.name, name: sortBy.name }] : [];
     let bytes = 0;
-    for (const { path, name } of wanted ?? sorted) {
+    for (const { path, name } of wanted ?? [...sorted, ...this.loaded]) {
       const value = distances.has(path) ? undefined : this.returned(path, key);
       if (value !== undefined) content.set(name, value);
       checkLimit('bytes in a result', (bytes += bytesOf(value)));
