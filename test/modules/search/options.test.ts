@@ -63,6 +63,7 @@ describeReplies('numbers and sort keys', [
   ['FT.AGGREGATE idx * LIMIT 0 0 SORTBY 1 @f MAX 1', '[:2]', /"results": \[\]/],
   has('FT.AGGREGATE idx * LIMIT 0 1 SORTBY 2 @f DESC MAX 0', '"2.5"', '"0.123456789012"'),
   finds('* LOAD 1 @__key SORTBY __key DESC', 'b', 'a'),
+  finds('@f:[1..inf]', 'a'),
   finds('* FILTER f "" 1', 'b'),
   finds('* GEOFILTER p "" 1 1 km', 'a'),
   ['FT.SEARCH idx * FILTER f "" 1 DIALECT 2', /cannot be empty/],

@@ -50,6 +50,8 @@ const PHRASE = new RegExp(`(?:${QUOTED.source})(?!\\*)`, 'sy');
 const MATCH_ALL = /(?<=(?:^|[\0- ()|\]}])[-~]*)\*(?=$|[\0- )|=@])/y;
 const OLD_MATCH_ALL = /\*(?![\w\x80-\xff\\"*])/y;
 const ARGUMENT = /\(? *[^\t-\r ,;()[\]{}|]+/y;
+/** In dialect 1, two dots also separate arguments, as in `[0..inf]`. */
+const OLD_ARGUMENT = /(?:\.\.)?\(? *(?:(?!\.\.)[^\t-\r ,;()[\]{}|])+/y;
 
 type Maybe = Node | undefined;
 type Named = { field: Field | undefined; at: number };
@@ -269,9 +271,9 @@ class Parser extends PatternScanner {
     if (this.isOld && this.peek() === '$') throw this.error();
     const quoted = isNumber ? undefined : this.quoted();
     if (quoted !== undefined) return this.counted(quoted);
-    const raw = this.counted(this.need(ARGUMENT)).replaceAll(' ', '');
+    const raw = this.counted(this.need(this.isOld ? OLD_ARGUMENT : ARGUMENT)).replaceAll(' ', '');
     this.take(',');
-    if (this.isOld) return raw.replace(/^\./, '');
+    if (this.isOld) return raw.replace(/^\.\.?/, '');
     const [, open, sign, name] = /^(\(?)([-+]?)\$(.*)$/s.exec(raw) ?? [];
     if (name === undefined) return unescaped(raw);
     const value = this.param(name);
