@@ -74,12 +74,13 @@ describeReplies('numbers and sort keys', [
 const NO_EXPAND = '-EXPAND format is only supported with RESP3';
 
 describeReplies('FORMAT and JSON values', [
-  'FT.CREATE idx ON JSON SCHEMA $n AS n NUMERIC $.tags[*] AS tags TAG SORTABLE',
+  'FT.CREATE idx ON JSON SCHEMA $n AS n NUMERIC $.tags[*] AS tags TAG SORTABLE $.o.f AS f NUMERIC SORTABLE',
   `JSON.SET a $ '{"n":10,"tags":["x","y"],"o":{"yes":true,"f":1.5}}'`,
   `JSON.SET b $ '{"n":9,"tags":["z"]}'`,
   has('FT.SEARCH idx * SORTBY n FORMAT STRING', '"n"="9"', '"$"', '"n"="10"'),
   has('FT.AGGREGATE idx * SORTBY 1 @n DIALECT 3', '"n"="[9]"', '"n"="[10]"'),
   has('FT.AGGREGATE idx * LOAD 1 n APPLY "@n * 2" AS d DIALECT 3', '"d"="20"', '"d"="18"'),
+  has('FT.AGGREGATE idx @tags:{y} GROUPBY 1 @f DIALECT 3', '"f"="1.5"'),
   ['FT.AGGREGATE idx @tags:{y} GROUPBY 1 @tags DIALECT 3', /"\[\\"x\\",\\"y\\"\]"/],
   [
     'FT.SEARCH idx @tags:{x} RETURN 2 tags $.o FORMAT EXPAND',

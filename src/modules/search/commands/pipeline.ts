@@ -21,8 +21,9 @@ import {
 } from '../aggregate/reducers.js';
 import { paged, type Row, type Rows, type SortKeys, sorted, visited } from '../aggregate/rows.js';
 import { NumericField } from '../indexing/fields.js';
+import { jsonPathOf } from '../indexing/source.js';
 import { checkLimit } from '../limits.js';
-import { bytesOf, numberOf } from '../value.js';
+import { bytesOf, JsonMatches, numberOf } from '../value.js';
 import { notLoaded, type Page, type Request, type Wanted } from './request.js';
 import type { Options, Tokens } from './tokens.js';
 
@@ -163,14 +164,20 @@ export class Pipeline {
     if (this.known.has(name)) return name;
     if (this.isGrouped) throw notLoaded(name, from);
     const field = this.request.index.field(name);
-    const isSortable = field?.spec.options.has('SORTABLE');
-    if (field && isSortable && !this.hasAllFields && !this.request.loadsAllMatches) {
+    if (field?.spec.options.has('SORTABLE') && !this.hasAllFields) {
+      // The index keeps one sort key, so a field with several JSON values comes from the document.
+      const { loadsAllMatches } = this.request;
+      const isSingle = loadsAllMatches && jsonPathOf(field.spec.path)?.isSingle;
+      if (loadsAllMatches) this.load([{ path: name, name }]);
       this.visit(1, (row) => {
+        const loaded = row.get(name);
+        if (loaded instanceof JsonMatches && (!isSingle || loaded.json.startsWith('[[')))
+          return true;
         const value = row.doc!.sortKeys?.[field.number] ?? null;
         if (value !== null) row.set(name, value);
         return true;
       });
-    } else if (name === '__key' || this.hasAllFields || isSortable || (field && from === 'schema'))
+    } else if (name === '__key' || this.hasAllFields || (field && from === 'schema'))
       this.load([{ path: name, name }]);
     else throw notLoaded(name, from);
     checkLimit('fields', this.known.add(name).size);
