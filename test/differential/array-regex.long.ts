@@ -1,7 +1,9 @@
 /**
  * Compares ARGREP's regular expressions with Redis 8.8: seeded patterns, valid and malformed. The
- * generators avoid the differences that docs/arrays.md lists.
+ * generators avoid the differences that docs/arrays.md lists. A pattern that only RE2's syntax
+ * allows is an extension, which test/modules/array-re2.test.ts covers.
  */
+import { RE2JS } from 're2js';
 import { describe, expect, it } from 'vitest';
 import { Opened } from '../support/opened.js';
 import { differences, LACKS_REDIS_8, SEEDS, sendToBoth } from './generated.js';
@@ -37,6 +39,15 @@ function pattern(random: Random, depth: number): string {
   return Array.from({ length: random.pick([1, 1, 2]) }, branch).join('|');
 }
 
+function isRe2(source: string): boolean {
+  try {
+    RE2JS.compile(source);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 describe.skipIf(LACKS_REDIS_8)('ARGREP compared with Redis 8.8 (needs REDIS_8_SERVER)', () => {
   const opened = new Opened();
 
@@ -53,10 +64,14 @@ describe.skipIf(LACKS_REDIS_8)('ARGREP compared with Redis 8.8 (needs REDIS_8_SE
       requests.push(['ARGREP', 'k', '-', '+', 'RE', source, random.pick(['OR', 'OR', 'NOCASE'])]);
     }
     const all = await sendToBoth(opened, requests);
-    const compared = all.filter(
+    const shared = all.filter(
+      ({ request, theirs }) => !(theirs.kind === 'error' && isRe2(request[5]!)),
+    );
+    expect(shared.length).toBeGreaterThan(0.9 * PATTERNS);
+    const compared = shared.filter(
       ({ ours }) => !(ours.kind === 'error' && /approximate/.test(ours.text)),
     );
-    expect(compared.length).toBeGreaterThan(0.98 * PATTERNS);
+    expect(compared.length).toBeGreaterThan(0.98 * shared.length);
     expect(differences(compared)).toEqual([]);
   });
 });

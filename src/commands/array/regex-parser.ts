@@ -7,8 +7,8 @@ import { ReplyError } from '../../resp/reply-error.js';
 
 /** One entry for each byte value: 1 if the byte is in the set. */
 export type ByteSet = Uint8Array;
-/** Named by the character that denotes it: `^`, `$`, or the one after a backslash. */
-export type Assertion = '^' | '$' | '<' | '>' | 'b' | 'B';
+/** Those of Redis are named by their character: `^`, `$`, or the one after a backslash. */
+export type Assertion = '^' | '$' | '<' | '>' | 'b' | 'B' | 'lineStart' | 'lineEnd' | 'noWordEdge';
 
 export type Regex =
   | { readonly kind: 'byte'; readonly set: ByteSet }
@@ -19,10 +19,10 @@ export type Regex =
 const REPEAT_MAX = 255;
 const EMPTY: Regex = { kind: 'sequence', items: [] };
 const BACKREFERENCE = new ReplyError('ERR regular expression backreferences are not supported');
-const APPROXIMATE = new ReplyError('ERR approximate matching in {} is not supported');
+export const APPROXIMATE = new ReplyError('ERR approximate matching in {} is not supported');
 
 /** The POSIX classes, as pairs of a first and a last character. */
-const CLASSES = new Map(
+export const CLASSES = new Map(
   Object.entries({
     alnum: '09AZaz',
     alpha: 'AZaz',
@@ -39,7 +39,7 @@ const CLASSES = new Map(
     xdigit: '09AFaf',
   }),
 );
-const WORD_RANGES = '09AZ__az';
+export const WORD_RANGES = '09AZ__az';
 const SHORTHANDS: Record<string, string> = { d: '09', s: '\t\r  ', w: WORD_RANGES };
 const CONTROLS: Record<string, string> = {
   a: '\x07',
@@ -52,16 +52,11 @@ const CONTROLS: Record<string, string> = {
 
 export const WORD_BYTES = byteSet(WORD_RANGES);
 
-/** @param source latin1 @throws ReplyError */
-export function parseRegex(source: string, nocase: boolean): Regex {
-  return new Parser(source, nocase).whole();
-}
-
-function invalid(reason: string): ReplyError {
+export function invalid(reason: string): ReplyError {
   return new ReplyError(`ERR invalid regular expression: ${reason}`);
 }
 
-function byteSet(ranges: string, nocase = false, isNegated = false): ByteSet {
+export function byteSet(ranges: string, nocase = false, isNegated = false): ByteSet {
   const set = new Uint8Array(256);
   for (let i = 0; i < ranges.length; i += 2)
     set.fill(1, ranges.charCodeAt(i), ranges.charCodeAt(i + 1) + 1);
@@ -74,33 +69,37 @@ function oneOf(ranges: string, nocase = false, isNegated = false): Regex {
   return { kind: 'byte', set: byteSet(ranges, nocase, isNegated) };
 }
 
-class Parser {
-  private at = 0;
-  private depth = 0;
+export class Parser {
+  protected at = 0;
+  protected depth = 0;
   private groups = 0;
   private highestReference = -1;
+  private isApproximate = false;
   /** The flag `n`: a dot does not match a newline. */
-  private stopsAtNewline = false;
+  protected stopsAtNewline = false;
 
+  /** @param source latin1 */
   constructor(
-    private readonly source: string,
-    private nocase: boolean,
+    protected readonly source: string,
+    protected nocase: boolean,
   ) {}
 
+  /** @throws ReplyError */
   whole(): Regex {
     const regex = this.choice();
     if (this.highestReference > this.groups) throw invalid('Invalid back reference');
     if (this.highestReference >= 0) throw BACKREFERENCE;
+    if (this.isApproximate) throw APPROXIMATE;
     return regex;
   }
 
-  private choice(): Regex {
+  protected choice(): Regex {
     const items = [this.sequence()];
     while (this.take(/\|/y)) items.push(this.sequence());
     return items.length === 1 ? items[0]! : { kind: 'choice', items };
   }
 
-  private sequence(): Regex {
+  protected sequence(): Regex {
     const items: Regex[] = [];
     for (;;) {
       const c = this.source[this.at];
@@ -133,13 +132,14 @@ class Parser {
     if (min > max) throw invalid('Invalid contents of {}');
     if (min > REPEAT_MAX || (most && max > REPEAT_MAX))
       throw invalid(`Maximum repetition in {} larger than ${REPEAT_MAX}`);
+    const costs = this.take(/(?:[-+#~<]|\d+[ids])(?:[-+#~<]|\d+[ids]?|[ ,](?!$))*/y);
+    if (costs) this.isApproximate = true;
     if (this.at === this.source.length) throw invalid("Missing '}'");
-    if (this.take(/[-+#~<]|\d+[ids]/y)) throw APPROXIMATE;
-    if (written === '' || !this.take(/\}/y)) throw invalid('Invalid contents of {}');
+    if ((written === '' && !costs) || !this.take(/\}/y)) throw invalid('Invalid contents of {}');
     return [min, max];
   }
 
-  private atom(): Regex {
+  protected atom(): Regex {
     const c = this.source[this.at]!;
     // An operator without an operand repeats the empty string.
     if ('*+?{'.includes(c)) return EMPTY;
@@ -153,7 +153,7 @@ class Parser {
   }
 
   /** `(…)`, `(?flags:…)`, or `(?flags)` or `(?#comment)` with the rest of the enclosing group. */
-  private group(): Regex {
+  protected group(): Regex {
     const { nocase, stopsAtNewline } = this;
     let isEnclosed = true;
     if (this.take(/\?/y)) {
@@ -175,7 +175,7 @@ class Parser {
   }
 
   /** A backslash is an ordinary character here, and so is a `]` that comes first. */
-  private bracket(): Regex {
+  protected bracket(): Regex {
     const isNegated = this.take(/\^/y) !== null;
     let ranges = '';
     while (ranges === '' || !this.take(/\]/y)) ranges += this.bracketItem(ranges === '');
@@ -219,7 +219,7 @@ class Parser {
   }
 
   /** Consumes the token if it comes next. @param token a sticky expression */
-  private take(token: RegExp): RegExpExecArray | null {
+  protected take(token: RegExp): RegExpExecArray | null {
     token.lastIndex = this.at;
     const match = token.exec(this.source);
     if (match) this.at = token.lastIndex;

@@ -5,10 +5,12 @@
  */
 import type { Work } from '../../datastructs/work.js';
 import { ReplyError } from '../../resp/reply-error.js';
+import { Re2Parser } from './re2-parser.js';
 import {
+  APPROXIMATE,
   type Assertion,
   type ByteSet,
-  parseRegex,
+  Parser,
   type Regex,
   WORD_BYTES,
 } from './regex-parser.js';
@@ -18,6 +20,7 @@ const SIZE_MAX = 2048;
 const NODES_MAX = 4 * SIZE_MAX;
 /** A match yields after visiting this many states. */
 const STEP_VISITS = 4096;
+const NEWLINE = 0x0a;
 const EMPTY = new ReplyError('ERR regular expression is empty');
 const TOO_LONG = new ReplyError(`ERR regular expression is too long, maximum is ${SIZE_MAX} bytes`);
 
@@ -45,6 +48,21 @@ export function regexTest(
   if (pattern.length > SIZE_MAX) throw TOO_LONG;
   const automaton = new Automaton(parseRegex(pattern.toString('latin1'), nocase));
   return (value) => automaton.finds(value);
+}
+
+/** Tries RE2's syntax only if Redis rejects the pattern. If both fail, the error is Redis's. */
+function parseRegex(source: string, nocase: boolean): Regex {
+  try {
+    return new Parser(source, nocase).whole();
+  } catch (error) {
+    // Redis accepts approximate matching, so such a pattern must not get another meaning.
+    if (!(error instanceof ReplyError) || error === APPROXIMATE) throw error;
+    try {
+      return new Re2Parser(source, nocase).whole();
+    } catch (second) {
+      throw second instanceof ReplyError ? error : second;
+    }
+  }
 }
 
 class Automaton {
@@ -129,14 +147,17 @@ class Automaton {
   }
 }
 
-/** As in Redis, both ends of the value are word boundaries. */
+/** As in Redis, both ends of the value are word boundaries for `b` and `B`. */
 function holds(assertion: Assertion, value: Buffer, at: number): boolean {
   const isEnd = at === value.length;
   if (assertion === '^') return at === 0;
   if (assertion === '$') return isEnd;
+  if (assertion === 'lineStart') return at === 0 || value[at - 1] === NEWLINE;
+  if (assertion === 'lineEnd') return isEnd || value[at] === NEWLINE;
   const before = at === 0 ? 0 : WORD_BYTES[value[at - 1]!]!;
   const after = isEnd ? 0 : WORD_BYTES[value[at]!]!;
   if (assertion === '<') return before < after;
   if (assertion === '>') return before > after;
+  if (assertion === 'noWordEdge') return before === after;
   return (at === 0 || isEnd || before !== after) === (assertion === 'b');
 }
