@@ -13,6 +13,7 @@ import { benchBloom } from './bloom.mjs';
 import { benchCluster } from './cluster.mjs';
 import { benchFailover } from './failover.mjs';
 import { benchFirstWrite } from './first-write.mjs';
+import { benchFulltext } from './fulltext.mjs';
 import { benchHitRates } from './hit-rates.mjs';
 import { benchIdle } from './idle.mjs';
 import { benchJobs } from './jobs.mjs';
@@ -74,6 +75,7 @@ const MODES = {
   idle: benchIdle,
   storm: benchStorm,
   search: benchSearch,
+  fulltext: benchFulltext,
   threads: benchThreads,
   persist: ({ keys = 2_000_000 }) => benchPersist({ keys }),
   load: ({ keys = 2_000_000 }) => benchLoad({ keys }),

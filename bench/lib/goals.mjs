@@ -22,6 +22,8 @@ export const GOALS = {
   jobRatio: 1,
   /** FT.SEARCH by tag and number, as a fraction of a scripted loop over the hashes. */
   searchOfLoop: 0.02,
+  /** Full-text search relative to SQLite's FTS5, and the longest iteration while indexing. */
+  fulltext: { build: 1.5, memory: 3, query: 0.5, turnMs: 20 },
   /**
    * Field access in a 1 KB document relative to a hash; resident bytes relative to the JSON text;
    * an update of a 10 MB document.

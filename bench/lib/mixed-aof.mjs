@@ -7,6 +7,7 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { seededNumbers } from './seeded.mjs';
 import { encode } from './wire.mjs';
 
 const LOG = 'appendonly.aof';
@@ -36,7 +37,7 @@ export const LOGS = /** @type {const} */ ([
  * @param {number} count number of commands
  */
 export function openAof(dir, { commandOf, isTransaction }, count) {
-  const random = numbers();
+  const random = seededNumbers();
   const users = Math.ceil((count / 1000) * USERS_PER_THOUSAND);
   const commands = [encode(['SELECT', '0'])];
   if (isTransaction) commands.push(encode(['MULTI']));
@@ -95,16 +96,4 @@ function mixed(i, user, random) {
 /** @param {number} i @param {number} user @param {() => number} random @returns {string[]} */
 function scores(i, user, random) {
   return ['ZADD', 'leaderboard', String(random() * 10 ** (i % 4)), `user:${user}`];
-}
-
-/** A generator of numbers in [0, 1) with a fixed seed (mulberry32). */
-function numbers() {
-  let state = 1;
-  const next = () => {
-    state = (state + 0x6d2b79f5) | 0;
-    let t = Math.imul(state ^ (state >>> 15), state | 1);
-    t ^= t + Math.imul(t ^ (t >>> 7), t | 61);
-    return (t ^ (t >>> 14)) >>> 0;
-  };
-  return () => ((next() >>> 5) * 2 ** 26 + (next() >>> 6)) / 2 ** 53;
 }

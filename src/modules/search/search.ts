@@ -14,6 +14,8 @@
  * key once when it is written several times in a row. A query runs as a long read, so other clients
  * are served while it runs.
  *
+ * The index itself is described in indexing/search-index.ts.
+ *
  * Indexes belong to database 0, whichever keys SWAPDB puts there. Only their definitions are saved
  * (rdb-aux.ts), and a background scan rebuilds them after loading.
  */
@@ -29,11 +31,12 @@ import { HeapMark, processHeap } from '../../platform/heap-gauge.js';
 import { Args } from '../../resp/args.js';
 import { Cursors } from './aggregate/cursors.js';
 import { SearchIndex } from './indexing/search-index.js';
-import { entryOf, textAt } from './indexing/source.js';
-import { SpreadMap } from './indexing/spread-map.js';
+import { entryOf } from './indexing/source.js';
 import { checkLimit } from './limits.js';
 import { loadDefinitions, loadDictionaries, restoreRequest, saveAll } from './rdb-aux.js';
 import type { Definition } from './schema.js';
+import { SpreadMap } from './spread-map.js';
+import { textAt } from './storage/blobs.js';
 import type { WordSet } from './words.js';
 
 export interface SearchParts {
@@ -131,6 +134,7 @@ export class Search implements KeyspaceObserver {
     if (this.isEmpty || mustWait()) return;
     const now = clock.monotonicNow();
     this.cursors.dropIf(({ usedMs, idleMs }) => now - usedMs > idleMs);
+    for (const { arena } of this.indexes.values()) if (arena.trim()) break;
     for (const index of keyspace.expiryHeld ? [] : this.indexes.values()) {
       const { temporaryMs } = index.definition;
       if (temporaryMs > 0 && now - index.usedMs > temporaryMs) this.expire(index);

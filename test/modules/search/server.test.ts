@@ -171,9 +171,11 @@ test('an index counts as used memory, and shrinks with eviction', async () => {
   const used = async () => Number(/used_memory:(\d+)/.exec(await ask('INFO memory'))![1]);
   const before = await used();
   await run(...BUILD, 'FT.SEARCH idx *');
-  expect(await used()).toBeGreaterThan(before + 1e6);
-  await run(`CONFIG SET maxmemory ${before + 1e6}`);
-  await expect.poll(used).toBeLessThan(before + 1.1e6);
+  const indexBytes = (await used()) - before;
+  expect(indexBytes).toBeGreaterThan(2000 * 200);
+  const limit = before + Math.round(indexBytes / 2);
+  await run(`CONFIG SET maxmemory ${limit}`);
+  await expect.poll(used).toBeLessThan(limit + indexBytes / 20);
   await run('CONFIG SET maxmemory 0');
   const left = await ask('DBSIZE');
   expect(Number(left.slice(1))).toBeGreaterThan(500);

@@ -32,6 +32,7 @@ export function* aggregate(request: Request): Work<Answer> {
   const { plan, hits } = yield* request.find(request.parse(text));
   function* found(): Rows {
     for (const { doc, score } of hits) {
+      if (doc.isGone) continue;
       const row = new Row(doc.order, doc, plan);
       if (addsScores) row.set('__score', score);
       for (const [name, byKey] of plan.distances)

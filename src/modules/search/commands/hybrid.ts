@@ -12,7 +12,8 @@ import { Row, type Rows, takeRows, visited } from '../aggregate/rows.js';
 import { VectorField } from '../indexing/vector-field.js';
 import { best } from '../pace.js';
 import { setVectorOption, vectorClause } from '../query/clauses.js';
-import { byScore, type Hit } from '../query/find.js';
+import type { Hit } from '../query/collector.js';
+import { byScore } from '../query/find.js';
 import type { Plan } from '../query/plan.js';
 import type { Node } from '../query/tree.js';
 import { type Answer, Double, Shown } from './answers.js';
@@ -55,6 +56,7 @@ export class HybridCommand {
 
   constructor(private readonly request: Request) {
     const { tokens, commonOptions } = request;
+    request.options.scoresTags = false;
     const { SCORER, PARAMS, TIMEOUT } = commonOptions;
     request.options.dialect = 2;
     this.pipeline = new Pipeline(request);

@@ -118,20 +118,20 @@ function vectorFacts({ algorithm, type, dimensions, metric, m, efConstruction }:
   };
 }
 
-function sizesOf({ docs, added, terms, records, fields, docBytes, bytes }: SearchIndex) {
+function sizesOf({ docs, added, terms, records, fields, bytes }: SearchIndex) {
   const inMb = (n: number) => new Double(n / 2 ** 20);
   const ofType = (type: FieldType) =>
     inMb(fields.reduce((sum, field) => sum + (field.spec.type === type ? field.bytes : 0), 0));
   return {
     num_docs: docs.size,
     max_doc_id: added,
-    num_terms: terms.all.size,
+    num_terms: terms.words,
     num_records: records,
-    inverted_sz_mb: inMb(terms.bytes),
+    inverted_sz_mb: inMb(terms.postings.bytes),
     vector_index_sz_mb: ofType('VECTOR'),
-    total_inverted_index_blocks: 0,
+    total_inverted_index_blocks: terms.postings.blockCount,
     offset_vectors_sz_mb: NONE,
-    doc_table_size_mb: inMb(docBytes),
+    doc_table_size_mb: inMb(docs.records.bytes),
     sortable_values_size_mb: NONE,
     key_table_size_mb: NONE,
     tag_overhead_sz_mb: ofType('TAG'),

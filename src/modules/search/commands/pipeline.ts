@@ -173,7 +173,7 @@ export class Pipeline {
         const loaded = row.get(name);
         if (loaded instanceof JsonMatches && (!isSingle || loaded.json.startsWith('[[')))
           return true;
-        const value = row.doc!.sortKeys?.[field.number] ?? null;
+        const value = row.doc!.sortKey(field) ?? null;
         if (value !== null) row.set(name, value);
         return true;
       });

@@ -7,7 +7,8 @@ import type { SearchIndex } from '../indexing/search-index.js';
 import { checkLimit } from '../limits.js';
 import { Pace, TIMED_OUT } from '../pace.js';
 import { SearchPart, searchOf } from '../part.js';
-import { type Found, find, type Prune } from '../query/find.js';
+import type { Found, Ranking } from '../query/collector.js';
+import { find } from '../query/find.js';
 import { parseQuery } from '../query/parser.js';
 import { Plan } from '../query/plan.js';
 import { SCORERS } from '../query/scoring.js';
@@ -136,12 +137,12 @@ export class Request {
     return parseQuery(text, this.index, this.options);
   }
 
-  *find(query: Query, prune?: Prune): Work<Found & { plan: Plan }> {
+  *find(query: Query, ranking?: Ranking): Work<Found & { plan: Plan }> {
     const { clock, config } = this.call.server;
     const wasPartial = this.pace.warnings.has(TIMED_OUT);
     const begin = clock.micros();
     const plan = new Plan(this.index, this.options, this.pace);
-    const { hits, total } = yield* find(plan, query, this.call.now, prune);
+    const { hits, total } = yield* find(plan, query, this.call.now, ranking);
     this.searches.push({ query, found: total, micros: clock.micros() - begin });
     if (!wasPartial && this.pace.warnings.has(TIMED_OUT)) {
       // A RESP2 reply has no place for the warning.

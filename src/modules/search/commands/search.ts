@@ -9,9 +9,11 @@ import type { Doc } from '../indexing/doc.js';
 import { type Field, NumericField, TextField } from '../indexing/fields.js';
 import { checkLimit } from '../limits.js';
 import { best } from '../pace.js';
-import { byScore, type Hit } from '../query/find.js';
+import type { Hit, Ranking } from '../query/collector.js';
+import { byScore } from '../query/find.js';
 import type { Plan } from '../query/plan.js';
 import type { Query } from '../query/tree.js';
+import { Space } from '../storage/terms.js';
 import { excerpt, type Summary } from '../text/excerpts.js';
 import { bytesOf, JsonMatches, sortKeyText, sortOrder, textOf, type Value } from '../value.js';
 import { type Answer, Double, formatted, resultMap } from './answers.js';
@@ -95,9 +97,7 @@ export class SearchCommand {
   *run(): Work<Answer> {
     const { call, pace, format } = this.request;
     const { shows } = this;
-    const { plan, hits, total } = yield* this.request.find(this.query, (...some) =>
-      this.first(...some),
-    );
+    const { plan, hits, total } = yield* this.request.find(this.query, this.ranking());
     const rows: Answer[] = call.reply.resp3 ? [] : [total];
     for (const hit of (yield* this.first(plan, hits)).slice(this.page.offset)) {
       const content = shows.content ? this.content(plan, hit.doc) : undefined;
@@ -138,6 +138,15 @@ export class SearchCommand {
     });
   }
 
+  private ranking(): Ranking {
+    const { request, sortBy } = this;
+    const prune = (plan: Plan, hits: Hit[]) => this.first(plan, hits);
+    if (sortBy === undefined) return { by: 'score', prune };
+    const field = request.index.field(sortBy.name);
+    const { direction } = sortBy;
+    return { by: field instanceof NumericField ? { field, direction } : undefined, prune };
+  }
+
   /** The hits up to the end of the page, sorted. */
   private *first(plan: Plan, hits: Hit[]): Work<Hit[]> {
     const { call, index, pace } = this.request;
@@ -171,8 +180,8 @@ export class SearchCommand {
 
   private sortKey(field: Field, doc: Doc): Value | undefined {
     const { request } = this;
-    if (field.spec.options.has('SORTABLE')) return doc.sortKeys?.[field.number];
-    if (field instanceof NumericField && field.of(doc).length > 0) return field.of(doc)[0];
+    const key = doc.sortKey(field);
+    if (key !== undefined || field.spec.options.has('SORTABLE')) return key;
     return request.open(doc.key) ? request.index.property(field.spec.name) : null;
   }
 
@@ -238,7 +247,7 @@ export class SearchCommand {
     const { docs, terms } = plan.index;
     const words = plan
       .matchedWords(doc)
-      .map((word) => `${word}: in ${terms.all.get(word)?.size ?? 0} of ${docs.size} documents`);
+      .map((word) => `${word}: in ${terms.count(Space.Words, word)} of ${docs.size} documents`);
     return [
       new Double(score),
       [

@@ -7,8 +7,10 @@ import { TagField } from '../indexing/fields.js';
 import { checkLimit } from '../limits.js';
 import { best, Pace } from '../pace.js';
 import { searchOf } from '../part.js';
+import { expand, fuzzyJudge } from '../query/expansion.js';
 import { childrenOf, type Node } from '../query/tree.js';
-import { folded, nearTo, spelled } from '../text/words.js';
+import { Space } from '../storage/terms.js';
+import { folded, spelled } from '../text/words.js';
 import { compareValues } from '../value.js';
 import { WordSet } from '../words.js';
 import { currentIndex } from './access.js';
@@ -31,12 +33,13 @@ function* inOrder(
 }
 
 export function* tagValues(call: Call): Work<Answer> {
-  const field = (yield* currentIndex(call)).field(call.args.text(2));
+  const index = yield* currentIndex(call);
+  const field = index.field(call.args.text(2));
   if (!(field instanceof TagField))
     throw new ReplyError(field ? 'Not a tag field' : 'No such field');
   return yield* inOrder(
     call,
-    field.terms.all.keys(),
+    index.terms.sorted(field.space),
     field.spec.isCaseSensitive ? String : spelled,
   );
 }
@@ -91,7 +94,7 @@ export function* spellcheck(call: Call): Work<Answer> {
   const results = new Map<string, Answer>();
   for (const word of wordsIn(request.parse(text).root)) {
     if (
-      index.terms.all.has(word) ||
+      index.terms.count(Space.Words, word) > 0 ||
       lists.EXCLUDE.some((words) => words.has(word) || words.has(spelled(word)))
     )
       continue;
@@ -115,19 +118,19 @@ function* corrections(
   edits: number,
   included: Set<string>[],
 ): Work<[string, Double][]> {
-  checkLimit('bytes in a pattern', word.length);
-  const isNear = nearTo(word, edits);
   const scores = new Map<string, Double>();
-  for (const words of [terms.all, ...included]) {
-    for (const other of words.keys()) {
+  const scoreOf = (term: string) => new Double(terms.count(Space.Words, term) / (docs.size || 1));
+  const pattern = { kind: 'fuzzy', text: word, edits } as const;
+  for (const term of yield* expand(terms, Space.Words, pattern, Infinity, pace)) {
+    scores.set(spelled(term), scoreOf(term));
+    if (pace.spend(4)) yield;
+  }
+  const judge = fuzzyJudge(word, edits);
+  for (const words of included) {
+    for (const other of words) {
       if (pace.isLate) break;
-      const isIndexed = words === terms.all;
-      const term = isIndexed ? other : folded(other);
-      if (isNear(term)) {
-        const score = new Double((terms.all.get(term)?.size ?? 0) / (docs.size || 1));
-        scores.set(isIndexed ? spelled(term) : other, score);
-      }
-      if (pace.spend(1 + (word.length * other.length) / 16)) yield;
+      if (judge(folded(other)) === true) scores.set(other, scoreOf(folded(other)));
+      if (pace.spend(1 + word.length)) yield;
     }
   }
   return yield* best(

@@ -1,32 +1,62 @@
 /**
- * The indexed form of one key. It is immutable once indexed: a write creates a new Doc, so a
- * running query never sees half of an update.
+ * A document that a query has found. The index itself has no object per document. This one keeps the key,
+ * and reads the rest from the index for as long as the document exists.
  */
+import { Fact } from '../storage/documents.js';
+import { termsIn } from '../storage/term-batch.js';
+import { Space } from '../storage/terms.js';
 import type { Value } from '../value.js';
+import type { Field } from './fields.js';
+import type { SearchIndex } from './search-index.js';
 
 export class Doc {
-  /**
-   * The indexed values, by field number: terms, numbers, points or vector ids. Undefined for a
-   * missing field.
-   */
-  values: (readonly unknown[] | undefined)[] = [];
-  /** The values of SORTABLE fields, by field number. */
-  sortKeys: Value[] | undefined = undefined;
-  /** The document length for scoring: its words, each multiplied by its field's weight. */
-  length = 0;
-  /** The number of indexed values in all fields. */
-  size = 0;
-  bytes = 0;
-  score = 1;
-  payload: string | undefined = undefined;
+  readonly key: string;
+  /** A sequence number that increases with each write. */
+  readonly order: number;
+  private readonly created: number;
 
-  /**
-   * @param order a sequence number that increases with each write
-   * @param expiresMs the key's expiry time; -1 if it has no TTL
-   */
   constructor(
-    readonly key: string,
-    readonly order: number,
-    readonly expiresMs: number,
-  ) {}
+    private readonly index: SearchIndex,
+    readonly id: number,
+  ) {
+    const { docs } = index;
+    this.key = docs.keyOf(id);
+    this.order = docs.records.get(id, Fact.Order);
+    this.created = docs.records.get(id, Fact.Created);
+  }
+
+  /** Whether the document has been deleted since. Its ID may belong to another key then. */
+  get isGone(): boolean {
+    return this.index.docs.records.get(this.id, Fact.Created) !== this.created;
+  }
+
+  get score(): number {
+    return this.fact(Fact.Score);
+  }
+
+  get length(): number {
+    return this.fact(Fact.Length);
+  }
+
+  get payload(): string | undefined {
+    return this.isGone ? undefined : this.index.payloads.get(this.id);
+  }
+
+  /** The value that the index holds for sorting by a field, if any. */
+  sortKey(field: Field): Value | undefined {
+    return this.isGone ? undefined : field.sortKey(this.id);
+  }
+
+  /** The distinct words of all TEXT fields, in text order. */
+  words(): string[] {
+    const { terms } = this.index;
+    if (this.isGone) return [];
+    return termsIn(terms, this.fact(Fact.Forward))
+      .filter((term) => terms.spaceOf(term) === Space.Words)
+      .map((term) => terms.textOf(term));
+  }
+
+  private fact(field: number): number {
+    return this.isGone ? 0 : this.index.docs.records.get(this.id, field);
+  }
 }

@@ -1,55 +1,63 @@
 /**
  * The per-field indexes, one class for each field type. VECTOR is in vector-field.ts.
  *
- *     TEXT       term → documents, in one dictionary shared by all TEXT fields of the index
- *     TAG        tag → documents
- *     NUMERIC    documents sorted by value
- *     GEO        documents sorted by latitude
- *     GEOSHAPE   documents sorted by the left edge of the shape
+ *     TEXT, TAG   terms with posting lists, in the dictionary that all fields of the index share
+ *     NUMERIC     a column of the values, and a range index of them
+ *     GEO         a column of the points, and a range index of their latitudes
+ *     GEOSHAPE    the shapes, and a range index of their left edges
  *
- * Indexing has two phases. `parse` validates the values and may throw; `add` then stores them. So a
- * document is indexed either completely or not at all.
+ * Indexing has two phases. `parse` validates the values and may throw; `addTerms` and `store` then take
+ * them. So a document is indexed either completely or not at all.
  */
+import type { Arena } from '../../../datastructs/memory/arena.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { checkLimit, LIMITS } from '../limits.js';
 import type { FieldSpec } from '../schema.js';
 import { isOnEarth, type Point, parsePoint, parseShape, type Shape } from '../shapes.js';
-import { soundOf, stemOf } from '../text/languages.js';
+import { NumberColumn, TextColumn } from '../storage/columns.js';
+import { RangeIndex } from '../storage/range-index.js';
+import type { TermBatch } from '../storage/term-batch.js';
+import { NO_TERM, Space } from '../storage/terms.js';
+import { LANGUAGES, SHORTEST_STEMMED } from '../text/languages.js';
 import { folded, trimmed, wordsOf } from '../text/words.js';
-import { numberOf } from '../value.js';
-import type { Doc } from './doc.js';
-import { SortedDocs } from './sorted-docs.js';
-import { Term, Terms } from './terms.js';
+import { numberOf, type Value } from '../value.js';
 
-const NOTHING: readonly never[] = [];
-const SHORTEST_STEMMED = 4;
+/** The distance between the strings of a JSON array, so that a phrase cannot span two of them. */
+const ARRAY_GAP = 100;
+/** The share of a field's WEIGHT that an occurrence of a stem has. */
+const STEM_SHARE = 0.2;
 const EDGE_BYTES = 136;
-/** Separates the strings of a JSON array, so that a phrase cannot span two of them. */
-export const GAP = new Term('');
+const SHAPE_BYTES = 150;
 
-export abstract class Field<Parsed = unknown, Kept = unknown> {
+export abstract class Field<Parsed = unknown> {
+  /** The values of a SORTABLE field that is not NUMERIC. */
+  readonly sortTexts: TextColumn;
   failures = 0;
   lastFailure = { reason: 'N/A', key: 'N/A' };
 
   constructor(
     readonly spec: FieldSpec,
     readonly number: number,
-  ) {}
-
-  /** The field's own memory, apart from the bytes that are counted per document value. */
-  get bytes(): number {
-    return 0;
+    arena: Arena,
+  ) {
+    this.sortTexts = new TextColumn(arena);
   }
 
-  of(doc: Doc): readonly Kept[] {
-    return (doc.values[this.number] as Kept[] | undefined) ?? NOTHING;
+  /** The field's memory outside the index's arena. */
+  get bytes(): number {
+    return this.sortTexts.records.bytes;
+  }
+
+  sortKey(id: number): Value | undefined {
+    return this.sortTexts.get(id);
   }
 
   /** Has no side effects. @throws ReplyError if the document cannot be indexed */
   abstract parse(values: unknown[], isJson: boolean, language: string): Parsed[];
-  /** @param old the previous version of the document, which is deleted afterwards */
-  abstract add(doc: Doc, values: Parsed[], language: string, old: Doc | undefined): Kept[];
-  abstract delete(doc: Doc): void;
+  /** For a field with terms: adds those of the values. */
+  addTerms?(batch: TermBatch, values: Parsed[], language: string): void;
+  /** For a field with columns: replaces the values of a document. */
+  store?(id: number, values: Parsed[]): void;
 
   protected unusable(): ReplyError {
     return new ReplyError(`Invalid value for the ${this.spec.type} field ${this.spec.name}`);
@@ -64,18 +72,21 @@ export abstract class Field<Parsed = unknown, Kept = unknown> {
   }
 }
 
-/**
- * A document keeps its terms in text order. Frequencies and positions are computed from that list
- * at query time.
- */
-export class TextField extends Field<string | undefined, Term> {
+/** `undefined` among the parsed words separates the strings of a JSON array. */
+export class TextField extends Field<string | undefined> {
+  /** What one occurrence adds to a frequency. RediSearch counts in whole numbers, and at least 1. */
+  readonly weight: number;
+  readonly stemWeight: number;
+
   constructor(
     spec: FieldSpec,
     number: number,
-    private readonly terms: Terms,
+    arena: Arena,
     private readonly stopWords: ReadonlySet<string>,
   ) {
-    super(spec, number);
+    super(spec, number, arena);
+    this.weight = Math.max(1, Math.floor(spec.weight));
+    this.stemWeight = Math.max(1, Math.floor(spec.weight * STEM_SHARE));
   }
 
   parse(values: unknown[], _isJson: boolean, language: string) {
@@ -90,38 +101,32 @@ export class TextField extends Field<string | undefined, Term> {
     return words;
   }
 
-  add(doc: Doc, words: (string | undefined)[], language: string) {
-    const { terms, spec } = this;
+  override addTerms(batch: TermBatch, words: (string | undefined)[], language: string): void {
+    const { number, spec, weight } = this;
+    const { terms } = batch;
     const stems = !spec.options.has('NOSTEM');
     const sounds = spec.options.has('PHONETIC');
-    return words.map((word) => {
-      if (word === undefined) return GAP;
-      doc.length += spec.weight;
-      const term = terms.add(doc, word);
-      if (stems && term.language !== language && word.length >= SHORTEST_STEMMED) {
-        term.language = language;
-        const stem = stemOf(term.text, language);
-        // A word that is its own stem is found directly, so it joins no family.
-        if (stem !== `+${word}`) terms.join(term, stem);
-      }
-      if (sounds && !term.hasSound) {
-        term.hasSound = true;
-        terms.join(term, soundOf(term.text));
-      }
-      return term;
-    });
-  }
-
-  delete(doc: Doc): void {
-    for (const term of this.of(doc)) this.terms.delete(doc, term);
+    const languageNumber = LANGUAGES.indexOf(language);
+    const ids = terms.internWords(words);
+    for (let i = 0; i < words.length; i++) {
+      const word = words[i];
+      batch.position += word === undefined ? ARRAY_GAP - 1 : 1;
+      if (word === undefined) continue;
+      batch.length += weight;
+      const term = ids[i];
+      batch.occurs(term, number, weight);
+      const isStemmed = stems && word.length >= SHORTEST_STEMMED;
+      const stem = isStemmed ? terms.stem(term, word, languageNumber) : NO_TERM;
+      if (stem !== NO_TERM) batch.occurs(stem, number, this.stemWeight);
+      if (sounds) batch.occurs(terms.sound(term, word), number, weight);
+    }
   }
 }
 
-export class TagField extends Field<string, Term> {
-  readonly terms = new Terms();
-
-  override get bytes(): number {
-    return this.terms.bytes;
+export class TagField extends Field<string> {
+  /** The space of its tags in the term dictionary. */
+  get space(): number {
+    return Space.Tags + this.number;
   }
 
   normal(tag: string): string {
@@ -141,30 +146,37 @@ export class TagField extends Field<string, Term> {
     return tags;
   }
 
-  add(doc: Doc, tags: string[]) {
-    return tags.map((tag) => this.terms.add(doc, tag));
-  }
-
-  delete(doc: Doc): void {
-    for (const term of this.of(doc)) this.terms.delete(doc, term);
+  override addTerms(batch: TermBatch, tags: string[]): void {
+    for (const tag of tags) batch.add(batch.terms.intern(this.space, tag));
   }
 }
 
-export abstract class OrderedField<T> extends Field<T, T> {
-  readonly docs = new SortedDocs();
-  /** Whether any document has had several values, so that a range can list it twice. */
-  repeats = false;
+export abstract class OrderedField<T> extends Field<T> {
+  readonly column: NumberColumn;
+  readonly range: RangeIndex;
+  /** How many numbers of the column make one value. The first of them is its key in the range index. */
+  protected readonly width: number = 1;
 
-  protected abstract keyOf(value: T): number;
-
-  add(doc: Doc, values: T[]) {
-    for (const value of values) this.docs.add(doc, this.keyOf(value));
-    this.repeats ||= values.length > 1;
-    return values;
+  constructor(spec: FieldSpec, number: number, arena: Arena) {
+    super(spec, number, arena);
+    this.column = new NumberColumn(arena);
+    this.range = new RangeIndex(arena);
   }
 
-  delete(doc: Doc): void {
-    for (const value of this.of(doc)) this.docs.delete(doc, this.keyOf(value));
+  override get bytes(): number {
+    return super.bytes + this.column.records.bytes;
+  }
+
+  protected abstract numbersOf(values: T[]): number[];
+
+  override store(id: number, values: T[]): void {
+    const { column, range, width } = this;
+    const old = column.all(id);
+    const numbers = this.numbersOf(values);
+    if (old.length === numbers.length && old.every((n, i) => Object.is(n, numbers[i]))) return;
+    for (let i = 0; i < old.length; i += width) range.delete(old[i], id);
+    column.set(id, numbers);
+    for (let i = 0; i < numbers.length; i += width) range.add(numbers[i], id);
   }
 }
 
@@ -175,13 +187,19 @@ export class NumericField extends OrderedField<number> {
     return numbers;
   }
 
-  protected keyOf(value: number): number {
-    return value;
+  protected numbersOf(numbers: number[]): number[] {
+    return numbers;
+  }
+
+  override sortKey(id: number): number | undefined {
+    return this.column.count(id) > 0 ? this.column.first(id) : undefined;
   }
 }
 
-/** Sorted by latitude. */
+/** The column has the latitude and the longitude of each point. */
 export class GeoField extends OrderedField<Point> {
+  protected override readonly width = 2;
+
   parse(values: unknown[]) {
     return this.scalars(values, 'string').map((text) => {
       const point = parsePoint(text);
@@ -190,29 +208,50 @@ export class GeoField extends OrderedField<Point> {
     });
   }
 
-  protected keyOf(point: Point): number {
-    return point[1];
+  protected numbersOf(points: Point[]): number[] {
+    return points.flatMap(([lon, lat]) => [lat, lon]);
+  }
+
+  pointsOf(id: number): Point[] {
+    const numbers = this.column.all(id);
+    const points: Point[] = [];
+    for (let i = 0; i < numbers.length; i += 2) points.push([numbers[i + 1], numbers[i]]);
+    return points;
   }
 }
 
-/** Sorted by the smallest x of each shape. */
+/** The column has the smallest x of each shape. The shapes themselves are on V8's heap. */
 export class ShapeField extends OrderedField<Shape> {
   /** The most edges of any shape so far, for estimating the cost of a query. */
   mostEdges = 0;
+  private readonly shapes = new Map<number, Shape[]>();
+  private shapeBytes = 0;
+
+  override get bytes(): number {
+    return super.bytes + this.shapeBytes;
+  }
 
   parse(values: unknown[]) {
     return this.scalars(values, 'string').map(parseShape);
   }
 
-  override add(doc: Doc, shapes: Shape[]) {
-    for (const { length } of shapes) {
-      doc.bytes += length * EDGE_BYTES;
-      this.mostEdges = Math.max(this.mostEdges, length);
-    }
-    return super.add(doc, shapes);
+  shapesOf(id: number): Shape[] {
+    return this.shapes.get(id) ?? [];
   }
 
-  protected keyOf(shape: Shape): number {
-    return Math.min(...shape.map(([[x]]) => x));
+  override store(id: number, shapes: Shape[]): void {
+    super.store(id, shapes);
+    for (const { length } of this.shapesOf(id))
+      this.shapeBytes -= SHAPE_BYTES + length * EDGE_BYTES;
+    if (shapes.length === 0) this.shapes.delete(id);
+    else this.shapes.set(id, shapes);
+    for (const { length } of shapes) {
+      this.shapeBytes += SHAPE_BYTES + length * EDGE_BYTES;
+      this.mostEdges = Math.max(this.mostEdges, length);
+    }
+  }
+
+  protected numbersOf(shapes: Shape[]): number[] {
+    return shapes.map((shape) => Math.min(...shape.map(([[x]]) => x)));
   }
 }

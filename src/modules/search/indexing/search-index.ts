@@ -1,30 +1,33 @@
 /**
  * One index: its documents, and one `Field` for each field of the schema.
  *
- * `update` re-reads a key from the keyspace, builds a new immutable `Doc`, adds it to each field,
- * and then removes the previous version:
+ * `update` re-reads a key from the keyspace, and replaces what the index holds for it:
  *
- *     key ──Source──▶ raw values ──Field.parse──▶ validated values ──Field.add──▶ postings, sorted lists, graph
+ *     key ──Source──▶ raw values ──Field.parse──▶ validated values ──▶ postings, columns, range indexes, graph
+ *
+ * All of that, apart from vectors and shapes, is in an arena and in typed arrays (../storage), so V8's
+ * garbage collector does not scan it, and its size is known exactly.
  *
  * A document is in the index completely or not at all. If one field cannot be parsed, the document
  * is left out and FT.INFO counts an indexing failure, as in RediSearch. The index holds no copy of
  * the content: replies load it from the keyspace.
  */
+import { Arena } from '../../../datastructs/memory/arena.js';
 import type { Database } from '../../../keyspace/database.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { Expression } from '../aggregate/expression.js';
 import { isTrue } from '../aggregate/functions.js';
 import { checkLimit } from '../limits.js';
 import type { Definition, FieldSpec } from '../schema.js';
+import { TextColumn } from '../storage/columns.js';
+import { Documents, Fact, NO_DOCUMENT } from '../storage/documents.js';
+import { TermBatch, unindex } from '../storage/term-batch.js';
+import { Space, Terms } from '../storage/terms.js';
 import { LANGUAGES } from '../text/languages.js';
 import { lowerCased, STOP_WORDS } from '../text/words.js';
-import { bytesOf, numberOf, type Value } from '../value.js';
-import { Doc } from './doc.js';
+import { numberOf, type Value } from '../value.js';
 import { type Field, GeoField, NumericField, ShapeField, TagField, TextField } from './fields.js';
-import { SortedDocs } from './sorted-docs.js';
 import { entryOf, HashSource, JsonSource, type Source } from './source.js';
-import { SpreadMap } from './spread-map.js';
-import { Terms } from './terms.js';
 import { VectorField } from './vector-field.js';
 
 const CLASSES = {
@@ -35,16 +38,26 @@ const CLASSES = {
   GEOSHAPE: ShapeField,
 };
 /** Approximate sizes on V8's heap. */
-const BYTES = { index: 5700, doc: 280, field: 56, value: 28 };
+const BYTES = { index: 8000, field: 1000 };
+
+/** The validated values of one field. */
+interface Parsed {
+  readonly values: unknown[];
+  readonly sortText?: string;
+}
 
 const HEAP_FULL = new ReplyError('The JavaScript heap is full: raise --max-old-space-size');
 
 export class SearchIndex {
   readonly fields: Field[] = [];
-  readonly docs = new SpreadMap<Doc>();
-  readonly all = new SortedDocs();
-  /** The inverted index of all TEXT fields. */
-  readonly terms = new Terms();
+  readonly arena = new Arena();
+  readonly docs = new Documents(this.arena);
+  readonly terms = new Terms(this.arena);
+  readonly payloads = new TextColumn(this.arena);
+  /** Counts changes, so that a query notices them between its time slices. */
+  version = 0;
+  /** The most values that any document has had. */
+  mostValues = 0;
   readonly stopWords: ReadonlySet<string>;
   readonly source: Source;
   /** The state of the initial scan of existing keys; undefined when it has finished. */
@@ -52,7 +65,6 @@ export class SearchIndex {
   // Totals over all documents.
   length = 0;
   records = 0;
-  docBytes = 0;
   // For FT.INFO.
   added = 0;
   failures = 0;
@@ -80,9 +92,11 @@ export class SearchIndex {
 
   get bytes(): number {
     const { aliases, synonyms } = this.definition;
+    const { arena, docs, payloads, terms } = this;
+    const tables = docs.records.bytes + terms.bytes + payloads.records.bytes;
     return this.fields.reduce(
-      (sum, { bytes }) => sum + bytes,
-      BYTES.index + aliases.bytes + synonyms.bytes + this.docBytes + this.terms.bytes,
+      (sum, { bytes }) => sum + BYTES.field + bytes,
+      BYTES.index + aliases.bytes + synonyms.bytes + arena.usedBytes + tables,
     );
   }
 
@@ -95,8 +109,8 @@ export class SearchIndex {
       names.add(spec.name);
       const number = this.fields.length + i;
       return spec.type === 'TEXT'
-        ? new TextField(spec, number, this.terms, this.stopWords)
-        : new CLASSES[spec.type](spec, number);
+        ? new TextField(spec, number, this.arena, this.stopWords)
+        : new CLASSES[spec.type](spec, number, this.arena);
     });
     for (const field of fields) this.byName.set(field.spec.name, field);
     this.fields.push(...fields);
@@ -131,16 +145,25 @@ export class SearchIndex {
 
   /** Brings the index up to date with the current value of a key, which may be gone. */
   update(db: Database, key: string, order: number): void {
-    const old = this.docs.get(key);
     // Time 0: expired hash fields count until they are deleted, because a replica must not use its
     // own clock.
     const e = this.open(db, key, 0);
-    if (e !== 0 && this.passesFilter(key)) this.add(new Doc(key, order, db.expiry(e)), old);
-    if (old === undefined) return;
-    for (const field of this.fields) field.delete(old);
-    this.all.delete(old);
-    this.count(old, -1);
-    if (this.docs.get(key) === old) this.docs.delete(key);
+    const parsed = e !== 0 && this.passesFilter(key) ? this.parseAll(key) : undefined;
+    let id = this.docs.idOf(key);
+    if (id === NO_DOCUMENT && parsed === undefined) return;
+    this.version++;
+    if (id === NO_DOCUMENT) id = this.docs.add(key, this.version);
+    else this.removeTerms(id);
+    let isIndexed = false;
+    try {
+      if (parsed === undefined) return;
+      this.store(id, parsed);
+      this.addTerms(id, parsed);
+      this.describe(id, order, db.expiry(e));
+      isIndexed = true;
+    } finally {
+      if (!isIndexed) this.remove(id, key);
+    }
   }
 
   /** Inserts one pending vector into its HNSW graph. @returns whether there was one */
@@ -160,60 +183,97 @@ export class SearchIndex {
     }
   }
 
-  private add(doc: Doc, old: Doc | undefined): void {
-    const parsed: (unknown[] | undefined)[] = [];
-    let language: string;
+  /** @returns undefined for a missing field, or instead of the list if the document cannot be indexed */
+  private parseAll(key: string): (Parsed | undefined)[] | undefined {
+    const parsed: (Parsed | undefined)[] = [];
     try {
       if (!this.hasRoom()) throw HEAP_FULL;
-      language = this.language();
-      for (const field of this.fields) parsed.push(this.parse(doc, field, language));
-      this.readSpecialFields(doc);
+      const language = this.language();
+      let size = 0;
+      for (const field of this.fields) {
+        const one = this.parse(field, language);
+        size += one?.values.length ?? 0;
+        checkLimit('values in a document', size);
+        parsed.push(one);
+      }
+      return parsed;
     } catch (error) {
       if (!(error instanceof ReplyError)) throw error;
       for (const each of [this, ...this.fields.slice(parsed.length, parsed.length + 1)]) {
         each.failures++;
-        each.lastFailure = { reason: error.text, key: doc.key };
+        each.lastFailure = { reason: error.text, key };
       }
-      return;
+      return undefined;
     }
-    doc.values = parsed.map(
-      (values, i) => values && this.fields[i].add(doc, values, language, old),
-    );
-    doc.bytes += BYTES.doc + doc.key.length + BYTES.field * parsed.length + BYTES.value * doc.size;
-    this.docs.set(doc.key, doc);
-    this.all.add(doc);
-    this.count(doc, 1);
+  }
+
+  private parse(field: Field, language: string): Parsed | undefined {
+    const { options, path, type } = field.spec;
+    const raw = this.source.values(path);
+    if (raw.length === 0) return undefined;
+    const parsed = field.parse(raw, this.definition.on === 'JSON', language);
+    // A number is sorted by its column, so it is stored even with NOINDEX.
+    if (type === 'NUMERIC') return { values: parsed };
+    const values = options.has('NOINDEX') ? [] : parsed;
+    const first = options.has('SORTABLE') ? raw.flat().find((value) => value !== null) : undefined;
+    if (first === undefined) return { values };
+    return { values, sortText: options.has('UNF') ? String(first) : lowerCased(String(first)) };
+  }
+
+  private store(id: number, parsed: readonly (Parsed | undefined)[]): void {
+    for (const field of this.fields) {
+      field.store?.(id, parsed[field.number]?.values ?? []);
+      field.sortTexts.set(id, parsed[field.number]?.sortText);
+    }
+  }
+
+  private addTerms(id: number, parsed: readonly (Parsed | undefined)[]): void {
+    const { records } = this.docs;
+    const batch = new TermBatch(this.terms);
+    const language = this.language();
+    let size = 0;
+    for (const field of this.fields) {
+      const values = parsed[field.number]?.values;
+      size += values?.length ?? 0;
+      if (values !== undefined) field.addTerms?.(batch, values, language);
+      else if (field.spec.options.has('INDEXMISSING'))
+        batch.add(this.terms.intern(Space.Missing, field.spec.name));
+    }
+    records.set(id, Fact.Forward, batch.write(id));
+    records.set(id, Fact.Length, batch.length);
+    records.set(id, Fact.TopFrequency, batch.topFrequency);
+    records.set(id, Fact.Size, size);
+    this.length += batch.length;
+    this.records += size;
+    this.mostValues = Math.max(this.mostValues, size);
+  }
+
+  private removeTerms(id: number): void {
+    const { records } = this.docs;
+    if (records.get(id, Fact.Forward) === 0) return;
+    unindex(this.terms, id, records.get(id, Fact.Forward));
+    records.set(id, Fact.Forward, 0);
+    this.length -= records.get(id, Fact.Length);
+    this.records -= records.get(id, Fact.Size);
+  }
+
+  /** Stores the facts that no field has, including SCORE_FIELD and PAYLOAD_FIELD. */
+  private describe(id: number, order: number, expiresMs: number): void {
+    const { definition, docs, source } = this;
+    const read = (path: string | undefined) => (path === undefined ? undefined : source.text(path));
+    const score = numberOf(read(definition.scoreField));
+    docs.records.set(id, Fact.Order, order);
+    docs.records.set(id, Fact.ExpiresMs, expiresMs);
+    docs.records.set(id, Fact.Score, Number.isFinite(score) ? score : definition.score);
+    this.payloads.set(id, read(definition.payloadField));
     this.added++;
   }
 
-  private parse(doc: Doc, field: Field, language: string): unknown[] | undefined {
-    const { options, path, type } = field.spec;
-    const values = this.source.values(path);
-    if (values.length === 0) return undefined;
-    const parsed = field.parse(values, this.definition.on === 'JSON', language);
-    const first = options.has('SORTABLE')
-      ? values.flat().find((value) => value !== null)
-      : undefined;
-    if (first !== undefined) {
-      const text = options.has('UNF') ? String(first) : lowerCased(String(first));
-      doc.sortKeys ??= this.fields.map(() => null);
-      doc.sortKeys[field.number] = type === 'NUMERIC' ? (parsed[0] as number) : text;
-      doc.bytes += bytesOf(text);
-    }
-    if (options.has('NOINDEX')) return [];
-    doc.size += parsed.length;
-    checkLimit('values in a document', doc.size);
-    return parsed;
-  }
-
-  /** Reads SCORE_FIELD and PAYLOAD_FIELD. */
-  private readSpecialFields(doc: Doc): void {
-    const { definition, source } = this;
-    const read = (path: string | undefined) => (path === undefined ? undefined : source.text(path));
-    const score = numberOf(read(definition.scoreField));
-    doc.score = Number.isFinite(score) ? score : definition.score;
-    doc.payload = read(definition.payloadField);
-    doc.bytes += doc.payload?.length ?? 0;
+  private remove(id: number, key: string): void {
+    this.removeTerms(id);
+    this.store(id, []);
+    this.payloads.set(id, undefined);
+    this.docs.delete(id, key);
   }
 
   /** The language of the document that is open. */
@@ -222,11 +282,5 @@ export class SearchIndex {
     const language =
       definition.languageField && source.text(definition.languageField)?.toLowerCase();
     return language !== undefined && LANGUAGES.includes(language) ? language : definition.language;
-  }
-
-  private count(doc: Doc, sign: number): void {
-    this.length += sign * doc.length;
-    this.records += sign * doc.size;
-    this.docBytes += sign * doc.bytes;
   }
 }

@@ -8,6 +8,7 @@ import { Kind, KindSet } from '../../../keyspace/kinds.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { JsonDocument } from '../../json/document.js';
 import { compileJsonPath, type JsonPath, selectJson } from '../../json/select.js';
+import { textAt } from '../storage/blobs.js';
 import { decoded, encoded } from '../text/words.js';
 
 export interface Source {
@@ -26,10 +27,6 @@ const PATHS_KEPT = 2048;
 
 export function entryOf(db: Database, key: string): number {
   return db.find(Buffer.from(key, 'latin1'), 0, key.length, 0);
-}
-
-export function textAt(bytes: Uint8Array, off: number, len: number): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset + off, len).toString('latin1');
 }
 
 /** Memoizes `make`, with a bounded cache. */

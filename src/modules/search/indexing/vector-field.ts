@@ -2,10 +2,12 @@
  * A VECTOR field: maps documents to the ids of a `VectorIndex` (FLAT or HNSW). Vectors of every
  * TYPE are stored as 32-bit floats.
  */
+import type { Arena } from '../../../datastructs/memory/arena.js';
 import { VectorIndex } from '../../../datastructs/vectors/vector-index.js';
 import { checkLimit } from '../limits.js';
 import type { FieldSpec, VectorSpec } from '../schema.js';
-import type { Doc } from './doc.js';
+import { NumberColumn } from '../storage/columns.js';
+import { NO_DOCUMENT } from '../storage/documents.js';
 import { Field } from './fields.js';
 
 const METRIC_NAMES = { L2: 'l2', IP: 'ip', COSINE: 'cosine' } as const;
@@ -40,15 +42,17 @@ export function isFiniteVector(vector: Float32Array): boolean {
   return Number.isFinite(sum);
 }
 
-export class VectorField extends Field<Float32Array, number> {
+export class VectorField extends Field<Float32Array> {
   readonly vectors: VectorIndex;
-  /** The document of each vector id. */
-  readonly owners: (Doc | undefined)[] = [];
+  /** The vector ids of each document, and the document of each vector id. */
+  readonly ids: NumberColumn;
+  readonly owners: number[] = [];
   mostPerDoc = 1;
   private readonly freeIds: number[] = [];
 
-  constructor(spec: FieldSpec, number: number) {
-    super(spec, number);
+  constructor(spec: FieldSpec, number: number, arena: Arena) {
+    super(spec, number, arena);
+    this.ids = new NumberColumn(arena);
     const { algorithm, dimensions, metric, m, efConstruction } = spec.vector!;
     checkLimit('dimensions', dimensions);
     const graph = { m, efConstruction: Math.min(efConstruction, EF_CONSTRUCTION_MAX) };
@@ -60,7 +64,8 @@ export class VectorField extends Field<Float32Array, number> {
   }
 
   override get bytes(): number {
-    return this.vectors.memoryBytes + this.vectors.size * OWNER_BYTES;
+    const { ids, vectors } = this;
+    return super.bytes + ids.records.bytes + vectors.memoryBytes + vectors.size * OWNER_BYTES;
   }
 
   /** @returns undefined if the blob has the wrong size */
@@ -85,27 +90,31 @@ export class VectorField extends Field<Float32Array, number> {
     });
   }
 
-  add(doc: Doc, vectors: Float32Array[], _language: string, old: Doc | undefined) {
-    this.mostPerDoc = Math.max(this.mostPerDoc, vectors.length);
-    return vectors.map((vector, i) => {
-      // An unchanged vector keeps its id, because inserting it into the graph again would cost far
-      // more.
-      let id = old && this.of(old)[i];
-      if (id === undefined || !this.vectors.holds(id, vector)) {
-        id = this.freeIds.pop() ?? this.owners.length;
-        this.vectors.set(id, vector);
+  override store(doc: number, vectors: Float32Array[]): void {
+    const old = this.ids.all(doc);
+    const ids: number[] = [];
+    try {
+      for (const [i, vector] of vectors.entries()) {
+        // An unchanged vector keeps its id, because inserting it into the graph again would cost far
+        // more.
+        let id = old[i];
+        if (id === undefined || !this.vectors.holds(id, vector)) {
+          id = this.freeIds.at(-1) ?? this.owners.length;
+          this.vectors.set(id, vector);
+          this.freeIds.pop();
+        }
+        this.owners[id] = doc;
+        ids.push(id);
       }
-      this.owners[id] = doc;
-      return id;
-    });
-  }
-
-  delete(doc: Doc): void {
-    for (const id of this.of(doc)) {
-      if (this.owners[id] !== doc) continue;
-      this.vectors.delete(id);
-      this.owners[id] = undefined;
-      this.freeIds.push(id);
+    } finally {
+      this.ids.set(doc, ids);
+      this.mostPerDoc = Math.max(this.mostPerDoc, ids.length);
+      for (const [i, id] of old.entries()) {
+        if (ids[i] === id) continue;
+        this.vectors.delete(id);
+        this.owners[id] = NO_DOCUMENT;
+        this.freeIds.push(id);
+      }
     }
   }
 }

@@ -2,7 +2,7 @@
 import { type Field, TextField } from '../indexing/fields.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import { soundOf, stemOf } from '../text/languages.js';
-import { encoded, unescaped } from '../text/words.js';
+import { unescaped } from '../text/words.js';
 import { textOf } from '../value.js';
 import { type Bound, childrenOf, type Node, type Query, type QueryOptions } from './tree.js';
 
@@ -82,7 +82,7 @@ function expansionsOf(node: Node, { context, fields, phonetic }: Scope): string[
     /\D/.test(text) &&
     texts.some(({ spec }) => !spec.options.has('NOSTEM'))
   ) {
-    const stem = encoded(stemOf(text, options.language ?? index.definition.language));
+    const stem = `+${stemOf(text, options.language ?? index.definition.language)}`;
     found.push(stem);
     if (stem !== `+${text}`) found.push(stem.slice(1));
   }
@@ -91,7 +91,7 @@ function expansionsOf(node: Node, { context, fields, phonetic }: Scope): string[
     phonetic !== false &&
     texts.some(({ spec }) => spec.options.has('PHONETIC'))
   )
-    found.push(soundOf(text));
+    found.push(`<${soundOf(text)}`);
   if (expands('SYNONYM'))
     for (const group of index.definition.synonyms.get(text) ?? []) found.push(`~${group}`);
   return found;

@@ -1,207 +1,109 @@
 /**
- * Matchers: the executable form of a query. A matcher can list candidates, test one document, and
- * score it.
+ * Matchers: the executable form of a query. Each finds the next matching document from a given ID on, so a
+ * query is evaluated one document at a time, in ID order, and reads only the postings that it cannot skip.
+ * term-rule.ts reads posting lists, and group-rules.ts has intersections and unions.
  *
- *     intersection   candidates of its rarest child, each tested against the other children
- *     union          candidates of all children; or all documents, if that is no more
- *     anyTerm        the posting lists of its terms
- *     between        a range of a sorted list
+ * Every search has a limit, which lets the query yield however rare its matches are. The index may change
+ * meanwhile; a rule that keeps a position then starts again from the ID that it is asked for.
  *
- * Posting lists are never merged or skipped through, unlike RediSearch's iterators. Each candidate
- * is tested against the values in its own `Doc`.
+ * Source: Ding and Suel, "Faster Top-k Document Retrieval Using Block-Max Indexes" (2011), section 2.
  */
-import type { Doc } from '../indexing/doc.js';
-import { type Field, GAP, type OrderedField } from '../indexing/fields.js';
-import type { Blocks, SortedDocs } from '../indexing/sorted-docs.js';
-import type { Term } from '../indexing/terms.js';
-import type { Scorer } from './scoring.js';
+import { END } from '../storage/posting-cursor.js';
+import type { Records } from '../storage/records.js';
 
-export interface Matcher {
-  /** The approximate number of candidates. */
+/** What the matchers of one query share. */
+export class Run {
+  /** Steps since the query last counted them. */
+  steps = 0;
+
+  constructor(readonly index: { readonly version: number }) {}
+}
+
+/** One kind of condition. `score`, `positions` and `children` are for the document that was last found. */
+export interface Rule {
+  /** An upper bound on the number of matches. */
   readonly estimate: number;
-  /** Whether a document can occur more than once among the candidates. */
-  readonly repeats: boolean;
-  candidates(): Blocks;
-  test(doc: Doc): boolean;
-  /** The score of a document that has passed `test`. */
-  score(doc: Doc): number;
-  /** The positions of the matched words, ascending. Only text matchers have them. */
-  positions?(doc: Doc): number[];
+  /**
+   * Returns the first match from `target` on, if that is below `limit`. Otherwise returns an ID from `limit`
+   * on, with no match before it.
+   * @param isFresh whether the index has changed since the last call, or `target` is lower than it was
+   */
+  find(target: number, limit: number, isFresh: boolean): number;
+  score(id: number): number;
+  /** Writes the positions of the matched words to `into`, from index `from` on. @returns the next index */
+  positions?(id: number, into: number[], from: number): number;
+  /** The children that match. */
+  children?(id: number): Matcher[];
 }
 
-export type TermField = Field<unknown, Term>;
+/** A rule with its weight, and its last result, which is often asked for again. */
+export class Matcher {
+  weight = 1;
+  private target = END;
+  private result = 0;
+  private isMatch = false;
+  private version = -1;
 
-/**
- * The position gap between two fields, or two strings of an array, so that phrases do not span
- * them.
- */
-const GAP_WIDTH = 100;
-const noScore = () => 0;
+  constructor(
+    readonly rule: Rule,
+    private readonly run: Run,
+  ) {}
 
-export function among(
-  docs: SortedDocs,
-  test: Matcher['test'],
-  score: Matcher['score'] = noScore,
-): Matcher {
-  return { estimate: docs.size, repeats: false, candidates: () => docs.take(), test, score };
-}
-
-export function listed(docs: Doc[], test: Matcher['test']): Matcher {
-  return { estimate: docs.length, repeats: false, candidates: () => [docs], test, score: noScore };
-}
-
-export function between<T>(
-  field: OrderedField<T>,
-  min: number,
-  max: number,
-  fits: (value: T) => boolean,
-): Matcher {
-  return {
-    estimate: field.docs.estimate(min, max),
-    repeats: field.repeats,
-    candidates: () => field.docs.take(min, max),
-    test: (doc) => field.of(doc).some(fits),
-    score: noScore,
-  };
-}
-
-/** Matches any of these terms in any of these fields. They are scored as one term. */
-export function anyTerm(
-  terms: ReadonlySet<Term>,
-  fields: readonly TermField[],
-  scorer: Scorer,
-): Matcher {
-  const all = [...terms];
-  const estimate = all.reduce((sum, { size }) => sum + size, 0);
-  const idf = scorer.idf(estimate);
-  const [only] = all;
-  const isOne = all.length <= 1;
-  const frequency = (doc: Doc, enough: number) => {
-    let sum = 0;
-    for (const field of fields) {
-      for (const term of field.of(doc)) {
-        if (isOne ? term !== only : !terms.has(term)) continue;
-        sum += field.spec.weight || Number.MIN_VALUE;
-        if (sum > enough) return sum;
-      }
-    }
-    return sum;
-  };
-  return {
-    estimate,
-    repeats: !isOne,
-    candidates: () => all.flatMap((term) => term.take()),
-    test: (doc) => frequency(doc, 0) > 0,
-    score: (doc) => idf * scorer.word(doc, frequency(doc, Infinity)),
-  };
-}
-
-/** @param texts all TEXT fields; positions are numbered through all of them */
-export function positionsOf(
-  doc: Doc,
-  terms: ReadonlySet<Term>,
-  fields: readonly TermField[],
-  texts: readonly TermField[],
-): number[] {
-  const found: number[] = [];
-  let at = 0;
-  for (const field of texts) {
-    const counts = fields.includes(field);
-    for (const term of field.of(doc)) {
-      at += term === GAP ? GAP_WIDTH : 1;
-      if (counts && terms.has(term)) found.push(at);
-    }
-    at += GAP_WIDTH;
+  /** See `Rule.find`. */
+  next(target: number, limit: number): number {
+    const { result, run } = this;
+    const isFresh = target < this.target || this.version !== run.index.version;
+    if (!isFresh && target <= result && (this.isMatch || result >= limit)) return result;
+    run.steps++;
+    const found = this.rule.find(isFresh ? target : Math.max(target, result), limit, isFresh);
+    this.version = run.index.version;
+    this.target = target;
+    this.result = found;
+    this.isMatch = found < limit;
+    return found;
   }
-  return found;
-}
 
-function mergedPositions(parts: Matcher[]): Matcher['positions'] {
-  const placed = parts.filter(({ positions }) => positions);
-  if (placed.length === 0) return undefined;
-  return (doc) =>
-    placed.flatMap((part) => (part.test(doc) ? part.positions!(doc) : [])).sort((a, b) => a - b);
-}
-
-/**
- * @param all all documents of the index
- * @param combine merges the scores of two children
- */
-export function union(
-  parts: Matcher[],
-  all: SortedDocs,
-  combine = (a: number, b: number) => a + b,
-): Matcher {
-  if (parts.length === 1) return parts[0];
-  const estimate = parts.reduce((sum, part) => sum + part.estimate, 0);
-  const whole = among(
-    all,
-    (doc) => parts.some((part) => part.test(doc)),
-    (doc) => parts.reduce((sum, part) => (part.test(doc) ? combine(sum, part.score(doc)) : sum), 0),
-  );
-  whole.positions = mergedPositions(parts);
-  if (estimate >= all.size) return whole;
-  return {
-    ...whole,
-    estimate,
-    repeats: true,
-    candidates: () => parts.flatMap((part) => part.candidates()),
-  };
-}
-
-/** @param slop how many other words may come between the words of the children */
-export function intersection(parts: Matcher[], slop: number, inOrder: boolean): Matcher {
-  const [rarest, ...others] = parts.toSorted((a, b) => a.estimate - b.estimate);
-  // The rarest child is tested last, because its own candidates nearly always pass.
-  const tests = [...others, rarest].map(({ test }) => test);
-  if (slop < Infinity || inOrder) {
-    const isClose = inOrder ? isCloseInOrder : isCloseInAnyOrder;
-    tests.push((doc) => {
-      const lists = parts
-        .map((part) => part.positions?.(doc) ?? [])
-        .filter(({ length }) => length > 0);
-      return lists.length < 2 || isClose(lists, slop + lists.length - 1);
-    });
+  matches(id: number): boolean {
+    return this.next(id, id + 1) === id;
   }
+
+  score(id: number): number {
+    return this.weight * this.rule.score(id);
+  }
+}
+
+type Test = (id: number) => boolean;
+type Score = (id: number) => number;
+
+/** The documents that have a record in a table, and pass a test. */
+export function scan(records: Records, run: Run, test: Test, score: Score): Rule {
   return {
-    ...rarest,
-    test(doc) {
-      for (const test of tests) if (!test(doc)) return false;
-      return true;
+    estimate: records.size,
+    find(target, limit) {
+      let id = records.next(target, limit);
+      while (id < limit && !test(id)) id = records.next(id + 1, limit);
+      run.steps += id - target;
+      return id;
     },
-    score: (doc) => parts.reduce((sum, part) => sum + part.score(doc), 0),
-    positions: mergedPositions(parts),
+    score,
   };
 }
 
-/**
- * Whether one position can be chosen from each list, ascending, with the last at most `span` after
- * the first.
- */
-function isCloseInOrder(lists: number[][], span: number): boolean {
-  const at = lists.map(() => 0);
-  for (const first of lists[0]) {
-    let last = first;
-    for (let i = 1; i < lists.length; i++) {
-      while (lists[i][at[i]] <= last) at[i]++;
-      if (at[i] === lists[i].length) return false;
-      last = lists[i][at[i]];
-    }
-    if (last - first <= span) return true;
-  }
-  return false;
-}
-
-function isCloseInAnyOrder(lists: number[][], span: number): boolean {
-  const at = lists.map(() => 0);
-  let last = 0;
-  for (let before = -1; before < last; ) {
-    before = last;
-    for (const [i, list] of lists.entries()) {
-      while (list[at[i]] < last - span) at[i]++;
-      if (at[i] === list.length) return false;
-      last = Math.max(last, list[at[i]]);
-    }
-  }
-  return true;
+/** The documents of a sorted list that pass a test. */
+export function listed(ids: ArrayLike<number>, test: Test, score: Score): Rule {
+  let at = 0;
+  return {
+    estimate: ids.length,
+    find(target, limit, isFresh) {
+      if (isFresh) at = 0;
+      for (let high = ids.length; at < high; ) {
+        const middle = (at + high) >> 1;
+        if (ids[middle] < target) at = middle + 1;
+        else high = middle;
+      }
+      while (at < ids.length && ids[at] < limit && !test(ids[at])) at++;
+      return at < ids.length ? ids[at] : END;
+    },
+    score,
+  };
 }

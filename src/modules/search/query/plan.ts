@@ -1,80 +1,63 @@
 /**
  * Compiles a query tree (tree.ts) into matchers (matchers.ts).
  *
- *     query      @title:run* -walk
- *     tree       and( in(title, glob "run*"),           not(word "walk") )
- *     matchers   intersection( anyTerm(run, runs, …),   not(union(walk, anyTerm(walked, walking, …))) )
+ *     query      @title:run* -walked
+ *     tree       and( in(title, glob "run*"),            not(word "walked") )
+ *     matchers   intersection( union(run, runs, …),      not(union(walked, stem walk, walk)) )
  *
- * The main job is expansion. A word becomes a union of its own term, the terms with the same stem,
- * those with the same sound, and its synonyms. A glob or fuzzy pattern is tested against the whole
- * vocabulary, up to `search-max-prefix-expansions` terms. Field restrictions, slop and negation are
- * inherited down the tree in a `Scope`.
+ * The main job is expansion. A word becomes a union of its own term, its stem as a term and as a word, its
+ * sound, and its synonyms. Each of them is scored separately, as in RediSearch. A pattern becomes a union of
+ * up to `search-max-prefix-expansions` terms, and gets the best of their scores. Field restrictions, slop
+ * and negation are inherited down the tree in a `Scope`.
  *
- * There is no optimizer: each matcher estimates its candidates, and an intersection starts from its
- * rarest child. The plan also collects what later stages need: the words to highlight, the vector
- * distances, and the cost of testing one document.
+ * There is no optimizer: each matcher estimates its matches, and an intersection is led by its rarest child.
+ * The plan also collects what later stages need: the words to highlight, and the vector distances.
  */
-import { distance, EARTH_RADIUS_METRES, toDegrees } from '../../../datastructs/geo/distance.js';
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
-import { globMatchText } from '../../../text/glob.js';
 import type { Doc } from '../indexing/doc.js';
-import { TextField } from '../indexing/fields.js';
+import { type Field, TextField } from '../indexing/fields.js';
 import type { SearchIndex } from '../indexing/search-index.js';
-import type { Term, Terms } from '../indexing/terms.js';
-import { checkLimit } from '../limits.js';
 import type { Pace } from '../pace.js';
-import { shapeCondition } from '../shapes.js';
+import { NO_DOCUMENT } from '../storage/documents.js';
+import { Space } from '../storage/terms.js';
 import { soundOf, stemOf } from '../text/languages.js';
-import { encoded, nearTo } from '../text/words.js';
-import {
-  among,
-  anyTerm,
-  between,
-  intersection,
-  listed,
-  type Matcher,
-  positionsOf,
-  type TermField,
-  union,
-} from './matchers.js';
+import { expand } from './expansion.js';
+import { Intersection, Union } from './group-rules.js';
+import { MatchedWords } from './matched-words.js';
+import { listed, Matcher, type Rule, Run, scan } from './matchers.js';
+import { isRange, noScore, rangeRule } from './ranges.js';
 import { SCORERS, type Scorer } from './scoring.js';
+import { TermRule, type TextScope } from './term-rule.js';
 import type { Node, Pattern, QueryOptions, VectorClause } from './tree.js';
 
 /** What a node inherits from its ancestors. */
 interface Scope {
-  readonly fields: readonly TermField[];
+  readonly fields: readonly TextField[];
   readonly slop: number;
   readonly inOrder: boolean;
+  /** The estimate of the rarest sibling in an intersection. */
+  readonly asked: number;
   readonly phonetic?: boolean;
   readonly isNegated?: boolean;
 }
 
 type Of<Kind> = Node & { kind: Kind };
 
-const PREFETCH_MAX = { fields: 4, docs: 256 };
-
-function testOf(pattern: Pattern): (word: string) => boolean {
-  const { text } = pattern;
-  checkLimit('bytes in a pattern', text.length);
-  if (pattern.kind === 'fuzzy') return nearTo(text, pattern.edits);
-  const [longest] = text.split(/\\.|[*?]/s).sort((a, b) => b.length - a.length);
-  return (word) => word.includes(longest) && globMatchText(text, word);
-}
+const always = () => true;
 
 export class Plan {
   readonly scorer: Scorer;
-  /** The terms that the query looks for, for HIGHLIGHT, SUMMARIZE and matched_terms(). */
-  readonly words = new Set<string>();
+  readonly words: MatchedWords;
   /** Vector distances, by property name and then by key. */
   readonly distances = new Map<string, Map<string, number>>();
-  /** The steps that it takes to test a small document. */
+  readonly run: Run;
+  /** The most steps that it takes to test a short document. */
   cost = 0;
-  /** Never read. Storing the sum keeps V8 from optimizing away the loads in `prefetch`. */
-  prefetched = 0;
-  /** The numbers of the fields that the matchers test. */
-  private readonly tested = new Set<number>();
-  private readonly texts: TermField[];
+  private readonly language: string;
+  private readonly texts: TextField[];
+  /** By the numbers of their fields. */
+  private readonly textScopes = new Map<string, TextScope>();
 
   constructor(
     readonly index: SearchIndex,
@@ -83,36 +66,22 @@ export class Plan {
   ) {
     const scorer = SCORERS[options.scorer](index, options);
     this.scorer = index.definition.options.has('NOFREQS')
-      ? { ...scorer, word: (doc) => scorer.word(doc, 1) }
+      ? { ...scorer, word: (id) => scorer.word(id, 1) }
       : scorer;
+    this.language = options.language ?? index.definition.language;
+    this.words = new MatchedWords(this.language);
     this.texts = index.fields.filter((field) => field instanceof TextField);
+    this.run = new Run(index);
   }
 
   compile(root: Node): Work<Matcher> {
     const { slop, inOrder } = this.options;
-    return this.part(root, { fields: this.texts, slop, inOrder });
-  }
-
-  /**
-   * Loads what the tests will read into the CPU cache. The CPU overlaps the cache misses of a short
-   * loop.
-   */
-  prefetch(docs: readonly Doc[]): void {
-    const count = Math.min(docs.length, PREFETCH_MAX.docs);
-    let sum = 0;
-    for (let i = 0; i < count; i++) sum += docs[i].size;
-    for (let i = 0; i < count; i++) sum += docs[i].values.length;
-    for (const field of this.tested) {
-      for (let i = 0; i < count; i++) sum += docs[i].values[field]?.length ?? 0;
-      for (let i = 0; i < count; i++) if (typeof docs[i].values[field]?.[0] === 'number') sum++;
-    }
-    this.prefetched = sum;
+    return this.part(root, { fields: this.texts, slop, inOrder, asked: Infinity });
   }
 
   /** The query's terms that occur in a document. */
   matchedWords(doc: Doc): string[] {
-    const words = this.texts.flatMap((field) => field.of(doc).map(({ text }) => text));
-    return [...new Set(words.filter((word) => this.words.has(word)))];
+    return doc.words().filter((word) => this.words.has(word));
   }
 
   /** The map in which a vector clause records its distances. */
@@ -127,207 +96,217 @@ export class Plan {
     return byKey;
   }
 
+  private matcher(rule: Rule): Matcher {
+    this.cost++;
+    return new Matcher(rule, this.run);
+  }
+
   private *part(node: Node, outer: Scope): Work<Matcher> {
     const { weight, slop = outer.slop, inOrder = outer.inOrder, phonetic = outer.phonetic } = node;
-    this.cost++;
-    if ('field' in node && this.tested.size < PREFETCH_MAX.fields)
-      this.tested.add(node.field.number);
     if (this.pace.spend(30)) yield;
     const matcher = yield* this.unweighted(node, { ...outer, slop, inOrder, phonetic });
-    return weight === undefined
-      ? matcher
-      : { ...matcher, score: (doc) => weight * matcher.score(doc) };
+    matcher.weight *= weight ?? 1;
+    return matcher;
   }
 
   private *unweighted(node: Node, scope: Scope): Work<Matcher> {
-    const { all, docs } = this.index;
+    const { index, run, scorer } = this;
+    const { docs, terms } = index;
     switch (node.kind) {
       case 'all':
-        return among(
-          all,
-          () => true,
-          (doc) => this.scorer.word(doc, 1),
-        );
+        return this.matcher(scan(docs.records, run, always, (id) => scorer.word(id, 1)));
       case 'none':
-        return listed([], () => false);
+        return this.listed([]);
       case 'word':
+        return yield* this.word(node, scope);
       case 'glob':
-      case 'fuzzy':
-        return yield* this.text(node, scope);
+      case 'fuzzy': {
+        const words = yield* this.expand(node, Space.Words);
+        return this.union(this.occurrences(Space.Words, words, scope), true);
+      }
+      case 'or': {
+        const parts: Matcher[] = [];
+        for (const child of node.children) parts.push(yield* this.part(child, scope));
+        return this.union(parts);
+      }
       case 'and':
-      case 'or':
       case 'phrase':
-        return yield* this.group(node.kind, node.children, scope);
+        return yield* this.intersection(node, scope);
       case 'not': {
         const child = yield* this.part(node.child, { ...scope, isNegated: true });
-        return among(all, (doc) => !child.test(doc));
+        return this.matcher(scan(docs.records, run, (id) => !child.matches(id), noScore));
       }
       case 'optional': {
         const child = yield* this.part(node.child, scope);
-        return among(
-          all,
-          () => true,
-          (doc) => (child.test(doc) ? child.score(doc) : 0),
-        );
+        const score = (id: number) => (child.matches(id) ? child.score(id) : 0);
+        return this.matcher(scan(docs.records, run, always, score));
       }
       case 'in':
         return yield* this.part(node.child, {
           ...scope,
           fields: scope.fields.filter((field) => node.fields.includes(field)),
         });
-      case 'keys': {
-        const keys = new Set(node.keys);
-        return listed(
-          [...keys].flatMap((key) => docs.get(key) ?? []),
-          ({ key }) => keys.has(key),
+      case 'keys':
+        return this.listed(
+          node.keys.map((key) => docs.idOf(key)).filter((id) => id !== NO_DOCUMENT),
         );
-      }
       case 'tags':
         return yield* this.tags(node);
-      case 'missing':
-        return among(all, (doc) => doc.values[node.field.number] === undefined);
+      case 'missing': {
+        const rule = new TermRule(terms, Space.Missing, node.field.spec.name, scorer, undefined);
+        return Object.assign(this.matcher(rule), { weight: 0 });
+      }
       case 'near':
         return yield* this.near(node);
-      default:
-        return this.ordered(node);
+      default: {
+        const { rule, cost } = yield* rangeRule(node, scope.asked, run, this.pace);
+        this.cost += cost;
+        return this.matcher(rule);
+      }
     }
   }
 
-  private *group(kind: 'and' | 'or' | 'phrase', children: Node[], scope: Scope): Work<Matcher> {
+  private listed(ids: number[]): Matcher {
+    const { records } = this.index.docs;
+    return this.matcher(listed(Int32Array.from(ids).sort(), (id) => records.has(id), noScore));
+  }
+
+  private union(parts: Matcher[], takesBest = this.options.scorer === 'DISMAX'): Matcher {
+    if (parts.length <= 1) return parts[0] ?? this.listed([]);
+    return this.matcher(new Union(parts, takesBest));
+  }
+
+  /** Compiles the ranges last, because their best strategy depends on how rare the other children are. */
+  private *intersection(node: Of<'and' | 'or' | 'phrase'>, scope: Scope): Work<Matcher> {
     const parts: Matcher[] = [];
-    for (const child of children) parts.push(yield* this.part(child, scope));
-    if (kind === 'or')
-      return union(parts, this.index.all, this.options.scorer === 'DISMAX' ? Math.max : undefined);
-    if (kind === 'phrase') return intersection(parts, 0, true);
-    return intersection(parts, scope.slop < 0 ? Infinity : scope.slop, scope.inOrder);
-  }
-
-  private ordered(node: Of<'range' | 'circle' | 'shape'>): Matcher {
-    if (node.kind === 'range') {
-      const { min, max } = node;
-      return between(
-        node.field,
-        min.value,
-        max.value,
-        (n) =>
-          (min.isOpen ? n > min.value : n >= min.value) &&
-          (max.isOpen ? n < max.value : n <= max.value),
-      );
+    let { asked } = scope;
+    for (const takesRanges of [false, true]) {
+      for (const [i, child] of node.children.entries()) {
+        if (isRange(child) !== takesRanges) continue;
+        parts[i] = yield* this.part(child, { ...scope, asked });
+        asked = Math.min(asked, parts[i].rule.estimate);
+      }
     }
-    if (node.kind === 'circle') {
-      const [lon, lat] = node.centre;
-      const reach = toDegrees(node.metres / EARTH_RADIUS_METRES);
-      return between(
-        node.field,
-        lat - reach,
-        lat + reach,
-        ([x, y]) => distance(lon, lat, x, y) <= node.metres,
-      );
-    }
-    const { field, relation, shape } = node;
-    this.cost += shape.length * field.mostEdges;
-    const { min, max, test } = shapeCondition(relation, shape, field.spec.isSpherical);
-    return between(field, min, max, test);
+    if (node.kind === 'phrase') return this.matcher(new Intersection(parts, this.run, 0, true));
+    const slop = scope.slop < 0 ? Infinity : scope.slop;
+    return this.matcher(new Intersection(parts, this.run, slop, scope.inOrder));
   }
 
   private *tags({ field, children }: Of<'tags'>): Work<Matcher> {
-    const terms = new Set<Term>();
-    for (const child of children)
-      for (const term of yield* this.expand(child, field.terms, [field])) terms.add(term);
-    return anyTerm(terms, [field], this.scorer);
-  }
-
-  private *expand(pattern: Pattern, terms: Terms, fields: readonly TermField[]): Work<Term[]> {
-    const { pace } = this;
-    if (pattern.kind === 'word') {
-      if (pattern.text !== '' || fields.some(({ spec }) => spec.options.has('INDEXEMPTY')))
-        return terms.exactly(pattern.text);
-      throw new ReplyError(
-        'Use `INDEXEMPTY` in field creation in order to index and query for empty strings',
-      );
-    }
-    const fits = testOf(pattern);
-    const found: Term[] = [];
-    for (const term of pattern.kind === 'glob' && pattern.text === '' ? [] : terms.all.values()) {
-      if (term.text === '' && pattern.kind === 'fuzzy' && this.options.dialect === 1) continue;
-      const steps = 1 + (term.text.length * pattern.text.length) / 16;
-      checkLimit('steps to test a document', steps);
-      if (pace.spend(steps)) yield;
-      if (pace.isLate) break;
-      if (!fits(term.text)) continue;
-      if (found.length === this.options.maxExpansions) {
-        pace.warnings.add('Max prefix expansions limit was reached');
-        break;
-      }
-      found.push(term);
-    }
-    return found;
-  }
-
-  /**
-   * Matches the word itself, and its stem, sound and synonyms. Each of the four is scored
-   * separately.
-   */
-  private *text(pattern: Pattern, { fields, phonetic, isNegated }: Scope): Work<Matcher> {
-    const { terms, definition, all } = this.index;
-    const { text } = pattern;
+    const { index, options, scorer } = this;
+    const tag = (text: string) =>
+      this.matcher(new TermRule(index.terms, field.space, text, scorer, undefined));
     const parts: Matcher[] = [];
-    const add = (some: Iterable<Term>, where = fields) => {
-      const set = new Set(some);
-      if (set.size === 0 || where.length === 0) return;
-      if (!isNegated) for (const term of set) this.words.add(term.text);
-      parts.push({
-        ...anyTerm(set, where, this.scorer),
-        positions: (doc) => positionsOf(doc, set, where, this.texts),
-      });
-    };
-    add(yield* this.expand(pattern, terms, fields));
-    if (pattern.kind === 'word' && !pattern.isExact && !this.options.isVerbatim) {
-      const expands = (by: string) => [by, 'DEFAULT'].includes(this.options.expander);
-      const stem = stemOf(text, this.options.language ?? definition.language);
-      const bare = encoded(stem.slice(1));
-      if (expands('SBSTEM'))
-        add(
-          [...terms.family(stem), ...(bare === text ? [] : terms.exactly(bare))],
-          fields.filter(({ spec }) => !spec.options.has('NOSTEM')),
-        );
-      const sounding = fields.filter(({ spec }) => spec.options.has('PHONETIC'));
-      if (phonetic && sounding.length === 0)
-        throw new ReplyError('field does not support phonetics');
-      if (phonetic !== false && expands('PHONETIC') && sounding.length > 0)
-        add(terms.family(soundOf(text)), sounding);
-      if (expands('SYNONYM')) add(yield* this.synonyms(text));
+    for (const child of children) {
+      if (child.kind === 'word') expectIndexed(child.text, [field]);
+      const texts = child.kind === 'word' ? [child.text] : yield* this.expand(child, field.space);
+      parts.push(this.union(texts.map(tag), true));
+      if (this.pace.spend(5 * texts.length)) yield;
     }
-    return union(parts, all);
+    const matcher = this.union(parts);
+    if (!options.scoresTags) matcher.weight = 0;
+    return matcher;
   }
 
-  private *synonyms(word: string): Work<Term[]> {
-    const { terms, definition } = this.index;
-    const found: Term[] = [];
-    for (const group of definition.synonyms.get(word) ?? []) {
-      for (const [other, groups] of definition.synonyms) {
-        if (groups.has(group)) found.push(...terms.exactly(other));
+  private *expand(pattern: Pattern, space: number): Work<string[]> {
+    const { index, options, pace } = this;
+    if (pattern.kind === 'glob' && pattern.text === '') return [];
+    const found = yield* expand(index.terms, space, pattern, options.maxExpansions + 1, pace);
+    if (found.length > options.maxExpansions) {
+      pace.warnings.add('Max prefix expansions limit was reached');
+      found.pop();
+    }
+    const skipsEmpty = pattern.kind === 'fuzzy' && options.dialect === 1;
+    return skipsEmpty ? found.filter((term) => term !== '') : found;
+  }
+
+  /** One matcher for each of these terms in the scope's fields. */
+  private occurrences(space: number, texts: readonly string[], scope: Scope): Matcher[] {
+    if (scope.fields.length === 0) return [];
+    const where = this.textScope(scope.fields, space === Space.Stems);
+    return texts.map((text) => {
+      if (!scope.isNegated) this.words.add(space, text);
+      return this.matcher(new TermRule(this.index.terms, space, text, this.scorer, where));
+    });
+  }
+
+  private textScope(fields: readonly TextField[], isOfStems: boolean): TextScope {
+    const { index, texts, textScopes } = this;
+    const name = `${isOfStems} ${fields.map(({ number }) => number)}`;
+    if (!textScopes.has(name)) {
+      const mask = new Uint8Array(index.fields.length);
+      const weights = new Float64Array(index.fields.length);
+      for (const { number } of fields) mask[number] = 1;
+      for (const field of texts)
+        weights[field.number] = isOfStems ? field.stemWeight : field.weight;
+      textScopes.set(name, { mask, weights, isWhole: fields.length === texts.length });
+    }
+    return textScopes.get(name)!;
+  }
+
+  private *word({ text, isExact }: Of<'word'>, scope: Scope): Work<Matcher> {
+    const { fields, phonetic } = scope;
+    const { expander, isVerbatim } = this.options;
+    expectIndexed(text, fields);
+    const parts = this.occurrences(Space.Words, [text], scope);
+    if (isExact || isVerbatim) return this.union(parts);
+    const expands = (by: string) => expander === by || expander === 'DEFAULT';
+    const among = (wanted: (field: Field) => boolean) => ({
+      ...scope,
+      fields: fields.filter(wanted),
+    });
+    if (expands('SBSTEM')) {
+      const stem = stemOf(text, this.language);
+      const stemmed = among(({ spec }) => !spec.options.has('NOSTEM'));
+      parts.push(...this.occurrences(Space.Stems, [stem], stemmed));
+      if (stem !== text) parts.push(...this.occurrences(Space.Words, [stem], stemmed));
+    }
+    const sounding = among(({ spec }) => spec.options.has('PHONETIC'));
+    if (phonetic && sounding.fields.length === 0)
+      throw new ReplyError('field does not support phonetics');
+    if (phonetic !== false && expands('PHONETIC') && sounding.fields.length > 0)
+      parts.push(...this.occurrences(Space.Sounds, [soundOf(text)], sounding));
+    const synonyms = expands('SYNONYM') ? yield* this.synonyms(text) : [];
+    if (synonyms.length > 0)
+      parts.push(this.union(this.occurrences(Space.Words, synonyms, scope), true));
+    // Most words have no inflected forms in the index, and a union of one child costs time for nothing.
+    return this.union(parts.filter(({ rule }, i) => i === 0 || rule.estimate > 0));
+  }
+
+  private *synonyms(word: string): Work<string[]> {
+    const { synonyms } = this.index.definition;
+    const found = new Set<string>();
+    for (const group of synonyms.get(word) ?? []) {
+      for (const [other, groups] of synonyms) {
+        if (groups.has(group) && this.index.terms.count(Space.Words, other) > 0) found.add(other);
         if (this.pace.spend(1)) yield;
       }
     }
-    return found;
+    return [...found];
   }
 
   private *near({ clause, radius }: Of<'near'>): Work<Matcher> {
     const { vectors, owners } = clause.field;
     const distances = this.distancesOf(clause);
     const measure = vectors.distanceFrom(clause.vector);
-    const docs: Doc[] = [];
+    const ids: number[] = [];
     for (const { id } of this.pace.isLate ? [] : yield* vectors.within(clause.vector, radius)) {
       if (this.pace.hold(64 + clause.vector.length / 4)) yield;
-      const doc = owners[id];
-      if (doc === undefined || distances.has(doc.key)) continue;
+      if (owners[id] === NO_DOCUMENT) continue;
+      const key = this.index.docs.keyOf(owners[id]);
       // The id may have been reused for another vector since the search.
       const apart = measure(id);
-      if (apart > radius) continue;
-      distances.set(doc.key, apart);
-      docs.push(doc);
+      if (apart > radius || distances.has(key)) continue;
+      distances.set(key, apart);
+      ids.push(owners[id]);
     }
-    return listed(docs, ({ key }) => distances.has(key));
+    return this.listed(ids);
   }
+}
+
+function expectIndexed(text: string, fields: readonly Field[]): void {
+  if (text !== '' || fields.some(({ spec }) => spec.options.has('INDEXEMPTY'))) return;
+  throw new ReplyError(
+    'Use `INDEXEMPTY` in field creation in order to index and query for empty strings',
+  );
 }

@@ -16,55 +16,65 @@
  * Source: Robertson and Zaragoza, "The Probabilistic Relevance Framework: BM25 and Beyond" (2009).
  */
 import { popCount } from '../../../text/pop-count.js';
-import type { Doc } from '../indexing/doc.js';
-import { TextField } from '../indexing/fields.js';
 import type { SearchIndex } from '../indexing/search-index.js';
-import type { Term } from '../indexing/terms.js';
+import { Fact } from '../storage/documents.js';
+import type { Matcher } from './matchers.js';
+import { distancePenalty } from './proximity.js';
 import type { QueryOptions } from './tree.js';
 
+/** Documents are given by their IDs. */
 export interface Scorer {
   /** Inverse document frequency. @param count the number of documents that contain the term */
   idf(count: number): number;
-  word(doc: Doc, frequency: number): number;
-  total(doc: Doc, sum: number): number;
+  word(id: number, frequency: number): number;
+  total(id: number, sum: number, root: Matcher): number;
 }
 
-const K1 = 1.2;
+/** RediSearch has it in single precision. */
+const K1 = Math.fround(1.2);
 const B = 0.75;
+const LEGACY_B = 0.5;
 
-function bm25({ docs: { size }, length }: SearchIndex): Scorer {
+function bm25({ docs: { records, size }, length }: SearchIndex): Scorer {
   const { fround, log, max } = Math;
+  const relative = (id: number) =>
+    length > 0 ? (records.get(id, Fact.Length) * size) / length : 1;
   return {
     idf: (count) => log(fround(1 + fround((max(size - count, 0) + 0.5) / (count + 0.5)))),
-    word: (doc, f) =>
-      (f * (K1 + 1)) / (f + K1 * (1 - B + B * (length > 0 ? (doc.length * size) / length : 1))),
-    total: (doc, sum) => sum * doc.score,
+    word: (id, f) => (f * (K1 + 1)) / (f + K1 * (1 - B + B * relative(id))),
+    total: (id, sum) => sum * records.get(id, Fact.Score),
   };
 }
 
-function tfIdf({ docs }: SearchIndex, norm: (doc: Doc) => number): Scorer {
+function bm25Tanh(index: SearchIndex, { tanhFactor }: QueryOptions): Scorer {
+  const scorer = bm25(index);
   return {
-    idf: (count) => Math.floor(Math.log2(1 + docs.size / (count || 1))),
-    word: (_, frequency) => frequency,
-    total: (doc, sum) => (sum * doc.score) / (norm(doc) || 1),
+    ...scorer,
+    total: (id, sum, root) => Math.tanh(scorer.total(id, sum, root) / tanhFactor),
   };
+}
+
+/** @param norm the fact of a document by which its score is divided */
+function tfIdf({ docs: { records, size } }: SearchIndex, norm?: number): Scorer {
+  return {
+    idf: (count) => Math.floor(Math.log2(1 + size / (count || 1))),
+    word: (_, frequency) => frequency,
+    total(id, sum, root) {
+      const divisor = norm === undefined ? 1 : records.get(id, norm);
+      if (divisor === 0) return 0;
+      return (sum * records.get(id, Fact.Score)) / divisor / distancePenalty(root, id);
+    },
+  };
+}
+
+/** RediSearch's older BM25, which has the IDF of TFIDF and ignores the document's own length. */
+function legacyBm25(index: SearchIndex): Scorer {
+  const average = index.length / (index.docs.size || 1);
+  return { ...tfIdf(index), word: (_, f) => f / (f + K1 * (1 - LEGACY_B + LEGACY_B * average)) };
 }
 
 function plain(total: Scorer['total']): Scorer {
   return { idf: () => 1, word: (_, frequency) => frequency, total };
-}
-
-function topFrequency({ fields }: SearchIndex, doc: Doc): number {
-  const counts = new Map<Term, number>();
-  let top = 0;
-  for (const field of fields) {
-    for (const term of field instanceof TextField ? field.of(doc) : []) {
-      const count = (counts.get(term) ?? 0) + field.spec.weight;
-      counts.set(term, count);
-      top = Math.max(top, count);
-    }
-  }
-  return top;
 }
 
 function hamming(a = '', b = ''): number {
@@ -77,17 +87,14 @@ function hamming(a = '', b = ''): number {
 export const SCORERS: Readonly<
   Record<string, (index: SearchIndex, options: QueryOptions) => Scorer>
 > = {
-  BM25: bm25,
+  BM25: legacyBm25,
   BM25STD: bm25,
   // find.ts divides these scores by the best one, once all are known.
   'BM25STD.NORM': bm25,
-  'BM25STD.TANH': (index, { tanhFactor }) => ({
-    ...bm25(index),
-    total: (doc, sum) => Math.tanh((sum * doc.score) / tanhFactor),
-  }),
-  TFIDF: (index) => tfIdf(index, (doc) => topFrequency(index, doc)),
-  'TFIDF.DOCNORM': (index) => tfIdf(index, (doc) => doc.length),
+  'BM25STD.TANH': bm25Tanh,
+  TFIDF: (index) => tfIdf(index, Fact.TopFrequency),
+  'TFIDF.DOCNORM': (index) => tfIdf(index, Fact.Length),
   DISMAX: () => plain((_, sum) => sum),
-  DOCSCORE: () => plain((doc) => doc.score),
-  HAMMING: (_, { payload }) => plain((doc) => hamming(doc.payload, payload)),
+  DOCSCORE: ({ docs }) => plain((id) => docs.records.get(id, Fact.Score)),
+  HAMMING: ({ payloads }, { payload }) => plain((id) => hamming(payloads.get(id), payload)),
 };

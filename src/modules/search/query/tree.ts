@@ -51,6 +51,8 @@ export class QueryOptions {
   inOrder = false;
   scorer = 'BM25STD';
   tanhFactor = 4;
+  /** False in FT.HYBRID. */
+  scoresTags = true;
   expander = 'DEFAULT';
   payload: string | undefined = undefined;
 

@@ -21,7 +21,7 @@ interface Style {
 
 export function* excerpt(
   text: string,
-  found: ReadonlySet<string>,
+  found: { has(word: string): boolean },
   { tags = ['', ''], summary, language }: Style,
   pace: Pace,
 ): Work<string> {

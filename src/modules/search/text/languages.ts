@@ -6,7 +6,7 @@ import doubleMetaphone from 'double-metaphone';
 import { stem } from 'porter2';
 import { onDemand } from '../../../platform/on-demand.js';
 import { STEMMERS } from './stemmers.js';
-import { decoded } from './words.js';
+import { decoded, encoded } from './words.js';
 
 /** In the order of their numbers in RDB files. */
 export const LANGUAGES = (
@@ -17,6 +17,7 @@ export const LANGUAGES = (
 const WITHOUT_STEMMER = ['basque', 'catalan', 'chinese', 'yiddish', 'tagalog', 'malay'];
 /** Longer tokens are not natural words, and get no stem or phonetic code. */
 const LONGEST_WORD = 100;
+export const SHORTEST_STEMMED = 4;
 const SHORTEST_SOUND = 3;
 
 type Stemmer = (word: string) => string;
@@ -32,15 +33,14 @@ function loadStemmer(language: string): Stemmer {
   return onDemand(STEMMERS)[language]!;
 }
 
-/** The name of the family of terms that have this word's stem. */
 export function stemOf(word: string, language: string): string {
   stemmers[language] ??= loadStemmer(language);
-  return `+${word.length > LONGEST_WORD ? word : stemmers[language](decoded(word))}`;
+  return word.length > LONGEST_WORD ? word : encoded(stemmers[language](decoded(word)));
 }
 
-/** The name of the family of terms that sound like this word. */
+/** The phonetic code of a word, or the word itself if it has none. */
 export function soundOf(word: string): string {
   metaphone ??= onDemand(doubleMetaphone);
   const hasSound = word.length >= SHORTEST_SOUND && word.length <= LONGEST_WORD;
-  return `<${(hasSound && metaphone(decoded(word))[0]) || word}`;
+  return (hasSound && metaphone(decoded(word))[0]) || word;
 }

@@ -127,15 +127,3 @@ export function editDistances(word: string, other: string): number[] {
   }
   return row;
 }
-
-/** A predicate for the words within `edits` edits of `word`. */
-export function nearTo(word: string, edits: number): (other: string) => boolean {
-  const letters = decoded(word);
-  return (bytes) => {
-    const other = decoded(bytes);
-    return (
-      Math.abs(other.length - letters.length) <= edits &&
-      editDistances(letters, other).at(-1)! <= edits
-    );
-  };
-}

@@ -1,0 +1,143 @@
+/**
+ * Runs the matchers over all document IDs, a window at a time, and collects the hits.
+ *
+ * Replies have the exact number of matches, so every match is visited, and block-max pruning could skip
+ * nothing. But once a page of hits is known, a match that ranks below it is only counted: it gets no object.
+ */
+import type { Work } from '../../../datastructs/work.js';
+import { Doc } from '../indexing/doc.js';
+import type { NumericField } from '../indexing/fields.js';
+import { best, TIMED_OUT } from '../pace.js';
+import { Fact } from '../storage/documents.js';
+import type { Records } from '../storage/records.js';
+import type { Value } from '../value.js';
+import type { Matcher } from './matchers.js';
+import type { Plan } from './plan.js';
+
+export interface Hit {
+  readonly doc: Doc;
+  score: number;
+  sortKey: Value;
+}
+
+export interface Found {
+  readonly hits: Hit[];
+  /** The number of matches, including pruned hits. */
+  readonly total: number;
+}
+
+/** How a caller that needs only the first hits sorts them. */
+export interface Ranking {
+  /** The sort order, if the index alone decides it. */
+  readonly by: 'score' | { readonly field: NumericField; readonly direction: number } | undefined;
+  /** Returns the hits that can still reach the page, sorted. */
+  prune(plan: Plan, hits: Hit[]): Work<Hit[]>;
+}
+
+const PRUNED_FROM = 64;
+/** The most steps in one window, if every document in it needs the whole query. */
+const WINDOW_STEPS = 32_768;
+const HITS_AT_ONCE = 1024;
+
+export class Collector {
+  private hits: Hit[] = [];
+  private total = 0;
+  /** The last hit of a full page, or null if the page is empty, as with LIMIT 0 0. */
+  private last: Hit | null | undefined = undefined;
+  private readonly docs: Records;
+  private readonly version: number;
+
+  /** @param now Unix ms: keys that have expired by then do not match */
+  constructor(
+    private readonly plan: Plan,
+    readonly root: Matcher,
+    private readonly now: number,
+  ) {
+    this.docs = plan.index.docs.records;
+    this.version = plan.index.version;
+  }
+
+  /** Tests one document, in any order. */
+  accepts(id: number): boolean {
+    return this.isVisible(id) && this.root.matches(id);
+  }
+
+  /** The hit for the document that has just matched. */
+  hitOf(id: number, score = this.scoreOf(id)): Hit {
+    return { doc: new Doc(this.plan.index, id), score, sortKey: null };
+  }
+
+  /** @returns the hits, in write order unless there is a ranking */
+  *collect(ranking?: Ranking): Work<Found> {
+    const { cost, index, pace, run } = this.plan;
+    const window = Math.ceil(WINDOW_STEPS / (cost * (1 + (index.mostValues >> 7))));
+    let kept = 0;
+    for (let id = 0, { end } = this.docs; id < end && !pace.isLate; ) {
+      const prunedFrom = ranking === undefined ? Infinity : PRUNED_FROM + 2 * kept;
+      const most = Math.min(prunedFrom, this.hits.length + HITS_AT_ONCE);
+      id = this.collectWindow(id, Math.min(id + window, end), most, ranking?.by);
+      const { steps } = run;
+      run.steps = 0;
+      if (pace.spend(1 + steps / 4 + (cost > WINDOW_STEPS / 8 ? cost : 0))) yield;
+      if (ranking === undefined || this.hits.length < prunedFrom) continue;
+      const { length } = this.hits;
+      this.hits = yield* ranking.prune(this.plan, this.hits);
+      kept = this.hits.length;
+      if (kept < length) this.last = this.hits.at(-1) ?? null;
+    }
+    if (pace.isLate) pace.warnings.add(TIMED_OUT);
+    const { hits, total } = this;
+    return { hits: ranking === undefined ? yield* this.inWriteOrder(hits) : hits, total };
+  }
+
+  /** Stops at `limit`, or when there are `most` hits. @returns the ID to continue from */
+  private collectWindow(from: number, limit: number, most: number, by: Ranking['by']): number {
+    const { hits, last, root } = this;
+    let id = root.next(from, limit);
+    for (; id < limit; id = root.next(id + 1, limit)) {
+      if (!this.isVisible(id)) continue;
+      this.total++;
+      if (last === null || (last && typeof by === 'object' && this.sortsAfter(id, last, by)))
+        continue;
+      const score = this.scoreOf(id);
+      if (last && by === 'score' && this.scoresBelow(id, score, last)) continue;
+      this.plan.run.steps += 8;
+      if (hits.push(this.hitOf(id, score)) >= most) return id + 1;
+    }
+    return id;
+  }
+
+  /** A document that is newer than the query may be one that it has already seen under another ID. */
+  private isVisible(id: number): boolean {
+    const { docs } = this;
+    const expiresMs = docs.get(id, Fact.ExpiresMs);
+    return (expiresMs < 0 || expiresMs >= this.now) && docs.get(id, Fact.Created) <= this.version;
+  }
+
+  private scoreOf(id: number): number {
+    return this.plan.scorer.total(id, this.root.score(id), this.root);
+  }
+
+  private scoresBelow(id: number, score: number, last: Hit): boolean {
+    if (score !== last.score) return score < last.score;
+    return this.docs.get(id, Fact.Order) > last.doc.order;
+  }
+
+  private sortsAfter(id: number, last: Hit, by: Extract<Ranking['by'], object>): boolean {
+    const key = by.field.sortKey(id);
+    if (key === undefined || typeof last.sortKey !== 'number') return false;
+    const difference = key - last.sortKey || this.docs.get(id, Fact.Order) - last.doc.order;
+    return difference * by.direction > 0;
+  }
+
+  /** IDs are in write order until documents are updated or deleted. */
+  private *inWriteOrder(hits: Hit[]): Work<Hit[]> {
+    const { pace } = this.plan;
+    for (let i = 1; i < hits.length; i++) {
+      if (hits[i].doc.order < hits[i - 1].doc.order)
+        return yield* best(hits, Infinity, (a, b) => a.doc.order - b.doc.order, pace);
+      if (pace.spend(1 / 8)) yield;
+    }
+    return hits;
+  }
+}

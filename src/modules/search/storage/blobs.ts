@@ -1,0 +1,65 @@
+/** Byte strings in arena blocks: a varint length, then the bytes. Search handles bytes as latin1 strings. */
+import { lengthBytes, readLength, writeLength } from '../../../datastructs/block-lengths.js';
+import { type Arena, SEGMENT_MASK, SEGMENT_SHIFT } from '../../../datastructs/memory/arena.js';
+import { copyBytes } from '../../../datastructs/memory/move-bytes.js';
+
+/** Longer strings are converted by a native call. */
+const SHORT_TEXT = 24;
+const SCRATCH = Buffer.allocUnsafeSlow(4096);
+
+/** The segment that holds a block. */
+export function segmentOf(arena: Arena, address: number): Uint8Array {
+  return arena.bytes[address >>> SEGMENT_SHIFT];
+}
+
+/** A block's offset in its segment. */
+export function offsetOf(address: number): number {
+  return (address & SEGMENT_MASK) << 3;
+}
+
+/** A buffer of at least `length` bytes, which is valid until the next call of this or `bytesOfText`. */
+export function temporaryBytes(length: number): Buffer {
+  return length <= SCRATCH.length ? SCRATCH : Buffer.allocUnsafe(length);
+}
+
+/** Writes a string to a temporary buffer, after `at` bytes that the caller fills in. */
+export function bytesOfText(text: string, at = 0): Buffer {
+  const bytes = temporaryBytes(at + text.length);
+  if (text.length > SHORT_TEXT) bytes.write(text, at, 'latin1');
+  else for (let i = 0; i < text.length; i++) bytes[at + i] = text.charCodeAt(i);
+  return bytes;
+}
+
+export function textAt(bytes: Uint8Array, off: number, len: number): string {
+  if (len >= SHORT_TEXT / 2)
+    return Buffer.from(bytes.buffer, bytes.byteOffset + off, len).toString('latin1');
+  let text = '';
+  for (let i = 0; i < len; i++) text += String.fromCharCode(bytes[off + i]);
+  return text;
+}
+
+/** Copies the first `length` bytes to a new blob. @returns its address */
+export function newBlob(arena: Arena, bytes: Uint8Array, length: number): number {
+  const address = arena.alloc(lengthBytes(length) + length);
+  const segment = segmentOf(arena, address);
+  copyBytes(bytes, 0, length, segment, writeLength(segment, offsetOf(address), length));
+  return address;
+}
+
+export function blobLength(arena: Arena, address: number): number {
+  return readLength(segmentOf(arena, address), offsetOf(address));
+}
+
+/** The offset of a blob's content in its segment. */
+export function blobStart(arena: Arena, address: number): number {
+  return offsetOf(address) + lengthBytes(blobLength(arena, address));
+}
+
+export function blobText(arena: Arena, address: number): string {
+  return textAt(segmentOf(arena, address), blobStart(arena, address), blobLength(arena, address));
+}
+
+export function freeBlob(arena: Arena, address: number): void {
+  const length = blobLength(arena, address);
+  arena.free(address, lengthBytes(length) + length);
+}

@@ -1,0 +1,219 @@
+/**
+ * The term dictionary of an index: a radix tree from each term to its ID, and a record with its posting list.
+ * The tree is sorted, so a prefix is a range of it.
+ *
+ * A key starts with two bytes that name its space. As in RediSearch, the stem and the phonetic code of a word
+ * are terms of their own, at the word's position. Each TAG field has a space too.
+ *
+ *     words "run", "running"      stems "run"      sounds "RN"      tags of field 3: "red"
+ *
+ * A word caches the IDs of its stem and its sound. A term lives as long as a document or a word refers to it.
+ */
+import type { Arena } from '../../../datastructs/memory/arena.js';
+import { RaxIterator } from '../../../datastructs/rax/iterator.js';
+import { NOT_FOUND, Rax } from '../../../datastructs/rax/rax.js';
+import { LANGUAGES, soundOf, stemOf } from '../text/languages.js';
+import {
+  blobLength,
+  blobStart,
+  bytesOfText,
+  freeBlob,
+  newBlob,
+  segmentOf,
+  textAt,
+} from './blobs.js';
+import { List, Postings } from './postings.js';
+import { Records } from './records.js';
+import { hashOf, WordCache } from './word-cache.js';
+
+/** `Missing` has the name of each INDEXMISSING field. The tags of field n are in the space `Tags + n`. */
+export const Space = { Words: 0, Stems: 1, Sounds: 2, Missing: 3, Tags: 4 } as const;
+export const NO_TERM = NOT_FOUND;
+const SPACE_BYTES = 2;
+
+// The fields of a record, apart from those of `List`. STEM and SOUND are an ID plus 1, or 0.
+const KEY = 0;
+/** The number of words that cache this term. */
+const REFERENCES = List.Blocks + 1;
+const STEM = REFERENCES + 1;
+/** The number, plus 1, of the language for which STEM holds. */
+const LANGUAGE = STEM + 1;
+const SOUND = LANGUAGE + 1;
+/** Scratch space for the document that is being indexed. */
+const SLOT = SOUND + 1;
+
+function keyOf(space: number, text: string): Buffer {
+  const key = bytesOfText(text, SPACE_BYTES);
+  key[0] = space >> 8;
+  key[1] = space;
+  return key;
+}
+
+export class Terms {
+  readonly records = new Records(SLOT + 1);
+  readonly postings: Postings;
+  /** The number of terms in `Space.Words`. */
+  words = 0;
+  /** Never read. Storing the sum keeps V8 from optimizing away the loads that prefetch. */
+  prefetched = 0;
+  private readonly tree: Rax;
+  private readonly recent = new WordCache();
+
+  constructor(private readonly arena: Arena) {
+    this.postings = new Postings(arena, this.records);
+    this.tree = new Rax(arena);
+  }
+
+  /** The memory outside the arena. */
+  get bytes(): number {
+    return this.records.bytes + this.recent.bytes;
+  }
+
+  /** @returns the term's ID, or NO_TERM */
+  find(space: number, text: string): number {
+    return this.tree.find(keyOf(space, text), 0, SPACE_BYTES + text.length);
+  }
+
+  /** The number of documents that contain a term. */
+  count(space: number, text: string): number {
+    const term = this.find(space, text);
+    return term === NO_TERM ? 0 : this.postings.count(term);
+  }
+
+  /** Finds or creates a term. The caller must give it a posting, or call `release`. */
+  intern(space: number, text: string): number {
+    const key = keyOf(space, text);
+    const length = SPACE_BYTES + text.length;
+    let term = this.tree.find(key, 0, length);
+    if (term !== NO_TERM) return term;
+    term = this.records.freeId();
+    this.records.add(term, newBlob(this.arena, key, length));
+    this.tree.set(key, 0, length, term);
+    if (space === Space.Words) this.words++;
+    return term;
+  }
+
+  /**
+   * `intern` for the words of a text. Each step is a short loop over all of them, so that the CPU overlaps
+   * their cache misses.
+   */
+  internWords(words: readonly (string | undefined)[]): number[] {
+    const { arena, recent, records } = this;
+    recent.fit(records.size);
+    const hashes = words.map((word) => hashOf(word ?? ''));
+    const ids = hashes.map((hash) => recent.guess(hash));
+    const keys = ids.map((term) => records.get(term, KEY));
+    let sum = 0;
+    for (const key of keys) if (key !== 0) sum += blobLength(arena, key);
+    this.prefetched = sum;
+    for (let i = 0; i < words.length; i++) {
+      const word = words[i];
+      if (word === undefined || (keys[i] !== 0 && this.isWord(keys[i], word))) continue;
+      ids[i] = this.intern(Space.Words, word);
+      recent.note(hashes[i], ids[i]);
+    }
+    return ids;
+  }
+
+  private isWord(key: number, word: string): boolean {
+    const { arena } = this;
+    if (blobLength(arena, key) !== SPACE_BYTES + word.length) return false;
+    const bytes = segmentOf(arena, key);
+    const start = blobStart(arena, key);
+    for (let i = 0; i < word.length; i++)
+      if (bytes[start + SPACE_BYTES + i] !== word.charCodeAt(i)) return false;
+    return ((bytes[start] << 8) | bytes[start + 1]) === Space.Words;
+  }
+
+  /** Deletes a term if nothing refers to it any more. */
+  release(term: number): void {
+    const { arena, records } = this;
+    if (this.postings.count(term) > 0 || records.get(term, REFERENCES) > 0) return;
+    if (this.spaceOf(term) === Space.Words) this.words--;
+    this.cache(term, STEM, NO_TERM);
+    this.cache(term, SOUND, NO_TERM);
+    const key = records.get(term, KEY);
+    this.tree.remove(segmentOf(arena, key), blobStart(arena, key), blobLength(arena, key));
+    freeBlob(arena, key);
+    records.delete(term);
+    this.recent.fit(records.size);
+  }
+
+  spaceOf(term: number): number {
+    const key = this.records.get(term, KEY);
+    const bytes = segmentOf(this.arena, key);
+    const at = blobStart(this.arena, key);
+    return (bytes[at] << 8) | bytes[at + 1];
+  }
+
+  textOf(term: number): string {
+    const { arena } = this;
+    const key = this.records.get(term, KEY);
+    const start = blobStart(arena, key) + SPACE_BYTES;
+    return textAt(segmentOf(arena, key), start, blobLength(arena, key) - SPACE_BYTES);
+  }
+
+  /**
+   * The stem of a word, or NO_TERM if the word is its own stem.
+   * @param language an index of LANGUAGES
+   */
+  stem(word: number, text: string, language: number): number {
+    const { records } = this;
+    if (records.get(word, LANGUAGE) !== language + 1) {
+      const stem = stemOf(text, LANGUAGES[language]);
+      this.cache(word, STEM, stem === text ? NO_TERM : this.intern(Space.Stems, stem));
+      records.set(word, LANGUAGE, language + 1);
+    }
+    return records.get(word, STEM) - 1;
+  }
+
+  sound(word: number, text: string): number {
+    const { records } = this;
+    if (records.get(word, SOUND) === 0)
+      this.cache(word, SOUND, this.intern(Space.Sounds, soundOf(text)));
+    return records.get(word, SOUND) - 1;
+  }
+
+  slotOf(term: number): number {
+    return this.records.get(term, SLOT);
+  }
+
+  setSlot(term: number, slot: number): void {
+    this.records.set(term, SLOT, slot);
+  }
+
+  /**
+   * The terms of a space that start with `prefix`, in byte order. The index may change between two of them.
+   * Passing a prefix of the current term to `next()` skips all terms that have it.
+   */
+  *sorted(space: number, prefix = ''): Generator<string, void, string | undefined> {
+    const iterator = new RaxIterator().attach(this.tree);
+    const seek = (text: string) =>
+      iterator.seekGe(keyOf(space, text), 0, SPACE_BYTES + text.length);
+    for (let isValid = seek(prefix); isValid; ) {
+      const { key, len } = iterator;
+      const text = textAt(key, SPACE_BYTES, len - SPACE_BYTES);
+      if (((key[0] << 8) | key[1]) !== space || !text.startsWith(prefix)) return;
+      const skipped = yield text;
+      if (skipped === undefined) isValid = iterator.next();
+      else isValid = successorOf(skipped) !== '' && seek(successorOf(skipped));
+    }
+  }
+
+  private cache(word: number, field: number, term: number): void {
+    const { records } = this;
+    const old = records.get(word, field) - 1;
+    records.set(word, field, term + 1);
+    if (term !== NO_TERM) records.set(term, REFERENCES, records.get(term, REFERENCES) + 1);
+    if (old === NO_TERM) return;
+    records.set(old, REFERENCES, records.get(old, REFERENCES) - 1);
+    this.release(old);
+  }
+}
+
+/** The first string after all those that start with `prefix`, or '' if there is none. */
+function successorOf(prefix: string): string {
+  let last = prefix.length - 1;
+  while (last >= 0 && prefix[last] === '\xff') last--;
+  return last < 0 ? '' : prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1);
+}
