@@ -89,7 +89,11 @@ export const HEAP_LOADS: readonly HeapLoad[] = [
     ],
     ['HSET doc:1 n 1', 'HSET doc:2 n 2', 'HSET doc:3 n 3'],
   ),
-  table('indexed documents', ['HSET doc:# t word#~and~text g tag# n #'], [INDEX]),
+  table(
+    'indexed shapes',
+    ['HSET doc:# s POLYGON((0~0,0~1,#~1,0~0))'],
+    ['FT.CREATE ix SCHEMA s GEOSHAPE FLAT'],
+  ),
   table('scripts', ['SCRIPT LOAD return~redis.call("get",KEYS[1])..#']),
   table('long scripts', [`SCRIPT LOAD local~n=#~${STATEMENT.repeat(20)}return~n`]),
   table('functions', [

@@ -131,7 +131,7 @@ function sizesOf({ docs, added, terms, records, fields, bytes }: SearchIndex) {
     vector_index_sz_mb: ofType('VECTOR'),
     total_inverted_index_blocks: terms.postings.blockCount,
     offset_vectors_sz_mb: NONE,
-    doc_table_size_mb: inMb(docs.records.bytes),
+    doc_table_size_mb: inMb(docs.records.usedBytes),
     sortable_values_size_mb: NONE,
     key_table_size_mb: NONE,
     tag_overhead_sz_mb: ofType('TAG'),

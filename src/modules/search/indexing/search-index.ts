@@ -93,7 +93,7 @@ export class SearchIndex {
   get bytes(): number {
     const { aliases, synonyms } = this.definition;
     const { arena, docs, payloads, terms } = this;
-    const tables = docs.records.bytes + terms.bytes + payloads.records.bytes;
+    const tables = docs.records.usedBytes + terms.bytes + payloads.records.bytes;
     return this.fields.reduce(
       (sum, { bytes }) => sum + BYTES.field + bytes,
       BYTES.index + aliases.bytes + synonyms.bytes + arena.usedBytes + tables,

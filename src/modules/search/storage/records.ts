@@ -12,6 +12,7 @@ const PAGE_OVERHEAD_BYTES = 200;
 
 export class Records {
   size = 0;
+  /** The size of all pages. */
   bytes = 0;
   private readonly pages: (Float64Array | undefined)[] = [];
   private readonly counts: number[] = [];
@@ -20,6 +21,14 @@ export class Records {
 
   /** @param width the number of fields in a record */
   constructor(private readonly width: number) {}
+
+  /**
+   * The size without free records. As in an arena, those are fragmentation if new records fill them first,
+   * and eviction must see that a deletion has freed something.
+   */
+  get usedBytes(): number {
+    return Math.round(this.size * (this.width * 8 + PAGE_OVERHEAD_BYTES / PAGE_RECORDS));
+  }
 
   /** All IDs in use are below this. */
   get end(): number {

@@ -66,7 +66,7 @@ export class Terms {
 
   /** The memory outside the arena. */
   get bytes(): number {
-    return this.records.bytes + this.recent.bytes;
+    return this.records.usedBytes + this.recent.bytes;
   }
 
   /** @returns the term's ID, or NO_TERM */
