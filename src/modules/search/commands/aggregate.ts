@@ -7,7 +7,8 @@ import { type Batches, cursorOver, parseBatches, read } from './cursor.js';
 import { Pipeline } from './pipeline.js';
 import type { Request } from './request.js';
 
-const HIT_BYTES = 72;
+/** A hit with its `Doc`, apart from the characters of the key. */
+const HIT_BYTES = 150;
 
 export function* aggregate(request: Request): Work<Answer> {
   const { call, pace, tokens } = request;
@@ -46,8 +47,9 @@ export function* aggregate(request: Request): Work<Answer> {
     ...(addsScores ? ['__score'] : []),
   ]);
   const { sortedBy } = pipeline;
+  const hitBytes = batches ? hits.reduce((sum, { doc }) => sum + HIT_BYTES + doc.key.length, 0) : 0;
   return yield* read(call, {
-    ...cursorOver(request, pipeline, rows, hits.length * HIT_BYTES, batches),
+    ...cursorOver(request, pipeline, rows, hitBytes, batches),
     sortKey: showsSortKeys
       ? (row) => (sortedBy === undefined ? null : row.at(sortedBy))
       : undefined,

@@ -17,7 +17,7 @@ export type Batches = Pick<Cursor, 'count' | 'idleMs'>;
 
 const BATCH_ROWS = 1000;
 /** The measured heap size of a suspended pipeline with its plan. */
-const CURSOR_BYTES = 5000;
+const CURSOR_BYTES = 6500;
 
 /** Parses the arguments of WITHCURSOR. */
 export function parseBatches({ call, tokens }: Request): Batches {

@@ -161,9 +161,7 @@ export class Request {
 
   /** All properties of the open key. */
   whole(): Map<string, Value> {
-    return this.loadsAllMatches
-      ? new Map([['$', this.property('$')!]])
-      : this.index.source.whole(1);
+    return this.loadsAllMatches ? new Map([['$', this.property('$')!]]) : this.index.source.whole();
   }
 
   /**

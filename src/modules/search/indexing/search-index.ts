@@ -137,8 +137,8 @@ export class SearchIndex {
   }
 
   /** Like `text`, but a NUMERIC field gives a number. */
-  property(name: string, dialect?: number): Value | undefined {
-    const text = this.text(name, dialect);
+  property(name: string): Value | undefined {
+    const text = this.text(name);
     const number = this.field(name) instanceof NumericField ? numberOf(text) : Number.NaN;
     return Number.isNaN(number) ? text : number;
   }
@@ -166,6 +166,11 @@ export class SearchIndex {
     }
   }
 
+  /** @throws ReplyError if V8's heap is almost full */
+  expectHeapRoom(): void {
+    if (!this.hasRoom()) throw HEAP_FULL;
+  }
+
   /** Inserts one pending vector into its HNSW graph. @returns whether there was one */
   linkSome(): boolean {
     return this.fields.some((field) => field instanceof VectorField && field.vectors.linkSome());
@@ -187,7 +192,7 @@ export class SearchIndex {
   private parseAll(key: string): (Parsed | undefined)[] | undefined {
     const parsed: (Parsed | undefined)[] = [];
     try {
-      if (!this.hasRoom()) throw HEAP_FULL;
+      this.expectHeapRoom();
       const language = this.language();
       let size = 0;
       for (const field of this.fields) {

@@ -20,7 +20,7 @@ export interface Source {
   values(path: string): unknown[];
   /** The value as a reply shows it. */
   text(path: string, dialect?: number): string | undefined;
-  whole(dialect: number): Map<string, string>;
+  whole(): Map<string, string>;
 }
 
 const PATHS_KEPT = 2048;
@@ -111,9 +111,9 @@ export class JsonSource implements Source {
     return first[0] === '"' ? JSON.parse(first) : first;
   }
 
-  whole(dialect: number): Map<string, string> {
+  whole(): Map<string, string> {
     const [text] = this.select('$');
-    return new Map([['$', dialect >= 3 ? `[${text}]` : text]]);
+    return new Map([['$', text]]);
   }
 
   private select(text: string): string[] {

@@ -76,6 +76,7 @@ export class Collector {
       const prunedFrom = ranking === undefined ? Infinity : PRUNED_FROM + 2 * kept;
       const most = Math.min(prunedFrom, this.hits.length + HITS_AT_ONCE);
       id = this.collectWindow(id, Math.min(id + window, end), most, ranking?.by);
+      if (this.hits.length >= HITS_AT_ONCE) index.expectHeapRoom();
       const { steps } = run;
       run.steps = 0;
       if (pace.spend(1 + steps / 4 + (cost > WINDOW_STEPS / 8 ? cost : 0))) yield;
