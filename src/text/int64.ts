@@ -130,6 +130,12 @@ export function isInt64(buf: Uint8Array, off: number, len: number): boolean {
   return !Number.isNaN(parseInteger(buf, off, len));
 }
 
+/** Converts the value to a number if that is lossless, and otherwise returns the bigint. */
+export function narrow(value: bigint): number | bigint {
+  const near = Number(value);
+  return Number.isSafeInteger(near) ? near : value;
+}
+
 /** Clamps `value` to the int64 range. */
 export function clampToInt64(value: bigint): bigint {
   if (value > INT64_MAX) return INT64_MAX;

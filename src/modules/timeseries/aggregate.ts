@@ -4,6 +4,7 @@
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { Aggregator } from '../../server/config/types/timeseries.js';
+import { elapsed, epochOf, minus, modulo, offsetOf, type Time, timeOf } from './time.js';
 
 /** Flags for the statistics to compute, besides the counts and the first and last sample. */
 export const Need = { Sum: 1, Squares: 2, Extremes: 4, Area: 8, Wholeness: 16 } as const;
@@ -21,25 +22,26 @@ export const SCALE = 2 ** -64;
 const ONE_SAMPLE = new Float64Array(2);
 
 export interface Sample {
-  readonly time: number;
+  readonly time: Time;
   readonly value: number;
 }
 
 export interface Grid {
-  readonly bucketMs: number;
-  readonly alignMs: number;
+  readonly bucketMs: Time;
+  readonly alignMs: Time;
 }
 
 /** The start of the bucket that contains `time`. It can be negative. */
-export function bucketStart({ bucketMs, alignMs }: Grid, time: number): number {
-  const into = (time - alignMs) % bucketMs;
-  return time - (into < 0 ? into + bucketMs : into);
+export function bucketStart({ bucketMs, alignMs }: Grid, time: Time): Time {
+  return minus(time, modulo(minus(time, alignMs), bucketMs));
 }
 
 /** The value at `time` of the straight line through two samples. */
-export function interpolate(a: Sample, b: Sample, time: number): number {
-  return a.value + ((time - a.time) * (b.value - a.value)) / (b.time - a.time);
+export function interpolate(a: Sample, b: Sample, time: Time): number {
+  return a.value + (elapsed(a.time, time) * (b.value - a.value)) / elapsed(a.time, b.time);
 }
+
+const trapezoid = (a: number, b: number, width: number): number => ((a + b) * Math.abs(width)) / 2;
 
 export class Aggregate {
   /**
@@ -54,9 +56,9 @@ export class Aggregate {
   max = DOUBLE_FIELD;
   /** The area under the line from the first sample to the last, for `twa`. */
   area = DOUBLE_FIELD;
-  firstTime = DOUBLE_FIELD;
+  firstTime: Time = DOUBLE_FIELD;
   firstValue = DOUBLE_FIELD;
-  lastTime = DOUBLE_FIELD;
+  lastTime: Time = DOUBLE_FIELD;
   lastValue = DOUBLE_FIELD;
   private areWhole = true;
 
@@ -80,28 +82,28 @@ export class Aggregate {
     return { time: this.lastTime, value: this.lastValue };
   }
 
-  add(time: number, value: number): void {
-    ONE_SAMPLE[0] = time;
+  add(time: Time, value: number): void {
+    ONE_SAMPLE[0] = offsetOf(time);
     ONE_SAMPLE[1] = value;
-    this.addRun(ONE_SAMPLE, 0, 2);
+    this.addRun(epochOf(time), ONE_SAMPLE, 0, 2);
   }
 
   /**
-   * Adds a run of samples. All samples of a bucket must arrive in ascending order, or all in
+   * Adds a run of samples of one epoch. All samples of a bucket must arrive in ascending order, or all in
    * descending order.
    */
-  addRun(samples: Float64Array, from: number, to: number): void {
+  addRun(epoch: number, samples: Float64Array, from: number, to: number): void {
     let { sum } = this;
     for (let i = from + 1; i < to; i += 2) sum += samples[i]!;
     if (Number.isFinite(sum) && to > from) {
       this.sum = sum;
       this.scaledSum = sum * SCALE;
-      this.addNumbers(samples, from, to);
-    } else this.addOddRun(samples, from, to);
+      this.addNumbers(epoch, samples, from, to);
+    } else this.addOddRun(epoch, samples, from, to);
   }
 
   /** The slow path, for a run that has a NaN or whose sum overflows. */
-  private addOddRun(samples: Float64Array, from: number, to: number): void {
+  private addOddRun(epoch: number, samples: Float64Array, from: number, to: number): void {
     let { sum, scaledSum } = this;
     for (let begin = from; begin < to; ) {
       let end = begin;
@@ -111,7 +113,7 @@ export class Aggregate {
         sum += value;
         scaledSum += value * SCALE;
       }
-      if (end > begin) this.addNumbers(samples, begin, end);
+      if (end > begin) this.addNumbers(epoch, samples, begin, end);
       if (end < to) this.nans++;
       begin = end + 2;
     }
@@ -119,7 +121,7 @@ export class Aggregate {
     this.scaledSum = scaledSum;
   }
 
-  private addNumbers(samples: Float64Array, from: number, to: number): void {
+  private addNumbers(epoch: number, samples: Float64Array, from: number, to: number): void {
     const { needs } = this;
     if (needs & Need.Squares)
       for (let i = from + 1; i < to; i += 2) this.squares += samples[i]! * samples[i]!;
@@ -131,9 +133,12 @@ export class Aggregate {
         if (samples[i]! < this.min) this.min = samples[i]!;
         if (samples[i]! > this.max) this.max = samples[i]!;
       }
-    if (this.count === 0) this.beginAt(samples[from]!, samples[from + 1]!);
-    for (let i = needs & Need.Area ? from : to - 2; i < to; i += 2)
-      this.lineTo(samples[i]!, samples[i + 1]!);
+    if (this.count === 0) this.beginAt(timeOf(epoch, samples[from]!), samples[from + 1]!);
+    else if (needs & Need.Area) this.lineTo(timeOf(epoch, samples[from]!), samples[from + 1]!);
+    if (needs & Need.Area)
+      for (let i = from + 2; i < to; i += 2)
+        this.area += trapezoid(samples[i - 1]!, samples[i + 1]!, samples[i]! - samples[i - 2]!);
+    this.reach(timeOf(epoch, samples[to - 2]!), samples[to - 1]!);
     this.count += (to - from) >>> 1;
   }
 
@@ -149,8 +154,8 @@ export class Aggregate {
         return false;
     }
     if (this.count === 0) this.beginAt(other.firstTime, other.firstValue);
-    this.lineTo(other.firstTime, other.firstValue);
-    this.lineTo(other.lastTime, other.lastValue);
+    this.reach(other.firstTime, other.firstValue);
+    this.reach(other.lastTime, other.lastValue);
     this.count += other.count;
     this.nans += other.nans;
     this.sum += other.sum;
@@ -160,25 +165,33 @@ export class Aggregate {
     return true;
   }
 
-  private beginAt(time: number, value: number): void {
+  private beginAt(time: Time, value: number): void {
     this.firstTime = this.lastTime = time;
     this.firstValue = this.lastValue = value;
   }
 
-  private lineTo(time: number, value: number): void {
+  /** Extends the line to a point after or before it, and adds the area under the new segment. */
+  private lineTo(time: Time, value: number): void {
+    if (time > this.lastTime)
+      this.area += trapezoid(this.lastValue, value, elapsed(this.lastTime, time));
+    else if (time < this.firstTime)
+      this.area += trapezoid(this.firstValue, value, elapsed(time, this.firstTime));
+    this.reach(time, value);
+  }
+
+  /** Makes a point the first or the last one, if it lies outside them. */
+  private reach(time: Time, value: number): void {
     if (time > this.lastTime) {
-      this.area += ((this.lastValue + value) * (time - this.lastTime)) / 2;
       this.lastTime = time;
       this.lastValue = value;
     } else if (time < this.firstTime) {
-      this.area += ((this.firstValue + value) * (this.firstTime - time)) / 2;
       this.firstTime = time;
       this.firstValue = value;
     }
   }
 
   /** Extends the line toward a sample outside the bucket, up to the bucket's edge. */
-  extend(outside: Sample | undefined, edge: number): void {
+  extend(outside: Sample | undefined, edge: Time): void {
     if (outside === undefined || this.count === 0) return;
     const isBefore = outside.time < this.firstTime;
     this.lineTo(
@@ -216,7 +229,7 @@ export class Aggregate {
       case 'twa':
         return this.lastTime === this.firstTime
           ? this.lastValue
-          : this.area / (this.lastTime - this.firstTime);
+          : this.area / elapsed(this.firstTime, this.lastTime);
       case 'var.p':
         return (this.squares - (2 * sum * sum) / count + (sum / count) ** 2 * count) / count;
       case 'var.s':

@@ -1,6 +1,6 @@
 /**
- * A chunk: a run of samples in time order. This file has the base class and the uncompressed
- * encoding.
+ * A chunk: a run of samples in time order, all in one epoch (see time.ts). This file has the base
+ * class and the uncompressed encoding.
  *
  * Only the end of a chunk is changed in place. For any other change a new chunk replaces it, so a
  * long read can keep using the old one.
@@ -8,30 +8,44 @@
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { ModuleWriter } from '../../keyspace/module/module-value.js';
 import { Aggregate, Need } from './aggregate.js';
+import { type Time, timeOf } from './time.js';
 
-/** Timestamps and values, alternating. */
+/** Offsets within an epoch and values, alternating. */
 export type Samples = Float64Array;
 
-export const MAX_TIMESTAMP = Number.MAX_SAFE_INTEGER;
 /** A limit for any CHUNK_SIZE, because a chunk is read or rewritten in one step. */
 export const MAX_CHUNK_SAMPLES = 32_768;
 export const SAMPLE_BYTES = 16;
 /** The heap overhead of a chunk's objects. */
 export const CHUNK_OVERHEAD_BYTES = 400;
 
+/** 2^53 / 2^32: the weight of an epoch in the high word of a 64-bit timestamp. */
+const HIGH_WORDS_PER_EPOCH = 2 ** 21;
+
 export abstract class Chunk {
   count = 0;
-  firstTime = DOUBLE_FIELD;
-  lastTime = DOUBLE_FIELD;
+  protected firstOffset = DOUBLE_FIELD;
+  protected lastOffset = DOUBLE_FIELD;
   lastValue = DOUBLE_FIELD;
   protected known: Aggregate | undefined = undefined;
 
   /** @param sizeBytes the capacity of its data */
-  constructor(public sizeBytes: number) {}
+  constructor(
+    public sizeBytes: number,
+    readonly epoch: number,
+  ) {}
+
+  get firstTime(): Time {
+    return timeOf(this.epoch, this.firstOffset);
+  }
+
+  get lastTime(): Time {
+    return timeOf(this.epoch, this.lastOffset);
+  }
 
   abstract get memoryBytes(): number;
   /** @returns false if the chunk is full */
-  abstract append(time: number, value: number): boolean;
+  abstract append(offset: number, value: number): boolean;
   abstract replaceLast(value: number): void;
   /** The result must not be changed, and is valid only until any chunk is read again. */
   abstract read(): Samples;
@@ -40,22 +54,22 @@ export abstract class Chunk {
   protected abstract enlarge(): void;
 
   /** Appends, and enlarges the chunk if it is full. */
-  force(time: number, value: number): void {
-    while (!this.append(time, value)) this.enlarge();
+  force(offset: number, value: number): void {
+    while (!this.append(offset, value)) this.enlarge();
   }
 
   /** The statistics of all samples, cached until the chunk changes. */
   get summary(): Aggregate {
     if (this.known === undefined) {
       this.known = new Aggregate(Need.Sum | Need.Extremes | Need.Wholeness);
-      this.known.addRun(this.read(), 0, 2 * this.count);
+      this.known.addRun(this.epoch, this.read(), 0, 2 * this.count);
     }
     return this.known;
   }
 
-  protected appended(time: number, value: number): void {
-    if (this.count++ === 0) this.firstTime = time;
-    this.lastTime = time;
+  protected appended(offset: number, value: number): void {
+    if (this.count++ === 0) this.firstOffset = offset;
+    this.lastOffset = offset;
     this.lastValue = value;
     this.known = undefined;
   }
@@ -68,7 +82,7 @@ export class PlainChunk extends Chunk {
     return CHUNK_OVERHEAD_BYTES + 8 * this.samples.length;
   }
 
-  append(time: number, value: number): boolean {
+  append(offset: number, value: number): boolean {
     if ((this.count + 1) * SAMPLE_BYTES > this.sizeBytes) return false;
     const at = 2 * this.count;
     if (at === this.samples.length) {
@@ -76,15 +90,15 @@ export class PlainChunk extends Chunk {
       longer.set(this.samples);
       this.samples = longer;
     }
-    this.samples[at] = time;
+    this.samples[at] = offset;
     this.samples[at + 1] = value;
-    this.appended(time, value);
+    this.appended(offset, value);
     return true;
   }
 
   replaceLast(value: number): void {
     this.count--;
-    this.append(this.lastTime, value);
+    this.append(this.lastOffset, value);
   }
 
   read(): Samples {
@@ -93,7 +107,7 @@ export class PlainChunk extends Chunk {
   }
 
   copy(): Chunk {
-    return Object.assign(new PlainChunk(0), this, { samples: this.samples.slice() });
+    return Object.assign(new PlainChunk(0, 0), this, { samples: this.samples.slice() });
   }
 
   save(out: ModuleWriter): void {
@@ -101,7 +115,10 @@ export class PlainChunk extends Chunk {
     const bytes = Buffer.alloc(sizeBytes);
     for (let i = 0; i < 2 * count; i += 2) {
       bytes.writeUInt32LE(samples[i]! >>> 0, 8 * i);
-      bytes.writeUInt32LE(Math.floor(samples[i]! / 2 ** 32), 8 * i + 4);
+      bytes.writeUInt32LE(
+        this.epoch * HIGH_WORDS_PER_EPOCH + Math.floor(samples[i]! / 2 ** 32),
+        8 * i + 4,
+      );
       bytes.writeDoubleLE(samples[i + 1]!, 8 * i + 8);
     }
     for (const n of [count === 0 ? 0 : this.firstTime, count, sizeBytes]) out.unsigned(n);
@@ -127,7 +144,7 @@ export function firstReached(length: number, isReached: (i: number) => boolean):
   return low;
 }
 
-/** The offset of the first sample at or after `time`. */
-export function placeOf(samples: Samples, time: number): number {
-  return 2 * firstReached(samples.length >>> 1, (i) => samples[2 * i]! >= time);
+/** The index in `samples` of the first sample at or after `offset`. */
+export function placeOf(samples: Samples, offset: number): number {
+  return 2 * firstReached(samples.length >>> 1, (i) => samples[2 * i]! >= offset);
 }

@@ -49,12 +49,12 @@ export class CompressedChunk extends Chunk {
     return CHUNK_OVERHEAD_BYTES + 4 * this.words.length;
   }
 
-  append(time: number, value: number): boolean {
+  append(offset: number, value: number): boolean {
     if (this.count === 0) {
       this.firstValue = value;
       this.step = 0;
     } else {
-      const step = time - this.lastTime;
+      const step = offset - this.lastOffset;
       const change = step - this.step;
       const ones = change === 0 ? 0 : widthClass(change);
       const at = this.bits;
@@ -67,7 +67,7 @@ export class CompressedChunk extends Chunk {
       }
       this.step = step;
     }
-    this.appended(time, value);
+    this.appended(offset, value);
     return true;
   }
 
@@ -133,14 +133,14 @@ export class CompressedChunk extends Chunk {
 
   read(): Samples {
     const samples = DECODED.subarray(0, 2 * this.count);
-    samples[0] = this.firstTime;
+    samples[0] = this.firstOffset;
     samples[1] = this.firstValue;
     decode(this.words, samples);
     return samples;
   }
 
   copy(): Chunk {
-    return Object.assign(new CompressedChunk(0), this, { words: this.words.slice() });
+    return Object.assign(new CompressedChunk(0, 0), this, { words: this.words.slice() });
   }
 
   save(out: ModuleWriter): void {
@@ -165,9 +165,11 @@ export class CompressedChunk extends Chunk {
 
 /**
  * Decodes into `samples`, which must start at offset 0 of their buffer and hold the first sample.
+ * @param changes receives each sample's delta of delta as a low and a high word. A chunk from Redis
+ *   can span epochs, and then only these give its exact timestamps.
  * @returns the number of bits read
  */
-export function decode(words: Int32Array, samples: Samples): number {
+export function decode(words: Int32Array, samples: Samples, changes?: Int32Array): number {
   const halves = new Int32Array(samples.buffer);
   const end = samples.length;
   let time = samples[0]!;
@@ -191,8 +193,15 @@ export function decode(words: Int32Array, samples: Samples): number {
       const width = STEP_BITS[ones]!;
       at += Math.min(ones + 1, WIDEST);
       const bits = peek(words, at);
-      if (ones === WIDEST) step += (bits >>> 0) + peek(words, at + 32) * WORD;
-      else step += (bits << (32 - width)) >> (32 - width);
+      const change =
+        ones === WIDEST
+          ? (bits >>> 0) + peek(words, at + 32) * WORD
+          : (bits << (32 - width)) >> (32 - width);
+      step += change;
+      if (changes !== undefined) {
+        changes[i] = ones === WIDEST ? bits : change;
+        changes[i + 1] = ones === WIDEST ? peek(words, at + 32) : change >> 31;
+      }
       at += width;
       head = peek(words, at);
     }

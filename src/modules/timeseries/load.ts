@@ -8,11 +8,13 @@ import {
   DUPLICATE_POLICIES,
   ENCODINGS,
 } from '../../server/config/types/timeseries.js';
-import { MAX_TIMESTAMP, SAMPLE_BYTES, type Samples } from './chunk.js';
+import { narrow } from '../../text/int64.js';
+import { SAMPLE_BYTES, type Samples } from './chunk.js';
 import { decode, SPARE_WORDS } from './compressed-chunk.js';
 import type { Label } from './label-index.js';
 import { loadSpan, Rule } from './rule.js';
 import { SERIES_VERSION, Series } from './series.js';
+import { epochOf, MAX_TIMESTAMP, offsetOf } from './time.js';
 import { Timeline } from './timeline.js';
 
 const OLDEST_VERSION = 6;
@@ -29,7 +31,7 @@ export const loadSeries: ModuleLoad = (input, version) => {
   const encoding = ENCODINGS[input.unsigned() & 1 ? 0 : 1];
   if (chunkBytes === 0 || chunkBytes > CHUNK_BYTES.max)
     throw input.fault('the size of chunks is wrong');
-  if (input.unsigned() > MAX_TIMESTAMP) return undefined;
+  if (input.unsignedExact() > MAX_TIMESTAMP) return undefined;
   input.double(); // the last value
   input.unsigned(); // the number of samples
   const duplicatePolicy = DUPLICATE_POLICIES[input.unsigned() - 1];
@@ -53,17 +55,37 @@ export const loadSeries: ModuleLoad = (input, version) => {
   return series;
 };
 
+interface LoadedChunk {
+  readonly samples: Samples;
+  readonly sizeBytes: number;
+  /** The exact timestamps, if those in `samples` may be rounded. */
+  readonly times?: BigUint64Array | undefined;
+}
+
+/** A chunk from Redis that spans epochs becomes one chunk for each. */
 function loadChunk(input: ModuleReader, timeline: Timeline): void {
   const load = timeline.settings.encoding === 'compressed' ? loadCompressed : loadPlain;
-  const [samples, sizeBytes] = load(input);
+  const { samples, sizeBytes, times } = load(input);
   let before = timeline.lastTime;
+  let begin = 0;
   for (let i = 0; i < samples.length; i += 2) {
-    const time = samples[i]!;
-    if (time <= before || time > MAX_TIMESTAMP) throw input.fault('timestamps are out of order');
+    const time = times === undefined ? samples[i]! : narrow(times[i >>> 1]!);
+    if (time <= before || (times !== undefined && time > MAX_TIMESTAMP))
+      throw input.fault('timestamps are out of order');
+    if (epochOf(time) !== epochOf(before)) {
+      timeline.push(epochOf(before), samples.subarray(begin, i), sizeBytes);
+      begin = i;
+    }
+    samples[i] = offsetOf(time);
     if (Number.isNaN(samples[i + 1])) samples[i + 1] = Number.NaN;
     before = time;
   }
-  timeline.push(samples, sizeBytes);
+  timeline.push(epochOf(before), samples.subarray(begin), sizeBytes);
+}
+
+function hasRoundedTimes(samples: Samples): boolean {
+  for (let i = 0; i < samples.length; i += 2) if (!Number.isSafeInteger(samples[i])) return true;
+  return false;
 }
 
 function loadData(input: ModuleReader, leastBytes: number): Buffer {
@@ -73,31 +95,50 @@ function loadData(input: ModuleReader, leastBytes: number): Buffer {
   return data;
 }
 
-function loadPlain(input: ModuleReader): [Samples, number] {
+function loadPlain(input: ModuleReader): LoadedChunk {
   input.unsigned(); // the first timestamp
   const count = input.unsigned();
   input.unsigned(); // the size
   const data = loadData(input, count * SAMPLE_BYTES);
-  const samples = new Float64Array(data.buffer, 0, 2 * count);
-  for (let i = 0; i < samples.length; i += 2)
+  const samples = new Float64Array(2 * count);
+  for (let i = 0; i < samples.length; i += 2) {
     samples[i] = data.readUInt32LE(8 * i) + data.readUInt32LE(8 * i + 4) * 2 ** 32;
-  return [samples, data.length];
+    samples[i + 1] = data.readDoubleLE(8 * i + 8);
+  }
+  const times = hasRoundedTimes(samples)
+    ? new BigUint64Array(count).map((_, i) => data.readBigUInt64LE(SAMPLE_BYTES * i))
+    : undefined;
+  return { samples, sizeBytes: data.length, times };
 }
 
-function loadCompressed(input: ModuleReader): [Samples, number] {
+function loadCompressed(input: ModuleReader): LoadedChunk {
   input.unsigned(); // the size
   const count = input.unsigned();
   const bits = input.unsigned();
   const firstValue = input.signedExact();
-  const firstTime = input.unsigned();
+  const firstTime = input.unsignedExact();
   for (let i = 0; i < 5; i++) input.unsigned(); // the encoder's state
   const data = loadData(input, Math.max(bits, 2 * (count - 1)) / 8);
   const samples = new Float64Array(2 * count);
-  if (count === 0) return [samples, data.length];
+  if (count === 0) return { samples, sizeBytes: data.length };
   const words = new Int32Array(data.length / 4 + SPARE_WORDS);
   words.set(new Int32Array(data.buffer));
-  samples[0] = firstTime;
+  samples[0] = Number(firstTime);
   new BigInt64Array(samples.buffer)[1] = firstValue;
   if (decode(words, samples) > bits) throw input.fault('a chunk ends too early');
-  return [samples, data.length];
+  const times = hasRoundedTimes(samples) ? decodeTimes(words, samples, firstTime) : undefined;
+  return { samples, sizeBytes: data.length, times };
+}
+
+/** Decodes a chunk again, and sums its deltas as 64-bit integers. */
+function decodeTimes(words: Int32Array, samples: Samples, firstTime: bigint): BigUint64Array {
+  const changes = new BigInt64Array(samples.length / 2);
+  decode(words, samples, new Int32Array(changes.buffer));
+  const times = new BigUint64Array(changes.length);
+  times[0] = firstTime;
+  for (let i = 1, step = 0n; i < times.length; i++) {
+    step += changes[i]!;
+    times[i] = times[i - 1]! + step;
+  }
+  return times;
 }

@@ -4,21 +4,23 @@
  */
 import type { ModuleReader, ModuleWriter } from '../../keyspace/module/module-value.js';
 import { AGGREGATORS, type Aggregator } from '../../server/config/types/timeseries.js';
+import { narrow } from '../../text/int64.js';
 import { Aggregate, bucketStart, type Grid, Need, needsOf, SCALE } from './aggregate.js';
+import { earlier, later, MAX_TIMESTAMP, plus, type Time } from './time.js';
 
 const VERSION_WITH_NAN = 9;
 const VERSION_WITHOUT_RESET_FLAGS = 7;
 
 export class Rule implements Grid {
   /** The start of the open bucket; undefined until the first sample. */
-  start: number | undefined = undefined;
+  start: Time | undefined = undefined;
   open: Aggregate;
 
   constructor(
     public destination: string,
     readonly aggregator: Aggregator,
-    readonly bucketMs: number,
-    readonly alignMs: number,
+    readonly bucketMs: Time,
+    readonly alignMs: Time,
   ) {
     this.open = new Aggregate(needsOf(aggregator));
   }
@@ -29,7 +31,7 @@ export class Rule implements Grid {
     out.unsigned(this.bucketMs);
     out.unsigned(this.alignMs);
     out.unsigned(AGGREGATORS.indexOf(aggregator) + 1);
-    out.signed(start === undefined ? -1n : Math.max(start, 0));
+    out.signed(start === undefined ? -1n : later(start, 0));
     out.unsigned(Number(open.has(aggregator)));
     if (needsOf(aggregator) & Need.Extremes) {
       out.double(open.max);
@@ -52,8 +54,8 @@ export class Rule implements Grid {
 
   private saveLine(out: ModuleWriter): void {
     const { area, count, firstTime, lastTime, lastValue } = this.open;
-    const start = Math.max(this.start ?? 0, 0);
-    const end = this.start === undefined ? 0 : this.start + this.bucketMs;
+    const start = later(this.start ?? 0, 0);
+    const end = this.start === undefined ? 0 : plus(this.start, this.bucketMs);
     const beginsWithin = Number(count === 0 || firstTime > start);
     out.double(area);
     out.unsigned(lastTime);
@@ -68,7 +70,7 @@ export class Rule implements Grid {
     const aggregator = AGGREGATORS[input.unsigned() - 1];
     if (aggregator === undefined || bucketMs === 0) throw input.fault('a rule is wrong');
     const rule = new Rule(destination, aggregator, bucketMs, alignMs);
-    const start = Math.min(Number(input.signedExact()), Number.MAX_SAFE_INTEGER);
+    const start = narrow(input.signedExact());
     const hasSamples = version < VERSION_WITH_NAN || input.unsigned() !== 0;
     rule.open.firstTime = rule.open.lastTime = start;
     rule.loadOpen(input, version);
@@ -85,7 +87,7 @@ export class Rule implements Grid {
     if (needsOf(aggregator) & Need.Extremes) open.min = input.double();
     else if (needsOf(aggregator) & Need.Squares) {
       open.squares = input.double();
-      open.count = loadSpan(input);
+      open.count = loadCount(input);
     } else if (aggregator === 'avg') {
       open.count = input.double();
       const isMean = input.unsigned() !== 0;
@@ -94,9 +96,10 @@ export class Rule implements Grid {
     } else if (aggregator === 'twa') {
       open.lastTime = loadSpan(input);
       open.lastValue = input.double();
-      const [, , firstTime, , , count] = Array.from({ length: 7 }, () => loadSpan(input));
+      const [, , firstTime] = Array.from({ length: 5 }, () => loadSpan(input));
       open.firstTime = firstTime!;
-      open.count = count!;
+      open.count = loadCount(input);
+      input.unsigned(); // whether the samples came in reverse order
     } else {
       if (aggregator === 'countnan') open.nans = first;
       if (aggregator === 'count' || aggregator === 'countall') open.count = first;
@@ -105,7 +108,11 @@ export class Rule implements Grid {
   }
 }
 
-/** Reads a duration or a count. Values above 2^53 mean "unlimited", and are clamped. */
-export function loadSpan(input: ModuleReader): number {
+/** Reads a timestamp or a duration. No two timestamps are further apart than the greatest one. */
+export function loadSpan(input: ModuleReader): Time {
+  return earlier(narrow(input.unsignedExact()), MAX_TIMESTAMP);
+}
+
+function loadCount(input: ModuleReader): number {
   return Math.min(input.unsigned(), Number.MAX_SAFE_INTEGER);
 }

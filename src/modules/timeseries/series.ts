@@ -13,6 +13,7 @@ import { ModuleValue, type ModuleWriter } from '../../keyspace/module/module-val
 import { DUPLICATE_POLICIES, ENCODINGS } from '../../server/config/types/timeseries.js';
 import { type Label, LabelIndex } from './label-index.js';
 import type { Rule } from './rule.js';
+import { later } from './time.js';
 import type { Timeline } from './timeline.js';
 
 export const SERIES_VERSION = 9;
@@ -114,7 +115,7 @@ export class Series extends ModuleValue {
     out.unsigned(settings.retentionMs);
     out.unsigned(settings.chunkBytes);
     out.unsigned(ENCODINGS.indexOf(settings.encoding) + 1);
-    out.unsigned(Math.max(timeline.lastTime, 0));
+    out.unsigned(later(timeline.lastTime, 0));
     out.double(timeline.lastValue);
     out.unsigned(timeline.count(0, timeline.lastTime));
     out.unsigned(
@@ -137,9 +138,18 @@ export class Series extends ModuleValue {
 
   override *digest(out: ModuleWriter): Work {
     const { chunks, settings } = this.timeline;
-    out.string(Buffer.from(JSON.stringify([Object.entries(settings).sort(), this.labels])));
+    const entries = Object.entries(settings).map(([name, value]) => [
+      name,
+      typeof value === 'bigint' ? `${value}` : value,
+    ]);
+    out.string(Buffer.from(JSON.stringify([entries.sort(), this.labels])));
     for (const chunk of chunks) {
-      for (const n of chunk.read()) out.double(n);
+      const samples = chunk.read();
+      for (let i = 0; i < samples.length; i += 2) {
+        if (chunk.epoch > 0) out.unsigned(chunk.epoch);
+        out.double(samples[i]!);
+        out.double(samples[i + 1]!);
+      }
       yield;
     }
   }

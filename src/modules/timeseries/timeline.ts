@@ -5,7 +5,7 @@
  *            ▲ retainedFrom                 ▲ lastTime
  *
  * - An append encodes one sample at the end of the last chunk, or starts a new chunk when that is
- *   full.
+ *   full or belongs to an earlier epoch (see time.ts).
  * - An out-of-order sample or a deletion decodes the chunk, and replaces it with a new one. A chunk
  *   that has outgrown CHUNK_SIZE by 20 % is split in two.
  * - A read finds its chunks by binary search, and decodes only those.
@@ -27,15 +27,16 @@ import {
   type Samples,
 } from './chunk.js';
 import { CompressedChunk } from './compressed-chunk.js';
+import { boundIn, epochOf, later, minus, offsetOf, type Time, timeOf } from './time.js';
 
 export interface Settings {
   readonly encoding: Encoding;
   /** 0 keeps samples forever. */
-  retentionMs: number;
+  retentionMs: Time;
   chunkBytes: number;
   /** Undefined for a series from an old RDB file; `ts-duplicate-policy` then applies. */
   duplicatePolicy: DuplicatePolicy | undefined;
-  ignoreMs: number;
+  ignoreMs: Time;
   ignoreDifference: number;
 }
 
@@ -46,7 +47,7 @@ export class Timeline {
   readonly chunks: Chunk[] = [];
   memoryBytes = 0;
   /** -1 if there are no samples. */
-  lastTime = DOUBLE_FIELD;
+  lastTime: Time = DOUBLE_FIELD;
 
   constructor(readonly settings: Settings) {
     this.lastTime = -1;
@@ -57,65 +58,74 @@ export class Timeline {
   }
 
   /** The oldest timestamp within the retention period. */
-  get retainedFrom(): number {
+  get retainedFrom(): Time {
     const { retentionMs } = this.settings;
-    return retentionMs === 0 ? 0 : Math.max(0, this.lastTime - retentionMs);
+    return retentionMs === 0 ? 0 : later(0, minus(this.lastTime, retentionMs));
   }
 
   /** Stores a sample, and replaces one that has the same timestamp. */
-  set(time: number, value: number): void {
+  set(time: Time, value: number): void {
     const { chunks } = this;
     if (time < this.lastTime) this.insert(time, value);
     else if (chunks.length === 0 || !this.setAtEnd(chunks[chunks.length - 1]!, time, value)) {
       this.splice(0, this.chunkAt(this.retainedFrom), []);
-      this.push(Float64Array.of(time, value));
+      this.push(epochOf(time), Float64Array.of(offsetOf(time), value));
     }
   }
 
-  private setAtEnd(chunk: Chunk, time: number, value: number): boolean {
+  private setAtEnd(chunk: Chunk, time: Time, value: number): boolean {
+    if (chunk.epoch !== epochOf(time)) return false;
     const before = chunk.memoryBytes;
     if (time === this.lastTime) chunk.replaceLast(value);
-    else if (chunk.count === MAX_CHUNK_SAMPLES || !chunk.append(time, value)) return false;
+    else if (chunk.count === MAX_CHUNK_SAMPLES || !chunk.append(offsetOf(time), value))
+      return false;
     this.memoryBytes += chunk.memoryBytes - before;
     this.lastTime = time;
     return true;
   }
 
-  private insert(time: number, value: number): void {
+  private insert(time: Time, value: number): void {
     const { chunks } = this;
-    const i = Math.max(0, firstReached(chunks.length, (k) => chunks[k]!.firstTime > time) - 1);
+    const epoch = epochOf(time);
+    const sample = [offsetOf(time), value];
+    const next = firstReached(chunks.length, (k) => chunks[k]!.firstTime > time);
+    const i = next > 0 && chunks[next - 1]!.epoch === epoch ? next - 1 : next;
     const chunk = chunks[i]!;
-    const samples = replaced(chunk.read(), time, time, [time, value]);
+    if (chunk.epoch !== epoch) {
+      this.splice(i, 0, this.pack(epoch, Float64Array.from(sample)));
+      return;
+    }
+    const samples = replaced(chunk, time, time, sample);
     if (
       chunk.sizeBytes > SPLIT_FACTOR * this.settings.chunkBytes ||
       chunk.count === MAX_CHUNK_SAMPLES
     ) {
       const half = 2 * Math.ceil(samples.length / 4);
       this.splice(i, 1, [
-        ...this.pack(samples.subarray(0, half)),
-        ...this.pack(samples.subarray(half)),
+        ...this.pack(epoch, samples.subarray(0, half)),
+        ...this.pack(epoch, samples.subarray(half)),
       ]);
-    } else this.splice(i, 1, this.pack(samples, chunk.sizeBytes));
+    } else this.splice(i, 1, this.pack(epoch, samples, chunk.sizeBytes));
   }
 
   /** Appends later samples as a new chunk. */
-  push(samples: Samples, sizeBytes?: number): void {
-    this.splice(this.chunks.length, 0, this.pack(samples, sizeBytes));
+  push(epoch: number, samples: Samples, sizeBytes?: number): void {
+    this.splice(this.chunks.length, 0, this.pack(epoch, samples, sizeBytes));
   }
 
   /** @returns the number of deleted samples */
-  delete(from: number, to: number): number {
+  delete(from: Time, to: Time): number {
     const count = this.count(from, to);
     if (count === 0) return 0;
     const touched = this.between(from, to);
     const rests = touched
       .filter((chunk) => chunk.firstTime < from || chunk.lastTime > to)
-      .flatMap((chunk) => this.pack(replaced(chunk.read(), from, to, []), chunk.sizeBytes));
+      .flatMap((chunk) => this.pack(chunk.epoch, replaced(chunk, from, to, []), chunk.sizeBytes));
     this.splice(this.chunkAt(from), touched.length, rests);
     return count;
   }
 
-  count(from: number, to: number): number {
+  count(from: Time, to: Time): number {
     let count = 0;
     for (const chunk of this.between(from, to)) {
       const isWithin = chunk.firstTime >= from && chunk.lastTime <= to;
@@ -125,18 +135,18 @@ export class Timeline {
   }
 
   /** The first sample at or after `time`. */
-  sampleFrom(time: number): Sample | undefined {
+  sampleFrom(time: Time): Sample | undefined {
     const chunk = this.chunks[this.chunkAt(time)];
     if (chunk === undefined) return undefined;
     if (chunk.lastTime === time) return { time, value: chunk.lastValue };
     const samples = readBetween(chunk, time, chunk.lastTime);
-    return { time: samples[0]!, value: samples[1]! };
+    return { time: timeOf(chunk.epoch, samples[0]!), value: samples[1]! };
   }
 
   /**
    * The chunks that overlap a range. Ranges include both ends, here and in all time series code.
    */
-  between(from: number, to: number): Chunk[] {
+  between(from: Time, to: Time): Chunk[] {
     const { chunks } = this;
     if (from > to) return [];
     return chunks.slice(
@@ -147,7 +157,7 @@ export class Timeline {
 
   /** The chunks as Redis reports and saves them: an empty series has one empty chunk. */
   get shownChunks(): readonly Chunk[] {
-    return this.chunks.length > 0 ? this.chunks : [this.makeChunk(this.settings.chunkBytes)];
+    return this.chunks.length > 0 ? this.chunks : [this.makeChunk(this.settings.chunkBytes, 0)];
   }
 
   copy(): Timeline {
@@ -156,18 +166,21 @@ export class Timeline {
     return copy;
   }
 
-  private chunkAt(time: number): number {
+  private chunkAt(time: Time): number {
     return firstReached(this.chunks.length, (i) => this.chunks[i]!.lastTime >= time);
   }
 
-  private makeChunk(sizeBytes: number): Chunk {
-    return new (this.settings.encoding === 'compressed' ? CompressedChunk : PlainChunk)(sizeBytes);
+  private makeChunk(sizeBytes: number, epoch: number): Chunk {
+    return new (this.settings.encoding === 'compressed' ? CompressedChunk : PlainChunk)(
+      sizeBytes,
+      epoch,
+    );
   }
 
-  private pack(samples: Samples, sizeBytes = this.settings.chunkBytes): Chunk[] {
+  private pack(epoch: number, samples: Samples, sizeBytes = this.settings.chunkBytes): Chunk[] {
     const chunks: Chunk[] = [];
     for (let i = 0; i < samples.length; i += 2) {
-      if (i % (2 * MAX_CHUNK_SAMPLES) === 0) chunks.push(this.makeChunk(sizeBytes));
+      if (i % (2 * MAX_CHUNK_SAMPLES) === 0) chunks.push(this.makeChunk(sizeBytes, epoch));
       chunks[chunks.length - 1]!.force(samples[i]!, samples[i + 1]!);
     }
     return chunks;
@@ -182,16 +195,20 @@ export class Timeline {
 }
 
 /** The samples of a chunk within a range. They are valid as long as those of `chunk.read`. */
-export function readBetween(chunk: Chunk, from: number, to: number): Samples {
+export function readBetween(chunk: Chunk, from: Time, to: Time): Samples {
   const samples = chunk.read();
   if (chunk.firstTime >= from && chunk.lastTime <= to) return samples;
-  return samples.subarray(placeOf(samples, from), placeOf(samples, to + 1));
+  return samples.subarray(
+    placeOf(samples, boundIn(chunk.epoch, from)),
+    placeOf(samples, boundIn(chunk.epoch, to) + 1),
+  );
 }
 
-/** A copy of the samples in which a range is replaced by `others`. */
-function replaced(samples: Samples, from: number, to: number, others: readonly number[]): Samples {
-  const begin = placeOf(samples, from);
-  const tail = samples.subarray(placeOf(samples, to + 1));
+/** A copy of the samples of a chunk in which a range is replaced by `others`. */
+function replaced(chunk: Chunk, from: Time, to: Time, others: readonly number[]): Samples {
+  const samples = chunk.read();
+  const begin = placeOf(samples, boundIn(chunk.epoch, from));
+  const tail = samples.subarray(placeOf(samples, boundIn(chunk.epoch, to) + 1));
   const result = new Float64Array(begin + others.length + tail.length);
   result.set(samples.subarray(0, begin));
   result.set(others, begin);

@@ -62,9 +62,3 @@ export function memorySize(text: string): bigint | undefined {
 export function memoryText(bytes: number | bigint): string {
   return typeof bytes === 'bigint' ? `${bytes}` : formatMemory(bytes);
 }
-
-/** Converts the value to a number if that is lossless, and otherwise returns the bigint. */
-export function narrow(value: bigint): number | bigint {
-  const near = Number(value);
-  return Number.isSafeInteger(near) ? near : value;
-}

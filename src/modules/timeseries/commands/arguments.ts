@@ -8,8 +8,8 @@ import type { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { wordIn } from '../../../server/config/types/timeseries.js';
 import { parseDouble } from '../../../text/double.js';
-import { parseInteger } from '../../../text/int64.js';
-import { MAX_TIMESTAMP } from '../chunk.js';
+import { parseInt64, parseInteger } from '../../../text/int64.js';
+import { MAX_TIMESTAMP, type Time } from '../time.js';
 
 export function failure(text: string): ReplyError {
   return new ReplyError(`ERR TSDB: ${text}`);
@@ -20,22 +20,26 @@ export function afterKeyword(args: Args, keyword: string, first: number): number
   return findKeyword(args, keyword, first) + 1;
 }
 
-/** @returns NaN if the argument is missing or not an integer */
-export function integerAt(args: Args, i: number): number {
-  return i < args.count ? parseInteger(args.buf, args.off(i), args.len(i)) : Number.NaN;
+/** @returns the exact value, or NaN if the argument is missing or not a 64-bit integer */
+export function integerAt(args: Args, i: number): Time {
+  if (i >= args.count) return Number.NaN;
+  const n = parseInteger(args.buf, args.off(i), args.len(i));
+  return Math.abs(n) > Number.MAX_SAFE_INTEGER
+    ? parseInt64(args.buf, args.off(i), args.len(i))!
+    : n;
 }
 
-/** An integer of at least `least`. Values above 2^53 are clamped to the greatest timestamp. */
+/** An integer of at least `least`. */
 export function wholeAt(
   args: Args,
   i: number,
   least: number,
   wrong: string,
   tooSmall = wrong,
-): number {
+): Time {
   const n = integerAt(args, i);
   if (!(n >= least)) throw failure(Number.isNaN(n) ? wrong : tooSmall);
-  return Math.min(n, MAX_TIMESTAMP);
+  return n;
 }
 
 export function doubleAt(args: Args, i: number, wrong: string): number {
@@ -56,7 +60,7 @@ export function wordAt<Word extends string>(
 }
 
 /** Parses the timestamps in arguments `i` and `i + 1`. */
-export function rangeAt(args: Args, i: number): [from: number, to: number] {
+export function rangeAt(args: Args, i: number): [from: Time, to: Time] {
   return [
     args.is(i, '-') ? 0 : wholeAt(args, i, 0, 'wrong fromTimestamp'),
     args.is(i + 1, '+') ? MAX_TIMESTAMP : wholeAt(args, i + 1, 0, 'wrong toTimestamp'),

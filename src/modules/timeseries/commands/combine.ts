@@ -6,6 +6,7 @@
 import type { Work } from '../../../datastructs/work.js';
 import type { Aggregator } from '../../../server/config/types/timeseries.js';
 import { Aggregate, needsOf } from '../aggregate.js';
+import type { Time } from '../time.js';
 import type { RangeQuery } from './range-options.js';
 import { Rows } from './rows.js';
 import { merge } from './steps.js';
@@ -23,17 +24,17 @@ function* combine(
   combiner: Combiner,
 ): Work<Rows> {
   const result = new Rows(1 + combiner.values, parts[0]!.budget);
-  let time = -1;
+  let time: Time = -1;
   const finish = () => {
     if (time < 0 || result.length >= count) return;
-    result.push(time);
+    result.pushTime(time);
     combiner.finish(result);
   };
   yield* merge(
     parts.map(({ length }) => length),
-    (part, row) => direction * parts[part]!.get(row, 0),
+    (part, row) => (direction > 0 ? parts[part]!.time(row) : -parts[part]!.time(row)),
     (part, row) => {
-      const next = parts[part]!.get(row, 0);
+      const next = parts[part]!.time(row);
       if (next !== time) finish();
       time = next;
       combiner.take(part, row);

@@ -23,20 +23,21 @@ import type { Call } from '../../../server/api/call.js';
 import { Aggregate, bucketStart, needsOf } from '../aggregate.js';
 import type { Rule } from '../rule.js';
 import { type Series, seriesToChange } from '../series.js';
+import { later, minus, plus, type Time } from '../time.js';
 import type { Timeline } from '../timeline.js';
 import { liveEntry } from './lookup.js';
 import { Scan } from './scan.js';
 
 /** Call this when a sample was appended to the series. */
-export function compactAppended(call: Call, source: Series, time: number, value: number): void {
+export function compactAppended(call: Call, source: Series, time: Time, value: number): void {
   for (const rule of source.rules) {
     const { aggregator, bucketMs, open } = rule;
     rule.start ??= bucketStart(rule, time);
     const before = aggregator === 'twa' && open.count > 0 ? open.last : undefined;
-    const closes = time >= rule.start + bucketMs;
+    const end = plus(rule.start, bucketMs);
+    const closes = time >= end;
     if (closes) {
-      if (before !== undefined && !Number.isNaN(value))
-        open.extend({ time, value }, rule.start + bucketMs);
+      if (before !== undefined && !Number.isNaN(value)) open.extend({ time, value }, end);
       close(call, source, rule);
       rule.start = bucketStart(rule, time);
     }
@@ -57,11 +58,11 @@ function close(call: Call, source: Series, rule: Rule): void {
 }
 
 /** Call this when one sample was inserted or changed, or a range was deleted. */
-export function compactChanged(call: Call, source: Series, from: number, to: number): void {
+export function compactChanged(call: Call, source: Series, from: Time, to: Time): void {
   for (const rule of source.rules) recompute(call, source, rule, from, to);
 }
 
-function recompute(call: Call, source: Series, rule: Rule, from: number, to: number): void {
+function recompute(call: Call, source: Series, rule: Rule, from: Time, to: Time): void {
   const { timeline } = source;
   const { lastTime } = timeline;
   const first = bucketStart(rule, from);
@@ -77,21 +78,21 @@ function recompute(call: Call, source: Series, rule: Rule, from: number, to: num
   const destination = isReopened || first < wasOpen ? destinationOf(call, source, rule) : undefined;
   if (destination === undefined) return;
   const buckets = destination.timeline;
-  buckets.delete(first + rule.bucketMs, last - 1);
+  buckets.delete(plus(first, rule.bucketMs), minus(last, 1));
   for (const edge of new Set([first, last]))
     if (edge < wasOpen) putBucket(buckets, rule, edge, aggregateOf(timeline, rule, edge));
-  if (isReopened) buckets.delete(start, start + rule.bucketMs - 1);
+  if (isReopened) buckets.delete(start, minus(plus(start, rule.bucketMs), 1));
   changed(call, destination);
 }
 
-function aggregateOf(timeline: Timeline, rule: Rule, start: number): Aggregate {
-  const end = start + rule.bucketMs;
+function aggregateOf(timeline: Timeline, rule: Rule, start: Time): Aggregate {
+  const end = plus(start, rule.bucketMs);
   const aggregate = new Aggregate(needsOf(rule.aggregator));
-  const scan = new Scan(timeline, { from: start, to: end - 1, direction: 1 });
+  const scan = new Scan(timeline, { from: start, to: minus(end, 1), direction: 1 });
   for (const chunk of scan.chunks) {
     if (scan.takesAll(chunk) && aggregate.addSummary(chunk.summary)) continue;
     const samples = scan.read(chunk);
-    aggregate.addRun(samples, 0, samples.length);
+    aggregate.addRun(chunk.epoch, samples, 0, samples.length);
   }
   if (rule.aggregator === 'twa') {
     aggregate.extend(atOnce(scan.outside(-1).firstNumber()), start);
@@ -100,13 +101,8 @@ function aggregateOf(timeline: Timeline, rule: Rule, start: number): Aggregate {
   return aggregate;
 }
 
-function putBucket(
-  timeline: Timeline,
-  { aggregator }: Rule,
-  start: number,
-  bucket: Aggregate,
-): void {
-  const time = Math.max(start, 0);
+function putBucket(timeline: Timeline, { aggregator }: Rule, start: Time, bucket: Aggregate): void {
+  const time = later(start, 0);
   const value = bucket.result(aggregator);
   if (!bucket.has(aggregator)) timeline.delete(time, time);
   // Arithmetic can produce NaNs with other bit patterns, so store the canonical one.

@@ -194,7 +194,9 @@ function parseSettings(args: Args, first: number): Partial<Settings> {
   if (at > 0) settings.retentionMs = wholeAt(args, at, 0, "Couldn't parse RETENTION");
   at = afterKeyword(args, 'CHUNK_SIZE', first);
   if (at > 0) {
-    const bytes = wholeAt(args, at, CHUNK_BYTES.min, "Couldn't parse CHUNK_SIZE", BAD_CHUNK_SIZE);
+    const bytes = Number(
+      wholeAt(args, at, CHUNK_BYTES.min, "Couldn't parse CHUNK_SIZE", BAD_CHUNK_SIZE),
+    );
     if (bytes > CHUNK_BYTES.max || bytes % 8 !== 0) throw failure(BAD_CHUNK_SIZE);
     settings.chunkBytes = bytes;
   }

@@ -5,9 +5,10 @@ import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
 import type { Chunk } from '../chunk.js';
 import type { Rule } from '../rule.js';
+import { later, type Time } from '../time.js';
 import { afterKeyword } from './arguments.js';
 import { existing, feedingRule, liveRules } from './lookup.js';
-import { beginEntry, beginNamed, replyLabels } from './reply.js';
+import { beginEntry, beginNamed, replyLabels, replyTime } from './reply.js';
 
 export function info(call: Call): void {
   const { args, reply, server } = call;
@@ -23,7 +24,7 @@ export function info(call: Call): void {
     totalSamples: timeline.count(retainedFrom, lastTime),
     memoryUsage: series.memoryBytes,
     firstTimestamp: timeline.sampleFrom(retainedFrom)?.time ?? 0,
-    lastTimestamp: Math.max(lastTime, 0),
+    lastTimestamp: later(lastTime, 0),
     retentionTime: settings.retentionMs,
     chunkCount: shownChunks.length,
     chunkSize: settings.chunkBytes,
@@ -40,12 +41,12 @@ export function info(call: Call): void {
 }
 
 /** A map whose names are simple strings. */
-function replyFacts(reply: ReplyWriter, facts: Record<string, number | (() => void)>): void {
+function replyFacts(reply: ReplyWriter, facts: Record<string, Time | (() => void)>): void {
   reply.map(Object.keys(facts).length);
   for (const [name, fact] of Object.entries(facts)) {
     reply.status(name);
-    if (typeof fact === 'number') reply.int(fact);
-    else fact();
+    if (typeof fact === 'function') fact();
+    else replyTime(reply, fact);
   }
 }
 
@@ -53,9 +54,9 @@ function replyRules(reply: ReplyWriter, rules: readonly Rule[]): void {
   beginNamed(reply, rules.length);
   for (const { destination, bucketMs, aggregator, alignMs } of rules) {
     beginEntry(reply, destination, 3);
-    reply.int(bucketMs);
+    replyTime(reply, bucketMs);
     reply.status(aggregator.toUpperCase());
-    reply.int(alignMs);
+    replyTime(reply, alignMs);
   }
 }
 

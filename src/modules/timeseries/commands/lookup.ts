@@ -8,6 +8,7 @@ import { CommandBit } from '../../../server/api/command-table.js';
 import type { Sample } from '../aggregate.js';
 import type { Rule } from '../rule.js';
 import { entryNamed, Series, seriesAt } from '../series.js';
+import { later } from '../time.js';
 import { failure } from './arguments.js';
 
 const OTHER_TYPE = new ReplyError(`ERR ${WRONG_TYPE.text}`);
@@ -48,5 +49,5 @@ export function liveRules(call: Call, series: Series): Rule[] {
 export function openSample(call: Call, series: Series): Sample | undefined {
   const rule = feedingRule(call, series);
   if (rule?.start === undefined) return undefined;
-  return { time: Math.max(rule.start, 0), value: rule.open.result(rule.aggregator) };
+  return { time: later(rule.start, 0), value: rule.open.result(rule.aggregator) };
 }

@@ -4,6 +4,7 @@ import { arityError } from '../../../commands/declare/keywords.js';
 import type { Args } from '../../../resp/args.js';
 import { AGGREGATORS, type Aggregator, wordIn } from '../../../server/config/types/timeseries.js';
 import type { Grid } from '../aggregate.js';
+import { quotient, type Time } from '../time.js';
 import {
   afterKeyword,
   doubleAt,
@@ -19,7 +20,7 @@ export interface Aggregation extends Grid {
   /** One list of aggregators for each key. */
   readonly aggregators: readonly (readonly Aggregator[])[];
   /** The offset of a bucket's reported timestamp from its start (BUCKETTIMESTAMP). */
-  readonly offsetMs: number;
+  readonly offsetMs: Time;
   readonly showsEmpty: boolean;
 }
 
@@ -63,7 +64,7 @@ function parseCount(args: Args, first: number, keys: number): number {
     else if (args.is(i, 'REDUCE')) i++;
     else if (args.is(i, 'COUNT')) {
       if (i + 1 === args.count) throw failure('COUNT argument is missing');
-      return wholeAt(args, i + 1, 1, "Couldn't parse COUNT", 'Invalid COUNT value');
+      return Number(wholeAt(args, i + 1, 1, "Couldn't parse COUNT", 'Invalid COUNT value'));
     }
   }
   return Number.POSITIVE_INFINITY;
@@ -93,7 +94,7 @@ function parseAggregation(args: Args, fromAt: number, keys: number): Aggregation
   if (placeAt === args.count) throw arityError(args);
   const place =
     placeAt === 0 ? '-' : wordAt(args, placeAt, PLACES, 'unknown BUCKETTIMESTAMP parameter');
-  const offsetMs = Math.floor(((PLACES.indexOf(place) >> 1) * bucketMs) / 2);
+  const offsetMs = [0, quotient(bucketMs, 2), bucketMs][PLACES.indexOf(place) >> 1]!;
   return {
     aggregators,
     bucketMs,
@@ -103,7 +104,7 @@ function parseAggregation(args: Args, fromAt: number, keys: number): Aggregation
   };
 }
 
-function parseAlign(args: Args, at: number, fromAt: number): number {
+function parseAlign(args: Args, at: number, fromAt: number): Time {
   if (at === 0) return 0;
   if (at === args.count) throw arityError(args);
   for (const [i, side] of ['start', 'end'].entries()) {
@@ -116,7 +117,7 @@ function parseAlign(args: Args, at: number, fromAt: number): number {
   return wholeAt(args, at, 0, 'unknown ALIGN parameter');
 }
 
-export function parseBucket(args: Args, i: number): number {
+export function parseBucket(args: Args, i: number): Time {
   return wholeAt(
     args,
     i,
@@ -144,7 +145,7 @@ function parseValues(args: Args, at: number): Selection['values'] {
 
 function parseTimes(args: Args, at: number): Selection['times'] {
   if (at === 0) return undefined;
-  const times = new Set<number>();
+  const times = new Set<Time>();
   for (let i = at; i < at + MAX_TIMES && integerAt(args, i) >= 0; i++)
     times.add(integerAt(args, i));
   if (times.size === 0) throw failure('FILTER_BY_TS one or more arguments are missing');

@@ -9,8 +9,8 @@ import { ReplyError } from '../../../resp/reply-error.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
 import type { Sample } from '../aggregate.js';
-import { MAX_TIMESTAMP } from '../chunk.js';
 import { entryNamed, Series, seriesAt } from '../series.js';
+import { later, MAX_TIMESTAMP, plus, type Time } from '../time.js';
 import { failure, integerAt, wholeAt } from './arguments.js';
 import { joinRows } from './combine.js';
 import { existing, openSample } from './lookup.js';
@@ -22,6 +22,7 @@ import { type Direction, Scan } from './scan.js';
 
 /** The limit on samples in the reply at a TS.READ timeout, which is written in one step. */
 const MAX_AWAITED = 1_000_000;
+const PAST_ALL = plus(MAX_TIMESTAMP, 1);
 const CANNOT_BLOCK = new ReplyError(
   'TSDB: blocking TS.READ (with BLOCK) is not allowed inside MULTI, EVAL, or a deny-blocking context',
 );
@@ -55,7 +56,7 @@ function* answer(call: Call, series: Series, query: RangeQuery): Work {
 
 export function* rangeOfKeys(call: Call, direction: Direction): Work {
   const { args } = call;
-  const keys = wholeAt(args, 1, 1, 'numkeys must be a positive integer');
+  const keys = Number(wholeAt(args, 1, 1, 'numkeys must be a positive integer'));
   if (keys + 4 > args.count) throw arityError(args);
   const query = parseRange(args, 2 + keys, direction, keys);
   const scans = Array.from({ length: keys }, (_, k) =>
@@ -76,15 +77,15 @@ export function follow(call: Call): void {
   const { args, reply } = call;
   const { count, least, timeoutMs } = parseFollow(args);
   const series = valueAt(call, call.read(1), Series);
-  const from = parseCursor(args, series?.timeline.lastTime ?? -1);
-  const query: RangeQuery = { from, to: MAX_TIMESTAMP, direction: 1, count };
   const hasWaited = call.canBlock && call.client.blockedBy !== undefined;
+  const from = parseCursor(args, series?.timeline.lastTime ?? -1, hasWaited);
+  const query: RangeQuery = { from, to: MAX_TIMESTAMP, direction: 1, count };
   if (series === undefined) {
     if (least === 0 || hasWaited) reply.array(0);
     else wait(call, query, timeoutMs);
   } else if (
     least > 0 &&
-    series.timeline.count(Math.max(from, series.timeline.retainedFrom), query.to) < least
+    series.timeline.count(later(from, series.timeline.retainedFrom), query.to) < least
   )
     wait(call, query, timeoutMs);
   else if (hasWaited) atOnce(answer(call, series, query));
@@ -119,18 +120,19 @@ function wait(call: Call, query: RangeQuery, timeoutMs: number): void {
 }
 
 /** TS.READ's errors have no `ERR`. */
-function numberAt(args: Args, i: number, least: number, wrong: string): number {
+function numberAt(args: Args, i: number, least: number, wrong: string): Time {
   const n = integerAt(args, i);
   if (!(n >= least)) throw new ReplyError(`TSDB: ${wrong}`);
   return n;
 }
 
-function parseCursor(args: Args, lastTime: number): number {
+function parseCursor(args: Args, lastTime: Time, hasWaited: boolean): Time {
   if (args.is(2, '-')) return 0;
-  if (args.is(2, '+')) return Math.max(lastTime, 0);
-  return args.is(2, '$')
-    ? lastTime + 1
-    : Math.min(numberAt(args, 2, 0, 'invalid timestamp'), MAX_TIMESTAMP + 1);
+  if (args.is(2, '+')) return later(lastTime, 0);
+  if (args.is(2, '$')) return plus(lastTime, 1);
+  // `wait` stored the cursor, which is 2^63 for `$` after the greatest timestamp.
+  if (hasWaited && args.text(2) === `${PAST_ALL}`) return PAST_ALL;
+  return numberAt(args, 2, 0, 'invalid timestamp');
 }
 
 /** `least` is 0 without BLOCK. */
@@ -140,10 +142,12 @@ function parseFollow(args: Args): { count: number; least: number; timeoutMs: num
   let timeoutMs = 0;
   for (let i = 3; i < args.count; i++) {
     if (args.is(i, 'BLOCK') && least === 0 && i + 2 < args.count) {
-      timeoutMs = numberAt(args, ++i, 0, 'BLOCK milliseconds must be a non-negative integer');
-      least = numberAt(args, ++i, 1, 'BLOCK min_count must be a positive integer');
+      timeoutMs = Number(
+        numberAt(args, ++i, 0, 'BLOCK milliseconds must be a non-negative integer'),
+      );
+      least = Number(numberAt(args, ++i, 1, 'BLOCK min_count must be a positive integer'));
     } else if (args.is(i, 'MAX_COUNT') && !Number.isFinite(count) && i + 1 < args.count)
-      count = numberAt(args, ++i, 1, 'MAX_COUNT must be a positive integer');
+      count = Number(numberAt(args, ++i, 1, 'MAX_COUNT must be a positive integer'));
     else throw arityError(args);
   }
   if (least > count) throw new ReplyError('TSDB: BLOCK min_count must be <= MAX_COUNT');

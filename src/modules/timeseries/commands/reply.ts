@@ -6,6 +6,7 @@ import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
 import { DOUBLE_TEXT_BYTES, writeDouble } from '../../../text/double.js';
 import type { Sample } from '../aggregate.js';
+import type { Time } from '../time.js';
 import type { Rows } from './rows.js';
 import { STEP } from './steps.js';
 
@@ -40,10 +41,15 @@ function replyValue(reply: ReplyWriter, value: number): void {
   } else reply.status(String(value));
 }
 
+export function replyTime(reply: ReplyWriter, time: Time): void {
+  if (typeof time === 'number') reply.int(time);
+  else reply.int64(time);
+}
+
 export function replySample(reply: ReplyWriter, sample: Sample | undefined): void {
   reply.array(sample === undefined ? 0 : 2);
   if (sample === undefined) return;
-  reply.int(sample.time);
+  replyTime(reply, sample.time);
   replyValue(reply, sample.value);
 }
 
@@ -66,7 +72,7 @@ function replySome(reply: ReplyWriter, rows: Rows, from: number, to: number, sha
   const { width } = rows;
   for (let row = from; row < to; row++) {
     reply.array(shape === 'flat' ? width : 2);
-    reply.int(rows.get(row, 0));
+    replyTime(reply, rows.time(row));
     if (shape !== 'flat') reply.array(width - 1);
     for (let column = 1; column < width; column++) replyValue(reply, rows.get(row, column));
   }

@@ -1,7 +1,11 @@
 /**
  * The result of a query: rows of a timestamp and its values. They are stored in fixed blocks, so
- * growing copies nothing.
+ * growing copies nothing. Column 0 holds the offset of the timestamp within its epoch (see
+ * ../time.ts).
  */
+
+import { firstReached } from '../chunk.js';
+import { epochOf, offsetOf, type Time, timeOf } from '../time.js';
 import { failure } from './arguments.js';
 
 /** The limit on timestamps and values that one command may collect: 10 million samples. */
@@ -27,6 +31,10 @@ export class Rows {
   private readonly head: number[] = [];
   private readonly blocks: Float64Array[] = [];
   private size = 0;
+  /** The epoch of the last row. */
+  private epoch = 0;
+  /** The rows at which the epoch changes; undefined while all rows are in epoch 0. */
+  private epochs: { readonly row: number; readonly epoch: number }[] | undefined = undefined;
 
   /** @param width the numbers in a row, including the timestamp */
   constructor(
@@ -36,6 +44,30 @@ export class Rows {
 
   get length(): number {
     return this.size / this.width;
+  }
+
+  /** Sets the epoch of the rows that are pushed next. */
+  enter(epoch: number): void {
+    if (epoch === this.epoch) return;
+    this.epoch = epoch;
+    this.epochs ??= [{ row: 0, epoch: 0 }];
+    this.epochs.push({ row: this.length, epoch });
+  }
+
+  /** Begins a row. */
+  pushTime(time: Time): void {
+    this.enter(epochOf(time));
+    this.push(offsetOf(time));
+  }
+
+  time(row: number): Time {
+    const offset = this.get(row, 0);
+    return this.epochs === undefined ? offset : timeOf(this.epochAt(row), offset);
+  }
+
+  private epochAt(row: number): number {
+    const epochs = this.epochs!;
+    return epochs[firstReached(epochs.length, (i) => epochs[i]!.row > row) - 1]!.epoch;
   }
 
   push(n: number): void {

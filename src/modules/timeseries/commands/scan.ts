@@ -5,34 +5,43 @@
 
 import type { Work } from '../../../datastructs/work.js';
 import type { Sample } from '../aggregate.js';
+import { type Chunk, MAX_CHUNK_SAMPLES, PlainChunk, SAMPLE_BYTES, type Samples } from '../chunk.js';
 import {
-  type Chunk,
-  MAX_CHUNK_SAMPLES,
+  earlier,
+  epochOf,
+  later,
   MAX_TIMESTAMP,
-  PlainChunk,
-  SAMPLE_BYTES,
-  type Samples,
-} from '../chunk.js';
+  minus,
+  offsetOf,
+  plus,
+  type Time,
+  timeOf,
+} from '../time.js';
 import { readBetween, type Timeline } from '../timeline.js';
 
 export type Direction = 1 | -1;
 
 export interface Selection {
-  readonly from: number;
-  readonly to: number;
+  readonly from: Time;
+  readonly to: Time;
   readonly direction: Direction;
-  readonly times?: ReadonlySet<number> | undefined;
+  readonly times?: ReadonlySet<Time> | undefined;
   readonly values?: readonly [min: number, max: number] | undefined;
 }
 
 /** Scratch space, valid only within one step. */
 const CHOSEN = new Float64Array(2 * MAX_CHUNK_SAMPLES);
 
+function offsetsIn(epoch: number, times: ReadonlySet<Time>): ReadonlySet<Time> {
+  if (epoch === 0) return times;
+  return new Set([...times].filter((time) => epochOf(time) === epoch).map(offsetOf));
+}
+
 export class Scan {
   /** In reading order. */
   readonly chunks: Chunk[];
-  readonly from: number;
-  private readonly to: number;
+  readonly from: Time;
+  private readonly to: Time;
 
   /** @param latest one more sample after the stored ones, for LATEST */
   constructor(
@@ -40,12 +49,12 @@ export class Scan {
     private readonly selection: Selection,
     private readonly latest?: Sample,
   ) {
-    this.from = Math.max(selection.from, timeline.retainedFrom);
-    this.to = Math.min(selection.to, Math.max(timeline.lastTime, latest?.time ?? -1));
+    this.from = later(selection.from, timeline.retainedFrom);
+    this.to = earlier(selection.to, later(timeline.lastTime, latest?.time ?? -1));
     this.chunks = timeline.between(this.from, this.to);
     if (latest !== undefined && latest.time > timeline.lastTime) {
-      const chunk = new PlainChunk(SAMPLE_BYTES);
-      chunk.append(latest.time, latest.value);
+      const chunk = new PlainChunk(SAMPLE_BYTES, epochOf(latest.time));
+      chunk.append(offsetOf(latest.time), latest.value);
       const last = this.chunks.pop();
       // Copy the last chunk, because this very sample may be appended to it while the scan runs.
       if (last !== undefined) this.chunks.push(last.copy());
@@ -61,9 +70,10 @@ export class Scan {
 
   /** The selected samples in reading order. They are valid until any chunk is read again. */
   read(chunk: Chunk): Samples {
-    const { direction, times, values } = this.selection;
+    const { direction, values } = this.selection;
+    const offsets = this.selection.times && offsetsIn(chunk.epoch, this.selection.times);
     const samples = readBetween(chunk, this.from, this.to);
-    if (direction > 0 && !times && !values) return samples;
+    if (direction > 0 && !offsets && !values) return samples;
     let length = 0;
     for (
       let i = direction > 0 ? 0 : samples.length - 2;
@@ -72,7 +82,7 @@ export class Scan {
     ) {
       const value = samples[i + 1]!;
       if (values && !(value >= values[0] && value <= values[1])) continue;
-      if (times && !times.has(samples[i]!)) continue;
+      if (offsets && !offsets.has(samples[i]!)) continue;
       CHOSEN[length++] = samples[i]!;
       CHOSEN[length++] = value;
     }
@@ -84,8 +94,8 @@ export class Scan {
     const { selection } = this;
     const range =
       direction < 0
-        ? { from: 0, to: selection.from - 1 }
-        : { from: selection.to + 1, to: MAX_TIMESTAMP };
+        ? { from: 0, to: minus(selection.from, 1) }
+        : { from: plus(selection.to, 1), to: MAX_TIMESTAMP };
     return new Scan(this.timeline, { ...selection, ...range, direction }, this.latest);
   }
 
@@ -94,7 +104,8 @@ export class Scan {
     for (const chunk of this.chunks) {
       const samples = this.read(chunk);
       for (let i = 0; i < samples.length; i += 2)
-        if (!Number.isNaN(samples[i + 1])) return { time: samples[i]!, value: samples[i + 1]! };
+        if (!Number.isNaN(samples[i + 1]))
+          return { time: timeOf(chunk.epoch, samples[i]!), value: samples[i + 1]! };
       yield;
     }
     return undefined;

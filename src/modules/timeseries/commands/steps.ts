@@ -9,7 +9,7 @@ export const STEP = 256;
 /**
  * Merges sorted runs: visits their items in order of rank. On a tie, the earlier run comes first.
  */
-export function* merge<Rank extends number | string>(
+export function* merge<Rank extends number | bigint | string>(
   lengths: readonly number[],
   rankOf: (run: number, at: number) => Rank,
   visit: (run: number, at: number) => void,

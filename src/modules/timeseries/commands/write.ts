@@ -12,13 +12,14 @@ import type { Call } from '../../../server/api/call.js';
 import type { DuplicatePolicy } from '../../../server/config/types/timeseries.js';
 import { parseDouble } from '../../../text/double.js';
 import { bucketStart } from '../aggregate.js';
-import { MAX_TIMESTAMP } from '../chunk.js';
 import { type Series, seriesAt } from '../series.js';
+import { later, minus, type Time } from '../time.js';
 import { checkDestinations } from './access.js';
 import { afterKeyword, failure, integerAt, rangeAt } from './arguments.js';
 import { compactAppended, compactChanged } from './compaction.js';
 import { createForSample, parsePolicy } from './create.js';
 import { existing, liveRules } from './lookup.js';
+import { replyTime } from './reply.js';
 
 const NO_SERIES = failure('the key is not a TSDB key');
 const DUPLICATE = failure(
@@ -86,7 +87,7 @@ function usesDefaultPolicy({ timeline }: Series): boolean {
 function propagateSample(
   call: Call,
   series: Series,
-  time: number,
+  time: Time,
   value: string,
   asked: DuplicatePolicy | undefined,
 ): void {
@@ -125,7 +126,7 @@ export function deleteRange(call: Call): void {
   const series = existing(call, call.write(1));
   const { timeline } = series;
   const rules = liveRules(call, series);
-  if (rules.some((rule) => Math.max(bucketStart(rule, from), 0) < timeline.retainedFrom))
+  if (rules.some((rule) => later(bucketStart(rule, from), 0) < timeline.retainedFrom))
     throw BEYOND_RETENTION;
   checkDestinations(call, series);
   const count = timeline.delete(from, to);
@@ -141,7 +142,7 @@ function store(
   call: Call,
   i: number,
   series: Series,
-  time: number,
+  time: Time,
   value: number,
   asked: DuplicatePolicy | undefined,
 ): boolean {
@@ -150,13 +151,14 @@ function store(
   const { lastTime, settings } = timeline;
   const policy =
     asked ?? settings.duplicatePolicy ?? call.server.config.values['ts-duplicate-policy'];
-  const isSoonAfter = lastTime >= 0 && time >= lastTime && time - lastTime <= settings.ignoreMs;
+  const isSoonAfter =
+    lastTime >= 0 && time >= lastTime && minus(time, lastTime) <= settings.ignoreMs;
   if (
     isSoonAfter &&
     policy === 'last' &&
     Math.abs(value - timeline.lastValue) <= settings.ignoreDifference
   ) {
-    call.reply.int(lastTime);
+    replyTime(call.reply, lastTime);
     return false;
   }
   if (time > lastTime) {
@@ -170,7 +172,7 @@ function store(
   }
   valueChanged(call, i, series);
   call.signalReady(i);
-  call.reply.int(time);
+  replyTime(call.reply, time);
   return true;
 }
 
@@ -188,13 +190,11 @@ function parseValue(args: Args, i: number, wrong: string): number {
   throw failure(wrong);
 }
 
-function parseTime(call: Call, i: number): number {
+function parseTime(call: Call, i: number): Time {
   const { args } = call;
   const time = integerAt(args, i);
-  if (time >= 0 && time <= MAX_TIMESTAMP) return time;
+  if (time >= 0) return time;
   if (i < args.count && args.is(i, '*')) return call.now;
   if (Number.isNaN(time)) throw failure('invalid timestamp');
-  throw failure(
-    `invalid timestamp, must be ${time < 0 ? 'a nonnegative integer' : `at most ${MAX_TIMESTAMP}`}`,
-  );
+  throw failure('invalid timestamp, must be a nonnegative integer');
 }

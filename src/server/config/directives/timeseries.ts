@@ -1,6 +1,7 @@
 /** Time series directives: the defaults for a new series. */
 
-import { integer, oneOf, text } from '../types/scalar.js';
+import { INT64_MAX } from '../../../text/int64.js';
+import { exactInteger, integer, oneOf, text } from '../types/scalar.js';
 import {
   CHUNK_BYTES,
   DUPLICATE_POLICIES,
@@ -8,10 +9,10 @@ import {
   parseCompactions,
 } from '../types/timeseries.js';
 
-const ANY_TIME = { min: 0, max: Number.MAX_SAFE_INTEGER };
+const ANY_TIME = { min: 0, max: INT64_MAX };
 
 export const seriesDirectives = {
-  'ts-retention-policy': integer(ANY_TIME, 0, {
+  'ts-retention-policy': exactInteger(ANY_TIME, 0, {
     unit: 'milliseconds',
     about:
       'The default RETENTION of a new series, in milliseconds before its latest sample. 0 ' +
@@ -28,7 +29,7 @@ export const seriesDirectives = {
   'ts-chunk-size-bytes': integer(CHUNK_BYTES, 4096, {
     about: 'The default CHUNK_SIZE of a new series. It is rounded up to a multiple of 8.',
   }),
-  'ts-ignore-max-time-diff': integer(ANY_TIME, 0, {
+  'ts-ignore-max-time-diff': exactInteger(ANY_TIME, 0, {
     unit: 'milliseconds',
     about:
       'With the duplicate policy last, a sample is ignored if it is at most this many ' +

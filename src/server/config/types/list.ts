@@ -7,8 +7,9 @@
  * classes that it names. An empty string is an empty list.
  */
 import { untilNul } from '../../../text/c-string.js';
+import { narrow } from '../../../text/int64.js';
 import { quoteBytes } from '../../../text/quote.js';
-import { looseInteger, memorySize, memoryText, narrow } from '../c-numbers.js';
+import { looseInteger, memorySize, memoryText } from '../c-numbers.js';
 import { lineWords } from '../config-lines.js';
 import { bytesFromText } from '../config-text.js';
 import {

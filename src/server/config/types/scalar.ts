@@ -6,15 +6,9 @@
  * The error texts match those of Redis's config.c, because CONFIG SET and startup errors include them.
  */
 import { untilNul } from '../../../text/c-string.js';
+import { narrow } from '../../../text/int64.js';
 import { quoteBytes } from '../../../text/quote.js';
-import {
-  looseOctal,
-  memorySize,
-  memoryText,
-  narrow,
-  strictInteger,
-  ULONG_MAX,
-} from '../c-numbers.js';
+import { looseOctal, memorySize, memoryText, strictInteger, ULONG_MAX } from '../c-numbers.js';
 import { bytesFromText } from '../config-text.js';
 import {
   type Directive,
@@ -182,6 +176,16 @@ export function integer(limits: Limits, fallback: number, facts: DirectiveFacts)
     meant: (args) => guessNumber(args, facts.unit),
   });
   return { kind, default: fallback, ...facts };
+}
+
+/** Like `integer`, but a value above 2^53 is a bigint instead of the nearest number. */
+export function exactInteger(
+  limits: Limits,
+  fallback: number,
+  facts: DirectiveFacts,
+): Directive<NumberStored, NumberStored, NumberNatural> {
+  const { kind } = integer(limits, fallback, facts);
+  return { kind: { ...kind, toValue: itself }, default: fallback, ...facts };
 }
 
 /** Declares a directive that holds a size in bytes: `1000`, `64kb`, `100mb`, `1g`. */

@@ -2,6 +2,7 @@
  * The keywords and parsers that time series commands and directives share. Do not reorder the lists: a keyword's
  * position, counted from 1, is its number in RDB files.
  */
+import { INT64_MAX, narrow } from '../../../text/int64.js';
 
 export const DUPLICATE_POLICIES = ['block', 'last', 'first', 'min', 'max', 'sum'] as const;
 export type DuplicatePolicy = (typeof DUPLICATE_POLICIES)[number];
@@ -40,9 +41,9 @@ export function wordIn<Word extends string>(
 
 export interface Compaction {
   readonly aggregator: Aggregator;
-  readonly bucketMs: number;
-  readonly retentionMs: number;
-  readonly alignMs: number;
+  readonly bucketMs: number | bigint;
+  readonly retentionMs: number | bigint;
+  readonly alignMs: number | bigint;
 }
 
 const UNIT_MS: Readonly<Record<string, number>> = {
@@ -61,15 +62,18 @@ export function parseCompactions(text: string): Compaction[] | undefined {
     const aggregator = wordIn(AGGREGATORS, name);
     const times = spans.map(parseSpan);
     const [bucketMs, retentionMs, alignMs = 0] = times;
-    if (times.length > 3 || !times.every(Number.isSafeInteger)) return undefined;
+    if (times.length > 3 || times.includes(undefined)) return undefined;
     if (aggregator === undefined || !bucketMs || retentionMs === undefined) return undefined;
     compactions.push({ aggregator, bucketMs, retentionMs, alignMs });
   }
   return compactions;
 }
 
-function parseSpan(text: string): number {
+/** @returns undefined if the duration is malformed or above 2^63 - 1 */
+function parseSpan(text: string): number | bigint | undefined {
   if (text === '0') return 0;
-  const [, digits, unit = 'm'] = /^(\d+)([mshd])$/i.exec(text) ?? [];
-  return Number(digits) * (UNIT_MS[unit] ?? UNIT_MS[unit.toLowerCase()]!);
+  const [, digits, unit = 'm'] = /^0*(\d{1,19})([mshd])$/i.exec(text) ?? [];
+  if (digits === undefined) return undefined;
+  const span = BigInt(digits) * BigInt(UNIT_MS[unit] ?? UNIT_MS[unit.toLowerCase()]!);
+  return span > INT64_MAX ? undefined : narrow(span);
 }
