@@ -28,6 +28,8 @@ export interface ModuleWriter {
 
 /** Each method throws if the next part has a different type. */
 export interface ModuleReader {
+  /** Whether the value is loaded without the other keys (RESTORE). */
+  readonly isAlone: boolean;
   /**
    * Remaining bytes. Every part takes at least two, so this bounds any count read from the input.
    */

@@ -12,18 +12,33 @@ import { narrow } from '../../text/int64.js';
 import { SAMPLE_BYTES, type Samples } from './chunk.js';
 import { decode, SPARE_WORDS } from './compressed-chunk.js';
 import type { Label } from './label-index.js';
-import { loadSpan, Rule } from './rule.js';
+import { loadSpan, Rule, VERSION_WITH_ALIGNMENT } from './rule.js';
 import { SERIES_VERSION, Series } from './series.js';
 import { epochOf, MAX_TIMESTAMP, offsetOf } from './time.js';
 import { Timeline } from './timeline.js';
 
-const OLDEST_VERSION = 6;
+/** Older versions do not name the source of a compaction, so their rules would be lost. */
+const OLDEST_VERSION = 2;
+const VERSION_WITH_POLICY = 3;
+/** Before this version, a DUMP payload also has the rules that connect the series to other keys. */
+const VERSION_WITH_LONE_DUMPS = 5;
 const VERSION_WITH_IGNORE = 8;
 /** Insertions can make a chunk larger than its CHUNK_SIZE. */
 const MAX_DATA_BYTES = 4 * CHUNK_BYTES.max;
 
 export const loadSeries: ModuleLoad = (input, version) => {
   if (version < OLDEST_VERSION || version > SERIES_VERSION) return undefined;
+  if (version >= VERSION_WITH_ALIGNMENT) return readSeries(input, version);
+  // Old modules took settings that are invalid today. Such a series must not make the file fail.
+  try {
+    const series = readSeries(input, version);
+    return input.remaining === 0 ? series : undefined;
+  } catch {
+    return undefined;
+  }
+};
+
+function readSeries(input: ModuleReader, version: number): Series | undefined {
   const text = () => input.string().toString('latin1');
   text(); // the key's name when it was saved
   const retentionMs = loadSpan(input);
@@ -34,7 +49,8 @@ export const loadSeries: ModuleLoad = (input, version) => {
   if (input.unsignedExact() > MAX_TIMESTAMP) return undefined;
   input.double(); // the last value
   input.unsigned(); // the number of samples
-  const duplicatePolicy = DUPLICATE_POLICIES[input.unsigned() - 1];
+  const duplicatePolicy =
+    version < VERSION_WITH_POLICY ? undefined : DUPLICATE_POLICIES[input.unsigned() - 1];
   const source = input.unsigned() === 0 ? undefined : text();
   const ignoreMs = version < VERSION_WITH_IGNORE ? 0 : loadSpan(input);
   const ignoreDifference = version < VERSION_WITH_IGNORE ? 0 : input.double();
@@ -52,8 +68,12 @@ export const loadSeries: ModuleLoad = (input, version) => {
   series.source = source;
   for (let n = input.unsigned(); n > 0; n--) series.rules.push(Rule.load(input, version));
   for (let n = input.unsigned(); n > 0; n--) loadChunk(input, series.timeline);
+  if (input.isAlone && version < VERSION_WITH_LONE_DUMPS) {
+    series.source = undefined;
+    series.rules = [];
+  }
   return series;
-};
+}
 
 interface LoadedChunk {
   readonly samples: Samples;

@@ -8,8 +8,11 @@ import { narrow } from '../../text/int64.js';
 import { Aggregate, bucketStart, type Grid, Need, needsOf, SCALE } from './aggregate.js';
 import { earlier, later, MAX_TIMESTAMP, plus, type Time } from './time.js';
 
-const VERSION_WITH_NAN = 9;
+const VERSION_WITH_RESET_FLAGS = 3;
+const VERSION_WITH_OVERFLOW = 4;
+export const VERSION_WITH_ALIGNMENT = 6;
 const VERSION_WITHOUT_RESET_FLAGS = 7;
+const VERSION_WITH_NAN = 9;
 
 export class Rule implements Grid {
   /** The start of the open bucket; undefined until the first sample. */
@@ -66,7 +69,7 @@ export class Rule implements Grid {
   static load(input: ModuleReader, version: number): Rule {
     const destination = input.string().toString('latin1');
     const bucketMs = loadSpan(input);
-    const alignMs = loadSpan(input);
+    const alignMs = version < VERSION_WITH_ALIGNMENT ? 0 : loadSpan(input);
     const aggregator = AGGREGATORS[input.unsigned() - 1];
     if (aggregator === undefined || bucketMs === 0) throw input.fault('a rule is wrong');
     const rule = new Rule(destination, aggregator, bucketMs, alignMs);
@@ -84,13 +87,15 @@ export class Rule implements Grid {
     const first = input.double();
     open.count = 1;
     open.sum = open.max = open.area = open.firstValue = open.lastValue = first;
-    if (needsOf(aggregator) & Need.Extremes) open.min = input.double();
-    else if (needsOf(aggregator) & Need.Squares) {
+    if (needsOf(aggregator) & Need.Extremes) {
+      open.min = input.double();
+      if (version < VERSION_WITH_ALIGNMENT) input.string(); // whether the bucket is empty
+    } else if (needsOf(aggregator) & Need.Squares) {
       open.squares = input.double();
       open.count = loadCount(input);
     } else if (aggregator === 'avg') {
       open.count = input.double();
-      const isMean = input.unsigned() !== 0;
+      const isMean = version >= VERSION_WITH_OVERFLOW && input.unsigned() !== 0;
       open.scaledSum = first * SCALE * (isMean ? open.count : 1);
       if (isMean) open.sum = Number.POSITIVE_INFINITY;
     } else if (aggregator === 'twa') {
@@ -103,7 +108,8 @@ export class Rule implements Grid {
     } else {
       if (aggregator === 'countnan') open.nans = first;
       if (aggregator === 'count' || aggregator === 'countall') open.count = first;
-      if (aggregator === 'first' || version < VERSION_WITHOUT_RESET_FLAGS) input.unsigned();
+      const hasFlag = aggregator === 'first' || version < VERSION_WITHOUT_RESET_FLAGS;
+      if (hasFlag && version >= VERSION_WITH_RESET_FLAGS) input.unsigned();
     }
   }
 }

@@ -22,6 +22,8 @@ export class LoadContext {
   db: Database = undefined!;
   /** Deep validation: also check for duplicate members (`sanitize-dump-payload`). */
   isDeep = false;
+  /** Whether the input is a DUMP payload. */
+  isAlone = false;
   /** Whether types and opcodes are those of Valkey 9. */
   isValkey = false;
   /** The field names of the file's hash templates, by template number. */

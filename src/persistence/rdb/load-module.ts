@@ -35,7 +35,8 @@ export class ModuleLoader implements ValueLoader {
     const name = moduleName(this.id);
     const version = moduleVersion(this.id);
     const bytes = parts.buf.subarray(0, parts.length);
-    const reader = new PartReader(bytes, (why) => input.fault(`bad value of type ${name}: ${why}`));
+    const fault = (why: string) => input.fault(`bad value of type ${name}: ${why}`);
+    const reader = new PartReader(bytes, fault, context.isAlone);
     this.value = context.moduleLoaders.get(name)?.()(reader, version, context.db);
     if (this.value === undefined) {
       this.value = new UnreadValue(name, version, new Uint8Array(bytes));

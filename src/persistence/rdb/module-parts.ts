@@ -81,6 +81,7 @@ export class PartReader implements ModuleReader {
   constructor(
     parts: Uint8Array,
     readonly fault: (reason: string) => Error,
+    readonly isAlone = false,
   ) {
     this.input = RdbInput.of(parts, 0, parts.length);
   }

@@ -44,6 +44,7 @@ export class PayloadSteps {
     checks: { readonly isDeep: boolean; readonly checksSum: boolean },
   ) {
     this.context = new LoadContext(moduleLoaders);
+    this.context.isAlone = true;
     this.context.db = db.twin();
     this.context.isDeep = checks.isDeep;
     this.steps = this.read(checks.checksSum);

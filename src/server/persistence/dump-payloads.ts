@@ -44,6 +44,7 @@ export class DumpPayloads implements DumpPayloadsApi {
 
   constructor(private readonly parts: DumpPayloadsParts) {
     this.context = new LoadContext(parts.moduleLoaders);
+    this.context.isAlone = true;
   }
 
   serialize(db: Database, e: number): Buffer {

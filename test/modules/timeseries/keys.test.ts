@@ -186,6 +186,39 @@ test("a DUMP payload has Redis's layout, byte for byte", async () => {
   expect(bytes.subarray(0, -10).toString('hex')).toBe(parts.join('').replaceAll(' ', ''));
 });
 
+test.each([
+  ['03', ''],
+  ['04', '0200'],
+])(
+  'RESTORE loads format %s of RedisTimeSeries 1.4, without its rules',
+  async (version, overflow) => {
+    const client = await start();
+    const zero = '040000000000000000';
+    const payload = (rest: string) =>
+      Buffer.from(
+        `07814d20c1f9360f10${version}${rest}00 0900 0000000000000000`.replaceAll(' ', ''),
+        'hex',
+      );
+    // The name, the settings, the last sample, the number of samples and the policy.
+    const head = `05016b 0200 0210 0201 0207 ${zero} 0201 0200`;
+    const chunks = `0201 0207 0201 0210 0510 07${'00'.repeat(15)}`;
+    const avgRule = `050164 020a 0204 0200 ${zero} ${zero} ${overflow}`;
+    const maxRule = `050165 020a 0202 0200 ${zero} ${zero} 050101`;
+    await run(client, 'DEBUG SET-SKIP-CHECKSUM-VALIDATION 1');
+    await client.send(
+      'RESTORE',
+      's',
+      '0',
+      payload(`${head} 0200 0200 0202 ${avgRule} ${maxRule} ${chunks}`),
+    );
+    await client.send('RESTORE', 'd', '0', payload(`${head} 0201 050173 0200 0200 ${chunks}`));
+    for (const key of ['s', 'd']) {
+      expect(await run(client, `TS.RANGE ${key} - +`)).toBe('[[:7 +0]]');
+      expect(await run(client, `TS.INFO ${key}`)).toContain('+sourceKey null-bulk +rules []');
+    }
+  },
+);
+
 // Written by RedisTimeSeries (commit b04f067a, toward 8.10) in Redis 7.4. The expected values are
 // that server's.
 test('open compaction buckets in an RDB file from Redis close with the same values as in Redis', async () => {
