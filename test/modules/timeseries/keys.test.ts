@@ -122,6 +122,8 @@ test("a replica uses its master's timestamps, defaults and compaction rules", as
     'TS.ADD k * 1',
     'TS.MADD k * 1 no 1 1',
     'TS.INCRBY n 1',
+    'TS.CREATE ns RETENTION 9007199254740993',
+    'TS.MADD ns 1766725200999999745 1 ns 1766725200999999746 2',
     'WAIT 1 0',
   );
   expect(await run(replica, 'TS.MGET FILTER aggregation=MAX')).toBe(

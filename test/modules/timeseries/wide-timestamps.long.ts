@@ -1,6 +1,6 @@
 /** Timestamps around 2^53 and 2^63: compares the commands with a naive model that uses bigints. */
 import { expect, test } from 'vitest';
-import { ENCODINGS } from '../../../src/server/config/types/timeseries.js';
+import { AGGREGATORS, ENCODINGS } from '../../../src/server/config/types/timeseries.js';
 import { say } from '../../support/module-type.js';
 import { Opened } from '../../support/opened.js';
 import { seeded } from '../../support/seeded.js';
@@ -179,6 +179,32 @@ test.each(ENCODINGS)('%s series match the model', async (encoding) => {
       bucket,
     ]);
   }
+});
+
+test.each(AGGREGATORS)('a rule for %s gives the same values wherever time starts', async (name) => {
+  const { server, call, rows } = await start({ dir: opened.folder() });
+  const origins = [0n, 2n ** 53n - 45n, MAX - 99n];
+  const add = (times: bigint[]) => {
+    for (const origin of origins)
+      for (const time of times)
+        call(`TS.ADD k${origin} ${origin + time} ${time === 71n ? 'nan' : (time * time) % 17n}`);
+  };
+  for (const origin of origins) {
+    call(`TS.CREATE k${origin}`);
+    call(`TS.CREATE d${origin}`);
+    call(`TS.CREATERULE k${origin} d${origin} AGGREGATION ${name} 20 ${origin}`);
+  }
+  add([1n, 8n, 23n, 41n, 44n, 46n]);
+  expect(await say(await opened.client(server), 'DEBUG RELOAD')).toBe('+OK');
+  add([52n, 70n, 71n, 99n, 30n, 83n]);
+  const [small, ...wide] = origins.map((origin) =>
+    rows(call(`TS.RANGE d${origin} - + LATEST`)).map(([time, value]) => [
+      BigInt(time) - origin,
+      value,
+    ]),
+  );
+  expect(small.length).toBeGreaterThan(1);
+  expect(wide).toEqual([small, small]);
 });
 
 test('the AOF keeps wide defaults, rules and timestamps', async () => {
