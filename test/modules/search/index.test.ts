@@ -188,6 +188,22 @@ test('gives all its memory back when the documents are deleted', async () => {
   expect(memory()).toBe(empty);
 });
 
+test('a hash field stops matching when it expires, before it is deleted', async () => {
+  const server = await opened.server({ clock: 'manual', 'enable-debug-command': 'yes' });
+  const run = (request: string) => server.call(...(request.split(' ') as [string]));
+  run(`FT.CREATE idx ${SCHEMA}`);
+  run('DEBUG SET-ACTIVE-EXPIRE 0');
+  run('HSET d t ab u cd g red n 1');
+  run('HPEXPIRE d 5 FIELDS 3 t g n');
+  const counts = () =>
+    ['ab', 'cd', '@g:{red}', '@n:[1]', 'ismissing(@g)'].flatMap((query) =>
+      run(`FT.SEARCH idx ${query} LIMIT 0 0 DIALECT 2`),
+    );
+  expect(counts()).toEqual([1, 1, 1, 1, 0]);
+  server.advance(10);
+  expect(counts()).toEqual([0, 1, 0, 0, 1]);
+});
+
 test('a query counts each document once while other clients rewrite them', async () => {
   const { server, put } = await start();
   const count = 6000;

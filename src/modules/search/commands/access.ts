@@ -48,6 +48,7 @@ export function* currentIndex(call: Call, missing?: (name: string) => string): W
   for (;;) {
     const index = indexAt(call, 1, missing);
     yield* search.catchUp(index);
+    yield* index.hideExpiredFields(search.db, call.now);
     if (search.indexes.get(index.definition.name) === index) return index;
   }
 }

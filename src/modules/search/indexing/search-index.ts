@@ -13,7 +13,9 @@
  * the content: replies load it from the keyspace.
  */
 import { Arena } from '../../../datastructs/memory/arena.js';
+import type { Work } from '../../../datastructs/work.js';
 import type { Database } from '../../../keyspace/database.js';
+import { BLOCK_SLOTS } from '../../../keyspace/expiry-table.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { Expression } from '../aggregate/expression.js';
 import { isTrue } from '../aggregate/functions.js';
@@ -143,11 +145,12 @@ export class SearchIndex {
     return Number.isNaN(number) ? text : number;
   }
 
-  /** Brings the index up to date with the current value of a key, which may be gone. */
-  update(db: Database, key: string, order: number): void {
-    // Time 0: expired hash fields count until they are deleted, because a replica must not use its
-    // own clock.
-    const e = this.open(db, key, 0);
+  /**
+   * Brings the index up to date with the current value of a key, which may be gone.
+   * @param now hash fields that have expired by then are left out
+   */
+  update(db: Database, key: string, order: number, now = 0): void {
+    const e = this.open(db, key, now);
     const parsed = e !== 0 && this.passesFilter(key) ? this.parseAll(key) : undefined;
     let id = this.docs.idOf(key);
     if (id === NO_DOCUMENT && parsed === undefined) return;
@@ -163,6 +166,27 @@ export class SearchIndex {
       isIndexed = true;
     } finally {
       if (!isIndexed) this.remove(id, key);
+    }
+  }
+
+  /**
+   * Leaves out the hash fields that have expired, but have not been deleted yet. Deleting them is up to the
+   * expire cycle, or to a replica's master.
+   */
+  *hideExpiredFields(db: Database, now: number): Work {
+    if (this.definition.on === 'JSON') return;
+    const { docs } = this;
+    const table = db.fieldExpires;
+    // Backwards, because a slot that is freed meanwhile is filled with the last one.
+    let block = table.expiredBlockBelow(table.blocks, now);
+    for (; block >= 0; block = table.expiredBlockBelow(block, now)) {
+      for (let slot = (block + 1) * BLOCK_SLOTS - 1; slot >= block * BLOCK_SLOTS; slot--) {
+        if (slot >= table.size || table.get(slot) >= now) continue;
+        const key = db.keyName(table.entryOf(slot)).toString('latin1');
+        const id = docs.idOf(key);
+        if (id !== NO_DOCUMENT) this.update(db, key, docs.records.get(id, Fact.Order), now);
+        yield;
+      }
     }
   }
 

@@ -57,7 +57,8 @@ function bm25Tanh(index: SearchIndex, { tanhFactor }: QueryOptions): Scorer {
 /** @param norm the fact of a document by which its score is divided */
 function tfIdf({ docs: { records, size } }: SearchIndex, norm?: number): Scorer {
   return {
-    idf: (count) => Math.floor(Math.log2(1 + size / (count || 1))),
+    // RediSearch counts its unused document 0 here.
+    idf: (count) => Math.floor(Math.log2(1 + (size + 1) / (count || 1))),
     word: (_, frequency) => frequency,
     total(id, sum, root) {
       const divisor = norm === undefined ? 1 : records.get(id, norm);
