@@ -14,12 +14,16 @@ const ALONE = [
   'test/unit/server/observability/slow-commands.test.ts',
 ];
 
-/** These files start many servers or a browser, so they run in the long suite instead. */
+/** These files start many servers or a browser, or take over ten seconds, so they run in the long suite. */
 export const LONG = [
   'test/interchange/**/*.test.ts',
   'test/crash/{damage,disk-full,snapshot-worker,take-away}.test.ts',
   'test/docs/operations.test.ts',
+  'test/protocol/many-arguments.test.ts',
   'test/simulation/simulation.test.ts',
+  'test/unit/keyspace/defragmenter.test.ts',
+  'test/unit/persistence/rdb-damage.test.ts',
+  'test/unit/server/memory-recount.test.ts',
   'test/web/page.test.ts',
 ];
 

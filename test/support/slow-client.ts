@@ -51,6 +51,11 @@ export class SlowClient {
     return !this.stream.isPaused();
   }
 
+  /** The bytes that were sent, and that the server has not read yet. */
+  get unreadBytes(): number {
+    return this.stream.readableLength;
+  }
+
   /** Stops reading after one more chunk. */
   stopReading(): void {
     this.reads = false;

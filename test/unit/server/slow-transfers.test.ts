@@ -14,7 +14,7 @@ afterEach(() => rig.close());
 
 async function sendBytes(client: SlowClient, bytes: number): Promise<void> {
   for (let sent = 0; sent < bytes; sent += READ.length) client.send(READ);
-  await vi.waitUntil(() => client.isRead, { interval: 1 });
+  await vi.waitUntil(() => client.isRead && client.unreadBytes === 0, { interval: 1 });
   await rig.settle();
 }
 
