@@ -124,9 +124,11 @@ test('a read hides an expired field of a large hash, and the expire cycle encode
   const { server, client } = await start();
   fill(server, 'hash');
   await run(client, 'BGSAVE');
+  server.call('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
   server.advance(60);
   expect(server.call('HGET', 'hash', 7)).toBe(null);
   expect(field(server, 'current_cow_size')).toBe(0);
+  server.call('DEBUG', 'SET-ACTIVE-EXPIRE', 1);
   server.advance(100);
   expect(server.call('HLEN', 'hash')).toBe(MEMBERS);
   await expect
