@@ -37,7 +37,8 @@ export class Intersection implements Rule {
     const { byRarity } = this;
     let id = target;
     for (let i = 0; id < limit; ) {
-      const found = byRarity[i].next(id, limit);
+      // The other children only test the proposal, so that a range does not scan ahead for its next match.
+      const found = byRarity[i].next(id, i === 0 ? limit : id + 1);
       i = found === id || i === 0 ? i + 1 : 0;
       id = found;
       if (i < byRarity.length || id >= limit) continue;
