@@ -1,7 +1,7 @@
 /**
  * The default suite (`npm test`). Most test files share a worker process, so the server's modules are
- * loaded once, which halves the run time. Files that mock modules, or measure their process's heap or
- * timing, are listed in ALONE and run isolated.
+ * loaded once, which halves the run time. Files that mock modules, measure their process's heap or
+ * timing, or depend on a process-wide cache are listed in ALONE and run isolated.
  */
 import { defineConfig } from 'vitest/config';
 
@@ -10,6 +10,7 @@ const ALONE = [
   'test/unit/datastructs/memory/release.test.ts',
   'test/unit/scripting/lua/lib/cmsgpack.test.ts',
   'test/unit/scripting/lua/running.test.ts',
+  'test/unit/scripting/lua/table.test.ts',
   'test/unit/server/persistence/saved-files.test.ts',
   'test/unit/server/observability/slow-commands.test.ts',
 ];
