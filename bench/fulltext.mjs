@@ -12,7 +12,7 @@ import { GOALS } from './lib/goals.mjs';
 import { insideSummary, startObserved } from './lib/observed.mjs';
 import { cpuTimeNs, residentBytes } from './lib/process-stats.mjs';
 import { machine, machineLine, marked, median, misses, table, thousands } from './lib/report.mjs';
-import { seededNumbers } from './lib/seeded.mjs';
+import { seededNumbers, zipfRanks } from './lib/seeded.mjs';
 import { Line } from './lib/wire.mjs';
 
 const VOCABULARY = 50_000;
@@ -44,18 +44,8 @@ function vocabulary() {
 
 /** @param {string[]} words @param {number} count */
 function documents(words, count) {
-  let sum = 0;
-  const cumulative = words.map((_, rank) => (sum += 1 / (rank + 1)));
-  const word = () => {
-    const wanted = random() * sum;
-    let low = 0;
-    for (let high = words.length - 1; low < high; ) {
-      const middle = (low + high) >> 1;
-      if (cumulative[middle] < wanted) low = middle + 1;
-      else high = middle;
-    }
-    return words[low];
-  };
+  const rank = zipfRanks(random, words.length, 1);
+  const word = () => words[rank()];
   return Array.from({ length: count }, () =>
     Array.from({ length: WORDS_PER_DOCUMENT }, word).join(' '),
   );

@@ -13,6 +13,7 @@
 import { createConnection } from 'node:net';
 import RedisParser from 'redis-parser';
 import { machine, machineLine, table } from './lib/report.mjs';
+import { seeded, zipfRanks } from './lib/seeded.mjs';
 import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
 import { ask, encode } from './lib/wire.mjs';
 
@@ -33,43 +34,7 @@ const SHIFT_EVERY = 100_000;
 const SHIFT_BY = 3_000;
 const SEED = 20_240_601;
 
-/**
- * A seeded generator of numbers in [0, 1) (mulberry32).
- * @param {number} seed
- */
-export function seeded(seed) {
-  let state = seed;
-  return () => {
-    state = (state + 0x6d2b79f5) | 0;
-    let z = Math.imul(state ^ (state >>> 15), 1 | state);
-    z = (z + Math.imul(z ^ (z >>> 7), 61 | z)) ^ z;
-    return ((z ^ (z >>> 14)) >>> 0) / 2 ** 32;
-  };
-}
-
-/**
- * Returns a generator of Zipf-distributed ranks, from 0.
- * @param {() => number} random
- */
-function zipfRanks(random) {
-  const sums = new Float64Array(UNIVERSE);
-  let sum = 0;
-  for (let i = 0; i < UNIVERSE; i++) {
-    sum += 1 / (i + 1) ** ZIPF_EXPONENT;
-    sums[i] = sum;
-  }
-  return () => {
-    const wanted = random() * sum;
-    let low = 0;
-    let high = UNIVERSE - 1;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (sums[middle] < wanted) low = middle + 1;
-      else high = middle;
-    }
-    return low;
-  };
-}
+const hotRanks = () => zipfRanks(seeded(SEED), UNIVERSE, ZIPF_EXPONENT);
 
 /**
  * All names have the same length, so that each key takes the same memory.
@@ -82,18 +47,18 @@ function keyName(number) {
 /** @type {Record<string, (accesses: number) => Generator<string>>} */
 const TRACES = {
   *zipf(accesses) {
-    const rank = zipfRanks(seeded(SEED));
+    const rank = hotRanks();
     for (let i = 0; i < accesses; i++) yield keyName(rank());
   },
   *scans(accesses) {
-    const rank = zipfRanks(seeded(SEED));
+    const rank = hotRanks();
     for (let i = 0; i < accesses; i++) {
       if (i % SCAN_EVERY < SCAN_LENGTH && i >= SCAN_EVERY) yield keyName(UNIVERSE + i);
       else yield keyName(rank());
     }
   },
   *shifting(accesses) {
-    const rank = zipfRanks(seeded(SEED));
+    const rank = hotRanks();
     for (let i = 0; i < accesses; i++) {
       const shift = Math.floor(i / SHIFT_EVERY) * SHIFT_BY;
       yield keyName((rank() + shift) % UNIVERSE);

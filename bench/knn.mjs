@@ -9,10 +9,10 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
-import { seeded } from './hit-rates.mjs';
 import { GOALS } from './lib/goals.mjs';
 import { cpuTimeNs } from './lib/process-stats.mjs';
 import { machine, machineLine, table, thousands } from './lib/report.mjs';
+import { seeded } from './lib/seeded.mjs';
 import { respdCommand, startServer } from './lib/servers.mjs';
 
 const DIMENSIONS = 384;

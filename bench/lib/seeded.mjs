@@ -1,13 +1,48 @@
 /** Random numbers that are the same in every run. */
 
-/** A generator of numbers in [0, 1) with a fixed seed (mulberry32). */
-export function seededNumbers() {
-  let state = 1;
-  const next = () => {
+/**
+ * A seeded generator of numbers in [0, 1) (mulberry32).
+ * @param {number} seed
+ */
+export function seeded(seed) {
+  let state = seed;
+  return () => {
     state = (state + 0x6d2b79f5) | 0;
-    let t = Math.imul(state ^ (state >>> 15), state | 1);
-    t ^= t + Math.imul(t ^ (t >>> 7), t | 61);
-    return (t ^ (t >>> 14)) >>> 0;
+    let z = Math.imul(state ^ (state >>> 15), 1 | state);
+    z = (z + Math.imul(z ^ (z >>> 7), 61 | z)) ^ z;
+    return ((z ^ (z >>> 14)) >>> 0) / 2 ** 32;
   };
-  return () => ((next() >>> 5) * 2 ** 26 + (next() >>> 6)) / 2 ** 53;
+}
+
+/** Like `seeded(1)`, but with 53 random bits in each number. */
+export function seededNumbers() {
+  const random = seeded(1);
+  const bits = (/** @type {number} */ count) => Math.floor(random() * 2 ** count);
+  return () => (bits(27) * 2 ** 26 + bits(26)) / 2 ** 53;
+}
+
+/**
+ * Returns a generator of Zipf-distributed ranks, from 0 to `count - 1`.
+ * @param {() => number} random
+ * @param {number} count
+ * @param {number} exponent
+ */
+export function zipfRanks(random, count, exponent) {
+  const sums = new Float64Array(count);
+  let sum = 0;
+  for (let i = 0; i < count; i++) {
+    sum += 1 / (i + 1) ** exponent;
+    sums[i] = sum;
+  }
+  return () => {
+    const wanted = random() * sum;
+    let low = 0;
+    let high = count - 1;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (sums[middle] < wanted) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  };
 }
