@@ -9,7 +9,7 @@ import { globMatchText } from '../../../text/glob.js';
 import { checkLimit } from '../limits.js';
 import type { Pace } from '../pace.js';
 import type { Terms } from '../storage/terms.js';
-import { decoded, encoded, unescaped } from '../text/words.js';
+import { decoded, encoded, extendDistances, unescaped } from '../text/words.js';
 import type { Pattern } from './tree.js';
 
 /** Whether a term matches, or else a prefix of it that no match has. */
@@ -48,20 +48,12 @@ function globJudge(glob: string): (term: string) => Verdict {
 
 export function fuzzyJudge(word: string, edits: number): (term: string) => Verdict {
   const wanted = decoded(word);
-  const row = new Int32Array(wanted.length + 1);
+  const row = new Array<number>(wanted.length + 1).fill(0);
   return (term) => {
     const other = decoded(term);
     for (let j = 0; j < row.length; j++) row[j] = j;
     for (let i = 0; i < other.length; i++) {
-      let diagonal = row[0]++;
-      let least = row[0];
-      for (let j = 1; j < row.length; j++) {
-        const replaced = diagonal + (other[i] === wanted[j - 1] ? 0 : 1);
-        diagonal = row[j];
-        row[j] = Math.min(replaced, diagonal + 1, row[j - 1] + 1);
-        least = Math.min(least, row[j]);
-      }
-      if (least <= edits) continue;
+      if (extendDistances(row, other[i], wanted) <= edits) continue;
       // Invalid UTF-8 and half a surrogate pair do not encode to a prefix of the term.
       const prefix = encoded(other.slice(0, i + 1));
       return term.startsWith(prefix) && prefix;

@@ -115,15 +115,23 @@ function* segmented(text: string, offset: number): Generator<Word> {
  * The Levenshtein distances from `word` to each prefix of `other`, starting with the empty prefix.
  */
 export function editDistances(word: string, other: string): number[] {
-  const row = [0];
-  for (let j = 1; j <= other.length; j++) row.push(j);
-  for (let i = 0; i < word.length; i++) {
-    let diagonal = row[0]++;
-    for (let j = 1; j < row.length; j++) {
-      const replaced = diagonal + (word[i] === other[j - 1] ? 0 : 1);
-      diagonal = row[j];
-      row[j] = Math.min(replaced, diagonal + 1, row[j - 1] + 1);
-    }
-  }
+  const row = Array.from({ length: other.length + 1 }, (_, j) => j);
+  for (let i = 0; i < word.length; i++) extendDistances(row, word[i], other);
   return row;
+}
+
+/**
+ * Turns a row of `editDistances` into that of the word with one more character.
+ * @returns the smallest distance in the row
+ */
+export function extendDistances(row: number[], character: string, other: string): number {
+  let diagonal = row[0]++;
+  let least = row[0];
+  for (let j = 1; j < row.length; j++) {
+    const replaced = diagonal + (character === other[j - 1] ? 0 : 1);
+    diagonal = row[j];
+    row[j] = Math.min(replaced, diagonal + 1, row[j - 1] + 1);
+    least = Math.min(least, row[j]);
+  }
+  return least;
 }
