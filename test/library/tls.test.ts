@@ -30,7 +30,7 @@ async function start(options: CreateServerOptions = {}): Promise<RespdServer> {
   const note = (line: string) => void log.push(line);
   return opened.server({
     port: 0,
-    'tls-port': await freePort(),
+    'tls-port': 'any',
     'tls-cert-file': files.path('server.crt'),
     'tls-key-file': files.path('server.key'),
     'tls-ca-cert-file': files.path('ca.crt'),
