@@ -9,6 +9,7 @@ import { StepCounter } from '../../datastructs/work.js';
 import { checkLimit } from './limits.js';
 
 export const TIMED_OUT = 'Timeout limit was reached';
+export const EXPANSIONS_CUT = 'Max prefix expansions limit was reached';
 
 export class Pace extends StepCounter {
   /** Whether TIMEOUT has passed. The query then stops looking for more documents. */

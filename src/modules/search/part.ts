@@ -7,18 +7,18 @@ import { onDemand } from '../../platform/on-demand.js';
 import { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
 import type { ModuleHost, ModulePart } from '../../server/api/module.js';
+import { IncompleteQueries } from './incomplete-queries.js';
 import { Search } from './search.js';
-import { Timeouts } from './timeouts.js';
 
 /** The type names under which RediSearch stores index definitions and spell-check dictionaries. */
 const AUX_TYPES = ['ft_index0', 'scdtype00'];
 
 export class SearchPart implements ModulePart {
   private engine: Search | undefined = undefined;
-  readonly timeouts: Timeouts;
+  readonly incomplete: IncompleteQueries;
 
   constructor(private readonly host: ModuleHost) {
-    this.timeouts = new Timeouts(host.clock, host.log);
+    this.incomplete = new IncompleteQueries(host.clock, host.log);
   }
 
   get search(): Search {
@@ -39,10 +39,12 @@ export class SearchPart implements ModulePart {
   *infoLines(): Generator<[string, number]> {
     if (this.engine === undefined) return;
     const indexes = [...this.engine.indexes.values()];
+    const { timeouts, cutExpansions } = this.incomplete;
     yield ['search_number_of_indexes', indexes.length];
     yield ['search_global_total_user', this.engine.cursors.size];
-    yield ['search_shard_total_query_errors_timeout', this.timeouts.counts.error];
-    yield ['search_shard_total_query_warnings_timeout', this.timeouts.counts['partial result']];
+    yield ['search_shard_total_query_errors_timeout', timeouts.error];
+    yield ['search_shard_total_query_warnings_timeout', timeouts['partial result']];
+    yield ['search_shard_total_query_warnings_max_prefix_expansions', cutExpansions];
     for (const n of [1, 2, 3, 4])
       yield [`search_dialect_${n}`, Number(indexes.some(({ dialects }) => dialects.has(n)))];
   }

@@ -12,7 +12,6 @@ import {
   FIELD_OPTIONS,
   type FieldOption,
   type FieldSpec,
-  type FieldType,
   INDEX_OPTIONS,
   type IndexOption,
   type VectorSpec,
@@ -120,21 +119,20 @@ function vectorFacts({ algorithm, type, dimensions, metric, m, efConstruction }:
 
 function sizesOf({ docs, added, terms, records, fields, bytes }: SearchIndex) {
   const inMb = (n: number) => new Double(n / 2 ** 20);
-  const ofType = (type: FieldType) =>
-    inMb(fields.reduce((sum, field) => sum + (field.spec.type === type ? field.bytes : 0), 0));
+  const vectors = fields.filter(({ spec }) => spec.type === 'VECTOR');
   return {
     num_docs: docs.size,
     max_doc_id: added,
     num_terms: terms.words,
     num_records: records,
     inverted_sz_mb: inMb(terms.postings.bytes),
-    vector_index_sz_mb: ofType('VECTOR'),
+    vector_index_sz_mb: inMb(vectors.reduce((sum, field) => sum + field.bytes, 0)),
     total_inverted_index_blocks: terms.postings.blockCount,
     offset_vectors_sz_mb: NONE,
     doc_table_size_mb: inMb(docs.records.usedBytes),
     sortable_values_size_mb: NONE,
     key_table_size_mb: NONE,
-    tag_overhead_sz_mb: ofType('TAG'),
+    tag_overhead_sz_mb: inMb(terms.tagBytes),
     text_overhead_sz_mb: NONE,
     total_index_memory_sz_mb: inMb(bytes),
     geoshapes_sz_mb: NONE,

@@ -5,7 +5,7 @@ import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import { checkLimit } from '../limits.js';
-import { Pace, TIMED_OUT } from '../pace.js';
+import { EXPANSIONS_CUT, Pace, TIMED_OUT } from '../pace.js';
 import { SearchPart, searchOf } from '../part.js';
 import type { Found, Ranking } from '../query/collector.js';
 import { find } from '../query/find.js';
@@ -34,7 +34,8 @@ export class Request {
   readonly pace: Pace;
   format: Format = 'STRING';
   private hasDialect = false;
-  private readonly timedOut: (outcome: 'error' | 'partial result') => void;
+  /** Counts and logs a timeout. @throws ReplyError if the outcome is an error */
+  readonly timedOut: (outcome: 'error' | 'partial result') => void;
   /** The queries that have run, for FT.PROFILE. */
   readonly searches: { query: Query; found: number; micros: number }[] = [];
 
@@ -50,14 +51,14 @@ export class Request {
     this.options = new QueryOptions(
       values['search-default-dialect'],
       values['search-min-prefix'],
-      values['search-max-prefix-expansions'],
+      values['search-max-prefix-expansions'] || Infinity,
     );
     this.options.scorer = values['search-default-scorer'];
     this.options.tanhFactor = values['search-bm25std-tanh-factor'];
     // A cursor outlives its call, so this callback must not read `call` later.
-    const { timeouts } = call.server.modules.part(SearchPart);
+    const { incomplete } = call.server.modules.part(SearchPart);
     this.timedOut = (outcome) => {
-      timeouts.record(index.definition.name, this.pace.timeoutMs, outcome);
+      incomplete.recordTimeout(index.definition.name, this.pace.timeoutMs, outcome);
       if (outcome === 'error') throw new ReplyError(TIMED_OUT);
     };
     const fails = values['search-on-timeout'] === 'fail';
@@ -138,13 +139,18 @@ export class Request {
   }
 
   *find(query: Query, ranking?: Ranking): Work<Found & { plan: Plan }> {
-    const { clock, config } = this.call.server;
-    const wasPartial = this.pace.warnings.has(TIMED_OUT);
+    const { clock, config, modules } = this.call.server;
+    const before = new Set(this.pace.warnings);
+    const isNew = (warning: string) => this.pace.warnings.has(warning) && !before.has(warning);
     const begin = clock.micros();
     const plan = new Plan(this.index, this.options, this.pace);
     const { hits, total } = yield* find(plan, query, this.call.now, ranking);
     this.searches.push({ query, found: total, micros: clock.micros() - begin });
-    if (!wasPartial && this.pace.warnings.has(TIMED_OUT)) {
+    if (isNew(EXPANSIONS_CUT)) {
+      const { incomplete } = modules.part(SearchPart);
+      incomplete.recordCutExpansion(this.index.definition.name, this.options.maxExpansions);
+    }
+    if (isNew(TIMED_OUT)) {
       // A RESP2 reply has no place for the warning.
       const isAllowed = this.call.reply.resp3 || config.values['search-on-timeout'] === 'return';
       this.timedOut(isAllowed ? 'partial result' : 'error');

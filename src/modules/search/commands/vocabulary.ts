@@ -3,12 +3,14 @@
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
-import { TagField } from '../indexing/fields.js';
+import { type Field, TagField } from '../indexing/fields.js';
 import { checkLimit } from '../limits.js';
 import { best, Pace } from '../pace.js';
 import { searchOf } from '../part.js';
 import { expand, fuzzyJudge } from '../query/expansion.js';
 import { childrenOf, type Node } from '../query/tree.js';
+import { weightOf } from '../storage/occurrences.js';
+import { END, PostingCursor } from '../storage/posting-cursor.js';
 import { Space } from '../storage/terms.js';
 import { folded, spelled } from '../text/words.js';
 import { compareValues } from '../value.js';
@@ -63,9 +65,13 @@ export function changeDictionary(call: Call, change: 'add' | 'delete'): void {
   call.reply.int(count);
 }
 
-function wordsIn(node: Node): string[] {
-  if (node.kind === 'word') return [node.text];
-  return node.kind === 'tags' ? [] : childrenOf(node).flatMap(wordsIn);
+/** Adds the words of a query to `found`, each with the fields in which the query looks for it. */
+function collectWords(node: Node, fields: readonly Field[], found: Map<string, Set<Field>>): void {
+  if (node.kind === 'word')
+    found.set(node.text, new Set([...(found.get(node.text) ?? []), ...fields]));
+  if (node.kind === 'tags') return;
+  const inner = node.kind === 'in' ? fields.filter((field) => node.fields.includes(field)) : fields;
+  for (const child of childrenOf(node)) collectWords(child, inner, found);
 }
 
 export function* spellcheck(call: Call): Work<Answer> {
@@ -92,13 +98,17 @@ export function* spellcheck(call: Call): Work<Answer> {
     .end();
   const { resp3 } = call.reply;
   const results = new Map<string, Answer>();
-  for (const word of wordsIn(request.parse(text).root)) {
+  const asked = new Map<string, Set<Field>>();
+  collectWords(request.parse(text).root, index.fields, asked);
+  for (const [word, fields] of asked) {
     if (
       index.terms.count(Space.Words, word) > 0 ||
       lists.EXCLUDE.some((words) => words.has(word) || words.has(spelled(word)))
     )
       continue;
-    const found = yield* corrections(request, word, edits, lists.INCLUDE);
+    const found = yield* corrections(request, word, fields, edits, lists.INCLUDE);
+    // The reply has no place for a warning.
+    if (request.pace.isLate) request.timedOut('error');
     results.set(
       spelled(word),
       found.map(([other, score]) => (resp3 ? new Map([[other, score]]) : [score, other])),
@@ -108,21 +118,43 @@ export function* spellcheck(call: Call): Work<Answer> {
   return resp3 ? { results } : [...results].map((entry) => ['TERM', ...entry]);
 }
 
+/** Whether any document has the word in one of the fields. */
+function* occursIn({ index, pace }: Request, word: string, fields: Set<Field>): Work<boolean> {
+  const { terms } = index;
+  if (fields.size === index.fields.length) return true;
+  const mask = index.fields.map((field) => Number(fields.has(field)));
+  const cursor = new PostingCursor(terms.postings);
+  cursor.open(terms.find(Space.Words, word));
+  for (let id = cursor.seek(0); id !== END; id = cursor.seek(id + 1)) {
+    if (weightOf(cursor, mask) > 0) return true;
+    if (!pace.spend(1)) continue;
+    yield;
+    cursor.open(terms.find(Space.Words, word));
+  }
+  return false;
+}
+
 /**
- * The terms within `edits` edits of `word`, each scored by the fraction of documents that contain
- * it.
+ * The terms of the fields, and of the included dictionaries, that are within `edits` edits of `word`. Each is
+ * scored by the fraction of documents that contain it.
  */
 function* corrections(
-  { index: { terms, docs }, pace }: Request,
+  request: Request,
   word: string,
+  fields: Set<Field>,
   edits: number,
   included: Set<string>[],
 ): Work<[string, Double][]> {
+  const {
+    index: { terms, docs },
+    pace,
+  } = request;
   const scores = new Map<string, Double>();
   const scoreOf = (term: string) => new Double(terms.count(Space.Words, term) / (docs.size || 1));
   const pattern = { kind: 'fuzzy', text: word, edits } as const;
-  for (const term of yield* expand(terms, Space.Words, pattern, Infinity, pace)) {
-    scores.set(spelled(term), scoreOf(term));
+  const source = (prefix: string) => terms.sorted(Space.Words, prefix);
+  for (const term of yield* expand(source, pattern, Infinity, pace)) {
+    if (yield* occursIn(request, term, fields)) scores.set(spelled(term), scoreOf(term));
     if (pace.spend(4)) yield;
   }
   const judge = fuzzyJudge(word, edits);

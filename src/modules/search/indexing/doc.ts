@@ -4,7 +4,6 @@
  */
 import { Fact } from '../storage/documents.js';
 import { termsIn } from '../storage/term-batch.js';
-import { Space } from '../storage/terms.js';
 import type { Value } from '../value.js';
 import type { Field } from './fields.js';
 import type { SearchIndex } from './search-index.js';
@@ -47,12 +46,12 @@ export class Doc {
     return this.isGone ? undefined : field.sortKey(this.id);
   }
 
-  /** The distinct words of all TEXT fields, in text order. */
-  words(): string[] {
+  /** The distinct terms of one space, in text order. */
+  terms(space: number): string[] {
     const { terms } = this.index;
     if (this.isGone) return [];
     return termsIn(terms, this.fact(Fact.Forward))
-      .filter((term) => terms.spaceOf(term) === Space.Words)
+      .filter((term) => terms.spaceOf(term) === space)
       .map((term) => terms.textOf(term));
   }
 

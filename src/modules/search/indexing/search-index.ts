@@ -58,6 +58,8 @@ export class SearchIndex {
   readonly payloads = new TextColumn(this.arena);
   /** Counts changes, so that a query notices them between its time slices. */
   version = 0;
+  /** Running queries, which are called with the ID of each document that changes. */
+  readonly listeners = new Set<(id: number) => void>();
   /** The most values that any document has had. */
   mostValues = 0;
   readonly stopWords: ReadonlySet<string>;
@@ -157,6 +159,7 @@ export class SearchIndex {
     this.version++;
     if (id === NO_DOCUMENT) id = this.docs.add(key, this.version);
     else this.removeTerms(id);
+    if (this.listeners.size > 0) for (const listener of this.listeners) listener(id);
     let isIndexed = false;
     try {
       if (parsed === undefined) return;

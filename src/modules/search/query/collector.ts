@@ -13,6 +13,7 @@ import type { Records } from '../storage/records.js';
 import type { Value } from '../value.js';
 import type { Matcher } from './matchers.js';
 import type { Plan } from './plan.js';
+import type { Rewrites } from './rewrites.js';
 
 export interface Hit {
   readonly doc: Doc;
@@ -51,6 +52,7 @@ export class Collector {
   constructor(
     private readonly plan: Plan,
     readonly root: Matcher,
+    private readonly rewrites: Rewrites,
     private readonly now: number,
   ) {
     this.docs = plan.index.docs.records;
@@ -59,11 +61,23 @@ export class Collector {
 
   /** Tests one document, in any order. */
   accepts(id: number): boolean {
-    return this.isVisible(id) && this.root.matches(id);
+    return this.matcherOf(id) !== undefined;
   }
 
-  /** The hit for the document that has just matched. */
-  hitOf(id: number, score = this.scoreOf(id)): Hit {
+  /** Like `accepts`, but returns the hit. */
+  hitAt(id: number): Hit | undefined {
+    const root = this.matcherOf(id);
+    return root && this.hitOf(id, this.scoreOf(id, root));
+  }
+
+  /** @returns undefined if the document does not match */
+  private matcherOf(id: number): Matcher | undefined {
+    if (!this.isVisible(id)) return undefined;
+    const root = this.rewrites.ids.has(id) ? this.rewrites.matcherFor(id) : this.root;
+    return root.matches(id) ? root : undefined;
+  }
+
+  private hitOf(id: number, score: number): Hit {
     return { doc: new Doc(this.plan.index, id), score, sortKey: null };
   }
 
@@ -76,6 +90,7 @@ export class Collector {
       const prunedFrom = ranking === undefined ? Infinity : PRUNED_FROM + 2 * kept;
       const most = Math.min(prunedFrom, this.hits.length + HITS_AT_ONCE);
       id = this.collectWindow(id, Math.min(id + window, end), most, ranking?.by);
+      this.rewrites.doneBelow = id;
       if (this.hits.length >= HITS_AT_ONCE) index.expectHeapRoom();
       const { steps } = run;
       run.steps = 0;
@@ -86,21 +101,38 @@ export class Collector {
       kept = this.hits.length;
       if (kept < length) this.last = this.hits.at(-1) ?? null;
     }
+    yield* this.collectRewritten();
     if (pace.isLate) pace.warnings.add(TIMED_OUT);
     const { hits, total } = this;
     return { hits: ranking === undefined ? yield* this.inWriteOrder(hits) : hits, total };
   }
 
+  private *collectRewritten(): Work {
+    const { plan, rewrites } = this;
+    rewrites.doneBelow = Infinity;
+    for (const id of rewrites.ids) {
+      if (plan.pace.isLate) return;
+      const hit = this.hitAt(id);
+      if (hit !== undefined) {
+        this.hits.push(hit);
+        this.total++;
+      }
+      plan.pace.spend(1);
+      yield;
+    }
+  }
+
   /** Stops at `limit`, or when there are `most` hits. @returns the ID to continue from */
   private collectWindow(from: number, limit: number, most: number, by: Ranking['by']): number {
     const { hits, last, root } = this;
+    const rewritten = this.rewrites.ids;
     let id = root.next(from, limit);
     for (; id < limit; id = root.next(id + 1, limit)) {
-      if (!this.isVisible(id)) continue;
+      if (!this.isVisible(id) || (rewritten.size > 0 && rewritten.has(id))) continue;
       this.total++;
       if (last === null || (last && typeof by === 'object' && this.sortsAfter(id, last, by)))
         continue;
-      const score = this.scoreOf(id);
+      const score = this.scoreOf(id, root);
       if (last && by === 'score' && this.scoresBelow(id, score, last)) continue;
       this.plan.run.steps += 8;
       if (hits.push(this.hitOf(id, score)) >= most) return id + 1;
@@ -115,8 +147,8 @@ export class Collector {
     return (expiresMs < 0 || expiresMs >= this.now) && docs.get(id, Fact.Created) <= this.version;
   }
 
-  private scoreOf(id: number): number {
-    return this.plan.scorer.total(id, this.root.score(id), this.root);
+  private scoreOf(id: number, root: Matcher): number {
+    return this.plan.scorer.total(id, root.score(id), root);
   }
 
   private scoresBelow(id: number, score: number, last: Hit): boolean {

@@ -8,17 +8,22 @@ import type { Work } from '../../../datastructs/work.js';
 import { globMatchText } from '../../../text/glob.js';
 import { checkLimit } from '../limits.js';
 import type { Pace } from '../pace.js';
-import type { Terms } from '../storage/terms.js';
 import { decoded, encoded, extendDistances, unescaped } from '../text/words.js';
 import type { Pattern } from './tree.js';
 
 /** Whether a term matches, or else a prefix of it that no match has. */
 type Verdict = boolean | string;
 
-/** Returns up to `most` terms, in byte order. */
+/** Lists the terms that have a prefix, as `Terms.sorted` does. It may ignore the request to skip. */
+export type TermSource = (prefix: string) => Iterator<string, unknown, string | undefined>;
+
+const MULTIBYTE = /[\xc2-\xf4][\x80-\xbf]+/g;
+/** A found term on the heap, with its entries in two sets, apart from its characters. */
+const TERM_BYTES = 80;
+
+/** Returns up to `most` terms, in the order of the source. */
 export function* expand(
-  terms: Terms,
-  space: number,
+  source: TermSource,
   pattern: Pattern,
   most: number,
   pace: Pace,
@@ -29,11 +34,12 @@ export function* expand(
   const judge = isFuzzy ? fuzzyJudge(text, pattern.edits) : globJudge(text);
   const prefix = isFuzzy ? '' : unescaped(/^(?:\\.|[^*?[\\])*/s.exec(text)![0]);
   const found: string[] = [];
-  const reader = terms.sorted(space, prefix);
+  const reader = source(prefix);
   for (let { value: term } = reader.next(); typeof term === 'string' && !pace.isLate; ) {
     const steps = 2 + (isFuzzy ? text.length : (term.length * text.length) / 16);
     checkLimit('steps to test a document', steps);
     const verdict = judge(term);
+    if (verdict === true) pace.keep(TERM_BYTES + term.length);
     if (verdict === true && found.push(term) === most) break;
     if (pace.spend(steps)) yield;
     term = reader.next(typeof verdict === 'string' ? verdict : undefined).value;
@@ -43,7 +49,21 @@ export function* expand(
 
 function globJudge(glob: string): (term: string) => Verdict {
   const [longest] = glob.split(/\\.|[*?]/s).sort((a, b) => b.length - a.length);
-  return (term) => term.includes(longest) && globMatchText(glob, term);
+  if (!glob.includes('?') || !isUtf8(glob))
+    return (term) => term.includes(longest) && globMatchText(glob, term);
+  // `?` is one character, but the matcher works on bytes. So each multibyte character becomes one byte. A
+  // pattern is too short to have more than 127 of them, which leaves 0xff for all others.
+  const characters = [...new Set(glob.match(MULTIBYTE))];
+  const codes = new Map(characters.map((each, i) => [each, String.fromCharCode(0x80 + i)]));
+  const narrow = (text: string) => text.replace(MULTIBYTE, (each) => codes.get(each) ?? '\xff');
+  const narrowGlob = narrow(glob);
+  return (term) =>
+    term.includes(longest) &&
+    (isUtf8(term) ? globMatchText(narrowGlob, narrow(term)) : globMatchText(glob, term));
+}
+
+function isUtf8(bytes: string): boolean {
+  return encoded(decoded(bytes)) === bytes;
 }
 
 export function fuzzyJudge(word: string, edits: number): (term: string) => Verdict {

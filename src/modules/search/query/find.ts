@@ -7,11 +7,12 @@
  */
 
 import type { Work } from '../../../datastructs/work.js';
-import { best } from '../pace.js';
+import { best, TIMED_OUT } from '../pace.js';
 import { DEFAULT_EF_RUNTIME } from '../schema.js';
 import { NO_DOCUMENT } from '../storage/documents.js';
 import { Collector, type Found, type Hit, type Ranking } from './collector.js';
 import type { Plan } from './plan.js';
+import { Rewrites } from './rewrites.js';
 import type { Query, VectorClause } from './tree.js';
 
 /**
@@ -36,11 +37,20 @@ export function* find(
   now: number,
   ranking?: Ranking,
 ): Work<Found> {
-  const collector = new Collector(plan, yield* plan.compile(root), now);
   const isNormed = plan.options.scorer === 'BM25STD.NORM';
-  const found = yield* knn === undefined
-    ? collector.collect(isNormed ? undefined : ranking)
-    : nearest(plan, collector, knn.clause, knn.k);
+  const rewrites = new Rewrites(plan, root);
+  let found: Found;
+  plan.index.listeners.add(rewrites.record);
+  try {
+    const collector = new Collector(plan, yield* plan.compile(root), rewrites, now);
+    // Patterns may be expanded only in part.
+    if (plan.pace.isLate) plan.pace.warnings.add(TIMED_OUT);
+    found = yield* knn === undefined
+      ? collector.collect(isNormed ? undefined : ranking)
+      : nearest(plan, collector, knn.clause, knn.k);
+  } finally {
+    plan.index.listeners.delete(rewrites.record);
+  }
   if (isNormed) {
     const top = (yield* best(found.hits, 1, byScore, plan.pace))[0]?.score || 1;
     for (const hit of found.hits) {
@@ -101,7 +111,8 @@ function* walk(plan: Plan, collector: Collector, clause: VectorClause, k: number
     ef: ef && Math.min(ef, vectors.size),
     accepts,
   })) {
-    if (accepts(id)) hits.set(owners[id], collector.hitOf(owners[id]));
+    const hit = owners[id] === NO_DOCUMENT ? undefined : collector.hitAt(owners[id]);
+    if (hit !== undefined) hits.set(owners[id], hit);
     if (plan.pace.spend(plan.cost)) yield;
   }
   return [...hits.values()];

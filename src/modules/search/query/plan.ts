@@ -7,25 +7,26 @@
  *
  * The main job is expansion. A word becomes a union of its own term, its stem as a term and as a word, its
  * sound, and its synonyms. Each of them is scored separately, as in RediSearch. A pattern becomes a union of
- * up to `search-max-prefix-expansions` terms, and gets the best of their scores. Field restrictions, slop
- * and negation are inherited down the tree in a `Scope`.
+ * the terms that it matches (merged-rule.ts if they are many), and gets the best of their scores. Field
+ * restrictions, slop and negation are inherited down the tree in a `Scope`.
  *
  * There is no optimizer: each matcher estimates its matches, and an intersection is led by its rarest child.
  * The plan also collects what later stages need: the words to highlight, and the vector distances.
  */
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
-import type { Doc } from '../indexing/doc.js';
+import { Doc } from '../indexing/doc.js';
 import { type Field, TextField } from '../indexing/fields.js';
 import type { SearchIndex } from '../indexing/search-index.js';
-import type { Pace } from '../pace.js';
+import { EXPANSIONS_CUT, type Pace } from '../pace.js';
 import { NO_DOCUMENT } from '../storage/documents.js';
 import { Space } from '../storage/terms.js';
 import { soundOf, stemOf } from '../text/languages.js';
-import { expand } from './expansion.js';
+import { expand, type TermSource } from './expansion.js';
 import { Intersection, Union } from './group-rules.js';
 import { MatchedWords } from './matched-words.js';
 import { listed, Matcher, type Rule, Run, scan } from './matchers.js';
+import { mergedRule } from './merged-rule.js';
 import { isRange, noScore, rangeRule } from './ranges.js';
 import { SCORERS, type Scorer } from './scoring.js';
 import { TermRule, type TextScope } from './term-rule.js';
@@ -40,11 +41,15 @@ interface Scope {
   readonly asked: number;
   readonly phonetic?: boolean;
   readonly isNegated?: boolean;
+  /** The only document that the matchers will be asked for. */
+  readonly only?: Doc;
 }
 
 type Of<Kind> = Node & { kind: Kind };
 
 const always = () => true;
+/** The most terms of a pattern that get a matcher each. */
+const UNION_TERMS_MAX = 200;
 
 export class Plan {
   readonly scorer: Scorer;
@@ -79,9 +84,19 @@ export class Plan {
     return this.part(root, { fields: this.texts, slop, inOrder, asked: Infinity });
   }
 
+  /** Compiles the query again for one document, whose own terms replace the dictionary. */
+  *compileFor(root: Node, id: number): Work<Matcher> {
+    const { cost, texts: fields } = this;
+    const { slop, inOrder } = this.options;
+    const only = new Doc(this.index, id);
+    const matcher = yield* this.part(root, { fields, slop, inOrder, asked: 1, only });
+    this.cost = cost;
+    return matcher;
+  }
+
   /** The query's terms that occur in a document. */
   matchedWords(doc: Doc): string[] {
-    return doc.words().filter((word) => this.words.has(word));
+    return doc.terms(Space.Words).filter((word) => this.words.has(word));
   }
 
   /** The map in which a vector clause records its distances. */
@@ -120,10 +135,8 @@ export class Plan {
       case 'word':
         return yield* this.word(node, scope);
       case 'glob':
-      case 'fuzzy': {
-        const words = yield* this.expand(node, Space.Words);
-        return this.union(this.occurrences(Space.Words, words, scope), true);
-      }
+      case 'fuzzy':
+        return yield* this.textPattern(node, scope);
       case 'or': {
         const parts: Matcher[] = [];
         for (const child of node.children) parts.push(yield* this.part(child, scope));
@@ -151,13 +164,13 @@ export class Plan {
           node.keys.map((key) => docs.idOf(key)).filter((id) => id !== NO_DOCUMENT),
         );
       case 'tags':
-        return yield* this.tags(node);
+        return yield* this.tags(node, scope);
       case 'missing': {
         const rule = new TermRule(terms, Space.Missing, node.field.spec.name, scorer, undefined);
         return Object.assign(this.matcher(rule), { weight: 0 });
       }
       case 'near':
-        return yield* this.near(node);
+        return scope.only ? this.nearOne(node, scope.only) : yield* this.near(node);
       default: {
         const { rule, cost } = yield* rangeRule(node, scope.asked, run, this.pace);
         this.cost += cost;
@@ -192,28 +205,58 @@ export class Plan {
     return this.matcher(new Intersection(parts, this.run, slop, scope.inOrder));
   }
 
-  private *tags({ field, children }: Of<'tags'>): Work<Matcher> {
-    const { index, options, scorer } = this;
-    const tag = (text: string) =>
-      this.matcher(new TermRule(index.terms, field.space, text, scorer, undefined));
+  private *tags({ field, children }: Of<'tags'>, scope: Scope): Work<Matcher> {
     const parts: Matcher[] = [];
     for (const child of children) {
       if (child.kind === 'word') expectIndexed(child.text, [field]);
-      const texts = child.kind === 'word' ? [child.text] : yield* this.expand(child, field.space);
-      parts.push(this.union(texts.map(tag), true));
-      if (this.pace.spend(5 * texts.length)) yield;
+      const texts =
+        child.kind === 'word' ? [child.text] : yield* this.expand(child, field.space, scope);
+      parts.push(yield* this.bestOf(field.space, texts, undefined, scope));
     }
     const matcher = this.union(parts);
-    if (!options.scoresTags) matcher.weight = 0;
+    if (!this.options.scoresTags) matcher.weight = 0;
     return matcher;
   }
 
-  private *expand(pattern: Pattern, space: number): Work<string[]> {
+  private *textPattern(pattern: Pattern, scope: Scope): Work<Matcher> {
+    if (scope.fields.length === 0) return this.listed([]);
+    const words = yield* this.expand(pattern, Space.Words, scope);
+    for (const word of scope.isNegated ? [] : words) {
+      this.words.add(Space.Words, word);
+      if (this.pace.spend(1)) yield;
+    }
+    return yield* this.bestOf(Space.Words, words, this.textScope(scope.fields, false), scope);
+  }
+
+  /** Matches any of the terms, with the best of their scores. */
+  private *bestOf(
+    space: number,
+    texts: readonly string[],
+    where: TextScope | undefined,
+    { only }: Scope,
+  ): Work<Matcher> {
+    const ruleOf = (text: string) =>
+      new TermRule(this.index.terms, space, text, this.scorer, where);
+    if (texts.length > UNION_TERMS_MAX && only === undefined)
+      return this.matcher(yield* mergedRule(this, space, texts, ruleOf));
+    if (this.pace.spend(5 * texts.length)) yield;
+    return this.union(
+      texts.map((text) => this.matcher(ruleOf(text))),
+      true,
+    );
+  }
+
+  private *expand(pattern: Pattern, space: number, { only }: Scope): Work<string[]> {
     const { index, options, pace } = this;
     if (pattern.kind === 'glob' && pattern.text === '') return [];
-    const found = yield* expand(index.terms, space, pattern, options.maxExpansions + 1, pace);
+    const source: TermSource = (prefix) =>
+      only
+        ?.terms(space)
+        .filter((term) => term.startsWith(prefix))
+        .values() ?? index.terms.sorted(space, prefix);
+    const found = yield* expand(source, pattern, options.maxExpansions + 1, pace);
     if (found.length > options.maxExpansions) {
-      pace.warnings.add('Max prefix expansions limit was reached');
+      pace.warnings.add(EXPANSIONS_CUT);
       found.pop();
     }
     const skipsEmpty = pattern.kind === 'fuzzy' && options.dialect === 1;
@@ -301,6 +344,19 @@ export class Plan {
       ids.push(owners[id]);
     }
     return this.listed(ids);
+  }
+
+  /** Replaces the distance that `near` has recorded for the document. */
+  private nearOne({ clause, radius }: Of<'near'>, { id, key }: Doc): Matcher {
+    const distances = clause.name === undefined ? undefined : this.distances.get(clause.name);
+    const measure = clause.field.vectors.distanceFrom(clause.vector);
+    const apart = clause.field.ids
+      .all(id)
+      .reduce((least, each) => Math.min(least, measure(each)), Infinity);
+    const isNear = Number.isFinite(apart) && apart <= radius;
+    if (isNear) distances?.set(key, apart);
+    else distances?.delete(key);
+    return this.listed(isNear ? [id] : []);
   }
 }
 

@@ -41,6 +41,7 @@ const LANGUAGE = STEM + 1;
 const SOUND = LANGUAGE + 1;
 /** Scratch space for the document that is being indexed. */
 const SLOT = SOUND + 1;
+const RECORD_BYTES = (SLOT + 1) * Float64Array.BYTES_PER_ELEMENT;
 
 function keyOf(space: number, text: string): Buffer {
   const key = bytesOfText(text, SPACE_BYTES);
@@ -54,6 +55,8 @@ export class Terms {
   readonly postings: Postings;
   /** The number of terms in `Space.Words`. */
   words = 0;
+  /** The size of the keys and records of all tags. */
+  tagBytes = 0;
   /** Never read. Storing the sum keeps V8 from optimizing away the loads that prefetch. */
   prefetched = 0;
   private readonly tree: Rax;
@@ -90,6 +93,7 @@ export class Terms {
     this.records.add(term, newBlob(this.arena, key, length));
     this.tree.set(key, 0, length, term);
     if (space === Space.Words) this.words++;
+    else if (space >= Space.Tags) this.tagBytes += RECORD_BYTES + length;
     return term;
   }
 
@@ -133,6 +137,7 @@ export class Terms {
     this.cache(term, STEM, NO_TERM);
     this.cache(term, SOUND, NO_TERM);
     const key = records.get(term, KEY);
+    if (this.spaceOf(term) >= Space.Tags) this.tagBytes -= RECORD_BYTES + blobLength(arena, key);
     this.tree.remove(segmentOf(arena, key), blobStart(arena, key), blobLength(arena, key));
     freeBlob(arena, key);
     records.delete(term);

@@ -49,8 +49,11 @@ export const searchDirectives = {
   'search-min-prefix': integer({ min: 1, max: MAX }, 2, {
     about: 'The minimum length in bytes of a prefix query such as ab*.',
   }),
-  'search-max-prefix-expansions': integer({ min: 1, max: MAX }, 200, {
-    about: 'The maximum number of terms that a prefix or wildcard pattern expands to.',
+  'search-max-prefix-expansions': integer({ min: 0, max: MAX }, 0, {
+    about:
+      'The maximum number of terms that a prefix, wildcard pattern or fuzzy term expands to. ' +
+      'A query misses the documents of further terms. 0 means no limit.',
+    note: 'The default in Redis is 200.',
   }),
   'search-max-search-results': integer({ min: 0, max: MAX }, 1000000, {
     about: 'The maximum LIMIT of FT.SEARCH. No page extends beyond this many results.',

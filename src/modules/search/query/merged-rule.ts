@@ -1,0 +1,56 @@
+/**
+ * The rule for a pattern with many terms. A union keeps a cursor for each term, and reopens all of them after
+ * every write. This rule instead reads the posting lists once, one after the other, into an array with the
+ * best score of each document. Only a phrase or SLOP reads postings again, for the terms of one document.
+ */
+import type { Work } from '../../../datastructs/work.js';
+import { Doc } from '../indexing/doc.js';
+import { Matcher, type Rule, scan } from './matchers.js';
+import type { Plan } from './plan.js';
+import type { TermRule } from './term-rule.js';
+
+const NO_MATCH = -1;
+/** The most IDs that one search for the next posting passes. */
+const WINDOW = 16_384;
+
+export function* mergedRule(
+  { index, pace, run }: Plan,
+  space: number,
+  texts: readonly string[],
+  ruleOf: (text: string) => TermRule,
+): Work<Rule> {
+  const { records } = index.docs;
+  const { end } = records;
+  pace.keep(end * Float64Array.BYTES_PER_ELEMENT);
+  const scores = new Float64Array(end).fill(NO_MATCH);
+  const merged = new Set<string>();
+  let estimate = 0;
+  for (const text of texts) {
+    merged.add(text);
+    const term = new Matcher(ruleOf(text), run);
+    if (pace.spend(10)) yield;
+    for (let from = 0; from < end && !pace.isLate; ) {
+      const limit = Math.min(from + WINDOW, end);
+      const id = term.next(from, limit);
+      if (id < limit) {
+        if (scores[id] === NO_MATCH) estimate++;
+        scores[id] = Math.max(scores[id], term.score(id));
+      }
+      if (pace.spend(1 + (Math.min(id, limit) - from) / 256)) yield;
+      from = id < limit ? id + 1 : id;
+    }
+  }
+  const isMatch = (id: number) => id < end && scores[id] !== NO_MATCH;
+  return {
+    ...scan(records, run, isMatch, (id) => scores[id]),
+    estimate,
+    positions(id, into, from) {
+      const own = new Doc(index, id).terms(space);
+      run.steps += own.length;
+      let count = from;
+      for (const rule of own.filter((text) => merged.has(text)).map(ruleOf))
+        if (rule.find(id, id + 1, true) === id) count = rule.positions(id, into, count);
+      return count;
+    },
+  };
+}
