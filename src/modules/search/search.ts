@@ -268,9 +268,11 @@ export class Search implements KeyspaceObserver {
     const { scan } = index;
     if (scan === undefined) return false;
     const keys: string[] = [];
-    scan.cursor = this.db.dict.scan(scan.cursor, (e) =>
-      keys.push(this.db.keyName(e).toString('latin1')),
-    );
+    const { dict } = this.db;
+    scan.cursor = dict.scan(scan.cursor, (e) => {
+      dict.locate(e);
+      keys.push(textAt(dict.buf, dict.keyOff, dict.keyLen));
+    });
     scan.seen += keys.length;
     for (const key of keys) this.update(key, ++this.lastOrder, [index]);
     if (scan.cursor === 0) index.scan = undefined;

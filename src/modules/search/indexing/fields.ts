@@ -19,7 +19,8 @@ import { RangeIndex } from '../storage/range-index.js';
 import type { TermBatch } from '../storage/term-batch.js';
 import { NO_TERM, Space } from '../storage/terms.js';
 import { LANGUAGES, SHORTEST_STEMMED } from '../text/languages.js';
-import { folded, trimmed, wordsOf } from '../text/words.js';
+import { GAP, type StopWords, WordList } from '../text/word-list.js';
+import { folded, trimmed } from '../text/words.js';
 import { numberOf, type Value } from '../value.js';
 
 /** The distance between the strings of a JSON array, so that a phrase cannot span two of them. */
@@ -29,7 +30,12 @@ const STEM_SHARE = 0.2;
 const EDGE_BYTES = 136;
 const SHAPE_BYTES = 150;
 
-export abstract class Field<Parsed = unknown> {
+/** The validated values that a document has for one field. */
+export interface Values {
+  readonly length: number;
+}
+
+export abstract class Field<Parsed extends Values = Values> {
   /** The values of a SORTABLE field that is not NUMERIC. */
   readonly sortTexts: TextColumn;
   failures = 0;
@@ -53,11 +59,11 @@ export abstract class Field<Parsed = unknown> {
   }
 
   /** Has no side effects. @throws ReplyError if the document cannot be indexed */
-  abstract parse(values: unknown[], isJson: boolean, language: string): Parsed[];
+  abstract parse(values: unknown[], isJson: boolean, language: string): Parsed;
   /** For a field with terms: adds those of the values. */
-  addTerms?(batch: TermBatch, values: Parsed[], language: string): void;
+  addTerms?(batch: TermBatch, values: Parsed, language: string): void;
   /** For a field with columns: replaces the values of a document. */
-  store?(id: number, values: Parsed[]): void;
+  store?(id: number, values: Parsed): void;
 
   protected unusable(): ReplyError {
     return new ReplyError(`Invalid value for the ${this.spec.type} field ${this.spec.name}`);
@@ -72,8 +78,7 @@ export abstract class Field<Parsed = unknown> {
   }
 }
 
-/** `undefined` among the parsed words separates the strings of a JSON array. */
-export class TextField extends Field<string | undefined> {
+export class TextField extends Field<WordList> {
   /** What one occurrence adds to a frequency. RediSearch counts in whole numbers, and at least 1. */
   readonly weight: number;
   readonly stemWeight: number;
@@ -82,7 +87,7 @@ export class TextField extends Field<string | undefined> {
     spec: FieldSpec,
     number: number,
     arena: Arena,
-    private readonly stopWords: ReadonlySet<string>,
+    private readonly stopWords: StopWords,
   ) {
     super(spec, number, arena);
     this.weight = Math.max(1, Math.floor(spec.weight));
@@ -90,18 +95,16 @@ export class TextField extends Field<string | undefined> {
   }
 
   parse(values: unknown[], _isJson: boolean, language: string) {
-    const words: (string | undefined)[] = [];
+    const words = new WordList(this.stopWords);
     for (const text of this.scalars(values, 'string')) {
-      if (words.length > 0) words.push(undefined);
-      if (text === '' && this.spec.options.has('INDEXEMPTY')) words.push('');
-      for (const { word } of wordsOf(text, language)) {
-        if (!this.stopWords.has(word)) checkLimit('values in a document', words.push(word));
-      }
+      if (words.length > 0) words.addGap();
+      if (text === '' && this.spec.options.has('INDEXEMPTY')) words.addWord('');
+      words.addText(text, language);
     }
     return words;
   }
 
-  override addTerms(batch: TermBatch, words: (string | undefined)[], language: string): void {
+  override addTerms(batch: TermBatch, words: WordList, language: string): void {
     const { number, spec, weight } = this;
     const { terms } = batch;
     const stems = !spec.options.has('NOSTEM');
@@ -109,21 +112,21 @@ export class TextField extends Field<string | undefined> {
     const languageNumber = LANGUAGES.indexOf(language);
     const ids = terms.internWords(words);
     for (let i = 0; i < words.length; i++) {
-      const word = words[i];
-      batch.position += word === undefined ? ARRAY_GAP - 1 : 1;
-      if (word === undefined) continue;
+      const length = words.lengthOf(i);
+      batch.position += length === GAP ? ARRAY_GAP - 1 : 1;
+      if (length === GAP) continue;
       batch.length += weight;
       const term = ids[i];
       batch.occurs(term, number, weight);
-      const isStemmed = stems && word.length >= SHORTEST_STEMMED;
-      const stem = isStemmed ? terms.stem(term, word, languageNumber) : NO_TERM;
+      const isStemmed = stems && length >= SHORTEST_STEMMED;
+      const stem = isStemmed ? terms.stem(term, languageNumber) : NO_TERM;
       if (stem !== NO_TERM) batch.occurs(stem, number, this.stemWeight);
-      if (sounds) batch.occurs(terms.sound(term, word), number, weight);
+      if (sounds) batch.occurs(terms.sound(term), number, weight);
     }
   }
 }
 
-export class TagField extends Field<string> {
+export class TagField extends Field<string[]> {
   /** The space of its tags in the term dictionary. */
   get space(): number {
     return Space.Tags + this.number;
@@ -151,7 +154,7 @@ export class TagField extends Field<string> {
   }
 }
 
-export abstract class OrderedField<T> extends Field<T> {
+export abstract class OrderedField<T> extends Field<T[]> {
   readonly column: NumberColumn;
   readonly range: RangeIndex;
   /** How many numbers of the column make one value. The first of them is its key in the range index. */

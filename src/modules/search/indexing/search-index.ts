@@ -26,9 +26,18 @@ import { Documents, Fact, NO_DOCUMENT } from '../storage/documents.js';
 import { TermBatch, unindex } from '../storage/term-batch.js';
 import { Space, Terms } from '../storage/terms.js';
 import { LANGUAGES } from '../text/languages.js';
+import { StopWords } from '../text/word-list.js';
 import { lowerCased, STOP_WORDS } from '../text/words.js';
 import { numberOf, type Value } from '../value.js';
-import { type Field, GeoField, NumericField, ShapeField, TagField, TextField } from './fields.js';
+import {
+  type Field,
+  GeoField,
+  NumericField,
+  ShapeField,
+  TagField,
+  TextField,
+  type Values,
+} from './fields.js';
 import { entryOf, HashSource, JsonSource, type Source } from './source.js';
 import { VectorField } from './vector-field.js';
 
@@ -44,7 +53,7 @@ const BYTES = { index: 8000, field: 1000 };
 
 /** The validated values of one field. */
 interface Parsed {
-  readonly values: unknown[];
+  readonly values: Values;
   readonly sortText?: string;
 }
 
@@ -108,12 +117,13 @@ export class SearchIndex {
   addFields(specs: readonly FieldSpec[]): void {
     checkLimit('fields', this.fields.length + specs.length);
     const names = new Set(this.byName.keys());
+    const stopWords = new StopWords(this.stopWords);
     const fields = specs.map((spec, i): Field => {
       if (names.has(spec.name)) throw new ReplyError(`Duplicate field in schema - ${spec.name}`);
       names.add(spec.name);
       const number = this.fields.length + i;
       return spec.type === 'TEXT'
-        ? new TextField(spec, number, this.arena, this.stopWords)
+        ? new TextField(spec, number, this.arena, stopWords)
         : new CLASSES[spec.type](spec, number, this.arena);
     });
     for (const field of fields) this.byName.set(field.spec.name, field);
@@ -267,8 +277,8 @@ export class SearchIndex {
     for (const field of this.fields) {
       const values = parsed[field.number]?.values;
       size += values?.length ?? 0;
-      if (values !== undefined) field.addTerms?.(batch, values, language);
-      else if (field.spec.options.has('INDEXMISSING'))
+      if (values !== undefined && values.length > 0) field.addTerms?.(batch, values, language);
+      else if (values === undefined && field.spec.options.has('INDEXMISSING'))
         batch.add(this.terms.intern(Space.Missing, field.spec.name));
     }
     records.set(id, Fact.Forward, batch.write(id));

@@ -8,7 +8,7 @@ import { Kind, KindSet } from '../../../keyspace/kinds.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { JsonDocument } from '../../json/document.js';
 import { compileJsonPath, type JsonPath, selectJson } from '../../json/select.js';
-import { textAt } from '../storage/blobs.js';
+import { bytesOfText, textAt } from '../storage/blobs.js';
 import { decoded, encoded } from '../text/words.js';
 
 export interface Source {
@@ -26,7 +26,7 @@ export interface Source {
 const PATHS_KEPT = 2048;
 
 export function entryOf(db: Database, key: string): number {
-  return db.find(Buffer.from(key, 'latin1'), 0, key.length, 0);
+  return db.find(bytesOfText(key), 0, key.length, 0);
 }
 
 /** Memoizes `make`, with a bounded cache. */

@@ -42,7 +42,7 @@ export function isFiniteVector(vector: Float32Array): boolean {
   return Number.isFinite(sum);
 }
 
-export class VectorField extends Field<Float32Array> {
+export class VectorField extends Field<Float32Array[]> {
   readonly vectors: VectorIndex;
   /** The vector ids of each document, and the document of each vector id. */
   readonly ids: NumberColumn;

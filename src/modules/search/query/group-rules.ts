@@ -3,9 +3,11 @@
  * the others skip to it or past it. A union keeps its children in a heap, ordered by their next document.
  */
 import { checkLimit, LIMITS } from '../limits.js';
+import type { PostingCursor } from '../storage/posting-cursor.js';
 import type { Matcher, Rule, Run } from './matchers.js';
 import { isCloseInAnyOrder, isCloseInOrder, Positions } from './proximity.js';
 
+const NO_PARTS: readonly Matcher[] = [];
 const POSITIONS_PER_STEP = 8;
 const MAX_POSITIONS = LIMITS['steps to test a document'] * POSITIONS_PER_STEP;
 
@@ -18,6 +20,8 @@ function positionsOf(parts: readonly Matcher[], id: number, into: number[], from
 export class Intersection implements Rule {
   readonly estimate: number;
   private readonly byRarity: Matcher[];
+  /** The children's cursors, if each child is one posting list. */
+  private readonly cursors: PostingCursor[] | undefined;
   /** One list for each child. Undefined if the distance between the children does not matter. */
   private readonly lists: Positions[] | undefined;
 
@@ -30,21 +34,44 @@ export class Intersection implements Rule {
   ) {
     this.byRarity = parts.toSorted((a, b) => a.rule.estimate - b.rule.estimate);
     this.estimate = this.byRarity[0].rule.estimate;
+    const cursors = this.byRarity.map(({ rule }) => rule.wholeList);
+    this.cursors = cursors.every((cursor) => cursor !== undefined) ? cursors : undefined;
     this.lists = slop < Infinity || inOrder ? parts.map(() => new Positions()) : undefined;
   }
 
-  find(target: number, limit: number): number {
+  find(target: number, limit: number, isFresh: boolean): number {
+    const { cursors, lists } = this;
+    for (const part of isFresh && cursors ? this.parts : NO_PARTS) {
+      part.reset();
+      part.next(target, limit);
+    }
+    for (let id = target; ; id++) {
+      id = cursors ? this.inAllLists(cursors, id, limit) : this.inAllParts(id, limit);
+      if (id >= limit || lists === undefined || this.isClose(id, lists)) return id;
+    }
+  }
+
+  /** Like `inAllParts`, without the cost of the matchers. */
+  private inAllLists(cursors: PostingCursor[], target: number, limit: number): number {
+    let id = target;
+    let seeks = 0;
+    for (let i = 0; i < cursors.length && id < limit; seeks++) {
+      const found = cursors[i].seek(id);
+      i = found === id || i === 0 ? i + 1 : 0;
+      id = found;
+    }
+    this.run.steps += seeks;
+    return id;
+  }
+
+  private inAllParts(target: number, limit: number): number {
     const { byRarity } = this;
     let id = target;
-    for (let i = 0; id < limit; ) {
+    for (let i = 0; i < byRarity.length && id < limit; ) {
       // The other children only test the proposal, so that a range does not scan ahead for its next match.
       const found = byRarity[i].next(id, i === 0 ? limit : id + 1);
       i = found === id || i === 0 ? i + 1 : 0;
       id = found;
-      if (i < byRarity.length || id >= limit) continue;
-      if (this.lists === undefined || this.isClose(id, this.lists)) break;
-      id++;
-      i = 0;
     }
     return id;
   }

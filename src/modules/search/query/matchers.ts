@@ -8,7 +8,7 @@
  *
  * Source: Ding and Suel, "Faster Top-k Document Retrieval Using Block-Max Indexes" (2011), section 2.
  */
-import { END } from '../storage/posting-cursor.js';
+import { END, type PostingCursor } from '../storage/posting-cursor.js';
 import type { Records } from '../storage/records.js';
 
 /** What the matchers of one query share. */
@@ -23,6 +23,8 @@ export class Run {
 export interface Rule {
   /** An upper bound on the number of matches. */
   readonly estimate: number;
+  /** Set if the matches are exactly one posting list. `find` opens it. */
+  readonly wholeList?: PostingCursor | undefined;
   /**
    * Returns the first match from `target` on, if that is below `limit`. Otherwise returns an ID from `limit`
    * on, with no match before it.
@@ -61,6 +63,11 @@ export class Matcher {
     this.result = found;
     this.isMatch = found < limit;
     return found;
+  }
+
+  /** Forgets the last result, so that the rule starts again. */
+  reset(): void {
+    this.target = END;
   }
 
   matches(id: number): boolean {

@@ -32,6 +32,10 @@ export class TermRule implements Rule {
     this.idf = scorer.idf(this.estimate);
   }
 
+  get wholeList(): PostingCursor | undefined {
+    return this.scope?.isWhole === false ? undefined : this.cursor;
+  }
+
   find(target: number, limit: number, isFresh: boolean): number {
     const { cursor, scope } = this;
     if (isFresh) cursor.open(this.terms.find(this.space, this.text));

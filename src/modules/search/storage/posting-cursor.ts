@@ -66,9 +66,13 @@ export class PostingCursor {
   /** Skips to the first block that reaches `target`. @returns whether there is one */
   private enterBlock(target: number): boolean {
     const { postings, term } = this;
-    let n = postings.blockFor(term, target, this.block);
-    if (postings.lastIdOf(postings.block(term, n)) < target && ++n === postings.blocks(term))
-      return false;
+    const blocks = postings.blocks(term);
+    let n = this.lastId < 0 ? 0 : this.block + 1;
+    if (n < blocks && postings.lastIdOf(postings.block(term, n)) < target) {
+      n = postings.blockFor(term, target, n);
+      if (postings.lastIdOf(postings.block(term, n)) < target) n++;
+    }
+    if (n === blocks) return false;
     const address = postings.block(term, n);
     this.block = n;
     this.lastId = postings.lastIdOf(address);

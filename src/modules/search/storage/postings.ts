@@ -17,8 +17,11 @@ import { copyBytes, moveBytes } from '../../../datastructs/memory/move-bytes.js'
 import { offsetOf, segmentOf } from './blobs.js';
 import type { Records } from './records.js';
 
-/** The fields of a term's record that belong to its posting list. Field 0 is the owner's. */
-export const List = { Count: 1, Directory: 2, Blocks: 3 } as const;
+/**
+ * The fields of a term's record that belong to its posting list. Field 0 is the owner's. The last three repeat
+ * the address and the header of the last block, so that an append reads nothing but the record.
+ */
+export const List = { Count: 1, Directory: 2, Blocks: 3, Tail: 4, TailSize: 5, LastId: 6 } as const;
 export const HEADER_BYTES = 8;
 const BLOCK_BYTES = 256;
 const ENTRY_BYTES = 8;
@@ -30,7 +33,7 @@ const ADDRESS = 1;
 
 /** Blocks grow in steps, so that most appends need no new allocation. */
 function capacityOf(size: number): number {
-  return size <= 32 ? size : (size + 31) & ~31;
+  return size <= 32 ? (size + 15) & ~15 : (size + 63) & ~63;
 }
 
 function directoryBytes(blocks: number): number {
@@ -94,20 +97,43 @@ export class Postings {
 
   // ---- writing
 
-  /** Loads the ends of these lists into the CPU cache. Short loops let the CPU overlap the misses. */
-  prefetch(terms: readonly number[]): void {
-    const lasts = terms.map((term) => {
-      const blocks = this.blocks(term);
-      return blocks && this.block(term, blocks - 1);
-    });
-    let sum = 0;
-    for (const block of lasts)
-      if (block !== 0) sum += this.word(block, (this.sizeOf(block) - 1) >> 2);
-    this.prefetched = sum & 1;
+  /** Loads the end of a list into the CPU cache. A loop that does only this overlaps the misses. */
+  prefetch(term: number): void {
+    const record = this.terms.pageOf(term);
+    const at = this.terms.indexOf(term);
+    const tail = record[at + List.Tail];
+    if (tail === 0) return;
+    const bytes = segmentOf(this.arena, tail);
+    this.prefetched ^=
+      bytes[offsetOf(tail)] ^ bytes[offsetOf(tail) + record[at + List.TailSize] - 1];
   }
 
   /** Adds a document that is not in the list. Its payload is the first `length` bytes of `payload`. */
   add(term: number, id: number, payload: Uint8Array, length: number): void {
+    const record = this.terms.pageOf(term);
+    const at = this.terms.indexOf(term);
+    const size = record[at + List.TailSize];
+    const delta = id - record[at + List.LastId];
+    const newSize = size + lengthBytes(delta) + lengthBytes(length) + length;
+    if (delta <= 0 || newSize > Math.min(capacityOf(size), BLOCK_BYTES)) {
+      this.insert(term, id, payload, length);
+      this.noteTail(term);
+      return;
+    }
+    const tail = record[at + List.Tail];
+    const bytes = segmentOf(this.arena, tail);
+    const body = writeLength(bytes, offsetOf(tail) + size, delta);
+    copyBytes(payload, 0, length, bytes, writeLength(bytes, body, length));
+    this.setWord(tail, SIZE, newSize);
+    this.setWord(tail, LAST_ID, id);
+    record[at + List.TailSize] = newSize;
+    record[at + List.LastId] = id;
+    record[at + List.Count]++;
+    this.bytes += newSize - size;
+  }
+
+  /** `add` for a posting that does not fit at the end of the last block. */
+  private insert(term: number, id: number, payload: Uint8Array, length: number): void {
     const count = this.count(term);
     let n = count === 0 ? -1 : this.blockFor(term, id);
     const block = n < 0 ? 0 : this.block(term, n);
@@ -162,6 +188,16 @@ export class Postings {
       this.setWord(block, LAST_ID, previousId);
       this.splice(term, n, foundAt, end - foundAt, 0);
     } else this.removeBlock(term, n);
+    this.noteTail(term);
+  }
+
+  private noteTail(term: number): void {
+    const { terms } = this;
+    const blocks = this.blocks(term);
+    const tail = blocks && this.block(term, blocks - 1);
+    terms.set(term, List.Tail, tail);
+    terms.set(term, List.TailSize, tail && this.sizeOf(tail));
+    terms.set(term, List.LastId, tail && this.lastIdOf(tail));
   }
 
   /** Finds the first posting whose ID is at least `id`. The block must have one. */

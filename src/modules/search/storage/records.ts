@@ -10,24 +10,31 @@ const PAGE_MASK = PAGE_RECORDS - 1;
 /** The objects behind a typed array. */
 const PAGE_OVERHEAD_BYTES = 200;
 
+type Page = Float64Array | Uint32Array;
+
 export class Records {
   size = 0;
   /** The size of all pages. */
   bytes = 0;
-  private readonly pages: (Float64Array | undefined)[] = [];
+  private readonly pages: (Page | undefined)[] = [];
   private readonly counts: number[] = [];
   /** No lower ID is free. */
   private lowestFree = 0;
 
   /** @param width the number of fields in a record */
-  constructor(private readonly width: number) {}
+  constructor(
+    private readonly width: number,
+    private readonly type: typeof Float64Array | typeof Uint32Array = Float64Array,
+  ) {}
 
   /**
    * The size without free records. As in an arena, those are fragmentation if new records fill them first,
    * and eviction must see that a deletion has freed something.
    */
   get usedBytes(): number {
-    return Math.round(this.size * (this.width * 8 + PAGE_OVERHEAD_BYTES / PAGE_RECORDS));
+    return Math.round(
+      this.size * (this.width * this.type.BYTES_PER_ELEMENT + PAGE_OVERHEAD_BYTES / PAGE_RECORDS),
+    );
   }
 
   /** All IDs in use are below this. */
@@ -48,6 +55,16 @@ export class Records {
   /** The record must exist. */
   set(id: number, field: number, value: number): void {
     this.pages[id >> PAGE_SHIFT]![(id & PAGE_MASK) * this.width + field] = value;
+  }
+
+  /** The page of an existing record, for a hot path that accesses several fields. */
+  pageOf(id: number): Page {
+    return this.pages[id >> PAGE_SHIFT]!;
+  }
+
+  /** The index of a record's field 0 in its page. */
+  indexOf(id: number): number {
+    return (id & PAGE_MASK) * this.width;
   }
 
   /** The lowest ID that is not in use. Reusing low IDs keeps the table dense. */
@@ -74,7 +91,7 @@ export class Records {
     const number = id >> PAGE_SHIFT;
     while (pages.length <= number) counts[pages.push(undefined) - 1] = 0;
     if (counts[number]++ === 0) {
-      pages[number] = new Float64Array(PAGE_RECORDS * this.width);
+      pages[number] = new this.type(PAGE_RECORDS * this.width);
       this.bytes += pages[number].byteLength + PAGE_OVERHEAD_BYTES;
     }
     this.size++;

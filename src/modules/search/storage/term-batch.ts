@@ -60,7 +60,7 @@ export class TermBatch {
     const bytes = temporaryBytes(
       Math.max((occurrences.length / 3) * OCCURRENCE_BYTES, ids.length * ID_BYTES),
     );
-    postings.prefetch(ids);
+    for (const term of ids) postings.prefetch(term);
     const payload = new OccurrenceWriter(bytes);
     for (let slot = 0; slot < ids.length; slot++) {
       payload.reset();

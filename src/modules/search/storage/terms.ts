@@ -13,6 +13,7 @@ import type { Arena } from '../../../datastructs/memory/arena.js';
 import { RaxIterator } from '../../../datastructs/rax/iterator.js';
 import { NOT_FOUND, Rax } from '../../../datastructs/rax/rax.js';
 import { LANGUAGES, soundOf, stemOf } from '../text/languages.js';
+import { CODE_WIDTH, GAP, isPackable, packed, type WordList } from '../text/word-list.js';
 import {
   blobLength,
   blobStart,
@@ -24,7 +25,7 @@ import {
 } from './blobs.js';
 import { List, Postings } from './postings.js';
 import { Records } from './records.js';
-import { hashOf, WordCache } from './word-cache.js';
+import { NOT_CACHED, WordCache } from './word-cache.js';
 
 /** `Missing` has the name of each INDEXMISSING field. The tags of field n are in the space `Tags + n`. */
 export const Space = { Words: 0, Stems: 1, Sounds: 2, Missing: 3, Tags: 4 } as const;
@@ -34,7 +35,7 @@ const SPACE_BYTES = 2;
 // The fields of a record, apart from those of `List`. STEM and SOUND are an ID plus 1, or 0.
 const KEY = 0;
 /** The number of words that cache this term. */
-const REFERENCES = List.Blocks + 1;
+const REFERENCES = List.LastId + 1;
 const STEM = REFERENCES + 1;
 /** The number, plus 1, of the language for which STEM holds. */
 const LANGUAGE = STEM + 1;
@@ -51,7 +52,7 @@ function keyOf(space: number, text: string): Buffer {
 }
 
 export class Terms {
-  readonly records = new Records(SLOT + 1);
+  readonly records = new Records(SLOT + 1, Uint32Array);
   readonly postings: Postings;
   /** The number of terms in `Space.Words`. */
   words = 0;
@@ -101,39 +102,40 @@ export class Terms {
    * `intern` for the words of a text. Each step is a short loop over all of them, so that the CPU overlaps
    * their cache misses.
    */
-  internWords(words: readonly (string | undefined)[]): number[] {
-    const { arena, recent, records } = this;
+  internWords(words: WordList): number[] {
+    const { recent, records } = this;
+    const { codes } = words;
     recent.fit(records.size);
-    const hashes = words.map((word) => hashOf(word ?? ''));
-    const ids = hashes.map((hash) => recent.guess(hash));
-    const keys = ids.map((term) => records.get(term, KEY));
     let sum = 0;
-    for (const key of keys) if (key !== 0) sum += blobLength(arena, key);
+    for (let at = 0; at < codes.length; at += CODE_WIDTH)
+      sum ^= recent.prefetch(codes[at], codes[at + 1], codes[at + 2]);
+    const ids = new Array<number>(words.length);
+    for (let n = 0; n < words.length; n++) ids[n] = this.internWord(words, n);
+    for (const term of ids)
+      if (term !== NO_TERM) sum ^= records.pageOf(term)[records.indexOf(term) + SLOT];
     this.prefetched = sum;
-    for (let i = 0; i < words.length; i++) {
-      const word = words[i];
-      if (word === undefined || (keys[i] !== 0 && this.isWord(keys[i], word))) continue;
-      ids[i] = this.intern(Space.Words, word);
-      recent.note(hashes[i], ids[i]);
-    }
     return ids;
   }
 
-  private isWord(key: number, word: string): boolean {
-    const { arena } = this;
-    if (blobLength(arena, key) !== SPACE_BYTES + word.length) return false;
-    const bytes = segmentOf(arena, key);
-    const start = blobStart(arena, key);
-    for (let i = 0; i < word.length; i++)
-      if (bytes[start + SPACE_BYTES + i] !== word.charCodeAt(i)) return false;
-    return ((bytes[start] << 8) | bytes[start + 1]) === Space.Words;
+  private internWord(words: WordList, n: number): number {
+    const length = words.lengthOf(n);
+    if (length === GAP) return NO_TERM;
+    if (!isPackable(length)) return this.intern(Space.Words, words.textOf(n));
+    const { codes } = words;
+    const at = n * CODE_WIDTH;
+    let term = this.recent.get(codes[at], codes[at + 1], codes[at + 2]);
+    if (term === NOT_CACHED) {
+      term = this.intern(Space.Words, words.textOf(n));
+      this.recent.add(codes[at], codes[at + 1], codes[at + 2], term);
+    }
+    return term;
   }
 
   /** Deletes a term if nothing refers to it any more. */
   release(term: number): void {
     const { arena, records } = this;
     if (this.postings.count(term) > 0 || records.get(term, REFERENCES) > 0) return;
-    if (this.spaceOf(term) === Space.Words) this.words--;
+    if (this.spaceOf(term) === Space.Words) this.forgetWord(this.textOf(term));
     this.cache(term, STEM, NO_TERM);
     this.cache(term, SOUND, NO_TERM);
     const key = records.get(term, KEY);
@@ -142,6 +144,12 @@ export class Terms {
     freeBlob(arena, key);
     records.delete(term);
     this.recent.fit(records.size);
+  }
+
+  private forgetWord(word: string): void {
+    this.words--;
+    if (isPackable(word.length))
+      this.recent.delete(packed(word, 0), packed(word, 4), packed(word, 8));
   }
 
   spaceOf(term: number): number {
@@ -162,29 +170,31 @@ export class Terms {
    * The stem of a word, or NO_TERM if the word is its own stem.
    * @param language an index of LANGUAGES
    */
-  stem(word: number, text: string, language: number): number {
-    const { records } = this;
-    if (records.get(word, LANGUAGE) !== language + 1) {
+  stem(word: number, language: number): number {
+    const record = this.records.pageOf(word);
+    const at = this.records.indexOf(word);
+    if (record[at + LANGUAGE] !== language + 1) {
+      const text = this.textOf(word);
       const stem = stemOf(text, LANGUAGES[language]);
       this.cache(word, STEM, stem === text ? NO_TERM : this.intern(Space.Stems, stem));
-      records.set(word, LANGUAGE, language + 1);
+      record[at + LANGUAGE] = language + 1;
     }
-    return records.get(word, STEM) - 1;
+    return record[at + STEM] - 1;
   }
 
-  sound(word: number, text: string): number {
+  sound(word: number): number {
     const { records } = this;
     if (records.get(word, SOUND) === 0)
-      this.cache(word, SOUND, this.intern(Space.Sounds, soundOf(text)));
+      this.cache(word, SOUND, this.intern(Space.Sounds, soundOf(this.textOf(word))));
     return records.get(word, SOUND) - 1;
   }
 
   slotOf(term: number): number {
-    return this.records.get(term, SLOT);
+    return this.records.pageOf(term)[this.records.indexOf(term) + SLOT];
   }
 
   setSlot(term: number, slot: number): void {
-    this.records.set(term, SLOT, slot);
+    this.records.pageOf(term)[this.records.indexOf(term) + SLOT] = slot;
   }
 
   /**

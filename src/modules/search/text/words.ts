@@ -14,7 +14,7 @@ const VARIANTS = /[ςµſϐϑϕϖϰϱϵẛ]/g;
 /** σ in UTF-8. */
 const SIGMA = '\xcf\x83';
 const BACKSLASH = 92;
-const SEPARATES = Uint8Array.from({ length: 256 }, (_, c) =>
+export const SEPARATES = Uint8Array.from({ length: 256 }, (_, c) =>
   Number(/[\t -/:-@[\]^`{-~]/.test(String.fromCharCode(c))),
 );
 
@@ -76,12 +76,19 @@ export interface Word {
   readonly end: number;
 }
 
+/** The offset of the next separator that is not escaped. */
+export function endOfToken(text: string, start: number): number {
+  let end = start;
+  while (end < text.length && SEPARATES[text.charCodeAt(end)] === 0)
+    end += text.charCodeAt(end) === BACKSLASH ? 2 : 1;
+  return end;
+}
+
 /** The words of a text, case-folded and unescaped, with their byte offsets. */
 export function* wordsOf(text: string, language?: string): Generator<Word> {
   for (let end = 0; end < text.length; end++) {
     const start = end;
-    while (end < text.length && SEPARATES[text.charCodeAt(end)] === 0)
-      end += text.charCodeAt(end) === BACKSLASH ? 2 : 1;
+    end = endOfToken(text, start);
     let word = text.slice(start, end);
     if (NOT_PLAIN.test(word)) {
       if (language === 'chinese' && NOT_ASCII.test(word) && !decoded(word).includes('\ufffd')) {
