@@ -223,3 +223,20 @@ test('a query counts each document once while other clients rewrite them', async
   expect(await reply).toEqual([count]);
   expect(writes).toBeGreaterThan(1);
 });
+
+test('KNN returns k documents although the nearest ones have expired', async () => {
+  const server = opened.keep(
+    await createServer({ clock: 'manual', 'enable-debug-command': 'yes' }),
+  );
+  const vector = (x: number) => Buffer.from(Float32Array.of(x).buffer);
+  const schema = 'SCHEMA v VECTOR HNSW 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2';
+  server.call('FT.CREATE', 'idx', ...schema.split(' '));
+  for (let i = 0; i < 1200; i++) server.call('HSET', `d${i}`, 'v', vector(i));
+  const options = ['PARAMS', 2, 'q', vector(0), 'NOCONTENT', 'DIALECT', 2];
+  const nearest = () => server.call('FT.SEARCH', 'idx', '*=>[KNN 2 @v $q]', ...options);
+  expect(nearest()).toEqual([2, 'd0', 'd1']);
+  server.call('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
+  server.call('PEXPIRE', 'd0', 5);
+  server.advance(10);
+  expect(nearest()).toEqual([2, 'd1', 'd2']);
+});

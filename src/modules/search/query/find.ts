@@ -47,7 +47,7 @@ export function* find(
     if (plan.pace.isLate) plan.pace.warnings.add(TIMED_OUT);
     found = yield* knn === undefined
       ? collector.collect(isNormed ? undefined : ranking)
-      : nearest(plan, collector, knn.clause, knn.k);
+      : nearest(plan, collector, knn, root.kind !== 'all');
   } finally {
     plan.index.listeners.delete(rewrites.record);
   }
@@ -61,7 +61,12 @@ export function* find(
   return found;
 }
 
-function* nearest(plan: Plan, collector: Collector, clause: VectorClause, k: number): Work<Found> {
+function* nearest(
+  plan: Plan,
+  collector: Collector,
+  { clause, k }: NonNullable<Query['knn']>,
+  hasFilter: boolean,
+): Work<Found> {
   const { field, vector, policy } = clause;
   const { pace } = plan;
   const distances = plan.distancesOf(clause);
@@ -72,7 +77,7 @@ function* nearest(plan: Plan, collector: Collector, clause: VectorClause, k: num
     plan.cost > CHEAP_TEST || (policy === undefined ? isFew : policy === 'ADHOC_BF');
   const candidates = measuresAll
     ? (yield* collector.collect()).hits
-    : yield* walk(plan, collector, clause, k);
+    : yield* walk(plan, collector, clause, k, hasFilter);
   const measure = field.vectors.distanceFrom(vector);
   const measured: { hit: Hit; distance: number }[] = [];
   for (const hit of candidates) {
@@ -98,21 +103,33 @@ function* nearest(plan: Plan, collector: Collector, clause: VectorClause, k: num
   return { hits, total: hits.length };
 }
 
-/** Searches the vector index, with the query as its filter. */
-function* walk(plan: Plan, collector: Collector, clause: VectorClause, k: number): Work<Hit[]> {
+/**
+ * Searches the vector index.
+ * @param testsAll whether to test each vector that the search visits. Otherwise only the results are tested,
+ *   and the search is repeated in the rare case that one of them has expired.
+ */
+function* walk(
+  plan: Plan,
+  collector: Collector,
+  clause: VectorClause,
+  k: number,
+  testsAll: boolean,
+): Work<Hit[]> {
   const { vectors, owners, mostPerDoc, spec } = clause.field;
   const { efRuntime } = spec.vector!;
   // Redis's default of 10 misses many neighbours, so the graph's own default replaces it.
   const ef = clause.ef ?? (efRuntime === DEFAULT_EF_RUNTIME ? undefined : efRuntime);
-  const accepts = (id: number) => owners[id] !== NO_DOCUMENT && collector.accepts(owners[id]);
+  const isOwned = (id: number) => owners[id] !== NO_DOCUMENT;
+  const accepts = (id: number) => isOwned(id) && collector.accepts(owners[id]);
   const hits = new Map<number, Hit>();
   const count = Math.min(k * mostPerDoc, vectors.size);
   for (const { id } of yield* vectors.nearest(clause.vector, count, {
     ef: ef && Math.min(ef, vectors.size),
-    accepts,
+    accepts: testsAll ? accepts : isOwned,
   })) {
     const hit = owners[id] === NO_DOCUMENT ? undefined : collector.hitAt(owners[id]);
     if (hit !== undefined) hits.set(owners[id], hit);
+    else if (!testsAll) return yield* walk(plan, collector, clause, k, true);
     if (plan.pace.spend(plan.cost)) yield;
   }
   return [...hits.values()];
