@@ -32,7 +32,7 @@ const ZERO = 48;
 
 /** The number of digits that always fits an int32, and a double. */
 const INT32_SAFE_DIGITS = 9;
-const DOUBLE_SAFE_DIGITS = 15;
+export const DOUBLE_SAFE_DIGITS = 15;
 const INT64_DIGITS = 19;
 const TAIL_DIGITS = 9;
 const TAIL_UNIT = 1e9;

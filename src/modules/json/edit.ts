@@ -1,8 +1,8 @@
 /**
  * Applies a change at each match of a path. Each container on the way to the matches is rewritten
- * only once (places.ts), so the time is linear. The result is a new root.
+ * only once (match-walk.ts), so the time is linear. The result is a new root.
  */
-import { type Place, placesOf } from './places.js';
+import { MatchWalk } from './match-walk.js';
 import { NULL, OBJECT, viewOf } from './value/item.js';
 import { Cursor, Json } from './value/json.js';
 import type { Budget } from './value/limits.js';
@@ -14,6 +14,9 @@ import { Rewriter, withChild } from './value/rewriter.js';
  */
 export type Edit = (value: Json, match: number) => Json | undefined;
 
+/** Computes the new form of the value that a `MatchWalk` has entered. */
+type Visit = (value: Json, depth: number) => Json | undefined;
+
 /**
  * Edits nested matches before those that contain them. @returns the new root; the old one if
  * nothing changed
@@ -24,9 +27,15 @@ export function editMatches(
   edit: Edit,
   budget: Budget,
 ): Json | undefined {
-  const edited = (place: Place): Json | undefined =>
-    applyEach(place, withChildren(place, edited, budget), edit, budget);
-  return edited(placesOf(root, matches, budget));
+  const walk = new MatchWalk(root, matches, budget);
+  const visit: Visit = (old, depth) => {
+    const first = walk.position;
+    const end = walk.takeMatches(depth);
+    let value: Json | undefined = withChildren(old, depth, walk, visit, budget);
+    for (let i = first; i < end; i++) value &&= apply(value, walk.order[i]!, edit, budget);
+    return value;
+  };
+  return visit(root, 0);
 }
 
 /** Like `editMatches`, but skips duplicates, and matches that are nested in other matches. */
@@ -36,28 +45,33 @@ export function editOutermost(
   edit: Edit,
   budget: Budget,
 ): Json | undefined {
-  const edited = (place: Place): Json | undefined =>
-    place.match < 0
-      ? withChildren(place, edited, budget)
-      : apply(place.value, place.match, edit, budget);
-  return edited(placesOf(root, matches, budget));
+  const walk = new MatchWalk(root, matches, budget);
+  const visit: Visit = (old, depth) => {
+    const first = walk.position;
+    if (walk.takeMatches(depth) === first) return withChildren(old, depth, walk, visit, budget);
+    walk.skip(depth);
+    return apply(old, walk.order[first]!, edit, budget);
+  };
+  return visit(root, 0);
 }
 
-/** The value of a place, with each child that has a place replaced by its edited form. */
+/** The value, with each child that is or contains a match replaced by its edited form. */
 function withChildren(
-  place: Place,
-  edited: (child: Place) => Json | undefined,
+  old: Json,
+  depth: number,
+  walk: MatchWalk,
+  visit: Visit,
   budget: Budget,
 ): Json {
   let out: Rewriter | undefined;
-  for (let child = place.first; child; child = child.next) {
-    const value = edited(child);
-    if (value === child.value) continue;
-    if (out === undefined && child.next === undefined)
-      return withChild(place.value, child.value.index, value, budget);
-    out = (out ?? new Rewriter(place.value, budget)).replace(child.value.index, value);
+  for (let child = walk.nextChild(depth); child; child = walk.nextChild(depth)) {
+    const value = visit(child, depth + 1);
+    if (value === child) continue;
+    if (out === undefined && !walk.hasMore(depth))
+      return withChild(old, child.index, value, budget);
+    out = (out ?? new Rewriter(old, budget)).replace(child.index, value);
   }
-  return out?.finish() ?? place.value;
+  return out?.finish() ?? old;
 }
 
 function apply(value: Json, match: number, edit: Edit, budget: Budget): Json | undefined {
@@ -65,14 +79,6 @@ function apply(value: Json, match: number, edit: Edit, budget: Budget): Json | u
   const changed = edit(value, match);
   budget.grow((changed?.size ?? 0) - value.size);
   return changed;
-}
-
-/** Applies the edit once for each match at the place. */
-function applyEach(place: Place, old: Json, edit: Edit, budget: Budget): Json | undefined {
-  let value = place.match < 0 ? old : apply(old, place.match, edit, budget);
-  if (place.repeats !== undefined)
-    for (const match of place.repeats) value &&= apply(value, match, edit, budget);
-  return value;
 }
 
 /**
@@ -85,33 +91,39 @@ export function mergeMatches(
   patch: Json,
   budget: Budget,
 ): Json {
+  const walk = new MatchWalk(root, matches, budget);
   const merge: Edit = (value) => merged(value, patch, budget);
-  const edited = (place: Place, old = place.value): Json => {
-    const now = applyEach(place, old, merge, budget)!;
-    if (now === place.value) return withChildren(place, edited, budget);
-    if (place.first === undefined || now.type !== place.value.type) return now;
-    // The merge may have moved the children, so they are found again by name.
-    const places = childrenByKey(place);
-    const out = new Rewriter(now, budget);
-    const cursor = new Cursor(now);
-    for (let child = cursor.next(); child; child = cursor.next()) {
-      budget.spend(1);
-      const inner = places.get(keyOf(cursor, child));
-      if (inner !== undefined) out.replace(child.index, edited(inner, child));
+  /** @param inherited `old` after the merges into the containers around it */
+  const visit = (old: Json, depth: number, inherited = old): Json => {
+    let now = inherited;
+    for (let i = walk.position, end = walk.takeMatches(depth); i < end; i++)
+      now = apply(now, walk.order[i]!, merge, budget)!;
+    if (now === old) return withChildren(old, depth, walk, visit, budget);
+    if (now.type !== old.type) walk.skip(depth);
+    if (!walk.hasMore(depth)) return now;
+    // The merge may have moved or removed the children, so they are found again by name.
+    const children = childrenByKey(now, budget);
+    const changes: Change[] = [];
+    const cursor = new Cursor(old);
+    for (let child = walk.nextChild(depth), at = 0; child; child = walk.nextChild(depth)) {
+      const moved = children.get(keyOf(cursor, cursor.skip(child.index - at).next()!));
+      at = child.index + 1;
+      if (moved === undefined) walk.skip(depth + 1);
+      else changes.push([moved.index, visit(child, depth + 1, moved)]);
     }
-    return out.finish();
+    return rewritten(now, changes, budget).finish();
   };
-  return edited(placesOf(root, matches, budget));
+  return visit(root, 0);
 }
 
-function childrenByKey(place: Place): Map<string | number, Place> {
-  const places = new Map<string | number, Place>();
-  const cursor = new Cursor(place.value);
-  for (let child = place.first, at = 0; child; child = child.next) {
-    places.set(keyOf(cursor, cursor.skip(child.value.index - at).next()!), child);
-    at = child.value.index + 1;
+function childrenByKey(container: Json, budget: Budget): Map<string | number, Json> {
+  const children = new Map<string | number, Json>();
+  const cursor = new Cursor(container);
+  for (let child = cursor.next(); child; child = cursor.next()) {
+    budget.spend(1);
+    children.set(keyOf(cursor, child), child);
   }
-  return places;
+  return children;
 }
 
 /** The name or index of the child that the cursor returned last. */
@@ -119,11 +131,22 @@ function keyOf(cursor: Cursor, child: Json): string | number {
   return child.parent!.type === OBJECT ? viewOf(cursor.name).toString('latin1') : child.index;
 }
 
+/** A child's new value, or undefined to remove it. */
+type Change = [index: number, value: Json | undefined];
+
+/** Applies changes that may be in any order, and keeps all other children. */
+function rewritten(container: Json, changes: Change[], budget: Budget): Rewriter {
+  const out = new Rewriter(container, budget);
+  if (changes.length > 1) changes.sort((a, b) => a[0] - b[0]);
+  for (const [index, value] of changes) out.replace(index, value);
+  return out.keepUntil();
+}
+
 /** JSON Merge Patch, RFC 7396. */
 function merged(old: Json | undefined, patch: Json, budget: Budget): Json {
   if (patch.type !== OBJECT) return patch;
   const target = old?.type === OBJECT ? old : Json.empty(OBJECT);
-  const changed: [index: number, value: Json | undefined][] = [];
+  const changed: Change[] = [];
   const added: [value: Json, name: Json][] = [];
   const cursor = new Cursor(patch);
   for (let inner = cursor.next(); inner; inner = cursor.next()) {
@@ -132,9 +155,7 @@ function merged(old: Json | undefined, patch: Json, budget: Budget): Json {
     if (member !== undefined) changed.push([member.index, value]);
     else if (value !== undefined) added.push([value, cursor.name]);
   }
-  const out = new Rewriter(target, budget);
-  for (const [index, value] of changed.sort((a, b) => a[0] - b[0])) out.replace(index, value);
-  out.keepUntil();
+  const out = rewritten(target, changed, budget);
   for (const [value, name] of added) out.add(value, name);
   return out.finish();
 }

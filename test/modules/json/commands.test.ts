@@ -195,6 +195,18 @@ describeReplies('JSON paths', [
   ].map(([path, text]): Row => [`JSON.GET k '${path}'`, bulk(text)]),
 ]);
 
+describeReplies('JSON writes whose matches are repeated, nested or out of order', [
+  'JSON.SET k $ [[1,2],[3,4],[5,6]]',
+  ['JSON.NUMINCRBY k $[2,0,2][1,0] 10', bulk('[16,15,12,11,26,25]'), '[:16 :15 :12 :11 :26 :25]'],
+  ['JSON.ARRPOP k $[1,0,1]', '["4" "12" "3"]'],
+  ['JSON.GET k', bulk('[[11],[],[25,26]]')],
+  ['JSON.ARRTRIM k $[2,0] 1 9', '[:1 :0]'],
+  ['JSON.DEL k $..*', ':3'],
+  `JSON.SET k $ '{"x":{"a":{"a":{"n":1},"b":{"a":2}},"b":[{"a":3}]}}'`,
+  `JSON.MERGE k '$..["b","a"]' '{"a":null,"m":0}'`,
+  ['JSON.GET k', bulk('{"x":{"a":{"b":{"m":0},"m":0},"b":{"m":0}}}')],
+]);
+
 describeReplies('the limits of JSON', [
   [`JSON.SET k $ ${'['.repeat(10_000)}`, '-recursion limit exceeded at line 1 column 128'],
   `JSON.SET k $ ${nested(127)}`,

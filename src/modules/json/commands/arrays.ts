@@ -6,10 +6,10 @@ import { clampIndex } from '../path/evaluate.js';
 import { ARRAY } from '../value/item.js';
 import type { Json } from '../value/json.js';
 import { Budget, MAX_DEPTH } from '../value/limits.js';
-import { detach, Rewriter, withChild } from '../value/rewriter.js';
+import { detach, Rewriter, sliceOf, withChild } from '../value/rewriter.js';
 import { checkCount, formatAt, parserAt, pathAt } from './arguments.js';
 import { FORMAT_OF_LEGACY, NO_ARRAY, NOT_INTEGER, OUT_OF_BOUNDS, TOO_DEEP } from './errors.js';
-import { JsonReply } from './json-reply.js';
+import { JsonReply, replySmallText } from './json-reply.js';
 import { replyEach, resize, update } from './write.js';
 
 /** Inserts the arguments from `first` on. @param index undefined to append */
@@ -48,7 +48,7 @@ export function arrtrim(call: Call): void {
     const first = clampIndex(start, count);
     const end = clampIndex(stop, count) + 1;
     if (first === 0 && end >= count) return array;
-    return new Rewriter(array, budget).dropUntil(first).keepUntil(end).dropUntil().finish();
+    return sliceOf(array, first, Math.min(end, count), budget);
   });
 }
 
@@ -77,6 +77,8 @@ export function arrpop(call: Call): void {
   const out = new JsonReply(call.reply, new Budget());
   replyEach(call, path, popped, (value) => {
     if (value === null) out.reply.nil();
+    else if (format === 'STRINGS' && value.big === undefined)
+      replySmallText(out.reply, value, false);
     else atOnce(out.value(value, format));
   });
 }

@@ -11,18 +11,16 @@ import { JsonDocument } from '../document.js';
 import { findMatches, follow } from '../path/evaluate.js';
 import type { JsonPath } from '../path/tree.js';
 import { checkMatches } from '../path/values.js';
-import { type Json, NO_BYTES, PART_BYTES } from '../value/json.js';
+import { type Json, NO_BYTES } from '../value/json.js';
 import { Budget } from '../value/limits.js';
-import { type Layout, maxTextBytes, type Printable, printSmall } from '../value/print.js';
+import type { Layout, Printable } from '../value/print.js';
 import { detach } from '../value/rewriter.js';
 import { jsonString } from '../value/scalars.js';
 import { anyPathAt, checkCount, documentAt, type Format, formatAt } from './arguments.js';
 import { NO_PATH } from './errors.js';
-import { type JsonReply, readInSlices } from './json-reply.js';
+import { type JsonReply, readInSlices, replySmallText } from './json-reply.js';
 
 const OPTIONS = ['INDENT', 'NEWLINE', 'SPACE', 'FORMAT', 'NOESCAPE'] as const;
-/** Scratch space for the text of one small value. */
-const TEXT = Buffer.allocUnsafeSlow(maxTextBytes(PART_BYTES) + 2);
 
 interface GetOptions {
   /** The indexes of the path arguments. */
@@ -45,11 +43,7 @@ export function get(call: Call): void {
 function replySmall({ reply }: Call, root: Json, { isLegacy, keys }: JsonPath): boolean {
   const value = keys && follow(root, keys, new Budget());
   if (value === undefined || value.big !== undefined) return false;
-  const end = printSmall(value.type, value.bytes, value.start, value.end, TEXT, 1);
-  TEXT[0] = 0x5b;
-  TEXT[end] = 0x5d;
-  if (isLegacy) reply.bulk(TEXT, 1, end - 1);
-  else reply.bulk(TEXT, 0, end + 1);
+  replySmallText(reply, value, !isLegacy);
   return true;
 }
 

@@ -3,9 +3,9 @@ import type { Work } from '../../../datastructs/work.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
 import { ARRAY, BOOLEAN, NULL, OBJECT, STRING } from '../value/item.js';
-import { Cursor, type Json } from '../value/json.js';
+import { Cursor, type Json, PART_BYTES } from '../value/json.js';
 import { Budget, checkReplyBytes } from '../value/limits.js';
-import { Printer } from '../value/print.js';
+import { maxTextBytes, Printer, printSmall } from '../value/print.js';
 import { fitsInt64, isTrue, numberOf, unescaped } from '../value/scalars.js';
 import type { Format } from './arguments.js';
 import { asReplyError } from './errors.js';
@@ -13,6 +13,20 @@ import { asReplyError } from './errors.js';
 /** A few seconds of work. */
 const MAX_READ_STEPS = 100_000_000;
 const PIECE_BYTES = 64 * 1024;
+/** Scratch space for the text of one small value. */
+const TEXT = Buffer.allocUnsafeSlow(maxTextBytes(PART_BYTES) + 2);
+
+/**
+ * Replies with the JSON text of a value that is not big, without generators or allocations.
+ * @param isWrapped whether to put the text in brackets, as the only match of a path
+ */
+export function replySmallText(reply: ReplyWriter, value: Json, isWrapped: boolean): void {
+  const end = printSmall(value.type, value.bytes, value.start, value.end, TEXT, 1);
+  TEXT[0] = 0x5b;
+  TEXT[end] = 0x5d;
+  if (isWrapped) reply.bulk(TEXT, 0, end + 1);
+  else reply.bulk(TEXT, 1, end - 1);
+}
 
 export class JsonReply {
   readonly printer: Printer;

@@ -1,6 +1,7 @@
 /** JSON.NUMINCRBY, NUMMULTBY, NUMPOWBY, STRAPPEND and TOGGLE. */
 
 import type { Call } from '../../../server/api/call.js';
+import { DOUBLE_SAFE_DIGITS } from '../../../text/int64.js';
 import { UINT64_MAX } from '../../../text/uint64.js';
 import { ARRAY, BOOLEAN, DOUBLE, INTEGER, STRING } from '../value/item.js';
 import { Cursor, type Json } from '../value/json.js';
@@ -22,11 +23,9 @@ import { replyEach, resize, update } from './write.js';
 
 type Numeric = number | bigint;
 
-/** An integer of up to this many characters is exact as a double. */
-const SAFE_DIGITS = 15;
-
 interface Operand {
   readonly exact: Numeric;
+  /** The same value, if it is an integer that is exact as a double. */
   readonly small: number | undefined;
 }
 
@@ -112,7 +111,7 @@ function operandOf({ args }: Call): Operand {
 }
 
 function smallInteger(value: Json): number | undefined {
-  return value.type === INTEGER && value.size <= SAFE_DIGITS ? doubleOf(value) : undefined;
+  return value.type === INTEGER && value.size <= DOUBLE_SAFE_DIGITS ? doubleOf(value) : undefined;
 }
 
 /** The fast path for safe integers, without bigints. @returns the text of the result */

@@ -102,8 +102,8 @@ class Assignment {
   }
 
   merge(root: Json, matches: Json[]): Json | undefined {
-    const places = matches.filter((match) => this.fitsAt(match));
-    return places.length === 0 ? undefined : mergeMatches(root, places, this.value, this.budget);
+    const fitting = matches.filter((match) => this.fitsAt(match));
+    return fitting.length === 0 ? undefined : mergeMatches(root, fitting, this.value, this.budget);
   }
 
   private fitsAt(match: Json): boolean {

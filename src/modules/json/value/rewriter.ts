@@ -193,6 +193,16 @@ export function withChild(
   return out;
 }
 
+/** The elements of an array from `first` up to `end`, which must not exceed their number. */
+export function sliceOf(array: Json, first: number, end: number, budget: Budget): Json {
+  if (array.big !== undefined)
+    return new Rewriter(array, budget).dropUntil(first).keepUntil(end).dropUntil().finish();
+  const { bytes } = array;
+  const start = skipItems(bytes, array.start, first);
+  budget.spend(ALLOCATION_STEPS);
+  return detach(new Json(ARRAY, bytes, start, skipItems(bytes, start, end - first)));
+}
+
 /** The size of a small value, including its head. */
 export function itemBytes({ type, start, end }: Json): number {
   return headBytes(type, end - start) + end - start;
@@ -250,6 +260,14 @@ function cutContainer({ type, bytes, start, end }: Json): Json {
 }
 
 export function joinStrings(first: Json, second: Json, budget: Budget): Json {
+  const length = first.size + second.size;
+  if (first.big === undefined && second.big === undefined && length <= PART_BYTES) {
+    const joined = allocateJson(STRING, length);
+    budget.spend(2 * ALLOCATION_STEPS, length);
+    copyBytes(first.bytes, first.start, first.size, joined.bytes, joined.start);
+    copyBytes(second.bytes, second.start, second.size, joined.bytes, joined.start + first.size);
+    return joined;
+  }
   const out = new Rewriter(first, budget).keepUntil();
   for (const part of second.parts()) out.addPiece(part);
   return out.finish();
