@@ -89,8 +89,8 @@ export class Aggregate {
   }
 
   /**
-   * Adds a run of samples of one epoch. All samples of a bucket must arrive in ascending order, or all in
-   * descending order.
+   * Adds a run of samples of one epoch. All samples of a bucket must arrive in ascending order, or
+   * all in descending order.
    */
   addRun(epoch: number, samples: Float64Array, from: number, to: number): void {
     let { sum } = this;

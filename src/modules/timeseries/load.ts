@@ -21,7 +21,7 @@ import { Timeline } from './timeline.js';
 const OLDEST_VERSION = 2;
 const VERSION_WITH_POLICY = 3;
 /** Before this version, a DUMP payload also has the rules that connect the series to other keys. */
-const VERSION_WITH_LONE_DUMPS = 5;
+const VERSION_WITHOUT_DUMPED_RULES = 5;
 const VERSION_WITH_IGNORE = 8;
 /** Insertions can make a chunk larger than its CHUNK_SIZE. */
 const MAX_DATA_BYTES = 4 * CHUNK_BYTES.max;
@@ -68,7 +68,7 @@ function readSeries(input: ModuleReader, version: number): Series | undefined {
   series.source = source;
   for (let n = input.unsigned(); n > 0; n--) series.rules.push(Rule.load(input, version));
   for (let n = input.unsigned(); n > 0; n--) loadChunk(input, series.timeline);
-  if (input.isAlone && version < VERSION_WITH_LONE_DUMPS) {
+  if (input.isAlone && version < VERSION_WITHOUT_DUMPED_RULES) {
     series.source = undefined;
     series.rules = [];
   }

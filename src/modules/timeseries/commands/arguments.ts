@@ -8,7 +8,7 @@ import type { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { wordIn } from '../../../server/config/types/timeseries.js';
 import { parseDouble } from '../../../text/double.js';
-import { parseInt64, parseInteger } from '../../../text/int64.js';
+import { DOUBLE_SAFE_DIGITS, parseInt64, parseInteger } from '../../../text/int64.js';
 import { MAX_TIMESTAMP, type Time } from '../time.js';
 
 export function failure(text: string): ReplyError {
@@ -23,6 +23,14 @@ export function afterKeyword(args: Args, keyword: string, first: number): number
 /** @returns the exact value, or NaN if the argument is missing or not a 64-bit integer */
 export function integerAt(args: Args, i: number): Time {
   if (i >= args.count) return Number.NaN;
+  const len = args.len(i);
+  return len > DOUBLE_SAFE_DIGITS
+    ? longIntegerAt(args, i)
+    : parseInteger(args.buf, args.off(i), len);
+}
+
+/** Separate from `integerAt`, so that V8 inlines that into TS.ADD. */
+function longIntegerAt(args: Args, i: number): Time {
   const n = parseInteger(args.buf, args.off(i), args.len(i));
   return Math.abs(n) > Number.MAX_SAFE_INTEGER
     ? parseInt64(args.buf, args.off(i), args.len(i))!

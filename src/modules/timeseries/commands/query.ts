@@ -30,7 +30,7 @@ import { STEP } from './steps.js';
 
 /** Reading this many samples takes about as long as producing one row. */
 const SAMPLES_AS_ONE_ROW = 32;
-const BEYOND_TIME = failure(`BUCKETTIMESTAMP gives a timestamp above ${MAX_TIMESTAMP}`);
+const TIMESTAMP_OVERFLOW = failure(`BUCKETTIMESTAMP gives a timestamp above ${MAX_TIMESTAMP}`);
 
 /** @param key the index of the series, which selects its list of aggregators */
 export function* queryRows(scan: Scan, query: RangeQuery, budget: Budget, key = 0): Work<Rows> {
@@ -71,6 +71,7 @@ function endOfRun(samples: Samples, at: number, least: number, limit: number): n
   return end;
 }
 
+/** Adds a row to `firsts` or `lasts` of `Buckets`. */
 function pushPoint(rows: Rows, time: Time, value: number, extra: number): void {
   rows.pushTime(time);
   rows.push(value);
@@ -171,7 +172,7 @@ class Buckets {
 
   private shownTime(start: Time): Time {
     const time = plus(later(start, 0), this.grid.offsetMs);
-    if (typeof time === 'bigint' && time > MAX_TIMESTAMP) throw BEYOND_TIME;
+    if (typeof time === 'bigint' && time > MAX_TIMESTAMP) throw TIMESTAMP_OVERFLOW;
     return time;
   }
 

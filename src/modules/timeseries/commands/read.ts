@@ -22,7 +22,7 @@ import { type Direction, Scan } from './scan.js';
 
 /** The limit on samples in the reply at a TS.READ timeout, which is written in one step. */
 const MAX_AWAITED = 1_000_000;
-const PAST_ALL = plus(MAX_TIMESTAMP, 1);
+const AFTER_MAX_TIMESTAMP = plus(MAX_TIMESTAMP, 1);
 const CANNOT_BLOCK = new ReplyError(
   'TSDB: blocking TS.READ (with BLOCK) is not allowed inside MULTI, EVAL, or a deny-blocking context',
 );
@@ -131,7 +131,7 @@ function parseCursor(args: Args, lastTime: Time, hasWaited: boolean): Time {
   if (args.is(2, '+')) return later(lastTime, 0);
   if (args.is(2, '$')) return plus(lastTime, 1);
   // `wait` stored the cursor, which is 2^63 for `$` after the greatest timestamp.
-  if (hasWaited && args.text(2) === `${PAST_ALL}`) return PAST_ALL;
+  if (hasWaited && args.text(2) === `${AFTER_MAX_TIMESTAMP}`) return AFTER_MAX_TIMESTAMP;
   return numberAt(args, 2, 0, 'invalid timestamp');
 }
 

@@ -14,6 +14,7 @@ import { parseDouble } from '../../../text/double.js';
 import { bucketStart } from '../aggregate.js';
 import { type Series, seriesAt } from '../series.js';
 import { later, minus, type Time } from '../time.js';
+import type { Timeline } from '../timeline.js';
 import { checkDestinations } from './access.js';
 import { afterKeyword, failure, integerAt, rangeAt } from './arguments.js';
 import { compactAppended, compactChanged } from './compaction.js';
@@ -151,13 +152,7 @@ function store(
   const { lastTime, settings } = timeline;
   const policy =
     asked ?? settings.duplicatePolicy ?? call.server.config.values['ts-duplicate-policy'];
-  const isSoonAfter =
-    lastTime >= 0 && time >= lastTime && minus(time, lastTime) <= settings.ignoreMs;
-  if (
-    isSoonAfter &&
-    policy === 'last' &&
-    Math.abs(value - timeline.lastValue) <= settings.ignoreDifference
-  ) {
+  if (policy === 'last' && isIgnored(timeline, time, value)) {
     replyTime(call.reply, lastTime);
     return false;
   }
@@ -174,6 +169,20 @@ function store(
   call.signalReady(i);
   replyTime(call.reply, time);
   return true;
+}
+
+/** Whether a sample is so close to the last one that IGNORE drops it. */
+function isIgnored(
+  { lastTime, lastValue, settings }: Timeline,
+  time: Time,
+  value: number,
+): boolean {
+  return (
+    Math.abs(value - lastValue) <= settings.ignoreDifference &&
+    lastTime >= 0 &&
+    time >= lastTime &&
+    minus(time, lastTime) <= settings.ignoreMs
+  );
 }
 
 function merged(policy: DuplicatePolicy, old: number, value: number): number {
