@@ -9,7 +9,7 @@ import {
   byteSet,
   CLASSES,
   invalid,
-  Parser,
+  PosixParser,
   type Regex,
   WORD_RANGES,
 } from './regex-parser.js';
@@ -49,7 +49,7 @@ function unicodeClass(name: string, nocase: boolean): ByteSet {
   return new Uint8Array(256).map((_, byte) => Number(member.test(String.fromCharCode(byte))));
 }
 
-export class Re2Parser extends Parser {
+export class Re2Parser extends PosixParser {
   /** The flag `m`: `^` and `$` also match at the start and the end of a line. */
   private isMultiline = false;
 

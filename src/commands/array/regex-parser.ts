@@ -7,7 +7,10 @@ import { ReplyError } from '../../resp/reply-error.js';
 
 /** One entry for each byte value: 1 if the byte is in the set. */
 export type ByteSet = Uint8Array;
-/** Those of Redis are named by their character: `^`, `$`, or the one after a backslash. */
+/**
+ * Redis's assertions are named by their character: `^`, `$`, or the one after a backslash. The last
+ * three exist only in RE2 syntax.
+ */
 export type Assertion = '^' | '$' | '<' | '>' | 'b' | 'B' | 'lineStart' | 'lineEnd' | 'noWordEdge';
 
 export type Regex =
@@ -69,7 +72,7 @@ function oneOf(ranges: string, nocase = false, isNegated = false): Regex {
   return { kind: 'byte', set: byteSet(ranges, nocase, isNegated) };
 }
 
-export class Parser {
+export class PosixParser {
   protected at = 0;
   protected depth = 0;
   private groups = 0;
@@ -85,7 +88,7 @@ export class Parser {
   ) {}
 
   /** @throws ReplyError */
-  whole(): Regex {
+  parse(): Regex {
     const regex = this.choice();
     if (this.highestReference > this.groups) throw invalid('Invalid back reference');
     if (this.highestReference >= 0) throw BACKREFERENCE;

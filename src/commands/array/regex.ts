@@ -10,7 +10,7 @@ import {
   APPROXIMATE,
   type Assertion,
   type ByteSet,
-  Parser,
+  PosixParser,
   type Regex,
   WORD_BYTES,
 } from './regex-parser.js';
@@ -53,12 +53,12 @@ export function regexTest(
 /** Tries RE2's syntax only if Redis rejects the pattern. If both fail, the error is Redis's. */
 function parseRegex(source: string, nocase: boolean): Regex {
   try {
-    return new Parser(source, nocase).whole();
+    return new PosixParser(source, nocase).parse();
   } catch (error) {
     // Redis accepts approximate matching, so such a pattern must not get another meaning.
     if (!(error instanceof ReplyError) || error === APPROXIMATE) throw error;
     try {
-      return new Re2Parser(source, nocase).whole();
+      return new Re2Parser(source, nocase).parse();
     } catch (second) {
       throw second instanceof ReplyError ? error : second;
     }

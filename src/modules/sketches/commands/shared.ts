@@ -29,7 +29,7 @@ export function checkSteps(call: Call, steps: number): void {
   if (steps > MAX_STEPS && !call.isReplayed) throw TOO_MANY_STEPS;
 }
 
-/** Why an allocation failed. It follows Redis's error text. */
+/** Why an allocation failed. It is appended to Redis's error text. */
 export const SIZE_RULE =
   'it must fit into free memory and maxmemory, and take less than 2 GB (4 GB with all sub-filters)';
 
