@@ -158,6 +158,8 @@ describe('bundlers and hosts:', () => {
     const named = expect.stringContaining(flag);
     expect(runScript(connect, flag).split('\n')).toEqual([named, named, 'OK', '']);
     expect(runScript(connect)).toBe('1\nlib\nOK\n');
-    expect(runScript(connect, flag)).toMatch(new RegExp(`^true .*${flag}`));
+    expect(runScript(connect, flag)).toMatch(
+      new RegExp(`^true (?!.*damaged).*Can't load the functions in .*${flag}`),
+    );
   });
 });

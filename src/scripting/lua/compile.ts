@@ -2,6 +2,8 @@
  * The compiler's entry point, from Lua source to a function: parses, infers which variables are
  * numbers, generates JavaScript and compiles that with `new Function`.
  */
+
+import { NO_CODE_GENERATION } from '../../platform/code-generation.js';
 import { BAIL, NO_VALUES, Segment, TailCall } from './call.js';
 import { enterFrame, leaveByTail } from './frames.js';
 import type { ChunkOptions } from './generate/expressions.js';
@@ -31,9 +33,6 @@ import { type EnvCell, LuaError, LuaFunction, LuaTable } from './value.js';
 
 /** The first byte of a bytecode chunk. It is rejected with the error of PUC Lua's parser. */
 const SIGNATURE = '\x1b';
-
-const NO_CODE_GENERATION =
-  'Lua is compiled to JavaScript, which the Node.js option --disallow-code-generation-from-strings forbids';
 
 /** Measured memory of a chunk: a fixed part, and bytes per character of its JavaScript. */
 const CHUNK_BYTES = 1000;

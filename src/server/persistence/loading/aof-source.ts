@@ -22,7 +22,7 @@ import type { CommandTable, RegisteredCommand } from '../../command-table/comman
 import { Batch } from '../../execution/batch.js';
 import type { AofReplay } from '../aof/replay.js';
 import type { LoadOutcome, LoadSource } from './loading.js';
-import { describeFault, RdbIntake, type RdbLoadParts } from './rdb-source.js';
+import { describeFault, needsCodeGeneration, RdbIntake, type RdbLoadParts } from './rdb-source.js';
 
 export interface AofLoadingParts {
   readonly rdb: RdbLoadParts;
@@ -288,7 +288,7 @@ class LoggedPreamble implements PreambleReader {
   private told(progress: 'more' | 'done' | 'fault') {
     const { fault } = this;
     if (progress === 'done') this.intake.done();
-    if (fault !== undefined) {
+    if (fault !== undefined && !needsCodeGeneration(fault)) {
       this.log.warning(`Internal error in RDB reading ${describeFault(fault)}`);
     }
     return progress;

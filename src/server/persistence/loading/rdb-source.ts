@@ -11,6 +11,7 @@ import type { RdbFault } from '../../../persistence/rdb/fault.js';
 import type { ModuleData } from '../../../persistence/rdb/module-data.js';
 import { RdbReader, type RdbReaderOptions } from '../../../persistence/rdb/reader.js';
 import { RECOVERY_CONSUMER, TORN_STREAM_ADVICE } from '../../../persistence/rdb/torn-stream.js';
+import { NO_CODE_GENERATION } from '../../../platform/code-generation.js';
 import { quoteBytes } from '../../../text/quote.js';
 import { systemErrorText } from '../../../text/system-error.js';
 import type { Clock } from '../../api/clock.js';
@@ -180,6 +181,11 @@ export function describeFault({ isTornStream, key, offset, reason }: RdbFault): 
   return `offset ${offset}${whose} -> ${reason}${isTornStream ? `. ${TORN_STREAM_ADVICE}` : ''}`;
 }
 
+/** Whether the load stopped at a function library that this process may not compile. */
+export function needsCodeGeneration({ reason }: RdbFault): boolean {
+  return reason.endsWith(NO_CODE_GENERATION);
+}
+
 export interface RdbFileOptions {
   /** As in RdbLoadOptions. */
   readonly replaces?: boolean;
@@ -257,7 +263,7 @@ export class RdbFileLoad implements LoadSource {
     const chunk = this.chunk.subarray(0, got);
     const progress = got > 0 ? reader.read(chunk) : reader.end();
     this.itemsRead = reader.keys + reader.expired;
-    if (progress === 'fault') return this.damaged(reader.fault!);
+    if (progress === 'fault') return this.failed(reader.fault!);
     const isDone = progress === 'done';
     const failure = this.base === undefined ? undefined : this.copy(this.base, chunk, isDone);
     return failure ?? (isDone ? this.loaded() : undefined);
@@ -287,6 +293,13 @@ export class RdbFileLoad implements LoadSource {
     const seconds = (clock.micros() - this.began) / 1e6;
     log.notice(`DB loaded from disk: ${seconds.toFixed(3)} seconds`);
     return { kind: 'loaded' };
+  }
+
+  private failed(fault: RdbFault): LoadOutcome {
+    if (!needsCodeGeneration(fault)) return this.damaged(fault);
+    const reason = `Can't load the functions in ${this.path}: ${NO_CODE_GENERATION}`;
+    this.parts.log.warning(reason);
+    return { kind: 'failed', reason };
   }
 
   private damaged(fault: RdbFault): LoadOutcome {
