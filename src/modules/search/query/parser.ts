@@ -18,7 +18,7 @@
  * Dialect 1 has other precedences: a run of plain words binds tightest, then `|`, then the implicit
  * AND. It has no parameters or KNN, and an unknown field matches nothing instead of failing.
  *
- * A part that consists only of stop words parses as `undefined` and is dropped.
+ * A part that consists only of stop words is dropped.
  *
  * Source: https://redis.io/docs/latest/develop/ai/search-and-query/advanced-concepts/query_syntax/
  */
@@ -41,26 +41,34 @@ import { boundOf, circleOf, setVectorOption, vectorClause } from './clauses.js';
 import { PatternScanner, TERM } from './patterns.js';
 import type { Node, Pattern, Query, QueryOptions } from './tree.js';
 
-/** Punctuation that is ignored between words. */
+/**
+ * What is ignored between words: punctuation that is no operator, a backslash that escapes nothing, an `=` that
+ * does not start `=>`, and an apostrophe that does not open a quoted string.
+ */
 const NOISE =
   /(?:[\0- \x7f,.!#&+/<>?^`]|\\(?=[A-Za-z0-9\x80-\xff])|=(?!>)|(?<=[\w\x80-\xff])'|'(?![^']*'))+/y;
-const OLD_NOISE = /(?:[\0- \x7f,.!#&+/<>?^`'$]|\\(?=[A-Za-z0-9\x80-\xff])|=(?!>))+/y;
+/** Dialect 1 also ignores `$` and every apostrophe. */
+const DIALECT_1_NOISE = /(?:[\0- \x7f,.!#&+/<>?^`'$]|\\(?=[A-Za-z0-9\x80-\xff])|=(?!>))+/y;
+/** A quoted string, unless a `*` after it makes it a prefix. */
 const PHRASE = new RegExp(`(?:${QUOTED.source})(?!\\*)`, 'sy');
 /** A `*` that stands alone, unlike those of `a.*` and `a-*`. */
 const MATCH_ALL = /(?<=(?:^|[\0- ()|\]}])[-~]*)\*(?=$|[\0- )|=@])/y;
-const OLD_MATCH_ALL = /\*(?![\w\x80-\xff\\"*])/y;
+const DIALECT_1_MATCH_ALL = /\*(?![\w\x80-\xff\\"*])/y;
+/** A value in brackets or attributes. A leading `(` marks an exclusive bound. */
 const ARGUMENT = /\(? *[^\t-\r ,;()[\]{}|]+/y;
 /** In dialect 1, two dots also separate arguments, as in `[0..inf]`. */
-const OLD_ARGUMENT = /(?:\.\.)?\(? *(?:(?!\.\.)[^\t-\r ,;()[\]{}|])+/y;
+const DIALECT_1_ARGUMENT = /(?:\.\.)?\(? *(?:(?!\.\.)[^\t-\r ,;()[\]{}|])+/y;
 
-type Maybe = Node | undefined;
-type Named = { field: Field | undefined; at: number };
+/** Undefined for a part of the query that has only stop words. */
+type Part = Node | undefined;
+/** A field with the offset of its name. An unknown field, which only dialect 1 allows, is undefined. */
+type FieldName = { field: Field | undefined; at: number };
 
 export function parseQuery(text: string, index: SearchIndex, options: QueryOptions): Query {
   return new Parser(text, index, options).query();
 }
 
-function joined(kind: 'and' | 'or', parts: Maybe[]): Maybe {
+function joined(kind: 'and' | 'or', parts: Part[]): Part {
   const children = parts.filter((part) => part !== undefined);
   return children.length > 1 ? { kind, children } : children[0];
 }
@@ -72,7 +80,7 @@ function invalidAttribute(name: string, value: string): ReplyError {
 class Parser extends PatternScanner {
   private readonly language: string;
   /** The fields of the enclosing `@field:`. */
-  private within: (Field | undefined)[] | undefined = undefined;
+  private enclosingFields: (Field | undefined)[] | undefined = undefined;
   private synonymGroups: Map<string, string[]> | undefined = undefined;
 
   constructor(
@@ -85,41 +93,45 @@ class Parser extends PatternScanner {
   }
 
   query(): Query {
-    const root = (this.hasMore() && this.expression()) || { kind: 'none' };
-    const knn = !this.isOld && this.at > 0 && this.take('=>') ? this.knn() : undefined;
+    const root = (this.skipToPart() && this.expression()) || { kind: 'none' };
+    const knn = !this.isDialect1 && this.at > 0 && this.take('=>') ? this.knn() : undefined;
     if (this.peek() !== '') throw this.error();
     return { root, knn };
   }
 
-  private hasMore(): boolean {
-    this.match(this.isOld ? OLD_NOISE : NOISE);
+  /** Skips ignored punctuation. @returns whether another operand of an intersection follows */
+  private skipToPart(): boolean {
+    this.match(this.isDialect1 ? DIALECT_1_NOISE : NOISE);
     return !['', ')', '|', '='].includes(this.peek());
   }
 
-  private expression(): Maybe {
+  private expression(): Part {
     const unary = () => this.unary();
-    return this.isOld ? this.all(() => this.any(unary)) : this.any(() => this.all(unary));
+    return this.isDialect1
+      ? this.intersection(() => this.union(unary))
+      : this.union(() => this.intersection(unary));
   }
 
-  private all(part: () => Maybe): Maybe {
+  private intersection(part: () => Part): Part {
     const parts = [part()];
-    while (this.hasMore()) parts.push(part());
+    while (this.skipToPart()) parts.push(part());
     return joined('and', parts);
   }
 
-  private any(part: () => Maybe): Maybe {
-    return joined('or', this.choices(part));
+  private union(part: () => Part): Part {
+    return joined('or', this.alternatives(part));
   }
 
-  private choices<T>(part: () => T): T[] {
+  /** One or more parts, separated by `|`. */
+  private alternatives<T>(part: () => T): T[] {
     const parts = [part()];
     while (this.take('|')) parts.push(this.counted(part()));
     return parts;
   }
 
-  private unary(): Maybe {
+  private unary(): Part {
     return this.nested(() => {
-      if (!this.hasMore()) throw this.error();
+      if (!this.skipToPart()) throw this.error();
       const sign = this.match(/[-~]/y);
       if (sign !== undefined) {
         const child = this.counted(this.unary());
@@ -131,34 +143,43 @@ class Parser extends PatternScanner {
     });
   }
 
-  private atom(): Maybe {
+  private atom(): Part {
     if (this.take('(')) {
       const node = this.expression();
       this.expect(')');
       return node;
     }
-    if (this.peek() === '@') return this.clause();
-    if (!this.isOld && this.match(/ismissing *\(/iy)) return this.missing();
+    if (this.peek() === '@') return this.fieldClause();
+    if (!this.isDialect1 && this.match(/ismissing *\(/iy)) return this.missing();
     const quoted = this.match(PHRASE);
     if (quoted !== undefined) return this.phrase(quoted.slice(1, -1));
-    const marks = this.match(/%{1,3}/y);
-    if (marks !== undefined) {
-      const text = folded(this.literal());
-      this.expect(marks);
-      return { kind: 'fuzzy', text, edits: marks.length };
-    }
-    if (this.isOld ? this.match(OLD_MATCH_ALL) : !this.within && this.match(MATCH_ALL))
+    const percents = this.match(/%{1,3}/y);
+    if (percents !== undefined) return this.fuzzy(percents);
+    if (
+      this.isDialect1
+        ? this.match(DIALECT_1_MATCH_ALL)
+        : !this.enclosingFields && this.match(MATCH_ALL)
+    )
       return { kind: 'all' };
     const words = [this.word()];
-    while (this.isOld && this.hasMore() && this.sees(TERM)) words.push(this.counted(this.word()));
+    // In dialect 1, a run of plain words is one operand: `-a b` excludes the documents that have both.
+    while (this.isDialect1 && this.skipToPart() && this.sees(TERM))
+      words.push(this.counted(this.word()));
     return joined('and', words);
+  }
+
+  /** @param percents the opening `%` signs, one for each edit */
+  private fuzzy(percents: string): Node {
+    const text = folded(this.literal());
+    this.expect(percents);
+    return { kind: 'fuzzy', text, edits: percents.length };
   }
 
   private isStopWord(word: string): boolean {
     return !this.options.keepsStopWords && this.index.stopWords.has(word);
   }
 
-  private word(): Maybe {
+  private word(): Part {
     const node = this.term();
     node.text = folded(node.text);
     if (node.kind !== 'word') return node;
@@ -171,8 +192,8 @@ class Parser extends PatternScanner {
    * Chinese has no spaces, so a term also matches as the words that it consists of. The whole term
    * stays, because the segmenter may keep it in one piece in the context of a document.
    */
-  private segmented(node: Pattern): Maybe {
-    const choices: Maybe[] = [node];
+  private segmented(node: Pattern): Part {
+    const choices: Part[] = [node];
     for (const text of [node.text, ...this.synonymsOf(node.text)]) {
       const words = this.wordsIn(text.replace(/[^\w\x80-\xff]/g, '\\$&'));
       if (words[0]?.text !== text) choices.push(joined('and', words));
@@ -201,7 +222,7 @@ class Parser extends PatternScanner {
     return words;
   }
 
-  private phrase(text: string): Maybe {
+  private phrase(text: string): Part {
     if (text === '') return this.emptyText();
     const children = this.wordsIn(text).map((word) => ({ ...word, isExact: true }));
     return children.length > 1 ? { kind: 'phrase', children } : children[0];
@@ -212,49 +233,58 @@ class Parser extends PatternScanner {
     const canMatch = this.index.fields.some(
       (field) => field instanceof TextField && field.spec.options.has('INDEXEMPTY'),
     );
-    return canMatch || this.within ? { kind: 'word', text: '', isExact: true } : { kind: 'none' };
+    return canMatch || this.enclosingFields
+      ? { kind: 'word', text: '', isExact: true }
+      : { kind: 'none' };
   }
 
-  private fieldName(): Named {
+  /** `@name`. The `@` is optional, and without it the name may be quoted, as in `@a|"b c":`. */
+  private fieldName(): FieldName {
     this.peek();
     const { at } = this;
     const name = this.take('@') ? undefined : this.quoted();
     const field = this.index.field(name ?? unescaped(this.need(WORD)));
-    if (field === undefined && !this.isOld) throw this.error('Unknown field', at);
+    if (field === undefined && !this.isDialect1) throw this.error('Unknown field', at);
     return { field, at };
   }
 
   /** A field of the wrong type is an error, except in dialect 1, where it matches nothing. */
-  private wrongType(type: string, { at }: Named): Node {
-    if (this.isOld) return { kind: 'none' };
+  private wrongType(type: string, { at }: FieldName): Node {
+    if (this.isDialect1) return { kind: 'none' };
     throw this.error(`Expected a ${type} field`, at);
   }
 
-  private clause(): Maybe {
-    const names = this.choices(() => this.fieldName());
+  /** Everything that starts with `@`. Only text can be searched in several fields at once. */
+  private fieldClause(): Part {
+    const names = this.alternatives(() => this.fieldName());
     const [named] = names;
-    const operator = this.isOld ? undefined : this.match(/[=!]=|[<>]=?/y);
+    const operator = this.isDialect1 || names.length > 1 ? undefined : this.match(/[=!]=|[<>]=?/y);
     if (operator !== undefined) return this.comparison(named, operator);
     this.expect(':');
     if (names.length === 1 && this.take('{')) return this.tags(named);
-    if (names.length === 1 && this.take('[')) return this.bracket(named);
-    const outer = this.within;
-    this.within = names.map(({ field }) => field);
+    if (names.length === 1 && this.take('[')) return this.bracketClause(named);
+    return this.textClause(names);
+  }
+
+  private textClause(names: FieldName[]): Part {
+    const outer = this.enclosingFields;
+    this.enclosingFields = names.map(({ field }) => field);
     // No term can be in both of two different fields.
-    if (!this.isOld && outer && !outer.some((field) => this.within!.includes(field)))
-      throw this.error(undefined, named.at);
+    if (!this.isDialect1 && outer && !outer.some((field) => this.enclosingFields!.includes(field)))
+      throw this.error(undefined, names[0].at);
     const parts = [this.unary()];
-    while (this.isOld && this.match(/\|(?! *[-~(]*@)/y)) parts.push(this.unary());
-    this.within = outer;
+    // In dialect 1, `@f:a|b` looks for both words in the field, unless `b` names a field itself.
+    while (this.isDialect1 && this.match(/\|(?! *[-~(]*@)/y)) parts.push(this.unary());
+    this.enclosingFields = outer;
     const child = joined('or', parts);
     const wrong = names.find(({ field }) => !(field instanceof TextField));
     if (wrong !== undefined) return this.wrongType('TEXT', wrong);
     return child && { kind: 'in', fields: names.map(({ field }) => field!), child };
   }
 
-  private tags(named: Named): Node {
+  private tags(named: FieldName): Node {
     const { field } = named;
-    const children = this.choices(() => {
+    const children = this.alternatives(() => {
       const isParameter = this.peek() === '$';
       const tag = this.tag();
       // Unlike `""`, an empty parameter is no error in a field without INDEXEMPTY.
@@ -266,14 +296,21 @@ class Parser extends PatternScanner {
     return children.length > 0 ? { kind: 'tags', field, children } : { kind: 'none' };
   }
 
-  /** @param isNumber whether a parameter must hold a number */
+  /**
+   * One value in brackets or attributes, with its parameter substituted. `(` and a sign may come before a
+   * parameter, as in `(-$min`.
+   * @param isNumber whether a parameter must hold a number
+   */
   private argument(isNumber = false): string {
-    if (this.isOld && this.peek() === '$') throw this.error();
+    if (this.isDialect1 && this.peek() === '$') throw this.error();
     const quoted = isNumber ? undefined : this.quoted();
     if (quoted !== undefined) return this.counted(quoted);
-    const raw = this.counted(this.need(this.isOld ? OLD_ARGUMENT : ARGUMENT)).replaceAll(' ', '');
+    const raw = this.counted(this.need(this.isDialect1 ? DIALECT_1_ARGUMENT : ARGUMENT)).replaceAll(
+      ' ',
+      '',
+    );
     this.take(',');
-    if (this.isOld) return raw.replace(/^\.\.?/, '');
+    if (this.isDialect1) return raw.replace(/^\.\.?/, '');
     const [, open, sign, name] = /^(\(?)([-+]?)\$(.*)$/s.exec(raw) ?? [];
     if (name === undefined) return unescaped(raw);
     const value = this.param(name);
@@ -282,7 +319,8 @@ class Parser extends PatternScanner {
     return open + (sign === '-' ? -numberOf(value) : value);
   }
 
-  private comparison(named: Named, operator: string): Node {
+  private comparison(named: FieldName, operator: string): Node {
+    // `<` and `>` are exclusive bounds.
     const value = (operator.length === 1 ? '(' : '') + this.argument(true);
     const child = this.range(
       named,
@@ -292,35 +330,38 @@ class Parser extends PatternScanner {
     return operator === '!=' ? { kind: 'not', child } : child;
   }
 
-  private range(named: Named, min: string, max = min): Node {
+  private range(named: FieldName, min: string, max = min): Node {
     const { field } = named;
     if (!(field instanceof NumericField)) return this.wrongType('NUMERIC', named);
     return { kind: 'range', field, min: boundOf(min), max: boundOf(max) };
   }
 
-  private bracket(named: Named): Node {
+  /** The arguments after `@field:[` select the kind of clause, by their keyword or their number. */
+  private bracketClause(named: FieldName): Node {
     const { field } = named;
-    const numbers = field instanceof NumericField || field instanceof GeoField ? 3 : 0;
-    const words: string[] = [];
-    do words.push(this.argument(words.length < numbers));
+    // The fourth argument of a circle is its unit.
+    const numericArguments = field instanceof NumericField || field instanceof GeoField ? 3 : 0;
+    const args: string[] = [];
+    do args.push(this.argument(args.length < numericArguments));
     while (!this.take(']'));
-    const first = words[0].toUpperCase();
-    if (first === 'VECTOR_RANGE' && words.length === 3 && !this.isOld) {
+    const first = args[0].toUpperCase();
+    if (first === 'VECTOR_RANGE' && args.length === 3 && !this.isDialect1) {
       if (!(field instanceof VectorField)) return this.wrongType('VECTOR', named);
-      const radius = numberOf(words[1]);
+      const radius = numberOf(args[1]);
       if (!(radius >= 0))
         throw new ReplyError('Error parsing vector similarity query: invalid radius');
-      return { kind: 'near', clause: vectorClause(field, words[2]), radius };
+      return { kind: 'near', clause: vectorClause(field, args[2]), radius };
     }
-    if (first in RELATIONS && words.length === 2) {
+    if (first in RELATIONS && args.length === 2) {
       if (!(field instanceof ShapeField)) return this.wrongType('GEOSHAPE', named);
-      return { kind: 'shape', field, relation: first, shape: parseShape(words[1]) };
+      return { kind: 'shape', field, relation: first, shape: parseShape(args[1]) };
     }
-    if (words.length === 4)
-      return field instanceof GeoField ? circleOf(field, words) : this.wrongType('GEO', named);
-    if (words.length > 2 || (words.length === 1 && (this.isOld || first[0] === '(')))
+    if (args.length === 4)
+      return field instanceof GeoField ? circleOf(field, args) : this.wrongType('GEO', named);
+    // `[5]` means `[5 5]`, from dialect 2 on.
+    if (args.length > 2 || (args.length === 1 && (this.isDialect1 || first[0] === '(')))
       throw this.error();
-    return this.range(named, words[0], words[1]);
+    return this.range(named, args[0], args[1]);
   }
 
   private missing(): Node {
@@ -360,12 +401,11 @@ class Parser extends PatternScanner {
   }
 
   private setAttribute(node: Node, name: string, value: string): void {
-    const invalid = invalidAttribute(name, value);
     if (name === 'weight' || name === 'slop') {
       node[name] = numberOf(value);
-      if (!(node[name] >= (name === 'slop' ? -1 : 0))) throw invalid;
+      if (!(node[name] >= (name === 'slop' ? -1 : 0))) throw invalidAttribute(name, value);
     } else if (name === 'inorder' || name === 'phonetic') {
-      if (!/^(true|false|0|1)$/i.test(value)) throw invalid;
+      if (!/^(true|false|0|1)$/i.test(value)) throw invalidAttribute(name, value);
       node[name === 'inorder' ? 'inOrder' : name] = /^[t1]/i.test(value);
     } else if (node.kind === 'near') setVectorOption(node.clause, name, value);
     else throw new ReplyError(`Invalid attribute ${name}`);

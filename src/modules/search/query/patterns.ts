@@ -13,7 +13,9 @@ import { QUOTED, QueryScanner } from '../scanner.js';
 import { unescaped } from '../text/words.js';
 import type { Pattern, QueryOptions } from './tree.js';
 
+/** A backslash before ASCII whitespace or punctuation. Before any other character it is literal. */
 const ESCAPE = /\\([\t-\r -/:-@[-`{-~])/g;
+/** A word or a `$param`: letters, digits, `_`, non-ASCII bytes and escapes. */
 export const TERM = /\$?(?:[\w\x80-\xff]|\\[\t-\r -/:-@[-`{-~])+/y;
 /**
  * Redis requires an escape before all punctuation in a tag. Here it is optional where the character
@@ -27,8 +29,7 @@ function unescapedValue(text: string): string {
 }
 
 export class PatternScanner extends QueryScanner {
-  /** Dialect 1. */
-  protected readonly isOld: boolean;
+  protected readonly isDialect1: boolean;
   private parts = 0;
 
   constructor(
@@ -36,9 +37,10 @@ export class PatternScanner extends QueryScanner {
     protected readonly options: QueryOptions,
   ) {
     super(text, options.params);
-    this.isOld = options.dialect === 1;
+    this.isDialect1 = options.dialect === 1;
   }
 
+  /** Counts a term or operator toward the limit on the size of a query. */
   protected counted<T>(part: T): T {
     checkLimit('parts in a query', ++this.parts);
     return part;
@@ -46,10 +48,11 @@ export class PatternScanner extends QueryScanner {
 
   /** A term of a TEXT field, not yet case-folded. */
   protected term(): Pattern {
-    if (!this.isOld && this.sees(/w'/y) && !this.sees(WILDCARD)) throw this.error();
+    if (!this.isDialect1 && this.sees(/w'/y) && !this.sees(WILDCARD)) throw this.error();
     return this.wildcard() ?? this.affixed(() => this.literal());
   }
 
+  /** One tag, not yet case-folded. Any whitespace between its parts stands for one space. */
   protected tag(): Pattern {
     return (
       this.wildcard() ??
@@ -73,7 +76,7 @@ export class PatternScanner extends QueryScanner {
   }
 
   private parameter(): string | undefined {
-    if (this.isOld || this.peek() !== '$') return undefined;
+    if (this.isDialect1 || this.peek() !== '$') return undefined;
     return unescapedValue(this.param(this.need(TERM).slice(1)));
   }
 
@@ -84,14 +87,16 @@ export class PatternScanner extends QueryScanner {
     const raw = this.need(TAG_PART);
     // A parameter cannot be a part of a word, and `user:$id` is not meant literally.
     for (const { 1: name, index } of raw.matchAll(/\\.|\$(\w+)/gs))
-      if (!this.isOld && this.options.params.has(name)) throw this.error(undefined, at + index);
+      if (!this.isDialect1 && this.options.params.has(name))
+        throw this.error(undefined, at + index);
     return unescaped(raw);
   }
 
+  /** `w'…'`. Only `*` and `?` are special, so `[` and a trailing backslash are escaped for the glob matcher. */
   private wildcard(): Pattern | undefined {
     const raw = this.match(WILDCARD)?.slice(2, -1);
     if (raw === undefined) return undefined;
-    const text = raw[0] === '$' && !this.isOld ? this.param(raw.slice(1)) : raw;
+    const text = raw[0] === '$' && !this.isDialect1 ? this.param(raw.slice(1)) : raw;
     return {
       kind: 'glob',
       text: text.replace(/\\.|[[\\]/gs, (part) => (part.length === 1 ? `\\${part}` : part)),
