@@ -158,3 +158,27 @@ describeReplies('shapes on the sphere', [
   shaped('s', 'WITHIN', 'POLYGON((0 -80,120 -80,-120 -80,0 -80))'),
   shaped('s', 'WITHIN', 'POLYGON((-180 -90,180 -90,180 90,-180 90,-180 -90))', ...'abcdefg'),
 ]);
+
+describeReplies('mistakes that would give the result of another query', [
+  'FT.CREATE idx SCHEMA t TEXT n NUMERIC m NUMERIC v VECTOR FLAT 6 TYPE INT8 DIM 2 DISTANCE_METRIC L2',
+  'HSET a t red n 1 m 3 v aa',
+  'HSET b t red n 2 m 2 v aa',
+  'HSET c t red n 3 m 1 v aa',
+  ['FT.SEARCH idx * SORTBY n SORTBY m', '-Multiple SORTBY steps are not allowed'],
+  ['FT.AGGREGATE idx * SORTBY 1 @n SORTBY 1 @m', /^-Multiple SORTBY steps/],
+  has('FT.AGGREGATE idx * SORTBY 1 @n MAX 2 SORTBY 1 @m', '"n"="2"', '"n"="1"'),
+  ['FT.AGGREGATE idx * GROUPBY 1 @N', '-No such property `N`'],
+  ['FT.SEARCH idx @n|m==1 DIALECT 2', /^-Syntax error/],
+  [`${HYBRID} NOSORT SORTBY 1 @n`, '-NOSORT is not allowed with SORTBY'],
+  [`${HYBRID} COMBINE LINEAR 2 ALPHA 0.9`, '-Missing value for BETA'],
+  [`${HYBRID} COMBINE LINEAR 2 BETA 0.9`, '-Missing value for ALPHA'],
+  [
+    'FT.HYBRID idx SEARCH red VSIM @v $q FILTER -red=>{$weight:2} PARAMS 2 q aa',
+    /^-Weight attributes/,
+  ],
+  has(
+    'FT.AGGREGATE idx * APPLY substr(null,0,4) AS a APPLY strlen(@a) AS b',
+    '"a"=null',
+    '"b"=null',
+  ),
+]);

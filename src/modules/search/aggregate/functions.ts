@@ -28,6 +28,11 @@ const onText = (run: (text: string) => string): Entry => [
   1,
   (value) => (typeof value === 'string' ? run(value) : null),
 ];
+/** Null would otherwise be read as its printed form, `(null)`. */
+const unlessNull =
+  (run: Entry[2]): Entry[2] =>
+  (...values) =>
+    values.includes(null) ? null : run(...values);
 const roundedTo = (seconds: number) =>
   onDate((date) => Math.floor(date.getTime() / 1000 / seconds) * seconds);
 
@@ -111,12 +116,16 @@ export const FUNCTIONS: ReadonlyMap<string, Entry> = new Map(
     floor: math(Math.floor),
     upper: onText((text) => encoded(decoded(text).toUpperCase())),
     lower: onText(lowerCased),
-    substr: [3, 3, substr],
-    strlen: [1, 1, (value) => textOf(value).length],
-    startswith: [2, 2, (value, start) => Number(textOf(value).startsWith(textOf(start)))],
-    contains: [2, 2, contains],
+    substr: [3, 3, unlessNull(substr)],
+    strlen: [1, 1, unlessNull((value) => textOf(value).length)],
+    startswith: [
+      2,
+      2,
+      unlessNull((value, start) => Number(textOf(value).startsWith(textOf(start)))),
+    ],
+    contains: [2, 2, unlessNull(contains)],
     format: [1, LIMITS['parts in an expression'], format],
-    split: [1, 3, split],
+    split: [1, 3, unlessNull(split)],
     to_number: [1, 1, needNumber],
     to_str: [1, 1, textOf],
     timefmt: onDate(timefmt, 2),

@@ -15,7 +15,7 @@ import { setVectorOption, vectorClause } from '../query/clauses.js';
 import type { Hit } from '../query/collector.js';
 import { byScore } from '../query/find.js';
 import type { Plan } from '../query/plan.js';
-import type { Node } from '../query/tree.js';
+import { childrenOf, type Node } from '../query/tree.js';
 import { type Answer, Double, Shown } from './answers.js';
 import { type Batches, cursorOver, parseBatches, suspend } from './cursor.js';
 import { Pipeline } from './pipeline.js';
@@ -35,6 +35,10 @@ const SIDES = ['text', 'vector'] as const;
 /** The top WINDOW hits of both queries, best first. */
 interface Rankings extends Record<(typeof SIDES)[number], Hit[]> {
   plan: Plan;
+}
+
+function hasWeight(node: Node): boolean {
+  return node.weight !== undefined || childrenOf(node).some(hasWeight);
 }
 
 export class HybridCommand {
@@ -73,6 +77,8 @@ export class HybridCommand {
         NOSORT: () => (this.sorts = false),
       })
       .end();
+    if (!this.sorts && this.pipeline.hasSort)
+      throw new ReplyError('NOSORT is not allowed with SORTBY');
     if (!this.pipeline.hasLimit && !this.batches) this.pipeline.limit({ offset: 0, count: 10 });
     this.pipeline.countsAll = true;
   }
@@ -169,16 +175,20 @@ export class HybridCommand {
     const { fusion } = this;
     fusion.method = tokens.oneOf(['RRF', 'LINEAR']);
     const list = tokens.list();
+    const weights: { text?: number; vector?: number } = {};
     const own: Options =
       fusion.method === 'RRF'
         ? { CONSTANT: () => (fusion.constant = list.number()) }
         : {
-            ALPHA: () => (fusion.text = list.number()),
-            BETA: () => (fusion.vector = list.number()),
+            ALPHA: () => (weights.text = list.number()),
+            BETA: () => (weights.vector = list.number()),
           };
     list
       .options(own, { WINDOW: () => (fusion.window = list.integer(1)) }, this.naming('both', list))
       .end();
+    if (Object.keys(weights).length === 1)
+      throw new ReplyError(`Missing value for ${'text' in weights ? 'BETA' : 'ALPHA'}`);
+    Object.assign(fusion, weights);
     tokens.options(this.naming('both', tokens));
   }
 
@@ -202,6 +212,8 @@ export class HybridCommand {
     const clause = { ...vectorClause(field, blob), name: DISTANCE };
     for (const [name, value] of options) setVectorOption(clause, name, value);
     const root = this.plainQuery(filter);
+    if (hasWeight(root))
+      throw new ReplyError('Weight attributes are not allowed in FT.HYBRID VSIM FILTER');
     const { plan, hits } = yield* request.find(
       radius < 0
         ? { root, knn: { clause, k } }

@@ -24,7 +24,7 @@ import { NumericField } from '../indexing/fields.js';
 import { jsonPathOf } from '../indexing/source.js';
 import { checkLimit } from '../limits.js';
 import { bytesOf, JsonMatches, numberOf } from '../value.js';
-import { notLoaded, type Page, type Request, type Wanted } from './request.js';
+import { noSuchProperty, notLoaded, type Page, type Request, type Wanted } from './request.js';
 import type { Options, Tokens } from './tokens.js';
 
 /** Adjacent SORTBY and LIMIT form one step, so that the sort keeps only the rows of the page. */
@@ -41,6 +41,7 @@ const LOAD_COST = 8;
 export class Pipeline {
   hasLimit = false;
   hasLoad = false;
+  hasSort = false;
   /** Whether to read on after the page is full, to get an exact `total`. */
   countsAll = false;
   /**
@@ -85,7 +86,13 @@ export class Pipeline {
         this.arrangement = undefined;
       },
       SORTBY: () => {
+        // Without LIMIT or MAX, the first sort would silently keep only its default of ten rows.
+        if (this.arrangement?.keys && !this.arrangement.page)
+          throw new ReplyError(
+            'Multiple SORTBY steps are not allowed. Sort multiple fields in a single step',
+          );
         if (this.arrangement?.keys) this.arrangement = undefined;
+        this.hasSort = true;
         const arrangement = this.arranged();
         arrangement.keys = tokens.list();
         if (!tokens.take('MAX')) return;
@@ -159,10 +166,11 @@ export class Pipeline {
   /**
    * Makes sure that the rows have a property, and adds an implicit LOAD if needed.
    * @param from `schema` allows loading any schema field; `pipeline` only SORTABLE ones
+   * @param missing makes the error for a property that is not available
    */
-  private need(name: string, from: 'schema' | 'pipeline' = 'schema'): string {
+  private need(name: string, from: 'schema' | 'pipeline' = 'schema', missing = notLoaded): string {
     if (this.known.has(name)) return name;
-    if (this.isGrouped) throw notLoaded(name, from);
+    if (this.isGrouped) throw missing(name, from);
     const field = this.request.index.field(name);
     if (field?.spec.options.has('SORTABLE') && !this.hasAllFields) {
       // The index keeps one sort key, so a field with several JSON values comes from the document.
@@ -179,7 +187,7 @@ export class Pipeline {
       });
     } else if (name === '__key' || this.hasAllFields || (field && from === 'schema'))
       this.load([{ path: name, name }]);
-    else throw notLoaded(name, from);
+    else throw missing(name, from);
     checkLimit('fields', this.known.add(name).size);
     return name;
   }
@@ -268,7 +276,7 @@ export class Pipeline {
     for (const name of [...names, ...reducers.keys()]) this.named.add(name);
     this.arrangement = undefined;
     this.add(() => {
-      for (const name of names) this.need(name);
+      for (const name of names) this.need(name, 'schema', noSuchProperty);
       const made = new Map([...reducers].map(([name, make]) => [name, make()]));
       this.rows = grouped(this.rows, names, made, this.request.pace);
       this.known = new Set([...names, ...made.keys()]);

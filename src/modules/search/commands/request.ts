@@ -200,3 +200,7 @@ export class Request {
 export function notLoaded(name: string, where: 'schema' | 'pipeline'): ReplyError {
   return new ReplyError(`Property \`${name}\` not loaded nor in ${where}`);
 }
+
+export function noSuchProperty(name: string): ReplyError {
+  return new ReplyError(`No such property \`${name}\``);
+}

@@ -18,7 +18,7 @@ import { excerpt, type Summary } from '../text/excerpts.js';
 import { bytesOf, JsonMatches, sortKeyText, sortOrder, textOf, type Value } from '../value.js';
 import { type Answer, Double, formatted, resultMap } from './answers.js';
 import { type Filter, geoFilter, numericFilter } from './legacy-filters.js';
-import { notLoaded, type Page, type Request, type Wanted } from './request.js';
+import { noSuchProperty, notLoaded, type Page, type Request, type Wanted } from './request.js';
 
 export class SearchCommand {
   readonly query: Query;
@@ -61,7 +61,10 @@ export class SearchCommand {
         LOAD: () => (this.loaded = request.wanted()),
         SUMMARIZE: () => this.parseSummary(),
         HIGHLIGHT: () => this.parseHighlight(),
-        SORTBY: () => (this.sortBy = { name: tokens.property(), direction: tokens.direction() }),
+        SORTBY: () => {
+          if (this.sortBy) throw new ReplyError('Multiple SORTBY steps are not allowed');
+          this.sortBy = { name: tokens.property(), direction: tokens.direction() };
+        },
         MAX() {
           throw new ReplyError('SORTBY MAX is not supported by FT.SEARCH');
         },
@@ -80,7 +83,7 @@ export class SearchCommand {
       const isKnown =
         index.fields.some(({ spec }) => spec.name === name || spec.path === name) ||
         this.wanted?.some((each) => each.name === name);
-      if (!isKnown) throw new ReplyError(`No such property \`${name}\``);
+      if (!isKnown) throw noSuchProperty(name);
     }
     const query = request.parse(text);
     if (inFields.length > 0)
