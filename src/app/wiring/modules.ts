@@ -6,9 +6,10 @@ import { isKeyspaceBusy } from './execution.js';
 import type { WiredServer } from './wired-server.js';
 
 export function makeModules(server: WiredServer): ModuleParts {
-  const { clock, keyspace, log, propagation } = server;
+  const { clock, config, keyspace, log, propagation } = server;
   return new ModuleParts(moduleParts, {
     clock,
+    config,
     keyspace,
     log,
     mustWait: () => server.isStopped || isKeyspaceBusy(server),

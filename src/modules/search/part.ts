@@ -22,10 +22,11 @@ export class SearchPart implements ModulePart {
   }
 
   get search(): Search {
-    const { clock, keyspace, mustWait } = this.host;
+    const { clock, config, keyspace, mustWait } = this.host;
     this.engine ??= new (onDemand(Search))({
       clock,
       keyspace,
+      directives: config.values,
       mustWait,
       expired: (name) => this.propagateDrop(name),
     });

@@ -30,6 +30,7 @@ import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import { HeapMark, processHeap } from '../../platform/heap-gauge.js';
 import { Args } from '../../resp/args.js';
 import { Cursors } from './aggregate/cursors.js';
+import type { TextDirectives } from './indexing/fields.js';
 import { SearchIndex } from './indexing/search-index.js';
 import { entryOf } from './indexing/source.js';
 import { checkLimit } from './limits.js';
@@ -41,6 +42,7 @@ import type { WordSet } from './words.js';
 
 export interface SearchParts {
   readonly keyspace: Keyspace;
+  readonly directives: TextDirectives;
   readonly clock: { micros(): number; monotonicNow(): number; defer(callback: () => void): void };
   /** Whether background work must not touch the keys now. */
   mustWait(): boolean;
@@ -213,7 +215,8 @@ export class Search implements KeyspaceObserver {
   // ---- indexing
 
   private make(definition: Definition): SearchIndex {
-    return new SearchIndex(definition, this.parts.clock.monotonicNow(), heapHasRoom);
+    const { clock, directives } = this.parts;
+    return new SearchIndex(definition, clock.monotonicNow(), heapHasRoom, directives);
   }
 
   private build(definitions: Definition[]): void {

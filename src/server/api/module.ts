@@ -7,11 +7,13 @@ import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import type { Args } from '../../resp/args.js';
 import type { Clock } from './clock.js';
+import type { Config } from './config.js';
 import type { Log } from './log.js';
 
 /** What the server provides to a module's part. */
 export interface ModuleHost {
   readonly clock: Clock;
+  readonly config: Config;
   readonly keyspace: Keyspace;
   readonly log: Log;
   /** Whether background work must pause: during a load or suspended script, or after shutdown. */

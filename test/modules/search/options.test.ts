@@ -117,7 +117,7 @@ describeReplies('cursors, directives and FT.DROP', [
   'CONFIG SET search-default-scorer BM25STD.TANH search-bm25std-tanh-factor 10000',
   has('FT.AGGREGATE idx blue ADDSCORES', '"__score"="0.0001'),
   has('FT.AGGREGATE idx blue ADDSCORES BM25STD_TANH_FACTOR 100', '"__score"="0.01'),
-  ['CONFIG SET search-min-stem-len 2', /^-ERR/],
+  ['CONFIG SET search-min-stem-len 1', /^-ERR/],
   'CONFIG SET search-max-search-results 2 search-max-aggregate-results 1',
   finds('* SORTBY t', 'd3', 'd1'),
   finds('* SORTBY t LIMIT 1 2', 'd1'),
@@ -181,4 +181,26 @@ describeReplies('mistakes that would give the result of another query', [
     '"a"=null',
     '"b"=null',
   ),
+]);
+
+describeReplies('directives that apply when a document is indexed', [
+  'FT.CREATE idx ON JSON SCHEMA $.t AS t TEXT',
+  `JSON.SET a $ '{"t":["red","cats"]}'`,
+  finds('cat', 'a'),
+  finds('"red cats" SLOP 98'),
+  finds('"red cats" SLOP 99', 'a'),
+  'CONFIG SET search-min-stem-len 5 search-multi-text-slop 3',
+  `JSON.SET b $ '{"t":["red","cats"]}'`,
+  finds('cat', 'a'),
+  finds('"red cats" SLOP 1'),
+  finds('"red cats" SLOP 2', 'b'),
+]);
+
+describeReplies('sort keys and summaries', [
+  'FT.CREATE idx SCHEMA t TEXT SORTABLE u TEXT',
+  'HSET a t Fuß u "(no match)"',
+  'HSET b t Fust',
+  finds('* SORTBY t', 'a', 'b'),
+  has('FT.AGGREGATE idx * GROUPBY 1 @t', '"t"="fuss"'),
+  ['FT.SEARCH idx Fuß RETURN 1 u SUMMARIZE', /"\(no match\)"/],
 ]);

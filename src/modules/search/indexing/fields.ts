@@ -18,13 +18,11 @@ import { NumberColumn, TextColumn } from '../storage/columns.js';
 import { RangeIndex } from '../storage/range-index.js';
 import type { TermBatch } from '../storage/term-batch.js';
 import { NO_TERM, Space } from '../storage/terms.js';
-import { LANGUAGES, SHORTEST_STEMMED } from '../text/languages.js';
+import { LANGUAGES } from '../text/languages.js';
 import { GAP, type StopWords, WordList } from '../text/word-list.js';
 import { folded, trimmed } from '../text/words.js';
 import { numberOf, type Value } from '../value.js';
 
-/** The distance between the strings of a JSON array, so that a phrase cannot span two of them. */
-const ARRAY_GAP = 100;
 /** The share of a field's WEIGHT that an occurrence of a stem has. */
 const STEM_SHARE = 0.2;
 const EDGE_BYTES = 136;
@@ -78,6 +76,12 @@ export abstract class Field<Parsed extends Values = Values> {
   }
 }
 
+/** The server's current values. A change applies to the documents that are indexed after it. */
+export interface TextDirectives {
+  readonly 'search-min-stem-len': number;
+  readonly 'search-multi-text-slop': number;
+}
+
 export class TextField extends Field<WordList> {
   /** What one occurrence adds to a frequency. RediSearch counts in whole numbers, and at least 1. */
   readonly weight: number;
@@ -88,6 +92,7 @@ export class TextField extends Field<WordList> {
     number: number,
     arena: Arena,
     private readonly stopWords: StopWords,
+    private readonly directives: TextDirectives,
   ) {
     super(spec, number, arena);
     this.weight = Math.max(1, Math.floor(spec.weight));
@@ -110,15 +115,18 @@ export class TextField extends Field<WordList> {
     const stems = !spec.options.has('NOSTEM');
     const sounds = spec.options.has('PHONETIC');
     const languageNumber = LANGUAGES.indexOf(language);
+    const shortestStemmed = this.directives['search-min-stem-len'];
+    // The word after a gap adds the last position.
+    const gap = Math.max(0, this.directives['search-multi-text-slop'] - 1);
     const ids = terms.internWords(words);
     for (let i = 0; i < words.length; i++) {
       const length = words.lengthOf(i);
-      batch.position += length === GAP ? ARRAY_GAP - 1 : 1;
+      batch.position += length === GAP ? gap : 1;
       if (length === GAP) continue;
       batch.length += weight;
       const term = ids[i];
       batch.occurs(term, number, weight);
-      const isStemmed = stems && length >= SHORTEST_STEMMED;
+      const isStemmed = stems && length >= shortestStemmed;
       const stem = isStemmed ? terms.stem(term, languageNumber) : NO_TERM;
       if (stem !== NO_TERM) batch.occurs(stem, number, this.stemWeight);
       if (sounds) batch.occurs(terms.sound(term), number, weight);

@@ -27,7 +27,7 @@ import { TermBatch, unindex } from '../storage/term-batch.js';
 import { Space, Terms } from '../storage/terms.js';
 import { LANGUAGES } from '../text/languages.js';
 import { StopWords } from '../text/word-list.js';
-import { lowerCased, STOP_WORDS } from '../text/words.js';
+import { STOP_WORDS, sortForm } from '../text/words.js';
 import { numberOf, type Value } from '../value.js';
 import {
   type Field,
@@ -35,6 +35,7 @@ import {
   NumericField,
   ShapeField,
   TagField,
+  type TextDirectives,
   TextField,
   type Values,
 } from './fields.js';
@@ -96,6 +97,7 @@ export class SearchIndex {
     readonly definition: Definition,
     public usedMs: number,
     private readonly hasRoom: () => boolean,
+    readonly directives: TextDirectives,
   ) {
     this.source = definition.on === 'JSON' ? new JsonSource() : new HashSource();
     this.stopWords = definition.stopWords ?? STOP_WORDS;
@@ -123,7 +125,7 @@ export class SearchIndex {
       names.add(spec.name);
       const number = this.fields.length + i;
       return spec.type === 'TEXT'
-        ? new TextField(spec, number, this.arena, stopWords)
+        ? new TextField(spec, number, this.arena, stopWords, this.directives)
         : new CLASSES[spec.type](spec, number, this.arena);
     });
     for (const field of fields) this.byName.set(field.spec.name, field);
@@ -259,7 +261,7 @@ export class SearchIndex {
     const values = options.has('NOINDEX') ? [] : parsed;
     const first = options.has('SORTABLE') ? raw.flat().find((value) => value !== null) : undefined;
     if (first === undefined) return { values };
-    return { values, sortText: options.has('UNF') ? String(first) : lowerCased(String(first)) };
+    return { values, sortText: options.has('UNF') ? String(first) : sortForm(String(first)) };
   }
 
   private store(id: number, parsed: readonly (Parsed | undefined)[]): void {

@@ -74,7 +74,7 @@ export class Plan {
       ? { ...scorer, word: (id) => scorer.word(id, 1) }
       : scorer;
     this.language = options.language ?? index.definition.language;
-    this.words = new MatchedWords(this.language);
+    this.words = new MatchedWords(this.language, index.directives['search-min-stem-len']);
     this.texts = index.fields.filter((field) => field instanceof TextField);
     this.run = new Run(index);
   }

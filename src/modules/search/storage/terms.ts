@@ -42,7 +42,7 @@ const LANGUAGE = STEM + 1;
 const SOUND = LANGUAGE + 1;
 /** Scratch space for the document that is being indexed. */
 const SLOT = SOUND + 1;
-const RECORD_BYTES = (SLOT + 1) * Float64Array.BYTES_PER_ELEMENT;
+const RECORD_BYTES = (SLOT + 1) * Uint32Array.BYTES_PER_ELEMENT;
 
 function keyOf(space: number, text: string): Buffer {
   const key = bytesOfText(text, SPACE_BYTES);

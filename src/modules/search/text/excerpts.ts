@@ -54,7 +54,10 @@ export function* excerpt(
     const some = words.slice(from, end);
     pieces.push({ from, some, hits: some.filter(({ word }) => found.has(word)).length });
   }
-  if (pieces.length === 0) return yield* marked(words.slice(0, summary.words * summary.fragments));
+  if (pieces.length === 0) {
+    const most = summary.words * summary.fragments;
+    return text.slice(0, words.length > most ? words[most - 1].end : undefined);
+  }
   let out = '';
   for (const { some } of yield* best(
     pieces,

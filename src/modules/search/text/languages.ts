@@ -17,7 +17,6 @@ export const LANGUAGES = (
 const WITHOUT_STEMMER = ['basque', 'catalan', 'chinese', 'yiddish', 'tagalog', 'malay'];
 /** Longer tokens are not natural words, and get no stem or phonetic code. */
 const LONGEST_WORD = 100;
-export const SHORTEST_STEMMED = 4;
 const SHORTEST_SOUND = 3;
 
 type Stemmer = (word: string) => string;

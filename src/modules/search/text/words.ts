@@ -38,6 +38,11 @@ export function lowerCased(bytes: string): string {
   return converted(bytes, (text) => text.toLowerCase());
 }
 
+/** The sort key of a SORTABLE field: in lower case, and with `ss` for ß, as in RediSearch. */
+export function sortForm(bytes: string): string {
+  return converted(bytes, (text) => text.toLowerCase().replaceAll('ß', 'ss'));
+}
+
 /**
  * Case folding of decoded text. Unlike `toLowerCase`, it gives a character the same form wherever
  * it is in a word, so the prefix of a word folds to a prefix of the folded word.

@@ -17,9 +17,7 @@ const SCORERS = [
 /** A directive that tunes the threads or the storage of RediSearch, and changes no result. */
 const tuning = (fallback: number, what: string) =>
   integer({ min: 0, max: 2 ** 32 }, fallback, { inert: true, about: `In Redis, ${what}.` });
-/** A directive that changes results in Redis, and of which respd implements only the default. */
-const fixed = (value: number, about: string) =>
-  integer({ min: 0, max: 2 ** 32 }, value, { inert: true, unsupported: true, about });
+const ON_INDEXING = 'A change applies to the documents that are indexed after it.';
 
 export const searchDirectives = {
   'search-timeout': integer({ min: 0, max: MAX }, 10_000, {
@@ -68,11 +66,14 @@ export const searchDirectives = {
   'search-index-cursor-limit': integer({ min: 0, max: MAX }, 128, {
     about: 'The maximum number of open cursors per index.',
   }),
-  'search-min-stem-len': fixed(4, 'The minimum length of a word that is stemmed.'),
-  'search-multi-text-slop': fixed(
-    100,
-    'The distance for SLOP between the strings of a JSON array.',
-  ),
+  'search-min-stem-len': integer({ min: 2, max: 2 ** 32 }, 4, {
+    about: `The minimum length in bytes of a word that is stemmed. ${ON_INDEXING}`,
+  }),
+  // The maximum keeps the positions of the largest document below 2^30.
+  'search-multi-text-slop': integer({ min: 0, max: 10_000 }, 100, {
+    about: `The distance for phrases and SLOP between the strings of a JSON array. ${ON_INDEXING}`,
+    note: 'Redis accepts it only at startup.',
+  }),
   'search-workers': tuning(0, 'the number of threads that run queries'),
   'search-min-operation-workers': tuning(4, 'the number of threads that index during a load'),
   'search-bg-index-sleep-gap': tuning(100, 'the iterations of an initial scan between two pauses'),
