@@ -5,8 +5,9 @@
  */
 import type { Work } from '../../../datastructs/work.js';
 import { Doc } from '../indexing/doc.js';
-import { Matcher, type Rule, scan } from './matchers.js';
-import type { Plan } from './plan.js';
+import type { SearchIndex } from '../indexing/search-index.js';
+import type { Pace } from '../pace.js';
+import { Matcher, type Rule, type Run, scan } from './matchers.js';
 import type { TermRule } from './term-rule.js';
 
 const NO_MATCH = -1;
@@ -14,7 +15,7 @@ const NO_MATCH = -1;
 const WINDOW = 16_384;
 
 export function* mergedRule(
-  { index, pace, run }: Plan,
+  { index, pace, run }: { index: SearchIndex; pace: Pace; run: Run },
   space: number,
   texts: readonly string[],
   ruleOf: (text: string) => TermRule,
