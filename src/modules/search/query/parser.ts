@@ -155,17 +155,18 @@ class Parser extends PatternScanner {
     if (quoted !== undefined) return this.phrase(quoted.slice(1, -1));
     const percents = this.match(/%{1,3}/y);
     if (percents !== undefined) return this.fuzzy(percents);
-    if (
-      this.isDialect1
-        ? this.match(DIALECT_1_MATCH_ALL)
-        : !this.enclosingFields && this.match(MATCH_ALL)
-    )
-      return { kind: 'all' };
+    if (this.takeMatchAll()) return { kind: 'all' };
     const words = [this.word()];
     // In dialect 1, a run of plain words is one operand: `-a b` excludes the documents that have both.
     while (this.isDialect1 && this.skipToPart() && this.sees(TERM))
       words.push(this.counted(this.word()));
     return joined('and', words);
+  }
+
+  /** From dialect 2 on, `*` cannot follow `@field:`. */
+  private takeMatchAll(): boolean {
+    if (this.isDialect1) return this.match(DIALECT_1_MATCH_ALL) !== undefined;
+    return !this.enclosingFields && this.match(MATCH_ALL) !== undefined;
   }
 
   /** @param percents the opening `%` signs, one for each edit */
@@ -305,10 +306,8 @@ class Parser extends PatternScanner {
     if (this.isDialect1 && this.peek() === '$') throw this.error();
     const quoted = isNumber ? undefined : this.quoted();
     if (quoted !== undefined) return this.counted(quoted);
-    const raw = this.counted(this.need(this.isDialect1 ? DIALECT_1_ARGUMENT : ARGUMENT)).replaceAll(
-      ' ',
-      '',
-    );
+    const pattern = this.isDialect1 ? DIALECT_1_ARGUMENT : ARGUMENT;
+    const raw = this.counted(this.need(pattern)).replaceAll(' ', '');
     this.take(',');
     if (this.isDialect1) return raw.replace(/^\.\.?/, '');
     const [, open, sign, name] = /^(\(?)([-+]?)\$(.*)$/s.exec(raw) ?? [];
