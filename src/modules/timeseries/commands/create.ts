@@ -31,6 +31,7 @@ import { parseAggregators, parseBucket } from './range-options.js';
 
 const BAD_CHUNK_SIZE = `CHUNK_SIZE value must be a multiple of 8 in the range [${CHUNK_BYTES.min} .. ${CHUNK_BYTES.max}]`;
 const MAX_LABELS = 10_000;
+const POLICY_KEYWORDS = DUPLICATE_POLICIES.map((policy) => policy.toUpperCase());
 
 export function create(call: Call): void {
   const series = parseSeries(call, 2);
@@ -216,7 +217,10 @@ export function parsePolicy(args: Args, word: string, first: number): DuplicateP
   const at = afterKeyword(args, word, first);
   if (at === 0) return undefined;
   if (at === args.count) throw failure("Couldn't parse DUPLICATE_POLICY");
-  return wordAt(args, at, DUPLICATE_POLICIES, 'Unknown DUPLICATE_POLICY');
+  // TS.ADD gets here for each sample with ON_DUPLICATE, so the argument is not made a string.
+  for (let i = 0; i < POLICY_KEYWORDS.length; i++)
+    if (args.is(at, POLICY_KEYWORDS[i]!)) return DUPLICATE_POLICIES[i];
+  throw failure('Unknown DUPLICATE_POLICY');
 }
 
 function parseLabels({ args, isReplayed }: Call, first: number): Label[] | undefined {
