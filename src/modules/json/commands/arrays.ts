@@ -6,7 +6,7 @@ import { clampIndex } from '../path/evaluate.js';
 import { ARRAY } from '../value/item.js';
 import type { Json } from '../value/json.js';
 import { Budget, MAX_DEPTH } from '../value/limits.js';
-import { detach, Rewriter, sliceOf, withChild } from '../value/rewriter.js';
+import { detach, sliceOf, withChild, withElements } from '../value/rewriter.js';
 import { checkCount, formatAt, parserAt, pathAt } from './arguments.js';
 import { FORMAT_OF_LEGACY, NO_ARRAY, NOT_INTEGER, OUT_OF_BOUNDS, TOO_DEEP } from './errors.js';
 import { JsonReply, replySmallText } from './json-reply.js';
@@ -25,9 +25,7 @@ function insert(call: Call, first: number, index?: number): void {
   resize(call, pathAt(args, 2), ARRAY, (array, budget, match) => {
     if (index !== undefined && Math.abs(index) > array.count()) throw OUT_OF_BOUNDS;
     if (match.depth + 1 + height > MAX_DEPTH) throw TOO_DEEP;
-    const out = new Rewriter(array, budget).keepUntil(index && clampIndex(index, array.count()));
-    for (const value of values) out.add(value);
-    return out.finish();
+    return withElements(array, index && clampIndex(index, array.count()), values, budget);
   });
 }
 

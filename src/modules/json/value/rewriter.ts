@@ -193,6 +193,34 @@ export function withChild(
   return out;
 }
 
+/** Inserts values into an array before `index`, or appends them if it is undefined. */
+export function withElements(
+  array: Json,
+  index: number | undefined,
+  values: readonly Json[],
+  budget: Budget,
+): Json {
+  const { bytes, end, start } = array;
+  let length = end - start;
+  for (const value of values) length += value.big === undefined ? itemBytes(value) : PART_BYTES + 1;
+  if (array.big !== undefined || length > PART_BYTES) {
+    const rewriter = new Rewriter(array, budget).keepUntil(index);
+    for (const value of values) rewriter.add(value);
+    return rewriter.finish();
+  }
+  const gap = index === undefined ? end : skipItems(bytes, start, index);
+  const out = allocateJson(ARRAY, length);
+  budget.spend(ALLOCATION_STEPS * (1 + values.length), length);
+  copyBytes(bytes, start, gap - start, out.bytes, out.start);
+  let at = out.start + gap - start;
+  for (const value of values) {
+    writeItem(out.bytes, at, value);
+    at += itemBytes(value);
+  }
+  copyBytes(bytes, gap, end - gap, out.bytes, at);
+  return out;
+}
+
 /** The elements of an array from `first` up to `end`, which must not exceed their number. */
 export function sliceOf(array: Json, first: number, end: number, budget: Budget): Json {
   if (array.big !== undefined)
