@@ -12,6 +12,7 @@
  * failed over.
  */
 import type { Duplex } from 'node:stream';
+import { onDemand } from '../platform/on-demand.js';
 import { Args } from '../resp/args.js';
 import { ReplyError } from '../resp/reply-error.js';
 import type { TimerHandle } from '../server/api/clock.js';
@@ -26,6 +27,7 @@ import { BusListener } from './bus/bus-listener.js';
 import { PACKET_TYPES, type Packet, type PublishPacket } from './bus/packet.js';
 import { redirectDisplacedClients } from './displaced-clients.js';
 import { Explainer } from './explain.js';
+import { FanOut } from './fan-out/fan-out.js';
 import { NodeRole } from './node-role.js';
 import { NodesLock } from './nodes-lock.js';
 import { NodesStore } from './nodes-store.js';
@@ -50,6 +52,7 @@ export class Cluster implements ClusterApi, ServerPart {
   private readonly role: NodeRole;
   private readonly store: NodesStore;
   private readonly explainer: Explainer;
+  private queries: FanOut | undefined = undefined;
   private firstSync: FirstSync | undefined = undefined;
   /** Timer of the next tick. Undefined before `begin` and after `stop`. */
   private timer: TimerHandle | undefined = undefined;
@@ -93,6 +96,12 @@ export class Cluster implements ClusterApi, ServerPart {
     return this.parts.clock.monotonicNow();
   }
 
+  /** Loaded on first use. */
+  get fanOut(): FanOut {
+    this.queries ??= new (onDemand(FanOut))(this.parts, this.state.view, this.moves);
+    return this.queries;
+  }
+
   /** Whether nothing but heartbeats is under way. */
   get isAtRest(): boolean {
     return this.state.isAtRest && !this.moves.isRunning;
@@ -130,6 +139,7 @@ export class Cluster implements ClusterApi, ServerPart {
   /** Runs at the end of a turn, before replies are sent. */
   beforeSleep(): void {
     if (this.firstSync?.resume() === false) this.firstSync = undefined;
+    this.queries?.beforeSleep();
     if (this.hasAdminChanges) this.store.saveIfStale();
     this.hasAdminChanges = false;
     if (!this.hasNewRoutes) return;
@@ -139,6 +149,7 @@ export class Cluster implements ClusterApi, ServerPart {
 
   stop(): void {
     this.moves.stop();
+    this.queries?.stop();
     if (this.timer !== undefined) this.store.checkpoint();
     this.parts.clock.clearTimer(this.timer);
     this.timer = undefined;
@@ -166,6 +177,7 @@ export class Cluster implements ClusterApi, ServerPart {
       this.state.tick(this.nowMs);
       this.role.noteShard(this.state.view.myself);
       this.moves.tick();
+      this.queries?.tick();
     }
     this.store.tick();
     routes.confirm(this.nowMs);
@@ -206,6 +218,7 @@ export class Cluster implements ClusterApi, ServerPart {
       changed: () => {
         routes.update(this.state.view);
         this.moves.changed();
+        this.queries?.changed();
         this.hasNewRoutes = true;
         turn.schedule();
       },

@@ -2,6 +2,7 @@
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Disk } from '../persistence/disk.js';
 import type { Replication } from '../replication/replication.js';
+import type { Acl } from '../server/acl/acl.js';
 import type { Call } from '../server/api/call.js';
 import type { Log } from '../server/api/log.js';
 import type { PausesApi } from '../server/api/pauses.js';
@@ -21,6 +22,7 @@ import type { Scripting } from '../server/scripting/scripting.js';
 import type { Routes } from './routes.js';
 
 export interface ClusterParts {
+  readonly acl: Acl;
   readonly blocking: Blocking;
   readonly call: Call;
   readonly clients: Clients;

@@ -26,6 +26,8 @@ export class Routes implements SlotRoutes {
   readonly served = new Uint8Array(SLOT_COUNT);
   readonly router: SlotRouter;
   validUntilMs = Number.POSITIVE_INFINITY;
+  /** Replaced when the first cluster-wide query arrives (fan-out/freezes.ts). */
+  holdsMigration: () => boolean = () => false;
   /**
    * Set by `update` before any command runs. The executor needs Routes before the cluster is
    * constructed.

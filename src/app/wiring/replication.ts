@@ -52,6 +52,7 @@ export function makeRoutes(server: WiredServer): Routes | undefined {
 export function makeCluster(server: WiredServer, options: ServerOptions): Cluster | undefined {
   if (server.routes === undefined) return undefined;
   return new (onDemand(Cluster))({
+    acl: server.acl,
     blocking: server.blocking,
     call: server.call,
     clients: server.clients,

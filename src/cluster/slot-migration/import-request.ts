@@ -4,6 +4,7 @@
  */
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { RespClient } from '../../server/network/resp-client.js';
+import { loginOf } from '../dial-node.js';
 import { Move } from './move.js';
 import { slotsText } from './slots-text.js';
 
@@ -18,7 +19,7 @@ export class ImportRequest extends Move {
         this.end('failed', `No connection to the source: ${error?.message ?? 'closed'}`),
     });
     const request = ['CLUSTER', 'SYNCSLOTS', 'SEND', name, target.id, slotsText(this.slots)];
-    for (const words of [...this.login, request]) {
+    for (const words of [...loginOf(this.parts), request]) {
       this.link?.send(words.map(bytesFromText), (reply) => {
         if (reply instanceof Error) this.end('failed', `The source has answered: ${reply.message}`);
       });

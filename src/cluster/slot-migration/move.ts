@@ -5,7 +5,8 @@
 
 import type { Dict } from '../../datastructs/dict.js';
 import type { MoveFacts, MoveState, SlotRange } from '../../server/api/cluster/slot-moves.js';
-import { RespClient, type RespClientEvents } from '../../server/network/resp-client.js';
+import type { RespClient, RespClientEvents } from '../../server/network/resp-client.js';
+import { dialNode } from '../dial-node.js';
 import type { ClusterParts } from '../parts.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { ClusterState } from '../state/cluster-state.js';
@@ -95,25 +96,8 @@ export abstract class Move {
   /**
    * Connects to a node's client port. @returns undefined on failure, after calling `events.onClose`
    */
-  protected dial(
-    { ip: host, port, tlsPort }: ClusterNode,
-    events: RespClientEvents,
-  ): RespClient | undefined {
-    const { config, dial } = this.parts;
-    const { 'bind-source-addr': from, 'tls-replication': tls } = config.values;
-    const address = { host, port: tls ? tlsPort : port, tls, from };
-    try {
-      return new RespClient((onReady) => dial(address, onReady), events);
-    } catch (error) {
-      events.onClose(error as Error);
-      return undefined;
-    }
-  }
-
-  /** The AUTH command for such a connection, if `masterauth` is set. */
-  protected get login(): string[][] {
-    const { masterauth, masteruser } = this.parts.config.values;
-    return masterauth ? [['AUTH', ...(masteruser ? [masteruser] : []), masterauth]] : [];
+  protected dial(node: ClusterNode, events: RespClientEvents): RespClient | undefined {
+    return dialNode(this.parts, node, this.parts.config.values['tls-replication'], events);
   }
 
   /** Fails the migration if `obstacle` reports a reason. @returns whether it is still running */

@@ -18,6 +18,7 @@ import type { MoveFacts } from '../../server/api/cluster/slot-moves.js';
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { Reply, RespClient } from '../../server/network/resp-client.js';
 import { NodeFlag } from '../bus/packet.js';
+import { loginOf } from '../dial-node.js';
 import { Move, type MoveParts, type MovePlan } from './move.js';
 import { SlotStream } from './slot-stream.js';
 import { slotsText } from './slots-text.js';
@@ -65,7 +66,7 @@ export class SlotExport extends Move {
     const { propagation } = this.parts;
     const { name, source } = this.plan;
     if (!this.connect()) return;
-    for (const words of this.login) this.send(...words);
+    for (const words of loginOf(this.parts)) this.send(...words);
     const ranges = slotsText(this.slots);
     this.ask(['CLUSTER', 'SYNCSLOTS', 'BEGIN', name, source.id, ranges], (replicas) => {
       this.targetHasReplicas = replicas !== 0;
@@ -119,13 +120,18 @@ export class SlotExport extends Move {
   }
 
   private run(): void {
-    const { blocking, pauses, scripting } = this.parts;
+    const { blocking, pauses, routes, scripting } = this.parts;
     if (this.link!.queuedBytes > WINDOW_BYTES) return;
     this.flush();
     // Wait for writes that have already passed the gate, since a hold can no longer block them.
     if (scripting.isSuspended || blocking.hasReady || pauses.isPaused('writes')) return;
     if (this.state === 'snapshotting') this.copySome();
-    else if (this.state === 'replicating' && this.onAnswer === undefined) this.prepare();
+    else if (
+      this.state === 'replicating' &&
+      this.onAnswer === undefined &&
+      !routes.holdsMigration()
+    )
+      this.prepare();
   }
 
   private copySome(): void {

@@ -50,6 +50,13 @@ export class SlotMoves implements SlotMovesApi {
     return this.running.length > 0;
   }
 
+  /** Whether an export is in its last steps, where the slots may change their owner at any moment. */
+  get isHandingOver(): boolean {
+    return this.running.some(
+      ({ state }) => state === 'failover-paused' || state === 'failover-granted',
+    );
+  }
+
   tick(): void {
     for (const move of this.running) move.tick();
     this.strays.tick();

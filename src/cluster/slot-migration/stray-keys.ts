@@ -48,6 +48,10 @@ export class StrayKeys {
     private readonly view: ClusterView,
   ) {}
 
+  get isEmpty(): boolean {
+    return this.dropped.size + this.expected.size === 0;
+  }
+
   has(slot: number): boolean {
     return this.dropped.has(slot) || this.expected.has(slot);
   }

@@ -11,6 +11,7 @@ import { clusterOf } from './cluster-of.js';
 import { migration } from './migration.js';
 import { moveSubcommands } from './moves.js';
 import { nodeSubcommands } from './nodes.js';
+import { peer } from './peer.js';
 import { asking, readonly, readwrite } from './session.js';
 import { flushslot, trimslots } from './slot-deletion.js';
 import { slotSubcommands } from './slots.js';
@@ -22,6 +23,7 @@ const SUBCOMMANDS = [
   ...moveSubcommands,
   flushslot,
   migration,
+  peer,
   slotStats,
 ];
 

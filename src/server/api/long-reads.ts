@@ -18,6 +18,12 @@ export interface LongReadsApi {
   run(work: Work): void;
 
   /**
+   * Lets the work of `run` wait for an event, without using time slices. Only if `call.canBlock`.
+   * @param start is given the function that ends the wait
+   */
+  sleep(start: (wake: () => void) => void): Work;
+
+  /**
    * Lets the work of `run` write its reply across yields: `yield* longReads.reply(write)`. Other
    * clients use `call.reply` between slices, so `write` gets a separate writer, whose content is
    * copied to `call.reply` at the end. If `write` throws, none of its output is sent.

@@ -34,12 +34,20 @@ export interface LongReadsParts {
   mustWait(): boolean;
 }
 
+/** The wait of a read in `sleep`. */
+interface Sleep {
+  isOver: boolean;
+  read?: LongRead;
+}
+
 class LongRead implements BlockReason, ResumedCommand {
   readonly kind = 'async';
   readonly client: Client;
   readonly command: RegisteredCommand;
   readonly request: Args;
   usec = 0;
+  /** Ends a sleep, so that the work of a client that has closed is cleaned up. */
+  onClose = () => {};
 
   constructor(
     call: Call,
@@ -59,6 +67,8 @@ export class LongReads implements LongReadsApi {
   /** In round-robin order. */
   private readonly waiting = new Set<LongRead>();
   private isScheduled = false;
+  /** Set by work that is about to yield in order to sleep. */
+  private pendingSleep: Sleep | undefined = undefined;
   /** The writer of the last `reply`. It is reused, since a new one allocates a block of 256 KB. */
   private spareWriter: WeakRef<ReplyWriter> | undefined = undefined;
 
@@ -70,11 +80,48 @@ export class LongReads implements LongReadsApi {
     if (!call.canBlock) {
       const limitMs = config.values['busy-reply-threshold'] || Number.POSITIVE_INFINITY;
       if (!runFor(work, clock, limitMs * 1000)) work.throw(TOO_LONG);
-    } else if (!runFor(work, clock, SLICE_US.longRead)) {
+    } else if (!this.runSlice(work)) {
       const read = new LongRead(call, work);
       call.client.block(read);
-      this.waiting.add(read);
+      this.suspend(read);
       this.schedule();
+    }
+  }
+
+  *sleep(start: (wake: () => void) => void): Work {
+    const sleep: Sleep = { isOver: false };
+    start(() => this.wake(sleep));
+    if (sleep.isOver) return;
+    this.pendingSleep = sleep;
+    yield;
+  }
+
+  private wake(sleep: Sleep): void {
+    if (sleep.isOver) return;
+    sleep.isOver = true;
+    if (sleep.read !== undefined) this.waiting.add(sleep.read);
+    this.schedule();
+  }
+
+  /** Runs work until its slice is over, or it sleeps. @returns whether it has finished */
+  private runSlice(work: Work): boolean {
+    const { clock } = this.parts;
+    const end = clock.micros() + SLICE_US.longRead;
+    while (this.pendingSleep === undefined) {
+      if (work.next().done) return true;
+      if (clock.micros() >= end) break;
+    }
+    return false;
+  }
+
+  /** Queues a read for its next slice, unless it sleeps. */
+  private suspend(read: LongRead): void {
+    const sleep = this.pendingSleep;
+    this.pendingSleep = undefined;
+    if (sleep === undefined || sleep.isOver) this.waiting.add(read);
+    else {
+      sleep.read = read;
+      read.onClose = () => this.wake(sleep);
     }
   }
 
@@ -107,7 +154,7 @@ export class LongReads implements LongReadsApi {
     this.waiting.delete(read);
     if (read.client.closed) read.work.return();
     else if (this.slice(read)) read.client.unblock();
-    else this.waiting.add(read);
+    else this.suspend(read);
     this.schedule();
   }
 
@@ -120,7 +167,7 @@ export class LongReads implements LongReadsApi {
       const mark = call.reply.size;
       let finish = () => {};
       try {
-        isDone = runFor(read.work, clock, SLICE_US.longRead);
+        isDone = this.runSlice(read.work);
       } catch (error) {
         call.reply.truncate(mark);
         finish = () => {

@@ -90,6 +90,7 @@ export class SlotRouter {
     }
     if (routes.isHolding && requests.some(mayWriteAnySlot)) return SLOT_HELD;
     if (slot === NO_SLOT) return undefined;
+    if (requests.some(isMigrate) && routes.holdsMigration()) return SLOT_HELD;
     return this.whileDown(command, bits) ?? this.routeSlot(client, command, requests, slot, bits);
   }
 
@@ -122,17 +123,17 @@ export class SlotRouter {
     bits: number,
   ): string | undefined {
     const { routes } = this;
-    const isMigrate = command.fullName === 'migrate';
+    const movesKeys = command.fullName === 'migrate';
     if (routes.isMine(slot)) {
       if (routes.holds(slot, bits)) return SLOT_HELD;
-      if (!routes.isMigrating(slot) || isMigrate) return undefined;
+      if (!routes.isMigrating(slot) || movesKeys) return undefined;
       const { all, missing, spansDatabases } = this.countKeys(client, command, requests);
       if (spansDatabases) return TRY_AGAIN;
       if (missing === 0) return undefined;
       return missing < all ? TRY_AGAIN : `ASK ${slot} ${routes.targetAddress(slot, client)}`;
     }
     if (routes.isImporting(slot)) {
-      if (isMigrate) return undefined;
+      if (movesKeys) return undefined;
       if ((client.gate & ClientGate.Asking) !== 0 || command.spec.flags.includes('asking')) {
         const { all, missing, spansDatabases } = this.countKeys(client, command, requests);
         return spansDatabases || (all > 1 && missing > 0) ? TRY_AGAIN : undefined;
@@ -209,6 +210,10 @@ export function firstSlot(command: Command, args: Args): number {
 function mayWriteAnySlot({ command, args }: Request): boolean {
   if ((command.bits & MAY_CHANGE) === 0 || isOfChannels(command)) return false;
   return firstSlot(command, args) === NO_SLOT;
+}
+
+function isMigrate({ command }: Request): boolean {
+  return command.fullName === 'migrate';
 }
 
 function slotAt(args: Args, i: number): number {

@@ -89,6 +89,15 @@ export class RespClient {
     this.write(encodeWords(words));
   }
 
+  /** Like `send`, for a pipeline in one write. `onReply` is called for each request. */
+  sendAll(
+    requests: readonly (readonly (string | Uint8Array)[])[],
+    onReply: (reply: Reply) => void,
+  ): void {
+    for (const _ of requests) this.waiting.push(onReply);
+    this.write(Buffer.concat(requests.map((words) => encodeWords(words))));
+  }
+
   /** Sends already encoded requests, or part of one. @returns false to wait for `onWritable` */
   write(bytes: Uint8Array): boolean {
     return this.state !== 'closed' && this.stream.write(bytes);

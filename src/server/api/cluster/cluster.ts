@@ -3,6 +3,7 @@
  * subcommands.
  */
 import type { ClientApi } from '../client.js';
+import type { FanOutApi } from './fan-out.js';
 import type { SlotMovesApi, SlotRange } from './slot-moves.js';
 
 /** The default offset of the cluster bus port from the client port. */
@@ -124,6 +125,7 @@ export type LinkDirection = 'to' | 'from' | 'all';
 export interface ClusterApi {
   readonly reports: ClusterReports;
   readonly moves: SlotMovesApi;
+  readonly fanOut: FanOutApi;
   /** Applies changes, then saves and broadcasts the configuration. */
   change(run: (admin: ClusterAdmin) => void): void;
   /** Like `change`, for CLUSTER SETSLOT. It has saved the change when it returns. */

@@ -26,6 +26,8 @@ export interface SlotRoutes {
    * Whether a command with these bits must wait because the slot is being copied or handed over.
    */
   holds(slot: number, bits: number): boolean;
+  /** Whether keys must not migrate now, because a cluster-wide query is reading them. */
+  holdsMigration(): boolean;
   /** Whether any slot is held. */
   readonly isHolding: boolean;
   /**

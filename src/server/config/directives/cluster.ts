@@ -110,6 +110,21 @@ export const clusterDirectives = {
       'Declares that all nodes run on this host. A client is then redirected to other nodes at ' +
       'the address that it used to reach this one.',
   }),
+  'cluster-query-scope': oneOf(['cluster', 'node'], 'cluster', {
+    about:
+      'Whether FT.* commands and time series queries by label cover the whole cluster, or only ' +
+      'the node that receives them.',
+  }),
+  'cluster-query-timeout': integer({ min: 1, max: 2 ** 31 - 1 }, 10_000, {
+    about:
+      'How long a cluster-wide query waits for a shard, in ms, in addition to the timeout of the ' +
+      'query itself.',
+  }),
+  'cluster-query-partial-results': yesNo('no', {
+    about:
+      'Lets a cluster-wide query leave out the shards that do not answer, instead of failing. ' +
+      'The server log has a warning then, and so has a reply with a field for warnings.',
+  }),
   'cluster-slot-stats-enabled': someOf(['no', 'yes', 'cpu', 'net', 'mem'], 'no', {
     about:
       'The metrics that CLUSTER SLOT-STATS reports besides key counts: any of cpu, net and ' +

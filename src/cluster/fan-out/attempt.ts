@@ -1,0 +1,248 @@
+/**
+ * One attempt at a cluster-wide query, on its coordinator: the rounds, and the checks that make their answers
+ * complete. It ends with a `Retry` if the shards' answers do not fit together (messages.ts has the modes).
+ */
+import { serialize } from 'node:v8';
+import type { Work } from '../../datastructs/work.js';
+import { errorCode, ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../../server/api/call.js';
+import type { ShardAnswer, ShardPart, Shards } from '../../server/api/cluster/fan-out.js';
+import type { Reply } from '../../server/network/resp-client.js';
+import type { ClusterNode } from '../state/cluster-node.js';
+import type { Freeze } from './freezes.js';
+import { byId } from './layout.js';
+import {
+  type Answer,
+  MAX_ROUND_BYTES,
+  type Mode,
+  type Order,
+  type Report,
+  readAnswer,
+  TOO_LARGE,
+} from './messages.js';
+import type { FanOutParts } from './parts.js';
+import { type Command, PeerFailure, type PeerRequest } from './peer-links.js';
+import { runPart } from './run-part.js';
+
+/** The errors of a node that cannot run any query now. */
+const UNAVAILABLE = ['LOADING', 'BUSY', 'MASTERDOWN'];
+/** A freeze outlasts this many rounds that each take their whole timeout. */
+const LEASE_ROUNDS = 4;
+const MAX_LEASE_MS = 600_000;
+
+export class Retry {
+  /** @param missed a master that has keys, but was not asked */
+  constructor(
+    readonly reason: string,
+    readonly missed?: ClusterNode,
+  ) {}
+}
+
+export interface Plan<Question> {
+  readonly call: Call;
+  readonly part: ShardPart<Question>;
+  readonly nodes: readonly ClusterNode[];
+  readonly mode: Mode;
+  /** For each round. */
+  readonly timeoutMs: number;
+}
+
+export function shardName({ id, ip, port, tlsPort }: ClusterNode): string {
+  return `Shard ${ip}:${port || tlsPort} (${id})`;
+}
+
+export class Attempt<Question> implements Shards<Question> {
+  readonly warnings: string[] = [];
+  /** Whether all reports so far have had this node's own digest. */
+  isSteady = true;
+  private readonly digest: string;
+  private readonly leftOut = new Set<ClusterNode>();
+  private readonly requests: PeerRequest[] = [];
+  private readonly outcomes = new Map<PeerRequest, Reply | PeerFailure>();
+  private readonly frozen: PeerRequest[] = [];
+  private ownFreeze: Freeze | undefined = undefined;
+  private roundBytes = 0;
+  private wake = () => {};
+
+  constructor(
+    private readonly parts: FanOutParts,
+    private readonly plan: Plan<Question>,
+  ) {
+    this.digest = parts.layout.digest;
+  }
+
+  ask<Item>(question: Question): Work<ShardAnswer<Item>[]> {
+    return this.askEach(() => question);
+  }
+
+  *askEach<Item>(questionFor: (nodeId: string) => Question | undefined): Work<ShardAnswer<Item>[]> {
+    const { parts } = this;
+    const { mode, nodes, part } = this.plan;
+    const asked = new Map<ClusterNode, { question: Question; request?: PeerRequest }>();
+    this.roundBytes = 0;
+    for (const node of nodes) {
+      const question = this.leftOut.has(node) ? undefined : questionFor(node.id);
+      if (question === undefined) continue;
+      const isRemote = node !== parts.view.myself;
+      asked.set(
+        node,
+        isRemote
+          ? { question, request: this.send(node, this.commandsFor(question)) }
+          : { question },
+      );
+    }
+    const own = asked.get(parts.view.myself);
+    const ownAnswer = own && (yield* runPart(parts, part, own.question, mode));
+    const answers = new Map<ClusterNode, Answer>();
+    for (const [node, { request }] of asked) {
+      const batches = request && ((yield* this.replyTo(request)) as Buffer[] | undefined);
+      const answer = request ? batches && (yield* readAnswer(batches)) : ownAnswer;
+      if (answer !== undefined) answers.set(node, answer);
+    }
+    for (const [node, { report }] of answers) this.check(node, report);
+    throwErrors(answers);
+    return [...answers].map(([{ id }, { items }]) => ({ nodeId: id, items: items as Item[] }));
+  }
+
+  /** Stops the migration of keys on all nodes. */
+  *freeze(): Work {
+    const { clock, freezes, view } = this.parts;
+    const leaseMs = Math.min(LEASE_ROUNDS * this.plan.timeoutMs, MAX_LEASE_MS);
+    for (const node of this.plan.nodes.toSorted(byId)) {
+      if (node === view.myself) {
+        let isGranted = false;
+        const onGranted = () => {
+          isGranted = true;
+          this.wake();
+        };
+        this.ownFreeze = { untilMs: clock.monotonicNow() + leaseMs, onGranted };
+        freezes.add(this.ownFreeze);
+        yield* this.until(() => isGranted);
+      } else {
+        const request = this.send(node, [['CLUSTER', 'PEER', 'FREEZE', String(leaseMs)]], true);
+        if ((yield* this.replyTo(request)) !== undefined) this.frozen.push(request);
+      }
+    }
+  }
+
+  /** @throws Retry unless each freeze has lasted until now */
+  *thaw(): Work {
+    const { freezes, view } = this.parts;
+    const expired = (node: ClusterNode) =>
+      new Retry(`${shardName(node)} has resumed its slot migration`);
+    if (this.ownFreeze && !freezes.delete(this.ownFreeze)) throw expired(view.myself);
+    const requests = this.frozen
+      .filter(({ node }) => !this.leftOut.has(node))
+      .map((after) => this.send(after.node, [['CLUSTER', 'PEER', 'THAW']], false, after));
+    for (const request of requests)
+      if ((yield* this.replyTo(request)) === 0) throw expired(request.node);
+  }
+
+  /** Cancels whatever is still running. */
+  close(): void {
+    const { freezes, links } = this.parts;
+    for (const request of this.requests) links.cancel(request);
+    if (this.ownFreeze) freezes.delete(this.ownFreeze);
+  }
+
+  private commandsFor(question: Question): Command[] {
+    const { call, mode } = this.plan;
+    const { args, client } = call;
+    const order: Order = {
+      question,
+      mode,
+      user: client.user.name,
+      db: client.db.index,
+      resp: client.resp,
+    };
+    const command = Array.from({ length: args.count }, (_, i) => Buffer.from(args.view(i)));
+    return [['CLUSTER', 'PEER', 'ORDER', serialize(order)], command];
+  }
+
+  private send(
+    node: ClusterNode,
+    commands: Command[],
+    isLasting = false,
+    after?: PeerRequest,
+  ): PeerRequest {
+    const request: PeerRequest = {
+      node,
+      commands,
+      isLasting,
+      after,
+      timeoutMs: this.plan.timeoutMs,
+      takesBytes: (bytes) => (this.roundBytes += bytes) <= MAX_ROUND_BYTES,
+      onEnd: (outcome) => {
+        this.outcomes.set(request, outcome);
+        this.wake();
+      },
+    };
+    this.requests.push(request);
+    this.parts.links.send(request);
+    return request;
+  }
+
+  private *until(isDone: () => boolean): Work {
+    while (!isDone()) yield* this.plan.call.server.longReads.sleep((wake) => (this.wake = wake));
+  }
+
+  /** @returns undefined if the node is left out of a partial answer */
+  private *replyTo(request: PeerRequest): Work<Reply | undefined> {
+    const { outcomes } = this;
+    yield* this.until(() => outcomes.has(request));
+    const outcome = outcomes.get(request)!;
+    outcomes.delete(request);
+    if (this.roundBytes > MAX_ROUND_BYTES) throw TOO_LARGE;
+    const { node } = request;
+    if (outcome instanceof PeerFailure) this.leaveOut(node, outcome);
+    else if (!(outcome instanceof Error)) return outcome;
+    else if (!UNAVAILABLE.includes(errorCode(outcome.message)))
+      throw errorAt(node, outcome.message);
+    else this.leaveOut(node, new PeerFailure('down', `replies: ${outcome.message}`));
+    return undefined;
+  }
+
+  private leaveOut(node: ClusterNode, { kind, text }: PeerFailure): void {
+    const { config, layout } = this.parts;
+    const { mode, nodes } = this.plan;
+    const sentence = `${shardName(node)} ${text}`;
+    const isReplaced = this.digest !== layout.digest && !layout.holders.includes(node);
+    if (mode !== 'unchecked' && (kind === 'transient' || isReplaced)) throw new Retry(sentence);
+    this.leftOut.add(node);
+    if (!config.values['cluster-query-partial-results'] || this.leftOut.size === nodes.length)
+      throw new ReplyError(`${kind === 'down' ? 'CLUSTERDOWN' : 'ERR'} ${sentence}`);
+    this.warnings.push(`The result is partial. ${sentence}`);
+  }
+
+  private check(node: ClusterNode, { digest, holders = [], obstacle }: Report): void {
+    const { mode, nodes } = this.plan;
+    if (obstacle !== undefined) throw new Retry(`${shardName(node)} ${obstacle}`);
+    const disagreement = () =>
+      `${shardName(node)} disagrees with this node about the owners of slots`;
+    this.isSteady &&= digest !== '' && digest === this.digest;
+    if (mode === 'steady' && !this.isSteady) throw new Retry(disagreement());
+    for (const [id, epoch] of holders) {
+      if (nodes.some((each) => each.id === id)) continue;
+      const holder = this.parts.view.nodes.get(id);
+      const inPlace = holder && nodes.find((each) => each.isInShardOf(holder));
+      // The shard may not have heard of a failover yet.
+      if (inPlace !== undefined && inPlace.epoch >= epoch) continue;
+      throw new Retry(disagreement(), holder?.isMaster && !inPlace ? holder : undefined);
+    }
+  }
+}
+
+/** An error that all shards agree on, such as a syntax error, is the command's own. */
+function throwErrors(answers: ReadonlyMap<ClusterNode, Answer>): void {
+  for (const [node, { report }] of answers) {
+    const { error } = report;
+    if (error === undefined) continue;
+    const isCommon = [...answers.values()].every((other) => other.report.error === error);
+    throw isCommon ? new ReplyError(error) : errorAt(node, error);
+  }
+}
+
+function errorAt(node: ClusterNode, text: string): ReplyError {
+  const [, code = 'ERR', rest] = /^(?:([A-Z]+) )?(.*)$/s.exec(text)!;
+  return new ReplyError(`${code} ${shardName(node)} replies: ${rest}`);
+}

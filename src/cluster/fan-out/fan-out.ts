@@ -1,0 +1,191 @@
+/**
+ * Implements `FanOutApi`: cluster-wide queries. This file chooses the nodes and repeats an attempt until the
+ * shards' answers fit together.
+ *
+ *     attempt.ts      the coordinator's rounds and checks     run-part.ts     a shard's part
+ *     peer-links.ts   connections to other nodes              peer-steps.ts   their other end
+ *     layout.ts       which node has which slots              freezes.ts      holding migrations
+ *
+ * Normally no slot is migrating, which the shards confirm in their answers at no further cost. Otherwise the
+ * query runs again, with all migrations held. Later queries then start that way, until one finds none.
+ */
+import type { Work } from '../../datastructs/work.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../../server/api/call.js';
+import { type ClientApi, isObeyed } from '../../server/api/client.js';
+import type {
+  FanOutApi,
+  FanOutRole,
+  GatherOptions,
+  ShardPart,
+  Shards,
+} from '../../server/api/cluster/fan-out.js';
+import { CLUSTER_DOWN } from '../../server/execution/slot-router.js';
+import type { ClusterParts } from '../parts.js';
+import type { SlotMoves } from '../slot-migration/slot-moves.js';
+import type { ClusterNode } from '../state/cluster-node.js';
+import type { ClusterView } from '../state/view.js';
+import { Attempt, Retry } from './attempt.js';
+import { Freezes } from './freezes.js';
+import { Layout } from './layout.js';
+import { type Mode, writeAnswer } from './messages.js';
+import type { FanOutParts } from './parts.js';
+import { PeerLinks } from './peer-links.js';
+import { PeerSteps } from './peer-steps.js';
+import { runPart } from './run-part.js';
+
+/** Further attempts wait for a change of the cluster state, or for RETRY_MS. */
+const IMMEDIATE_ATTEMPTS = 8;
+const RETRY_MS = 50;
+const WARNING_INTERVAL_MS = 10_000;
+
+export class FanOut implements FanOutApi {
+  readonly parts: FanOutParts;
+  private readonly steps: PeerSteps;
+  private expectsMigration = false;
+  /** Wakes the queries that wait for their next attempt. */
+  private readonly retries = new Set<() => void>();
+  private warnedMs = 0;
+
+  constructor(parts: ClusterParts, view: ClusterView, moves: SlotMoves) {
+    const freezes = new Freezes(parts, moves);
+    this.parts = {
+      ...parts,
+      view,
+      freezes,
+      layout: new Layout(view, moves),
+      links: new PeerLinks(parts, view),
+    };
+    this.steps = new PeerSteps(this.parts);
+    parts.routes.holdsMigration = () => freezes.holdsMigration();
+  }
+
+  // ---- events of the node
+
+  /** Called when the cluster state has changed. */
+  changed(): void {
+    this.parts.layout.changed();
+    for (const wake of this.retries) wake();
+  }
+
+  beforeSleep(): void {
+    this.parts.freezes.poll();
+  }
+
+  tick(): void {
+    this.parts.links.tick();
+    this.parts.freezes.poll();
+  }
+
+  stop(): void {
+    this.parts.links.stop();
+  }
+
+  // ---- FanOutApi
+
+  peerStep(call: Call): void {
+    this.steps.run(call);
+  }
+
+  isPeer(client: ClientApi): boolean {
+    return this.steps.has(client);
+  }
+
+  roleOf({ client, isReplayed }: Call): FanOutRole {
+    const { config, layout, view } = this.parts;
+    if (this.steps.orderOf(client) !== undefined) return 'shard';
+    if (isReplayed || isObeyed(client) || config.values['cluster-query-scope'] === 'node')
+      return 'alone';
+    return layout.holders.every((node) => node === view.shardMaster) ? 'alone' : 'coordinator';
+  }
+
+  *serve<Question>(call: Call, part: ShardPart<Question>): Work {
+    const { mode, question } = this.steps.orderOf(call.client)!;
+    const answer = yield* runPart(this.parts, part, question as Question, mode);
+    yield* call.server.longReads.reply((reply) => writeAnswer(reply, answer));
+  }
+
+  *gather<Question, Result>(
+    call: Call,
+    part: ShardPart<Question>,
+    merge: (shards: Shards<Question>) => Work<Result>,
+    { cannotBlock, graceMs = 0, nodeIds }: GatherOptions,
+  ): Work<Result> {
+    if (!call.canBlock) throw new ReplyError(cannotBlock);
+    const { clock, config, layout } = this.parts;
+    const patienceMs = config.values['cluster-query-timeout'];
+    const missed = new Set<ClusterNode>();
+    let deadlineMs: number | undefined;
+    for (let count = 1; ; count++) {
+      const nodes = nodeIds?.map((id) => this.nodeOf(id)) ?? this.holders(missed);
+      const mode = nodeIds ? 'unchecked' : this.modeFor(count, layout.digest);
+      const attempt = new Attempt(this.parts, {
+        call,
+        part,
+        nodes,
+        mode,
+        timeoutMs: patienceMs + graceMs,
+      });
+      try {
+        if (mode === 'frozen') yield* attempt.freeze();
+        const result = yield* merge(attempt);
+        if (mode === 'frozen') yield* attempt.thaw();
+        if (mode === 'frozen') this.expectsMigration = !attempt.isSteady;
+        this.logPartial(call, attempt.warnings);
+        return result;
+      } catch (error) {
+        if (!(error instanceof Retry)) throw error;
+        deadlineMs ??= clock.monotonicNow() + patienceMs + graceMs;
+        if (clock.monotonicNow() > deadlineMs) throw new ReplyError(`TRYAGAIN ${error.reason}`);
+        if (error.missed) missed.add(error.missed);
+      } finally {
+        attempt.close();
+      }
+      if (count >= IMMEDIATE_ATTEMPTS) yield* this.pause(call);
+    }
+  }
+
+  private modeFor(attempts: number, digest: string): Mode {
+    return attempts > 1 || this.expectsMigration || digest === '' ? 'frozen' : 'steady';
+  }
+
+  private holders(missed: ReadonlySet<ClusterNode>): ClusterNode[] {
+    const { config, layout, view } = this.parts;
+    const nodes = [...new Set([...layout.holders, ...missed])].filter((node) => node.isMaster);
+    const mayAnswer =
+      view.isUp ||
+      config.values['cluster-allow-reads-when-down'] ||
+      config.values['cluster-query-partial-results'];
+    // If a shard has failed, the attempt names it.
+    if (!mayAnswer && nodes.every((node) => node.isWorking)) throw new ReplyError(CLUSTER_DOWN);
+    return nodes;
+  }
+
+  private nodeOf(id: string): ClusterNode {
+    const node = this.parts.view.nodes.get(id);
+    if (node === undefined) throw new ReplyError(`ERR Shard ${id} has left the cluster`);
+    return node;
+  }
+
+  private *pause({ server }: Call): Work {
+    const { clock } = this.parts;
+    let wake = () => {};
+    const timer = clock.setTimer(() => wake(), RETRY_MS);
+    try {
+      yield* server.longReads.sleep((given) => {
+        wake = given;
+        this.retries.add(wake);
+      });
+    } finally {
+      clock.clearTimer(timer);
+      this.retries.delete(wake);
+    }
+  }
+
+  private logPartial({ command }: Call, warnings: readonly string[]): void {
+    const { clock, log } = this.parts;
+    if (warnings.length === 0 || clock.monotonicNow() - this.warnedMs < WARNING_INTERVAL_MS) return;
+    this.warnedMs = clock.monotonicNow();
+    log.warning(`${command.fullName.toUpperCase()}: ${warnings.join('. ')}`);
+  }
+}

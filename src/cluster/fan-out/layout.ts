@@ -1,0 +1,52 @@
+/**
+ * What a node knows about the placement of keys. A coordinator compares the shards' layouts with its own, to
+ * find out whether their answers cover each key exactly once.
+ */
+import { createHash } from 'node:crypto';
+import type { SlotMoves } from '../slot-migration/slot-moves.js';
+import type { ClusterNode } from '../state/cluster-node.js';
+import type { ClusterView } from '../state/view.js';
+
+export class Layout {
+  private cached: { owners: ClusterNode[]; digest: string } | undefined = undefined;
+
+  constructor(
+    private readonly view: ClusterView,
+    private readonly moves: SlotMoves,
+  ) {}
+
+  /** Called when the cluster state has changed. */
+  changed(): void {
+    this.cached = undefined;
+  }
+
+  /** The masters that have keys: those with slots, and the targets of this node's key-by-key migrations. */
+  get holders(): ClusterNode[] {
+    const { owners } = this.current;
+    const { migrating } = this.view.slots;
+    return migrating.size === 0 ? owners : [...new Set([...owners, ...migrating.values()])];
+  }
+
+  /** A digest of the slots' owners, or '' while slots are migrating from or to this node. */
+  get digest(): string {
+    return this.view.slots.hasOpen || this.mayHaveCopies ? '' : this.current.digest;
+  }
+
+  /** Whether this node may hold keys that another one serves, because of an atomic migration. */
+  get mayHaveCopies(): boolean {
+    return this.moves.isRunning || !this.moves.strays.isEmpty;
+  }
+
+  private get current(): { owners: ClusterNode[]; digest: string } {
+    if (this.cached !== undefined) return this.cached;
+    const { nodes, slots } = this.view;
+    const owners = [...nodes.values()].filter((node) => node.slotCount > 0).sort(byId);
+    const text = JSON.stringify(owners.map((node) => [node.id, slots.rangesOf(node)]));
+    this.cached = { owners, digest: createHash('sha1').update(text).digest('base64') };
+    return this.cached;
+  }
+}
+
+export function byId(a: ClusterNode, b: ClusterNode): number {
+  return a.id < b.id ? -1 : 1;
+}

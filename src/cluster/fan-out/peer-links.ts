@@ -1,0 +1,233 @@
+/**
+ * Authenticated connections to other nodes: a small pool for each node. A connection carries one request at a
+ * time, because a long query would delay the requests behind it, and closing it cancels the query.
+ *
+ * A node proves its identity by dialback, as XMPP servers do (XEP-0220). Only the process that listens at the
+ * address of a known node can pass, and there is no secret to configure or to leak.
+ *
+ *     A ──▶ B   CLUSTER PEER LOGIN  A's ID, B's ID, a random token
+ *     A ◀── B   CLUSTER PEER VOUCH  the token, B's ID        on a new connection to A's address in B's view
+ */
+import type { TimerHandle } from '../../server/api/clock.js';
+import { bytesFromText } from '../../server/config/config-text.js';
+import type { Reply, RespClient, RespClientEvents } from '../../server/network/resp-client.js';
+import { dialNode, loginOf } from '../dial-node.js';
+import type { ClusterParts } from '../parts.js';
+import type { ClusterNode } from '../state/cluster-node.js';
+import type { ClusterView } from '../state/view.js';
+
+/** Further requests to a node wait for a connection. */
+const LINKS_PER_NODE = 16;
+const IDLE_MS = 60_000;
+const TOKEN_BYTES = 20;
+const UNSUPPORTED = /^(ERR unknown (sub)?command|NOPERM .*cluster)/i;
+const NOT_RESPD = 'is not a respd that supports cluster-wide queries';
+/** The error of a node that has not heard of the caller yet. */
+export const UNKNOWN_NODE = 'TRYAGAIN The calling node is not known here';
+
+export type Command = readonly (string | Uint8Array)[];
+
+/** Why a node has not answered, as the predicate of a sentence about it. */
+export class PeerFailure {
+  constructor(
+    readonly kind: 'down' | 'transient' | 'other',
+    readonly text: string,
+  ) {}
+}
+
+export interface PeerRequest {
+  readonly node: ClusterNode;
+  /** They are sent as a pipeline. */
+  readonly commands: readonly Command[];
+  readonly timeoutMs: number;
+  /** Whether the request keeps its connection after its reply. It does not count toward the pool's size. */
+  readonly isLasting?: boolean;
+  /** The lasting request whose connection this one must use. */
+  readonly after?: PeerRequest | undefined;
+  /** Counts the bytes of the replies. @returns whether to read on */
+  takesBytes?(bytes: number): boolean;
+  /** Called once, unless the request is cancelled: with the first error reply, or else the last reply. */
+  onEnd(outcome: Reply | PeerFailure): void;
+}
+
+class PeerLink {
+  client: RespClient | undefined = undefined;
+  request: PeerRequest | undefined = undefined;
+  /** Whether it has been idle. The other node may be closing it for that reason. */
+  isReused = false;
+  idleSinceMs = 0;
+
+  constructor(
+    readonly node: ClusterNode,
+    readonly token: string,
+  ) {}
+}
+
+export class PeerLinks {
+  private readonly links = new Set<PeerLink>();
+  /** The requests that have not ended, with their timers. */
+  private readonly open = new Map<PeerRequest, TimerHandle | undefined>();
+  /** The requests that have no connection yet, oldest first. */
+  private readonly queued = new Set<PeerRequest>();
+
+  constructor(
+    private readonly parts: ClusterParts,
+    private readonly view: ClusterView,
+  ) {}
+
+  send(request: PeerRequest): void {
+    const { node, timeoutMs } = request;
+    const late = () => this.fail(request, 'other', `did not answer within ${timeoutMs} ms`);
+    this.open.set(
+      request,
+      timeoutMs < 2 ** 31 ? this.parts.clock.setTimer(late, timeoutMs) : undefined,
+    );
+    if (!node.isWorking) this.failUnreachable(request);
+    else if (!this.start(request)) this.queued.add(request);
+  }
+
+  /** Does nothing if the request has ended, apart from closing the connection of a lasting one. */
+  cancel(request: PeerRequest): void {
+    this.forget(request);
+    for (const link of this.links) if (link.request === request) this.close(link);
+  }
+
+  /** Whether this node has sent the token to that node. */
+  vouches(token: string, nodeId: string): boolean {
+    return [...this.links].some((link) => link.token === token && link.node.id === nodeId);
+  }
+
+  /** Asks a node whether it has sent a token, on a connection of its own. */
+  verify(
+    node: ClusterNode,
+    token: string,
+    onEnd: (problem: string | undefined) => void,
+  ): () => void {
+    const client = this.dial(node, { onClose: (error) => onEnd(error?.message ?? 'closed') });
+    client?.send(['CLUSTER', 'PEER', 'VOUCH', token, this.view.myself.id], (reply) => {
+      client.close();
+      if (reply instanceof Error) onEnd(reply.message);
+      else onEnd(reply === 1 ? undefined : 'it has not sent this request');
+    });
+    return () => client?.close();
+  }
+
+  tick(): void {
+    const nowMs = this.parts.clock.monotonicNow();
+    for (const request of this.open.keys())
+      if (!request.node.isWorking) this.failUnreachable(request);
+    for (const link of this.links)
+      if (link.request === undefined && nowMs - link.idleSinceMs > IDLE_MS) this.close(link);
+  }
+
+  stop(): void {
+    for (const request of this.open.keys()) this.forget(request);
+    for (const link of this.links) this.close(link);
+  }
+
+  /** @returns false if all connections to the node are in use */
+  private start(request: PeerRequest): boolean {
+    const { after, isLasting, node } = request;
+    let count = 0;
+    for (const link of this.links) {
+      if (link.node !== node) continue;
+      if (link.request === after) {
+        this.run(link, request);
+        return true;
+      }
+      if (!link.request?.isLasting) count++;
+    }
+    if (after !== undefined) this.fail(request, 'transient', 'has closed the connection');
+    else if (count < LINKS_PER_NODE || isLasting) this.connect(request);
+    else return false;
+    return true;
+  }
+
+  private connect(request: PeerRequest): void {
+    const { node } = request;
+    const link = new PeerLink(node, this.parts.randomHex(TOKEN_BYTES));
+    link.request = request;
+    this.links.add(link);
+    link.client = this.dial(node, {
+      convert: (bytes) => {
+        if (link.request?.takesBytes?.(bytes.length) === false) throw new RangeError('too large');
+        return bytes;
+      },
+      onClose: (error) => this.lost(link, error),
+    });
+    // A node without passwords rejects AUTH. LOGIN fails if AUTH was needed.
+    for (const words of loginOf(this.parts)) link.client?.send(words.map(bytesFromText), () => {});
+    link.client?.send(
+      ['CLUSTER', 'PEER', 'LOGIN', this.view.myself.id, node.id, link.token],
+      (reply) => {
+        if (!(reply instanceof Error)) this.run(link, request);
+        else if (reply.message === UNKNOWN_NODE)
+          this.fail(request, 'transient', 'does not know this node');
+        else if (!node.isRespd || UNSUPPORTED.test(reply.message))
+          this.fail(request, 'other', NOT_RESPD);
+        else this.fail(request, 'other', `refuses this node: ${reply.message}`);
+      },
+    );
+  }
+
+  private dial(node: ClusterNode, events: RespClientEvents): RespClient | undefined {
+    const tls = node.port === 0 || (this.parts.config.values['tls-cluster'] && node.tlsPort !== 0);
+    return dialNode(this.parts, node, tls, events);
+  }
+
+  private run(link: PeerLink, request: PeerRequest): void {
+    link.request = request;
+    let left = request.commands.length;
+    link.client!.sendAll(request.commands, (reply) => {
+      if (--left > 0 && !(reply instanceof Error)) return;
+      this.forget(request);
+      if (left > 0) this.close(link);
+      else if (!request.isLasting) this.release(link);
+      request.onEnd(reply);
+    });
+  }
+
+  private release(link: PeerLink): void {
+    link.request = undefined;
+    link.isReused = true;
+    link.idleSinceMs = this.parts.clock.monotonicNow();
+    this.startQueued(link.node);
+  }
+
+  private startQueued(node: ClusterNode): void {
+    for (const request of this.queued) {
+      if (request.node !== node) continue;
+      this.queued.delete(request);
+      if (!this.start(request)) this.queued.add(request);
+      return;
+    }
+  }
+
+  private lost(link: PeerLink, error: Error | undefined): void {
+    const { isReused, request } = link;
+    this.close(link);
+    if (request === undefined || !this.open.has(request)) return;
+    const text = `cannot be reached: ${error?.message || 'it has closed the connection'}`;
+    this.fail(request, isReused ? 'transient' : 'down', text);
+  }
+
+  private close(link: PeerLink): void {
+    link.client?.close();
+    if (this.links.delete(link)) this.startQueued(link.node);
+  }
+
+  private failUnreachable(request: PeerRequest): void {
+    this.fail(request, 'down', 'is unreachable (PFAIL or FAIL)');
+  }
+
+  private fail(request: PeerRequest, kind: PeerFailure['kind'], text: string): void {
+    this.cancel(request);
+    request.onEnd(new PeerFailure(kind, text));
+  }
+
+  private forget(request: PeerRequest): void {
+    this.parts.clock.clearTimer(this.open.get(request));
+    this.open.delete(request);
+    this.queued.delete(request);
+  }
+}

@@ -1,0 +1,57 @@
+/** Runs a module's part on this shard, and reports whether slots have moved meanwhile. */
+import type { Work } from '../../datastructs/work.js';
+import { keySlot } from '../../keyspace/key-slot.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { ShardPart } from '../../server/api/cluster/fan-out.js';
+import type { Answer, Mode } from './messages.js';
+import type { FanOutParts } from './parts.js';
+
+const MOVING = 'is migrating slots';
+
+export function* runPart<Question>(
+  parts: FanOutParts,
+  part: ShardPart<Question>,
+  question: Question,
+  mode: Mode,
+): Work<Answer> {
+  const { layout, view } = parts;
+  const { digest, mayHaveCopies } = layout;
+  const refusal = obstacleOf(parts, mode, digest, mayHaveCopies);
+  if (refusal !== undefined) return { report: { digest: '', obstacle: refusal }, items: [] };
+  const isForeign = (key: string) =>
+    !view.serves(keySlot(Buffer.from(key, 'latin1'), 0, key.length));
+  const scope = {
+    isMigrating: mode === 'frozen',
+    isForeign: mayHaveCopies ? isForeign : undefined,
+  };
+  let items: readonly unknown[] = [];
+  let error: string | undefined;
+  try {
+    items = yield* part(question, scope);
+  } catch (thrown) {
+    if (!(thrown instanceof ReplyError)) throw thrown;
+    error = thrown.text;
+  }
+  const report = {
+    digest: digest === layout.digest ? digest : '',
+    holders:
+      mode === 'frozen' ? layout.holders.map(({ id, epoch }) => [id, epoch] as const) : undefined,
+    obstacle: obstacleOf(parts, mode, digest, mayHaveCopies),
+    error,
+  };
+  return { report, items };
+}
+
+/** The last two parameters are the layout's values at the start of the part. */
+function obstacleOf(
+  { layout, view }: FanOutParts,
+  mode: Mode,
+  digest: string,
+  hadCopies: boolean,
+): string | undefined {
+  if (mode === 'unchecked') return undefined;
+  if (!view.myself.isMaster) return 'is no longer a master';
+  if (view.disputed.length > 0) return 'claims slots that another master claims too';
+  if (mode === 'steady') return digest === '' || digest !== layout.digest ? MOVING : undefined;
+  return layout.mayHaveCopies && !hadCopies ? MOVING : undefined;
+}

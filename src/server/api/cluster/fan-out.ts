@@ -1,0 +1,83 @@
+/**
+ * Commands without keys that answer for the whole cluster, such as FT.SEARCH and TS.MRANGE. A module says how
+ * to split and merge, and the cluster does the rest (cluster/fan-out).
+ *
+ *     client ──command──▶ coordinator ──question + command──▶ each shard: part(question) ──▶ items
+ *                          merge(shards) ◀───────────────────────────────────────────────────┘
+ *
+ * Each shard runs the client's own command, as the client's user, so the gate and the ACL apply there as
+ * usual. Its handler sees the role `shard`, and calls `serve`. A shard keeps no state between two rounds.
+ *
+ * Questions and items travel by structured clone, so a class instance arrives as a plain object. They are
+ * serialized in batches between yields: split a large result into many items.
+ */
+import type { Work } from '../../../datastructs/work.js';
+import type { Call } from '../call.js';
+import type { ClientApi } from '../client.js';
+
+/**
+ * `alone` if this node's keys are the whole answer: outside a cluster, in a cluster of one shard, with
+ * `cluster-query-scope node`, and for a replayed command.
+ */
+export type FanOutRole = 'alone' | 'coordinator' | 'shard';
+
+export interface ShardScope {
+  /** Whether a slot migration is under way anywhere. No key changes its node until the command has ended. */
+  readonly isMigrating: boolean;
+  /** Set if this node may hold copies of another shard's keys. Those must be left out. @param key latin1 */
+  readonly isForeign: ((key: string) => boolean) | undefined;
+}
+
+/** One shard's share of a round. It also runs on the coordinator, if that is a master. */
+export type ShardPart<Question> = (
+  question: Question,
+  scope: ShardScope,
+) => Work<readonly unknown[]>;
+
+export interface ShardAnswer<Item> {
+  readonly nodeId: string;
+  readonly items: readonly Item[];
+}
+
+export interface Shards<Question> {
+  /** Runs a round on all shards at once. @throws ReplyError that names a shard that has failed */
+  ask<Item>(question: Question): Work<ShardAnswer<Item>[]>;
+  /** Like `ask`, with a question for each shard. Undefined skips the shard. */
+  askEach<Item>(questionFor: (nodeId: string) => Question | undefined): Work<ShardAnswer<Item>[]>;
+  /** One line for each shard that is left out under `cluster-query-partial-results`. */
+  readonly warnings: readonly string[];
+}
+
+export interface GatherOptions {
+  /** The error in a transaction or script, where a command cannot wait for other nodes. */
+  readonly cannotBlock: string;
+  /** How long a shard may work on a round, in addition to `cluster-query-timeout`. */
+  readonly graceMs?: number;
+  /** Asks these nodes, whatever their roles and slots are now. For reading on from the shards' cursors. */
+  readonly nodeIds?: readonly string[];
+}
+
+/** The generators must run as a long read (../long-reads.ts). */
+export interface FanOutApi {
+  roleOf(call: Call): FanOutRole;
+  /** For the role `shard`: runs the part, and replies with its items. */
+  serve<Question>(call: Call, part: ShardPart<Question>): Work;
+  /**
+   * For the role `coordinator`. `merge` starts again if slots have moved between its rounds, so it must have
+   * no effect other than its result.
+   */
+  gather<Question, Result>(
+    call: Call,
+    part: ShardPart<Question>,
+    merge: (shards: Shards<Question>) => Work<Result>,
+    options: GatherOptions,
+  ): Work<Result>;
+  /** Runs a step of CLUSTER PEER. */
+  peerStep(call: Call): void;
+  /** Whether the connection is from another node, which has proved its identity. */
+  isPeer(client: ClientApi): boolean;
+}
+
+export function fanOutRole(call: Call): FanOutRole {
+  return call.server.cluster?.fanOut.roleOf(call) ?? 'alone';
+}
