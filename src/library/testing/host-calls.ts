@@ -17,7 +17,7 @@ const NEEDS_CONNECTION = new RegExp(
   `^(${[
     'auth|hello|quit|reset|select|multi|exec|discard|watch|unwatch',
     '[ps]?(un)?subscribe|monitor|p?sync|replconf|migrate|shutdown',
-    'himport\\|(?!help).*|script\\|debug|cluster\\|syncslots',
+    'himport\\|(?!help).*|script\\|debug|cluster\\|(syncslots|peer)',
     'client\\|(?!help|kill|list|pause|unblock|unpause).*',
   ].join('|')})$`,
 );

@@ -42,6 +42,15 @@ export function plain(value: Value): Exclude<Value, JsonMatches> {
   return value instanceof JsonMatches ? value.first : value;
 }
 
+/** Restores a value that has come from another node, where each JsonMatches became a plain object. */
+export function revived(value: Value): Value {
+  if (value === null || typeof value !== 'object') return value;
+  if (Array.isArray(value)) return value.map(revived);
+  if (!(value instanceof Map)) return new JsonMatches(value.json);
+  for (const [name, item] of value) if (typeof item === 'object') value.set(name, revived(item));
+  return value;
+}
+
 const PLAIN_NUMBER = /^-?\d{1,20}(\.\d{1,20})?$/;
 
 /** @returns NaN if the value is not numeric */

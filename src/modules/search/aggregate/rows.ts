@@ -4,7 +4,7 @@
  */
 
 import type { Work } from '../../../datastructs/work.js';
-import type { Doc } from '../indexing/doc.js';
+import { compareOrder, type Doc, type Order } from '../indexing/doc.js';
 import { best, type Pace } from '../pace.js';
 import type { Plan } from '../query/plan.js';
 import { bytesOf, sortOrder, type Value } from '../value.js';
@@ -20,7 +20,7 @@ const SORTED_AT_ONCE = 4096;
 export class Row extends Map<string, Value> {
   /** The row of a group has no document. @param order breaks ties in a sort */
   constructor(
-    readonly order: number,
+    readonly order: Order,
     readonly doc?: Doc,
     private readonly plan?: Plan,
   ) {
@@ -46,7 +46,7 @@ export function rowOrder(keys: SortKeys): (a: Row, b: Row) => number {
       const order = sortOrder(a.at(name), b.at(name), direction);
       if (order !== 0) return order;
     }
-    return (a.order - b.order) * (keys.at(-1)?.direction ?? 1);
+    return compareOrder(a.order, b.order) * (keys.at(-1)?.direction ?? 1);
   };
 }
 

@@ -1,5 +1,8 @@
 /** The handlers of all FT.* commands. This file is loaded when the first of them runs. */
 import type { Handler } from '../../../commands/declare/declare.js';
+import { byRole } from '../cluster/by-role.js';
+import { inRounds } from '../cluster/rounds.js';
+import { ShardedSearch } from '../cluster/search.js';
 import { searchOf } from '../part.js';
 import { spelled } from '../text/words.js';
 import { indexAt } from './access.js';
@@ -41,7 +44,10 @@ const handlers: Record<string, Handler> = {
   'ft._list': (call) => send(call, new Unordered([...searchOf(call).indexes.keys()])),
   'ft.info': inSlices(info),
   'ft.mget': inSlices(getDocuments),
-  'ft.search': querying(QUERIES.SEARCH),
+  'ft.search': byRole(
+    querying(QUERIES.SEARCH),
+    inRounds((request) => new ShardedSearch(request)),
+  ),
   'ft.aggregate': querying(QUERIES.AGGREGATE),
   'ft.hybrid': querying(QUERIES.HYBRID),
   'ft.profile': querying(profile),

@@ -9,6 +9,7 @@ import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Cursor } from '../aggregate/cursors.js';
 import { Row, type Rows, takeRows, visited } from '../aggregate/rows.js';
+import { compareOrder } from '../indexing/doc.js';
 import { VectorField } from '../indexing/vector-field.js';
 import { best } from '../pace.js';
 import { setVectorOption, vectorClause } from '../query/clauses.js';
@@ -255,7 +256,12 @@ export class HybridCommand {
     }
     const all = [...rows.values()];
     yield* this.sorts
-      ? yield* best(all, Infinity, (a, b) => scoreOf(b) - scoreOf(a) || a.order - b.order, pace)
+      ? yield* best(
+          all,
+          Infinity,
+          (a, b) => scoreOf(b) - scoreOf(a) || compareOrder(a.order, b.order),
+          pace,
+        )
       : all;
   }
 }

@@ -134,7 +134,7 @@ export class Pipeline {
   }
 
   private get maxRows(): number {
-    return this.request.call.server.config.values['search-max-aggregate-results'];
+    return this.request.settings['search-max-aggregate-results'];
   }
 
   /** Adds a stage that counts the rows. */

@@ -12,7 +12,7 @@ import { currentIndex, indexAt } from './access.js';
 import { aggregate } from './aggregate.js';
 import { type Answer, Double, inSlices, Shown } from './answers.js';
 import { HybridCommand } from './hybrid.js';
-import { Request } from './request.js';
+import { noSuchIndex, Request } from './request.js';
 import { SearchCommand } from './search.js';
 import { Tokens } from './tokens.js';
 
@@ -26,7 +26,7 @@ export const QUERIES = {
 
 export function querying(run: Run): Handler {
   return inSlices(function* (call) {
-    const index = yield* currentIndex(call, (name) => `No such index ${name}`);
+    const index = yield* currentIndex(call, noSuchIndex);
     const request = new Request(call, index, Tokens.of(call.args, 2));
     const answer = yield* run(request);
     index.dialects.add(request.options.dialect);

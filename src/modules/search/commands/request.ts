@@ -28,6 +28,24 @@ export interface Wanted {
 }
 
 const ALL_MATCHES_DIALECT = 3;
+/** The directives that decide the result of a query. In a cluster, those of the coordinator apply. */
+const SETTINGS = [
+  'search-default-dialect',
+  'search-min-prefix',
+  'search-max-prefix-expansions',
+  'search-default-scorer',
+  'search-bm25std-tanh-factor',
+  'search-on-timeout',
+  'search-timeout',
+  'search-max-search-results',
+  'search-max-aggregate-results',
+] as const;
+
+export type Settings = Pick<Call['server']['config']['values'], (typeof SETTINGS)[number]>;
+
+export function settingsOf({ server }: Call): Settings {
+  return Object.fromEntries(SETTINGS.map((name) => [name, server.config.values[name]])) as Settings;
+}
 
 export class Request {
   readonly options: QueryOptions;
@@ -43,28 +61,26 @@ export class Request {
     readonly call: Call,
     readonly index: SearchIndex,
     readonly tokens: Tokens,
+    readonly settings: Settings = call.server.config.values,
   ) {
-    const {
-      clock,
-      config: { values },
-    } = call.server;
+    const { clock } = call.server;
     this.options = new QueryOptions(
-      values['search-default-dialect'],
-      values['search-min-prefix'],
-      values['search-max-prefix-expansions'] || Infinity,
+      settings['search-default-dialect'],
+      settings['search-min-prefix'],
+      settings['search-max-prefix-expansions'] || Infinity,
     );
-    this.options.scorer = values['search-default-scorer'];
-    this.options.tanhFactor = values['search-bm25std-tanh-factor'];
+    this.options.scorer = settings['search-default-scorer'];
+    this.options.tanhFactor = settings['search-bm25std-tanh-factor'];
     // A cursor outlives its call, so this callback must not read `call` later.
     const { incomplete } = call.server.modules.part(SearchPart);
     this.timedOut = (outcome) => {
       incomplete.recordTimeout(index.definition.name, this.pace.timeoutMs, outcome);
       if (outcome === 'error') throw new ReplyError(TIMED_OUT);
     };
-    const fails = values['search-on-timeout'] === 'fail';
+    const fails = settings['search-on-timeout'] === 'fail';
     this.pace = new Pace(
       clock,
-      values['search-timeout'],
+      settings['search-timeout'],
       fails ? () => this.timedOut('error') : undefined,
     );
   }
@@ -114,7 +130,7 @@ export class Request {
   }
 
   page(limit: 'search-max-search-results' | 'search-max-aggregate-results'): Page {
-    const max = this.call.server.config.values[limit];
+    const max = this.settings[limit];
     const offset = this.tokens.integer();
     const count = this.tokens.integer();
     if (count === 0 && offset > 0)
@@ -139,7 +155,7 @@ export class Request {
   }
 
   *find(query: Query, ranking?: Ranking): Work<Found & { plan: Plan }> {
-    const { clock, config, modules } = this.call.server;
+    const { clock, modules } = this.call.server;
     const before = new Set(this.pace.warnings);
     const isNew = (warning: string) => this.pace.warnings.has(warning) && !before.has(warning);
     const begin = clock.micros();
@@ -152,7 +168,7 @@ export class Request {
     }
     if (isNew(TIMED_OUT)) {
       // A RESP2 reply has no place for the warning.
-      const isAllowed = this.call.reply.resp3 || config.values['search-on-timeout'] === 'return';
+      const isAllowed = this.call.reply.resp3 || this.settings['search-on-timeout'] === 'return';
       this.timedOut(isAllowed ? 'partial result' : 'error');
     }
     return { plan, hits, total };
@@ -203,4 +219,8 @@ export function notLoaded(name: string, where: 'schema' | 'pipeline'): ReplyErro
 
 export function noSuchProperty(name: string): ReplyError {
   return new ReplyError(`No such property \`${name}\``);
+}
+
+export function noSuchIndex(name: string): string {
+  return `No such index ${name}`;
 }

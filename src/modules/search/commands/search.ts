@@ -5,7 +5,7 @@
 
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
-import type { Doc } from '../indexing/doc.js';
+import { compareOrder, type Doc } from '../indexing/doc.js';
 import { type Field, NumericField, TextField } from '../indexing/fields.js';
 import { checkLimit } from '../limits.js';
 import { best } from '../pace.js';
@@ -13,17 +13,26 @@ import type { Hit, Ranking } from '../query/collector.js';
 import { byScore } from '../query/find.js';
 import type { Plan } from '../query/plan.js';
 import type { Query } from '../query/tree.js';
-import { Space } from '../storage/terms.js';
 import { excerpt, type Summary } from '../text/excerpts.js';
 import { bytesOf, JsonMatches, sortKeyText, sortOrder, textOf, type Value } from '../value.js';
 import { type Answer, Double, formatted, resultMap } from './answers.js';
 import { type Filter, geoFilter, numericFilter } from './legacy-filters.js';
 import { noSuchProperty, notLoaded, type Page, type Request, type Wanted } from './request.js';
 
+/** One document of the reply. */
+export interface Result extends Pick<Hit, 'score' | 'sortKey'> {
+  readonly key: string;
+  readonly payload: string | null;
+  /** For EXPLAINSCORE. */
+  readonly reasons: Answer | undefined;
+  /** Null if the key has been deleted since it was found. */
+  content: Map<string, Value> | null | undefined;
+}
+
 export class SearchCommand {
   readonly query: Query;
-  private page: Page = { offset: 0, count: 10 };
-  private readonly shows = {
+  page: Page = { offset: 0, count: 10 };
+  readonly shows = {
     content: true,
     scores: false,
     reasons: false,
@@ -33,7 +42,7 @@ export class SearchCommand {
   private wanted: Wanted[] | undefined = undefined;
   /** The properties of LOAD. They are sent in addition to the document, and SORTBY can use them. */
   private loaded: Wanted[] = [];
-  private sortBy: { name: string; direction: number } | undefined = undefined;
+  sortBy: { name: string; direction: number } | undefined = undefined;
   private highlight: { fields?: string[]; tags: string[] } | undefined = undefined;
   private summary: (Summary & { fields?: string[] }) | undefined = undefined;
 
@@ -97,24 +106,52 @@ export class SearchCommand {
     this.query = query;
   }
 
+  /** The number of hits up to the end of the page. */
+  get pageEnd(): number {
+    return Math.min(
+      this.page.offset + this.page.count,
+      this.request.settings['search-max-search-results'],
+    );
+  }
+
   *run(): Work<Answer> {
+    const { total, results } = yield* this.results(this.page.offset, true);
+    return yield* this.reply(total, results);
+  }
+
+  /** The results from this offset to the end of the page. */
+  *results(offset: number, withContent: boolean): Work<{ total: number; results: Result[] }> {
+    const { request, shows } = this;
+    const { plan, hits, total } = yield* request.find(this.query, this.ranking());
+    const results: Result[] = [];
+    for (const hit of (yield* this.first(plan, hits)).slice(offset)) {
+      const { doc, score, sortKey } = hit;
+      const content = shows.content && withContent ? this.content(plan, doc) : undefined;
+      if (content && (this.highlight || this.summary)) yield* this.mark(plan, content);
+      const payload = (shows.payloads ? doc.payload : undefined) ?? null;
+      const reasons = shows.reasons ? reasonsFor(plan, hit) : undefined;
+      results.push({ key: doc.key, score, sortKey, payload, reasons, content });
+      if (request.pace.hold(bytesOf(content))) yield;
+    }
+    return { total, results };
+  }
+
+  *reply(total: number, results: readonly Result[]): Work<Answer> {
     const { call, pace, format } = this.request;
     const { shows } = this;
-    const { plan, hits, total } = yield* this.request.find(this.query, this.ranking());
     const rows: Answer[] = call.reply.resp3 ? [] : [total];
-    for (const hit of (yield* this.first(plan, hits)).slice(this.page.offset)) {
-      const content = shows.content ? this.content(plan, hit.doc) : undefined;
-      if (content && (this.highlight || this.summary)) yield* this.mark(plan, content);
+    for (const { content, key, payload, reasons, score, sortKey } of results) {
+      const scored = reasons === undefined ? new Double(score) : [new Double(score), reasons];
       const row = {
-        id: hit.doc.key,
-        score: shows.scores ? this.score(plan, hit) : undefined,
-        payload: shows.payloads ? (hit.doc.payload ?? null) : undefined,
-        sortkey: shows.sortKeys ? sortKeyText(hit.sortKey) : undefined,
+        id: key,
+        score: shows.scores ? scored : undefined,
+        payload: shows.payloads ? payload : undefined,
+        sortkey: shows.sortKeys ? sortKeyText(sortKey) : undefined,
         extra_attributes: content && formatted(content, format),
       };
       if (call.reply.resp3) rows.push({ ...row, values: [] });
       else for (const part of Object.values(row)) if (part !== undefined) rows.push(part);
-      if (pace.hold(bytesOf(content))) yield;
+      if (pace.spend(3)) yield;
     }
     return call.reply.resp3 ? resultMap(total, rows, pace, format) : rows;
   }
@@ -152,9 +189,8 @@ export class SearchCommand {
 
   /** The hits up to the end of the page, sorted. */
   private *first(plan: Plan, hits: Hit[]): Work<Hit[]> {
-    const { call, index, pace } = this.request;
-    const max = call.server.config.values['search-max-search-results'];
-    const count = Math.min(this.page.offset + this.page.count, max);
+    const { index, pace } = this.request;
+    const count = this.pageEnd;
     if (this.sortBy === undefined)
       return this.query.knn ? hits.slice(0, count) : yield* best(hits, count, byScore, pace);
     const { name, direction } = this.sortBy;
@@ -176,7 +212,8 @@ export class SearchCommand {
       hits,
       count,
       (a, b) =>
-        sortOrder(a.sortKey, b.sortKey, direction) || (a.doc.order - b.doc.order) * direction,
+        sortOrder(a.sortKey, b.sortKey, direction) ||
+        compareOrder(a.doc.order, b.doc.order) * direction,
       pace,
     );
   }
@@ -244,19 +281,17 @@ export class SearchCommand {
       );
     }
   }
+}
 
-  private score(plan: Plan, { doc, score }: Hit): Answer {
-    if (!this.shows.reasons) return new Double(score);
-    const { docs, terms } = plan.index;
-    const words = plan
-      .matchedWords(doc)
-      .map((word) => `${word}: in ${terms.count(Space.Words, word)} of ${docs.size} documents`);
-    return [
-      new Double(score),
-      [
-        `Final ${plan.options.scorer}: ${score.toFixed(2)}, with document score ${doc.score} and length ${doc.length}`,
-        words,
-      ],
-    ];
-  }
+function reasonsFor(plan: Plan, { doc, score }: Hit): Answer {
+  const words = plan
+    .matchedWords(doc)
+    .map(
+      (word) =>
+        `${word}: in ${plan.countOf(...plan.words.termOf(word)!)} of ${plan.corpus.size} documents`,
+    );
+  return [
+    `Final ${plan.options.scorer}: ${score.toFixed(2)}, with document score ${doc.score} and length ${doc.length}`,
+    words,
+  ];
 }

@@ -8,19 +8,26 @@ import type { Value } from '../value.js';
 import type { Field } from './fields.js';
 import type { SearchIndex } from './search-index.js';
 
+/** Breaks ties: a sequence number that increases with each write, or in a cluster the key. */
+export type Order = number | string;
+
+export function compareOrder(a: Order, b: Order): number {
+  return a < b ? -1 : Number(a > b);
+}
+
 export class Doc {
   readonly key: string;
-  /** A sequence number that increases with each write. */
-  readonly order: number;
+  readonly order: Order;
   private readonly created: number;
 
   constructor(
     private readonly index: SearchIndex,
     readonly id: number,
+    isOrderedByKey = false,
   ) {
     const { docs } = index;
     this.key = docs.keyOf(id);
-    this.order = docs.records.get(id, Fact.Order);
+    this.order = isOrderedByKey ? this.key : docs.records.get(id, Fact.Order);
     this.created = docs.records.get(id, Fact.Created);
   }
 

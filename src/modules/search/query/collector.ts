@@ -5,7 +5,7 @@
  * nothing. But once a page of hits is known, a match that ranks below it is only counted: it gets no object.
  */
 import type { Work } from '../../../datastructs/work.js';
-import { Doc } from '../indexing/doc.js';
+import { compareOrder, Doc, type Order } from '../indexing/doc.js';
 import type { NumericField } from '../indexing/fields.js';
 import { best, TIMED_OUT } from '../pace.js';
 import { Fact } from '../storage/documents.js';
@@ -47,6 +47,7 @@ export class Collector {
   private last: Hit | null | undefined = undefined;
   private readonly docs: Records;
   private readonly version: number;
+  private readonly isForeign: ((key: string) => boolean) | undefined;
 
   /** @param now Unix ms: keys that have expired by then do not match */
   constructor(
@@ -57,6 +58,7 @@ export class Collector {
   ) {
     this.docs = plan.index.docs.records;
     this.version = plan.index.version;
+    this.isForeign = plan.options.shard?.isForeign;
   }
 
   /** Tests one document, in any order. */
@@ -78,7 +80,11 @@ export class Collector {
   }
 
   private hitOf(id: number, score: number): Hit {
-    return { doc: new Doc(this.plan.index, id), score, sortKey: null };
+    return {
+      doc: new Doc(this.plan.index, id, this.plan.options.shard !== undefined),
+      score,
+      sortKey: null,
+    };
   }
 
   /** @returns the hits, in write order unless there is a ranking */
@@ -144,7 +150,11 @@ export class Collector {
   private isVisible(id: number): boolean {
     const { docs } = this;
     const expiresMs = docs.get(id, Fact.ExpiresMs);
-    return (expiresMs < 0 || expiresMs >= this.now) && docs.get(id, Fact.Created) <= this.version;
+    if ((expiresMs >= 0 && expiresMs < this.now) || docs.get(id, Fact.Created) > this.version)
+      return false;
+    if (this.isForeign === undefined) return true;
+    this.plan.run.steps += 16;
+    return docs.has(id) && !this.isForeign(this.plan.index.docs.keyOf(id));
   }
 
   private scoreOf(id: number, root: Matcher): number {
@@ -153,22 +163,27 @@ export class Collector {
 
   private scoresBelow(id: number, score: number, last: Hit): boolean {
     if (score !== last.score) return score < last.score;
-    return this.docs.get(id, Fact.Order) > last.doc.order;
+    return this.compareOrder(id, last.doc.order) > 0;
+  }
+
+  private compareOrder(id: number, order: Order): number {
+    if (typeof order === 'number') return this.docs.get(id, Fact.Order) - order;
+    return this.plan.index.docs.compareKey(id, order);
   }
 
   private sortsAfter(id: number, last: Hit, by: Extract<Ranking['by'], object>): boolean {
     const key = by.field.sortKey(id);
     if (key === undefined || typeof last.sortKey !== 'number') return false;
-    const difference = key - last.sortKey || this.docs.get(id, Fact.Order) - last.doc.order;
+    const difference = key - last.sortKey || this.compareOrder(id, last.doc.order);
     return difference * by.direction > 0;
   }
 
-  /** IDs are in write order until documents are updated or deleted. */
+  /** Sorts by `Doc.order`. IDs are in write order until documents are updated or deleted. */
   private *inWriteOrder(hits: Hit[]): Work<Hit[]> {
     const { pace } = this.plan;
     for (let i = 1; i < hits.length; i++) {
       if (hits[i].doc.order < hits[i - 1].doc.order)
-        return yield* best(hits, Infinity, (a, b) => a.doc.order - b.doc.order, pace);
+        return yield* best(hits, Infinity, (a, b) => compareOrder(a.doc.order, b.doc.order), pace);
       if (pace.spend(1 / 8)) yield;
     }
     return hits;

@@ -7,6 +7,7 @@
  */
 
 import type { Work } from '../../../datastructs/work.js';
+import { compareOrder } from '../indexing/doc.js';
 import { best, TIMED_OUT } from '../pace.js';
 import { DEFAULT_EF_RUNTIME } from '../schema.js';
 import { NO_DOCUMENT } from '../storage/documents.js';
@@ -27,7 +28,7 @@ const MEASURED_PART = 0.1;
 const CHEAP_TEST = 64;
 
 export function byScore(a: Hit, b: Hit): number {
-  return b.score - a.score || a.doc.order - b.doc.order;
+  return b.score - a.score || compareOrder(a.doc.order, b.doc.order);
 }
 
 /** @returns the hits: nearest first with KNN, otherwise in write order, or unordered with a ranking */
@@ -38,6 +39,7 @@ export function* find(
   ranking?: Ranking,
 ): Work<Found> {
   const isNormed = plan.options.scorer === 'BM25STD.NORM';
+  const { only, topScore } = plan.options.shard ?? {};
   const rewrites = new Rewrites(plan, root);
   let found: Found;
   plan.index.listeners.add(rewrites.record);
@@ -45,20 +47,39 @@ export function* find(
     const collector = new Collector(plan, yield* plan.compile(root), rewrites, now);
     // Patterns may be expanded only in part.
     if (plan.pace.isLate) plan.pace.warnings.add(TIMED_OUT);
-    found = yield* knn === undefined
-      ? collector.collect(isNormed ? undefined : ranking)
-      : nearest(plan, collector, knn, root.kind !== 'all');
+    if (only !== undefined) found = yield* chosen(plan, collector, only, knn?.clause);
+    else if (knn !== undefined) found = yield* nearest(plan, collector, knn, root.kind !== 'all');
+    else found = yield* collector.collect(isNormed && topScore !== 1 ? undefined : ranking);
   } finally {
     plan.index.listeners.delete(rewrites.record);
   }
   if (isNormed) {
-    const top = (yield* best(found.hits, 1, byScore, plan.pace))[0]?.score || 1;
+    const top = topScore ?? ((yield* best(found.hits, 1, byScore, plan.pace))[0]?.score || 1);
     for (const hit of found.hits) {
       hit.score /= top;
       if (plan.pace.spend(1)) yield;
     }
   }
   return found;
+}
+
+/** The hits for the keys that an earlier round of a cluster-wide query has chosen, in that order. */
+function* chosen(
+  plan: Plan,
+  collector: Collector,
+  keys: ReadonlyMap<string, number>,
+  clause?: VectorClause,
+): Work<Found> {
+  const distances = clause && plan.distancesOf(clause);
+  const hits: Hit[] = [];
+  for (const [key, distance] of keys) {
+    const id = plan.index.docs.idOf(key);
+    const hit = id === NO_DOCUMENT ? undefined : collector.hitAt(id);
+    if (hit !== undefined) hits.push(hit);
+    distances?.set(key, distance);
+    if (plan.pace.spend(10 * plan.cost)) yield;
+  }
+  return { hits, total: hits.length };
 }
 
 function* nearest(
@@ -93,7 +114,7 @@ function* nearest(
   for (const { hit, distance } of yield* best(
     measured,
     k,
-    (a, b) => a.distance - b.distance || a.hit.doc.order - b.hit.doc.order,
+    (a, b) => a.distance - b.distance || compareOrder(a.hit.doc.order, b.hit.doc.order),
     pace,
   )) {
     distances.set(hit.doc.key, distance);

@@ -1,6 +1,7 @@
 /** The words that a query looks for, with their stems and sounds: for HIGHLIGHT, SUMMARIZE and matched_terms(). */
 import { Space } from '../storage/terms.js';
 import { soundOf, stemOf } from '../text/languages.js';
+import type { Term } from './statistics.js';
 
 export class MatchedWords {
   private readonly words = new Set<string>();
@@ -18,10 +19,16 @@ export class MatchedWords {
   }
 
   has(word: string): boolean {
+    return this.termOf(word) !== undefined;
+  }
+
+  /** The term of the query that a word matches: itself, its stem or its sound. */
+  termOf(word: string): Term | undefined {
     const { language, sounds, stems, words } = this;
-    if (words.has(word) || (sounds.size > 0 && sounds.has(soundOf(word)))) return true;
-    return (
-      stems.size > 0 && word.length >= this.shortestStemmed && stems.has(stemOf(word, language))
-    );
+    if (words.has(word)) return [Space.Words, word];
+    if (sounds.size > 0 && sounds.has(soundOf(word))) return [Space.Sounds, soundOf(word)];
+    if (stems.size === 0 || word.length < this.shortestStemmed) return undefined;
+    const stem = stemOf(word, language);
+    return stems.has(stem) ? [Space.Stems, stem] : undefined;
   }
 }

@@ -28,7 +28,8 @@ import { MatchedWords } from './matched-words.js';
 import { listed, Matcher, type Rule, Run, scan } from './matchers.js';
 import { mergedRule } from './merged-rule.js';
 import { isRange, noScore, rangeRule } from './ranges.js';
-import { SCORERS, type Scorer } from './scoring.js';
+import { type Corpus, SCORERS, type Scorer } from './scoring.js';
+import { type Term, termName } from './statistics.js';
 import { TermRule, type TextScope } from './term-rule.js';
 import type { Node, Pattern, QueryOptions, VectorClause } from './tree.js';
 
@@ -52,6 +53,7 @@ const always = () => true;
 const UNION_TERMS_MAX = 200;
 
 export class Plan {
+  readonly corpus: Corpus;
   readonly scorer: Scorer;
   readonly words: MatchedWords;
   /** Vector distances, by property name and then by key. */
@@ -63,13 +65,20 @@ export class Plan {
   private readonly texts: TextField[];
   /** By the numbers of their fields. */
   private readonly textScopes = new Map<string, TextScope>();
+  /** Set by `termsOf`. The matchers are not needed then. */
+  private listedTerms: Term[] | undefined = undefined;
 
   constructor(
     readonly index: SearchIndex,
     readonly options: QueryOptions,
     readonly pace: Pace,
   ) {
-    const scorer = SCORERS[options.scorer](index, options);
+    const { size, length } = options.shard?.statistics ?? {
+      size: index.docs.size,
+      length: index.length,
+    };
+    this.corpus = { index, size, length };
+    const scorer = SCORERS[options.scorer](this.corpus, options);
     this.scorer = index.definition.options.has('NOFREQS')
       ? { ...scorer, word: (id) => scorer.word(id, 1) }
       : scorer;
@@ -82,6 +91,21 @@ export class Plan {
   compile(root: Node): Work<Matcher> {
     const { slop, inOrder } = this.options;
     return this.part(root, { fields: this.texts, slop, inOrder, asked: Infinity });
+  }
+
+  /** The terms that a query stands for in this index. Use it instead of `compile`. */
+  *termsOf(root: Node): Work<Term[]> {
+    this.listedTerms = [];
+    yield* this.compile(root);
+    return this.listedTerms;
+  }
+
+  /** The number of documents with a term, in all shards. */
+  countOf(space: number, text: string): number {
+    return (
+      this.options.shard?.statistics?.counts.get(termName(space, text)) ??
+      this.index.terms.count(space, text)
+    );
   }
 
   /** Compiles the query again for one document, whose own terms replace the dictionary. */
@@ -111,6 +135,15 @@ export class Plan {
     return byKey;
   }
 
+  private termRule(space: number, text: string, where: TextScope | undefined): TermRule {
+    const { corpus, index, scorer } = this;
+    this.listedTerms?.push([space, text]);
+    const count = this.countOf(space, text);
+    // TFIDF depends on the order of the terms by rarity, so all shards must estimate in proportion.
+    const share = this.options.shard?.statistics ? (index.docs.size || 1) / (corpus.size || 1) : 1;
+    return new TermRule(index.terms, space, text, scorer, where, count, count * share);
+  }
+
   private matcher(rule: Rule): Matcher {
     this.cost++;
     return new Matcher(rule, this.run);
@@ -126,7 +159,8 @@ export class Plan {
 
   private *unweighted(node: Node, scope: Scope): Work<Matcher> {
     const { index, run, scorer } = this;
-    const { docs, terms } = index;
+    const { docs } = index;
+    if (this.listedTerms && (node.kind === 'near' || isRange(node))) return this.listed([]);
     switch (node.kind) {
       case 'all':
         return this.matcher(scan(docs.records, run, always, (id) => scorer.word(id, 1)));
@@ -166,7 +200,7 @@ export class Plan {
       case 'tags':
         return yield* this.tags(node, scope);
       case 'missing': {
-        const rule = new TermRule(terms, Space.Missing, node.field.spec.name, scorer, undefined);
+        const rule = this.termRule(Space.Missing, node.field.spec.name, undefined);
         return Object.assign(this.matcher(rule), { weight: 0 });
       }
       case 'near':
@@ -235,8 +269,11 @@ export class Plan {
     where: TextScope | undefined,
     { only }: Scope,
   ): Work<Matcher> {
-    const ruleOf = (text: string) =>
-      new TermRule(this.index.terms, space, text, this.scorer, where);
+    const ruleOf = (text: string) => this.termRule(space, text, where);
+    if (this.listedTerms !== undefined) {
+      for (const text of texts) this.listedTerms.push([space, text]);
+      return this.listed([]);
+    }
     if (texts.length > UNION_TERMS_MAX && only === undefined)
       return this.matcher(yield* mergedRule(this, space, texts, ruleOf));
     if (this.pace.spend(5 * texts.length)) yield;
@@ -269,7 +306,7 @@ export class Plan {
     const where = this.textScope(scope.fields, space === Space.Stems);
     return texts.map((text) => {
       if (!scope.isNegated) this.words.add(space, text);
-      return this.matcher(new TermRule(this.index.terms, space, text, this.scorer, where));
+      return this.matcher(this.termRule(space, text, where));
     });
   }
 

@@ -20,6 +20,7 @@ import type { SearchIndex } from '../indexing/search-index.js';
 import { Fact } from '../storage/documents.js';
 import type { Matcher } from './matchers.js';
 import { distancePenalty } from './proximity.js';
+import type { Statistics } from './statistics.js';
 import type { QueryOptions } from './tree.js';
 
 /** Documents are given by their IDs. */
@@ -35,7 +36,13 @@ const K1 = Math.fround(1.2);
 const B = 0.75;
 const LEGACY_B = 0.5;
 
-function bm25({ docs: { records, size }, length }: SearchIndex): Scorer {
+/** The index, with the totals of all of its shards. */
+export interface Corpus extends Pick<Statistics, 'size' | 'length'> {
+  readonly index: SearchIndex;
+}
+
+function bm25({ index, size, length }: Corpus): Scorer {
+  const { records } = index.docs;
   const { fround, log, max } = Math;
   const relative = (id: number) =>
     length > 0 ? (records.get(id, Fact.Length) * size) / length : 1;
@@ -46,8 +53,8 @@ function bm25({ docs: { records, size }, length }: SearchIndex): Scorer {
   };
 }
 
-function bm25Tanh(index: SearchIndex, { tanhFactor }: QueryOptions): Scorer {
-  const scorer = bm25(index);
+function bm25Tanh(corpus: Corpus, { tanhFactor }: QueryOptions): Scorer {
+  const scorer = bm25(corpus);
   return {
     ...scorer,
     total: (id, sum, root) => Math.tanh(scorer.total(id, sum, root) / tanhFactor),
@@ -55,7 +62,8 @@ function bm25Tanh(index: SearchIndex, { tanhFactor }: QueryOptions): Scorer {
 }
 
 /** @param norm the fact of a document by which its score is divided */
-function tfIdf({ docs: { records, size } }: SearchIndex, norm?: number): Scorer {
+function tfIdf({ index, size }: Corpus, norm?: number): Scorer {
+  const { records } = index.docs;
   return {
     // RediSearch counts its unused document 0 here.
     idf: (count) => Math.floor(Math.log2(1 + (size + 1) / (count || 1))),
@@ -69,9 +77,9 @@ function tfIdf({ docs: { records, size } }: SearchIndex, norm?: number): Scorer 
 }
 
 /** RediSearch's older BM25, which has the IDF of TFIDF and ignores the document's own length. */
-function legacyBm25(index: SearchIndex): Scorer {
-  const average = index.length / (index.docs.size || 1);
-  return { ...tfIdf(index), word: (_, f) => f / (f + K1 * (1 - LEGACY_B + LEGACY_B * average)) };
+function legacyBm25(corpus: Corpus): Scorer {
+  const average = corpus.length / (corpus.size || 1);
+  return { ...tfIdf(corpus), word: (_, f) => f / (f + K1 * (1 - LEGACY_B + LEGACY_B * average)) };
 }
 
 function plain(total: Scorer['total']): Scorer {
@@ -85,17 +93,16 @@ function hamming(a = '', b = ''): number {
   return 1 / (1 + distance);
 }
 
-export const SCORERS: Readonly<
-  Record<string, (index: SearchIndex, options: QueryOptions) => Scorer>
-> = {
-  BM25: legacyBm25,
-  BM25STD: bm25,
-  // find.ts divides these scores by the best one, once all are known.
-  'BM25STD.NORM': bm25,
-  'BM25STD.TANH': bm25Tanh,
-  TFIDF: (index) => tfIdf(index, Fact.TopFrequency),
-  'TFIDF.DOCNORM': (index) => tfIdf(index, Fact.Length),
-  DISMAX: () => plain((_, sum) => sum),
-  DOCSCORE: ({ docs }) => plain((id) => docs.records.get(id, Fact.Score)),
-  HAMMING: ({ payloads }, { payload }) => plain((id) => hamming(payloads.get(id), payload)),
-};
+export const SCORERS: Readonly<Record<string, (corpus: Corpus, options: QueryOptions) => Scorer>> =
+  {
+    BM25: legacyBm25,
+    BM25STD: bm25,
+    // find.ts divides these scores by the best one, once all are known.
+    'BM25STD.NORM': bm25,
+    'BM25STD.TANH': bm25Tanh,
+    TFIDF: (corpus) => tfIdf(corpus, Fact.TopFrequency),
+    'TFIDF.DOCNORM': (corpus) => tfIdf(corpus, Fact.Length),
+    DISMAX: () => plain((_, sum) => sum),
+    DOCSCORE: ({ index }) => plain((id) => index.docs.records.get(id, Fact.Score)),
+    HAMMING: ({ index }, { payload }) => plain((id) => hamming(index.payloads.get(id), payload)),
+  };

@@ -15,21 +15,24 @@ export interface TextScope {
 }
 
 export class TermRule implements Rule {
-  readonly estimate: number;
   private readonly cursor: PostingCursor;
   private readonly idf: number;
 
-  /** @param scope undefined for a term without positions */
+  /**
+   * @param scope undefined for a term without positions
+   * @param count the number of documents with the term, in all shards
+   */
   constructor(
     private readonly terms: Terms,
     private readonly space: number,
     private readonly text: string,
     private readonly scorer: Scorer,
     private readonly scope: TextScope | undefined,
+    count: number,
+    readonly estimate: number,
   ) {
     this.cursor = new PostingCursor(terms.postings);
-    this.estimate = terms.count(space, text);
-    this.idf = scorer.idf(this.estimate);
+    this.idf = scorer.idf(count);
   }
 
   get wholeList(): PostingCursor | undefined {

@@ -2,6 +2,7 @@
 import type { Field, GeoField, NumericField, ShapeField, TagField } from '../indexing/fields.js';
 import type { VectorField } from '../indexing/vector-field.js';
 import type { Point, Shape } from '../shapes.js';
+import type { Statistics } from './statistics.js';
 
 export interface Bound {
   readonly value: number;
@@ -42,6 +43,18 @@ export interface Query {
   knn?: { clause: VectorClause; k: number };
 }
 
+/** What a shard needs for its part of a cluster-wide query (../cluster/rounds.ts). */
+export interface ShardOptions {
+  /** Whether a key counts on another shard. */
+  isForeign: ((key: string) => boolean) | undefined;
+  /** Those of the whole cluster. */
+  statistics: Statistics | undefined;
+  /** The keys that an earlier round has chosen. With KNN, the values are their distances. */
+  only: ReadonlyMap<string, number> | undefined;
+  /** The best score in the whole cluster, for BM25STD.NORM. */
+  topScore: number | undefined;
+}
+
 export class QueryOptions {
   readonly params = new Map<string, string>();
   isVerbatim = false;
@@ -55,6 +68,7 @@ export class QueryOptions {
   scoresTags = true;
   expander = 'DEFAULT';
   payload: string | undefined = undefined;
+  shard: ShardOptions | undefined = undefined;
 
   constructor(
     public dialect: number,

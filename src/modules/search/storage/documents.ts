@@ -7,7 +7,16 @@
 import type { Arena } from '../../../datastructs/memory/arena.js';
 import { RaxIterator } from '../../../datastructs/rax/iterator.js';
 import { NOT_FOUND, Rax } from '../../../datastructs/rax/rax.js';
-import { blobText, bytesOfText, freeBlob, newBlob, textAt } from './blobs.js';
+import {
+  blobLength,
+  blobStart,
+  blobText,
+  bytesOfText,
+  freeBlob,
+  newBlob,
+  segmentOf,
+  textAt,
+} from './blobs.js';
 import { Records } from './records.js';
 
 export const NO_DOCUMENT = NOT_FOUND;
@@ -55,6 +64,18 @@ export class Documents {
 
   keyOf(id: number): string {
     return blobText(this.arena, this.records.get(id, Fact.Key));
+  }
+
+  /** Compares a document's key with another, like `<` on strings: negative, 0 or positive. */
+  compareKey(id: number, other: string): number {
+    const { arena } = this;
+    const key = this.records.get(id, Fact.Key);
+    const bytes = segmentOf(arena, key);
+    const start = blobStart(arena, key);
+    const length = blobLength(arena, key);
+    for (let i = 0; i < length && i < other.length; i++)
+      if (bytes[start + i] !== other.charCodeAt(i)) return bytes[start + i] - other.charCodeAt(i);
+    return length - other.length;
   }
 
   /** @returns the ID of the new document */

@@ -1,0 +1,108 @@
+/**
+ * FT.SEARCH in a cluster. Each shard sends its total, and its hits up to the end of the page. Their content
+ * comes with them for an early page. For a later one, another round fetches the content of that page alone.
+ */
+import type { Work } from '../../../datastructs/work.js';
+import type { Answer } from '../commands/answers.js';
+import type { Request } from '../commands/request.js';
+import { type Result, SearchCommand } from '../commands/search.js';
+import { compareOrder } from '../indexing/doc.js';
+import { best } from '../pace.js';
+import type { Query } from '../query/tree.js';
+import { bytesOf, revived, sortOrder } from '../value.js';
+import type { Rounds, ShardedCommand } from './rounds.js';
+
+/** From this offset on, the content of the skipped hits would cost more than another round. */
+const LATE_PAGE_OFFSET = 30;
+
+interface Question {
+  readonly withContent: boolean;
+  /** Only these documents. */
+  readonly keys?: ReadonlySet<string>;
+}
+
+export class ShardedSearch implements ShardedCommand<Question> {
+  private readonly command: SearchCommand;
+
+  constructor(private readonly request: Request) {
+    this.command = new SearchCommand(request);
+  }
+
+  get query(): Query {
+    return this.command.query;
+  }
+
+  /** @returns the total, and then the results */
+  *part({ keys, withContent }: Question): Work<(number | Result)[]> {
+    const shard = this.request.options.shard!;
+    if (keys !== undefined)
+      shard.only = new Map([...keys].map((key) => [key, shard.only?.get(key) ?? 0]));
+    const { total, results } = yield* this.command.results(0, withContent);
+    return [total as number | Result].concat(results);
+  }
+
+  *merge(rounds: Rounds<Question>): Work<Answer> {
+    const { command, query, request } = this;
+    const { page, shows, sortBy } = command;
+    const ranksByScore = sortBy === undefined && query.knn === undefined;
+    yield* rounds.prepare(query, page.count > 0 && (shows.scores || ranksByScore));
+    const isLate = shows.content && page.offset >= LATE_PAGE_OFFSET;
+    const owners = new Map<string, string>();
+    const found: Result[] = [];
+    let total = 0;
+    for (const { items, nodeId } of yield* rounds.ask<number | Result>(() => ({
+      withContent: !isLate,
+    }))) {
+      for (const item of items) {
+        if (typeof item === 'number') total += item;
+        // A MIGRATE that has timed out can leave a key on both nodes.
+        else if (owners.has(item.key)) total--;
+        else {
+          owners.set(item.key, nodeId);
+          found.push(revivedResult(item));
+          if (request.pace.hold(bytesOf(found.at(-1)!.content))) yield;
+        }
+      }
+    }
+    const results = (yield* best(found, command.pageEnd, this.order(rounds), request.pace)).slice(
+      page.offset,
+    );
+    if (isLate) yield* this.fetchContent(rounds, results, owners);
+    return yield* command.reply(total, results);
+  }
+
+  private order({ ranks }: Rounds<Question>): (a: Result, b: Result) => number {
+    const direction = this.command.sortBy?.direction;
+    if (direction !== undefined)
+      return (a, b) =>
+        sortOrder(a.sortKey, b.sortKey, direction) || compareOrder(a.key, b.key) * direction;
+    if (this.query.knn) return (a, b) => ranks.get(a.key)! - ranks.get(b.key)!;
+    return (a, b) => b.score - a.score || compareOrder(a.key, b.key);
+  }
+
+  /** The content of a document that has been deleted meanwhile is null, as on one server. */
+  private *fetchContent(
+    rounds: Rounds<Question>,
+    results: Result[],
+    owners: Map<string, string>,
+  ): Work {
+    const answers = yield* rounds.ask<number | Result>((nodeId) => {
+      const keys = new Set(
+        results.map(({ key }) => key).filter((key) => owners.get(key) === nodeId),
+      );
+      return keys.size > 0 ? { withContent: true, keys } : undefined;
+    });
+    const loaded = answers.flatMap(({ items }) => items.slice(1) as Result[]);
+    const contents = new Map(loaded.map(revivedResult).map(({ key, content }) => [key, content]));
+    for (const result of results) result.content = contents.get(result.key) ?? null;
+  }
+}
+
+function revivedResult(result: Result): Result {
+  const { content, sortKey } = result;
+  return {
+    ...result,
+    sortKey: revived(sortKey),
+    content: content && (revived(content) as typeof content),
+  };
+}
