@@ -5,7 +5,6 @@
 import { serialize } from 'node:v8';
 import type { Work } from '../../datastructs/work.js';
 import { errorCode, ReplyError } from '../../resp/reply-error.js';
-import type { Call } from '../../server/api/call.js';
 import type { ShardAnswer, ShardPart, Shards } from '../../server/api/cluster/fan-out.js';
 import type { Reply } from '../../server/network/resp-client.js';
 import type { ClusterNode } from '../state/cluster-node.js';
@@ -39,7 +38,6 @@ export class Retry {
 }
 
 export interface Plan<Question> {
-  readonly call: Call;
   readonly part: ShardPart<Question>;
   readonly nodes: readonly ClusterNode[];
   readonly mode: Mode;
@@ -146,8 +144,8 @@ export class Attempt<Question> implements Shards<Question> {
   }
 
   private commandsFor(question: Question): Command[] {
-    const { call, mode } = this.plan;
-    const { args, client } = call;
+    const { mode } = this.plan;
+    const { args, client } = this.parts.call;
     const order: Order = {
       question,
       mode,
@@ -183,7 +181,7 @@ export class Attempt<Question> implements Shards<Question> {
   }
 
   private *until(isDone: () => boolean): Work {
-    while (!isDone()) yield* this.plan.call.server.longReads.sleep((wake) => (this.wake = wake));
+    while (!isDone()) yield* this.parts.call.server.longReads.sleep((wake) => (this.wake = wake));
   }
 
   /** @returns undefined if the node is left out of a partial answer */

@@ -83,36 +83,37 @@ export class FanOut implements FanOutApi {
 
   // ---- FanOutApi
 
-  peerStep(call: Call): void {
-    this.steps.run(call);
+  peerStep(): void {
+    this.steps.run(this.parts.call);
   }
 
   isPeer(client: ClientApi): boolean {
     return this.steps.has(client);
   }
 
-  roleOf({ client, isReplayed }: Call): FanOutRole {
-    const { config, layout, view } = this.parts;
+  get role(): FanOutRole {
+    const { call, config, layout, view } = this.parts;
+    const { client, isReplayed } = call;
     if (this.steps.orderOf(client) !== undefined) return 'shard';
     if (isReplayed || isObeyed(client) || config.values['cluster-query-scope'] === 'node')
       return 'alone';
     return layout.holders.every((node) => node === view.shardMaster) ? 'alone' : 'coordinator';
   }
 
-  *serve<Question>(call: Call, part: ShardPart<Question>): Work {
+  *serve<Question>(part: ShardPart<Question>): Work {
+    const { call } = this.parts;
     const { mode, question } = this.steps.orderOf(call.client)!;
     const answer = yield* runPart(this.parts, part, question as Question, mode);
     yield* call.server.longReads.reply((reply) => writeAnswer(reply, answer));
   }
 
   *gather<Question, Result>(
-    call: Call,
     part: ShardPart<Question>,
     merge: (shards: Shards<Question>) => Work<Result>,
     { cannotBlock, graceMs = 0, nodeIds }: GatherOptions,
   ): Work<Result> {
+    const { call, clock, config, layout } = this.parts;
     if (!call.canBlock) throw new ReplyError(cannotBlock);
-    const { clock, config, layout } = this.parts;
     const patienceMs = config.values['cluster-query-timeout'];
     const missed = new Set<ClusterNode>();
     let deadlineMs: number | undefined;
@@ -120,7 +121,6 @@ export class FanOut implements FanOutApi {
       const nodes = nodeIds?.map((id) => this.nodeOf(id)) ?? this.holders(missed);
       const mode = nodeIds ? 'unchecked' : this.modeFor(count, layout.digest);
       const attempt = new Attempt(this.parts, {
-        call,
         part,
         nodes,
         mode,

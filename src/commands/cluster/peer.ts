@@ -17,5 +17,5 @@ export const peer: CommandSpec = {
     { name: 'argument', type: 'string', optional: true, multiple: true },
   ],
   reply: 'any',
-  run: (call) => clusterOf(call).fanOut.peerStep(call),
+  run: (call) => clusterOf(call).fanOut.peerStep(),
 };

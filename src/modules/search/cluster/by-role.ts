@@ -2,12 +2,7 @@
 import type { Handler } from '../../../commands/declare/declare.js';
 import type { Work } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
-import {
-  fanOutRole,
-  type GatherOptions,
-  type ShardScope,
-  type Shards,
-} from '../../../server/api/cluster/fan-out.js';
+import type { GatherOptions, ShardScope, Shards } from '../../../server/api/cluster/fan-out.js';
 import { type Answer, inSlices } from '../commands/answers.js';
 
 export type Gather<Question> = <Result>(
@@ -24,14 +19,13 @@ export interface Split<Question> {
 /** @param alone the handler for a node that has all the keys */
 export function byRole<Question>(alone: Handler, split: Split<Question>): Handler {
   return (call) => {
-    const role = fanOutRole(call);
-    if (role === 'alone') return alone(call);
-    const { fanOut } = call.server.cluster!;
+    const fanOut = call.server.cluster?.fanOut;
+    if (fanOut === undefined || fanOut.role === 'alone') return alone(call);
     const part = (question: Question, scope: ShardScope) => split.part(call, question, scope);
-    if (role === 'shard') return call.server.longReads.run(fanOut.serve(call, part));
+    if (fanOut.role === 'shard') return call.server.longReads.run(fanOut.serve(part));
     const cannotBlock = `Cannot perform \`${call.args.text(0)}\`: Cannot block`;
     const gather: Gather<Question> = (merge, options) =>
-      fanOut.gather(call, part, merge, { ...options, cannotBlock });
+      fanOut.gather(part, merge, { ...options, cannotBlock });
     return inSlices(() => split.coordinate(call, gather))(call);
   };
 }

@@ -12,7 +12,6 @@
  * serialized in batches between yields: split a large result into many items.
  */
 import type { Work } from '../../../datastructs/work.js';
-import type { Call } from '../call.js';
 import type { ClientApi } from '../client.js';
 
 /**
@@ -57,27 +56,22 @@ export interface GatherOptions {
   readonly nodeIds?: readonly string[];
 }
 
-/** The generators must run as a long read (../long-reads.ts). */
+/** All members refer to the running command. The generators must run as its long read (../long-reads.ts). */
 export interface FanOutApi {
-  roleOf(call: Call): FanOutRole;
+  readonly role: FanOutRole;
   /** For the role `shard`: runs the part, and replies with its items. */
-  serve<Question>(call: Call, part: ShardPart<Question>): Work;
+  serve<Question>(part: ShardPart<Question>): Work;
   /**
    * For the role `coordinator`. `merge` starts again if slots have moved between its rounds, so it must have
    * no effect other than its result.
    */
   gather<Question, Result>(
-    call: Call,
     part: ShardPart<Question>,
     merge: (shards: Shards<Question>) => Work<Result>,
     options: GatherOptions,
   ): Work<Result>;
   /** Runs a step of CLUSTER PEER. */
-  peerStep(call: Call): void;
+  peerStep(): void;
   /** Whether the connection is from another node, which has proved its identity. */
   isPeer(client: ClientApi): boolean;
-}
-
-export function fanOutRole(call: Call): FanOutRole {
-  return call.server.cluster?.fanOut.roleOf(call) ?? 'alone';
 }
