@@ -42,6 +42,17 @@ async function join(masters: Node[], others: Node[] = []): Promise<void> {
 }
 
 describe.skipIf(LACKS_SUCCESSORS)('in a cluster with Redis 8 and Valkey 9', () => {
+  test.each(['REDIS_8_SERVER', 'VALKEY_SERVER'] as const)(
+    'a cluster-wide query names the shard of %s',
+    async (kind) => {
+      const [respd, other] = [await start('respd'), await start(kind)];
+      await join([respd, other]);
+      expect(await ask(respd.client, 'TS.QUERYINDEX site=a')).toBe(
+        `-ERR Shard 127.0.0.1:${other.port} (${other.id}) is not a respd that supports cluster-wide queries`,
+      );
+    },
+  );
+
   test('client addresses reach only Valkey, and refused migrations show the way that works', async () => {
     const announce = (n: number) => ({
       'cluster-announce-client-ipv4': `192.0.2.${n}`,

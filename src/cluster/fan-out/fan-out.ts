@@ -135,7 +135,7 @@ export class FanOut implements FanOutApi {
         return result;
       } catch (error) {
         if (!(error instanceof Retry)) throw error;
-        deadlineMs ??= clock.monotonicNow() + patienceMs + graceMs;
+        deadlineMs ??= clock.monotonicNow() + patienceMs;
         if (clock.monotonicNow() > deadlineMs) throw new ReplyError(`TRYAGAIN ${error.reason}`);
         if (error.missed) missed.add(error.missed);
       } finally {

@@ -8,6 +8,7 @@
  *     A ──▶ B   CLUSTER PEER LOGIN  A's ID, B's ID, a random token
  *     A ◀── B   CLUSTER PEER VOUCH  the token, B's ID        on a new connection to A's address in B's view
  */
+import { randomBytes } from 'node:crypto';
 import type { TimerHandle } from '../../server/api/clock.js';
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { Reply, RespClient, RespClientEvents } from '../../server/network/resp-client.js';
@@ -59,7 +60,7 @@ class PeerLink {
 
   constructor(
     readonly node: ClusterNode,
-    readonly token: string,
+    public token: string | undefined,
   ) {}
 }
 
@@ -92,9 +93,11 @@ export class PeerLinks {
     for (const link of this.links) if (link.request === request) this.close(link);
   }
 
-  /** Whether this node has sent the token to that node. */
+  /** Whether this node has sent the token to that node. A token is confirmed only once. */
   vouches(token: string, nodeId: string): boolean {
-    return [...this.links].some((link) => link.token === token && link.node.id === nodeId);
+    const link = [...this.links].find((each) => each.token === token && each.node.id === nodeId);
+    if (link !== undefined) link.token = undefined;
+    return link !== undefined;
   }
 
   /** Asks a node whether it has sent a token, on a connection of its own. */
@@ -145,7 +148,8 @@ export class PeerLinks {
 
   private connect(request: PeerRequest): void {
     const { node } = request;
-    const link = new PeerLink(node, this.parts.randomHex(TOKEN_BYTES));
+    const token = randomBytes(TOKEN_BYTES).toString('hex');
+    const link = new PeerLink(node, token);
     link.request = request;
     this.links.add(link);
     link.client = this.dial(node, {
@@ -158,7 +162,7 @@ export class PeerLinks {
     // A node without passwords rejects AUTH. LOGIN fails if AUTH was needed.
     for (const words of loginOf(this.parts)) link.client?.send(words.map(bytesFromText), () => {});
     link.client?.send(
-      ['CLUSTER', 'PEER', 'LOGIN', this.view.myself.id, node.id, link.token],
+      ['CLUSTER', 'PEER', 'LOGIN', this.view.myself.id, node.id, token],
       (reply) => {
         if (!(reply instanceof Error)) this.run(link, request);
         else if (reply.message === UNKNOWN_NODE)

@@ -1,0 +1,32 @@
+/** A small cluster with an index, for the tests of the fan-out mechanism itself. */
+import { type CreateClusterOptions, createCluster, type RespdNode } from '../../../src/index.js';
+import type { Opened } from '../../support/opened.js';
+import { ask, run } from '../../support/resp-client.js';
+
+export const COUNT = 'FT.SEARCH idx * LIMIT 0 0';
+export const DOCUMENTS = 30;
+export const ALL = `[:${DOCUMENTS}]`;
+
+/** The clock is manual, so nothing times out unless a test advances it. */
+export async function startIndexed(opened: Opened, options: CreateClusterOptions = {}) {
+  const cluster = opened.keep(await createCluster({ clock: 'manual', replicas: 0, ...options }));
+  const connect = async (node: RespdNode) => {
+    const client = await opened.client(node);
+    if (options.requirepass) await run(client, `AUTH ${options.requirepass}`);
+    return client;
+  };
+  const once = async (node: RespdNode, request: string) => ask(await connect(node), request);
+  for (const node of cluster.masters) await once(node, 'FT.CREATE idx PREFIX 1 doc: SCHEMA t TEXT');
+  for (let i = 0; i < DOCUMENTS; i++)
+    cluster.masterOf(`doc:${i}`).server.call('HSET', `doc:${i}`, 't', 'word');
+  return { cluster, connect, masters: cluster.masters, once };
+}
+
+export function idOf({ server }: RespdNode): string {
+  return server.call('CLUSTER', 'MYID') as string;
+}
+
+/** How errors name a node. */
+export function shardName(node: RespdNode): string {
+  return `Shard 127.0.0.1:${node.port} (${idOf(node)})`;
+}
