@@ -120,7 +120,6 @@ test('each key counts once while keys migrate back and forth, and neither side s
     while (!isOver) totals.push(await text(client, 'FT.SEARCH idx word|other LIMIT 0 0'));
   });
   try {
-    for (const target of masters) await twins.reshardByKey(keys.slice(0, 12), target);
     const [first, second] = masters;
     for (const [from, to] of [
       [first, second],
@@ -128,6 +127,7 @@ test('each key counts once while keys migrate back and forth, and neither side s
       [first, second],
     ])
       await twins.reshardAtomically(from, 100, 1000, to);
+    for (const target of masters) await twins.reshardByKey(keys.slice(0, 12), target);
   } finally {
     isOver = true;
     await Promise.all(readers);
