@@ -38,6 +38,9 @@ import { runPart } from './run-part.js';
 const IMMEDIATE_ATTEMPTS = 8;
 const RETRY_MS = 50;
 const WARNING_INTERVAL_MS = 10_000;
+const SYNCHRONOUS = new ReplyError(
+  "ERR A synchronous call cannot wait for the other shards. Send this command with a client, or set cluster-query-scope to 'node' to query only this node's keys",
+);
 
 export class FanOut implements FanOutApi {
   readonly parts: FanOutParts;
@@ -112,7 +115,8 @@ export class FanOut implements FanOutApi {
     merge: (shards: Shards<Question>) => Work<Result>,
     { cannotBlock, graceMs = 0, nodeIds }: GatherOptions,
   ): Work<Result> {
-    const { call, clock, config, layout } = this.parts;
+    const { call, clock, config, layout, scripting } = this.parts;
+    if (call.client === scripting.synchronousClient && !call.inScript) throw SYNCHRONOUS;
     if (!call.canBlock) throw new ReplyError(cannotBlock);
     const patienceMs = config.values['cluster-query-timeout'];
     const missed = new Set<ClusterNode>();

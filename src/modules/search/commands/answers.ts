@@ -106,7 +106,7 @@ export function send({ reply }: Call, answer: Answer): void {
   new Writing(reply, answer).some(Infinity);
 }
 
-function* reply(call: Call, work: Work<Answer>): Work {
+export function* replyWith(call: Call, work: Work<Answer>): Work {
   const answer = yield* work;
   yield* call.server.longReads.reply((writer) => write(writer, answer));
 }
@@ -117,7 +117,7 @@ function* write(writer: ReplyWriter, answer: Answer): Work {
 
 /** Makes a handler that runs `work` as a long read and sends its result. */
 export function inSlices(work: (call: Call) => Work<Answer>): (call: Call) => void {
-  return (call) => call.server.longReads.run(reply(call, work(call)));
+  return (call) => call.server.longReads.run(replyWith(call, work(call)));
 }
 
 /** The properties of a result, in the requested format. */

@@ -231,6 +231,8 @@ export const searchCommands = declareCommands(
         'FT.CURSOR',
         'Reads and deletes FT.AGGREGATE cursors.',
       ),
+      // A cursor exists only on the node that created it.
+      tips: ['request_policy:special'],
       subcommands: [
         command(
           READS,

@@ -5,11 +5,17 @@
 
 import type { Work } from '../../../datastructs/work.js';
 import type { Aggregator } from '../../../server/config/types/timeseries.js';
-import { Aggregate, needsOf } from '../aggregate.js';
+import { Aggregate, Need, needsOf } from '../aggregate.js';
 import type { Time } from '../time.js';
 import type { RangeQuery } from './range-options.js';
-import { Rows } from './rows.js';
+import { Budget, Rows } from './rows.js';
 import { merge } from './steps.js';
+
+/**
+ * The numbers in a row of a partial reduction: the timestamp, the counts of numbers and of NaNs, and
+ * then either the minimum and maximum, or the sum and the sum of squares.
+ */
+export const PARTIAL_WIDTH = 5;
 
 interface Combiner {
   readonly values: number;
@@ -22,8 +28,9 @@ function* combine(
   parts: readonly Rows[],
   { count, direction }: RangeQuery,
   combiner: Combiner,
+  budget = parts[0]!.budget,
 ): Work<Rows> {
-  const result = new Rows(1 + combiner.values, parts[0]!.budget);
+  const result = new Rows(1 + combiner.values, budget);
   let time: Time = -1;
   const finish = () => {
     if (time < 0 || result.length >= count) return;
@@ -61,6 +68,7 @@ export function joinRows(parts: readonly Rows[], query: RangeQuery): Work<Rows> 
   });
 }
 
+/** @param parts the rows of series, or of partial reductions */
 export function reduceRows(
   parts: readonly Rows[],
   query: RangeQuery,
@@ -69,10 +77,48 @@ export function reduceRows(
   const taken = new Aggregate(needsOf(reducer));
   return combine(parts, query, {
     values: 1,
-    take: (part, row) => taken.add(0, parts[part]!.get(row, 1)),
+    take(part, row) {
+      const rows = parts[part]!;
+      if (rows.width === PARTIAL_WIDTH) addPartial(taken, rows, row);
+      else taken.add(0, rows.get(row, 1));
+    },
     finish(result) {
       result.push(reducer === 'sum' && taken.count === 0 ? Number.NaN : taken.result(reducer));
       taken.clear();
     },
   });
+}
+
+/** Reduces some series of a group, for `reduceRows` to complete. */
+export function reducePartially(
+  parts: readonly Rows[],
+  query: RangeQuery,
+  reducer: Aggregator,
+): Work<Rows> {
+  const needs = needsOf(reducer);
+  const taken = new Aggregate(needs);
+  const combiner: Combiner = {
+    values: PARTIAL_WIDTH - 1,
+    take: (part, row) => taken.add(0, parts[part]!.get(row, 1)),
+    finish(result) {
+      result.push(taken.count);
+      result.push(taken.nans);
+      result.push(needs & Need.Extremes ? taken.min : taken.sum);
+      result.push(needs & Need.Extremes ? taken.max : taken.squares);
+      taken.clear();
+    },
+  };
+  return combine(parts, query, combiner, new Budget());
+}
+
+/** Applies both meanings of the last two columns. The reducer reads only the right one. */
+function addPartial(taken: Aggregate, rows: Rows, row: number): void {
+  const third = rows.get(row, 3);
+  const fourth = rows.get(row, 4);
+  taken.count += rows.get(row, 1);
+  taken.nans += rows.get(row, 2);
+  taken.sum += third;
+  taken.squares += fourth;
+  if (third < taken.min) taken.min = third;
+  if (fourth > taken.max) taken.max = fourth;
 }

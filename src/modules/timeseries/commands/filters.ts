@@ -46,17 +46,29 @@ function parseFilter(text: string): LabelFilter {
   return { name, values, isWanted };
 }
 
-/**
- * The matching series, by key. @param unreadable what to do about a series that the user may not
- * read
- */
+/** What to do about a series that the user may not read. */
+export type Unreadable = 'fails' | 'is left out';
+
+export function readsAllKeys({ args, client, command, server }: Call): boolean {
+  return server.acl.mayReadAllKeys(client, command, args);
+}
+
+/** Whether the user may read a series. @throws ReplyError instead of false, for `fails` */
+export function admits(call: Call, name: string, unreadable: Unreadable): boolean {
+  const { args, client, command, server } = call;
+  if (server.acl.mayReadKey(client, command, args, Buffer.from(name, 'latin1'))) return true;
+  if (unreadable === 'fails') throw UNREADABLE;
+  return false;
+}
+
+/** The matching series, by key. @param isForeign selects keys to leave out */
 export function* findSeries(
   call: Call,
   filters: readonly LabelFilter[],
-  unreadable: 'fails' | 'is left out',
+  unreadable: Unreadable,
+  isForeign?: (key: string) => boolean,
 ): Work<Map<string, Series>> {
-  const { client, command, server } = call;
-  const readsAll = server.acl.mayReadAllKeys(client, command, call.args);
+  const readsAll = readsAllKeys(call);
   const found = new Map<string, Series>();
   let work = 0;
   for (const candidates of labelIndexOf(call.db).candidates(filters)) {
@@ -67,14 +79,8 @@ export function* findSeries(
         isMatch = passes(series, filters[i]!);
         if (labels.length * i > 16 * STEP) yield;
       }
-      if (isMatch) {
-        if (
-          readsAll ||
-          server.acl.mayReadKey(client, command, call.args, Buffer.from(name, 'latin1'))
-        )
-          found.set(name, series);
-        else if (unreadable === 'fails') throw UNREADABLE;
-      }
+      if (isMatch && !isForeign?.(name) && (readsAll || admits(call, name, unreadable)))
+        found.set(name, series);
       work += 1 + labels.length * filters.length;
       if (work < 4 * STEP) continue;
       work = 0;

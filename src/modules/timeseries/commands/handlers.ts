@@ -1,10 +1,28 @@
 /** The handlers of all TS.* commands. This file is loaded when the first of them runs. */
+
+import { byRole, type Split } from '../../../commands/declare/by-role.js';
 import type { Handler } from '../../../commands/declare/declare.js';
+import type { Work } from '../../../datastructs/work.js';
+import type { Call } from '../../../server/api/call.js';
+import { splitGetMany, splitQueryIndex, splitQueryLabels } from '../cluster/listings.js';
+import { splitRanges } from '../cluster/ranges.js';
 import { getMany, queryIndex, queryLabels, rangeOfMany } from './by-labels.js';
 import { alter, create, createRule, deleteRule } from './create.js';
 import { info } from './info.js';
 import { follow, get, range, rangeOfKeys } from './read.js';
 import { add, addMany, deleteRange, increment } from './write.js';
+
+/** The error of RedisTimeSeries, which has no error code. */
+const CANNOT_BLOCK =
+  'Can not run multi sharded command inside a multi exec, lua, or when blocking is not allowed';
+
+function byLabels<Question>(alone: (call: Call) => Work, split: Split<Question>): Handler {
+  return byRole(
+    (call) => call.server.longReads.run(alone(call)),
+    split,
+    () => CANNOT_BLOCK,
+  );
+}
 
 export const seriesHandlers: Readonly<Record<string, Handler>> = {
   'ts.create': create,
@@ -23,9 +41,9 @@ export const seriesHandlers: Readonly<Record<string, Handler>> = {
   'ts.revrange': (call) => range(call, -1),
   'ts.nrange': (call) => call.server.longReads.run(rangeOfKeys(call, 1)),
   'ts.nrevrange': (call) => call.server.longReads.run(rangeOfKeys(call, -1)),
-  'ts.mrange': (call) => call.server.longReads.run(rangeOfMany(call, 1)),
-  'ts.mrevrange': (call) => call.server.longReads.run(rangeOfMany(call, -1)),
-  'ts.mget': (call) => call.server.longReads.run(getMany(call)),
-  'ts.queryindex': (call) => call.server.longReads.run(queryIndex(call)),
-  'ts.querylabels': (call) => call.server.longReads.run(queryLabels(call)),
+  'ts.mrange': byLabels((call) => rangeOfMany(call, 1), splitRanges(1)),
+  'ts.mrevrange': byLabels((call) => rangeOfMany(call, -1), splitRanges(-1)),
+  'ts.mget': byLabels(getMany, splitGetMany),
+  'ts.queryindex': byLabels(queryIndex, splitQueryIndex),
+  'ts.querylabels': byLabels(queryLabels, splitQueryLabels),
 };

@@ -26,6 +26,9 @@ const CHANGED = ['RW', 'access', 'update'] as const;
 const BOTH = [oneKey(CHANGED), oneKey(CHANGED, 2)];
 const COUNTED = [countedKeys(['RO', 'access'], 1)];
 
+/** No command has a `request_policy` tip: any one node answers a query by labels for the whole cluster. */
+const DONT_CACHE = ['dont_cache'];
+
 const ADDING =
   'O(1) per appended sample and compaction rule. An out-of-order sample rewrites its chunk and buckets.';
 const IN_RANGE = 'O(N+C) for N samples in the range and a chunk size of C bytes.';
@@ -118,6 +121,7 @@ export const seriesCommands = declareCommands(FAMILY, [
     complexity: 'O(N) for N chunks.',
     arity: -2,
     flags: ['readonly'],
+    tips: DONT_CACHE,
     reply: { mapOf: 'any' },
     categories: ['fast'],
   },
@@ -136,6 +140,7 @@ export const seriesCommands = declareCommands(FAMILY, [
     complexity: IN_RANGE,
     arity: -3,
     flags: ['readonly', 'blocking'],
+    tips: DONT_CACHE,
     reply: { arrayOf: 'any' },
     since: '8.10.0',
   },
@@ -182,6 +187,7 @@ export const seriesCommands = declareCommands(FAMILY, [
     complexity: IN_RANGE,
     arity: -4,
     flags: ['readonly'],
+    tips: DONT_CACHE,
     reply: 'any',
   },
   {
@@ -190,6 +196,7 @@ export const seriesCommands = declareCommands(FAMILY, [
     complexity: IN_RANGE,
     arity: -4,
     flags: ['readonly'],
+    tips: DONT_CACHE,
     reply: 'any',
     since: '1.4.0',
   },
@@ -199,6 +206,7 @@ export const seriesCommands = declareCommands(FAMILY, [
     complexity: MATCHING,
     arity: -3,
     flags: ['readonly'],
+    tips: DONT_CACHE,
     reply: 'any',
   },
   {
@@ -207,6 +215,7 @@ export const seriesCommands = declareCommands(FAMILY, [
     complexity: MATCHING,
     arity: -2,
     flags: ['readonly'],
+    tips: DONT_CACHE,
     reply: { setOf: 'bulk' },
   },
   {
@@ -215,6 +224,7 @@ export const seriesCommands = declareCommands(FAMILY, [
     complexity: MATCHING,
     arity: -2,
     flags: ['readonly'],
+    tips: DONT_CACHE,
     reply: { setOf: 'bulk' },
     since: '8.10.0',
   },

@@ -26,21 +26,45 @@ export class Budget {
   }
 }
 
+type Epochs = { readonly row: number; readonly epoch: number }[];
+
+/** Rows as plain data for another node, apart from their blocks. */
+export interface PackedRows {
+  readonly width: number;
+  readonly size: number;
+  readonly head: number[];
+  readonly epochs: Epochs | undefined;
+}
+
 export class Rows {
   /** Most results are short, so the first block is a plain array. */
-  private readonly head: number[] = [];
-  private readonly blocks: Float64Array[] = [];
+  private head: number[] = [];
+  readonly blocks: Float64Array[] = [];
   private size = 0;
   /** The epoch of the last row. */
   private epoch = 0;
   /** The rows at which the epoch changes; undefined while all rows are in epoch 0. */
-  private epochs: { readonly row: number; readonly epoch: number }[] | undefined = undefined;
+  private epochs: Epochs | undefined = undefined;
 
   /** @param width the numbers in a row, including the timestamp */
   constructor(
     readonly width: number,
     readonly budget: Budget,
   ) {}
+
+  /** The caller appends the blocks. These rows are for reading, and are not charged to the budget. */
+  static unpack({ epochs, head, size, width }: PackedRows, budget: Budget): Rows {
+    const rows = new Rows(width, budget);
+    rows.head = head;
+    rows.size = size;
+    rows.epochs = epochs;
+    return rows;
+  }
+
+  pack(): PackedRows {
+    const { epochs, head, size, width } = this;
+    return { width, size, head, epochs };
+  }
 
   get length(): number {
     return this.size / this.width;
