@@ -8,48 +8,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { corpus } from './lib/corpus.mjs';
 import { GOALS } from './lib/goals.mjs';
 import { insideSummary, startObserved } from './lib/observed.mjs';
 import { cpuTimeNs, residentBytes } from './lib/process-stats.mjs';
 import { machine, machineLine, marked, median, misses, table, thousands } from './lib/report.mjs';
-import { seededNumbers, zipfRanks } from './lib/seeded.mjs';
 import { Line } from './lib/wire.mjs';
 
-const VOCABULARY = 50_000;
-const WORDS_PER_DOCUMENT = 30;
 const DOCUMENTS_PER_REQUEST = 1000;
 const WARM_ROUNDS = 2;
 const ROUNDS = 5;
 const QUERIES_PER_ROUND = 5;
 const FILL = "for i = 2, #ARGV do redis.call('HSET', 'd:' .. (ARGV[1] + i), 'text', ARGV[i]) end";
-/** No stemmer changes a word that ends in one of these, so both engines find the same documents. */
-const LAST_LETTERS = 'kpxz';
 const MB = 2 ** 20;
-
-const random = seededNumbers();
-/** @param {string} letters */
-const pick = (letters) => letters[Math.floor(random() * letters.length)];
-
-/** The words, the most common first. */
-function vocabulary() {
-  const words = new Set();
-  while (words.size < VOCABULARY) {
-    const syllables = Array.from({ length: 2 + Math.floor(random() * 3) }, () => {
-      return pick('bcdfghjklmnprstvwz') + pick('aeiou');
-    });
-    words.add(syllables.join('') + pick(LAST_LETTERS));
-  }
-  return [...words];
-}
-
-/** @param {string[]} words @param {number} count */
-function documents(words, count) {
-  const rank = zipfRanks(random, words.length, 1);
-  const word = () => words[rank()];
-  return Array.from({ length: count }, () =>
-    Array.from({ length: WORDS_PER_DOCUMENT }, word).join(' '),
-  );
-}
 
 /** For each kind of query, its nth instance in respd's syntax. @param {string[]} w */
 function queriesOf(w) {
@@ -126,8 +97,7 @@ export async function benchFulltext({ keys = 200_000 }) {
     `\n## Full-text search in ${thousands(keys)} documents\n\n${machineLine(machine())}\n`,
   );
   const goals = GOALS.fulltext;
-  const words = vocabulary();
-  const texts = documents(words, keys);
+  const { words, texts } = corpus(keys);
   const fts5 = await startFts5(texts);
   const respd = await startRespd(texts);
   const rows = [

@@ -11,6 +11,7 @@ import { benchAccesses } from './accesses.mjs';
 import { benchAppend } from './append.mjs';
 import { benchBloom } from './bloom.mjs';
 import { benchCluster } from './cluster.mjs';
+import { benchClusterSearch } from './cluster-search.mjs';
 import { benchFailover } from './failover.mjs';
 import { benchFirstWrite } from './first-write.mjs';
 import { benchFulltext } from './fulltext.mjs';
@@ -83,6 +84,7 @@ const MODES = {
   append: ({ keys = 1_000_000 }) => benchAppend({ writes: keys }),
   sync: ({ keys = 2_000_000 }) => benchSync({ keys }),
   cluster: benchCluster,
+  'cluster-search': benchClusterSearch,
   failover: benchFailover,
   library: benchLibrary,
 };
@@ -114,7 +116,8 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --keys N             keys for memory, persist, load and sync [2000000] and pauses [10000000],
                        SETs for append [1000000], commands for replay [325000],
                        members for members and first-write [1000000] and lazy-free [10000000],
-                       accesses for hit-rates [1000000], vectors for knn [100000]
+                       accesses for hit-rates [1000000], vectors for knn [100000],
+                       documents for fulltext [200000] and cluster-search [300000]
   --json FILE          also write all results to FILE
   --max-ratio          exit 1 when a goal of bench/lib/goals.mjs is missed
 

@@ -65,6 +65,11 @@ export const GOALS = {
   upkeep: { expirySeconds: 2, defragTurnMs: 2, fragmentation: 1.2 },
   /** A cluster node relative to a standalone respd, and an idle node in a cluster of 100. */
   node: { cpuOfSingle: 1.05, extraKeyBytes: 8, idleCorePercent: 2 },
+  /**
+   * FT.SEARCH on three shards: the CPU time of all nodes relative to one server's, and the bytes between
+   * nodes for a query with many hits relative to one with few.
+   */
+  clusterSearch: { cpuOfSingle: 1.5, bytesOfFewHits: 1.1 },
   /** Embedded use: starting a cluster, and 2,000 SETs through ioredis. */
   library: { clusterStartMs: 300, setsMs: 175 },
 };
