@@ -19,6 +19,8 @@ import { type Arg, type Reply, type RespClient, text } from '../../support/resp-
 export interface Query {
   readonly args: readonly Arg[];
   readonly resp3?: boolean;
+  /** Selects the part of the reply that must be equal. The default is all of it. */
+  readonly select?: (reply: unknown) => unknown;
 }
 
 /** Data with queries for it. */
@@ -73,12 +75,12 @@ export class Twins {
   }
 
   /** Sends a query to the server and to the next running node, which may be a replica. @returns the reply */
-  async expectEqual({ args, resp3 }: Query): Promise<unknown> {
+  async expectEqual({ args, resp3, select = (reply) => reply }: Query): Promise<unknown> {
     const nodes = this.cluster.nodes.filter(({ state }) => state === 'running');
     const node = nodes[this.turn++ % nodes.length];
     const [expected, actual] = await Promise.all(
       [this.single, node].map(async (each) =>
-        plain(await (await this.client(each, resp3)).send(...args)),
+        select(plain(await (await this.client(each, resp3)).send(...args))),
       ),
     );
     expect(actual, `${args.join(' ')} at ${node.name}`).toEqual(expected);

@@ -12,7 +12,12 @@
 import type { Work } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
 import type { ShardAnswer, ShardScope, Shards } from '../../../server/api/cluster/fan-out.js';
-import { currentIndex, indexAt } from '../commands/access.js';
+import {
+  indexAt,
+  type Missing,
+  uncountedCurrentIndex,
+  uncountedIndexAt,
+} from '../commands/access.js';
 import type { Answer } from '../commands/answers.js';
 import { noSuchIndex, Request, type Settings, settingsOf } from '../commands/request.js';
 import { Tokens } from '../commands/tokens.js';
@@ -126,11 +131,12 @@ export class Rounds<Own> {
 /** @param parse reads the command's arguments from the request */
 export function inRounds<Own>(
   parse: (request: Request) => ShardedCommand<Own>,
+  missing: Missing = noSuchIndex,
 ): Split<Question<Own>> {
   return {
     *part(call: Call, question, scope) {
       const { only, settings, statistics, topScore } = question;
-      const index = yield* currentIndex(call, noSuchIndex);
+      const index = yield* uncountedCurrentIndex(call, missing);
       const request = new Request(call, index, Tokens.of(call.args, 2), settings);
       request.options.shard = { isForeign: scope.isForeign, only, statistics, topScore };
       const command = parse(request);
@@ -141,8 +147,9 @@ export function inRounds<Own>(
       return [{ warnings: request.pace.warnings } satisfies Notes as unknown].concat(items);
     },
     *coordinate(call, gather) {
-      const start = () => new Request(call, indexAt(call, 1, noSuchIndex), Tokens.of(call.args, 2));
-      let request: Request | undefined = start();
+      const start = (find = uncountedIndexAt) =>
+        new Request(call, find(call, 1, missing), Tokens.of(call.args, 2));
+      let request: Request | undefined = start(indexAt);
       let command = parse(request);
       const graceMs = request.pace.timeoutMs || Number.POSITIVE_INFINITY;
       return yield* gather(

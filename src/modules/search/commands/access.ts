@@ -24,29 +24,38 @@ export function checkAccess(
   if (!server.acl.mayUsePrefixes(client, command, args, prefixes, access)) throw NO_PERMISSION;
 }
 
-/**
- * The index named by argument `i`. @param missing the error text, which differs by command and
- * which clients match
- */
-export function indexAt(
-  call: Call,
-  i = 1,
-  missing = (name: string) => `${name}: no such index`,
-): SearchIndex {
+/** Makes the error text for an unknown index, which differs by command and which clients match. */
+export type Missing = (name: string) => string;
+export const missingIndex: Missing = (name) => `${name}: no such index`;
+
+/** The index named by argument `i`. It counts as one use. */
+export function indexAt(call: Call, i = 1, missing?: Missing): SearchIndex {
+  const index = uncountedIndexAt(call, i, missing);
+  index.uses++;
+  return index;
+}
+
+/** The index named by argument 1, after all earlier writes have been indexed. It counts as one use. */
+export function* currentIndex(call: Call, missing?: Missing): Work<SearchIndex> {
+  const index = yield* uncountedCurrentIndex(call, missing);
+  index.uses++;
+  return index;
+}
+
+/** For the rounds of a cluster-wide query, whose coordinator has counted the use. */
+export function uncountedIndexAt(call: Call, i = 1, missing = missingIndex): SearchIndex {
   const name = call.args.text(i);
   const index = searchOf(call).find(name);
   if (index === undefined) throw new ReplyError(missing(name));
   checkAccess(call, index.definition);
-  index.uses++;
   index.usedMs = call.server.clock.monotonicMs;
   return index;
 }
 
-/** The index named by argument 1, after all earlier writes have been indexed. */
-export function* currentIndex(call: Call, missing?: (name: string) => string): Work<SearchIndex> {
+export function* uncountedCurrentIndex(call: Call, missing?: Missing): Work<SearchIndex> {
   const search = searchOf(call);
   for (;;) {
-    const index = indexAt(call, 1, missing);
+    const index = uncountedIndexAt(call, 1, missing);
     yield* search.catchUp(index);
     yield* index.hideExpiredFields(search.db, call.now);
     if (search.indexes.get(index.definition.name) === index) return index;

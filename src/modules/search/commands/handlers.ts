@@ -3,9 +3,10 @@ import type { Handler } from '../../../commands/declare/declare.js';
 import { byRole } from '../cluster/by-role.js';
 import { inRounds } from '../cluster/rounds.js';
 import { ShardedSearch } from '../cluster/search.js';
+import { surveying } from '../cluster/survey.js';
 import { searchOf } from '../part.js';
 import { spelled } from '../text/words.js';
-import { indexAt } from './access.js';
+import { indexAt, missingIndex } from './access.js';
 import { inSlices, send, Unordered } from './answers.js';
 import { describeConfig, getConfig, setConfig } from './config.js';
 import { deleteCursor, readCursor } from './cursor.js';
@@ -22,8 +23,9 @@ import {
   updateSynonyms,
 } from './manage.js';
 import { explained, getDocuments, profile, QUERIES, querying } from './queries.js';
+import { SpellcheckCommand } from './spellcheck.js';
 import { addSuggestion, countSuggestions, deleteSuggestion, suggest } from './suggest.js';
-import { changeDictionary, dumpDictionary, spellcheck, tagValues } from './vocabulary.js';
+import { changeDictionary, dumpDictionary, tagValues } from './vocabulary.js';
 
 const handlers: Record<string, Handler> = {
   'ft.create': create,
@@ -42,8 +44,8 @@ const handlers: Record<string, Handler> = {
   'ft._aliasdelifx': onlyIf('known', deleteAlias),
   'ft.aliaslist': (call) => send(call, new Unordered([...indexAt(call).definition.aliases])),
   'ft._list': (call) => send(call, new Unordered([...searchOf(call).indexes.keys()])),
-  'ft.info': inSlices(info),
-  'ft.mget': inSlices(getDocuments),
+  'ft.info': surveying(info),
+  'ft.mget': surveying(getDocuments),
   'ft.search': byRole(
     querying(QUERIES.SEARCH),
     inRounds((request) => new ShardedSearch(request)),
@@ -55,8 +57,11 @@ const handlers: Record<string, Handler> = {
   'ft.explaincli': (call) => send(call, explained(call)),
   'ft.cursor|read': inSlices(readCursor),
   'ft.cursor|del': deleteCursor,
-  'ft.tagvals': inSlices(tagValues),
-  'ft.spellcheck': inSlices(spellcheck),
+  'ft.tagvals': surveying(tagValues),
+  'ft.spellcheck': byRole(
+    querying((request) => new SpellcheckCommand(request).run(), missingIndex),
+    inRounds((request) => new SpellcheckCommand(request), missingIndex),
+  ),
   'ft.dictadd': (call) => changeDictionary(call, 'add'),
   'ft.dictdel': (call) => changeDictionary(call, 'delete'),
   'ft.dictdump': inSlices(dumpDictionary),

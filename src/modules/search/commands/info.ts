@@ -3,10 +3,7 @@
  * structures that respd does not have are 0.
  */
 
-import type { Work } from '../../../datastructs/work.js';
-import type { Call } from '../../../server/api/call.js';
-import type { SearchIndex } from '../indexing/search-index.js';
-import { searchOf } from '../part.js';
+import type { Survey } from '../cluster/survey.js';
 import {
   type Definition,
   FIELD_OPTIONS,
@@ -17,59 +14,59 @@ import {
   type VectorSpec,
 } from '../schema.js';
 import { spelled } from '../text/words.js';
-import { indexAt } from './access.js';
+import { uncountedIndexAt } from './access.js';
 import { type Answer, Double, flattened } from './answers.js';
+import { combined, type Errors, type Figures, figuresOf, NO_ERRORS } from './index-figures.js';
 
-/**
- * FT.INFO advances the initial scan by this many steps, which completes it for a small database.
- */
-const SCAN_STEPS = 2048;
 const NONE = new Double(0);
 
-export function* info(call: Call): Work<Answer> {
-  const search = searchOf(call);
-  const index = indexAt(call);
-  yield* search.catchUp(index, SCAN_STEPS);
-  const { definition, scan } = index;
-  const { cursors } = search;
-  return {
-    index_name: definition.name,
-    index_options: Object.keys(INDEX_OPTIONS).filter((name) =>
-      definition.options.has(name as IndexOption),
-    ),
-    index_definition: ruleOf(definition),
-    attributes: definition.fields.map((field) => {
-      const { flags, ...facts } = attributeOf(field);
-      return call.reply.resp3 ? { ...facts, flags } : [...flattened(facts), ...flags];
-    }),
-    ...sizesOf(index),
-    hash_indexing_failures: index.failures,
-    total_indexing_time: new Double(Math.round(index.indexingMicros) / 1000),
-    indexing: scan === undefined ? 0 : 1,
-    percent_indexed: new Double(
-      scan === undefined ? 1 : Math.min(0.99, scan.seen / (search.db.size || 1)),
-    ),
-    number_of_uses: index.uses,
-    cleaning: 0,
-    gc_stats: { bytes_collected: NONE, total_ms_run: NONE, total_cycles: NONE },
-    cursor_stats: {
-      global_idle: cursors.size,
-      global_total: cursors.size,
-      index_capacity: call.server.config.values['search-index-cursor-limit'],
-      index_total: cursors.countOf(definition),
-    },
-    stopwords_list: definition.stopWords && [...definition.stopWords].map(spelled),
-    dialect_stats: new Map(
-      [1, 2, 3, 4].map((n) => [`dialect_${n}`, Number(index.dialects.has(n))]),
-    ),
-    'Index Errors': { ...errorsOf(index), 'background indexing status': 'OK' },
-    'field statistics': index.fields.map((field) => ({
-      identifier: field.spec.path,
-      attribute: field.spec.name,
-      'Index Errors': errorsOf(field),
-    })),
-  };
-}
+export const info: Survey<Figures> = {
+  *collect(call, isForeign) {
+    return [yield* figuresOf(call, uncountedIndexAt(call), isForeign)];
+  },
+
+  *merge(call, index, { items, warnings, isOwnIncluded }) {
+    const { definition } = index;
+    const { counts, dialects, errors, fieldErrors } = combined(items);
+    const { indexing } = counts;
+    return {
+      index_name: definition.name,
+      index_options: Object.keys(INDEX_OPTIONS).filter((name) =>
+        definition.options.has(name as IndexOption),
+      ),
+      index_definition: ruleOf(definition),
+      attributes: definition.fields.map((field) => {
+        const { flags, ...facts } = attributeOf(field);
+        return call.reply.resp3 ? { ...facts, flags } : [...flattened(facts), ...flags];
+      }),
+      ...sizesOf(counts),
+      hash_indexing_failures: errors.failures,
+      total_indexing_time: new Double(Math.round(counts.indexingMicros) / 1000),
+      indexing: Math.min(indexing, 1),
+      percent_indexed: new Double(
+        indexing === 0 ? 1 : Math.min(0.99, counts.scannedKeys / (counts.keys || 1)),
+      ),
+      number_of_uses: counts.uses + (isOwnIncluded ? 0 : index.uses),
+      cleaning: 0,
+      gc_stats: { bytes_collected: NONE, total_ms_run: NONE, total_cycles: NONE },
+      cursor_stats: {
+        global_idle: counts.allCursors,
+        global_total: counts.allCursors,
+        index_capacity: counts.cursorCapacity,
+        index_total: counts.cursors,
+      },
+      stopwords_list: definition.stopWords && [...definition.stopWords].map(spelled),
+      dialect_stats: new Map([1, 2, 3, 4].map((n) => [`dialect_${n}`, Number(dialects.has(n))])),
+      'Index Errors': { ...errorsOf(errors), 'background indexing status': 'OK' },
+      'field statistics': definition.fields.map(({ name, path }) => ({
+        identifier: path,
+        attribute: name,
+        'Index Errors': errorsOf(fieldErrors.get(name) ?? NO_ERRORS),
+      })),
+      warning: warnings.length > 0 ? [...warnings] : undefined,
+    };
+  },
+};
 
 function ruleOf(definition: Definition): Answer {
   return {
@@ -117,33 +114,33 @@ function vectorFacts({ algorithm, type, dimensions, metric, m, efConstruction }:
   };
 }
 
-function sizesOf({ docs, added, terms, records, fields, bytes }: SearchIndex) {
+function sizesOf(counts: Figures['counts']) {
+  const { bytes, docs, records } = counts;
   const inMb = (n: number) => new Double(n / 2 ** 20);
-  const vectors = fields.filter(({ spec }) => spec.type === 'VECTOR');
   return {
-    num_docs: docs.size,
-    max_doc_id: added,
-    num_terms: terms.words,
+    num_docs: docs,
+    max_doc_id: counts.added,
+    num_terms: counts.words,
     num_records: records,
-    inverted_sz_mb: inMb(terms.postings.bytes),
-    vector_index_sz_mb: inMb(vectors.reduce((sum, field) => sum + field.bytes, 0)),
-    total_inverted_index_blocks: terms.postings.blockCount,
+    inverted_sz_mb: inMb(counts.postingBytes),
+    vector_index_sz_mb: inMb(counts.vectorBytes),
+    total_inverted_index_blocks: counts.blocks,
     offset_vectors_sz_mb: NONE,
-    doc_table_size_mb: inMb(docs.records.usedBytes),
+    doc_table_size_mb: inMb(counts.docBytes),
     sortable_values_size_mb: NONE,
     key_table_size_mb: NONE,
-    tag_overhead_sz_mb: inMb(terms.tagBytes),
+    tag_overhead_sz_mb: inMb(counts.tagBytes),
     text_overhead_sz_mb: NONE,
     total_index_memory_sz_mb: inMb(bytes),
     geoshapes_sz_mb: NONE,
-    records_per_doc_avg: new Double(records && records / docs.size),
+    records_per_doc_avg: new Double(records && records / docs),
     bytes_per_record_avg: new Double(records && bytes / records),
     offsets_per_term_avg: NONE,
     offset_bits_per_record_avg: NONE,
   };
 }
 
-function errorsOf({ failures, lastFailure }: Pick<SearchIndex, 'failures' | 'lastFailure'>) {
+function errorsOf({ failures, lastFailure }: Errors) {
   return {
     'indexing failures': failures,
     'last indexing error': lastFailure.reason,

@@ -16,6 +16,9 @@ export interface Statistics {
 
 export type Term = readonly [space: number, text: string];
 
+/** Whether a key counts on another shard. Undefined if none does. */
+export type IsForeign = ((key: string) => boolean) | undefined;
+
 /** Making a document's key and finding its slot, in steps. */
 const KEY_STEPS = 4;
 
@@ -23,46 +26,54 @@ export function termName(space: number, text: string): string {
   return `${space} ${text}`;
 }
 
-/** This shard's share of the statistics. @param isForeign whether a key counts on another shard */
+/** This shard's share of the statistics. */
 export function* measure(
   index: SearchIndex,
   wanted: Iterable<Term>,
-  isForeign: ((key: string) => boolean) | undefined,
+  isForeign: IsForeign,
   pace: Pace,
 ): Work<Statistics> {
-  const { docs, terms } = index;
-  const isOwn = isForeign && ((id: number) => !isForeign(docs.keyOf(id)));
   const counts = new Map<string, number>();
   for (const term of wanted) {
-    counts.set(
-      termName(...term),
-      isOwn ? yield* countOwn(index, term, isOwn, pace) : terms.count(...term),
-    );
+    counts.set(termName(...term), yield* countOwn(index, term, isForeign, pace));
     if (pace.spend(4)) yield;
   }
-  if (isOwn === undefined) return { size: docs.size, length: index.length, counts };
-  const statistics = { size: 0, length: 0, counts };
+  const { length, size } = yield* ownTotals(index, isForeign, pace);
+  return { size, length, counts };
+}
+
+/** The number of this shard's own documents, and the sums of their lengths and of their values. */
+export function* ownTotals(
+  { docs, length, records }: SearchIndex,
+  isForeign: IsForeign,
+  pace: Pace,
+): Work<{ size: number; length: number; records: number }> {
+  if (isForeign === undefined) return { size: docs.size, length, records };
+  const totals = { size: 0, length: 0, records: 0 };
   for (let id = 0; id < docs.records.end; id++) {
-    if (docs.records.has(id) && isOwn(id)) {
-      statistics.size++;
-      statistics.length += docs.records.get(id, Fact.Length);
+    if (docs.records.has(id) && !isForeign(docs.keyOf(id))) {
+      totals.size++;
+      totals.length += docs.records.get(id, Fact.Length);
+      totals.records += docs.records.get(id, Fact.Size);
     }
     if (pace.spend(KEY_STEPS)) yield;
   }
-  return statistics;
+  return totals;
 }
 
-function* countOwn(
-  { terms }: SearchIndex,
+/** The number of this shard's own documents that have a term. */
+export function* countOwn(
+  { docs, terms }: SearchIndex,
   term: Term,
-  isOwn: (id: number) => boolean,
+  isForeign: IsForeign,
   pace: Pace,
 ): Work<number> {
+  if (isForeign === undefined) return terms.count(...term);
   const cursor = new PostingCursor(terms.postings);
   let count = 0;
   cursor.open(terms.find(...term));
   for (let id = cursor.seek(0); id !== END; id = cursor.seek(id + 1)) {
-    if (isOwn(id)) count++;
+    if (!isForeign(docs.keyOf(id))) count++;
     if (!pace.spend(KEY_STEPS)) continue;
     yield;
     cursor.open(terms.find(...term));
