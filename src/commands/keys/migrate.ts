@@ -6,6 +6,7 @@
  * server/migration).
  */
 import { EventClass } from '../../keyspace/events.js';
+import { keySlot } from '../../keyspace/key-slot.js';
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -13,6 +14,7 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec, KeyPosition } from '../../server/api/command.js';
 import type { LinkFailure, MigrationResult } from '../../server/api/migration.js';
 import { oneKey } from '../key-specs.js';
+import { linkedEntries } from './migrate-linked.js';
 
 const KEY_NOT_EMPTY = new ReplyError(
   'ERR When using MIGRATE KEYS option, the key argument must be set to the empty string',
@@ -116,7 +118,7 @@ export const migrate: CommandSpec = {
 };
 
 function runMigrate(call: Call): void {
-  const { args, reply, server } = call;
+  const { args, db, reply, server } = call;
   const options = readOptions(args);
   if (options === undefined) throw SYNTAX_ERROR;
   if (options.first !== KEY && args.len(KEY) !== 0) throw KEY_NOT_EMPTY;
@@ -125,16 +127,22 @@ function runMigrate(call: Call): void {
   if (!call.canBlock) throw NOT_HERE;
 
   const entries: number[] = [];
-  const keys: number[] = [];
+  const keys: Buffer[] = [];
   for (let i = options.first; i < options.end; i++) {
     const e = call.read(i);
     if (e === 0) continue;
     entries.push(e);
-    keys.push(i);
+    keys.push(Buffer.from(args.view(i)));
   }
   if (keys.length === 0) {
     reply.status('NOKEY');
     return;
+  }
+  const slot = keySlot(keys[0]!, 0, keys[0]!.length);
+  const keepsLinks = !options.copies && server.routes?.isMigrating(slot) === true;
+  for (const e of keepsLinks ? linkedEntries(call, entries, slot) : []) {
+    entries.push(e);
+    keys.push(Buffer.from(db.keyName(e)));
   }
   const target = {
     host: args.text(1),
@@ -144,23 +152,23 @@ function runMigrate(call: Call): void {
     timeoutMs: timeoutMs <= 0 ? DEFAULT_TIMEOUT_MS : timeoutMs,
   };
   const wasReplica = server.replication.isReplica;
-  server.migration.send(call, target, { entries, replaces: options.replaces }, (result) => {
+  const migrated = { entries, keepsLinks, replaces: options.replaces };
+  server.migration.send(call, target, migrated, (result) => {
     // A server that has become a replica meanwhile must keep the same keys as its master.
     const isDemoted = server.replication.isReplica && !wasReplica;
     finish(call, options.copies || isDemoted ? [] : keys, result);
   });
 }
 
-/** @param keys argument indexes of the keys to delete if the target accepted them */
-function finish(call: Call, keys: readonly number[], result: MigrationResult): void {
-  const { args, db, reply } = call;
-  const deleted: Uint8Array[] = [];
-  for (const [n, i] of keys.entries()) {
-    if (result.accepted[n] !== true) continue;
-    const e = call.peek(i);
+/** @param keys the keys to delete if the target accepted them */
+function finish(call: Call, keys: readonly Buffer[], result: MigrationResult): void {
+  const { db, reply } = call;
+  const deleted = keys.filter((_, n) => result.accepted[n] === true);
+  for (const key of deleted) {
+    const e = db.find(key, 0, key.length, 0);
     if (e !== 0) db.remove(e);
-    call.changed(i, EventClass.Generic, 'del');
-    deleted.push(args.view(i));
+    call.dirty++;
+    call.changedKey(db, key, EventClass.Generic, 'del');
   }
   if (deleted.length > 0) call.propagateRequest(['DEL', ...deleted]);
   const { error, failure } = result;

@@ -14,6 +14,8 @@ export interface MigrationTarget {
 export interface MigratedKeys {
   /** Entries of the command's database. */
   readonly entries: readonly number[];
+  /** Whether their payloads keep links to other keys, such as compaction rules. */
+  readonly keepsLinks: boolean;
   /** Whether they replace existing keys on the target. */
   readonly replaces: boolean;
 }

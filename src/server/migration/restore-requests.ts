@@ -55,10 +55,11 @@ export class RestoreRequests {
 
   private *encode(): Work {
     const { db, keys, pieces } = this;
-    const usual = new PayloadWriter();
+    const settings = { keepsLinks: keys.keepsLinks };
+    const usual = new PayloadWriter(undefined, settings);
     const tail = Buffer.from(keys.replaces ? `\r\n${bulk('REPLACE')}` : '\r\n');
     for (const e of keys.entries) {
-      const writer = this.isFallback ? new PayloadWriter(fallbackVersion(db, e)) : usual;
+      const writer = this.isFallback ? new PayloadWriter(fallbackVersion(db, e), settings) : usual;
       const payload: Buffer[] = [];
       const before = this.bytes;
       for (const piece of writer.pieces(db, e, this.parts.config.values.rdbcompression)) {

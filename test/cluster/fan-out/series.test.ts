@@ -111,3 +111,44 @@ test('a shard that is down fails the query, unless partial results are allowed',
   await ask('CONFIG SET cluster-query-partial-results yes');
   expect(await ask(SUM)).toEqual(sumOf(300 - 10 * length));
 });
+
+test('a compaction rule continues during and after both kinds of slot migration', async () => {
+  const { twins, cluster } = await start();
+  const [first, second, third] = cluster.masters;
+  const slot = slotOf('bar');
+  twins.write('TS.CREATE', '{bar}raw');
+  for (const name of ['sum', 'max']) {
+    twins.write('TS.CREATE', `{bar}${name}`, 'LABELS', 'kind', 'compacted');
+    twins.write('TS.CREATERULE', '{bar}raw', `{bar}${name}`, 'AGGREGATION', name, 10);
+  }
+  let time = 0;
+  /** Continues the open bucket and closes it. */
+  const writeAt = async (node: RespdNode) => {
+    for (const step of [3, 7]) {
+      time += step;
+      for (const server of [twins.single, node.server])
+        server.call('TS.ADD', '{bar}raw', time, time);
+    }
+    await twins.expectEqual({ args: 'TS.MRANGE - + LATEST FILTER kind=compacted'.split(' ') });
+  };
+  await writeAt(first);
+
+  const secondId = call(second, 'CLUSTER MYID');
+  call(second, `CLUSTER SETSLOT ${slot} IMPORTING ${call(first, 'CLUSTER MYID')}`);
+  call(first, `CLUSTER SETSLOT ${slot} MIGRATING ${secondId}`);
+  await (await opened.client(first)).send(
+    'MIGRATE',
+    '127.0.0.1',
+    second.port,
+    '{bar}sum',
+    0,
+    60_000,
+  );
+  expect(call(first, `CLUSTER COUNTKEYSINSLOT ${slot}`)).toBe(0);
+  await writeAt(second);
+  for (const node of [second, first]) call(node, `CLUSTER SETSLOT ${slot} NODE ${secondId}`);
+  await cluster.settled();
+
+  await twins.reshardAtomically(second, slot, slot, third);
+  await writeAt(third);
+});
