@@ -2,7 +2,8 @@
  * Writes whose path matches every object of a large document, with the default configuration. The
  * result is compared with the same change to JavaScript objects.
  */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { v8Heap } from '../../../src/platform/v8-heap.js';
 import { Opened } from '../../support/opened.js';
 
 const COUNT = 10_000;
@@ -44,6 +45,19 @@ test('a write may have more than a million matches', async () => {
   const server = await opened.server();
   server.call('JSON.SET', 'k', '$', `[${'1,'.repeat(1_100_000)}1]`);
   expect(server.call('JSON.CLEAR', 'k', '$[*]')).toBe(1_100_001);
+});
+
+test('a server with a smaller heap replays such a write, although it refuses one from a client', async () => {
+  const options = { dir: opened.folder(), appendonly: true };
+  const first = await opened.server(options);
+  first.call('JSON.SET', 'k', '$', `[${'1,'.repeat(1_100_000)}1]`);
+  first.call('JSON.CLEAR', 'k', '$[*]');
+  await first.close();
+  const limit = vi.spyOn(v8Heap, 'limitBytes', 'get').mockReturnValue(256 * 1024 * 1024);
+  onTestFinished(() => limit.mockRestore());
+  const second = await opened.server(options);
+  expect(second.call('JSON.GET', 'k', '$[-1]')).toBe('[0]');
+  expect(() => second.call('JSON.SET', 'k', '$[*]', 2)).toThrow('more matches than fit');
 });
 
 test('a write that would make the document far too large changes nothing', async () => {

@@ -27,7 +27,8 @@ export function writeBudget(
   { isReplayed, server }: Call,
   { isSingle }: Pick<JsonPath, 'isSingle'>,
 ): Budget {
-  if (isSingle || isReplayed) return new Budget();
+  if (isReplayed) return Budget.forReplay();
+  if (isSingle) return new Budget();
   const limit = server.config.values['json-max-write-steps'] || Number.POSITIVE_INFINITY;
   return new Budget(limit, 'json-max-write-steps', 2 * MAX_DOCUMENT_BYTES);
 }

@@ -109,7 +109,7 @@ class Evaluation {
     if (selector.kind !== 'keys' || selector.keys.length !== 1) return false;
     this.budget.spend(2);
     const child = container.child(selector.keys[0]!, this.budget);
-    if (child !== undefined) addMatch(found, child);
+    if (child !== undefined) addMatch(found, child, this.budget);
     return true;
   }
 
@@ -119,7 +119,7 @@ class Evaluation {
     if (selector.kind === 'keys') {
       for (const key of selector.keys) {
         const child = container.child(key, budget);
-        if (child !== undefined) addMatch(found, child);
+        if (child !== undefined) addMatch(found, child, budget);
         if (budget.shouldYield(0)) yield;
       }
     } else if (selector.kind === 'children') {
@@ -127,7 +127,7 @@ class Evaluation {
       const cursor = new Cursor(container);
       for (let child = cursor.next(); child; child = cursor.next()) {
         if (filter === undefined || passes(yield* this.evaluate(filter, child)))
-          addMatch(found, child);
+          addMatch(found, child, budget);
         if (budget.shouldYield(1)) yield;
       }
     } else if (selector.kind === 'slice' && container.type === ARRAY) {
@@ -137,7 +137,7 @@ class Evaluation {
       const cursor = new Cursor(container).skip(start);
       budget.spend(skipSteps(count));
       for (let i = start; i < end; i += selector.step) {
-        addMatch(found, cursor.next()!);
+        addMatch(found, cursor.next()!, budget);
         cursor.skip(selector.step - 1);
         if (budget.shouldYield(skipSteps(selector.step))) yield;
       }

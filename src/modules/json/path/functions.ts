@@ -32,7 +32,7 @@ const keys: Operation = function* ([values = []], budget) {
     if (value.type !== OBJECT) continue;
     names ??= newList();
     for (const cursor = new Cursor(value); cursor.next(); ) {
-      addMatch(names, cursor.name);
+      addMatch(names, cursor.name, budget);
       if (budget.shouldYield(1)) yield;
     }
   }
@@ -56,7 +56,7 @@ const append: Operation = function* ([values = [], more = []], budget) {
   if (more.length === 0 && !more.isList) return [];
   const all = newList();
   for (const value of single(values)?.type === ARRAY ? elementsOf(values) : values) {
-    addMatch(all, value);
+    addMatch(all, value, budget);
     if (budget.shouldYield(1)) yield;
   }
   const array = new Rewriter(Json.empty(ARRAY), budget);
@@ -64,7 +64,7 @@ const append: Operation = function* ([values = [], more = []], budget) {
     array.add(detach(value));
     if (budget.shouldYield(1, value.size)) yield;
   }
-  addMatch(all, single(more) ?? array.finish());
+  addMatch(all, single(more) ?? array.finish(), budget);
   return all;
 };
 

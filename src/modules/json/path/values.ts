@@ -29,9 +29,9 @@ const USUAL_HEAP_BYTES = 2 * 1024 ** 3;
 export const YES: Values = [JSON_TRUE];
 export const NO: Values = [JSON_FALSE];
 
-export function addMatch(matches: Json[], value: Json): void {
+export function addMatch(matches: Json[], value: Json, budget: Budget): void {
   const count = matches.push(value);
-  if (count % CHECK_INTERVAL === 0) checkMatches(count);
+  if (count % CHECK_INTERVAL === 0 && budget.limitsMatches) checkMatches(count);
 }
 
 export function checkMatches(count: number): void {

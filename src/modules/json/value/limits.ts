@@ -15,6 +15,9 @@ const STEP_BYTES = 64;
 
 /** Counts the steps of one command against a limit. A step is a visit of one value. */
 export class Budget extends StepCounter {
+  /** Whether the matches of a path must fit into the free heap. */
+  limitsMatches = true;
+
   /**
    * @param name the name of the limit, for the error message
    * @param growthBytes how many bytes a write may add
@@ -25,6 +28,13 @@ export class Budget extends StepCounter {
     private growthBytes = Number.POSITIVE_INFINITY,
   ) {
     super();
+  }
+
+  /** For a write that has been accepted before. It has no limit, whatever the heap size is here. */
+  static forReplay(): Budget {
+    const budget = new Budget();
+    budget.limitsMatches = false;
+    return budget;
   }
 
   spend(steps: number, bytes = 0): void {
