@@ -98,7 +98,10 @@ export class Twins {
       const slot = slotOf(key);
       await expectOk(to, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', await text(from, 'CLUSTER MYID'));
       await expectOk(from, 'CLUSTER', 'SETSLOT', slot, 'MIGRATING', targetId);
-      for (const each of source.server.call('CLUSTER', 'GETKEYSINSLOT', slot, 1000) as string[])
+      // MIGRATE can take linked keys along, so list the remaining keys each time.
+      const nextKey = () =>
+        (source.server.call('CLUSTER', 'GETKEYSINSLOT', slot, 1) as string[])[0];
+      for (let each = nextKey(); each !== undefined; each = nextKey())
         await expectOk(from, 'MIGRATE', '127.0.0.1', target.port, each, 0, 60_000);
       for (const client of [to, from])
         await expectOk(client, 'CLUSTER', 'SETSLOT', slot, 'NODE', targetId);
