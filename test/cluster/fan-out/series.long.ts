@@ -1,6 +1,8 @@
 /** The TS.* queries by label in a cluster, against one server. */
 import { expect, test } from 'vitest';
 import { Opened } from '../../support/opened.js';
+import { showReply } from '../../support/resp-client.js';
+import { seeded } from '../../support/seeded.js';
 import { testEqualReplies } from './equal-replies.js';
 import { labelQueries } from './series.js';
 import { plain, Twins } from './twins.js';
@@ -8,6 +10,21 @@ import { plain, Twins } from './twins.js';
 const opened = new Opened();
 
 testEqualReplies(labelQueries, 300);
+
+test('replies are equal in every digit of their timestamps and values', async () => {
+  const twins = await Twins.start(opened, { masters: 3 });
+  await labelQueries.load(twins);
+  const random = seeded(11);
+  for (let i = 0; i < 200; i++) {
+    const { args, resp3 } = labelQueries.query(random);
+    const [expected, actual] = await Promise.all(
+      [twins.single, twins.cluster.masters[i % 3]].map(async (each) =>
+        showReply(await (await twins.client(each, resp3)).send(...args)),
+      ),
+    );
+    expect(actual, args.join(' ')).toBe(expected);
+  }
+});
 
 test('long series arrive whole, and the limit on a result holds for all shards together', async () => {
   const twins = await Twins.start(opened, { masters: 3 });

@@ -181,8 +181,8 @@ test.each([2, 3] as const)('node-redis searches in RESP%i', async (resp) => {
   expect([await ft._list(), await client.dbSize()]).toEqual([[], 1]);
 });
 
-test('each node of a cluster has its own indexes, over its own keys', async () => {
-  const cluster = opened.keep(await createCluster());
+test('with cluster-query-scope node, each node of a cluster searches its own keys', async () => {
+  const cluster = opened.keep(await createCluster({ 'cluster-query-scope': 'node' }));
   const found: string[] = [];
   for (const node of cluster.masters) {
     const client = await opened.client(node);
