@@ -41,6 +41,7 @@ export interface Plan<Question> {
   readonly part: ShardPart<Question>;
   readonly nodes: readonly ClusterNode[];
   readonly mode: Mode;
+  readonly forwards: boolean;
   /** For each round. */
   readonly timeoutMs: number;
 }
@@ -168,6 +169,7 @@ export class Attempt<Question> implements Shards<Question> {
       commands,
       isLasting,
       after,
+      forwards: this.plan.forwards,
       timeoutMs: this.plan.timeoutMs,
       takesBytes: (bytes) => (this.roundBytes += bytes) <= MAX_ROUND_BYTES,
       onEnd: (outcome) => {

@@ -94,6 +94,10 @@ export class FanOut implements FanOutApi {
     return this.steps.has(client);
   }
 
+  get departures(): number {
+    return this.parts.layout.countDepartures();
+  }
+
   get role(): FanOutRole {
     const { call, config, layout, view } = this.parts;
     const { client, isReplayed } = call;
@@ -113,7 +117,7 @@ export class FanOut implements FanOutApi {
   *gather<Question, Result>(
     part: ShardPart<Question>,
     merge: (shards: Shards<Question>) => Work<Result>,
-    { cannotBlock, graceMs = 0, nodeIds }: GatherOptions,
+    { cannotBlock, forwards = false, graceMs = 0, nodeIds }: GatherOptions,
   ): Work<Result> {
     const { call, clock, config, layout, scripting } = this.parts;
     if (call.client === scripting.synchronousClient && !call.inScript) throw SYNCHRONOUS;
@@ -128,6 +132,7 @@ export class FanOut implements FanOutApi {
         part,
         nodes,
         mode,
+        forwards,
         timeoutMs: patienceMs + graceMs,
       });
       try {

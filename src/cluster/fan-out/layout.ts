@@ -9,6 +9,8 @@ import type { ClusterView } from '../state/view.js';
 
 export class Layout {
   private cached: { owners: ClusterNode[]; digest: string } | undefined = undefined;
+  private departures = 0;
+  private last = { slotCount: 0, isMigrating: false };
 
   constructor(
     private readonly view: ClusterView,
@@ -18,6 +20,16 @@ export class Layout {
   /** Called when the cluster state has changed. */
   changed(): void {
     this.cached = undefined;
+    this.countDepartures();
+  }
+
+  /** Goes up if this node has lost slots since the last call, or has been migrating keys. */
+  countDepartures(): number {
+    const { last, view } = this;
+    const now = { slotCount: view.myself.slotCount, isMigrating: view.slots.migrating.size > 0 };
+    if (now.slotCount < last.slotCount || now.isMigrating || last.isMigrating) this.departures++;
+    this.last = now;
+    return this.departures;
   }
 
   /** The masters that have keys: those with slots, and the targets of this node's key-by-key migrations. */

@@ -43,6 +43,11 @@ export interface PeerRequest {
   readonly timeoutMs: number;
   /** Whether the request keeps its connection after its reply. It does not count toward the pool's size. */
   readonly isLasting?: boolean;
+  /**
+   * Whether the other node sends requests of its own to answer this one. Such requests have a separate pool,
+   * because two nodes could otherwise fill each other's pools and deadlock.
+   */
+  readonly forwards: boolean;
   /** The lasting request whose connection this one must use. */
   readonly after?: PeerRequest | undefined;
   /** Counts the bytes of the replies. @returns whether to read on */
@@ -138,7 +143,7 @@ export class PeerLinks {
         this.run(link, request);
         return true;
       }
-      if (!link.request?.isLasting) count++;
+      if (!link.request?.isLasting && link.request?.forwards === request.forwards) count++;
     }
     if (after !== undefined) this.fail(request, 'transient', 'has closed the connection');
     else if (count < LINKS_PER_NODE || isLasting) this.connect(request);
@@ -199,11 +204,13 @@ export class PeerLinks {
   }
 
   private startQueued(node: ClusterNode): void {
-    for (const request of this.queued) {
-      if (request.node !== node) continue;
-      this.queued.delete(request);
-      if (!this.start(request)) this.queued.add(request);
-      return;
+    for (const forwards of [false, true]) {
+      for (const request of this.queued) {
+        if (request.node !== node || request.forwards !== forwards) continue;
+        this.queued.delete(request);
+        if (!this.start(request)) this.queued.add(request);
+        break;
+      }
     }
   }
 

@@ -32,6 +32,10 @@ export class Pace extends StepCounter {
     this.beginMicros = clock.micros();
   }
 
+  get keptBytes(): number {
+    return this.heldBytes;
+  }
+
   /** Restarts the timeout, for the next FT.CURSOR READ. */
   restart(): void {
     this.beginMicros = this.clock.micros();

@@ -29,7 +29,7 @@ import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import { HeapMark, processHeap } from '../../platform/heap-gauge.js';
 import { Args } from '../../resp/args.js';
-import { Cursors } from './aggregate/cursors.js';
+import { type Cursor, Cursors, type ShardCursor } from './aggregate/cursors.js';
 import type { TextDirectives } from './indexing/fields.js';
 import { SearchIndex } from './indexing/search-index.js';
 import { entryOf } from './indexing/source.js';
@@ -60,7 +60,8 @@ const EXPIRED_AT_ONCE = 1000;
 export class Search implements KeyspaceObserver {
   readonly indexes = new Map<string, SearchIndex>();
   readonly dictionaries = new Map<string, WordSet>();
-  readonly cursors = new Cursors();
+  readonly cursors = new Cursors<Cursor>();
+  readonly shardCursors = new Cursors<ShardCursor>();
   private readonly noted = new Denque<string>();
   /** The sequence number of the last write to each queued key. */
   private orders = new SpreadMap<number>();
@@ -98,7 +99,8 @@ export class Search implements KeyspaceObserver {
 
   drop(index: SearchIndex): void {
     this.indexes.delete(index.definition.name);
-    this.cursors.dropIf(({ definition }) => definition === index.definition);
+    for (const cursors of [this.cursors, this.shardCursors])
+      cursors.dropIf(({ definition }) => definition === index.definition);
   }
 
   rescan(index: SearchIndex): void {
@@ -112,7 +114,7 @@ export class Search implements KeyspaceObserver {
    */
   account(): void {
     const { keyspace } = this.parts;
-    let bytes = this.cursors.bytes;
+    let bytes = this.cursors.bytes + this.shardCursors.bytes;
     for (const index of this.indexes.values()) bytes += index.bytes;
     for (const words of this.dictionaries.values()) bytes += words.bytes;
     keyspace.meter.add(bytes - this.accountedBytes);
@@ -135,7 +137,8 @@ export class Search implements KeyspaceObserver {
     const { clock, keyspace, mustWait } = this.parts;
     if (this.isEmpty || mustWait()) return;
     const now = clock.monotonicNow();
-    this.cursors.dropIf(({ usedMs, idleMs }) => now - usedMs > idleMs);
+    for (const cursors of [this.cursors, this.shardCursors])
+      cursors.dropIf(({ usedMs, idleMs }) => now - usedMs > idleMs);
     for (const { arena } of this.indexes.values()) if (arena.trim()) break;
     for (const index of keyspace.expiryHeld ? [] : this.indexes.values()) {
       const { temporaryMs } = index.definition;

@@ -23,9 +23,11 @@ export function testEqualReplies(workload: Workload, queries: number): void {
     };
     /** Compares replies until the change is over, and a few more afterwards. */
     const during = async (change: Promise<unknown>) => {
+      twins.isChanging = true;
       let isOver = false;
       const over = change.finally(() => (isOver = true));
       while (!isOver) await compare(1);
+      twins.isChanging = false;
       await over;
       await compare(queries / 4);
     };

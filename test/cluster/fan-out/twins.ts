@@ -30,6 +30,8 @@ export interface Workload {
 }
 
 export class Twins {
+  /** Set during a slot migration or failover. */
+  isChanging = false;
   private readonly clients = new Map<string, Promise<RespClient>>();
   private turn = 0;
 
@@ -77,12 +79,17 @@ export class Twins {
   /** Sends a query to the server and to the next running node, which may be a replica. @returns the reply */
   async expectEqual({ args, resp3, select = (reply) => reply }: Query): Promise<unknown> {
     const nodes = this.cluster.nodes.filter(({ state }) => state === 'running');
-    const node = nodes[this.turn++ % nodes.length];
-    const [expected, actual] = await Promise.all(
-      [this.single, node].map(async (each) =>
-        select(plain(await (await this.client(each, resp3)).send(...args))),
-      ),
-    );
+    const node = nodes[++this.turn % nodes.length];
+    const send = async (servers: readonly { readonly port: number }[]) => {
+      let turn = this.turn;
+      const reader = () => this.client(servers[turn++ % servers.length], resp3);
+      const reply = plain(await (await reader()).send(...args));
+      return select(await completed(args, reply, reader));
+    };
+    let [expected, actual] = await Promise.all([send([this.single]), send(nodes)]);
+    // A migration may end a cursor, but only with this error.
+    while (this.isChanging && JSON.stringify(actual).includes('keys have left the shard'))
+      actual = await send(nodes);
     expect(actual, `${args.join(' ')} at ${node.name}`).toEqual(expected);
     return actual;
   }
@@ -123,6 +130,35 @@ export class Twins {
     await expect.poll(state, { interval: 5 }).toContain('success');
     await this.cluster.settled();
   }
+}
+
+/**
+ * Replaces what differs between any two runs: a cursor by its batches, and FT.HYBRID's time by nothing.
+ * @param reader gives the connection for each FT.CURSOR READ
+ */
+async function completed(
+  args: readonly Arg[],
+  reply: unknown,
+  reader: () => Promise<RespClient>,
+): Promise<unknown> {
+  const hasCursor = args.includes('WITHCURSOR');
+  const batchesFrom = async (first: unknown) => {
+    const batches: unknown[] = [];
+    for (let id = first; id !== 0; ) {
+      const next = plain(await (await reader()).send('FT.CURSOR', 'READ', args[1], String(id)));
+      if (!Array.isArray(next)) return [...batches, next];
+      batches.push(next[0]);
+      id = next[1];
+    }
+    return batches;
+  };
+  if (Object.hasOwn(Object(reply), 'error')) return reply;
+  const parts = () => (reply instanceof Map ? [...reply].flat() : (reply as unknown[]));
+  if (args[0] === 'FT.HYBRID')
+    return hasCursor
+      ? [await batchesFrom(parts()[1]), await batchesFrom(parts()[3])]
+      : parts().slice(0, -1);
+  return hasCursor ? [parts()[0], ...(await batchesFrom(parts()[1]))] : reply;
 }
 
 export function slotOf(key: string): number {

@@ -1,27 +1,62 @@
 /** The cursors of FT.AGGREGATE … WITHCURSOR: suspended pipelines that wait for FT.CURSOR READ. */
+import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Pace } from '../pace.js';
 import type { Definition } from '../schema.js';
 import type { Format, Value } from '../value.js';
 import type { Row, Rows } from './rows.js';
 
-export interface Cursor {
+interface Suspended {
   readonly definition: Definition;
-  readonly rows: Rows;
-  readonly pace: Pace;
   readonly idleMs: number;
   readonly bytes: number;
+  usedMs: number;
+}
+
+/** The rows of one reply. It survives a structured clone, except for the `JsonMatches` in the rows. */
+export interface Batch {
+  readonly rows: Map<string, Value>[];
+  /** Present for WITHSORTKEYS. */
+  readonly sortKeys: (string | null)[] | undefined;
+  readonly total: number;
+  readonly format: Format;
+  readonly warnings: string[];
+  /** The cursor to read next, or 0 at the end. Undefined without WITHCURSOR. */
+  readonly id: number | undefined;
+}
+
+/** In a cluster, the link from a client's cursor to the shards' cursors (../cluster/row-feed.ts). */
+export interface Feed {
+  /** The size of the buffered rows. */
+  readonly bytes: number;
+  /** Runs `work`, and fetches rows from the shards whenever it needs them. */
+  supply(work: Work<Batch>): Work<Batch>;
+  /** Deletes the shards' cursors. */
+  release(): Work;
+}
+
+/** A shard's part of a cluster-wide cursor (../cluster/shard-rows.ts). Clients cannot reach it. */
+export interface ShardCursor extends Suspended {
+  readonly queryId: string;
+  next(count: number): Work<{ items: unknown[]; total: number; warnings: string[] }>;
+}
+
+export interface Cursor extends Suspended {
+  readonly rows: Rows;
+  readonly pace: Pace;
+  readonly feed?: Feed;
   readonly format: Format;
   /** Present for WITHSORTKEYS. */
   readonly sortKey?: (row: Row) => Value;
   /** The total that the reply reports for a batch of this many rows. */
   total(rows: number): number;
   count: number;
-  usedMs: number;
+  /** The part of `bytes` that belongs to the feed. */
+  readonly fedBytes?: number;
 }
 
-export class Cursors {
-  private readonly idle = new Map<number, Cursor>();
+export class Cursors<Kind extends Suspended> {
+  private readonly idle = new Map<number, Kind>();
   private lastId = 0;
   bytes = 0;
 
@@ -39,15 +74,19 @@ export class Cursors {
       throw new ReplyError(`Too many cursors of an index: the limit is ${limit}`);
   }
 
+  has(id: number): boolean {
+    return this.idle.has(id);
+  }
+
   /** Stores an idle cursor. @returns its id */
-  put(cursor: Cursor, id = ++this.lastId): number {
+  put(cursor: Kind, id = ++this.lastId): number {
     this.idle.set(id, cursor);
     this.bytes += cursor.bytes;
     return id;
   }
 
   /** Removes the cursor while it is being read, so that two clients cannot read it at once. */
-  take(id: number, definition: Definition): Cursor | undefined {
+  take(id: number, definition: Definition): Kind | undefined {
     const cursor = this.idle.get(id);
     if (cursor?.definition !== definition) return undefined;
     this.idle.delete(id);
@@ -55,7 +94,7 @@ export class Cursors {
     return cursor;
   }
 
-  dropIf(test: (cursor: Cursor) => boolean): void {
+  dropIf(test: (cursor: Kind) => boolean): void {
     for (const [id, cursor] of this.idle) if (test(cursor)) this.take(id, cursor.definition);
   }
 }

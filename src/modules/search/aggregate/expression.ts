@@ -83,6 +83,7 @@ export class Expression extends QueryScanner {
   readonly evaluate: (row: Properties) => Value;
   /** The properties that the expression reads. */
   readonly properties = new Set<string>();
+  readsMatchedWords = false;
   parts = 0;
 
   /** @param onMissing the result of computing with a missing property */
@@ -176,6 +177,7 @@ export class Expression extends QueryScanner {
     const [first] = args;
     if (name === 'exists') return taking(1, 1, (row) => Number((first(row) ?? null) !== null));
     if (name === 'case') return taking(3, 3, (row) => args[isTrue(first(row)) ? 1 : 2](row));
+    this.readsMatchedWords ||= name === 'matched_terms';
     if (name === 'matched_terms')
       return taking(0, 1, (row) => {
         const most = numberOf(first?.(row));

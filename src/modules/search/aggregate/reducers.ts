@@ -1,23 +1,32 @@
 /**
- * GROUPBY and its REDUCE functions. Each group has one accumulator per reducer, which sees the
- * group's rows one by one.
+ * The REDUCE functions of GROUPBY. An accumulator sees the rows of its group one by one. In a cluster, that
+ * happens on the shards, and an accumulator on the coordinator merges their states.
  */
 
 import type { Work } from '../../../datastructs/work.js';
+import { compareOrder, type Order } from '../indexing/doc.js';
 import { best, type Pace } from '../pace.js';
-import { bytesOf, JsonMatches, numberOf, textOf, type Value } from '../value.js';
-import { Row, type Rows, rowOrder, type SortKeys } from './rows.js';
+import { bytesOf, JsonMatches, numberOf, revived, type Value } from '../value.js';
+import { Row, rowOrder, type SortKeys } from './rows.js';
 
-interface Accumulator {
-  add(row: Row): unknown;
-  /** Optional long work, such as sorting, between the last row and `result`. */
+export interface Accumulator<Piece = unknown> {
+  add(row: Row): void;
+  /** The state after the last row, in small pieces that survive a structured clone. */
+  state(): Iterable<Piece>;
+  /** Adds a piece of a shard's state. Shards come in the order of their first rows. */
+  merge(piece: Piece): void;
+  /** Optional long work, such as sorting, between the last row and `state`. */
+  prune?(): Work;
+  /** Optional long work between the last row or piece and `result`. */
   finish?(): Work;
   result(): Value;
 }
 
 export type Reducer = (pace: Pace) => Accumulator;
 
-const ACCUMULATOR_BYTES = 250;
+type RowPiece = readonly [order: Order, properties: Map<string, Value>];
+
+const NUMBERS_IN_PIECE = 16;
 
 function itemsOf(value: Value): Value[] {
   if (value === null) return [];
@@ -25,7 +34,7 @@ function itemsOf(value: Value): Value[] {
 }
 
 /** A Map key that is the same for equal values. */
-function identity(value: Value): string {
+export function identity(value: Value): string {
   if (value instanceof JsonMatches) return identity(value.first);
   return typeof value === 'string' ? `"${value}` : JSON.stringify(value, forJson);
 }
@@ -37,11 +46,29 @@ function forJson(_name: string, part: Value): unknown {
   return typeof part === 'number' && !Number.isFinite(part) ? { number: String(part) } : part;
 }
 
+function picked(row: Row, names: readonly string[]): Map<string, Value> {
+  return new Map(names.filter((name) => row.has(name)).map((name) => [name, row.at(name)]));
+}
+
+/** @param names the properties that are needed besides the sort keys; undefined for all */
+function pieceOf(row: Row, names: readonly string[] | undefined, by: SortKeys): RowPiece {
+  return [row.order, names ? picked(row, [...names, ...by.map(({ name }) => name)]) : row];
+}
+
+type Moments = readonly [
+  count: number,
+  sum: number,
+  min: number,
+  max: number,
+  mean: number,
+  squares: number,
+];
+
 /**
  * Count, sum, extremes and variance in one pass. Welford's algorithm keeps the variance numerically
- * stable.
+ * stable, and Chan's formula merges it.
  */
-class Statistics implements Accumulator {
+class Statistics implements Accumulator<Moments> {
   count = 0;
   sum = 0;
   min = Infinity;
@@ -66,29 +93,122 @@ class Statistics implements Accumulator {
     }
   }
 
+  state(): Moments[] {
+    const { count, max, mean, min, squares, sum } = this;
+    return count === 0 ? [] : [[count, sum, min, max, mean, squares]];
+  }
+
+  merge([count, sum, min, max, mean, squares]: Moments): void {
+    const apart = mean - this.mean;
+    const share = count / (this.count + count);
+    this.squares += squares + this.count * share * apart * apart;
+    this.mean += apart * share;
+    this.count += count;
+    this.sum += sum;
+    this.min = Math.min(this.min, min);
+    this.max = Math.max(this.max, max);
+  }
+
   result(): number {
     return this.pick(this);
   }
 }
 
+class DistinctCount implements Accumulator<string> {
+  private readonly identities = new Set<string>();
+
+  constructor(
+    private readonly name: string,
+    private readonly pace: Pace,
+  ) {}
+
+  add(row: Row): void {
+    for (const item of itemsOf(row.at(this.name))) this.merge(identity(item));
+  }
+
+  state(): Iterable<string> {
+    return this.identities;
+  }
+
+  merge(id: string): void {
+    const before = this.identities.size;
+    if (this.identities.add(id).size > before) this.pace.keep(2 * bytesOf(id));
+  }
+
+  result(): number {
+    return this.identities.size;
+  }
+}
+
+/** The first row with a value decides its place in the list. Of equal values, the last one is shown. */
+type Listed = [item: Value, first: Order, last: Order];
+
+class DistinctList implements Accumulator<Listed> {
+  private readonly entries = new Map<string, Listed>();
+  private isMerged = false;
+  private list: Value[] = [];
+
+  constructor(
+    private readonly name: string,
+    private readonly pace: Pace,
+  ) {}
+
+  add(row: Row): void {
+    for (const item of itemsOf(row.at(this.name))) {
+      const id = identity(item);
+      const entry = this.entries.get(id);
+      if (entry === undefined) this.insert(id, [item, row.order, row.order]);
+      else {
+        entry[0] = item;
+        entry[2] = row.order;
+      }
+    }
+  }
+
+  state(): Iterable<Listed> {
+    return this.entries.values();
+  }
+
+  merge([sent, first, last]: Listed): void {
+    const item = revived(sent);
+    const id = identity(item);
+    const entry = this.entries.get(id);
+    this.isMerged = true;
+    if (entry === undefined) {
+      this.insert(id, [item, first, last]);
+      return;
+    }
+    if (last > entry[2]) {
+      entry[0] = item;
+      entry[2] = last;
+    }
+    if (first >= entry[1]) return;
+    entry[1] = first;
+    // The values of one row must stay in their shard's order.
+    this.entries.delete(id);
+    this.entries.set(id, entry);
+  }
+
+  *finish(): Work {
+    const all = [...this.entries.values()];
+    const byFirstRow = (a: number, b: number) => compareOrder(all[a][1], all[b][1]) || a - b;
+    this.list = this.isMerged
+      ? (yield* best([...all.keys()], Infinity, byFirstRow, this.pace)).map((at) => all[at][0])
+      : all.map(([item]) => item);
+  }
+
+  result(): Value {
+    return this.list;
+  }
+
+  private insert(id: string, entry: Listed): void {
+    this.entries.set(id, entry);
+    this.pace.keep(2 * bytesOf(entry[0]));
+  }
+}
+
 const statistic = (pick: (all: Statistics) => number) => (name: string) => () =>
   new Statistics(name, pick);
-
-const distinct =
-  (pick: (all: Map<string, Value>) => Value) =>
-  (name: string): Reducer =>
-  (pace) => {
-    const all = new Map<string, Value>();
-    return {
-      add(row) {
-        for (const item of itemsOf(row.at(name))) {
-          const before = all.size;
-          if (all.set(identity(item), item).size > before) pace.keep(2 * bytesOf(item));
-        }
-      },
-      result: () => pick(all),
-    };
-  };
 
 /** The reducers whose only argument is one property. */
 export const PLAIN_REDUCERS: Readonly<Record<string, (name: string) => Reducer>> = {
@@ -97,145 +217,224 @@ export const PLAIN_REDUCERS: Readonly<Record<string, (name: string) => Reducer>>
   MIN: statistic(({ min }) => min),
   MAX: statistic(({ max }) => max),
   STDDEV: statistic(({ count, squares }) => (count < 2 ? 0 : Math.sqrt(squares / (count - 1)))),
-  COUNT_DISTINCT: distinct(({ size }) => size),
-  COUNT_DISTINCTISH: distinct(({ size }) => size),
-  TOLIST: distinct((all) => [...all.values()]),
+  COUNT_DISTINCT: (name) => (pace) => new DistinctCount(name, pace),
+  COUNT_DISTINCTISH: (name) => (pace) => new DistinctCount(name, pace),
+  TOLIST: (name) => (pace) => new DistinctList(name, pace),
 };
 
-export const counter: Reducer = () => {
-  let count = 0;
-  return { add: () => count++, result: () => count };
-};
+export class Count implements Accumulator<number> {
+  private count = 0;
 
-export function quantile(name: string, part: number): Reducer {
-  return (pace) => {
-    let numbers: number[] = [];
-    return {
-      add(row) {
-        for (const n of itemsOf(row.at(name)).map(numberOf)) {
-          if (!Number.isNaN(n)) numbers.push(n);
-          pace.keep(Float64Array.BYTES_PER_ELEMENT);
-        }
-      },
-      *finish() {
-        numbers = yield* best(
-          numbers,
-          Math.ceil(numbers.length * part) || 1,
-          (a, b) => a - b,
-          pace,
-        );
-      },
-      result: () => numbers.at(-1) ?? Number.NaN,
-    };
-  };
-}
+  add(): void {
+    this.count++;
+  }
 
-export function firstValue(name: string, by: SortKeys): Reducer {
-  const compare = rowOrder(by);
-  return (pace) => {
-    let first: Row | undefined;
-    return {
-      add(row) {
-        if (first === undefined) pace.keep(row.bytes);
-        if (first === undefined || (by.length > 0 && compare(row, first) < 0)) first = row;
-      },
-      result: () => first?.at(name) ?? null,
-    };
-  };
-}
+  state(): number[] {
+    return [this.count];
+  }
 
-export function randomSample(name: string, size: number, random: () => number): Reducer {
-  return (pace) => {
-    const sample: Value[] = [];
-    let seen = 0;
-    return {
-      add(row) {
-        const value = row.at(name);
-        if (value === null) return;
-        const place = seen++ < size ? sample.length : Math.floor(random() * seen);
-        if (seen <= size) pace.keep(bytesOf(value));
-        if (place < size) sample[place] = value;
-      },
-      result: () => sample,
-    };
-  };
-}
+  merge(count: number): void {
+    this.count += count;
+  }
 
-/** The COLLECT reducer. @param names the properties to keep; undefined for all */
-export function collect(
-  names: string[] | undefined,
-  by: SortKeys,
-  offset: number,
-  count: number,
-): Reducer {
-  return (pace) => {
-    const rows: Row[] = [];
-    const result: Value[] = [];
-    return {
-      add(row) {
-        pace.keep(2 * row.bytes);
-        rows.push(row);
-      },
-      *finish() {
-        for (const row of (yield* best(rows, offset + count, rowOrder(by), pace)).slice(offset)) {
-          result.push(
-            names === undefined
-              ? row
-              : new Map(names.filter((name) => row.has(name)).map((name) => [name, row.at(name)])),
-          );
-          if (pace.spend(2 * row.size)) yield;
-        }
-      },
-      result: () => result,
-    };
-  };
-}
-
-/** The group keys of a row. A row with a list value belongs to the group of each item. */
-function* groupsOf(values: Value[]): Generator<Value[]> {
-  const at = values.findIndex(Array.isArray);
-  if (at < 0) yield values;
-  else {
-    const items = values[at] as Value[];
-    for (const item of items.length > 0 ? items : [null])
-      yield* groupsOf(values.with(at, Array.isArray(item) ? textOf(item) : item));
+  result(): number {
+    return this.count;
   }
 }
 
-export function* grouped(
-  rows: Rows,
-  names: string[],
-  reducers: Map<string, Reducer>,
-  pace: Pace,
-): Rows {
-  const groups = new Map<string, { values: Value[]; accumulators: Accumulator[] }>();
-  for (const row of rows) {
-    if (!(row instanceof Row)) {
-      yield;
-      continue;
-    }
-    for (const values of groupsOf(names.map((name) => row.at(name)))) {
-      const key = identity(values.length === 1 ? values[0] : values);
-      if (!groups.has(key)) {
-        pace.keep(2 * bytesOf(values) + ACCUMULATOR_BYTES * reducers.size);
-        groups.set(key, {
-          values,
-          accumulators: [...reducers.values()].map((begin) => begin(pace)),
-        });
-      }
-      for (const accumulator of groups.get(key)!.accumulators) accumulator.add(row);
-      if (pace.spend(4 + reducers.size + key.length / 8)) yield;
+/** Exact, so its state has every distinct number. A piece holds numbers and their counts, alternating. */
+export class Quantile implements Accumulator<number[]> {
+  private numbers: number[] = [];
+  /** The counts of the numbers, on a shard after `prune`, and on the coordinator. */
+  private counts: Map<number, number> | undefined = undefined;
+  private total = 0;
+  private quantile = Number.NaN;
+
+  constructor(
+    private readonly name: string,
+    private readonly part: number,
+    private readonly pace: Pace,
+  ) {}
+
+  add(row: Row): void {
+    for (const n of itemsOf(row.at(this.name)).map(numberOf)) {
+      if (!Number.isNaN(n)) this.total = this.numbers.push(n);
+      this.pace.keep(Float64Array.BYTES_PER_ELEMENT);
     }
   }
-  let order = 0;
-  for (const { values, accumulators } of groups.values()) {
-    const row = new Row(order++);
-    for (const accumulator of accumulators) {
-      if (accumulator.finish) yield* accumulator.finish();
-      values.push(accumulator.result());
+
+  *prune(): Work {
+    for (const n of this.numbers) {
+      this.count(n, 1);
+      if (this.pace.spend(1)) yield;
     }
-    for (const [i, name] of [...names, ...reducers.keys()].entries()) row.set(name, values[i]);
-    yield row;
-    if (pace.spend(4 * values.length)) yield;
+  }
+
+  *state(): Iterable<number[]> {
+    let piece: number[] = [];
+    for (const [n, count] of this.counts ?? []) {
+      if (piece.push(n, count) < NUMBERS_IN_PIECE) continue;
+      yield piece;
+      piece = [];
+    }
+    yield piece;
+  }
+
+  merge(piece: number[]): void {
+    for (let i = 0; i < piece.length; i += 2) {
+      if (this.count(piece[i], piece[i + 1])) this.numbers.push(piece[i]);
+      this.total += piece[i + 1];
+    }
+  }
+
+  *finish(): Work {
+    const { counts, numbers, pace } = this;
+    let rank = Math.ceil(this.total * this.part) || 1;
+    const least = yield* best(numbers, rank, (a, b) => a - b, pace);
+    const found = counts ? least.find((n) => (rank -= counts.get(n)!) <= 0) : least.at(-1);
+    this.quantile = found ?? Number.NaN;
+  }
+
+  result(): number {
+    return this.quantile;
+  }
+
+  /** @returns whether the number is new */
+  private count(n: number, times: number): boolean {
+    this.counts ??= new Map();
+    const before = this.counts.get(n) ?? 0;
+    this.counts.set(n, before + times);
+    if (before === 0) this.pace.keep(bytesOf(n));
+    return before === 0;
+  }
+}
+
+export class FirstValue implements Accumulator<RowPiece> {
+  private first: Row | undefined = undefined;
+  private readonly compare: ((a: Row, b: Row) => number) | undefined;
+
+  constructor(
+    private readonly name: string,
+    private readonly by: SortKeys,
+    private readonly pace: Pace,
+  ) {
+    this.compare = by.length > 0 ? rowOrder(by) : undefined;
+  }
+
+  add(row: Row): void {
+    const { compare, first } = this;
+    if (first === undefined) this.pace.keep(row.bytes);
+    if (first === undefined || (compare && compare(row, first) < 0)) this.first = row;
+  }
+
+  state(): RowPiece[] {
+    return [pieceOf(this.first!, [this.name], this.by)];
+  }
+
+  merge([order, properties]: RowPiece): void {
+    this.add(new Row(order).receive(properties));
+  }
+
+  result(): Value {
+    return this.first?.at(this.name) ?? null;
+  }
+}
+
+type Drawn = readonly [order: Order, value: Value];
+type Sample = readonly [seen: number, drawn: Drawn[]];
+
+/** Reservoir sampling. */
+export class RandomSample implements Accumulator<Sample> {
+  private drawn: Drawn[] = [];
+  private seen = 0;
+
+  constructor(
+    private readonly name: string,
+    private readonly size: number,
+    private readonly random: () => number,
+    private readonly pace: Pace,
+  ) {}
+
+  add(row: Row): void {
+    const { drawn, size } = this;
+    const value = row.at(this.name);
+    if (value === null) return;
+    const place = this.seen++ < size ? drawn.length : Math.floor(this.random() * this.seen);
+    if (this.seen <= size) this.pace.keep(bytesOf(value));
+    if (place < size) drawn[place] = [row.order, value];
+  }
+
+  state(): Sample[] {
+    return [[this.seen, this.drawn]];
+  }
+
+  /** Draws without replacement: each value comes from a side in proportion to the rows that side has left. */
+  merge([seen, sent]: Sample): void {
+    const { random } = this;
+    const ours = { left: this.seen, pool: this.drawn };
+    const theirs = { left: seen, pool: sent.map(([at, value]): Drawn => [at, revived(value)]) };
+    this.seen += seen;
+    this.drawn = [];
+    for (const [, value] of theirs.pool.slice(0, this.size - ours.pool.length))
+      this.pace.keep(bytesOf(value));
+    while (this.drawn.length < Math.min(this.size, this.seen)) {
+      const side = random() * (ours.left + theirs.left) < ours.left ? ours : theirs;
+      side.left--;
+      this.drawn.push(...side.pool.splice(Math.floor(random() * side.pool.length), 1));
+    }
+    this.drawn.sort(([a], [b]) => compareOrder(a, b));
+  }
+
+  result(): Value {
+    return this.drawn.map(([, value]) => value);
+  }
+}
+
+export interface Collection {
+  /** The properties to keep; undefined for all. */
+  readonly names: string[] | undefined;
+  readonly by: SortKeys;
+  readonly offset: number;
+  readonly count: number;
+}
+
+export class Collect implements Accumulator<RowPiece> {
+  private rows: Row[] = [];
+  private readonly collected: Value[] = [];
+
+  constructor(
+    private readonly collection: Collection,
+    private readonly pace: Pace,
+  ) {}
+
+  add(row: Row): void {
+    this.pace.keep(2 * row.bytes);
+    this.rows.push(row);
+  }
+
+  *prune(): Work {
+    const { by, count, offset } = this.collection;
+    this.rows = yield* best(this.rows, offset + count, rowOrder(by), this.pace);
+  }
+
+  *state(): Iterable<RowPiece> {
+    for (const row of this.rows) yield pieceOf(row, this.collection.names, this.collection.by);
+  }
+
+  merge([order, properties]: RowPiece): void {
+    this.add(new Row(order).receive(properties));
+  }
+
+  *finish(): Work {
+    const { names, offset } = this.collection;
+    yield* this.prune();
+    for (const row of this.rows.slice(offset)) {
+      this.collected.push(names === undefined ? row : picked(row, names));
+      if (this.pace.spend(2 * row.size)) yield;
+    }
+  }
+
+  result(): Value {
+    return this.collected;
   }
 }

@@ -7,7 +7,8 @@ import type { Work } from '../../../datastructs/work.js';
 import { compareOrder, type Doc, type Order } from '../indexing/doc.js';
 import { best, type Pace } from '../pace.js';
 import type { Plan } from '../query/plan.js';
-import { bytesOf, sortOrder, type Value } from '../value.js';
+import { bytesOf, revived, sortOrder, type Value } from '../value.js';
+import { DocumentCopy } from './document-copy.js';
 
 /** Yields rows, and `undefined` wherever the work may pause. */
 export type Rows = Generator<unknown, void, void>;
@@ -21,7 +22,7 @@ export class Row extends Map<string, Value> {
   /** The row of a group has no document. @param order breaks ties in a sort */
   constructor(
     readonly order: Order,
-    readonly doc?: Doc,
+    readonly doc?: Doc | DocumentCopy,
     private readonly plan?: Plan,
   ) {
     super();
@@ -36,7 +37,14 @@ export class Row extends Map<string, Value> {
   }
 
   matchedWords(): string[] {
+    if (this.doc instanceof DocumentCopy) return this.doc.copied.matchedWords ?? [];
     return this.plan?.matchedWords(this.doc!) ?? [];
+  }
+
+  /** Sets the properties that a shard has sent. */
+  receive(properties: ReadonlyMap<string, Value>): this {
+    for (const [name, value] of properties) this.set(name, revived(value));
+    return this;
   }
 }
 

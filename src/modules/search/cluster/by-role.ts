@@ -6,11 +6,10 @@ import {
 } from '../../../commands/declare/by-role.js';
 import type { Handler } from '../../../commands/declare/declare.js';
 import type { Call } from '../../../server/api/call.js';
+import { cannotBlock } from '../commands/access.js';
 import { type Answer, replyWith } from '../commands/answers.js';
 
 export type Split<Question> = Halves<Question, Answer>;
-
-const cannotBlock = ({ args }: Call) => `Cannot perform \`${args.text(0)}\`: Cannot block`;
 
 /** @param alone the handler for a node that has all the keys */
 export function byRole<Question>(alone: Handler, split: Split<Question>): Handler {

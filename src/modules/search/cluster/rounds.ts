@@ -9,6 +9,7 @@
  *
  * One server breaks ties by the order of writes, which shards do not share. A cluster breaks them by key.
  */
+import { randomUUID } from 'node:crypto';
 import type { Work } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
 import type { ShardAnswer, ShardScope, Shards } from '../../../server/api/cluster/fan-out.js';
@@ -55,6 +56,8 @@ const DISTANCE = '__distance';
 export class Rounds<Own> {
   /** With KNN: the k nearest keys and their ranks. */
   readonly ranks = new Map<string, number>();
+  /** Runs if this attempt is repeated or fails after `merge` has returned. For deleting a new cursor. */
+  onDiscard: (() => void) | undefined = undefined;
   private statistics: Statistics | undefined = undefined;
   private topScore: number | undefined = undefined;
   /** With KNN: each shard's winners, with their distances. */
@@ -64,6 +67,8 @@ export class Rounds<Own> {
   constructor(
     private readonly request: Request,
     private readonly shards: Shards<Question<Own>>,
+    /** The same for all attempts at one command. */
+    readonly queryId: string,
   ) {
     this.settings = settingsOf(request.call);
   }
@@ -152,18 +157,24 @@ export function inRounds<Own>(
       let request: Request | undefined = start(indexAt);
       let command = parse(request);
       const graceMs = request.pace.timeoutMs || Number.POSITIVE_INFINITY;
-      return yield* gather(
-        (shards) => {
-          // A second attempt starts from scratch.
-          if (request === undefined) command = parse((request = start()));
-          // The shards watch TIMEOUT.
-          request.pace.timeoutMs = 0;
-          const rounds = new Rounds(request, shards);
-          request = undefined;
-          return command.merge(rounds);
-        },
-        { graceMs },
-      );
+      const queryId = randomUUID();
+      let rounds: Rounds<Own> | undefined;
+      const attempt = (shards: Shards<Question<Own>>) => {
+        rounds?.onDiscard?.();
+        // A second attempt starts from scratch.
+        if (request === undefined) command = parse((request = start()));
+        // The shards watch TIMEOUT.
+        request.pace.timeoutMs = 0;
+        rounds = new Rounds(request, shards, queryId);
+        request = undefined;
+        return command.merge(rounds);
+      };
+      try {
+        return yield* gather(attempt, { graceMs });
+      } catch (error) {
+        rounds?.onDiscard?.();
+        throw error;
+      }
     },
   };
 }

@@ -61,3 +61,8 @@ export function* uncountedCurrentIndex(call: Call, missing?: Missing): Work<Sear
     if (search.indexes.get(index.definition.name) === index) return index;
   }
 }
+
+/** The error of a command that needs other nodes, in a transaction or script. */
+export function cannotBlock({ args }: Call): string {
+  return `Cannot perform \`${args.text(0)}\`: Cannot block`;
+}

@@ -6,7 +6,6 @@
 import type { Work } from '../../../datastructs/work.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
-import type { Pace } from '../pace.js';
 import { type Format, JsonMatches, textOf, type Value } from '../value.js';
 
 export class Double {
@@ -129,7 +128,7 @@ export function formatted(properties: Value, format: Format): Answer {
 export function resultMap(
   total: number,
   results: Answer[],
-  { warnings }: Pace,
+  { warnings }: { readonly warnings: Iterable<string> },
   format: Format,
 ): Answer {
   return {

@@ -3,11 +3,13 @@
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
-import type { Cursor } from '../aggregate/cursors.js';
+import { newCursorId } from '../aggregate/cursor-ids.js';
+import type { Batch, Cursor } from '../aggregate/cursors.js';
 import { type Rows, takeRows } from '../aggregate/rows.js';
+import type { Pace } from '../pace.js';
 import { searchOf } from '../part.js';
 import { sortKeyText } from '../value.js';
-import { indexAt } from './access.js';
+import { cannotBlock, indexAt } from './access.js';
 import { type Answer, formatted, resultMap } from './answers.js';
 import type { Pipeline } from './pipeline.js';
 import type { Request } from './request.js';
@@ -17,7 +19,7 @@ export type Batches = Pick<Cursor, 'count' | 'idleMs'>;
 
 const BATCH_ROWS = 1000;
 /** The measured heap size of a suspended pipeline with its plan. */
-const CURSOR_BYTES = 6500;
+export const CURSOR_BYTES = 6500;
 
 /** Parses the arguments of WITHCURSOR. */
 export function parseBatches({ call, tokens }: Request): Batches {
@@ -31,7 +33,7 @@ export function parseBatches({ call, tokens }: Request): Batches {
 }
 
 /**
- * @param rows the output of the pipeline's last `build`
+ * @param rows the output of the pipeline's last `stages`
  * @param bytes the memory that the input of the pipeline holds
  * @param batches undefined to read all rows at once
  */
@@ -57,54 +59,85 @@ export function cursorOver(
 /** Stores all of these cursors of one index, or none. @returns their ids */
 export function suspend(call: Call, all: Cursor[], id?: number): number[] {
   const { cursors } = searchOf(call);
-  const { clock, config } = call.server;
+  const { clock, cluster, config, random } = call.server;
   if (id === undefined)
     cursors.checkCapacity(
       all[0].definition,
       all.length,
       config.values['search-index-cursor-limit'],
     );
-  return all.map((cursor) => cursors.put({ ...cursor, usedMs: clock.monotonicNow() }, id));
+  return all.map((cursor) => {
+    const fedBytes = cursor.feed?.bytes ?? 0;
+    const bytes = cursor.bytes - (cursor.fedBytes ?? 0) + fedBytes;
+    return cursors.put(
+      { ...cursor, bytes, fedBytes, usedMs: clock.monotonicNow() },
+      id ?? (cluster && newCursorId(cluster.reports.myId, random, (each) => cursors.has(each))),
+    );
+  });
 }
 
-export function* read(call: Call, cursor: Cursor, id?: number): Work<Answer> {
-  const { count, pace, format } = cursor;
-  const { resp3 } = call.reply;
+/** Reads a batch, and suspends the cursor unless it has ended. */
+export function* nextBatch(call: Call, cursor: Cursor, id?: number): Work<Batch> {
+  const { count, pace, format, sortKey } = cursor;
   const rows = yield* takeRows(cursor.rows, count, pace);
-  const total = cursor.total(rows.length);
+  const sortKeys: Batch['sortKeys'] = sortKey && [];
+  for (const row of sortKey ? rows : []) {
+    sortKeys!.push(sortKeyText(sortKey!(row)));
+    if (pace.spend(1)) yield;
+  }
+  const next = rows.length < count ? 0 : suspend(call, [cursor], id)[0];
+  return {
+    rows,
+    sortKeys,
+    total: cursor.total(rows.length),
+    format,
+    warnings: [...pace.warnings],
+    id: count === Infinity ? undefined : next,
+  };
+}
+
+export function* answerOf(call: Call, batch: Batch, pace: Pace): Work<Answer> {
+  const { format, id, rows, sortKeys, total } = batch;
+  const { resp3 } = call.reply;
   const results: Answer[] = resp3 ? [] : [total];
-  for (const row of rows) {
-    const sortkey = cursor.sortKey && sortKeyText(cursor.sortKey(row));
-    const properties = formatted(row, format);
+  for (let i = 0; i < rows.length; i++) {
+    const sortkey = sortKeys?.[i];
+    const properties = formatted(rows[i], format);
     if (resp3) results.push({ sortkey, extra_attributes: properties, values: [] });
     else if (sortkey === undefined) results.push(properties);
     else results.push(sortkey, properties);
     if (pace.spend(1)) yield;
   }
-  const answer = resp3 ? resultMap(total, results, pace, format) : results;
-  if (count === Infinity) return answer;
-  return [answer, rows.length < count ? 0 : suspend(call, [cursor], id)[0]];
+  const answer = resp3 ? resultMap(total, results, batch, format) : results;
+  return id === undefined ? answer : [answer, id];
 }
 
-function takeCursor(call: Call, id: number): Cursor {
+export function takeCursor(call: Call, id: number): Cursor {
   const missing = `Cursor not found, id: ${id}`;
   const cursor = searchOf(call).cursors.take(id, indexAt(call, 2, () => missing).definition);
   if (cursor === undefined) throw new ReplyError(missing);
   return cursor;
 }
 
-export function readCursor(call: Call): Work<Answer> {
+/** The arguments of FT.CURSOR READ. `count` is 0 without COUNT. */
+export function parseRead(call: Call): { id: number; count: number } {
   const tokens = Tokens.of(call.args, 3);
   const id = tokens.integer();
   const count = tokens.take('COUNT') ? tokens.integer() : 0;
   tokens.end();
-  const cursor = takeCursor(call, id);
-  cursor.count = count || cursor.count;
-  cursor.pace.restart();
-  return read(call, cursor, id);
+  return { id, count };
 }
 
-export function deleteCursor(call: Call): void {
-  takeCursor(call, call.args.int(3));
-  call.reply.ok();
+/** FT.CURSOR READ, for a cursor of this node. */
+export function readBatch(call: Call): Work<Batch> {
+  const { id, count } = parseRead(call);
+  const cursor = takeCursor(call, id);
+  if (cursor.feed && !call.canBlock) {
+    suspend(call, [cursor], id);
+    throw new ReplyError(cannotBlock(call));
+  }
+  cursor.count = count || cursor.count;
+  cursor.pace.restart();
+  const work = nextBatch(call, cursor, id);
+  return cursor.feed?.supply(work) ?? work;
 }

@@ -1,6 +1,9 @@
 /** The handlers of all FT.* commands. This file is loaded when the first of them runs. */
 import type { Handler } from '../../../commands/declare/declare.js';
+import { ShardedAggregate } from '../cluster/aggregate.js';
 import { byRole } from '../cluster/by-role.js';
+import { deleteAnyCursor, readAnyCursor } from '../cluster/cursor.js';
+import { ShardedHybrid } from '../cluster/hybrid.js';
 import { inRounds } from '../cluster/rounds.js';
 import { ShardedSearch } from '../cluster/search.js';
 import { surveying } from '../cluster/survey.js';
@@ -9,7 +12,6 @@ import { spelled } from '../text/words.js';
 import { indexAt, missingIndex } from './access.js';
 import { inSlices, send, Unordered } from './answers.js';
 import { describeConfig, getConfig, setConfig } from './config.js';
-import { deleteCursor, readCursor } from './cursor.js';
 import { info } from './info.js';
 import {
   alter,
@@ -50,13 +52,19 @@ const handlers: Record<string, Handler> = {
     querying(QUERIES.SEARCH),
     inRounds((request) => new ShardedSearch(request)),
   ),
-  'ft.aggregate': querying(QUERIES.AGGREGATE),
-  'ft.hybrid': querying(QUERIES.HYBRID),
+  'ft.aggregate': byRole(
+    querying(QUERIES.AGGREGATE),
+    inRounds((request) => new ShardedAggregate(request)),
+  ),
+  'ft.hybrid': byRole(
+    querying(QUERIES.HYBRID),
+    inRounds((request) => new ShardedHybrid(request)),
+  ),
   'ft.profile': querying(profile),
   'ft.explain': (call) => send(call, explained(call).join('\n')),
   'ft.explaincli': (call) => send(call, explained(call)),
-  'ft.cursor|read': inSlices(readCursor),
-  'ft.cursor|del': deleteCursor,
+  'ft.cursor|read': readAnyCursor,
+  'ft.cursor|del': deleteAnyCursor,
   'ft.tagvals': surveying(tagValues),
   'ft.spellcheck': byRole(
     querying((request) => new SpellcheckCommand(request).run(), missingIndex),

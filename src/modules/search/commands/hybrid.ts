@@ -8,15 +8,16 @@
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Cursor } from '../aggregate/cursors.js';
+import { copiedBytes, DocumentCopy } from '../aggregate/document-copy.js';
 import { Row, type Rows, takeRows, visited } from '../aggregate/rows.js';
+import { chained, type Stage } from '../aggregate/stages.js';
 import { compareOrder } from '../indexing/doc.js';
 import { VectorField } from '../indexing/vector-field.js';
 import { best } from '../pace.js';
 import { setVectorOption, vectorClause } from '../query/clauses.js';
 import type { Hit } from '../query/collector.js';
 import { byScore } from '../query/find.js';
-import type { Plan } from '../query/plan.js';
-import { childrenOf, type Node } from '../query/tree.js';
+import { childrenOf, type Node, type Query } from '../query/tree.js';
 import { type Answer, Double, Shown } from './answers.js';
 import { type Batches, cursorOver, parseBatches, suspend } from './cursor.js';
 import { Pipeline } from './pipeline.js';
@@ -31,20 +32,27 @@ const SIMILARITY = {
 };
 const DISTANCE = '__hybrid_distance';
 const OWN_PROPERTIES = ['__key', '__score'];
-const SIDES = ['text', 'vector'] as const;
+export const SIDES = ['text', 'vector'] as const;
+
+/** A hit, as a row without properties. */
+export interface Ranked {
+  readonly row: Row;
+  readonly score: number;
+}
 
 /** The top WINDOW hits of both queries, best first. */
-interface Rankings extends Record<(typeof SIDES)[number], Hit[]> {
-  plan: Plan;
-}
+export type Rankings = Record<(typeof SIDES)[number], Ranked[]>;
 
 function hasWeight(node: Node): boolean {
   return node.weight !== undefined || childrenOf(node).some(hasWeight);
 }
 
 export class HybridCommand {
+  /** The text query. */
+  readonly query: Query;
+  /** The cursors that `answer` has opened. */
+  readonly cursorIds: number[] = [];
   private readonly pipeline: Pipeline;
-  private readonly text: string;
   private readonly vector = {
     field: '',
     param: '',
@@ -66,7 +74,7 @@ export class HybridCommand {
     request.options.dialect = 2;
     this.pipeline = new Pipeline(request);
     tokens.expect('SEARCH');
-    this.text = tokens.text();
+    const text = tokens.text();
     tokens.options({ SCORER }, this.naming('text', tokens)).expect('VSIM');
     this.parseVector(tokens);
     tokens
@@ -82,13 +90,25 @@ export class HybridCommand {
       throw new ReplyError('NOSORT is not allowed with SORTBY');
     if (!this.pipeline.hasLimit && !this.batches) this.pipeline.limit({ offset: 0, count: 10 });
     this.pipeline.countsAll = true;
+    this.query = { root: this.plainQuery(text) };
+  }
+
+  /** The most hits that each ranking has. */
+  get windows(): Record<keyof Rankings, number> {
+    const { window } = this.fusion;
+    const { k, radius } = this.vector;
+    return { text: window, vector: radius < 0 ? Math.min(k, window) : window };
   }
 
   *run(): Work<Answer> {
+    const begin = this.request.call.server.clock.micros();
+    return yield* this.answer(yield* this.rankings(), begin);
+  }
+
+  /** @param begin when the command started, in microseconds */
+  *answer(rankings: Rankings, begin: number): Work<Answer> {
     const { request, pipeline } = this;
     const { clock } = request.call.server;
-    const begin = clock.micros();
-    const rankings = yield* this.rankings();
     if (this.batches) return yield* this.cursors(rankings);
     const rows = yield* takeRows(this.piped(this.fused(rankings)), Infinity, request.pace);
     return {
@@ -99,9 +119,13 @@ export class HybridCommand {
     };
   }
 
+  stages(): Stage[] {
+    return this.pipeline.stages([...OWN_PROPERTIES, ...Object.values(this.names)]);
+  }
+
   private piped(input: Rows): Rows {
     const { pipeline, request } = this;
-    const rows = pipeline.build(input, [...OWN_PROPERTIES, ...Object.values(this.names)]);
+    const rows = chained(input, this.stages(), request.pace);
     const hidden = OWN_PROPERTIES.filter((name) => pipeline.hasLoad && !pipeline.named.has(name));
     const hide = (row: Row) => {
       for (const name of hidden) row.delete(name);
@@ -117,12 +141,10 @@ export class HybridCommand {
       const name = this.names[side];
       const rows: Row[] = [];
       let bytes = 0;
-      for (const { doc, score } of rankings[side]) {
-        const row = new Row(doc.order, doc, rankings.plan)
-          .set('__key', doc.key)
-          .set('__score', score);
+      for (const { row, score } of rankings[side]) {
+        row.set('__key', row.doc!.key).set('__score', score);
         rows.push(name === undefined ? row : row.set(name, score));
-        bytes += row.bytes;
+        bytes += row.bytes + (row.doc instanceof DocumentCopy ? copiedBytes(row.doc.copied) : 0);
         if (request.pace.hold(row.bytes)) yield;
       }
       const flow = this.piped(
@@ -133,6 +155,7 @@ export class HybridCommand {
       cursors.push(cursorOver(request, pipeline, flow, bytes, this.batches));
     }
     const [SEARCH, VSIM] = suspend(request.call, cursors);
+    this.cursorIds.push(SEARCH, VSIM);
     return { SEARCH, VSIM };
   }
 
@@ -229,26 +252,33 @@ export class HybridCommand {
     return hits;
   }
 
-  private *rankings(): Work<Rankings> {
+  *rankings(): Work<Rankings> {
     const { request, fusion } = this;
-    const { plan, hits } = yield* request.find({ root: this.plainQuery(this.text) });
-    const text = yield* best(hits, fusion.window, byScore, request.pace);
-    const vector = yield* best(yield* this.nearest(), fusion.window, byScore, request.pace);
-    return { plan, text, vector };
+    const { plan, hits } = yield* request.find(this.query);
+    function* top(all: Hit[]): Work<Ranked[]> {
+      const ranked: Ranked[] = [];
+      for (const { doc, score } of yield* best(all, fusion.window, byScore, request.pace)) {
+        ranked.push({ row: new Row(doc.order, doc, plan), score });
+        if (request.pace.spend(2)) yield;
+      }
+      return ranked;
+    }
+    return { text: yield* top(hits), vector: yield* top(yield* this.nearest()) };
   }
 
-  private *fused({ plan, ...found }: Rankings): Rows {
+  private *fused(found: Rankings): Rows {
     const { request, fusion, names } = this;
     const { pace } = request;
     const rows = new Map<string, Row>();
     const scoreOf = (row: Row) => Number(row.at('__score'));
     for (const side of SIDES) {
-      for (const [i, { doc, score }] of found[side].entries()) {
-        const row = rows.get(doc.key) ?? new Row(doc.order, doc, plan).set('__key', doc.key);
+      for (const [i, { row: hit, score }] of found[side].entries()) {
+        const { key } = hit.doc!;
+        const row = rows.get(key) ?? hit.set('__key', key);
         const sum =
           scoreOf(row) +
           (fusion.method === 'RRF' ? 1 / (fusion.constant + i + 1) : fusion[side] * score);
-        rows.set(doc.key, row.set('__score', sum));
+        rows.set(key, row.set('__score', sum));
         if (names[side] !== undefined) row.set(names[side], score);
         if (names.both !== undefined) row.set(names.both, sum);
         if (pace.hold(row.bytes)) yield;

@@ -3,27 +3,29 @@
  *
  *     hits ──▶ LOAD ──▶ APPLY ──▶ GROUPBY/REDUCE ──▶ SORTBY + LIMIT ──▶ reply or cursor
  *
- * Parsing only records the steps. `build` chains them after the query has run, because PARAMS may
+ * Parsing only records the steps. `stages` resolves them after the query has run, because PARAMS may
  * come later in the command, and the names of vector distances come from the query.
  */
 import { ReplyError } from '../../../resp/reply-error.js';
+import { type Copied, DocumentCopy } from '../aggregate/document-copy.js';
 import { Expression } from '../aggregate/expression.js';
 import { isTrue } from '../aggregate/functions.js';
 import {
-  collect,
-  counter,
-  firstValue,
-  grouped,
+  Collect,
+  Count,
+  FirstValue,
   PLAIN_REDUCERS,
-  quantile,
+  Quantile,
+  RandomSample,
   type Reducer,
-  randomSample,
 } from '../aggregate/reducers.js';
-import { paged, type Row, type Rows, type SortKeys, sorted, visited } from '../aggregate/rows.js';
-import { NumericField } from '../indexing/fields.js';
+import type { Row, SortKeys } from '../aggregate/rows.js';
+import type { Stage, Visit } from '../aggregate/stages.js';
+import { Doc } from '../indexing/doc.js';
+import { type Field, NumericField } from '../indexing/fields.js';
 import { jsonPathOf } from '../indexing/source.js';
 import { checkLimit } from '../limits.js';
-import { bytesOf, JsonMatches, numberOf } from '../value.js';
+import { bytesOf, JsonMatches, numberOf, type Value } from '../value.js';
 import { noSuchProperty, notLoaded, type Page, type Request, type Wanted } from './request.js';
 import type { Options, Tokens } from './tokens.js';
 
@@ -55,8 +57,8 @@ export class Pipeline {
   sortedBy: string | undefined = undefined;
   private readonly steps: (() => void)[] = [];
   private arrangement: Arrangement | undefined = undefined;
-  // The output of the last step so far, during `build`.
-  private rows: Rows = undefined!;
+  // The state after the last step so far, during `stages`.
+  private resolved: Stage[] = [];
   private known = new Set<string>();
   private isGrouped = false;
   private hasAllFields = false;
@@ -115,33 +117,27 @@ export class Pipeline {
     const max = this.maxRows;
     if (max >= UNLIMITED_ROWS) return;
     this.steps.push(() => {
-      this.total ??= this.counted();
-      this.rows = paged(this.rows, 0, max, Infinity);
+      const total = { rows: 0 };
+      this.total ??= total;
+      this.resolved.push({ kind: 'arrange', by: [], start: 0, end: max, readsOn: true, total });
     });
   }
 
   /**
-   * Chains the steps. Each call makes an independent chain.
+   * Resolves the steps. Each call makes independent stages.
    * @param properties the properties that the input rows have
    */
-  build(rows: Rows, properties: Iterable<string>): Rows {
-    this.rows = rows;
+  stages(properties: Iterable<string>): Stage[] {
+    this.resolved = [];
     this.known = new Set(properties);
     this.isGrouped = this.hasAllFields = false;
     this.total = undefined;
     for (const step of this.steps) step();
-    return this.rows;
+    return this.resolved;
   }
 
   private get maxRows(): number {
     return this.request.settings['search-max-aggregate-results'];
-  }
-
-  /** Adds a stage that counts the rows. */
-  private counted(): { rows: number } {
-    const total = { rows: 0 };
-    this.visit(1, () => ++total.rows > 0);
-    return total;
   }
 
   private add(step: () => void): void {
@@ -159,8 +155,8 @@ export class Pipeline {
     return this.arrangement;
   }
 
-  private visit(cost: number, visit: (row: Row) => boolean): void {
-    this.rows = visited(this.rows, visit, cost, this.request.pace);
+  private visit(cost: number, visit: Visit['visit'], copy?: Visit['copy']): void {
+    this.resolved.push({ kind: 'visit', cost, visit, copy });
   }
 
   /**
@@ -173,23 +169,32 @@ export class Pipeline {
     if (this.isGrouped) throw missing(name, from);
     const field = this.request.index.field(name);
     if (field?.spec.options.has('SORTABLE') && !this.hasAllFields) {
-      // The index keeps one sort key, so a field with several JSON values comes from the document.
-      const { loadsAllMatches } = this.request;
-      const isSingle = loadsAllMatches && jsonPathOf(field.spec.path)?.isSingle;
-      if (loadsAllMatches) this.load([{ path: name, name }]);
-      this.visit(1, (row) => {
-        const loaded = row.get(name);
-        if (loaded instanceof JsonMatches && (!isSingle || loaded.json.startsWith('[[')))
-          return true;
-        const value = row.doc!.sortKey(field) ?? null;
-        if (value !== null) row.set(name, value);
-        return true;
-      });
+      this.loadSortKey(name, field);
     } else if (name === '__key' || this.hasAllFields || (field && from === 'schema'))
       this.load([{ path: name, name }]);
     else throw missing(name, from);
     checkLimit('fields', this.known.add(name).size);
     return name;
+  }
+
+  private loadSortKey(name: string, field: Field): void {
+    const { request } = this;
+    // The index keeps one sort key, so a field with several JSON values comes from the document.
+    const { loadsAllMatches } = request;
+    const isSingle = loadsAllMatches && jsonPathOf(field.spec.path)?.isSingle;
+    if (loadsAllMatches) this.load([{ path: name, name }]);
+    const visit = (row: Row) => {
+      const loaded = row.get(name);
+      if (loaded instanceof JsonMatches && (!isSingle || loaded.json.startsWith('[['))) return true;
+      const value = row.doc!.sortKey(field) ?? null;
+      if (value !== null) row.set(name, value);
+      return true;
+    };
+    this.visit(1, visit, ({ doc }, into) => {
+      if (doc instanceof Doc && doc.isGone) request.lostDocuments++;
+      into.sortKeys ??= new Map();
+      into.sortKeys.set(field.spec.name, doc!.sortKey(field) ?? null);
+    });
   }
 
   /** @param wanted undefined for `LOAD *` */
@@ -199,42 +204,58 @@ export class Pipeline {
     const { index } = request;
     this.hasAllFields ||= wanted === undefined;
     for (const { name } of wanted ?? []) this.known.add(name);
-    this.visit(LOAD_COST + (wanted?.length ?? 0), (row) => {
+    const visit = (row: Row) => {
       const { key } = row.doc!;
-      if (!request.open(key)) return false;
-      for (const [name, value] of wanted ? [] : request.whole()) {
+      const source = row.doc instanceof DocumentCopy ? row.doc : request;
+      if (!source.open(key)) return false;
+      for (const [name, value] of wanted ? [] : source.whole()) {
         row.set(name, index.field(name) instanceof NumericField ? numberOf(value) : value);
       }
       let bytes = row.bytes;
       for (const { path, name } of wanted ?? []) {
-        const value = path === '__key' ? key : (request.property(path) ?? row.get(path));
+        const value = path === '__key' ? key : (source.property(path) ?? row.get(path));
         // FT.HYBRID's rows begin with these two, but its reply has them in the order of LOAD.
         if (name === '__key' || name === '__score') row.delete(name);
         if (value !== undefined) row.set(name, value);
         checkLimit('bytes in a result', (bytes += bytesOf(value)));
       }
       return true;
+    };
+    this.visit(LOAD_COST + (wanted?.length ?? 0), visit, ({ doc }, into) => {
+      if (!request.open(doc!.key)) into.isMissing = true;
+      else if (wanted === undefined) into.whole = request.whole();
+      for (const { path } of into.isMissing ? [] : (wanted ?? [])) {
+        const value = path === '__key' ? undefined : request.property(path);
+        if (value === undefined) continue;
+        into.properties ??= new Map();
+        into.properties.set(path, value);
+      }
     });
   }
 
-  private expression(text: string): Expression {
-    const expression = new Expression(text, this.request.options.params, 'null');
-    for (const name of expression.properties) this.need(name, 'pipeline');
-    return expression;
+  /** Adds a stage that evaluates an expression. @param use returns whether to keep the row */
+  private evaluate(text: string, use: (row: Row, value: Value) => boolean): void {
+    const { request } = this;
+    const expression = new Expression(text, request.options.params, 'null');
+    const { evaluate, parts, properties, readsMatchedWords } = expression;
+    for (const name of properties) this.need(name, 'pipeline');
+    const copy = (row: Row, into: Copied) => {
+      if (row.doc instanceof Doc && row.doc.isGone) request.lostDocuments++;
+      into.matchedWords = row.matchedWords();
+    };
+    this.visit(parts, (row) => use(row, evaluate(row)), readsMatchedWords ? copy : undefined);
   }
 
   private apply(text: string, name: string): void {
-    const { evaluate, parts } = this.expression(text);
-    this.known.add(name);
-    this.visit(parts, (row) => {
-      row.set(name, evaluate(row));
+    this.evaluate(text, (row, value) => {
+      row.set(name, value);
       return true;
     });
+    this.known.add(name);
   }
 
   private filter(text: string): void {
-    const { evaluate, parts } = this.expression(text);
-    this.visit(parts, (row) => isTrue(evaluate(row)));
+    this.evaluate(text, (_, value) => isTrue(value));
     this.total = undefined;
   }
 
@@ -245,13 +266,11 @@ export class Pipeline {
   private arrange({ keys, page }: Arrangement): void {
     const by = keys ? this.sortKeys(keys.rewound()) : [];
     const { offset, count } = page ?? { offset: 0, count: by.length > 0 ? SORTED_ROWS : Infinity };
-    this.total = this.counted();
-    if (by.length > 0) {
-      this.rows = sorted(this.rows, by, Math.min(offset + count, this.maxRows), this.request.pace);
-      this.sortedBy = by[0].name;
-    }
+    const end = by.length > 0 ? Math.min(offset + count, this.maxRows) : offset + count;
     const readsOn = this.countsAll || this.isGrouped || count === 0;
-    this.rows = paged(this.rows, offset, offset + count, readsOn ? Infinity : offset + count);
+    this.total = { rows: 0 };
+    this.sortedBy = by[0]?.name ?? this.sortedBy;
+    this.resolved.push({ kind: 'arrange', by, start: offset, end, readsOn, total: this.total });
   }
 
   private parseGroup(tokens: Tokens): void {
@@ -278,7 +297,7 @@ export class Pipeline {
     this.add(() => {
       for (const name of names) this.need(name, 'schema', noSuchProperty);
       const made = new Map([...reducers].map(([name, make]) => [name, make()]));
-      this.rows = grouped(this.rows, names, made, this.request.pace);
+      this.resolved.push({ kind: 'group', names, reducers: made });
       this.known = new Set([...names, ...made.keys()]);
       this.isGrouped = true;
       this.total = this.sortedBy = undefined;
@@ -290,23 +309,29 @@ export class Pipeline {
     if (kind in PLAIN_REDUCERS) return PLAIN_REDUCERS[kind](property());
     switch (kind) {
       case 'COUNT':
-        return counter;
-      case 'QUANTILE':
-        return quantile(property(), list.number(0, 1));
-      case 'FIRST_VALUE':
-        return firstValue(property(), list.take('BY') ? this.sortKeys(list) : []);
-      case 'RANDOM_SAMPLE':
-        return randomSample(
-          property(),
-          list.integer(0, SAMPLE_MAX),
-          this.request.call.server.random,
-        );
+        return () => new Count();
+      case 'QUANTILE': {
+        const [name, part] = [property(), list.number(0, 1)];
+        return (pace) => new Quantile(name, part, pace);
+      }
+      case 'FIRST_VALUE': {
+        const [name, by] = [property(), list.take('BY') ? this.sortKeys(list) : []];
+        return (pace) => new FirstValue(name, by, pace);
+      }
+      case 'RANDOM_SAMPLE': {
+        const [name, size] = [property(), list.integer(0, SAMPLE_MAX)];
+        const { random } = this.request.call.server;
+        return (pace) => new RandomSample(name, size, random, pace);
+      }
       case 'COLLECT': {
         list.expect('FIELDS');
         const names = list.take('*') ? undefined : list.list().each(property);
         const by = list.take('SORTBY') ? this.sortKeys(list.list()) : [];
-        if (list.take('LIMIT')) return collect(names, by, list.integer(), list.integer());
-        return collect(names, by, 0, by.length > 0 ? SORTED_ROWS : Infinity);
+        const [offset, count] = list.take('LIMIT')
+          ? [list.integer(), list.integer()]
+          : [0, by.length > 0 ? SORTED_ROWS : Infinity];
+        const collection = { names, by, offset, count };
+        return (pace) => new Collect(collection, pace);
       }
       default:
         throw list.bad(`No such reducer: ${kind}`);

@@ -11,7 +11,7 @@ import { Pace } from '../pace.js';
 import { explain } from '../query/explain.js';
 import { bytesOf, revived, type Value } from '../value.js';
 import { currentIndex, indexAt, type Missing, uncountedCurrentIndex } from './access.js';
-import { aggregate } from './aggregate.js';
+import { AggregateCommand } from './aggregate.js';
 import { type Answer, Double, inSlices, Shown } from './answers.js';
 import { HybridCommand } from './hybrid.js';
 import { noSuchIndex, Request } from './request.js';
@@ -22,7 +22,7 @@ type Run = (request: Request) => Work<Answer>;
 
 export const QUERIES = {
   SEARCH: (request) => new SearchCommand(request).run(),
-  AGGREGATE: aggregate,
+  AGGREGATE: (request) => new AggregateCommand(request).run(),
   HYBRID: (request) => new HybridCommand(request).run(),
 } satisfies Record<string, Run>;
 

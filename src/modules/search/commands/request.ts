@@ -51,6 +51,8 @@ export class Request {
   readonly options: QueryOptions;
   readonly pace: Pace;
   format: Format = 'STRING';
+  /** How often a document has turned out to be gone after the query had found it. */
+  lostDocuments = 0;
   private hasDialect = false;
   /** Counts and logs a timeout. @throws ReplyError if the outcome is an error */
   readonly timedOut: (outcome: 'error' | 'partial result') => void;
@@ -192,6 +194,7 @@ export class Request {
   open(key: string): boolean {
     const { db } = searchOf(this.call);
     const e = this.index.open(db, key, this.call.now);
+    if (e === 0) this.lostDocuments++;
     return e !== 0 && !(db.isVolatile(e) && db.expiry(e) < this.call.now);
   }
 

@@ -54,11 +54,18 @@ export interface GatherOptions {
   readonly graceMs?: number;
   /** Asks these nodes, whatever their roles and slots are now. For reading on from the shards' cursors. */
   readonly nodeIds?: readonly string[];
+  /** Set if the part calls `gather` in turn, as the owner of a cursor does for a forwarded read. */
+  readonly forwards?: boolean;
 }
 
 /** All members refer to the running command. The generators must run as its long read (../long-reads.ts). */
 export interface FanOutApi {
   readonly role: FanOutRole;
+  /**
+   * Two readings differ if keys may have migrated from this node between them, or if it has failed over. A
+   * shard's cursor uses it to tell a deleted key from a migrated one.
+   */
+  readonly departures: number;
   /** For the role `shard`: runs the part, and replies with its items. */
   serve<Question>(part: ShardPart<Question>): Work;
   /**

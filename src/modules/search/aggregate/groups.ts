@@ -1,0 +1,140 @@
+/**
+ * GROUPBY. Each group has one accumulator per reducer (reducers.ts). Groups come out in the order of their
+ * first rows. In a cluster, each shard groups its own rows, and the coordinator merges the partial groups.
+ */
+import type { Work } from '../../../datastructs/work.js';
+import { compareOrder, type Order } from '../indexing/doc.js';
+import { best, type Pace } from '../pace.js';
+import { bytesOf, revived, textOf, type Value } from '../value.js';
+import { type Accumulator, identity, type Reducer } from './reducers.js';
+import { Row, type Rows } from './rows.js';
+
+export interface Grouping {
+  readonly names: string[];
+  readonly reducers: Map<string, Reducer>;
+}
+
+/** A shard's share of a group. A large one is sent as several of these. */
+export type PartialGroup = readonly [first: Order, values: Value[], pieces: unknown[][]];
+
+interface Group {
+  readonly first: Order;
+  readonly values: Value[];
+  readonly accumulators: Accumulator[];
+}
+
+const ACCUMULATOR_BYTES = 250;
+const PIECES_AT_ONCE = 256;
+
+/** The group keys of a row. A row with a list value belongs to the group of each item. */
+function* groupsOf(values: Value[]): Generator<Value[]> {
+  const at = values.findIndex(Array.isArray);
+  if (at < 0) yield values;
+  else {
+    const items = values[at] as Value[];
+    for (const item of items.length > 0 ? items : [null])
+      yield* groupsOf(values.with(at, Array.isArray(item) ? textOf(item) : item));
+  }
+}
+
+export class Groups {
+  private readonly groups = new Map<string, Group>();
+
+  constructor(
+    private readonly grouping: Grouping,
+    private readonly pace: Pace,
+  ) {}
+
+  *add(rows: Rows): Work {
+    const { names, reducers } = this.grouping;
+    for (const row of rows) {
+      if (!(row instanceof Row)) {
+        yield;
+        continue;
+      }
+      for (const values of groupsOf(names.map((name) => row.at(name)))) {
+        const key = keyOf(values);
+        for (const accumulator of this.groupAt(key, values, row.order).accumulators)
+          accumulator.add(row);
+        if (this.pace.spend(4 + reducers.size + key.length / 8)) yield;
+      }
+    }
+  }
+
+  *partials(): Work<PartialGroup[]> {
+    const partials: PartialGroup[] = [];
+    for (const { accumulators, first, values } of this.groups.values()) {
+      const states: unknown[][] = [];
+      for (const accumulator of accumulators) {
+        const pieces: unknown[] = [];
+        states.push(pieces);
+        if (accumulator.prune) yield* accumulator.prune();
+        for (const piece of accumulator.state()) {
+          pieces.push(piece);
+          if (this.pace.spend(2)) yield;
+        }
+      }
+      const most = Math.max(1, ...states.map(({ length }) => length));
+      for (let at = 0; at < most; at += PIECES_AT_ONCE) {
+        partials.push([first, values, states.map((all) => all.slice(at, at + PIECES_AT_ONCE))]);
+        if (this.pace.spend(4 + 4 * states.length)) yield;
+      }
+    }
+    return partials;
+  }
+
+  /** @param partials the `partials` of all shards, one after the other */
+  *merge(partials: readonly PartialGroup[]): Work {
+    const { pace } = this;
+    // One row can be the first of several groups. Those stay in their shard's order.
+    const byFirstRow = (a: number, b: number) =>
+      compareOrder(partials[a][0], partials[b][0]) || a - b;
+    for (const at of yield* best([...partials.keys()], Infinity, byFirstRow, pace)) {
+      const [first, sent, pieces] = partials[at];
+      const values = sent.map(revived);
+      const { accumulators } = this.groupAt(keyOf(values), values, first);
+      for (const [i, accumulator] of accumulators.entries())
+        for (const piece of pieces[i]) {
+          accumulator.merge(piece);
+          if (pace.spend(8)) yield;
+        }
+      if (pace.spend(4)) yield;
+    }
+  }
+
+  *rows(): Rows {
+    const { names, reducers } = this.grouping;
+    let order = 0;
+    for (const { values, accumulators } of this.groups.values()) {
+      const row = new Row(order++);
+      for (const accumulator of accumulators) {
+        if (accumulator.finish) yield* accumulator.finish();
+        values.push(accumulator.result());
+      }
+      for (const [i, name] of [...names, ...reducers.keys()].entries()) row.set(name, values[i]);
+      yield row;
+      if (this.pace.spend(4 * values.length)) yield;
+    }
+  }
+
+  private groupAt(key: string, values: Value[], first: Order): Group {
+    let group = this.groups.get(key);
+    if (group !== undefined) return group;
+    const { grouping, pace } = this;
+    pace.keep(2 * bytesOf(values) + ACCUMULATOR_BYTES * grouping.reducers.size);
+    const accumulators = [...grouping.reducers.values()].map((begin) => begin(pace));
+    group = { first, values, accumulators };
+    this.groups.set(key, group);
+    return group;
+  }
+}
+
+function keyOf(values: Value[]): string {
+  return identity(values.length === 1 ? values[0] : values);
+}
+
+export function* grouped(rows: Rows, grouping: Grouping, pace: Pace): Rows {
+  const groups = new Groups(grouping, pace);
+  yield* groups.add(rows);
+  yield* groups.rows();
+}

@@ -1,0 +1,72 @@
+/**
+ * FT.HYBRID in a cluster. Each shard sends its top WINDOW of both queries, with what the pipeline reads of
+ * their documents. The coordinator picks the top WINDOW of all shards, fuses them, and runs the pipeline.
+ */
+import type { Work } from '../../../datastructs/work.js';
+import { copiedBytes } from '../aggregate/document-copy.js';
+import { copierFor } from '../aggregate/stages.js';
+import type { Answer } from '../commands/answers.js';
+import { HybridCommand, type Ranked, type Rankings, SIDES } from '../commands/hybrid.js';
+import type { Request } from '../commands/request.js';
+import { compareOrder } from '../indexing/doc.js';
+import { best } from '../pace.js';
+import { searchOf } from '../part.js';
+import type { Query } from '../query/tree.js';
+import type { Rounds, ShardedCommand } from './rounds.js';
+import { receivedRow, type SentRow, sentRows } from './shard-rows.js';
+
+type SentHit = readonly [side: keyof Rankings, score: number, row: SentRow];
+
+function byScore(a: Ranked, b: Ranked): number {
+  return b.score - a.score || compareOrder(a.row.order, b.row.order);
+}
+
+export class ShardedHybrid implements ShardedCommand<'rankings'> {
+  private readonly command: HybridCommand;
+
+  constructor(private readonly request: Request) {
+    this.command = new HybridCommand(request);
+  }
+
+  get query(): Query {
+    return this.command.query;
+  }
+
+  *part(): Work<SentHit[]> {
+    const { command, request } = this;
+    const rankings = yield* command.rankings();
+    const copy = copierFor(command.stages());
+    const hits: SentHit[] = [];
+    for (const side of SIDES) {
+      const rows = rankings[side].map(({ row }) => row);
+      for (const [i, row] of (yield* sentRows(rows, copy, request)).entries())
+        hits.push([side, rankings[side][i].score, row]);
+    }
+    return hits;
+  }
+
+  *merge(rounds: Rounds<'rankings'>): Work<Answer> {
+    const { command, request } = this;
+    const { call, index, pace } = request;
+    const begin = call.server.clock.micros();
+    yield* rounds.prepare(this.query, true);
+    // By key, because a MIGRATE that has timed out can leave a key on both nodes.
+    const found = { text: new Map<string, Ranked>(), vector: new Map<string, Ranked>() };
+    for (const { items } of yield* rounds.ask<SentHit>(() => 'rankings')) {
+      for (const [side, score, sent] of items) {
+        const row = receivedRow(sent);
+        found[side].set(sent[0], { row, score });
+        if (pace.hold(row.bytes + copiedBytes(sent[2] ?? {}))) yield;
+      }
+    }
+    const top = (side: keyof Rankings) =>
+      best([...found[side].values()], command.windows[side], byScore, pace);
+    const rankings = { text: yield* top('text'), vector: yield* top('vector') };
+    pace.release();
+    const { cursors } = searchOf(call);
+    rounds.onDiscard = () => {
+      for (const id of command.cursorIds) cursors.take(id, index.definition);
+    };
+    return yield* command.answer(rankings, begin);
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * A shard's end of an ungrouped FT.AGGREGATE: it sends its rows in batches, and keeps a cursor in between.
+ * row-feed.ts is the coordinator's end.
+ *
+ * The cursor has the query's hits, but reads their documents batch by batch. A key that has migrated in the
+ * meantime looks deleted here, and is not among the hits of its new shard, so the read fails.
+ */
+import type { Work } from '../../../datastructs/work.js';
+import { ReplyError } from '../../../resp/reply-error.js';
+import type { Call } from '../../../server/api/call.js';
+import type { ShardCursor } from '../aggregate/cursors.js';
+import { type Copied, copiedBytes, DocumentCopy } from '../aggregate/document-copy.js';
+import { Row, type Rows, takeRows } from '../aggregate/rows.js';
+import type { Request } from '../commands/request.js';
+import { searchOf } from '../part.js';
+import type { Definition } from '../schema.js';
+import type { Value } from '../value.js';
+
+export type SentRow = readonly [key: string, properties: Map<string, Value>, copied?: Copied];
+
+/** The first item of a batch. The rows follow it. */
+export interface BatchHeader {
+  /** The shard's cursor, or 0 if this is the last batch. */
+  readonly id: number;
+  /** The rows that have reached the shard's SORTBY or LIMIT so far. */
+  readonly total: number;
+  readonly warnings: readonly string[];
+}
+
+export interface CursorQuestion {
+  readonly step: 'read' | 'release';
+  readonly queryId: string;
+  readonly id: number;
+  /** 0 only restarts the idle time. */
+  readonly count: number;
+}
+
+const MIGRATED = new ReplyError(
+  'ERR The cursor cannot continue: keys have left the shard in a slot migration or failover. Run the query again',
+);
+const LOST = new ReplyError(
+  "ERR The cursor cannot continue: the shard's part of it has expired, or was lost in a restart or failover. Run the query again",
+);
+
+export function* sentRows(
+  rows: readonly Row[],
+  copy: ((row: Row) => Copied) | undefined,
+  { pace }: Request,
+): Work<SentRow[]> {
+  const sent: SentRow[] = [];
+  for (const row of rows) {
+    const copied = copy?.(row);
+    sent.push(copied ? [row.doc!.key, row, copied] : [row.doc!.key, row]);
+    if (pace.hold(copied ? copiedBytes(copied) : 0)) yield;
+  }
+  return sent;
+}
+
+export function receivedRow([key, properties, copied = {}]: SentRow): Row {
+  return new Row(key, new DocumentCopy(key, copied)).receive(properties);
+}
+
+/** Makes `ShardCursor.next`. @param departures `FanOutApi.departures` from before the query */
+export function batchesOf(
+  request: Request,
+  rows: Rows,
+  copy: ((row: Row) => Copied) | undefined,
+  total: { readonly rows: number } | undefined,
+  departures: number,
+): ShardCursor['next'] {
+  const { pace } = request;
+  const { fanOut } = request.call.server.cluster!;
+  let isFirst = true;
+  return function* (count) {
+    const { lostDocuments } = request;
+    if (!isFirst) pace.restart();
+    const items = yield* sentRows(yield* takeRows(rows, count, pace), copy, request);
+    // The fan-out itself guards the first batch against migrations.
+    if (!isFirst && request.lostDocuments > lostDocuments && fanOut.departures !== departures)
+      throw MIGRATED;
+    isFirst = false;
+    return { items, total: total?.rows ?? 0, warnings: [...pace.warnings] };
+  };
+}
+
+/** Reads a batch, and stores the cursor unless it has ended. @returns a `BatchHeader` and the rows */
+export function* sendBatch(
+  call: Call,
+  cursor: ShardCursor,
+  count: number,
+  id?: number,
+): Work<unknown[]> {
+  const { clock, cluster, config } = call.server;
+  const { shardCursors } = searchOf(call);
+  const { items, total, warnings } = yield* cursor.next(count);
+  const hasMore = items.length === count;
+  if (hasMore && id === undefined) {
+    // Each node may have its limit of cursors, and as many again whose clients have abandoned them.
+    const { knownNodes } = cluster!.reports.summary();
+    const limit = 2 * knownNodes * config.values['search-index-cursor-limit'];
+    shardCursors.checkCapacity(cursor.definition, 1, limit);
+  }
+  cursor.usedMs = clock.monotonicNow();
+  const header: BatchHeader = { id: hasMore ? shardCursors.put(cursor, id) : 0, total, warnings };
+  return [header as unknown].concat(items);
+}
+
+export function* continueCursor(
+  call: Call,
+  definition: Definition,
+  { count, id, queryId, step }: CursorQuestion,
+): Work<unknown[]> {
+  const { shardCursors } = searchOf(call);
+  if (step === 'release') {
+    dropShardCursor(call, queryId);
+    return [];
+  }
+  const cursor = shardCursors.take(id, definition);
+  if (cursor?.queryId === queryId) return yield* sendBatch(call, cursor, count, id);
+  // After a restart, another query may have this ID.
+  if (cursor !== undefined) shardCursors.put(cursor, id);
+  throw LOST;
+}
+
+export function dropShardCursor(call: Call, queryId: string): void {
+  searchOf(call).shardCursors.dropIf((cursor) => cursor.queryId === queryId);
+}
