@@ -113,7 +113,7 @@ test('a shard that is down fails the query, unless partial results are allowed',
 });
 
 test('a compaction rule continues during and after both kinds of slot migration', async () => {
-  const { twins, cluster } = await start();
+  const { ask, twins, cluster } = await start();
   const [first, second, third] = cluster.masters;
   const slot = slotOf('bar');
   twins.write('TS.CREATE', '{bar}raw');
@@ -136,14 +136,11 @@ test('a compaction rule continues during and after both kinds of slot migration'
   const secondId = call(second, 'CLUSTER MYID');
   call(second, `CLUSTER SETSLOT ${slot} IMPORTING ${call(first, 'CLUSTER MYID')}`);
   call(first, `CLUSTER SETSLOT ${slot} MIGRATING ${secondId}`);
-  await (await opened.client(first)).send(
-    'MIGRATE',
-    '127.0.0.1',
-    second.port,
-    '{bar}sum',
-    0,
-    60_000,
-  );
+  const migrate = `MIGRATE 127.0.0.1 ${second.port} {bar}sum 0 60000`;
+  await ask('ACL SETUSER default resetkeys ~{bar}sum');
+  expect(await ask(migrate)).toEqual({ error: expect.stringMatching(/^NOPERM .*compaction rule/) });
+  await ask('ACL SETUSER default allkeys');
+  expect(await ask(migrate)).toBe('OK');
   expect(call(first, `CLUSTER COUNTKEYSINSLOT ${slot}`)).toBe(0);
   await writeAt(second);
   for (const node of [second, first]) call(node, `CLUSTER SETSLOT ${slot} NODE ${secondId}`);
