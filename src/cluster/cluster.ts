@@ -24,11 +24,13 @@ import { FirstSync } from './bootstrap.js';
 import { Bus } from './bus/bus.js';
 import type { BusConnection } from './bus/bus-connection.js';
 import { BusListener } from './bus/bus-listener.js';
-import { PACKET_TYPES, type Packet, type PublishPacket } from './bus/packet.js';
+import { MessageFlag, PACKET_TYPES, type Packet, type PublishPacket } from './bus/packet.js';
+import { Definitions } from './definitions/definitions.js';
 import { redirectDisplacedClients } from './displaced-clients.js';
 import { Explainer } from './explain.js';
 import { FanOut } from './fan-out/fan-out.js';
 import { NodeRole } from './node-role.js';
+import { writeNodes } from './nodes-file.js';
 import { NodesLock } from './nodes-lock.js';
 import { NodesStore } from './nodes-store.js';
 import type { ClusterParts } from './parts.js';
@@ -53,6 +55,7 @@ export class Cluster implements ClusterApi, ServerPart {
   private readonly store: NodesStore;
   private readonly explainer: Explainer;
   private queries: FanOut | undefined = undefined;
+  private shared: Definitions | undefined = undefined;
   private firstSync: FirstSync | undefined = undefined;
   /** Timer of the next tick. Undefined before `begin` and after `stop`. */
   private timer: TimerHandle | undefined = undefined;
@@ -102,6 +105,24 @@ export class Cluster implements ClusterApi, ServerPart {
     return this.queries;
   }
 
+  get definitions(): Definitions {
+    this.shared ??= new (onDemand(Definitions))(this.fanOut, {
+      lines: this.store.definitions,
+      isRunning: () => this.timer !== undefined,
+      save: (lines) => {
+        this.store.definitions = lines;
+        this.store.saveSoon();
+        this.hasAdminChanges = true;
+      },
+    });
+    return this.shared;
+  }
+
+  /** What `restore` needs, for a node without files. */
+  get configuration(): string {
+    return writeNodes(this.state.view) + (this.shared?.lines ?? this.store.definitions);
+  }
+
   /** Whether nothing but heartbeats is under way. */
   get isAtRest(): boolean {
     return this.state.isAtRest && !this.moves.isRunning;
@@ -140,6 +161,7 @@ export class Cluster implements ClusterApi, ServerPart {
   beforeSleep(): void {
     if (this.firstSync?.resume() === false) this.firstSync = undefined;
     this.queries?.beforeSleep();
+    this.shared?.beforeSleep();
     if (this.hasAdminChanges) this.store.saveIfStale();
     this.hasAdminChanges = false;
     if (!this.hasNewRoutes) return;
@@ -178,9 +200,16 @@ export class Cluster implements ClusterApi, ServerPart {
       this.role.noteShard(this.state.view.myself);
       this.moves.tick();
       this.queries?.tick();
+      if (this.hasDefinitions) this.definitions.tick();
     }
     this.store.tick();
     routes.confirm(this.nowMs);
+  }
+
+  private get hasDefinitions(): boolean {
+    if (this.shared !== undefined) return true;
+    const hasAny = this.store.definitions !== '' || !this.parts.call.server.modules.isEmpty;
+    return hasAny && this.parts.config.values['cluster-query-scope'] !== 'node';
   }
 
   private receive(packet: Packet, link: BusConnection): void {
@@ -190,6 +219,8 @@ export class Cluster implements ClusterApi, ServerPart {
     const sender = this.state.view.nodes.get(packet.header.sender);
     if (sender === undefined) return;
     this.explainer.heard(sender, packet.header);
+    if (packet.header.messageFlags & MessageFlag.Definitions || this.shared)
+      this.definitions.heard(sender);
     if (packet.type === 'publish' || packet.type === 'publishshard') this.deliver(packet);
   }
 
@@ -219,6 +250,7 @@ export class Cluster implements ClusterApi, ServerPart {
         routes.update(this.state.view);
         this.moves.changed();
         this.queries?.changed();
+        this.shared?.changed();
         this.hasNewRoutes = true;
         turn.schedule();
       },
@@ -238,6 +270,16 @@ export class Cluster implements ClusterApi, ServerPart {
     this.store.expectSlotChanges();
     this.state.command(this.nowMs, run);
     this.store.saveIfStale();
+  }
+
+  beforeTakingSlots(run: () => void): void {
+    if (this.shared === undefined) run();
+    else this.shared.beforeTakingSlots(run);
+  }
+
+  reset(isHard: boolean): void {
+    this.change((admin) => admin.reset(isHard));
+    if (this.shared !== undefined || this.store.definitions !== '') this.definitions.reset();
   }
 
   saveConfig(): void {

@@ -25,6 +25,8 @@ import type { ClusterView } from './state/view.js';
 const EPOCHS = /^\s*vars .*lastVoteEpoch\s+\d/m;
 /** A respd-specific variable, which Redis ignores. See slot-migration/stray-keys.ts. */
 const STRAYS = /^vars straySlots (\S+)/m;
+/** Likewise. See definitions/ledger.ts. */
+const DEFINITIONS = /^vars definition .*\n/gm;
 const MYSELF = /^\s*\S+\s+\S+\s+\S*myself/m;
 /** How long nodes.conf may lag behind its journal. */
 const JOURNAL_MS = 1000;
@@ -35,6 +37,8 @@ type Outlasts = 'crash' | 'power failure';
 export class NodesStore {
   /** The error of the last write, or undefined if it succeeded. */
   failure: string | undefined = undefined;
+  /** The lines with the versions of definitions. */
+  definitions = '';
   private isStale = false;
   private readonly path: string;
   private readonly journal: NodesJournal | undefined;
@@ -70,6 +74,7 @@ export class NodesStore {
       else this.readTorn(text);
       view.isNewborn = text.endsWith(NEWBORN_LINE);
       this.strays.restore(STRAYS.exec(text)?.[1] ?? '');
+      this.definitions = text.match(DEFINITIONS)?.join('') ?? '';
       log.notice(`Node configuration loaded, I'm ${view.myself.id}`);
     } catch (error) {
       throw cannotStart(
@@ -140,7 +145,8 @@ export class NodesStore {
     if (disk === undefined) return true;
     if (this.lock.isLost) return false;
     const strays = this.strays.toString();
-    const text = writeNodes(this.view) + (strays === '' ? '' : `vars straySlots ${strays}\n`);
+    const strayLine = strays === '' ? '' : `vars straySlots ${strays}\n`;
+    const text = writeNodes(this.view) + strayLine + this.definitions;
     const before = this.failure;
     try {
       if (!this.appendToJournal(text, outlasts)) this.replaceFile(disk, text, outlasts);

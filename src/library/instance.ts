@@ -7,7 +7,6 @@
  */
 import { performance } from 'node:perf_hooks';
 import type { Server } from '../app/server.js';
-import { writeNodes } from '../cluster/nodes-file.js';
 import { readDirectives, writeDirectives } from '../sentinel/directives.js';
 import { LoadError } from '../server/persistence/loading/data-loader.js';
 import { type Addresses, addressesOf } from './addresses.js';
@@ -241,7 +240,7 @@ function isHalfDone({ scripting }: Server): boolean {
 
 /** Gives a restarted server what it would read from nodes.conf or sentinel.conf. */
 function carryConfiguration({ cluster, sentinel }: Server, to: Server): void {
-  if (cluster !== undefined) to.cluster!.restore(writeNodes(cluster.state.view));
+  if (cluster !== undefined) to.cluster!.restore(cluster.configuration);
   if (sentinel === undefined) return;
   const { state } = to.sentinel!;
   Object.assign(state.view.periods, sentinel.state.view.periods);

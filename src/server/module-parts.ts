@@ -4,6 +4,7 @@
  */
 import type { ModuleData } from '../persistence/rdb/module-data.js';
 import type { Args } from '../resp/args.js';
+import type { DefinitionStore } from './api/cluster/definitions.js';
 import type {
   ModuleDataOwner,
   ModuleHost,
@@ -30,6 +31,10 @@ export class ModuleParts implements ModulesApi, ModuleDataOwner, ServerPart {
 
   infoLines(): [string, number][] {
     return this.parts.flatMap((part) => [...part.infoLines()]);
+  }
+
+  definitions(): DefinitionStore {
+    return this.parts.find((part) => part.definitions)!.definitions!();
   }
 
   schedule(cron: Cron): void {

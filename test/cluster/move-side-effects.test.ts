@@ -37,8 +37,8 @@ async function outcome(source: TestNode): Promise<string> {
  * Two masters. The target's replica is paused, which holds a migration before the handover until
  * `resume`.
  */
-async function gatedPair() {
-  const [a, b] = await nodes.masters(2);
+async function gatedPair(scope: 'cluster' | 'node' = 'cluster') {
+  const [a, b] = await nodes.masters(2, () => ({ 'cluster-query-scope': scope }));
   const replica = await nodes.replicaOf(b);
   await replica.ask('CLIENT PAUSE 100000 WRITE');
   return { a, b, resume: () => replica.ask('CLIENT UNPAUSE') };
@@ -55,7 +55,8 @@ test.each([
     [['EVAL', 'for _, k in ipairs(redis.call("KEYS", "*")) do redis.call("DEL", k) end', 0]],
   ],
 ])('keys that %s deletes from a partly migrated slot do not reappear', async (_, requests) => {
-  const { a, b, resume } = await gatedPair();
+  // A transaction cannot drop an index on several shards.
+  const { a, b, resume } = await gatedPair(requests.length > 1 ? 'node' : 'cluster');
   await a.ask(INDEX);
   await addDocuments(a);
   await moveUntil(a, b, () => hasArrived(b));
@@ -86,7 +87,7 @@ test('FLUSHALL during the handover waits until the migration completes', async (
 });
 
 test('deleting imported documents on the target fails the migration without data loss', async () => {
-  const { a, b, resume } = await gatedPair();
+  const { a, b, resume } = await gatedPair('node');
   await b.ask(INDEX);
   await a.ask('HSET {bar}1 n 1');
   await moveUntil(a, b, () => hasArrived(b));

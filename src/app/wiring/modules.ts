@@ -13,6 +13,7 @@ export function makeModules(server: WiredServer): ModuleParts {
     keyspace,
     log,
     mustWait: () => server.isStopped || isKeyspaceBusy(server),
+    expireInCluster: (name) => server.cluster?.definitions.expire(name) ?? false,
     propagate: (command) => {
       propagation.also(keyspace.databases[0]!, command, PropagateTo.All);
       propagation.propagatePending();

@@ -46,6 +46,8 @@ export const MessageFlag = {
   Paused: 1,
   /** respd only: the sender is a replica that has diverged from its master. */
   Diverged: 0x80,
+  /** respd only: the sender has definitions to share (../definitions). */
+  Definitions: 0x40,
   /** Vote even though the master is not FAIL (Redis's FORCEACK, for manual failovers). */
   ForceVote: 2,
   /** The packet has extensions, or the sender supports them. */

@@ -5,7 +5,13 @@
 import { serialize } from 'node:v8';
 import type { Work } from '../../datastructs/work.js';
 import { errorCode, ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../../server/api/call.js';
 import type { ShardAnswer, ShardPart, Shards } from '../../server/api/cluster/fan-out.js';
+import {
+  DefinitionMismatch,
+  firstDifference,
+  usedDigests,
+} from '../../server/api/cluster/used-definitions.js';
 import type { Reply } from '../../server/network/resp-client.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { Freeze } from './freezes.js';
@@ -50,11 +56,25 @@ export function shardName({ id, ip, port, tlsPort }: ClusterNode): string {
   return `Shard ${ip}:${port || tlsPort} (${id})`;
 }
 
+/** Makes another node run the current command, with a question. */
+export function orderedCommands({ args, client }: Call, question: unknown, mode: Mode): Command[] {
+  const order: Order = {
+    question,
+    mode,
+    user: client.user.name,
+    db: client.db.index,
+    resp: client.resp,
+  };
+  const command = Array.from({ length: args.count }, (_, i) => Buffer.from(args.view(i)));
+  return [['CLUSTER', 'PEER', 'ORDER', serialize(order)], command];
+}
+
 export class Attempt<Question> implements Shards<Question> {
   readonly warnings: string[] = [];
   /** Whether all reports so far have had this node's own digest. */
   isSteady = true;
   private readonly digest: string;
+  private readonly definitions: ReadonlyMap<string, string>;
   private readonly leftOut = new Set<ClusterNode>();
   private readonly requests: PeerRequest[] = [];
   private readonly outcomes = new Map<PeerRequest, Reply | PeerFailure>();
@@ -68,6 +88,7 @@ export class Attempt<Question> implements Shards<Question> {
     private readonly plan: Plan<Question>,
   ) {
     this.digest = parts.layout.digest;
+    this.definitions = usedDigests(parts.call);
   }
 
   ask<Item>(question: Question): Work<ShardAnswer<Item>[]> {
@@ -86,7 +107,7 @@ export class Attempt<Question> implements Shards<Question> {
       asked.set(
         node,
         isRemote
-          ? { question, request: this.send(node, this.commandsFor(question)) }
+          ? { question, request: this.send(node, orderedCommands(parts.call, question, mode)) }
           : { question },
       );
     }
@@ -99,6 +120,7 @@ export class Attempt<Question> implements Shards<Question> {
       if (answer !== undefined) answers.set(node, answer);
     }
     for (const [node, { report }] of answers) this.check(node, report);
+    for (const [node, { report }] of answers) this.checkDefinitions(node, report);
     throwErrors(answers);
     return [...answers].map(([{ id }, { items }]) => ({ nodeId: id, items: items as Item[] }));
   }
@@ -142,20 +164,6 @@ export class Attempt<Question> implements Shards<Question> {
     const { freezes, links } = this.parts;
     for (const request of this.requests) links.cancel(request);
     if (this.ownFreeze) freezes.delete(this.ownFreeze);
-  }
-
-  private commandsFor(question: Question): Command[] {
-    const { mode } = this.plan;
-    const { args, client } = this.parts.call;
-    const order: Order = {
-      question,
-      mode,
-      user: client.user.name,
-      db: client.db.index,
-      resp: client.resp,
-    };
-    const command = Array.from({ length: args.count }, (_, i) => Buffer.from(args.view(i)));
-    return [['CLUSTER', 'PEER', 'ORDER', serialize(order)], command];
   }
 
   private send(
@@ -214,6 +222,14 @@ export class Attempt<Question> implements Shards<Question> {
     this.warnings.push(`The result is partial. ${sentence}`);
   }
 
+  private checkDefinitions(node: ClusterNode, { definitions }: Report): void {
+    // A cursor has read its rows already.
+    if (this.plan.mode === 'unchecked') return;
+    const name = firstDifference(this.definitions, definitions!);
+    if (name !== undefined)
+      throw new DefinitionMismatch(`ERR ${shardName(node)} has a different definition of ${name}`);
+  }
+
   private check(node: ClusterNode, { digest, holders = [], obstacle }: Report): void {
     const { mode, nodes } = this.plan;
     if (obstacle !== undefined) throw new Retry(`${shardName(node)} ${obstacle}`);
@@ -242,7 +258,7 @@ function throwErrors(answers: ReadonlyMap<ClusterNode, Answer>): void {
   }
 }
 
-function errorAt(node: ClusterNode, text: string): ReplyError {
+export function errorAt(node: ClusterNode, text: string): ReplyError {
   const [, code = 'ERR', rest] = /^(?:([A-Z]+) )?(.*)$/s.exec(text)!;
   return new ReplyError(`${code} ${shardName(node)} replies: ${rest}`);
 }

@@ -44,7 +44,7 @@ const SYNCHRONOUS = new ReplyError(
 
 export class FanOut implements FanOutApi {
   readonly parts: FanOutParts;
-  private readonly steps: PeerSteps;
+  readonly steps: PeerSteps;
   private expectsMigration = false;
   /** Wakes the queries that wait for their next attempt. */
   private readonly retries = new Set<() => void>();

@@ -39,6 +39,8 @@ export interface Report {
   readonly holders?: readonly (readonly [id: string, epoch: number])[] | undefined;
   /** Why the round must be repeated, as the predicate of a sentence about the shard. */
   readonly obstacle?: string | undefined;
+  /** The digests of the definitions that the part has used, by name. */
+  readonly definitions?: ReadonlyMap<string, string>;
   /** The error that the part has thrown. */
   readonly error?: string | undefined;
 }

@@ -6,9 +6,10 @@
  *     ORDER order           makes the next command a shard's part of a query, run as the order's user
  *     FREEZE ms             replies once no key can migrate (freezes.ts)
  *     THAW                  ends that; replies 0 if it had timed out
+ *     DEFINITIONS summary   compares definitions (../definitions/exchanges.ts)
+ *     LOCK, UNLOCK          orders their changes (../definitions/change-lock.ts)
  */
 import { deserialize } from 'node:v8';
-import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
@@ -56,7 +57,7 @@ export class PeerSteps {
     else if (is('ORDER', 1)) this.takeOrder(call, peer);
     else if (is('FREEZE', 1)) this.freeze(call, peer);
     else if (is('THAW', 0)) reply.int(Number(this.parts.freezes.delete(peer.freeze!)));
-    else throw SYNTAX_ERROR;
+    else call.server.cluster!.definitions.peerStep();
   }
 
   private login({ args, canBlock, client }: Call): void {

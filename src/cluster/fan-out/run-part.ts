@@ -3,6 +3,7 @@ import type { Work } from '../../datastructs/work.js';
 import { keySlot } from '../../keyspace/key-slot.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ShardPart } from '../../server/api/cluster/fan-out.js';
+import { usedDigests } from '../../server/api/cluster/used-definitions.js';
 import type { Answer, Mode } from './messages.js';
 import type { FanOutParts } from './parts.js';
 
@@ -37,6 +38,7 @@ export function* runPart<Question>(
     holders:
       mode === 'frozen' ? layout.holders.map(({ id, epoch }) => [id, epoch] as const) : undefined,
     obstacle: obstacleOf(parts, mode, digest, mayHaveCopies),
+    definitions: usedDigests(parts.call),
     error,
   };
   return { report, items };

@@ -120,6 +120,7 @@ export class Messages {
       messageFlags:
         messageFlags |
         (this.isPaused ? MessageFlag.Paused : 0) |
+        (this.view.hasDefinitions ? MessageFlag.Definitions : 0) |
         (facts.isDiverged ? MessageFlag.Diverged : 0),
     };
   }

@@ -42,6 +42,8 @@ export class ClusterView {
    * Whether the node was bootstrapped with the whole cluster and has never served (bootstrap.ts).
    */
   isNewborn = false;
+  /** Whether this node shares definitions with the others. Its packets announce that. */
+  hasDefinitions = false;
 
   /** Whether nodes.conf is stale, and how urgently it must be saved. */
   unsaved: 'no' | 'soon' | 'now' = 'no';

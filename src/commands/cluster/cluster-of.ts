@@ -20,3 +20,8 @@ export function changing(change: (call: Call, admin: ClusterAdmin) => void): (ca
     call.reply.ok();
   };
 }
+
+/** Wraps the handler of a command that gives this node slots. The handler must not block. */
+export function takingSlots(run: (call: Call) => void): (call: Call) => void {
+  return (call) => clusterOf(call).beforeTakingSlots(() => run(call));
+}

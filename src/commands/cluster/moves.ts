@@ -113,10 +113,12 @@ const syncslots: CommandSpec = {
   reply: { oneOf: ['OK', 'integer'] },
   run: unlessFromMaster(replaySyncslots, (call) => {
     const { args, client, reply } = call;
-    const { moves } = clusterOf(call);
+    const cluster = clusterOf(call);
+    const { moves } = cluster;
     if (FOREIGN_OPENINGS.some((step) => args.is(2, step))) throw FOREIGN_MIGRATION;
     if (args.is(2, 'BEGIN') && args.count === 6) {
-      reply.int(moves.beginImport(client, args.text(3), args.text(4), args.text(5)));
+      const [name, sourceId, ranges] = [args.text(3), args.text(4), args.text(5)];
+      cluster.beforeTakingSlots(() => reply.int(moves.beginImport(client, name, sourceId, ranges)));
       return;
     }
     if (args.is(2, 'SEND') && args.count === 6) {

@@ -299,7 +299,10 @@ const reset: CommandSpec = {
     },
   ],
   reply: 'OK',
-  run: changing((call, admin) => admin.reset(option(call, ['hard', 'soft']) === 'hard')),
+  run(call: Call) {
+    clusterOf(call).reset(option(call, ['hard', 'soft']) === 'hard');
+    call.reply.ok();
+  },
 };
 
 const saveconfig: CommandSpec = {

@@ -28,8 +28,10 @@ export function runSetslot(call: Call): void {
   }
   const { offset, replicas, waits } = server.replication;
   if (deadlineMs === undefined || !canBlock || replicas.facts().length === 0) {
-    cluster.changeSlot(change);
-    reply.ok();
+    cluster.beforeTakingSlots(() => {
+      cluster.changeSlot(change);
+      reply.ok();
+    });
     return;
   }
   waits.runWhenAcked(client, offset, deadlineMs, () => cluster.changeSlot(change));

@@ -3,7 +3,7 @@ import { keySlot, SLOT_COUNT } from '../../keyspace/key-slot.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
-import { changing, clusterOf } from './cluster-of.js';
+import { changing, clusterOf, takingSlots } from './cluster-of.js';
 import { replaySetslot, unlessFromMaster } from './from-master.js';
 import { replyRange, replyShard } from './replies.js';
 import { runSetslot } from './setslot.js';
@@ -25,7 +25,9 @@ const addslots: CommandSpec = {
   flags: CHANGES_CLUSTER,
   args: SLOTS,
   reply: 'OK',
-  run: changing((call, admin) => admin.addSlots(slotsToBe('busy', call, listedSlots(call)))),
+  run: takingSlots(
+    changing((call, admin) => admin.addSlots(slotsToBe('busy', call, listedSlots(call)))),
+  ),
 };
 
 const addslotsrange: CommandSpec = {
@@ -38,7 +40,9 @@ const addslotsrange: CommandSpec = {
   flags: CHANGES_CLUSTER,
   args: [SLOT_RANGES],
   reply: 'OK',
-  run: changing((call, admin) => admin.addSlots(slotsToBe('busy', call, rangedSlots(call)))),
+  run: takingSlots(
+    changing((call, admin) => admin.addSlots(slotsToBe('busy', call, rangedSlots(call)))),
+  ),
 };
 
 const countkeysinslot: CommandSpec = {

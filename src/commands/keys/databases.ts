@@ -88,7 +88,10 @@ function flush(call: Call, databases: readonly Database[], told: Database | unde
   const { keyspace } = call;
   checkFlushType(call);
   const isLazy = flushesLazily(call);
-  if (keyspace.observed) keyspace.observers.flushed(told);
+  const { cluster, modules } = call.server;
+  const notify = () => keyspace.observed && keyspace.observers.flushed(told);
+  if (cluster === undefined || modules.isEmpty) notify();
+  else cluster.definitions.flush(notify);
   for (const db of databases) {
     call.dirty += db.size;
     if (isLazy) keyspace.lazyFreed += db.size;

@@ -6,7 +6,9 @@ import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import { onDemand } from '../../platform/on-demand.js';
 import { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
+import type { DefinitionStore } from '../../server/api/cluster/definitions.js';
 import type { ModuleHost, ModulePart } from '../../server/api/module.js';
+import { SearchDefinitions } from './cluster/definition-store.js';
 import { IncompleteQueries } from './incomplete-queries.js';
 import { Search } from './search.js';
 
@@ -15,6 +17,7 @@ const AUX_TYPES = ['ft_index0', 'scdtype00'];
 
 export class SearchPart implements ModulePart {
   private engine: Search | undefined = undefined;
+  private store: DefinitionStore | undefined = undefined;
   readonly incomplete: IncompleteQueries;
 
   constructor(private readonly host: ModuleHost) {
@@ -28,6 +31,7 @@ export class SearchPart implements ModulePart {
       keyspace,
       directives: config.values,
       mustWait,
+      expiresInCluster: (name) => this.host.expireInCluster(`index ${name}`),
       expired: (name) => this.propagateDrop(name),
     });
     return this.engine;
@@ -48,6 +52,11 @@ export class SearchPart implements ModulePart {
     yield ['search_shard_total_query_warnings_max_prefix_expansions', cutExpansions];
     for (const n of [1, 2, 3, 4])
       yield [`search_dialect_${n}`, Number(indexes.some(({ dialects }) => dialects.has(n)))];
+  }
+
+  definitions(): DefinitionStore {
+    this.store ??= new (onDemand(SearchDefinitions))(this.search, this.host.clock);
+    return this.store;
   }
 
   cron(): void {

@@ -46,6 +46,8 @@ export interface SearchParts {
   readonly clock: { micros(): number; monotonicNow(): number; defer(callback: () => void): void };
   /** Whether background work must not touch the keys now. */
   mustWait(): boolean;
+  /** Whether the cluster takes over a TEMPORARY index that has expired here. Other shards may still use it. */
+  expiresInCluster(name: string): boolean;
   /** Propagates the drop of an expired TEMPORARY index to the AOF and the replicas. */
   expired(name: string): void;
 }
@@ -141,8 +143,9 @@ export class Search implements KeyspaceObserver {
       cursors.dropIf(({ usedMs, idleMs }) => now - usedMs > idleMs);
     for (const { arena } of this.indexes.values()) if (arena.trim()) break;
     for (const index of keyspace.expiryHeld ? [] : this.indexes.values()) {
-      const { temporaryMs } = index.definition;
-      if (temporaryMs > 0 && now - index.usedMs > temporaryMs) this.expire(index);
+      const { name, temporaryMs } = index.definition;
+      const isExpired = temporaryMs > 0 && now - index.usedMs > temporaryMs;
+      if (isExpired && !this.parts.expiresInCluster(name)) this.expire(index);
     }
     this.schedule();
   }

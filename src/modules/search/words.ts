@@ -4,11 +4,13 @@
  */
 
 /** Measured bytes: an empty Set with its entry in a Map, and the overhead of one word. */
-const SET_BYTES = 190;
+const SET_BYTES = 198;
 const WORD_BYTES = 52;
 
 export class WordSet extends Set<string> {
   bytes = SET_BYTES;
+  /** Increases with each change. */
+  changes = 0;
 
   constructor(words: Iterable<string> = []) {
     // Set's own constructor would call `add` before `bytes` exists.
@@ -18,11 +20,13 @@ export class WordSet extends Set<string> {
 
   override add(word: string): this {
     if (!this.has(word)) this.bytes += WORD_BYTES + word.length;
+    this.changes++;
     return super.add(word);
   }
 
   override delete(word: string): boolean {
     if (this.has(word)) this.bytes -= WORD_BYTES + word.length;
+    this.changes++;
     return super.delete(word);
   }
 }

@@ -7,6 +7,7 @@ import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import type { Args } from '../../resp/args.js';
 import type { Clock } from './clock.js';
+import type { DefinitionStore } from './cluster/definitions.js';
 import type { Config } from './config.js';
 import type { Log } from './log.js';
 
@@ -20,6 +21,8 @@ export interface ModuleHost {
   mustWait(): boolean;
   /** Propagates a command for database 0, outside any client's command. */
   propagate(command: Args): void;
+  /** `DefinitionsApi.expire`; false outside a cluster. */
+  expireInCluster(name: string): boolean;
 }
 
 /** Module state that is stored in the auxiliary records of an RDB file. */
@@ -38,6 +41,8 @@ export interface ModulePart extends ModuleDataOwner {
   requests(): Args[];
   /** The fields that the module adds to INFO modules. */
   infoLines(): Iterable<[name: string, value: number]>;
+  /** The state that all masters of a cluster share. Only one module may have any. */
+  definitions?(): DefinitionStore;
   /** Called on each run of the server's cron. */
   cron(): void;
   /** Called when the server becomes a master or a replica. */
@@ -46,7 +51,8 @@ export interface ModulePart extends ModuleDataOwner {
 
 export type ModulePartClass<Part extends ModulePart = ModulePart> = new (host: ModuleHost) => Part;
 
-export interface ModulesApi extends Pick<ModulePart, 'infoLines'> {
+export interface ModulesApi extends Pick<ModulePart, 'infoLines' | 'isEmpty'> {
+  definitions(): DefinitionStore;
   /** This server's instance of a class that is listed in src/modules/index.ts. */
   part<Part extends ModulePart>(kind: ModulePartClass<Part>): Part;
 }

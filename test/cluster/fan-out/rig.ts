@@ -16,7 +16,7 @@ export async function startIndexed(opened: Opened, options: CreateClusterOptions
     return client;
   };
   const once = async (node: RespdNode, request: string) => ask(await connect(node), request);
-  for (const node of cluster.masters) await once(node, 'FT.CREATE idx PREFIX 1 doc: SCHEMA t TEXT');
+  await once(cluster.masters[0], 'FT.CREATE idx PREFIX 1 doc: SCHEMA t TEXT');
   for (let i = 0; i < DOCUMENTS; i++)
     cluster.masterOf(`doc:${i}`).server.call('HSET', `doc:${i}`, 't', 'word');
   return { cluster, connect, masters: cluster.masters, once };

@@ -61,7 +61,9 @@ export class Twins {
   /** Runs a command that changes a definition, on both sides. */
   async define(...args: (string | number)[]): Promise<void> {
     this.single.call(...(args as [string]));
-    for (const node of this.cluster.masters) await (await this.client(node)).send(...args);
+    const { masters } = this.cluster;
+    const reply = await (await this.client(masters[this.turn++ % masters.length])).send(...args);
+    expect(reply, args.join(' ')).not.toMatchObject({ kind: 'error' });
   }
 
   client({ port }: { readonly port: number }, resp3 = false): Promise<RespClient> {

@@ -5,15 +5,55 @@ import {
   type Split as Halves,
 } from '../../../commands/declare/by-role.js';
 import type { Handler } from '../../../commands/declare/declare.js';
+import type { Work } from '../../../datastructs/work.js';
+import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
+import {
+  DefinitionMismatch,
+  firstDifference,
+  usedDigests,
+} from '../../../server/api/cluster/used-definitions.js';
 import { cannotBlock } from '../commands/access.js';
 import { type Answer, replyWith } from '../commands/answers.js';
 
 export type Split<Question> = Halves<Question, Answer>;
 
+/** A query starts again this often if the nodes have different definitions, as they do during a change. */
+const MAX_CATCH_UPS = 8;
+
 /** @param alone the handler for a node that has all the keys */
 export function byRole<Question>(alone: Handler, split: Split<Question>): Handler {
   const coordinate = (call: Call, gather: Gather<Question>) =>
-    replyWith(call, split.coordinate(call, gather));
+    replyWith(call, withCurrentDefinitions(call, split, gather));
   return connect(alone, { part: split.part, coordinate }, cannotBlock);
+}
+
+/**
+ * Coordinates a query, and starts again if this node or a shard has missed a change. The coordinator's own
+ * errors, such as an unknown index or field, may have that cause too.
+ */
+function* withCurrentDefinitions<Question>(
+  call: Call,
+  split: Split<Question>,
+  gather: Gather<Question>,
+): Work<Answer> {
+  for (let count = 0; ; count++) {
+    let hasAsked = false;
+    try {
+      return yield* split.coordinate(call, (merge, options) => {
+        hasAsked = true;
+        return gather(merge, options);
+      });
+    } catch (error) {
+      const isMismatch = error instanceof DefinitionMismatch;
+      const isOwn = error instanceof ReplyError && !hasAsked && call.canBlock;
+      if (!(isMismatch || isOwn) || count === MAX_CATCH_UPS) throw error;
+      const { definitions } = call.server.cluster!;
+      const before = usedDigests(call);
+      yield* definitions.catchUp();
+      const conflict = definitions.conflictIn([...before.keys()]);
+      if (conflict !== undefined) throw new ReplyError(conflict);
+      if (!isMismatch && firstDifference(before, usedDigests(call)) === undefined) throw error;
+    }
+  }
 }

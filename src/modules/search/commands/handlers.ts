@@ -11,39 +11,16 @@ import { searchOf } from '../part.js';
 import { spelled } from '../text/words.js';
 import { indexAt, missingIndex } from './access.js';
 import { inSlices, send, Unordered } from './answers.js';
+import { changeHandlers } from './changes.js';
 import { describeConfig, getConfig, setConfig } from './config.js';
 import { info } from './info.js';
-import {
-  alter,
-  create,
-  deleteAlias,
-  dropIndex,
-  dropWithDocuments,
-  onlyIf,
-  restoreIndex,
-  setAlias,
-  updateSynonyms,
-} from './manage.js';
 import { explained, getDocuments, profile, QUERIES, querying } from './queries.js';
 import { SpellcheckCommand } from './spellcheck.js';
 import { addSuggestion, countSuggestions, deleteSuggestion, suggest } from './suggest.js';
-import { changeDictionary, dumpDictionary, tagValues } from './vocabulary.js';
+import { dumpDictionary, tagValues } from './vocabulary.js';
 
 const handlers: Record<string, Handler> = {
-  'ft.create': create,
-  'ft._createifnx': onlyIf('new', create),
-  'ft._restoreifnx': restoreIndex,
-  'ft.alter': (call) => alter(call, 'refused'),
-  'ft._alterifnx': (call) => alter(call, 'skipped'),
-  'ft.dropindex': dropIndex,
-  'ft._dropindexifx': onlyIf('known', dropIndex),
-  'ft.drop': dropWithDocuments,
-  'ft._dropifx': onlyIf('known', dropWithDocuments),
-  'ft.aliasadd': (call) => setAlias(call, 'refused'),
-  'ft._aliasaddifnx': onlyIf('new', (call) => setAlias(call, 'refused')),
-  'ft.aliasupdate': (call) => setAlias(call, 'moved'),
-  'ft.aliasdel': deleteAlias,
-  'ft._aliasdelifx': onlyIf('known', deleteAlias),
+  ...changeHandlers,
   'ft.aliaslist': (call) => send(call, new Unordered([...indexAt(call).definition.aliases])),
   'ft._list': (call) => send(call, new Unordered([...searchOf(call).indexes.keys()])),
   'ft.info': surveying(info),
@@ -70,10 +47,7 @@ const handlers: Record<string, Handler> = {
     querying((request) => new SpellcheckCommand(request).run(), missingIndex),
     inRounds((request) => new SpellcheckCommand(request), missingIndex),
   ),
-  'ft.dictadd': (call) => changeDictionary(call, 'add'),
-  'ft.dictdel': (call) => changeDictionary(call, 'delete'),
   'ft.dictdump': inSlices(dumpDictionary),
-  'ft.synupdate': updateSynonyms,
   'ft.syndump': (call) =>
     send(
       call,

@@ -1,8 +1,11 @@
-/** The commands that create, alter and drop indexes, aliases and synonyms. */
+/**
+ * The commands that create, alter and drop indexes, aliases and synonyms. They write no reply, because in a
+ * cluster the other masters must follow first (changes.ts).
+ */
 
-import type { Handler } from '../../../commands/declare/declare.js';
 import { atOnce } from '../../../datastructs/work.js';
 import { EventClass } from '../../../keyspace/events.js';
+import { keySlot } from '../../../keyspace/key-slot.js';
 import type { Args } from '../../../resp/args.js';
 import { SYNTAX_ERROR } from '../../../resp/errors.js';
 import { ReplyError } from '../../../resp/reply-error.js';
@@ -20,19 +23,6 @@ import { Tokens } from './tokens.js';
 function changed(call: Call): void {
   call.dirty++;
   searchOf(call).account();
-  call.reply.ok();
-}
-
-/**
- * Wraps a handler as an IFX or IFNX variant: it replies OK without running unless the name in
- * argument 1 is in this state.
- */
-export function onlyIf(state: 'known' | 'new', run: Handler): Handler {
-  return (call) => {
-    const isKnown = searchOf(call).find(call.args.text(1)) !== undefined;
-    if (isKnown === (state === 'known')) run(call);
-    else call.reply.ok();
-  };
 }
 
 export function create(call: Call): void {
@@ -51,17 +41,14 @@ export function restoreIndex(call: Call): void {
   const search = searchOf(call);
   if (!call.args.is(1, 'SCHEMA')) throw SYNTAX_ERROR;
   const definition = definitionAt(call.args, 2);
-  if (search.find(definition.name) !== undefined) {
-    call.reply.ok();
-    return;
-  }
+  if (search.find(definition.name) !== undefined) return;
   checkAccess(call, definition);
   search.rescan(search.create(definition));
   changed(call);
 }
 
 /** @param i the argument index of the encoding version, which the serialized definition follows */
-function definitionAt(args: Args, i: number): Definition {
+export function definitionAt(args: Args, i: number): Definition {
   const version = args.int(i);
   try {
     return deserializeDefinition(args.view(i + 1), version);
@@ -83,25 +70,24 @@ export function alter(call: Call, knownFields: 'refused' | 'skipped'): void {
   changed(call);
 }
 
-export function dropIndex(call: Call): void {
-  const index = indexAt(call, 1, () => 'Unknown Index name');
+/** Parses FT.DROPINDEX. @returns whether it deletes the documents */
+export function parseDropIndex(call: Call, index: SearchIndex): boolean {
   let deletes = index.definition.temporaryMs > 0;
   dropOption(call)
     .options({ DD: () => (deletes = true), _FORCEKEEPDOCS: () => (deletes = false) })
     .end();
-  drop(call, index, deletes);
+  return deletes;
 }
 
-/** FT.DROP, which deletes the documents by default. */
-export function dropWithDocuments(call: Call): void {
-  const index = indexAt(call, 1, () => 'Unknown Index name');
+/** Like `parseDropIndex`, for FT.DROP, which deletes the documents by default. */
+export function parseDrop(call: Call, index: SearchIndex): boolean {
   const tokens = dropOption(call);
   const keeps = tokens.take('KEEPDOCS')
     ? index.definition.temporaryMs === 0
     : tokens.take('_FORCEKEEPDOCS');
   // Some clients send an empty string in place of KEEPDOCS.
   if (tokens.all[0] !== '') tokens.end();
-  drop(call, index, !keeps);
+  return !keeps;
 }
 
 function dropOption({ args }: Call): Tokens {
@@ -112,9 +98,10 @@ function dropOption({ args }: Call): Tokens {
   return Tokens.of(args, 2);
 }
 
-function drop(call: Call, index: SearchIndex, deletes: boolean): void {
+export function drop(call: Call, parse: typeof parseDrop): void {
+  const index = indexAt(call, 1, () => 'Unknown Index name');
   const { definition } = index;
-  const keys = deletes ? documentsOf(call, index) : [];
+  const keys = parse(call, index) ? documentsOf(call, index) : [];
   searchOf(call).drop(index);
   // A replica's index may lag or differ, so the deletions are propagated as explicit DELs.
   call.propagateAs('FT._DROPINDEXIFX', Buffer.from(definition.name, 'latin1'), '_FORCEKEEPDOCS');
@@ -122,12 +109,21 @@ function drop(call: Call, index: SearchIndex, deletes: boolean): void {
     const e = entryOf(call.db, name);
     if (e === 0) continue;
     const key = call.db.keyName(e);
+    if (isAnotherShards(call, key)) continue;
     call.db.remove(e);
     call.dirty++;
     call.changedKey(call.db, key, EventClass.Generic, 'del');
     call.propagateAs('DEL', key);
   }
   changed(call);
+}
+
+/** During an atomic slot migration the source deletes the key, and forwards that to the target. */
+function isAnotherShards({ isReplayed, server }: Call, key: Uint8Array): boolean {
+  const { cluster, config } = server;
+  if (!cluster || isReplayed || config.values['cluster-query-scope'] === 'node') return false;
+  const slot = keySlot(key, 0, key.length);
+  return cluster.reports.hasOwner(slot) && !cluster.reports.serves(slot);
 }
 
 function documentsOf(call: Call, index: SearchIndex): Iterable<string> {

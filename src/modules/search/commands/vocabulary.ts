@@ -54,7 +54,7 @@ export function dumpDictionary(call: Call): Work<Answer> {
   return inOrder(call, searchOf(call).dictionaries.get(call.args.text(1)) ?? []);
 }
 
-export function changeDictionary(call: Call, change: 'add' | 'delete'): void {
+export function changeDictionary(call: Call, change: 'add' | 'delete'): number {
   const search = searchOf(call);
   const [name, ...given] = Tokens.of(call.args, 1).all;
   for (const { length } of given) checkLimit('bytes in a suggestion', length);
@@ -66,5 +66,5 @@ export function changeDictionary(call: Call, change: 'add' | 'delete'): void {
   search.account();
   const count = Math.abs(words.size - before);
   call.dirty += count;
-  call.reply.int(count);
+  return count;
 }

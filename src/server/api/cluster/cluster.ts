@@ -3,6 +3,7 @@
  * subcommands.
  */
 import type { ClientApi } from '../client.js';
+import type { DefinitionsApi } from './definitions.js';
 import type { FanOutApi } from './fan-out.js';
 import type { SlotMovesApi, SlotRange } from './slot-moves.js';
 
@@ -126,6 +127,12 @@ export interface ClusterApi {
   readonly reports: ClusterReports;
   readonly moves: SlotMovesApi;
   readonly fanOut: FanOutApi;
+  /** Loaded on first use. */
+  readonly definitions: DefinitionsApi;
+  /** Runs the rest of a command that gives this node slots, once it has the other masters' definitions. */
+  beforeTakingSlots(run: () => void): void;
+  /** CLUSTER RESET. */
+  reset(isHard: boolean): void;
   /** Applies changes, then saves and broadcasts the configuration. */
   change(run: (admin: ClusterAdmin) => void): void;
   /** Like `change`, for CLUSTER SETSLOT. It has saved the change when it returns. */
