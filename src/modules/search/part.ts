@@ -47,6 +47,7 @@ export class SearchPart implements ModulePart {
     const { timeouts, cutExpansions } = this.incomplete;
     yield ['search_number_of_indexes', indexes.length];
     yield ['search_global_total_user', this.engine.cursors.size];
+    yield ['search_global_total_internal', this.engine.shardCursors.size];
     yield ['search_shard_total_query_errors_timeout', timeouts.error];
     yield ['search_shard_total_query_warnings_timeout', timeouts['partial result']];
     yield ['search_shard_total_query_warnings_max_prefix_expansions', cutExpansions];

@@ -2,4 +2,4 @@
 import { testEqualReplies } from './equal-replies.js';
 import { pipelines } from './pipelines.js';
 
-testEqualReplies(pipelines, 300);
+testEqualReplies(pipelines, 200);

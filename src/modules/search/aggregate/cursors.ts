@@ -38,6 +38,8 @@ export interface Feed {
 /** A shard's part of a cluster-wide cursor (../cluster/shard-rows.ts). Clients cannot reach it. */
 export interface ShardCursor extends Suspended {
   readonly queryId: string;
+  /** The MAXIDLE of the client's cursor. `idleMs` is longer. */
+  readonly clientIdleMs: number;
   next(count: number): Work<{ items: unknown[]; total: number; warnings: string[] }>;
 }
 

@@ -10,6 +10,7 @@
  * With WITHCURSOR, rows are sent in batches (row-feed.ts, shard-rows.ts). Groups are always sent at once.
  */
 import type { Work } from '../../../datastructs/work.js';
+import { ReplyError } from '../../../resp/reply-error.js';
 import type { ShardAnswer } from '../../../server/api/cluster/fan-out.js';
 import type { Batch, Cursor } from '../aggregate/cursors.js';
 import { type Grouping, Groups, type PartialGroup } from '../aggregate/groups.js';
@@ -22,13 +23,14 @@ import type { Request } from '../commands/request.js';
 import { searchOf } from '../part.js';
 import type { Query } from '../query/tree.js';
 import type { Rounds, ShardedCommand } from './rounds.js';
-import { RowFeed, shardIdleMs } from './row-feed.js';
+import { ifReachable, RowFeed } from './row-feed.js';
 import {
   batchesOf,
   type CursorQuestion,
   continueCursor,
   dropShardCursor,
   sendBatch,
+  shardIdleMs,
 } from './shard-rows.js';
 
 /** The bounds of a shard's batch, whatever the client's COUNT is. */
@@ -40,6 +42,7 @@ interface Start {
   readonly queryId: string;
   /** The rows of the first batch. */
   readonly count: number;
+  /** The MAXIDLE of the client's cursor. */
   readonly idleMs: number;
 }
 
@@ -88,7 +91,8 @@ export class ShardedAggregate implements ShardedCommand<Question> {
     }
     const next = batchesOf(request, rows, copierFor(after), arrange?.total, departures);
     const bytes = CURSOR_BYTES + input.bytes;
-    const cursor = { definition, queryId, idleMs, bytes, next, usedMs: 0 };
+    const idle = { clientIdleMs: idleMs, idleMs: shardIdleMs(call, idleMs), usedMs: 0 };
+    const cursor = { definition, queryId, bytes, next, ...idle };
     return head.concat(yield* sendBatch(call, cursor, count));
   }
 
@@ -102,13 +106,7 @@ export class ShardedAggregate implements ShardedCommand<Question> {
       ? Math.min(Math.max(batches.count, MIN_BATCH_ROWS), MAX_BATCH_ROWS)
       : Infinity;
     const idleMs = batches?.idleMs ?? Infinity;
-    const start: Start = {
-      step: 'start',
-      queryId,
-      count,
-      idleMs: shardIdleMs(idleMs, call.server.config.values['cluster-query-timeout']),
-    };
-    const answers = yield* rounds.ask<unknown>(() => start);
+    const answers = yield* this.start(rounds, { step: 'start', queryId, count, idleMs });
     const halves = this.split(answers[0].items[0] as string[]);
     const shares = answers.map(({ items, nodeId }) => ({ nodeId, items: items.slice(1) }));
     let reading: Work<Batch>;
@@ -122,6 +120,18 @@ export class ShardedAggregate implements ShardedCommand<Question> {
     const { cursors } = searchOf(call);
     rounds.onDiscard = () => cursors.take(batch.id ?? 0, request.index.definition);
     return yield* answerOf(call, batch, pace);
+  }
+
+  /** If one shard fails, the others' cursors are released, so that a client's retries do not pile them up. */
+  private *start(rounds: Rounds<Question>, start: Start): Work<ShardAnswer<unknown>[]> {
+    try {
+      return yield* rounds.ask(() => start);
+    } catch (error) {
+      const release = { step: 'release', queryId: start.queryId, id: 0, count: 0 } as const;
+      if (error instanceof ReplyError && this.command.batches)
+        yield* ifReachable(rounds.ask(() => release));
+      throw error;
+    }
   }
 
   private split(properties: string[]): Halves {

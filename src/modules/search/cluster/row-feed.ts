@@ -44,12 +44,13 @@ export interface FeedOptions {
   readonly graceMs: number;
 }
 
-/**
- * The idle time of a shard's cursor. The feed contacts all shards in a read that comes more than half of
- * `idleMs` after the last contact, so up to 1.5 times `idleMs` pass between contacts, plus two rounds.
- */
-export function shardIdleMs(idleMs: number, queryTimeoutMs: number): number {
-  return 2 * (idleMs + queryTimeoutMs);
+/** Runs a round that releases cursors. The cursor of a shard that fails expires instead. */
+export function* ifReachable(round: Work<unknown>): Work {
+  try {
+    yield* round;
+  } catch (error) {
+    if (!(error instanceof ReplyError)) throw error;
+  }
 }
 
 export class RowFeed implements Feed {
@@ -117,6 +118,7 @@ export class RowFeed implements Feed {
   *supply(work: Work<Batch>): Work<Batch> {
     const { clock } = this.request.call.server;
     try {
+      // The shards' cursors must not expire while this one is in use (`shardIdleMs`).
       if (clock.monotonicNow() - this.contactMs > this.options.idleMs / 2) yield* this.fetch();
       for (;;) {
         const { done, value } = work.next();
@@ -132,12 +134,7 @@ export class RowFeed implements Feed {
   }
 
   *release(): Work {
-    try {
-      yield* this.askOpen('release');
-    } catch (error) {
-      // The cursor of a shard that cannot be reached expires.
-      if (!(error instanceof ReplyError)) throw error;
-    }
+    yield* ifReachable(this.askOpen('release'));
     for (const stream of this.streams.values()) stream.id = 0;
   }
 

@@ -42,6 +42,14 @@ const LOST = new ReplyError(
   "ERR The cursor cannot continue: the shard's part of it has expired, or was lost in a restart or failover. Run the query again",
 );
 
+/**
+ * The idle time of a shard's cursor. The coordinator contacts all shards in each read that comes more than half
+ * of the client's MAXIDLE after the last contact. So up to 1.5 times MAXIDLE pass in between, plus two rounds.
+ */
+export function shardIdleMs({ server }: Call, clientIdleMs: number): number {
+  return 2 * (clientIdleMs + server.config.values['cluster-query-timeout']);
+}
+
 export function* sentRows(
   rows: readonly Row[],
   copy: ((row: Row) => Copied) | undefined,
@@ -90,19 +98,26 @@ export function* sendBatch(
   count: number,
   id?: number,
 ): Work<unknown[]> {
-  const { clock, cluster, config } = call.server;
+  const { clock } = call.server;
   const { shardCursors } = searchOf(call);
   const { items, total, warnings } = yield* cursor.next(count);
   const hasMore = items.length === count;
-  if (hasMore && id === undefined) {
-    // Each node may have its limit of cursors, and as many again whose clients have abandoned them.
-    const { knownNodes } = cluster!.reports.summary();
-    const limit = 2 * knownNodes * config.values['search-index-cursor-limit'];
-    shardCursors.checkCapacity(cursor.definition, 1, limit);
-  }
+  if (hasMore && id === undefined) ensureCapacity(call, cursor.definition);
   cursor.usedMs = clock.monotonicNow();
   const header: BatchHeader = { id: hasMore ? shardCursors.put(cursor, id) : 0, total, warnings };
   return [header as unknown].concat(items);
+}
+
+/** Each node may have its limit of cursors, and twice as many that have expired there but not yet here. */
+function ensureCapacity(call: Call, definition: Definition): void {
+  const { clock, cluster, config } = call.server;
+  const { shardCursors } = searchOf(call);
+  const { knownNodes } = cluster!.reports.summary();
+  const limit = 3 * knownNodes * config.values['search-index-cursor-limit'];
+  if (shardCursors.countOf(definition) < limit) return;
+  const nowMs = clock.monotonicNow();
+  shardCursors.dropIf(({ clientIdleMs, usedMs }) => nowMs - usedMs > 2 * clientIdleMs);
+  shardCursors.checkCapacity(definition, 1, limit);
 }
 
 export function* continueCursor(
