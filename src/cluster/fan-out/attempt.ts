@@ -47,7 +47,7 @@ export interface Plan<Question> {
   readonly part: ShardPart<Question>;
   readonly nodes: readonly ClusterNode[];
   readonly mode: Mode;
-  readonly forwards: boolean;
+  readonly forwards?: boolean;
   /** For each round. */
   readonly timeoutMs: number;
 }

@@ -47,7 +47,7 @@ export interface PeerRequest {
    * Whether the other node sends requests of its own to answer this one. Such requests have a separate pool,
    * because two nodes could otherwise fill each other's pools and deadlock.
    */
-  readonly forwards: boolean;
+  readonly forwards?: boolean;
   /** The lasting request whose connection this one must use. */
   readonly after?: PeerRequest | undefined;
   /** Counts the bytes of the replies. @returns whether to read on */
@@ -143,7 +143,7 @@ export class PeerLinks {
         this.run(link, request);
         return true;
       }
-      if (!link.request?.isLasting && link.request?.forwards === request.forwards) count++;
+      if (!link.request?.isLasting && !link.request?.forwards === !request.forwards) count++;
     }
     if (after !== undefined) this.fail(request, 'transient', 'has closed the connection');
     else if (count < LINKS_PER_NODE || isLasting) this.connect(request);
@@ -206,7 +206,7 @@ export class PeerLinks {
   private startQueued(node: ClusterNode): void {
     for (const forwards of [false, true]) {
       for (const request of this.queued) {
-        if (request.node !== node || request.forwards !== forwards) continue;
+        if (request.node !== node || Boolean(request.forwards) !== forwards) continue;
         this.queued.delete(request);
         if (!this.start(request)) this.queued.add(request);
         break;
