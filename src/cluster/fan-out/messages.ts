@@ -1,6 +1,7 @@
 /**
- * The messages of a round, in V8's serialization format. A shard's reply is an array of bulk strings: a
- * report, and then its items in batches, so that both ends can yield between two batches.
+ * The messages of a round, in V8's serialization format. A shard's reply is an array of bulk strings: its
+ * items in batches, so that both ends can yield between two batches. The first batch starts with the report,
+ * because each call of V8's serializer is costly, above all for the garbage collector.
  */
 import { deserialize, serialize } from 'node:v8';
 import type { Work } from '../../datastructs/work.js';
@@ -51,11 +52,12 @@ export interface Answer {
 }
 
 export function* writeAnswer(reply: ReplyWriter, { items, report }: Answer): Work {
-  const batches = [serialize(report)];
+  const batches: Buffer[] = [];
   let bytes = 0;
-  for (let at = 0, count = FIRST_BATCH_ITEMS; at < items.length; ) {
+  for (let at = 0, count = FIRST_BATCH_ITEMS; at === 0 || at < items.length; ) {
     if (at > 0) yield;
-    const batch = serialize(items.slice(at, at + count));
+    const slice = items.slice(at, at + count);
+    const batch = serialize(at === 0 ? [report, ...slice] : slice);
     batches.push(batch);
     bytes += batch.length;
     if (bytes > MAX_ROUND_BYTES) throw TOO_LARGE;
@@ -65,19 +67,17 @@ export function* writeAnswer(reply: ReplyWriter, { items, report }: Answer): Wor
   reply.array(batches.length);
   for (const [i, batch] of batches.entries()) {
     reply.bulk(batch, 0, batch.length);
-    if (i > 1) yield;
+    if (i > 0) yield;
   }
 }
 
 export function* readAnswer(batches: readonly Buffer[]): Work<Answer> {
-  const items: unknown[] = [];
+  const [report, ...items]: [Report, ...unknown[]] = deserialize(batches[0]!);
   for (let i = 1; i < batches.length; i++) {
-    if (i > 1) {
-      yield;
-      processHeap.look();
-      if (processHeap.isAbove(HeapMark.Exhausted)) throw HEAP_FULL;
-    }
+    yield;
+    processHeap.look();
+    if (processHeap.isAbove(HeapMark.Exhausted)) throw HEAP_FULL;
     items.push(...deserialize(batches[i]!));
   }
-  return { report: deserialize(batches[0]!), items };
+  return { report, items };
 }
