@@ -19,6 +19,7 @@ test('FT.INFO counts each use once, and adds up the indexing failures', async ()
     fieldsOf(reply, 'number_of_uses hash_indexing_failures num_docs max_doc_id dialect_stats');
   for (const line of [
     'FT.SEARCH hashes run SCORER BM25STD.NORM LIMIT 40 5 DIALECT 3',
+    'FT.AGGREGATE hashes run GROUPBY 0 REDUCE COUNT 0',
     'FT.TAGVALS hashes color',
     'FT.SPELLCHECK hashes rum',
     'FT.MGET hashes doc:0100',
@@ -26,7 +27,7 @@ test('FT.INFO counts each use once, and adds up the indexing failures', async ()
   ])
     await twins.expectEqual({ args: line.split(' ') });
   expect(await twins.expectEqual({ args: ['FT.INFO', 'hashes'], select })).toMatchObject({
-    number_of_uses: 6,
+    number_of_uses: 7,
     hash_indexing_failures: 9,
     num_docs: 231,
   });

@@ -37,6 +37,13 @@ export interface ShardedCommand<Own> {
   readonly query: Query;
   part(question: Own, scope: ShardScope): Work<readonly unknown[]>;
   merge(rounds: Rounds<Own>): Work<Answer>;
+  /** Called on a shard at the end of each round. The coordinator finds the value in `Rounds.remarks`. */
+  remark?(): unknown;
+}
+
+export interface Remark {
+  readonly step: Step<unknown>['step'];
+  readonly value: unknown;
 }
 
 type Step<Own> =
@@ -47,6 +54,7 @@ type Question<Own> = Step<Own> & Omit<ShardOptions, 'isForeign'> & { readonly se
 /** The first item of each answer. */
 interface Notes {
   readonly warnings: ReadonlySet<string>;
+  readonly remark: Remark | undefined;
 }
 
 type Neighbour = readonly [key: string, distance: number];
@@ -56,6 +64,8 @@ const DISTANCE = '__distance';
 export class Rounds<Own> {
   /** With KNN: the k nearest keys and their ranks. */
   readonly ranks = new Map<string, number>();
+  /** For each shard's ID, its remarks in the order of the rounds. */
+  readonly remarks = new Map<string, Remark[]>();
   /** Runs if this attempt is repeated or fails after `merge` has returned. For deleting a new cursor. */
   onDiscard: (() => void) | undefined = undefined;
   private statistics: Statistics | undefined = undefined;
@@ -127,7 +137,9 @@ export class Rounds<Own> {
     });
     for (const warning of shards.warnings) pace.warnings.add(warning);
     return answers.map(({ items, nodeId }) => {
-      for (const warning of (items[0] as Notes).warnings) pace.warnings.add(warning);
+      const { remark, warnings } = items[0] as Notes;
+      for (const warning of warnings) pace.warnings.add(warning);
+      if (remark) this.remarks.set(nodeId, [...(this.remarks.get(nodeId) ?? []), remark]);
       return { nodeId, items: items.slice(1) as Item[] };
     });
   }
@@ -149,7 +161,8 @@ export function inRounds<Own>(
         ? command.part(question.own, scope)
         : SHARED_STEPS[question.step](request, command.query);
       index.dialects.add(request.options.dialect);
-      return [{ warnings: request.pace.warnings } satisfies Notes as unknown].concat(items);
+      const remark = command.remark && { step: question.step, value: command.remark() };
+      return [{ warnings: request.pace.warnings, remark } satisfies Notes as unknown].concat(items);
     },
     *coordinate(call, gather) {
       const start = (find = uncountedIndexAt) =>

@@ -4,6 +4,7 @@ import { ShardedAggregate } from '../cluster/aggregate.js';
 import { byRole } from '../cluster/by-role.js';
 import { deleteAnyCursor, readAnyCursor } from '../cluster/cursor.js';
 import { ShardedHybrid } from '../cluster/hybrid.js';
+import { ShardedProfile } from '../cluster/profile.js';
 import { inRounds } from '../cluster/rounds.js';
 import { ShardedSearch } from '../cluster/search.js';
 import { surveying } from '../cluster/survey.js';
@@ -14,7 +15,8 @@ import { inSlices, send, Unordered } from './answers.js';
 import { changeHandlers } from './changes.js';
 import { describeConfig, getConfig, setConfig } from './config.js';
 import { info } from './info.js';
-import { explained, getDocuments, profile, QUERIES, querying } from './queries.js';
+import { profile } from './profile.js';
+import { explained, getDocuments, QUERIES, querying } from './queries.js';
 import { SpellcheckCommand } from './spellcheck.js';
 import { addSuggestion, countSuggestions, deleteSuggestion, suggest } from './suggest.js';
 import { dumpDictionary, tagValues } from './vocabulary.js';
@@ -37,7 +39,10 @@ const handlers: Record<string, Handler> = {
     querying(QUERIES.HYBRID),
     inRounds((request) => new ShardedHybrid(request)),
   ),
-  'ft.profile': querying(profile),
+  'ft.profile': byRole(
+    querying(profile),
+    inRounds((request) => new ShardedProfile(request)),
+  ),
   'ft.explain': (call) => send(call, explained(call).join('\n')),
   'ft.explaincli': (call) => send(call, explained(call)),
   'ft.cursor|read': readAnyCursor,

@@ -1,7 +1,4 @@
-/**
- * The entry points for a query: run it, explain it (FT.EXPLAIN), or time it (FT.PROFILE). Also
- * FT.MGET, which reads documents by key.
- */
+/** The entry points for a query: run it, or explain it (FT.EXPLAIN). Also FT.MGET, which reads documents by key. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
 import type { Work } from '../../../datastructs/work.js';
@@ -12,7 +9,7 @@ import { explain } from '../query/explain.js';
 import { bytesOf, revived, type Value } from '../value.js';
 import { currentIndex, indexAt, type Missing, uncountedCurrentIndex } from './access.js';
 import { AggregateCommand } from './aggregate.js';
-import { type Answer, Double, inSlices, Shown } from './answers.js';
+import { type Answer, inSlices, Shown } from './answers.js';
 import { HybridCommand } from './hybrid.js';
 import { noSuchIndex, Request } from './request.js';
 import { SearchCommand } from './search.js';
@@ -70,31 +67,4 @@ export const getDocuments: Survey<readonly [position: number, document: Value]> 
 export function explained(call: Call): string[] {
   const request = new Request(call, indexAt(call), Tokens.of(call.args, 2));
   return [...explain(new SearchCommand(request).query, request), ''];
-}
-
-export function* profile(request: Request): Work<Answer> {
-  const { call, tokens, pace } = request;
-  const { clock } = call.server;
-  const run = QUERIES[tokens.oneOf(['SEARCH', 'AGGREGATE', 'HYBRID'])];
-  const isLimited = tokens.take('LIMITED');
-  tokens.expect('QUERY');
-  const begin = clock.micros();
-  const Results = yield* run(request);
-  const inMs = (micros: number) => new Double(Math.round(micros) / 1000);
-  const searches = request.searches.map(({ query, found, micros }) => {
-    const lines = explain(query);
-    return {
-      Type: /\w+/.exec(lines[0])?.[0],
-      Time: inMs(micros),
-      Counter: found,
-      Query: isLimited ? undefined : lines,
-    };
-  });
-  const shard = {
-    'Total profile time': inMs(clock.micros() - begin),
-    Warning: [...pace.warnings][0] ?? 'None',
-    'Iterators profile': searches.length === 1 ? searches[0] : searches,
-  };
-  const Profile = { Shards: [shard], Coordinator: {} };
-  return call.reply.resp3 ? { Results, Profile } : [Results, Profile];
 }
