@@ -291,8 +291,14 @@ export class Quantile implements Accumulator<number[]> {
     const { counts, numbers, pace } = this;
     let rank = Math.ceil(this.total * this.part) || 1;
     const least = yield* best(numbers, rank, (a, b) => a - b, pace);
-    const found = counts ? least.find((n) => (rank -= counts.get(n)!) <= 0) : least.at(-1);
-    this.quantile = found ?? Number.NaN;
+    this.quantile = least.at(-1) ?? Number.NaN;
+    if (counts === undefined) return;
+    for (const n of least) {
+      this.quantile = n;
+      rank -= counts.get(n)!;
+      if (rank <= 0) return;
+      if (pace.spend(1)) yield;
+    }
   }
 
   result(): number {

@@ -148,7 +148,8 @@ export class ShardedAggregate implements ShardedCommand<Question> {
   private *overGroups({ after, grouping }: Halves, shares: ShardAnswer<unknown>[]): Work<Cursor> {
     const { pace } = this.request;
     const groups = new Groups(grouping!, pace);
-    yield* groups.merge(shares.flatMap(({ items }) => items as PartialGroup[]));
+    const partials = ([] as unknown[]).concat(...shares.map(({ items }) => items));
+    yield* groups.merge(partials as PartialGroup[]);
     return this.command.cursorOver(chained(groups.rows(), after, pace), pace.keptBytes);
   }
 
