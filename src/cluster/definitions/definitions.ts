@@ -120,6 +120,7 @@ export class Definitions implements DefinitionsApi {
   /** Runs the current command, which gives this node slots, once the node has met the other masters. */
   beforeTakingSlots(run: () => void): void {
     const { call, exchanges, waits } = this.parts;
+    exchanges.meet();
     if (!call.canBlock || !exchanges.isMeeting) run();
     else
       call.server.longReads.run(

@@ -35,7 +35,7 @@ export type Outcome = Summary | PeerFailure;
 class Partner {
   isPending = true;
   isRunning = false;
-  /** Whether an exchange has ended since the node connected. */
+  /** Whether an exchange has ended since the node connected, other than by its not knowing this node. */
   isMet = false;
   /** The node's bus link and role at the start of the last exchange. */
   link: object | undefined = undefined;
@@ -79,6 +79,15 @@ export class Exchanges {
       if (to === 'all' || !node.isMaster) this.partnerOf(node).isPending = true;
   }
 
+  /** Tries again with the masters that have not known this node yet. */
+  meet(): void {
+    for (const node of this.nodes) {
+      const partner = this.partnerOf(node);
+      partner.isPending ||= node.isMaster && !partner.isMet;
+      this.startIfPending(node);
+    }
+  }
+
   /** Starts the exchanges that are pending. */
   startPending(): void {
     for (const node of this.nodes) this.startIfPending(node);
@@ -94,9 +103,9 @@ export class Exchanges {
     partner.wasMaster = node.isMaster;
     partner.isPending = false;
     partner.isRunning = true;
-    this.run(node, () => {
+    this.run(node, (outcome) => {
       partner.isRunning = false;
-      partner.isMet = true;
+      partner.isMet ||= !(outcome instanceof PeerFailure && outcome.kind === 'transient');
       this.parts.waits.poll();
       this.startIfPending(node);
     });
