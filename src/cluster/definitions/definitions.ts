@@ -166,13 +166,14 @@ export class Definitions implements DefinitionsApi {
   }
 
   expire(name: string): boolean {
-    const { clock, exchanges } = this.parts;
-    const nodes = this.otherHolders;
-    if (!exchanges.isEnabled || nodes.length === 0) return false;
+    const { clock, exchanges, view } = this.parts;
+    if (!exchanges.isEnabled || view.all.filter((node) => node.isMaster).length === 1) return false;
     this.expiring.add(name);
     if (clock.monotonicNow() < this.expiryMs) return true;
     this.expiryMs = Number.POSITIVE_INFINITY;
+    const nodes = this.otherHolders;
     const outcomes: Outcome[] = [];
+    if (nodes.length === 0) this.endExpiry(outcomes);
     for (const node of nodes) {
       exchanges.run(node, (outcome) => {
         if (outcomes.push(outcome) === nodes.length) this.endExpiry(outcomes);

@@ -71,12 +71,17 @@ export class PeerSteps {
     let cancel = () => {};
     const answer = this.replyLater(client, () => cancel());
     cancel = links.verify(node, args.text(5), (problem) => {
-      if (problem === undefined) this.peers.set(client, {});
+      if (problem === undefined) this.admit(client);
       answer((reply) => {
         if (problem === undefined) reply.ok();
         else reply.error(`NOPERM The calling node does not confirm this connection: ${problem}`);
       });
     });
+  }
+
+  private admit(client: ClientApi): void {
+    this.peers.set(client, {});
+    if ((client.gate & ClientGate.NeedsAuth) !== 0) this.parts.acl.admitNode(client as Client);
   }
 
   private takeOrder({ args, client, keyspace, reply }: Call, peer: Peer): void {

@@ -78,6 +78,7 @@ export class AclStartError extends Error {
 
 const DEFAULT_USER = 'default';
 const SUPERUSER = '(superuser)';
+const NODE_USER = '(node)';
 const NO_ACL_FILE = new ReplyError(
   'ERR This Redis instance is not configured to use an ACL file. You may want to specify users ' +
     'via the ACL SETUSER command and then issue a CONFIG REWRITE (assuming you have a Redis ' +
@@ -447,6 +448,13 @@ export class Acl implements AclApi {
   }
 
   /** Creates a user with all permissions. */
+  /** Authenticates another cluster node, which lifts the limits on request sizes. It gets no permissions. */
+  admitNode(client: AclClient): void {
+    const user = new User(NODE_USER, newSelector(this.context));
+    user.derivePermissions();
+    this.become(client, user, true);
+  }
+
   private makeUser(name: string): User {
     const user = new User(name, newSelector(this.context));
     for (const rule of ['+@all', '~*', '&*', 'on', 'nopass']) applyRule(this.context, user, rule);

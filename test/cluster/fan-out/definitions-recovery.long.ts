@@ -113,6 +113,20 @@ describe('after a restart from files', () => {
     await untilAll(restarted, { indexes: [], words: ['one', 'two'] });
   });
 
+  test('nodes.conf keeps only the newest tombstones', async () => {
+    const { dirs, masters } = await startWithFiles();
+    const { server } = masters[0];
+    for (let i = 0; i < 1100; i++)
+      for (const command of ['FT.DICTADD', 'FT.DICTDEL']) server.call(command, `d${i}`, 'word');
+    const count = (dir: string) =>
+      readFileSync(join(dir, 'nodes.conf'), 'latin1').match(/^vars definition \S+,$/gm)?.length;
+    const advanced = () => {
+      for (const node of masters) node.server.advance(200);
+      return dirs.map(count);
+    };
+    await expect.poll(advanced, { interval: 10, timeout: 20_000 }).toEqual([1000, 1000, 1000]);
+  });
+
   test('a master without its data gets the definitions again', async () => {
     const { dirs, masters, restart } = await startWithFiles();
     await nodes.stop(masters[0]);
@@ -140,6 +154,28 @@ describe('a master that joins', () => {
     expect(await joiner.ask(request(owner, joiner))).not.toMatch(/^-/);
     await nodes.until(joiner, 'CLUSTER NODES', /myself.* connected \S/);
     expect(definitionsOf(joiner.server)).toEqual(definitionsOf(owner.server));
+  });
+
+  test('gets a large definition where clients need a password', async () => {
+    const [owner, joiner] = [await nodes.start(), await nodes.start()];
+    const words = Array.from({ length: 5000 }, (_, i) => `word${i}`);
+    await run(owner.client, 'CLUSTER ADDSLOTSRANGE 0 16383', `FT.DICTADD words ${words.join(' ')}`);
+    for (const node of [owner, joiner]) await node.ask('CONFIG SET requirepass secret');
+    await joiner.ask(`CLUSTER MEET 127.0.0.1 ${owner.server.port} ${owner.busPort}`);
+    await nodes.until(joiner, 'FT.DICTDUMP words', 'word4999');
+    owner.server.call('FT.DICTADD', 'words', 'last');
+    await expect.poll(() => definitionsOf(joiner.server).words.length).toBe(5001);
+    expect([...owner.log, ...joiner.log].join()).not.toContain('Could not exchange');
+  });
+
+  test('does not bring back a TEMPORARY index', async () => {
+    const [owner] = await nodes.masters(1);
+    const joiner = await nodes.start();
+    await joiner.ask(`CLUSTER MEET 127.0.0.1 ${owner.server.port} ${owner.busPort}`);
+    await owner.ask('FT.CREATE idx TEMPORARY 2 SCHEMA t TEXT');
+    await nodes.until(joiner, 'FT._LIST', 'idx');
+    owner.server.advance(3000);
+    await untilAll([owner, joiner], { indexes: [], words: [] });
   });
 
   test('does not drop the indexes by a flush while it has no slots', async () => {
