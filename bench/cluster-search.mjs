@@ -1,7 +1,8 @@
 /**
  * Compares FT.SEARCH on three shards with one server that has the same documents: the CPU time of all processes
  * for a top-ten query, and the bytes between the nodes. Rounds alternate between the two, the nodes take turns
- * as the coordinator, and the replies must be equal. CPU time includes what the processes use when idle.
+ * as the coordinator, and the replies must be equal. The CPU time that the processes would have used
+ * when idle is subtracted.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formCluster, startNode } from './lib/cluster-nodes.mjs';
@@ -19,7 +20,9 @@ const FILL = "for i, key in ipairs(KEYS) do redis.call('HSET', key, 'text', ARGV
 /** Enough queries for V8 to optimize the code that runs once for each. */
 const WARM_QUERIES = 6000;
 const VARIANTS = 6;
-const IDLE_MS = 2000;
+const WARM_ROUNDS = 4;
+const IDLE_MS = 1000;
+const IDLE_SAMPLES = 3;
 /** Ranks in the vocabulary. */
 const COMMON = 8;
 const RARE = 5000;
@@ -30,6 +33,8 @@ class Side {
   constructor(servers, lines) {
     this.servers = servers;
     this.lines = lines;
+    /** CPU time per elapsed time, without requests. */
+    this.idleShare = 0;
   }
 
   /** @param {number} count @param {string[]} texts */
@@ -58,10 +63,23 @@ class Side {
   async run(queries, count) {
     const { lines } = this;
     const replies = [];
-    const beginMs = this.cpuMs();
+    const begin = { cpuMs: this.cpuMs(), ms: performance.now() };
     for (let i = 0; i < count; i++)
       replies[i % queries.length] = await ask(lines[i % lines.length], queries[i % queries.length]);
-    return { ms: (this.cpuMs() - beginMs) / count, replies };
+    const idleMs = this.idleShare * (performance.now() - begin.ms);
+    return { ms: (this.cpuMs() - begin.cpuMs - idleMs) / count, replies };
+  }
+
+  async measureIdle() {
+    await sleep(SETTLE_MS);
+    const shares = [];
+    for (let i = 0; i < IDLE_SAMPLES; i++) {
+      const beginMs = this.cpuMs();
+      await sleep(IDLE_MS);
+      shares.push((this.cpuMs() - beginMs) / IDLE_MS);
+    }
+    // The other samples may include a garbage collection that the queries have caused.
+    this.idleShare = Math.min(...shares);
   }
 
   /** The bytes that the other nodes receive and send while the first one coordinates a query. @param {string[]} query */
@@ -122,11 +140,11 @@ async function measureCpu([single, cluster], words, { rounds, seconds }) {
     const { ms, replies } = await cluster.run(queries, 4 * VARIANTS);
     const count = VARIANTS * Math.ceil((seconds * 1000) / ms / VARIANTS);
     const pairs = [];
-    for (let round = 0; round < rounds; round++) {
+    for (let round = 0; round < WARM_ROUNDS + rounds; round++) {
       const pair = [await single.run(queries, count), await cluster.run(queries, count)];
       if (String(pair[0].replies) !== String(pair[1].replies))
         throw new Error(`${what}: the cluster's replies differ from the server's.`);
-      pairs.push(pair.map((each) => each.ms));
+      if (round >= WARM_ROUNDS) pairs.push(pair.map((each) => each.ms));
     }
     rows.push({
       what,
@@ -151,14 +169,6 @@ async function measureTraffic(cluster, words) {
   return rows;
 }
 
-/** @param {Side[]} sides @returns {Promise<number[]>} milliseconds of CPU time per second */
-async function measureIdle(sides) {
-  await sleep(SETTLE_MS);
-  const before = sides.map((side) => side.cpuMs());
-  await sleep(IDLE_MS);
-  return sides.map((side, i) => ((side.cpuMs() - before[i]) * 1000) / IDLE_MS);
-}
-
 /** @param {{ keys?: number, rounds: number, seconds: number }} options */
 export async function benchClusterSearch({ keys = 300_000, ...options }) {
   console.log(`\n## Search in ${thousands(keys)} documents on ${TAGS.length} shards`);
@@ -167,9 +177,10 @@ export async function benchClusterSearch({ keys = 300_000, ...options }) {
   const { words, texts } = corpus(keys);
   const sides = await Promise.all([1, TAGS.length].map((count) => Side.start(count, texts)));
   for (const side of sides) await side.run([search(words[RARE])], WARM_QUERIES);
+  await Promise.all(sides.map((side) => side.measureIdle()));
+  const idle = sides.map(({ idleShare }) => idleShare * 1000);
   const cpu = await measureCpu(sides, words, options);
   const traffic = await measureTraffic(sides[1], words);
-  const idle = await measureIdle(sides);
   await Promise.all(sides.map((side) => side.stop()));
   const cpuCells = cpu.map(({ what, hits, singleMs, clusterMs, ratio }) => [
     what,
@@ -180,7 +191,7 @@ export async function benchClusterSearch({ keys = 300_000, ...options }) {
     String(cpuOfSingle),
   ]);
   console.log(table(['top ten', 'hits', 'server, ms', 'all nodes, ms', 'ratio', 'goal'], cpuCells));
-  const [server, nodes] = idle.map((ms) => ms.toFixed(1));
+  const [server, nodes] = idle.map((msPerSecond) => msPerSecond.toFixed(1));
   console.log(`\nIdle, the server uses ${server} ms of CPU time per second, all nodes ${nodes}.\n`);
   const trafficCells = traffic.map(({ page, few, many, ratio }) => [
     page,
