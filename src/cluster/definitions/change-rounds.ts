@@ -65,7 +65,7 @@ export class ChangeRounds {
     yield* this.ask('check');
     yield* this.exchange([...this.others]);
     if (deletesKeys()) {
-      this.requireAll('. No documents were deleted');
+      this.requireAll('. Deleting documents needs all shards');
       yield* this.freeze();
     } else if (2 * this.down.size > this.holders.length)
       this.requireAll('. A change needs at least half of the masters');

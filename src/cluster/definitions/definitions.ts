@@ -235,7 +235,7 @@ export class Definitions implements DefinitionsApi {
 
   private runAlone<Result>(run: () => Result): Result {
     const { call, ledger } = this.parts;
-    if (!this.isClients(call)) return run();
+    if (ledger.isEmpty || !this.isClients(call)) return run();
     const before = this.digests();
     const result = run();
     ledger.forget(this.changedSince(before));
@@ -249,12 +249,14 @@ export class Definitions implements DefinitionsApi {
   }
 
   private *coordinate(change: DefinitionChange): Work {
-    const { call, exchanges, propagation } = this.parts;
+    const { call, exchanges, ledger, propagation } = this.parts;
     change.authorize();
     const rounds = new ChangeRounds(this.parts);
     let isPartlyDone = false;
     try {
-      yield* rounds.prepare(() => change.deletesKeys());
+      yield* rounds.prepare(
+        () => change.deletesKeys() || ledger.hasDeletedKeys(digestOfCommand(call)),
+      );
       const { count, ...commit } = this.runFirst(change);
       if (call.propagating) propagation.afterCommand(call, call.command);
       isPartlyDone = commit.entries.length > 0;

@@ -165,6 +165,13 @@ export class Ledger {
     return false;
   }
 
+  /** Whether this command has deleted keys before. A master that has failed meanwhile may still have some. */
+  hasDeletedKeys(command: string): boolean {
+    return [...this.records.values()].some(
+      (each) => each.deletesKeys && each.repeats?.includes(command),
+    );
+  }
+
   /** Makes the content of these definitions original. */
   forget(names: Iterable<string> = this.records.keys()): void {
     for (const name of names) if (this.records.delete(name)) this.onChange();

@@ -56,6 +56,18 @@ describe('a master that was down', () => {
     await untilAll(masters, expected);
   });
 
+  test('makes a repeated DD fail until it has deleted its documents too', async () => {
+    const { cluster, masters, once } = await startIndexed(opened);
+    await cluster.kill(masters[2]);
+    masters[0].server.call('FT.DROPINDEX', 'idx', 'DD');
+    await untilAll([masters[1]], { indexes: [], words: [] });
+    expect(await once(masters[1], 'FT.DROPINDEX idx DD')).toContain('-CLUSTERDOWN');
+    await cluster.restart(masters[2]);
+    await cluster.settled();
+    expect(await once(masters[1], 'FT.DROPINDEX idx DD')).toBe('+OK');
+    expect(masters[2].server.keys()).toEqual([]);
+  });
+
   test('makes DD fail before anything is deleted', async () => {
     const { cluster, masters, once } = await startIndexed(opened, {
       'cluster-query-partial-results': true,
