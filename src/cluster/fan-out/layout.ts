@@ -3,6 +3,7 @@
  * find out whether their answers cover each key exactly once.
  */
 import { createHash } from 'node:crypto';
+import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import type { SlotMoves } from '../slot-migration/slot-moves.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { ClusterView } from '../state/view.js';
@@ -11,6 +12,8 @@ export class Layout {
   private cached: { owners: ClusterNode[]; digest: string } | undefined = undefined;
   private departures = 0;
   private last = { slotCount: 0, isMigrating: false };
+  /** Only a change of the cluster state can leave keys in a slot that this node does not serve. */
+  private mayHaveOrphans = true;
 
   constructor(
     private readonly view: ClusterView,
@@ -20,6 +23,7 @@ export class Layout {
   /** Called when the cluster state has changed. */
   changed(): void {
     this.cached = undefined;
+    this.mayHaveOrphans = true;
     this.countDepartures();
   }
 
@@ -44,9 +48,19 @@ export class Layout {
     return this.view.slots.hasOpen || this.mayHaveCopies ? '' : this.current.digest;
   }
 
-  /** Whether this node may hold keys that another one serves, because of an atomic migration. */
+  /** Whether this node may hold keys that another one serves, as during an atomic migration. */
   get mayHaveCopies(): boolean {
-    return this.moves.isRunning || !this.moves.strays.isEmpty;
+    return this.moves.isRunning || !this.moves.strays.isEmpty || this.hasOrphans;
+  }
+
+  /** Whether keys are left in a slot that this node does not serve, as after an aborted import. */
+  private get hasOrphans(): boolean {
+    const { view } = this;
+    if (!this.mayHaveOrphans || !view.myself.isMaster) return false;
+    for (let slot = 0; slot < SLOT_COUNT; slot++)
+      if (!view.serves(slot) && view.facts.keysIn(slot) > 0) return true;
+    this.mayHaveOrphans = false;
+    return false;
   }
 
   private get current(): { owners: ClusterNode[]; digest: string } {

@@ -5,7 +5,7 @@ import { createCluster, type RespdNode } from '../../../src/index.js';
 import { Opened } from '../../support/opened.js';
 import { ask, run, text } from '../../support/resp-client.js';
 import { ALL, COUNT, DOCUMENTS, idOf, shardName, startIndexed } from './rig.js';
-import { Twins } from './twins.js';
+import { slotOf, Twins } from './twins.js';
 
 const opened = new Opened();
 const clientsOf = ({ server }: RespdNode) =>
@@ -103,6 +103,17 @@ test("a client that disconnects releases the shards' slot migrations", async () 
   await cluster.resume(stalled);
   await move.move(key);
   expect(await once(coordinator, COUNT)).toBe(ALL);
+});
+
+test('the keys that an aborted import has left behind do not count', async () => {
+  const { connect, masters, once } = await startIndexed(opened);
+  const [source, target] = masters;
+  const [key] = source.server.keys();
+  const setslot = `CLUSTER SETSLOT ${slotOf(key)}`;
+  expect(await once(source, COUNT)).toBe(ALL);
+  const steps = [`${setslot} IMPORTING ${idOf(source)}`, 'ASKING', `HSET ${key} t word`];
+  expect(await run(await connect(target), ...steps, `${setslot} STABLE`)).toBe('+OK');
+  for (const node of masters) expect(await once(node, COUNT)).toBe(ALL);
 });
 
 test('each key counts once while keys migrate back and forth, and neither side starves', async () => {
