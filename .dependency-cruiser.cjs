@@ -223,7 +223,11 @@ module.exports = {
       name: 'no-orphans',
       comment: 'A file that imports nothing and that nobody imports is dead, or not wired in.',
       severity: 'error',
-      from: { orphan: true, path: '^src/', pathNot: [ENTRY_FILES, '\\.d\\.ts$'] },
+      from: {
+        orphan: true,
+        path: '^src/',
+        pathNot: [ENTRY_FILES, '/simd/assembly/', '\\.d\\.ts$'],
+      },
       to: {},
     },
     {

@@ -14,6 +14,7 @@ const FILES = [
   'scripts/bundle-plugins.mjs',
   'scripts/cache-code.mjs',
   'scripts/chunk-loader.cjs',
+  'scripts/compile-kernels.mjs',
   'scripts/declarations.mjs',
   'scripts/source-maps.mjs',
   'tsconfig.json',

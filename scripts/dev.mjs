@@ -15,6 +15,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 
 const TSC = 'node_modules/typescript/bin/tsc';
+const KERNELS = 'scripts/compile-kernels.mjs';
 const ROLLDOWN = 'node_modules/rolldown/bin/cli.mjs';
 const NODE_OPTION = /^--(inspect|enable-source-maps)/;
 /** A server that cannot save its RDB file refuses SIGTERM, and is killed after this time. */
@@ -31,8 +32,8 @@ let isQuitting = false;
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => quit(0));
 watchTypeScript();
-// The static files of the web UI are embedded by rolldown; tsc does not see them.
-watch('src/web/page', rebuild);
+// The static files of the web UI and the SIMD kernels are embedded by rolldown; tsc does not see them.
+for (const folder of ['src/web/page', 'src/datastructs/simd/assembly']) watch(folder, rebuild);
 
 function watchTypeScript() {
   const options = ['-p', 'tsconfig.build.json', '--watch', '--preserveWatchOutput'];
@@ -56,6 +57,7 @@ async function rebuild() {
     isStale = false;
     await stop(server);
     if (isQuitting) break;
+    await once(startNode([KERNELS], 'inherit'), 'exit');
     const bundler = startNode([ROLLDOWN, '-c'], ['ignore', 'ignore', 'inherit']);
     const [code] = await once(bundler, 'exit');
     if (isStale || isQuitting) continue;

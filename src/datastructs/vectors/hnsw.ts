@@ -16,15 +16,9 @@
 import type { Work } from '../work.js';
 import { atOnce } from '../work.js';
 import { Layer, type Space } from './layer.js';
+import { type Graph, type GraphSearch, LayerSearch } from './layer-search.js';
 import { Linker } from './linking.js';
-import {
-  type Accepts,
-  type DistanceTo,
-  Nearest,
-  type Neighbour,
-  SLICE_WORK,
-  VISIT_WORK,
-} from './nearest.js';
+import { type DistanceTo, type Neighbour, VISIT_WORK } from './nearest.js';
 import { Rows } from './rows.js';
 
 export const MAX_LEVEL = 16;
@@ -43,31 +37,18 @@ const MIN_LINK_VISITS = 64;
 const DESCENT_EF = 8;
 const GOLDEN_RATIO = 0x9e3779b9;
 
-export interface GraphSearch {
-  readonly distanceTo: DistanceTo;
-  /** The size of the candidate list. */
-  readonly ef: number;
-  /** Filters the results. The search still traverses rejected nodes. */
-  readonly accepts?: Accepts;
-  /** Returns the cost of the last `accepts` call, for filters that can be expensive. */
-  readonly acceptWork?: () => number;
-  /** The search stops after this many distance computations … */
-  readonly maxVisits?: number;
-  /** … or after expanding the links of this many nodes. */
-  readonly maxSteps?: number;
-}
-
-export class Hnsw {
+export class Hnsw implements Graph {
   readonly layers: Layer[] = [];
   /** The maximum number of links per node and level. */
   readonly maxLinks: number;
+  readonly visitWork: number;
+  idEnd = 0;
   private readonly m: number;
   /** Each ID's level plus 1; 0 if the ID is not in the graph. */
   private readonly heights = new Rows(Int8Array, 1);
   private readonly linker: Linker;
   private readonly linkVisits: number;
   private entry = -1;
-  private idEnd = 0;
   private draws = 0;
 
   /** @param m the number of links that a new node tries to get; clamped to [MIN_M, MAX_M] */
@@ -77,10 +58,8 @@ export class Hnsw {
   ) {
     this.m = Math.min(Math.max(m, MIN_M), MAX_M);
     this.maxLinks = 2 * this.m;
-    this.linkVisits = Math.max(
-      MIN_LINK_VISITS,
-      Math.floor(MAX_LINK_WORK / (space.work + VISIT_WORK)),
-    );
+    this.visitWork = space.work + VISIT_WORK;
+    this.linkVisits = Math.max(MIN_LINK_VISITS, Math.floor(MAX_LINK_WORK / this.visitWork));
     this.linker = new Linker(space, this.m, this.linkVisits >> 2);
   }
 
@@ -164,58 +143,13 @@ export class Hnsw {
     return found;
   }
 
-  /**
-   * Best-first search on one level (SEARCH-LAYER in the paper). Expands the nearest open node until
-   * no open node is nearer than the farthest result.
-   */
   private *searchLayer(
     level: number,
     starts: readonly Neighbour[],
-    search: GraphSearch,
+    options: GraphSearch,
   ): Work<Neighbour[]> {
-    const { distanceTo, accepts, acceptWork, maxVisits = Infinity, maxSteps = Infinity } = search;
-    const visitWork = this.space.work + VISIT_WORK;
-    const found = new Nearest(search.ef);
-    // Negated distances turn this into a min-heap.
-    const open = new Nearest();
-    const seen = new Int32Array((this.idEnd >> 5) + 1);
-    const next: number[] = [];
-    addUnseen(Int32Array.from(starts, ({ id }) => id).reverse(), seen, next);
-    for (let visits = 0, steps = 0, work = 0; visits < maxVisits; ) {
-      if (work >= SLICE_WORK) {
-        yield;
-        work = 0;
-      }
-      const id = next.pop();
-      if (id === undefined) {
-        if (open.size === 0 || steps++ >= maxSteps) break;
-        if (found.isFull && -open.topDistance > found.topDistance) break;
-        const from = open.pop();
-        if (this.levelOf(from) >= level) addUnseen(this.layers[level].links(from), seen, next);
-        work += VISIT_WORK;
-      } else if (this.levelOf(id) >= level) {
-        const distance = distanceTo(id);
-        visits++;
-        work += visitWork;
-        if (!found.wants(distance)) continue;
-        open.add(id, -distance);
-        if (accepts === undefined || accepts(id)) found.add(id, distance);
-        if (acceptWork !== undefined) work += acceptWork();
-      }
-    }
-    return yield* found.drain();
-  }
-}
-
-/**
- * @param seen a bitset of IDs. IDs beyond it were added after the search began, and are skipped.
- */
-function addUnseen(ids: Int32Array, seen: Int32Array, unseen: number[]): void {
-  for (let i = 0; i < ids.length; i++) {
-    const id = ids[i];
-    const word = id >> 5;
-    if (word >= seen.length || (seen[word] & (1 << id)) !== 0) continue;
-    seen[word] |= 1 << id;
-    unseen.push(id);
+    const search = new LayerSearch(this, level, starts, options);
+    while (!search.runSlice()) yield;
+    return yield* search.found.drain();
   }
 }

@@ -1,46 +1,74 @@
 /**
- * The distance kernels of vector search, over `n` elements starting at `a[i]` and `b[j]`. Each is
- * monomorphic and allocates nothing (bench: knn). The loops are unrolled, and `| 0` avoids overflow
- * checks.
+ * The scalar twins of the distance kernels in ../simd/assembly/vectors.ts, over `n` elements starting at `a[i]`
+ * and `b[j]`. They round as the SIMD lanes do, so that a replica without WebAssembly builds the same graph and
+ * gives the same replies as its master.
  */
 
 import { popCount } from '../../text/pop-count.js';
 
 export type Kernel<Page> = (a: Page, i: number, b: Page, j: number, n: number) => number;
 
-export const dotOfFloats: Kernel<Float32Array> = (a, i, b, j, n) => {
-  const end = (i + n) | 0;
-  let even = 0;
-  let odd = 0;
-  for (const last = end - 7; i < last; i = (i + 8) | 0, j = (j + 8) | 0) {
-    even += a[i] * b[j] + a[(i + 1) | 0] * b[(j + 1) | 0];
-    odd += a[(i + 2) | 0] * b[(j + 2) | 0] + a[(i + 3) | 0] * b[(j + 3) | 0];
-    even += a[(i + 4) | 0] * b[(j + 4) | 0] + a[(i + 5) | 0] * b[(j + 5) | 0];
-    odd += a[(i + 6) | 0] * b[(j + 6) | 0] + a[(i + 7) | 0] * b[(j + 7) | 0];
-  }
-  while (i < end) even += a[i++] * b[j++];
-  return even + odd;
-};
+const { fround } = Math;
+/** Four registers of four lanes. Shorter vectors never reach the SIMD kernels. */
+const LANES = 16;
+const lanes = new Float32Array(LANES);
 
-export const squaredDistance: Kernel<Float32Array> = (a, i, b, j, n) => {
-  const end = (i + n) | 0;
+function sumOfLanes(): number {
+  for (let k = 0; k < 4; k++)
+    lanes[k] = fround(lanes[k] + lanes[k + 4]) + fround(lanes[k + 8] + lanes[k + 12]);
+  return fround(fround(lanes[0] + lanes[1]) + fround(lanes[2] + lanes[3]));
+}
+
+/** The dot product in double precision. */
+export const exactDot: Kernel<Float32Array> = (a, i, b, j, n) => {
   let sum = 0;
-  for (const last = end - 3; i < last; i = (i + 4) | 0, j = (j + 4) | 0) {
-    const p = a[i] - b[j];
-    const q = a[(i + 1) | 0] - b[(j + 1) | 0];
-    const r = a[(i + 2) | 0] - b[(j + 2) | 0];
-    const s = a[(i + 3) | 0] - b[(j + 3) | 0];
-    sum += p * p + q * q + (r * r + s * s);
-  }
-  while (i < end) {
-    const p = a[i++] - b[j++];
-    sum += p * p;
-  }
+  for (let k = 0; k < n; k++) sum += a[i + k] * b[j + k];
   return sum;
 };
 
-/** Exact for up to 2^16 elements. */
-export const dotOfBytes: Kernel<Int8Array> = (a, i, b, j, n) => {
+/** The dot product of a short vector, rounded to 32 bits at each step. */
+export const roundedDot: Kernel<Float32Array> = (a, i, b, j, n) => {
+  let sum = 0;
+  for (let k = 0; k < n; k++) sum = fround(sum + fround(a[i + k] * b[j + k]));
+  return sum;
+};
+
+const dotOfFloats: Kernel<Float32Array> = (a, i, b, j, n) => {
+  if (n < LANES) return exactDot(a, i, b, j, n);
+  const whole = n - (n % LANES);
+  for (let lane = 0; lane < LANES; lane++) {
+    let sum = 0;
+    for (let k = lane; k < whole; k += LANES) sum = fround(sum + fround(a[i + k] * b[j + k]));
+    lanes[lane] = sum;
+  }
+  let sum = sumOfLanes();
+  for (let k = whole; k < n; k++) sum = fround(sum + fround(a[i + k] * b[j + k]));
+  return sum;
+};
+
+function square(difference: number): number {
+  return fround(fround(difference) * fround(difference));
+}
+
+const squaredDistance: Kernel<Float32Array> = (a, i, b, j, n) => {
+  let sum = 0;
+  if (n < LANES) {
+    for (let k = 0; k < n; k++) sum += (a[i + k] - b[j + k]) ** 2;
+    return sum;
+  }
+  const whole = n - (n % LANES);
+  for (let lane = 0; lane < LANES; lane++) {
+    sum = 0;
+    for (let k = lane; k < whole; k += LANES) sum = fround(sum + square(a[i + k] - b[j + k]));
+    lanes[lane] = sum;
+  }
+  sum = sumOfLanes();
+  for (let k = whole; k < n; k++) sum = fround(sum + square(a[i + k] - b[j + k]));
+  return sum;
+};
+
+/** Exact for up to 2^16 elements. The loop is unrolled, and `| 0` avoids overflow checks. */
+const dotOfBytes: Kernel<Int8Array> = (a, i, b, j, n) => {
   const { imul } = Math;
   const end = (i + n) | 0;
   let sum = 0;
@@ -52,8 +80,10 @@ export const dotOfBytes: Kernel<Int8Array> = (a, i, b, j, n) => {
   return sum;
 };
 
-export const differingBits: Kernel<Int32Array> = (a, i, b, j, n) => {
+const differingBits: Kernel<Int32Array> = (a, i, b, j, n) => {
   let sum = 0;
   for (const end = i + n; i < end; ) sum += popCount(a[i++] ^ b[j++]);
   return sum;
 };
+
+export const TWINS = { roundedDot, dotOfFloats, squaredDistance, dotOfBytes, differingBits };

@@ -5,7 +5,7 @@ import { Rows } from './rows.js';
 export interface Space {
   /** The cost of one distance computation, in the units of SLICE_WORK. */
   readonly work: number;
-  /** Symmetric, and never NaN. */
+  /** Symmetric, and never NaN. It is faster if `a` is the same as in the previous call. */
   distance(a: number, b: number): number;
 }
 
@@ -14,7 +14,7 @@ const MAP_ENTRY_BYTES = 40;
 export class Layer {
   size = 0;
   private readonly counts = new Rows(Int32Array, 1);
-  private readonly targets: Rows<Int32Array>;
+  readonly targets: Rows<Int32Array>;
   /** The cached distance of each link; NaN if it has not been computed yet. */
   private readonly lengths: Rows<Float32Array>;
   /** Maps node IDs to rows. Undefined on level 0, which has all nodes and uses IDs as rows. */
@@ -87,7 +87,8 @@ export class Layer {
     this.drop(b, a);
   }
 
-  private rowOf(id: number): number {
+  /** A node's row in `targets`. */
+  rowOf(id: number): number {
     return this.rows === undefined ? id : this.rows.get(id)!;
   }
 

@@ -27,7 +27,7 @@ export class Linker {
     for (const candidate of candidates) {
       if (chosen.length === m) break;
       const isBehind = (other: number) =>
-        left-- > 0 && space.distance(other, candidate.id) < candidate.distance;
+        left-- > 0 && space.distance(candidate.id, other) < candidate.distance;
       if (chosen.some(isBehind)) passed.push(candidate);
       else if (tryLink(layer, id, candidate)) chosen.push(candidate.id);
     }

@@ -42,7 +42,10 @@ export class Nearest {
 
   add(id: number, distance: number): void {
     if (!this.wants(distance)) return;
-    if (this.isFull) this.pop();
+    if (this.isFull) {
+      this.replaceTop(id, distance);
+      return;
+    }
     const { ids, distances } = this;
     let at = ids.length;
     while (at > 0) {
@@ -62,7 +65,12 @@ export class Nearest {
     const top = ids[0];
     const id = ids.pop()!;
     const distance = distances.pop()!;
-    if (ids.length === 0) return top;
+    if (ids.length > 0) this.replaceTop(id, distance);
+    return top;
+  }
+
+  private replaceTop(id: number, distance: number): void {
+    const { ids, distances } = this;
     let at = 0;
     for (let child = 1; child < ids.length; child = 2 * at + 1) {
       if (child + 1 < ids.length && this.isAbove(child + 1, ids[child], distances[child])) child++;
@@ -73,7 +81,6 @@ export class Nearest {
     }
     ids[at] = id;
     distances[at] = distance;
-    return top;
   }
 
   /** Empties the heap. @returns its entries, nearest first */

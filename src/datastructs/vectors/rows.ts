@@ -2,19 +2,26 @@
 
 export type Cells = Float32Array | Int32Array | Int8Array;
 
+export interface PageType<Page extends Cells> {
+  new (length: number): Page;
+  new (buffer: ArrayBuffer): Page;
+  readonly BYTES_PER_ELEMENT: number;
+}
+
 const PAGE_CELLS = 1 << 16;
 
 export class Rows<Page extends Cells> {
   memoryBytes = 0;
   private readonly pages: Page[] = [];
-  private readonly shift: number;
-  private readonly mask: number;
+  protected readonly shift: number;
+  protected readonly mask: number;
 
   constructor(
-    private readonly PageType: new (length: number) => Page,
+    protected readonly type: PageType<Page>,
     readonly width: number,
+    pageCells = PAGE_CELLS,
   ) {
-    this.shift = Math.max(0, Math.floor(Math.log2(PAGE_CELLS / width)));
+    this.shift = Math.max(0, Math.floor(Math.log2(pageCells / width)));
     this.mask = (1 << this.shift) - 1;
   }
 
@@ -54,9 +61,13 @@ export class Rows<Page extends Cells> {
     const old: Page | undefined = this.page(row);
     if (old !== undefined && this.start(row) < old.length) return;
     const rows = row > this.mask ? this.mask + 1 : 1 << (32 - Math.clz32(row));
-    const page = new this.PageType(rows * this.width);
+    const page = this.allocate(row >> this.shift, rows);
     if (old !== undefined) page.set(old);
     this.memoryBytes += page.byteLength - (old?.byteLength ?? 0);
     this.pages[row >> this.shift] = page;
+  }
+
+  protected allocate(_page: number, rows: number): Page {
+    return new this.type(rows * this.width);
   }
 }

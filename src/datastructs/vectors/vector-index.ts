@@ -7,9 +7,10 @@
 
 import type { Work } from '../work.js';
 import { Hnsw } from './hnsw.js';
-import { dotOfFloats, type Kernel, squaredDistance } from './kernels.js';
+import { exactDot } from './kernels.js';
 import { type Accepts, type DistanceTo, Nearest, type Neighbour, scan } from './nearest.js';
 import { Rows } from './rows.js';
+import { VectorTable } from './vector-table.js';
 
 export type Metric = 'l2' | 'ip' | 'cosine';
 
@@ -39,7 +40,7 @@ const WAITING = 2;
 
 export class VectorIndex {
   size = 0;
-  private readonly vectors: Rows<Float32Array>;
+  private readonly vectors: VectorTable<Float32Array>;
   private readonly flags = new Rows(Int8Array, 1);
   private readonly graph: Hnsw | undefined;
   /** IDs not yet inserted into the graph, without duplicates. Some may have been deleted since. */
@@ -48,10 +49,13 @@ export class VectorIndex {
   private changes = 0;
 
   constructor(private readonly options: VectorIndexOptions) {
-    const { dimensions, graph } = options;
-    const vectors = new Rows<Float32Array>(Float32Array, dimensions);
-    const distance = (a: number, b: number) => this.measure(vectors.page(a), vectors.start(a), b);
-    this.vectors = vectors;
+    const { dimensions, graph, metric } = options;
+    const distance = (a: number, b: number) => this.measure(a, b);
+    this.vectors = new VectorTable<Float32Array>(
+      Float32Array,
+      dimensions,
+      metric === 'l2' ? 'squaredDistance' : 'dotOfFloats',
+    );
     this.graph = graph && new Hnsw({ work: dimensions, distance }, graph.m);
   }
 
@@ -104,7 +108,7 @@ export class VectorIndex {
    */
   distanceFrom(query: Float32Array): DistanceTo {
     const cells = this.prepare(query);
-    return (id) => (this.has(id) ? this.measure(cells, 0, id) : Infinity);
+    return (id) => (this.has(id) ? this.measure(cells, id) : Infinity);
   }
 
   /** Finds the `k` nearest neighbours, nearest first. The index may change between yields. */
@@ -202,18 +206,15 @@ export class VectorIndex {
       throw new RangeError(`The vector has ${vector.length} dimensions, the index ${dimensions}`);
     const cells = vector.slice();
     if (metric !== 'cosine') return cells;
-    const length = Math.sqrt(dotOfFloats(cells, 0, cells, 0, dimensions)) || 1;
+    const length = Math.sqrt(exactDot(cells, 0, cells, 0, dimensions)) || 1;
     for (let i = 0; i < dimensions; i++) cells[i] /= length;
     return cells;
   }
 
-  private measure(page: Float32Array, start: number, id: number): number {
-    const { vectors } = this;
-    const kernel = this.options.metric === 'l2' ? squaredDistance : dotDistance;
-    const distance = kernel(page, start, vectors.page(id), vectors.start(id), vectors.width);
+  /** @param vector a prepared query, or an ID */
+  private measure(vector: Float32Array | number, id: number): number {
+    const compared = this.vectors.compare(vector, id);
+    const distance = this.options.metric === 'l2' ? compared : 1 - Math.fround(compared);
     return Number.isNaN(distance) ? Infinity : Math.fround(distance);
   }
 }
-
-const dotDistance: Kernel<Float32Array> = (a, i, b, j, n) =>
-  1 - Math.fround(dotOfFloats(a, i, b, j, n));

@@ -8,6 +8,7 @@ import type { Space } from '../../datastructs/vectors/layer.js';
 import type { DistanceTo } from '../../datastructs/vectors/nearest.js';
 import { type Cells, Rows } from '../../datastructs/vectors/rows.js';
 import { SortedNames } from '../../datastructs/vectors/sorted-names.js';
+import { VectorTable } from '../../datastructs/vectors/vector-table.js';
 import type { Projection } from './projection.js';
 import { type Quantization, quantize, type StoredVector } from './quantization.js';
 
@@ -50,14 +51,18 @@ export class Elements implements Space {
   lastUid = 0;
   /** Incremented when an element is changed or removed. */
   changes = 0;
-  private readonly vectors: Rows<Cells>;
+  private readonly vectors: VectorTable<Cells>;
   private readonly ranges = new Rows(Float32Array, 1);
   private readonly freeIds: number[] = [];
   private textBytes = 0;
 
   constructor(readonly shape: Shape) {
     this.work = shape.quantization.cellCount(shape.dimensions);
-    this.vectors = new Rows<Cells>(shape.quantization.Page, this.work);
+    this.vectors = new VectorTable(
+      shape.quantization.Page,
+      this.work,
+      shape.quantization.kernel(shape.dimensions),
+    );
     this.graph = new Hnsw(this, shape.m);
   }
 
@@ -133,12 +138,12 @@ export class Elements implements Space {
   }
 
   distance(a: number, b: number): number {
-    return this.measure(this.vectors.page(a), this.vectors.start(a), this.ranges.get(a), b);
+    return this.measure(a, this.ranges.get(a), b);
   }
 
   distanceFrom(query: Float32Array): DistanceTo {
     const { cells, range } = quantize(this.shape.quantization, query);
-    return (id) => this.measure(cells, 0, range, id);
+    return (id) => this.measure(cells, range, id);
   }
 
   copy(): Elements {
@@ -159,16 +164,10 @@ export class Elements implements Space {
     return copy;
   }
 
-  private measure(page: Cells, start: number, range: number, id: number): number {
-    const { vectors } = this;
+  /** @param vector a query, or an ID */
+  private measure(vector: Cells | number, range: number, id: number): number {
     const { quantization, dimensions } = this.shape;
-    const compared = quantization.compare(
-      page,
-      start,
-      vectors.page(id),
-      vectors.start(id),
-      vectors.width,
-    );
+    const compared = this.vectors.compare(vector, id);
     const distance = quantization.distance(compared, range, this.ranges.get(id), dimensions);
     return Number.isFinite(distance) ? distance : 2;
   }

@@ -3,13 +3,9 @@
  * normalized to length 1 first. Intermediate results are rounded to 32 bits wherever Redis computes
  * with floats, so that both store the same bytes and print the same digits.
  */
-import {
-  differingBits,
-  dotOfBytes,
-  dotOfFloats,
-  type Kernel,
-} from '../../datastructs/vectors/kernels.js';
-import type { Cells } from '../../datastructs/vectors/rows.js';
+import { roundedDot } from '../../datastructs/vectors/kernels.js';
+import type { Cells, PageType } from '../../datastructs/vectors/rows.js';
+import type { KernelName } from '../../datastructs/vectors/vector-table.js';
 
 const { fround } = Math;
 
@@ -26,16 +22,12 @@ export interface Quantization<Page extends Cells = Cells> {
   readonly name: string;
   /** Its option of VADD. */
   readonly option: string;
-  readonly Page: {
-    new (length: number): Page;
-    new (buffer: ArrayBuffer): Page;
-    BYTES_PER_ELEMENT: number;
-  };
+  readonly Page: PageType<Page>;
+  kernel(dimensions: number): KernelName;
   cellCount(dimensions: number): number;
   encode(unit: Float32Array): Omit<StoredVector<Page>, 'norm'>;
   coordinate(vector: StoredVector<Page>, i: number): number;
-  compare(...cells: Parameters<Kernel<Page>>): number;
-  /** The cosine distance, from 0 to 2. @param compared the result of `compare` */
+  /** The cosine distance, from 0 to 2. @param compared the result of the kernel */
   distance(compared: number, rangeA: number, rangeB: number, dimensions: number): number;
 }
 
@@ -53,7 +45,7 @@ const FLOATS: Quantization<Float32Array> = {
   cellCount: (dimensions) => dimensions,
   encode: (cells) => ({ cells, range: 0 }),
   coordinate: ({ cells, norm }, i) => fround(cells[i] * norm),
-  compare: (a, i, b, j, n) => (n < LONG_VECTOR ? roundedDot : dotOfFloats)(a, i, b, j, n),
+  kernel: (dimensions) => (dimensions < LONG_VECTOR ? 'roundedDot' : 'dotOfFloats'),
   distance: (dot) => fround(1 - fround(dot)),
 };
 
@@ -63,14 +55,17 @@ export const Q8: Quantization<Int8Array> = {
   Page: Int8Array,
   cellCount: (dimensions) => dimensions,
   encode(unit) {
-    const range = unit.reduce((most, x) => (Math.abs(x) > most ? Math.abs(x) : most), 0);
+    let range = 0;
+    for (let i = 0; i < unit.length; i++) if (Math.abs(unit[i]) > range) range = Math.abs(unit[i]);
     const scale = fround(BYTE_MAX / range);
-    const rounded = unit.map((x) => Math.sign(x) * Math.round(fround(Math.abs(x) * scale)));
-    return { cells: new Int8Array(rounded), range };
+    const cells = new Int8Array(unit.length);
+    for (let i = 0; i < unit.length; i++)
+      cells[i] = Math.sign(unit[i]) * Math.round(fround(Math.abs(unit[i]) * scale));
+    return { cells, range };
   },
   coordinate: ({ cells, norm, range }, i) =>
     fround(fround(fround(cells[i] * range) / BYTE_MAX) * norm),
-  compare: dotOfBytes,
+  kernel: () => 'dotOfBytes',
   distance(dot, rangeA, rangeB) {
     const scale = fround(fround(rangeA / BYTE_MAX) * fround(rangeB / BYTE_MAX));
     return Math.min(2, Math.max(0, fround(1 - fround(fround(dot) * scale))));
@@ -88,7 +83,7 @@ const BITS: Quantization<Int32Array> = {
     return { cells, range: 0 };
   },
   coordinate: ({ cells }, i) => (cells[i >> 5] & (1 << i) ? 1 : -1),
-  compare: differingBits,
+  kernel: () => 'differingBits',
   distance: (bits, _rangeA, _rangeB, dimensions) => fround((2 * bits) / dimensions),
 };
 
@@ -104,13 +99,9 @@ export function quantize(quantization: Quantization, vector: Float32Array): Stor
     i += n;
   }
   const norm = squares === 0 ? 1 : fround(Math.sqrt(squares));
-  return { ...quantization.encode(vector.map((x) => x / norm)), norm };
-}
-
-function roundedDot(a: Float32Array, i: number, b: Float32Array, j: number, n: number): number {
-  let sum = 0;
-  for (const end = i + n; i < end; ) sum = fround(sum + fround(a[i++] * b[j++]));
-  return sum;
+  const unit = new Float32Array(vector.length);
+  for (let i = 0; i < unit.length; i++) unit[i] = vector[i] / norm;
+  return { ...quantization.encode(unit), norm };
 }
 
 export function bytesOf({ buffer, byteOffset, byteLength }: Cells): Uint8Array {
