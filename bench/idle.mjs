@@ -42,7 +42,11 @@ export async function benchIdle() {
     rows.push({ what, bytes: residentBytes(server.pid) });
     if (what === 'respd') {
       await bringIntoUse(server);
-      rows.push({ what: 'respd after load', bytes: residentBytes(server.pid) });
+      const bytes = residentBytes(server.pid);
+      rows.push(
+        { what: 'respd after load', bytes },
+        { what: 'of which the warm-up', bytes: bytes - rows[0].bytes },
+      );
     }
     await server.stop();
   }

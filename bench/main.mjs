@@ -24,7 +24,8 @@ import { benchLargeValues } from './large-values.mjs';
 import { benchLazyFree } from './lazy-free.mjs';
 import { chooseTests, GROUPS, USUAL_TESTS } from './lib/command-cases.mjs';
 import { machine } from './lib/report.mjs';
-import { cleanUpAtEnd, compareWith, rivalPrograms } from './lib/servers.mjs';
+import { rivalPrograms } from './lib/rivals.mjs';
+import { cleanUpAtEnd, compareWith } from './lib/servers.mjs';
 import { benchLibrary } from './library.mjs';
 import { benchLoad } from './load.mjs';
 import { benchMembers, benchMemory } from './memory.mjs';
@@ -46,6 +47,7 @@ import { benchUpkeep } from './upkeep.mjs';
  * @property {number[]} depths
  * @property {number} rounds
  * @property {number} seconds target duration of one run
+ * @property {number} patience the most seconds for the paired rounds of one ratio
  * @property {number | undefined} requests instead of `seconds`
  * @property {number | undefined} keys
  * @property {string[]} rivals the programs to compare with
@@ -79,8 +81,8 @@ const MODES = {
   fulltext: benchFulltext,
   threads: benchThreads,
   persist: ({ keys = 2_000_000 }) => benchPersist({ keys }),
-  load: ({ keys = 2_000_000 }) => benchLoad({ keys }),
-  replay: ({ keys = 325_000, rounds }) => benchReplay({ commands: keys, rounds }),
+  load: ({ keys = 1_600_000, patience }) => benchLoad({ elements: keys, patience }),
+  replay: ({ keys = 325_000, patience }) => benchReplay({ commands: keys, patience }),
   append: ({ keys = 1_000_000 }) => benchAppend({ writes: keys }),
   sync: ({ keys = 2_000_000 }) => benchSync({ keys }),
   cluster: benchCluster,
@@ -106,14 +108,16 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
       Default: the usual tests of each group, and jobs.
 
   --against PATH       a redis-server or valkey-server to compare with; may be repeated.
-                       The goals are checked against the first [those in PATH]
+                       The goals are checked against the first [Redis 8.8]
   --quick              short runs: the usual table in about 3 minutes
   --profile TEST       a flame graph of one test, or of jobs, for each depth: build/profiles
   --pipeline 1,16,64   pipeline depths
-  --rounds 5           measured rounds; the median is reported [3 with --quick]
-  --seconds 0.5        how long one run should take [0.15 with --quick]
+  --rounds 5           measured rounds, where a benchmark has a fixed number [3 with --quick]
+  --seconds 0.5        how long a round takes; a fifth of it for CPU per request [0.15 with --quick]
+  --patience 10        the most seconds to spend on narrowing one ratio's interval [2 with --quick]
   --requests N         a fixed number of requests per run instead
-  --keys N             keys for memory, persist, load and sync [2000000] and pauses [10000000],
+  --keys N             keys for memory, persist and sync [2000000] and pauses [10000000],
+                       elements for load [1600000],
                        SETs for append [1000000], commands for replay [325000],
                        members for members and first-write [1000000] and lazy-free [10000000],
                        accesses for hit-rates [1000000], vectors for knn [100000],
@@ -121,7 +125,7 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --json FILE          also write all results to FILE
   --max-ratio          exit 1 when a goal of bench/lib/goals.mjs is missed
 
-REDIS_SERVER, REDIS_BENCHMARK: override the programs in PATH.
+REDIS_SERVER or REDIS_8_SERVER: the default for --against. REDIS_BENCHMARK: overrides the one in PATH.
 ROWS: a pattern that selects rows of large-values, such as '^GET,' or usual.
 RESPD: overrides the command line node dist/main.js.
 `;
@@ -135,6 +139,7 @@ function parseCommandLine() {
       pipeline: { type: 'string', default: '1,16,64' },
       rounds: { type: 'string' },
       seconds: { type: 'string' },
+      patience: { type: 'string' },
       requests: { type: 'string' },
       keys: { type: 'string' },
       profile: { type: 'string' },
@@ -186,6 +191,7 @@ async function main() {
     depths: values.pipeline.split(',').map((depth) => positive('pipeline', depth)),
     rounds: positive('rounds', values.rounds ?? (quick ? '3' : '5')),
     seconds: positive('seconds', values.seconds ?? (quick ? '0.15' : '0.5')),
+    patience: positive('patience', values.patience ?? (quick ? '2' : '10')),
     requests: values.requests === undefined ? undefined : positive('requests', values.requests),
     keys: values.keys === undefined ? undefined : positive('keys', values.keys),
     rivals: rivalPrograms(values.against),

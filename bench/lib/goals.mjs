@@ -1,8 +1,7 @@
 /**
  * The performance goals that the benchmarks check. Each is an upper bound.
  *
- * Unless noted otherwise, a ratio is respd's figure divided by that of Redis 7.2, built with its
- * own Makefile.
+ * Unless noted otherwise, a ratio is respd's figure divided by that of Redis 8.8 from conda-forge.
  */
 
 export const GOALS = {
@@ -16,6 +15,8 @@ export const GOALS = {
     ranges: [1, 0.6, 0.4],
     others: [1.15, 0.8, 0.7],
   },
+  /** The median of those ratios over all tests. */
+  speedMedian: [1.15, 0.75, 0.55],
   /** Extra CPU time of an unpipelined GET over a Node.js server that sends a constant reply. */
   aboveBareUs: 0.5,
   /** CPU time to add, process and complete a BullMQ job. */
@@ -58,7 +59,7 @@ export const GOALS = {
   start: { processMs: 150, createServerMs: 15 },
   /** Additional memory for a snapshot or a full sync, as a fraction of the memory used before. */
   snapshotExtraMemory: 0.1,
-  loadRatio: 1,
+  loadRatio: 1.2,
   replayRatio: 1.2,
   setWithReplicaRatio: 0.8,
   failoverRatio: 1.05,

@@ -2,14 +2,14 @@
  * Starts the servers under test, each in its own temporary directory, and stops them however the
  * benchmark ends (normally, with an error, or by Ctrl-C).
  *
- * All run without save points, and otherwise with their defaults. REDIS_SERVER overrides the
- * redis-server in PATH. RESPD overrides respd's command line, and is split at spaces.
+ * All run without save points, and otherwise with their defaults. rivals.mjs chooses the
+ * redis-server. RESPD overrides respd's command line, and is split at spaces.
  */
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { basename, join, resolve } from 'node:path';
+import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { ask, drive, Template } from './wire.mjs';
@@ -49,16 +49,6 @@ export function redisCommand() {
  */
 export function compareWith(program) {
   process.env.REDIS_SERVER = program;
-}
-
-/**
- * The programs that respd is compared with. The goals are checked against the first.
- * @param {string[]} named the values of --against; if empty, the installed servers are used
- */
-export function rivalPrograms(named) {
-  if (named.length > 0) return named.map((path) => (path.includes('/') ? resolve(path) : path));
-  const hasValkey = spawnSync('valkey-server', ['--version']).status === 0;
-  return hasValkey ? [...redisCommand(), 'valkey-server'] : redisCommand();
 }
 
 /** A server's name and version, from `--version`. */

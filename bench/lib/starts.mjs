@@ -5,17 +5,10 @@
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cpuTimeNs, residentBytes } from './process-stats.mjs';
+import { medianInterval, paired } from './paired.mjs';
+import { cpuTimeNs } from './process-stats.mjs';
 import { median } from './report.mjs';
 import { redisCommand, respdCommand, startServer } from './servers.mjs';
-
-/**
- * @typedef {object} Start
- * @property {number} seconds wall-clock time of loading alone
- * @property {number} cpu CPU seconds of loading alone: user and system, all threads
- * @property {number} wholeCpu CPU seconds since the process started
- * @property {number} bytes resident memory
- */
 
 const SERVERS = /** @type {const} */ ([
   ['respd', respdCommand],
@@ -26,29 +19,22 @@ const SERVERS = /** @type {const} */ ([
  * @param {string} data a directory
  * @param {string} part the file or subdirectory of `data` that both servers load
  * @param {string[]} args
- * @param {number} rounds
- * @returns {Promise<Start[]>} the medians of respd and of Redis
+ * @param {number} seconds the time limit of the paired rounds
+ * @returns the comparisons of the CPU time of all threads, and of the elapsed time
  */
-export async function compareStarts(data, part, args, rounds) {
-  /** @type {Start[][]} */
-  const samples = [[], []];
-  for (let round = 0; round < rounds; round++) {
-    for (const [i, [name, command]] of SERVERS.entries()) {
-      const full = await timeStart(name, [...command(), ...args], join(data, part), part);
-      const empty = await timeStart(name, [...command(), ...args]);
-      samples[i].push({
-        ...full,
-        seconds: full.seconds - empty.seconds,
-        cpu: full.wholeCpu - empty.wholeCpu,
-      });
-    }
-  }
-  return samples.map((starts) => ({
-    seconds: median(starts.map(({ seconds }) => seconds)),
-    cpu: median(starts.map(({ cpu }) => cpu)),
-    wholeCpu: median(starts.map(({ wholeCpu }) => wholeCpu)),
-    bytes: median(starts.map(({ bytes }) => bytes)),
-  }));
+export async function compareStarts(data, part, args, seconds) {
+  /** @type {number[][]} */
+  const elapsed = [[], []];
+  const [ours, theirs] = SERVERS.map(([name, command], i) => async () => {
+    const full = await timeStart(name, [...command(), ...args], join(data, part), part);
+    const empty = await timeStart(name, [...command(), ...args]);
+    elapsed[i].push(full.seconds - empty.seconds);
+    return full.cpu - empty.cpu;
+  });
+  const cpu = await paired(ours, theirs, { seconds, warmRounds: 0 });
+  const [a, b] = elapsed;
+  const interval = medianInterval(a.map((figure, i) => figure / b[i]));
+  return { cpu, seconds: { ...cpu, ours: median(a), theirs: median(b), ...interval } };
 }
 
 /**
@@ -63,8 +49,7 @@ async function timeStart(name, command, from, to = '') {
     const server = await startServer(name, [...command, '--dir', dir]);
     try {
       const seconds = (performance.now() - before) / 1000;
-      const wholeCpu = cpuTimeNs(server.pid) / 1e9;
-      return { seconds, wholeCpu, bytes: residentBytes(server.pid) };
+      return { seconds, cpu: cpuTimeNs(server.pid) / 1e9 };
     } finally {
       await server.stop();
     }
