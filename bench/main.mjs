@@ -9,6 +9,7 @@ import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { benchAccesses } from './accesses.mjs';
 import { benchAppend } from './append.mjs';
+import { benchBitmaps } from './bitmaps.mjs';
 import { benchBloom } from './bloom.mjs';
 import { benchCluster } from './cluster.mjs';
 import { benchClusterSearch } from './cluster-search.mjs';
@@ -64,6 +65,7 @@ const MODES = {
   json: benchJson,
   accesses: benchAccesses,
   'large-values': benchLargeValues,
+  bitmaps: benchBitmaps,
   bloom: benchBloom,
   memory: ({ keys = 2_000_000 }) => benchMemory({ keys }),
   members: ({ keys = 1_000_000 }) => benchMembers({ members: keys }),

@@ -37,6 +37,8 @@ export const GOALS = {
    * server, and memory.
    */
   storm: { connectMs: 1000, ofBare: 1.2, idleConnectionBytes: 6 * 1024 },
+  /** CPU time of commands on bitmaps of 1 MB and on dense HyperLogLogs, relative to Redis 8.8. */
+  bytes: { bitmaps: 2, hyperLogLogs: 3 },
   /** CPU time of BF.ADD relative to respd's own SADD. */
   bloomOfSet: 1.5,
   /** TS.ADD relative to SADD, and TS.RANGE relative to an equivalent loop over a Float64Array. */

@@ -8,6 +8,8 @@
  * Older servers lack these four operations, so they are propagated as a SET of the result.
  */
 
+import { fitsWell } from '../../datastructs/memory/spare-buffers.js';
+import type { Database } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { typeOf } from '../../keyspace/type-of.js';
@@ -18,12 +20,14 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { deleteDestination } from '../delete-destination.js';
 import { allKeys, oneKey } from '../key-specs.js';
-
-const OLD_OPERATIONS = ['AND', 'OR', 'XOR', 'NOT'] as const;
-const FIRST_AGAINST_OTHERS = ['DIFF', 'DIFF1', 'ANDOR'] as const;
-const OPERATIONS = [...OLD_OPERATIONS, ...FIRST_AGAINST_OTHERS, 'ONE'] as const;
-
-type Operation = (typeof OPERATIONS)[number];
+import {
+  combineInto,
+  FIRST_AGAINST_OTHERS,
+  isAmong,
+  OLD_OPERATIONS,
+  OPERATIONS,
+  type Operation,
+} from './combine.js';
 
 const ONE_SOURCE = new ReplyError('ERR BITOP NOT must be called with a single source key.');
 /** Argument indexes of the destination and the first source. */
@@ -70,12 +74,11 @@ export const bitop: CommandSpec = {
       db.open(e);
       length = Math.max(length, db.len);
     }
-    const result = combine(call, operation, entries, length);
-    if (length > 0) store(call, result);
-    else deleteDestination(call, DESTINATION);
+    const result = length > 0 ? store(call, operation, entries, length) : EMPTY;
+    if (length === 0) deleteDestination(call, DESTINATION);
     call.reply.int(length);
     if (!call.propagating || call.dirty === dirty || isAmong(OLD_OPERATIONS, operation)) return;
-    if (length > 0) call.propagateAs('SET', args.view(DESTINATION), result.slice());
+    if (length > 0) call.propagateAs('SET', args.view(DESTINATION), new Uint8Array(result));
     else call.propagateAs('DEL', args.view(DESTINATION));
   },
 };
@@ -90,54 +93,38 @@ function operationOf(args: Args): Operation {
   return operation;
 }
 
-function isAmong(some: readonly Operation[], operation: Operation): boolean {
-  return some.includes(operation);
-}
-
-/** @returns the result, valid until the next call */
-function combine(
+/** Computes the result and stores it. @returns the result, valid until the next command */
+function store(
   call: Call,
   operation: Operation,
   entries: readonly number[],
   length: number,
 ): Uint8Array {
   const { db } = call;
-  const sources = entries.map((e) => {
-    if (e === 0) return EMPTY;
-    db.open(e);
-    return db.buf.subarray(db.off, db.off + db.len);
-  });
-  const result = bufferFor(length);
-  for (let at = 0; at < length; at += PIECE_BYTES) {
-    const size = Math.min(PIECE_BYTES, length - at);
-    combinePiece(operation, sources, at, size);
-    result.set(LEFT_BYTES.subarray(0, size), at);
-  }
+  const e = call.overwrite(DESTINATION);
+  const sources = entries.map((source) => (source === 0 ? EMPTY : stringOf(db, source)));
+  const result = reusableString(db, e, length) ?? bufferFor(length);
+  combineInto(result, operation, sources);
+  if (e !== 0) call.replaced(db, DESTINATION, typeOf(db, e), 'string');
+  if (e === 0) call.addString(DESTINATION, result, 0, length, Kind.StringRaw);
+  else db.setString(e, result, 0, length, false, Kind.StringRaw);
+  call.changed(DESTINATION, EventClass.String, 'set');
   return result;
 }
 
-/** Computes one piece of the result into LEFT. */
-function combinePiece(operation: Operation, sources: Uint8Array[], at: number, size: number): void {
-  const words = (size + 7) >>> 3;
-  load(LEFT_BYTES, sources.at(-1)!, at, size);
-  if (operation === 'NOT') {
-    RIGHT_BYTES.fill(0xff, 0, size);
-    MERGE.XOR(words);
-    return;
-  }
-  if (operation === 'ONE') SEEN.set(LEFT.subarray(0, words));
-  const ofOthers = isAmong(FIRST_AGAINST_OTHERS, operation) ? 'OR' : operation;
-  for (let i = sources.length - 2; i >= 0; i--) {
-    load(RIGHT_BYTES, sources[i]!, at, size);
-    MERGE[i === 0 ? operation : ofOthers](words);
-  }
+function stringOf(db: Database, e: number): Uint8Array {
+  db.open(e);
+  return db.buf.subarray(db.off, db.off + db.len);
 }
 
-/** Copies a piece of a source, padded with zeros. */
-function load(piece: Uint8Array, source: Uint8Array, at: number, size: number): void {
-  const bytes = source.subarray(at, at + size);
-  piece.set(bytes);
-  if (bytes.length < size) piece.fill(0, bytes.length, size);
+/**
+ * The destination's own bytes, if the result can be computed there: no snapshot may need the old
+ * value, and `setString` will keep the buffer. Its copy of the bytes onto themselves costs next to nothing.
+ */
+function reusableString(db: Database, e: number, length: number): Uint8Array | undefined {
+  if (e === 0 || db.cut !== undefined || db.kind(e) !== Kind.StringLarge) return undefined;
+  const old = stringOf(db, e);
+  return old.length === length && fitsWell(length, db.buf) ? old : undefined;
 }
 
 /**
@@ -152,66 +139,7 @@ function bufferFor(length: number): Uint8Array {
   return buffer;
 }
 
-function store(call: Call, bytes: Uint8Array): void {
-  const e = call.overwrite(DESTINATION);
-  if (e !== 0) call.replaced(call.db, DESTINATION, typeOf(call.db, e), 'string');
-  if (e === 0) call.addString(DESTINATION, bytes, 0, bytes.length, Kind.StringRaw);
-  else call.db.setString(e, bytes, 0, bytes.length, false, Kind.StringRaw);
-  call.changed(DESTINATION, EventClass.String, 'set');
-}
-
 const EMPTY = new Uint8Array(0);
 const KEPT_BUFFER_BYTES = 4 * 1024 * 1024;
-const PIECE_BYTES = 8192;
 
-// Scratch buffers; their contents do not carry over between calls.
 let lastBuffer: WeakRef<Uint8Array> | undefined;
-const LEFT = new BigInt64Array(PIECE_BYTES / 8);
-const RIGHT = new BigInt64Array(PIECE_BYTES / 8);
-/** For ONE: the bits that are set in any source so far. */
-const SEEN = new BigInt64Array(PIECE_BYTES / 8);
-const LEFT_BYTES = new Uint8Array(LEFT.buffer);
-const RIGHT_BYTES = new Uint8Array(RIGHT.buffer);
-
-/** Combine RIGHT into LEFT. V8 compiles this to 64-bit instructions, without bigints. */
-const MERGE = {
-  AND(words: number) {
-    for (let i = 0; i < words; i += 4) {
-      LEFT[i]! &= RIGHT[i]!;
-      LEFT[i + 1]! &= RIGHT[i + 1]!;
-      LEFT[i + 2]! &= RIGHT[i + 2]!;
-      LEFT[i + 3]! &= RIGHT[i + 3]!;
-    }
-  },
-  OR(words: number) {
-    for (let i = 0; i < words; i += 4) {
-      LEFT[i]! |= RIGHT[i]!;
-      LEFT[i + 1]! |= RIGHT[i + 1]!;
-      LEFT[i + 2]! |= RIGHT[i + 2]!;
-      LEFT[i + 3]! |= RIGHT[i + 3]!;
-    }
-  },
-  XOR(words: number) {
-    for (let i = 0; i < words; i += 4) {
-      LEFT[i]! ^= RIGHT[i]!;
-      LEFT[i + 1]! ^= RIGHT[i + 1]!;
-      LEFT[i + 2]! ^= RIGHT[i + 2]!;
-      LEFT[i + 3]! ^= RIGHT[i + 3]!;
-    }
-  },
-  DIFF(words: number) {
-    for (let i = 0; i < words; i++) LEFT[i] = (LEFT[i]! | RIGHT[i]!) ^ LEFT[i]!;
-  },
-  DIFF1(words: number) {
-    for (let i = 0; i < words; i++) LEFT[i] = (LEFT[i]! | RIGHT[i]!) ^ RIGHT[i]!;
-  },
-  ANDOR(words: number) {
-    MERGE.AND(words);
-  },
-  ONE(words: number) {
-    for (let i = 0; i < words; i++) {
-      LEFT[i] = (LEFT[i]! | RIGHT[i]!) ^ (SEEN[i]! & RIGHT[i]!);
-      SEEN[i]! |= RIGHT[i]!;
-    }
-  },
-};

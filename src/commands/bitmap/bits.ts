@@ -1,7 +1,8 @@
 /**
  * Counting and finding bits in a byte range. Long ranges are counted in aligned 32-bit words, and
- * the unaligned bytes at both ends one at a time.
+ * the unaligned bytes at both ends one at a time. A SIMD kernel counts still longer ones.
  */
+import { kernelsFor } from './kernels.js';
 
 /** Minimum length in bytes for which creating an Int32Array view pays off. */
 const WORDS_FROM = 64;
@@ -43,6 +44,8 @@ export function findBit(
 function countBytes(buf: Uint8Array, start: number, end: number): number {
   let count = 0;
   let at = start;
+  const simd = kernelsFor(end - start);
+  if (simd !== undefined) return simd.countOnes(buf, start, end);
   if (end - start >= WORDS_FROM) {
     while (((buf.byteOffset + at) & 3) !== 0) count += ONES[buf[at++]!]!;
     const words = new Int32Array(buf.buffer, buf.byteOffset + at, (end - at) >>> 2);

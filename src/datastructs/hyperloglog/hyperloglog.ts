@@ -24,7 +24,13 @@
  * string is copied to a scratch buffer on `open`, where it can grow or be promoted; the caller
  * stores those bytes if `moved` is set. Clients can supply arbitrary bytes, so a sparse string
  * whose runs do not add up to 16384 registers is detected, and is never read past its end.
+ *
+ * The first dense string that is merged or counted starts the SIMD kernels. From then on `emptyRegisters`
+ * returns an array in their memory. The scalar code serves any other array.
  */
+import { onDemand } from '../../platform/on-demand.js';
+import { startDenseKernels } from '../simd/hyperloglog.js';
+import { LazyKernels } from '../simd/lazy-kernels.js';
 import { estimate } from './estimate.js';
 import { hashElement, hashedIndex, hashedRank } from './hash.js';
 
@@ -139,7 +145,9 @@ export function setDenseRegister(buf: Uint8Array, at: number, index: number, val
  */
 export function mergeInto(max: Uint8Array, buf: Uint8Array, off: number, len: number): boolean {
   if (isDense(buf, off)) {
-    mergeDense(wordsOf(max), buf, off);
+    const simd = kernels.for(len);
+    if (max === simd?.registers) simd.merge(buf, off + HEADER_BYTES);
+    else mergeDense(wordsOf(max), buf, off);
     return true;
   }
   const end = off + len;
@@ -180,6 +188,8 @@ function mergeDense(max: DataView, buf: Uint8Array, off: number): void {
 
 /** Estimates the cardinality from unpacked registers (one byte each). */
 export function countRegisters(registers: Uint8Array): number {
+  const simd = kernels.started;
+  if (registers === simd?.registers) return estimate(simd.histogram());
   const histogram = HISTOGRAM.fill(0);
   const words = new Int32Array(registers.buffer, registers.byteOffset, REGISTERS / 4);
   let zeros = REGISTERS;
@@ -201,8 +211,10 @@ export function countRegisters(registers: Uint8Array): number {
 
 /** Returns zeroed unpacked registers, valid until the next call to this function or to `count`. */
 export function emptyRegisters(): Uint8Array {
-  return UNPACKED.fill(0);
+  return (kernels.started?.registers ?? UNPACKED).fill(0);
 }
+
+const kernels = new LazyKernels(() => onDemand(startDenseKernels)());
 
 // Scratch arrays; their content is meaningless between calls.
 const HISTOGRAM = new Int32Array(64);
@@ -294,8 +306,13 @@ export class HyperLogLog {
 
   /** Sets all registers. @param registers one byte each, none less than its current value */
   raiseTo(registers: Uint8Array, sparseMax: number): void {
-    const words = wordsOf(registers);
     const { buf, off } = this;
+    const simd = kernels.started;
+    if (registers === simd?.registers && isDense(buf, off)) {
+      simd.pack(buf, off + HEADER_BYTES);
+      return;
+    }
+    const words = wordsOf(registers);
     if (isDense(buf, off)) {
       for (let i = 0, p = off + HEADER_BYTES; i < REGISTERS; i += 4, p += 3) {
         const n = words.getInt32(i, true);

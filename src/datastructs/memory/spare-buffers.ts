@@ -23,7 +23,7 @@ interface Spares {
 }
 
 /** Whether `bytes` fit in the buffer and leave at most an eighth of it unused. */
-export function fitsWell(bytes: number, { length }: Buffer): boolean {
+export function fitsWell(bytes: number, { length }: Uint8Array): boolean {
   return bytes <= length && length - bytes <= length / 8;
 }
 

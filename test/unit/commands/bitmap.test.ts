@@ -80,6 +80,17 @@ describe('BITOP', () => {
       }),
     );
   });
+
+  it('overwrites a large destination that is also a source, and removes its TTL', () => {
+    const [a, b] = ['abc', 'de'].map((pattern, i) => Buffer.alloc(40_001 - i, pattern));
+    run(['SET', 'a', a, 'EX', '100']);
+    run(['SET', 'b', b]);
+    expect(run('BITOP XOR a b a a a')).toBe(':40001\r\n');
+    const text = Buffer.from(bitopModel('XOR', [a, b])).toString('latin1');
+    expect(run('GET a')).toBe(`$40001\r\n${text}\r\n`);
+    const { db } = rig.call;
+    expect(db.isVolatile(db.find(Buffer.from('a'), 0, 1, 0))).toBe(false);
+  });
 });
 
 describe('BITCOUNT and BITPOS', () => {
