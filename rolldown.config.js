@@ -14,6 +14,7 @@ import {
   constantImports,
   embedded,
   fromCommonJs,
+  inlined,
   onDemand,
   ownRegistry,
 } from './scripts/bundle-plugins.mjs';
@@ -160,7 +161,7 @@ const tools = (prefix, input) => ({
   external: isPackage,
   platform: 'node',
   treeshake: { moduleSideEffects: 'no-external' },
-  plugins: [sourceMaps, executable],
+  plugins: [sourceMaps, inlined, executable],
   output: {
     ...SOURCE_MAP_OPTIONS,
     dir: 'dist',
@@ -175,6 +176,7 @@ const tools = (prefix, input) => ({
 const worker = (name, source) => ({
   input: `build/${source}`,
   platform: 'node',
+  plugins: [inlined],
   output: { file: `build/workers/${name}.cjs`, format: 'cjs', strict: true, comments: false },
 });
 

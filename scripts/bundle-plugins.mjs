@@ -21,6 +21,7 @@ const LOADER = 'chunk-loader.cjs';
 const sources = new Map();
 
 const asName = (path) => path.replace(/\W+/g, '-').replace(/^-/, '');
+const literalOf = (reader, path) => JSON.stringify({ embeddedFile, embeddedFolder }[reader](path));
 
 /**
  * Moves the module that exports `name` to its own chunk, and turns `onDemand(name)` into a `require`.
@@ -82,8 +83,7 @@ export const embedded = {
   load(id) {
     if (!id.startsWith(EMBEDDED)) return null;
     const [path, reader] = id.slice(EMBEDDED.length).split('#');
-    const read = { embeddedFile, embeddedFolder }[reader];
-    return `export const value = ${JSON.stringify(read(path))};`;
+    return `export const value = ${literalOf(reader, path)};`;
   },
   transform: {
     filter: { code: 'platform/embedded.js' },
@@ -94,6 +94,20 @@ export const embedded = {
         const file = this.emitFile({ type: 'chunk', id, name: `embedded-${asName(path)}` });
         code.replace(call, `requireChunk("${file}").value`);
       }
+      return { code: code.toString(), map: code.generateMap({ hires: true }).toString() };
+    },
+  },
+};
+
+/** Replaces the calls of src/platform/embedded.ts with their results, in a bundle that has no lazy chunks. */
+export const inlined = {
+  name: 'inlined',
+  transform: {
+    filter: { code: 'platform/embedded.js' },
+    handler(source) {
+      const code = new RolldownMagicString(source);
+      for (const [call, reader, path] of source.matchAll(EMBEDDED_CALL))
+        code.replace(call, literalOf(reader, path));
       return { code: code.toString(), map: code.generateMap({ hires: true }).toString() };
     },
   },

@@ -7,18 +7,21 @@
  * JavaScript's bit operations have 32 bits, so a checksum is two words, `low` and `high`. The
  * implementation uses slicing-by-8: table k holds the contribution of a byte that is followed by k
  * more bytes, so the eight lookups of a step are independent of each other. About 1.2 GB/s.
+ * A WebAssembly kernel (kernels.ts) is twice as fast.
  *
  * Source: Redis's crc64.c (the parameters); M. Kounavis, F. Berry: A Systematic Approach to
  * Building High Performance Software-Based CRC Generators (2005).
  */
 
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
+import { rdbKernels } from './kernels.js';
 
 /** The reflected polynomial. */
 const POLY_LOW = 0xac4bc9b5 | 0;
 const POLY_HIGH = 0x95ac9329 | 0;
 const SLICES = 8;
 const BLOCK_BYTES = 4096;
+const MIN_KERNEL_BYTES = 256;
 export const CRC64_BYTES = 8;
 
 /** The low and high word for byte `b` in slice `k` are at 2 * (256 * k + b). */
@@ -44,10 +47,11 @@ export class Crc64 {
 
   /** Adds buf[off .. off + len) to the checksum. */
   update(buf: Uint8Array, off: number, len: number): void {
+    const kernels = len < MIN_KERNEL_BYTES ? undefined : rdbKernels.for(len);
+    const end = off + len;
+    let at = off + (kernels?.updateCrc(this, TABLE, buf, off, len) ?? 0);
     // Work in blocks: V8 optimizes a frequently called function better than one loop over
     // megabytes.
-    const end = off + len;
-    let at = off;
     for (; at + BLOCK_BYTES < end; at += BLOCK_BYTES) this.updateBlock(buf, at, BLOCK_BYTES);
     this.updateBlock(buf, at, end - at);
   }

@@ -11,9 +11,14 @@
  * is not cleared between calls. Positions keep increasing instead, so entries from earlier calls
  * are below `base` and are ignored. In incompressible data, the search skips positions.
  *
+ * The functions here are the scalar twins of WebAssembly kernels (kernels.ts), which produce the same bytes.
+ *
  * Source: M. Lehmann's liblzf (the format), http://oldhome.schmorp.de/marc/liblzf.html
  */
+import { rdbKernels } from './kernels.js';
 
+/** Shorter strings are decompressed faster than they are copied to the kernel and back. */
+const MIN_KERNEL_BYTES = 128;
 const MAX_LITERAL = 32;
 const MAX_DISTANCE = 8192;
 const MAX_COPY = 264;
@@ -36,6 +41,20 @@ const state = { base: 1 };
  * @returns the output size, or 0 if it would exceed `max`
  */
 export function lzfCompress(
+  src: Uint8Array,
+  off: number,
+  len: number,
+  dst: Uint8Array,
+  at: number,
+  max: number,
+): number {
+  const kernels = rdbKernels.for(len);
+  return kernels?.fits(len, max)
+    ? kernels.compress(src, off, len, dst, at, max)
+    : scalarCompress(src, off, len, dst, at, max);
+}
+
+export function scalarCompress(
   src: Uint8Array,
   off: number,
   len: number,
@@ -83,6 +102,20 @@ export function lzfCompress(
  * @returns whether the input is valid and yields exactly `size` bytes
  */
 export function lzfDecompress(
+  src: Uint8Array,
+  off: number,
+  len: number,
+  dst: Uint8Array,
+  at: number,
+  size: number,
+): boolean {
+  const kernels = size < MIN_KERNEL_BYTES ? undefined : rdbKernels.for(size);
+  return kernels?.fits(len, size)
+    ? kernels.decompress(src, off, len, dst, at, size)
+    : scalarDecompress(src, off, len, dst, at, size);
+}
+
+export function scalarDecompress(
   src: Uint8Array,
   off: number,
   len: number,
