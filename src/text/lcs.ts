@@ -45,6 +45,15 @@ export interface Lcs {
   readonly matches: readonly LcsMatch[];
 }
 
+/** A faster way to compute the columns (datastructs/simd/lcs.ts). They may be padded with a word. */
+export interface FastColumns {
+  /** The greatest length of `a`, which must not be empty. */
+  readonly maxLength: number;
+  /** @returns the last column, valid until the next call */
+  last(a: Uint8Array, b: Uint8Array): Uint32Array;
+  all(a: Uint8Array, b: Uint8Array): Uint32Array;
+}
+
 /** Redis rejects strings of this length or more with "String too long for LCS". */
 export const LCS_MAX_STRING_LENGTH = 2 ** 32 - 2;
 
@@ -65,8 +74,14 @@ export function lcsTableBytes(aLength: number, bLength: number): number {
  * @param limitBytes proto-max-bulk-len
  * @returns undefined if the table would exceed the limit
  */
-export function lcsLength(a: Uint8Array, b: Uint8Array, limitBytes: number): number | undefined {
+export function lcsLength(
+  a: Uint8Array,
+  b: Uint8Array,
+  limitBytes: number,
+  fast?: FastColumns,
+): number | undefined {
   if (lcsTableBytes(a.length, b.length) > limitBytes) return undefined;
+  if (fast && a.length <= fast.maxLength) return zeroBits(fast.last(a, b), 0, a.length);
   const positions = new Positions(a, b);
   const column = new Uint32Array(positions.words).fill(0xffffffff);
   for (let j = 0; j < b.length; j++) nextColumn(column, 0, column, 0, positions, b[j]!);
@@ -83,15 +98,21 @@ export function longestCommonSubsequence(
   a: Uint8Array,
   b: Uint8Array,
   limitBytes: number,
+  fast?: FastColumns,
 ): Lcs | undefined {
   if (lcsTableBytes(a.length, b.length) > limitBytes) return undefined;
+  const columns = fast && a.length <= fast.maxLength ? fast.all(a, b) : allColumns(a, b);
+  return walkBack(a, b, columns, columns.length / (b.length + 1));
+}
+
+function allColumns(a: Uint8Array, b: Uint8Array): Uint32Array {
   const positions = new Positions(a, b);
   const words = positions.words;
   const columns = new Uint32Array(words * (b.length + 1)).fill(0xffffffff, 0, words);
   for (let j = 0; j < b.length; j++) {
     nextColumn(columns, j * words, columns, (j + 1) * words, positions, b[j]!);
   }
-  return walkBack(a, b, columns, words);
+  return columns;
 }
 
 /** For each byte of b, the bit set of its positions in a. */

@@ -4,7 +4,10 @@
  * The reply is the subsequence itself, its length with LEN, or with IDX its matching ranges in both
  * strings, last range first. A missing key counts as an empty string.
  */
+import { LazyKernels } from '../../datastructs/simd/lazy-kernels.js';
+import { startLcsKernels } from '../../datastructs/simd/lcs.js';
 import { isString } from '../../keyspace/kinds.js';
+import { onDemand } from '../../platform/on-demand.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -24,6 +27,10 @@ const TOO_LONG = new ReplyError('ERR String too long for LCS');
 const TOO_MUCH_MEMORY = new ReplyError(
   'ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len',
 );
+
+/** The kernels are used if both strings have at least this length. */
+const MIN_KERNEL_BYTES = 64;
+const kernels = new LazyKernels(() => onDemand(startLcsKernels)());
 
 interface LcsOptions {
   len: boolean;
@@ -66,14 +73,16 @@ export const lcs: CommandSpec = {
     const options = parseOptions(call);
     if (a.length >= LCS_MAX_STRING_LENGTH || b.length >= LCS_MAX_STRING_LENGTH) throw TOO_LONG;
     const limitBytes = server.config.values['proto-max-bulk-len'];
+    const shorter = Math.min(a.length, b.length);
+    const fast = shorter < MIN_KERNEL_BYTES ? undefined : kernels.for(shorter);
 
     if (options.len) {
-      const length = lcsLength(a, b, limitBytes);
+      const length = lcsLength(a, b, limitBytes, fast);
       if (length === undefined) throw TOO_MUCH_MEMORY;
       reply.int(length);
       return;
     }
-    const found = longestCommonSubsequence(a, b, limitBytes);
+    const found = longestCommonSubsequence(a, b, limitBytes, fast);
     if (found === undefined) throw TOO_MUCH_MEMORY;
     if (options.idx) replyMatches(call, found, options);
     else reply.bulk(found.bytes, 0, found.length);

@@ -14,6 +14,8 @@
  * Hot: `append` and `decode` allocate nothing per sample; guarded by `npm run bench -- series`.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { LazyKernels } from '../../datastructs/simd/lazy-kernels.js';
+import { startSampleDecoder } from '../../datastructs/simd/samples.js';
 import type { ModuleWriter } from '../../keyspace/module/module-value.js';
 import { CHUNK_OVERHEAD_BYTES, Chunk, MAX_CHUNK_SAMPLES, type Samples } from './chunk.js';
 
@@ -24,6 +26,10 @@ const WORD = 2 ** 32;
 /** Padding after the last bit, because reads and writes also touch the next word. */
 export const SPARE_WORDS = 2;
 const ENLARGE_BYTES = 32;
+/** Fewer samples are decoded faster than they are copied to the WebAssembly kernel. */
+const MIN_KERNEL_SAMPLES = 64;
+
+const kernels = new LazyKernels(() => startSampleDecoder(MAX_CHUNK_SAMPLES));
 
 // Scratch space.
 const DOUBLES = new Float64Array(2);
@@ -132,10 +138,13 @@ export class CompressedChunk extends Chunk {
   }
 
   read(): Samples {
-    const samples = DECODED.subarray(0, 2 * this.count);
+    const { count, words } = this;
+    const decoder = count < MIN_KERNEL_SAMPLES ? undefined : kernels.for(words.byteLength);
+    const samples = (decoder?.samples ?? DECODED).subarray(0, 2 * count);
     samples[0] = this.firstOffset;
     samples[1] = this.firstValue;
-    decode(this.words, samples);
+    if (decoder === undefined) decode(words, samples);
+    else decoder.decode(words, this.bits, count);
     return samples;
   }
 

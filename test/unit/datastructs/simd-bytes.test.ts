@@ -1,4 +1,4 @@
-/** The kernels for bitmaps, HyperLogLog, CRC-64 and LZF against their scalar twins. */
+/** The kernels for bitmaps, HyperLogLog, CRC-64, LZF, LCS and time series against their scalar twins. */
 import fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { countOnes } from '../../../src/commands/bitmap/bits.js';
@@ -15,6 +15,8 @@ import {
 } from '../../../src/datastructs/hyperloglog/hyperloglog.js';
 import { startDenseKernels } from '../../../src/datastructs/simd/hyperloglog.js';
 import { LazyKernels } from '../../../src/datastructs/simd/lazy-kernels.js';
+import { startLcsKernels } from '../../../src/datastructs/simd/lcs.js';
+import { CompressedChunk, decode } from '../../../src/modules/timeseries/compressed-chunk.js';
 import { Crc64 } from '../../../src/persistence/crc64.js';
 import { rdbKernels } from '../../../src/persistence/kernels.js';
 import {
@@ -23,6 +25,7 @@ import {
   scalarCompress,
   scalarDecompress,
 } from '../../../src/persistence/lzf.js';
+import { lcsLength, longestCommonSubsequence } from '../../../src/text/lcs.js';
 import { seeded } from '../../support/seeded.js';
 
 type Random = (below: number) => number;
@@ -205,4 +208,47 @@ describe('RDB files', () => {
       expectSame(back, bytes);
     },
   );
+});
+
+test.runIf(HAS_SIMD)('LCS finds the same subsequence', () => {
+  const fast = startLcsKernels()!;
+  const check = (random: Random, lengths: number[]) => {
+    const alphabet = 1 << random(9);
+    const [a, b] = lengths.map((n) =>
+      new Uint8Array(n + 3).map(() => random(alphabet)).subarray(3),
+    );
+    const expected = longestCommonSubsequence(a, b, Infinity)!;
+    const found = longestCommonSubsequence(a, b, Infinity, fast)!;
+    expect(found.matches).toEqual(expected.matches);
+    expect(lcsLength(a, b, Infinity, fast)).toBe(expected.length);
+  };
+  forSeeds(30, (random) => check(random, [1 + random(700), random(1000)]));
+  for (const lengths of [
+    [32_768, 64],
+    [32_769, 9],
+    [64, 4096],
+    [128, 33_000],
+  ])
+    check(seeded(1), lengths);
+});
+
+test('a compressed chunk of a time series decodes to the same samples', () => {
+  forSeeds(30, (random) => {
+    const chunk = new CompressedChunk(2048 << random(6), 0);
+    const bits = new Uint32Array(2);
+    const values = [
+      () => 7,
+      () => random(100),
+      () => random(10_000) / 100,
+      () => new Float64Array(bits.map(() => random(2 ** 32)).buffer)[0],
+    ].slice(random(4));
+    const gap = () => (random(2) === 0 ? 1000 : 1 + random(2 ** random(32)) * (1 + random(9)));
+    for (let time = 0; chunk.count < 3000 && chunk.append(time, values[random(values.length)]()); )
+      time += gap();
+    expect(chunk.count).toBeGreaterThan(100);
+    const samples = chunk.read().slice();
+    const twin = samples.slice().fill(0, 2);
+    decode(chunk['words'], twin);
+    expectSame(new Uint8Array(samples.buffer), new Uint8Array(twin.buffer));
+  });
 });
