@@ -21,40 +21,40 @@ export interface Combiner {
   merge(operator: Operator, size: number): void;
 }
 
-const PIECE_BYTES = 16_384;
-/** BITCOUNT needs only one buffer, and uses `left` and `right` as one. */
-const COUNTED_BYTES = 2 * PIECE_BYTES;
+const PIECE_BYTES = 65_536;
+/** glibc's malloc puts a large string 16 bytes into a page, and copies are faster between like alignments. */
+const LEFT_AT = 16;
+const RIGHT_AT = LEFT_AT + PIECE_BYTES;
+const SEEN_AT = RIGHT_AT + PIECE_BYTES;
 const STEP_BYTES = 64;
 
 export class BitmapKernels implements Combiner {
   readonly left: Uint8Array;
   readonly right: Uint8Array;
   readonly seen: Uint8Array;
-  private readonly counted: Uint8Array;
   private readonly kernels: Kernels;
 
   constructor({ kernels, buffer }: Instance<Kernels>) {
     this.kernels = kernels;
-    this.counted = new Uint8Array(buffer, 0, COUNTED_BYTES);
-    this.left = new Uint8Array(buffer, 0, PIECE_BYTES);
-    this.right = new Uint8Array(buffer, PIECE_BYTES, PIECE_BYTES);
-    this.seen = new Uint8Array(buffer, 2 * PIECE_BYTES, PIECE_BYTES);
+    this.left = new Uint8Array(buffer, LEFT_AT, PIECE_BYTES);
+    this.right = new Uint8Array(buffer, RIGHT_AT, PIECE_BYTES);
+    this.seen = new Uint8Array(buffer, SEEN_AT, PIECE_BYTES);
   }
 
   merge(operator: Operator, size: number): void {
-    this.kernels[operator](0, PIECE_BYTES, size, 2 * PIECE_BYTES);
+    this.kernels[operator](LEFT_AT, RIGHT_AT, size, SEEN_AT);
   }
 
   /** The number of set bits in buf[start .. end). */
   countOnes(buf: Uint8Array, start: number, end: number): number {
     const { buffer, byteOffset } = buf;
     let count = 0;
-    for (let at = start; at < end; at += COUNTED_BYTES) {
-      const size = Math.min(COUNTED_BYTES, end - at);
+    for (let at = start; at < end; at += PIECE_BYTES) {
+      const size = Math.min(PIECE_BYTES, end - at);
       const padded = (size + STEP_BYTES - 1) & -STEP_BYTES;
-      this.counted.set(new Uint8Array(buffer, byteOffset + at, size));
-      if (size < padded) this.counted.fill(0, size, padded);
-      count += this.kernels.countOnes(0, padded);
+      this.left.set(new Uint8Array(buffer, byteOffset + at, size));
+      if (size < padded) this.left.fill(0, size, padded);
+      count += this.kernels.countOnes(LEFT_AT, padded);
     }
     return count;
   }
@@ -62,6 +62,6 @@ export class BitmapKernels implements Combiner {
 
 export function startBitmapKernels(): BitmapKernels | undefined {
   const program = new Program<Kernels>(() => embeddedFile('build/kernels/bitmaps.txt'));
-  const instance = program.start(3 * PIECE_BYTES);
+  const instance = program.start(SEEN_AT + PIECE_BYTES);
   return instance && new BitmapKernels(instance);
 }

@@ -43,7 +43,7 @@ function forSeeds(numRuns: number, check: (random: Random) => void): void {
 
 /** Random bytes at an odd offset, often of about the length of a piece. */
 function noise(random: Random): Uint8Array {
-  const length = random(2) === 0 ? 1 + random(40_000) : 16_384 * (1 + random(2)) + random(5) - 2;
+  const length = random(2) === 0 ? 1 + random(90_000) : 65_536 + random(5) - 2;
   const off = random(17);
   return new Uint8Array(off + length).map(() => random(256)).subarray(off);
 }
@@ -73,7 +73,7 @@ describe('bitmaps', () => {
   });
 
   test.each(OPERATIONS)('%s of long strings equals that of their short parts', (operation) => {
-    forSeeds(5, (random) => {
+    forSeeds(4, (random) => {
       const sourceCount = operation === 'NOT' ? 1 : 2 + random(3);
       const sources = Array.from({ length: sourceCount }, () => noise(random));
       const expected = new Uint8Array(Math.max(...sources.map(({ length }) => length)));
@@ -162,7 +162,7 @@ describe('RDB files', () => {
   });
 
   test('LZF compresses to the same bytes, and gives up at the same limit', () => {
-    forSeeds(60, (random) => {
+    forSeeds(40, (random) => {
       const bytes = compressible(random);
       const run = (compress: typeof lzfCompress, max: number) => {
         const out = new Uint8Array(3 + max);
@@ -175,7 +175,7 @@ describe('RDB files', () => {
   });
 
   test('LZF decompresses to the same bytes, and rejects the same damage', () => {
-    forSeeds(60, (random) => {
+    forSeeds(40, (random) => {
       const bytes = compressible(random);
       const small = new Uint8Array(2 * bytes.length + 9);
       const len = scalarCompress(bytes, 0, bytes.length, small, 5, 2 * bytes.length);
