@@ -24,9 +24,10 @@ export function combineInto(
 ): void {
   const combiner = kernelsFor(result.length) ?? SCALAR;
   const { left } = combiner;
+  const simplest = operation === 'ONE' && sources.length <= 2 ? 'XOR' : operation;
   for (let at = 0; at < result.length; at += left.length) {
     const size = Math.min(left.length, result.length - at);
-    combinePiece(combiner, operation, sources, at, size);
+    combinePiece(combiner, simplest, sources, at, size);
     result.set(size === left.length ? left : left.subarray(0, size), at);
   }
 }

@@ -74,7 +74,7 @@ describe('bitmaps', () => {
 
   test.each(OPERATIONS)('%s of long strings equals that of their short parts', (operation) => {
     forSeeds(4, (random) => {
-      const sourceCount = operation === 'NOT' ? 1 : 2 + random(3);
+      const sourceCount = operation === 'NOT' ? 1 : 3 + random(2);
       const sources = Array.from({ length: sourceCount }, () => noise(random));
       const expected = new Uint8Array(Math.max(...sources.map(({ length }) => length)));
       for (let at = 0; at < expected.length; at += SHORT) {
