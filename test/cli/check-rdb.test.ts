@@ -300,6 +300,13 @@ describe('respd-check-rdb', () => {
     expect(program(path)).toEqual({ code: 0, out: ours(path).out, err: '' });
   });
 
+  test('checks a file that is large enough for the WebAssembly kernels', () => {
+    const rig = fullRig();
+    for (let i = 0; i < 8; i++) rig.run(['SET', `long:${i}`, `text ${i} `.repeat(70_000)]);
+    const { code, out } = program(write(writeRdb(rig.keyspace)));
+    expect([code, out]).toEqual([0, expect.stringContaining('Checksum OK')]);
+  });
+
   test('prints its usage and version', () => {
     const usage = 'Usage: respd-check-rdb [--summary|--json] <rdb-file-name>\n';
     expect(program()).toEqual({ code: 1, out: '', err: usage });
