@@ -1,66 +1,133 @@
 /**
- * Measures the server's CPU time per BullMQ job. BullMQ's Lua scripts add, fetch and complete the
- * jobs.
+ * Measures the server's CPU time per BullMQ job, which BullMQ's Lua scripts add, fetch and complete, and per
+ * request of some commands that job queues depend on.
  */
 import { GOALS } from './lib/goals.mjs';
+import { paired, ratioCells } from './lib/paired.mjs';
 import { cpuTimeNs } from './lib/process-stats.mjs';
-import {
-  machine,
-  machineLine,
-  marked,
-  median,
-  misses,
-  spread,
-  table,
-  thousands,
-} from './lib/report.mjs';
-import { inTurns } from './lib/run.mjs';
+import { machine, machineLine, misses, table } from './lib/report.mjs';
+import { fill } from './lib/run.mjs';
 import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
+import { drive, Template } from './lib/wire.mjs';
 
-const JOBS = 5000;
+const JOBS = 1000;
 const AT_ONCE = 50;
-/** Rounds until V8 has optimized the scripts. */
-const WARM_ROUNDS = 10;
+/** Jobs until V8 has optimized the scripts. */
+const WARM_JOBS = 30_000;
+const REQUESTS = 20_000;
+/** Deep enough that system calls do not hide the cost of a command. */
+const DEPTH = 500;
+const WARM_ROUNDS = 8;
+
+/** @typedef {import('./lib/servers.mjs').BenchServer} BenchServer */
+/** @typedef {import('./lib/command-cases.mjs').Fill} Fill */
+
+/** @param {string} script @param {number} count @returns {Fill} */
+const onStream = (script, count) => ({ args: ['EVAL', script, '1', 'stream'], count });
+const EVENT = ['event', 'completed', 'jobId', '######'];
+/** DEL is avoided, because respd would then run a garbage collection during the measurement. */
+const RESET_STREAM = `
+  redis.pcall('XGROUP', 'CREATE', KEYS[1], 'group', '0', 'MKSTREAM')
+  redis.call('XTRIM', KEYS[1], 'MAXLEN', '0')
+  redis.call('XSETID', KEYS[1], '0-0')
+  redis.call('XGROUP', 'SETID', KEYS[1], 'group', '0')`;
+const DELIVER_TEN = `
+  redis.call('XREADGROUP', 'GROUP', 'group', 'consumer', 'COUNT', '10', 'STREAMS', KEYS[1], '>')`;
+/** @type {Fill[]} */
+const NEW_STREAM = [
+  onStream(RESET_STREAM, 1),
+  { args: ['XADD', 'stream', '1######-0', ...EVENT], count: REQUESTS },
+];
+
+/**
+ * `prepare` runs before each round and is not measured. `replies` is as in Template.
+ * @type {Record<string, { args: string[], prepare?: Fill[], replies?: number }>}
+ */
+const COMMANDS = {
+  'XADD MAXLEN ~ 1000': { args: ['XADD', 'about', 'MAXLEN', '~', '1000', '*', ...EVENT] },
+  'XADD MAXLEN 1000': { args: ['XADD', 'exact', 'MAXLEN', '1000', '*', ...EVENT] },
+  'XTRIM of one entry': { args: ['XTRIM', 'stream', 'MINID', '1######-1'], prepare: NEW_STREAM },
+  'XACK of one entry': {
+    args: ['XACK', 'stream', 'group', '1######-0'],
+    prepare: [...NEW_STREAM, onStream(DELIVER_TEN, REQUESTS / 10)],
+  },
+  'ZUNION of 10 and 10 members': {
+    args: ['ZUNION', '2', 'a', 'b'],
+    prepare: [
+      { args: ['ZADD', 'a', '1#', 'member:#'], count: 10 },
+      { args: ['ZADD', 'b', '2#', 'member:#'], count: 5 },
+      { args: ['ZADD', 'b', '#', 'other:#'], count: 5 },
+    ],
+    replies: 16,
+  },
+};
 
 /** @param {import('./main.mjs').Options} options */
 export async function benchJobs({ rounds, requests = JOBS }) {
-  console.log(`\n## BullMQ jobs\n\n${machineLine(machine())}\n`);
-  const servers = [
-    await startServer('respd', respdCommand()),
-    await startServer('redis', redisCommand()),
-  ];
-  await inTurns(servers, WARM_ROUNDS, (server) => runJobs(server, requests));
-  const runs = await inTurns(servers, rounds, (server) => runJobs(server, requests));
-  await Promise.all(servers.map((server) => server.stop()));
-  const rows = runs.map((own, i) => {
-    const cpuUs = median(own.map((run) => run.cpuUs));
-    return [
-      servers[i].name,
-      cpuUs.toFixed(1),
-      thousands(1e6 / cpuUs),
-      thousands(median(own.map((run) => run.perSecond))),
-    ];
+  console.log(`\n## Job queues\n\n${machineLine(machine())}\n`);
+  const respd = await startServer('respd', respdCommand());
+  const redis = await startServer('redis', redisCommand());
+  const chosen = new RegExp(process.env.ROWS ?? '');
+  /** @type {({ row: string, goal: number } & import('./lib/paired.mjs').Paired)[]} */
+  const rows = [];
+  /**
+   * @param {string} row @param {number} goal @param {(server: BenchServer) => Promise<number>} run
+   * @param {Parameters<typeof paired>[2]} options
+   */
+  const measure = async (row, goal, run, options) => {
+    if (!chosen.test(row)) return;
+    rows.push({
+      row,
+      goal,
+      ...(await paired(
+        () => run(respd),
+        () => run(redis),
+        options,
+      )),
+    });
+  };
+  await measure('BullMQ job', GOALS.jobRatio, (server) => runJobs(server, requests), {
+    seconds: 4 * rounds,
+    warmRounds: Math.ceil(WARM_JOBS / requests),
   });
-  console.log(
-    table(['server', 'us per job', 'jobs per CPU second', 'jobs/s with one worker'], rows),
-  );
-  const [respd, redis] = runs;
-  const ratios = respd.map((run, round) => run.cpuUs / redis[round].cpuUs);
-  const ratio = median(ratios);
-  const goal = GOALS.jobRatio;
-  console.log(
-    `\nratio ${marked(ratio, goal)}, goal ${goal}, spread ${Math.round(100 * spread(ratios))} %`,
-  );
-  const broken = misses(ratio, goal)
-    ? [`a job costs ${ratio.toFixed(2)} times Redis's CPU time`]
-    : [];
-  return { name: 'jobs', respd, redis, ratio, broken };
+  for (const [row, command] of Object.entries(COMMANDS)) {
+    await measure(row, GOALS.commands.worstRatio, (server) => runCommand(server, command), {
+      seconds: rounds / 2,
+      warmRounds: WARM_ROUNDS,
+    });
+  }
+  await Promise.all([respd.stop(), redis.stop()]);
+  const cells = rows.map((own) => [
+    own.row,
+    own.ours.toFixed(2),
+    own.theirs.toFixed(2),
+    ...ratioCells(own, own.goal),
+  ]);
+  console.log(table(['CPU time', 'respd us', 'Redis us', 'ratio', '95% interval'], cells));
+  const broken = rows
+    .filter(({ ratio, goal }) => misses(ratio, goal))
+    .map(({ row, ratio }) => `${row} costs ${ratio.toFixed(2)} times Redis's CPU time`);
+  return { name: 'jobs', rows, broken };
 }
 
 /**
- * @param {import('./lib/servers.mjs').BenchServer} server
+ * @param {BenchServer} server
+ * @param {(typeof COMMANDS)[string]} command
+ * @returns {Promise<number>} microseconds of CPU time per request
+ */
+async function runCommand(server, { args, prepare, replies = 1 }) {
+  await fill(server, prepare);
+  const template = new Template(args);
+  template.replies = replies;
+  const before = cpuTimeNs(server.pid);
+  await drive({ port: server.port, connections: 1, depth: DEPTH, total: REQUESTS, template });
+  return (cpuTimeNs(server.pid) - before) / 1000 / REQUESTS;
+}
+
+/**
+ * @param {BenchServer} server
  * @param {number} wanted jobs, at least
- * @returns {Promise<import('./lib/run.mjs').Run>}
+ * @returns {Promise<number>} microseconds of CPU time per job
  */
 export async function runJobs({ pid, port }, wanted = JOBS) {
   // The native addon of msgpackr, BullMQ's serializer, is not installed.
@@ -75,7 +142,6 @@ export async function runJobs({ pid, port }, wanted = JOBS) {
   });
   await Promise.all([queue.waitUntilReady(), worker.waitUntilReady()]);
   const before = cpuTimeNs(pid);
-  const began = performance.now();
   let jobs = 0;
   while (jobs < wanted) {
     await Promise.all(
@@ -89,7 +155,6 @@ export async function runJobs({ pid, port }, wanted = JOBS) {
     worker.run().catch(reject);
   });
   const cpuUs = (cpuTimeNs(pid) - before) / 1000 / jobs;
-  const perSecond = (jobs * 1000) / (performance.now() - began);
   await Promise.all([worker.close(), queue.close()]);
-  return { cpuUs, perSecond };
+  return cpuUs;
 }

@@ -128,7 +128,7 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --max-ratio          exit 1 when a goal of bench/lib/goals.mjs is missed
 
 REDIS_SERVER or REDIS_8_SERVER: the default for --against. REDIS_BENCHMARK: overrides the one in PATH.
-ROWS: a pattern that selects rows of large-values, such as '^GET,' or usual.
+ROWS: a pattern that selects rows of jobs, large-values, such as '^GET,' or usual.
 RESPD: overrides the command line node dist/main.js.
 `;
 
