@@ -19,8 +19,10 @@ export function lastEntryId(stream: Stream, id: StreamId): StreamId {
 
 /** Stores the first live entry's ID in `id` and returns it; the maximum ID if there is none. */
 export function firstEntryId(stream: Stream, id: StreamId): StreamId {
-  cursor.attach(stream).begin(MIN, MAX);
-  return cursor.next() ? id.copyFrom(cursor.id) : id.setMax();
+  const firstNode = cursor.attach(stream).beginAll().address;
+  if (!cursor.next()) return id.setMax();
+  if (cursor.address === firstNode) stream.deletedPrefixBytes = cursor.bytesBefore;
+  return id.copyFrom(cursor.id);
 }
 
 /** Recomputes the stream's cached `firstId`. */

@@ -88,6 +88,21 @@ export class EntryCursor implements HoldsValue {
     return this;
   }
 
+  /** Starts a forward iteration over all entries, after the stream's `deletedPrefixBytes`. */
+  beginAll(): this {
+    this.reset(MIN_ID, MAX_ID);
+    this.isSeeking = false;
+    this.isFresh = this.it.first();
+    if (this.openNode()) this.at += this.stream.deletedPrefixBytes;
+    return this;
+  }
+
+  /** The bytes of the entries that precede the current one in its node. */
+  get bytesBefore(): number {
+    const { lp } = this;
+    return lp.prev(this.flagsAt) - lp.skip(this.masterStart, this.masterFields);
+  }
+
   /** Starts a reverse iteration over the inclusive range from `start` to `end`. */
   beginReverse(start: StreamId, end: StreamId): this {
     this.reset(start, end);
@@ -231,4 +246,6 @@ export class EntryCursor implements HoldsValue {
   }
 }
 
+const MIN_ID = new StreamId();
+const MAX_ID = StreamId.max();
 const scratch = new Uint8Array(ID_KEY_BYTES);

@@ -74,6 +74,11 @@ export class Stream implements OwnedObject, NodeOwner {
   lastIdIsThere = false;
   /** The first entry's ID; 0-0 if there is none. */
   readonly firstId = new StreamId();
+  /**
+   * The bytes of deleted entries that the first node is known to begin with. A capped stream has
+   * half a node of them on average, which every trim would otherwise step over.
+   */
+  deletedPrefixBytes = 0;
   /** The greatest ID that was ever deleted by XDEL. */
   readonly maxDeletedId = new StreamId();
   /** The number of entries ever added. */
@@ -152,6 +157,7 @@ export class Stream implements OwnedObject, NodeOwner {
     const isTail = address === this.tail;
     const capacity = isTail ? this.tailCapacity : blockBytes(this.nodeLength(address));
     this.nodes.remove(key, 0, ID_KEY_BYTES);
+    this.deletedPrefixBytes = 0;
     this.home.arena.free(address, capacity);
     this.home.nodeBytes -= capacity;
     if (isTail) this.findTail();
@@ -334,6 +340,8 @@ export class Stream implements OwnedObject, NodeOwner {
     this.tail = address;
     this.tailCapacity = capacity;
     this.tailId.copyFrom(id);
+    // XSETID can lower the last ID, so the new node may become the first.
+    if (this.length === 0) this.deletedPrefixBytes = 0;
     id.writeKey(scratchKey, 0);
     this.nodes.set(scratchKey, 0, ID_KEY_BYTES, address);
     node.openTail(this);

@@ -125,7 +125,7 @@ function trimNode(stream: Stream, flags: readonly number[]): number {
 /** Positions of the flags of the entries to be marked, which are all in the stream's first node. */
 function entriesToTrim(stream: Stream, target: TrimTarget): number[] {
   const flags: number[] = [];
-  cursor.attach(stream).begin(MIN, MAX);
+  cursor.attach(stream).beginAll();
   while (cursor.next() && !isKept(stream, target, flags.length)) flags.push(cursor.flagsAt);
   return flags;
 }
@@ -134,9 +134,6 @@ function entriesToTrim(stream: Stream, target: TrimTarget): number[] {
 function isKept(stream: Stream, { minId, maxLength }: TrimTarget, going: number): boolean {
   return minId === undefined ? stream.length - going <= maxLength : cursor.id.compare(minId) >= 0;
 }
-
-const MIN = new StreamId();
-const MAX = StreamId.max();
 
 // Scratch state; its content is meaningless between calls.
 const it = scratch(new RaxIterator());

@@ -253,3 +253,25 @@ describe('a stream', () => {
     expect(info).toContain(`${bulk('entries-added')}:9223372036854775807\r\n`);
   });
 });
+
+describe('trimming past the deleted entries of the first node', () => {
+  it.each([7, 300])('keeps the right entries with nodes of %d', (nodeEntries) => {
+    rig = new HandlerRig(streamCommands, {
+      'stream-node-max-entries': nodeEntries,
+      'stream-node-max-bytes': 0,
+    });
+    let live: number[] = [];
+    for (let i = 1; i <= 700; i++) {
+      rig.run(`XADD s MAXLEN 150 ${i}-0 ${i % 5 === 0 ? 'g' : 'f'} v${i}`);
+      live = [...live, i].slice(-150);
+      if (i % 11 === 0) rig.run(`XDEL s ${live.splice(i % 3, 1)[0]}-0`);
+      if (i % 97 === 0)
+        expect(rig.run(`XTRIM s MINID ${(live = live.slice(9))[0]}`)).toBe(':9\r\n');
+      expect(rig.run('XINFO STREAM s')).toContain(
+        bulk('recorded-first-entry-id') + bulk(`${live[0]}-0`),
+      );
+      expect(rig.run('XRANGE s - + COUNT 1')).toContain(bulk(`${live[0]}-0`));
+      expect(rig.run('XLEN s')).toBe(`:${live.length}\r\n`);
+    }
+  });
+});
