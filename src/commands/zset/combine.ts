@@ -18,6 +18,7 @@ import type { ArgSpec, CommandSpec, KeySpec } from '../../server/api/command.js'
 import { countedKeys, oneKey } from '../key-specs.js';
 import { replyMembers } from './reply.js';
 import { writer } from './scratch.js';
+import { SMALL_MAX_MEMBERS, SmallScores } from './small-scores.js';
 import { Source } from './source.js';
 import { KEYS, MEMBERS_REPLY, NUMKEYS, WITHSCORES } from './specs.js';
 import { propagateZset, storeZset } from './store.js';
@@ -211,7 +212,11 @@ function replyResult(call: Call, operation: Operation): void {
     takesWeights: operation !== 'diff',
     takesLimit: false,
   });
-  const zset = combine(db, operation, request).toZset();
+  if (combineSmall(operation, request)) {
+    small.reply(reply, request.withScores);
+    return;
+  }
+  const zset = combineLarge(db, operation, request).toZset();
   replyMembers(reply, zset, zset.first(), zset.size, false, request.withScores);
   db.discard(zset.dispose());
 }
@@ -225,9 +230,12 @@ function storeResult(call: Call, operation: Operation): void {
     takesWeights: operation !== 'diff',
     takesLimit: false,
   });
-  const result = combine(db, operation, request);
-  const { size, longest } = result;
-  writer.adopt(db, result.toZset(), longest);
+  if (combineSmall(operation, request)) small.build(db, writer);
+  else {
+    const result = combineLarge(db, operation, request);
+    writer.adopt(db, result.toZset(), result.longest);
+  }
+  const { size } = writer.zset;
   storeZset(call, 1, writer, `z${operation}store`);
   if (request.aggregate === 'count' && call.dirty !== dirty) propagateZset(call, 1);
   call.reply.int(size);
@@ -250,7 +258,7 @@ function parseRequest(call: Call, command: CombineCommand): CombineRequest {
     entries.push(call.readKind(i, KindSet.Zset | KindSet.Set));
   }
   const request: CombineRequest = {
-    sources: entries.map((e) => new Source(call.db, e)),
+    sources: entries.map((e, index) => new Source(call.db, e, index)),
     aggregate: 'sum',
     withScores: false,
     limit: 0,
@@ -294,24 +302,47 @@ function noKeys(command: string): ReplyError {
 
 // ---- combining
 
-function combine(db: Database, operation: Operation, request: CombineRequest): ScoreTable {
-  const { sources, aggregate } = request;
+/** Where members and their scores are collected. */
+type Scores = ScoreTable | SmallScores;
+
+const small = new SmallScores();
+
+/** Computes the result in `small`. @returns false if it might not fit, or did not */
+function combineSmall(operation: Operation, request: CombineRequest): boolean {
+  if (maxResultSize(operation, request.sources) > SMALL_MAX_MEMBERS) return false;
+  small.clear();
+  combine(operation, request, small);
+  return !small.hasOverflowed;
+}
+
+function combineLarge(db: Database, operation: Operation, request: CombineRequest): ScoreTable {
   const result = new ScoreTable(db);
+  combine(operation, request, result);
+  return result;
+}
+
+function maxResultSize(operation: Operation, sources: readonly Source[]): number {
+  if (operation === 'diff') return sources[0]!.size;
+  if (operation === 'union') return sources.reduce((sum, { size }) => sum + size, 0);
+  return sources.reduce((least, { size }) => Math.min(least, size), Infinity);
+}
+
+function combine(operation: Operation, request: CombineRequest, result: Scores): void {
+  const { sources, aggregate } = request;
   if (operation === 'diff') {
     subtract(sources, result);
-    return result;
+    return;
   }
   sortBySize(sources);
   if (operation === 'union') unite(sources, aggregate, result);
   else intersect(sources, aggregate, result);
-  return result;
 }
 
 function sortBySize(sources: Source[]): void {
   sources.sort((a, b) => a.size - b.size);
 }
 
-function unite(sources: readonly Source[], aggregate: Aggregate, result: ScoreTable): void {
+function unite(sources: readonly Source[], aggregate: Aggregate, result: Scores): void {
   for (const source of sources) {
     for (source.rewind(); source.next(); ) {
       const { buf, off, len } = source;
@@ -324,7 +355,7 @@ function unite(sources: readonly Source[], aggregate: Aggregate, result: ScoreTa
   }
 }
 
-function intersect(sources: readonly Source[], aggregate: Aggregate, result: ScoreTable): void {
+function intersect(sources: readonly Source[], aggregate: Aggregate, result: Scores): void {
   const smallest = sources[0]!;
   for (smallest.rewind(); smallest.next(); ) {
     let score = orZero(weighted(smallest, aggregate));
@@ -338,7 +369,7 @@ function intersect(sources: readonly Source[], aggregate: Aggregate, result: Sco
   }
 }
 
-function subtract(sources: readonly Source[], result: ScoreTable): void {
+function subtract(sources: readonly Source[], result: Scores): void {
   const [first, ...others] = sources as [Source, ...Source[]];
   // Largest first, since a member is most likely to be found there.
   others.sort((a, b) => b.size - a.size);
@@ -349,7 +380,7 @@ function subtract(sources: readonly Source[], result: ScoreTable): void {
   }
 }
 
-function addCurrent(result: ScoreTable, { buf, off, len, hash }: Source, score: number): void {
+function addCurrent(result: Scores, { buf, off, len, hash }: Source, score: number): void {
   result.add(buf, off, len, score, result.hash(buf, off, len, hash));
 }
 

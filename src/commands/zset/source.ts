@@ -2,6 +2,7 @@
  * An input of ZUNION, ZINTER or ZDIFF: a sorted set, a plain set (every score is 1), or a missing
  * key (empty).
  */
+import { scratch } from '../../datastructs/memory/scratch.js';
 import type { Database } from '../../keyspace/database.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import { KeySet } from '../../keyspace/set/key-set.js';
@@ -9,6 +10,8 @@ import { ZsetReader } from '../../keyspace/zset/open.js';
 import type { Zset } from '../../keyspace/zset/zset.js';
 
 const SET_SCORE = 1;
+/** Readers for the first inputs. Creating one costs more than reading a small set. */
+const READERS = Array.from({ length: 4 }, () => scratch(new ZsetReader()));
 
 export class Source {
   weight = 1;
@@ -27,11 +30,14 @@ export class Source {
   private readonly set: KeySet | undefined;
   private place = 0;
 
-  /** @param e the entry of a set or sorted set, or 0 for a missing key */
-  constructor(db: Database, e: number) {
+  /**
+   * @param e the entry of a set or sorted set, or 0 for a missing key
+   * @param index its position among the command's inputs
+   */
+  constructor(db: Database, e: number, index: number) {
     const isSet = e !== 0 && ((KindSet.Set >>> db.kind(e)) & 1) !== 0;
     this.set = isSet ? new KeySet().attach(db, e) : undefined;
-    this.zset = e !== 0 && !isSet ? new ZsetReader().open(db, e) : undefined;
+    this.zset = e !== 0 && !isSet ? (READERS[index] ?? new ZsetReader()).open(db, e) : undefined;
     this.size = this.set?.size ?? this.zset?.size ?? 0;
   }
 

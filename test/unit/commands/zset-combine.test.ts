@@ -124,3 +124,32 @@ describe.each([
     expect(run('ZUNIONSTORE d 1 x WITHSCORES')).toBe('-ERR syntax error\r\n');
   });
 });
+
+it.each([
+  [32, 1],
+  [33, 1],
+  [64, 1],
+  [65, 1],
+  [32, 250],
+  [32, 300],
+  [3, 9000],
+])('combines sets of %d members with %d bytes of padding', (count, padding) => {
+  rig = new HandlerRig(zsetCommands);
+  const numbers = Array.from({ length: count }, (_, i) => i);
+  const member = (i: number) => `${100 + i}${'x'.repeat(padding)}`;
+  for (const i of numbers) run(`ZADD x ${i % 3} ${member(i)}`);
+  for (const i of numbers) run(`ZADD y ${i % 2} ${member(i)}`);
+  const listed = (score: (i: number) => number) =>
+    numbers
+      .toSorted((a, b) => score(a) - score(b) || a - b)
+      .map((i) => `${member(i)} ${score(i)}`)
+      .join(' ');
+  for (const command of ['ZUNION', 'ZINTER']) {
+    const expected = listed((i) => (i % 3) + (i % 2));
+    expect(texts(`${command} 2 x y WITHSCORES`)).toBe(expected);
+    expect(run(`${command}STORE z 2 x y`)).toBe(`:${count}\r\n`);
+    expect(texts('ZRANGE z 0 -1 WITHSCORES')).toBe(expected);
+    expect(rig.encoding('z')).toBe(padding === 1 ? 'listpack' : 'skiplist');
+  }
+  expect(texts('ZDIFF 2 x none WITHSCORES')).toBe(listed((i) => i % 3));
+});
