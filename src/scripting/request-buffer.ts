@@ -8,6 +8,7 @@
  */
 import { Args } from '../resp/args.js';
 import { formatDouble } from '../text/double.js';
+import { INT64_MAX_LENGTH, writeInteger } from '../text/int64.js';
 import { writeLatin1 } from '../text/latin1.js';
 
 const START_BYTES = 4096;
@@ -64,20 +65,31 @@ export class RequestBuffer {
     }
     const at = this.end;
     if (at + length > args.buf.length && !this.grow(at + length)) return false;
-    const n = args.count++;
-    if (n === args.offs.length) this.growTables();
-    args.offs[n] = at;
-    args.lens[n] = length;
-    args.hashes[n] = 0;
+    if (args.count === 0) this.name = text;
     writeLatin1(args.buf, at, text);
-    this.end = at + length;
-    if (n === 0) this.name = text;
+    this.endArgument(at + length);
     return true;
   }
 
   /** Adds a number: an integer without fraction or exponent, otherwise the shortest exact form. */
   addNumber(n: number): boolean {
-    return this.addText(formatArgument(n));
+    const { args, end } = this;
+    const fits = end + INT64_MAX_LENGTH <= args.buf.length;
+    if (!Number.isSafeInteger(n) || args.count === 0 || !fits)
+      return this.addText(formatArgument(n));
+    this.endArgument(writeInteger(args.buf, end, n));
+    return true;
+  }
+
+  /** Adds the bytes that were written up to `end` as an argument. */
+  private endArgument(end: number): void {
+    const { args } = this;
+    const n = args.count++;
+    if (n === args.offs.length) this.growTables();
+    args.offs[n] = this.end;
+    args.lens[n] = end - this.end;
+    args.hashes[n] = 0;
+    this.end = end;
   }
 
   private grow(bytes: number): boolean {

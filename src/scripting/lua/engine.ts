@@ -29,6 +29,7 @@ import {
   type ServerVersion,
 } from './redis-lib.js';
 import { forbidUnknown, type LibraryOptions, openLibraries, protect } from './sandbox.js';
+import { grownSize, nilArray } from './table.js';
 import { ReplyMaker } from './to-reply.js';
 import { LuaError, type LuaFunction, LuaTable, type LuaValue } from './value.js';
 
@@ -300,35 +301,43 @@ function nothing(): void {}
 
 const NO_ARGUMENTS = Args.from([]);
 
+/** Arguments that span at most this many bytes are decoded by one native call and then sliced. */
+const SLICED_MAX_BYTES = 1024;
+/** Fewer arguments than this are decoded faster one by one. */
+const SLICED_MIN_COUNT = 4;
+
 /**
  * Builds an array of strings from request arguments.
  * @param old the previous script's table, which is reused if its size and structure still fit
  */
 function texts(old: LuaValue, args: Args, first: number, count: number): LuaTable {
-  const { buf } = args;
-  const capacity = capacityFor(count);
-  if (old instanceof LuaTable && isAsMade(old, count, capacity)) {
-    const { array } = old;
-    for (let i = 0; i < count; i++) {
-      array[i] = latin1Text(buf, args.off(first + i), args.len(first + i));
-    }
-    return old;
+  let table = old;
+  if (!(table instanceof LuaTable && isAsMade(table, count))) {
+    table = new LuaTable();
+    if (count > 0) table.fillArray(nilArray(count));
   }
-  const table = new LuaTable();
-  if (count > 0) table.presize(capacity, 0);
+  const { array } = table;
+  const { buf } = args;
+  if (count >= SLICED_MIN_COUNT) {
+    const start = args.off(first);
+    const end = args.off(first + count - 1) + args.len(first + count - 1);
+    if (end - start <= SLICED_MAX_BYTES) {
+      const all = latin1Text(buf, start, end - start);
+      for (let i = 0; i < count; i++) {
+        const at = args.off(first + i) - start;
+        array[i] = all.slice(at, at + args.len(first + i));
+      }
+      return table;
+    }
+  }
   for (let i = 0; i < count; i++) {
-    table.setIndex(i + 1, latin1Text(buf, args.off(first + i), args.len(first + i)));
+    array[i] = latin1Text(buf, args.off(first + i), args.len(first + i));
   }
   return table;
 }
 
-/** Whether a table is a plain sequence of `count` values with this capacity. */
-function isAsMade(table: LuaTable, count: number, capacity: number): boolean {
-  if (table.array.length !== count || table.arraySize !== capacity) return false;
+/** Whether a table is a plain sequence of `count` values, as `texts` creates it. */
+function isAsMade(table: LuaTable, count: number): boolean {
+  if (table.array.length !== count || table.arraySize !== grownSize(count)) return false;
   return table.slots.length === 0 && table.metatable === undefined && !table.isReadonly;
-}
-
-/** The size to which the array part would have grown by itself: a power of two. */
-function capacityFor(count: number): number {
-  return count === 0 ? 0 : 1 << (32 - Math.clz32(count - 1));
 }

@@ -14,6 +14,7 @@
  */
 import { latin1Text } from '../../text/latin1.js';
 import type { LuaRuntime } from './runtime.js';
+import { grownSize, nilArray } from './table.js';
 import { LuaTable, type LuaValue } from './value.js';
 
 const BULK = 36; // $
@@ -130,11 +131,16 @@ export class ReplyReader {
     const length = this.integer();
     if (length < 0) return false;
     const table = new LuaTable();
-    if (length > 0) table.presize(1 << (32 - Math.clz32(length - 1)), 0);
-    for (let i = 1; i <= length; i++) {
-      const value = this.value();
-      if (value !== undefined) table.setIndex(i, value);
+    if (length === 0) return table;
+    const values = nilArray<LuaValue>(length);
+    let hasNil = false;
+    for (let i = 0; i < length; i++) if ((values[i] = this.value()) === undefined) hasNil = true;
+    if (!hasNil) {
+      table.fillArray(values);
+      return table;
     }
+    table.presize(grownSize(length), 0);
+    for (let i = 0; i < length; i++) table.setIndex(i + 1, values[i]);
     return table;
   }
 

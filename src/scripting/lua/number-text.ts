@@ -57,6 +57,8 @@ const SPECIAL = /^[ \t\n\v\f\r]*([+-]?)(inf(?:inity)?|nan(?:\(\w*\))?)[ \t\n\v\f
  * whitespace. A NUL byte ends the string. Returns undefined if it is not a number.
  */
 export function stringToNumber(text: string): number | undefined {
+  const integer = shortInteger(text);
+  if (integer >= 0) return integer;
   const decimal = DECIMAL.exec(text);
   if (decimal !== null) return Number(decimal[1]);
   const hex = HEX.exec(text);
@@ -65,6 +67,21 @@ export function stringToNumber(text: string): number | undefined {
   if (special === null) return undefined;
   if (special[2][0].toLowerCase() === 'n') return Number.NaN;
   return special[1] === '-' ? -Infinity : Infinity;
+}
+
+/** Integers with up to this many digits are exact as doubles. */
+const EXACT_DIGITS = 15;
+
+/** The fast path for a string of a few digits; -1 for any other string. */
+function shortInteger(text: string): number {
+  if (text.length === 0 || text.length > EXACT_DIGITS) return -1;
+  let value = 0;
+  for (let i = 0; i < text.length; i++) {
+    const digit = text.charCodeAt(i) - 48;
+    if (digit < 0 || digit > 9) return -1;
+    value = value * 10 + digit;
+  }
+  return value;
 }
 
 function hexToNumber([

@@ -22,6 +22,8 @@ import {
 export class FieldCache {
   shape: Shape = UNKNOWN_SHAPE;
   slot = 0;
+  /** The last shape that lacked the key. */
+  lacking: Shape = UNKNOWN_SHAPE;
   constructor(readonly key: string) {}
 }
 
@@ -72,8 +74,12 @@ export function field(rt: Interpreter, t: LuaValue, cache: FieldCache, site: Sit
 }
 
 function lookUp(t: LuaTable, cache: FieldCache): LuaValue {
+  if (t.shape === cache.lacking) return undefined;
   const slot = t.slotOf(cache.key);
-  if (slot === undefined) return undefined;
+  if (slot === undefined) {
+    if (t.shape !== NO_SHAPE) cache.lacking = t.shape;
+    return undefined;
+  }
   if (t.shape !== NO_SHAPE) {
     cache.shape = t.shape;
     cache.slot = slot;

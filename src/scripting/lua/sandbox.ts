@@ -103,13 +103,14 @@ function unknownGlobal(lua: LuaRuntime): PlainBody {
   };
 }
 
-/** Makes a table read-only, recursively and including metatables. */
+/** Makes a table read-only, recursively and including metatables. Its functions become permanent. */
 export function protect(table: LuaTable): void {
   if (table.isReadonly) return;
   table.isReadonly = true;
   for (let at = table.seek(0); at >= 0; at = table.seek(at + 1)) {
     const value = table.valueAt(at);
     if (value instanceof LuaTable) protect(value);
+    else if (value instanceof LuaFunction) value.isPermanent = true;
   }
   if (table.metatable !== undefined) protect(table.metatable);
 }

@@ -46,6 +46,8 @@ class Tree {
 
 export class Shape {
   private steps: Map<string, Step> | undefined = undefined;
+  /** The most recent transition, which the next table of this shape is likely to take too. */
+  private lastStep: Step | undefined = undefined;
   private index: Map<string, number> | undefined = undefined;
 
   constructor(
@@ -65,6 +67,14 @@ export class Shape {
     return this.index.get(key);
   }
 
+  /**
+   * Whether the most recent transition added this key, so that this shape lacks it. For a key that
+   * was just decoded, comparing is much cheaper than hashing.
+   */
+  expects(key: string): boolean {
+    return this.lastStep !== undefined && this.lastStep.key === key;
+  }
+
   /** The shape of an empty table whose hash part has a capacity of 2^log keys. */
   root(log: number): Shape {
     const { roots } = this.forest.tree;
@@ -76,7 +86,13 @@ export class Shape {
     if (this.tree !== this.forest.tree) {
       this.tree = this.forest.tree;
       this.steps = undefined;
+      this.lastStep = undefined;
     }
+    if (!this.expects(key)) this.lastStep = this.findStep(key);
+    return this.lastStep;
+  }
+
+  private findStep(key: string): Step | undefined {
     const steps = (this.steps ??= new Map());
     const known = steps.get(key);
     if (known !== undefined) return known;

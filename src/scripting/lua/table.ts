@@ -82,7 +82,7 @@ export class Table<V> {
 
   /** `set` for a string key. */
   setString(key: string & V, value: V): void {
-    const slot = this.slotOf(key);
+    const slot = this.shape.expects(key) ? undefined : this.slotOf(key);
     if (slot !== undefined) this.setSlot(slot, value);
     else if (this.dict !== undefined || !this.addToShape(key, value)) this.setInHash(key, value);
   }
@@ -257,8 +257,8 @@ export class Table<V> {
       if (slots.includes(undefined as V)) return this.dropNils(step, value);
     }
     this.shape = step.shape;
-    if (slots === (NOTHING as V[])) this.slots = elements();
-    this.slots.push(value);
+    if (slots === (NOTHING as V[])) this.slots = elementsOf(value);
+    else slots.push(value);
     return true;
   }
 
@@ -279,6 +279,16 @@ export class Table<V> {
   fill(shape: Shape, slots: V[]): void {
     this.shape = shape;
     this.slots = slots;
+  }
+
+  /**
+   * Initializes an empty table as a sequence, with the array part that it would have grown by
+   * itself.
+   * @param values from `nilArray`, with every nil replaced
+   */
+  fillArray(values: V[]): void {
+    this.array = values;
+    this.arraySize = grownSize(values.length);
   }
 
   private makeDict(): Dict {
@@ -462,6 +472,28 @@ function elements<V>(): V[] {
   const array: unknown[] = [undefined];
   array.pop();
   return array as V[];
+}
+
+/** Like `elements`, with one value and no spare capacity. */
+function elementsOf<V>(value: V): V[] {
+  const array: unknown[] = [undefined];
+  array[0] = value;
+  return array as V[];
+}
+
+const NILS: unknown[] = elements();
+while (NILS.length < 64) NILS.push(undefined);
+
+/** An array of `length` nils, of the same kind as `elements`. */
+export function nilArray<V>(length: number): V[] {
+  const array = NILS.slice(0, length);
+  while (array.length < length) array.push(undefined);
+  return array as V[];
+}
+
+/** The size of the array part after appending `count` values: a power of two. */
+export function grownSize(count: number): number {
+  return count === 0 ? 0 : 1 << ceilLog2(count);
 }
 
 /** The largest power of two that would be more than half full (PUC Lua's computesizes). */

@@ -20,6 +20,19 @@ describe("a script's request buffer", () => {
     expect(put(request, 'GET', 'k')).toBe('GET k');
   });
 
+  test('formats numbers in any position, also at the end of its buffer', () => {
+    const numbers = [7, -0, -12, 2 ** 53 - 1, 1.5];
+    for (const padding of [0, 4090]) {
+      const request = new RequestBuffer();
+      request.addNumber(1);
+      request.addText('x'.repeat(padding));
+      for (const n of numbers) request.addNumber(n);
+      expect(request.name).toBe('1');
+      const texts = numbers.map((_, i) => request.args.text(i + 2));
+      expect(texts).toEqual(['7', '0', '-12', '9007199254740991', '1.5']);
+    }
+  });
+
   test('keeps its arguments while it grows, and after a large one', () => {
     const request = new RequestBuffer();
     const large = 'x'.repeat(3_000_000);

@@ -18,6 +18,7 @@
  *     $r           the results of the last call   $V         the varargs
  *     $rt          the interpreter (lua.ts)       $E         the environment cell
  *     $S[0]        a site (site.ts)               $C0, $R0   an inline cache, a record
+ *     $G1          a lifted generator             $K2, $M3   a reused closure, its factory
  *     $B, $P, $N   BAIL, PAUSE, NO_VALUES         others     see HELPERS in compile.ts
  *
  * Evaluation order is observable: PUC Lua reads a function's own locals only when it applies the
@@ -103,7 +104,7 @@ export abstract class ExpressionWriter {
    * Whether this code runs at most once per script run. Its rare paths are then optimized for size:
    * a `yield*` takes 250 bytes of bytecode, and V8 does not optimize functions larger than 60 KiB.
    */
-  private get runsOnce(): boolean {
+  protected get runsOnce(): boolean {
     return this.options.isReply && this.node.parent === undefined && this.loops === 0;
   }
 

@@ -23,7 +23,7 @@ export class Output {
   readonly sites: Site[] = [];
   readonly fieldNames: string[] = [];
   readonly records: string[][] = [];
-  /** Callbacks that emit lambda-lifted generators at top level, after the main function. */
+  /** Callbacks that emit lambda-lifted functions at top level, after the main function. */
   readonly lifted: (() => void)[] = [];
   private readonly caches = new Map<string, number>();
   private labels = 0;

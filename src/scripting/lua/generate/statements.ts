@@ -52,6 +52,47 @@ class StatementWriter extends ExpressionWriter {
   // --- functions -----------------------------------------------------------------------------------
 
   protected override closure(node: FunctionNode, target: string): void {
+    if (this.runsOnce && this.isLifted(node)) this.reusedClosure(node, target);
+    else this.newClosure(node, target);
+  }
+
+  /** Whether a function's generator is emitted once per chunk: see `lift`. */
+  private isLifted(node: FunctionNode): boolean {
+    if (node.parent === undefined || this.options.isTraced || this.options.isFramed) return false;
+    return ![...node.upvalues].some((variable) => variable.isAssigned);
+  }
+
+  /**
+   * Emits a closure that later runs of the script reuse, as long as its upvalues are the same.
+   * Large scripts begin with dozens of helper functions, and would recreate them all on every run.
+   * The reuse is unobservable, because no value outlives a run and this code runs once in each. A
+   * closure is kept only if all its upvalues are permanent functions, so it retains no data.
+   */
+  private reusedClosure(node: FunctionNode, target: string): void {
+    const { out } = this;
+    const kept = `$K${out.unique()}`;
+    const maker = `$M${out.unique()}`;
+    const all = Array.from(node.upvalues, ({ id }) => `L${id}`);
+    // A recursive local function is its own upvalue.
+    const self = all.includes(target) ? target : '$f';
+    const upvalues = all.filter((name) => name !== self);
+    const isSame = [
+      `${kept} !== undefined`,
+      ...upvalues.map((name) => `${kept}${name} === ${name}`),
+    ];
+    const list = upvalues.join(', ');
+    out.line(`${target} = ${isSame.join(' && ')} ? ${kept} : ${maker}(${list});`);
+    out.lifted.push(() => {
+      out.line(`var ${[kept, ...upvalues.map((name) => kept + name)].join(', ')};`);
+      out.line(`function ${maker}(${list}) { let ${self};`);
+      this.newClosure(node, self);
+      const stores = upvalues.map((name) => `${kept}${name} = ${name};`).join(' ');
+      out.line(`if ($makePermanent(${self}, [${list}])) { ${kept} = ${self}; ${stores} }`);
+      out.line(`return ${self}; }`);
+    });
+  }
+
+  private newClosure(node: FunctionNode, target: string): void {
     const isMain = node.parent === undefined;
     const isReply = isMain && this.options.isReply;
     const { isFramed, isTraced } = this.options;
@@ -65,12 +106,7 @@ class StatementWriter extends ExpressionWriter {
     // V8 compiles a parenthesized function eagerly, so wrap the form that is called first.
     const [open, close] = isMain && plain === undefined ? ['(', ')'] : ['', ''];
     const [openPlain, closePlain] = isMain ? ['(', ')'] : ['', ''];
-    if (
-      isMain ||
-      isTraced ||
-      isFramed ||
-      [...node.upvalues].some((variable) => variable.isAssigned)
-    ) {
+    if (!this.isLifted(node)) {
       this.out.line(
         `${target} = ${isFramed ? '(($E) => ' : ''}${maker}${open}function* (${list}) {`,
       );

@@ -37,6 +37,12 @@ export function makeFunction(
   return fn;
 }
 
+/** Marks a closure as permanent if all its upvalues are. @returns whether it is */
+export function makePermanent(fn: LuaFunction, upvalues: readonly LuaValue[]): boolean {
+  fn.isPermanent = upvalues.every((value) => value instanceof LuaFunction && value.isPermanent);
+  return fn.isPermanent;
+}
+
 export function newTable(rt: Interpreter): LuaTable {
   rt.charged += TABLE_BYTES;
   return new LuaTable();

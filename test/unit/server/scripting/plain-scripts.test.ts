@@ -125,3 +125,52 @@ test('an error in a library function reports the line of the call', async () => 
     );
   }
 });
+
+describe('closures that later runs of a script reuse', () => {
+  test.each([
+    ['an argument', 'local x = ARGV[1] local function f() return x end'],
+    [
+      'a function that captures an argument',
+      'local x = ARGV[1] local function g() return x end local function f() return g() end',
+    ],
+    [
+      'one of two library functions',
+      "local case = ARGV[1] == 'a' and string.lower or string.upper local function f() return case('a') end",
+    ],
+    [
+      'one of two reused functions',
+      "local function a() return 'a' end local function b() return 'A' end " +
+        "local g = ARGV[1] == 'a' and a or b local function f() return g() end",
+    ],
+    [
+      'a function with state',
+      "local g = string.gmatch(ARGV[1], '.') local function f() return g() end",
+    ],
+    [
+      'itself and an argument',
+      'local x = ARGV[1] local function f(n) if n then return x end return (f(1)) end',
+    ],
+  ])('see the values of the current run if the upvalue is %s', async (_what, source) => {
+    for (const arg of ['a', 'a', 'A', 'A', 'a']) {
+      expect(await run(`${source} return f()`, `0 ${arg}`)).toBe(`$1 ${arg}`);
+    }
+  });
+
+  test('are distinct from each other and from those of a loop', async () => {
+    const source =
+      'local t = {[function() end] = 1, [function() end] = 1} ' +
+      'for i = 1, 3 do t[function() end] = 1 end ' +
+      'local function make() return function() end end t[make()] = 1 t[make()] = 1 ' +
+      'local n = 0 for _ in pairs(t) do n = n + 1 end return n';
+    for (let i = 0; i < 3; i++) expect(await run(source)).toBe(':7');
+  });
+});
+
+test('KEYS and ARGV hold the arguments, whatever their number and length', async () => {
+  for (const args of [['a', '""', 'c', 'd'.repeat(20)], ['a', 'b', 'c'.repeat(2000), 'd'], ['a']]) {
+    const given = `${args.length} ${args.join(' ')} ${args.join(' ')}`;
+    const text = args.join(',').replace('""', '');
+    const source = "return table.concat(KEYS, ',') .. ';' .. table.concat(ARGV, ',')";
+    expect(await run(source, given)).toBe(`$${2 * text.length + 1} ${text};${text}`);
+  }
+});
