@@ -18,7 +18,7 @@ import { atOnce } from '../work.js';
 import { Layer, type Space } from './layer.js';
 import { type Graph, type GraphSearch, LayerSearch } from './layer-search.js';
 import { Linker } from './linking.js';
-import { type DistanceTo, type Neighbour, VISIT_WORK } from './nearest.js';
+import { type DistancesTo, type Neighbour, VISIT_WORK } from './nearest.js';
 import { Rows } from './rows.js';
 
 export const MAX_LEVEL = 16;
@@ -36,6 +36,8 @@ const MIN_LINK_VISITS = 64;
  */
 const DESCENT_EF = 8;
 const GOLDEN_RATIO = 0x9e3779b9;
+
+const idOf = ({ id }: Neighbour) => id;
 
 export class Hnsw implements Graph {
   readonly layers: Layer[] = [];
@@ -76,15 +78,16 @@ export class Hnsw implements Graph {
     // Multiples of the golden ratio spread evenly over 0 to 1.
     const share = (Math.imul(++this.draws, GOLDEN_RATIO) >>> 0) / 2 ** 32;
     const level = Math.min(MAX_LEVEL, Math.floor(-Math.log(share) / Math.log(this.m)));
-    const distanceTo = (other: number) => this.space.distance(id, other);
-    const search = { distanceTo, ef: Math.max(ef, this.m), maxVisits: this.linkVisits };
+    const distancesTo = this.space.distancesFrom(id);
+    const search = { distancesTo, ef: Math.max(ef, this.m), maxVisits: this.linkVisits };
     const upperSearch = { ...search, ef: Math.min(search.ef, 2 * this.maxLinks) };
     const top = Math.min(level, this.layers.length - 1);
-    let found = atOnce(this.descend(distanceTo, level));
+    let starts = atOnce(this.descend(distancesTo, level));
     this.place(id, level);
     for (let at = top; at >= 0; at--) {
-      found = atOnce(this.searchLayer(at, found, at > 0 ? upperSearch : search));
+      const found = atOnce(this.searchLayer(at, starts, at > 0 ? upperSearch : search));
       this.linker.connect(this.layers[at], id, found);
+      if (at > 0) starts = found.map(idOf);
     }
   }
 
@@ -123,7 +126,7 @@ export class Hnsw implements Graph {
    * @returns the neighbours, nearest first
    */
   *search(search: GraphSearch): Work<Neighbour[]> {
-    return yield* this.searchLayer(0, yield* this.descend(search.distanceTo, 0), search);
+    return yield* this.searchLayer(0, yield* this.descend(search.distancesTo, 0), search);
   }
 
   private findTopNode(): number {
@@ -134,18 +137,18 @@ export class Hnsw implements Graph {
   }
 
   /** @returns the entry points for `level` */
-  private *descend(distanceTo: DistanceTo, level: number): Work<Neighbour[]> {
+  private *descend(distancesTo: DistancesTo, level: number): Work<number[]> {
     if (this.entry < 0) return [];
-    const search = { distanceTo, ef: DESCENT_EF, maxVisits: this.linkVisits >> 2 };
-    let found: Neighbour[] = [{ id: this.entry, distance: distanceTo(this.entry) }];
+    const search = { distancesTo, ef: DESCENT_EF, maxVisits: this.linkVisits >> 2 };
+    let starts = [this.entry];
     for (let at = this.layers.length - 1; at > level; at--)
-      found = yield* this.searchLayer(at, found, search);
-    return found;
+      starts = (yield* this.searchLayer(at, starts, search)).map(idOf);
+    return starts;
   }
 
   private *searchLayer(
     level: number,
-    starts: readonly Neighbour[],
+    starts: readonly number[],
     options: GraphSearch,
   ): Work<Neighbour[]> {
     const search = new LayerSearch(this, level, starts, options);

@@ -9,13 +9,14 @@ import { popCount } from '../../text/pop-count.js';
 export type Kernel<Page> = (a: Page, i: number, b: Page, j: number, n: number) => number;
 
 const { fround } = Math;
-/** Four registers of four lanes. Shorter vectors never reach the SIMD kernels. */
-const LANES = 16;
+/** Two registers of four lanes. */
+const LANES = 8;
+/** Shorter vectors never reach the SIMD kernels, and are summed in double precision. */
+const MIN_SIMD_FLOATS = 16;
 const lanes = new Float32Array(LANES);
 
 function sumOfLanes(): number {
-  for (let k = 0; k < 4; k++)
-    lanes[k] = fround(lanes[k] + lanes[k + 4]) + fround(lanes[k + 8] + lanes[k + 12]);
+  for (let k = 0; k < 4; k++) lanes[k] += lanes[k + 4];
   return fround(fround(lanes[0] + lanes[1]) + fround(lanes[2] + lanes[3]));
 }
 
@@ -34,7 +35,7 @@ export const roundedDot: Kernel<Float32Array> = (a, i, b, j, n) => {
 };
 
 const dotOfFloats: Kernel<Float32Array> = (a, i, b, j, n) => {
-  if (n < LANES) return exactDot(a, i, b, j, n);
+  if (n < MIN_SIMD_FLOATS) return exactDot(a, i, b, j, n);
   const whole = n - (n % LANES);
   for (let lane = 0; lane < LANES; lane++) {
     let sum = 0;
@@ -52,7 +53,7 @@ function square(difference: number): number {
 
 const squaredDistance: Kernel<Float32Array> = (a, i, b, j, n) => {
   let sum = 0;
-  if (n < LANES) {
+  if (n < MIN_SIMD_FLOATS) {
     for (let k = 0; k < n; k++) sum += (a[i + k] - b[j + k]) ** 2;
     return sum;
   }

@@ -1,4 +1,5 @@
 /** One level of an HNSW graph: its nodes and their adjacency lists. Every link is bidirectional. */
+import type { DistancesTo } from './nearest.js';
 import { Rows } from './rows.js';
 
 /** The vector space that a graph indexes. */
@@ -7,6 +8,8 @@ export interface Space {
   readonly work: number;
   /** Symmetric, and never NaN. It is faster if `a` is the same as in the previous call. */
   distance(a: number, b: number): number;
+  /** The distances from the node `a`. */
+  distancesFrom(a: number): DistancesTo;
 }
 
 const MAP_ENTRY_BYTES = 40;
@@ -102,12 +105,15 @@ export class Layer {
 
   private drop(id: number, target: number): void {
     const row = this.rowOf(id);
-    const links = this.links(id);
-    const lengths = this.lengths.view(row);
-    const at = links.indexOf(target);
-    const last = links.length - 1;
+    const links = this.targets.page(row);
+    const lengths = this.lengths.page(row);
+    const start = this.targets.start(row);
+    const count = this.counts.get(row) - 1;
+    const last = start + count;
+    let at = start;
+    while (at < last && links[at] !== target) at++;
     links[at] = links[last];
     lengths[at] = lengths[last];
-    this.counts.set(row, last);
+    this.counts.set(row, count);
   }
 }

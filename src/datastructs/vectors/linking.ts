@@ -26,9 +26,10 @@ export class Linker {
     // reached through that neighbour.
     for (const candidate of candidates) {
       if (chosen.length === m) break;
-      const isBehind = (other: number) =>
-        left-- > 0 && space.distance(candidate.id, other) < candidate.distance;
-      if (chosen.some(isBehind)) passed.push(candidate);
+      let isBehind = false;
+      for (let i = 0; i < chosen.length && !isBehind && left > 0; i++, left--)
+        isBehind = space.distance(candidate.id, chosen[i]) < candidate.distance;
+      if (isBehind) passed.push(candidate);
       else if (tryLink(layer, id, candidate)) chosen.push(candidate.id);
     }
     if (chosen.length === 0 && candidates.length > 0) splice(layer, id, candidates[0]);
@@ -72,15 +73,30 @@ const DROP_TRIES = 8;
 function dropLink(layer: Layer, id: number, distance: number): boolean {
   const links = layer.links(id);
   const lengths = layer.distances(id);
-  const longer: number[] = [];
-  for (let i = 0; i < links.length; i++) if (lengths[i] > distance) longer.push(i);
-  longer.sort((a, b) => lengths[b] - lengths[a]);
-  for (const i of longer.slice(0, DROP_TRIES)) {
-    const beyond = layer.links(links[i]);
-    if (4 * beyond.length <= links.length || !beyond.some((other) => links.includes(other)))
-      continue;
-    layer.unlink(id, links[i]);
-    return true;
+  const tried: number[] = [];
+  while (tried.length < DROP_TRIES) {
+    let longest = -1;
+    let length = distance;
+    for (let i = 0; i < links.length; i++) {
+      if (lengths[i] <= length || tried.includes(i)) continue;
+      longest = i;
+      length = lengths[i];
+    }
+    if (longest < 0) break;
+    const beyond = layer.links(links[longest]);
+    if (4 * beyond.length > links.length && intersect(beyond, links)) {
+      layer.unlink(id, links[longest]);
+      return true;
+    }
+    tried.push(longest);
+  }
+  return false;
+}
+
+function intersect(a: Int32Array, b: Int32Array): boolean {
+  for (let i = 0; i < a.length; i++) {
+    const id = a[i];
+    for (let j = 0; j < b.length; j++) if (b[j] === id) return true;
   }
   return false;
 }

@@ -9,6 +9,12 @@ export interface Neighbour {
 /** The distance from the query to a stored vector. Never NaN. */
 export type DistanceTo = (id: number) => number;
 
+/** Like DistanceTo, for the first `count` of `ids`. */
+export type DistancesTo = (ids: Int32Array, count: number, out: Float64Array) => void;
+
+/** The greatest `count` for DistancesTo. */
+export const MAX_BATCH = 256;
+
 export type Accepts = (id: number) => boolean;
 
 /** A search yields after this much work. The unit is one coordinate product, about 1 ns. */
@@ -73,7 +79,12 @@ export class Nearest {
     const { ids, distances } = this;
     let at = 0;
     for (let child = 1; child < ids.length; child = 2 * at + 1) {
-      if (child + 1 < ids.length && this.isAbove(child + 1, ids[child], distances[child])) child++;
+      if (child + 1 < ids.length) {
+        const left = distances[child];
+        const right = distances[child + 1];
+        // A branch on the greater child would be mispredicted half of the time.
+        child += left === right ? +(ids[child + 1] > ids[child]) : +(right > left);
+      }
       if (!this.isAbove(child, id, distance)) break;
       ids[at] = ids[child];
       distances[at] = distances[child];

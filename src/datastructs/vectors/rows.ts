@@ -4,7 +4,7 @@ export type Cells = Float32Array | Int32Array | Int8Array;
 
 export interface PageType<Page extends Cells> {
   new (length: number): Page;
-  new (buffer: ArrayBuffer): Page;
+  new (buffer: ArrayBuffer, byteOffset?: number, length?: number): Page;
   readonly BYTES_PER_ELEMENT: number;
 }
 

@@ -8,7 +8,14 @@
 import type { Work } from '../work.js';
 import { Hnsw } from './hnsw.js';
 import { exactDot } from './kernels.js';
-import { type Accepts, type DistanceTo, Nearest, type Neighbour, scan } from './nearest.js';
+import {
+  type Accepts,
+  type DistancesTo,
+  type DistanceTo,
+  Nearest,
+  type Neighbour,
+  scan,
+} from './nearest.js';
 import { Rows } from './rows.js';
 import { VectorTable } from './vector-table.js';
 
@@ -51,12 +58,13 @@ export class VectorIndex {
   constructor(private readonly options: VectorIndexOptions) {
     const { dimensions, graph, metric } = options;
     const distance = (a: number, b: number) => this.measure(a, b);
+    const distancesFrom = (a: number) => this.measurer(a);
     this.vectors = new VectorTable<Float32Array>(
       Float32Array,
       dimensions,
       metric === 'l2' ? 'squaredDistance' : 'dotOfFloats',
     );
-    this.graph = graph && new Hnsw({ work: dimensions, distance }, graph.m);
+    this.graph = graph && new Hnsw({ work: dimensions, distance, distancesFrom }, graph.m);
   }
 
   get memoryBytes(): number {
@@ -107,21 +115,20 @@ export class VectorIndex {
    * to 32 bits. It gives Infinity instead of NaN, and for an ID without a vector.
    */
   distanceFrom(query: Float32Array): DistanceTo {
-    const cells = this.prepare(query);
-    return (id) => (this.has(id) ? this.measure(cells, id) : Infinity);
+    return this.distanceFromCells(this.prepare(query));
   }
 
   /** Finds the `k` nearest neighbours, nearest first. The index may change between yields. */
   *nearest(query: Float32Array, k: number, options: NearestOptions = {}): Work<Neighbour[]> {
     if (k < 1) return [];
-    const distanceTo = this.distanceFrom(query);
+    const cells = this.prepare(query);
     const ef = Math.max(k, options.ef ?? DEFAULT_EF);
     const linked = this.graph?.layers[0]?.size ?? 0;
     if (!options.exact && linked > Math.max(SCAN_SIZE, ef * SCAN_SIZE_PER_CANDIDATE)) {
-      const found = yield* this.searchGraph(distanceTo, ef, options.accepts);
+      const found = yield* this.searchGraph(cells, ef, options.accepts);
       if (found.length >= k) return found.slice(0, k);
     }
-    return yield* this.scanAll(distanceTo, k, Infinity, options.accepts);
+    return yield* this.scanAll(this.distanceFromCells(cells), k, Infinity, options.accepts);
   }
 
   /** Finds all vectors within `radius` by an exact scan, nearest first. */
@@ -130,7 +137,8 @@ export class VectorIndex {
   }
 
   /** @returns an empty array if the filter rejects so many nodes that a scan is better */
-  private *searchGraph(distanceTo: DistanceTo, ef: number, accepts?: Accepts): Work<Neighbour[]> {
+  private *searchGraph(cells: Float32Array, ef: number, accepts?: Accepts): Work<Neighbour[]> {
+    const distanceTo = this.distanceFromCells(cells);
     const { changes, waiting } = this;
     const best = new Nearest(ef);
     // Scan the pending vectors first: one that is linked meanwhile is then seen twice, not missed.
@@ -141,11 +149,12 @@ export class VectorIndex {
     // The visit budget of a filtered search: the cost of an unfiltered one, plus a margin.
     const maxVisits = accepts && ef * this.graph!.maxLinks + Math.max(SCAN_SIZE, this.size >> 3);
     let visits = 0;
-    const counted: DistanceTo = (id) => {
-      visits++;
-      return distanceTo(id);
+    const measureAll = this.measurer(cells);
+    const distancesTo: DistancesTo = (ids, count, out) => {
+      visits += count;
+      measureAll(ids, count, out);
     };
-    const linked = yield* this.graph!.search({ distanceTo: counted, ef, accepts, maxVisits });
+    const linked = yield* this.graph!.search({ distancesTo, ef, accepts, maxVisits });
     if (maxVisits !== undefined && visits >= maxVisits) return [];
     if (best.size === 0 && changes === this.changes) return linked;
     return yield* this.measureAgain(
@@ -211,9 +220,24 @@ export class VectorIndex {
     return cells;
   }
 
+  private distanceFromCells(cells: Float32Array): DistanceTo {
+    return (id) => (this.has(id) ? this.measure(cells, id) : Infinity);
+  }
+
   /** @param vector a prepared query, or an ID */
   private measure(vector: Float32Array | number, id: number): number {
-    const compared = this.vectors.compare(vector, id);
+    return this.distanceOf(this.vectors.compare(vector, id));
+  }
+
+  private measurer(vector: Float32Array | number): DistancesTo {
+    return (ids, count, out) => {
+      this.vectors.compareAll(vector, ids, count, out);
+      for (let i = 0; i < count; i++) out[i] = this.distanceOf(out[i]);
+    };
+  }
+
+  /** @param compared the result of the kernel */
+  private distanceOf(compared: number): number {
     const distance = this.options.metric === 'l2' ? compared : 1 - Math.fround(compared);
     return Number.isNaN(distance) ? Infinity : Math.fround(distance);
   }

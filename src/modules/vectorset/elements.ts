@@ -5,7 +5,7 @@
  */
 import { Hnsw } from '../../datastructs/vectors/hnsw.js';
 import type { Space } from '../../datastructs/vectors/layer.js';
-import type { DistanceTo } from '../../datastructs/vectors/nearest.js';
+import type { DistancesTo, DistanceTo } from '../../datastructs/vectors/nearest.js';
 import { type Cells, Rows } from '../../datastructs/vectors/rows.js';
 import { SortedNames } from '../../datastructs/vectors/sorted-names.js';
 import { VectorTable } from '../../datastructs/vectors/vector-table.js';
@@ -39,6 +39,12 @@ export interface Element {
   attribute: string;
   /** Its index in `all`. */
   place: number;
+}
+
+/** The distances from a query. */
+export interface Query {
+  readonly distanceTo: DistanceTo;
+  readonly distancesTo: DistancesTo;
 }
 
 export class Elements implements Space {
@@ -141,9 +147,16 @@ export class Elements implements Space {
     return this.measure(a, this.ranges.get(a), b);
   }
 
-  distanceFrom(query: Float32Array): DistanceTo {
-    const { cells, range } = quantize(this.shape.quantization, query);
-    return (id) => this.measure(cells, range, id);
+  distancesFrom(a: number): DistancesTo {
+    return this.measurer(a, this.ranges.get(a));
+  }
+
+  query(vector: Float32Array): Query {
+    const { cells, range } = quantize(this.shape.quantization, vector);
+    return {
+      distanceTo: (id) => this.measure(cells, range, id),
+      distancesTo: this.measurer(cells, range),
+    };
   }
 
   copy(): Elements {
@@ -166,9 +179,22 @@ export class Elements implements Space {
 
   /** @param vector a query, or an ID */
   private measure(vector: Cells | number, range: number, id: number): number {
+    return this.distanceOf(this.vectors.compare(vector, id), range, id);
+  }
+
+  private measurer(vector: Cells | number, range: number): DistancesTo {
+    return (ids, count, out) => {
+      this.vectors.compareAll(vector, ids, count, out);
+      for (let i = 0; i < count; i++) out[i] = this.distanceOf(out[i], range, ids[i]);
+    };
+  }
+
+  /** @param compared the result of the kernel */
+  private distanceOf(compared: number, range: number, id: number): number {
+    const { ranges } = this;
     const { quantization, dimensions } = this.shape;
-    const compared = this.vectors.compare(vector, id);
-    const distance = quantization.distance(compared, range, this.ranges.get(id), dimensions);
+    const ownRange = ranges.page(id)[ranges.start(id)];
+    const distance = quantization.distance(compared, range, ownRange, dimensions);
     return Number.isFinite(distance) ? distance : 2;
   }
 }

@@ -32,6 +32,12 @@ test.each([
       for (let i = 0; i < 10; i++) {
         const [a, b] = [random(rows), random(rows)];
         expect(table.compare(query, b)).toBe(TWINS[kernel](query, 0, model[b], 0, width));
+        const batch = new Int32Array(i + 1).map(() => random(rows));
+        const results = new Float64Array(batch.length);
+        table.compareAll(a, batch, batch.length, results);
+        expect([...results]).toEqual(
+          [...batch].map((row) => TWINS[kernel](model[a], 0, model[row], 0, width)),
+        );
         table.compare(a, b);
         table.write(a, (model[a] = vector()));
         expect(table.compare(a, b)).toBe(TWINS[kernel](model[a], 0, model[b], 0, width));

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Hnsw } from '../../../src/datastructs/vectors/hnsw.js';
+import type { Space } from '../../../src/datastructs/vectors/layer.js';
 import type { Neighbour } from '../../../src/datastructs/vectors/nearest.js';
 import { SortedNames } from '../../../src/datastructs/vectors/sorted-names.js';
 import { type Metric, VectorIndex } from '../../../src/datastructs/vectors/vector-index.js';
@@ -8,10 +9,21 @@ import { seeded } from '../../support/seeded.js';
 
 const idsOf = (search: Generator<void, Neighbour[]>) => atOnce(search).map(({ id }) => id);
 
+const spaceOf = (distance: Space['distance']): Space => ({
+  work: 1,
+  distance,
+  distancesFrom: (a) => (ids, count, out) => {
+    for (let i = 0; i < count; i++) out[i] = distance(a, ids[i]);
+  },
+});
+
 describe('an HNSW graph', () => {
   test('keeps its links bidirectional and unique through any changes', () => {
     const below = seeded(1);
-    const graph = new Hnsw({ work: 1, distance: (a, b) => (a ^ b) % 7 }, 4);
+    const graph = new Hnsw(
+      spaceOf((a, b) => (a ^ b) % 7),
+      4,
+    );
     for (let step = 0; step < 2000; step++) {
       const id = below(80);
       graph.remove(id);
@@ -35,9 +47,14 @@ describe('an HNSW graph', () => {
   });
 
   test('reaches all nodes, even if most vectors are equal', () => {
-    const graph = new Hnsw({ work: 1, distance: (a, b) => Math.abs((a % 3) - (b % 3)) }, 4);
+    const graph = new Hnsw(
+      spaceOf((a, b) => Math.abs((a % 3) - (b % 3))),
+      4,
+    );
     for (let id = 0; id < 500; id++) graph.insert(id, 8);
-    expect(idsOf(graph.search({ distanceTo: () => 0, ef: 500 }))).toHaveLength(500);
+    expect(
+      idsOf(graph.search({ distancesTo: (_ids, _count, out) => out.fill(0), ef: 500 })),
+    ).toHaveLength(500);
   });
 });
 

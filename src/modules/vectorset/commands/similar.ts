@@ -3,7 +3,6 @@
  * some time during the command.
  */
 import {
-  type DistanceTo,
   Nearest,
   type Neighbour,
   SLICE_WORK,
@@ -13,7 +12,7 @@ import type { Work } from '../../../datastructs/work.js';
 import type { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
-import type { Elements } from '../elements.js';
+import type { Elements, Query } from '../elements.js';
 import {
   parseEf,
   parsePositive,
@@ -65,7 +64,7 @@ export function vsim(call: Call): void {
     return;
   }
   const [query, next] = parseQuery(call.args, elements);
-  const search = new Search(elements, elements.distanceFrom(query), parseOptions(call.args, next));
+  const search = new Search(elements, elements.query(query), parseOptions(call.args, next));
   call.server.longReads.run(answer(call, search));
 }
 
@@ -123,7 +122,7 @@ class Search {
 
   constructor(
     private readonly elements: Elements,
-    private readonly distanceTo: DistanceTo,
+    private readonly query: Query,
     readonly options: Options,
   ) {}
 
@@ -136,7 +135,7 @@ class Search {
       if (this.mustYield()) yield;
       if (changes !== elements.changes && !this.accepts(id)) continue;
       const { name, attribute } = elements.byId[id]!;
-      const distance = this.distanceTo(id);
+      const distance = this.query.distanceTo(id);
       if (distance / 2 <= Math.fround(options.epsilon))
         matches.set(name, { name, attribute, distance });
     }
@@ -144,7 +143,7 @@ class Search {
   }
 
   private *candidates(): Work<Neighbour[]> {
-    const { elements, distanceTo, options } = this;
+    const { elements, options } = this;
     const { count, filter } = options;
     const ef = Math.max(options.ef, count);
     if (options.isExact || elements.size <= VISITS_PER_CANDIDATE * ef) return yield* this.scan();
@@ -153,7 +152,11 @@ class Search {
       acceptWork: () => filter.takeWork(),
       maxSteps: options.filterEf ?? FILTER_EF_PER_RESULT * count,
     };
-    const found = yield* elements.graph.search({ distanceTo, ef, ...filtering });
+    const found = yield* elements.graph.search({
+      distancesTo: this.query.distancesTo,
+      ef,
+      ...filtering,
+    });
     // Too few results without a filter mean that removals have disconnected part of the graph.
     return filter || found.length === ef ? found : yield* this.scan();
   }
@@ -164,7 +167,7 @@ class Search {
     for (let id = 0, end = byId.length; id < end; id++) {
       if (this.mustYield()) yield;
       if (byId[id] === undefined) continue;
-      const distance = this.distanceTo(id);
+      const distance = this.query.distanceTo(id);
       if (best.wants(distance) && this.accepts(id)) best.add(id, distance);
     }
     return yield* best.drain();
