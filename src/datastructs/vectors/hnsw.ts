@@ -31,6 +31,11 @@ const MAX_M = 64;
 const MAX_LINK_WORK = 1_500_000;
 const MIN_LINK_VISITS = 64;
 /**
+ * The search for a node's neighbours ends once its nearest candidates have stopped changing. On embeddings that
+ * halves the visits at the same recall. On unstructured vectors, where the rest would matter, it ends later.
+ */
+const MIN_PATIENCE = 32;
+/**
  * Candidates kept on the upper levels. With one, as in the paper, a search often ends in the wrong
  * cluster.
  */
@@ -79,7 +84,8 @@ export class Hnsw implements Graph {
     const share = (Math.imul(++this.draws, GOLDEN_RATIO) >>> 0) / 2 ** 32;
     const level = Math.min(MAX_LEVEL, Math.floor(-Math.log(share) / Math.log(this.m)));
     const distancesTo = this.space.distancesFrom(id);
-    const search = { distancesTo, ef: Math.max(ef, this.m), maxVisits: this.linkVisits };
+    const patience = Math.max(MIN_PATIENCE, this.maxLinks, ef >> 3);
+    const search = { distancesTo, ef: Math.max(ef, this.m), maxVisits: this.linkVisits, patience };
     const upperSearch = { ...search, ef: Math.min(search.ef, 2 * this.maxLinks) };
     const top = Math.min(level, this.layers.length - 1);
     let starts = atOnce(this.descend(distancesTo, level));

@@ -23,8 +23,10 @@ export interface GraphSearch {
   readonly acceptWork?: () => number;
   /** The search stops after this many distance computations … */
   readonly maxVisits?: number;
-  /** … or after expanding the links of this many nodes. */
+  /** … or after expanding the links of this many nodes … */
   readonly maxSteps?: number;
+  /** … or when this many expansions in a row have not changed the `patience` nearest nodes. */
+  readonly patience?: number;
 }
 
 /** The graph may change between two slices. */
@@ -69,6 +71,9 @@ export class LayerSearch {
   private queued = 0;
   private visitsLeft: number;
   private stepsLeft: number;
+  /** The nearest nodes, for `patience`, and the expansions since they last changed. */
+  private readonly best: Nearest | undefined;
+  private idleSteps = 0;
 
   /** @param starts at most MAX_BATCH */
   constructor(
@@ -83,6 +88,7 @@ export class LayerSearch {
     scratch.clearMarks();
     this.scratch = scratch;
     this.found = new Nearest(search.ef);
+    this.best = search.patience === undefined ? undefined : new Nearest(search.patience);
     this.visitsLeft = Math.min(search.maxVisits ?? NO_LIMIT, NO_LIMIT);
     this.stepsLeft = Math.min(search.maxSteps ?? NO_LIMIT, NO_LIMIT);
     for (const id of starts) {
@@ -115,7 +121,7 @@ export class LayerSearch {
 
   /** Visits the queued nodes, or as many as an expensive filter allows. @returns the work done */
   private visitQueued(): number {
-    const { found, open } = this;
+    const { best, found, open } = this;
     const { ids, distances } = this.scratch;
     const { acceptWork, accepts, distancesTo } = this.search;
     const count = Math.min(this.queued, this.visitsLeft);
@@ -127,6 +133,10 @@ export class LayerSearch {
       if (!found.wants(distance)) continue;
       const id = ids[visited];
       open.add(id, -distance);
+      if (best?.wants(distance)) {
+        best.add(id, distance);
+        this.idleSteps = 0;
+      }
       if (accepts === undefined || accepts(id)) found.add(id, distance);
       if (acceptWork !== undefined) filterWork += acceptWork();
     }
@@ -141,6 +151,7 @@ export class LayerSearch {
     const { found, graph, level, open } = this;
     if (open.size === 0 || this.stepsLeft-- <= 0) return false;
     if (found.isFull && -open.topDistance > found.topDistance) return false;
+    if (this.best !== undefined && this.idleSteps++ >= this.search.patience!) return false;
     const from = open.pop();
     if (graph.levelOf(from) < level) return true;
     const { ids, mark, marks } = this.scratch;

@@ -73,14 +73,16 @@ const DROP_TRIES = 8;
 function dropLink(layer: Layer, id: number, distance: number): boolean {
   const links = layer.links(id);
   const lengths = layer.distances(id);
-  const tried: number[] = [];
-  while (tried.length < DROP_TRIES) {
+  // Links are tried from the longest down, and equal ones in order.
+  let tried = -1;
+  for (let tries = 0, limit = Infinity; tries < DROP_TRIES; tries++) {
     let longest = -1;
     let length = distance;
     for (let i = 0; i < links.length; i++) {
-      if (lengths[i] <= length || tried.includes(i)) continue;
+      const own = lengths[i];
+      if (own <= length || own > limit || (own === limit && i <= tried)) continue;
       longest = i;
-      length = lengths[i];
+      length = own;
     }
     if (longest < 0) break;
     const beyond = layer.links(links[longest]);
@@ -88,17 +90,22 @@ function dropLink(layer: Layer, id: number, distance: number): boolean {
       layer.unlink(id, links[longest]);
       return true;
     }
-    tried.push(longest);
+    tried = longest;
+    limit = length;
   }
   return false;
 }
 
+/** A Bloom filter with one hash function. It is all zeros between calls. */
+const hints = new Uint8Array(4096);
+
 function intersect(a: Int32Array, b: Int32Array): boolean {
-  for (let i = 0; i < a.length; i++) {
-    const id = a[i];
-    for (let j = 0; j < b.length; j++) if (b[j] === id) return true;
-  }
-  return false;
+  const mask = hints.length - 1;
+  for (let i = 0; i < b.length; i++) hints[b[i] & mask] = 1;
+  let found = false;
+  for (let i = 0; i < a.length && !found; i++) found = hints[a[i] & mask] === 1 && b.includes(a[i]);
+  for (let i = 0; i < b.length; i++) hints[b[i] & mask] = 0;
+  return found;
 }
 
 /** Splices a node into the longest link of the full node `to`. */

@@ -59,8 +59,11 @@ export const Q8: Quantization<Int8Array> = {
     for (let i = 0; i < unit.length; i++) if (Math.abs(unit[i]) > range) range = Math.abs(unit[i]);
     const scale = fround(BYTE_MAX / range);
     const cells = new Int8Array(unit.length);
-    for (let i = 0; i < unit.length; i++)
-      cells[i] = Math.sign(unit[i]) * Math.round(fround(Math.abs(unit[i]) * scale));
+    for (let i = 0; i < unit.length; i++) {
+      // Rounds half away from zero, without a branch on the sign: storing truncates.
+      const scaled = fround(unit[i] * scale);
+      cells[i] = scaled + (+(scaled > 0) - 0.5);
+    }
     return { cells, range };
   },
   coordinate: ({ cells, norm, range }, i) =>
