@@ -21,6 +21,7 @@ import { Dict } from '../datastructs/dict.js';
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import type { SipHasher } from '../datastructs/hashing/siphash.js';
 import { Arena } from '../datastructs/memory/arena.js';
+import { leaveToCollector } from '../datastructs/memory/collector-release.js';
 import { MemoryMeter } from '../datastructs/memory/memory-meter.js';
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
 import { type BigArray, RELEASE_MIN, release } from '../datastructs/memory/release.js';
@@ -729,6 +730,7 @@ export class Database {
       // Blocks in the shared arena were discarded with it, so small objects need no call.
       const isApart = object.ownArena !== undefined || object instanceof LargeString;
       if (isApart) this.discard(object.dispose());
+      else leaveToCollector(object.memoryBytes);
       if (this.discarded.length > 0) return true;
     }
     if (table.top === 0) this.flushed.pop();

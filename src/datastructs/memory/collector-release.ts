@@ -25,6 +25,8 @@ export const ALLOWANCE_BYTES = 128 * 1024 * 1024;
 const BYTES_PER_TICK = 4 * 1024 * 1024;
 /** Fewer bytes than this are not worth a collection. */
 const COLLECTED_MIN_BYTES = 2 * 1024 * 1024;
+/** The same for `leaveToCollector`, which many small values can call in steady use. */
+const LEFT_MIN_BYTES = 8 * 1024 * 1024;
 /** A collection is requested after this many ticks without a new array. */
 const QUIET_TICKS = 5;
 /**
@@ -35,6 +37,17 @@ const SECOND_TRY_TICKS = 20;
 const LAST_TICKS = 35;
 
 type Watched = WeakRef<ArrayBufferLike>;
+
+/** Bytes passed to `leaveToCollector` since the last tick. */
+let leftBytes = 0;
+
+/**
+ * Reports memory that is no longer referenced and that only the collector can free, such as WebAssembly
+ * memories. An idle server would otherwise keep it indefinitely.
+ */
+export function leaveToCollector(bytes: number): void {
+  leftBytes += bytes;
+}
 
 export class CollectorRelease {
   /** Once negative, it stays negative: the cost of detaching has been paid. */
@@ -66,6 +79,11 @@ export class CollectorRelease {
   tick(release: (array: BigArray) => void): void {
     if (this.allowance >= 0) {
       this.allowance = Math.min(this.allowance + BYTES_PER_TICK, ALLOWANCE_BYTES);
+    }
+    if (leftBytes >= LEFT_MIN_BYTES) {
+      this.uncollectedBytes += leftBytes;
+      this.quietTicks = 0;
+      leftBytes = 0;
     }
     const ticks = ++this.quietTicks;
     if (ticks === QUIET_TICKS && this.uncollectedBytes >= COLLECTED_MIN_BYTES) {

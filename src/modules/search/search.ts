@@ -21,6 +21,7 @@
  */
 
 import Denque from 'denque';
+import { leaveToCollector } from '../../datastructs/memory/collector-release.js';
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
@@ -101,6 +102,7 @@ export class Search implements KeyspaceObserver {
 
   drop(index: SearchIndex): void {
     this.indexes.delete(index.definition.name);
+    leaveToCollector(index.bytes);
     for (const cursors of [this.cursors, this.shardCursors])
       cursors.dropIf(({ definition }) => definition === index.definition);
   }

@@ -9,8 +9,10 @@
  * A pair in parentheses is the upper and the lower 32 bits of one number.
  */
 
+import { leaveToCollector } from '../../datastructs/memory/collector-release.js';
 import type { Work } from '../../datastructs/work.js';
 import { ModuleValue, type ModuleWriter } from '../../keyspace/module/module-value.js';
+import type { BigArray } from '../../keyspace/object-table.js';
 import type { Element, Elements } from './elements.js';
 import { bytesOf, QUANTIZATIONS } from './quantization.js';
 
@@ -35,6 +37,11 @@ export class VectorSet extends ModuleValue {
 
   copy(): VectorSet {
     return new VectorSet(this.elements.copy());
+  }
+
+  override dispose(): readonly BigArray[] {
+    leaveToCollector(this.memoryBytes);
+    return [];
   }
 
   *save(out: ModuleWriter): Work {

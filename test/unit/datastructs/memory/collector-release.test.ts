@@ -2,12 +2,16 @@ import { describe, expect, it, vi } from 'vitest';
 import {
   ALLOWANCE_BYTES,
   CollectorRelease,
+  leaveToCollector,
 } from '../../../../src/datastructs/memory/collector-release.js';
 
 const MIB = 1024 * 1024;
 
 function setup() {
   const collect = vi.fn();
+  // Other tests of this process may have left bytes to the next tick.
+  leaveToCollector(ALLOWANCE_BYTES);
+  new CollectorRelease(() => {}).tick(() => {});
   const collector = new CollectorRelease(collect);
   const release = vi.fn();
   const tick = (times: number) => {
@@ -24,6 +28,13 @@ describe('leaving arrays to the garbage collector', () => {
       tick(1);
     }
     expect(collect).not.toHaveBeenCalled();
+    tick(100);
+    expect(collect).toHaveBeenCalledOnce();
+  });
+
+  it('requests a collection for memory that only the collector can free', () => {
+    const { collect, tick } = setup();
+    leaveToCollector(100 * MIB);
     tick(100);
     expect(collect).toHaveBeenCalledOnce();
   });
