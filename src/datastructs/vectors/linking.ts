@@ -69,7 +69,7 @@ function tryLink(layer: Layer, id: number, to: Neighbour): boolean {
 /** How many of its longest links a full node considers dropping. */
 const DROP_TRIES = 8;
 
-/** Drops a link that is longer than `distance` and whose ends have a common neighbour. */
+/** Drops a link that is longer than `distance` and whose ends are joined by another short path. */
 function dropLink(layer: Layer, id: number, distance: number): boolean {
   const links = layer.links(id);
   const lengths = layer.distances(id);
@@ -85,8 +85,7 @@ function dropLink(layer: Layer, id: number, distance: number): boolean {
       length = own;
     }
     if (longest < 0) break;
-    const beyond = layer.links(links[longest]);
-    if (4 * beyond.length > links.length && intersect(beyond, links)) {
+    if (4 * layer.degree(links[longest]) > links.length && hasDetour(layer, id, links[longest])) {
       layer.unlink(id, links[longest]);
       return true;
     }
@@ -98,14 +97,30 @@ function dropLink(layer: Layer, id: number, distance: number): boolean {
 
 /** A Bloom filter with one hash function. It is all zeros between calls. */
 const hints = new Uint8Array(4096);
+const HINT_MASK = hints.length - 1;
 
-function intersect(a: Int32Array, b: Int32Array): boolean {
-  const mask = hints.length - 1;
-  for (let i = 0; i < b.length; i++) hints[b[i] & mask] = 1;
-  let found = false;
-  for (let i = 0; i < a.length && !found; i++) found = hints[a[i] & mask] === 1 && b.includes(a[i]);
-  for (let i = 0; i < b.length; i++) hints[b[i] & mask] = 0;
+/**
+ * Whether two or three other links lead from `from` to its neighbour `to`. A link between clusters rarely has a
+ * detour of two, and such links would otherwise crowd out a node's near neighbours.
+ */
+function hasDetour(layer: Layer, from: number, to: number): boolean {
+  const near = layer.links(from);
+  const beyond = layer.links(to);
+  for (let i = 0; i < near.length; i++) hints[near[i] & HINT_MASK] = 1;
+  let found = meets(beyond, near, to);
+  for (let i = 0; i < beyond.length && !found; i++)
+    found = beyond[i] !== from && meets(layer.links(beyond[i]), near, to);
+  for (let i = 0; i < near.length; i++) hints[near[i] & HINT_MASK] = 0;
   return found;
+}
+
+/** Whether `ids` and `hinted`, which is in `hints`, share an ID other than `except`. */
+function meets(ids: Int32Array, hinted: Int32Array, except: number): boolean {
+  for (let i = 0; i < ids.length; i++) {
+    const id = ids[i];
+    if (hints[id & HINT_MASK] === 1 && id !== except && hinted.includes(id)) return true;
+  }
+  return false;
 }
 
 /** Splices a node into the longest link of the full node `to`. */

@@ -17,7 +17,10 @@ export const MAX_BATCH = 256;
 
 export type Accepts = (id: number) => boolean;
 
-/** A search yields after this much work. The unit is one coordinate product, about 1 ns. */
+/**
+ * A search yields after this much work. The unit is one coordinate product: about 1 ns in the scalar twins, and
+ * less with SIMD. Both use the same limits, since they must build the same graph.
+ */
 export const SLICE_WORK = 100_000;
 /** The fixed cost of visiting a vector, in addition to its coordinates. */
 export const VISIT_WORK = 100;
