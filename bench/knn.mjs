@@ -1,14 +1,8 @@
 /**
  * Compares KNN queries of FT.SEARCH on an HNSW index and a FLAT index over the same hashes.
- *
- * The vectors are synthetic. Like text embeddings, they have far fewer degrees of freedom than
- * dimensions: each is the center of one of 100 topics, plus a mix of that topic's 24 directions,
- * plus noise in all dimensions. These account for 40%, 50% and 10% of the variance. Topics differ
- * in size, and queries come from the same distribution. On unstructured vectors, no graph index
- * comes close to these results.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
+import { cpuNsWhenIdle, embeddings } from './lib/embeddings.mjs';
 import { GOALS } from './lib/goals.mjs';
 import { cpuTimeNs } from './lib/process-stats.mjs';
 import { machine, machineLine, table, thousands } from './lib/report.mjs';
@@ -16,16 +10,11 @@ import { seeded } from './lib/seeded.mjs';
 import { respdCommand, startServer } from './lib/servers.mjs';
 
 const DIMENSIONS = 384;
-const TOPICS = 100;
-const DIRECTIONS = 24;
-const VARIANCE = { centre: 0.4, mix: 0.5, noise: 0.1 };
 const K = 10;
 const QUERIES = 100;
 const EF_CONSTRUCTION = 64;
 const EF_RUNTIMES = [10, 32, 64, 128];
 const BATCH = 500;
-/** Below this CPU time per second, the server has finished building the graph. */
-const IDLE_NS = 15e6;
 
 /** @param {{ vectors: number }} options */
 export async function benchKnn({ vectors }) {
@@ -34,7 +23,7 @@ export async function benchKnn({ vectors }) {
   const server = await startServer('respd', respdCommand());
   const redis = new Redis(server.port, '127.0.0.1');
   try {
-    const next = embeddings(seeded(1));
+    const next = embeddings(seeded(1), DIMENSIONS);
     const queries = Array.from({ length: QUERIES }, next);
     await fill(redis, vectors, next);
     const buildUs = (await cpuNsWhenIdle(server.pid)) / 1000 / vectors;
@@ -65,27 +54,6 @@ export async function benchKnn({ vectors }) {
   }
 }
 
-/** @param {() => number} random @returns {() => Buffer} */
-function embeddings(random) {
-  const draw = (/** @type {number} */ variance) => (random() - 0.5) * Math.sqrt(12 * variance);
-  const any = (/** @type {number} */ variance) =>
-    new Float32Array(DIMENSIONS).map(() => draw(variance));
-  const topics = Array.from({ length: TOPICS }, () => ({
-    centre: any(VARIANCE.centre),
-    directions: Array.from({ length: DIRECTIONS }, () => any(VARIANCE.mix / DIRECTIONS)),
-  }));
-  return () => {
-    const { centre, directions } = topics[Math.floor(random() ** 2 * TOPICS)];
-    const vector = centre.slice();
-    for (let i = 0; i < DIMENSIONS; i++) vector[i] += draw(VARIANCE.noise);
-    for (const direction of directions) {
-      const weight = draw(1);
-      for (let i = 0; i < DIMENSIONS; i++) vector[i] += weight * direction[i];
-    }
-    return Buffer.from(vector.buffer);
-  };
-}
-
 /** @param {Redis} redis @param {number} vectors @param {() => Buffer} next */
 async function fill(redis, vectors, next) {
   const field = ['TYPE', 'FLOAT32', 'DIM', DIMENSIONS, 'DISTANCE_METRIC', 'COSINE'];
@@ -95,15 +63,6 @@ async function fill(redis, vectors, next) {
   for (let from = 0; from < vectors; from += BATCH) {
     const length = Math.min(BATCH, vectors - from);
     await Promise.all(Array.from({ length }, (_, i) => redis.hset(`doc:${from + i}`, 'v', next())));
-  }
-}
-
-/** @param {number} pid */
-async function cpuNsWhenIdle(pid) {
-  for (;;) {
-    const before = cpuTimeNs(pid);
-    await sleep(1000);
-    if (cpuTimeNs(pid) - before < IDLE_NS) return before;
   }
 }
 

@@ -42,6 +42,7 @@ import { benchStorm } from './storm.mjs';
 import { benchSync } from './sync.mjs';
 import { benchThreads } from './threads.mjs';
 import { benchUpkeep } from './upkeep.mjs';
+import { benchVectors } from './vectors.mjs';
 
 /**
  * @typedef {object} Options the parsed command line
@@ -76,6 +77,7 @@ const MODES = {
   upkeep: ({ keys = 5_000_000 }) => benchUpkeep({ keys }),
   series: benchSeries,
   knn: ({ keys = 100_000 }) => benchKnn({ vectors: keys }),
+  vectors: benchVectors,
   startup: benchStartup,
   idle: benchIdle,
   storm: benchStorm,

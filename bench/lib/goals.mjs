@@ -47,6 +47,11 @@ export const GOALS = {
    * KNN with HNSW: CPU time as a fraction of an exact scan, and the fraction of neighbors missed.
    */
   knn: { ofScan: 0.05, missed: 0.05 },
+  /**
+   * CPU time of VADD and VSIM; how far recall may fall below Redis's, which is the sampling error; and the
+   * CPU time of the graph of a search index.
+   */
+  vectors: { ratio: 1, recallGap: 0.003, indexSeconds: 15 },
   /** Resident bytes. */
   memory: { keysRatio: 0.75, membersRatio: 0.9, smallHashesRatio: 0.8 },
   /** The longest event-loop turn under any workload. */
