@@ -16,9 +16,9 @@ export type KernelName = keyof typeof TWINS;
 const PAGE_BYTES = 256 * 1024;
 /**
  * Each slab is SLAB_GROWTH times as large as the table before it, within these limits. A batch takes one call
- * per slab, and the unused part of a slab takes no RAM.
+ * per slab, and the unused part of a slab takes no RAM. It does bring the next garbage collection nearer.
  */
-const MIN_SLAB_BYTES = 4 << 20;
+const MIN_SLAB_BYTES = 1 << 20;
 const MAX_SLAB_BYTES = 256 << 20;
 const SLAB_GROWTH = 8;
 /** Shorter vectors are compared faster than WebAssembly is called. */
