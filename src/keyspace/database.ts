@@ -156,6 +156,11 @@ export class Database {
     return this.dict.meta(e) & KIND_MASK;
   }
 
+  /** Changes the kind of an entry whose value bytes are valid for both kinds. */
+  setKind(e: number, kind: number): void {
+    this.dict.setMeta(e, (this.dict.meta(e) & ~KIND_MASK) | kind);
+  }
+
   /** A copy of the key's name. */
   keyName(e: number): Buffer {
     const { dict } = this;

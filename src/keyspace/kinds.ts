@@ -27,13 +27,15 @@ export const Kind = {
   HashListpack: 12,
   HashDict: 13,
   Stream: 14,
-  /** A listpack that reports `hashtable`, because Redis would convert it (hash/hash-fields.ts). */
+  /** A listpack that reports `hashtable`, because Redis would convert it (wide-limits.ts). */
   HashWide: 15,
   /** A ModuleValue, which knows its type. */
   Module: 16,
+  /** Like HashWide, for a set. */
+  SetWide: 17,
   // This kind and all later ones are hashes that support field TTLs.
-  HashListpackEx: 17,
-  HashDictEx: 18,
+  HashListpackEx: 18,
+  HashDictEx: 19,
 } as const;
 
 /** For each type, a bitmask of its kinds. Commands use these for their type checks. */
@@ -44,7 +46,7 @@ export const KindSet = {
     (1 << Kind.StringRaw) |
     (1 << Kind.StringLarge),
   List: (1 << Kind.ListListpack) | (1 << Kind.ListQuicklist),
-  Set: (1 << Kind.SetIntset) | (1 << Kind.SetListpack) | (1 << Kind.SetDict),
+  Set: (1 << Kind.SetIntset) | (1 << Kind.SetListpack) | (1 << Kind.SetWide) | (1 << Kind.SetDict),
   Zset: (1 << Kind.ZsetListpack) | (1 << Kind.ZsetSkiplist),
   Hash:
     (1 << Kind.HashListpack) |
@@ -85,6 +87,7 @@ const TYPES: readonly (TypeName | 'none')[] = [
   'stream',
   'hash',
   'module',
+  'set',
   'hash',
   'hash',
 ];
@@ -107,6 +110,7 @@ const ENCODINGS: readonly string[] = [
   'stream',
   'hashtable',
   'raw',
+  'hashtable',
   'listpackex',
   'hashtable',
 ];
@@ -133,6 +137,11 @@ export function isObject(kind: number): boolean {
 /** Whether the value is an object that keeps its members in a Dict, in a field named `dict`. */
 export function isHashed(kind: number): boolean {
   return ((HASHED_KINDS >>> kind) & 1) !== 0;
+}
+
+/** Whether the value is a listpack that reports another encoding (wide-limits.ts). */
+export function isWide(kind: number): boolean {
+  return kind === Kind.HashWide || kind === Kind.SetWide;
 }
 
 const HASHED_KINDS =

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { heapFlags } from '../../src/cli/heap-size.js';
+import { WIDE_MAX_SET_MEMBERS } from '../../src/keyspace/wide-limits.js';
 import { v8Heap } from '../../src/platform/v8-heap.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
@@ -14,7 +15,7 @@ import { addAll, addUntilRefused, info, REFUSAL, REMEDY, withHeap } from './smal
 
 const SMALL_MB = 32;
 const SETS = HEAP_LOADS.find(({ name }) => name === 'sets')!;
-const FILL_SCRIPT = `for i = 1, ARGV[1] do redis.call('SADD', 'k' .. i, string.rep('v', 100)) end`;
+const FILL_SCRIPT = `for i = 1, ARGV[1] do redis.call('SADD', 'k' .. i, string.rep('v', 4200)) end`;
 const ENTRYPOINT = fileURLToPath(new URL('../../deploy/entrypoint.sh', import.meta.url));
 const opened = new Opened();
 
@@ -45,7 +46,7 @@ describe('a full heap', () => {
   test('leaves reads, deletes and subscriptions working, and takes writes again after a flush', async () => {
     const [client, server] = await start(SMALL_MB);
     await addUntilRefused(async () => client, SETS);
-    expect(await text(client, 'SCARD k1')).toBe(':1');
+    expect(await text(client, 'SCARD k1')).toBe(`:${WIDE_MAX_SET_MEMBERS + 1}`);
     expect(await text(client, 'DEL k1')).toBe(':1');
     expect(await ask(opened.keep(await server.connect()), 'SUBSCRIBE c')).not.toMatch(/OOM/);
     expect(await client.send('EVAL', FILL_SCRIPT, 0, 1)).toMatchObject({
@@ -147,7 +148,7 @@ describe('in library mode', () => {
       }
       let outcome = 'all stored';
       try {
-        for (let i = 0; i < ${keys}; i++) await server.call('SADD', 'k' + i, 'v'.repeat(100));
+        for (let i = 0; i < ${keys}; i++) await server.call('SADD', 'k' + i, 'v'.repeat(4200));
       } catch (error) {
         outcome = error.message;
       }

@@ -8,7 +8,6 @@
 import { EMPTY_INTSET } from '../../datastructs/intset.js';
 import { scratch } from '../../datastructs/memory/scratch.js';
 import { Kind, KindSet } from '../../keyspace/kinds.js';
-import { DictSet } from '../../keyspace/set/dict-set.js';
 import { KeySet } from '../../keyspace/set/key-set.js';
 import { EMPTY_LISTPACK } from '../../keyspace/set/set-value.js';
 import type { Call } from '../../server/api/call.js';
@@ -48,17 +47,14 @@ export function writeSet(call: Call, i: number): KeySet | undefined {
  */
 export function createSet(call: Call, i: number, member: number, count: number): KeySet {
   const { args, db } = call;
-  const { limits } = db;
   const isInteger = isInt64(args.buf, args.off(member), args.len(member));
-  let e: number;
-  if (isInteger && count <= limits.setMaxIntsetEntries) {
-    e = call.addRaw(i, Kind.SetIntset, EMPTY_INTSET, 0, EMPTY_INTSET.length);
-  } else if (count <= limits.setMaxListpackEntries) {
-    e = call.addRaw(i, Kind.SetListpack, EMPTY_LISTPACK, 0, EMPTY_LISTPACK.length);
-  } else {
-    e = call.addObject(i, Kind.SetDict, DictSet.create(db.arena, db.hasher, count));
-  }
-  return view(0).attach(db, e);
+  const e =
+    isInteger && count <= db.limits.setMaxIntsetEntries
+      ? call.addRaw(i, Kind.SetIntset, EMPTY_INTSET, 0, EMPTY_INTSET.length)
+      : call.addRaw(i, Kind.SetListpack, EMPTY_LISTPACK, 0, EMPTY_LISTPACK.length);
+  const set = view(0).attach(db, e);
+  set.expect(count);
+  return set;
 }
 
 /** Replies with all members. */

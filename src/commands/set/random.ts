@@ -106,7 +106,7 @@ function popAll(call: Call, set: KeySet): void {
 /** Pops a small share of the set by removing random members in place. */
 function takeOut(call: Call, set: KeySet, count: number, gone: Uint8Array[]): void {
   const { random } = call.keyspace;
-  if (set.kind === Kind.SetListpack) {
+  if (set.isListpack) {
     // Selection sampling, in one pass.
     let left = set.size;
     let wanted = count;
@@ -202,7 +202,7 @@ function replyRandom(call: Call, set: KeySet, count: number): void {
     for (set.rewind(); set.next(); ) reply.bulk(set.buf, set.off, set.len);
   } else {
     reply.array(count);
-    if (set.kind === Kind.SetListpack || count * WALK_FACTOR > size) choose(call, set, count);
+    if (set.isListpack || count * WALK_FACTOR > size) choose(call, set, count);
     else drawDistinct(call, set, count);
   }
 }
@@ -221,7 +221,7 @@ function drawEach(call: Call, set: KeySet, count: number): void {
 function choose(call: Call, set: KeySet, count: number): void {
   const { keyspace, reply } = call;
   const { size } = set;
-  const walks = set.kind === Kind.SetListpack;
+  const walks = set.isListpack;
   let wanted = count;
   set.rewind();
   for (let i = 0; wanted > 0; i++) {

@@ -35,7 +35,8 @@ import { writeUint32 } from '../../datastructs/memory/uint32.js';
 import { writeInteger } from '../../text/int64.js';
 import type { Database } from '../database.js';
 import { InlineValue } from '../inline-value.js';
-import { KIND_MASK, Kind } from '../kinds.js';
+import { Kind } from '../kinds.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_FIELDS } from '../wide-limits.js';
 import { HashTable } from './hash-table.js';
 
 /** Listpack elements per field, without and with an expiry time. */
@@ -49,10 +50,6 @@ export const MAX_FIELD_EXPIRY_MS = 2 ** 48 - 2;
 /** Maximum length of an expiry time in decimal. */
 const TIME_DIGITS = 20;
 const NEVER = Number.POSITIVE_INFINITY;
-/** Field limit of a HashWide: a lookup scans half of the fields on average. */
-const WIDE_MAX_FIELDS = 64;
-/** Byte limit of a HashWide: growing a value shifts all bytes after it. */
-const WIDE_MAX_BYTES = 4096;
 /** Maximum listpack overhead of one field and its value, in bytes. */
 const PAIR_OVERHEAD = 20;
 
@@ -321,7 +318,7 @@ export class HashFields {
     const { db, entry } = this;
     if (this.kind === Kind.HashWide) this.becomeTable(0);
     if (this.table !== undefined) {
-      db.dict.setMeta(entry, (db.dict.meta(entry) & ~KIND_MASK) | Kind.HashDictEx);
+      db.setKind(entry, Kind.HashDictEx);
       this.kind = Kind.HashDictEx;
       return;
     }
@@ -455,7 +452,7 @@ export class HashFields {
       return;
     }
     this.kind = Kind.HashWide;
-    if (entry !== 0) db.dict.setMeta(entry, (db.dict.meta(entry) & ~KIND_MASK) | this.kind);
+    if (entry !== 0) db.setKind(entry, this.kind);
   }
 
   /** Converts the listpack to a HashTable. @param fields the minimum capacity */

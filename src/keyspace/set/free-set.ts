@@ -7,6 +7,7 @@ import { Intset } from '../../datastructs/intset.js';
 import { Listpack } from '../../datastructs/listpack.js';
 import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import type { Database } from '../database.js';
+import type { DetachedValue } from '../detached-value.js';
 import { Kind } from '../kinds.js';
 import type { DictSet } from './dict-set.js';
 import { maxIntset, SetValue } from './set-value.js';
@@ -44,14 +45,24 @@ export class FreeSet extends SetValue {
     this.take(bytes);
   }
 
+  /** Hands the set over to `value`, which gets no value if the set is empty. */
+  moveTo(value: DetachedValue): void {
+    const { buf, off, len } = this.bytes.range;
+    if (this.size === 0) {
+      this.dispose();
+      value.setNothing();
+    } else if (this.table !== undefined) value.setObject(this.kind, this.table);
+    else value.setBytes(this.kind, buf, off, len);
+  }
+
   /** Frees a set that is not going to be stored. */
   dispose(): void {
     if (this.table !== undefined) this.db.discard(this.table.dispose());
     this.table = undefined;
   }
 
-  protected adoptListpack(bytes: HeapBytes): void {
-    this.kind = Kind.SetListpack;
+  protected adoptListpack(kind: number, bytes: HeapBytes): void {
+    this.kind = kind;
     this.take(bytes);
   }
 

@@ -28,6 +28,7 @@ export class KeySet extends SetValue {
   attach(db: Database, e: number): this {
     this.db = db;
     this.entry = e;
+    this.expected = 0;
     const kind = db.kind(e);
     this.kind = kind;
     if (kind === Kind.SetDict) {
@@ -58,11 +59,16 @@ export class KeySet extends SetValue {
     }
   }
 
-  protected adoptListpack(bytes: HeapBytes): void {
+  protected adoptListpack(kind: number, bytes: HeapBytes): void {
     const { buf, off, len } = bytes.range;
-    this.db.setRaw(this.entry, Kind.SetListpack, buf, off, len, true);
-    this.kind = Kind.SetListpack;
+    this.db.setRaw(this.entry, kind, buf, off, len, true);
+    this.kind = kind;
     this.inline.attach(this.db, this.entry);
+  }
+
+  protected override widen(): void {
+    super.widen();
+    this.db.setKind(this.entry, this.kind);
   }
 
   protected adoptTable(table: DictSet): void {

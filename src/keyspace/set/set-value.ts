@@ -3,6 +3,7 @@
  *
  *     intset      sorted integers, in the key's block         while all members are integers
  *     listpack    strings and integers, in the key's block    while they are few and short
+ *     hashtable   still a listpack (Kind.SetWide)             while it is small (wide-limits.ts)
  *     hashtable   an object (DictSet)                         from then on
  *
  * Members are returned as bytes in every encoding. `next`, `at` and `random` set `buf`, `off` and
@@ -20,15 +21,16 @@ import { EMPTY_LISTPACK_BYTES, LISTPACK_MAX_BYTES, Listpack } from '../../datast
 import { type ByteStore, HeapBytes } from '../../datastructs/memory/byte-store.js';
 import type { Database } from '../database.js';
 import { Kind } from '../kinds.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_SET_MEMBERS } from '../wide-limits.js';
 import { DictSet } from './dict-set.js';
 
 /** The maximum size of an integer in a listpack. */
 const LISTPACK_INTEGER_BYTES = 10;
 
 export abstract class SetValue {
-  /** Kind.SetIntset, SetListpack or SetDict. */
+  /** Kind.SetIntset, SetListpack, SetWide or SetDict. */
   kind: number = Kind.SetIntset;
-  /** Defined while the encoding is `hashtable`. */
+  /** Defined while the kind is SetDict. */
   table: DictSet | undefined = undefined;
 
   // The current member.
@@ -39,6 +41,8 @@ export abstract class SetValue {
   hash = 0;
 
   protected db: Database = undefined!;
+  /** The argument of the last `expect`. */
+  protected expected = 0;
   protected readonly intset: Intset;
   protected readonly listpack: Listpack;
   /**
@@ -57,6 +61,11 @@ export abstract class SetValue {
   get size(): number {
     if (this.kind === Kind.SetDict) return this.table!.size;
     return this.kind === Kind.SetIntset ? this.intset.count : this.listpack.count;
+  }
+
+  /** Whether the members are in a listpack, where `at` takes linear time. */
+  get isListpack(): boolean {
+    return this.kind === Kind.SetListpack || this.kind === Kind.SetWide;
   }
 
   /** Tests membership. @param hash the member's hash, or 0 if it is not known */
@@ -163,17 +172,23 @@ export abstract class SetValue {
 
   /** Converts to a hashtable in advance if `count` members exceed the encoding's limit. */
   expect(count: number): void {
-    const { limits } = this.db;
+    const { db, kind } = this;
+    this.expected = count;
     if (
-      (this.kind === Kind.SetListpack && count > limits.setMaxListpackEntries) ||
-      (this.kind === Kind.SetIntset && count > limits.setMaxIntsetEntries)
+      (kind === Kind.SetListpack && count > db.limits.setMaxListpackEntries) ||
+      (kind === Kind.SetIntset && count > maxIntset(db))
     ) {
-      this.toDict(count);
+      this.outgrow(count, 0);
     }
   }
 
   /** Replaces the intset with a listpack that was built in a separate buffer. */
-  protected abstract adoptListpack(bytes: HeapBytes): void;
+  protected abstract adoptListpack(kind: number, bytes: HeapBytes): void;
+
+  /** Changes the kind from SetListpack to SetWide. */
+  protected widen(): void {
+    this.kind = Kind.SetWide;
+  }
 
   /** Replaces the current encoding with a hashtable. */
   protected abstract adoptTable(table: DictSet): void;
@@ -182,7 +197,7 @@ export abstract class SetValue {
     const { intset } = this;
     if (intset.load(bytes, off, len)) {
       if (!intset.add()) return false;
-      if (intset.count > maxIntset(this.db)) this.toDict(intset.count);
+      if (intset.count > maxIntset(this.db)) this.outgrow(intset.count, 0);
       return true;
     }
     const { limits } = this.db;
@@ -193,12 +208,9 @@ export abstract class SetValue {
       this.longestInteger() <= limits.setMaxListpackValue &&
       count * LISTPACK_INTEGER_BYTES + len <= LISTPACK_MAX_BYTES
     ) {
-      this.toListpack();
-      this.listpack.append(bytes, off, len);
-    } else {
-      this.toDict(count + 1);
-      this.table!.add(bytes, off, len, hash);
-    }
+      this.toListpack(Kind.SetListpack);
+    } else this.outgrow(count + 1, len);
+    this.append(bytes, off, len, hash);
     return true;
   }
 
@@ -206,17 +218,56 @@ export abstract class SetValue {
     const { listpack } = this;
     if (listpack.find(listpack.first(), bytes, off, len, 0) !== 0) return false;
     const { limits } = this.db;
+    const { count } = listpack;
     if (
-      listpack.count < limits.setMaxListpackEntries &&
-      len <= limits.setMaxListpackValue &&
-      listpack.byteLength + len <= LISTPACK_MAX_BYTES
+      this.kind === Kind.SetWide ||
+      count >= limits.setMaxListpackEntries ||
+      len > limits.setMaxListpackValue ||
+      listpack.byteLength + len > LISTPACK_MAX_BYTES
     ) {
-      listpack.append(bytes, off, len);
-    } else {
-      this.toDict(listpack.count + 1);
-      this.table!.add(bytes, off, len, hash);
+      this.outgrow(count + 1, len);
     }
+    this.append(bytes, off, len, hash);
     return true;
+  }
+
+  /** Adds a new member to a listpack that has the capacity for it, or to a table. */
+  private append(bytes: Uint8Array, off: number, len: number, hash: number): void {
+    if (this.kind === Kind.SetDict) this.table!.add(bytes, off, len, hash);
+    else this.listpack.append(bytes, off, len);
+  }
+
+  /**
+   * Gives an intset or listpack the `hashtable` encoding: SetWide if it fits, or else SetDict.
+   * @param count the number of members that it must hold
+   * @param more bytes that are about to be added
+   */
+  private outgrow(count: number, more: number): void {
+    const { kind, size } = this;
+    const members = Math.max(count, size, this.expected);
+    const bytes =
+      kind === Kind.SetIntset ? size * LISTPACK_INTEGER_BYTES : this.listpack.byteLength;
+    if (members > WIDE_MAX_SET_MEMBERS || bytes + more > WIDE_MAX_BYTES) this.toDict(members);
+    else if (kind === Kind.SetIntset) this.toListpack(Kind.SetWide);
+    else if (kind === Kind.SetListpack) {
+      if (this.hasDuplicates()) this.toDict(members);
+      else this.widen();
+    }
+  }
+
+  /**
+   * RESTORE may have accepted a listpack with duplicates. A SetWide must have none, because it is
+   * saved member by member, and such an RDB file would not load.
+   */
+  private hasDuplicates(): boolean {
+    const { listpack } = this;
+    for (let p = listpack.first(); p !== 0; p = listpack.next(p)) {
+      listpack.read(p);
+      if (listpack.find(listpack.next(p), listpack.buf, listpack.off, listpack.len, 0) !== 0) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** The decimal length of an intset's longest member, which is its first or last. */
@@ -230,7 +281,8 @@ export abstract class SetValue {
     return Math.max(first, intset.len);
   }
 
-  private toListpack(): void {
+  /** Converts an intset. @param kind Kind.SetListpack or SetWide */
+  private toListpack(kind: number): void {
     const { intset } = this;
     const { count } = intset;
     const built = HeapBytes.pooled();
@@ -240,7 +292,7 @@ export abstract class SetValue {
       intset.read(i);
       listpack.append(intset.buf, intset.off, intset.len);
     }
-    this.adoptListpack(built);
+    this.adoptListpack(kind, built);
   }
 
   /** @param count the expected number of members */

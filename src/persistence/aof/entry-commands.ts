@@ -154,6 +154,7 @@ export class EntryCommands implements EntryWriter {
         return;
       case Kind.SetIntset:
       case Kind.SetListpack:
+      case Kind.SetWide:
         setAdds(target, this.set.attach(db, e));
         return;
       case Kind.SetDict:

@@ -214,6 +214,7 @@ export class EntryEncoder {
       case Kind.SetListpack:
         return this.version >= RdbVersion.SetListpacks ? RdbType.SetListpack : RdbType.Set;
       case Kind.SetDict:
+      case Kind.SetWide:
         return RdbType.Set;
       case Kind.ZsetListpack:
         return hasListpacks ? RdbType.ZsetListpack : RdbType.Zset2;
@@ -274,6 +275,7 @@ export class EntryEncoder {
         this.rest = writeSet(out, limit, (db.objectOf(e) as DictSet).dict);
         return;
       case Kind.SetListpack:
+      case Kind.SetWide:
         if (type === RdbType.Set) this.writeSetMembers(db, e);
         else this.writeInline(db, e, 0);
         return;

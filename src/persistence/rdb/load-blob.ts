@@ -12,7 +12,7 @@ import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { FIELD_SLOT_BYTES, MAX_FIELD_EXPIRY_MS } from '../../keyspace/hash/hash-fields.js';
 import { HashTable } from '../../keyspace/hash/hash-table.js';
 import { Kind } from '../../keyspace/kinds.js';
-import { DictSet } from '../../keyspace/set/dict-set.js';
+import { FreeSet } from '../../keyspace/set/free-set.js';
 import { maxIntset } from '../../keyspace/set/set-value.js';
 import { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';
 import { parseDouble } from '../../text/double.js';
@@ -108,12 +108,13 @@ function loadIntset(
   store.range.off = off;
   store.range.len = len;
   const intset = new Intset(store);
-  const table = DictSet.create(db.arena, db.hasher, count);
+  const set = new FreeSet(db, Kind.SetIntset);
+  set.expect(count);
   for (let i = 0; i < count; i++) {
     intset.read(i);
-    table.add(intset.buf, intset.off, intset.len, 0);
+    set.add(intset.buf, intset.off, intset.len);
   }
-  value.setObject(Kind.SetDict, table);
+  set.moveTo(value);
 }
 
 function loadSet(
@@ -131,12 +132,15 @@ function loadSet(
     return;
   }
   const lp = context.listpack(buf, off, len);
-  const table = DictSet.create(db.arena, db.hasher, count);
-  value.setObject(Kind.SetDict, table);
+  const set = new FreeSet(db, Kind.SetListpack);
+  set.expect(count);
   for (let p = lp.first(); p !== 0; p = lp.next(p)) {
     lp.read(p);
-    if (!table.add(lp.buf, lp.off, lp.len, 0)) throw input.fault(BAD_SET);
+    if (set.add(lp.buf, lp.off, lp.len)) continue;
+    set.dispose();
+    throw input.fault(BAD_SET);
   }
+  set.moveTo(value);
 }
 
 function loadZset(

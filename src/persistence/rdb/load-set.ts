@@ -2,7 +2,6 @@
 
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
-import { DictSet } from '../../keyspace/set/dict-set.js';
 import { FreeSet } from '../../keyspace/set/free-set.js';
 import { maxIntset } from '../../keyspace/set/set-value.js';
 import type { RdbInput } from './input.js';
@@ -12,51 +11,34 @@ import type { ValueLoader } from './value-loader.js';
 export class SetLoader implements ValueLoader {
   /** Members left to read; -1 until the count has been read. */
   private left = -1;
-  /** Used if the count fits an intset. The encoding then adapts to the members. */
-  private small: FreeSet | undefined = undefined;
-  /** Used for a larger count. */
-  private big: DictSet | undefined = undefined;
+  private readonly set: FreeSet;
 
-  constructor(private readonly context: LoadContext) {}
+  constructor(private readonly context: LoadContext) {
+    this.set = new FreeSet(context.db, Kind.SetIntset);
+  }
 
   read(input: RdbInput): void {
-    if (this.left < 0) this.begin(input);
-    const { big, context, small } = this;
-    const { first } = context;
+    const { context, set } = this;
+    const { db, first } = context;
+    if (this.left < 0) {
+      this.left = input.elements(1);
+      // The cap on preallocation must not hide that the count exceeds an intset.
+      set.expect(Math.min(this.left, Math.max(PREALLOCATE_MAX, maxIntset(db) + 1)));
+    }
     for (; this.left > 0; this.left--) {
       input.mark();
       input.string(first);
-      const { buf, off, len } = first;
-      const isNew = big !== undefined ? big.add(buf, off, len, 0) : small!.add(buf, off, len);
-      if (!isNew) throw input.fault('Duplicate set members detected');
+      if (!set.add(first.buf, first.off, first.len)) {
+        throw input.fault('Duplicate set members detected');
+      }
     }
   }
 
   finish(value: DetachedValue): void {
-    const { small } = this;
-    const table = this.big ?? small!.table;
-    if (table !== undefined) {
-      if (table.size === 0) this.drop();
-      if (table.size === 0) value.setNothing();
-      else value.setObject(Kind.SetDict, table);
-      return;
-    }
-    const { buf, off, len } = small!.bytes.range;
-    if (small!.size === 0) value.setNothing();
-    else value.setBytes(small!.kind, buf, off, len);
+    this.set.moveTo(value);
   }
 
   drop(): void {
-    if (this.big !== undefined) this.context.db.discard(this.big.dispose());
-    this.small?.dispose();
-  }
-
-  private begin(input: RdbInput): void {
-    const { db } = this.context;
-    const count = input.elements(1);
-    if (count > maxIntset(db)) {
-      this.big = DictSet.create(db.arena, db.hasher, Math.min(count, PREALLOCATE_MAX));
-    } else this.small = new FreeSet(db, Kind.SetIntset);
-    this.left = count;
+    this.set.dispose();
   }
 }

@@ -11,6 +11,7 @@ import { DictSet } from '../../../src/keyspace/set/dict-set.js';
 import { FreeSet } from '../../../src/keyspace/set/free-set.js';
 import { KeySet } from '../../../src/keyspace/set/key-set.js';
 import { EMPTY_LISTPACK, type SetValue } from '../../../src/keyspace/set/set-value.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_SET_MEMBERS } from '../../../src/keyspace/wide-limits.js';
 
 const hasher = new SipHasher(5, 6);
 const KEY = Buffer.from('key');
@@ -75,19 +76,20 @@ function kindAfter(kind: number, all: ReadonlySet<string>, added: string, db: Da
   const fitsListpack =
     all.size <= limits.setMaxListpackEntries && added.length <= limits.setMaxListpackValue;
   if (kind === Kind.SetIntset && isInteger(added)) {
-    return all.size > limits.setMaxIntsetEntries ? Kind.SetDict : Kind.SetIntset;
+    return all.size > limits.setMaxIntsetEntries ? Kind.SetWide : Kind.SetIntset;
   }
   if (kind === Kind.SetIntset) {
     const longest = Math.max(...[...all].map((text) => text.length));
     const fits = fitsListpack && longest <= limits.setMaxListpackValue;
-    return fits ? Kind.SetListpack : Kind.SetDict;
+    return fits ? Kind.SetListpack : Kind.SetWide;
   }
-  return kind === Kind.SetListpack && fitsListpack ? Kind.SetListpack : Kind.SetDict;
+  return kind === Kind.SetListpack && !fitsListpack ? Kind.SetWide : kind;
 }
 
 describe.each([
   ['intset', Kind.SetIntset],
   ['listpack', Kind.SetListpack],
+  ['hashtable in a listpack', Kind.SetWide],
   ['hashtable', Kind.SetDict],
 ])('A set that begins as %s', (_, firstKind) => {
   it('holds what it was given, and changes its encoding where Redis does', () => {
@@ -165,8 +167,62 @@ describe('A set that expects many members', () => {
       set.expect(kind === Kind.SetIntset ? 6 : 8);
       expect(set.kind).toBe(kind);
       set.expect(kind === Kind.SetIntset ? 7 : 9);
-      expect([set.kind, members(set)]).toEqual([Kind.SetDict, ['1']]);
+      expect([set.kind, members(set)]).toEqual([Kind.SetWide, ['1']]);
+      const large = keySet(database(), kind);
+      add(large, '1');
+      large.expect(WIDE_MAX_SET_MEMBERS + 1);
+      expect([large.kind, members(large)]).toEqual([Kind.SetDict, ['1']]);
     }
+  });
+});
+
+describe('A small set that reports hashtable', () => {
+  it('becomes a table with a member or a byte too many, and stays one', () => {
+    const lengths = fc.constantFrom(11, 100, 300, WIDE_MAX_BYTES);
+    const changes = fc.array(fc.tuple(fc.nat(99), fc.nat(5)), { maxLength: 100, size: 'max' });
+    const causes = new Set<string>();
+    fc.assert(
+      fc.property(lengths, changes, (length, list) => {
+        const db = database();
+        const set = keySet(db, Kind.SetWide);
+        db.setExpiry(set.entry, 5000);
+        const model = new Set<string>();
+        let cause = '';
+        for (const [n, action] of list) {
+          const text = n % 4 === 0 ? `${n}` : `${n}`.padEnd(length, '.');
+          set.attach(db, set.entry);
+          if (action === 0) expect(remove(set, text)).toBe(model.delete(text));
+          else {
+            const isNew = !model.has(text);
+            if (isNew && model.size === WIDE_MAX_SET_MEMBERS) cause ||= 'members';
+            if (isNew && db.rawValue(set.entry).length + text.length > WIDE_MAX_BYTES)
+              cause ||= 'bytes';
+            expect(add(set, text)).toBe(isNew);
+            model.add(text);
+          }
+          set.commitChanges();
+          expect(db.kind(set.entry)).toBe(cause === '' ? Kind.SetWide : Kind.SetDict);
+        }
+        causes.add(cause);
+        expect(members(set.attach(db, set.entry)).sort()).toEqual([...model].sort());
+        expect(db.expiry(set.entry)).toBe(5000);
+        db.remove(set.entry);
+        expect([db.objectBytes, db.arena.leaks()]).toEqual([0, []]);
+      }),
+      { numRuns: 40, seed: 12 },
+    );
+    expect([...causes].sort()).toEqual(['', 'bytes', 'members']);
+  });
+
+  it('drops the duplicates of a listpack that was not validated', () => {
+    const db = database();
+    const set = keySet(db, Kind.SetListpack);
+    for (const text of ['a', 'b']) add(set, text);
+    db.open(set.entry);
+    db.buf[db.buf.indexOf(0x62, db.off)] = 0x61;
+    expect(members(set)).toEqual(['a', 'a']);
+    add(set, 'longer than ten');
+    expect(members(set).sort()).toEqual(['a', 'longer than ten']);
   });
 });
 

@@ -4,6 +4,7 @@ import { datasetDigest, valueDigest } from '../../../src/commands/server/debug/d
 import type { Database } from '../../../src/keyspace/database.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import { encodingName } from '../../../src/keyspace/kinds.js';
+import { WIDE_MAX_SET_MEMBERS } from '../../../src/keyspace/wide-limits.js';
 import { everything } from '../../interchange/data.js';
 import { HandlerRig } from '../../support/handler-rig.js';
 
@@ -38,7 +39,8 @@ export function smallRig(): HandlerRig {
     'RPUSH list:quicklist a b c d e f g 1000000',
     'SADD set:intset 1 2 70000',
     'SADD set:listpack a b 12',
-    `SADD set:table a ${long}`,
+    `SADD set:wide a ${long}`,
+    `SADD set:table ${long} ${Array.from({ length: WIDE_MAX_SET_MEMBERS }, (_, i) => i).join(' ')}`,
     'HSET hash:listpack a 1 b 2',
     `HSET hash:table a ${long} b c`,
     'HSET hash:timed a 1 b 2 c 3',

@@ -4,6 +4,7 @@
  */
 import { afterEach, describe, expect, test } from 'vitest';
 import { heapFlags } from '../../../src/cli/heap-size.js';
+import { WIDE_MAX_BYTES } from '../../../src/keyspace/wide-limits.js';
 import { HeapGauge } from '../../../src/platform/heap-gauge.js';
 import { oldSpaceLimit } from '../../../src/platform/v8-heap.js';
 import { type SlowClient, SlowRig } from '../../support/slow-client.js';
@@ -11,7 +12,8 @@ import { type SlowClient, SlowRig } from '../../support/slow-client.js';
 const MB = 1024 * 1024;
 const GB = 1024 * MB;
 const OOM = /^-OOM .*--max-old-space-size/;
-const LONG = 'v'.repeat(100);
+/** A set with this member is an object on the heap. */
+const LONG = 'v'.repeat(WIDE_MAX_BYTES);
 
 /** Sizes are in percent of the limit. */
 class FakeHeap {

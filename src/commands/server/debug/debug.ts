@@ -5,8 +5,6 @@
  * Unlike in container commands, the subcommands are plain arguments, each with its own arity.
  */
 
-import type { Dict } from '../../../datastructs/dict.js';
-import { isObject } from '../../../keyspace/kinds.js';
 import { encodingOf } from '../../../keyspace/type-of.js';
 import { NO_CONFIG_FILE, NO_SUCH_KEY } from '../../../resp/errors.js';
 import { ReplyError } from '../../../resp/reply-error.js';
@@ -29,7 +27,7 @@ import { datasetDigest, valueDigest } from './digest-commands.js';
 import { DEBUG_HELP } from './help.js';
 import { populate } from './populate.js';
 import { replySample } from './protocol.js';
-import { databaseTables, dictTables } from './tables.js';
+import { databaseTables, keyTables } from './tables.js';
 
 const NO_SUCH_DATABASE = new ReplyError('ERR Out of range database');
 const NO_HASH_TABLE = new ReplyError(
@@ -317,9 +315,9 @@ function tablesOfKey(call: Call): void {
   const { args, db, reply } = call;
   const e = call.peek(2);
   if (e === 0) throw NO_SUCH_KEY;
-  const dict = isObject(db.kind(e)) ? (db.objectOf(e) as { dict?: Dict }).dict : undefined;
-  if (dict === undefined) throw NO_HASH_TABLE;
-  reply.verbatim(dictTables(dict, args.count > 3 && args.is(3, 'FULL')));
+  const tables = keyTables(db, e, args.count > 3 && args.is(3, 'FULL'));
+  if (tables === undefined) throw NO_HASH_TABLE;
+  reply.verbatim(tables);
 }
 
 // ---- self-test

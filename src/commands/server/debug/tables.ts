@@ -1,6 +1,10 @@
 /** DEBUG HTSTATS and HTSTATS-KEY: how full hash tables are, and how long their chains. */
-import type { Dict } from '../../../datastructs/dict.js';
+import { Dict } from '../../../datastructs/dict.js';
+import { Listpack } from '../../../datastructs/listpack.js';
+import { Arena } from '../../../datastructs/memory/arena.js';
 import type { Database } from '../../../keyspace/database.js';
+import { InlineValue } from '../../../keyspace/inline-value.js';
+import { isHashed, isWide, Kind } from '../../../keyspace/kinds.js';
 
 /** Chains this long or longer are counted together. */
 const LONGEST_CHAIN = 50;
@@ -8,6 +12,23 @@ const LONGEST_CHAIN = 50;
 /** A database's tables. */
 export function databaseTables(db: Database, full: boolean): string {
   return `[Dictionary HT]\n${dictTables(db.dict, full)}[Expires HT]\n${expiryTable(db)}`;
+}
+
+/** The tables of a key's value; undefined if its encoding has none. */
+export function keyTables(db: Database, e: number, full: boolean): string | undefined {
+  const kind = db.kind(e);
+  if (isHashed(kind)) return dictTables((db.objectOf(e) as { dict: Dict }).dict, full);
+  if (!isWide(kind)) return undefined;
+  // The encoding promises a table, so describe the one that the members would be in.
+  const stride = kind === Kind.SetWide ? 1 : 2;
+  const lp = new Listpack(new InlineValue().attach(db, e));
+  const dict = new Dict(new Arena());
+  dict.expand(lp.count / stride);
+  for (let p = lp.first(); p !== 0; p = lp.skip(p, stride)) {
+    lp.read(p);
+    dict.insert(lp.buf, lp.off, lp.len, db.hasher.hash(lp.buf, lp.off, lp.len), 0, 0);
+  }
+  return dictTables(dict, full);
 }
 
 /** A hash table and, during rehashing, its target table. */

@@ -1,0 +1,66 @@
+/** Small collections that report `hashtable` or `skiplist`: they behave so, and have no heap object. */
+import { describe, expect, it } from 'vitest';
+import { RdbType } from '../../../src/persistence/rdb/format.js';
+import { serverRig } from './server-rig.js';
+
+const LONG = 'm'.repeat(100);
+const rig = serverRig({ debugArena: true });
+
+async function dump(key: string): Promise<Buffer> {
+  return ((await rig.client.send('DUMP', key)) as { bytes: Buffer }).bytes;
+}
+
+/** The smallest table takes more than this. */
+const PACKED_BYTES = 400;
+
+async function expectPacked(key: string, encoding: string): Promise<void> {
+  expect(await rig.text('OBJECT', 'ENCODING', key)).toBe(encoding);
+  expect(Number((await rig.ask(`MEMORY USAGE ${key}`)).slice(1))).toBeLessThan(PACKED_BYTES);
+}
+
+describe.each([
+  {
+    type: 'set',
+    encoding: 'hashtable',
+    rdbType: RdbType.Set,
+    short: 'SADD k a 7',
+    long: `SADD k ${LONG}`,
+    shrink: `SREM k ${LONG}`,
+    stores: ['SUNIONSTORE to', 'SINTERSTORE to', 'SDIFFSTORE to'],
+  },
+])('a small $type with a long member', ({ type, encoding, rdbType, short, long, ...rest }) => {
+  async function create(): Promise<void> {
+    for (const request of ['FLUSHALL', short, long]) await rig.ask(request);
+  }
+
+  it('keeps its encoding and RDB type when it shrinks', async () => {
+    await create();
+    await rig.ask(rest.shrink);
+    await expectPacked('k', encoding);
+    expect((await dump('k'))[0]).toBe(rdbType);
+    expect(await rig.ask('DEBUG OBJECT k')).toContain(`encoding:${encoding}`);
+    expect(await rig.text('DEBUG', 'HTSTATS-KEY', 'k')).toContain('number of elements: 2\n');
+  });
+
+  it('stays packed when it is copied, restored or computed', async () => {
+    await create();
+    const digest = await rig.ask('DEBUG DIGEST-VALUE k');
+    const restore = ['RESTORE', 'to', '0', await dump('k')];
+    for (const request of ['COPY k to', restore, ...rest.stores.map((store) => `${store} k`)]) {
+      await rig.ask('DEL to');
+      await rig.client.send(...(typeof request === 'string' ? request.split(' ') : request));
+      await expectPacked('to', encoding);
+      expect(await rig.ask('DEBUG DIGEST-VALUE to')).toBe(digest);
+    }
+  });
+
+  it('is packed when it is loaded from a listpack that exceeds the configured limit', async () => {
+    for (const request of ['FLUSHALL', short]) await rig.ask(request);
+    const payload = await dump('k');
+    await rig.ask(`CONFIG SET ${type}-max-listpack-entries 1`);
+    await rig.client.send('RESTORE', 'to', '0', payload);
+    await rig.ask(`CONFIG SET ${type}-max-listpack-entries 128`);
+    await expectPacked('to', encoding);
+    expect(await rig.ask('DEBUG DIGEST-VALUE to')).toBe(await rig.ask('DEBUG DIGEST-VALUE k'));
+  });
+});
