@@ -33,9 +33,11 @@ export const Kind = {
   Module: 16,
   /** Like HashWide, for a set. */
   SetWide: 17,
+  /** Like HashWide, for a sorted set. It reports `skiplist`. */
+  ZsetWide: 18,
   // This kind and all later ones are hashes that support field TTLs.
-  HashListpackEx: 18,
-  HashDictEx: 19,
+  HashListpackEx: 19,
+  HashDictEx: 20,
 } as const;
 
 /** For each type, a bitmask of its kinds. Commands use these for their type checks. */
@@ -47,7 +49,7 @@ export const KindSet = {
     (1 << Kind.StringLarge),
   List: (1 << Kind.ListListpack) | (1 << Kind.ListQuicklist),
   Set: (1 << Kind.SetIntset) | (1 << Kind.SetListpack) | (1 << Kind.SetWide) | (1 << Kind.SetDict),
-  Zset: (1 << Kind.ZsetListpack) | (1 << Kind.ZsetSkiplist),
+  Zset: (1 << Kind.ZsetListpack) | (1 << Kind.ZsetWide) | (1 << Kind.ZsetSkiplist),
   Hash:
     (1 << Kind.HashListpack) |
     (1 << Kind.HashDict) |
@@ -88,6 +90,7 @@ const TYPES: readonly (TypeName | 'none')[] = [
   'hash',
   'module',
   'set',
+  'zset',
   'hash',
   'hash',
 ];
@@ -111,6 +114,7 @@ const ENCODINGS: readonly string[] = [
   'hashtable',
   'raw',
   'hashtable',
+  'skiplist',
   'listpackex',
   'hashtable',
 ];
@@ -141,7 +145,7 @@ export function isHashed(kind: number): boolean {
 
 /** Whether the value is a listpack that reports another encoding (wide-limits.ts). */
 export function isWide(kind: number): boolean {
-  return kind === Kind.HashWide || kind === Kind.SetWide;
+  return kind === Kind.HashWide || kind === Kind.SetWide || kind === Kind.ZsetWide;
 }
 
 const HASHED_KINDS =

@@ -8,6 +8,8 @@
  */
 
 export const WIDE_MAX_FIELDS = 64;
-export const WIDE_MAX_SET_MEMBERS = 32;
+export const WIDE_MAX_SET_MEMBERS = 16;
+/** Lower than for sets, because a search by score parses the scores that it passes. */
+export const WIDE_MAX_ZSET_MEMBERS = 8;
 /** Growing or removing an element shifts all bytes after it. */
 export const WIDE_MAX_BYTES = 4096;

@@ -43,7 +43,7 @@ export const HEAP_LOADS: readonly HeapLoad[] = [
   keys('sets', [`SADD k# ${LONG} ${MANY.join(' ')}`]),
   keys('hashes', [`HSET k# f ${'v'.repeat(4200)}`]),
   keys('hashes with field TTLs', [`HSETEX k# EX 9999 FIELDS 1 f ${LONG}`]),
-  keys('sorted sets', [`ZADD k# 1 ${LONG}`]),
+  keys('sorted sets', [`ZADD k# 1 ${LONG} 1 ${MANY.join(' 1 ')}`]),
   keys('lists', ['RPUSH k# a b'], ['CONFIG SET list-max-listpack-size 1']),
   keys('streams', ['XADD k# * f v']),
   keys('streams with a group', [

@@ -1,10 +1,9 @@
 /** The input of SORT: a whole list, set or sorted set, or a range of it in its native order. */
 import type { Database } from '../../keyspace/database.js';
 import { Kind, KindSet } from '../../keyspace/kinds.js';
-import { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';
 import { cursor, list } from '../list/windows.js';
 import { view } from '../set/open.js';
-import { reader } from '../zset/scratch.js';
+import { reader, writer } from '../zset/scratch.js';
 import { ByteTable } from './byte-table.js';
 
 /** Part of a collection in its own order, or in the reverse. */
@@ -44,25 +43,13 @@ export function isSet(db: Database, e: number): boolean {
 }
 
 /**
- * Converts a sorted set to a skip list, whatever its size. Redis does this to any sorted set that
+ * Converts a sorted set to `skiplist`, whatever its size. Redis does this to any sorted set that
  * it sorts, and OBJECT ENCODING shows it.
  */
 export function unpackZset(db: Database, e: number): void {
   if (e === 0 || db.kind(e) !== Kind.ZsetListpack) return;
-  const source = reader.open(db, e);
-  const { size } = source;
-  const members = new ByteTable();
-  const scores: number[] = [];
-  for (let p = source.first(); p !== 0; p = source.next(p)) {
-    source.read(p);
-    members.add(source.buf, source.off, source.len);
-    scores.push(source.score(p));
-  }
-  const zset = ZsetSkiplist.create(db.arena, db.hasher, size);
-  for (let i = 0; i < size; i++) {
-    zset.add(members.buf, members.offs[i]!, members.lens[i]!, scores[i]!);
-  }
-  db.setObject(e, Kind.ZsetSkiplist, zset, true);
+  db.beforeChange(e);
+  writer.outgrow(writer.open(db, e).size, 0);
 }
 
 function isOf(db: Database, e: number, kinds: number): boolean {

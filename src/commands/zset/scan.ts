@@ -2,10 +2,10 @@
  * ZSCAN: cursor-based iteration over a sorted set.
  *
  * A listpack is returned in one call. A skip list's members are visited through its dict, whose
- * cursor stays valid while the set changes (see dict.ts). Their scores are formatted with 17
- * significant digits, which Redis does only here.
+ * cursor stays valid while the set changes (see dict.ts). The scores of a set that reports
+ * `skiplist` are formatted with 17 significant digits, which Redis does only here.
  */
-import { KindSet } from '../../keyspace/kinds.js';
+import { Kind, KindSet } from '../../keyspace/kinds.js';
 import type { Zset } from '../../keyspace/zset/zset.js';
 import { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -53,11 +53,16 @@ export const zscan: CommandSpec = {
     const options = parseScanOptions(args, 3, false, 'NOSCORES');
     const zset = reader.open(db, e);
     if (zset instanceof ZsetSkiplist) scanSome(reply, zset, cursor, options);
-    else replyAll(reply, zset, options);
+    else replyAll(reply, zset, options, db.kind(e) === Kind.ZsetWide ? scoreText : formatDouble);
   },
 };
 
-function replyAll(reply: ReplyWriter, zset: Zset, options: ScanOptions): void {
+function replyAll(
+  reply: ReplyWriter,
+  zset: Zset,
+  options: ScanOptions,
+  format: (score: number) => string,
+): void {
   reply.array(2);
   reply.bulkInt(0);
   const begun = reply.beginDeferred();
@@ -66,7 +71,7 @@ function replyAll(reply: ReplyWriter, zset: Zset, options: ScanOptions): void {
     zset.read(p);
     if (!matches(options, zset.buf, zset.off, zset.len)) continue;
     reply.bulk(zset.buf, zset.off, zset.len);
-    if (!options.noValues) reply.bulkText(formatDouble(zset.score(p)));
+    if (!options.noValues) reply.bulkText(format(zset.score(p)));
     elements += options.noValues ? 1 : 2;
   }
   reply.endDeferred(begun, 'array', elements);

@@ -7,7 +7,6 @@
  */
 
 import { EventClass } from '../../keyspace/events.js';
-import { Kind } from '../../keyspace/kinds.js';
 import type { ZsetWriter } from '../../keyspace/zset/open.js';
 import type { Call } from '../../server/api/call.js';
 import { deleteDestination } from '../delete-destination.js';
@@ -18,8 +17,8 @@ import { reader } from './scratch.js';
 export function addZset(call: Call, i: number, built: ZsetWriter): void {
   const { object } = built;
   const { buf, off, len } = built.bytes.range;
-  if (object !== undefined) call.addObject(i, Kind.ZsetSkiplist, object);
-  else call.addRaw(i, Kind.ZsetListpack, buf, off, len);
+  if (object !== undefined) call.addObject(i, built.kind, object);
+  else call.addRaw(i, built.kind, buf, off, len);
 }
 
 /**
@@ -29,14 +28,14 @@ export function addZset(call: Call, i: number, built: ZsetWriter): void {
  */
 export function storeZset(call: Call, i: number, built: ZsetWriter, event: string): void {
   if (built.zset.size === 0) {
-    if (built.object !== undefined) call.db.discard(built.object.dispose());
+    built.dispose();
     deleteDestination(call, i);
     return;
   }
   const { object } = built;
   const { buf, off, len } = built.bytes.range;
-  if (object !== undefined) call.putObject(i, Kind.ZsetSkiplist, object);
-  else call.putRaw(i, Kind.ZsetListpack, buf, off, len);
+  if (object !== undefined) call.putObject(i, built.kind, object);
+  else call.putRaw(i, built.kind, buf, off, len);
   call.changed(i, EventClass.Zset, event);
 }
 

@@ -1,15 +1,18 @@
 /**
  * Opens the sorted set of a key for reading or writing, or builds a new one to be stored.
  *
- * The encoding is chosen here. A listpack converts to a skip list before it would exceed the
- * configured limits, and a stored set never converts back.
+ * The encoding is chosen here. A listpack converts to `skiplist` before it would exceed the
+ * configured limits, and a stored set never converts back. While it is small, such a set remains a
+ * listpack internally (Kind.ZsetWide, see wide-limits.ts).
  */
 
 import { Listpack } from '../../datastructs/listpack.js';
 import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import type { Database } from '../database.js';
+import type { DetachedValue } from '../detached-value.js';
 import { InlineValue } from '../inline-value.js';
 import { Kind } from '../kinds.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_ZSET_MEMBERS } from '../wide-limits.js';
 import type { Zset } from './zset.js';
 import { ZsetListpack } from './zset-listpack.js';
 import { ZsetSkiplist } from './zset-skiplist.js';
@@ -26,8 +29,9 @@ export class ZsetReader {
 
   /** Opens the value of entry `e`, which must be a sorted set. */
   open(db: Database, e: number): Zset {
-    if (db.kind(e) === Kind.ZsetSkiplist) return db.objectOf(e) as ZsetSkiplist;
-    return this.listpack.attach(this.inline.attach(db, e));
+    const kind = db.kind(e);
+    if (kind === Kind.ZsetSkiplist) return db.objectOf(e) as ZsetSkiplist;
+    return this.listpack.attach(this.inline.attach(db, e), kind === Kind.ZsetWide);
   }
 }
 
@@ -39,6 +43,8 @@ export class ZsetWriter {
   private db: Database = undefined!;
   /** The key's entry; 0 while building a new set. */
   private entry = 0;
+  /** The number of members announced by `begin` or `expect`. */
+  private expected = 0;
   private readonly inline = new InlineValue();
   private readonly heap = new HeapBytes();
   private readonly listpack = new ZsetListpack(this.heap);
@@ -51,10 +57,12 @@ export class ZsetWriter {
   open(db: Database, e: number): Zset {
     this.db = db;
     this.entry = e;
+    this.expected = 0;
+    const kind = db.kind(e);
     this.zset =
-      db.kind(e) === Kind.ZsetSkiplist
+      kind === Kind.ZsetSkiplist
         ? (db.objectOf(e) as ZsetSkiplist)
-        : this.listpack.attach(this.inline.attach(db, e));
+        : this.listpack.attach(this.inline.attach(db, e), kind === Kind.ZsetWide);
     return this.zset;
   }
 
@@ -66,11 +74,11 @@ export class ZsetWriter {
   begin(db: Database, members: number, len: number): Zset {
     this.db = db;
     this.entry = 0;
+    this.expected = members;
     const { zsetMaxListpackEntries, zsetMaxListpackValue } = db.limits;
-    if (members <= zsetMaxListpackEntries && len <= zsetMaxListpackValue) {
-      Listpack.init(this.heap);
-      this.zset = this.listpack.attach(this.heap);
-    } else this.zset = ZsetSkiplist.create(db.arena, db.hasher, members);
+    const isCompact = members <= zsetMaxListpackEntries && len <= zsetMaxListpackValue;
+    if (isCompact || fitsWide(members, members * len)) this.beginListpack(!isCompact);
+    else this.zset = ZsetSkiplist.create(db.arena, db.hasher, members);
     return this.zset;
   }
 
@@ -83,9 +91,10 @@ export class ZsetWriter {
     this.entry = 0;
     this.zset = zset;
     const { zsetMaxListpackEntries, zsetMaxListpackValue } = db.limits;
-    if (zset.size > zsetMaxListpackEntries || longest > zsetMaxListpackValue) return;
-    Listpack.init(this.heap);
-    this.zset = this.listpack.attach(this.heap);
+    const { size } = zset;
+    const isCompact = size <= zsetMaxListpackEntries && longest <= zsetMaxListpackValue;
+    if (!isCompact && (size > WIDE_MAX_ZSET_MEMBERS || zset.sharedBytes > WIDE_MAX_BYTES)) return;
+    this.beginListpack(!isCompact);
     for (let p = zset.first(); p !== 0; p = zset.next(p)) {
       zset.read(p);
       this.listpack.append(zset.buf, zset.off, zset.len, zset.score(p));
@@ -93,17 +102,18 @@ export class ZsetWriter {
     db.discard(zset.dispose());
   }
 
-  /** Converts to a skip list in advance if `members` new members exceed the listpack limit. */
+  /** Converts to `skiplist` in advance if `members` new members exceed the listpack limit. */
   expect(members: number): void {
+    this.expected = members;
     if (this.zset === this.listpack && members > this.db.limits.zsetMaxListpackEntries) {
-      this.convert(members);
+      this.outgrow(members, 0);
     }
   }
 
   /** Adds a member that does not exist yet, converting the encoding if necessary. */
   add(buf: Uint8Array, off: number, len: number, score: number, hash = 0): void {
     if (this.zset === this.listpack && !this.listpack.takes(len, this.db.limits)) {
-      this.convert(this.zset.size + 1);
+      this.outgrow(this.zset.size + 1, len);
     }
     this.zset.add(buf, off, len, score, hash);
   }
@@ -112,6 +122,12 @@ export class ZsetWriter {
   commitChanges(): void {
     if (this.entry !== 0 && this.zset !== this.listpack)
       this.db.updateMemory(this.zset as ZsetSkiplist);
+  }
+
+  /** Kind.ZsetListpack, ZsetWide or ZsetSkiplist. */
+  get kind(): number {
+    if (this.zset !== this.listpack) return Kind.ZsetSkiplist;
+    return this.listpack.isWide ? Kind.ZsetWide : Kind.ZsetListpack;
   }
 
   /** The skip list that was built; undefined if the set is a listpack (see `bytes`). */
@@ -124,23 +140,54 @@ export class ZsetWriter {
     return this.heap;
   }
 
-  private convert(members: number): void {
-    const { db, entry } = this;
-    // Copy an inline listpack first: allocating blocks in the same arena may move it.
-    const source = entry === 0 ? this.listpack : copyOf(db, entry);
-    const zset = toSkiplist(source, db, members);
-    this.zset = zset;
-    if (entry !== 0) db.setObject(entry, Kind.ZsetSkiplist, zset, true);
+  /** Hands the set that was built over to `value`, which gets no value if the set is empty. */
+  moveTo(value: DetachedValue): void {
+    const { kind, object } = this;
+    const { buf, off, len } = this.heap.range;
+    if (this.zset.size === 0) {
+      this.dispose();
+      value.setNothing();
+    } else if (object !== undefined) value.setObject(kind, object);
+    else value.setBytes(kind, buf, off, len);
+  }
+
+  /** Frees a set that was built but is not going to be stored. */
+  dispose(): void {
+    const { object } = this;
+    if (object !== undefined) this.db.discard(object.dispose());
+  }
+
+  /**
+   * Gives a listpack the `skiplist` encoding: ZsetWide if it fits, or else ZsetSkiplist.
+   * @param members the number of members that it must hold
+   * @param more bytes that are about to be added
+   */
+  outgrow(members: number, more: number): void {
+    const { db, entry, listpack } = this;
+    const count = Math.max(members, listpack.size, this.expected);
+    if (!fitsWide(count, listpack.byteLength + more)) {
+      const zset = toSkiplist(listpack, db, count);
+      this.zset = zset;
+      if (entry !== 0) db.setObject(entry, Kind.ZsetSkiplist, zset, true);
+    } else if (!listpack.isWide) {
+      listpack.isWide = true;
+      if (entry !== 0) db.setKind(entry, Kind.ZsetWide);
+    }
+  }
+
+  private beginListpack(isWide: boolean): void {
+    Listpack.init(this.heap);
+    this.zset = this.listpack.attach(this.heap, isWide);
   }
 }
 
-function copyOf(db: Database, e: number): ZsetListpack {
-  return new ZsetListpack(new HeapBytes(db.rawValue(e)));
+function fitsWide(members: number, bytes: number): boolean {
+  return members <= WIDE_MAX_ZSET_MEMBERS && bytes <= WIDE_MAX_BYTES;
 }
 
 /** @param members the initial capacity */
 function toSkiplist(source: ZsetListpack, db: Database, members: number): ZsetSkiplist {
-  const zset = ZsetSkiplist.create(db.arena, db.hasher, Math.max(members, source.size));
+  const zset = ZsetSkiplist.create(db.arena, db.hasher, members);
   for (let p = source.first(); p !== 0; p = source.next(p)) {
     source.read(p);
     zset.add(source.buf, source.off, source.len, source.score(p));

@@ -22,6 +22,8 @@ export class ZsetListpack implements Zset {
   len = 0;
   from = 0;
   count = 0;
+  /** Whether it stands in for a skip list (Kind.ZsetWide). */
+  isWide = false;
 
   private readonly lp: Listpack;
   /** Buffer for the formatted score. */
@@ -32,7 +34,8 @@ export class ZsetListpack implements Zset {
   }
 
   /** Attaches to another set. */
-  attach(store: ByteStore): this {
+  attach(store: ByteStore, isWide: boolean): this {
+    this.isWide = isWide;
     this.lp.attach(store);
     return this;
   }
@@ -41,9 +44,14 @@ export class ZsetListpack implements Zset {
     return this.lp.count >>> 1;
   }
 
+  get byteLength(): number {
+    return this.lp.byteLength;
+  }
+
   /** Whether one more member of this length fits within the listpack limits. */
   takes(len: number, limits: EncodingLimits): boolean {
     return (
+      !this.isWide &&
       this.size < limits.zsetMaxListpackEntries &&
       len <= limits.zsetMaxListpackValue &&
       this.lp.byteLength + len <= LISTPACK_MAX_BYTES
@@ -224,8 +232,8 @@ export class ZsetListpack implements Zset {
 
   /** Formats the score into `text`. @returns its length */
   private writeScore(score: number): number {
-    // Store -0 as the integer 0.
-    return writeDouble(this.text, 0, score === 0 ? 0 : score);
+    // Redis's listpack stores -0 as the integer 0, but its skip list keeps the sign.
+    return writeDouble(this.text, 0, score === 0 && !this.isWide ? 0 : score);
   }
 }
 

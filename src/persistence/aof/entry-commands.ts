@@ -161,6 +161,7 @@ export class EntryCommands implements EntryWriter {
         this.rest = dictSetAdds(target, db.objectOf(e) as DictSet);
         return;
       case Kind.ZsetListpack:
+      case Kind.ZsetWide:
         target.limit.at = ALL;
         zsetAdds(target, this.zset.open(db, e)).next();
         return;

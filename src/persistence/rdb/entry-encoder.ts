@@ -219,6 +219,7 @@ export class EntryEncoder {
       case Kind.ZsetListpack:
         return hasListpacks ? RdbType.ZsetListpack : RdbType.Zset2;
       case Kind.ZsetSkiplist:
+      case Kind.ZsetWide:
         return RdbType.Zset2;
       case Kind.HashListpack:
         return hasListpacks ? RdbType.HashListpack : RdbType.Hash;
@@ -283,6 +284,7 @@ export class EntryEncoder {
         this.rest = writeZset(out, limit, db.objectOf(e) as ZsetSkiplist);
         return;
       case Kind.ZsetListpack:
+      case Kind.ZsetWide:
         if (type === RdbType.Zset2) this.writeZsetMembers(db, e);
         else this.writeInline(db, e, 0);
         return;

@@ -14,7 +14,7 @@ import { HashTable } from '../../keyspace/hash/hash-table.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { FreeSet } from '../../keyspace/set/free-set.js';
 import { maxIntset } from '../../keyspace/set/set-value.js';
-import { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';
+import { ZsetWriter } from '../../keyspace/zset/open.js';
 import { parseDouble } from '../../text/double.js';
 import { checkIntset, checkListpack } from './check-listpack.js';
 import { RdbType } from './format.js';
@@ -161,14 +161,18 @@ function loadZset(
     value.setBytes(count === 0 ? Kind.None : Kind.ZsetListpack, buf, off, len);
     return;
   }
-  const zset = ZsetSkiplist.create(db.arena, db.hasher, count);
-  value.setObject(Kind.ZsetSkiplist, zset);
+  const writer = new ZsetWriter();
+  writer.begin(db, count, 0);
   for (let p = lp.first(); p !== 0; p = lp.next(lp.next(p))) {
     const score = scoreAt(lp, lp.next(p));
     lp.read(p);
-    if (zset.find(lp.buf, lp.off, lp.len) !== 0) throw input.fault(BAD_ZSET);
-    zset.add(lp.buf, lp.off, lp.len, score);
+    if (writer.zset.has(lp.buf, lp.off, lp.len, 0)) {
+      writer.dispose();
+      throw input.fault(BAD_ZSET);
+    }
+    writer.add(lp.buf, lp.off, lp.len, score);
   }
+  writer.moveTo(value);
 }
 
 function scoreAt(lp: Listpack, p: number): number {

@@ -23,6 +23,8 @@ export class ZsetLoader implements ValueLoader {
   /** Members left to read; -1 until the count has been read. */
   private left = -1;
   private readonly writer = new ZsetWriter();
+  /** Members whose score of -0 lost its sign in a listpack, which may still become a `skiplist`. */
+  private readonly negativeZeros: Buffer[] = [];
 
   constructor(
     private readonly type: number,
@@ -43,29 +45,27 @@ export class ZsetLoader implements ValueLoader {
       const score = this.type === RdbType.Zset2 ? input.double() : this.textScore(input);
       if (Number.isNaN(score)) throw input.fault('Zset with NAN score detected');
       const { buf, off, len } = first;
-      const hash = db.hasher.hash(buf, off, len);
+      const hash = writer.object === undefined ? 0 : db.hasher.hash(buf, off, len);
       if (writer.zset.has(buf, off, len, hash)) {
         throw input.fault('Duplicate zset fields detected');
       }
       writer.add(buf, off, len, score, hash);
+      if (Object.is(score, -0) && writer.kind === Kind.ZsetListpack) {
+        this.negativeZeros.push(Buffer.from(buf.subarray(off, off + len)));
+      }
     }
   }
 
   finish(value: DetachedValue): void {
-    const { writer } = this;
-    const { object } = writer;
-    const { buf, off, len } = writer.bytes.range;
-    if (writer.zset.size === 0) {
-      this.drop();
-      value.setNothing();
-    } else if (object !== undefined) value.setObject(Kind.ZsetSkiplist, object);
-    else value.setBytes(Kind.ZsetListpack, buf, off, len);
+    const { zset } = this.writer;
+    for (const member of this.negativeZeros) {
+      zset.setScore(zset.find(member, 0, member.length), member, 0, member.length, -0);
+    }
+    this.writer.moveTo(value);
   }
 
   drop(): void {
-    if (this.left < 0) return;
-    const { object } = this.writer;
-    if (object !== undefined) this.context.db.discard(object.dispose());
+    this.writer.dispose();
   }
 
   private textScore(input: RdbInput): number {

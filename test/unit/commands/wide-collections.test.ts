@@ -28,6 +28,15 @@ describe.each([
     shrink: `SREM k ${LONG}`,
     stores: ['SUNIONSTORE to', 'SINTERSTORE to', 'SDIFFSTORE to'],
   },
+  {
+    type: 'zset',
+    encoding: 'skiplist',
+    rdbType: RdbType.Zset2,
+    short: 'ZADD k 0.1 a 2 7',
+    long: `ZADD k 3 ${LONG}`,
+    shrink: `ZREM k ${LONG}`,
+    stores: ['ZUNIONSTORE to 1', 'ZINTERSTORE to 1', 'ZDIFFSTORE to 1'],
+  },
 ])('a small $type with a long member', ({ type, encoding, rdbType, short, long, ...rest }) => {
   async function create(): Promise<void> {
     for (const request of ['FLUSHALL', short, long]) await rig.ask(request);
@@ -62,5 +71,21 @@ describe.each([
     await rig.ask(`CONFIG SET ${type}-max-listpack-entries 128`);
     await expectPacked('to', encoding);
     expect(await rig.ask('DEBUG DIGEST-VALUE to')).toBe(await rig.ask('DEBUG DIGEST-VALUE k'));
+  });
+});
+
+describe('a small sorted set that reports skiplist', () => {
+  it('results from SORT, and has the score format of a skip list in ZSCAN', async () => {
+    for (const request of ['FLUSHALL', 'ZADD k 0.1 a']) await rig.ask(request);
+    expect(await rig.ask('ZSCAN k 0')).not.toContain('0.10000000000000001');
+    await rig.ask('SORT k ALPHA');
+    await expectPacked('k', 'skiplist');
+    expect(await rig.ask('ZSCAN k 0')).toContain('0.10000000000000001');
+  });
+
+  it.each([1, -1])('restores a score of -0 beside a long member with score %d', async (score) => {
+    for (const request of ['FLUSHALL', `ZADD k ${score} ${LONG} -0 a`]) await rig.ask(request);
+    await rig.client.send('RESTORE', 'to', '0', await dump('k'));
+    expect(await rig.text('ZSCORE', 'to', 'a')).toBe('-0');
   });
 });

@@ -8,6 +8,7 @@ import { OWN_ARENA_MEMBERS } from '../../../src/keyspace/collection.js';
 import { Database } from '../../../src/keyspace/database.js';
 import { EncodingLimits } from '../../../src/keyspace/encoding-limits.js';
 import { Kind } from '../../../src/keyspace/kinds.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_ZSET_MEMBERS } from '../../../src/keyspace/wide-limits.js';
 import { ZsetReader, ZsetWriter } from '../../../src/keyspace/zset/open.js';
 import { ScoreTable } from '../../../src/keyspace/zset/score-table.js';
 import {
@@ -42,7 +43,11 @@ class Model {
 
   constructor(db: Database) {
     this.db = db;
-    this.writer.begin(db, db.limits.zsetMaxListpackEntries === 0 ? 1 : 0, 0);
+    this.writer.begin(
+      db,
+      db.limits.zsetMaxListpackEntries === 0 ? WIDE_MAX_ZSET_MEMBERS + 1 : 0,
+      0,
+    );
     const { object } = this.writer;
     const { buf, off, len } = this.writer.bytes.range;
     this.entry =
@@ -164,6 +169,7 @@ describe.each([
   ['listpack', 128],
   ['skiplist that was one from the start', 0],
   ['listpack that grows to a skiplist', 8],
+  ['listpack that reports skiplist before it grows to one', 1],
 ])('a sorted set as a %s', (_name, entries) => {
   it('keeps members in order, both ways and by rank, through any changes', () => {
     fc.assert(
@@ -277,8 +283,14 @@ describe('the encoding of a sorted set', () => {
     for (let i = 0; i < 4; i++) model.set(`m${i}`, i);
     expect(model.db.kind(model.entry)).toBe(Kind.ZsetListpack);
     model.set('m4', 4);
-    expect(model.db.kind(model.entry)).toBe(Kind.ZsetSkiplist);
+    expect(model.db.kind(model.entry)).toBe(Kind.ZsetWide);
     model.removeRange(0, 4);
+    expect(model.db.kind(model.entry)).toBe(Kind.ZsetWide);
+    for (let i = 1; i < WIDE_MAX_ZSET_MEMBERS; i++) model.set(`n${i}`, i);
+    expect(model.db.kind(model.entry)).toBe(Kind.ZsetWide);
+    model.set('last', 0);
+    expect(model.db.kind(model.entry)).toBe(Kind.ZsetSkiplist);
+    model.removeRange(0, WIDE_MAX_ZSET_MEMBERS);
     expect(model.db.kind(model.entry)).toBe(Kind.ZsetSkiplist);
     model.check();
 
@@ -286,15 +298,41 @@ describe('the encoding of a sorted set', () => {
     long.set('x'.repeat(64), 1);
     expect(long.db.kind(long.entry)).toBe(Kind.ZsetListpack);
     long.set('x'.repeat(65), 1);
+    expect(long.db.kind(long.entry)).toBe(Kind.ZsetWide);
+    long.set('x'.repeat(WIDE_MAX_BYTES - 100), 1);
     expect(long.db.kind(long.entry)).toBe(Kind.ZsetSkiplist);
     long.check();
+  });
+
+  it('preserves long members and the sign of zero while it is packed, and beyond', () => {
+    const member = fc.tuple(fc.nat(11), fc.constantFrom(65, 130, 1500));
+    const score = fc.oneof(scores, fc.constant(-0));
+    const changes = fc.array(fc.tuple(member, score, fc.nat(4)), { maxLength: 25 });
+    const kinds = new Set<number>();
+    fc.assert(
+      fc.property(changes, (list) => {
+        const model = new Model(database());
+        for (const [[n, length], score, action] of list) {
+          const name = `${n}`.padEnd(length, '.');
+          if (action === 0) model.remove(name);
+          else model.set(name, score);
+        }
+        model.check();
+        const { db, entry } = model;
+        kinds.add(db.kind(entry));
+        db.remove(entry);
+        expect([db.objectBytes, db.arena.leaks()]).toEqual([0, []]);
+      }),
+      { numRuns: 60, seed: 5 },
+    );
+    expect([...kinds]).toEqual(expect.arrayContaining([Kind.ZsetWide, Kind.ZsetSkiplist]));
   });
 
   it('keeps the TTL when it changes', () => {
     const model = new Model(database(2));
     model.set('a', 1);
     model.db.setExpiry(model.entry, 5000);
-    for (let i = 0; i < 5; i++) model.set(`m${i}`, i);
+    for (let i = 0; i < WIDE_MAX_ZSET_MEMBERS; i++) model.set(`m${i}`, i);
     expect(model.db.kind(model.entry)).toBe(Kind.ZsetSkiplist);
     expect(model.db.expiry(model.entry)).toBe(5000);
     model.check();

@@ -4,7 +4,7 @@ import { datasetDigest, valueDigest } from '../../../src/commands/server/debug/d
 import type { Database } from '../../../src/keyspace/database.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import { encodingName } from '../../../src/keyspace/kinds.js';
-import { WIDE_MAX_SET_MEMBERS } from '../../../src/keyspace/wide-limits.js';
+import { WIDE_MAX_SET_MEMBERS, WIDE_MAX_ZSET_MEMBERS } from '../../../src/keyspace/wide-limits.js';
 import { everything } from '../../interchange/data.js';
 import { HandlerRig } from '../../support/handler-rig.js';
 
@@ -48,7 +48,8 @@ export function smallRig(): HandlerRig {
     `HSET hash:timed:table a ${long} b c`,
     'HPEXPIREAT hash:timed:table 1800000000000 FIELDS 1 a',
     'ZADD zset:listpack 1 a 1.5 b',
-    `ZADD zset:skiplist 1 a 2.5 ${long}`,
+    `ZADD zset:wide 1 a 2.5 ${long}`,
+    `ZADD zset:skiplist 2.5 ${long} ${Array.from({ length: WIDE_MAX_ZSET_MEMBERS }, (_, i) => `1 ${i}`).join(' ')}`,
     'XADD stream 1-1 a b c d',
     'XADD stream 1-2 a b c d',
     'XADD stream 2-1 x y',
