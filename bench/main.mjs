@@ -36,6 +36,7 @@ import { profile } from './profile.mjs';
 import { benchReplay } from './replay.mjs';
 import { benchSearch } from './search.mjs';
 import { benchSeries } from './series.mjs';
+import { benchSmallKeys } from './small-keys.mjs';
 import { benchSpeed } from './speed.mjs';
 import { benchStartup } from './startup.mjs';
 import { benchStorm } from './storm.mjs';
@@ -70,6 +71,7 @@ const MODES = {
   bloom: benchBloom,
   memory: ({ keys = 2_000_000 }) => benchMemory({ keys }),
   members: ({ keys = 1_000_000 }) => benchMembers({ members: keys }),
+  'small-keys': ({ keys = 200_000 }) => benchSmallKeys({ keys }),
   pauses: ({ keys = 10_000_000 }) => benchPauses({ keys }),
   'lazy-free': ({ keys = 10_000_000 }) => benchLazyFree({ members: keys }),
   'first-write': ({ keys = 1_000_000 }) => benchFirstWrite({ members: keys }),
@@ -121,7 +123,7 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --patience 10        the most seconds to spend on narrowing one ratio's interval [2 with --quick]
   --requests N         a fixed number of requests per run instead
   --keys N             keys for memory, persist and sync [2000000] and pauses [10000000],
-                       elements for load [1600000],
+                       elements for load [1600000], keys for small-keys [200000],
                        SETs for append [1000000], commands for replay [325000],
                        members for members and first-write [1000000] and lazy-free [10000000],
                        accesses for hit-rates [1000000], vectors for knn [100000],
@@ -130,7 +132,7 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --max-ratio          exit 1 when a goal of bench/lib/goals.mjs is missed
 
 REDIS_SERVER or REDIS_8_SERVER: the default for --against. REDIS_BENCHMARK: overrides the one in PATH.
-ROWS: a pattern that selects rows of jobs, large-values, such as '^GET,' or usual.
+ROWS: a pattern that selects rows of jobs, small-keys, large-values, such as '^GET,' or usual.
 RESPD: overrides the command line node dist/main.js.
 `;
 

@@ -22,6 +22,7 @@ const SETTLE_SAMPLE_MS = 200;
 const SETTLE_SAMPLES = 5;
 const SETTLE_TOLERANCE = 0.002;
 const MAX_SETTLE_MS = 10_000;
+const WARM_UP_REQUESTS = 30_000;
 
 /**
  * How a collection is filled: a command with a `#` placeholder, sent repeatedly.
@@ -125,13 +126,18 @@ export async function benchMembers({ members }) {
  * @param {string[]} command
  * @param {number} keys
  * @param {string[]} [args] of the command that stores one of them
+ * @param {Template} [warmUp] requests that run before the first measurement and leave no data
  * @returns {Promise<Row>}
  */
-export async function measure(name, command, keys, args = ['SET', KEY, VALUE]) {
+export async function measure(name, command, keys, args = ['SET', KEY, VALUE], warmUp = undefined) {
   const NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} --max-semi-space-size=1`;
   const server = await startServer(name, command, { env: { ...process.env, NODE_OPTIONS } });
   try {
     if (name === 'respd') await bringIntoUse(server);
+    if (warmUp !== undefined) {
+      const total = WARM_UP_REQUESTS;
+      await drive({ port: server.port, connections: 1, depth: 250, total, template: warmUp });
+    }
     const before = await settledBytes(server.pid);
     // Stream IDs must start at 1.
     const template = new Template(args, [(index) => index + 1]);

@@ -53,7 +53,7 @@ export const GOALS = {
    */
   vectors: { ratio: 1, recallGap: 0.003, indexSeconds: 15 },
   /** Resident bytes. */
-  memory: { keysRatio: 0.75, membersRatio: 0.9, smallHashesRatio: 0.8 },
+  memory: { keysRatio: 0.75, membersRatio: 0.9, smallHashesRatio: 0.8, oneElementRatio: 1 },
   /** The longest event-loop turn under any workload. */
   turnMs: 5,
   /** The longest turn while a large value is freed. */
