@@ -26,6 +26,7 @@ const ROWS = [
   {
     name: 'hash with a field TTL',
     args: ['HSETEX', KEY, 'EX', '9999', 'FIELDS', '1', 'f', ELEMENT],
+    goal: GOAL,
   },
   { name: 'list', args: ['RPUSH', KEY, ELEMENT], goal: GOAL },
   { name: 'stream', args: ['XADD', KEY, '1-1', 'f', ELEMENT], share: 0.5 },

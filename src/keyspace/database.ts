@@ -6,8 +6,8 @@
  *
  *     [ expiry slot: 4 bytes, if VOLATILE ] [ string | listpack | intset | object ID: 4 bytes ]
  *
- * The listpack of a hash with field TTLs (Kind.HashListpackEx) is preceded by its slot number in
- * `fieldExpires`.
+ * The listpack of a hash with field TTLs (Kind.HashListpackEx, HashWideEx) is preceded by its slot
+ * number in `fieldExpires`.
  *
  * Methods take an entry number returned by `find`, where 0 means "no such key". An entry number
  * stays valid until the key is removed. `open` points `buf`, `off` and `len` at a string's bytes,

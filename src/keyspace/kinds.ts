@@ -38,6 +38,8 @@ export const Kind = {
   // This kind and all later ones are hashes that support field TTLs.
   HashListpackEx: 19,
   HashDictEx: 20,
+  /** Like HashWide, with the layout of a HashListpackEx. */
+  HashWideEx: 21,
 } as const;
 
 /** For each type, a bitmask of its kinds. Commands use these for their type checks. */
@@ -55,7 +57,8 @@ export const KindSet = {
     (1 << Kind.HashDict) |
     (1 << Kind.HashWide) |
     (1 << Kind.HashListpackEx) |
-    (1 << Kind.HashDictEx),
+    (1 << Kind.HashDictEx) |
+    (1 << Kind.HashWideEx),
   Stream: 1 << Kind.Stream,
   Module: 1 << Kind.Module,
 } as const;
@@ -93,6 +96,7 @@ const TYPES: readonly (TypeName | 'none')[] = [
   'zset',
   'hash',
   'hash',
+  'hash',
 ];
 
 const ENCODINGS: readonly string[] = [
@@ -116,6 +120,7 @@ const ENCODINGS: readonly string[] = [
   'hashtable',
   'skiplist',
   'listpackex',
+  'hashtable',
   'hashtable',
 ];
 
@@ -145,9 +150,11 @@ export function isHashed(kind: number): boolean {
 
 /** Whether the value is a listpack that reports another encoding (wide-limits.ts). */
 export function isWide(kind: number): boolean {
-  return kind === Kind.HashWide || kind === Kind.SetWide || kind === Kind.ZsetWide;
+  return ((WIDE_KINDS >>> kind) & 1) !== 0;
 }
 
+const WIDE_KINDS =
+  (1 << Kind.HashWide) | (1 << Kind.HashWideEx) | (1 << Kind.SetWide) | (1 << Kind.ZsetWide);
 const HASHED_KINDS =
   (1 << Kind.SetDict) | (1 << Kind.ZsetSkiplist) | (1 << Kind.HashDict) | (1 << Kind.HashDictEx);
 const OBJECT_KINDS =

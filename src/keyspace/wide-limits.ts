@@ -8,6 +8,8 @@
  */
 
 export const WIDE_MAX_FIELDS = 64;
+/** Lower, because setting a field's TTL moves the field within the listpack. */
+export const WIDE_MAX_TIMED_FIELDS = 16;
 export const WIDE_MAX_SET_MEMBERS = 16;
 /** Lower than for sets, because a search by score parses the scores that it passes. */
 export const WIDE_MAX_ZSET_MEMBERS = 8;

@@ -42,7 +42,7 @@ const table = (name: string, requests: string[], setup?: string[]) =>
 export const HEAP_LOADS: readonly HeapLoad[] = [
   keys('sets', [`SADD k# ${LONG} ${MANY.join(' ')}`]),
   keys('hashes', [`HSET k# f ${'v'.repeat(4200)}`]),
-  keys('hashes with field TTLs', [`HSETEX k# EX 9999 FIELDS 1 f ${LONG}`]),
+  keys('hashes with field TTLs', [`HSETEX k# EX 9999 FIELDS 1 f ${'v'.repeat(4200)}`]),
   keys('sorted sets', [`ZADD k# 1 ${LONG} 1 ${MANY.join(' 1 ')}`]),
   keys('lists', ['RPUSH k# a b'], ['CONFIG SET list-max-listpack-size 1']),
   keys('streams', ['XADD k# * f v']),

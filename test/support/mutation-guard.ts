@@ -197,7 +197,7 @@ export class MutationGuard {
     if (known?.saved === saved && kind !== Kind.Module) return known;
     const digest = `${expiry} ${valueDigest(db, e)}`;
     // The digest leaves out field TTLs, consumer groups and some state of module types.
-    const hasFieldTtls = kind === Kind.HashListpackEx || kind === Kind.HashDictEx;
+    const hasFieldTtls = kind >= Kind.HashListpackEx;
     return {
       saved,
       content: hasFieldTtls || kind === Kind.Stream || kind === Kind.Module ? saved : digest,

@@ -4,6 +4,7 @@
  *     Kind.HashListpack     field value field value …        a listpack in the key's block
  *     Kind.HashListpackEx   field value time field value …   the same, with field expiry times
  *     Kind.HashWide         field value field value …        a HashListpack beyond its limits
+ *     Kind.HashWideEx       field value time field value …   a HashListpackEx beyond its limits
  *     Kind.HashDict         a HashTable
  *     Kind.HashDictEx       a HashTable that may have field TTLs
  *
@@ -12,7 +13,7 @@
  * about a thousand bytes, so a small hash stays a listpack internally (HashWide) and only reports
  * `hashtable`.
  *
- * The first command that could set a field TTL converts the hash to one of the two Ex kinds, so
+ * The first command that could set a field TTL converts the hash to one of the Ex kinds, so
  * other hashes pay nothing for field TTLs. A HashListpackEx is sorted by expiry time, with the
  * fields that have none (0) last; its first triplet is the next to expire. The database's
  * `fieldExpires` tracks all hashes with field TTLs.
@@ -35,8 +36,8 @@ import { writeUint32 } from '../../datastructs/memory/uint32.js';
 import { writeInteger } from '../../text/int64.js';
 import type { Database } from '../database.js';
 import { InlineValue } from '../inline-value.js';
-import { Kind } from '../kinds.js';
-import { WIDE_MAX_BYTES, WIDE_MAX_FIELDS } from '../wide-limits.js';
+import { isWide, Kind } from '../kinds.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_FIELDS, WIDE_MAX_TIMED_FIELDS } from '../wide-limits.js';
 import { HashTable } from './hash-table.js';
 
 /** Listpack elements per field, without and with an expiry time. */
@@ -234,11 +235,11 @@ export class HashFields {
    * Prepares for setting this many fields (counting duplicates), converting the encoding if needed.
    */
   expect(fields: number): void {
-    const isWide = this.kind === Kind.HashWide;
-    if (!isWide && fields <= this.db.limits.hashMaxListpackEntries) return;
+    const wide = isWide(this.kind);
+    if (!wide && fields <= this.db.limits.hashMaxListpackEntries) return;
     if (this.table !== undefined) return;
-    if (fields + this.count > WIDE_MAX_FIELDS) this.becomeTable(fields);
-    else if (!isWide) this.outgrow(0);
+    if (fields + this.count > this.maxWideFields()) this.becomeTable(fields);
+    else if (!wide) this.outgrow(0);
   }
 
   /** Sets a field's value and clears its TTL. @returns whether the field is new */
@@ -316,15 +317,15 @@ export class HashFields {
   allowFieldTtls(): void {
     if (this.kind >= Kind.HashListpackEx) return;
     const { db, entry } = this;
-    if (this.kind === Kind.HashWide) this.becomeTable(0);
+    if (this.kind === Kind.HashWide && this.count > WIDE_MAX_TIMED_FIELDS) this.becomeTable(0);
     if (this.table !== undefined) {
       db.setKind(entry, Kind.HashDictEx);
       this.kind = Kind.HashDictEx;
       return;
     }
     const bytes = this.withTimes();
-    db.setRaw(entry, Kind.HashListpackEx, bytes, 0, bytes.length, true);
-    this.kind = Kind.HashListpackEx;
+    this.kind = this.kind === Kind.HashWide ? Kind.HashWideEx : Kind.HashListpackEx;
+    db.setRaw(entry, this.kind, bytes, 0, bytes.length, true);
     this.openListpack();
   }
 
@@ -387,7 +388,7 @@ export class HashFields {
   }
 
   private openListpack(): void {
-    const isEx = this.kind === Kind.HashListpackEx;
+    const isEx = this.hasFieldTtls;
     this.stride = isEx ? TRIPLET : PAIR;
     this.inline.attach(this.db, this.entry, isEx ? FIELD_SLOT_BYTES : 0);
     this.pack.attach(this.inline);
@@ -427,31 +428,34 @@ export class HashFields {
    * @param longest the length of the longer one
    */
   private makeFit(more: number, longest: number): void {
-    const isWide = this.kind === Kind.HashWide;
+    const wide = isWide(this.kind);
     const bytes = this.pack.byteLength + more;
-    if (isWide ? bytes + PAIR_OVERHEAD > WIDE_MAX_BYTES : bytes > LISTPACK_MAX_BYTES) {
+    if (wide ? bytes + PAIR_OVERHEAD > WIDE_MAX_BYTES : bytes > LISTPACK_MAX_BYTES) {
       this.becomeTable(0);
-    } else if (!isWide && longest > this.db.limits.hashMaxListpackValue) this.outgrow(more);
+    } else if (!wide && longest > this.db.limits.hashMaxListpackValue) this.outgrow(more);
   }
 
   /** The maximum number of fields in the listpack. */
   private maxFields(): number {
-    if (this.kind === Kind.HashWide) return WIDE_MAX_FIELDS;
-    return this.db.limits.hashMaxListpackEntries;
+    return isWide(this.kind) ? this.maxWideFields() : this.db.limits.hashMaxListpackEntries;
+  }
+
+  private maxWideFields(): number {
+    return this.hasFieldTtls ? WIDE_MAX_TIMED_FIELDS : WIDE_MAX_FIELDS;
   }
 
   /**
-   * Converts a listpack that exceeds its limits to a HashWide or a HashTable.
+   * Converts a listpack that exceeds its limits to a wide kind or a HashTable.
    * @param more bytes that are about to be added
    */
   private outgrow(more: number): void {
     const { db, entry, kind, pack } = this;
     const bytes = pack.byteLength + more + PAIR_OVERHEAD;
-    if (kind !== Kind.HashListpack || bytes > WIDE_MAX_BYTES || this.count > WIDE_MAX_FIELDS) {
+    if (isWide(kind) || bytes > WIDE_MAX_BYTES || this.count > this.maxWideFields()) {
       this.becomeTable(0);
       return;
     }
-    this.kind = Kind.HashWide;
+    this.kind = this.hasFieldTtls ? Kind.HashWideEx : Kind.HashWide;
     if (entry !== 0) db.setKind(entry, this.kind);
   }
 
@@ -465,7 +469,7 @@ export class HashFields {
       const f = table.add(field, fieldOff, fieldLen, value, valueOff, valueLen);
       if (this.expiresAt !== 0) table.setFieldExpiry(f, this.expiresAt);
     }
-    const hadFieldTtls = this.kind === Kind.HashListpackEx;
+    const hadFieldTtls = this.hasFieldTtls;
     this.kind = hadFieldTtls ? Kind.HashDictEx : Kind.HashDict;
     this.table = table;
     if (entry === 0) return;
@@ -483,10 +487,7 @@ export class HashFields {
       timed.append(this.value, this.valueOff, this.valueLen);
       timed.appendInteger(0);
     }
-    const bytes = new Uint8Array(FIELD_SLOT_BYTES + heap.range.len);
-    writeUint32(bytes, 0, NO_SLOT);
-    bytes.set(heap.view(), FIELD_SLOT_BYTES);
-    return bytes;
+    return withFieldSlot(heap.view());
   }
 
   /** Changes the expiry time of the field at `at` and moves it to its sorted position. */
@@ -535,6 +536,14 @@ export class HashFields {
     // A table's bound may stay too early; the expire cycle corrects it on its next visit.
     if (table === undefined || !table.hasFieldTtls) this.reschedule();
   }
+}
+
+/** The value bytes for a listpack of triplets that is not yet in `Database.fieldExpires`. */
+export function withFieldSlot(listpack: Uint8Array): Uint8Array {
+  const bytes = new Uint8Array(FIELD_SLOT_BYTES + listpack.length);
+  writeUint32(bytes, 0, NO_SLOT);
+  bytes.set(listpack, FIELD_SLOT_BYTES);
+  return bytes;
 }
 
 const NO_BYTES = new Uint8Array(0);

@@ -171,6 +171,7 @@ export class EntryCommands implements EntryWriter {
       case Kind.HashListpack:
       case Kind.HashWide:
       case Kind.HashListpackEx:
+      case Kind.HashWideEx:
         hashSets(target, this.hash.open(db, e));
         return;
       case Kind.HashDict:

@@ -62,6 +62,7 @@ import {
   writeLargeString,
   writeList,
   writeQuicklist,
+  writeRelativeExpiry,
   writeSet,
   writeValkeyExpiry,
   writeZset,
@@ -227,6 +228,7 @@ export class EntryEncoder {
         if (hasFieldTtls(db, e)) return isValkey ? RdbType.ValkeyHash : RdbType.HashListpackEx;
         return hasListpacks ? RdbType.HashListpack : RdbType.Hash;
       case Kind.HashDictEx:
+      case Kind.HashWideEx:
         if (!hasFieldTtls(db, e)) return RdbType.Hash;
         return isValkey ? RdbType.ValkeyHash : RdbType.HashMetadata;
       case Kind.HashDict:
@@ -295,6 +297,7 @@ export class EntryEncoder {
       case Kind.HashListpack:
       case Kind.HashWide:
       case Kind.HashListpackEx:
+      case Kind.HashWideEx:
         this.writeSmallHash(type, db, e);
         return;
       case Kind.Stream:
@@ -362,8 +365,11 @@ export class EntryEncoder {
       const pairs = pairsOf(hash.open(db, e)).view();
       out.string(pairs, 0, pairs.length);
     } else {
+      const hasMetadata = type === RdbType.HashMetadata;
+      if (hasMetadata) out.int64(db.fieldExpiry(e));
       out.count(hash.open(db, e).count);
       for (hash.rewind(); hash.next(); ) {
+        if (hasMetadata) writeRelativeExpiry(out, hash.expiresAt, db.fieldExpiry(e));
         out.string(hash.field, hash.fieldOff, hash.fieldLen);
         out.string(hash.value, hash.valueOff, hash.valueLen);
         if (type === RdbType.ValkeyHash) writeValkeyExpiry(out, hash.expiresAt);

@@ -7,9 +7,8 @@
 import { Intset } from '../../datastructs/intset.js';
 import { Listpack } from '../../datastructs/listpack.js';
 import { HeapBytes } from '../../datastructs/memory/byte-store.js';
-import { writeUint32 } from '../../datastructs/memory/uint32.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
-import { FIELD_SLOT_BYTES, MAX_FIELD_EXPIRY_MS } from '../../keyspace/hash/hash-fields.js';
+import { MAX_FIELD_EXPIRY_MS, withFieldSlot } from '../../keyspace/hash/hash-fields.js';
 import { HashTable } from '../../keyspace/hash/hash-table.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { FreeSet } from '../../keyspace/set/free-set.js';
@@ -20,7 +19,7 @@ import { checkIntset, checkListpack } from './check-listpack.js';
 import { RdbType } from './format.js';
 import type { RdbInput, StringSlot } from './input.js';
 import type { LoadContext } from './load-context.js';
-import { finishHash } from './load-hash.js';
+import { finishHash, finishTimedHash } from './load-hash.js';
 import { ListLoader } from './load-list.js';
 import { type ElementReader, ZiplistReader, ZipmapReader } from './old-blobs.js';
 
@@ -30,7 +29,6 @@ const TRIPLET = 3;
  * The slot number in front of the listpack of a hash with field TTLs, until the hash is given a
  * slot.
  */
-const NO_SLOT = -1;
 const BAD_SET = 'Set listpack integrity check failed.';
 const BAD_ZSET = 'Zset listpack integrity check failed.';
 const BAD_HASH = 'Hash listpack integrity check failed.';
@@ -239,11 +237,9 @@ function loadTimedHash(
   const lp = context.listpack(buf, off, len);
   const expired = checkTimes(input, lp);
   if (count <= db.limits.hashMaxListpackEntries) {
-    const bytes = new Uint8Array(FIELD_SLOT_BYTES + len);
-    writeUint32(bytes, 0, NO_SLOT);
-    bytes.set(buf.subarray(off, off + len), FIELD_SLOT_BYTES);
+    const bytes = withFieldSlot(buf.subarray(off, off + len));
     value.setBytes(Kind.HashListpackEx, bytes, 0, bytes.length);
-  } else value.setObject(Kind.HashDictEx, timedTable(input, lp, context, count));
+  } else finishTimedHash(context, timedTable(input, lp, context, count), value);
   value.fieldExpiryMs = expired;
 }
 

@@ -1,9 +1,12 @@
 /** Loads hashes that are stored field by field, with or without field TTLs. */
 
+import { Listpack } from '../../datastructs/listpack.js';
+import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
-import { MAX_FIELD_EXPIRY_MS } from '../../keyspace/hash/hash-fields.js';
+import { MAX_FIELD_EXPIRY_MS, withFieldSlot } from '../../keyspace/hash/hash-fields.js';
 import { HashTable } from '../../keyspace/hash/hash-table.js';
 import { Kind } from '../../keyspace/kinds.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_TIMED_FIELDS } from '../../keyspace/wide-limits.js';
 import { NO_EXPIRY, RdbType } from './format.js';
 import type { RdbInput } from './input.js';
 import { type LoadContext, PREALLOCATE_MAX } from './load-context.js';
@@ -66,6 +69,34 @@ export function finishHash({ db, hash }: LoadContext, value: DetachedValue): voi
   else value.setBytes(hash.kind, buf, off, len);
 }
 
+/** Turns a table with field TTLs into a value, which is a HashWideEx if it is small. */
+export function finishTimedHash({ db }: LoadContext, table: HashTable, value: DetachedValue): void {
+  const earliest = table.hasFieldTtls ? table.earliestExpiry() : Number.POSITIVE_INFINITY;
+  if (table.size <= WIDE_MAX_TIMED_FIELDS && table.sharedBytes <= WIDE_MAX_BYTES) {
+    const bytes = withFieldSlot(tripletsOf(table));
+    db.discard(table.dispose());
+    value.setBytes(Kind.HashWideEx, bytes, 0, bytes.length);
+  } else value.setObject(Kind.HashDictEx, table);
+  value.fieldExpiryMs = earliest;
+}
+
+/** A listpack of (field, value, expiry time), sorted by time, with fields without a TTL last. */
+function tripletsOf(table: HashTable): Uint8Array {
+  const { dict } = table;
+  const fields: number[] = [];
+  for (let f = 1; f < dict.entryTop; f++) if (dict.isUsed(f)) fields.push(f);
+  const timeOf = (f: number): number => table.expiresAt(f) || Number.MAX_SAFE_INTEGER;
+  const bytes = HeapBytes.pooled();
+  Listpack.init(bytes);
+  const triplets = new Listpack(bytes);
+  for (const f of fields.sort((a, b) => timeOf(a) - timeOf(b))) {
+    dict.locate(f);
+    triplets.appendPair(dict.buf, dict.keyOff, dict.keyLen, dict.buf, dict.valOff, dict.valLen);
+    triplets.appendInteger(table.expiresAt(f));
+  }
+  return bytes.view();
+}
+
 /** Loads a hash with field TTLs. */
 export class TimedHashLoader implements ValueLoader {
   private left = -1;
@@ -100,8 +131,7 @@ export class TimedHashLoader implements ValueLoader {
       value.setNothing();
       return;
     }
-    value.setObject(Kind.HashDictEx, table);
-    if (table.hasFieldTtls) value.fieldExpiryMs = table.earliestExpiry();
+    finishTimedHash(this.context, table, value);
   }
 
   drop(): void {

@@ -58,7 +58,7 @@ export function fallbackVersion(db: Database, e: number): number {
 export function hasFieldTtls(db: Database, e: number): boolean {
   const kind = db.kind(e);
   if (kind === Kind.HashDictEx) return (db.objectOf(e) as HashTable).hasFieldTtls;
-  return kind === Kind.HashListpackEx && db.fieldExpiry(e) !== Number.POSITIVE_INFINITY;
+  return kind >= Kind.HashListpackEx && db.fieldExpiry(e) !== Number.POSITIVE_INFINITY;
 }
 
 function versionOfStream(stream: Stream): number {

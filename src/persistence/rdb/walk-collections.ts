@@ -74,23 +74,24 @@ export function* writeHash(
 ): Work {
   const { dict } = table;
   const isTimed = type === RdbType.HashMetadata;
-  // Expiry times are stored relative to the earliest one, plus 1. 0 means no TTL.
   const earliest = isTimed ? table.earliestExpiry() : 0;
   if (isTimed) out.int64(earliest);
   out.count(dict.size);
   const top = dict.entryTop;
   for (let e = 1; e < top; e++) {
     if (!dict.isUsed(e)) continue;
-    if (isTimed) {
-      const expiresAt = table.expiresAt(e);
-      out.count(expiresAt === 0 ? 0 : expiresAt - earliest + 1);
-    }
+    if (isTimed) writeRelativeExpiry(out, table.expiresAt(e), earliest);
     dict.locate(e);
     out.string(dict.buf, dict.keyOff, dict.keyLen);
     out.string(dict.buf, dict.valOff, dict.valLen);
     if (type === RdbType.ValkeyHash) writeValkeyExpiry(out, table.expiresAt(e));
     if (out.length >= limit.at) yield;
   }
+}
+
+/** Writes a field's expiry time relative to the hash's earliest one, plus 1. 0 means no TTL. */
+export function writeRelativeExpiry(out: ChunkWriter, expiresAt: number, earliest: number): void {
+  out.count(expiresAt === 0 ? 0 : expiresAt - earliest + 1);
 }
 
 /** Writes the expiry time that follows a field's value in Valkey. @param expiresAt 0 for none */

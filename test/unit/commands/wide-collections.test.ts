@@ -89,3 +89,27 @@ describe('a small sorted set that reports skiplist', () => {
     expect(await rig.text('ZSCORE', 'to', 'a')).toBe('-0');
   });
 });
+
+describe('a small hash with a long value and field TTLs', () => {
+  const LATE_MS = 4_000_000_000_000;
+  const long = `HSET k a ${LONG}`;
+  const expire = `HPEXPIREAT k ${LATE_MS + 5} FIELDS 1 b`;
+
+  it.each([
+    ['before', [long, expire]],
+    ['after', [expire, long]],
+  ])('is packed, and restored so, if the value is set %s a TTL', async (_when, requests) => {
+    const last = `HPEXPIREAT k ${LATE_MS} FIELDS 1 c`;
+    for (const request of ['FLUSHALL', 'HSET k b 1 c x', ...requests, last]) await rig.ask(request);
+    const payload = await dump('k');
+    expect(payload[0]).toBe(RdbType.HashMetadata);
+    await rig.client.send('RESTORE', 'to', '0', payload);
+    expect(await dump('to')).toEqual(payload);
+    for (const key of ['k', 'to']) {
+      await expectPacked(key, 'hashtable');
+      const times = await rig.ask(`HPEXPIRETIME ${key} FIELDS 3 a b c`);
+      expect(times.match(/-?\d+/g)!.map(Number)).toEqual([-1, LATE_MS + 5, LATE_MS]);
+      expect(await rig.text('DEBUG', 'HTSTATS-KEY', key)).toContain('number of elements: 3\n');
+    }
+  });
+});

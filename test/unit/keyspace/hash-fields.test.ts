@@ -7,6 +7,7 @@ import { expireFieldsIn } from '../../../src/keyspace/hash/expire-fields.js';
 import { HashFields } from '../../../src/keyspace/hash/hash-fields.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import { encodingName, Kind } from '../../../src/keyspace/kinds.js';
+import { WIDE_MAX_TIMED_FIELDS } from '../../../src/keyspace/wide-limits.js';
 
 const NOW = 1_700_000_000_000;
 
@@ -387,11 +388,20 @@ describe('a hash that Redis would encode as hashtable', () => {
     model.clear();
   });
 
-  it('becomes a real hash table with its first field TTL', () => {
+  it('stays a listpack with field TTLs, up to a lower limit', () => {
     const model = new Model(512, 64);
     model.set('a', 'f', big);
     model.setFieldExpiry('a', 'f', NOW + 1);
+    for (let i = 1; i <= WIDE_MAX_TIMED_FIELDS; i++) {
+      expect(model.db('a').kind(model.entry('a'))).toBe(Kind.HashWideEx);
+      model.check();
+      model.set('a', `f${i}`, big);
+      if (i % 2 === 0) model.setFieldExpiry('a', `f${i}`, NOW + 100 - i);
+    }
     expect(model.db('a').kind(model.entry('a'))).toBe(Kind.HashDictEx);
+    for (let i = 0; i <= WIDE_MAX_TIMED_FIELDS; i++) model.set('b', `f${i}`, big);
+    model.setFieldExpiry('b', 'f0', NOW + 1);
+    expect(model.db('b').kind(model.entry('b'))).toBe(Kind.HashDictEx);
     model.check();
     model.clear();
   });

@@ -4,7 +4,11 @@ import { datasetDigest, valueDigest } from '../../../src/commands/server/debug/d
 import type { Database } from '../../../src/keyspace/database.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import { encodingName } from '../../../src/keyspace/kinds.js';
-import { WIDE_MAX_SET_MEMBERS, WIDE_MAX_ZSET_MEMBERS } from '../../../src/keyspace/wide-limits.js';
+import {
+  WIDE_MAX_SET_MEMBERS,
+  WIDE_MAX_TIMED_FIELDS,
+  WIDE_MAX_ZSET_MEMBERS,
+} from '../../../src/keyspace/wide-limits.js';
 import { everything } from '../../interchange/data.js';
 import { HandlerRig } from '../../support/handler-rig.js';
 
@@ -45,7 +49,9 @@ export function smallRig(): HandlerRig {
     `HSET hash:table a ${long} b c`,
     'HSET hash:timed a 1 b 2 c 3',
     'HPEXPIREAT hash:timed 1800000000000 FIELDS 2 a b',
-    `HSET hash:timed:table a ${long} b c`,
+    `HSET hash:timed:wide a ${long} b c`,
+    'HPEXPIREAT hash:timed:wide 1800000000000 FIELDS 1 b',
+    `HSET hash:timed:table a ${long} ${Array.from({ length: WIDE_MAX_TIMED_FIELDS }, (_, i) => `${i} c`).join(' ')}`,
     'HPEXPIREAT hash:timed:table 1800000000000 FIELDS 1 a',
     'ZADD zset:listpack 1 a 1.5 b',
     `ZADD zset:wide 1 a 2.5 ${long}`,

@@ -3,6 +3,7 @@ import { Dict } from '../../../datastructs/dict.js';
 import { Listpack } from '../../../datastructs/listpack.js';
 import { Arena } from '../../../datastructs/memory/arena.js';
 import type { Database } from '../../../keyspace/database.js';
+import { FIELD_SLOT_BYTES } from '../../../keyspace/hash/hash-fields.js';
 import { InlineValue } from '../../../keyspace/inline-value.js';
 import { isHashed, isWide, Kind } from '../../../keyspace/kinds.js';
 
@@ -20,8 +21,9 @@ export function keyTables(db: Database, e: number, full: boolean): string | unde
   if (isHashed(kind)) return dictTables((db.objectOf(e) as { dict: Dict }).dict, full);
   if (!isWide(kind)) return undefined;
   // The encoding promises a table, so describe the one that the members would be in.
-  const stride = kind === Kind.SetWide ? 1 : 2;
-  const lp = new Listpack(new InlineValue().attach(db, e));
+  const isTimed = kind === Kind.HashWideEx;
+  const stride = kind === Kind.SetWide ? 1 : isTimed ? 3 : 2;
+  const lp = new Listpack(new InlineValue().attach(db, e, isTimed ? FIELD_SLOT_BYTES : 0));
   const dict = new Dict(new Arena());
   dict.expand(lp.count / stride);
   for (let p = lp.first(); p !== 0; p = lp.skip(p, stride)) {
