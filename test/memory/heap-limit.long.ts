@@ -146,9 +146,10 @@ describe('in library mode', () => {
       for (gc(); getHeapStatistics().used_heap_size < ${hostShare * 128 * 2 ** 20}; gc()) {
         own.push(new Array(500_000).fill(0));
       }
+      const members = ${JSON.stringify(SETS.item(0)[0]!.slice(2))};
       let outcome = 'all stored';
       try {
-        for (let i = 0; i < ${keys}; i++) await server.call('SADD', 'k' + i, 'v'.repeat(4200));
+        for (let i = 0; i < ${keys}; i++) await server.call('SADD', 'k' + i, ...members);
       } catch (error) {
         outcome = error.message;
       }
