@@ -23,8 +23,6 @@ const MAX_SLAB_BYTES = 256 << 20;
 const SLAB_GROWTH = 8;
 /** Shorter vectors are compared faster than WebAssembly is called. */
 const MIN_SIMD_BYTES = 64;
-/** Shorter vectors are compared faster than they are copied to the shared slab. */
-const MIN_COPIED_CELLS = 48;
 const CACHE_LINE = 64;
 const COPY_ADDRESS = RESIDENT_ADDRESS + PAGE_BYTES;
 
@@ -113,7 +111,7 @@ export class VectorTable<Page extends Cells> extends Rows<Page> {
 
   private compareOutside(vector: Page | number, row: number): number {
     const { width } = this;
-    const slab = this.kernel < 0 || width < MIN_COPIED_CELLS ? undefined : sharedSlab();
+    const slab = this.kernel < 0 ? undefined : sharedSlab();
     if (slab === undefined) {
       const page = this.page(row);
       if (typeof vector !== 'number') return this.twin(vector, 0, page, this.start(row), width);
