@@ -6,7 +6,7 @@ import { Redis } from 'ioredis';
 import { cpuNsWhenIdle, embeddings } from './lib/embeddings.mjs';
 import { GOALS } from './lib/goals.mjs';
 import { medianInterval, paired, ratioCells } from './lib/paired.mjs';
-import { cpuTimeNs } from './lib/process-stats.mjs';
+import { cpuTimeNs, lifetimeCpuNs } from './lib/process-stats.mjs';
 import { machine, machineLine, marked, median, misses, table, thousands } from './lib/report.mjs';
 import { seeded } from './lib/seeded.mjs';
 import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
@@ -14,7 +14,7 @@ import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
 const SET = { vectors: 10_000, dimensions: 384 };
 const INDEX = { vectors: 20_000, dimensions: 768 };
 /** Commands per round. */
-const BATCH = 250;
+const BATCH = 500;
 const COUNT = 10;
 const GOAL = GOALS.vectors;
 
@@ -56,11 +56,15 @@ export async function benchVectors() {
   }
 }
 
-/** Sends commands as a pipeline. @param {Side} side @param {Command[]} commands */
+/**
+ * Sends commands as a pipeline. The CPU time includes the thread that Redis starts for each VSIM.
+ * @param {Side} side @param {Command[]} commands
+ */
 async function send({ pid, redis }, commands) {
-  const before = cpuTimeNs(pid);
+  const cpuNs = commands[0][0] === 'VSIM' ? lifetimeCpuNs : cpuTimeNs;
+  const before = cpuNs(pid);
   const replies = await Promise.all(commands.map(([name, ...args]) => redis.call(name, ...args)));
-  return { replies, us: (cpuTimeNs(pid) - before) / 1000 / commands.length };
+  return { replies, us: (cpuNs(pid) - before) / 1000 / commands.length };
 }
 
 /** @param {Side[]} sides @param {string} quantization also the key */

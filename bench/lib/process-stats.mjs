@@ -26,6 +26,14 @@ export function cpuTimeNs(pid) {
   }
 }
 
+/**
+ * Like `cpuTimeNs`, but it includes threads that have exited, and its resolution is 10 ms.
+ * @param {number} pid
+ */
+export function lifetimeCpuNs(pid) {
+  return process.platform === 'linux' ? statNs(pid) : psCpuTimeNs(pid);
+}
+
 /** @param {number} pid */
 function schedstatNs(pid) {
   let sumNs = 0;
