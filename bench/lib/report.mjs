@@ -55,14 +55,6 @@ export function thousands(value) {
 }
 
 /**
- * The range of the values divided by their median.
- * @param {number[]} values
- */
-export function spread(values) {
-  return (Math.max(...values) - Math.min(...values)) / median(values);
-}
-
-/**
  * Formats a figure for a table, with `!` if it misses its goal.
  * @param {number} figure
  * @param {number} goal

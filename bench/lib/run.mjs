@@ -170,19 +170,3 @@ function lastRate(csv) {
   const line = csv.trim().split('\n').pop() ?? '';
   return Number(/^".*?","([\d.]+)"/.exec(line)?.[1] ?? Number.NaN);
 }
-
-/**
- * Alternates between the servers, so that background load affects all of them equally.
- * @param {BenchServer[]} servers
- * @param {number} rounds
- * @param {(server: BenchServer) => Promise<Run>} run
- * @returns {Promise<Run[][]>} by server and round
- */
-export async function inTurns(servers, rounds, run) {
-  /** @type {Run[][]} */
-  const runs = servers.map(() => []);
-  for (let round = 0; round < rounds; round++) {
-    for (const [i, server] of servers.entries()) runs[i].push(await run(server));
-  }
-  return runs;
-}
