@@ -46,7 +46,8 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'cluster-announce-client-tls-port': 'Valkey 9 has it',
   'cluster-databases': 'Valkey 9 has it',
   'cluster-one-host': 'a cluster on a laptop has clients that come by several addresses',
-  'cluster-query-partial-results': 'a query across shards fails by default if one of them is missing',
+  'cluster-query-partial-results':
+    'a query across shards fails by default if one of them is missing',
   'cluster-query-scope': 'for programs that query each master themselves',
   'cluster-query-timeout': 'a query across shards needs a deadline',
   'bf-error-rate': 'Redis 8 has it',
