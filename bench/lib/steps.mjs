@@ -3,7 +3,8 @@
  * JSON. test/protocol/growth.long.ts checks them against the documented complexity.
  *
  * A step is one execution of a block of respd's code, as counted by V8's block coverage, so the
- * machine's load has no effect. A native call, such as a buffer copy, counts as one step.
+ * machine's load has no effect. A native call, such as a buffer copy, counts as one step. WebAssembly
+ * has no counters, so the scalar twins of the SIMD kernels run instead.
  *
  *     node bench/lib/steps.mjs dist/index.js
  */
@@ -21,7 +22,13 @@ import {
 import { DATA_SETS } from './data-sets.mjs';
 
 const SIZES = [100, 1000, 10_000].map((count) => ({ count, bytes: 10 * count }));
+/**
+ * The steps of a graph search vary by a factor of two between neighbouring elements, so the figure for a
+ * vector set is the mean of several.
+ */
+const GRAPH_SAMPLES = 8;
 
+process.env.RESPD_SIMD = '0';
 const library = pathToFileURL(process.argv[2]);
 const folder = new URL('.', library).href;
 const session = new Session();
@@ -65,6 +72,15 @@ function stepsOf(request) {
   }
 }
 
+/**
+ * A request names the element in the middle of its size, so a slightly smaller size names another element.
+ * @param {string} family @param {typeof SIZES[number]} size
+ */
+function samplesOf(family, size) {
+  const length = family === 'vectorset' ? GRAPH_SAMPLES : 1;
+  return Array.from({ length }, (_, i) => ({ ...size, count: size.count - 2 * i }));
+}
+
 const commands = declarationsOf(server.call('COMMAND'), server.call('COMMAND', 'DOCS'));
 const rows = Object.keys(DATA_SETS).flatMap((family) => {
   const cases = commands
@@ -74,7 +90,9 @@ const rows = Object.keys(DATA_SETS).flatMap((family) => {
         title: `${titleOf(command, family)} (${reach})`,
         complexity: command.complexity,
         mayGrow: reach === 'all' || growsWithValue(command.complexity),
-        requests: SIZES.map((size) => requestOf(command, family, size, reach)),
+        requests: SIZES.map((size) =>
+          samplesOf(family, size).map((sample) => requestOf(command, family, sample, reach)),
+        ),
         steps: /** @type {number[]} */ ([]),
       }));
       return few.requests[0].join() === all.requests[0].join() ? [few] : [few, all];
@@ -83,8 +101,9 @@ const rows = Object.keys(DATA_SETS).flatMap((family) => {
     for (const request of fillRequests(family, size)) server.call(...request);
     takeSteps();
     for (const { requests, steps } of cases) {
-      const counted = stepsOf(requests[i]);
-      if (counted !== undefined) steps.push(counted);
+      const counted = requests[i].map(stepsOf).filter((each) => each !== undefined);
+      if (counted.length > 0)
+        steps.push(Math.round(counted.reduce((a, b) => a + b) / counted.length));
     }
   }
   return cases

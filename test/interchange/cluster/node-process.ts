@@ -8,7 +8,20 @@ import { type Kind, TcpProcess } from '../../support/tcp-process.js';
 
 export type NodeProcess = TcpProcess & { readonly id: string };
 
+const START_TRIES = 3;
+
+/** An outgoing connection can take a free port before the node binds it, so such a start is repeated. */
 export async function startNode(opened: Opened, kind: Kind): Promise<NodeProcess> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await startOnFreePorts(opened, kind);
+    } catch (error) {
+      if (tries === START_TRIES || !/address already in use/i.test(String(error))) throw error;
+    }
+  }
+}
+
+async function startOnFreePorts(opened: Opened, kind: Kind): Promise<NodeProcess> {
   const node = await TcpProcess.start(opened, kind, [
     'cluster-enabled yes',
     `cluster-port ${await freePort()}`,
