@@ -68,3 +68,8 @@ function crc16(buf: Uint8Array, off: number, end: number): number {
   }
   return crc | found;
 }
+
+/** @param name latin1 */
+export function slotOfName(name: string): number {
+  return keySlot(Buffer.from(name, 'latin1'), 0, name.length);
+}

@@ -12,7 +12,7 @@
 import type { Work } from '../../datastructs/work.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { type ClientApi, isObeyed } from '../../server/api/client.js';
+import { isObeyed } from '../../server/api/client.js';
 import type {
   FanOutApi,
   FanOutRole,
@@ -88,10 +88,6 @@ export class FanOut implements FanOutApi {
 
   peerStep(): void {
     this.steps.run(this.parts.call);
-  }
-
-  isPeer(client: ClientApi): boolean {
-    return this.steps.has(client);
   }
 
   get departures(): number {

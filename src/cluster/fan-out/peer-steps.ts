@@ -37,10 +37,6 @@ export class PeerSteps {
 
   constructor(private readonly parts: FanOutParts) {}
 
-  has(client: ClientApi): boolean {
-    return this.peers.has(client);
-  }
-
   orderOf(client: ClientApi): Order | undefined {
     return this.peers.get(client)?.order;
   }

@@ -1,6 +1,6 @@
 /** Runs a module's part on this shard, and reports whether slots have moved meanwhile. */
 import type { Work } from '../../datastructs/work.js';
-import { keySlot } from '../../keyspace/key-slot.js';
+import { slotOfName } from '../../keyspace/key-slot.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ShardPart } from '../../server/api/cluster/fan-out.js';
 import { usedDigests } from '../../server/api/cluster/used-definitions.js';
@@ -19,10 +19,8 @@ export function* runPart<Question>(
   const { digest, mayHaveCopies } = layout;
   const refusal = obstacleOf(parts, mode, digest, mayHaveCopies);
   if (refusal !== undefined) return { report: { digest: '', obstacle: refusal }, items: [] };
-  const isForeign = (key: string) =>
-    !view.serves(keySlot(Buffer.from(key, 'latin1'), 0, key.length));
+  const isForeign = (key: string) => !view.serves(slotOfName(key));
   const scope = {
-    isMigrating: mode === 'frozen',
     isForeign: mayHaveCopies ? isForeign : undefined,
   };
   let items: readonly unknown[] = [];

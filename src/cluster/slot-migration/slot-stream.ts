@@ -19,7 +19,7 @@
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
-import { keySlot } from '../../keyspace/key-slot.js';
+import { slotOfName } from '../../keyspace/key-slot.js';
 import { Kind } from '../../keyspace/kinds.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import { EntryCommands } from '../../persistence/aof/entry-commands.js';
@@ -131,7 +131,7 @@ export class SlotStream implements PropagationSink {
 
   private addLinkedSlots(db: Database, e: number): void {
     for (const name of (db.objectOf(e) as ModuleValue).linkedKeys(db)) {
-      const slot = keySlot(Buffer.from(name, 'latin1'), 0, name.length);
+      const slot = slotOfName(name);
       if (this.slots.has(slot)) this.halfCopied.add(slot);
       else {
         const key = db.keyName(e).toString('latin1');

@@ -1,7 +1,7 @@
 /** How a shard describes a series to the coordinator, and how the coordinator merges those reports. */
 
 import type { Work } from '../../../datastructs/work.js';
-import { keySlot } from '../../../keyspace/key-slot.js';
+import { slotOfName } from '../../../keyspace/key-slot.js';
 import type { Call } from '../../../server/api/call.js';
 import type { ShardAnswer } from '../../../server/api/cluster/fan-out.js';
 import { admits, readsAllKeys, type Unreadable } from '../commands/filters.js';
@@ -17,7 +17,7 @@ export interface Reported extends Labelled {
 }
 
 export function report(call: Call, name: string, shown: readonly ShownLabel[]): Reported {
-  const slot = keySlot(Buffer.from(name, 'latin1'), 0, name.length);
+  const slot = slotOfName(name);
   const labels = shown.filter((label): label is Label => label[1] !== undefined);
   return { name, labels, isOwned: call.server.routes!.isMine(slot) };
 }

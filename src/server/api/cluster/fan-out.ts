@@ -12,7 +12,6 @@
  * serialized in batches between yields: split a large result into many items.
  */
 import type { Work } from '../../../datastructs/work.js';
-import type { ClientApi } from '../client.js';
 
 /**
  * `alone` if this node's keys are the whole answer: outside a cluster, in a cluster of one shard, with
@@ -21,8 +20,6 @@ import type { ClientApi } from '../client.js';
 export type FanOutRole = 'alone' | 'coordinator' | 'shard';
 
 export interface ShardScope {
-  /** Whether a slot migration is under way anywhere. No key changes its node until the command has ended. */
-  readonly isMigrating: boolean;
   /** Set if this node may hold copies of another shard's keys. Those must be left out. @param key latin1 */
   readonly isForeign: ((key: string) => boolean) | undefined;
 }
@@ -79,6 +76,4 @@ export interface FanOutApi {
   ): Work<Result>;
   /** Runs a step of CLUSTER PEER. */
   peerStep(): void;
-  /** Whether the connection is from another node, which has proved its identity. */
-  isPeer(client: ClientApi): boolean;
 }
