@@ -78,7 +78,7 @@ const MAY_IMPORT = {
   cluster: ['replication', ...fromCommands],
   sentinel: fromCommands,
   app: ['modules/index.ts', 'modules/loaders.ts', 'replication', 'cluster', 'sentinel', ...fromApp],
-  web: fromApp,
+  web: ['cluster', ...fromApp],
   library: ['web', 'cluster', 'sentinel', ...fromApp],
   cli: ['web', 'cluster', ...fromApp],
   runners: ['library'],

@@ -1,23 +1,30 @@
-/** Connections to the client port of another node, for slot migration and cluster-wide queries. */
+/** Connections to the client port of another node, for slot migration, cluster-wide queries and the web UI. */
+import type { DialTarget } from '../server/network/dial.js';
 import { RespClient, type RespClientEvents } from '../server/network/resp-client.js';
 import type { ClusterParts } from './parts.js';
 import type { ClusterNode } from './state/cluster-node.js';
 
+type Settings = Pick<ClusterParts, 'config'>;
+
+/** Whether requests to a node use its TLS port. */
+export function prefersTls({ config }: Settings, { port, tlsPort }: ClusterNode): boolean {
+  return port === 0 || (config.values['tls-cluster'] && tlsPort !== 0);
+}
+
+export function dialTarget({ config }: Settings, node: ClusterNode, tls: boolean): DialTarget {
+  const port = tls ? node.tlsPort : node.port;
+  return { host: node.ip, port, tls, from: config.values['bind-source-addr'] };
+}
+
 /** @returns undefined on failure, after calling `events.onClose` */
 export function dialNode(
-  { config, dial }: ClusterParts,
-  { ip: host, port, tlsPort }: ClusterNode,
+  parts: ClusterParts,
+  node: ClusterNode,
   tls: boolean,
   events: RespClientEvents,
 ): RespClient | undefined {
-  const address = {
-    host,
-    port: tls ? tlsPort : port,
-    tls,
-    from: config.values['bind-source-addr'],
-  };
   try {
-    return new RespClient((onReady) => dial(address, onReady), events);
+    return new RespClient((onReady) => parts.dial(dialTarget(parts, node, tls), onReady), events);
   } catch (error) {
     events.onClose(error as Error);
     return undefined;

@@ -14,8 +14,16 @@ export function embeddedFile(path: string): string {
   return readFileSync(new URL(ROOT + path, import.meta.url), 'utf8');
 }
 
-/** The files of a folder, by name. */
+/** The files in a folder and its subfolders, by relative path. */
 export function embeddedFolder(path: string): Readonly<Record<string, string>> {
-  const names = readdirSync(new URL(ROOT + path, import.meta.url));
-  return Object.fromEntries(names.map((name) => [name, embeddedFile(`${path}/${name}`)]));
+  const files: Record<string, string> = {};
+  for (const entry of readdirSync(new URL(ROOT + path, import.meta.url), { withFileTypes: true })) {
+    const inner = `${path}/${entry.name}`;
+    if (!entry.isDirectory()) files[entry.name] = embeddedFile(inner);
+    else {
+      for (const [name, text] of Object.entries(embeddedFolder(inner)))
+        files[`${entry.name}/${name}`] = text;
+    }
+  }
+  return files;
 }

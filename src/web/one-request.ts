@@ -8,6 +8,7 @@ import { connectInside } from '../app/own-connection.js';
 import type { Server } from '../app/server.js';
 import type { TypedReply } from '../resp/reply-tagger.js';
 import type { User } from '../server/acl/user.js';
+import type { Client } from '../server/clients/client.js';
 import { networkPeer } from '../server/clients/peers.js';
 import { Link } from '../server/network/link.js';
 
@@ -22,6 +23,8 @@ const NAME_MAX = 128;
 
 export class OneRequest {
   readonly link: Link;
+  /** The server's end of `link`; undefined if the connection was refused. */
+  readonly client: Client | undefined;
   /** The stream from which `link` reads. */
   readonly stream: Duplex;
 
@@ -35,6 +38,7 @@ export class OneRequest {
     const { socket } = response.req;
     const { client, near } = connectInside(server, networkPeer(socket), user);
     if (client !== undefined) client.flags |= flags;
+    this.client = client;
     this.stream = near;
     this.link = new Link(near);
     if (socket.destroyed) this.link.close();

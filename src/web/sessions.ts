@@ -14,6 +14,7 @@ import { ClientGate } from '../server/api/client.js';
 import type { Client } from '../server/clients/client.js';
 import { networkPeer } from '../server/clients/peers.js';
 import { Link } from '../server/network/link.js';
+import { Connections, type Credentials, introduce } from './connections.js';
 
 const COOKIE = 'respd_session';
 const TOKEN_BYTES = 24;
@@ -24,15 +25,22 @@ const MAX_SESSIONS = 64;
 
 export class Session {
   readonly token = randomBytes(TOKEN_BYTES).toString('base64url');
-  isLoggedIn = false;
   lastUsedMs = 0;
   private last: Promise<unknown> = Promise.resolve();
+  readonly connections: Connections;
 
-  /** @param client the server's end of the link */
+  /**
+   * @param client the server's end of the link
+   * @param credentials those of the login, which the other nodes of a cluster need too
+   */
   constructor(
+    server: Server,
     readonly link: Link,
     readonly client: Client | undefined,
-  ) {}
+    readonly credentials: Credentials | undefined,
+  ) {
+    this.connections = new Connections(server, this, credentials);
+  }
 
   /** Serializes the session's requests, because each depends on the database that it selects. */
   enqueue<T>(task: () => Promise<T>): Promise<T> {
@@ -59,8 +67,8 @@ export class Sessions {
     return session;
   }
 
-  /** Creates a session as the default user. */
-  begin(request: IncomingMessage): Session {
+  /** Creates a session as the default user. With `credentials`, the caller then sends AUTH. */
+  begin(request: IncomingMessage, credentials?: Credentials): Session {
     if (this.byToken.size >= MAX_SESSIONS) this.end(this.byToken.values().next().value!);
     const { client, far, near } = connectInside(this.server, networkPeer(request.socket));
     if (client !== undefined) client.gate |= ClientGate.Uncounted;
@@ -70,7 +78,8 @@ export class Sessions {
     near.on('data', ({ length }) => {
       this.outBytes += length;
     });
-    const session = new Session(initLink(new Link(near)), client);
+    const session = new Session(this.server, new Link(near), client, credentials);
+    if (credentials === undefined) introduce(session.link);
     session.lastUsedMs = this.server.clock.monotonicNow();
     this.byToken.set(session.token, session);
     return session;
@@ -78,7 +87,7 @@ export class Sessions {
 
   end(session: Session): void {
     this.byToken.delete(session.token);
-    session.link.close();
+    session.connections.close();
   }
 
   endAll(): void {
@@ -87,7 +96,9 @@ export class Sessions {
 
   /** Opens a connection for one scrape. It counts in the statistics, as an exporter's would. */
   connect({ socket }: IncomingMessage): Link {
-    return initLink(new Link(connectInside(this.server, networkPeer(socket)).near));
+    const link = new Link(connectInside(this.server, networkPeer(socket)).near);
+    introduce(link);
+    return link;
   }
 
   /** The number of the server's clients that are sessions. */
@@ -107,13 +118,6 @@ export class Sessions {
       if (session.lastUsedMs < before || !session.link.isOpen) this.end(session);
     }
   }
-}
-
-function initLink(link: Link): Link {
-  // Viewing a key must not update its LRU or LFU data.
-  link.command('CLIENT', 'NO-TOUCH', 'ON').catch(() => {});
-  link.command('CLIENT', 'SETINFO', 'LIB-NAME', 'respd-web').catch(() => {});
-  return link;
 }
 
 function cookieOf(request: IncomingMessage): string {

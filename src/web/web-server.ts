@@ -1,11 +1,11 @@
 /**
  * The HTTP server (`http-port`): `/metrics` for Prometheus, `/health`, the REST API, and the web UI
- * with its static files (page/) and JSON API (api.ts).
+ * with its static files (page/) and JSON API (api/).
  *
  *     browser ──HTTP──> session ──RESP, as its user──> server
  *
  * It is disabled unless a port is set, and binds to loopback by default. It is read-only except for
- * page-command.ts and rest.ts, which must each be enabled. A user with a password logs in to the
+ * user-request.ts and rest.ts, which must each be enabled. A user with a password logs in to the
  * web UI (sessions.ts), and uses HTTP Basic authentication for /metrics. Requests of the web UI are
  * checked for DNS rebinding and CSRF (http.ts).
  */
@@ -25,8 +25,9 @@ import { descriptorOf } from '../server/clients/transport.js';
 import { LogThrottle } from '../server/log-throttle.js';
 import { CommandError } from '../server/network/link.js';
 import { addressOf, logAcceptErrors } from '../server/network/listeners.js';
-import { ENDPOINTS } from './api.js';
+import { ACTIONS, ENDPOINTS, SENTINEL_ENDPOINTS } from './api/routes.js';
 import { limitConnections } from './connection-limit.js';
+import { introduce } from './connections.js';
 import { History } from './history.js';
 import {
   basicCredentials,
@@ -39,9 +40,9 @@ import {
   targetOf,
 } from './http.js';
 import { scrape } from './metrics.js';
-import { runPageCommand } from './page-command.js';
 import { answerRest, isRest } from './rest.js';
 import { type Session, Sessions } from './sessions.js';
+import { runAction } from './user-request.js';
 
 const LOGIN_MAX_BYTES = 4096;
 /** The delay after a wrong password, to slow down guessing. */
@@ -66,6 +67,7 @@ const STATUS_OF_CODE: Readonly<Record<string, number>> = {
   NOPERM: 403,
   DENIED: 403,
   LOADING: 503,
+  CLUSTERDOWN: 503,
   CLOSED: 503,
 };
 
@@ -206,12 +208,11 @@ export class WebServer {
     if (isPost && isCrossOrigin(request)) throw new HttpError(403, 'Not from another site.');
     if (isPost && pathname === '/api/login') return this.login(request, response);
     if (isPost && pathname === '/api/logout') return this.logout(request, response);
-    if (isPost && pathname === '/api/command')
-      return runPageCommand(this.server, response, this.sessions.find(request));
-    if (isPost) throw new HttpError(404, 'There is nothing here to post to.');
-    if (pathname.startsWith('/api/')) {
-      return this.callApi(pathname.slice('/api/'.length), searchParams, request, response);
-    }
+    const name = pathname.startsWith('/api/') ? pathname.slice('/api/'.length) : undefined;
+    if (isPost && name !== undefined && Object.hasOwn(ACTIONS, name))
+      return runAction(this.server, response, this.sessions.find(request), ACTIONS[name]!);
+    if (isPost) throw new HttpError(404, 'This path does not accept POST.');
+    if (name !== undefined) return this.callApi(name, searchParams, request, response);
     const file = pathname.slice(1) || 'index.html';
     const page = embeddedFolder('src/web/page');
     if (!Object.hasOwn(page, file)) throw new HttpError(404, 'There is no such page.');
@@ -261,8 +262,8 @@ export class WebServer {
     response: ServerResponse,
   ): Promise<void> {
     const endpoint = Object.hasOwn(ENDPOINTS, name) ? ENDPOINTS[name] : undefined;
-    if (endpoint === undefined && name !== 'session') throw new HttpError(404, 'No such question.');
-    if (this.server.mode === 'sentinel' && ['keys', 'key', 'sample', 'slowlog'].includes(name)) {
+    if (endpoint === undefined && name !== 'session') throw new HttpError(404, 'No such endpoint.');
+    if (this.server.mode === 'sentinel' && endpoint && !Object.hasOwn(SENTINEL_ENDPOINTS, name)) {
       throw new HttpError(404, 'A Sentinel has no keys and no slow log.');
     }
     const known = this.sessions.find(request);
@@ -270,13 +271,12 @@ export class WebServer {
     const headers: Record<string, string> = {};
     if (known === undefined) headers['Set-Cookie'] = Sessions.cookie(session.token);
     const { history } = this;
-    const { link } = session;
+    const { connections, link } = session;
     const ask = endpoint ?? (() => describe(session, this.server));
     const answer = await session
-      .enqueue(() => {
-        // Without READONLY, a cluster replica would redirect reads to its master.
-        if (this.server.cluster !== undefined) link.command('READONLY').catch(() => {});
-        return ask({ link, query, history, ownClients: this.sessions.count });
+      .enqueue(async () => {
+        await connections.select(query.get('db') ?? '0');
+        return ask({ link, connections, query, history, ownClients: this.sessions.count });
       })
       .catch((error) => {
         throw withHeaders(error, headers);
@@ -289,15 +289,16 @@ export class WebServer {
     if (typeof user !== 'string' || typeof password !== 'string') {
       throw new HttpError(400, 'A user and a password are needed.');
     }
-    const session = this.sessions.begin(request);
+    const credentials = [user === '' ? 'default' : user, password] as const;
+    const session = this.sessions.begin(request, credentials);
     try {
-      await session.link.command('AUTH', user === '' ? 'default' : user, password);
+      await session.link.command('AUTH', ...credentials);
     } catch (error) {
       this.sessions.end(session);
       await new Promise((resolve) => setTimeout(resolve, LOGIN_PENALTY_MS));
       throw error;
     }
-    session.isLoggedIn = true;
+    introduce(session.link);
     const before = this.sessions.find(request);
     if (before !== undefined) this.sessions.end(before);
     sendJson(response, 200, await describe(session, this.server), {
@@ -340,7 +341,8 @@ function isRead({ method }: IncomingMessage): boolean {
 }
 
 /** `/api/session`: the session's user, and whether it must log in first. */
-async function describe({ link, isLoggedIn }: Session, { config }: Server): Promise<unknown> {
+async function describe({ link, credentials }: Session, { config }: Server): Promise<unknown> {
+  const isLoggedIn = credentials !== undefined;
   try {
     await link.command('PING');
     const user = await link.text('ACL', 'WHOAMI').catch(() => 'default');

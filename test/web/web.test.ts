@@ -1,5 +1,4 @@
 import { mkdirSync, rmSync } from 'node:fs';
-import { request as httpRequest } from 'node:http';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -7,6 +6,7 @@ import { createServer, type RespdServer } from '../../src/index.js';
 import { Opened } from '../support/opened.js';
 import { freePort } from '../support/programs.js';
 import { EXPORTER_NAMES } from './exporter-names.js';
+import { ask, type Json, type Request, Visitor } from './visitor.js';
 
 const opened = new Opened();
 let server: RespdServer;
@@ -26,57 +26,7 @@ afterEach(async () => {
   await server.close();
 });
 
-// biome-ignore lint/suspicious/noExplicitAny: what the tests say of it is the check
-type Json = any;
-
-interface Answer {
-  status: number;
-  headers: Record<string, string | string[] | undefined>;
-  text: string;
-}
-
-/** One request; unlike fetch it may name any Host. */
-function get(
-  path: string,
-  { headers = {}, method = 'GET', body = '' }: Partial<Request> = {},
-): Promise<Answer> {
-  return new Promise((resolve, reject) => {
-    const options = { port: server.httpPort, host: '127.0.0.1', path, headers, method };
-    const request = httpRequest(options, (response) => {
-      const chunks: Buffer[] = [];
-      response.on('data', (chunk: Buffer) => chunks.push(chunk));
-      response.on('end', () => {
-        const text = Buffer.concat(chunks).toString();
-        resolve({ status: response.statusCode!, headers: response.headers, text });
-      });
-    });
-    request.on('error', reject);
-    request.end(body);
-  });
-}
-
-interface Request {
-  headers: Record<string, string>;
-  method: string;
-  body: string;
-}
-
-/** A minimal browser that keeps a cookie. */
-class Visitor {
-  private cookie = '';
-
-  async ask(path: string, request: Partial<Request> = {}): Promise<Answer & { json: Json }> {
-    const headers = { ...request.headers, ...(this.cookie ? { cookie: this.cookie } : {}) };
-    const answer = await get(`/api/${path}`, { ...request, headers });
-    const set = answer.headers['set-cookie']?.[0];
-    if (set !== undefined) this.cookie = set.split(';')[0]!;
-    return { ...answer, json: JSON.parse(answer.text) };
-  }
-
-  login(user: string, password: string) {
-    return this.ask('login', { method: 'POST', body: JSON.stringify({ user, password }) });
-  }
-}
+const get = (path: string, request?: Partial<Request>) => ask(server.httpPort, path, request);
 
 describe('/health', () => {
   it('returns 200 while the server is healthy', async () => {
@@ -144,7 +94,7 @@ describe('/metrics', () => {
 describe("the web UI's API", () => {
   it('shows keys of all types with their values, byte for byte', async () => {
     await serve();
-    const visitor = new Visitor();
+    const visitor = new Visitor(server.httpPort);
     await redis.select(3);
     await redis.set('text', 'grüße');
     await redis.set(Buffer.from([0xff, 0]), Buffer.from([0xfe]));
@@ -180,7 +130,7 @@ describe("the web UI's API", () => {
 
   it('paginates long values', async () => {
     await serve();
-    const visitor = new Visitor();
+    const visitor = new Visitor(server.httpPort);
     const members = Array.from({ length: 250 }, (_, i) => `m${i}`);
     await redis.rpush('list', ...members);
     await redis.zadd('zset', ...members.flatMap((member, i) => [i, member]));
@@ -203,14 +153,14 @@ describe("the web UI's API", () => {
   it('samples keys with their size', async () => {
     await serve();
     await redis.set('big', 'x'.repeat(10000));
-    const { json } = await new Visitor().ask('sample?db=0');
+    const { json } = await new Visitor(server.httpPort).ask('sample?db=0');
     expect(json.keys).toMatchObject([{ name: 'big', type: 'string', frequency: null }]);
     expect(json.keys[0].bytes).toBeGreaterThan(10000);
   });
 
   it('returns the overview, clients and slow log', async () => {
     await serve({ 'slowlog-log-slower-than': 0 });
-    const visitor = new Visitor();
+    const visitor = new Visitor(server.httpPort);
     await redis.set('key', 'value');
     const { json: overview } = await visitor.ask('overview');
     expect(overview.info.server.redis_version).toMatch(/^7\./);
@@ -235,22 +185,32 @@ describe("the web UI's API", () => {
     await serve({ clock: 'manual' });
     await redis.set('key', 'value');
     server.advance(10_000);
-    await new Visitor().ask(`key?key=${Buffer.from('key').toString('base64url')}`);
+    await new Visitor(server.httpPort).ask(`key?key=${Buffer.from('key').toString('base64url')}`);
+    expect(await redis.object('IDLETIME', 'key')).toBe(10);
+  });
+
+  it('does not reset idle times after a login either', async () => {
+    await serve({ clock: 'manual', requirepass: 'secret' });
+    await redis.set('key', 'value');
+    server.advance(10_000);
+    const visitor = new Visitor(server.httpPort);
+    await visitor.login('', 'secret');
+    await visitor.ask(`key?key=${Buffer.from('key').toString('base64url')}`);
     expect(await redis.object('IDLETIME', 'key')).toBe(10);
   });
 
   it('answers 404 for a missing key or unknown endpoint, and 400 for an invalid database', async () => {
     await serve();
-    expect((await new Visitor().ask('key?key=YQ')).status).toBe(404);
-    expect((await new Visitor().ask('constructor')).status).toBe(404);
-    expect((await new Visitor().ask('keys?db=99')).status).toBe(400);
+    expect((await new Visitor(server.httpPort).ask('key?key=YQ')).status).toBe(404);
+    expect((await new Visitor(server.httpPort).ask('constructor')).status).toBe(404);
+    expect((await new Visitor(server.httpPort).ask('keys?db=99')).status).toBe(400);
   });
 });
 
 describe('a visitor of the web UI', () => {
   it('has to log in where the default user has a password', async () => {
     await serve({ requirepass: 'secret' });
-    const visitor = new Visitor();
+    const visitor = new Visitor(server.httpPort);
     expect((await visitor.ask('session')).json).toMatchObject({ needsLogin: true });
     expect((await visitor.ask('overview')).status).toBe(401);
     expect((await visitor.login('default', 'wrong')).status).toBe(401);
@@ -264,7 +224,7 @@ describe('a visitor of the web UI', () => {
     await serve();
     await redis.mset('mine:1', 'a', 'other', 'b');
     await redis.call('ACL', 'SETUSER', 'eve', 'on', '>pw', '~mine:*', '+@read', '+@connection');
-    const visitor = new Visitor();
+    const visitor = new Visitor(server.httpPort);
     expect((await visitor.login('eve', 'pw')).json).toMatchObject({ isLoggedIn: true });
     const key = (name: string) => visitor.ask(`key?key=${Buffer.from(name).toString('base64url')}`);
     expect((await key('mine:1')).json).toMatchObject({ rows: [['a']] });

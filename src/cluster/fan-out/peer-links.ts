@@ -12,7 +12,7 @@ import { randomBytes } from 'node:crypto';
 import type { TimerHandle } from '../../server/api/clock.js';
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { Reply, RespClient, RespClientEvents } from '../../server/network/resp-client.js';
-import { dialNode, loginOf } from '../dial-node.js';
+import { dialNode, loginOf, prefersTls } from '../dial-node.js';
 import type { ClusterParts } from '../parts.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { ClusterView } from '../state/view.js';
@@ -180,8 +180,7 @@ export class PeerLinks {
   }
 
   private dial(node: ClusterNode, events: RespClientEvents): RespClient | undefined {
-    const tls = node.port === 0 || (this.parts.config.values['tls-cluster'] && node.tlsPort !== 0);
-    return dialNode(this.parts, node, tls, events);
+    return dialNode(this.parts, node, prefersTls(this.parts, node), events);
   }
 
   private run(link: PeerLink, request: PeerRequest): void {

@@ -71,9 +71,7 @@ export class Link {
 
   /** @throws CommandError for an error reply or a closed connection */
   async command(...args: Argument[]): Promise<Reply> {
-    const reply = untyped(await this.request(args));
-    if (reply instanceof Error) throw reply;
-    return reply;
+    return replyOf(await this.request(args));
   }
 
   /** Like `command`, with the reply converted to a string. */
@@ -101,6 +99,13 @@ export async function optional(reply: Promise<Reply>): Promise<Reply> {
     if (error instanceof CommandError && error.code !== 'CLOSED') return null;
     throw error;
   }
+}
+
+/** Converts a reply to its RESP2 form. @throws CommandError for an error reply */
+export function replyOf(typed: TypedReply): Reply {
+  const reply = untyped(typed);
+  if (reply instanceof Error) throw reply;
+  return reply;
 }
 
 export function argumentBytes(arg: Argument): Uint8Array {

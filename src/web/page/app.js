@@ -8,9 +8,9 @@ import { cluster } from './cluster.js';
 import { showConsole } from './console.js';
 import { ApiError, ask, bytesElement, el, post, table } from './dom.js';
 import * as format from './format.js';
-import { showKeys } from './keys.js';
+import { showKeys } from './keys/keys.js';
+import { showTop } from './keys/top.js';
 import { replication } from './replication.js';
-import { showTop } from './top.js';
 
 const REFRESH_MS = 1000;
 const SLOW_REFRESH_MS = 3000;

@@ -9,7 +9,7 @@ const typed = [];
 
 /**
  * @param {HTMLElement} main
- * @param {import('./key-changes.js').Viewer} viewer
+ * @param {import('./dom.js').Viewer} viewer
  */
 export function showConsole(main, { failed, mayWrite }) {
   if (!mayWrite) {

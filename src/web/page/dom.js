@@ -1,5 +1,10 @@
 /** Helpers for creating DOM elements and calling the JSON API. */
 
+/**
+ * What a view knows about the session. `failed` shows an error, or the login dialog.
+ * @typedef {{ mayWrite: boolean, failed(error: unknown): void }} Viewer
+ */
+
 /** The characters shown of a long name, and how many of them come from its end. */
 export const NAME_SHOWN = 80;
 const NAME_END = 20;

@@ -1,8 +1,8 @@
 /**
  * Shows keys as a tree, split at the colons in their names. A branch is rendered when it is opened.
  */
-import { el, nameElement } from './dom.js';
-import * as format from './format.js';
+import { el, nameElement } from '../dom.js';
+import * as format from '../format.js';
 
 /**
  * @typedef {{ key: string, name: string | { hex: string }, type: string, ttlMs: number }} Key

@@ -1,7 +1,7 @@
 /** The key browser. The URL holds the search and the selected key: `#keys?match=user:*&key=…`. */
-import { ask, bar, databaseField, el, input } from './dom.js';
+import { ask, bar, databaseField, el, input } from '../dom.js';
+import { showValue } from '../values/value.js';
 import { keyTree } from './key-tree.js';
-import { showValue } from './value.js';
 
 const TYPES = ['', 'string', 'list', 'set', 'hash', 'zset', 'stream', 'ReJSON-RL'];
 /** A search continues until it has found this many more keys, or the scan is complete. */
@@ -9,7 +9,7 @@ const ENOUGH = 1000;
 
 /**
  * @param {HTMLElement} main
- * @param {import('./key-changes.js').Viewer} viewer
+ * @param {import('../dom.js').Viewer} viewer
  */
 export function showKeys(main, viewer) {
   const place = new URLSearchParams(location.hash.split('?')[1]);

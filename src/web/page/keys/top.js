@@ -1,6 +1,6 @@
 /** The view of the biggest and the hottest keys, found by scanning a database. */
-import { ask, databaseField, el, nameElement, table } from './dom.js';
-import * as format from './format.js';
+import { ask, databaseField, el, nameElement, table } from '../dom.js';
+import * as format from '../format.js';
 
 const TOP = 20;
 

@@ -1,9 +1,8 @@
 /** Forms that edit the selected key. Each sends one command as the session's user. */
-import { bar, el, input, run } from './dom.js';
+import { bar, el, input, run } from '../dom.js';
 
 /**
- * @typedef {{ mayWrite: boolean, failed(error: unknown): void }} Viewer
- * @typedef {Viewer & { db: string, key: string, onGone(): void }} Chosen
+ * @typedef {import('../dom.js').Viewer & { db: string, key: string, onGone(): void }} Chosen
  */
 
 /**

@@ -2,8 +2,8 @@
  * The detail panel of the selected key: metadata, one page of its value, and a stream's consumer
  * groups.
  */
-import { ApiError, ask, bytesElement, el, NAME_SHOWN, nameElement, table } from './dom.js';
-import * as format from './format.js';
+import { ApiError, ask, bytesElement, el, NAME_SHOWN, nameElement, table } from '../dom.js';
+import * as format from '../format.js';
 import { keyChanges } from './key-changes.js';
 
 /** @type {Record<string, string[]>} */

@@ -1,0 +1,39 @@
+/** `/api/command`: runs a console line or a key edit. */
+import { readableReply } from '../../resp/reply-text.js';
+import { splitArgs } from '../../text/quote.js';
+import { HttpError } from '../http.js';
+import type { ActionRequest } from './endpoint.js';
+
+/** Replies are truncated to this many characters. */
+const SHOWN_MAX = 100_000;
+
+export async function command({ body, connections, refusal }: ActionRequest): Promise<unknown> {
+  const words = wordsOf(body);
+  const refused = refusal(words);
+  const reply =
+    refused === undefined
+      ? await connections.request(words)
+      : ({ type: 'error', bytes: Buffer.from(refused) } as const);
+  const whole = readableReply(reply, words);
+  const text =
+    whole.length > SHOWN_MAX
+      ? `${whole.slice(0, SHOWN_MAX)}\n… (${whole.length} characters)`
+      : whole;
+  return { text, isError: reply.type === 'error' };
+}
+
+/**
+ * The command's arguments, from `{ line }` or from `{ words }`: strings and `{ key: base64url }`.
+ */
+function wordsOf({ line, words }: Record<string, unknown>): Buffer[] {
+  const all = Array.isArray(words)
+    ? words.map((word) =>
+        typeof word?.key === 'string'
+          ? Buffer.from(word.key, 'base64url')
+          : Buffer.from(String(word)),
+      )
+    : splitArgs(Buffer.from(String(line ?? '')))?.map((word) => Buffer.from(word));
+  if (all === undefined) throw new HttpError(400, 'A quote is not closed, or no blank follows it.');
+  if (all.length === 0) throw new HttpError(400, 'There is no command.');
+  return all;
+}

@@ -1,0 +1,248 @@
+/**
+ * A web UI user's connections: one to this server and, in a cluster, one to each node that is needed.
+ *
+ * The other nodes are reached as a cluster client would reach them: on their client port, with the
+ * user name and password of the login. Each node therefore applies its own ACLs, and it may run Redis.
+ * Only nodes of this node's cluster view are dialed, whatever a redirection names.
+ */
+import type { Server } from '../app/server.js';
+import { NodeFlag } from '../cluster/bus/packet.js';
+import { dialTarget, prefersTls } from '../cluster/dial-node.js';
+import type { ClusterNode } from '../cluster/state/cluster-node.js';
+import { keySlot } from '../keyspace/key-slot.js';
+import { clearInterval, setInterval, setTimeout } from '../platform/timers.js';
+import type { TypedReply } from '../resp/reply-tagger.js';
+import { ClientGate } from '../server/api/client.js';
+import type { Client } from '../server/clients/client.js';
+import {
+  type Argument,
+  type CommandError,
+  Link,
+  type Reply,
+  replyOf,
+} from '../server/network/link.js';
+import { HttpError } from './http.js';
+
+const CONNECT_TIMEOUT_MS = 5000;
+/** How often a connection checks whether its node has failed. */
+const WATCH_MS = 250;
+const MAX_ATTEMPTS = 16;
+const TRYAGAIN_MS = 50;
+const UNUSABLE = NodeFlag.Handshake | NodeFlag.NoAddress;
+const REDIRECTION = /^(MOVED|ASK) (\d+) (.*):(\d+)$/;
+
+export type Credentials = readonly [user: string, password: string];
+
+export interface Commands {
+  /** @throws CommandError for an error reply, and HttpError if another node is unavailable */
+  command(...args: Argument[]): Promise<Reply>;
+}
+
+/** A server that holds keys. Outside a cluster there is one, whose `id` and `address` are empty. */
+export interface Master extends Commands {
+  readonly id: string;
+  readonly address: string;
+}
+
+/** A connection to this server, and the server's end of it (undefined if it was refused). */
+export interface LocalConnection {
+  readonly link: Link;
+  readonly client: Client | undefined;
+}
+
+interface Remote {
+  readonly link: Link;
+  /** Resolves when the link is authenticated and has selected `db`. */
+  ready: Promise<unknown>;
+  db: string;
+}
+
+export class Connections {
+  private db = '0';
+  private readonly remotes = new Map<ClusterNode, Remote>();
+
+  constructor(
+    private readonly server: Server,
+    private readonly local: LocalConnection,
+    private readonly credentials: Credentials | undefined,
+  ) {}
+
+  /** Selects the database on all connections, including later ones. */
+  async select(db: string): Promise<void> {
+    if (db !== this.db) await this.local.link.command('SELECT', db);
+    this.db = db;
+  }
+
+  /**
+   * The masters, in the order of their IDs. One without slots may be importing its first keys, so it
+   * is left out only if it has failed.
+   */
+  masters(): Master[] {
+    const view = this.server.cluster?.state.view;
+    const nodes = view?.all.filter(
+      (node) => node.isVoter || (node.isMaster && node.isWorking && !node.is(UNUSABLE)),
+    );
+    if (nodes === undefined) return [this.master(undefined)];
+    return nodes.sort((a, b) => (a.id < b.id ? -1 : 1)).map((node) => this.master(node));
+  }
+
+  /** Runs commands on the master that owns `key`, and follows redirections. */
+  at(key: Uint8Array): Commands {
+    const slot = keySlot(key, 0, key.length);
+    return { command: async (...args) => replyOf(await this.follow(this.ownerOf(slot), args)) };
+  }
+
+  /** Runs any command on this server, or on the node to which this server redirects it. */
+  request(args: readonly Argument[]): Promise<TypedReply> {
+    return this.follow(undefined, args);
+  }
+
+  /**
+   * The connection to a node, ready for commands.
+   * @param node undefined for this server
+   * @throws HttpError if the node cannot be reached or refuses the user
+   */
+  async link(node: ClusterNode | undefined): Promise<Link> {
+    const { client, link } = this.local;
+    if (node === undefined || this.isMyself(node)) return link;
+    // A visitor that this server rejects must not reach other nodes through it. PING throws the reason.
+    if (!link.isOpen || client === undefined || (client.gate & ClientGate.NeedsAuth) !== 0)
+      await link.command('PING');
+    let remote = this.remotes.get(node);
+    if (!remote?.link.isOpen) remote = this.connect(node);
+    const { db } = this;
+    const opened = remote.link;
+    if (remote.db !== db) remote.ready = remote.ready.then(() => opened.command('SELECT', db));
+    remote.db = db;
+    try {
+      await remote.ready;
+      return opened;
+    } catch (error) {
+      opened.close();
+      throw nodeError(this.addressOf(node), error as CommandError);
+    }
+  }
+
+  /** The address of a node's client port, for messages. */
+  addressOf(node: ClusterNode): string {
+    const { host, port } = dialTarget(this.server, node, prefersTls(this.server, node));
+    return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+  }
+
+  close(): void {
+    this.local.link.close();
+    for (const { link } of this.remotes.values()) link.close();
+  }
+
+  private isMyself(node: ClusterNode): boolean {
+    return node === this.server.cluster!.state.view.myself;
+  }
+
+  private ownerOf(slot: number): ClusterNode | undefined {
+    return this.server.cluster?.state.view.slots.ownerOf(slot);
+  }
+
+  private master(node: ClusterNode | undefined): Master {
+    return {
+      id: node?.id ?? '',
+      address: node === undefined ? '' : this.addressOf(node),
+      command: async (...args) => replyOf(await this.send(node, args, false)),
+    };
+  }
+
+  private async follow(
+    first: ClusterNode | undefined,
+    args: readonly Argument[],
+  ): Promise<TypedReply> {
+    let node = first;
+    let isAsking = false;
+    for (let attempt = 1; ; attempt++) {
+      const reply = await this.send(node, args, isAsking);
+      if (reply.type !== 'error' || attempt === MAX_ATTEMPTS) return reply;
+      const text = String(reply.bytes);
+      const [, kind, slot, host, port] = REDIRECTION.exec(text) ?? [];
+      if (text.startsWith('TRYAGAIN ')) {
+        await new Promise((resolve) => setTimeout(resolve, TRYAGAIN_MS));
+        node = first;
+      } else {
+        if (kind === undefined) return reply;
+        node = this.targetOf(Number(slot), host!, Number(port), kind === 'ASK');
+        if (node === undefined) return reply;
+      }
+      isAsking = kind === 'ASK';
+    }
+  }
+
+  /** The known node that a redirection names. Its host is missing or ours under some settings. */
+  private targetOf(
+    slot: number,
+    host: string,
+    port: number,
+    isAsk: boolean,
+  ): ClusterNode | undefined {
+    const withPort = (this.server.cluster?.state.view.all ?? []).filter(
+      ({ clientAddress: announced, ...own }) =>
+        [own.port, own.tlsPort, announced.port, announced.tlsPort].includes(port),
+    );
+    const named = withPort.find(({ clientAddress: { ipv4, ipv6 }, hostname, ip }) =>
+      [ip, hostname, ipv4, ipv6].includes(host || '?'),
+    );
+    if (named !== undefined || withPort.length === 1) return named ?? withPort[0];
+    return isAsk ? undefined : this.ownerOf(slot);
+  }
+
+  private async send(
+    node: ClusterNode | undefined,
+    args: readonly Argument[],
+    isAsking: boolean,
+  ): Promise<TypedReply> {
+    const link = await this.link(node);
+    if (isAsking) link.request(['ASKING']).catch(() => {});
+    return link.request(args).catch((error) => {
+      throw link === this.local.link ? error : nodeError(this.addressOf(node!), error);
+    });
+  }
+
+  private connect(node: ClusterNode): Remote {
+    const { credentials, server } = this;
+    let isConnected = false;
+    const stream = server.dial(dialTarget(server, node, prefersTls(server, node)), () => {
+      isConnected = true;
+    });
+    const link = new Link(stream);
+    let waitedMs = 0;
+    const watch = setInterval(() => {
+      waitedMs += WATCH_MS;
+      if (!node.isWorking) link.close('it is marked PFAIL or FAIL');
+      else if (!isConnected && waitedMs >= CONNECT_TIMEOUT_MS) link.close('connecting timed out');
+    }, WATCH_MS).unref();
+    stream.once('close', () => clearInterval(watch));
+    // Nothing else is sent until AUTH has succeeded, since it would run as the default user.
+    const ready =
+      credentials === undefined ? needsNoLogin(link) : link.command('AUTH', ...credentials);
+    const remote = { link, ready: ready.then(() => introduce(link)), db: '0' };
+    this.remotes.set(node, remote);
+    return remote;
+  }
+}
+
+/** Marks a connection as the web UI's. Viewing a key must not update its LRU or LFU data. */
+export function introduce(link: Link): void {
+  link.command('CLIENT', 'NO-TOUCH', 'ON').catch(() => {});
+  link.command('CLIENT', 'SETINFO', 'LIB-NAME', 'respd-web').catch(() => {});
+}
+
+async function needsNoLogin(link: Link): Promise<void> {
+  try {
+    await link.command('PING');
+  } catch (error) {
+    if ((error as CommandError).code !== 'NOPERM') throw error;
+  }
+}
+
+/** Never status 401, which would ask for a login that this server has already accepted. */
+function nodeError(address: string, { code, message }: CommandError): HttpError {
+  return code === 'CLOSED'
+    ? new HttpError(503, `Node ${address} cannot be reached: ${message.slice(code.length + 1)}`)
+    : new HttpError(502, `Node ${address} refuses the connection: ${message}`);
+}

@@ -1,0 +1,25 @@
+/** Readable names for the replies of TYPE. */
+
+/** @type {Record<string, string>} */
+export const TYPE_NAMES = {
+  string: 'String',
+  hash: 'Hash',
+  list: 'List',
+  set: 'Set',
+  zset: 'Sorted set',
+  stream: 'Stream',
+  'ReJSON-RL': 'JSON',
+  array: 'Array',
+  'TSDB-TYPE': 'Time series',
+  vectorset: 'Vector set',
+  'MBbloom--': 'Bloom filter',
+  MBbloomCF: 'Cuckoo filter',
+  'CMSk-TYPE': 'Count-min sketch',
+  'TopK-TYPE': 'Top-k',
+  'TDIS-TYPE': 't-digest',
+};
+
+/** @param {string} type a reply of TYPE */
+export function typeName(type) {
+  return Object.hasOwn(TYPE_NAMES, type) ? String(TYPE_NAMES[type]) : type;
+}

@@ -1,0 +1,50 @@
+/** Requests of the web UI that write or block, and therefore get connections of their own. */
+import type { ServerResponse } from 'node:http';
+import type { Server } from '../app/server.js';
+import { ClientGate } from '../server/api/client.js';
+import type { Action } from './api/endpoint.js';
+import { Connections } from './connections.js';
+import { HttpError, readJson, sendJson } from './http.js';
+import { COMMANDS_MAX_BYTES, OneRequest } from './one-request.js';
+import type { Session } from './sessions.js';
+
+export interface UserRequest {
+  readonly local: OneRequest;
+  readonly connections: Connections;
+}
+
+/** Opens connections as the session's user, which close with the response. @throws HttpError */
+export function connectAsUser(
+  server: Server,
+  response: ServerResponse,
+  session: Session | undefined,
+  flags = 0,
+): UserRequest {
+  const client = session?.client;
+  if (client === undefined || (client.gate & ClientGate.NeedsAuth) !== 0)
+    throw new HttpError(401, 'Log in first.');
+  const local = new OneRequest(server, response, client.user, flags);
+  const connections = new Connections(server, local, session!.credentials);
+  response.once('close', () => connections.close());
+  return { local, connections };
+}
+
+/** Runs an action of the JSON API, if `http-write` allows it. */
+export async function runAction(
+  server: Server,
+  response: ServerResponse,
+  session: Session | undefined,
+  action: Action,
+): Promise<void> {
+  if (!server.config.values['http-write'])
+    throw new HttpError(403, 'The web UI is read-only: http-write is no.');
+  // CSRF defence: another origin cannot send this content type without a CORS preflight. SameSite
+  // cookies are not enough, because they ignore the port.
+  if (response.req.headers['content-type'] !== 'application/json')
+    throw new HttpError(415, 'Send application/json.');
+  const { connections, local } = connectAsUser(server, response, session);
+  const body = await readJson(response.req, COMMANDS_MAX_BYTES);
+  await connections.select(String(body['db'] ?? 0));
+  const refusal = (words: readonly Buffer[]) => local.refusal(words);
+  sendJson(response, 200, await action({ connections, body, refusal }));
+}

@@ -1,0 +1,32 @@
+import { expect, it } from 'vitest';
+import { describeUi, MARKUP } from './harness.js';
+
+describeUi('the console', (ui) => {
+  const run = async (line: string) => {
+    await ui.page.getByLabel('Command').fill(line);
+    await ui.page.keyboard.press('Enter');
+    const reply = ui.page.locator('.replies pre').first();
+    await expect.poll(() => reply.innerText()).not.toBe('…');
+    return reply.innerText();
+  };
+
+  it('runs a command on the node that owns its key', async () => {
+    ui.allowWrites();
+    await ui.open('#console');
+    for (const key of ['a', 'b', 'c']) {
+      expect(await run(`SET ${key} "${MARKUP}"`)).toBe('OK');
+      expect(ui.call('GET', key)).toBe(MARKUP);
+      expect(await run(`GET ${key}`)).toContain(MARKUP);
+    }
+    await ui.look('console');
+  });
+
+  it("applies the user's ACL rules", async () => {
+    ui.allowWrites();
+    await ui.loginWith('~a', '~b', '+@all', '-del');
+    await ui.open('#console');
+    expect(await run('SET a 1')).toBe('OK');
+    expect(await run('DEL a')).toContain('NOPERM');
+    expect(await run('SET c 1')).toContain('NOPERM');
+  });
+});

@@ -1,0 +1,81 @@
+/** How the web UI reaches the other nodes of a cluster. */
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { createCluster, type RespdCluster, type RespdNode } from '../../src/index.js';
+import { Visitor } from './visitor.js';
+
+let cluster: RespdCluster;
+let other: RespdNode;
+let visitor: Visitor;
+
+/** The key `a` is on another master than the web UI, which runs on the master of `b`. */
+beforeEach(async () => {
+  cluster = await createCluster({
+    replicas: 0,
+    'http-port': 'any',
+    'http-write': true,
+    'cluster-node-timeout': 15_000,
+    'cluster-databases': 2,
+    data: { a: 'remote' },
+  });
+  other = cluster.masterOf('a');
+  visitor = new Visitor(cluster.masterOf('b').server.httpPort);
+});
+
+afterEach(() => cluster.close());
+
+const read = (key = 'a', db = 0) =>
+  visitor.ask(`key?db=${db}&key=${Buffer.from(key).toString('base64url')}`);
+const addUser = ({ server }: RespdNode, ...rules: string[]) =>
+  server.call('ACL', 'SETUSER', 'reader', 'on', '>secret', '+@all', ...rules);
+
+it('reads a key of another node, in the selected database', async () => {
+  expect((await read('a', 1)).status).toBe(404);
+  expect((await read()).json.rows).toEqual([['remote']]);
+});
+
+it('follows ASK during a slot migration', async () => {
+  const move = await cluster.openSlot('a', cluster.masterOf('c'));
+  await move.move('a');
+  expect((await read()).json.rows).toEqual([['remote']]);
+  const { json } = await visitor.post('command', { line: 'APPEND a !' });
+  expect(json).toEqual({ text: '(integer) 7', isError: false });
+});
+
+it("is subject to each node's own ACL rules", async () => {
+  for (const node of cluster.nodes) addUser(node, node === other ? '~x' : '~*');
+  await visitor.login('reader', 'secret');
+  expect((await read()).status).toBe(403);
+});
+
+it('does not fall back to the default user on a node that lacks the user', async () => {
+  addUser(cluster.masterOf('b'), '~*');
+  await visitor.login('reader', 'secret');
+  const { json, status } = await read();
+  expect(status).toBe(502);
+  expect(json.error).toContain(`Node 127.0.0.1:${other.port} refuses the connection: WRONGPASS`);
+  expect((await visitor.post('command', { line: 'DEL a' })).status).toBe(502);
+  expect(other.server.call('GET', 'a')).toBe('remote');
+});
+
+it('reaches no other node without the login that this node requires', async () => {
+  cluster.masterOf('b').server.call('CONFIG', 'SET', 'requirepass', 'secret');
+  expect((await read()).status).toBe(401);
+});
+
+it('names a node that cannot be reached, and reconnects later', async () => {
+  await read();
+  await cluster.kill(other);
+  const { json, status } = await read();
+  expect(status).toBe(503);
+  expect(json.error).toContain(`Node 127.0.0.1:${other.port} cannot be reached`);
+  await cluster.restart(other);
+  await expect.poll(async () => (await read('{a}missing')).status).toBe(404);
+});
+
+it('closes its connections at logout', async () => {
+  await read();
+  const clients = () => other.server.call('CLIENT', 'LIST');
+  expect(clients()).toContain('respd-web');
+  await visitor.post('logout', {});
+  await expect.poll(clients).not.toContain('respd-web');
+});
