@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
+import { CommandError } from '../server/network/link.js';
 
 /** Thrown to send an error response. */
 export class HttpError extends Error {
@@ -13,6 +14,25 @@ export class HttpError extends Error {
     super(message);
     this.name = 'HttpError';
   }
+}
+
+/** The HTTP status for each code of an error reply. */
+const STATUS_OF_CODE: Readonly<Record<string, number>> = {
+  NOAUTH: 401,
+  WRONGPASS: 401,
+  NOPERM: 403,
+  DENIED: 403,
+  LOADING: 503,
+  CLUSTERDOWN: 503,
+  CLOSED: 503,
+};
+
+export function asHttpError(error: unknown): HttpError {
+  if (error instanceof HttpError) return error;
+  if (error instanceof CommandError) {
+    return new HttpError(STATUS_OF_CODE[error.code] ?? 400, error.message);
+  }
+  return new HttpError(500, 'Internal error: see the server log.');
 }
 
 /** The CSP allows only the web UI's own files, and forbids framing by other sites. */

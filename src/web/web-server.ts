@@ -1,6 +1,6 @@
 /**
  * The HTTP server (`http-port`): `/metrics` for Prometheus, `/health`, the REST API, and the web UI
- * with its static files (page/) and JSON API (api/).
+ * with its static files (static-files.ts) and JSON API (ui-api.ts).
  *
  *     browser ──HTTP──> session ──RESP, as its user──> server
  *
@@ -9,67 +9,27 @@
  * web UI (sessions.ts), and uses HTTP Basic authentication for /metrics. Requests of the web UI are
  * checked for DNS rebinding and CSRF (http.ts).
  */
-import {
-  createServer,
-  type Server as HttpListener,
-  type IncomingMessage,
-  type ServerResponse,
-} from 'node:http';
+import type { Server as HttpListener, IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { extname } from 'node:path';
-import xxhash from 'xxhashjs';
 import type { Server } from '../app/server.js';
-import { embeddedFolder } from '../platform/embedded.js';
-import { setTimeout } from '../platform/timers.js';
-import { descriptorOf } from '../server/clients/transport.js';
-import { LogThrottle } from '../server/log-throttle.js';
 import { CommandError } from '../server/network/link.js';
-import { addressOf, logAcceptErrors } from '../server/network/listeners.js';
-import { ACTIONS, ENDPOINTS, SENTINEL_ENDPOINTS } from './api/routes.js';
-import { limitConnections } from './connection-limit.js';
-import { introduce } from './connections.js';
 import { History } from './history.js';
 import {
+  asHttpError,
   basicCredentials,
   HttpError,
   isCrossOrigin,
   isTrustedHost,
-  readJson,
   send,
   sendJson,
   targetOf,
 } from './http.js';
+import { listen } from './listen.js';
 import { scrape } from './metrics.js';
 import { answerRest, isRest } from './rest.js';
-import { type Session, Sessions } from './sessions.js';
-import { runAction } from './user-request.js';
-
-const LOGIN_MAX_BYTES = 4096;
-/** The delay after a wrong password, to slow down guessing. */
-const LOGIN_PENALTY_MS = 500;
-const HEADERS_TIMEOUT_MS = 10_000;
-/** Concurrent connections per listening address without the REST API: enough for a dozen browsers. */
-const MAX_CONNECTIONS = 100;
-/** REST clients connect in bursts, and a connection beyond the backlog waits a second to retry. */
-const BACKLOG = 4096;
-
-const CONTENT_TYPES: Readonly<Record<string, string>> = {
-  '.html': 'text/html; charset=utf-8',
-  '.css': 'text/css; charset=utf-8',
-  '.js': 'text/javascript; charset=utf-8',
-  '.svg': 'image/svg+xml',
-};
-
-/** The HTTP status for each code of an error reply. */
-const STATUS_OF_CODE: Readonly<Record<string, number>> = {
-  NOAUTH: 401,
-  WRONGPASS: 401,
-  NOPERM: 403,
-  DENIED: 403,
-  LOADING: 503,
-  CLUSTERDOWN: 503,
-  CLOSED: 503,
-};
+import { Sessions } from './sessions.js';
+import { sendStaticFile } from './static-files.js';
+import { UiApi } from './ui-api.js';
 
 export interface WebServerOptions {
   /** Whether the listener keeps the process alive. */
@@ -82,6 +42,7 @@ export class WebServer {
   private readonly held: (() => Promise<void>)[] = [];
   private readonly history: History;
   private readonly sessions: Sessions;
+  private readonly api: UiApi;
 
   constructor(
     private readonly server: Server,
@@ -96,6 +57,7 @@ export class WebServer {
       own: this.sessions,
       onError: clock.onError,
     });
+    this.api = new UiApi(server, this.sessions, this.history);
   }
 
   /** The port in use; 0 if not listening. */
@@ -112,7 +74,11 @@ export class WebServer {
     try {
       // A single IPv6 address is dual-stack. With several, that would conflict with the IPv4 ones.
       const ipv6Only = hosts.length > 1;
-      for (const host of hosts) await this.listen(host, { port: this.port || port, ipv6Only });
+      for (const host of hosts) {
+        const options = { ...this.options, port: this.port || port, ipv6Only };
+        const listener = await listen(this.server, host, options, this.onRequest);
+        if (listener !== undefined) this.listeners.push(listener);
+      }
     } catch (error) {
       await this.stop();
       throw error;
@@ -146,47 +112,11 @@ export class WebServer {
     for (const listener of this.listeners) listener.closeAllConnections();
   }
 
-  private async listen(
-    entry: string,
-    options: { readonly port: number; readonly ipv6Only: boolean },
-  ): Promise<void> {
-    const isOptional = entry.startsWith('-');
-    const listener = createServer({ headersTimeout: HEADERS_TIMEOUT_MS }, (request, response) => {
-      const serve = () =>
-        this.answer(request, response).catch((error) => this.fail(response, error));
-      if (this.server.pauses.has('frozen')) this.held.push(serve);
-      else void serve();
-    });
-    const { log, spareFiles } = this.server;
-    const throttle = new LogThrottle();
-    const limit = () => connectionLimit(this.server);
-    limitConnections(listener, limit, () => {
-      const text = `HTTP connections are refused: there are ${limit()}.`;
-      if (throttle.allows(text)) log.warning(text);
-    });
-    const { keepsProcess } = this.options;
-    if (!keepsProcess) listener.unref();
-    listener.on('connection', (socket) => {
-      if (!keepsProcess) socket.unref();
-      if (spareFiles.isTouchedBy(descriptorOf(socket))) socket.destroy();
-    });
-    try {
-      const host = await addressOf(isOptional ? entry.slice(1) : entry);
-      await new Promise<void>((resolve, reject) => {
-        listener.once('error', reject);
-        listener.listen({ host, backlog: BACKLOG, ...options }, () => {
-          listener.off('error', reject);
-          logAcceptErrors(listener, log);
-          resolve();
-        });
-      });
-    } catch (error) {
-      const { code } = error as NodeJS.ErrnoException;
-      if (isOptional && (code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT')) return;
-      throw error;
-    }
-    this.listeners.push(listener);
-  }
+  private readonly onRequest = (request: IncomingMessage, response: ServerResponse): void => {
+    const serve = () => this.answer(request, response).catch((error) => this.fail(response, error));
+    if (this.server.pauses.has('frozen')) this.held.push(serve);
+    else void serve();
+  };
 
   private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = targetOf(request);
@@ -203,33 +133,16 @@ export class WebServer {
     }
     const isPost = request.method === 'POST';
     if (!isPost && !isRead(request)) {
-      throw new HttpError(405, 'Only GET and POST are known here.', { Allow: 'GET, HEAD, POST' });
+      throw new HttpError(405, 'Only GET, HEAD and POST are allowed.', {
+        Allow: 'GET, HEAD, POST',
+      });
     }
-    if (isPost && isCrossOrigin(request)) throw new HttpError(403, 'Not from another site.');
-    if (isPost && pathname === '/api/login') return this.login(request, response);
-    if (isPost && pathname === '/api/logout') return this.logout(request, response);
-    const name = pathname.startsWith('/api/') ? pathname.slice('/api/'.length) : undefined;
-    if (isPost && name !== undefined && Object.hasOwn(ACTIONS, name))
-      return runAction(this.server, response, this.sessions.find(request), ACTIONS[name]!);
+    if (isPost && isCrossOrigin(request))
+      throw new HttpError(403, 'Cross-origin requests are not allowed.');
+    if (pathname.startsWith('/api/'))
+      return this.api.answer(pathname.slice('/api/'.length), searchParams, response);
     if (isPost) throw new HttpError(404, 'This path does not accept POST.');
-    if (name !== undefined) return this.callApi(name, searchParams, request, response);
-    const file = pathname.slice(1) || 'index.html';
-    const page = embeddedFolder('src/web/page');
-    if (!Object.hasOwn(page, file)) throw new HttpError(404, 'There is no such page.');
-    this.sendFile(request, response, file, Buffer.from(page[file]!));
-  }
-
-  /** Serves a static file with an ETag, or 304 if the browser's copy is current. */
-  private sendFile(
-    request: IncomingMessage,
-    response: ServerResponse,
-    name: string,
-    content: Buffer,
-  ): void {
-    const tag = `"${xxhash.h32(content, 0).toString(16)}"`;
-    const headers = { ETag: tag, 'Cache-Control': 'no-cache' };
-    if (request.headers['if-none-match'] === tag) response.writeHead(304, headers).end();
-    else send(response, 200, CONTENT_TYPES[extname(name)]!, content, headers);
+    sendStaticFile(response, pathname);
   }
 
   /** The readiness check for load balancers and orchestrators. */
@@ -246,70 +159,13 @@ export class WebServer {
       const { text, contentType } = await scrape(link);
       send(response, 200, contentType, text);
     } catch (error) {
-      if (error instanceof CommandError && STATUS_OF_CODE[error.code] === 401) {
+      if (error instanceof CommandError && asHttpError(error).status === 401) {
         throw new HttpError(401, error.message, { 'WWW-Authenticate': 'Basic realm="respd"' });
       }
       throw error;
     } finally {
       link.close();
     }
-  }
-
-  private async callApi(
-    name: string,
-    query: URLSearchParams,
-    request: IncomingMessage,
-    response: ServerResponse,
-  ): Promise<void> {
-    const endpoint = Object.hasOwn(ENDPOINTS, name) ? ENDPOINTS[name] : undefined;
-    if (endpoint === undefined && name !== 'session') throw new HttpError(404, 'No such endpoint.');
-    if (this.server.mode === 'sentinel' && endpoint && !Object.hasOwn(SENTINEL_ENDPOINTS, name)) {
-      throw new HttpError(404, 'A Sentinel has no keys and no slow log.');
-    }
-    const known = this.sessions.find(request);
-    const session = known ?? this.sessions.begin(request);
-    const headers: Record<string, string> = {};
-    if (known === undefined) headers['Set-Cookie'] = Sessions.cookie(session.token);
-    const { history } = this;
-    const { connections, link } = session;
-    const ask = endpoint ?? (() => describe(session, this.server));
-    const answer = await session
-      .enqueue(async () => {
-        await connections.select(query.get('db') ?? '0');
-        return ask({ link, connections, query, history, ownClients: this.sessions.count });
-      })
-      .catch((error) => {
-        throw withHeaders(error, headers);
-      });
-    sendJson(response, 200, answer, headers);
-  }
-
-  private async login(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { user, password } = await readJson(request, LOGIN_MAX_BYTES);
-    if (typeof user !== 'string' || typeof password !== 'string') {
-      throw new HttpError(400, 'A user and a password are needed.');
-    }
-    const credentials = [user === '' ? 'default' : user, password] as const;
-    const session = this.sessions.begin(request, credentials);
-    try {
-      await session.link.command('AUTH', ...credentials);
-    } catch (error) {
-      this.sessions.end(session);
-      await new Promise((resolve) => setTimeout(resolve, LOGIN_PENALTY_MS));
-      throw error;
-    }
-    introduce(session.link);
-    const before = this.sessions.find(request);
-    if (before !== undefined) this.sessions.end(before);
-    sendJson(response, 200, await describe(session, this.server), {
-      'Set-Cookie': Sessions.cookie(session.token),
-    });
-  }
-
-  private logout(request: IncomingMessage, response: ServerResponse): void {
-    const session = this.sessions.find(request);
-    if (session !== undefined) this.sessions.end(session);
-    sendJson(response, 200, {}, { 'Set-Cookie': Sessions.cookie('') });
   }
 
   private fail(response: ServerResponse, error: unknown): void {
@@ -325,11 +181,6 @@ export class WebServer {
   }
 }
 
-/** Each REST request and each event stream takes a connection, as a RESP client does. */
-function connectionLimit({ config: { values } }: Server): number {
-  return Math.max(MAX_CONNECTIONS, values['http-token'] ? values.maxclients : 0);
-}
-
 function healthOf({ lifecycle, loading, persistence }: Server): string {
   if (lifecycle.isShutdownPending) return 'shutting down';
   if (loading.isActive) return 'loading';
@@ -338,34 +189,6 @@ function healthOf({ lifecycle, loading, persistence }: Server): string {
 
 function isRead({ method }: IncomingMessage): boolean {
   return method === 'GET' || method === 'HEAD';
-}
-
-/** `/api/session`: the session's user, and whether it must log in first. */
-async function describe({ link, credentials }: Session, { config }: Server): Promise<unknown> {
-  const isLoggedIn = credentials !== undefined;
-  try {
-    await link.command('PING');
-    const user = await link.text('ACL', 'WHOAMI').catch(() => 'default');
-    return { user, isLoggedIn, needsLogin: false, mayWrite: config.values['http-write'] };
-  } catch (error) {
-    if (error instanceof CommandError && error.code === 'NOAUTH') {
-      return { user: null, isLoggedIn: false, needsLogin: true };
-    }
-    throw error;
-  }
-}
-
-function asHttpError(error: unknown): HttpError {
-  if (error instanceof HttpError) return error;
-  if (error instanceof CommandError) {
-    return new HttpError(STATUS_OF_CODE[error.code] ?? 400, error.message);
-  }
-  return new HttpError(500, 'Something went wrong, see the log of the server.');
-}
-
-function withHeaders(error: unknown, headers: Record<string, string>): HttpError {
-  const { status, message, headers: own } = asHttpError(error);
-  return new HttpError(status, message, { ...own, ...headers });
 }
 
 function urlHost(hosts: readonly string[]): string {

@@ -1,0 +1,25 @@
+/** Serves the web UI's files (page/), which are embedded in the build. */
+import type { ServerResponse } from 'node:http';
+import { extname } from 'node:path';
+import xxhash from 'xxhashjs';
+import { embeddedFolder } from '../platform/embedded.js';
+import { HttpError, send } from './http.js';
+
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
+  '.html': 'text/html; charset=utf-8',
+  '.css': 'text/css; charset=utf-8',
+  '.js': 'text/javascript; charset=utf-8',
+  '.svg': 'image/svg+xml',
+};
+
+/** Sends a file with an ETag, or 304 if the browser's copy is current. @throws HttpError */
+export function sendStaticFile(response: ServerResponse, pathname: string): void {
+  const name = pathname.slice(1) || 'index.html';
+  const page = embeddedFolder('src/web/page');
+  if (!Object.hasOwn(page, name)) throw new HttpError(404, 'There is no such page.');
+  const content = Buffer.from(page[name]!);
+  const tag = `"${xxhash.h32(content, 0).toString(16)}"`;
+  const headers = { ETag: tag, 'Cache-Control': 'no-cache' };
+  if (response.req.headers['if-none-match'] === tag) response.writeHead(304, headers).end();
+  else send(response, 200, CONTENT_TYPES[extname(name)]!, content, headers);
+}
