@@ -48,7 +48,7 @@ describeWithProgram(CHROMIUM, 'the web UI in a browser', () => {
     await redis.mset('a', '1', 'b', '2');
     await open();
     await page.getByRole('heading', { name: 'Throughput' }).waitFor();
-    await page.getByText('Commands a second', { exact: true }).waitFor();
+    await page.getByText('Commands per second', { exact: true }).waitFor();
     expect(await page.locator('dt:text-is("Keys") + dd').innerText()).toMatch(/^2/);
     await redis.set('c', '3');
     await page.locator('dt:text-is("Keys") + dd', { hasText: /^3/ }).waitFor();
@@ -65,11 +65,9 @@ describeWithProgram(CHROMIUM, 'the web UI in a browser', () => {
       await open();
       await page.getByRole('heading', { name: 'Replication' }).waitFor();
       await page.getByRole('cell', { name: `127.0.0.1:${replica.port}` }).waitFor();
-      await page.getByRole('cell', { name: 'follows' }).waitFor();
+      await page.getByRole('cell', { name: 'online' }).waitFor();
       await page.goto(`http://127.0.0.1:${replica.httpPort}/`);
-      await page
-        .getByText(`This server follows 127.0.0.1:${server.port}, and heard from`)
-        .waitFor();
+      await page.getByText(`Replica of 127.0.0.1:${server.port}. The link is up`).waitFor();
     } finally {
       await replica.close();
     }
@@ -183,7 +181,7 @@ describeWithProgram(CHROMIUM, 'the web UI in a browser', () => {
     const theme = () => page.evaluate('document.documentElement.dataset.theme');
     expect(await theme()).toBe('dark');
     await page.keyboard.press('Tab');
-    expect(await page.evaluate('document.activeElement.textContent')).toBe('Skip to the content');
+    expect(await page.evaluate('document.activeElement.textContent')).toBe('Skip to content');
     await page.keyboard.press('Tab');
     await page.keyboard.press('Tab');
     await page.keyboard.press('Enter');
@@ -191,7 +189,7 @@ describeWithProgram(CHROMIUM, 'the web UI in a browser', () => {
     await page.getByRole('button', { name: 'key', exact: true }).focus();
     await page.keyboard.press('Enter');
     await page.locator('pre', { hasText: 'value' }).waitFor();
-    await page.getByRole('button', { name: 'Change between' }).focus();
+    await page.getByRole('button', { name: 'Switch between' }).focus();
     await page.keyboard.press('Enter');
     expect(await theme()).toBe('light');
   });

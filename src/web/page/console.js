@@ -17,9 +17,9 @@ export function showConsole(main, { failed, mayWrite }) {
       el(
         'p',
         { class: 'empty' },
-        'This page reads only. With ',
+        'The web UI is read-only. Set ',
         el('code', {}, 'http-write yes'),
-        ' it runs commands.',
+        ' to run commands.',
       ),
     );
     return;

@@ -1,8 +1,12 @@
 /** Helpers for creating DOM elements and calling the JSON API. */
 
 /**
- * What a view knows about the session. `failed` shows an error, or the login dialog.
- * @typedef {{ mayWrite: boolean, failed(error: unknown): void }} Viewer
+ * What a view knows about the session.
+ * @typedef {object} Viewer
+ * @property {boolean} mayWrite
+ * @property {'standalone' | 'cluster' | 'sentinel'} mode
+ * @property {(error: unknown) => void} failed shows an error, or the login dialog
+ * @property {AbortSignal} signal is aborted when the view is left or the session ends
  */
 
 /** The characters shown of a long name, and how many of them come from its end. */
@@ -44,6 +48,11 @@ export function nameElement(name) {
   if (text.length > NAME_SHOWN)
     element.textContent = `${text.slice(0, NAME_SHOWN - NAME_END)}…${text.slice(-NAME_END)}`;
   return element;
+}
+
+/** An element of index.html. @param {string} id */
+export function byId(id) {
+  return /** @type {HTMLElement} */ (document.getElementById(id));
 }
 
 /** @param {Record<string, unknown>} props */

@@ -1,14 +1,14 @@
 /**
  * The overview's replication panel: this server's master, its replicas and their lag, from INFO.
  */
-import { el, table } from './dom.js';
-import * as format from './format.js';
+import { el, table } from '../dom.js';
+import * as format from '../format.js';
 
 /** The label for each replica `state`. */
 const STATES = {
-  wait_bgsave: 'waits for the data',
-  send_bulk: 'gets the data',
-  online: 'follows',
+  wait_bgsave: 'waiting for the RDB file',
+  send_bulk: 'full sync',
+  online: 'online',
 };
 
 /**
@@ -23,37 +23,37 @@ export function replication({ replication: facts = {} }) {
     'section',
     { class: 'panel below' },
     el('h2', {}, 'Replication'),
-    ...(isReplica ? [el('p', {}, following(facts))] : []),
-    ...(replicas.length > 0 ? [followers(facts, replicas)] : []),
+    ...(isReplica ? [el('p', {}, masterLink(facts))] : []),
+    ...(replicas.length > 0 ? [replicaTable(facts, replicas)] : []),
   );
 }
 
 /**
- * Describes the link to this server's master in one sentence.
+ * Describes the link to this server's master.
  * @param {any} facts
  */
-function following(facts) {
+function masterLink(facts) {
   const master = `${facts.master_host}:${facts.master_port}`;
   if (facts.master_sync_in_progress === '1') {
     const got = format.bytes(Number(facts.master_sync_read_bytes ?? 0));
-    return `This server follows ${master}, and is getting its data: ${got} so far.`;
+    return `Replica of ${master}. Full sync in progress: ${got} received.`;
   }
   if (facts.master_link_status !== 'up') {
     const seconds = Number(facts.master_link_down_since_seconds ?? -1);
-    const since = seconds < 0 ? '' : ` for ${format.duration(seconds)}`;
-    return `This server follows ${master}, and has had no connection to it${since}.`;
+    const since = seconds < 0 ? '' : ` (for ${format.duration(seconds)})`;
+    return `Replica of ${master}. The link is down${since}.`;
   }
   const waits = Number(facts.slave_read_repl_offset) - Number(facts.slave_repl_offset);
   const heard = format.duration(Number(facts.master_last_io_seconds_ago));
-  const rest = waits > 0 ? `; ${format.bytes(waits)} have come and are not carried out yet` : '';
-  return `This server follows ${master}, and heard from it ${heard} ago${rest}.`;
+  const rest = waits > 0 ? `; ${format.bytes(waits)} received but not yet applied` : '';
+  return `Replica of ${master}. The link is up, last I/O ${heard} ago${rest}.`;
 }
 
 /**
  * @param {any} facts
  * @param {[string, unknown][]} replicas
  */
-function followers(facts, replicas) {
+function replicaTable(facts, replicas) {
   const rows = replicas.map(([, text]) => {
     const parts = Object.fromEntries(String(text).split(',').map(splitPart));
     const behind = Number(facts.master_repl_offset) - Number(parts.offset);
@@ -69,8 +69,8 @@ function followers(facts, replicas) {
     [
       ['Replica', ''],
       ['State', ''],
-      ['Behind', 'number'],
-      ['Last heard', 'number'],
+      ['Lag', 'number'],
+      ['Last ACK', 'number'],
     ],
     rows,
     '',

@@ -1,7 +1,7 @@
 /**
  * The overview's cluster panel: nodes, slots and failures, from CLUSTER NODES and CLUSTER EXPLAIN.
  */
-import { el, table } from './dom.js';
+import { el, table } from '../dom.js';
 
 const SHOWN_RANGES = 6;
 const SLOTS = 16384;
@@ -10,10 +10,10 @@ const FIRST_HUE = 250;
 const HUE_STEP = 137.5;
 /** The state shown for each node flag. The first match wins. */
 const STATES = [
-  ['fail', 'has failed'],
-  ['fail?', 'does not answer'],
-  ['handshake', 'is being met'],
-  ['noaddr', 'has no address'],
+  ['fail', 'failed (FAIL)'],
+  ['fail?', 'not responding (PFAIL)'],
+  ['handshake', 'handshake'],
+  ['noaddr', 'no address'],
 ];
 
 /**
@@ -61,10 +61,10 @@ export function cluster(facts) {
       'span',
       {},
       ranges.length > 0 && mark(id),
-      flags.includes('myself') ? `${address} (this one)` : address,
+      flags.includes('myself') ? `${address} (this node)` : address,
     ),
     masterId === '-' ? 'master' : `replica of ${byId.get(masterId)?.address ?? masterId}`,
-    STATES.find(([flag = '']) => flags.includes(flag))?.[1] ?? 'answers',
+    STATES.find(([flag = '']) => flags.includes(flag))?.[1] ?? 'online',
     ranges.slice(0, SHOWN_RANGES).join(', ') + (ranges.length > SHOWN_RANGES ? ' …' : ''),
   ]);
   return el(

@@ -1,0 +1,224 @@
+/** The Overview tab: this server's INFO and the charts of its last minutes, polled every second. */
+import { chart } from '../charts.js';
+import { ask, el, table } from '../dom.js';
+import * as format from '../format.js';
+import { cluster } from './cluster.js';
+import { poll } from './poll.js';
+import { replication } from './replication.js';
+
+const REFRESH_MS = 1000;
+const HISTORY_LENGTH = 600;
+
+/** @type {any[]} */
+let history = [];
+
+/**
+ * @param {HTMLElement} main
+ * @param {import('../dom.js').Viewer} viewer
+ */
+export function showOverview(main, viewer) {
+  history = [];
+  const load = () => ask('overview', { since: history.at(-1)?.time ?? 0 });
+  poll(main, viewer, { what: 'the overview', everyMs: REFRESH_MS, load }, (answer) => {
+    history = [...history, ...answer.history].slice(-HISTORY_LENGTH);
+    const { info, nodes } = answer;
+    main.replaceChildren(
+      summary(info, viewer),
+      figures(answer, viewer),
+      ...[cluster(nodes), replication(info), curves(), commands(info), keyspace(info)].filter(
+        (part) => part !== null,
+      ),
+    );
+  });
+}
+
+/**
+ * @param {any} info
+ * @param {import('../dom.js').Viewer} viewer
+ */
+function summary({ server = {} }, { mode }) {
+  const uptime = format.duration(Number(server.uptime_in_seconds ?? 0));
+  const scope = mode === 'cluster' ? ' The statistics are for this node, not for the cluster.' : '';
+  return el(
+    'p',
+    { class: 'note scope' },
+    `Port ${server.tcp_port ?? '–'}, uptime ${uptime}.${scope}`,
+  );
+}
+
+/**
+ * @param {any} answer of /api/overview
+ * @param {import('../dom.js').Viewer} viewer
+ */
+function figures({ info, ownClients }, { mode }) {
+  const { clients = {}, memory = {}, stats = {} } = info;
+  const now = history.at(-1);
+  const keys = Object.values(info.keyspace ?? {}).reduce(
+    (sum, text) => sum + Number(/keys=(\d+)/.exec(String(text))?.[1] ?? 0),
+    0,
+  );
+  const hits = Number(stats.keyspace_hits ?? 0);
+  const lookups = hits + Number(stats.keyspace_misses ?? 0);
+  const limit = Number(memory.maxmemory ?? 0);
+  /** @type {[string, string, string][]} */
+  const all = [
+    [
+      'Commands per second',
+      now ? format.count(now.commandsPerSecond) : '–',
+      `${format.count(Number(stats.total_commands_processed ?? 0))} total`,
+    ],
+    [
+      'Mean latency',
+      now ? format.usec(now.usecPerCommand) : '–',
+      now ? `${format.percent(now.cpu)} of a core` : '',
+    ],
+    [
+      'Memory',
+      format.bytes(Number(memory.used_memory ?? 0)),
+      limit > 0
+        ? `of ${format.bytes(limit)}`
+        : `peak ${format.bytes(Number(memory.used_memory_peak ?? 0))}`,
+    ],
+    [
+      mode === 'cluster' ? 'Keys on this node' : 'Keys',
+      format.count(keys),
+      `${format.count(Number(stats.expired_keys ?? 0))} expired, ${format.count(Number(stats.evicted_keys ?? 0))} evicted`,
+    ],
+    [
+      'Hit rate',
+      format.percent(lookups > 0 ? hits / lookups : null),
+      `${format.count(lookups)} lookups`,
+    ],
+    [
+      'Clients',
+      String(clients.connected_clients - ownClients),
+      `${clients.blocked_clients ?? 0} blocked`,
+    ],
+  ];
+  return el(
+    'dl',
+    { class: 'figures' },
+    ...all.map(([name, value, more]) =>
+      el('div', {}, el('dt', {}, name), el('dd', {}, value, el('small', {}, more))),
+    ),
+  );
+}
+
+function curves() {
+  const times = history.map(({ time }) => time);
+  const of = (/** @type {string} */ name) => history.map((moment) => moment[name]);
+  return el(
+    'div',
+    { class: 'panels below' },
+    panel(
+      'Throughput',
+      chart('Commands per second', times, [of('commandsPerSecond')], format.count),
+      ['commands per second'],
+    ),
+    panel('Latency', chart('Mean latency', times, [of('usecPerCommand')], format.usec), [
+      'mean time per command',
+    ]),
+    panel(
+      'Memory',
+      chart('Memory', times, [of('usedBytes'), of('residentBytes')], format.bytes, 1024),
+      ['used', 'resident'],
+    ),
+    panel('Hit rate', chart('Hit rate', times, [of('hitRate')], format.percent), ['keyspace hits']),
+    panel(
+      'Network',
+      chart(
+        'Bytes per second',
+        times,
+        [of('inBytesPerSecond'), of('outBytesPerSecond')],
+        format.bytes,
+      ),
+      ['in per second', 'out per second'],
+    ),
+    panel('Clients', chart('Connected clients', times, [of('clients')], format.count), [
+      'connected',
+    ]),
+  );
+}
+
+/**
+ * @param {string} title
+ * @param {Node} content
+ * @param {string[]} legend
+ */
+function panel(title, content, legend) {
+  const names = legend.flatMap((name, i) => [
+    el('b', { class: i === 0 ? '' : 'second' }, '━ '),
+    `${name}   `,
+  ]);
+  return el(
+    'section',
+    { class: 'panel' },
+    el('h2', {}, title),
+    content,
+    el('p', { class: 'legend' }, ...names),
+  );
+}
+
+/** @param {any} info */
+function commands(info) {
+  const rows = Object.entries(info.commandstats ?? {})
+    .map(([name, text]) => {
+      const part = (/** @type {string} */ key) =>
+        Number(new RegExp(`${key}=([\\d.]+)`).exec(String(text))?.[1] ?? 0);
+      return {
+        name: name.replace('cmdstat_', ''),
+        calls: part('calls'),
+        usec: part('usec'),
+        each: part('usec_per_call'),
+        failed: part('failed_calls') + part('rejected_calls'),
+      };
+    })
+    .sort((a, b) => b.usec - a.usec)
+    .slice(0, 12)
+    .map(({ name, calls, usec, each, failed }) => [
+      name,
+      format.count(calls),
+      format.usec(usec),
+      format.usec(each),
+      String(failed),
+    ]);
+  return el(
+    'section',
+    { class: 'panel below' },
+    el('h2', {}, 'Commands by time'),
+    table(
+      [
+        ['Command', ''],
+        ['Calls', 'number'],
+        ['Time', 'number'],
+        ['Per call', 'number'],
+        ['Errors', 'number'],
+      ],
+      rows,
+      'No commands have run yet.',
+    ),
+  );
+}
+
+/** @param {any} info */
+function keyspace(info) {
+  const rows = Object.entries(info.keyspace ?? {}).map(([name, text]) => {
+    const part = (/** @type {string} */ key) =>
+      /** @type {string} */ (new RegExp(`${key}=(\\d+)`).exec(String(text))?.[1] ?? '0');
+    return [name, part('keys'), part('expires')];
+  });
+  return el(
+    'section',
+    { class: 'panel below' },
+    el('h2', {}, 'Databases'),
+    table(
+      [
+        ['Database', ''],
+        ['Keys', 'number'],
+        ['With TTL', 'number'],
+      ],
+      rows,
+      'There are no keys.',
+    ),
+  );
+}
