@@ -87,9 +87,10 @@ export class Connections {
   }
 
   /** Runs commands on the master that owns `key`, and follows redirections. */
-  at(key: Uint8Array): Commands {
+  at(key: Uint8Array): Commands & Pick<Connections, 'request'> {
     const slot = keySlot(key, 0, key.length);
-    return { command: async (...args) => replyOf(await this.follow(this.ownerOf(slot), args)) };
+    const request = (args: readonly Argument[]) => this.follow(this.ownerOf(slot), args);
+    return { request, command: async (...args) => replyOf(await request(args)) };
   }
 
   /** Runs any command on this server, or on the node to which this server redirects it. */

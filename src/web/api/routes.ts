@@ -4,12 +4,14 @@ import type { Action, Endpoint } from './endpoint.js';
 import { key } from './key.js';
 import { keys, sample } from './keys.js';
 import { clients, overview, slowlog } from './status.js';
+import { TYPE_ENDPOINTS } from './types/routes.js';
 
 /** The endpoints that a Sentinel has too. */
 export const SENTINEL_ENDPOINTS: Readonly<Record<string, Endpoint>> = { overview, clients };
 
 export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   ...SENTINEL_ENDPOINTS,
+  ...TYPE_ENDPOINTS,
   slowlog,
   keys,
   sample,

@@ -4,6 +4,7 @@
  */
 import { ApiError, ask, bytesElement, el, NAME_SHOWN, nameElement, table } from '../dom.js';
 import * as format from '../format.js';
+import { MODULE_VIEWS } from '../modules/views.js';
 import { keyChanges } from './key-changes.js';
 
 /** @type {Record<string, string[]>} */
@@ -27,6 +28,7 @@ export async function showValue(detail, chosen, cursor = '0') {
     const text = type === 'string' || type === 'ReJSON-RL' ? rows[0][0] : undefined;
     const isCut = text !== undefined && bytesOf(text) < value.length;
     const columns = (COLUMNS[type] ?? []).map((title) => /** @type {const} */ ([title, '']));
+    const module = Object.hasOwn(MODULE_VIEWS, type) && (await MODULE_VIEWS[type]?.(chosen));
     const parts = [
       el('h2', {}, nameElement(name)),
       (name.hex ?? name).length > NAME_SHOWN &&
@@ -34,13 +36,15 @@ export async function showValue(detail, chosen, cursor = '0') {
       facts(value),
       ...groups.flatMap(group),
       groups.length > 0 && el('h3', {}, 'Entries'),
-      text === undefined
-        ? table(
-            columns,
-            rows.map((/** @type {any[]} */ row) => row.map(cell)),
-            type in COLUMNS ? 'Nothing on this page.' : 'Values of this type are not shown here.',
-          )
-        : el('pre', { tabIndex: 0 }, bytesElement(format.json(text) ?? text)),
+      ...(module || [
+        text === undefined
+          ? table(
+              columns,
+              rows.map((/** @type {any[]} */ row) => row.map(cell)),
+              type in COLUMNS ? 'Nothing on this page.' : 'Values of this type are not shown here.',
+            )
+          : el('pre', { tabIndex: 0 }, bytesElement(format.json(text) ?? text)),
+      ]),
       isCut && el('p', { class: 'note' }, `These are the first ${format.bytes(bytesOf(text))}.`),
       next &&
         el(
