@@ -12,6 +12,7 @@ import type { ClusterNode } from '../cluster/state/cluster-node.js';
 import { keySlot } from '../keyspace/key-slot.js';
 import { clearInterval, setInterval, setTimeout } from '../platform/timers.js';
 import type { TypedReply } from '../resp/reply-tagger.js';
+import type { Selector } from '../server/acl/selector.js';
 import { ClientGate } from '../server/api/client.js';
 import type { Client } from '../server/clients/client.js';
 import {
@@ -42,6 +43,9 @@ export interface Commands {
 export interface Master extends Commands {
   readonly id: string;
   readonly address: string;
+  readonly isLocal: boolean;
+  /** The slots that it owns, as a bitmap. */
+  readonly slots: Uint8Array | undefined;
 }
 
 /** A connection to this server, and the server's end of it (undefined if it was refused). */
@@ -124,6 +128,15 @@ export class Connections {
     }
   }
 
+  /** The user's ACL selectors on this server that allow a command in the selected database. */
+  selectorsFor(command: string): Selector[] {
+    const id = this.server.commands.byName(command)?.id ?? -1;
+    return (this.local.client?.user.selectors ?? []).filter(
+      ({ allCommands, allowed, databases }) =>
+        (allCommands || allowed[id] === 1) && (databases?.includes(Number(this.db)) ?? true),
+    );
+  }
+
   /** The address of a node's client port, for messages. */
   addressOf(node: ClusterNode): string {
     const { host, port } = dialTarget(this.server, node, prefersTls(this.server, node));
@@ -147,6 +160,8 @@ export class Connections {
     return {
       id: node?.id ?? '',
       address: node === undefined ? '' : this.addressOf(node),
+      isLocal: node === undefined || this.isMyself(node),
+      slots: node?.slots,
       command: async (...args) => replyOf(await this.send(node, args, false)),
     };
   }

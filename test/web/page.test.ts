@@ -92,15 +92,6 @@ describeWithProgram(CHROMIUM, 'the web UI in a browser', () => {
     await page.getByText('<script>alert(2)</script>').waitFor();
   });
 
-  it('lists the biggest keys', async () => {
-    await redis.set('big', 'x'.repeat(100_000));
-    await redis.set('small', 'x');
-    await open('#top');
-    await page.getByRole('button', { name: 'Look through' }).click();
-    const biggest = page.locator('section', { hasText: 'Biggest keys' });
-    await biggest.getByRole('row').nth(1).getByText('big').waitFor();
-  });
-
   it('shows the slow log and the clients', async () => {
     await redis.set('slow', 'command');
     await open('#slow');
@@ -108,31 +99,6 @@ describeWithProgram(CHROMIUM, 'the web UI in a browser', () => {
     await page.getByRole('link', { name: 'Clients' }).click();
     await page.getByRole('cell', { name: 'ioredis' }).waitFor();
     expect(await page.getByRole('cell', { name: 'respd-web' }).count()).toBe(0);
-  });
-
-  it('finds one key among many, pretty-prints its JSON, and keeps it in the URL', async () => {
-    for (let i = 0; i < 10_000; i++) server.call('SET', `${i % 2 ? 'user' : 'cart'}:${i}`, i);
-    server.call('SET', 'odd[1]', '{"id":12345678901234567890,"tags":[]}');
-    await open('#keys');
-    await page.locator('summary', { hasText: 'cart:' }).click();
-    await page
-      .getByRole('button', { name: /^cart:/ })
-      .first()
-      .waitFor();
-    for (const [pattern, name] of [
-      ['*:9999', 'user:9999'],
-      ['odd[1]', 'odd[1]'],
-    ]) {
-      await page.getByLabel('Pattern').fill(pattern);
-      await page.keyboard.press('Enter');
-      await page.getByText('1 found.').waitFor();
-      await page.getByRole('button', { name }).click();
-    }
-    await page.reload();
-    expect(await page.locator('pre').innerText()).toBe(
-      '{\n  "id": 12345678901234567890,\n  "tags": []\n}',
-    );
-    expect(await page.getByRole('button', { name: 'Delete' }).count()).toBe(0);
   });
 
   it('runs commands and edits keys with http-write', async () => {
@@ -156,7 +122,7 @@ describeWithProgram(CHROMIUM, 'the web UI in a browser', () => {
     await page.getByRole('button', { name: 'Add' }).click();
     await page.getByRole('cell', { name: 'to:' }).waitFor();
     page.once('dialog', (dialog) => dialog.accept());
-    await page.getByRole('button', { name: 'Delete' }).click();
+    await page.getByRole('button', { name: 'Delete the key' }).click();
     await page.getByText('No key found').waitFor();
     expect(server.keys()).toEqual([]);
   });

@@ -1,74 +1,131 @@
-/** The endpoints that scan the keyspace. */
-import { type Link, optional } from '../../server/network/link.js';
+/** The endpoints that list keys. */
+import { optional, type Reply } from '../../server/network/link.js';
 import { isPlainPattern } from '../../text/glob.js';
+import type { Connections } from '../connections.js';
 import { type ApiRequest, cursorOf } from './endpoint.js';
-import { named } from './shown.js';
+import { KeyAccess, typeOf } from './key-access.js';
+import { filterOf, inBatches, type KeyFilter, scanSlice } from './key-scan.js';
+import { named, type Shown } from './shown.js';
 
-const KEYS_PER_PAGE = 100;
-const KEYS_PER_SAMPLE = 200;
+/** The SCAN COUNT of an unfiltered page. */
+const KEYS_PER_PAGE = 200;
 /** The SCAN COUNT of a filtered search. */
 const KEYS_PER_SEARCH = 1000;
+/** The length of a top list. */
+const TOP = 20;
 
-/** One page of key names. */
-export async function keys({ link, query }: ApiRequest): Promise<unknown> {
-  const [cursor, names] = await findNames(link, query);
-  const about = await Promise.all(
-    names.flatMap((name) => [link.command('TYPE', name), link.command('PTTL', name)]),
-  );
-  return {
-    cursor: String(cursor),
-    keys: names.map((name, i) => ({
-      ...named(name),
-      type: String(about[2 * i]),
-      ttlMs: about[2 * i + 1],
-    })),
-  };
+interface ListedKey {
+  readonly key: string;
+  readonly name: Shown;
+  readonly type: string;
+  readonly ttlMs: Reply;
 }
 
-/** Finds keys by pattern. An exact name match comes first, even if it contains `[` or `*`. */
-async function findNames(
-  link: Link,
-  query: URLSearchParams,
-): Promise<[cursor: string, names: Buffer[]]> {
-  const pattern = Buffer.from(query.get('match') || '*');
-  const type = query.get('type');
-  const exactType = String((await optional(link.command('TYPE', pattern))) ?? 'none');
-  const isFound = exactType !== 'none' && exactType === (type || exactType);
-  const exact = isFound && cursorOf(query) === '0' ? [pattern] : [];
-  if (isPlainPattern(pattern)) return ['0', exact];
-  const count = String(pattern) === '*' && !type ? KEYS_PER_PAGE * 2 : KEYS_PER_SEARCH;
-  const filter = ['MATCH', pattern, ...(type ? ['TYPE', type] : [])];
-  const [cursor, names] = (await link.command(
-    'SCAN',
-    cursorOf(query),
-    ...filter,
-    'COUNT',
-    count,
-  )) as [Buffer, Buffer[]];
-  return [String(cursor), [...exact, ...names.filter((name) => !name.equals(pattern))]];
+/** Each figure is null if the user may not ask for it, or the eviction policy does not keep it. */
+interface Usage {
+  readonly name: Buffer;
+  readonly bytes: number | null;
+  readonly frequency: number | null;
+  readonly idleSeconds: number | null;
 }
 
-/** A batch of keys with size and access statistics, from which the web UI builds its top lists. */
-export async function sample({ link, query }: ApiRequest): Promise<unknown> {
-  const scan = ['SCAN', cursorOf(query), 'COUNT', KEYS_PER_SAMPLE];
-  const reply = await link.command(...scan);
-  const [cursor, names] = reply as [Buffer, Buffer[]];
-  const about = await Promise.all(
-    names.flatMap((name) => [
-      link.command('TYPE', name),
-      optional(link.command('MEMORY', 'USAGE', name)),
-      optional(link.command('OBJECT', 'FREQ', name)),
-      optional(link.command('OBJECT', 'IDLETIME', name)),
-    ]),
-  );
-  return {
-    cursor: String(cursor),
-    keys: names.map((name, i) => ({
-      ...named(name),
-      type: String(about[4 * i]),
-      bytes: about[4 * i + 1],
-      frequency: about[4 * i + 2],
-      idleSeconds: about[4 * i + 3],
-    })),
+/**
+ * One page of key names. An exact name match comes first, even if it contains `[` or `*`. With the
+ * `exact` parameter, or without glob characters, there is no scan.
+ */
+export async function keys({ connections, query }: ApiRequest): Promise<unknown> {
+  const filter = filterOf((name) => query.get(name));
+  const { match, type } = filter;
+  const cursor = cursorOf(query);
+  const exact = cursor === '0' ? await exactMatch(connections, filter) : [];
+  if (query.has('exact') || isPlainPattern(match)) return { cursor: '0', keys: exact };
+  const names: Buffer[] = [];
+  const slice = await scanSlice(connections, filter, cursor, {
+    count: String(match) === '*' && !type ? KEYS_PER_PAGE : KEYS_PER_SEARCH,
+    visit: async (batch) => void names.push(...batch.filter((name) => !name.equals(match))),
+    isFull: () => true,
+  });
+  return { ...slice, keys: [...exact, ...(await describeKeys(connections, names))] };
+}
+
+async function exactMatch(
+  connections: Connections,
+  { match, prefix, type }: KeyFilter,
+): Promise<ListedKey[]> {
+  const access = await KeyAccess.of(connections);
+  // In a cluster, the key's node may allow more than this one.
+  const isCluster = connections.masters().length > 1;
+  const isForbidden = isCluster ? access.isWriteOnly(match) : !access.mayRead(match);
+  if (isForbidden || !match.subarray(0, prefix.length).equals(prefix)) return [];
+  const found = await describeKeys(connections, [match]);
+  return found.filter((key) => type === '' || key.type === type);
+}
+
+/** The type and TTL of each key. Keys that are gone or forbidden are left out. */
+export async function describeKeys(
+  connections: Connections,
+  names: readonly Buffer[],
+): Promise<ListedKey[]> {
+  const describe = async (name: Buffer) => {
+    const type = await typeOf(connections, name);
+    if (type === undefined) return [];
+    const ttlMs = await optional(connections.at(name).command('PTTL', name));
+    return [{ ...named(name), type, ttlMs }];
   };
+  const all: ListedKey[] = [];
+  await inBatches(names, async (batch) =>
+    all.push(...(await Promise.all(batch.map(describe))).flat()),
+  );
+  return all;
+}
+
+/**
+ * A batch of keys with size and access statistics. With the `top` parameter it scans for a whole
+ * slice, and returns only the biggest and the hottest keys of that slice.
+ */
+export async function sample({ connections, query }: ApiRequest): Promise<unknown> {
+  const isTop = query.has('top');
+  let found: Usage[] = [];
+  let count = 0;
+  const everything = filterOf(() => undefined);
+  const slice = await scanSlice(connections, everything, cursorOf(query), {
+    count: KEYS_PER_PAGE,
+    async visit(names) {
+      count += names.length;
+      found.push(...(await usageOf(connections, names)));
+      if (isTop) found = biggestAndHottest(found);
+    },
+    isFull: () => !isTop,
+  });
+  const usages = new Map(found.map(({ name, ...usage }) => [name.toString('base64url'), usage]));
+  const names = found.map(({ name }) => name);
+  const listed = await describeKeys(connections, names);
+  return { ...slice, count, keys: listed.map((key) => ({ ...key, ...usages.get(key.key) })) };
+}
+
+/** @param names keys of one master, which keeps either frequencies or idle times */
+async function usageOf(connections: Connections, names: readonly Buffer[]): Promise<Usage[]> {
+  if (names.length === 0) return [];
+  const ask = (name: Buffer, ...command: string[]) =>
+    optional(connections.at(name).command(...command, name)) as Promise<number | null>;
+  // The reply is null for a key that has just expired, and an error without an LFU policy.
+  const probe = connections.at(names[0]!).command('OBJECT', 'FREQ', names[0]!);
+  const isLfu = (await optional(probe.then(() => 1))) !== null;
+  return Promise.all(
+    names.map(async (name) => {
+      const [bytes, use] = await Promise.all([
+        ask(name, 'MEMORY', 'USAGE'),
+        ask(name, 'OBJECT', isLfu ? 'FREQ' : 'IDLETIME'),
+      ]);
+      return { name, bytes, frequency: isLfu ? use : null, idleSeconds: isLfu ? null : use };
+    }),
+  );
+}
+
+function biggestAndHottest(all: readonly Usage[]): Usage[] {
+  const best = (score: (usage: Usage) => number) =>
+    [...all].sort((a, b) => score(b) - score(a)).slice(0, TOP);
+  const biggest = best(({ bytes }) => bytes ?? 0);
+  const hottest = best((usage) => usage.frequency ?? -(usage.idleSeconds ?? Number.MAX_VALUE));
+  return [...new Set([...biggest, ...hottest])];
 }

@@ -3,6 +3,7 @@
 import { showConsole } from './console.js';
 import { ApiError, ask, byId } from './dom.js';
 import { showKeys } from './keys/keys.js';
+import { showMemory } from './keys/memory.js';
 import { showTop } from './keys/top.js';
 import { setUpLogin, showLogin, showSession } from './login.js';
 import { showClients } from './status/clients.js';
@@ -15,7 +16,8 @@ const VIEWS = {
   overview: showOverview,
   keys: showKeys,
   console: showConsole,
-  top: (main, { failed }) => showTop(main, failed),
+  memory: showMemory,
+  top: showTop,
   slow: showSlowLog,
   clients: showClients,
 };

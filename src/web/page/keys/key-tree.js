@@ -1,11 +1,20 @@
 /**
- * Shows keys as a tree, split at the colons in their names. A branch is rendered when it is opened.
+ * Shows keys as a tree, split at the colons in their names. Each open branch is a Level with a scan
+ * of its own, which counts all of its keys and lists the first ones. A small branch needs no scan,
+ * because its parent has listed all of its keys. A closed branch holds nothing.
  */
-import { el, nameElement } from '../dom.js';
+import { ask, el } from '../dom.js';
 import * as format from '../format.js';
+import { typeName } from '../types.js';
+import { decode, encode, exactly, keyCount, latin1Element } from './names.js';
+import { Latest, Scan } from './scan.js';
+import { BRANCHES_KEPT, Tally } from './tally.js';
 
 /**
- * @typedef {{ key: string, name: string | { hex: string }, type: string, ttlMs: number }} Key
+ * @typedef {{ key: string, type: string, ttlMs: number | null }} Key `key` is in base64url
+ * @typedef {{ db: string, match: string, type: string, prefix: string }} Filter
+ * @typedef {import('./scan.js').Slice & import('./tally.js').Counts & { keys: Key[] }} TreeSlice
+ * @typedef {import('./tally.js').Branch} Branch
  * @typedef {object} Choice
  * @property {(key: string) => void} choose
  * @property {() => string | null} chosen
@@ -14,73 +23,209 @@ import * as format from '../format.js';
 
 /** Up to this many keys with a common prefix are listed without a branch. */
 const FEW = 3;
+/** The keys, and the branches, that a level lists at first. */
+const LISTED = 500;
+/** As in api/prefixes.ts. */
+const PREFIX_MAX_BYTES = 1024;
 const { compare } = new Intl.Collator(undefined, { numeric: true });
 
-/**
- * @param {Key[]} keys with a common prefix of `from` characters
- * @param {Choice} choice
- * @returns {HTMLElement}
- */
-export function keyTree(keys, choice, from = 0) {
-  /** Keys by their next prefix; '' for those without one. @type {Map<string, Key[]>} */
-  const groups = new Map();
-  for (const key of keys.toSorted((a, b) => compare(textOf(a), textOf(b)))) {
-    const prefix = textOf(key).slice(0, textOf(key).indexOf(':', from) + 1);
-    if (!groups.has(prefix)) groups.set(prefix, []);
-    groups.get(prefix)?.push(key);
+export class Level {
+  element = el('div');
+  #list = el('ul');
+  #rest = el('p', { class: 'note', hidden: true });
+  #limit = LISTED;
+  #isDone = false;
+  #tally = new Tally();
+  /** The listed keys by the prefix of their branch ('' for leaves), then by name. */
+  #groups = /** @type {Map<string, Map<string, Key>>} */ (new Map());
+  #leafRows = /** @type {Map<string, HTMLElement>} */ (new Map());
+  #branchRows = /** @type {Map<string, BranchRow>} */ (new Map());
+
+  /**
+   * @param {import('./scan.js').Owner} owner
+   * @param {Filter} filter
+   * @param {Choice} choice
+   * @param {{ known?: Key[] | undefined, exact?: string | undefined }} options all keys of the level,
+   *   if they are known, and a key that is already shown as the exact match
+   */
+  constructor(owner, filter, choice, { known, exact }) {
+    this.scans = new Latest(owner);
+    this.owner = owner;
+    this.filter = filter;
+    this.choice = choice;
+    this.exact = exact;
+    this.prefix = decode(filter.prefix);
+    if (known === undefined) this.#scan();
+    else this.#showKnown(known);
   }
-  const branches = el('ul');
-  const leaves = new DocumentFragment();
-  for (const [prefix, members] of groups) {
-    if (prefix === '' || members.length <= FEW)
-      for (const key of members) leaves.append(leaf(key, choice));
-    else if (groups.size === 1) return keyTree(members, choice, prefix.length);
-    else branches.append(branch(prefix, members, choice));
+
+  /** @param {Key[]} known */
+  #showKnown(known) {
+    this.#limit = known.length;
+    this.element.append(this.#list);
+    this.#remember(known);
+    /** @type {TreeSlice['branches']} */
+    const branches = [];
+    for (const [prefix, { size }] of this.#groups) if (prefix) branches.push([prefix, size, 0]);
+    this.#add({ count: known.length, bytes: 0, branches, keys: [] }, true);
+    this.#render();
   }
-  branches.append(leaves);
-  return branches;
+
+  #scan() {
+    this.owner = this.scans.next();
+    this.#isDone = false;
+    this.#tally = new Tally();
+    for (const map of [this.#groups, this.#leafRows, this.#branchRows]) map.clear();
+    this.#render();
+    const scan = new Scan(this.owner, {
+      request: (cursor) => ask('tree', { ...this.filter, ...this.#wanted(), cursor }),
+      add: (/** @type {TreeSlice} */ slice, isDone) => this.#add(slice, isDone),
+      draw: () => this.#render(),
+      summary: (isDone) => this.#summary(isDone),
+      restart: () => this.#scan(),
+    });
+    this.element.replaceChildren(scan.element, this.#rest, this.#list);
+  }
+
+  #wanted() {
+    const leaves = this.#groups.get('')?.size ?? 0;
+    const all = [...this.#groups.values()].reduce((sum, { size }) => sum + size, 0);
+    return { leaves: this.#limit - leaves, nested: this.#limit - (all - leaves) };
+  }
+
+  /** @param {boolean} isDone */
+  #summary(isDone) {
+    const { count } = this.#tally;
+    if (!isDone) return `${keyCount(count)} so far.`;
+    if (count > 0) return `${keyCount(count)} found.`;
+    return this.exact === undefined ? 'No key found.' : 'No other key found.';
+  }
+
+  /** @param {import('./tally.js').Counts & { keys: Key[] }} slice @param {boolean} isDone */
+  #add(slice, isDone) {
+    this.#isDone = isDone;
+    this.#tally.add(slice);
+    this.#remember(slice.keys);
+  }
+
+  /** @param {Key[]} keys */
+  #remember(keys) {
+    for (const key of keys) {
+      const name = decode(key.key);
+      const end = name.indexOf(':', this.prefix.length) + 1;
+      const prefix = end > PREFIX_MAX_BYTES ? '' : name.slice(0, end);
+      this.#groups.set(prefix, (this.#groups.get(prefix) ?? new Map()).set(name, key));
+    }
+  }
+
+  #render() {
+    const leaves = [...(this.#groups.get('') ?? [])];
+    const branches = [];
+    let covered = leaves.length;
+    for (const branch of this.#tally.top('count', this.#limit)) {
+      const members = this.#groups.get(branch.prefix);
+      if (branch.count <= FEW && members?.size === branch.count) leaves.push(...members);
+      else branches.push(branch);
+      covered += branch.count;
+    }
+    branches.sort((a, b) => compare(a.prefix, b.prefix));
+    const shown = leaves.filter(([, { key }]) => key !== this.exact);
+    shown.sort(([a], [b]) => compare(a, b));
+    const isOnly = this.#isDone && branches.length === 1 && shown.length === 0;
+    this.#branchRows = new Map(branches.map((one) => [one.prefix, this.#branchRow(one, isOnly)]));
+    this.#leafRows = new Map(
+      shown.map(([name, key]) => [name, this.#leafRows.get(name) ?? leaf(key, this.choice)]),
+    );
+    const rows = [...this.#branchRows.values()].map(({ element }) => element);
+    arrange(this.#list, [...rows, ...this.#leafRows.values()]);
+    this.#showRest(this.#tally.count - covered);
+  }
+
+  /** @param {Branch} branch @param {boolean} isOnly whether the level has nothing else to show */
+  #branchRow({ count, isExact, prefix }, isOnly) {
+    const row = this.#branchRows.get(prefix) ?? new BranchRow(this, prefix);
+    const isFinal = this.#isDone && isExact;
+    const members = this.#groups.get(prefix);
+    row.known = isFinal && members?.size === count ? [...members.values()] : undefined;
+    row.count.textContent = `${isFinal ? '' : '≥ '}${exactly(count)}`;
+    if (isOnly) row.details.open = true;
+    return row;
+  }
+
+  /** @param {number} count the keys that are neither listed nor in a listed branch */
+  #showRest(count) {
+    const rest = this.#rest;
+    if (rest.hidden === count > 0) {
+      const showMore = () => {
+        this.#limit = BRANCHES_KEPT;
+        this.#scan();
+      };
+      const more =
+        this.#limit < BRANCHES_KEPT
+          ? el('button', { type: 'button', onclick: showMore }, 'Show more')
+          : 'Narrow the search to see them.';
+      rest.replaceChildren(el('span'), ' ', more);
+    }
+    rest.hidden = count <= 0;
+    rest.firstElementChild?.replaceChildren(`Not listed: ${keyCount(count)}.`);
+  }
+}
+
+class BranchRow {
+  count = el('small');
+  /** All keys of the branch, if its parent has listed them. @type {Key[] | undefined} */
+  known;
+
+  /** @param {Level} parent @param {string} prefix */
+  constructor({ choice, filter, owner }, prefix) {
+    const summary = el('summary', {}, latin1Element(prefix), ' ', this.count);
+    const open = choice.open.has(prefix) || decode(choice.chosen() ?? '').startsWith(prefix);
+    const details = /** @type {HTMLDetailsElement} */ (el('details', { open }, summary));
+    const content = new Latest(owner);
+    details.addEventListener('toggle', () => {
+      choice.open[details.open ? 'add' : 'delete'](prefix);
+      content.end();
+      summary.nextSibling?.remove();
+      if (!details.open) return;
+      const below = { ...filter, prefix: encode(prefix) };
+      details.append(new Level(content.next(), below, choice, { known: this.known }).element);
+    });
+    this.details = details;
+    this.element = el('li', {}, details);
+  }
 }
 
 /**
- * @param {string} prefix
- * @param {Key[]} keys
- * @param {Choice} choice
+ * Like `replaceChildren`, but rows that stay are not moved, so that they keep the focus.
+ * @param {HTMLElement} list
+ * @param {HTMLElement[]} rows
  */
-function branch(prefix, keys, choice) {
-  const summary = el('summary', {}, nameElement(prefix), ' ', el('small', {}, String(keys.length)));
-  const open = choice.open.has(prefix) || keys.some(({ key }) => key === choice.chosen());
-  const details = el('details', { open }, summary);
-  details.addEventListener('toggle', () => {
-    choice.open[details.hasAttribute('open') ? 'add' : 'delete'](prefix);
-    if (details.childElementCount === 1) details.append(keyTree(keys, choice, prefix.length));
-  });
-  return el('li', {}, details);
+function arrange(list, rows) {
+  const wanted = new Set(/** @type {Element[]} */ (rows));
+  for (const child of [...list.children]) if (!wanted.has(child)) child.remove();
+  let next = list.firstElementChild;
+  for (const row of rows) {
+    if (row === next) next = row.nextElementSibling;
+    else list.insertBefore(row, next);
+  }
 }
 
 /**
  * @param {Key} key
  * @param {Choice} choice
  */
-function leaf({ key, name, ttlMs, type }, choice) {
+export function leaf({ key, ttlMs, type }, choice) {
   const button = el(
     'button',
     { type: 'button', class: 'key', 'aria-current': key === choice.chosen() },
-    nameElement(name),
+    latin1Element(decode(key)),
   );
   button.addEventListener('click', () => {
-    button.closest('.tree')?.querySelector('[aria-current=true]')?.removeAttribute('aria-current');
+    for (const other of document.querySelectorAll('.tree [aria-current=true]'))
+      other.removeAttribute('aria-current');
     button.setAttribute('aria-current', 'true');
     choice.choose(key);
   });
-  return el(
-    'li',
-    { class: 'leaf' },
-    button,
-    el('small', {}, ttlMs === -1 ? type : `${type} · ${format.ttl(ttlMs)}`),
-  );
-}
-
-/** @param {Key} key */
-function textOf({ name }) {
-  return typeof name === 'string' ? name : name.hex;
+  const ttl = ttlMs === null || ttlMs === -1 ? '' : ` · ${format.ttl(ttlMs)}`;
+  return el('li', { class: 'leaf' }, button, el('small', {}, typeName(type) + ttl));
 }

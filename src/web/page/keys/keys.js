@@ -1,11 +1,14 @@
-/** The key browser. The URL holds the search and the selected key: `#keys?match=user:*&key=…`. */
+/**
+ * The key browser. The URL holds the search and the selected key: `#keys?match=user&key=…`. A
+ * `prefix` (base64url) limits the search to one branch of the tree.
+ */
 import { ask, bar, databaseField, el, input } from '../dom.js';
+import { TYPE_NAMES } from '../types.js';
 import { showValue } from '../values/value.js';
-import { keyTree } from './key-tree.js';
-
-const TYPES = ['', 'string', 'list', 'set', 'hash', 'zset', 'stream', 'ReJSON-RL'];
-/** A search continues until it has found this many more keys, or the scan is complete. */
-const ENOUGH = 1000;
+import { deleteByPattern } from './delete-keys.js';
+import { Level, leaf } from './key-tree.js';
+import { decode, latin1Element, linkTo } from './names.js';
+import { Latest } from './scan.js';
 
 /**
  * @param {HTMLElement} main
@@ -14,18 +17,18 @@ const ENOUGH = 1000;
 export function showKeys(main, viewer) {
   const place = new URLSearchParams(location.hash.split('?')[1]);
   const database = databaseField(place.get('db') ?? '0');
-  const pattern = input({ value: place.get('match') ?? '*', name: 'match' });
-  const options = TYPES.map((value) =>
-    el('option', { value, selected: value === place.get('type') }, value || 'any'),
-  );
-  const type = /** @type {HTMLSelectElement} */ (el('select', { name: 'type' }, ...options));
-  const list = el('section', { class: 'panel' });
+  const placeholder = 'Part of a name, or a pattern such as user:*';
+  const pattern = input({ value: place.get('match') ?? '', name: 'match', placeholder });
+  const type = typeField(place.get('type'));
+  const list = el('section', { class: 'panel tree', 'aria-label': 'Search results' });
   const detail = el('section', { class: 'panel value', 'aria-label': 'The chosen key' });
+  const searches = new Latest(viewer);
+  const open = new Set();
 
   /** @param {Record<string, string>} changes */
   const remember = (changes) => {
     for (const [name, value] of Object.entries(changes)) place.set(name, value);
-    history.replaceState(null, '', `#keys?${place}`);
+    if (!viewer.signal.aborted) history.replaceState(null, '', `#keys?${place}`);
   };
   /** @param {string} key base64url */
   const choose = async (key) => {
@@ -34,19 +37,17 @@ export function showKeys(main, viewer) {
     if (detail.offsetTop > list.offsetTop) detail.scrollIntoView();
   };
   const find = () => {
-    const filter = { db: database.value, match: pattern.value, type: type.value };
-    remember(filter);
+    remember({ db: database.value, match: pattern.value, type: type.value });
     detail.replaceChildren(el('p', { class: 'empty' }, 'Choose a key to see its value.'));
-    search(
-      list,
-      filter,
-      { choose, chosen: () => place.get('key'), open: new Set() },
-      viewer.failed,
-    );
+    search(list, place, { choose, chosen: () => place.get('key'), open }, searches.next());
   };
   const findAnew = () => {
     place.delete('key');
     find();
+  };
+  const deleteMatches = () => {
+    findAnew();
+    deleteByPattern(main, filterOf(place), viewer, findAnew);
   };
 
   const form = bar(
@@ -55,6 +56,7 @@ export function showKeys(main, viewer) {
     el('label', { class: 'wide' }, 'Name or pattern', pattern),
     el('label', {}, 'Type', type),
     el('button', { type: 'submit' }, 'Find'),
+    viewer.mayWrite && el('button', { type: 'button', onclick: deleteMatches }, 'Delete matches…'),
   );
   form.role = 'search';
   main.replaceChildren(form, el('div', { class: 'split' }, list, detail));
@@ -63,37 +65,47 @@ export function showKeys(main, viewer) {
   if (key !== null) choose(key);
 }
 
+/** @param {string | null} selected */
+function typeField(selected) {
+  const options = [['', 'Any'], ...Object.entries(TYPE_NAMES)].map(([value, name]) =>
+    el('option', { value, selected: value === selected }, name),
+  );
+  return /** @type {HTMLSelectElement} */ (el('select', { name: 'type' }, ...options));
+}
+
 /**
- * Runs a search, which stops when another one replaces it.
- * @param {HTMLElement} list
- * @param {{ db: string, match: string, type: string }} filter
- * @param {import('./key-tree.js').Choice} choice
- * @param {(error: unknown) => void} failed
+ * Input without `*`, `?` or `[` matches the names that contain it.
+ * @param {URLSearchParams} place
+ * @returns {import('./key-tree.js').Filter}
  */
-function search(list, filter, choice, failed) {
-  const tree = el('div', { class: 'tree' });
-  const state = el('p', { class: 'note', 'aria-live': 'polite' });
-  const more = el('button', { type: 'button', onclick: () => resume().catch(failed) }, 'Find more');
-  /** SCAN may return a key more than once. */
-  const found = new Map();
-  let cursor = '0';
+function filterOf(place) {
+  const get = (/** @type {string} */ name) => place.get(name) ?? '';
+  const text = get('match') || '*';
+  const match = /[*?[]/.test(text) ? text : `*${text.replaceAll('\\', '\\\\')}*`;
+  return { db: get('db'), match, type: get('type'), prefix: get('prefix') };
+}
 
-  async function resume() {
-    const enough = found.size + ENOUGH;
-    more.hidden = true;
-    do {
-      state.textContent = `Searching: ${found.size} found so far.`;
-      const page = await ask('keys', { ...filter, cursor });
-      cursor = page.cursor;
-      for (const key of page.keys) found.set(key.key, key);
-      if (page.keys.length > 0) tree.replaceChildren(keyTree([...found.values()], choice));
-    } while (cursor !== '0' && found.size < enough && tree.isConnected);
-    more.hidden = cursor === '0';
-    const count = `${found.size} found${more.hidden ? '' : ' so far'}.`;
-    state.textContent =
-      found.size > 0 ? count : 'No key found. In a pattern, * stands for any text.';
+/**
+ * Looks the input up as a name first, which needs no scan, and then shows the tree of all matches.
+ * @param {HTMLElement} list
+ * @param {URLSearchParams} place
+ * @param {import('./key-tree.js').Choice} choice
+ * @param {import('./scan.js').Owner} owner
+ */
+async function search(list, place, choice, owner) {
+  const filter = filterOf(place);
+  const text = place.get('match');
+  list.replaceChildren();
+  if (filter.prefix !== '') {
+    const all = el('a', { href: linkTo('keys', { db: filter.db }) }, 'Show all keys');
+    list.append(el('p', {}, 'Prefix ', latin1Element(decode(filter.prefix)), ' · ', all));
   }
-
-  list.replaceChildren(tree, state, more);
-  more.click();
+  // The scan reports whatever makes this lookup fail.
+  const lookup = text && (await ask('keys', { ...filter, match: text, exact: 1 }).catch(() => {}));
+  if (owner.signal.aborted) return;
+  /** @type {import('./key-tree.js').Key | undefined} */
+  const exact = lookup?.keys?.[0];
+  if (exact !== undefined)
+    list.append(el('h2', {}, 'Exact match'), el('ul', { class: 'exact' }, leaf(exact, choice)));
+  list.append(new Level(owner, filter, choice, { exact: exact?.key }).element);
 }

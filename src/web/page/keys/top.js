@@ -1,109 +1,125 @@
 /** The view of the biggest and the hottest keys, found by scanning a database. */
-import { ask, databaseField, el, nameElement, table } from '../dom.js';
+import { ask, bar, databaseField, el, table } from '../dom.js';
 import * as format from '../format.js';
+import { typeName } from '../types.js';
+import { decode, keyCount, latin1Element, linkTo } from './names.js';
+import { Latest, Scan } from './scan.js';
+
+/**
+ * @typedef {object} Sampled
+ * @property {string} key base64url
+ * @property {string} type
+ * @property {number | null} bytes
+ * @property {number | null} frequency
+ * @property {number | null} idleSeconds
+ *
+ * @typedef {object} Ranking
+ * @property {string} title
+ * @property {string} column
+ * @property {string} command the source of the figure
+ * @property {(key: Sampled) => number | null} score
+ * @property {(key: Sampled) => string} text
+ */
 
 const TOP = 20;
 
+/** @type {Ranking[]} */
+const RANKINGS = [
+  {
+    title: 'Biggest keys',
+    column: 'Memory',
+    command: 'MEMORY USAGE',
+    score: ({ bytes }) => bytes,
+    text: ({ bytes }) => format.bytes(Number(bytes)),
+  },
+  {
+    title: 'Hottest keys',
+    column: 'Access',
+    command: 'OBJECT',
+    score: ({ frequency, idleSeconds }) =>
+      frequency ?? (idleSeconds === null ? null : -idleSeconds),
+    text: ({ frequency, idleSeconds }) =>
+      frequency === null ? `${format.duration(Number(idleSeconds))} ago` : `frequency ${frequency}`,
+  },
+];
+
 /**
  * @param {HTMLElement} main
- * @param {(error: unknown) => void} failed
+ * @param {import('../dom.js').Viewer} viewer
  */
-export function showTop(main, failed) {
+export function showTop(main, viewer) {
   const database = databaseField();
-  const progress = el('progress', { max: 1, value: 0, hidden: true });
-  const start = el('button', { type: 'submit' }, 'Look through the keys');
-  const result = el('div', { class: 'panels', 'aria-live': 'polite' });
-  const form = el('form', { class: 'bar' }, el('label', {}, 'Database', database), start, progress);
-  const note = el(
-    'p',
-    { class: 'note' },
-    'Reads every key with SCAN, a few at a time. Hottest: by access frequency under an LFU policy, else the last ones used.',
+  const result = el('div');
+  const scans = new Latest(viewer);
+  const start = () => rank(result, database.value, scans.next(), start);
+  main.replaceChildren(
+    bar(start, el('label', {}, 'Database', database), el('button', { type: 'submit' }, 'Scan')),
+    el(
+      'p',
+      { class: 'note' },
+      'Scans every key that you may read. The hottest keys are the most frequently used under an LFU policy, and otherwise the most recently used.',
+    ),
+    result,
   );
-  form.addEventListener('submit', async (event) => {
-    event.preventDefault();
-    Object.assign(start, { disabled: true });
-    progress.hidden = false;
-    try {
-      await lookThrough(database.value, progress, (keys) =>
-        result.replaceChildren(...topPanels(keys)),
-      );
-    } catch (error) {
-      failed(error);
-    } finally {
-      progress.hidden = true;
-      Object.assign(start, { disabled: false });
-    }
-  });
-  main.replaceChildren(form, note, result);
 }
 
 /**
+ * @param {HTMLElement} result
  * @param {string} db
- * @param {HTMLElement} progress
- * @param {(best: { big: any[], hot: any[] }) => void} show
+ * @param {import('./scan.js').Owner} owner
+ * @param {() => void} restart
  */
-async function lookThrough(db, progress, show) {
-  const { info } = await ask('overview', { since: Number.MAX_SAFE_INTEGER });
-  const total = Number(/keys=(\d+)/.exec(info.keyspace?.[`db${db}`] ?? '')?.[1] ?? 0);
-  /** @type {{ big: any[], hot: any[] }} */
-  let best = { big: [], hot: [] };
-  let seen = 0;
-  let cursor = '0';
-  do {
-    const page = await ask('sample', { db, cursor });
-    cursor = page.cursor;
-    seen += page.keys.length;
-    best = {
-      big: [...best.big, ...page.keys]
-        .sort((a, b) => (b.bytes ?? 0) - (a.bytes ?? 0))
-        .slice(0, TOP),
-      hot: [...best.hot, ...page.keys].sort((a, b) => heat(b) - heat(a)).slice(0, TOP),
-    };
-    Object.assign(progress, { value: total > 0 ? Math.min(1, seen / total) : 1 });
-    show(best);
-  } while (cursor !== '0' && progress.isConnected);
+function rank(result, db, owner, restart) {
+  const panels = el('div', { class: 'panels top' });
+  /** @type {Sampled[][]} */
+  let lists = [];
+  let count = 0;
+  const draw = () =>
+    panels.replaceChildren(...lists.map((keys, i) => panel(RANKINGS[i], keys, db, count)));
+  const scan = new Scan(owner, {
+    request: (cursor) => ask('sample', { db, cursor, top: 1 }),
+    add(/** @type {import('./scan.js').Slice & { keys: Sampled[], count: number }} */ slice) {
+      count += slice.count;
+      // SCAN may return a key more than once.
+      const all = new Map([...lists.flat(), ...slice.keys].map((key) => [key.key, key]));
+      lists = RANKINGS.map(({ score }) =>
+        [...all.values()]
+          .filter((key) => score(key) !== null)
+          .sort((a, b) => Number(score(b)) - Number(score(a)))
+          .slice(0, TOP),
+      );
+    },
+    draw,
+    summary: (isDone) => `${keyCount(count)} compared${isDone ? '' : ' so far'}.`,
+    restart,
+  });
+  result.replaceChildren(scan.element, panels);
 }
 
-/** @param {any} key */
-function heat(key) {
-  return key.frequency ?? -(key.idleSeconds ?? Number.POSITIVE_INFINITY);
-}
-
-/** @param {{ big: any[], hot: any[] }} best */
-function topPanels({ big, hot }) {
-  const row = (/** @type {any} */ key) => [nameElement(key.name), key.type];
-  const use = (/** @type {any} */ key) => {
-    if (key.frequency !== null) return `frequency ${key.frequency}`;
-    return key.idleSeconds === null ? '–' : `${format.duration(key.idleSeconds)} ago`;
-  };
-  return [
-    el(
-      'section',
-      { class: 'panel' },
-      el('h2', {}, 'Biggest keys'),
-      table(
-        [
-          ['Key', ''],
-          ['Type', ''],
-          ['Memory', 'number'],
-        ],
-        big.map((key) => [...row(key), key.bytes === null ? '–' : format.bytes(key.bytes)]),
-        'There are no keys.',
-      ),
+/**
+ * @param {Ranking} ranking
+ * @param {Sampled[]} keys
+ * @param {string} db
+ * @param {number} compared
+ */
+function panel({ column, command, text, title }, keys, db, compared) {
+  const rows = keys.map((key) => [
+    el('a', { href: linkTo('keys', { db, key: key.key }) }, latin1Element(decode(key.key))),
+    typeName(key.type),
+    text(key),
+  ]);
+  return el(
+    'section',
+    { class: 'panel' },
+    el('h2', {}, title),
+    table(
+      [
+        ['Key', ''],
+        ['Type', ''],
+        [column, 'number'],
+      ],
+      rows,
+      compared > 0 ? `This list needs permission to run ${command}.` : 'There are no keys.',
     ),
-    el(
-      'section',
-      { class: 'panel' },
-      el('h2', {}, 'Hottest keys'),
-      table(
-        [
-          ['Key', ''],
-          ['Type', ''],
-          ['Use', 'number'],
-        ],
-        hot.map((key) => [...row(key), use(key)]),
-        'There are no keys.',
-      ),
-    ),
-  ];
+  );
 }

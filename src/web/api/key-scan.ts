@@ -1,0 +1,201 @@
+/**
+ * Scans the keys that a user may read, on all masters, one slice per HTTP request.
+ *
+ * The cursor is `0` at both ends. On a single server it is SCAN's own. In a cluster the masters are
+ * scanned one after the other, and the cursor is `LAYOUT-MASTER-RULES-CURSOR`:
+ *
+ *     LAYOUT   a digest of the masters and their slots; the scan fails if it changes
+ *     MASTER   the index of the current master
+ *     RULES    how that master's ACL rules compare with this server's
+ *     CURSOR   SCAN's cursor on that master
+ */
+import { createHash } from 'node:crypto';
+import { dateNow, setImmediate } from '../../platform/timers.js';
+import { CommandError, optional } from '../../server/network/link.js';
+import { globMatch } from '../../text/glob.js';
+import type { Connections, Master } from '../connections.js';
+import { HttpError } from '../http.js';
+import { KeyAccess, typeOf } from './key-access.js';
+
+/** A request returns after about this long, so that the session's other requests get their turn. */
+const SLICE_MS = 50;
+const SCAN_COUNT = 1000;
+/** The keys for which commands are sent in one turn. */
+const BATCH_KEYS = 100;
+const CLUSTER_CURSOR = /^([0-9a-f]+)-(\d+)-(untested|same|wider)-(\d+)$/;
+const OPEN_SLOT = /\[\d+-[<>]-/;
+
+/** A key must meet all three conditions. */
+export interface KeyFilter {
+  readonly match: Buffer;
+  readonly prefix: Buffer;
+  /** A reply of TYPE; empty for any. */
+  readonly type: string;
+}
+
+export interface KeyVisitor {
+  /** SCAN's COUNT. */
+  readonly count?: number;
+  visit(names: Buffer[], master: Master): Promise<void>;
+  /** Whether to end the slice early. It is asked after all keys of a SCAN reply have been visited. */
+  isFull(): boolean;
+}
+
+export interface Slice {
+  readonly cursor: string;
+  /** About how many keys the slice has examined, whether they match or not. */
+  readonly scanned: number;
+  /** In the first slice: the number of keys to examine, if the user may run DBSIZE. */
+  readonly total: number | undefined;
+  /** In the last slice: the reason that the result may be inexact. */
+  readonly warning: string | undefined;
+}
+
+interface Position {
+  master: number;
+  rules: 'untested' | 'same' | 'wider';
+  cursor: string;
+}
+
+/** @param get returns the parameters `match`, `prefix` (base64url) and `type` */
+export function filterOf(get: (name: string) => unknown): KeyFilter {
+  return {
+    match: Buffer.from(String(get('match') || '*')),
+    prefix: Buffer.from(String(get('prefix') ?? ''), 'base64url'),
+    type: String(get('type') ?? ''),
+  };
+}
+
+/** @throws HttpError if a master fails, or if the slot layout has changed since the first slice */
+export async function scanSlice(
+  connections: Connections,
+  filter: KeyFilter,
+  cursor: string,
+  visitor: KeyVisitor,
+): Promise<Slice> {
+  const endMs = dateNow() + SLICE_MS;
+  const { count = SCAN_COUNT } = visitor;
+  const access = await KeyAccess.of(connections);
+  const masters = connections.masters();
+  const layout = layoutOf(masters);
+  let at = positionOf(cursor, layout);
+  const total = cursor === '0' ? await totalKeys(masters) : undefined;
+  let scanned = 0;
+  while (at.master < masters.length) {
+    const master = masters[at.master]!;
+    await onNode(master, async () => {
+      const names = await scanOnce(master, filter, at, count);
+      await inBatches(names, async (batch) => {
+        const readable = master.isLocal
+          ? batch.filter((name) => access.mayRead(name))
+          : await readableOnOther(connections, access, at, batch);
+        await visitor.visit(readable, master);
+      });
+    });
+    scanned += count;
+    if (at.cursor === '0') at = { master: at.master + 1, rules: 'untested', cursor: '0' };
+    if (visitor.isFull() || dateNow() >= endMs) break;
+  }
+  if (at.master < masters.length) {
+    const next = layout === '' ? at.cursor : [layout, at.master, at.rules, at.cursor].join('-');
+    return { cursor: next, scanned, total, warning: undefined };
+  }
+  const warning = layout === '' ? undefined : await migrationWarning(masters);
+  if (layoutOf(connections.masters()) !== layout) throw layoutChanged();
+  return { cursor: '0', scanned, total, warning };
+}
+
+/** Lets the event loop serve other clients after each batch, and once if there are no keys. */
+export async function inBatches(
+  names: readonly Buffer[],
+  visit: (batch: Buffer[]) => Promise<unknown>,
+): Promise<void> {
+  let from = 0;
+  do {
+    await visit(names.slice(from, from + BATCH_KEYS));
+    await new Promise((resolve) => setImmediate(resolve));
+    from += BATCH_KEYS;
+  } while (from < names.length);
+}
+
+/** Runs one SCAN, and advances `at`. MATCH takes one pattern, so a second one is applied here. */
+async function scanOnce(
+  master: Master,
+  { match, prefix, type }: KeyFilter,
+  at: Position,
+  count: number,
+): Promise<Buffer[]> {
+  const escaped = prefix.toString('latin1').replace(/[*?[\\]/g, '\\$&');
+  const pattern = prefix.length > 0 ? Buffer.from(`${escaped}*`, 'latin1') : match;
+  const options = ['MATCH', pattern, 'COUNT', count, ...(type ? ['TYPE', type] : [])];
+  const [next, names] = (await master.command('SCAN', at.cursor, ...options)) as [Buffer, Buffer[]];
+  at.cursor = String(next);
+  return pattern === match ? names : names.filter((name) => globMatch(match, name, 0, name.length));
+}
+
+/**
+ * Another node has its own ACL rules, so TYPE confirms each key there. Keys that this server's
+ * patterns forbid are not tried, unless the node allows the first of them.
+ */
+async function readableOnOther(
+  connections: Connections,
+  access: KeyAccess,
+  at: Position,
+  names: Buffer[],
+): Promise<Buffer[]> {
+  const possible = names.filter((name) => !access.isWriteOnly(name));
+  const probe = at.rules === 'untested' && possible.find((name) => !access.mayRead(name));
+  if (probe) at.rules = (await typeOf(connections, probe)) === undefined ? 'same' : 'wider';
+  const tried = possible.filter((name) => at.rules === 'wider' || access.mayRead(name));
+  const types = await Promise.all(tried.map((name) => typeOf(connections, name)));
+  return tried.filter((_, i) => types[i] !== undefined);
+}
+
+/** Adds the address of another node to its error replies. */
+async function onNode(master: Master, task: () => Promise<void>): Promise<void> {
+  try {
+    await task();
+  } catch (error) {
+    if (master.isLocal || !(error instanceof CommandError)) throw error;
+    const status = error.code === 'NOPERM' ? 403 : 502;
+    throw new HttpError(status, `Node ${master.address} replies: ${error.message}`);
+  }
+}
+
+/** Empty outside a cluster. */
+function layoutOf(masters: readonly Master[]): string {
+  if (masters[0]?.id === '') return '';
+  const hash = createHash('sha256');
+  for (const { id, slots } of masters) hash.update(id).update(slots!);
+  return hash.digest('hex').slice(0, 12);
+}
+
+function positionOf(text: string, layout: string): Position {
+  if (text === '0' || layout === '') return { master: 0, rules: 'untested', cursor: text };
+  const [, began, master, rules, cursor] = CLUSTER_CURSOR.exec(text) ?? [];
+  if (cursor === undefined) throw new HttpError(400, 'The cursor is invalid.');
+  if (began !== layout) throw layoutChanged();
+  return { master: Number(master), rules: rules as Position['rules'], cursor };
+}
+
+function layoutChanged(): HttpError {
+  return new HttpError(
+    409,
+    'The slot layout changed during the scan, so keys may be missing or counted twice. Scan again.',
+  );
+}
+
+async function totalKeys(masters: readonly Master[]): Promise<number | undefined> {
+  const sizes = await Promise.all(masters.map((master) => optional(master.command('DBSIZE'))));
+  return sizes.includes(null) ? undefined : (sizes as number[]).reduce((sum, n) => sum + n, 0);
+}
+
+/** Keys move before their slot does, and only the two nodes of a migration know about it. */
+async function migrationWarning(masters: readonly Master[]): Promise<string | undefined> {
+  const views = await Promise.all(
+    masters.map((master) => optional(master.command('CLUSTER', 'NODES'))),
+  );
+  return views.some((view) => OPEN_SLOT.test(String(view)))
+    ? 'A slot migration is in progress, so keys may be missing or counted twice.'
+    : undefined;
+}

@@ -1,0 +1,92 @@
+/**
+ * The endpoints that count keys by prefix: one slice of a scan, for one level of the tree. Below the
+ * `prefix` parameter, a key belongs to the branch that ends at its next colon, or it is a leaf. The
+ * browser adds up the slices, so the server keeps no state.
+ */
+import { type ApiRequest, cursorOf } from './endpoint.js';
+import { filterOf, scanSlice } from './key-scan.js';
+import { describeKeys } from './keys.js';
+
+const COLON = 58;
+/** A colon beyond this many bytes does not start a branch, because a prefix must fit in a URL. */
+const PREFIX_MAX_BYTES = 1024;
+/** A slice ends once it has this many branches. */
+const SLICE_BRANCHES = 1000;
+const BIGGEST_LEAVES = 20;
+
+interface Sum {
+  count: number;
+  bytes: number;
+}
+
+class Level {
+  private readonly all: Sum = { count: 0, bytes: 0 };
+  /** By prefix, in latin1. */
+  private readonly branches = new Map<string, Sum>();
+
+  constructor(private readonly prefix: Buffer) {}
+
+  get isFull(): boolean {
+    return this.branches.size >= SLICE_BRANCHES;
+  }
+
+  /** @returns whether the key is a leaf */
+  add(name: Buffer, bytes: number): boolean {
+    this.all.count++;
+    this.all.bytes += bytes;
+    const end = name.indexOf(COLON, this.prefix.length) + 1;
+    if (end === 0 || end > PREFIX_MAX_BYTES) return true;
+    const prefix = name.toString('latin1', 0, end);
+    const sum = this.branches.get(prefix) ?? { count: 0, bytes: 0 };
+    if (sum.count++ === 0) this.branches.set(prefix, sum);
+    sum.bytes += bytes;
+    return false;
+  }
+
+  /** The prefixes stay in latin1: one character per byte. */
+  summary(): object {
+    const branches = [...this.branches].map(([prefix, { bytes, count }]) => [prefix, count, bytes]);
+    return { ...this.all, branches };
+  }
+}
+
+/**
+ * Counts the keys that match `match` and `type`. It also lists as many leaves as the `leaves`
+ * parameter asks for, and as many keys of the branches as `nested` does.
+ */
+export async function tree({ connections, query }: ApiRequest): Promise<unknown> {
+  const filter = filterOf((name) => query.get(name));
+  const level = new Level(filter.prefix);
+  const wanted = { leaves: Number(query.get('leaves')), nested: Number(query.get('nested')) };
+  const listed: Buffer[] = [];
+  const slice = await scanSlice(connections, filter, cursorOf(query), {
+    async visit(names) {
+      for (const name of names)
+        if (wanted[level.add(name, 0) ? 'leaves' : 'nested']-- > 0) listed.push(name);
+    },
+    isFull: () => level.isFull || listed.length >= SLICE_BRANCHES,
+  });
+  return { ...slice, ...level.summary(), keys: await describeKeys(connections, listed) };
+}
+
+/** Adds up MEMORY USAGE, and lists the biggest leaves. */
+export async function memory({ connections, query }: ApiRequest): Promise<unknown> {
+  const filter = filterOf((name) => query.get(name));
+  const level = new Level(filter.prefix);
+  let biggest: { name: Buffer; bytes: number }[] = [];
+  const slice = await scanSlice(connections, filter, cursorOf(query), {
+    async visit(names) {
+      const sizes = await Promise.all(
+        names.map((name) => connections.at(name).command('MEMORY', 'USAGE', name)),
+      );
+      for (const [i, name] of names.entries()) {
+        const bytes = sizes[i] as number | null;
+        if (bytes !== null && level.add(name, bytes)) biggest.push({ name, bytes });
+      }
+      biggest = biggest.sort((a, b) => b.bytes - a.bytes).slice(0, BIGGEST_LEAVES);
+    },
+    isFull: () => level.isFull,
+  });
+  const keys = biggest.map(({ bytes, name }) => ({ key: name.toString('base64url'), bytes }));
+  return { ...slice, ...level.summary(), keys };
+}

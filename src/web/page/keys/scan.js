@@ -1,0 +1,136 @@
+/**
+ * Runs a scan of the keyspace, one request per slice, and shows its state: progress, a button to
+ * stop and resume, and the reason if the result is partial.
+ */
+import { ApiError, el } from '../dom.js';
+
+/**
+ * @typedef {{ cursor: string, scanned: number, total?: number, warning?: string }} Slice
+ * @typedef {Pick<import('../dom.js').Viewer, 'failed' | 'signal'>} Owner
+ */
+
+/**
+ * @template {Slice} S
+ * @typedef {object} Job
+ * @property {(cursor: string) => Promise<S>} request
+ * @property {(slice: S, isDone: boolean) => void} add
+ * @property {() => void} [draw] shows the result so far
+ * @property {(isDone: boolean) => string} summary the result so far, as a sentence
+ * @property {() => void} [restart] is offered after an error or a warning
+ */
+
+/** A running scan redraws no more often than this, so that the result can be read and clicked. */
+const REDRAW_MS = 500;
+
+/** @template {Slice} S */
+export class Scan {
+  #text = el('span', { 'aria-live': 'polite' });
+  #progress = el('progress', { 'aria-label': 'Scan progress' });
+  #toggle = el('button', { type: 'button', onclick: () => this.stop() || this.#run() });
+  #problem = el('span', { class: 'error', role: 'alert', hidden: true });
+  #again = el('button', { type: 'button', hidden: true }, 'Scan again');
+  element = el(
+    'p',
+    { class: 'scan note' },
+    this.#text,
+    this.#progress,
+    this.#toggle,
+    this.#problem,
+    this.#again,
+  );
+  #cursor = '0';
+  #scanned = 0;
+  #total = 0;
+  #drawnMs = Number.NEGATIVE_INFINITY;
+  #isStopping = false;
+  #isRunning = false;
+
+  /** Starts the scan. @param {Owner} owner @param {Job<S>} job */
+  constructor(owner, job) {
+    this.owner = owner;
+    this.job = job;
+    this.#again.onclick = () => job.restart?.();
+    this.#run();
+  }
+
+  /** Stops after the current slice. @returns {boolean} whether the scan was running */
+  stop() {
+    this.#isStopping = true;
+    return this.#isRunning;
+  }
+
+  async #run() {
+    const { job, owner } = this;
+    this.#isRunning = true;
+    this.#isStopping = false;
+    try {
+      while (!this.#isStopping) {
+        this.#show('running');
+        const slice = await job.request(this.#cursor);
+        if (owner.signal.aborted) return;
+        this.#cursor = slice.cursor;
+        this.#scanned += slice.scanned;
+        this.#total = slice.total ?? this.#total;
+        job.add(slice, slice.cursor === '0');
+        if (slice.cursor === '0') return this.#show('done', slice.warning);
+      }
+      this.#show('stopped');
+    } catch (error) {
+      if (owner.signal.aborted) return;
+      if (error instanceof ApiError && error.status === 401) owner.failed(error);
+      this.#show('failed', explain(error));
+    } finally {
+      this.#isRunning = false;
+    }
+  }
+
+  /** @param {'running' | 'stopped' | 'failed' | 'done'} state */
+  #show(state, problem = '') {
+    const mayDraw = state !== 'running' || performance.now() - this.#drawnMs >= REDRAW_MS;
+    if (mayDraw && this.#scanned > 0) {
+      this.job.draw?.();
+      this.#drawnMs = performance.now();
+    }
+    const label = { running: 'Scanning: ', stopped: 'Stopped: ', failed: 'Incomplete: ', done: '' };
+    this.#text.textContent = label[state] + this.job.summary(state === 'done');
+    this.#text.ariaBusy = String(state === 'running');
+    this.#toggle.textContent = state === 'running' ? 'Stop' : 'Resume';
+    this.#toggle.hidden = state === 'done' || state === 'failed';
+    this.#progress.hidden = this.#toggle.hidden;
+    if (this.#total > 0)
+      Object.assign(this.#progress, { value: Math.min(0.99, this.#scanned / this.#total) });
+    this.#problem.textContent = problem;
+    this.#problem.hidden = problem === '';
+    this.#again.hidden = problem === '' || this.job.restart === undefined;
+  }
+}
+
+/** @param {unknown} error */
+function explain(error) {
+  const message = error instanceof Error ? error.message : String(error);
+  return /NOPERM .*'scan'/.test(message)
+    ? `This user may not list keys, but can open one by its exact name. ${message}`
+    : message;
+}
+
+/** Owns the work that a view replaces, such as its current search. */
+export class Latest {
+  #current = new AbortController();
+
+  /** @param {Owner} parent */
+  constructor(parent) {
+    this.parent = parent;
+  }
+
+  /** Ends the previous work. @returns {Owner} the owner of the next */
+  next() {
+    this.end();
+    this.#current = new AbortController();
+    const { failed, signal } = this.parent;
+    return { failed, signal: AbortSignal.any([signal, this.#current.signal]) };
+  }
+
+  end() {
+    this.#current.abort();
+  }
+}
