@@ -59,7 +59,8 @@ export class ReplyTagger {
         continue;
       }
       this.line += piece.toString('latin1');
-      if (!this.line.endsWith('\r\n')) continue;
+      // The first test keeps a long line from being flattened for each of its chunks.
+      if (piece.at(-1) !== LINE_FEED || !this.line.endsWith('\r\n')) continue;
       pieces.push(Buffer.from(this.tagLine(this.line[0]!, this.line.slice(1, -2)), 'latin1'));
       this.line = '';
     }

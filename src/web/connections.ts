@@ -90,6 +90,12 @@ export class Connections {
     return nodes.sort((a, b) => (a.id < b.id ? -1 : 1)).map((node) => this.master(node));
   }
 
+  /** All nodes, including replicas. */
+  nodes(): Master[] {
+    const nodes = this.server.cluster?.state.view.all.filter((node) => !node.is(UNUSABLE));
+    return (nodes ?? [undefined]).map((node) => this.master(node));
+  }
+
   /** Runs commands on the master that owns `key`, and follows redirections. */
   at(key: Uint8Array): Commands & Pick<Connections, 'request'> {
     const slot = keySlot(key, 0, key.length);

@@ -35,12 +35,10 @@ export function streamEvents(
     link.onMessage = (reply) => {
       if (reply.type === 'error') return reject(new HttpError(400, String(reply.bytes)));
       if (!response.headersSent) {
-        begin(response);
+        beginEvents(response);
         response.on('drain', () => stream.resume());
         link.onClose = () => {
-          // An orderly end would wait for a client that may never read again.
-          if (response.writableNeedDrain) response.destroy();
-          else response.end();
+          endEvents(response);
           resolve();
         };
       }
@@ -50,12 +48,19 @@ export function streamEvents(
   });
 }
 
-function begin(response: ServerResponse): void {
+/** Begins a response of server-sent events, with a heartbeat. */
+export function beginEvents(response: ServerResponse): void {
   beginStream(response, 'text/event-stream');
   const heartbeat = setInterval(() => {
     if (!response.writableNeedDrain && !response.writableEnded) response.write(COMMENT);
   }, HEARTBEAT_MS).unref();
   response.once('close', () => clearInterval(heartbeat));
+}
+
+export function endEvents(response: ServerResponse): void {
+  // An orderly end would wait for a client that may never read again.
+  if (response.writableNeedDrain) response.destroy();
+  else response.end();
 }
 
 /**

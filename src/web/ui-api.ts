@@ -4,10 +4,11 @@ import type { Server } from '../app/server.js';
 import { setTimeout } from '../platform/timers.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import { CommandError } from '../server/network/link.js';
-import { ACTIONS, ENDPOINTS, SENTINEL_ENDPOINTS } from './api/routes.js';
+import { ACTIONS, ENDPOINTS, SENTINEL_ENDPOINTS, STREAMS } from './api/routes.js';
 import { introduce } from './connections.js';
 import type { History } from './history.js';
 import { asHttpError, HttpError, readJson, sendJson } from './http.js';
+import { startLiveStream } from './live/live-stream.js';
 import { type Session, Sessions } from './sessions.js';
 import { runAction } from './user-request.js';
 
@@ -30,6 +31,8 @@ export class UiApi {
     if (name === 'logout') return this.logout(request, response);
     if (Object.hasOwn(ACTIONS, name))
       return runAction(this.server, response, this.sessions.find(request), ACTIONS[name]!);
+    if (Object.hasOwn(STREAMS, name))
+      return startLiveStream(this.server, response, this.sessions.find(request), STREAMS[name]!);
     throw new HttpError(404, 'This path does not accept POST.');
   }
 
@@ -98,8 +101,10 @@ async function describe(
 ): Promise<unknown> {
   const isLoggedIn = credentials !== undefined;
   try {
-    await link.command('PING');
-    const user = await link.text('ACL', 'WHOAMI').catch(() => 'default');
+    await link.command('PING').catch((error) => {
+      if (error.code !== 'NOPERM') throw error;
+    });
+    const user = await link.text('ACL', 'WHOAMI').catch(() => credentials?.[0] ?? 'default');
     return {
       user,
       isLoggedIn,

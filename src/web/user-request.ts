@@ -1,5 +1,5 @@
 /** Requests of the web UI that write or block, and therefore get connections of their own. */
-import type { ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Server } from '../app/server.js';
 import { ClientGate } from '../server/api/client.js';
 import type { Action } from './api/endpoint.js';
@@ -29,6 +29,15 @@ export function connectAsUser(
   return { local, connections };
 }
 
+/**
+ * CSRF defence: another origin cannot send this content type without a CORS preflight. SameSite
+ * cookies are not enough, because they ignore the port.
+ */
+export function expectJson({ headers }: IncomingMessage): void {
+  if (headers['content-type'] !== 'application/json')
+    throw new HttpError(415, 'Send application/json.');
+}
+
 /** Runs an action of the JSON API, if `http-write` allows it. */
 export async function runAction(
   server: Server,
@@ -38,10 +47,7 @@ export async function runAction(
 ): Promise<void> {
   if (!server.config.values['http-write'])
     throw new HttpError(403, 'The web UI is read-only: http-write is no.');
-  // CSRF defence: another origin cannot send this content type without a CORS preflight. SameSite
-  // cookies are not enough, because they ignore the port.
-  if (response.req.headers['content-type'] !== 'application/json')
-    throw new HttpError(415, 'Send application/json.');
+  expectJson(response.req);
   const { connections, local } = connectAsUser(server, response, session);
   const body = await readJson(response.req, COMMANDS_MAX_BYTES);
   await connections.select(String(body['db'] ?? 0));

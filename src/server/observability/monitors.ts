@@ -16,7 +16,7 @@
  */
 import type { Args } from '../../resp/args.js';
 import { quotedLength, writeQuoted } from '../../text/quote.js';
-import { type ClientApi, ClientFlag } from '../api/client.js';
+import { type ClientApi, ClientFlag, ClientGate } from '../api/client.js';
 import { type Command, CommandBit } from '../api/command-table.js';
 import type { MonitorsApi } from '../api/monitors.js';
 import type { Client } from '../clients/client.js';
@@ -71,8 +71,11 @@ export class Monitors implements MonitorsApi {
   private send(client: ClientApi, by: string, command: Command, args: Args): void {
     if (this.clients.size === 0) return;
     const line = this.line(client, by, command, args);
+    // The web UI's monitors do not see the web UI's sessions. All other monitors do.
+    const webUi = client.gate & ClientGate.Uncounted;
     for (const monitor of this.clients) {
-      if ((monitor.flags & SILENT) === 0) this.pushes.push(monitor, line);
+      if ((monitor.flags & SILENT) === 0 && (monitor.gate & webUi) === 0)
+        this.pushes.push(monitor, line);
     }
   }
 

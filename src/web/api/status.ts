@@ -1,6 +1,7 @@
 /** The endpoints for this server's statistics, slow log and clients. */
 import { type Link, optional, type Reply } from '../../server/network/link.js';
-import { infoField, parseInfo } from '../info-text.js';
+import { infoField, infoParts, parseInfo } from '../info-text.js';
+import { askEachNode } from './each-node.js';
 import type { ApiRequest } from './endpoint.js';
 import { shown } from './shown.js';
 
@@ -21,6 +22,18 @@ async function clusterNodes(link: Link): Promise<unknown> {
   const nodes = await optional(link.command('CLUSTER', 'NODES'));
   const sentences = (await optional(link.command('CLUSTER', 'EXPLAIN'))) as Buffer[] | null;
   return nodes && { nodes: String(nodes), explanation: (sentences ?? []).map(String) };
+}
+
+/** The number of keys in all databases of all masters, or null if a master is missing. */
+export async function clusterKeys({ connections }: ApiRequest): Promise<unknown> {
+  const { answers, problems } = await askEachNode(connections.masters(), (master) =>
+    master.command('INFO', 'keyspace'),
+  );
+  const databases = answers.flatMap((text) => [
+    ...(parseInfo(String(text)).get('keyspace')?.values() ?? []),
+  ]);
+  const keys = databases.reduce((sum, line) => sum + Number(infoParts(line)['keys']), 0);
+  return { keys: problems.length > 0 ? null : keys, problems };
 }
 
 export async function slowlog({ link }: ApiRequest): Promise<unknown> {

@@ -5,6 +5,8 @@ import { ApiError, ask, byId } from './dom.js';
 import { showKeys } from './keys/keys.js';
 import { showMemory } from './keys/memory.js';
 import { showTop } from './keys/top.js';
+import { showMonitor } from './live/monitor.js';
+import { showPubSub } from './live/pubsub.js';
 import { setUpLogin, showLogin, showSession } from './login.js';
 import { showClients } from './status/clients.js';
 import { showOverview } from './status/overview.js';
@@ -18,6 +20,8 @@ const VIEWS = {
   console: showConsole,
   memory: showMemory,
   top: showTop,
+  monitor: showMonitor,
+  pubsub: showPubSub,
   slow: showSlowLog,
   clients: showClients,
 };

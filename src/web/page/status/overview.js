@@ -3,11 +3,14 @@ import { chart } from '../charts.js';
 import { ask, el, table } from '../dom.js';
 import * as format from '../format.js';
 import { cluster } from './cluster.js';
+import { clusterKeys } from './cluster-keys.js';
 import { poll } from './poll.js';
 import { replication } from './replication.js';
 
 const REFRESH_MS = 1000;
 const HISTORY_LENGTH = 600;
+/** The figures that a Sentinel's INFO lacks. */
+const NOT_ON_SENTINEL = ['Memory', 'Keys', 'Hit rate'];
 
 /** @type {any[]} */
 let history = [];
@@ -19,12 +22,15 @@ let history = [];
 export function showOverview(main, viewer) {
   history = [];
   const load = () => ask('overview', { since: history.at(-1)?.time ?? 0 });
+  /** @type {HTMLElement | undefined} */
+  let total;
   poll(main, viewer, { what: 'the overview', everyMs: REFRESH_MS, load }, (answer) => {
     history = [...history, ...answer.history].slice(-HISTORY_LENGTH);
     const { info, nodes } = answer;
+    if (viewer.mode === 'cluster') total ??= clusterKeys(viewer);
     main.replaceChildren(
       summary(info, viewer),
-      figures(answer, viewer),
+      figures(answer, viewer, total),
       ...[cluster(nodes), replication(info), curves(), commands(info), keyspace(info)].filter(
         (part) => part !== null,
       ),
@@ -38,7 +44,8 @@ export function showOverview(main, viewer) {
  */
 function summary({ server = {} }, { mode }) {
   const uptime = format.duration(Number(server.uptime_in_seconds ?? 0));
-  const scope = mode === 'cluster' ? ' The statistics are for this node, not for the cluster.' : '';
+  const scope =
+    mode === 'cluster' ? ' Unless labelled otherwise, the statistics are for this node only.' : '';
   return el(
     'p',
     { class: 'note scope' },
@@ -49,8 +56,9 @@ function summary({ server = {} }, { mode }) {
 /**
  * @param {any} answer of /api/overview
  * @param {import('../dom.js').Viewer} viewer
+ * @param {HTMLElement} [total] the figure for the cluster's keys
  */
-function figures({ info, ownClients }, { mode }) {
+function figures({ info, ownClients }, { mode }, total) {
   const { clients = {}, memory = {}, stats = {} } = info;
   const now = history.at(-1);
   const keys = Object.values(info.keyspace ?? {}).reduce(
@@ -98,9 +106,12 @@ function figures({ info, ownClients }, { mode }) {
   return el(
     'dl',
     { class: 'figures' },
-    ...all.map(([name, value, more]) =>
-      el('div', {}, el('dt', {}, name), el('dd', {}, value, el('small', {}, more))),
-    ),
+    ...all
+      .filter(([name]) => mode !== 'sentinel' || !NOT_ON_SENTINEL.includes(name))
+      .map(([name, value, more]) =>
+        el('div', {}, el('dt', {}, name), el('dd', {}, value, el('small', {}, more))),
+      ),
+    total,
   );
 }
 
@@ -202,6 +213,7 @@ function commands(info) {
 
 /** @param {any} info */
 function keyspace(info) {
+  if (info.server?.redis_mode === 'sentinel') return null;
   const rows = Object.entries(info.keyspace ?? {}).map(([name, text]) => {
     const part = (/** @type {string} */ key) =>
       /** @type {string} */ (new RegExp(`${key}=(\\d+)`).exec(String(text))?.[1] ?? '0');
