@@ -25,15 +25,21 @@ import {
   sourceMaps,
 } from './scripts/source-maps.mjs';
 
-/** The only package that is bundled: see src/modules/search/text/stemmers.ts. */
+/** The only package whose code is bundled: see src/modules/search/text/stemmers.ts. */
 const STEMMERS = '@orama/stemmers';
 const isPackage = (id) => !/^[.\0]/.test(id) && !isAbsolute(id) && !id.startsWith(STEMMERS);
 
-const stemmersLicense = {
-  name: 'stemmers-license',
+/** The licenses of the packages that are copied into dist. uPlot is embedded for the web UI. */
+const LICENSES = {
+  'orama-stemmers.LICENSE.md': `node_modules/${STEMMERS}/LICENSE.md`,
+  'uplot.LICENSE.md': 'node_modules/uplot/LICENSE',
+};
+
+const licenses = {
+  name: 'licenses',
   generateBundle() {
-    const source = readFileSync(`node_modules/${STEMMERS}/LICENSE.md`);
-    this.emitFile({ type: 'asset', fileName: 'orama-stemmers.LICENSE.md', source });
+    for (const [fileName, path] of Object.entries(LICENSES))
+      this.emitFile({ type: 'asset', fileName, source: readFileSync(path) });
   },
 };
 
@@ -96,7 +102,7 @@ const server = {
     onDemand,
     constantImports,
     ownRegistry(INPUTS),
-    stemmersLicense,
+    licenses,
     asciiOnly,
     cachedCode,
   ],

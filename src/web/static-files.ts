@@ -1,8 +1,8 @@
-/** Serves the web UI's files (page/), which are embedded in the build. */
+/** Serves the web UI's files (page/) and its chart library, which are embedded in the build. */
 import type { ServerResponse } from 'node:http';
 import { extname } from 'node:path';
 import xxhash from 'xxhashjs';
-import { embeddedFolder } from '../platform/embedded.js';
+import { embeddedFile, embeddedFolder } from '../platform/embedded.js';
 import { HttpError, send } from './http.js';
 
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
@@ -12,12 +12,18 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
+const LIBRARY_FILES = new Map([
+  ['uplot/uplot.js', () => embeddedFile('node_modules/uplot/dist/uPlot.esm.js')],
+  ['uplot/uplot.css', () => embeddedFile('node_modules/uplot/dist/uPlot.min.css')],
+]);
+
 /** Sends a file with an ETag, or 304 if the browser's copy is current. @throws HttpError */
 export function sendStaticFile(response: ServerResponse, pathname: string): void {
   const name = pathname.slice(1) || 'index.html';
   const page = embeddedFolder('src/web/page');
-  if (!Object.hasOwn(page, name)) throw new HttpError(404, 'There is no such page.');
-  const content = Buffer.from(page[name]!);
+  const text = Object.hasOwn(page, name) ? page[name] : LIBRARY_FILES.get(name)?.();
+  if (text === undefined) throw new HttpError(404, 'There is no such page.');
+  const content = Buffer.from(text);
   const tag = `"${xxhash.h32(content, 0).toString(16)}"`;
   const headers = { ETag: tag, 'Cache-Control': 'no-cache' };
   if (response.req.headers['if-none-match'] === tag) response.writeHead(304, headers).end();

@@ -57,7 +57,15 @@ export class UiApi {
     const answer = await session
       .enqueue(async () => {
         await connections.select(query.get('db') ?? '0');
-        return ask({ link, connections, query, history, ownClients: this.sessions.count });
+        const settings = this.server.config.values;
+        return ask({
+          link,
+          connections,
+          query,
+          history,
+          settings,
+          ownClients: this.sessions.count,
+        });
       })
       .catch((error) => {
         throw withHeaders(error, headers);

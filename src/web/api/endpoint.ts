@@ -2,6 +2,7 @@
  * What an endpoint of the web UI's JSON API receives. It sends commands as the session's user, so
  * each user sees only what their ACL rules allow.
  */
+import type { Server } from '../../app/server.js';
 import type { Link } from '../../server/network/link.js';
 import type { Connections } from '../connections.js';
 import type { History } from '../history.js';
@@ -15,6 +16,11 @@ export interface ApiRequest {
   readonly history: History;
   /** The number of the server's clients that are web UI sessions. */
   readonly ownClients: number;
+  /** The directives that every user must know to interpret a result, even without CONFIG GET. */
+  readonly settings: Pick<
+    Server['config']['values'],
+    'cluster-query-scope' | 'cluster-query-partial-results'
+  >;
 }
 
 /** Answers a GET request, and changes nothing. */

@@ -9,6 +9,7 @@ import type { Action, Endpoint } from './endpoint.js';
 import { key } from './key.js';
 import { keys, sample } from './keys.js';
 import { memory, tree } from './prefixes.js';
+import { search, searchIndex, searchIndexes } from './search.js';
 import { clients, clusterKeys, overview, slowlog } from './status.js';
 import { TYPE_ENDPOINTS } from './types/routes.js';
 
@@ -18,6 +19,9 @@ export const SENTINEL_ENDPOINTS: Readonly<Record<string, Endpoint>> = { overview
 export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   ...SENTINEL_ENDPOINTS,
   ...TYPE_ENDPOINTS,
+  search,
+  'search-index': searchIndex,
+  'search-indexes': searchIndexes,
   slowlog,
   'cluster-keys': clusterKeys,
   channels,

@@ -8,6 +8,7 @@ import { showTop } from './keys/top.js';
 import { showMonitor } from './live/monitor.js';
 import { showPubSub } from './live/pubsub.js';
 import { setUpLogin, showLogin, showSession } from './login.js';
+import { showSearch } from './search/search.js';
 import { showClients } from './status/clients.js';
 import { showOverview } from './status/overview.js';
 import { showSlowLog } from './status/slow-log.js';
@@ -17,6 +18,7 @@ import { setUpTheme } from './theme.js';
 const VIEWS = {
   overview: showOverview,
   keys: showKeys,
+  search: showSearch,
   console: showConsole,
   memory: showMemory,
   top: showTop,

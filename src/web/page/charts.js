@@ -1,87 +1,188 @@
-/** SVG line charts of the last few minutes. */
-
-const SVG = 'http://www.w3.org/2000/svg';
-/** The maximum width of a chart. A narrow window gets a narrower one, so text is not squeezed. */
-const WIDTH_MAX = 600;
-/** The width that borders and margins take in a narrow window. */
-const FRAME = 72;
-const HEIGHT = 130;
-const LEFT = 64;
-const BOTTOM = 16;
-const TOP = 8;
+/**
+ * Line charts, drawn by uPlot. A chart is a custom element that creates its plot when it enters the
+ * document and destroys it when it leaves, so a view has nothing to clean up. It follows its own
+ * width and the theme. The library is loaded with the first chart.
+ */
+import { el } from './dom.js';
 
 /**
- * @param {string} tag
- * @param {Record<string, string | number>} attributes
- * @param {string} [text]
+ * @typedef {import('uplot')} Plot
+ * @typedef {object} ChartOptions
+ * @property {readonly string[]} names those of one or two series
+ * @property {number} height
+ * @property {(value: number) => string} format for the values in the legend and on the axis
+ * @property {(index: number) => string} describe the time of a point, for the legend
+ * @property {(x: number) => string} [formatX] for an x axis that is not Unix time in ms
+ * @property {number} [minSpan] the least range of the x axis, which ends at the last point
+ * @property {() => number} [top] gives the y axis the range from 0 to this value
+ * @property {(first: number, last: number) => void} [onZoom] receives the indexes of a dragged range
  */
-function svg(tag, attributes, text = '') {
-  const element = document.createElementNS(SVG, tag);
-  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, String(value));
-  element.textContent = text;
-  return element;
+
+const LIBRARY = '/uplot/uplot.js';
+const CURVES = ['--curve', '--curve-2'];
+const FONT = '11px system-ui, sans-serif';
+const CHARACTER_WIDTH = 6.5;
+const AXIS_MARGIN = 14;
+/** A shorter drag, in pixels, is a click. */
+const MIN_DRAG = 5;
+const DAY_MS = 86_400_000;
+/** The labels of the time axis, by the least distance between ticks in ms. */
+const TIME_LABELS = /** @type {const} */ ([
+  [365 * DAY_MS, { year: 'numeric' }],
+  [28 * DAY_MS, { year: 'numeric', month: 'short' }],
+  [DAY_MS, { month: 'short', day: 'numeric' }],
+  [DAY_MS / 8, { weekday: 'short', hour: '2-digit', minute: '2-digit' }],
+  [60_000, { hour: '2-digit', minute: '2-digit' }],
+  [1000, { hour: '2-digit', minute: '2-digit', second: '2-digit' }],
+  [0, { minute: '2-digit', second: '2-digit', fractionalSecondDigits: 3 }],
+]);
+
+export class Chart extends HTMLElement {
+  #options;
+  #area = el('div');
+  #legend = el('p', { class: 'legend' });
+  /** @type {(number | null)[][]} */
+  #data = [];
+  /** @type {Plot | undefined} */
+  #plot;
+  #size = new ResizeObserver(() => this.#plot?.setSize(this.#dimensions()));
+  #theme = new MutationObserver(() => this.#plot?.redraw());
+
+  /** @param {ChartOptions} options */
+  constructor(options) {
+    super();
+    this.#options = options;
+  }
+
+  /**
+   * @param {string} label a description for screen readers
+   * @param {number[]} times ascending
+   * @param {(number | null)[][]} series null for a gap
+   */
+  show(label, times, series) {
+    this.setAttribute('role', 'img');
+    this.setAttribute('aria-label', label);
+    this.#data = [times, ...series];
+    this.#plot?.setData(this.#alignedData());
+    this.#showLegend();
+  }
+
+  async connectedCallback() {
+    if (this.#plot !== undefined) return;
+    this.#area.style.height = `${this.#options.height}px`;
+    this.replaceChildren(this.#area, this.#legend);
+    /** @type {{ default: typeof import('uplot') } | undefined} */
+    const library = await import(LIBRARY).catch(() => undefined);
+    if (library === undefined) this.#area.replaceChildren('The chart library could not be loaded.');
+    if (library === undefined || !this.isConnected || this.#plot !== undefined) return;
+    this.#plot = new library.default(this.#plotOptions(), this.#alignedData(), this.#area);
+    this.#size.observe(this);
+    this.#theme.observe(document.documentElement, { attributeFilter: ['data-theme'] });
+  }
+
+  disconnectedCallback() {
+    // An element that is only being moved is connected again by then, and keeps its plot.
+    queueMicrotask(() => {
+      if (this.isConnected) return;
+      this.#size.disconnect();
+      this.#theme.disconnect();
+      this.#plot?.destroy();
+      this.#plot = undefined;
+    });
+  }
+
+  #alignedData() {
+    return /** @type {import('uplot').AlignedData} */ (this.#data);
+  }
+
+  #dimensions() {
+    return { width: this.clientWidth, height: this.#options.height };
+  }
+
+  /** Names the series, with their values at the cursor. */
+  #showLegend() {
+    const { describe, format, names } = this.#options;
+    const index = this.#plot?.cursor.idx ?? -1;
+    const entries = names.map((name, i) => {
+      const value = this.#data[i + 1]?.[index] ?? null;
+      const text = value === null ? name : `${name}: ${format(value)}`;
+      return el('span', {}, el('b', { class: i === 0 ? '' : 'second' }, '━ '), text);
+    });
+    this.#legend.replaceChildren(...entries);
+    if (this.#data[0]?.[index] !== undefined) this.#legend.append(el('span', {}, describe(index)));
+  }
+
+  /** @returns {import('uplot').Options} */
+  #plotOptions() {
+    const { format, formatX, minSpan, names, onZoom, top } = this.#options;
+    const axis = {
+      font: FONT,
+      stroke: color('--soft'),
+      ticks: { show: false },
+      grid: { stroke: color('--line'), width: 1 },
+    };
+    const lengthOf = (/** @type {string[] | null} */ labels) =>
+      CHARACTER_WIDTH * Math.max(0, ...(labels ?? []).map((label) => label.length));
+    return {
+      ...this.#dimensions(),
+      ms: 1,
+      padding: [8, 24, 0, 0],
+      legend: { show: false },
+      cursor: { y: false, drag: { x: onZoom !== undefined, setScale: false, dist: MIN_DRAG } },
+      scales: {
+        x: {
+          time: formatX === undefined,
+          ...(minSpan && { range: (_plot, min, max) => [Math.min(min, max - minSpan), max] }),
+        },
+        y: top ? { range: () => [0, top()] } : {},
+      },
+      series: [
+        {},
+        ...names.map((_, i) => {
+          const stroke = color(CURVES[i] ?? '--ink');
+          return { stroke, width: 1.6, points: { size: 4, fill: stroke } };
+        }),
+      ],
+      axes: [
+        {
+          ...axis,
+          size: 24,
+          space: formatX ? 40 + lengthOf([formatX(this.#data[0]?.at(-1) ?? 0)]) : 80,
+          values: (_plot, ticks, _axis, _space, step) => ticks.map(formatX ?? timeLabel(step)),
+        },
+        {
+          ...axis,
+          ...(top && { splits: () => [0, top() / 2, top()] }),
+          size: (_plot, labels) => AXIS_MARGIN + lengthOf(labels),
+          values: (_plot, ticks) => ticks.map(format),
+        },
+      ],
+      hooks: {
+        setCursor: [() => this.#showLegend()],
+        setSelect: [
+          (plot) => {
+            const { left, width } = plot.select;
+            if (width >= MIN_DRAG) onZoom?.(plot.posToIdx(left), plot.posToIdx(left + width));
+          },
+        ],
+      },
+    };
+  }
 }
 
-/**
- * @param {string} label a description for screen readers
- * @param {readonly number[]} times in ms, ascending
- * @param {readonly (readonly (number | null)[])[]} series one or two series; null for a gap
- * @param {(value: number) => string} format
- * @param {number} [base] the base of the axis's round numbers: 1024 for bytes
- */
-export function chart(label, times, series, format, base = 10) {
-  const width = Math.min(WIDTH_MAX, document.documentElement.clientWidth - FRAME);
-  const top = niceTop(Math.max(0, ...series.flat().map((value) => value ?? 0)), base);
-  const last = series[0]?.at(-1) ?? null;
-  const now = last === null ? 'no value' : format(last);
-  const root = svg('svg', {
-    class: 'chart',
-    viewBox: `0 0 ${width} ${HEIGHT}`,
-    preserveAspectRatio: 'none',
-    role: 'img',
-    'aria-label': `${label}: now ${now}, scale up to ${format(top)}`,
-  });
-  const y = (/** @type {number} */ value) =>
-    HEIGHT - BOTTOM - (value / top) * (HEIGHT - BOTTOM - TOP);
-  for (const share of [0, 0.5, 1]) {
-    const at = y(top * share);
-    root.append(svg('line', { class: 'grid', x1: LEFT, x2: width, y1: at, y2: at }));
-    root.append(svg('text', { x: LEFT - 6, y: at + 4, 'text-anchor': 'end' }, format(top * share)));
-  }
-  const from = times[0] ?? 0;
-  const span = Math.max(1, (times.at(-1) ?? 1) - from);
-  const x = (/** @type {number} */ time) => LEFT + ((time - from) / span) * (width - LEFT);
-  for (const [i, values] of series.entries()) {
-    let path = '';
-    let isDrawing = false;
-    for (const [k, value] of values.entries()) {
-      if (value !== null)
-        path += `${isDrawing ? 'L' : 'M'}${x(times[k] ?? 0).toFixed(1)} ${y(value).toFixed(1)}`;
-      isDrawing = value !== null;
-    }
-    root.append(svg('path', { class: i === 0 ? 'first' : 'second', d: path }));
-  }
-  const minutes = Math.round(span / 60000);
-  root.append(
-    svg(
-      'text',
-      { x: LEFT, y: HEIGHT - 2 },
-      minutes > 0 ? `${minutes} min ago` : `${Math.round(span / 1000)} s ago`,
-    ),
-    svg('text', { x: width, y: HEIGHT - 2, 'text-anchor': 'end' }, 'now'),
-  );
-  return root;
-}
+customElements.define('line-chart', Chart);
 
 /**
- * Rounds the axis maximum up to 1, 2 or 5 times a power of ten, or to a power of two for bytes.
- * @param {number} value
- * @param {number} base
+ * A canvas cannot use CSS variables, so each drawing reads their current values.
+ * @param {string} variable
  */
-function niceTop(value, base) {
-  if (value <= 0) return 1;
-  if (base === 1024) return 2 ** Math.ceil(Math.log2(value));
-  const unit = 10 ** Math.floor(Math.log10(value));
-  for (const step of [1, 2, 5]) if (value <= step * unit) return step * unit;
-  return 10 * unit;
+function color(variable) {
+  return () => getComputedStyle(document.documentElement).getPropertyValue(variable);
+}
+
+/** @param {number} step the distance between ticks, in ms */
+function timeLabel(step) {
+  const parts = TIME_LABELS.find(([least]) => step >= least)?.[1];
+  return (/** @type {number} */ ms) =>
+    new Date(Math.round(ms)).toLocaleString(undefined, { ...parts, hourCycle: 'h23' });
 }

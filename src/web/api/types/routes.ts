@@ -2,6 +2,8 @@
 import type { Endpoint } from '../endpoint.js';
 import { array } from './array.js';
 import { bloom, countMin, cuckoo, lookup, tDigest, topK } from './sketches.js';
+import { timeSeries, timeSeriesRange } from './time-series.js';
+import { vector, vectorElements, vectorNeighbors, vectorSet } from './vector-set.js';
 
 export const TYPE_ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   array,
@@ -11,4 +13,10 @@ export const TYPE_ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   'top-k': topK,
   't-digest': tDigest,
   lookup,
+  'time-series': timeSeries,
+  'time-series-range': timeSeriesRange,
+  'vector-set': vectorSet,
+  'vector-elements': vectorElements,
+  'vector-neighbors': vectorNeighbors,
+  vector,
 };

@@ -14,7 +14,10 @@ export async function arrayView({ db, failed, key }) {
     pages.show(async (cursor) => {
       const page = await ask('array', { db, key, cursor: cursor || first });
       summary.replaceChildren(
-        facts(['Elements', integer(page.count)], ['Highest index + 1', integer(page.length)]),
+        facts(
+          ['Elements', integer(page.count)],
+          ['Length (highest index + 1)', integer(page.length)],
+        ),
       );
       const rows = page.elements.map((/** @type {Element} */ { index, value }) => [
         el('code', {}, index),

@@ -101,3 +101,12 @@ export function integer(value) {
 export function submitButton(text) {
   return el('button', { type: 'submit' }, text);
 }
+
+/** @param {(string | string[])[]} options each a value, or a value and its label */
+export function select(options) {
+  const items = options.map((option) => {
+    const [value, label = value] = [option].flat();
+    return el('option', { value }, label);
+  });
+  return /** @type {HTMLSelectElement} */ (el('select', {}, ...items));
+}

@@ -2,6 +2,8 @@
 import { arrayView } from './array.js';
 import { region } from './parts.js';
 import { bloomView, countMinView, cuckooView, tDigestView, topKView } from './sketches.js';
+import { timeSeriesView } from './time-series.js';
+import { vectorSetView } from './vector-set.js';
 
 /** @typedef {import('./parts.js').Chosen} Chosen */
 
@@ -11,6 +13,8 @@ import { bloomView, countMinView, cuckooView, tDigestView, topKView } from './sk
  */
 export const MODULE_VIEWS = {
   array: guarded(arrayView),
+  'TSDB-TYPE': guarded(timeSeriesView),
+  vectorset: guarded(vectorSetView),
   'MBbloom--': guarded(bloomView),
   MBbloomCF: guarded(cuckooView),
   'CMSk-TYPE': guarded(countMinView),

@@ -1,9 +1,9 @@
 /** The Overview tab: this server's INFO and the charts of its last minutes, polled every second. */
-import { chart } from '../charts.js';
 import { ask, el, table } from '../dom.js';
 import * as format from '../format.js';
 import { cluster } from './cluster.js';
 import { clusterKeys } from './cluster-keys.js';
+import { historyCharts } from './history-charts.js';
 import { poll } from './poll.js';
 import { replication } from './replication.js';
 
@@ -21,6 +21,7 @@ let history = [];
  */
 export function showOverview(main, viewer) {
   history = [];
+  const charts = historyCharts();
   const load = () => ask('overview', { since: history.at(-1)?.time ?? 0 });
   /** @type {HTMLElement | undefined} */
   let total;
@@ -31,9 +32,13 @@ export function showOverview(main, viewer) {
     main.replaceChildren(
       summary(info, viewer),
       figures(answer, viewer, total),
-      ...[cluster(nodes), replication(info), curves(), commands(info), keyspace(info)].filter(
-        (part) => part !== null,
-      ),
+      ...[
+        cluster(nodes),
+        replication(info),
+        charts(history),
+        commands(info),
+        keyspace(info),
+      ].filter((part) => part !== null),
     );
   });
 }
@@ -112,61 +117,6 @@ function figures({ info, ownClients }, { mode }, total) {
         el('div', {}, el('dt', {}, name), el('dd', {}, value, el('small', {}, more))),
       ),
     total,
-  );
-}
-
-function curves() {
-  const times = history.map(({ time }) => time);
-  const of = (/** @type {string} */ name) => history.map((moment) => moment[name]);
-  return el(
-    'div',
-    { class: 'panels below' },
-    panel(
-      'Throughput',
-      chart('Commands per second', times, [of('commandsPerSecond')], format.count),
-      ['commands per second'],
-    ),
-    panel('Latency', chart('Mean latency', times, [of('usecPerCommand')], format.usec), [
-      'mean time per command',
-    ]),
-    panel(
-      'Memory',
-      chart('Memory', times, [of('usedBytes'), of('residentBytes')], format.bytes, 1024),
-      ['used', 'resident'],
-    ),
-    panel('Hit rate', chart('Hit rate', times, [of('hitRate')], format.percent), ['keyspace hits']),
-    panel(
-      'Network',
-      chart(
-        'Bytes per second',
-        times,
-        [of('inBytesPerSecond'), of('outBytesPerSecond')],
-        format.bytes,
-      ),
-      ['in per second', 'out per second'],
-    ),
-    panel('Clients', chart('Connected clients', times, [of('clients')], format.count), [
-      'connected',
-    ]),
-  );
-}
-
-/**
- * @param {string} title
- * @param {Node} content
- * @param {string[]} legend
- */
-function panel(title, content, legend) {
-  const names = legend.flatMap((name, i) => [
-    el('b', { class: i === 0 ? '' : 'second' }, '━ '),
-    `${name}   `,
-  ]);
-  return el(
-    'section',
-    { class: 'panel' },
-    el('h2', {}, title),
-    content,
-    el('p', { class: 'legend' }, ...names),
   );
 }
 

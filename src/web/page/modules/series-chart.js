@@ -1,0 +1,157 @@
+/** The chart of a time series, with the controls for its range and aggregation. */
+import { Chart } from '../charts.js';
+import { ask, bar, el, input } from '../dom.js';
+import { integer, note, region, select, submitButton } from './parts.js';
+import { durationText, isDate, parseDuration, parseTime, timeText } from './time-unit.js';
+
+/**
+ * @typedef {[time: string, value: string]} Sample
+ * @typedef {object} Range a reply of /api/time-series-range
+ * @property {Sample[]} points
+ * @property {{ aggregator: string, bucket: string } | null} aggregation
+ * @property {boolean} isDownsampled
+ */
+
+const HEIGHT = 240;
+const AGGREGATORS = 'avg min max sum count first last range std.p std.s var.p var.s twa'.split(' ');
+/** The presets end at the latest sample, so that they also work for old data. In seconds. */
+const PRESETS = {
+  '5 min': 300n,
+  '1 h': 3600n,
+  '24 h': 86_400n,
+  '7 d': 604_800n,
+  '30 d': 2_592_000n,
+};
+
+/**
+ * @param {import('./parts.js').Chosen} chosen
+ * @param {bigint} unit the timestamp units in a second
+ */
+export function seriesChart({ db, failed, key }, unit) {
+  const from = input({ placeholder: 'first sample', class: 'time' });
+  const to = input({ placeholder: 'last sample', class: 'time' });
+  const aggregator = select([['', 'none'], ...AGGREGATORS]);
+  const bucket = input({ placeholder: 'automatic', size: 8, disabled: true });
+  const result = region(failed);
+  /** The exact timestamps behind the texts that were filled in: a local time can be ambiguous. */
+  const filledIn = new Map();
+
+  /** @param {HTMLInputElement} field */
+  const timeIn = ({ value }) =>
+    value.trim() && (filledIn.get(value) ?? parseTime(value.trim(), unit));
+  const load = async () => {
+    const [start, end] = [timeIn(from), timeIn(to)];
+    if (start !== '' && end !== '' && start > end) throw new Error('From is later than To.');
+    const size = bucket.disabled ? '' : bucket.value.trim();
+    /** @type {Range} */
+    const range = await ask('time-series-range', {
+      db,
+      key,
+      from: String(start),
+      to: String(end),
+      aggregator: aggregator.value,
+      bucket: size && String(parseDuration(size, unit)),
+      perSecond: unit === 0n ? '' : String(unit),
+    });
+    if (range.points.length === 0)
+      return [el('p', { class: 'empty' }, 'There are no samples in this range.')];
+    return plot(range, unit, zoom);
+  };
+  const draw = () => result.show(load);
+  /** @type {(start?: bigint, end?: bigint) => void} */
+  const zoom = (start, end) => {
+    from.value = start === undefined ? '' : timeText(start, unit);
+    to.value = end === undefined ? '' : timeText(end, unit);
+    filledIn.set(from.value, start).set(to.value, end);
+    draw();
+  };
+  /** @param {bigint} seconds */
+  const showLatest = (seconds) =>
+    result.show(async (isLatest) => {
+      const start = BigInt((await ask('time-series', { db, key })).last) - seconds * unit;
+      if (isLatest()) zoom(start > 0n ? start : undefined);
+      return [];
+    });
+  aggregator.addEventListener('change', () => {
+    bucket.disabled = aggregator.value === '';
+    draw();
+  });
+
+  draw();
+  return [
+    presetBar(unit, () => zoom(), showLatest),
+    bar(
+      draw,
+      el('label', {}, 'From', from),
+      el('label', {}, 'To', to),
+      el('label', {}, 'Aggregation', aggregator),
+      el('label', {}, 'Bucket', bucket),
+      submitButton('Apply'),
+    ),
+    result.element,
+  ];
+}
+
+/**
+ * @param {bigint} unit
+ * @param {() => void} showAll
+ * @param {(seconds: bigint) => void} showLatest
+ */
+function presetBar(unit, showAll, showLatest) {
+  const presets = Object.entries(unit === 0n ? {} : PRESETS).map(([text, seconds]) =>
+    el('button', { type: 'button', onclick: () => showLatest(seconds) }, text),
+  );
+  return el(
+    'div',
+    { class: 'bar presets', role: 'group', 'aria-label': 'Range' },
+    el('button', { type: 'button', onclick: showAll }, 'All'),
+    ...presets,
+    presets.length > 0 && el('span', { class: 'note' }, 'up to the last sample'),
+  );
+}
+
+/**
+ * @param {Range} range
+ * @param {bigint} unit
+ * @param {(start: bigint, end: bigint) => void} zoom
+ */
+function plot({ aggregation, isDownsampled, points }, unit, zoom) {
+  const times = points.map(([time]) => BigInt(time));
+  const values = points.map(([, value]) => (Number.isFinite(Number(value)) ? Number(value) : null));
+  const at = (/** @type {number} */ index) => times.at(index) ?? 0n;
+  const bucket = BigInt(aggregation?.bucket ?? 1);
+  const name = aggregation
+    ? `${aggregation.aggregator} per ${durationText(bucket, unit)}`
+    : 'value';
+  const hasDates = isDate(at(-1), unit);
+  // Distances from the first timestamp stay exact where the timestamps themselves would be rounded.
+  const origin = at(-1) > Number.MAX_SAFE_INTEGER ? at(0) : 0n;
+  const xs = times.map((time) =>
+    hasDates ? (Number(time) * 1000) / Number(unit) : Number(time - origin),
+  );
+  const chart = new Chart({
+    names: [name],
+    height: HEIGHT,
+    format: (value) => String(Number(value.toPrecision(12))),
+    describe: (index) => timeText(at(index), unit),
+    onZoom: (first, last) => zoom(at(first), at(last) + bucket - 1n),
+    ...(!hasDates && {
+      formatX: (/** @type {number} */ x) => (Number.isInteger(x) ? String(origin + BigInt(x)) : ''),
+    }),
+  });
+  const noun = `${aggregation ? 'bucket' : 'sample'}${points.length === 1 ? '' : 's'}`;
+  const count = `${integer(points.length)} ${noun}`;
+  const span = `from ${timeText(at(0), unit)} to ${timeText(at(-1), unit)}`;
+  chart.show(`Time series: ${count} ${span}`, xs, [values]);
+  const gaps = values.filter((value) => value === null).length;
+  return [
+    chart,
+    isDownsampled &&
+      note(el('strong', {}, `Downsampled to ${name}: the range has too many points.`)),
+    note(
+      `${count} ${span}. `,
+      gaps > 0 ? `Gaps for NaN or infinite values: ${integer(gaps)}. ` : '',
+      'Drag across the chart to zoom in.',
+    ),
+  ];
+}

@@ -1,0 +1,101 @@
+/** An index's definition, progress and failures. The panel refreshes while the index is being built. */
+import { ask, bytesElement, el, nameElement, table } from '../dom.js';
+import * as format from '../format.js';
+import { facts, integer, keyLink, region } from '../modules/parts.js';
+
+/**
+ * @typedef {import('../modules/parts.js').Shown} Shown
+ * @typedef {{ name: Shown, identifier: Shown, type: string, options: string[][] }} Field
+ * @typedef {object} Index a reply of /api/search-index
+ * @property {Shown} name
+ * @property {string} keyType
+ * @property {Shown[]} prefixes
+ * @property {Shown | null} filter
+ * @property {Field[]} fields
+ * @property {number} documents
+ * @property {number} bytes
+ * @property {boolean} isIndexing
+ * @property {number} progress 0 to 1
+ * @property {number} failures
+ * @property {(import('../modules/parts.js').Named & { error: Shown }) | null} lastFailure
+ */
+
+const REFRESH_MS = 500;
+
+/**
+ * @param {string} index base64url
+ * @param {import('../dom.js').Viewer} viewer
+ * @param {(fields: Field[]) => void} onSchema
+ */
+export function indexDetails(index, { failed }, onSchema) {
+  const { element, show } = region(failed, {
+    class: 'panel',
+    role: 'region',
+    'aria-label': 'Index details',
+  });
+  const load = async () => {
+    /** @type {Index} */
+    const info = await ask('search-index', { index });
+    if (info.isIndexing) setTimeout(() => element.isConnected && show(load), REFRESH_MS);
+    onSchema(info.fields);
+    return content(info);
+  };
+  show(load);
+  return element;
+}
+
+/** @param {Index} info */
+function content(info) {
+  const { filter, lastFailure, prefixes, progress } = info;
+  const building = el(
+    'span',
+    {},
+    el('progress', { value: progress, 'aria-label': 'Indexing progress' }),
+    ` ${format.percent(progress)}`,
+  );
+  const coversAll = prefixes.length === 0 || prefixes.includes('');
+  const prefixList = el('span', {}, ...prefixes.flatMap((one) => [nameElement(one), ' ']));
+  return [
+    el('h2', {}, nameElement(info.name)),
+    facts(
+      ['Documents', integer(info.documents)],
+      ['Indexing', info.isIndexing ? building : 'complete'],
+      ['Failures', integer(info.failures)],
+      ['Key type', info.keyType],
+      ['Prefixes', coversAll ? 'all keys' : prefixList],
+      ['Memory', format.bytes(info.bytes)],
+    ),
+    filter !== null && el('p', {}, 'Filter: ', bytesElement(filter)),
+    lastFailure !== null &&
+      el(
+        'p',
+        {},
+        el('span', { class: 'error' }, 'Last failure: '),
+        keyLink('0', lastFailure),
+        ' – ',
+        bytesElement(lastFailure.error),
+      ),
+    el('h3', {}, 'Schema'),
+    table(
+      [
+        ['Field', ''],
+        ['Type', ''],
+        ['Options', ''],
+      ],
+      info.fields.map(({ identifier, name, options, type }) => [
+        JSON.stringify(identifier) === JSON.stringify(name)
+          ? bytesElement(name)
+          : el('span', {}, bytesElement(identifier), ' AS ', bytesElement(name)),
+        type,
+        el('code', {}, options.map(optionText).join(', ')),
+      ]),
+      'The index has no fields.',
+    ),
+  ];
+}
+
+/** @param {string[]} option its name, and its value unless it is a flag */
+function optionText([name = '', value]) {
+  if (value === undefined) return name;
+  return `${name.toUpperCase()} ${/^[\w.]+$/.test(value) ? value : JSON.stringify(value)}`;
+}
