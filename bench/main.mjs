@@ -44,6 +44,7 @@ import { benchSync } from './sync.mjs';
 import { benchThreads } from './threads.mjs';
 import { benchUpkeep } from './upkeep.mjs';
 import { benchVectors } from './vectors.mjs';
+import { benchWeb } from './web.mjs';
 
 /**
  * @typedef {object} Options the parsed command line
@@ -95,6 +96,7 @@ const MODES = {
   'cluster-search': benchClusterSearch,
   failover: benchFailover,
   library: benchLibrary,
+  web: ({ keys = 1_000_000 }) => benchWeb({ keys }),
 };
 
 /**
@@ -123,7 +125,7 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --patience 10        the most seconds to spend on narrowing one ratio's interval [2 with --quick]
   --requests N         a fixed number of requests per run instead
   --keys N             keys for memory, persist and sync [2000000] and pauses [10000000],
-                       elements for load [1600000], keys for small-keys [200000],
+                       elements for load [1600000], keys for small-keys [200000] and web [1000000],
                        SETs for append [1000000], commands for replay [325000],
                        members for members and first-write [1000000] and lazy-free [10000000],
                        accesses for hit-rates [1000000], vectors for knn [100000],

@@ -60,6 +60,9 @@ export const GOALS = {
   freeingTurnMs: 1,
   /** Another client's PING while a writer waits for a snapshot to encode its large value. */
   firstWritePingMs: 20,
+  /** The web UI's first answer in a large keyspace, and another client's PING during its scans. */
+  webAnswerMs: 1000,
+  webPingMs: 20,
   /** CPU time per request with `io-threads 2`, relative to a single thread. */
   threads: { mainThread: 0.35, mainThreadWithTls: 0.2, total: 1.3 },
   /** Time to the first PONG: for a process, and for each `createServer()` after the first. */

@@ -19,7 +19,9 @@ import { KeyAccess, typeOf } from './key-access.js';
 
 /** A request returns after about this long, so that the session's other requests get their turn. */
 const SLICE_MS = 50;
-const SCAN_COUNT = 1000;
+/** SCAN's COUNT. A key that is returned costs several times as much as one that is skipped. */
+const DENSE_COUNT = 200;
+const SPARSE_COUNT = 1000;
 /** The keys for which commands are sent in one turn. */
 const BATCH_KEYS = 100;
 const CLUSTER_CURSOR = /^([0-9a-f]+)-(\d+)-(untested|same|wider)-(\d+)$/;
@@ -34,7 +36,7 @@ export interface KeyFilter {
 }
 
 export interface KeyVisitor {
-  /** SCAN's COUNT. */
+  /** A fixed COUNT for SCAN. */
   readonly count?: number;
   visit(names: Buffer[], master: Master): Promise<void>;
   /** Whether to end the slice early. It is asked after all keys of a SCAN reply have been visited. */
@@ -74,17 +76,19 @@ export async function scanSlice(
   visitor: KeyVisitor,
 ): Promise<Slice> {
   const endMs = dateNow() + SLICE_MS;
-  const { count = SCAN_COUNT } = visitor;
   const access = await KeyAccess.of(connections);
   const masters = connections.masters();
   const layout = layoutOf(masters);
   let at = positionOf(cursor, layout);
   const total = cursor === '0' ? await totalKeys(masters) : undefined;
   let scanned = 0;
+  let isSparse = false;
   while (at.master < masters.length) {
     const master = masters[at.master]!;
+    const count = visitor.count ?? (isSparse ? SPARSE_COUNT : DENSE_COUNT);
     await onNode(master, async () => {
       const names = await scanOnce(master, filter, at, count);
+      isSparse = names.length < count / 10;
       await inBatches(names, async (batch) => {
         const readable = master.isLocal
           ? batch.filter((name) => access.mayRead(name))

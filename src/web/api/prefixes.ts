@@ -10,8 +10,8 @@ import { describeKeys } from './keys.js';
 const COLON = 58;
 /** A colon beyond this many bytes does not start a branch, because a prefix must fit in a URL. */
 const PREFIX_MAX_BYTES = 1024;
-/** A slice ends once it has this many branches. */
-const SLICE_BRANCHES = 1000;
+/** A slice ends once it has this many branches, or keys to list. */
+const SLICE_ENTRIES = 1000;
 const BIGGEST_LEAVES = 20;
 
 interface Sum {
@@ -27,7 +27,7 @@ class Level {
   constructor(private readonly prefix: Buffer) {}
 
   get isFull(): boolean {
-    return this.branches.size >= SLICE_BRANCHES;
+    return this.branches.size >= SLICE_ENTRIES;
   }
 
   /** @returns whether the key is a leaf */
@@ -64,7 +64,7 @@ export async function tree({ connections, query }: ApiRequest): Promise<unknown>
       for (const name of names)
         if (wanted[level.add(name, 0) ? 'leaves' : 'nested']-- > 0) listed.push(name);
     },
-    isFull: () => level.isFull || listed.length >= SLICE_BRANCHES,
+    isFull: () => level.isFull || listed.length >= SLICE_ENTRIES,
   });
   return { ...slice, ...level.summary(), keys: await describeKeys(connections, listed) };
 }
