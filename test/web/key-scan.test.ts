@@ -6,6 +6,7 @@ import {
   type RespdCluster,
   type RespdServer,
 } from '../../src/index.js';
+import { Tally } from '../../src/web/page/keys/tally.js';
 import { type Json, Visitor } from './visitor.js';
 
 const OPTIONS = { 'http-port': 'any', 'http-write': true } as const;
@@ -124,6 +125,19 @@ describe('on a single server', () => {
     });
   });
 
+  it('keeps the most frequently used key of a slice under an LFU policy', async () => {
+    await start('~*', '+@all');
+    server.call('CONFIG', 'SET', 'maxmemory-policy', 'allkeys-lfu', 'lfu-log-factor', 0);
+    for (const name of ALL) server.call('DEL', name);
+    for (const name of ALL) server.call('SET', name, 'v');
+    for (let i = 0; i < 50; i++) server.call('GET', 'secret:7');
+    const { json } = await visitor.ask('sample?top');
+    expect(json.keys.length).toBeLessThanOrEqual(40);
+    expect(json.keys.filter((key: Json) => key.frequency > 40)).toMatchObject([
+      { name: 'secret:7', idleSeconds: null },
+    ]);
+  });
+
   it('deletes only with a pattern, a limit and http-write', async () => {
     await start('~*', '+@all');
     expect((await remove({ limit: 60 })).error).toContain('pattern');
@@ -139,4 +153,23 @@ describe('on a single server', () => {
     expect((await remove({ match: '*', limit: 60 })).error).toContain('read-only');
     expect(server.call('DBSIZE')).toBe(50);
   });
+});
+
+it('drops the smallest of too many prefixes, and marks later ones as lower bounds', () => {
+  const tally = new Tally();
+  const add = (prefixes: string[], count: number, bytes: number) =>
+    tally.add({
+      count: count * prefixes.length,
+      bytes: bytes * prefixes.length,
+      branches: prefixes.map((prefix) => [prefix, count, bytes]),
+    });
+  add(['early:'], 5, 10);
+  add(names('one', 20_000), 1, 1);
+  add(['early:', 'late:'], 3, 1000);
+  expect(tally.count).toBe(20_011);
+  expect(tally.top('count', Number.POSITIVE_INFINITY).length).toBeLessThan(15_000);
+  expect(tally.top('bytes', 2)).toEqual([
+    { prefix: 'early:', count: 8, bytes: 1010, isExact: true },
+    { prefix: 'late:', count: 3, bytes: 1000, isExact: false },
+  ]);
 });

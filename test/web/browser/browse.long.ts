@@ -155,7 +155,7 @@ describeUi('browsing keys', (ui) => {
     await text('More keys match now than were confirmed.');
     await text('Deleted 3,000 keys.');
     await button('Close').click();
-    await text('7 keys found.');
+    await text(/^7 keys found/);
     expect(keyTotal()).toBe(285);
   });
 

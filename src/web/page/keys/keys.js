@@ -17,7 +17,7 @@ import { Latest } from './scan.js';
 export function showKeys(main, viewer) {
   const place = new URLSearchParams(location.hash.split('?')[1]);
   const database = databaseField(place.get('db') ?? '0');
-  const placeholder = 'Part of a name, or a pattern such as user:*';
+  const placeholder = 'user, or a pattern: user:*';
   const pattern = input({ value: place.get('match') ?? '', name: 'match', placeholder });
   const type = typeField(place.get('type'));
   const list = el('section', { class: 'panel tree', 'aria-label': 'Search results' });

@@ -39,6 +39,7 @@ export class Scan {
     this.#again,
   );
   #cursor = '0';
+  #hasResult = false;
   #scanned = 0;
   #total = 0;
   #drawnMs = Number.NEGATIVE_INFINITY;
@@ -68,6 +69,7 @@ export class Scan {
         this.#show('running');
         const slice = await job.request(this.#cursor);
         if (owner.signal.aborted) return;
+        this.#hasResult = true;
         this.#cursor = slice.cursor;
         this.#scanned += slice.scanned;
         this.#total = slice.total ?? this.#total;
@@ -87,12 +89,13 @@ export class Scan {
   /** @param {'running' | 'stopped' | 'failed' | 'done'} state */
   #show(state, problem = '') {
     const mayDraw = state !== 'running' || performance.now() - this.#drawnMs >= REDRAW_MS;
-    if (mayDraw && this.#scanned > 0) {
+    if (mayDraw && this.#hasResult) {
       this.job.draw?.();
       this.#drawnMs = performance.now();
     }
     const label = { running: 'Scanning: ', stopped: 'Stopped: ', failed: 'Incomplete: ', done: '' };
     this.#text.textContent = label[state] + this.job.summary(state === 'done');
+    this.#text.hidden = state === 'failed' && !this.#hasResult;
     this.#text.ariaBusy = String(state === 'running');
     this.#toggle.textContent = state === 'running' ? 'Stop' : 'Resume';
     this.#toggle.hidden = state === 'done' || state === 'failed';
