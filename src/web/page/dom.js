@@ -97,16 +97,6 @@ export function table(columns, rows, empty) {
   );
 }
 
-/**
- * The form in which the API takes a key or other bytes.
- * @param {Uint8Array | string} value a string stands for its UTF-8 bytes
- */
-export function base64url(value) {
-  const bytes = typeof value === 'string' ? new TextEncoder().encode(value) : value;
-  const base64 = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
-  return base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
-}
-
 /** An error response from the API. */
 export class ApiError extends Error {
   /**

@@ -1,5 +1,6 @@
 /** Building blocks of the views of module types and of search indexes. */
 import { ApiError, el, nameElement } from '../dom.js';
+import { encode, linkTo } from '../keys/names.js';
 
 /**
  * @typedef {string | { hex: string }} Shown
@@ -86,7 +87,7 @@ export function note(...content) {
  * @param {Named} named
  */
 export function keyLink(db, { key, name }) {
-  return el('a', { href: `#keys?${new URLSearchParams({ db, key })}` }, nameElement(name));
+  return el('a', { href: linkTo('keys', { db, key }) }, nameElement(name));
 }
 
 /**
@@ -109,4 +110,13 @@ export function select(options) {
     return el('option', { value }, label);
   });
   return /** @type {HTMLSelectElement} */ (el('select', {}, ...items));
+}
+
+/**
+ * The form in which the API takes a key or other bytes.
+ * @param {Uint8Array | string} value a string stands for its UTF-8 bytes
+ */
+export function base64url(value) {
+  const bytes = typeof value === 'string' ? new TextEncoder().encode(value) : value;
+  return encode(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
 }

@@ -13,6 +13,8 @@ import { durationText, isDate, parseDuration, parseTime, timeText } from './time
  */
 
 const HEIGHT = 240;
+/** A shorter range is labeled with the time since its first point. */
+const MIN_DATE_SPAN_MS = 10n;
 const AGGREGATORS = 'avg min max sum count first last range std.p std.s var.p var.s twa'.split(' ');
 /** The presets end at the latest sample, so that they also work for old data. In seconds. */
 const PRESETS = {
@@ -123,21 +125,14 @@ function plot({ aggregation, isDownsampled, points }, unit, zoom) {
   const name = aggregation
     ? `${aggregation.aggregator} per ${durationText(bucket, unit)}`
     : 'value';
-  const hasDates = isDate(at(-1), unit);
-  // Distances from the first timestamp stay exact where the timestamps themselves would be rounded.
-  const origin = at(-1) > Number.MAX_SAFE_INTEGER ? at(0) : 0n;
-  const xs = times.map((time) =>
-    hasDates ? (Number(time) * 1000) / Number(unit) : Number(time - origin),
-  );
+  const { xs, ...axis } = timeAxis(times, unit);
   const chart = new Chart({
     names: [name],
     height: HEIGHT,
     format: (value) => String(Number(value.toPrecision(12))),
     describe: (index) => timeText(at(index), unit),
     onZoom: (first, last) => zoom(at(first), at(last) + bucket - 1n),
-    ...(!hasDates && {
-      formatX: (/** @type {number} */ x) => (Number.isInteger(x) ? String(origin + BigInt(x)) : ''),
-    }),
+    ...axis,
   });
   const noun = `${aggregation ? 'bucket' : 'sample'}${points.length === 1 ? '' : 's'}`;
   const count = `${integer(points.length)} ${noun}`;
@@ -154,4 +149,25 @@ function plot({ aggregation, isDownsampled, points }, unit, zoom) {
       'Drag across the chart to zoom in.',
     ),
   ];
+}
+
+/**
+ * The x coordinates, as Unix time in ms where possible. Otherwise they come with their own labels.
+ * @param {bigint[]} times
+ * @param {bigint} unit
+ * @returns {{ xs: number[], formatX?: (x: number) => string }}
+ */
+function timeAxis(times, unit) {
+  const [first = 0n, last = 0n] = [times[0], times.at(-1)];
+  const hasDates = isDate(last, unit);
+  if (hasDates && (first === last || (last - first) * 1000n >= MIN_DATE_SPAN_MS * unit))
+    return { xs: times.map((time) => (Number(time) * 1000) / Number(unit)) };
+  // Distances from the first timestamp stay exact where the timestamps themselves would be rounded.
+  const origin = hasDates || last > Number.MAX_SAFE_INTEGER ? first : 0n;
+  const label = (/** @type {bigint} */ x) =>
+    hasDates ? `+${durationText(x, unit)}` : String(origin + x);
+  return {
+    xs: times.map((time) => Number(time - origin)),
+    formatX: (x) => (Number.isInteger(x) ? label(BigInt(x)) : ''),
+  };
 }

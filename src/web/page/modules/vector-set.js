@@ -1,6 +1,15 @@
 /** The view of a vector set: its settings, a nearest-neighbor search, and its elements. */
-import { ask, bar, base64url, bytesElement, el, input, nameElement, table } from '../dom.js';
-import { facts, integer, note, pagedRegion, region, select, submitButton } from './parts.js';
+import { ask, bar, bytesElement, el, input, nameElement, table } from '../dom.js';
+import {
+  base64url,
+  facts,
+  integer,
+  note,
+  pagedRegion,
+  region,
+  select,
+  submitButton,
+} from './parts.js';
 import { encodeVector } from './typed-vector.js';
 
 /**

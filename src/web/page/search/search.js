@@ -2,8 +2,8 @@
  * The Search tab: the indexes, and the details and query form of one. The URL holds the index, in
  * base64url, and the query: `#search?index=…&query=…`.
  */
-import { ask, bar, base64url, el, input, nameElement } from '../dom.js';
-import { note, region, submitButton } from '../modules/parts.js';
+import { ask, bar, el, input, nameElement } from '../dom.js';
+import { base64url, note, region, submitButton } from '../modules/parts.js';
 import { indexDetails } from './index-details.js';
 import { queryPanel } from './query.js';
 
