@@ -54,6 +54,12 @@ export interface LocalConnection {
   readonly client: Client | undefined;
 }
 
+/** The node that ran a command after all redirections, and whether it required ASKING. */
+interface Route {
+  node?: ClusterNode | undefined;
+  isAsking?: boolean;
+}
+
 interface Remote {
   readonly link: Link;
   /** Resolves when the link is authenticated and has selected `db`. */
@@ -101,6 +107,20 @@ export class Connections {
     const slot = keySlot(key, 0, key.length);
     const request = (args: readonly Argument[]) => this.follow(this.ownerOf(slot), args);
     return { request, command: async (...args) => replyOf(await request(args)) };
+  }
+
+  /** The slot of a key and the address of its master; undefined outside a cluster. */
+  locate(key: Uint8Array): { slot: number; node: string } | undefined {
+    const slot = keySlot(key, 0, key.length);
+    const owner = this.ownerOf(slot);
+    return owner && { slot, node: this.addressOf(owner) };
+  }
+
+  /** Sends WATCH to the node that serves `key`, and returns the connection for the transaction. */
+  async watch(key: Uint8Array): Promise<{ link: Link; isAsking: boolean }> {
+    const route: Route = {};
+    replyOf(await this.follow(this.ownerOf(keySlot(key, 0, key.length)), ['WATCH', key], route));
+    return { link: await this.link(route.node), isAsking: route.isAsking === true };
   }
 
   /** Runs any command on this server, or on the node to which this server redirects it. */
@@ -175,11 +195,13 @@ export class Connections {
   private async follow(
     first: ClusterNode | undefined,
     args: readonly Argument[],
+    route: Route = {},
   ): Promise<TypedReply> {
     let node = first;
     let isAsking = false;
     for (let attempt = 1; ; attempt++) {
       const reply = await this.send(node, args, isAsking);
+      Object.assign(route, { node, isAsking });
       if (reply.type !== 'error' || attempt === MAX_ATTEMPTS) return reply;
       const text = String(reply.bytes);
       const [, kind, slot, host, port] = REDIRECTION.exec(text) ?? [];

@@ -82,9 +82,9 @@ describeWithProgram(CHROMIUM, 'the web UI in a browser', () => {
     await page.getByRole('cell', { name: 'Zoë' }).waitFor();
     await page.getByLabel('Field').fill('to');
     await page.getByRole('button', { name: 'Add' }).click();
-    await page.getByRole('cell', { name: 'to:' }).waitFor();
+    await page.getByRole('term').getByText('to', { exact: true }).waitFor();
     page.once('dialog', (dialog) => dialog.accept());
-    await page.getByRole('button', { name: 'Delete the key' }).click();
+    await page.getByRole('button', { name: 'Delete key' }).click();
     await page.getByText('No key found').waitFor();
     expect(server.keys()).toEqual([]);
   });

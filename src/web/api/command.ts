@@ -33,7 +33,7 @@ function wordsOf({ line, words }: Record<string, unknown>): Buffer[] {
           : Buffer.from(String(word)),
       )
     : splitArgs(Buffer.from(String(line ?? '')))?.map((word) => Buffer.from(word));
-  if (all === undefined) throw new HttpError(400, 'A quote is not closed, or no blank follows it.');
+  if (all === undefined) throw new HttpError(400, 'A quote is not closed, or no space follows it.');
   if (all.length === 0) throw new HttpError(400, 'There is no command.');
   return all;
 }

@@ -1,4 +1,7 @@
-/** The endpoint for one key: its metadata and a page of its value. */
+/**
+ * The endpoints for one key's metadata. `/api/key` adds a page of the value in one reply; the web UI
+ * reads values through the endpoints in values/.
+ */
 import { pairs } from '../../resp/reply-text.js';
 import { type Argument, optional, type Reply } from '../../server/network/link.js';
 import type { Commands } from '../connections.js';
@@ -14,34 +17,77 @@ const STRING_SHOWN_MAX = 256 * 1024;
 /** The limit on a stream's consumer groups, and on the consumers of each. */
 const GROUPS_SHOWN = 100;
 
+/** The command that returns the length, by type. */
+const LENGTHS: Readonly<Record<string, string>> = {
+  string: 'STRLEN',
+  hash: 'HLEN',
+  list: 'LLEN',
+  set: 'SCARD',
+  zset: 'ZCARD',
+  stream: 'XLEN',
+};
+
+/** A key's metadata alone. A fact that the user may not read is null. */
+export async function keyFacts({ connections, query }: ApiRequest): Promise<unknown> {
+  const name = keyOf(query);
+  const link = connections.at(name);
+  const facts = await factsOf(link, name);
+  const length = LENGTHS[facts.type];
+  return {
+    ...facts,
+    ...connections.locate(name),
+    length: length && (await optional(link.command(length, name))),
+  };
+}
+
 /** A key's metadata and one page of its value. */
 export async function key({ connections, query }: ApiRequest): Promise<unknown> {
   const name = keyOf(query);
   const link = connections.at(name);
+  const facts = await factsOf(link, name);
+  const value = await VALUES[facts.type]?.(link, name, cursorOf(query), query.has('long'));
+  return {
+    ...facts,
+    ...value,
+    groups: facts.type === 'stream' ? await groupsOf(link, name, optional) : undefined,
+  };
+}
+
+/** A stream's consumer groups. */
+export async function streamGroups({ connections, query }: ApiRequest): Promise<unknown> {
+  const name = keyOf(query);
+  const groups = await groupsOf(connections.at(name), name, (reply) => reply);
+  return { groups, isCut: groups.length === GROUPS_SHOWN };
+}
+
+async function factsOf(link: Commands, name: Buffer) {
   const [type, ttlMs, encoding, bytes] = await Promise.all([
     link.command('TYPE', name),
-    link.command('PTTL', name),
+    optional(link.command('PTTL', name)),
     optional(link.command('OBJECT', 'ENCODING', name)),
     optional(link.command('MEMORY', 'USAGE', name)),
   ]);
   if (String(type) === 'none') throw new HttpError(404, 'There is no such key.');
-  const read = VALUES[String(type)];
-  const value = await read?.(link, name, cursorOf(query), query.has('long'));
   return {
     ...named(name),
     type: String(type),
     ttlMs,
     encoding: encoding === null ? null : String(encoding),
     bytes,
-    ...value,
-    groups: String(type) === 'stream' ? await groupsOf(link, name) : undefined,
   };
 }
 
-/** A stream's consumer groups as XINFO reports them, each with its consumers as `members`. */
-async function groupsOf(link: Commands, stream: Buffer): Promise<unknown[]> {
+/**
+ * A stream's consumer groups as XINFO reports them, each with its consumers as `members`.
+ * @param handle decides what becomes of an error reply
+ */
+async function groupsOf(
+  link: Commands,
+  stream: Buffer,
+  handle: typeof optional,
+): Promise<unknown[]> {
   const list = async (...args: Argument[]) =>
-    (((await optional(link.command('XINFO', ...args))) ?? []) as Reply[][]).slice(0, GROUPS_SHOWN);
+    (((await handle(link.command('XINFO', ...args))) ?? []) as Reply[][]).slice(0, GROUPS_SHOWN);
   const fields = (flat: Reply[]) =>
     Object.fromEntries(
       pairs(flat.map((item) => (Buffer.isBuffer(item) ? shownShort(item) : item))),

@@ -12,6 +12,7 @@ import { memory, tree } from './prefixes.js';
 import { search, searchIndex, searchIndexes } from './search.js';
 import { clients, clusterKeys, overview, slowlog } from './status.js';
 import { TYPE_ENDPOINTS } from './types/routes.js';
+import { VALUE_ACTIONS, VALUE_ENDPOINTS } from './values/routes.js';
 
 /** The endpoints that a Sentinel has too. */
 export const SENTINEL_ENDPOINTS: Readonly<Record<string, Endpoint>> = { overview, clients };
@@ -22,6 +23,7 @@ export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   search,
   'search-index': searchIndex,
   'search-indexes': searchIndexes,
+  ...VALUE_ENDPOINTS,
   slowlog,
   'cluster-keys': clusterKeys,
   channels,
@@ -39,6 +41,7 @@ export const STREAMS: Readonly<Record<string, SourceFactory>> = {
 };
 
 export const ACTIONS: Readonly<Record<string, Action>> = {
+  ...VALUE_ACTIONS,
   command,
   'delete-keys': deleteKeys,
 };

@@ -4,7 +4,7 @@
  */
 
 /** Longer members are truncated to this many bytes. */
-const MEMBER_SHOWN = 512;
+export const MEMBER_SHOWN = 512;
 const UTF8 = { fatal: true, ignoreBOM: true };
 
 export type Shown = string | { hex: string };

@@ -4,6 +4,7 @@
  */
 import { ask, bar, databaseField, el, input } from '../dom.js';
 import { TYPE_NAMES } from '../types.js';
+import { newKeyButton } from '../values/new-key.js';
 import { showValue } from '../values/value.js';
 import { deleteByPattern } from './delete-keys.js';
 import { Level, leaf } from './key-tree.js';
@@ -33,7 +34,13 @@ export function showKeys(main, viewer) {
   /** @param {string} key base64url */
   const choose = async (key) => {
     remember({ key });
-    await showValue(detail, { db: place.get('db') ?? '0', key, ...viewer, onGone: findAnew });
+    await showValue(detail, {
+      db: place.get('db') ?? '0',
+      key,
+      ...viewer,
+      onGone: findAnew,
+      onRenamed: showNew,
+    });
     if (detail.offsetTop > list.offsetTop) detail.scrollIntoView();
   };
   const find = () => {
@@ -44,6 +51,11 @@ export function showKeys(main, viewer) {
   const findAnew = () => {
     place.delete('key');
     find();
+  };
+  /** @param {string} key base64url */
+  const showNew = (key) => {
+    find();
+    choose(key);
   };
   const deleteMatches = () => {
     findAnew();
@@ -56,6 +68,7 @@ export function showKeys(main, viewer) {
     el('label', { class: 'wide' }, 'Name or pattern', pattern),
     el('label', {}, 'Type', type),
     el('button', { type: 'submit' }, 'Find'),
+    viewer.mayWrite && newKeyButton(viewer, () => database.value, showNew),
     viewer.mayWrite && el('button', { type: 'button', onclick: deleteMatches }, 'Delete matches…'),
   );
   form.role = 'search';

@@ -1,119 +1,111 @@
-/**
- * The detail panel of the selected key: metadata, one page of its value, and a stream's consumer
- * groups.
- */
-import { ApiError, ask, bytesElement, el, NAME_SHOWN, nameElement, table } from '../dom.js';
+/** The panel of the selected key: its name, metadata and actions, and the view of its type. */
+import { ApiError, ask, bytesElement, el, NAME_SHOWN, nameElement } from '../dom.js';
 import * as format from '../format.js';
+import { facts, integer, note, region } from '../modules/parts.js';
 import { MODULE_VIEWS } from '../modules/views.js';
-import { keyChanges } from './key-changes.js';
+import { typeName } from '../types.js';
+import { collectionView, ELEMENT_NOUNS } from './collection.js';
+import { contentView } from './content.js';
+import { jsonView } from './json.js';
+import { keyActions } from './key-actions.js';
+import { streamGroups } from './stream-groups.js';
 
-/** @type {Record<string, string[]>} */
-const COLUMNS = {
-  list: ['Index', 'Member'],
-  set: ['Member'],
-  hash: ['Field', 'Value'],
-  zset: ['Member', 'Score'],
-  stream: ['ID', 'Fields'],
-};
+/**
+ * @typedef {object} Facts a reply of /api/key-facts, with null for what the user may not read
+ * @property {import('./forms.js').Shown} name
+ * @property {string} type
+ * @property {number | null} ttlMs
+ * @property {string | null} encoding
+ * @property {number | null} bytes
+ * @property {number | null} [length]
+ * @property {string} [node]
+ * @property {number} [slot]
+ */
 
 /**
  * @param {HTMLElement} detail
- * @param {import('./key-changes.js').Chosen} chosen
+ * @param {import('./forms.js').Chosen} chosen
  */
-export async function showValue(detail, chosen, cursor = '0') {
-  const { db, failed, key, mayWrite } = chosen;
-  try {
-    const value = await ask('key', { db, key, cursor, long: 1 });
-    const { groups = [], name, next, rows = [], type } = value;
-    const text = type === 'string' || type === 'ReJSON-RL' ? rows[0][0] : undefined;
-    const isCut = text !== undefined && bytesOf(text) < value.length;
-    const columns = (COLUMNS[type] ?? []).map((title) => /** @type {const} */ ([title, '']));
-    const module = Object.hasOwn(MODULE_VIEWS, type) && (await MODULE_VIEWS[type]?.(chosen));
-    const parts = [
+export async function showValue(detail, chosen) {
+  const { db, failed, key } = chosen;
+  // A slow reply fills this element, which the next key's has replaced by then.
+  const { element, show } = region(failed);
+  detail.replaceChildren(element);
+  /** @returns {Promise<Facts | undefined>} undefined if the key does not exist */
+  const readFacts = () =>
+    ask('key-facts', { db, key }).catch((error) => {
+      if (!(error instanceof ApiError && error.status === 404)) throw error;
+    });
+  const load = async () => {
+    const about = await readFacts();
+    if (about === undefined) return [el('p', { class: 'empty' }, 'There is no such key.')];
+    const list = region(failed);
+    list.element.append(factsOf(about));
+    const onChanged = () =>
+      list.show(async () => {
+        const now = await readFacts();
+        // Deleting the last element deletes the key.
+        if (now === undefined && element.isConnected) chosen.onGone();
+        return now === undefined ? [] : [factsOf(now)];
+      });
+    const editing = { ...chosen, onChanged };
+    const { name, type } = about;
+    return [
       el('h2', {}, nameElement(name)),
-      (name.hex ?? name).length > NAME_SHOWN &&
-        el('details', {}, el('summary', {}, 'The whole name'), el('pre', {}, bytesElement(name))),
-      facts(value),
-      ...groups.flatMap(group),
-      groups.length > 0 && el('h3', {}, 'Entries'),
-      ...(module || [
-        text === undefined
-          ? table(
-              columns,
-              rows.map((/** @type {any[]} */ row) => row.map(cell)),
-              type in COLUMNS ? 'Nothing on this page.' : 'Values of this type are not shown here.',
-            )
-          : el('pre', { tabIndex: 0 }, bytesElement(format.json(text) ?? text)),
-      ]),
-      isCut && el('p', { class: 'note' }, `These are the first ${format.bytes(bytesOf(text))}.`),
-      next &&
-        el(
-          'button',
-          { type: 'button', onclick: () => showValue(detail, chosen, next) },
-          'Next members',
-        ),
-      mayWrite &&
-        keyChanges(chosen, type, isCut || type !== 'string' ? undefined : text, () =>
-          showValue(detail, chosen),
-        ),
+      (typeof name === 'string' ? name : name.hex).length > NAME_SHOWN &&
+        el('details', {}, el('summary', {}, 'Full name'), el('pre', {}, bytesElement(name))),
+      list.element,
+      keyActions(editing, name, () => show(load)),
+      ...(await viewOf(editing, type)).map((part) => part ?? false),
     ];
-    detail.replaceChildren(...parts.filter(Boolean));
-  } catch (error) {
-    if (error instanceof ApiError && error.status === 404)
-      detail.replaceChildren(el('p', { class: 'empty' }, error.message));
-    else failed(error);
-  }
+  };
+  await show(load);
 }
 
-/** @param {any} value */
-function facts({ bytes, encoding, length, ttlMs, type }) {
+/**
+ * @param {import('./forms.js').Editing} editing
+ * @param {string} type
+ * @returns {Promise<(Node | false | undefined)[]>}
+ */
+async function viewOf(editing, type) {
+  if (type === 'string') return [await stringView(editing)];
+  if (type === 'ReJSON-RL') return jsonView(editing);
+  if (Object.hasOwn(ELEMENT_NOUNS, type))
+    return [
+      ...(await collectionView(editing, type)),
+      type === 'stream' && (await streamGroups(editing)),
+    ];
+  const module = Object.hasOwn(MODULE_VIEWS, type) && (await MODULE_VIEWS[type]?.(editing));
+  return module || [note('The web UI has no view for this type.')];
+}
+
+/** @param {import('./forms.js').Editing} panel */
+async function stringView(panel) {
+  const { element, show } = region(panel.failed);
+  const onChanged = () => {
+    panel.onChanged();
+    show(load);
+  };
+  /** @returns {Promise<Node[]>} */
+  const load = async () => [await contentView({ ...panel, onChanged }, { type: 'string' }, true)];
+  await show(load);
+  return element;
+}
+
+/** @param {Facts} about */
+function factsOf({ bytes, encoding, length, node, slot, ttlMs, type }) {
+  const unit = type === 'string' ? ' B' : '';
+  /** @type {[string, string | false | undefined][]} */
   const all = [
-    ['Type', type],
+    ['Type', typeName(type)],
     ['Encoding', encoding ?? '–'],
-    [type === 'string' ? 'Bytes of value' : 'Length', String(length ?? '–')],
+    ['Length', length !== undefined && (length === null ? '–' : integer(length) + unit)],
     ['Memory', bytes === null ? '–' : format.bytes(bytes)],
-    ['Time to live', format.ttl(ttlMs)],
+    ['TTL', ttlMs === null ? '–' : format.ttl(ttlMs)],
+    ['Node', node],
+    ['Slot', slot?.toString()],
   ];
-  return el(
-    'dl',
-    { class: 'facts' },
-    ...all.map(([name, text]) => el('div', {}, el('dt', {}, name), el('dd', {}, text))),
+  return facts(
+    ...all.flatMap(([name, text]) => (text ? [/** @type {const} */ ([name, text])] : [])),
   );
-}
-
-/** @param {string | { hex: string }} value */
-function cell(value) {
-  const json = format.json(value);
-  return json === undefined ? bytesElement(value) : el('pre', {}, json);
-}
-
-/** @param {any} group a consumer group as XINFO reports it */
-function group({ lag, 'last-delivered-id': last, members, name, pending }) {
-  const rows = members.map((/** @type {any} */ consumer) => [
-    nameElement(consumer.name),
-    String(consumer.pending),
-    format.duration(consumer.idle / 1000),
-  ]);
-  return [
-    el('h3', {}, 'Group ', nameElement(name)),
-    el(
-      'div',
-      { class: 'note' },
-      `Has read up to ${last}. Pending: ${pending}. Not yet read: ${lag ?? 'unknown'}.`,
-    ),
-    table(
-      [
-        ['Consumer', ''],
-        ['Pending', 'number'],
-        ['Idle', 'number'],
-      ],
-      rows,
-      'It has no consumers.',
-    ),
-  ];
-}
-
-/** @param {string | { hex: string }} text */
-function bytesOf(text) {
-  return typeof text === 'string' ? new TextEncoder().encode(text).length : text.hex.length / 2;
 }

@@ -1,0 +1,146 @@
+/**
+ * `/api/elements`: one page of a hash, list, set, sorted set or stream. Each row has previews of its
+ * values, and a reference (reference.ts) with which it can be opened in full or edited.
+ *
+ * Only hashes have a command for the size of an element. For the other types, the page gets shorter
+ * as the average element gets larger.
+ */
+import { CommandError, optional } from '../../../server/network/link.js';
+import type { Commands } from '../../connections.js';
+import { type ApiRequest, cursorOf, keyOf } from '../endpoint.js';
+import { guessGeo, positionOf } from './geo.js';
+import { choose } from './input.js';
+import {
+  ELEMENTS_PER_PAGE,
+  fieldTimes,
+  hashFields,
+  listElements,
+  type PageRange,
+  scoredMembers,
+  setMembers,
+  streamEntries,
+} from './pages.js';
+import { nameReference } from './reference.js';
+import { digest, preview, versionOf } from './version.js';
+
+/** The bytes that a page should read. */
+const PAGE_BYTES = 512 * 1024;
+/** Elements that are larger on average are read only with the `force` parameter. */
+const AVERAGE_MAX_BYTES = 2 * 1024 * 1024;
+/** The fields and values shown of one stream entry. */
+const ENTRY_VALUES_SHOWN = 200;
+
+interface Collection {
+  readonly lengthCommand: string;
+  read(node: Commands, key: Buffer, range: PageRange, length: number): Promise<object>;
+}
+
+export async function elements({ connections, query }: ApiRequest): Promise<unknown> {
+  const key = keyOf(query);
+  const node = connections.at(key);
+  const type = query.get('type');
+  const { lengthCommand, read } = choose(COLLECTIONS, type, 'type');
+  const [length, bytes] = (await Promise.all([
+    node.command(lengthCommand, key),
+    type === 'hash' ? 0 : optional(node.command('MEMORY', 'USAGE', key)),
+  ])) as [number, number | null];
+  const averageBytes = length === 0 ? 0 : Math.round((bytes ?? 0) / length);
+  if (averageBytes > AVERAGE_MAX_BYTES && !query.has('force')) return { length, averageBytes };
+  const range = {
+    cursor: cursorOf(query),
+    count: Math.min(Math.ceil(PAGE_BYTES / averageBytes), ELEMENTS_PER_PAGE),
+    isDescending: query.get('order') === 'desc',
+  };
+  return { length, ...(await read(node, key, range, length)) };
+}
+
+const COLLECTIONS: Readonly<Record<string, Collection>> = {
+  hash: { lengthCommand: 'HLEN', read: readHash },
+  list: { lengthCommand: 'LLEN', read: readList },
+  set: { lengthCommand: 'SCARD', read: readSet },
+  zset: { lengthCommand: 'ZCARD', read: readSortedSet },
+  stream: { lengthCommand: 'XLEN', read: readStream },
+};
+
+async function readHash(node: Commands, key: Buffer, range: PageRange) {
+  const { names, next } = await hashFields(node, key, range);
+  if (names.length === 0) return { rows: [], next };
+  const sizes = await Promise.all(names.map((name) => node.command('HSTRLEN', key, name)));
+  let budget = PAGE_BYTES;
+  const values = await Promise.all(
+    (sizes as number[]).map((size, i) => {
+      if (size > Math.max(budget, PAGE_BYTES / ELEMENTS_PER_PAGE)) return size;
+      budget -= size;
+      return node.command('HGET', key, names[i]!) as Promise<Buffer | null>;
+    }),
+  );
+  let note: string | undefined;
+  const ttls = await fieldTimes(node, 'HPTTL', key, names).catch((error) => {
+    if (!(error instanceof CommandError && error.code === 'NOPERM')) throw error;
+    note = `Field TTLs are not shown: ${error.message}`;
+  });
+  const rows = names.flatMap((name, i) => {
+    const value = values[i] ?? null;
+    if (value === null) return [];
+    return {
+      ref: { type: 'hash', name: nameReference(name, range) },
+      version: versionOf(value),
+      name: preview(name),
+      value: preview(value),
+      ttlMs: ttls?.[i],
+    };
+  });
+  return { rows, next, note };
+}
+
+async function readList(node: Commands, key: Buffer, range: PageRange, length: number) {
+  const values = await listElements(node, key, range);
+  const page = { cursor: range.cursor, count: values.length, digest: digest(...values) };
+  const rows = values.map((value, i) => {
+    const index = Number(range.cursor) + i;
+    return { ref: { type: 'list', index, page }, index, value: preview(value) };
+  });
+  return { rows, next: after(range, length) };
+}
+
+async function readSet(node: Commands, key: Buffer, range: PageRange) {
+  const { names, next } = await setMembers(node, key, range);
+  const rows = names.map((name) => ({
+    ref: { type: 'set', name: nameReference(name, range) },
+    value: preview(name),
+  }));
+  return { rows, next };
+}
+
+async function readSortedSet(node: Commands, key: Buffer, range: PageRange, length: number) {
+  const opposite = { cursor: '0', count: 1, isDescending: !range.isDescending };
+  const [members, last] = await Promise.all([
+    scoredMembers(node, key, range),
+    scoredMembers(node, key, opposite),
+  ]);
+  const rows = members.map(([name, score], i) => ({
+    ref: { type: 'zset', name: nameReference(name, range), score: String(score) },
+    index: Number(range.cursor) + i,
+    value: preview(name),
+    score: String(score),
+    position: positionOf(Number(String(score))),
+  }));
+  const scores = [...members, ...last].map(([, score]) => Number(String(score)));
+  return { rows, next: after(range, length), geo: guessGeo(scores, Date.now()) };
+}
+
+async function readStream(node: Commands, key: Buffer, range: PageRange) {
+  const entries = await streamEntries(node, key, { ...range, count: range.count + 1 });
+  const rows = entries.slice(0, range.count).map(([id, fields]) => ({
+    ref: { type: 'stream', id: String(id) },
+    id: String(id),
+    fields: fields.slice(0, ENTRY_VALUES_SHOWN).map(preview),
+    fieldCount: fields.length / 2,
+  }));
+  return { rows, next: String(entries[range.count]?.[0] ?? '') };
+}
+
+function after({ count, cursor }: PageRange, length: number): string {
+  const next = Number(cursor) + count;
+  return next < length ? String(next) : '';
+}

@@ -1,0 +1,89 @@
+/** Reads one page of a hash, list, set, sorted set or stream, as bytes. */
+import { pairs } from '../../../resp/reply-text.js';
+import { type Argument, CommandError } from '../../../server/network/link.js';
+import type { Commands } from '../../connections.js';
+import { indexOf } from './input.js';
+
+/** A scan may return no elements. It is resumed this often to fill a page. */
+const MAX_SCANS = 10;
+
+export const ELEMENTS_PER_PAGE = 100;
+
+/** Which page to read. The first has the cursor '0'. */
+export interface PageRange {
+  readonly cursor: string;
+  readonly count: number;
+  /** For sorted sets and streams. */
+  readonly isDescending: boolean;
+}
+
+/** @returns the next cursor ('' at the end) and the field names */
+export async function hashFields(node: Commands, key: Buffer, range: PageRange) {
+  try {
+    return await scan(node, 'HSCAN', key, range, 'NOVALUES');
+  } catch (error) {
+    // NOVALUES needs Redis 7.4.
+    if (!(error instanceof CommandError && error.code === 'ERR')) throw error;
+    const { next, names } = await scan(node, 'HSCAN', key, range);
+    return { next, names: names.filter((_, i) => i % 2 === 0) };
+  }
+}
+
+export function setMembers(node: Commands, key: Buffer, range: PageRange) {
+  return scan(node, 'SSCAN', key, range);
+}
+
+export async function listElements(node: Commands, key: Buffer, { count, cursor }: PageRange) {
+  const from = indexOf(cursor, 'cursor');
+  return (await node.command('LRANGE', key, from, from + count - 1)) as Buffer[];
+}
+
+export async function scoredMembers(node: Commands, key: Buffer, range: PageRange) {
+  const from = indexOf(range.cursor, 'cursor');
+  const order = range.isDescending ? ['REV'] : [];
+  const to = from + range.count - 1;
+  const flat = await node.command('ZRANGE', key, from, to, ...order, 'WITHSCORES');
+  return pairs(flat as Buffer[]) as [member: Buffer, score: Buffer][];
+}
+
+/** The cursor is the ID of the page's first entry. */
+export async function streamEntries(node: Commands, key: Buffer, range: PageRange) {
+  const [command, first, last] = range.isDescending
+    ? ['XREVRANGE', '+', '-']
+    : ['XRANGE', '-', '+'];
+  const from = range.cursor === '0' ? first : range.cursor;
+  const entries = await node.command(command, key, from, last, 'COUNT', range.count);
+  return entries as [id: Buffer, fields: Buffer[]][];
+}
+
+/** Resolves to undefined on a node that has no hash field TTLs (before Redis 7.4). */
+export async function fieldTimes(
+  node: Commands,
+  command: 'HPTTL' | 'HPEXPIRETIME',
+  key: Buffer,
+  fields: readonly Buffer[],
+): Promise<number[] | undefined> {
+  try {
+    return (await node.command(command, key, 'FIELDS', fields.length, ...fields)) as number[];
+  } catch (error) {
+    if (error instanceof CommandError && error.message.startsWith('ERR unknown command'))
+      return undefined;
+    throw error;
+  }
+}
+
+async function scan(
+  node: Commands,
+  command: string,
+  key: Buffer,
+  { count, cursor }: PageRange,
+  ...options: Argument[]
+): Promise<{ next: string; names: Buffer[] }> {
+  for (let scans = 1, from = cursor; ; scans++) {
+    const reply = await node.command(command, key, from, 'COUNT', count, ...options);
+    const [next, names] = reply as [Buffer, Buffer[]];
+    from = String(next);
+    if (from === '0') return { next: '', names };
+    if (names.length > 0 || scans === MAX_SCANS) return { next: from, names };
+  }
+}

@@ -1,0 +1,28 @@
+/** The endpoints and actions of the value panel. */
+import type { Action, Endpoint } from '../endpoint.js';
+import { keyFacts, streamGroups } from '../key.js';
+import { addElement, addJson, newKey } from './add.js';
+import { content, download } from './content.js';
+import { deleteValue, editValue, expireField } from './edit.js';
+import { elements } from './elements.js';
+import { json } from './json.js';
+import { rename } from './rename.js';
+
+export const VALUE_ENDPOINTS: Readonly<Record<string, Endpoint>> = {
+  'key-facts': keyFacts,
+  'stream-groups': streamGroups,
+  elements,
+  json,
+  content,
+  download,
+};
+
+export const VALUE_ACTIONS: Readonly<Record<string, Action>> = {
+  'new-key': newKey,
+  rename,
+  'add-element': addElement,
+  'add-json': addJson,
+  'edit-value': editValue,
+  'delete-value': deleteValue,
+  'expire-field': expireField,
+};

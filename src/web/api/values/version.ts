@@ -1,0 +1,41 @@
+/**
+ * Versions detect that another client has changed a value since the web UI showed it. A version is
+ * a digest of the value, or only its size if it was too large to be read.
+ */
+import { createHash } from 'node:crypto';
+import { HttpError } from '../../http.js';
+import { MEMBER_SHOWN, type Shown, shown } from '../shown.js';
+
+export type Version = string | number;
+
+/** The start of a value in a table. `start` is missing if the value was too large to be read. */
+export interface Preview {
+  readonly size: number;
+  readonly start?: Shown;
+  readonly isCut: boolean;
+}
+
+export function digest(...values: readonly Buffer[]): string {
+  const hash = createHash('sha256');
+  for (const value of values) hash.update(`${value.length}:`).update(value);
+  return hash.digest('base64url');
+}
+
+/** @param value the bytes, or only their size */
+export function versionOf(value: Buffer | number): Version {
+  return typeof value === 'number' ? value : digest(value);
+}
+
+/** @param value the bytes, or only their size */
+export function preview(value: Buffer | number): Preview {
+  if (typeof value === 'number') return { size: value, isCut: true };
+  const isCut = value.length > MEMBER_SHOWN;
+  return { size: value.length, start: shown(value.subarray(0, MEMBER_SHOWN), isCut), isCut };
+}
+
+export function changed(): HttpError {
+  return new HttpError(
+    409,
+    'Another client has changed or deleted this value. Refresh to see its current state.',
+  );
+}

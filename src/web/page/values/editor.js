@@ -1,0 +1,84 @@
+/**
+ * The form that edits one value. It loads the stored bytes whole, and sends their version with the
+ * new value, so it never saves a preview and never overwrites another client's change.
+ */
+import { ask, el, input } from '../dom.js';
+import * as format from '../format.js';
+import { note } from '../modules/parts.js';
+import { act, button, checkbox, form, labelled, textArea } from './forms.js';
+
+/**
+ * @typedef {import('./forms.js').Shown} Shown
+ * @typedef {{ type: string, score?: string } & Record<string, unknown>} Ref names a value in a key
+ */
+
+const ROWS_MAX = 16;
+
+/**
+ * @param {import('./forms.js').Editing} editing
+ * @param {Ref} ref
+ * @param {() => void} onCancel
+ */
+export async function editor(editing, ref, onCancel) {
+  const { db, failed, key } = editing;
+  const { part, version } = await ask('content', { db, key, ref: JSON.stringify(ref), raw: 1 });
+  const score = ref.score === undefined ? undefined : input({ value: ref.score, required: true });
+  const cancel = button('Cancel', onCancel);
+  const tooLong = version === undefined && note('A value over 256 KiB cannot be edited here.');
+  if (tooLong && !score) return el('div', {}, tooLong, cancel);
+  const value = tooLong ? undefined : valueField(ref, part);
+  const save = async () => {
+    await act(editing, 'edit-value', { ref, version, value: value?.read(), score: score?.value });
+    editing.onChanged();
+  };
+  const fields = [...(value?.elements ?? [tooLong]), score && labelled('Score', score)];
+  const element = form(failed, 'Save', save, fields, [cancel]);
+  element.classList.add('editor');
+  return element;
+}
+
+/**
+ * A field for text or, for binary values, hex digits.
+ * @param {Ref} ref
+ * @param {Shown} stored
+ * @returns {{ elements: (Node | false)[], read(): Shown }}
+ */
+function valueField({ type }, stored) {
+  const isJson = type === 'json';
+  // A textarea would turn carriage returns into line feeds.
+  const isText = typeof stored === 'string' && !stored.includes('\r');
+  const text = isText ? (isJson && format.json(stored)) || stored : hexOf(stored);
+  const lines = Math.max(text.split('\n').length, Math.ceil(text.length / 80), 2);
+  const area = textArea(text, Math.min(lines, ROWS_MAX));
+  let isHex = !isText;
+  const hex = checkbox('Hex', isHex, (checked) => {
+    const converted = checked ? hexOf(area.value) : textOf(area.value);
+    if (converted !== undefined) [area.value, isHex] = [converted, checked];
+    /** @type {HTMLInputElement} */ (hex.firstChild).checked = isHex;
+    hint.hidden = converted !== undefined;
+  });
+  const hint = note('Only UTF-8 without carriage returns can be edited as text.');
+  hint.hidden = isText;
+  const label = isJson ? 'JSON' : type.endsWith('set') ? 'Member' : 'Value';
+  return {
+    elements: [labelled(label, area), hint, !isJson && hex],
+    read: () => (isHex ? { hex: area.value.replace(/\s/g, '') } : area.value),
+  };
+}
+
+/** @param {Shown} value */
+function hexOf(value) {
+  if (typeof value !== 'string') return value.hex;
+  const bytes = new TextEncoder().encode(value);
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
+}
+
+/** @param {string} hex @returns {string | undefined} undefined if a textarea cannot hold the bytes */
+function textOf(hex) {
+  try {
+    const text = decodeURIComponent(hex.replace(/\s/g, '').replace(/..?/g, '%$&'));
+    return text.includes('\r') ? undefined : text;
+  } catch {
+    return undefined;
+  }
+}
