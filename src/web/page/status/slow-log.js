@@ -24,16 +24,16 @@ export function showSlowLog(main, viewer) {
   const title = viewer.mode === 'cluster' ? 'Slow log of this node' : 'Slow log';
   poll(main, viewer, { what: 'the slow log', everyMs: REFRESH_MS, load }, (entries) => {
     const rows = entries.map(({ address, command, name, time, usec }) => [
-      new Date(time * 1000).toLocaleString(),
       format.usec(usec),
       el('span', {}, ...command.flatMap((arg) => [bytesElement(arg), ' '])),
+      new Date(time * 1000).toLocaleString(),
       `${address} ${name}`,
     ]);
     const list = table(
       [
-        ['Time', ''],
         ['Duration', 'number'],
         ['Command', 'bytes'],
+        ['Time', ''],
         ['Client', ''],
       ],
       rows,
