@@ -5,13 +5,14 @@ import type { ClusterParts } from './parts.js';
 import type { ClusterNode } from './state/cluster-node.js';
 
 type Settings = Pick<ClusterParts, 'config'>;
+type Address = Pick<ClusterNode, 'ip' | 'port' | 'tlsPort'>;
 
 /** Whether requests to a node use its TLS port. */
-export function prefersTls({ config }: Settings, { port, tlsPort }: ClusterNode): boolean {
+export function prefersTls({ config }: Settings, { port, tlsPort }: Address): boolean {
   return port === 0 || (config.values['tls-cluster'] && tlsPort !== 0);
 }
 
-export function dialTarget({ config }: Settings, node: ClusterNode, tls: boolean): DialTarget {
+export function dialTarget({ config }: Settings, node: Address, tls: boolean): DialTarget {
   const port = tls ? node.tlsPort : node.port;
   return { host: node.ip, port, tls, from: config.values['bind-source-addr'] };
 }

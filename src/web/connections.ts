@@ -8,6 +8,7 @@
 import type { Server } from '../app/server.js';
 import { NodeFlag } from '../cluster/bus/packet.js';
 import { dialTarget, prefersTls } from '../cluster/dial-node.js';
+import { nodeFacts } from '../cluster/node-line.js';
 import type { ClusterNode } from '../cluster/state/cluster-node.js';
 import { keySlot } from '../keyspace/key-slot.js';
 import { clearInterval, setInterval, setTimeout } from '../platform/timers.js';
@@ -165,7 +166,9 @@ export class Connections {
 
   /** The address of a node's client port, for messages. */
   addressOf(node: ClusterNode): string {
-    const { host, port } = dialTarget(this.server, node, prefersTls(this.server, node));
+    // This node's own ports are in its configuration, not in its entry of the view.
+    const facts = nodeFacts(this.server.cluster!.state.view, node);
+    const { host, port } = dialTarget(this.server, facts, prefersTls(this.server, facts));
     return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
   }
 

@@ -90,7 +90,8 @@ describe('on a cluster', () => {
     const cluster = await startCluster(1);
     const [replica] = cluster.replicasOf(cluster.masterOf('a'));
     const [other] = cluster.replicasOf(cluster.masterOf('b'));
-    const monitor = await new LiveVisitor(replica.server).start('monitor', { filter: 'key}' });
+    const monitor = new LiveVisitor(cluster.masterOf('a').server);
+    await monitor.start('monitor', { filter: 'key}' });
     const body = { patterns: '*', shardChannels: 'a b' };
     const subscriber = await new LiveVisitor(replica.server).start('subscribe', body);
     const round = async () => {

@@ -8,6 +8,8 @@
  * left out, and its writes are shown.
  */
 import { NodeFlag } from '../../cluster/bus/packet.js';
+import { nodeFacts } from '../../cluster/node-line.js';
+import type { ClusterView } from '../../cluster/state/view.js';
 import { MAY_CHANGE } from '../../server/api/command-table.js';
 import { type Link, optional } from '../../server/network/link.js';
 import { quoteBytes } from '../../text/quote.js';
@@ -21,7 +23,7 @@ const SETS_LIBRARY = /^"client" "setinfo" "lib-name" "(.*)"$/i;
 const MAX_WEB_CLIENTS = 1000;
 /** Another node buffers without limit for a slow monitor, so the connection is closed at this lag. */
 const MAX_LAG_MS = 3000;
-const LINES_PER_LAG_CHECK = 4096;
+const BYTES_PER_LAG_CHECK = 256 * 1024;
 
 export function monitorSource(parts: SourceParts): Source {
   const { body, connections, queue, server } = parts;
@@ -43,8 +45,8 @@ export function monitorSource(parts: SourceParts): Source {
         const [head, time, db, client = '', name = ''] = HEAD.exec(line) ?? [];
         if (head === undefined) return false;
         const command = line.slice(head.length);
-        checkLag?.(Number(time) * 1000);
-        if (isFromMaster(node, client) || isOwnRead?.(client, name, command)) return true;
+        checkLag?.(Number(time) * 1000, bytes.length);
+        if (isFromMaster(view, node, client) || isOwnRead?.(client, name, command)) return true;
         if (!matches(bytes, time!.length, address)) return true;
         const length = bytes.length > SHOWN_BYTES ? bytes.length - head.length : undefined;
         queue.offer(() => ({
@@ -74,9 +76,9 @@ function matcher(terms: readonly string[]) {
 }
 
 /** Whether a replica received the command from its master, which has reported it already. */
-function isFromMaster(node: Node, client: string): boolean {
-  const master = node?.master;
-  if (master === undefined) return false;
+function isFromMaster(view: ClusterView | undefined, node: Node, client: string): boolean {
+  if (view === undefined || node?.master === undefined) return false;
+  const master = nodeFacts(view, node.master);
   const colon = client.lastIndexOf(':');
   const port = Number(client.slice(colon + 1));
   if (port !== master.port && port !== master.tlsPort) return false;
@@ -109,11 +111,13 @@ async function webReadTest({ local, server }: SourceParts, link: Link) {
 }
 
 /** The smallest difference between the two nodes' clocks counts as no lag. */
-function lagCheck({ server: { clock } }: SourceParts, link: Link): (sentMs: number) => void {
-  let lines = 0;
+function lagCheck({ server: { clock } }: SourceParts, link: Link) {
+  let bytesUntilCheck = 0;
   let offsetMs = Number.POSITIVE_INFINITY;
-  return (sentMs) => {
-    if (lines++ % LINES_PER_LAG_CHECK !== 0) return;
+  return (sentMs: number, bytes: number): void => {
+    bytesUntilCheck -= bytes;
+    if (bytesUntilCheck > 0) return;
+    bytesUntilCheck = BYTES_PER_LAG_CHECK;
     const differenceMs = clock.unixMicros() / 1000 - sentMs;
     offsetMs = Math.min(offsetMs, differenceMs);
     if (differenceMs - offsetMs > MAX_LAG_MS)

@@ -31,6 +31,7 @@ describeUi('the live views', (ui) => {
       ]);
     const row = page.getByRole('row', { name: MARKUP });
     expect((await row.innerText()).includes(`:${ui.serverOf('a').port}`)).toBe(ui.isCluster);
+    if (ui.isCluster) await page.getByRole('cell', { name: `:${ui.servers[0].port}` }).waitFor();
     await ui.look('monitor');
 
     await page.getByLabel('Filter').fill('zoë');

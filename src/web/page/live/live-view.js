@@ -212,7 +212,12 @@ export class LiveView {
  * @param {string | false} size of the whole value, if it is truncated
  */
 export function withCutNote(shown, size) {
-  return el('span', { class: 'payload' }, shown, size && el('small', { class: 'note' }, `… truncated (${size})`));
+  return el(
+    'span',
+    { class: 'payload' },
+    shown,
+    size && el('small', { class: 'note' }, `… truncated (${size})`),
+  );
 }
 
 /** @param {(Node | string)[]} cells */
