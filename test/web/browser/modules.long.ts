@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { withChecksum } from '../../../src/persistence/rdb/payload.js';
 import { describeUi, MARKUP } from './harness.js';
 
 describeUi('the views of module types', (ui) => {
@@ -63,6 +64,12 @@ describeUi('the views of module types', (ui) => {
     await shows('0\titem0');
     await enter('From index', '18446744073709551614');
     await shows('There are no elements from this index on.');
+
+    // A module value with an arbitrary type ID and one integer, in RDB version 11.
+    const unknown = Buffer.from(`078101020304050607010205000b00${'00'.repeat(8)}`, 'hex');
+    ui.call('RESTORE', 'unknown', 0, withChecksum(unknown));
+    await ui.openKey('unknown');
+    await ui.page.getByText('The web UI has no view for this type.').waitFor();
   });
 
   it('charts a time series, and follows its rules', async () => {
