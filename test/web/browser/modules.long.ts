@@ -54,12 +54,14 @@ describeUi('the views of module types', (ui) => {
     await ui.look('t-digest');
 
     ui.call('ARSET', 'seats', 0, ...items(100));
-    ui.call('ARSET', 'seats', '18446744073709551613', MARKUP);
+    ui.call('ARSET', 'seats', '18446744073709551612', MARKUP, `${'x'.repeat(600)}end`);
     await ui.openKey('seats');
     await shows('99\titem99');
     await ui.look('array');
     await press('Next');
-    await shows(`18446744073709551613\t${MARKUP}`);
+    await shows(`18446744073709551612\t${MARKUP}`);
+    await press('Open (603 B)');
+    await shows('xend');
     await press('Previous');
     await shows('0\titem0');
     await enter('From index', '18446744073709551614');
@@ -185,7 +187,10 @@ describeUi('the views of module types', (ui) => {
     await shows('item9\t{"year":2009}\t[1, 2.25, 0]');
 
     ui.call('VADD', 'long', 'VALUES', 9, 0, 0, 0, 0, 0, 0, 0, 0, 2, 'one', 'NOQUANT');
+    ui.call('VSETATTR', 'long', 'one', `{"a":"${'x'.repeat(600)}end"}`);
     await ui.openKey('long');
+    await press('Open (611 B)');
+    await shows('xend');
     await view().getByText('Show').click();
     await shows('[0, 0, 0, 0, 0, 0, 0, 0, 2]');
   });

@@ -1,7 +1,7 @@
 /** The endpoint for an array: its size, and a page of the elements from an index on. */
 import { optional } from '../../../server/network/link.js';
 import { type ApiRequest, cursorOf, keyOf } from '../endpoint.js';
-import { shownShort } from '../shown.js';
+import { preview } from '../values/version.js';
 import { numberOf, readerOf } from './reader.js';
 
 const MAX_INDEX = 2n ** 64n - 2n;
@@ -23,7 +23,7 @@ export async function array(request: ApiRequest): Promise<unknown> {
   const page = (await read('ARSCAN', cursorOf(query), MAX_INDEX, 'LIMIT', limit)) as Buffer[][];
   const elements = page.map(([index, value]) => ({
     index: String(index),
-    value: shownShort(value!),
+    value: preview(value!),
   }));
   const next = BigInt(elements.at(-1)?.index ?? MAX_INDEX) + 1n;
   return {

@@ -5,6 +5,7 @@ import { pairs } from '../../../resp/reply-text.js';
 import { HttpError } from '../../http.js';
 import type { ApiRequest } from '../endpoint.js';
 import { shownShort } from '../shown.js';
+import { preview } from '../values/version.js';
 import { fieldsOf, numberOf, type Reader, readerOf } from './reader.js';
 
 const PAGE_ELEMENTS = 20;
@@ -75,7 +76,7 @@ async function describe(read: Reader, element: Buffer) {
   return {
     element: element.toString('base64url'),
     name: shownShort(element),
-    attributes: attributes && shownShort(attributes),
+    attributes: attributes && preview(attributes),
   };
 }
 

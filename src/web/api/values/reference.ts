@@ -146,6 +146,16 @@ const TYPES: Readonly<Record<string, Resolve>> = {
     return loaded(value);
   },
 
+  async array(node, key, ref) {
+    return loaded(await existing(node.command('ARGET', key, String(ref['index']))));
+  },
+
+  /** The attributes of an element. */
+  async vectorset(node, key, ref) {
+    const element = Buffer.from(String(ref['element']), 'base64url');
+    return loaded(await existing(node.command('VGETATTR', key, element)));
+  },
+
   async json(node, key, ref) {
     const path = pathOf(ref['path']);
     if (ref['context'] !== undefined) {

@@ -1,11 +1,13 @@
 /** The view of an array: its used indexes and their values, a page at a time. */
-import { ask, bar, bytesElement, el, input, table } from '../dom.js';
+import { ask, bar, el, input, table } from '../dom.js';
+import { previewCell } from '../values/rows.js';
 import { facts, integer, pagedRegion, submitButton } from './parts.js';
 
-/** @typedef {{ index: string, value: import('./parts.js').Shown }} Element */
+/** @typedef {{ index: string, value: import('../values/rows.js').Preview }} Element */
 
-/** @param {import('./parts.js').Chosen} chosen */
-export async function arrayView({ db, failed, key }) {
+/** @param {import('../values/forms.js').Editing} chosen */
+export async function arrayView(chosen) {
+  const { db, failed, key } = chosen;
   const summary = el('div');
   // A number field would round an index above 2^53.
   const start = input({ inputMode: 'numeric', pattern: '\\d{1,20}', placeholder: '0' });
@@ -21,7 +23,7 @@ export async function arrayView({ db, failed, key }) {
       );
       const rows = page.elements.map((/** @type {Element} */ { index, value }) => [
         el('code', {}, index),
-        bytesElement(value),
+        previewCell(chosen, { type: 'array', index }, value),
       ]);
       const elements = table(
         [

@@ -1,5 +1,6 @@
 /** The view of a vector set: its settings, a nearest-neighbor search, and its elements. */
 import { ask, bar, bytesElement, el, input, nameElement, table } from '../dom.js';
+import { previewCell } from '../values/rows.js';
 import {
   base64url,
   facts,
@@ -13,9 +14,10 @@ import {
 import { encodeVector } from './typed-vector.js';
 
 /**
- * @typedef {import('./parts.js').Chosen} Chosen
+ * @typedef {import('../values/forms.js').Editing} Chosen
  * @typedef {import('./parts.js').Shown} Shown
- * @typedef {{ element: string, name: Shown, attributes: Shown | null }} Element `element` is in base64url
+ * @typedef {import('../values/rows.js').Preview} Preview
+ * @typedef {{ element: string, name: Shown, attributes: Preview | null }} Element `element` is in base64url
  */
 
 /** @param {Chosen} chosen */
@@ -28,7 +30,7 @@ export async function vectorSetView(chosen) {
     const { elements, next } = await ask('vector-elements', { db, key, cursor });
     const rows = elements.map((/** @type {Element & { vector?: number[] }} */ one) => [
       neighbors.button(one),
-      attributes(one),
+      attributes(chosen, one),
       one.vector ? vectorElement(one.vector) : lazyVector(chosen, one),
     ]);
     const list = table(
@@ -63,7 +65,8 @@ export async function vectorSetView(chosen) {
  * @param {Chosen} chosen
  * @param {number} dimensions those of a query vector
  */
-function neighborSearch({ db, failed, key }, dimensions) {
+function neighborSearch(chosen, dimensions) {
+  const { db, failed, key } = chosen;
   const kind = select([
     ['element', 'Element'],
     ['vector', 'Vector'],
@@ -90,7 +93,7 @@ function neighborSearch({ db, failed, key }, dimensions) {
       count: count.value,
       filter: filter.value.trim(),
     });
-    return neighborTable(neighbors, button);
+    return neighborTable(chosen, neighbors, button);
   };
   /** @param {Element} one */
   const button = ({ element, name }) => {
@@ -121,11 +124,12 @@ function neighborSearch({ db, failed, key }, dimensions) {
 }
 
 /**
+ * @param {Chosen} chosen
  * @param {(Element & { score: number })[]} neighbors
  * @param {(element: Element) => Node} button
  */
-function neighborTable(neighbors, button) {
-  const rows = neighbors.map((one) => [button(one), attributes(one), one.score.toFixed(4)]);
+function neighborTable(chosen, neighbors, button) {
+  const rows = neighbors.map((one) => [button(one), attributes(chosen, one), one.score.toFixed(4)]);
   const list = table(
     [
       ['Element', ''],
@@ -143,9 +147,16 @@ function neighborTable(neighbors, button) {
   ];
 }
 
-/** @param {Element} element */
-function attributes({ attributes: json }) {
-  return json === null ? '–' : bytesElement(json);
+/**
+ * @param {Chosen} chosen
+ * @param {Element} element
+ */
+function attributes(chosen, { attributes: json, element }) {
+  if (json === null) return '–';
+  // Short attributes stay on one line, so that a row is not mostly braces.
+  return json.isCut
+    ? previewCell(chosen, { type: 'vectorset', element }, json)
+    : bytesElement(json.start ?? '');
 }
 
 /** @param {number[]} vector */

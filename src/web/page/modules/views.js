@@ -5,7 +5,7 @@ import { bloomView, countMinView, cuckooView, tDigestView, topKView } from './sk
 import { timeSeriesView } from './time-series.js';
 import { vectorSetView } from './vector-set.js';
 
-/** @typedef {import('./parts.js').Chosen} Chosen */
+/** @typedef {import('../values/forms.js').Editing} Chosen */
 
 /**
  * By the reply of TYPE. A view shows its own errors, so it never rejects.
