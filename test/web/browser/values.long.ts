@@ -18,7 +18,9 @@ describeUi('the value panel', (ui) => {
   const show = async (command: string, ...args: (string | number | Buffer)[]) => {
     ui.call('DEL', KEY);
     ui.call(command, KEY, ...args);
+    const heading = await panel().locator('h2').elementHandle();
     await press('Refresh');
+    await heading!.waitForElementState('hidden');
   };
   const start = async () => {
     ui.page.on('dialog', (dialog) => dialog.accept());
@@ -57,6 +59,9 @@ describeUi('the value panel', (ui) => {
     await press(/^Open gzip/);
     await see('Decompressed from gzip');
     await ui.look('value-open');
+    await show('JSON.SET', '$', `{"html":"${MARKUP}"}`);
+    await see('Members (1)');
+    await row(MARKUP).waitFor();
     ui.call('SET', 'hidden', 1);
     await ui.openKey('hidden');
     await see('NOPERM');
@@ -102,6 +107,7 @@ describeUi('the value panel', (ui) => {
     ui.allowWrites();
     await start();
     await press('Edit');
+    await panel().locator('.editor').waitFor();
     ui.call('SET', KEY, 'a\r\n', 'EX', 1000);
     await save('Value', 'mine');
     await see('Another client has changed');

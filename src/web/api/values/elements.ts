@@ -21,6 +21,7 @@ import {
   streamEntries,
 } from './pages.js';
 import { nameReference } from './reference.js';
+import { mapInSlices } from './slices.js';
 import { digest, preview, versionOf } from './version.js';
 
 /** The bytes that a page should read. */
@@ -65,15 +66,13 @@ const COLLECTIONS: Readonly<Record<string, Collection>> = {
 async function readHash(node: Commands, key: Buffer, range: PageRange) {
   const { names, next } = await hashFields(node, key, range);
   if (names.length === 0) return { rows: [], next };
-  const sizes = await Promise.all(names.map((name) => node.command('HSTRLEN', key, name)));
   let budget = PAGE_BYTES;
-  const values = await Promise.all(
-    (sizes as number[]).map((size, i) => {
-      if (size > Math.max(budget, PAGE_BYTES / ELEMENTS_PER_PAGE)) return size;
-      budget -= size;
-      return node.command('HGET', key, names[i]!) as Promise<Buffer | null>;
-    }),
-  );
+  const values = await mapInSlices(names, async (name) => {
+    const size = (await node.command('HSTRLEN', key, name)) as number;
+    if (size > Math.max(budget, PAGE_BYTES / ELEMENTS_PER_PAGE)) return size;
+    budget -= size;
+    return (await node.command('HGET', key, name)) as Buffer | null;
+  });
   let note: string | undefined;
   const ttls = await fieldTimes(node, 'HPTTL', key, names).catch((error) => {
     if (!(error instanceof CommandError && error.code === 'NOPERM')) throw error;

@@ -7,6 +7,7 @@ import { HttpError } from '../../http.js';
 import { type ApiRequest, cursorOf, keyOf } from '../endpoint.js';
 import { indexOf, jsonParameter } from './input.js';
 import { jsonFact, jsonPath, jsonSize, jsonText, type Path, pathOf } from './json-path.js';
+import { mapInSlices } from './slices.js';
 import { digest, preview, versionOf } from './version.js';
 
 const CHILDREN_PER_PAGE = 50;
@@ -33,22 +34,20 @@ export async function json({ connections, query }: ApiRequest): Promise<unknown>
   if (kind === 'object' && length > (query.has('force') ? NAMES_FORCED_MAX : NAMES_MAX))
     return { ...facts, ref, canForce: length <= NAMES_FORCED_MAX };
   const to = Math.min(from + CHILDREN_PER_PAGE, length);
-  const steps =
+  const steps: Path =
     kind === 'object'
       ? ((await jsonFact(node, ['JSON.OBJKEYS'], key, path)) as Buffer[])
           .slice(from, to)
           .map(String)
       : Array.from({ length: to - from }, (_, i) => from + i);
-  const rows = await Promise.all(
-    steps.map(async (step) => {
-      const childPath = [...path, step];
-      const child = await describe(node, key, childPath);
-      const value =
-        child.size > PREVIEW_MAX_BYTES ? child.size : await jsonText(node, key, childPath);
-      const childRef = { ...ref, path: childPath };
-      return { ...child, step, ref: childRef, value: preview(value), version: versionOf(value) };
-    }),
-  );
+  const rows = await mapInSlices(steps, async (step) => {
+    const childPath = [...path, step];
+    const child = await describe(node, key, childPath);
+    const value =
+      child.size > PREVIEW_MAX_BYTES ? child.size : await jsonText(node, key, childPath);
+    const childRef = { ...ref, path: childPath };
+    return { ...child, step, ref: childRef, value: preview(value), version: versionOf(value) };
+  });
   return { ...facts, ref, rows, next: to < length ? String(to) : '' };
 }
 
