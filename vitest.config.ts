@@ -15,7 +15,7 @@ const ALONE = [
   'test/unit/server/observability/slow-commands.test.ts',
 ];
 
-/** These files start many servers or a browser, or take over ten seconds, so they run in the long suite. */
+/** These files start many servers or take over ten seconds, so they run in the long suite. */
 export const LONG = [
   'test/interchange/**/*.test.ts',
   'test/crash/{damage,disk-full,snapshot-worker,take-away}.test.ts',
@@ -25,7 +25,6 @@ export const LONG = [
   'test/unit/keyspace/defragmenter.test.ts',
   'test/unit/persistence/rdb-damage.test.ts',
   'test/unit/server/memory-recount.test.ts',
-  'test/web/page.test.ts',
 ];
 
 export default defineConfig({

@@ -40,7 +40,7 @@ export interface Commands {
   command(...args: Argument[]): Promise<Reply>;
 }
 
-/** A server that holds keys. Outside a cluster there is one, whose `id` and `address` are empty. */
+/** A master, or in `nodes()` any node. Outside a cluster there is one, whose `id` and `address` are empty. */
 export interface Master extends Commands {
   readonly id: string;
   readonly address: string;
@@ -77,6 +77,16 @@ export class Connections {
     private readonly local: LocalConnection,
     private readonly credentials: Credentials | undefined,
   ) {}
+
+  /**
+   * A visitor that this server rejects must not reach other nodes through it, or learn of them.
+   * @throws CommandError with the reason, such as NOAUTH
+   */
+  async expectAccess(): Promise<void> {
+    const { client, link } = this.local;
+    if (!link.isOpen || client === undefined || (client.gate & ClientGate.NeedsAuth) !== 0)
+      await link.command('PING');
+  }
 
   /** Selects the database on all connections, including later ones. */
   async select(db: string): Promise<void> {
@@ -135,11 +145,8 @@ export class Connections {
    * @throws HttpError if the node cannot be reached or refuses the user
    */
   async link(node: ClusterNode | undefined): Promise<Link> {
-    const { client, link } = this.local;
-    if (node === undefined || this.isMyself(node)) return link;
-    // A visitor that this server rejects must not reach other nodes through it. PING throws the reason.
-    if (!link.isOpen || client === undefined || (client.gate & ClientGate.NeedsAuth) !== 0)
-      await link.command('PING');
+    if (node === undefined || this.isMyself(node)) return this.local.link;
+    await this.expectAccess();
     let remote = this.remotes.get(node);
     if (!remote?.link.isOpen) remote = this.connect(node);
     const { db } = this;
@@ -205,7 +212,8 @@ export class Connections {
     for (let attempt = 1; ; attempt++) {
       const reply = await this.send(node, args, isAsking);
       Object.assign(route, { node, isAsking });
-      if (reply.type !== 'error' || attempt === MAX_ATTEMPTS) return reply;
+      const isLast = attempt === MAX_ATTEMPTS || this.server.cluster === undefined;
+      if (reply.type !== 'error' || isLast) return reply;
       const text = String(reply.bytes);
       const [, kind, slot, host, port] = REDIRECTION.exec(text) ?? [];
       if (text.startsWith('TRYAGAIN ')) {
@@ -213,29 +221,34 @@ export class Connections {
         node = first;
       } else {
         if (kind === undefined) return reply;
-        node = this.targetOf(Number(slot), host!, Number(port), kind === 'ASK');
-        if (node === undefined) return reply;
+        const isOwn = node === undefined || this.isMyself(node);
+        const named = isOwn ? undefined : this.nodeAt(host!, Number(port));
+        node = named ?? this.targetOf(Number(slot), kind === 'ASK');
+        if (node === undefined || (isOwn && this.isMyself(node))) return reply;
       }
       isAsking = kind === 'ASK';
     }
   }
 
-  /** The known node that a redirection names. Its host is missing or ours under some settings. */
-  private targetOf(
-    slot: number,
-    host: string,
-    port: number,
-    isAsk: boolean,
-  ): ClusterNode | undefined {
-    const withPort = (this.server.cluster?.state.view.all ?? []).filter(
-      ({ clientAddress: announced, ...own }) =>
-        [own.port, own.tlsPort, announced.port, announced.tlsPort].includes(port),
-    );
+  /**
+   * Where this server redirects a slot. Its redirections name plain ports, which a TLS cluster lacks,
+   * because the connection to it is in-process.
+   */
+  private targetOf(slot: number, isAsk: boolean): ClusterNode | undefined {
+    return isAsk ? this.server.cluster?.state.view.slots.migrating.get(slot) : this.ownerOf(slot);
+  }
+
+  /** The known node that another node's redirection names. Its host is missing or ours under some settings. */
+  private nodeAt(host: string, port: number): ClusterNode | undefined {
+    const { view } = this.server.cluster!.state;
+    const withPort = view.all.filter((node) => {
+      const { clientAddress: announced, ...own } = nodeFacts(view, node);
+      return [own.port, own.tlsPort, announced.port, announced.tlsPort].includes(port);
+    });
     const named = withPort.find(({ clientAddress: { ipv4, ipv6 }, hostname, ip }) =>
       [ip, hostname, ipv4, ipv6].includes(host || '?'),
     );
-    if (named !== undefined || withPort.length === 1) return named ?? withPort[0];
-    return isAsk ? undefined : this.ownerOf(slot);
+    return named ?? (withPort.length === 1 ? withPort[0] : undefined);
   }
 
   private async send(

@@ -7,7 +7,7 @@ import { CommandError } from '../server/network/link.js';
 import { ACTIONS, ENDPOINTS, SENTINEL_ENDPOINTS, STREAMS } from './api/routes.js';
 import { introduce } from './connections.js';
 import type { History } from './history.js';
-import { asHttpError, HttpError, readJson, sendJson } from './http.js';
+import { asHttpError, HttpError, readJson, send, sendJson } from './http.js';
 import { startLiveStream } from './live/live-stream.js';
 import { type Session, Sessions } from './sessions.js';
 import { runAction } from './user-request.js';
@@ -56,6 +56,7 @@ export class UiApi {
     const ask = endpoint ?? (() => describe(session, this.server));
     const answer = await session
       .enqueue(async () => {
+        if (endpoint !== undefined) await connections.expectAccess();
         await connections.select(query.get('db') ?? '0');
         const settings = this.server.config.values;
         return ask({
@@ -70,7 +71,8 @@ export class UiApi {
       .catch((error) => {
         throw withHeaders(error, headers);
       });
-    sendJson(response, 200, answer, headers);
+    if (Buffer.isBuffer(answer)) send(response, 200, 'application/octet-stream', answer, headers);
+    else sendJson(response, 200, answer, headers);
   }
 
   private async login(request: IncomingMessage, response: ServerResponse): Promise<void> {

@@ -1,6 +1,7 @@
 /** How the web UI reaches the other nodes of a cluster. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createCluster, type RespdCluster, type RespdNode } from '../../src/index.js';
+import { ENDPOINTS } from '../../src/web/api/routes.js';
 import { Visitor } from './visitor.js';
 
 let cluster: RespdCluster;
@@ -8,7 +9,7 @@ let other: RespdNode;
 let visitor: Visitor;
 
 /** The key `a` is on another master than the web UI, which runs on the master of `b`. */
-beforeEach(async () => {
+async function start(options = {}) {
   cluster = await createCluster({
     replicas: 0,
     'http-port': 'any',
@@ -16,10 +17,13 @@ beforeEach(async () => {
     'cluster-node-timeout': 15_000,
     'cluster-databases': 2,
     data: { a: 'remote' },
+    ...options,
   });
   other = cluster.masterOf('a');
   visitor = new Visitor(cluster.masterOf('b').server.httpPort);
-});
+}
+
+beforeEach(() => start());
 
 afterEach(() => cluster.close());
 
@@ -41,6 +45,23 @@ it('follows ASK during a slot migration', async () => {
   expect(json).toEqual({ text: '(integer) 7', isError: false });
 });
 
+it.each([
+  ['plain ports', {}],
+  ['TLS ports only', { tls: true }],
+])('follows redirections from and to its own node, with %s', async (_, options) => {
+  await cluster.close();
+  await start(options);
+  const own = cluster.masterOf('b');
+  const run = async (line: string) => (await visitor.post('command', { line })).json.text;
+  await visitor.ask('session');
+  expect(await run('GET a')).toBe('"remote"');
+  await run('SET b local');
+  await (await cluster.openSlot('b', other)).move('b');
+  expect(await run('GET b')).toBe('"local"');
+  await (await cluster.openSlot('a', own)).move('a');
+  expect(await run('GET a')).toBe('"remote"');
+});
+
 it("is subject to each node's own ACL rules", async () => {
   for (const node of cluster.nodes) addUser(node, node === other ? '~x' : '~*');
   await visitor.login('reader', 'secret');
@@ -59,7 +80,10 @@ it('does not fall back to the default user on a node that lacks the user', async
 
 it('reaches no other node without the login that this node requires', async () => {
   cluster.masterOf('b').server.call('CONFIG', 'SET', 'requirepass', 'secret');
-  expect((await read()).status).toBe(401);
+  for (const name of Object.keys(ENDPOINTS)) {
+    const { status, text } = await visitor.ask(`${name}?key=YQ`);
+    expect([name, status, text]).toEqual([name, 401, expect.not.stringContaining('127.0.0.1')]);
+  }
 });
 
 it('names a node that cannot be reached, and reconnects later', async () => {

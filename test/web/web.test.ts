@@ -199,6 +199,15 @@ describe("the web UI's API", () => {
     expect(await redis.object('IDLETIME', 'key')).toBe(10);
   });
 
+  it('runs a script once, even if its error looks like a redirection', async () => {
+    await serve({ 'http-write': true });
+    const visitor = new Visitor(server.httpPort);
+    await visitor.ask('session');
+    const script = "redis.call('INCR', 'runs') return redis.error_reply('TRYAGAIN later')";
+    await visitor.post('command', { words: ['EVAL', script, 0] });
+    expect(await redis.get('runs')).toBe('1');
+  });
+
   it('answers 404 for a missing key or unknown endpoint, and 400 for an invalid database', async () => {
     await serve();
     expect((await new Visitor(server.httpPort).ask('key?key=YQ')).status).toBe(404);

@@ -206,8 +206,11 @@ export class CommandProcessor {
     const { hits, misses } = call.keyspace;
     const verdict = this.pass(client, command, 'request');
     if (verdict === 'run' && command.notRun === notRun) commandStats.skipped(command);
-    Object.assign(command, { calls, failed, rejected });
-    Object.assign(call.keyspace, { hits, misses });
+    command.calls = calls;
+    command.failed = failed;
+    command.rejected = rejected;
+    call.keyspace.hits = hits;
+    call.keyspace.misses = misses;
     return verdict;
   }
 

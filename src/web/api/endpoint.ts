@@ -23,7 +23,7 @@ export interface ApiRequest {
   >;
 }
 
-/** Answers a GET request, and changes nothing. */
+/** Answers a GET request, and changes nothing. A Buffer is sent as it is, and anything else as JSON. */
 export type Endpoint = (request: ApiRequest) => Promise<unknown>;
 
 export interface ActionRequest {

@@ -22,8 +22,8 @@ const SLICE_MS = 50;
 /** SCAN's COUNT. A key that is returned costs several times as much as one that is skipped. */
 const DENSE_COUNT = 200;
 const SPARSE_COUNT = 1000;
-/** The keys for which commands are sent in one turn. */
-const BATCH_KEYS = 100;
+/** The keys for which commands are sent in one turn. Before V8 has optimized the code, 100 take 20 ms. */
+const BATCH_KEYS = 25;
 const CLUSTER_CURSOR = /^([0-9a-f]+)-(\d+)-(untested|same|wider)-(\d+)$/;
 const OPEN_SLOT = /\[\d+-[<>]-/;
 

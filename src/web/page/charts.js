@@ -99,6 +99,16 @@ export class Chart extends HTMLElement {
     return { width: this.clientWidth, height: this.#options.height };
   }
 
+  /**
+   * uPlot's own range would extend into the future for one point, and start in 1970 for none.
+   * @param {number} minSpan
+   * @returns {[number, number]}
+   */
+  #timeRange(minSpan) {
+    const last = this.#data[0]?.at(-1) ?? Date.now();
+    return [Math.min(this.#data[0]?.[0] ?? last, last - minSpan), last];
+  }
+
   /** Names the series, with their values at the cursor. */
   #showLegend() {
     const { describe, format, names } = this.#options;
@@ -132,7 +142,7 @@ export class Chart extends HTMLElement {
       scales: {
         x: {
           time: formatX === undefined,
-          ...(minSpan && { range: (_plot, min, max) => [Math.min(min, max - minSpan), max] }),
+          ...(minSpan && { range: () => this.#timeRange(minSpan) }),
         },
         y: top ? { range: () => [0, top()] } : {},
       },

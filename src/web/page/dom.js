@@ -149,6 +149,7 @@ async function answer(request) {
   } catch {
     throw new ApiError(0, 'The server does not answer.');
   }
+  if (response.headers.get('Content-Type') === 'application/octet-stream') return response.blob();
   const value = await response.json();
   if (!response.ok) throw new ApiError(response.status, value.error);
   return value;

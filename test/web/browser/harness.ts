@@ -81,7 +81,7 @@ export class Ui {
       await expect
         .poll(() => page.evaluate('document.documentElement.scrollWidth'), { timeout: 10_000 })
         .toBe(viewport.width);
-      if (folder === undefined || this.isCluster) continue;
+      if (!folder || this.isCluster) continue;
       for (const theme of ['light', 'dark']) {
         await page.evaluate("document.getElementById('theme').click()");
         await page.screenshot({

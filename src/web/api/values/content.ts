@@ -49,9 +49,9 @@ export async function content(request: ApiRequest): Promise<unknown> {
   };
 }
 
-/** The stored bytes in base64. One command reads them, so a concurrent write cannot tear them. */
-export async function download(request: ApiRequest): Promise<unknown> {
-  return { base64: (await readWhole(await requestedValue(request))).toString('base64') };
+/** The stored bytes. One command reads them, so a concurrent write cannot tear them. */
+export async function download(request: ApiRequest): Promise<Buffer> {
+  return readWhole(await requestedValue(request));
 }
 
 function requestedValue({ connections, query }: ApiRequest): Promise<Value> {

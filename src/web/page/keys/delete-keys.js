@@ -3,8 +3,9 @@
  * deletes at most that many, in slices.
  */
 import { ask, el, nameElement, post } from '../dom.js';
+import { decode, latin1Element } from '../names.js';
+import { facts, keyCount } from '../parts.js';
 import { typeName } from '../types.js';
-import { decode, keyCount, latin1Element } from './names.js';
 import { Latest, Scan } from './scan.js';
 
 /**
@@ -69,15 +70,11 @@ export function deleteByPattern(main, filter, viewer, onDeleted) {
 
 /** @param {Filter} filter */
 function conditions({ db, match, prefix, type }) {
-  /** @param {string} name @param {Node | string} value */
-  const fact = (name, value) => el('div', {}, el('dt', {}, name), el('dd', {}, value));
-  return el(
-    'dl',
-    { class: 'facts' },
-    fact('Pattern', el('code', {}, match)),
-    prefix !== '' && fact('Prefix', latin1Element(decode(prefix))),
-    type !== '' && fact('Type', typeName(type)),
-    fact('Database', db),
+  return facts(
+    ['Pattern', el('code', {}, match)],
+    prefix !== '' && ['Prefix', latin1Element(decode(prefix))],
+    type !== '' && ['Type', typeName(type)],
+    ['Database', db],
   );
 }
 

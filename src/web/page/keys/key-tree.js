@@ -5,8 +5,9 @@
  */
 import { ask, el } from '../dom.js';
 import * as format from '../format.js';
+import { decode, encode, latin1Element } from '../names.js';
+import { integer, keyCount } from '../parts.js';
 import { typeName } from '../types.js';
-import { decode, encode, exactly, keyCount, latin1Element } from './names.js';
 import { Latest, Scan } from './scan.js';
 import { BRANCHES_KEPT, Tally } from './tally.js';
 
@@ -147,7 +148,7 @@ export class Level {
     const isFinal = this.#isDone && isExact;
     const members = this.#groups.get(prefix);
     row.known = isFinal && members?.size === count ? [...members.values()] : undefined;
-    row.count.textContent = `${isFinal ? '' : '≥ '}${exactly(count)}`;
+    row.count.textContent = `${isFinal ? '' : '≥ '}${integer(count)}`;
     if (isOnly) row.details.open = true;
     return row;
   }
@@ -226,6 +227,10 @@ export function leaf({ key, ttlMs, type }, choice) {
     button.setAttribute('aria-current', 'true');
     choice.choose(key);
   });
-  const ttl = ttlMs === null || ttlMs === -1 ? '' : ` · ${format.ttl(ttlMs)}`;
-  return el('li', { class: 'leaf' }, button, el('small', {}, typeName(type) + ttl));
+  return el('li', { class: 'leaf' }, button, el('small', {}, leafLabel({ ttlMs, type })));
+}
+
+/** @param {Pick<Key, 'type' | 'ttlMs'>} key */
+export function leafLabel({ ttlMs, type }) {
+  return typeName(type) + (ttlMs === null || ttlMs === -1 ? '' : ` · ${format.ttl(ttlMs)}`);
 }

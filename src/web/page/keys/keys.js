@@ -3,12 +3,13 @@
  * `prefix` (base64url) limits the search to one branch of the tree.
  */
 import { ask, bar, databaseField, el, input } from '../dom.js';
+import { decode, latin1Element, linkTo } from '../names.js';
+import { select } from '../parts.js';
 import { TYPE_NAMES } from '../types.js';
 import { newKeyButton } from '../values/new-key.js';
 import { showValue } from '../values/value.js';
 import { deleteByPattern } from './delete-keys.js';
-import { Level, leaf } from './key-tree.js';
-import { decode, latin1Element, linkTo } from './names.js';
+import { Level, leaf, leafLabel } from './key-tree.js';
 import { Latest } from './scan.js';
 
 /**
@@ -20,7 +21,8 @@ export function showKeys(main, viewer) {
   const database = databaseField(place.get('db') ?? '0');
   const placeholder = 'user, or a pattern: user:*';
   const pattern = input({ value: place.get('match') ?? '', name: 'match', placeholder });
-  const type = typeField(place.get('type'));
+  const type = select([['', 'Any'], ...Object.entries(TYPE_NAMES)]);
+  type.value = place.get('type') ?? '';
   const list = el('section', { class: 'panel tree', 'aria-label': 'Search results' });
   const detail = el('section', { class: 'panel value', 'aria-label': 'The chosen key' });
   const searches = new Latest(viewer);
@@ -40,6 +42,8 @@ export function showKeys(main, viewer) {
       ...viewer,
       onGone: findAnew,
       onRenamed: showNew,
+      onFacts: (facts) =>
+        list.querySelector('[aria-current=true] + small')?.replaceChildren(leafLabel(facts)),
     });
     if (detail.offsetTop > list.offsetTop) detail.scrollIntoView();
   };
@@ -76,14 +80,6 @@ export function showKeys(main, viewer) {
   find();
   const key = place.get('key');
   if (key !== null) choose(key);
-}
-
-/** @param {string | null} selected */
-function typeField(selected) {
-  const options = [['', 'Any'], ...Object.entries(TYPE_NAMES)].map(([value, name]) =>
-    el('option', { value, selected: value === selected }, name),
-  );
-  return /** @type {HTMLSelectElement} */ (el('select', { name: 'type' }, ...options));
 }
 
 /**

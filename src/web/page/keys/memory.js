@@ -4,7 +4,8 @@
  */
 import { ask, bar, databaseField, el, table } from '../dom.js';
 import * as format from '../format.js';
-import { decode, encode, exactly, keyCount, latin1Element, linkTo } from './names.js';
+import { decode, encode, latin1Element, linkTo } from '../names.js';
+import { integer, keyCount } from '../parts.js';
 import { Latest, Scan } from './scan.js';
 import { Tally } from './tally.js';
 
@@ -158,7 +159,7 @@ function bars(rows, all) {
     rows.map((row) => [
       el('div', { class: 'prefix' }, el('span', {}, row.label), row.link),
       cell(row, 'bytes', format.bytes(row.bytes)),
-      cell(row, 'count', exactly(row.count)),
+      cell(row, 'count', integer(row.count)),
     ]),
     '',
   );

@@ -1,8 +1,9 @@
 /** The view of the biggest and the hottest keys, found by scanning a database. */
 import { ask, bar, databaseField, el, table } from '../dom.js';
 import * as format from '../format.js';
+import { decode, latin1Element, linkTo } from '../names.js';
+import { keyCount } from '../parts.js';
 import { typeName } from '../types.js';
-import { decode, keyCount, latin1Element, linkTo } from './names.js';
 import { Latest, Scan } from './scan.js';
 
 /**

@@ -1,7 +1,7 @@
 /** The view of an array: its used indexes and their values, a page at a time. */
 import { ask, bar, el, input, table } from '../dom.js';
+import { facts, integer, pagedRegion, submitButton } from '../parts.js';
 import { previewCell } from '../values/rows.js';
-import { facts, integer, pagedRegion, submitButton } from './parts.js';
 
 /** @typedef {{ index: string, value: import('../values/rows.js').Preview }} Element */
 

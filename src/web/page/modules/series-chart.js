@@ -1,7 +1,7 @@
 /** The chart of a time series, with the controls for its range and aggregation. */
 import { Chart } from '../charts.js';
 import { ask, bar, el, input } from '../dom.js';
-import { integer, note, region, select, submitButton } from './parts.js';
+import { integer, note, region, select, submitButton } from '../parts.js';
 import { durationText, isDate, parseDuration, parseTime, timeText } from './time-unit.js';
 
 /**
@@ -26,7 +26,7 @@ const PRESETS = {
 };
 
 /**
- * @param {import('./parts.js').Chosen} chosen
+ * @param {import('../parts.js').Chosen} chosen
  * @param {bigint} unit the timestamp units in a second
  */
 export function seriesChart({ db, failed, key }, unit) {

@@ -1,12 +1,12 @@
 /** The views of Bloom and cuckoo filters, count-min sketches, top-k lists and t-digests. */
 import { ask, bar, bytesElement, el, input, table } from '../dom.js';
 import * as format from '../format.js';
-import { facts, integer, note, region, submitButton } from './parts.js';
+import { facts, integer, note, region, submitButton } from '../parts.js';
 
 /**
- * @typedef {import('./parts.js').Chosen} Chosen
+ * @typedef {import('../parts.js').Chosen} Chosen
  * @typedef {{ items: number, capacity: number, filters: number, expansion: number }} Filter
- * @typedef {{ item: import('./parts.js').Shown, count: number }} TopItem
+ * @typedef {{ item: import('../parts.js').Shown, count: number }} TopItem
  * @typedef {{ quantile: string, value: string }} Quantile
  */
 

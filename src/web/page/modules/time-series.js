@@ -1,18 +1,18 @@
 /** The view of a time series: its settings, chart, labels, compaction rules and latest samples. */
 import { ask, bytesElement, el, table } from '../dom.js';
-import { facts, integer, keyLink, select } from './parts.js';
+import { facts, integer, keyLink, select } from '../parts.js';
 import { seriesChart } from './series-chart.js';
 import { durationText, guessUnit, timeText, UNITS } from './time-unit.js';
 
 /**
- * @typedef {import('./parts.js').Chosen} Chosen
- * @typedef {import('./parts.js').Named} Named
+ * @typedef {import('../parts.js').Chosen} Chosen
+ * @typedef {import('../parts.js').Named} Named
  * @typedef {object} Series a reply of /api/time-series
  * @property {string} samples
  * @property {string} last
  * @property {string} retention
  * @property {string} duplicatePolicy
- * @property {import('./parts.js').Shown[][]} labels
+ * @property {import('../parts.js').Shown[][]} labels
  * @property {Named | null} source
  * @property {{ destination: Named, bucket: string, aggregator: string, alignment: string }[]} rules
  * @property {import('./series-chart.js').Sample[]} latest

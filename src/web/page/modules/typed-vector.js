@@ -1,5 +1,5 @@
 /** Converts a vector that the user has typed to the binary form that VSIM and FT.SEARCH take. */
-import { base64url } from './parts.js';
+import { base64url } from '../parts.js';
 
 /** The typed array for each component type. */
 export const COMPONENT_TYPES = {

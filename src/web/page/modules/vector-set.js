@@ -1,6 +1,5 @@
 /** The view of a vector set: its settings, a nearest-neighbor search, and its elements. */
 import { ask, bar, bytesElement, el, input, nameElement, table } from '../dom.js';
-import { previewCell } from '../values/rows.js';
 import {
   base64url,
   facts,
@@ -10,12 +9,13 @@ import {
   region,
   select,
   submitButton,
-} from './parts.js';
+} from '../parts.js';
+import { previewCell } from '../values/rows.js';
 import { encodeVector } from './typed-vector.js';
 
 /**
  * @typedef {import('../values/forms.js').Editing} Chosen
- * @typedef {import('./parts.js').Shown} Shown
+ * @typedef {import('../parts.js').Shown} Shown
  * @typedef {import('../values/rows.js').Preview} Preview
  * @typedef {{ element: string, name: Shown, attributes: Preview | null }} Element `element` is in base64url
  */

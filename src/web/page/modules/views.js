@@ -1,6 +1,7 @@
 /** The views of the module types. Each shows a key's value below its heading and metadata. */
+
+import { region } from '../parts.js';
 import { arrayView } from './array.js';
-import { region } from './parts.js';
 import { bloomView, countMinView, cuckooView, tDigestView, topKView } from './sketches.js';
 import { timeSeriesView } from './time-series.js';
 import { vectorSetView } from './vector-set.js';
@@ -22,7 +23,7 @@ export const MODULE_VIEWS = {
   'TDIS-TYPE': guarded(tDigestView),
 };
 
-/** @param {(chosen: Chosen) => Promise<import('./parts.js').Content>} view */
+/** @param {(chosen: Chosen) => Promise<import('../parts.js').Content>} view */
 function guarded(view) {
   return async (/** @type {Chosen} */ chosen) => {
     const { element, show } = region(chosen.failed, { class: 'module' });

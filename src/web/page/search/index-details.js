@@ -1,10 +1,10 @@
 /** An index's definition, progress and failures. The panel refreshes while the index is being built. */
 import { ask, bytesElement, el, nameElement, table } from '../dom.js';
 import * as format from '../format.js';
-import { facts, integer, keyLink, region } from '../modules/parts.js';
+import { facts, integer, keyLink, region } from '../parts.js';
 
 /**
- * @typedef {import('../modules/parts.js').Shown} Shown
+ * @typedef {import('../parts.js').Shown} Shown
  * @typedef {{ name: Shown, identifier: Shown, type: string, options: string[][] }} Field
  * @typedef {object} Index a reply of /api/search-index
  * @property {Shown} name
@@ -17,7 +17,7 @@ import { facts, integer, keyLink, region } from '../modules/parts.js';
  * @property {boolean} isIndexing
  * @property {number} progress 0 to 1
  * @property {number} failures
- * @property {(import('../modules/parts.js').Named & { error: Shown }) | null} lastFailure
+ * @property {(import('../parts.js').Named & { error: Shown }) | null} lastFailure
  */
 
 const REFRESH_MS = 500;

@@ -1,14 +1,14 @@
 /** The query form of an index, and its results, a page at a time. */
 import { ask, bar, bytesElement, el, input, table } from '../dom.js';
 import * as format from '../format.js';
-import { integer, keyLink, note, pagedRegion, select, submitButton } from '../modules/parts.js';
 import { COMPONENT_TYPES, encodeVector } from '../modules/typed-vector.js';
+import { integer, keyLink, note, pagedRegion, select, submitButton } from '../parts.js';
 
 /**
- * @typedef {import('../modules/parts.js').Shown} Shown
+ * @typedef {import('../parts.js').Shown} Shown
  * @typedef {import('./index-details.js').Field} Field
  * @typedef {{ name: Shown, value: Shown | null, bytes: number }} Value `value` is null if it is binary
- * @typedef {import('../modules/parts.js').Named & { fields: Value[], moreFields: number }} Document
+ * @typedef {import('../parts.js').Named & { fields: Value[], moreFields: number }} Document
  */
 
 /**

@@ -3,12 +3,12 @@
  * base64url, and the query: `#search?index=…&query=…`.
  */
 import { ask, bar, el, input, nameElement } from '../dom.js';
-import { base64url, note, region, submitButton } from '../modules/parts.js';
+import { base64url, note, region, submitButton } from '../parts.js';
 import { indexDetails } from './index-details.js';
 import { queryPanel } from './query.js';
 
 /**
- * @typedef {import('../modules/parts.js').Named} Named
+ * @typedef {import('../parts.js').Named} Named
  * @typedef {{ indexes: Named[] | null, scope: string, allowsPartialResults: boolean }} Listing
  */
 

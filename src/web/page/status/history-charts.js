@@ -10,6 +10,7 @@ import * as format from '../format.js';
  * @property {string} label the start of the chart's description for screen readers
  * @property {Record<string, string>} series the names in the legend, by the field of a Moment
  * @property {(value: number) => string} format
+ * @property {boolean} [needsKeys] whether a Sentinel lacks it
  */
 
 const HEIGHT = 130;
@@ -34,12 +35,14 @@ const METRICS = [
     title: 'Memory',
     label: 'Memory',
     series: { usedBytes: 'used', residentBytes: 'resident' },
+    needsKeys: true,
     format: wholeBytes,
   },
   {
     title: 'Hit rate',
     label: 'Hit rate',
     series: { hitRate: 'keyspace hits' },
+    needsKeys: true,
     format: format.percent,
   },
   {
@@ -56,9 +59,12 @@ const METRICS = [
   },
 ];
 
-/** @returns {(history: Moment[]) => HTMLElement} updates the charts, and returns their element */
-export function historyCharts() {
-  const panels = METRICS.map(panel);
+/**
+ * @param {boolean} isSentinel
+ * @returns {(history: Moment[]) => HTMLElement} updates the charts, and returns their element
+ */
+export function historyCharts(isSentinel) {
+  const panels = METRICS.filter(({ needsKeys }) => !(needsKeys && isSentinel)).map(panel);
   const element = el('div', { class: 'panels below' }, ...panels.map(({ section }) => section));
   return (history) => {
     for (const { update } of panels) update(history);

@@ -21,7 +21,7 @@ let history = [];
  */
 export function showOverview(main, viewer) {
   history = [];
-  const charts = historyCharts();
+  const charts = historyCharts(viewer.mode === 'sentinel');
   const load = () => ask('overview', { since: history.at(-1)?.time ?? 0 });
   /** @type {HTMLElement | undefined} */
   let total;

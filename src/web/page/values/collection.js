@@ -1,7 +1,7 @@
 /** The view of a hash, list, set, sorted set or stream: a paged table, and a form to add an element. */
 import { ask, el, table } from '../dom.js';
 import * as format from '../format.js';
-import { integer, note, select } from '../modules/parts.js';
+import { integer, note, select } from '../parts.js';
 import { elementFields } from './element-fields.js';
 import { act, button, checkbox, form, labelled } from './forms.js';
 import { pages } from './pages.js';

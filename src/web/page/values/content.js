@@ -1,7 +1,7 @@
 /** Shows one value in full, in parts if it is long: a string, an element or a JSON value. */
 import { ask, bytesElement, el } from '../dom.js';
 import * as format from '../format.js';
-import { facts, integer, note } from '../modules/parts.js';
+import { facts, integer, note } from '../parts.js';
 import { editor } from './editor.js';
 import { button, checkbox, errorLine, focusFirstField } from './forms.js';
 import { pages } from './pages.js';
@@ -90,9 +90,7 @@ function notesOn({ canDownload, from, isDecompressed, size, storedSize, to, ...v
  * @param {Content} value
  */
 async function download(query, { isCompressed }) {
-  const binary = atob((await ask('download', query)).base64);
-  const bytes = new Uint8Array(binary.length).map((_, i) => binary.charCodeAt(i));
-  const href = URL.createObjectURL(new Blob([bytes], { type: 'application/octet-stream' }));
+  const href = URL.createObjectURL(await ask('download', query));
   el('a', { href, download: isCompressed ? 'value.gz' : 'value' }).click();
   setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_URL_MS);
 }

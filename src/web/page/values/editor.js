@@ -4,7 +4,7 @@
  */
 import { ask, el, input } from '../dom.js';
 import * as format from '../format.js';
-import { note } from '../modules/parts.js';
+import { note } from '../parts.js';
 import { act, button, checkbox, form, labelled, textArea } from './forms.js';
 
 /**

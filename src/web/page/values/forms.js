@@ -2,10 +2,11 @@
 import { ApiError, ask, bar, el, input, post } from '../dom.js';
 
 /**
- * @typedef {import('../modules/parts.js').Shown} Shown
+ * @typedef {import('../parts.js').Shown} Shown
  * @typedef {object} KeyEvents
  * @property {() => void} onGone called after the key was deleted
  * @property {(key: string) => void} onRenamed called with the new key, in base64url
+ * @property {(facts: { type: string, ttlMs: number | null }) => void} onFacts called whenever they are read
  * @typedef {import('../dom.js').Viewer & KeyEvents & { db: string, key: string }} Chosen
  * @typedef {Chosen & { onChanged(): void }} Editing `onChanged` reloads what shows the value
  */

@@ -4,7 +4,7 @@
  */
 import { ask, bar, el, input, nameElement, table } from '../dom.js';
 import * as format from '../format.js';
-import { integer, note, submitButton } from '../modules/parts.js';
+import { integer, note, submitButton } from '../parts.js';
 import { contentView } from './content.js';
 import { act, button, form, labelled, textArea } from './forms.js';
 import { pages } from './pages.js';

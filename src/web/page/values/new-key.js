@@ -1,6 +1,6 @@
 /** The "New key" button and its dialog. */
 import { el, input } from '../dom.js';
-import { select } from '../modules/parts.js';
+import { select } from '../parts.js';
 import { typeName } from '../types.js';
 import { elementFields } from './element-fields.js';
 import { act, button, form, labelled, ttlField } from './forms.js';

@@ -1,5 +1,5 @@
 /** A paged region that can reload the page that it shows, as is needed after an edit. */
-import { pagedRegion } from '../modules/parts.js';
+import { pagedRegion } from '../parts.js';
 
 /**
  * @param {(error: unknown) => void} failed

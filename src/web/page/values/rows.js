@@ -1,7 +1,7 @@
 /** The cells and buttons of a table of elements. Open and Edit expand a row below the element's. */
 import { bytesElement, el } from '../dom.js';
 import * as format from '../format.js';
-import { region } from '../modules/parts.js';
+import { region } from '../parts.js';
 import { contentView } from './content.js';
 import { editor } from './editor.js';
 import { act, button, errorLine, focusFirstField, ttlForm } from './forms.js';

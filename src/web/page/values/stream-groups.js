@@ -1,7 +1,7 @@
 /** A stream's consumer groups and their consumers. */
 import { ask, el, nameElement, table } from '../dom.js';
 import * as format from '../format.js';
-import { note, region } from '../modules/parts.js';
+import { note, region } from '../parts.js';
 
 /**
  * @typedef {import('./forms.js').Shown} Shown

@@ -1,8 +1,8 @@
 /** The panel of the selected key: its name, metadata and actions, and the view of its type. */
 import { ApiError, ask, bytesElement, el, NAME_SHOWN, nameElement } from '../dom.js';
 import * as format from '../format.js';
-import { facts, integer, note, region } from '../modules/parts.js';
 import { MODULE_VIEWS } from '../modules/views.js';
+import { facts, integer, note, region } from '../parts.js';
 import { typeName } from '../types.js';
 import { collectionView, ELEMENT_NOUNS } from './collection.js';
 import { contentView } from './content.js';
@@ -39,6 +39,7 @@ export async function showValue(detail, chosen) {
   const load = async () => {
     const about = await readFacts();
     if (about === undefined) return [el('p', { class: 'empty' }, 'There is no such key.')];
+    if (element.isConnected) chosen.onFacts(about);
     const list = region(failed);
     list.element.append(factsOf(about));
     const onChanged = () =>
@@ -46,6 +47,7 @@ export async function showValue(detail, chosen) {
         const now = await readFacts();
         // Deleting the last element deletes the key.
         if (now === undefined && element.isConnected) chosen.onGone();
+        else if (now !== undefined && element.isConnected) chosen.onFacts(now);
         return now === undefined ? [] : [factsOf(now)];
       });
     const editing = { ...chosen, onChanged };
@@ -95,17 +97,14 @@ async function stringView(panel) {
 /** @param {Facts} about */
 function factsOf({ bytes, encoding, length, node, slot, ttlMs, type }) {
   const unit = type === 'string' ? ' B' : '';
-  /** @type {[string, string | false | undefined][]} */
-  const all = [
+  return facts(
     ['Type', typeName(type)],
-    ['Encoding', encoding ?? '–'],
-    ['Length', length !== undefined && (length === null ? '–' : integer(length) + unit)],
+    // A module type reports `raw`, which says nothing.
+    (type === 'string' || encoding !== 'raw') && ['Encoding', encoding ?? '–'],
+    length !== undefined && ['Length', length === null ? '–' : integer(length) + unit],
     ['Memory', bytes === null ? '–' : format.bytes(bytes)],
     ['TTL', ttlMs === null ? '–' : format.ttl(ttlMs)],
-    ['Node', node],
-    ['Slot', slot?.toString()],
-  ];
-  return facts(
-    ...all.flatMap(([name, text]) => (text ? [/** @type {const} */ ([name, text])] : [])),
+    node !== undefined && ['Node', node],
+    slot !== undefined && ['Slot', String(slot)],
   );
 }

@@ -2,7 +2,7 @@
  * Key names and prefixes are bytes. The views hold them in latin1, one character per byte, which can
  * be split and compared. URLs and the API have them in base64url.
  */
-import { nameElement } from '../dom.js';
+import { nameElement } from './dom.js';
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
@@ -34,14 +34,4 @@ export function latin1Element(latin1) {
 /** The URL of a view. @param {string} view @param {Record<string, string>} parameters */
 export function linkTo(view, parameters) {
   return `#${view}?${new URLSearchParams(parameters)}`;
-}
-
-/** An exact count with thousands separators. @param {number} n */
-export function exactly(n) {
-  return n.toLocaleString('en-US');
-}
-
-/** @param {number} n */
-export function keyCount(n) {
-  return `${exactly(n)} ${n === 1 ? 'key' : 'keys'}`;
 }

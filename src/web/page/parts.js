@@ -1,6 +1,6 @@
-/** Building blocks of the views of module types and of search indexes. */
-import { ApiError, el, nameElement } from '../dom.js';
-import { encode, linkTo } from '../keys/names.js';
+/** Building blocks that several views share. */
+import { ApiError, el, nameElement } from './dom.js';
+import { encode, linkTo } from './names.js';
 
 /**
  * @typedef {string | { hex: string }} Shown
@@ -71,9 +71,11 @@ export function pagedRegion(failed, label) {
   return { element, show: showPage };
 }
 
-/** @param {(readonly [name: string, value: string | Node])[]} all */
+/** @param {(readonly [name: string, value: string | Node] | false)[]} all */
 export function facts(...all) {
-  const items = all.map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value)));
+  const items = all.map(
+    (fact) => fact && el('div', {}, el('dt', {}, fact[0]), el('dd', {}, fact[1])),
+  );
   return el('dl', { class: 'facts' }, ...items);
 }
 
@@ -119,4 +121,9 @@ export function select(options) {
 export function base64url(value) {
   const bytes = typeof value === 'string' ? new TextEncoder().encode(value) : value;
   return encode(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
+}
+
+/** @param {number} n */
+export function keyCount(n) {
+  return `${integer(n)} ${n === 1 ? 'key' : 'keys'}`;
 }
