@@ -218,6 +218,12 @@ describe.skipIf(LACKS_SUCCESSORS).each(SUCCESSORS)('respd and %s', (peer) => {
     ] as const) {
       await takeOver(master);
       await master.until('CLUSTER INFO', 'cluster_state:ok');
+      // Redis 8.8 stays with the old master if it hears of the demotion before the promotion, even
+      // in a cluster of Redis nodes alone. It does give the slots to the new master.
+      const masterId = await master.text('CLUSTER MYID');
+      await twin.until('CLUSTER NODES', new RegExp(`${masterId} \\S+ master .* 0-16383`));
+      if (!isValkey && Number(await infoField(twin, 'master_port')) !== master.port)
+        await twin.text(`CLUSTER REPLICATE ${masterId}`);
       for (const node of [replica, twin]) {
         await node.until(
           'INFO replication',
