@@ -149,6 +149,9 @@ async function answer(request) {
   } catch {
     throw new ApiError(0, 'The server does not answer.');
   }
+  // Node.js sends this status itself, without a body.
+  if (response.status === 431)
+    throw new ApiError(431, 'The key name or query is too long for the web UI (about 12 KB).');
   if (response.headers.get('Content-Type') === 'application/octet-stream') return response.blob();
   const value = await response.json();
   if (!response.ok) throw new ApiError(response.status, value.error);

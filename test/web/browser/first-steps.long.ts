@@ -23,6 +23,13 @@ describeUi('first steps in the web UI', (ui) => {
     await page.getByText('<script>alert(2)</script>').waitFor();
   });
 
+  it('says why a key with a very long name does not open', async () => {
+    const name = 'k'.repeat(20_000);
+    ui.call('SET', name, 'value');
+    await ui.openKey(name);
+    await ui.page.getByText('too long for the web UI').waitFor();
+  });
+
   it('runs commands and edits keys with http-write', async () => {
     const { page } = ui;
     ui.allowWrites();
