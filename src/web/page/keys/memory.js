@@ -5,7 +5,7 @@
 import { ask, bar, databaseField, el, table } from '../dom.js';
 import * as format from '../format.js';
 import { decode, encode, latin1Element, linkTo } from '../names.js';
-import { integer, keyCount } from '../parts.js';
+import { integer, keyCount, select } from '../parts.js';
 import { Latest, Scan } from './scan.js';
 import { Tally } from './tally.js';
 
@@ -27,14 +27,10 @@ const LEAVES = 10;
 export function showMemory(main, viewer) {
   const query = new URLSearchParams(location.hash.split('?')[1]);
   const database = databaseField(query.get('db') ?? '0');
-  const order = /** @type {HTMLSelectElement} */ (
-    el(
-      'select',
-      { name: 'order' },
-      el('option', { value: 'bytes' }, 'Memory'),
-      el('option', { value: 'count' }, 'Key count'),
-    )
-  );
+  const order = select([
+    ['bytes', 'Memory'],
+    ['count', 'Key count'],
+  ]);
   const panel = el('section', { class: 'panel memory', 'aria-label': 'Memory by prefix' });
   const scans = new Latest(viewer);
   const start = () => {

@@ -1,5 +1,6 @@
 /** The Pub/Sub tab's list of channels that have subscribers. */
-import { ApiError, ask, bar, el, input, nameElement, table } from '../dom.js';
+import { ask, bar, el, input, nameElement, table } from '../dom.js';
+import { note, region } from '../parts.js';
 
 /**
  * @typedef {object} Channel
@@ -15,26 +16,16 @@ import { ApiError, ask, bar, el, input, nameElement, table } from '../dom.js';
  */
 export function activeChannels({ failed }, choose) {
   const match = input({ placeholder: '*', autocapitalize: 'off' });
-  const result = el('div', { class: 'active-channels' }, el('p', { class: 'empty' }, 'Loading…'));
-  let requests = 0;
-  const load = async () => {
-    const request = ++requests;
-    const content = await ask('channels', { match: match.value }).then(
-      (answer) => listing(answer, choose),
-      (error) => {
-        if (error instanceof ApiError && error.status === 401) failed(error);
-        return [el('p', { class: 'error' }, error.message)];
-      },
-    );
-    if (request === requests) result.replaceChildren(...content);
-  };
+  const result = region(failed, { class: 'active-channels' });
+  const load = () =>
+    result.show(async () => listing(await ask('channels', { match: match.value }), choose));
   load();
   return el(
     'section',
     { class: 'panel' },
     el('h2', {}, 'Active channels'),
     bar(load, el('label', { class: 'wide' }, 'Matching', match), el('button', {}, 'Refresh')),
-    result,
+    result.element,
   );
 }
 
@@ -55,7 +46,7 @@ function listing({ channels, hasMore, problems }, choose) {
   const more = `Only the first ${rows.length} are listed. Enter a pattern to see others.`;
   return [
     ...problems.map((problem) => el('p', { class: 'error' }, problem)),
-    ...(hasMore ? [el('p', { class: 'note' }, more)] : []),
+    hasMore && note(more),
     table(
       [
         ['Name', ''],
