@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
-import { freePort } from '../support/programs.js';
+import { freePort } from '../support/ports.js';
 import { type RespClient, showReply } from '../support/resp-client.js';
 import { connectTo, ServerProcess } from '../support/server-process.js';
 

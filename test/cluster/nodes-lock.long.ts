@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Opened } from '../support/opened.js';
-import { freePort } from '../support/programs.js';
+import { freePort } from '../support/ports.js';
 import { TcpProcess } from '../support/tcp-process.js';
 import { Nodes } from './nodes.js';
 

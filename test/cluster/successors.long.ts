@@ -1,7 +1,7 @@
 /** respd in one cluster with Redis 8.8 and Valkey 9.1: the features that Redis 7 lacks. */
 import { describe, expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
-import { freePort } from '../support/programs.js';
+import { freePort } from '../support/ports.js';
 import { ask, run, text } from '../support/resp-client.js';
 import { LACKS_SUCCESSORS, type Successor, startSuccessor } from '../support/successors.js';
 

@@ -9,7 +9,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { type CreateServerOptions, type RespdServer, TlsConfigError } from '../../src/index.js';
 import { type Certificates, KEY_PASSWORD, makeCertificates } from '../support/certificates.js';
 import { Opened } from '../support/opened.js';
-import { freePort } from '../support/programs.js';
+import { freePort } from '../support/ports.js';
 import { RespClient, showReply } from '../support/resp-client.js';
 
 const MIB = 1024 * 1024;

@@ -5,7 +5,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
-import { describeWithProgram, freePort, freePortRow } from '../support/programs.js';
+import { freePort, isPortFree } from '../support/ports.js';
+import { describeWithProgram } from '../support/programs.js';
 import { folder, run } from './project.js';
 
 const RESPD = join(folder, 'node_modules/.bin/respd');
@@ -106,13 +107,13 @@ describe('respd cluster', () => {
 
   test('becomes ready if --user gives the default user a password', async () => {
     const user = '--user default on >secret ~* &* +@all';
-    const child = await start(`--masters 1 --replicas 1 --port ${await freePortRow(2)} ${user}`);
+    const child = await start(`--masters 1 --replicas 1 --port ${await freePort(2)} ${user}`);
     child.kill('SIGINT');
     expect(await once(child, 'close')).toEqual([0, null]);
   });
 
   test('restarts with its data and node IDs, and leaves no process running when killed', async () => {
-    const [dir, port] = [opened.folder(), await freePortRow(4)];
+    const [dir, port] = [opened.folder(), await freePort(4)];
     const first = await start(`--masters 2 --port ${port} --dir ${dir}`);
     const { out } = await respd(`cli -p ${port}`, 'CLUSTER MYID\nINCR a');
     first.kill('SIGINT');
@@ -125,12 +126,11 @@ describe('respd cluster', () => {
       out.replace(/1\n$/, '2\n'),
     );
     second.kill('SIGKILL');
-    for (let i = 0; i < 4; i++)
-      await expect.poll(() => freePort(port + i), PATIENCE).toBe(port + i);
+    for (let i = 0; i < 4; i++) await expect.poll(() => isPortFree(port + i), PATIENCE).toBe(true);
   });
 
   test('stops all nodes if one port is in use', async () => {
-    const [dir, port] = [opened.folder(), await freePortRow(2)];
+    const [dir, port] = [opened.folder(), await freePort(2)];
     await opened.server({ port: port + 1 });
     const { out, status } = await respd(
       `cluster --masters 2 --replicas 0 --port ${port} --dir ${dir}`,

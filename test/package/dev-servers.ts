@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { freePort } from '../support/programs.js';
+import { freePort } from '../support/ports.js';
 import { folder, ROOT, run, write } from './project.js';
 
 const PAGE = readFileSync(join(ROOT, 'docs/dev-servers.md'), 'utf8');

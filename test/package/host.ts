@@ -1,6 +1,6 @@
 /** The host's globals, built-ins, `process` listeners and V8 flags, before and after each feature. */
 import { expect, test } from 'vitest';
-import { freePort } from '../support/programs.js';
+import { freePort } from '../support/ports.js';
 import { run, write } from './project.js';
 
 const PROGRAM = `

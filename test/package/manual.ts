@@ -6,7 +6,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { freePortRow } from '../support/programs.js';
+import { freePort } from '../support/ports.js';
 import { folder, PORT_GUARD, ROOT, run, write } from './project.js';
 
 const DOCS = readdirSync(join(ROOT, 'docs')).filter((name) => name.endsWith('.md'));
@@ -28,7 +28,7 @@ serve() {
 }`;
 
 test.each(PAGES)('the examples of %s run and give the documented results', async (page) => {
-  const first = await freePortRow(PORTS.length);
+  const first = await freePort(PORTS.length);
   const text = readFileSync(join(ROOT, page), 'utf8').replace(
     new RegExp(`\\b(${PORTS.join('|')})\\b`, 'g'),
     (port) => String(first + PORTS.indexOf(Number(port))),

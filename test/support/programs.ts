@@ -1,6 +1,5 @@
-/** Finds external programs and free ports for tests. */
+/** Finds external programs for tests. */
 import { accessSync, constants } from 'node:fs';
-import { createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { describe } from 'vitest';
 
@@ -29,30 +28,5 @@ function isExecutable(path: string): boolean {
     return true;
   } catch {
     return false;
-  }
-}
-
-/** A loopback TCP port that was free a moment ago. @param wanted 0 for any port */
-export function freePort(wanted = 0): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const probe = createServer();
-    probe.once('error', reject);
-    probe.listen(wanted, '127.0.0.1', () => {
-      const address = probe.address();
-      const port = typeof address === 'object' && address !== null ? address.port : 0;
-      probe.close(() => resolve(port));
-    });
-  });
-}
-
-/**
- * The first of `count` consecutive free ports whose cluster bus ports are also free. They lie below
- * the ephemeral range.
- */
-export async function freePortRow(count: number): Promise<number> {
-  for (let first = 10_000 + (process.pid % 200) * 40; ; first += count) {
-    const ports = Array.from({ length: count }, (_, i) => [first + i, first + i + 10_000]).flat();
-    const tried = await Promise.allSettled(ports.map((port) => freePort(port)));
-    if (tried.every(({ status }) => status === 'fulfilled')) return first;
   }
 }

@@ -11,7 +11,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, it } from 'vitest';
-import { findProgram, freePort } from './programs.js';
+import { freePort } from './ports.js';
+import { findProgram } from './programs.js';
 import { RespClient } from './resp-client.js';
 
 const START_TIMEOUT_MS = 10_000;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { distFile } from './dist.js';
 import type { Opened } from './opened.js';
-import { freePort } from './programs.js';
+import { freePort } from './ports.js';
 import { findRedisServer } from './real-redis.js';
 import { RespClient, text } from './resp-client.js';
 import { ServerProcess } from './server-process.js';

@@ -13,7 +13,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { makeCertificates } from '../support/certificates.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
-import { freePort } from '../support/programs.js';
+import { freePort } from '../support/ports.js';
 import { RespClient, text } from '../support/resp-client.js';
 import { seeded } from '../support/seeded.js';
 import { ServerProcess } from '../support/server-process.js';

@@ -2,7 +2,8 @@ import { spawn } from 'node:child_process';
 import { expect, it } from 'vitest';
 import type { RespdServer } from '../../src/index.js';
 import { Opened } from '../support/opened.js';
-import { describeWithProgram, findProgram, freePort } from '../support/programs.js';
+import { freePort } from '../support/ports.js';
+import { describeWithProgram, findProgram } from '../support/programs.js';
 
 const opened = new Opened();
 const EXPORTER = 'prometheus-redis-exporter';

@@ -4,7 +4,7 @@ import { Redis } from 'ioredis';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createServer, type RespdServer } from '../../src/index.js';
 import { Opened } from '../support/opened.js';
-import { freePort } from '../support/programs.js';
+import { freePort } from '../support/ports.js';
 import { EXPORTER_NAMES } from './exporter-names.js';
 import { ask, type Json, type Request, Visitor } from './visitor.js';
 

@@ -4,7 +4,7 @@
  */
 import { expect, test, vi } from 'vitest';
 import { Opened } from '../../support/opened.js';
-import { freePortRow } from '../../support/programs.js';
+import { freePort } from '../../support/ports.js';
 import { startRealRedis } from '../../support/real-redis.js';
 import {
   type Cli,
@@ -27,7 +27,7 @@ const DIRECTIVES = {
 const opened = new Opened();
 
 async function startNodes(kind: 'redis' | 'respd'): Promise<number[]> {
-  const first = await freePortRow(NODES);
+  const first = await freePort(NODES);
   const ports = Array.from({ length: NODES }, (_, i) => first + i);
   vi.stubEnv('REDIS_SERVER', process.env.REDIS_8_SERVER);
   opened.keep({ close: () => vi.unstubAllEnvs() });

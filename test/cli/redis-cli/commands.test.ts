@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createServer, type RespdServer } from '../../../src/index.js';
 import { type Certificates, makeCertificates } from '../../support/certificates.js';
 import { Opened } from '../../support/opened.js';
-import { freePort } from '../../support/programs.js';
+import { freePort } from '../../support/ports.js';
 import {
   type CliSetting,
   cliArgs,

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect } from 'vitest';
 import type { Opened } from '../../support/opened.js';
-import { freePort } from '../../support/programs.js';
+import { freePort } from '../../support/ports.js';
 import { type Kind, TcpProcess } from '../../support/tcp-process.js';
 
 export type NodeProcess = TcpProcess & { readonly id: string };

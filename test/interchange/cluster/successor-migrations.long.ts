@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { CreateServerOptions } from '../../../src/index.js';
 import { Opened } from '../../support/opened.js';
-import { freePort } from '../../support/programs.js';
+import { freePort } from '../../support/ports.js';
 import { ask, type RespClient, run, text } from '../../support/resp-client.js';
 import { LACKS_SUCCESSORS, type Successor, startSuccessor } from '../../support/successors.js';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { makeCertificates } from '../../support/certificates.js';
 import { Opened } from '../../support/opened.js';
-import { freePort } from '../../support/programs.js';
+import { freePort } from '../../support/ports.js';
 import { describeWithRedis } from '../../support/real-redis.js';
 import { showReply } from '../../support/resp-client.js';
 import { type Kind, TcpProcess } from '../../support/tcp-process.js';

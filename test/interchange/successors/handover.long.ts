@@ -12,7 +12,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Facts, textOf } from '../../matrix/read-back.js';
 import { Samples } from '../../matrix/workload.js';
 import { Opened } from '../../support/opened.js';
-import { freePort } from '../../support/programs.js';
+import { freePort } from '../../support/ports.js';
 import { LACKS_SUCCESSORS, SUCCESSORS, type Successor } from '../../support/successors.js';
 import { type Kind, TcpProcess } from '../../support/tcp-process.js';
 import { takeOver } from '../cluster/node-process.js';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { REDIS_VERSION, RESPD_VERSION } from '../../../src/platform/version.js';
 import { Opened } from '../../support/opened.js';
-import { freePort } from '../../support/programs.js';
+import { freePort } from '../../support/ports.js';
 import { TcpProcess } from '../../support/tcp-process.js';
 import { describeUi, MARKUP } from './harness.js';
 
