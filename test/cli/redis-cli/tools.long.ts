@@ -18,6 +18,8 @@ beforeAll(async () => {
   const input = 'RPUSH "l\\xff" a b\nHSET h a b\nSADD s 1\nXADD x 1-1 a b\nARSET array 1 a\n';
   await ownCli(['-p', String(server.port)], { input });
   await ownCli(cliArgs(`-p ${server.port} ACL SETUSER limited on nopass +config|get`));
+  // A rehash changes the order of SCAN. Each lookup advances it, so that it ends here.
+  for (let i = 0; i < 64; i++) server.call('EXISTS', 'x');
 });
 afterAll(() => server.close());
 
