@@ -27,9 +27,11 @@ export const LONG = [
   'test/unit/server/memory-recount.test.ts',
 ];
 
+export const SETUP = ['test/support/background-errors.ts', 'test/support/seed.ts'];
+
 export default defineConfig({
   test: {
-    setupFiles: ['test/support/background-errors.ts'],
+    setupFiles: SETUP,
     testTimeout: 60_000,
     hookTimeout: 60_000,
     expect: { poll: { timeout: 50_000 } },

@@ -3,7 +3,7 @@
  * suite with more iterations. CI runs both suites.
  */
 import { defineConfig } from 'vitest/config';
-import { LONG } from './vitest.config.js';
+import { LONG, SETUP } from './vitest.config.js';
 
 export default defineConfig({
   test: {
@@ -21,7 +21,7 @@ export default defineConfig({
       PROP_COUNT: '10000',
       CHECK_AOF_RUNS: '150',
     },
-    setupFiles: ['test/support/background-errors.ts'],
+    setupFiles: SETUP,
     testTimeout: 600_000,
     hookTimeout: 600_000,
     expect: { poll: { timeout: 50_000 } },

@@ -95,9 +95,9 @@ describe('The AOF and replicas both receive', () => {
 
   it('a DEL for an evicted key before the command that caused the eviction', async () => {
     const value = 'x'.repeat(1000);
-    await told(...Array.from({ length: 200 }, (_, i) => `SET key:${i} ${value}`));
+    await told(...Array.from({ length: 200 }, (_, i) => `SET key:${i} ${value} EX 100`));
     const used = Number(rig.info('memory', 'used_memory'));
-    await told('CONFIG SET maxmemory-policy allkeys-random', `CONFIG SET maxmemory ${used}`);
+    await told('CONFIG SET maxmemory-policy volatile-random', `CONFIG SET maxmemory ${used}`);
     const lines = [
       ...(await toldBoth(`SET one ${value}`)),
       ...(await toldBoth(`SET two ${value}`)),
