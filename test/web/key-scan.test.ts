@@ -89,6 +89,20 @@ describe('in a cluster', () => {
     addUser(narrower.server, '~*', '+@all', '-scan');
     await expect(slices('tree?')).rejects.toThrow(`:${narrower.port} replies: NOPERM`);
   });
+
+  it('warns if it has left out keys that their node may allow', async () => {
+    await start();
+    for (const { server } of cluster.masters) addUser(server, '~open:*', '+@all');
+    const other = cluster.masterOf('a');
+    const [allowed] = ALL.filter(
+      (name) => name.startsWith('secret:') && cluster.masterOf(name) === other,
+    );
+    addUser(other.server, '~open:*', `~${allowed}`, '+@all');
+    await visitor.login('limited', 'secret');
+    for (const path of ['keys?', 'tree?', 'memory?', 'sample?'])
+      expect((await slices(path)).at(-1).warning).toContain("this node's ACL patterns");
+    expect((await slices('tree?match=open:*')).at(-1).warning).toBeUndefined();
+  });
 });
 
 describe('on a single server', () => {

@@ -2,11 +2,12 @@
  * Scans the keys that a user may read, on all masters, one slice per HTTP request.
  *
  * The cursor is `0` at both ends. On a single server it is SCAN's own. In a cluster the masters are
- * scanned one after the other, and the cursor is `LAYOUT-MASTER-RULES-CURSOR`:
+ * scanned one after the other, and the cursor is `LAYOUT-MASTER-RULES-SKIPPED-CURSOR`:
  *
  *     LAYOUT   a digest of the masters and their slots; the scan fails if it changes
  *     MASTER   the index of the current master
  *     RULES    how that master's ACL rules compare with this server's
+ *     SKIPPED  1 once a key of another master was left out without asking that master, else 0
  *     CURSOR   SCAN's cursor on that master
  */
 import { createHash } from 'node:crypto';
@@ -24,8 +25,12 @@ const DENSE_COUNT = 200;
 const SPARSE_COUNT = 1000;
 /** The keys for which commands are sent in one turn. Before V8 has optimized the code, 100 take 20 ms. */
 const BATCH_KEYS = 25;
-const CLUSTER_CURSOR = /^([0-9a-f]+)-(\d+)-(untested|same|wider)-(\d+)$/;
+const CLUSTER_CURSOR = /^([0-9a-f]+)-(\d+)-(untested|same|wider)-([01])-(\d+)$/;
 const OPEN_SLOT = /\[\d+-[<>]-/;
+const MIGRATION_WARNING =
+  'A slot migration is in progress, so keys may be missing or counted twice.';
+const SKIPPED_WARNING =
+  "Keys on other nodes were filtered by this node's ACL patterns. If your rules differ there, keys may be missing.";
 
 /** A key must meet all three conditions. */
 export interface KeyFilter {
@@ -49,13 +54,14 @@ export interface Slice {
   readonly scanned: number;
   /** In the first slice: the number of keys to examine, if the user may run DBSIZE. */
   readonly total: number | undefined;
-  /** In the last slice: the reason that the result may be inexact. */
+  /** In the last slice: the reasons that the result may be inexact. */
   readonly warning: string | undefined;
 }
 
 interface Position {
   master: number;
   rules: 'untested' | 'same' | 'wider';
+  hasSkipped: boolean;
   cursor: string;
 }
 
@@ -97,16 +103,18 @@ export async function scanSlice(
       });
     });
     scanned += count;
-    if (at.cursor === '0') at = { master: at.master + 1, rules: 'untested', cursor: '0' };
+    if (at.cursor === '0') at = { ...at, master: at.master + 1, rules: 'untested' };
     if (visitor.isFull() || dateNow() >= endMs) break;
   }
   if (at.master < masters.length) {
-    const next = layout === '' ? at.cursor : [layout, at.master, at.rules, at.cursor].join('-');
+    const parts = [layout, at.master, at.rules, Number(at.hasSkipped), at.cursor];
+    const next = layout === '' ? at.cursor : parts.join('-');
     return { cursor: next, scanned, total, warning: undefined };
   }
-  const warning = layout === '' ? undefined : await migrationWarning(masters);
+  const warnings = at.hasSkipped ? [SKIPPED_WARNING] : [];
+  if (layout !== '' && (await isMigrating(masters))) warnings.push(MIGRATION_WARNING);
   if (layoutOf(connections.masters()) !== layout) throw layoutChanged();
-  return { cursor: '0', scanned, total, warning };
+  return { cursor: '0', scanned, total, warning: warnings.join(' ') || undefined };
 }
 
 /** Lets the event loop serve other clients after each batch, and once if there are no keys. */
@@ -151,6 +159,7 @@ async function readableOnOther(
   const probe = at.rules === 'untested' && possible.find((name) => !access.mayRead(name));
   if (probe) at.rules = (await typeOf(connections, probe)) === undefined ? 'same' : 'wider';
   const tried = possible.filter((name) => at.rules === 'wider' || access.mayRead(name));
+  if (tried.length < names.length) at.hasSkipped = true;
   const types = await Promise.all(tried.map((name) => typeOf(connections, name)));
   return tried.filter((_, i) => types[i] !== undefined);
 }
@@ -175,11 +184,17 @@ function layoutOf(masters: readonly Master[]): string {
 }
 
 function positionOf(text: string, layout: string): Position {
-  if (text === '0' || layout === '') return { master: 0, rules: 'untested', cursor: text };
-  const [, began, master, rules, cursor] = CLUSTER_CURSOR.exec(text) ?? [];
+  if (text === '0' || layout === '')
+    return { master: 0, rules: 'untested', hasSkipped: false, cursor: text };
+  const [, began, master, rules, skipped, cursor] = CLUSTER_CURSOR.exec(text) ?? [];
   if (cursor === undefined) throw new HttpError(400, 'The cursor is invalid.');
   if (began !== layout) throw layoutChanged();
-  return { master: Number(master), rules: rules as Position['rules'], cursor };
+  return {
+    master: Number(master),
+    rules: rules as Position['rules'],
+    hasSkipped: skipped === '1',
+    cursor,
+  };
 }
 
 function layoutChanged(): HttpError {
@@ -195,11 +210,9 @@ async function totalKeys(masters: readonly Master[]): Promise<number | undefined
 }
 
 /** Keys move before their slot does, and only the two nodes of a migration know about it. */
-async function migrationWarning(masters: readonly Master[]): Promise<string | undefined> {
+async function isMigrating(masters: readonly Master[]): Promise<boolean> {
   const views = await Promise.all(
     masters.map((master) => optional(master.command('CLUSTER', 'NODES'))),
   );
-  return views.some((view) => OPEN_SLOT.test(String(view)))
-    ? 'A slot migration is in progress, so keys may be missing or counted twice.'
-    : undefined;
+  return views.some((view) => OPEN_SLOT.test(String(view)));
 }

@@ -166,6 +166,7 @@ describeUi('browsing keys', (ui) => {
     await ui.loginWith('~user:1*', '%R~user*', '%W~sess:*', '+@all');
     await ui.open('#keys');
     await text('31 keys found.');
+    if (ui.isCluster) await text("filtered by this node's ACL patterns");
     await link('Memory').click();
     await text('in 31 keys.');
     await ui.open('#top');
