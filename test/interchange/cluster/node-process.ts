@@ -8,20 +8,7 @@ import { type Kind, TcpProcess } from '../../support/tcp-process.js';
 
 export type NodeProcess = TcpProcess & { readonly id: string };
 
-const START_TRIES = 3;
-
-/** An outgoing connection can take a free port before the node binds it, so such a start is repeated. */
 export async function startNode(opened: Opened, kind: Kind): Promise<NodeProcess> {
-  for (let tries = 1; ; tries++) {
-    try {
-      return await startOnFreePorts(opened, kind);
-    } catch (error) {
-      if (tries === START_TRIES || !/address already in use/i.test(String(error))) throw error;
-    }
-  }
-}
-
-async function startOnFreePorts(opened: Opened, kind: Kind): Promise<NodeProcess> {
   const node = await TcpProcess.start(opened, kind, [
     'cluster-enabled yes',
     `cluster-port ${await freePort()}`,
@@ -77,12 +64,19 @@ export async function settled(nodes: readonly NodeProcess[]): Promise<void> {
 }
 
 /**
- * Promotes a replica, repeating CLUSTER FAILOVER until it is a master. Redis replies OK but does
- * nothing if the masters voted on that shard within two node timeouts, or if the replica started an
- * election within four.
+ * Promotes a replica, repeating CLUSTER FAILOVER until it is a master with a newer config epoch.
+ * Redis replies OK but does nothing if the masters voted on that shard within two node timeouts, or
+ * if the replica started an election within four. Soon after an election, Redis 7 even counts those
+ * votes again: it is then a master with its old epoch, until another node corrects it.
  */
-export function takeOver(replica: NodeProcess): Promise<void> {
-  return replica.until('CLUSTER FAILOVER', 'to a replica');
+export async function takeOver(replica: NodeProcess): Promise<void> {
+  // A replica reports its master's epoch.
+  const epoch = async () =>
+    Number(/cluster_my_epoch:(\d+)/.exec(await replica.text('CLUSTER INFO'))![1]);
+  const before = await epoch();
+  const hasWon = async () =>
+    (await replica.text('CLUSTER FAILOVER')).includes('to a replica') && (await epoch()) > before;
+  await expect.poll(hasWon, { timeout: 60_000 }).toBe(true);
 }
 
 export function reshard(from: NodeProcess, to: NodeProcess, slots: number): Promise<string> {
