@@ -117,6 +117,8 @@ describeWithRedis('Sentinels', () => {
     const redis = all.client();
     const taken: number[] = [];
     let isOver = false;
+    // A closed client rejects at once: after a failure the loop would starve the event loop.
+    opened.keep({ close: () => void (isOver = true) });
     const writing = (async () => {
       for (let i = 0; !isOver; i++)
         await redis.sadd('set', i).then(
