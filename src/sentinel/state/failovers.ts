@@ -27,6 +27,20 @@ export interface FailoverParts {
   readonly members: Members;
 }
 
+/**
+ * A Redis master does not request an ACK for FAILOVER. It waits for the one that a replica sends
+ * every second, so a shorter timeout would fail at random.
+ */
+const MIN_PAUSE_MS = 1500;
+
+/**
+ * How long a coordinated failover may pause writes. The pause also blocks our hello PUBLISH and the
+ * PINGs behind it, so it should end before the master looks SDOWN.
+ */
+function pauseLimitMs({ options }: Group): number {
+  return Math.max(Math.ceil(options['down-after-milliseconds'] / 2), MIN_PAUSE_MS);
+}
+
 export class Failovers {
   constructor(private readonly parts: FailoverParts) {
     parts.election.onVote = (group) => this.advance(group);
@@ -137,7 +151,7 @@ export class Failovers {
       this.publish(group, failover);
     } else if (
       view.nowMs - failover.stateMs >
-      options[isCoordinated ? 'down-after-milliseconds' : 'failover-timeout']
+      (isCoordinated ? 2 * pauseLimitMs(group) : options['failover-timeout'])
     ) {
       if (isCoordinated) links.send(master, ['FAILOVER', 'ABORT']);
       this.abort(group, 'slave-timeout');
@@ -163,10 +177,8 @@ export class Failovers {
 
   private handOver(group: Group, failover: Failover): void {
     const { address, listedAs } = failover.promoted!;
-    // The write pause also blocks our hello PUBLISH and the PINGs behind it. It must end before the
-    // master looks SDOWN.
-    const timeoutMs = Math.ceil(group.options['down-after-milliseconds'] / 2);
-    const words = ['FAILOVER', 'TO', listedAs, String(address.port), 'TIMEOUT', String(timeoutMs)];
+    const timeout = String(pauseLimitMs(group));
+    const words = ['FAILOVER', 'TO', listedAs, String(address.port), 'TIMEOUT', timeout];
     this.parts.links.send(group.master, words, (answer) => {
       if (
         answer instanceof Error &&

@@ -35,6 +35,22 @@ test('a dead master is replaced by the replica with the highest offset, using re
   );
 });
 
+test.each([
+  [1000, 1500],
+  [30_000, 15_000],
+])(
+  'with down-after-milliseconds %i, a coordinated failover gives the replica %i ms to catch up',
+  (downAfterMs, pauseMs) => {
+    const rig = watching(`down-after-milliseconds m ${downAfterMs}`);
+    rig.state.admin.failover(rig.group, 'coordinated');
+    rig.pass(2 * pauseMs - 100);
+    expect(rig.sent).toContain(`FAILOVER TO ${C} 1 TIMEOUT ${pauseMs}`);
+    expect(rig.count('-failover-abort')).toBe(0);
+    rig.pass(500);
+    expect(rig.count('-failover-abort-slave-timeout')).toBe(1);
+  },
+);
+
 test('a misconfigured replica is fixed after failover-timeout, and a failover is retried after twice that', () => {
   const rig = watching(`known-sentinel m 127.0.0.9 1 ${OTHER_ID}`);
   rig.servers.set(B, replicaInfo(C));
