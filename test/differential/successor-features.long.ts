@@ -201,7 +201,8 @@ describe.skipIf(LACKS_SUCCESSORS).each(SUCCESSORS)('compared with %s', (peer) =>
       await writer.closed();
       await admin.send('CONFIG', 'SET', 'client-output-buffer-limit', 'normal 1mb 0 0');
       await ask(admin, 'SETRANGE big 20000000 x');
-      reader.write('GET', 'big');
+      // Not GET: Valkey 9 lets a fast reader have that reply without hitting the limit.
+      reader.write('GETRANGE', 'big', 0, -1);
       await reader.closed();
       return (await text(admin, 'INFO stats')).match(/client_\w+_limit_disconnections:\d+/g);
     }));
