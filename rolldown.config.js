@@ -1,9 +1,9 @@
 /**
- * Bundles tsc's output (build) into dist. Startup then reads a few files instead of hundreds, which cuts
- * the time to the first PONG by a third. Dependencies are not bundled.
+ * Bundles the transpiled sources (build) into dist. Startup then reads a few files instead of hundreds, which
+ * cuts the time to the first PONG by a third. Dependencies are not bundled.
  *
  * To add an entry point of the library, list it in INPUTS, which gives dist/NAME.cjs, or add an `entry` for
- * an ES module. Then add it to `exports` in package.json.
+ * an ES module. Then add it to `exports` and `typesVersions` in package.json.
  */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, readFileSync } from 'node:fs';

@@ -42,7 +42,7 @@ export default defineConfig({
         test: {
           name: 'shared',
           include: ['test/**/*.test.ts'],
-          exclude: [...ALONE, ...LONG],
+          exclude: ['**/node_modules/**', ...ALONE, ...LONG],
           isolate: false,
         },
       },

@@ -12,7 +12,7 @@ import { chunksOf, replaceInChunk } from './source-maps.mjs';
 const NAMED_IMPORT = /^(import|export) \{([^}]*)\} from ['"](\.[^'"]*)['"];$/gm;
 const AWAITED_IMPORT = /await import\(['"](\.[^'"]*)['"]\)/g;
 const PACKAGE_IMPORT = /^import (?:\{ (\w+)(?: as (\w+))? \}|(\w+)) from ['"]([^.][^'"]*)['"];$/gm;
-const EMBEDDED_CALL = /\b(embeddedFile|embeddedFolder)\('([^']+)'\)/g;
+const EMBEDDED_CALL = /\b(embeddedFile|embeddedFolder)\("([^"]+)"\)/g;
 /** The prefixes of generated modules' IDs. */
 const PACKAGE = '\0package:';
 const EMBEDDED = '\0embedded:';

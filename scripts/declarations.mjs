@@ -4,11 +4,54 @@
  * declarations, which may import only types that index.ts exports.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { generateDtsBundle } from 'dts-bundle-generator';
+import ts from 'typescript';
 
 const path = (/** @type {string} */ name) => fileURLToPath(new URL(`../${name}`, import.meta.url));
 
+/** The other entry points: the name of each, and 'c' if it is CommonJS. */
+const RUNNERS = Object.values(JSON.parse(readFileSync(path('package.json'), 'utf8')).exports)
+  .map((file) => typeof file === 'string' && /^\.\/dist\/(.*)\.(c?)js$/.exec(file)?.slice(1))
+  .filter(Boolean);
+
+/** Writes the declarations of these files to build/types, and of all that those import, without a type check. */
+function emitDeclarations(/** @type {string[]} */ roots) {
+  const overrides = {
+    noEmit: false,
+    noCheck: true,
+    incremental: false,
+    declaration: true,
+    emitDeclarationOnly: true,
+    outDir: path('build/types'),
+  };
+  const config = ts.getParsedCommandLineOfConfigFile(
+    path('tsconfig.build.json'),
+    overrides,
+    ts.sys,
+  );
+  const ambient = config.fileNames.filter((name) => name.endsWith('.d.ts'));
+  const host = ts.createCompilerHost(config.options);
+  host.jsDocParsingMode = ts.JSDocParsingMode.ParseForTypeInfo;
+  const program = ts.createProgram([...roots, ...ambient], config.options, host);
+  const needed = new Set(roots);
+  for (const source of needed) {
+    const { diagnostics } = program.emit(program.getSourceFile(source), (target, text) => {
+      ts.sys.writeFile(target, text);
+      for (const { fileName } of ts.preProcessFile(text).importedFiles) {
+        if (fileName.startsWith('.'))
+          needed.add(resolve(dirname(source), fileName.replace(/js$/, 'ts')));
+      }
+    });
+    if (diagnostics.length > 0) throw new Error(ts.formatDiagnostics(diagnostics, host));
+  }
+}
+
+emitDeclarations([
+  path('src/index.ts'),
+  ...RUNNERS.map(([name]) => path(`src/runners/${name}.ts`)),
+]);
 const [types] = generateDtsBundle(
   [
     {
@@ -32,9 +75,7 @@ declare module 'vitest' {
 `;
 
 // TypeScript finds the declarations of NAME.js in NAME.d.ts, and those of NAME.cjs in NAME.d.cts.
-for (const file of Object.values(JSON.parse(readFileSync(path('package.json'), 'utf8')).exports)) {
-  const [, name, c] = /^\.\/dist\/(.*)\.(c?)js$/.exec(typeof file === 'string' ? file : '') ?? [];
-  if (name === undefined) continue;
+for (const [name, c] of RUNNERS) {
   const own = readFileSync(path(`build/types/runners/${name}.d.ts`), 'utf8')
     .replace(/from '\.\.\/[^']*'/g, `from './index.${c}js'`)
     // A default export becomes `module.exports`.

@@ -2,7 +2,7 @@
  * `npm run dev -- [ARGUMENTS]`: runs the server, and rebuilds and restarts it when a file in src changes.
  * `--inspect…` and `--enable-source-maps` go to Node.js, all other arguments to the server.
  *
- *     tsc --watch reports no errors ──> stop the server ──> rolldown ──> start the server
+ *     tsc --watch reports no errors ──> stop the server ──> bundle ──> start the server
  *
  * The server runs from dist, because BGSAVE and I/O threads run scripts that rolldown builds. It is
  * stopped before dist is rewritten, because it loads chunks lazily. After a compile error the old server
@@ -13,10 +13,9 @@ import { once } from 'node:events';
 import { watch } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { BUNDLE_STEPS } from './build-steps.mjs';
 
 const TSC = 'node_modules/typescript/bin/tsc';
-const KERNELS = 'scripts/compile-kernels.mjs';
-const ROLLDOWN = 'node_modules/rolldown/bin/cli.mjs';
 const NODE_OPTION = /^--(inspect|enable-source-maps)/;
 /** A server that cannot save its RDB file refuses SIGTERM, and is killed after this time. */
 const STOP_TIMEOUT_MS = 10_000;
@@ -57,14 +56,20 @@ async function rebuild() {
     isStale = false;
     await stop(server);
     if (isQuitting) break;
-    await once(startNode([KERNELS], 'inherit'), 'exit');
-    const bundler = startNode([ROLLDOWN, '-c'], ['ignore', 'ignore', 'inherit']);
-    const [code] = await once(bundler, 'exit');
+    const isBundled = await bundle();
     if (isStale || isQuitting) continue;
-    if (code === 0) startServer();
+    if (isBundled) startServer();
     else console.log('Bundling failed. Waiting for changes.');
   }
   isRestarting = false;
+}
+
+async function bundle() {
+  for (const step of BUNDLE_STEPS) {
+    const [code] = await once(startNode(step.args, ['ignore', 'ignore', 'inherit']), 'exit');
+    if (code !== 0) return false;
+  }
+  return true;
 }
 
 function startServer() {

@@ -1,26 +1,23 @@
 /**
  * Source maps from the bundle back to the TypeScript files.
  *
- *     src/x.ts ── tsc ──> build/x.js + map ── rolldown ──> dist/chunk.cjs + map ── replaceInChunk
+ *     src/x.ts ── Oxc ──> build/x.js + map ── rolldown ──> dist/chunk.cjs + map ── replaceInChunk
  *
  * The maps resolve files and lines, not columns, and do not embed the sources. That keeps the package
  * small. src/platform/stack-trace.ts reads them when a stack trace is printed.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
 import { decode, encode } from '@jridgewell/sourcemap-codec';
 
 /** The output options that go with the plugin below. */
 export const SOURCE_MAP_OPTIONS = { sourcemap: true, sourcemapExcludeSources: true };
 
-/** Passes tsc's maps to rolldown, and reduces the final maps to lines. List it before other plugins. */
+/** Passes Oxc's maps to rolldown, and reduces the final maps to lines. List it before other plugins. */
 export const sourceMaps = {
   name: 'source-maps',
   load(id) {
     if (!existsSync(`${id}.map`)) return null;
-    const map = JSON.parse(readFileSync(`${id}.map`, 'utf8'));
-    map.sources = map.sources.map((source) => resolve(dirname(id), source));
-    return { code: readFileSync(id, 'utf8').replace(/^\/\/# sourceMappingURL=.*/m, ''), map };
+    return { code: readFileSync(id, 'utf8'), map: readFileSync(`${id}.map`, 'utf8') };
   },
   generateBundle(_options, bundle) {
     for (const chunk of chunksOf(bundle)) editMap(bundle, chunk, (lines) => lines.map(dropColumns));

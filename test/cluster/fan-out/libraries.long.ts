@@ -1,14 +1,20 @@
 /** Runs unmodified client libraries against a cluster of three shards. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { FluentRedisVectorStore, Num, RedisVectorStore, Tag } from '@langchain/redis';
 import * as nodeRedis from 'redis';
-import { Repository, Schema } from 'redis-om';
 import { expect, test } from 'vitest';
 import { createCluster, type RespdCluster } from '../../../src/index.js';
+import {
+  FluentRedisVectorStore,
+  Num,
+  nodeRedisOf,
+  RedisVectorStore,
+  Repository,
+  Schema,
+  Tag,
+} from '../../libraries/search.js';
 import { Opened } from '../../support/opened.js';
 
 const opened = new Opened();
@@ -27,8 +33,7 @@ async function start(): Promise<RespdCluster> {
 
 /** A cluster client of the node-redis version that a library depends on. */
 async function clientFor(library: string, cluster: RespdCluster): Promise<never> {
-  const redis = createRequire(createRequire(import.meta.url).resolve(library))('redis');
-  const client = redis.createCluster(rootsOf(cluster));
+  const client = nodeRedisOf(library).createCluster(rootsOf(cluster));
   await client.connect();
   opened.keep({ close: () => client.disconnect() });
   return client as never;

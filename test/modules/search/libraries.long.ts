@@ -1,15 +1,18 @@
 /** Runs unmodified libraries that were written for RediSearch. */
+
+import { createClient } from 'redis';
+import { expect, test } from 'vitest';
+import { createCluster } from '../../../src/index.js';
 import {
+  Client,
   FluentRedisVectorStore,
   Num,
   RedisChatMessageHistory,
   RedisVectorStore,
+  Repository,
+  Schema,
   Tag,
-} from '@langchain/redis';
-import { createClient } from 'redis';
-import { Client, Repository, Schema } from 'redis-om';
-import { expect, test } from 'vitest';
-import { createCluster } from '../../../src/index.js';
+} from '../../libraries/search.js';
 import { say } from '../../support/module-type.js';
 import { Opened } from '../../support/opened.js';
 

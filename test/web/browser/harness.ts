@@ -5,7 +5,6 @@
  * With SCREENSHOTS=folder, `ui.look(name)` saves the view wide and narrow, light and dark.
  */
 import { join } from 'node:path';
-import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect } from 'vitest';
 import {
   createCluster,
@@ -13,6 +12,7 @@ import {
   type RespdCluster,
   type RespdServer,
 } from '../../../src/index.js';
+import { type Browser, chromium, type Page } from '../../libraries/playwright.js';
 import { describeWithProgram, findProgram } from '../../support/programs.js';
 
 const CHROMIUM = 'chromium';

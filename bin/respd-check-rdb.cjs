@@ -1,0 +1,4 @@
+#!/usr/bin/env node
+/** The program `respd-check-rdb`. Its source is src/tools/check-rdb.ts. */
+require('./require-build.cjs');
+import('../dist/check-rdb.js');

@@ -1,0 +1,94 @@
+/**
+ * Builds dist, one process for each step. With `--if-changed` it does nothing if dist is newer than all of
+ * its inputs.
+ *
+ * npm runs that form before `npm start`, the tests and the benchmarks, and as `prepare`: after
+ * `npm install` in a clone, and when another project installs respd from git. So this file imports no
+ * package, and says what to do when a build is not possible.
+ */
+import { spawnSync } from 'node:child_process';
+import { existsSync, readdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { installHelp } from '../bin/install-help.cjs';
+import { BUNDLE_STEPS, DECLARATIONS_STEP, ROLLDOWN } from './build-steps.mjs';
+
+const INPUT_FOLDERS = ['src', 'scripts'];
+const INPUT_FILES = ['package.json', 'package-lock.json', 'rolldown.config.js', 'tsconfig.json'];
+/** Written after a successful build. Its mtime is the time at which that build started. */
+const STAMP = 'build/.built';
+
+const { env } = process;
+const isPrepare = env['npm_lifecycle_event'] === 'prepare';
+const isForced = !process.argv.includes('--if-changed');
+
+process.chdir(fileURLToPath(new URL('..', import.meta.url)));
+if (!existsSync(ROLLDOWN)) {
+  if (isForced || !existsSync('dist/main.js')) reportMissingTools();
+} else if (isForced || !isBuilt()) {
+  checkNodeVersion();
+  build();
+}
+
+function fail(message) {
+  console.error(message);
+  process.exit(1);
+}
+
+function reportMissingTools() {
+  const reason = 'respd cannot be built, because its devDependencies were not installed.';
+  const hint = `${reason} Run \`npm install --include=dev\`.`;
+  if (!isPrepare) fail(hint);
+  // npm before version 12 passes --global on to the installation in its temporary clone.
+  const isGlobal = env['npm_config_global'] === 'true' || env['npm_config_location'] === 'global';
+  const isDependency = /[\\/]node_modules[\\/]/.test(process.cwd());
+  if (isGlobal || isDependency) fail(installHelp(reason));
+  // `npm install --omit=dev` in a clone must not fail: dist may be copied in afterwards.
+  console.error(hint);
+}
+
+/** These are the versions that rolldown supports. npm leaves out its binary on any other. */
+function checkNodeVersion() {
+  const [major, minor] = process.versions.node.split('.').map(Number);
+  if (major > 22 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19)) return;
+  const reason =
+    `Building respd needs Node.js 20.19, 22.12 or later, and this is ${process.versions.node}. ` +
+    'The built package runs on every version from 20.0.';
+  fail(installHelp(reason, 'npx --yes --package node@24 --call "npm ci && npm pack"'));
+}
+
+function isBuilt() {
+  if (!existsSync(STAMP) || !existsSync('dist/main.js')) return false;
+  const builtMs = statSync(STAMP).mtimeMs;
+  // Directories are included because their mtime changes when a file is added or removed.
+  const contents = INPUT_FOLDERS.flatMap((folder) =>
+    readdirSync(folder, { recursive: true }).map((name) => `${folder}/${name}`),
+  );
+  return [...INPUT_FOLDERS, ...contents, ...INPUT_FILES].every(
+    (path) => (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0) < builtMs,
+  );
+}
+
+function build() {
+  const began = new Date();
+  rmSync(STAMP, { force: true });
+  const steps = [...BUNDLE_STEPS, DECLARATIONS_STEP];
+  for (const [i, { title, args }] of steps.entries()) {
+    showProgress(`Building respd (${i + 1}/${steps.length}): ${title}`);
+    const result = spawnSync(process.execPath, args, { stdio: ['ignore', 'ignore', 'inherit'] });
+    if (result.status !== 0) fail(`The build of respd failed while ${title}.`);
+  }
+  writeFileSync(STAMP, '');
+  utimesSync(STAMP, began, began);
+}
+
+/** Package managers hide the output of a dependency's scripts, so this goes to the terminal if there is one. */
+function showProgress(line) {
+  if (isPrepare && !process.stderr.isTTY) {
+    try {
+      return writeFileSync('/dev/tty', `\r${line}\n`, { flag: 'r+' });
+    } catch {
+      // There is no controlling terminal.
+    }
+  }
+  console.error(line);
+}

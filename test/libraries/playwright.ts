@@ -1,0 +1,2 @@
+/** Playwright, which `npm run test:long` installs: see package.json here. */
+export { type Browser, chromium, type Page } from 'playwright-core';
