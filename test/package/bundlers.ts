@@ -2,11 +2,11 @@
  * respd after the host has reset its modules, inside the output of bundlers, under Yarn PnP, and in processes
  * that restrict it. Most tests run every-feature.cjs.
  */
-import { copyFileSync, cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
-import { folder, ROOT, run, write } from './project.js';
+import { folder, ROOT, run, TARBALL, write } from './project.js';
 
 const opened = new Opened();
 const HOME = join(folder, 'bundlers');
@@ -116,7 +116,6 @@ describe('bundlers and hosts:', () => {
 
   test('Yarn PnP runs it from a zip archive', () => {
     const project = opened.folder();
-    const tarball = readdirSync(folder).find((name) => name.endsWith('.tgz'))!;
     for (const name of ['every-feature.cjs', 'import.mjs']) {
       copyFileSync(join(HOME, name), join(project, name));
     }
@@ -130,7 +129,7 @@ describe('bundlers and hosts:', () => {
     ];
     const yarn = (...args: string[]) =>
       run('env', ...settings, join(HOME, 'node_modules/.bin/yarn'), '--cwd', project, ...args);
-    yarn('add', `respd@file:${join(folder, tarball)}`);
+    yarn('add', `respd@file:${TARBALL}`);
     expect(readFileSync(join(project, '.pnp.cjs'), 'utf8')).toMatch(/respd-file.*\.zip/);
     expect(yarn('node', 'import.mjs')).toBe(NO_WARNINGS);
   });

@@ -5,9 +5,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll } from 'vitest';
+import { RESPD_VERSION } from '../../src/platform/version.js';
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 export const folder = mkdtempSync(join(tmpdir(), 'respd-package-'));
+export const TARBALL = join(folder, `respd-${RESPD_VERSION}.tgz`);
 /** An argument for `env` that keeps a command's processes away from port 6379. */
 export const PORT_GUARD = `NODE_OPTIONS=--require=${JSON.stringify(join(ROOT, 'test/package/port-guard.cjs'))}`;
 
@@ -27,15 +29,12 @@ export function write(name: string, text: string): void {
 }
 
 beforeAll(() => {
-  const packed = execFileSync('npm', ['pack', '--silent', '--pack-destination', folder], {
-    cwd: ROOT,
-    encoding: 'utf8',
-  });
+  execFileSync('npm', ['pack', '--silent', '--pack-destination', folder], { cwd: ROOT });
   write('package.json', '{"private": true}');
   run(
     'npm',
     'install',
-    `./${packed.trim().split('\n').at(-1)}`,
+    TARBALL,
     'ioredis',
     'ioredis-mock@8',
     '@upstash/redis',

@@ -2,15 +2,15 @@
  * The package in other people's projects: packed as for the registry, installed into an empty folder, and
  * used from ES and CommonJS modules, TypeScript, Jest and vitest. The files that are imported here share that folder.
  */
-import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { folder, ROOT, run, write } from './project.js';
+import { folder, run, write } from './project.js';
 import './bundlers.js';
 import './client.js';
+import './contents.js';
 import './dev-servers.js';
 import './faults.js';
+import './installs.js';
 import './host.js';
 import './manual.js';
 import './outages.js';
@@ -187,15 +187,4 @@ test('a cluster of 3 + 3 is ready in 300 ms', () => {
   const times = run('node', 'start.mjs').trim().split('\n').map(Number);
   // Other tests share the cores, and can only make it slower.
   expect(Math.min(...times)).toBeLessThan(300);
-});
-
-test.runIf(existsSync(join(ROOT, '.git')))('installing respd from git builds dist', () => {
-  write('git/package.json', '{"private": true}');
-  const git = (...args: string[]) => execFileSync('git', args, { cwd: join(folder, 'git') });
-  git('clone', '--quiet', '--no-hardlinks', ROOT, 'source');
-  execFileSync('npm', ['install', `git+file://${join(folder, 'git/source')}`], {
-    cwd: join(folder, 'git'),
-    stdio: 'pipe',
-  });
-  expect(run('node', 'git/node_modules/respd/dist/main.js', '--version')).toContain('respd');
 });

@@ -2,16 +2,15 @@
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { folder, run, write } from './project.js';
+import { folder, run, TARBALL, write } from './project.js';
 
 const INSTALL_MAX_BYTES = 15_000_000;
 /** The usual block size. Counting blocks here makes the result the same on every file system. */
 const BLOCK_BYTES = 4096;
 
 test('the install takes less than 15 MB on disk, and needs no other package', () => {
-  const tarball = readdirSync(folder).find((name) => /^respd-.*\.tgz$/.test(name))!;
   write('alone/package.json', '{"private": true}');
-  run('npm', 'install', '--prefix', 'alone', join(folder, tarball));
+  run('npm', 'install', '--prefix', 'alone', TARBALL);
   const modules = join(folder, 'alone/node_modules');
   const blocks = readdirSync(modules, { recursive: true, encoding: 'utf8' })
     .map((name) => Math.ceil(lstatSync(join(modules, name)).size / BLOCK_BYTES))
