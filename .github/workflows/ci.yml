@@ -13,10 +13,11 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 50
     # .ci/run installs Debian packages, and the tests compare respd with Debian 12's Redis.
+    # It also installs Node.js 24 and 26.
     container:
       image: node:20-bookworm
-      # An init process reaps the daemons that tests start.
-      options: --init
+      # An init process reaps the daemons that tests start. The container tests create namespaces.
+      options: --init --privileged
     steps:
       - uses: actions/checkout@v7
       - uses: mamba-org/setup-micromamba@v3
@@ -31,13 +32,15 @@ jobs:
       fail-fast: false
       matrix:
         os: [macos-latest, windows-latest]
+        # As in .ci/run: the oldest, the container image's and the newest.
+        node: [20, 24, 26]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 15
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 20
+          node-version: ${{ matrix.node }}
           cache: npm
       - run: npm ci --ignore-scripts
       - run: npm run build
