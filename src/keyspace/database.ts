@@ -21,6 +21,7 @@ import { Dict } from '../datastructs/dict.js';
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import type { SipHasher } from '../datastructs/hashing/siphash.js';
 import { Arena } from '../datastructs/memory/arena.js';
+import { MAX_BUFFER_BYTES } from '../datastructs/memory/buffer-limit.js';
 import { leaveToCollector } from '../datastructs/memory/collector-release.js';
 import { MemoryMeter } from '../datastructs/memory/memory-meter.js';
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
@@ -906,5 +907,6 @@ export function stringKind(value: Uint8Array, off: number, len: number): number 
 
 /** The capacity for a growing string. Geometric growth makes appends amortized O(1) per byte. */
 function grownCapacity(length: number): number {
-  return length + Math.min(length, Math.max(MAX_DOUBLING, length >>> 3));
+  const spare = Math.min(length, Math.max(MAX_DOUBLING, length >>> 3));
+  return Math.min(length + spare, MAX_BUFFER_BYTES);
 }

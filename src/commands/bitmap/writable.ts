@@ -2,6 +2,7 @@
 import { isObject, Kind } from '../../keyspace/kinds.js';
 import type { Call } from '../../server/api/call.js';
 import { checkStringFits } from '../string/length-limit.js';
+import { openZeroed } from '../string/zeroed.js';
 
 /**
  * Opens the string of argument 1, zero-padded to at least `length` bytes.
@@ -12,7 +13,7 @@ export function openWritable(call: Call, length: number): boolean {
   const e = call.writeString(1);
   checkStringFits(length);
   if (e === 0) {
-    db.resizeString(call.addString(1, call.args.buf, 0, 0, Kind.StringRaw), length);
+    openZeroed(call, length);
     return true;
   }
   db.open(e);

@@ -2,13 +2,14 @@
  * The maximum length of a string: `proto-max-bulk-len`, the same limit as for a request argument.
  * It keeps a mistyped offset from exhausting memory.
  */
-import { constants } from 'node:buffer';
+
+import { MAX_BUFFER_BYTES } from '../../datastructs/memory/buffer-limit.js';
 import { STRING_TOO_LONG } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
 import { isObeyed } from '../../server/api/client.js';
 
-/** The hard limit, regardless of configuration: the largest Buffer, minus spare capacity. */
-const MAX_STRING_BYTES = constants.MAX_LENGTH - 16 * 1024 * 1024;
+/** The hard limit, regardless of configuration: the largest Buffer, minus room for framing. */
+const MAX_STRING_BYTES = MAX_BUFFER_BYTES - 16 * 1024 * 1024;
 
 /**
  * Writes from the master or the AOF are exempt from `proto-max-bulk-len`.

@@ -6,13 +6,13 @@
  * proportional to the bytes appended.
  */
 import { EventClass } from '../../keyspace/events.js';
-import { Kind } from '../../keyspace/kinds.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { checkStringLength } from './length-limit.js';
+import { openZeroed } from './zeroed.js';
 
 const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 const OFFSET_OUT_OF_RANGE = new ReplyError('ERR offset is out of range');
@@ -146,8 +146,8 @@ function lengthOf(call: Call, e: number): number {
 
 /** Opens argument 1's string, `length` bytes long and raw; a new one (`e` is 0) is all zeros. */
 function openRaw(call: Call, e: number, length: number): void {
-  const entry = e !== 0 ? e : call.addString(1, call.args.buf, 0, 0, Kind.StringRaw);
-  call.db.resizeString(entry, length);
+  if (e === 0) openZeroed(call, length);
+  else call.db.resizeString(e, length);
 }
 
 /** Copies argument `i` to `offset` in the open string. */

@@ -9,6 +9,8 @@
  * process. Strings are then written uncompressed, and `places` records the offsets of those worth
  * compressing.
  */
+
+import { MAX_BUFFER_BYTES } from '../../datastructs/memory/buffer-limit.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { parseInteger } from '../../text/int64.js';
 import { lzfCompress } from '../lzf.js';
@@ -26,8 +28,6 @@ const INT32_DIGITS = 11;
 /** Shorter strings are never compressed. */
 const COMPRESS_FROM = 21;
 const COMPRESS_SAVES = 4;
-/** The largest Buffer of Node.js 20. */
-const DOUBLED_MAX_BYTES = 2 ** 32;
 const WORD = 0x100000000;
 
 /** When strings are compressed: never, immediately, or later by the consumer of the chunks. */
@@ -167,7 +167,7 @@ export class ChunkWriter {
     const needed = this.length + more;
     if (needed <= this.buf.length) return;
     const bigger = Buffer.allocUnsafeSlow(
-      Math.max(needed, Math.min(this.buf.length * 2, DOUBLED_MAX_BYTES)),
+      Math.max(needed, Math.min(this.buf.length * 2, MAX_BUFFER_BYTES)),
     );
     bigger.set(this.buf.subarray(0, this.length));
     this.buf = bigger;

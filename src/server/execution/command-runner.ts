@@ -85,8 +85,11 @@ export class CommandRunner {
   }
 }
 
-/** Whether an allocation failed, either in the arena or for a buffer (detected by V8's message). */
+/** Whether an allocation failed, either in the arena or for a buffer. */
 function isOutOfMemory(error: unknown): boolean {
   if (error instanceof ArenaFullError) return true;
-  return error instanceof RangeError && error.message.includes('allocation failed');
+  if (!(error instanceof RangeError)) return false;
+  // V8's error has only a message. Since Node.js 24, `Buffer.allocUnsafe` throws one with a code.
+  const { code, message } = error as NodeJS.ErrnoException;
+  return code === 'ERR_MEMORY_ALLOCATION_FAILED' || message.includes('allocation failed');
 }

@@ -51,6 +51,7 @@ describe('DEBUG', () => {
     );
     await ask('DEBUG POPULATE 2 cut 3');
     expect(await ask('GET cut:0')).toBe('"val"');
+    expect(await ask(`DEBUG POPULATE 1 huge ${2 ** 52}`)).toMatch(/^-ERR string exceeds maximum/);
     expect(await ask('DEBUG POPULATE -1')).toBe('-ERR value is out of range, must be positive');
   });
 

@@ -107,6 +107,8 @@ describe('SETRANGE', () => {
     rig = new HandlerRig(stringCommands, { 'proto-max-bulk-len': Number.MAX_SAFE_INTEGER });
     expect(run('SETRANGE k 9223372036854775807 a')).toBe(TOO_LONG);
     expect(run(`SETRANGE k ${2 ** 52} a`)).toBe(TOO_LONG);
+    expect(run(`SETRANGE k ${2 ** 32 - 16 * MIB} a`)).toBe(TOO_LONG);
+    expect(rig.encoding('k')).toBe('none');
   });
 
   it('rejects negative or non-integer offsets, and other types', () => {

@@ -5,6 +5,7 @@ import { Kind } from '../../../keyspace/kinds.js';
 import type { Args } from '../../../resp/args.js';
 import { MUST_BE_POSITIVE } from '../../../resp/errors.js';
 import type { Call } from '../../../server/api/call.js';
+import { checkStringFits } from '../../string/length-limit.js';
 
 /** `DEBUG POPULATE <count> [<prefix>] [<size>]`: keys that exist stay as they are. */
 export function populate(call: Call): void {
@@ -12,6 +13,7 @@ export function populate(call: Call): void {
   const count = positive(args, 2);
   const prefix = args.count > 3 ? args.bytes(3) : Buffer.from('key');
   const size = args.count > 4 ? positive(args, 4) : 0;
+  checkStringFits(size);
   db.dict.expand(count);
   for (let i = 0; i < count; i++) {
     const key = Buffer.concat([prefix, Buffer.from(`:${i}`)]);
