@@ -1,5 +1,5 @@
 /** Startup with an RDB file, an AOF or both: which one is loaded, and what is logged. */
-import { existsSync, readFileSync, rmSync, truncateSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { type Disk, nodeDisk } from '../../../../src/persistence/disk.js';
@@ -68,7 +68,8 @@ describe('with appendonly yes, an RDB file and no AOF', () => {
   });
 
   it('a power failure at any moment keeps all keys, with either no AOF or a complete one', async () => {
-    const dir = await withDump();
+    // The server resolves symlinks in `dir`, and the in-memory disk has none.
+    const dir = realpathSync(await withDump());
     const dump = join(dir, 'dump.rdb');
     const ends = new Set<string>();
     for (let at = 1, isOver = false; !isOver; at++) {
@@ -131,7 +132,9 @@ describe('with both an RDB file and an AOF', () => {
     const touched: string[] = [];
     const files = { ...nodeDisk, touch: (path: string) => void touched.push(path) };
     await once(dir, AOF, ['SET k v', 'SAVE'], files);
-    expect(touched).toEqual([join(dir, 'appendonlydir', 'appendonly.aof.1.incr.aof')]);
+    expect(touched).toEqual([
+      join(realpathSync(dir), 'appendonlydir', 'appendonly.aof.1.incr.aof'),
+    ]);
     await once(dir, AOF, ['SAVE']);
     await once(dir, AOF, ['GET k']);
     expect(told()).toEqual([]);
