@@ -4,6 +4,7 @@
  * timing, or depend on a process-wide cache are listed in ALONE and run isolated.
  */
 import { defineConfig } from 'vitest/config';
+import { skipReporter } from './test/support/skip-reporter.js';
 
 const ALONE = [
   'test/protocol/freed-memory.test.ts',
@@ -31,6 +32,7 @@ export const SETUP = ['test/support/background-errors.ts', 'test/support/seed.ts
 
 export default defineConfig({
   test: {
+    reporters: ['default', skipReporter],
     setupFiles: SETUP,
     testTimeout: 60_000,
     hookTimeout: 60_000,

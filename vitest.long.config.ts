@@ -3,6 +3,7 @@
  * suite with more iterations. CI runs both suites.
  */
 import { defineConfig } from 'vitest/config';
+import { skipReporter } from './test/support/skip-reporter.js';
 import { LONG, SETUP } from './vitest.config.js';
 
 export default defineConfig({
@@ -21,6 +22,7 @@ export default defineConfig({
       PROP_COUNT: '10000',
       CHECK_AOF_RUNS: '150',
     },
+    reporters: ['default', skipReporter],
     setupFiles: SETUP,
     testTimeout: 600_000,
     hookTimeout: 600_000,

@@ -1,8 +1,7 @@
 /**
  * respd-check-aof gives the same output and exit code as redis-check-aof on valid, truncated and
  * corrupt files.
- * CHECK_AOF_RUNS sets how many random files are compared (the long suite: 150); REDIS_CHECK_AOF
- * names the real program.
+ * CHECK_AOF_RUNS sets how many random files are compared (the long suite: 150).
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,10 +12,11 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { Args } from '../../src/resp/args.js';
 import { type CheckResult, checkAof } from '../support/check-tools.js';
-import { findProgram } from '../support/programs.js';
+import { findRedisTool, redisRequirement } from '../support/real-redis.js';
+import { lacks } from '../support/requirements.js';
 
 const PROGRAM = fileURLToPath(new URL('../../dist/check-aof.js', import.meta.url));
-const REAL = process.env.REDIS_CHECK_AOF ?? findProgram('redis-check-aof', process.env);
+const REAL = findRedisTool('redis-check-aof');
 const RUNS = Number(process.env.CHECK_AOF_RUNS ?? 30);
 
 const dir = mkdtempSync(join(tmpdir(), 'respd-check-aof-'));
@@ -118,154 +118,154 @@ const content = fc.record({ items: fc.array(item, { maxLength: 6 }), damage, cut
   return bytes;
 });
 
-describe.skipIf(REAL === undefined && !process.env.CI)(
-  'respd-check-aof compared with redis-check-aof',
-  () => {
-    test('valid and corrupt files get the same report', () => {
-      fc.assert(
-        fc.property(content, (bytes) => {
-          write('a.aof', bytes);
-          expectSame(['a.aof']);
-        }),
-        { numRuns: RUNS, seed: 5 },
-      );
-    });
-
-    test('--fix leaves the same file', () => {
-      fc.assert(
-        fc.property(content, fc.constantFrom('y\n', 'Y', 'n\n', ''), (bytes, answer) => {
-          write('a.aof', bytes);
-          const mine = comparable(ours(['--fix', 'a.aof'], answer));
-          const kept = readFileSync(join(dir, 'a.aof'));
-          write('a.aof', bytes);
-          expect(mine).toEqual(comparable(real(['--fix', 'a.aof'], answer)));
-          expect(kept).toEqual(readFileSync(join(dir, 'a.aof')));
-        }),
-        { numRuns: RUNS, seed: 6 },
-      );
-    });
-
-    test('--truncate-to-timestamp leaves the same file', () => {
-      fc.assert(
-        fc.property(content, fc.integer({ min: -1, max: 300 }), (bytes, seconds) => {
-          const args = ['--truncate-to-timestamp', String(seconds), 'a.aof'];
-          write('a.aof', bytes);
-          const mine = comparable(ours(args));
-          const kept = readFileSync(join(dir, 'a.aof'));
-          write('a.aof', bytes);
-          expect(mine).toEqual(comparable(real(args)));
-          expect(kept).toEqual(readFileSync(join(dir, 'a.aof')));
-        }),
-        { numRuns: RUNS, seed: 7 },
-      );
-    });
-
-    test('an RDB preamble is checked too', () => {
-      const rdb = Buffer.concat([
-        Buffer.from('REDIS0009\xfe\0\0\x01k\x01v\xff', 'latin1'),
-        Buffer.alloc(8),
-      ]);
-      const commands = Buffer.from(command('SET', 'a', 'b'));
-      for (const bytes of [
-        rdb,
-        Buffer.concat([rdb, commands]),
-        Buffer.concat([rdb, commands]).subarray(0, -3),
-        rdb.subarray(0, -5),
-        Buffer.concat([rdb.subarray(0, 12), commands]),
-      ]) {
+describe.skipIf(
+  lacks(redisRequirement()) ||
+    lacks({ isMet: REAL !== undefined, needs: 'redis-check-aof next to redis-server' }),
+)('respd-check-aof compared with redis-check-aof', () => {
+  test('valid and corrupt files get the same report', () => {
+    fc.assert(
+      fc.property(content, (bytes) => {
         write('a.aof', bytes);
         expectSame(['a.aof']);
-        const mine = comparable(ours(['--fix', 'a.aof'], 'y'));
+      }),
+      { numRuns: RUNS, seed: 5 },
+    );
+  });
+
+  test('--fix leaves the same file', () => {
+    fc.assert(
+      fc.property(content, fc.constantFrom('y\n', 'Y', 'n\n', ''), (bytes, answer) => {
         write('a.aof', bytes);
-        expect(mine).toEqual(comparable(real(['--fix', 'a.aof'], 'y')));
-      }
-    });
+        const mine = comparable(ours(['--fix', 'a.aof'], answer));
+        const kept = readFileSync(join(dir, 'a.aof'));
+        write('a.aof', bytes);
+        expect(mine).toEqual(comparable(real(['--fix', 'a.aof'], answer)));
+        expect(kept).toEqual(readFileSync(join(dir, 'a.aof')));
+      }),
+      { numRuns: RUNS, seed: 6 },
+    );
+  });
 
-    test('all files of a manifest are checked, and --fix repairs only the last', () => {
-      fc.assert(
-        fc.property(
-          fc.array(content, { minLength: 1, maxLength: 3 }),
-          fc.boolean(),
-          (files, fixes) => {
-            const lines = files.map((bytes, i) => {
-              write(`f${i}`, bytes);
-              return `file f${i} seq ${i + 1} type ${i === 0 ? 'b' : 'i'}\n`;
-            });
-            write('m.manifest', lines.join(''));
-            const args = [...(fixes ? ['--fix'] : []), 'm.manifest'];
-            const mine = comparable(ours(args, 'y'));
-            const kept = files.map((_, i) => readFileSync(join(dir, `f${i}`)));
-            files.forEach((bytes, i) => {
-              write(`f${i}`, bytes);
-            });
-            expect(mine).toEqual(comparable(real(args, 'y')));
-            expect(kept).toEqual(files.map((_, i) => readFileSync(join(dir, `f${i}`))));
-          },
-        ),
-        { numRuns: RUNS, seed: 8 },
-      );
-    });
+  test('--truncate-to-timestamp leaves the same file', () => {
+    fc.assert(
+      fc.property(content, fc.integer({ min: -1, max: 300 }), (bytes, seconds) => {
+        const args = ['--truncate-to-timestamp', String(seconds), 'a.aof'];
+        write('a.aof', bytes);
+        const mine = comparable(ours(args));
+        const kept = readFileSync(join(dir, 'a.aof'));
+        write('a.aof', bytes);
+        expect(mine).toEqual(comparable(real(args)));
+        expect(kept).toEqual(readFileSync(join(dir, 'a.aof')));
+      }),
+      { numRuns: RUNS, seed: 7 },
+    );
+  });
 
-    test('valid and corrupt manifests get the same report', () => {
-      const line = fc.oneof(
-        fc
-          .tuple(
-            fc.constantFrom('f0', 'f1', '"f0"', 'none', 'a/b', '"a b"', "'f1'", '""', 'ü'),
-            fc.constantFrom('1', '2', '-3', '0', 'x', '5x', ' 7', '99999999999999'),
-            fc.constantFrom('b', 'i', 'h', 'x', 'base', '""'),
-          )
-          .map(([name, seq, type]) => `file ${name} seq ${seq} type ${type}\n`),
-        fc.constantFrom(
-          '# note\n',
-          '\n',
-          'file f0 seq 1\n',
-          'FILE f0 SEQ 9 Type i\n',
-          'file f0 seq 3 type i more 1\n',
-          'type h seq 1 file x\n',
-          `# ${'x'.repeat(1100)}\n`,
-          `file ${'x'.repeat(1100)} seq 1 type h\n`,
-          'file "f0 seq 1 type b\n',
-          'file f0 seq 1 type b',
-          '  file f1 seq 4 type i  \r\n',
-          'file f1 seq 4 type i odd\n',
-          'file f\0 seq 1 type b\n',
-        ),
-      );
-      write('f0', command('SET', 'a', 'b'));
-      write('f1', command('DEL', 'a'));
-      fc.assert(
-        fc.property(fc.array(line, { maxLength: 4 }), (lines) => {
-          // 7.0 and 7.2 differ in which other files they detect as manifests.
-          fc.pre(lines[0]?.startsWith('file') ?? true);
-          write('m.manifest', Buffer.from(lines.join('')));
-          expectSame(['m.manifest']);
-        }),
-        { numRuns: RUNS, seed: 9 },
-      );
-    });
+  test('an RDB preamble is checked too', () => {
+    const rdb = Buffer.concat([
+      Buffer.from('REDIS0009\xfe\0\0\x01k\x01v\xff', 'latin1'),
+      Buffer.alloc(8),
+    ]);
+    const commands = Buffer.from(command('SET', 'a', 'b'));
+    for (const bytes of [
+      rdb,
+      Buffer.concat([rdb, commands]),
+      Buffer.concat([rdb, commands]).subarray(0, -3),
+      rdb.subarray(0, -5),
+      Buffer.concat([rdb.subarray(0, 12), commands]),
+    ]) {
+      write('a.aof', bytes);
+      expectSame(['a.aof']);
+      const mine = comparable(ours(['--fix', 'a.aof'], 'y'));
+      write('a.aof', bytes);
+      expect(mine).toEqual(comparable(real(['--fix', 'a.aof'], 'y')));
+    }
+  });
 
-    test('unreadable files and invalid arguments get the same errors', () => {
-      write('a.aof', command('PING'));
-      write('gone.manifest', 'file nothing seq 1 type b\n');
-      for (const args of [
-        [],
-        ['none'],
-        ['.'],
-        ['--fix'],
-        ['--fix', 'none'],
-        ['--what', 'a.aof'],
-        ['a', 'b', 'c', 'd'],
-        ['gone.manifest'],
-        ['--truncate-to-timestamp', 'x', 'a.aof'],
-        ['--truncate-to-timestamp', '1x', 'a.aof'],
-        ['--truncate-to-timestamp', '', 'a.aof'],
-        ['--truncate-to-timestamp', '99999999999999999999', 'a.aof'],
-      ]) {
-        expectSame(args);
-      }
-    });
-  },
-);
+  test('all files of a manifest are checked, and --fix repairs only the last', () => {
+    fc.assert(
+      fc.property(
+        fc.array(content, { minLength: 1, maxLength: 3 }),
+        fc.boolean(),
+        (files, fixes) => {
+          const lines = files.map((bytes, i) => {
+            write(`f${i}`, bytes);
+            return `file f${i} seq ${i + 1} type ${i === 0 ? 'b' : 'i'}\n`;
+          });
+          write('m.manifest', lines.join(''));
+          const args = [...(fixes ? ['--fix'] : []), 'm.manifest'];
+          const mine = comparable(ours(args, 'y'));
+          const kept = files.map((_, i) => readFileSync(join(dir, `f${i}`)));
+          files.forEach((bytes, i) => {
+            write(`f${i}`, bytes);
+          });
+          expect(mine).toEqual(comparable(real(args, 'y')));
+          expect(kept).toEqual(files.map((_, i) => readFileSync(join(dir, `f${i}`))));
+        },
+      ),
+      { numRuns: RUNS, seed: 8 },
+    );
+  });
+
+  test('valid and corrupt manifests get the same report', () => {
+    const line = fc.oneof(
+      fc
+        .tuple(
+          fc.constantFrom('f0', 'f1', '"f0"', 'none', 'a/b', '"a b"', "'f1'", '""', 'ü'),
+          fc.constantFrom('1', '2', '-3', '0', 'x', '5x', ' 7', '99999999999999'),
+          fc.constantFrom('b', 'i', 'h', 'x', 'base', '""'),
+        )
+        .map(([name, seq, type]) => `file ${name} seq ${seq} type ${type}\n`),
+      fc.constantFrom(
+        '# note\n',
+        '\n',
+        'file f0 seq 1\n',
+        'FILE f0 SEQ 9 Type i\n',
+        'file f0 seq 3 type i more 1\n',
+        'type h seq 1 file x\n',
+        `# ${'x'.repeat(1100)}\n`,
+        `file ${'x'.repeat(1100)} seq 1 type h\n`,
+        'file "f0 seq 1 type b\n',
+        'file f0 seq 1 type b',
+        '  file f1 seq 4 type i  \r\n',
+        'file f1 seq 4 type i odd\n',
+        'file f\0 seq 1 type b\n',
+      ),
+    );
+    write('f0', command('SET', 'a', 'b'));
+    write('f1', command('DEL', 'a'));
+    fc.assert(
+      fc.property(fc.array(line, { maxLength: 4 }), (lines) => {
+        // 7.0 and 7.2 differ in which other files they detect as manifests.
+        fc.pre(lines[0]?.startsWith('file') ?? true);
+        write('m.manifest', Buffer.from(lines.join('')));
+        expectSame(['m.manifest']);
+      }),
+      { numRuns: RUNS, seed: 9 },
+    );
+  });
+
+  test('unreadable files and invalid arguments get the same errors', () => {
+    write('a.aof', command('PING'));
+    write('gone.manifest', 'file nothing seq 1 type b\n');
+    for (const args of [
+      [],
+      ['none'],
+      ['.'],
+      ['--fix'],
+      ['--fix', 'none'],
+      ['--what', 'a.aof'],
+      ['a', 'b', 'c', 'd'],
+      ['gone.manifest'],
+      ['--truncate-to-timestamp', 'x', 'a.aof'],
+      ['--truncate-to-timestamp', '1x', 'a.aof'],
+      ['--truncate-to-timestamp', '', 'a.aof'],
+      ['--truncate-to-timestamp', '99999999999999999999', 'a.aof'],
+    ]) {
+      expectSame(args);
+    }
+  });
+});
 
 describe('respd-check-aof', () => {
   test('checks a file, and prints per-command totals with --summary', () => {

@@ -1,7 +1,7 @@
 /**
  * respd-check-rdb gives the same output and exit code as redis-check-rdb on valid, truncated and
  * corrupt files.
- * CHECK_RDB_RUNS sets how many corrupt files are compared; REDIS_CHECK_RDB names the real program.
+ * CHECK_RDB_RUNS sets how many corrupt files are compared.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,13 +10,14 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type CheckResult, checkRdb } from '../support/check-tools.js';
 import { distFile } from '../support/dist.js';
-import { findProgram } from '../support/programs.js';
 import { writeRdb } from '../support/rdb-file.js';
+import { findRedisTool, redisRequirement } from '../support/real-redis.js';
+import { lacks } from '../support/requirements.js';
 import { seeded } from '../support/seeded.js';
 import { fullRig } from '../unit/persistence/rdb-support.js';
 
 const PROGRAM = distFile('check-rdb.js');
-const REAL = process.env.REDIS_CHECK_RDB ?? findProgram('redis-check-rdb');
+const REAL = findRedisTool('redis-check-rdb');
 const RUNS = Number(process.env.CHECK_RDB_RUNS ?? 25);
 /** The RDB version of Redis 7.0. */
 const VERSION = 10;
@@ -140,71 +141,71 @@ const FILES: Readonly<Record<string, Buffer>> = {
   'no length': bytes('REDIS0009', 0xfe, 0x82, 0xff, NO_SUM),
 };
 
-describe.skipIf(REAL === undefined && !process.env.CI)(
-  'respd-check-rdb reports the same as redis-check-rdb for',
-  () => {
-    let whole: Buffer;
+describe.skipIf(
+  lacks(redisRequirement()) ||
+    lacks({ isMet: REAL !== undefined, needs: 'redis-check-rdb next to redis-server' }),
+)('respd-check-rdb reports the same as redis-check-rdb for', () => {
+  let whole: Buffer;
 
-    beforeAll(() => {
-      whole = writeRdb(fullRig().keyspace, { version: VERSION });
-    });
+  beforeAll(() => {
+    whole = writeRdb(fullRig().keyspace, { version: VERSION });
+  });
 
-    function real(path: string): CheckResult {
-      const { status, stdout } = spawnSync(REAL!, [path]);
-      return { code: status, out: stdout.toString('latin1') };
+  function real(path: string): CheckResult {
+    const { status, stdout } = spawnSync(REAL!, [path]);
+    return { code: status, out: stdout.toString('latin1') };
+  }
+
+  test.each(Object.keys(FILES).filter((name) => !IS_OLD || !NEWER.has(name)))(
+    'a file with %s',
+    (name) => {
+      const path = write(FILES[name]!);
+      expect(comparable(ours(path))).toEqual(comparable(real(path)));
+    },
+  );
+
+  test('a file with every type', () => {
+    const path = write(whole);
+    const result = ours(path);
+    expect(result.code).toBe(0);
+    expect(result.out).toBe(real(path).out);
+  });
+
+  test('a missing file and a directory', () => {
+    mkdirSync(join(dir, 'folder'), { recursive: true });
+    for (const name of ['missing', 'folder']) {
+      const path = join(dir, name);
+      const { code, err, out } = ours(path);
+      expect({ code, out }).toEqual(real(path));
+      expect(err).toMatch(/^respd-check-rdb: .*: (No such file or directory|Is a directory)\n$/);
     }
+  });
 
-    test.each(Object.keys(FILES).filter((name) => !IS_OLD || !NEWER.has(name)))(
-      'a file with %s',
-      (name) => {
-        const path = write(FILES[name]!);
-        expect(comparable(ours(path))).toEqual(comparable(real(path)));
-      },
-    );
+  test('truncated files', () => {
+    const random = seeded(1);
+    for (let i = 0; i < RUNS; i++) {
+      const path = write(whole.subarray(0, random(whole.length)));
+      expect(comparable(ours(path)), `run ${i}`).toEqual(comparable(real(path)));
+    }
+  });
 
-    test('a file with every type', () => {
-      const path = write(whole);
-      const result = ours(path);
-      expect(result.code).toBe(0);
-      expect(result.out).toBe(real(path).out);
-    });
-
-    test('a missing file and a directory', () => {
-      mkdirSync(join(dir, 'folder'), { recursive: true });
-      for (const name of ['missing', 'folder']) {
-        const path = join(dir, name);
-        const { code, err, out } = ours(path);
-        expect({ code, out }).toEqual(real(path));
-        expect(err).toMatch(/^respd-check-rdb: .*: (No such file or directory|Is a directory)\n$/);
-      }
-    });
-
-    test('truncated files', () => {
-      const random = seeded(1);
-      for (let i = 0; i < RUNS; i++) {
-        const path = write(whole.subarray(0, random(whole.length)));
-        expect(comparable(ours(path)), `run ${i}`).toEqual(comparable(real(path)));
-      }
-    });
-
-    test('files with a flipped bit', () => {
-      const random = seeded(2);
-      for (let i = 0; i < RUNS; i++) {
-        const damaged = Buffer.from(whole);
-        const at = random(whole.length);
-        damaged[at] = damaged[at]! ^ (1 << random(8));
-        const path = write(damaged);
-        const theirs = comparable(real(path));
-        // Skip types that were added after Redis 7.0.
-        if (/Invalid object type: (2\d|3[0-2]|24[2-4])$/m.test(theirs.out)) continue;
-        // Redis reads the first byte of an invalid string length as a small length.
-        const mine = comparable(ours(path));
-        if (mine.out.includes(LENGTH_ENCODING)) expect(theirs.code, `run ${i}`).toBe(1);
-        else expect(mine, `run ${i}`).toEqual(theirs);
-      }
-    });
-  },
-);
+  test('files with a flipped bit', () => {
+    const random = seeded(2);
+    for (let i = 0; i < RUNS; i++) {
+      const damaged = Buffer.from(whole);
+      const at = random(whole.length);
+      damaged[at] = damaged[at]! ^ (1 << random(8));
+      const path = write(damaged);
+      const theirs = comparable(real(path));
+      // Skip types that were added after Redis 7.0.
+      if (/Invalid object type: (2\d|3[0-2]|24[2-4])$/m.test(theirs.out)) continue;
+      // Redis reads the first byte of an invalid string length as a small length.
+      const mine = comparable(ours(path));
+      if (mine.out.includes(LENGTH_ENCODING)) expect(theirs.code, `run ${i}`).toBe(1);
+      else expect(mine, `run ${i}`).toEqual(theirs);
+    }
+  });
+});
 
 describe("respd-check-rdb's report", () => {
   let path: string;

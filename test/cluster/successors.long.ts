@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
 import { freePort } from '../support/ports.js';
 import { ask, run, text } from '../support/resp-client.js';
-import { LACKS_SUCCESSORS, type Successor, startSuccessor } from '../support/successors.js';
+import { lacksSuccessors, type Successor, startSuccessor } from '../support/successors.js';
 
 const opened = new Opened();
 
@@ -41,7 +41,7 @@ async function join(masters: Node[], others: Node[] = []): Promise<void> {
   }
 }
 
-describe.skipIf(LACKS_SUCCESSORS)('in a cluster with Redis 8 and Valkey 9', () => {
+describe.skipIf(lacksSuccessors())('in a cluster with Redis 8 and Valkey 9', () => {
   test.each(['REDIS_8_SERVER', 'VALKEY_SERVER'] as const)(
     'a cluster-wide query names the shard of %s',
     async (kind) => {

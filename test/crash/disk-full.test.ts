@@ -8,7 +8,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { Opened } from '../support/opened.js';
-import { findProgram } from '../support/programs.js';
+import { programInPath } from '../support/programs.js';
+import { lacks } from '../support/requirements.js';
 import type { RespClient } from '../support/resp-client.js';
 import { ask } from '../support/resp-client.js';
 import { ServerProcess } from '../support/server-process.js';
@@ -22,7 +23,7 @@ const NO_COMPRESSION = ['--rdbcompression', 'no'];
 const UNWRITABLE = '/sys';
 const LIMITED = process.platform === 'linux';
 
-describe.skipIf(!LIMITED)('a server that cannot write', () => {
+describe.skipIf(!LIMITED || lacks(programInPath('prlimit')))('a server that cannot write', () => {
   const opened = new Opened();
 
   const info = (client: RespClient) => ask(client, 'INFO persistence');
@@ -100,19 +101,16 @@ describe.skipIf(!LIMITED)('a server that cannot write', () => {
     expect(await info(client)).toContain('aof_last_write_status:err');
     expect(server.output).toMatch(/(Short write|Error writing) .*AOF file/);
     expect(await ask(client, 'GET big:0')).toBe(`"${VALUE}"`);
-    const prlimit = findProgram('prlimit');
-    if (prlimit !== undefined) {
-      execFileSync(prlimit, ['--pid', String(server.pid), '--fsize=unlimited']);
-      await server.logs(/AOF write error looks solved/);
-      expect(await ask(client, 'SET room again')).toBe('+OK');
-      expect(await info(client)).toContain('aof_last_write_status:ok');
-    }
+    execFileSync('prlimit', ['--pid', String(server.pid), '--fsize=unlimited']);
+    await server.logs(/AOF write error looks solved/);
+    expect(await ask(client, 'SET room again')).toBe('+OK');
+    expect(await info(client)).toContain('aof_last_write_status:ok');
     await server.kill();
     const [again] = await opened.process(ServerProcess.respd(dir, ...aof));
     for (let i = 0; i < acknowledged - 1; i++) {
       expect(await ask(again, `EXISTS big:${i}`), `big:${i}`).toBe(':1');
     }
-    if (prlimit !== undefined) expect(await ask(again, 'GET room')).toBe('"again"');
+    expect(await ask(again, 'GET room')).toBe('"again"');
   });
 
   it('with appendfsync always, a full disk makes the server exit without losing acknowledged writes', async () => {
@@ -136,7 +134,7 @@ describe.skipIf(!LIMITED)('a server that cannot write', () => {
     }
   });
 
-  it.skipIf(!existsSync(UNWRITABLE))(
+  it.skipIf(lacks({ isMet: existsSync(UNWRITABLE), needs: `${UNWRITABLE} to be mounted` }))(
     'an unwritable dir fails SAVE, BGSAVE and BGREWRITEAOF',
     async () => {
       const dir = opened.folder();

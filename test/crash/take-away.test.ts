@@ -12,7 +12,8 @@ import { describe, expect, it } from 'vitest';
 import { childrenOf } from '../support/children.js';
 import { Opened } from '../support/opened.js';
 import { freePort } from '../support/ports.js';
-import { findProgram } from '../support/programs.js';
+import { programInPath } from '../support/programs.js';
+import { lacks } from '../support/requirements.js';
 import { ask, type RespClient } from '../support/resp-client.js';
 import { ServerProcess } from '../support/server-process.js';
 import { IO_THREADS } from '../support/threads.js';
@@ -129,7 +130,7 @@ class Rig {
   }
 }
 
-describe.skipIf(findProgram('prlimit') === undefined)(
+describe.skipIf(lacks(programInPath('prlimit')))(
   'A server under load keeps serving without',
   () => {
     it('its log directory', async () => {

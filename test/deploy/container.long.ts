@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { Opened } from '../support/opened.js';
+import { lacks } from '../support/requirements.js';
 import { type RespClient, text } from '../support/resp-client.js';
 import { connectTo } from '../support/server-process.js';
-import { canRunImage, deployFile, Image } from './image.js';
+import { deployFile, Image, ROOT_NAMESPACES } from './image.js';
 
 const NOBODY = 65534;
 const SOCKET = ['--unixsocket', 's'];
@@ -21,7 +22,7 @@ async function setting(client: RespClient, name: string): Promise<string> {
   return (await client.send('CONFIG', 'GET', name)).items[1].bytes.toString();
 }
 
-describe.runIf(canRunImage)('the image', () => {
+describe.skipIf(lacks(ROOT_NAMESPACES))('the image', () => {
   test.each([
     ['options', ['entrypoint.sh', ...SOCKET]],
     ['a shell command', ['entrypoint.sh', 'sh', '-c', 'redis-server --unixsocket s']],

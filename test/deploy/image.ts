@@ -11,14 +11,17 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import { distFile } from '../support/dist.js';
 import type { Opened } from '../support/opened.js';
+import type { Requirement } from '../support/requirements.js';
 
 const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
 const DOCKERFILE = readFileSync(join(CHECKOUT, 'Dockerfile'), 'utf8');
 const NAMESPACES = ['--mount', '--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
 
 /** Switching users needs real root, and not only a user namespace. */
-export const canRunImage =
-  process.getuid?.() === 0 && spawnSync('unshare', [...NAMESPACES, 'true']).status === 0;
+export const ROOT_NAMESPACES: Requirement = {
+  isMet: process.getuid?.() === 0 && spawnSync('unshare', [...NAMESPACES, 'true']).status === 0,
+  needs: 'Linux mount, network and PID namespaces: run as root, and give a container --privileged',
+};
 
 export function childrenOf(pid: number): number[] {
   const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');

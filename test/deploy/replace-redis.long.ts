@@ -2,19 +2,26 @@
  * Runs respd as deploy/respd.service and its drop-in describe, in place of Debian's Redis. The test
  * applies the unit's user, umask, working directory and read-only file system in a mount namespace.
  */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
-import { findRedisServer } from '../support/real-redis.js';
+import { findRedisServer, redisRequirement } from '../support/real-redis.js';
+import { lacks } from '../support/requirements.js';
 import { text } from '../support/resp-client.js';
 import { connectTo } from '../support/server-process.js';
-import { canRunImage, deployFile, Image } from './image.js';
+import { deployFile, Image, ROOT_NAMESPACES } from './image.js';
 
 const opened = new Opened();
-const hasRedisUser = () =>
-  /^redis:/m.test(execFileSync('getent', ['passwd'], { encoding: 'utf8' }));
+const REQUIREMENTS = [
+  ROOT_NAMESPACES,
+  redisRequirement(),
+  {
+    isMet: spawnSync('id', ['redis']).status === 0,
+    needs: "the user redis: install Debian's redis-server",
+  },
+];
 
 /** A setting's values in the unit and the drop-in. An empty value resets the list. */
 function values(name: string): string[] {
@@ -23,7 +30,7 @@ function values(name: string): string[] {
   return all.slice(all.lastIndexOf('') + 1);
 }
 
-describe.runIf(canRunImage && hasRedisUser())('the systemd drop-in', () => {
+describe.skipIf(lacks(...REQUIREMENTS))('the systemd drop-in', () => {
   test("lets respd take over Redis's files, and Redis take them back", async () => {
     const image = new Image(opened);
     const system = image.data;

@@ -8,7 +8,8 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
-import { describeWithProgram } from '../support/programs.js';
+import { programInPath } from '../support/programs.js';
+import { lacks, type Requirement } from '../support/requirements.js';
 import { showReply } from '../support/resp-client.js';
 import { connectTo } from '../support/server-process.js';
 import { childrenOf } from './image.js';
@@ -22,7 +23,11 @@ const IN_NAMESPACE = [
   '--kill-child',
   '--mount-proc',
 ];
-const hasNamespaces = spawnSync('unshare', [...IN_NAMESPACE, 'true']).status === 0;
+const USER_NAMESPACES: Requirement = {
+  isMet: spawnSync('unshare', [...IN_NAMESPACE, 'true']).status === 0,
+  needs: 'Linux user namespaces: allow `unshare --user`, and give a container --privileged',
+};
+const NOTIFY_PROGRAMS = ['systemd-notify', 'python3'].map(programInPath);
 /** systemd's end of NOTIFY_SOCKET: prints each datagram with the sender's PID. */
 const NOTIFY_SOCKET = `
 import socket, struct, sys
@@ -58,7 +63,7 @@ function lineWith(child: ChildProcess, text: string): Promise<string> {
   });
 }
 
-describeWithProgram('systemd-notify', 'a systemd service', () => {
+describe.skipIf(lacks(...NOTIFY_PROGRAMS))('a systemd service', () => {
   test("sends READY=1 from a process that the unit file's NotifyAccess allows", async () => {
     const folder = opened.folder();
     const path = join(folder, 'notify');
@@ -79,7 +84,7 @@ describeWithProgram('systemd-notify', 'a systemd service', () => {
   });
 });
 
-describe.runIf(hasNamespaces)('PID 1 of a container', () => {
+describe.skipIf(lacks(USER_NAMESPACES, programInPath('ps')))('PID 1 of a container', () => {
   test('runs BGSAVE without leaving a zombie, and exits on SIGTERM', async () => {
     const folder = opened.folder();
     const program = `#!/bin/sh\nexec '${process.execPath}' '${distFile('main.js')}' "$@"\n`;

@@ -10,6 +10,7 @@ import { Opened } from '../support/opened.js';
 import { optionRequests } from '../support/option-requests.js';
 import { startRealRedis } from '../support/real-redis.js';
 import { type RespClient, showReply } from '../support/resp-client.js';
+import { lacksSuccessors, successorProgram } from '../support/successors.js';
 import { type Form, formsOf } from './forms.js';
 
 const opened = new Opened();
@@ -38,12 +39,9 @@ async function namesIn(client: RespClient, ...request: string[]): Promise<string
   return [...shown.matchAll(/"([^"]+)"/g)].map(([, name]) => name!.toLowerCase());
 }
 
-describe.each(['REDIS_8_SERVER', 'VALKEY_SERVER'])('ACL compared with %s', (variable) => {
-  const program = process.env[variable];
-
-  it.skipIf(!program && !process.env.CI)('is at least as strict', async () => {
-    expect(program, `${variable} must name the server`).toBeDefined();
-    vi.stubEnv('REDIS_SERVER', program);
+describe.each(['REDIS_8_SERVER', 'VALKEY_SERVER'] as const)('ACL compared with %s', (variable) => {
+  it.skipIf(lacksSuccessors([variable]))('is at least as strict', async () => {
+    vi.stubEnv('REDIS_SERVER', successorProgram(variable));
     const peer = await startRealRedis().finally(() => vi.unstubAllEnvs());
     opened.keep({ close: () => peer.stop() });
     const theirs = await opened.client(peer);

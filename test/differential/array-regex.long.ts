@@ -6,7 +6,8 @@
 import { RE2JS } from 're2js';
 import { describe, expect, it } from 'vitest';
 import { Opened } from '../support/opened.js';
-import { differences, LACKS_REDIS_8, SEEDS, sendToBoth } from './generated.js';
+import { lacksSuccessors } from '../support/successors.js';
+import { differences, SEEDS, sendToBoth } from './generated.js';
 import { Random } from './random.js';
 
 const PATTERNS = 1500;
@@ -48,7 +49,7 @@ function isRe2(source: string): boolean {
   }
 }
 
-describe.skipIf(LACKS_REDIS_8)('ARGREP compared with Redis 8.8 (needs REDIS_8_SERVER)', () => {
+describe.skipIf(lacksSuccessors(['REDIS_8_SERVER']))('ARGREP compared with Redis 8.8', () => {
   const opened = new Opened();
 
   it.each(SEEDS)('finds the same elements and gives the same errors (seed %i)', async (seed) => {

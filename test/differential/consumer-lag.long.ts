@@ -8,8 +8,8 @@ import { Opened } from '../support/opened.js';
 import { describeWithRedis, startRealRedis } from '../support/real-redis.js';
 import { type RespClient, showReply } from '../support/resp-client.js';
 import { seeded } from '../support/seeded.js';
+import { lacksSuccessors, successorProgram } from '../support/successors.js';
 
-const PROGRAM = process.env.REDIS_8_SERVER;
 const HISTORIES = 600;
 const COMMANDS = 14;
 const opened = new Opened();
@@ -65,11 +65,11 @@ describeWithRedis('consumer group lag compared with Redis 7', () => {
   it('is the same while no entry is removed', () => compare(6));
 });
 
-describe.skipIf(!PROGRAM)(
-  'consumer group lag compared with Redis 8.8 (needs REDIS_8_SERVER)',
+describe.skipIf(lacksSuccessors(['REDIS_8_SERVER']))(
+  'consumer group lag compared with Redis 8.8',
   () => {
     it.each([8, 10])('is the same with %i kinds of commands', async (kinds) => {
-      vi.stubEnv('REDIS_SERVER', PROGRAM);
+      vi.stubEnv('REDIS_SERVER', successorProgram('REDIS_8_SERVER'));
       opened.keep({ close: () => vi.unstubAllEnvs() });
       await compare(kinds);
     });

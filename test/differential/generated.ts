@@ -3,9 +3,8 @@ import { vi } from 'vitest';
 import type { Opened } from '../support/opened.js';
 import { startRealRedis } from '../support/real-redis.js';
 import { type Reply, showReply } from '../support/resp-client.js';
+import { successorProgram } from '../support/successors.js';
 
-const PROGRAM = process.env.REDIS_8_SERVER;
-export const LACKS_REDIS_8 = !PROGRAM && !process.env.CI;
 export const SEEDS = process.env.DIFF_SEED ? [Number(process.env.DIFF_SEED)] : [1, 2, 3];
 
 export interface Replies {
@@ -16,7 +15,7 @@ export interface Replies {
 }
 
 export async function sendToBoth(opened: Opened, requests: string[][]): Promise<Replies[]> {
-  vi.stubEnv('REDIS_SERVER', PROGRAM);
+  vi.stubEnv('REDIS_SERVER', successorProgram('REDIS_8_SERVER'));
   opened.keep({ close: () => vi.unstubAllEnvs() });
   const redis = await startRealRedis();
   opened.keep({ close: () => redis.stop() });

@@ -17,7 +17,7 @@ import { cmsgpackLibrary } from '../../src/scripting/lua/lib/cmsgpack.js';
 import { structLibrary } from '../../src/scripting/lua/lib/struct.js';
 import { LuaError, type LuaTable } from '../../src/scripting/lua/value.js';
 import { FakeLua } from '../support/fake-lua.js';
-import { describeWithRedis, type RealRedis, startRealRedis } from '../support/real-redis.js';
+import { describeWithRedis7Or8, type RealRedis, startRealRedis } from '../support/real-redis.js';
 import { RespClient } from '../support/resp-client.js';
 import { THREADS } from '../support/threads.js';
 import { callSource, type LibraryCall, LibraryCalls } from './lua-library-cases.js';
@@ -66,7 +66,7 @@ async function resultsOf(client: RespClient, calls: readonly LibraryCall[]): Pro
   return all;
 }
 
-describeWithRedis('the script libraries compared with redis-server', () => {
+describeWithRedis7Or8('the script libraries compared with redis-server', () => {
   let redis: RealRedis;
   let client: RespClient;
 

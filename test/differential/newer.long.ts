@@ -1,12 +1,13 @@
 /**
  * Compares the commands and options added after Redis 7.2 with Redis 8.8 in a seeded stream:
- * replies, keyspace notifications and data. Skipped unless REDIS_8_SERVER names the program.
+ * replies, keyspace notifications and data.
  */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
 import { Opened } from '../support/opened.js';
 import { redisVersion, startRealRedis } from '../support/real-redis.js';
 import { showReply } from '../support/resp-client.js';
+import { lacksSuccessors, successorProgram } from '../support/successors.js';
 import { LOW_THRESHOLDS } from './collection-rules.js';
 import { type Exchange, errorText } from './exchange.js';
 import { formsOf } from './forms.js';
@@ -14,7 +15,6 @@ import type { Request } from './requests.js';
 import { runStream } from './stream.js';
 import { LATER_S } from './values.js';
 
-const PROGRAM = process.env.REDIS_8_SERVER;
 const SEEDS = process.env.DIFF_SEED ? [Number(process.env.DIFF_SEED)] : [1, 2, 3];
 const COUNT = 3000;
 const LIMITS = { 'proto-max-bulk-len': '2mb', 'enable-debug-command': 'yes' } as const;
@@ -31,42 +31,34 @@ const FAMILIES = {
   hashes: 'hset hsetnx hdel hincrby hgetdel hpersist hexpireat hgetex hsetex',
 };
 
-describe.skipIf(!PROGRAM && !process.env.CI)(
-  'respd compared with Redis 8.8 (needs REDIS_8_SERVER)',
-  () => {
-    const opened = new Opened();
-    beforeAll(() => void vi.stubEnv('REDIS_SERVER', PROGRAM));
-    afterAll(() => void vi.unstubAllEnvs());
+describe.skipIf(lacksSuccessors(['REDIS_8_SERVER']))('respd compared with Redis 8.8', () => {
+  const opened = new Opened();
+  beforeAll(() => void vi.stubEnv('REDIS_SERVER', successorProgram('REDIS_8_SERVER')));
+  afterAll(() => void vi.unstubAllEnvs());
 
-    describe.each(Object.entries(FAMILIES))('%s', (_, commands) => {
-      it.each(SEEDS)(
-        'gives the same replies and keyspace notifications (seed %i)',
-        async (seed) => {
-          const names = commands.split(' ');
-          const respd = await opened.server({ ...LIMITS, debugArena: true });
-          const redis = await startRealRedis(
-            Object.entries(LIMITS).flatMap(([k, v]) => [`--${k}`, v]),
-          );
-          opened.keep({ close: () => redis.stop() });
-          const tallies = await runStream({
-            seed,
-            count: COUNT,
-            oursPort: respd.port,
-            theirsPort: redis.port,
-            version: redisVersion()!,
-            forms: formsOf(coreCommands),
-            sends: ({ name }) => name === 'watch' || names.includes(name),
-            config: seed % 2 === 0 ? LOW_THRESHOLDS : [],
-            events: true,
-            avoids,
-            excuses,
-          });
-          expect(names.filter((name) => !tallies.get(name)?.succeeded)).toEqual([]);
-        },
-      );
+  describe.each(Object.entries(FAMILIES))('%s', (_, commands) => {
+    it.each(SEEDS)('gives the same replies and keyspace notifications (seed %i)', async (seed) => {
+      const names = commands.split(' ');
+      const respd = await opened.server({ ...LIMITS, debugArena: true });
+      const redis = await startRealRedis(Object.entries(LIMITS).flatMap(([k, v]) => [`--${k}`, v]));
+      opened.keep({ close: () => redis.stop() });
+      const tallies = await runStream({
+        seed,
+        count: COUNT,
+        oursPort: respd.port,
+        theirsPort: redis.port,
+        version: redisVersion()!,
+        forms: formsOf(coreCommands),
+        sends: ({ name }) => name === 'watch' || names.includes(name),
+        config: seed % 2 === 0 ? LOW_THRESHOLDS : [],
+        events: true,
+        avoids,
+        excuses,
+      });
+      expect(names.filter((name) => !tallies.get(name)?.succeeded)).toEqual([]);
     });
-  },
-);
+  });
+});
 
 function avoids(request: Request): boolean {
   const [name, ...args] = request.map((word) => word.toString('latin1', 0, 30).toUpperCase());

@@ -11,7 +11,7 @@ import { createServer, type RespdServer } from '../../src/index.js';
 import { parseInteger } from '../../src/text/int64.js';
 import { splitArgs } from '../../src/text/quote.js';
 import {
-  describeWithRedis,
+  describeWithRedis7Or8,
   type RealRedis,
   redisVersion,
   startRealRedis,
@@ -22,7 +22,7 @@ import { FormTable, formsOf } from './forms.js';
 import { latin1 } from './pools.js';
 import { versionDifference } from './versions.js';
 
-describeWithRedis('respd answers as Redis does', () => {
+describeWithRedis7Or8('respd answers as Redis does', () => {
   const forms = new FormTable(formsOf(coreCommands));
   const version = redisVersion() ?? '';
   let respd: RespdServer;

@@ -11,7 +11,7 @@ import { loadConfig } from '../../src/server/config/file.js';
 import { Opened } from '../support/opened.js';
 import { ask, type RespClient, run, showReply, text } from '../support/resp-client.js';
 import {
-  LACKS_SUCCESSORS,
+  lacksSuccessors,
   SUCCESSORS,
   type Successor,
   startSuccessor,
@@ -82,7 +82,7 @@ async function refusalsOf(client: RespClient): Promise<Map<string, string[]>> {
   );
 }
 
-describe.skipIf(LACKS_SUCCESSORS)('redis-version 8.8.0 compared with Redis 8.8', () => {
+describe.skipIf(lacksSuccessors())('redis-version 8.8.0 compared with Redis 8.8', () => {
   const PEER = 'REDIS_8_SERVER';
 
   it('has the same fields in CLIENT INFO, ACL LOG and XINFO STREAM', () =>
@@ -134,7 +134,7 @@ describe.skipIf(LACKS_SUCCESSORS)('redis-version 8.8.0 compared with Redis 8.8',
   });
 });
 
-describe.skipIf(LACKS_SUCCESSORS).each(SUCCESSORS)('compared with %s', (peer) => {
+describe.skipIf(lacksSuccessors()).each(SUCCESSORS)('compared with %s', (peer) => {
   it('every directive loads, and has an effect or causes a warning', async () => {
     const all = await allDirectives(await opened.client(await startSuccessor(opened, peer)), peer);
     expect([...all.keys()]).toContain('lua-enable-deprecated-api');
@@ -208,7 +208,7 @@ describe.skipIf(LACKS_SUCCESSORS).each(SUCCESSORS)('compared with %s', (peer) =>
     }));
 });
 
-it.skipIf(LACKS_SUCCESSORS)('no command flag refuses what both successors accept', async () => {
+it.skipIf(lacksSuccessors())('no command flag refuses what both successors accept', async () => {
   const servers: { readonly port: number }[] = [await opened.server()];
   for (const peer of SUCCESSORS) servers.push(await startSuccessor(opened, peer));
   const [ours, ...theirs] = await Promise.all(
@@ -224,7 +224,7 @@ it.skipIf(LACKS_SUCCESSORS)('no command flag refuses what both successors accept
   expect(stricter.filter((fact) => !fact.startsWith('cluster|syncslots'))).toEqual([]);
 });
 
-describe.skipIf(LACKS_SUCCESSORS)('compared with Valkey 9.1', () => {
+describe.skipIf(lacksSuccessors())('compared with Valkey 9.1', () => {
   const PEER = 'VALKEY_SERVER';
 
   it('BITCOUNT without an end, and ZSCAN NOSCORES', () =>

@@ -12,7 +12,7 @@
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createServer, type RespdServer } from '../../src/index.js';
-import { describeWithRedis, type RealRedis, startRealRedis } from '../support/real-redis.js';
+import { describeWithRedis7Or8, type RealRedis, startRealRedis } from '../support/real-redis.js';
 import { THREADS } from '../support/threads.js';
 import { Random } from './random.js';
 import { connectSide, endSide, type Side, type SideStep, takeStep } from './sides.js';
@@ -85,7 +85,7 @@ async function take(side: Side, step: SideStep): Promise<string[]> {
   );
 }
 
-describeWithRedis('client-side caching compared with redis-server', () => {
+describeWithRedis7Or8('client-side caching compared with redis-server', () => {
   let real: RealRedis;
   let server: RespdServer;
 

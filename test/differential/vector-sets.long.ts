@@ -6,7 +6,8 @@ import { describe, expect, it } from 'vitest';
 import { vectorSetCommands } from '../../src/modules/vectorset/commands/index.js';
 import { Opened } from '../support/opened.js';
 import { type Reply, showReply } from '../support/resp-client.js';
-import { differences, LACKS_REDIS_8, SEEDS, sendToBoth } from './generated.js';
+import { lacksSuccessors } from '../support/successors.js';
+import { differences, SEEDS, sendToBoth } from './generated.js';
 import { Random } from './random.js';
 
 const COUNT = 3000;
@@ -163,7 +164,7 @@ function comparable(reply: Reply, [name, key]: readonly string[]): string {
   return shown;
 }
 
-describe.skipIf(LACKS_REDIS_8)('vector sets compared with Redis 8.8 (needs REDIS_8_SERVER)', () => {
+describe.skipIf(lacksSuccessors(['REDIS_8_SERVER']))('vector sets compared with Redis 8.8', () => {
   const opened = new Opened();
 
   it.each(SEEDS)('give the same replies (seed %i)', async (seed) => {

@@ -13,6 +13,8 @@ import { beforeEach, expect, test } from 'vitest';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
 import { describeWithProgram, findProgram } from '../support/programs.js';
+import { findRedisServer, redisRequirement } from '../support/real-redis.js';
+import { lacks } from '../support/requirements.js';
 
 const PAGE = readFileSync(new URL('../../docs/operations.md', import.meta.url), 'utf8');
 const BLOCK = /<!-- commands: (.*?) -->\n```sh\n([\s\S]*?)```/g;
@@ -63,7 +65,7 @@ describeWithProgram('redis-cli', 'the commands of docs/operations.md', () => {
     program(
       'systemctl',
       `if [ "$1" = start ]; then
-         if [ "$2" = respd ]; then respd '${root}/conf'; else '${findProgram('redis-server')}' '${root}/conf'; fi
+         if [ "$2" = respd ]; then respd '${root}/conf'; else '${findRedisServer()}' '${root}/conf'; fi
          until redis-cli PING | grep -q PONG; do sleep 0.05; done
        elif [ -e '${root}/pid' ]; then
          redis-cli SHUTDOWN
@@ -101,7 +103,7 @@ describeWithProgram('redis-cli', 'the commands of docs/operations.md', () => {
     expect(run('redis-cli GET a')).toBe('before\n');
   });
 
-  test.runIf(findProgram('redis-server'))('replace Redis, and go back', () => {
+  test.skipIf(lacks(redisRequirement()))('replace Redis, and go back', () => {
     configure();
     run('systemctl start redis-server; redis-cli SET a 1');
     block('replace');

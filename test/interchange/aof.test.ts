@@ -11,8 +11,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
-import { findProgram } from '../support/programs.js';
-import { describeWithRedis, redisVersion } from '../support/real-redis.js';
+import { describeWithRedis, findRedisTool, redisVersion } from '../support/real-redis.js';
 import { ask, type RespClient } from '../support/resp-client.js';
 import { ServerProcess } from '../support/server-process.js';
 import { everything } from './data.js';
@@ -142,7 +141,7 @@ async function more(client: RespClient): Promise<void> {
 
 /** Runs both check tools on a file. @throws if either exits with a nonzero code */
 function checkRdb(path: string): void {
-  expect(execFileSync(findProgram('redis-check-rdb')!, [path], UTF8)).toContain('RDB looks OK!');
+  expect(execFileSync(findRedisTool('redis-check-rdb')!, [path], UTF8)).toContain('RDB looks OK!');
   expect(execFileSync(process.execPath, [distFile('check-rdb.js'), path], UTF8)).toContain(
     'RDB looks OK!',
   );
@@ -150,7 +149,7 @@ function checkRdb(path: string): void {
 
 function checkAof(path: string): void {
   const fine = 'All AOF files and manifest are valid';
-  expect(execFileSync(findProgram('redis-check-aof')!, [path], UTF8)).toContain(fine);
+  expect(execFileSync(findRedisTool('redis-check-aof')!, [path], UTF8)).toContain(fine);
   expect(execFileSync(process.execPath, [distFile('check-aof.js'), path], UTF8)).toContain(fine);
 }
 

@@ -9,10 +9,16 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { isSince } from '../differential/forms.js';
 import { Opened } from '../support/opened.js';
-import { describeWithRedis, redisVersion, startRealRedis } from '../support/real-redis.js';
+import {
+  ANY_REDIS,
+  redisRequirement,
+  redisVersion,
+  startRealRedis,
+} from '../support/real-redis.js';
+import { lacks } from '../support/requirements.js';
 import { ask, type RespClient } from '../support/resp-client.js';
 
 const LATER_MS = 4_000_000_000_123;
@@ -33,65 +39,68 @@ const STREAMS = `
 /** A consumer group's progress, without the fields that only newer versions report. */
 const GROUP_FACTS = /pending \d+ last-delivered-id \S+/g;
 
-describeWithRedis('an AOF that respd wrote without an RDB preamble', () => {
-  const opened = new Opened();
-  const version = redisVersion() ?? '7.0';
-  const hasStreams = isSince(version, '5.0');
+describe.skipIf(lacks(redisRequirement(ANY_REDIS)))(
+  'an AOF that respd wrote without an RDB preamble',
+  () => {
+    const opened = new Opened();
+    const version = redisVersion() ?? '7.0';
+    const hasStreams = isSince(version, '5.0');
 
-  async function fill(): Promise<[RespClient, string]> {
-    const dir = opened.folder();
-    const log = { appendonly: true, 'aof-use-rdb-preamble': false } as const;
-    const client = await opened.client(
-      await opened.server({ dir, 'enable-debug-command': 'yes', ...log }),
-    );
-    for (const request of (hasStreams ? `${WRITES}|${STREAMS}` : WRITES).split(/[|\n]/)) {
-      if (request.trim() !== '') {
-        expect(await ask(client, request.trim()), request).not.toMatch(/^-/);
+    async function fill(): Promise<[RespClient, string]> {
+      const dir = opened.folder();
+      const log = { appendonly: true, 'aof-use-rdb-preamble': false } as const;
+      const client = await opened.client(
+        await opened.server({ dir, 'enable-debug-command': 'yes', ...log }),
+      );
+      for (const request of (hasStreams ? `${WRITES}|${STREAMS}` : WRITES).split(/[|\n]/)) {
+        if (request.trim() !== '') {
+          expect(await ask(client, request.trim()), request).not.toMatch(/^-/);
+        }
       }
+      return [client, dir];
     }
-    return [client, dir];
-  }
 
-  /** Starts redis-server with this AOF. */
-  async function load(text: Buffer): Promise<RespClient> {
-    const dir = opened.folder();
-    writeFileSync(join(dir, 'appendonly.aof'), text);
-    const debug = isSince(version, '7.0') ? ['--enable-debug-command', 'yes'] : [];
-    const redis = await startRealRedis(['--dir', dir, '--appendonly', 'yes', ...debug]);
-    opened.keep({ close: () => redis.stop() });
-    const client = await opened.client(redis);
-    await infoSays(client, 'loading:0');
-    return client;
-  }
-
-  async function expectSame(there: RespClient, here: RespClient): Promise<void> {
-    expect(await ask(there, 'DEBUG DIGEST')).toBe(await ask(here, 'DEBUG DIGEST'));
-    for (const key of ['a', 'c']) {
-      const [ours, theirs] = [await ask(here, `PTTL ${key}`), await ask(there, `PTTL ${key}`)];
-      expect(Math.abs(Number(ours.slice(1)) - Number(theirs.slice(1)))).toBeLessThan(60_000);
+    /** Starts redis-server with this AOF. */
+    async function load(text: Buffer): Promise<RespClient> {
+      const dir = opened.folder();
+      writeFileSync(join(dir, 'appendonly.aof'), text);
+      const debug = isSince(version, '7.0') ? ['--enable-debug-command', 'yes'] : [];
+      const redis = await startRealRedis(['--dir', dir, '--appendonly', 'yes', ...debug]);
+      opened.keep({ close: () => redis.stop() });
+      const client = await opened.client(redis);
+      await infoSays(client, 'loading:0');
+      return client;
     }
-    if (!hasStreams) return;
-    const facts = (text: string) => text.replace(/[^\w-]+/g, ' ').match(GROUP_FACTS);
-    const groups = facts(await ask(here, 'XINFO GROUPS x'));
-    expect(groups).toHaveLength(2);
-    expect(facts(await ask(there, 'XINFO GROUPS x'))).toEqual(groups);
-  }
 
-  it.runIf(isSince(version, '6.2'))(
-    'loads in Redis with the same data before a rewrite',
-    async () => {
+    async function expectSame(there: RespClient, here: RespClient): Promise<void> {
+      expect(await ask(there, 'DEBUG DIGEST')).toBe(await ask(here, 'DEBUG DIGEST'));
+      for (const key of ['a', 'c']) {
+        const [ours, theirs] = [await ask(here, `PTTL ${key}`), await ask(there, `PTTL ${key}`)];
+        expect(Math.abs(Number(ours.slice(1)) - Number(theirs.slice(1)))).toBeLessThan(60_000);
+      }
+      if (!hasStreams) return;
+      const facts = (text: string) => text.replace(/[^\w-]+/g, ' ').match(GROUP_FACTS);
+      const groups = facts(await ask(here, 'XINFO GROUPS x'));
+      expect(groups).toHaveLength(2);
+      expect(facts(await ask(there, 'XINFO GROUPS x'))).toEqual(groups);
+    }
+
+    it.runIf(isSince(version, '6.2'))(
+      'loads in Redis with the same data before a rewrite',
+      async () => {
+        const [client, dir] = await fill();
+        await expectSame(await load(logOf(dir)), client);
+      },
+    );
+
+    it('loads in Redis with the same data after BGREWRITEAOF', async () => {
       const [client, dir] = await fill();
+      await ask(client, 'BGREWRITEAOF');
+      await infoSays(client, 'aof_rewrite_in_progress:0');
       await expectSame(await load(logOf(dir)), client);
-    },
-  );
-
-  it('loads in Redis with the same data after BGREWRITEAOF', async () => {
-    const [client, dir] = await fill();
-    await ask(client, 'BGREWRITEAOF');
-    await infoSays(client, 'aof_rewrite_in_progress:0');
-    await expectSame(await load(logOf(dir)), client);
-  });
-});
+    });
+  },
+);
 
 async function infoSays(client: RespClient, line: string): Promise<void> {
   while (!(await ask(client, 'INFO persistence')).includes(line)) {

@@ -14,9 +14,13 @@ import { moduleLoaders } from '../../src/modules/loaders.js';
 import { LoadContext } from '../../src/persistence/rdb/load-context.js';
 import { isPayload, PayloadWriter, readPayload } from '../../src/persistence/rdb/payload.js';
 import { HandlerRig } from '../support/handler-rig.js';
-import { findProgram } from '../support/programs.js';
 import { readRdb, writeRdb } from '../support/rdb-file.js';
-import { describeWithRedis, type RealRedis, startRealRedis } from '../support/real-redis.js';
+import {
+  describeWithRedis,
+  findRedisTool,
+  type RealRedis,
+  startRealRedis,
+} from '../support/real-redis.js';
 import type { Arg, RespClient } from '../support/resp-client.js';
 import { showReply } from '../support/resp-client.js';
 import { everything } from './data.js';
@@ -63,10 +67,8 @@ describeWithRedis('RDB between respd and redis-server', () => {
       const dir = await mkdtemp(join(tmpdir(), 'respd-test-rdb-'));
       const path = join(dir, 'dump.rdb');
       await writeFile(path, writeRdb(rig.keyspace, { version, stepBytes: 1000 }));
-      const checker = findProgram('redis-check-rdb');
-      if (checker !== undefined) {
-        expect(execFileSync(checker, [path], { encoding: 'utf8' })).toMatch(/RDB looks OK/);
-      }
+      const checker = findRedisTool('redis-check-rdb')!;
+      expect(execFileSync(checker, [path], { encoding: 'utf8' })).toMatch(/RDB looks OK/);
       const other = await startRealRedis([
         ...DEBUG,
         '--dir',

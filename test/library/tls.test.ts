@@ -1,5 +1,5 @@
 /** TLS as clients see it: node:tls, ioredis, redis-cli. */
-import { execFile } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { copyFileSync, readFileSync } from 'node:fs';
 import { connect as connectTcp, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
@@ -10,6 +10,7 @@ import { type CreateServerOptions, type RespdServer, TlsConfigError } from '../.
 import { type Certificates, KEY_PASSWORD, makeCertificates } from '../support/certificates.js';
 import { Opened } from '../support/opened.js';
 import { freePort } from '../support/ports.js';
+import { lacks, type Requirement } from '../support/requirements.js';
 import { RespClient, showReply } from '../support/resp-client.js';
 
 const MIB = 1024 * 1024;
@@ -126,17 +127,18 @@ describe('a TLS port', () => {
     expect(replies!.at(-1)).toEqual([null, 501]);
   });
 
-  test('works with redis-cli --tls', async () => {
+  const tlsCli: Requirement = {
+    isMet: String(spawnSync('redis-cli', ['--help']).output).includes('--tls'),
+    needs: 'a redis-cli that was built with TLS: install it, or add it to PATH',
+  };
+
+  test.skipIf(lacks(tlsCli))('works with redis-cli --tls', async () => {
     const server = await start();
     const run = promisify(execFile);
     const args = ['-p', String(server.tlsPort), '--tls', '--cacert', files.path('ca.crt')];
     const own = ['--cert', files.path('client.crt'), '--key', files.path('client.key')];
-    try {
-      const { stdout } = await run('redis-cli', [...args, ...own, 'ECHO', 'hello']);
-      expect(stdout.trim()).toBe('hello');
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error; // not installed
-    }
+    const { stdout } = await run('redis-cli', [...args, ...own, 'ECHO', 'hello']);
+    expect(stdout.trim()).toBe('hello');
   });
 
   test('handles large requests and replies, and byte-by-byte input', async () => {

@@ -1,13 +1,14 @@
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
+import { PYTHON_REDIS } from '../support/programs.js';
+import { lacks } from '../support/requirements.js';
 
 const opened = new Opened();
 
-test.runIf(process.env.CI || existsSync('/usr/lib/python3/dist-packages/redis'))(
+test.skipIf(lacks(PYTHON_REDIS))(
   "Debian's python3-redis works with JSON, search, sketches and time series",
   async () => {
     const { port } = await opened.server();

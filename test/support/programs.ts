@@ -1,7 +1,8 @@
 /** Finds external programs for tests. */
-import { accessSync, constants } from 'node:fs';
+import { accessSync, constants, existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { describe } from 'vitest';
+import { lacks, type Requirement } from './requirements.js';
 
 /** The path of a program, looked up in PATH; undefined when there is none. */
 export function findProgram(name: string, env = process.env): string | undefined {
@@ -13,13 +14,21 @@ export function findProgram(name: string, env = process.env): string | undefined
     .find(isExecutable);
 }
 
-/**
- * A `describe` for tests that need a program. It is skipped if the program is missing, except in
- * CI.
- */
+export function programInPath(name: string): Requirement {
+  return {
+    isMet: findProgram(name) !== undefined,
+    needs: `${name}: install it, or add it to PATH`,
+  };
+}
+
+export const PYTHON_REDIS: Requirement = {
+  isMet: existsSync('/usr/lib/python3/dist-packages/redis'),
+  needs: "redis-py: install Debian's python3-redis",
+};
+
+/** A `describe` for tests that need a program. */
 export function describeWithProgram(name: string, title: string, tests: () => void): void {
-  const isMissing = findProgram(name) === undefined && !process.env.CI;
-  describe.skipIf(isMissing)(title, tests);
+  describe.skipIf(lacks(programInPath(name)))(title, tests);
 }
 
 function isExecutable(path: string): boolean {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import {
-  describeWithRedis,
+  describeWithRedis7Or8,
   findRedisServer,
   type RealRedis,
   redisVersion,
@@ -9,7 +9,7 @@ import {
 } from './real-redis.js';
 import { showReply } from './resp-client.js';
 
-describeWithRedis('a real redis-server', () => {
+describeWithRedis7Or8('a real redis-server', () => {
   let redis: RealRedis;
 
   beforeAll(async () => {

@@ -1,18 +1,18 @@
 /**
  * Starts and stops redis-server for tests, on a free port in a temporary folder.
- * If the program is missing, the tests that need it are reported as skipped, by name. In CI a
- * missing program is a failure, because a skipped comparison proves nothing.
+ * Tests state which versions they can be compared with, and are skipped with any other.
  * REDIS_SERVER names the program; otherwise `redis-server` is looked up in PATH.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describe, it } from 'vitest';
+import { describe } from 'vitest';
 import { freePort } from './ports.js';
 import { findProgram } from './programs.js';
+import { lacks, type Requirement } from './requirements.js';
 import { RespClient } from './resp-client.js';
 
 const START_TIMEOUT_MS = 10_000;
@@ -21,6 +21,11 @@ const POLL_MS = 10;
 /** Another process may take the free port before redis-server does; then another one is tried. */
 const MAX_START_ATTEMPTS = 5;
 const MAX_KEPT_OUTPUT_CHARS = 64 * 1024;
+
+/** respd follows Redis 7.2, and the comparisons know how 7.0 differs from it. */
+const REDIS_7 = /^Redis 7\.[02]\./;
+const REDIS_7_OR_8 = /^Redis (7\.[02]|8\.8)\./;
+export const ANY_REDIS = /^Redis /;
 
 /** A running redis-server. */
 export interface RealRedis {
@@ -47,11 +52,23 @@ export function findRedisServer(env: NodeJS.ProcessEnv = process.env): string | 
   return findProgram('redis-server', env);
 }
 
-/** The version of the redis-server found, such as '7.2.6', or undefined when there is none. */
-export function redisVersion(): string | undefined {
+/** The path of a tool, such as redis-check-aof, of the same installation as redis-server. */
+export function findRedisTool(name: string): string | undefined {
+  const server = findRedisServer();
+  return server && findProgram(name, { PATH: dirname(server) });
+}
+
+/** The product and version of the redis-server found, such as 'Redis 7.2.6' or 'Valkey 9.1.0'. */
+export function identifyServer(): string | undefined {
   const program = findRedisServer();
   if (program === undefined) return undefined;
-  return /v=(\S+)/.exec(execFileSync(program, ['--version'], { encoding: 'utf8' }))?.[1];
+  const banner = execFileSync(program, ['--version'], { encoding: 'utf8' });
+  return `${/^\S*/.exec(banner)![0]} ${/v=(\S+)/.exec(banner)?.[1] ?? '(unknown version)'}`;
+}
+
+/** The version of the redis-server found, such as '7.2.6', or undefined when there is none. */
+export function redisVersion(): string | undefined {
+  return identifyServer()?.split(' ')[1];
 }
 
 /**
@@ -143,20 +160,27 @@ async function answersPing(port: number): Promise<boolean> {
   }
 }
 
+/** @param accepted matches the results of `identifyServer` that the tests can be compared with */
+export function redisRequirement(accepted: RegExp = REDIS_7): Requirement {
+  const found = identifyServer();
+  return {
+    isMet: found !== undefined && accepted.test(found),
+    needs:
+      `Redis 7.0 or 7.2 to compare with (found ${found ?? 'no redis-server'}): ` +
+      'set REDIS_SERVER to its redis-server, as CONTRIBUTING.md describes',
+    hasOtherRedis: found !== undefined,
+  };
+}
+
 /**
- * A `describe` whose tests need a real redis-server: skipped by name where there is none, failing
- * where there is none in CI. The body runs when tests are collected, so start servers in hooks.
+ * A `describe` whose tests need Redis 7.0 or 7.2. The body runs when tests are collected, even
+ * if they are skipped, so start servers in hooks.
  */
 export function describeWithRedis(name: string, body: () => void): void {
-  if (findRedisServer() !== undefined) {
-    describe(name, body);
-  } else if (process.env.CI) {
-    describe(name, () => {
-      it('finds a redis-server, which CI must have', () => {
-        throw new Error('No redis-server found: install it in CI, or name it in REDIS_SERVER.');
-      });
-    });
-  } else {
-    describe.skip(`${name} (skipped: no redis-server in PATH or REDIS_SERVER)`, body);
-  }
+  describe.skipIf(lacks(redisRequirement()))(name, body);
+}
+
+/** Like `describeWithRedis`, for behavior that is the same in Redis 8.8. */
+export function describeWithRedis7Or8(name: string, body: () => void): void {
+  describe.skipIf(lacks(redisRequirement(REDIS_7_OR_8)))(name, body);
 }

@@ -1,5 +1,5 @@
 /**
- * Runs respd's client in this process, and the redis-cli of Redis 8.8 (next to REDIS_8_SERVER) as a
+ * Runs respd's client in this process, and the redis-cli of Redis 8.8 (next to its server) as a
  * child, so that tests can compare their output and exit status.
  */
 import { execFile } from 'node:child_process';
@@ -8,8 +8,7 @@ import { Readable, Writable } from 'node:stream';
 import { describe } from 'vitest';
 import type { Program } from '../../src/cli/client/client-options.js';
 import { runClient } from '../../src/cli/client/run-client.js';
-
-const SERVER = process.env.REDIS_8_SERVER;
+import { lacksSuccessors, successorProgram } from './successors.js';
 
 /** Input and output are latin1, so that they are compared byte for byte. */
 export interface CliResult {
@@ -27,13 +26,12 @@ export type Cli = (args: readonly string[], setting?: CliSetting) => Promise<Cli
 
 /** Skipped if there is no Redis 8.8, except in CI. */
 export function describeWithRedisCli(title: string, tests: () => void): void {
-  describe.skipIf(!SERVER && !process.env.CI)(`${title} (needs REDIS_8_SERVER)`, tests);
+  describe.skipIf(lacksSuccessors(['REDIS_8_SERVER']))(title, tests);
 }
 
 export const realCli: Cli = (args, { env = {}, input = '' } = {}) => {
-  if (!SERVER) throw new Error('REDIS_8_SERVER is not set.');
   return new Promise((resolve) => {
-    const program = join(dirname(SERVER), 'redis-cli');
+    const program = join(dirname(successorProgram('REDIS_8_SERVER')), 'redis-cli');
     const child = execFile(program, args, { encoding: 'latin1', env }, (error, out, err) =>
       resolve({ status: error?.code ?? 0, out, err }),
     );

@@ -1,20 +1,37 @@
 /**
- * Starts Redis 8.8 and Valkey 9.1, whose paths are in the environment. Tests that need them are
- * skipped if one is missing, and fail instead in CI.
+ * Starts Redis 8.8 and Valkey 9.1. Each is named by an environment variable, or else is the
+ * redis-server in PATH if that has the right version.
  */
 import { vi } from 'vitest';
 import type { Opened } from './opened.js';
-import { type RealRedis, startRealRedis } from './real-redis.js';
+import { findRedisServer, identifyServer, type RealRedis, startRealRedis } from './real-redis.js';
+import { lacks } from './requirements.js';
 
 export const SUCCESSORS = ['REDIS_8_SERVER', 'VALKEY_SERVER'] as const;
 export type Successor = (typeof SUCCESSORS)[number];
 
-/** The condition for `skipIf`. */
-export const LACKS_SUCCESSORS = !process.env.CI && SUCCESSORS.some((name) => !process.env[name]);
+const RELEASES: Record<Successor, string> = {
+  REDIS_8_SERVER: 'Redis 8.8',
+  VALKEY_SERVER: 'Valkey 9.1',
+};
 
-/** The path of the server program. @throws if the variable is not set */
+function findSuccessor(variable: Successor): string | undefined {
+  if (process.env[variable]) return process.env[variable];
+  return identifyServer()?.startsWith(`${RELEASES[variable]}.`) ? findRedisServer() : undefined;
+}
+
+/** The condition for `skipIf`. */
+export function lacksSuccessors(variables: readonly Successor[] = SUCCESSORS): boolean {
+  const requirements = variables.map((variable) => ({
+    isMet: findSuccessor(variable) !== undefined,
+    needs: `${RELEASES[variable]} to compare with: set ${variable} to its server, as CONTRIBUTING.md describes`,
+  }));
+  return lacks(...requirements);
+}
+
+/** The path of the server program. @throws if there is none */
 export function successorProgram(variable: Successor): string {
-  const program = process.env[variable];
+  const program = findSuccessor(variable);
   if (!program) throw new Error(`${variable} must name the server.`);
   return program;
 }

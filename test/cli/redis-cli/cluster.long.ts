@@ -13,6 +13,7 @@ import {
   ownCli,
   realCli,
 } from '../../support/redis-cli.js';
+import { successorProgram } from '../../support/successors.js';
 
 const NODES = 8;
 const env = { REDISCLI_AUTH: 'secret' };
@@ -29,7 +30,7 @@ const opened = new Opened();
 async function startNodes(kind: 'redis' | 'respd'): Promise<number[]> {
   const first = await freePort(NODES);
   const ports = Array.from({ length: NODES }, (_, i) => first + i);
-  vi.stubEnv('REDIS_SERVER', process.env.REDIS_8_SERVER);
+  vi.stubEnv('REDIS_SERVER', successorProgram('REDIS_8_SERVER'));
   opened.keep({ close: () => vi.unstubAllEnvs() });
   const args = Object.entries(DIRECTIVES).flatMap(([name, value]) => [`--${name}`, value]);
   const start = async (port: number) => {

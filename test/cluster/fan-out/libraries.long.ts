@@ -1,6 +1,5 @@
 /** Runs unmodified client libraries against a cluster of three shards. */
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import * as nodeRedis from 'redis';
@@ -16,6 +15,8 @@ import {
   Tag,
 } from '../../libraries/search.js';
 import { Opened } from '../../support/opened.js';
+import { PYTHON_REDIS } from '../../support/programs.js';
+import { lacks } from '../../support/requirements.js';
 
 const opened = new Opened();
 const COUNT = 30;
@@ -110,15 +111,12 @@ test.each([2, 3] as const)("node-redis's cluster client queries in RESP%i", asyn
   });
 });
 
-test.runIf(process.env.CI || existsSync('/usr/lib/python3/dist-packages/redis'))(
-  "redis-py's cluster client queries",
-  async () => {
-    const { masters } = await start();
-    const program = fileURLToPath(new URL('python-client.py', import.meta.url));
-    const run = promisify(execFile)('/usr/bin/python3', [program, `${masters[0].port}`]);
-    expect((await run).stdout).toBe('all is well\n');
-  },
-);
+test.skipIf(lacks(PYTHON_REDIS))("redis-py's cluster client queries", async () => {
+  const { masters } = await start();
+  const program = fileURLToPath(new URL('python-client.py', import.meta.url));
+  const run = promisify(execFile)('/usr/bin/python3', [program, `${masters[0].port}`]);
+  expect((await run).stdout).toBe('all is well\n');
+});
 
 test.each(['HASH', 'JSON'] as const)(
   'Redis OM finds objects stored as %s',

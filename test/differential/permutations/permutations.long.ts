@@ -16,7 +16,7 @@ import {
   showReply,
   text,
 } from '../../support/resp-client.js';
-import { LACKS_SUCCESSORS, SUCCESSORS, startSuccessor } from '../../support/successors.js';
+import { lacksSuccessors, SUCCESSORS, startSuccessor } from '../../support/successors.js';
 import { type DocArg, PAYLOAD, permutedRequests } from './requests.js';
 
 const SEED = Number(process.env.DIFF_SEED ?? 1);
@@ -75,7 +75,7 @@ interface Outcome {
   readonly times: readonly number[];
 }
 
-describe.skipIf(LACKS_SUCCESSORS)('the write commands of Redis 8.8 and Valkey 9.1', () => {
+describe.skipIf(lacksSuccessors())('the write commands of Redis 8.8 and Valkey 9.1', () => {
   const opened = new Opened();
 
   it.each(SUCCESSORS)('are all known to respd (%s)', async (variable) => {

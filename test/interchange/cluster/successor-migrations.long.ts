@@ -9,7 +9,7 @@ import type { CreateServerOptions } from '../../../src/index.js';
 import { Opened } from '../../support/opened.js';
 import { freePort } from '../../support/ports.js';
 import { ask, type RespClient, run, text } from '../../support/resp-client.js';
-import { LACKS_SUCCESSORS, type Successor, startSuccessor } from '../../support/successors.js';
+import { lacksSuccessors, type Successor, startSuccessor } from '../../support/successors.js';
 
 const opened = new Opened();
 /** The slot of the hash tag {b}. */
@@ -105,7 +105,7 @@ function contents(client: RespClient): Promise<string[]> {
   return Promise.all(READS.map((request) => ask(client, request)));
 }
 
-describe.skipIf(LACKS_SUCCESSORS)('slot migrations of a Redis 8.8 or Valkey 9.1 master', () => {
+describe.skipIf(lacksSuccessors())('slot migrations of a Redis 8.8 or Valkey 9.1 master', () => {
   test.each(['REDIS_8_SERVER', 'VALKEY_SERVER'] as const)(
     'away and back (%s)',
     async (variable) => {

@@ -3,7 +3,7 @@
  * sync after restarting from it. redis-server can still load the file.
  */
 import { afterEach, expect, it } from 'vitest';
-import { describeWithRedis, redisVersion } from '../../support/real-redis.js';
+import { describeWithRedis } from '../../support/real-redis.js';
 import { Member } from './member.js';
 import { differences } from './same-data.js';
 import { Writer } from './writer.js';
@@ -45,7 +45,6 @@ describeWithRedis('a restart from the AOF', () => {
     expect(await replica.info('sync_full')).toBe('0');
     expect(await differences(master.client, replica.client)).toEqual([]);
 
-    if (Number.parseInt(redisVersion()!, 10) < 7) return;
     await replica.restartAs('redis');
     expect(await differences(master.client, replica.client)).toEqual([]);
   });

@@ -13,7 +13,7 @@ import { type Facts, textOf } from '../../matrix/read-back.js';
 import { Samples } from '../../matrix/workload.js';
 import { Opened } from '../../support/opened.js';
 import { freePort } from '../../support/ports.js';
-import { LACKS_SUCCESSORS, SUCCESSORS, type Successor } from '../../support/successors.js';
+import { lacksSuccessors, SUCCESSORS, type Successor } from '../../support/successors.js';
 import { type Kind, TcpProcess } from '../../support/tcp-process.js';
 import { takeOver } from '../cluster/node-process.js';
 import {
@@ -119,7 +119,7 @@ it('the compatibility table says "Tested" for these servers and Redis 7.0 only',
   expect(testedIn('Same Sentinel set')).toEqual(['Redis 7.0']);
 });
 
-describe.skipIf(LACKS_SUCCESSORS).each(SUCCESSORS)('respd and %s', (peer) => {
+describe.skipIf(lacksSuccessors()).each(SUCCESSORS)('respd and %s', (peer) => {
   const isValkey = peer === 'VALKEY_SERVER';
 
   it('hand over in both directions as a pair, and load each other’s files', async () => {

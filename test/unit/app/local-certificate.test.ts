@@ -8,6 +8,8 @@ import { generate } from 'selfsigned';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { localCertificate } from '../../../src/app/local-certificate.js';
 import { issueAuthority } from '../../../src/app/x509.js';
+import { programInPath } from '../../support/programs.js';
+import { lacks } from '../../support/requirements.js';
 
 let folder: string;
 beforeEach(() => {
@@ -16,7 +18,6 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 const read = (name: string) => readFileSync(join(folder, name), 'utf8');
-const hasOpenSsl = Boolean(process.env.CI) || spawnSync('openssl', ['version']).status === 0;
 
 test('the certificate names this machine, matches its key and is signed by the CA', () => {
   localCertificate(folder);
@@ -32,12 +33,15 @@ test('the certificate names this machine, matches its key and is signed by the C
   );
 });
 
-test.runIf(hasOpenSsl).each(['sslserver', 'sslclient'])('it passes a strict check as %s', (use) => {
-  localCertificate(folder);
-  const args = ['verify', '-x509_strict', '-purpose', use, '-CAfile', 'ca.crt', 'server.crt'];
-  const { stdout, stderr } = spawnSync('openssl', args, { cwd: folder, encoding: 'utf8' });
-  expect(stdout + stderr).toBe('server.crt: OK\n');
-});
+test.skipIf(lacks(programInPath('openssl'))).each(['sslserver', 'sslclient'])(
+  'it passes a strict check as %s',
+  (use) => {
+    localCertificate(folder);
+    const args = ['verify', '-x509_strict', '-purpose', use, '-CAfile', 'ca.crt', 'server.crt'];
+    const { stdout, stderr } = spawnSync('openssl', args, { cwd: folder, encoding: 'utf8' });
+    expect(stdout + stderr).toBe('server.crt: OK\n');
+  },
+);
 
 test('dates before and after 2050, which have different encodings, are read back', () => {
   const [from, to] = [new Date('2049-12-31T23:59:59Z'), new Date('2050-01-01T00:00:00Z')];

@@ -17,6 +17,7 @@ import {
 } from '../../../src/server/network/open-files.js';
 import { silentLog } from '../../../src/server/silent-log.js';
 import { Opened } from '../../support/opened.js';
+import { lacks } from '../../support/requirements.js';
 import { type RespClient, showReply } from '../../support/resp-client.js';
 
 const opened = new Opened();
@@ -41,6 +42,10 @@ async function ask(client: RespClient, ...words: string[]): Promise<string> {
 const outside = Object.values(networkInterfaces())
   .flat()
   .find((one) => one !== undefined && !one.internal && one.family === 'IPv4')?.address;
+const lacksOutside = lacks({
+  isMet: outside !== undefined,
+  needs: 'a network interface with a non-loopback IPv4 address',
+});
 
 describe('protected mode', () => {
   const stranger = {
@@ -72,7 +77,7 @@ describe('protected mode', () => {
     expect(acceptPolicy(true, 'no').refusal(stranger, -1)).toBeUndefined();
   });
 
-  test.runIf(outside)('follows CONFIG SET, and counts rejected connections', async () => {
+  test.skipIf(lacksOutside)('follows CONFIG SET, and counts rejected connections', async () => {
     const server = await start({ bind: ['*'], port: 0 });
     const local = await opened.client(server);
     const refused = await opened.client(server, outside);
@@ -86,7 +91,7 @@ describe('protected mode', () => {
     expect(await ask(await opened.client(server, outside), 'PING')).toContain('PONG');
   });
 
-  test.runIf(outside)(
+  test.skipIf(lacksOutside)(
     'refuses a client that resets the connection before its address is read',
     async () => {
       const server = await start({ bind: ['*'], port: 0 });
