@@ -84,6 +84,10 @@ describe.skipIf(lacks(...NOTIFY_PROGRAMS))('a systemd service', () => {
   });
 });
 
+test('the unit file has systemd create the log directory', () => {
+  expect(readFileSync(join(DEPLOY, 'respd.service'), 'utf8')).toMatch(/^LogsDirectory=respd$/m);
+});
+
 describe.skipIf(lacks(USER_NAMESPACES, programInPath('ps')))('PID 1 of a container', () => {
   test('runs BGSAVE without leaving a zombie, and exits on SIGTERM', async () => {
     const folder = opened.folder();
