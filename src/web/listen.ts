@@ -3,7 +3,7 @@ import { createServer, type Server as HttpListener, type RequestListener } from 
 import type { Server } from '../app/server.js';
 import { descriptorOf } from '../server/clients/transport.js';
 import { LogThrottle } from '../server/log-throttle.js';
-import { addressOf, logAcceptErrors } from '../server/network/listeners.js';
+import { addressOf, listenTcp } from '../server/network/listeners.js';
 import { limitConnections } from './connection-limit.js';
 
 const HEADERS_TIMEOUT_MS = 10_000;
@@ -41,14 +41,7 @@ export async function listen(
   });
   try {
     const host = await addressOf(isOptional ? entry.slice(1) : entry);
-    await new Promise<void>((resolve, reject) => {
-      listener.once('error', reject);
-      listener.listen({ host, backlog: BACKLOG, ...options }, () => {
-        listener.off('error', reject);
-        logAcceptErrors(listener, log);
-        resolve();
-      });
-    });
+    await listenTcp(listener, log, { host, backlog: BACKLOG, ...options });
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (isOptional && (code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT')) return undefined;

@@ -2,15 +2,18 @@
  * Listening sockets: a plain TCP port and a TLS port on each `bind` address, and a Unix socket.
  * network.ts handles the accepted connections.
  */
+
 import type { LookupAddress, LookupAllOptions } from 'node:dns';
 import { lookup } from 'node:dns/promises';
 import { chmodSync, unlinkSync } from 'node:fs';
 import { type AddressInfo, createServer, isIPv4, type Server, type Socket } from 'node:net';
+import { onDemand } from '../../platform/on-demand.js';
 import { setImmediate } from '../../platform/timers.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Log } from '../api/log.js';
 import { LogThrottle } from '../log-throttle.js';
 import { LONGEST_BACKLOG } from './accept-queue.js';
+import { assertNoConflict, type TcpAddress } from './port-conflict.js';
 import { type TcpHandle, takeHandles } from './tcp-handles.js';
 
 /** The listener names used in INFO and the server log. */
@@ -126,7 +129,7 @@ export class PortListener {
     const server = newServer(this.accept);
     try {
       host = await addressOf(address);
-      await listen(server, this.accept.log, { host, port, ipv6Only: host.includes(':') });
+      await listenTcp(server, this.accept.log, { host, port, ipv6Only: host.includes(':') });
       if (this.accept.onHandle !== undefined) takeHandles(server, this.accept.onHandle);
       return server;
     } catch (error) {
@@ -195,11 +198,21 @@ function newServer({ keepsProcess, kind, onSocket }: AcceptOptions): Server {
   return keepsProcess ? server : server.unref();
 }
 
+/** Listens on a TCP address. On every system, it fails if another listener's address overlaps. */
+export async function listenTcp(
+  server: Server,
+  log: Log,
+  options: TcpAddress & { readonly backlog?: number },
+): Promise<void> {
+  if (process.platform !== 'linux' && options.port !== 0) await onDemand(assertNoConflict)(options);
+  await listen(server, log, options);
+}
+
 /** Starts listening. Later accept errors are only logged. */
 function listen(server: Server, log: Log, options: object): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject);
-    server.listen({ ...options, backlog: LONGEST_BACKLOG }, () => {
+    server.listen({ backlog: LONGEST_BACKLOG, ...options }, () => {
       server.off('error', reject);
       logAcceptErrors(server, log);
       resolve();
@@ -208,7 +221,7 @@ function listen(server: Server, log: Log, options: object): Promise<void> {
 }
 
 /** Logs a listening server's errors, which would otherwise be uncaught. */
-export function logAcceptErrors(server: Server, log: Log): void {
+function logAcceptErrors(server: Server, log: Log): void {
   const throttle = new LogThrottle();
   server.on('error', (error) => {
     const text = `Accepting client connection: accept: ${systemErrorText(error)}`;
