@@ -13,7 +13,7 @@ const DOCS = readdirSync(join(ROOT, 'docs')).filter((name) => name.endsWith('.md
 const PAGES = ['README.md', ...DOCS.map((name) => `docs/${name}`)];
 const EXAMPLE = /(?:<!-- (.*) -->\n)?```(\w*)\n([\s\S]*?)```/g;
 /** Ports in the examples, each replaced by a free one. */
-const PORTS = [7000, 7001, 7002, 7003, 7004, 7005, 6380, 6381, 26379];
+const PORTS = [7001, 7002, 7003, 7004, 7005, 7006, 8080, 6380, 6381, 26379];
 /** A page names these imports in its first example only. */
 const IMPORTS = ["import { Redis } from 'ioredis';", "import { createServer } from 'respd';"];
 const SHELL = `

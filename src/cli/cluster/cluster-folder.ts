@@ -15,14 +15,16 @@ const FILE = 'nodes.conf';
 /**
  * Reuses the cluster in `dir`, or writes the nodes.conf files of a new one.
  * @param ip the address at which the nodes reach each other
+ * @param choosePort gives the first port of a new cluster, if `shape` has none
  * @returns the nodes' ports, and whether they are new
  * @throws UsageError
  */
-export function prepareFolder(
+export async function prepareFolder(
   dir: string,
   shape: Partial<ClusterShape>,
   ip: string,
-): { ports: number[]; isNew: boolean } {
+  choosePort: (nodeCount: number) => Promise<number>,
+): Promise<{ ports: number[]; isNew: boolean }> {
   mkdirSync(dir, { recursive: true });
   const known = readdirSync(dir)
     .filter((name) => /^\d+$/.test(name) && isNodeFolder(join(dir, name)))
@@ -32,10 +34,11 @@ export function prepareFolder(
     checkShape(dir, known, shape);
     return { ports: known, isNew: false };
   }
-  const { masters = 3, replicas = masters === 1 ? 0 : 1, port: first = 7000 } = shape;
+  const { masters = 3, replicas = masters === 1 ? 0 : 1 } = shape;
   const length = masters * (1 + replicas);
   if (length > MAX_NODES)
     throw new UsageError(`That makes ${length} nodes; it runs ${MAX_NODES} at most.`);
+  const first = shape.port ?? (await choosePort(length));
   const ports = Array.from({ length }, (_, i) => first + i);
   const taken = ports.map((port) => join(dir, String(port))).find(existsSync);
   if (taken !== undefined)

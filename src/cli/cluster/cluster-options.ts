@@ -23,13 +23,16 @@ export interface ClusterOptions {
   readonly directives: readonly (readonly [name: string, ...values: string[]])[];
 }
 
-export const CLUSTER_HELP = `Usage: respd cluster [--masters 3] [--replicas 1] [--port 7000] [--dir FOLDER] [--directive value ...]
+export const DEFAULT_PORT = 7000;
+
+export const CLUSTER_HELP = `Usage: respd cluster [--masters 3] [--replicas 1] [--port N] [--dir FOLDER] [--directive value ...]
 
 Runs a cluster on this machine, with one process per node. Ctrl-C stops all nodes.
 
   --masters N     number of masters
   --replicas N    number of replicas per master
   --port N        port of the first node; the others count up from it, as with --http-port
+                  (default: ${DEFAULT_PORT}, or the next free range of ports)
   --dir FOLDER    keep data and node IDs in FOLDER; without it, nothing is persisted
 
 Any other option is a directive and applies to every node. Nodes listen on 127.0.0.1 unless

@@ -2,6 +2,7 @@
  * `respd cluster`: runs one process per node, merges their output, and stops them together.
  * launched.ts has the protocol between them.
  */
+
 import { type ChildProcess, fork } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -13,7 +14,13 @@ import { reachableAt } from '../../server/network/listeners.js';
 import { LAUNCHED } from '../launched.js';
 import { UsageError } from '../usage-error.js';
 import { prepareFolder } from './cluster-folder.js';
-import { CLUSTER_HELP, type ClusterOptions, parseClusterOptions } from './cluster-options.js';
+import {
+  CLUSTER_HELP,
+  type ClusterOptions,
+  DEFAULT_PORT,
+  parseClusterOptions,
+} from './cluster-options.js';
+import { firstFreePort } from './free-ports.js';
 
 const LOOPBACK = '127.0.0.1';
 
@@ -27,11 +34,15 @@ export async function runCluster(args: readonly string[]): Promise<number> {
   const dir = resolve(options.dir ?? mkdtempSync(join(tmpdir(), 'respd-cluster-')));
   const remove = (path: string) => rmSync(path, { recursive: true, force: true });
   try {
-    const bound = reachableAt(valuesOf(options, 'bind') ?? [LOOPBACK]);
-    const { isNew, ports } = prepareFolder(
+    const bind = valuesOf(options, 'bind')?.flatMap((value) => value.trim().split(/\s+/)) ?? [
+      LOOPBACK,
+    ];
+    const bound = reachableAt(bind);
+    const { isNew, ports } = await prepareFolder(
       dir,
       options.shape,
       isIP(bound) === 0 ? LOOPBACK : bound,
+      (count) => firstFreePort(DEFAULT_PORT, count, bind, say),
     );
     const nodes = new Nodes(options, dir, ports);
     await nodes.run();

@@ -34,7 +34,7 @@ const HEAD = `# Example configuration for respd. Every directive is set to its d
 # - A line that starts with "#" is a comment. A comment can also follow a directive, with a space
 #   on both sides of the "#". That is not allowed after a password or on a user line.
 #
-# Every directive is also a command-line option (--port 7000). CONFIG SET changes a directive on
+# Every directive is also a command-line option (--port 6380). CONFIG SET changes a directive on
 # a running server, unless it is marked "Startup only". CONFIG REWRITE saves the current values to
 # the config file.
 
