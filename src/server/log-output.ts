@@ -7,10 +7,12 @@
  * buffered in memory. They are retried several times per second and once more at exit. Logging
  * problems therefore never stop or block the server.
  */
+
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { performance } from 'node:perf_hooks';
 import { clearTimeout, setTimeout } from '../platform/timers.js';
-import { systemErrorText } from '../text/system-error.js';
+import { systemErrorText, wouldBlock } from '../text/system-error.js';
 
 const STDOUT = 1;
 const STDERR = 2;
@@ -114,7 +116,7 @@ export class LogOutput {
     } catch (error) {
       const { code = '' } = error as NodeJS.ErrnoException;
       if (!isFile && GONE.includes(code)) return bytes.length;
-      if (code !== 'EAGAIN') this.failed(systemErrorText(error));
+      if (!wouldBlock(error)) this.failed(systemErrorText(error));
     }
     return at;
   }

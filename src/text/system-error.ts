@@ -36,6 +36,12 @@ export function systemErrorText(error: unknown): string {
   return STRERROR[code ?? ''] ?? message;
 }
 
+/** Whether a failed write should be retried, as in libuv. macOS reports ENOBUFS when it is short of socket buffers. */
+export function wouldBlock(error: unknown): boolean {
+  const { code } = error as NodeJS.ErrnoException;
+  return code === 'EAGAIN' || code === 'ENOBUFS';
+}
+
 /** Creates an error like the one that node:fs would throw for this path. */
 export function fileError(code: string, path: string): Error {
   return Object.assign(new Error(`${code}: ${path}`), { code, path });

@@ -1,7 +1,10 @@
 /** Node.js I/O for the tools. Output is written synchronously, so that none is lost on exit. */
+
 import { randomBytes } from 'node:crypto';
 import { writeSync } from 'node:fs';
+import { performance } from 'node:perf_hooks';
 import { ProgressBar } from '../text/progress-bar.js';
+import { wouldBlock } from '../text/system-error.js';
 
 export const STDOUT = 1;
 export const STDERR = 2;
@@ -13,9 +16,8 @@ export function printTo(fd: number, text: string): void {
     try {
       at += writeSync(fd, bytes, at);
     } catch (error) {
-      const { code } = error as NodeJS.ErrnoException;
       // Retry for a slow reader; drop the output if the pipe is closed.
-      if (code !== 'EAGAIN') return;
+      if (!wouldBlock(error)) return;
     }
   }
 }

@@ -5,8 +5,10 @@
  * It uses blocking system calls, with no event loop or streams, so it needs little more than two
  * buffers. End of input means that the server is gone.
  */
+
 import { readSync, writeFileSync, writeSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
+import { wouldBlock } from '../../text/system-error.js';
 import { nodeDisk } from '../disk.js';
 import {
   FRAME_HEAD_BYTES,
@@ -51,9 +53,25 @@ function readSome(into: Uint8Array, at: number, len: number): number {
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code !== 'EAGAIN') return 0;
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
+      waitToRetry();
     }
   }
+}
+
+function writeLine(text: string): void {
+  const line = Buffer.from(`${text}\n`);
+  for (let at = 0; at < line.length; ) {
+    try {
+      at += writeSync(OUTPUT, line, at);
+    } catch (error) {
+      if (!wouldBlock(error)) throw error;
+      waitToRetry();
+    }
+  }
+}
+
+function waitToRetry(): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
 }
 
 /** Processes all frames. @returns the result, or undefined if the server is gone */
@@ -69,7 +87,7 @@ function work(): SaveAnswer | undefined {
       process.title = job.title;
       worker = new SaveWorker(job, nodeDisk, process.pid);
       // If the server is gone, the next read detects that and the file is deleted.
-      if (worker.failure === undefined) attempt(() => writeSync(OUTPUT, `${READY}\n`));
+      if (worker.failure === undefined) attempt(() => writeLine(READY));
     } else if (kind === FrameKind.Data) worker!.data(payload, 0, len, places, placeCount);
     else return worker!.finish(payload.subarray(0, len));
     // Report a failure at once, so that the server stops sending.
@@ -105,5 +123,5 @@ function attempt(run: () => void): void {
 process.on('SIGUSR1', () => {});
 stepBack();
 const answer = work();
-if (answer !== undefined) writeSync(OUTPUT, `${JSON.stringify(answer)}\n`);
+if (answer !== undefined) writeLine(JSON.stringify(answer));
 process.exitCode = answer !== undefined && 'bytes' in answer ? 0 : 1;

@@ -15,11 +15,13 @@
  * Where the handle or descriptor is unavailable (Windows, Bun, Deno, TLS, a Duplex in a test), the
  * public stream events and `write` are used instead.
  */
+
 import { writeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { IS_NODE } from '../../platform/runtime.js';
 import { nextTick } from '../../platform/timers.js';
+import { wouldBlock } from '../../text/system-error.js';
 
 /** The maximum size of one read (Node's own default for sockets). */
 const READ_SIZE = 64 * 1024;
@@ -233,7 +235,7 @@ export class StreamTransport implements Transport {
     try {
       return start + writeSync(this.fd, buf, start, Math.min(end - start, WRITE_MAX_BYTES));
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'EAGAIN') return start;
+      if (wouldBlock(error)) return start;
       this.destroy();
       return end;
     }

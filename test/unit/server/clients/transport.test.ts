@@ -2,8 +2,10 @@
  * Both transports of a connection: direct I/O on the file descriptor, and the socket's public
  * events.
  */
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import {
   newReadBuffer,
   StreamTransport,
@@ -37,6 +39,23 @@ function pair(make: (socket: Socket) => Transport): Promise<[Transport, Socket]>
     });
   });
 }
+
+test('a write that fails with ENOBUFS is retried', async () => {
+  const [transport, peer] = await pair(WAYS[0]![1]);
+  const write = vi.spyOn(fs, 'writeSync').mockImplementationOnce(() => {
+    throw Object.assign(new Error('no buffer space available'), { code: 'ENOBUFS' });
+  });
+  syncBuiltinESMExports();
+  try {
+    transport.writeOwned(Buffer.from('hello'));
+    expect(write).toHaveBeenCalledOnce();
+  } finally {
+    write.mockRestore();
+    syncBuiltinESMExports();
+  }
+  transport.end();
+  expect((await peer.toArray()).join('')).toBe('hello');
+});
 
 describe.each(WAYS)('a transport over %s', (_name, make) => {
   test('delivers incoming bytes and reports the close', async () => {
