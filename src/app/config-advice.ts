@@ -143,10 +143,12 @@ function withoutEffect(names: readonly string[]): string | undefined {
 
 function adviceOfLimit(maxmemory: number, machine: MachineMemory): string | undefined {
   const { totalBytes, usableBytes } = machine;
+  if (!Number.isFinite(usableBytes)) return undefined;
+  const ofTotal = Number.isFinite(totalBytes) ? ` of the machine's ${humanBytes(totalBytes)}` : '';
   const fitting = formatMemory(Math.floor((usableBytes * DATA_SHARE) / MB) * MB);
   const has =
     usableBytes < totalBytes
-      ? `this container may use only ${humanBytes(usableBytes)} of the machine's ${humanBytes(totalBytes)}`
+      ? `this container may use only ${humanBytes(usableBytes)}${ofTotal}`
       : `this machine has only ${humanBytes(totalBytes)}`;
   if (maxmemory >= usableBytes) {
     return (

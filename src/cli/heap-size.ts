@@ -30,7 +30,12 @@ export function heapFlags(
   limitBytes = v8Heap.limitBytes,
   usableBytes = machineMemory().usableBytes,
 ): string[] {
-  if (USER_LIMIT.test(flags) || usableBytes < GAIN_MIN * limitBytes) return [];
+  if (
+    USER_LIMIT.test(flags) ||
+    !Number.isFinite(usableBytes) ||
+    usableBytes < GAIN_MIN * limitBytes
+  )
+    return [];
   return [`--max-old-space-size=${Math.floor(usableBytes / 1024 ** 2)}`];
 }
 
@@ -47,15 +52,18 @@ export function enlargeHeap(
 ): string | undefined {
   const [flag] = mayOutgrowHeap(values) ? heapFlags() : [];
   if (flag === undefined) return undefined;
-  const { execve } = process as { execve?(file: string, args: string[]): never };
+  const { execve } = process as {
+    execve?(file: string, args: string[], env: NodeJS.ProcessEnv): never;
+  };
   const directory = process.cwd();
   // An IPC channel would not survive.
   if (execve !== undefined && process.send === undefined) {
     try {
       process.chdir(workingDirectory);
       if ([...configFiles].every((path) => isAbsolute(path) && statSync(path).isFile())) {
-        const { argv, execArgv, execPath } = process;
-        execve(execPath, [execPath, ...execArgv, flag, ...argv.slice(1)]);
+        const { argv, env, execArgv, execPath } = process;
+        // Before Node.js 22.21 and 24.10, the default is an empty environment.
+        execve(execPath, [execPath, ...execArgv, flag, ...argv.slice(1)], env);
       }
     } catch {
       // Not on this platform, or not permitted.

@@ -32,7 +32,7 @@ let recheck: NodeJS.Timeout | undefined;
 
 export const v8Heap: Heap = {
   limitBytes: IS_NODE
-    ? oldSpaceLimit(getHeapStatistics().heap_size_limit, nodeFlags(), resourceLimits)
+    ? oldSpaceLimit(totalHeapLimit(), nodeFlags(), resourceLimits)
     : Number.POSITIVE_INFINITY,
   usedBytes: () => getHeapStatistics().used_heap_size,
   collect(type) {
@@ -44,6 +44,11 @@ export const v8Heap: Heap = {
     restoreAbortCheck();
   },
 };
+
+/** The limit of both generations together, in bytes; Infinity if the runtime reports 0, which means unknown. */
+export function totalHeapLimit(): number {
+  return getHeapStatistics().heap_size_limit || Number.POSITIVE_INFINITY;
+}
 
 /** The flags that Node.js was started with; of two that conflict, the later one wins. */
 export function nodeFlags(): string {

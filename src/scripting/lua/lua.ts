@@ -22,8 +22,9 @@
  * An interpreter runs one script at a time. A finished script leaves nothing behind except what it
  * stored in globals.
  */
-import { getHeapStatistics } from 'node:v8';
+import { performance } from 'node:perf_hooks';
 import { stackOf } from '../../platform/stack-trace.js';
+import { totalHeapLimit } from '../../platform/v8-heap.js';
 import {
   BAIL,
   DEPTH_FULL,
@@ -76,7 +77,7 @@ export interface LuaOptions {
 const LEVELS_STEPS = 300;
 const COMPILE_STEPS = 20;
 /** The default memory limit of a script in bytes; lower if V8's heap is small. */
-const DEFAULT_MEMORY_LIMIT = Math.min(1024 ** 3, getHeapStatistics().heap_size_limit * 0.4);
+const DEFAULT_MEMORY_LIMIT = Math.min(1024 ** 3, totalHeapLimit() * 0.4);
 
 /** How often a plain form may refill its step counter before it restarts as a generator. */
 const MAX_REFILLS = 16;

@@ -114,5 +114,7 @@ const NO_CLIENTS: readonly never[] = [];
 
 /** In bytes. */
 function defaultBudget(): number {
-  return Math.max(BUDGET_MIN_BYTES, Math.floor(machineMemory().usableBytes / MEMORY_SHARE));
+  const { usableBytes } = machineMemory();
+  if (!Number.isFinite(usableBytes)) return BUDGET_MIN_BYTES;
+  return Math.max(BUDGET_MIN_BYTES, Math.floor(usableBytes / MEMORY_SHARE));
 }

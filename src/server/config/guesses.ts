@@ -47,6 +47,7 @@ export function guessSize(args: readonly string[], totalBytes: number): Guess | 
   const [, digits = '', letter = '', rest = '', percent] = match;
   const count = plainNumber(digits);
   if (percent !== undefined) {
+    if (!Number.isFinite(totalBytes)) return undefined;
     const value = formatMemory(Math.floor((totalBytes * count) / 100 / MB) * MB);
     return { value, because: SHARE_RULE };
   }

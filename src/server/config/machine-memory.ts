@@ -15,7 +15,7 @@ import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 
 export interface MachineMemory {
-  /** The machine's physical memory. */
+  /** The machine's physical memory; Infinity if the system reports 0, which means unknown. */
   readonly totalBytes: number;
   /** The memory that this process's cgroup may use, at most `totalBytes`. */
   readonly usableBytes: number;
@@ -25,7 +25,8 @@ export interface MachineMemory {
 const GROUP = /^\d+:([^:]*):(\/.*)$/gm;
 
 /** @param read returns a file's contents, or '' if the file does not exist */
-export function machineMemory(read = readText, totalBytes = totalmem()): MachineMemory {
+export function machineMemory(read = readText, reportedBytes = totalmem()): MachineMemory {
+  const totalBytes = reportedBytes || Number.POSITIVE_INFINITY;
   let usableBytes = totalBytes;
   for (const [, controllers = '', path = ''] of read('/proc/self/cgroup').matchAll(GROUP)) {
     const isSecond = controllers === '';
