@@ -7,6 +7,7 @@
  * NODE_OPTIONS asks for stays open, but with a warning, because the variable may be set by
  * accident.
  */
+import { URL } from 'node:url';
 import { setImmediate } from '../platform/timers.js';
 
 /** Makes SIGUSR1 do nothing. Call it as early as possible. */

@@ -1,5 +1,6 @@
 /** Progress bars for loading at startup and saving at shutdown, if standard error is a terminal. */
 
+import { performance } from 'node:perf_hooks';
 import type { Server } from '../app/server.js';
 import type { ServerLog } from '../server/log.js';
 import { ProgressBar } from '../text/progress-bar.js';

@@ -11,6 +11,7 @@
  * This costs a second of CPU time and 20 MiB that stay allocated, so a server with little traffic
  * skips it.
  */
+import { performance } from 'node:perf_hooks';
 import { Duplex, Writable } from 'node:stream';
 import { Server } from '../app/server.js';
 import { beginCollection } from '../datastructs/memory/collector-release.js';

@@ -1,4 +1,5 @@
 /** The environment variables that give application code the address of a server. */
+import { URL } from 'node:url';
 
 /** An undefined value stands for a variable that must not be set. */
 export type Variables = Readonly<Record<string, string | undefined>>;

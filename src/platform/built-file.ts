@@ -1,5 +1,5 @@
 /** Locates the files that the build writes next to the bundle. */
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, URL } from 'node:url';
 
 /**
  * The path of a built file: next to the bundle or, when the sources run directly (tests), in dist.

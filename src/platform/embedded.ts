@@ -6,7 +6,9 @@
  * literal, with a lazily loaded chunk. These functions run only when the sources run directly (tests).
  * Paths are relative to the root of the repository.
  */
+
 import { readdirSync, readFileSync } from 'node:fs';
+import { URL } from 'node:url';
 
 const ROOT = '../../';
 

@@ -3,6 +3,6 @@
  * `respd-sentinel FILE` is the same as `respd FILE --sentinel`. It is a separate file because on
  * Windows there is no symlink whose name could select the mode.
  */
-export {};
+import { URL } from 'node:url';
 
 await import(new URL('./main.js', import.meta.url).href);

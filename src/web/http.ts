@@ -1,7 +1,9 @@
 /** HTTP helpers: responses with security headers, request bodies, and origin checks. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
+import { type URL, URLSearchParams } from 'node:url';
 import { CommandError } from '../server/network/link.js';
 
 /** Thrown to send an error response. */

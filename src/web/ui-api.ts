@@ -1,5 +1,7 @@
 /** Answers the web UI's requests below `/api/`: login, logout, and the routes of api/routes.ts. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { URLSearchParams } from 'node:url';
 import type { Server } from '../app/server.js';
 import { setTimeout } from '../platform/timers.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';

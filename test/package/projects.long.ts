@@ -12,6 +12,7 @@ import './dev-servers.js';
 import './faults.js';
 import './installs.js';
 import './host.js';
+import './jsdom.js';
 import './manual.js';
 import './outages.js';
 import './runners.js';

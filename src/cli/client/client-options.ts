@@ -1,5 +1,7 @@
 /** Parses the arguments of the client. Options have the same names as in redis-cli. */
+
 import { unescape as decode } from 'node:querystring';
+import { URL } from 'node:url';
 import { nearest } from '../../server/config/guesses.js';
 import { UsageError, wholeNumber } from '../usage-error.js';
 

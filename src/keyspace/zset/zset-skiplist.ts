@@ -11,6 +11,7 @@
  * is deleted quickly.
  */
 
+import { TextEncoder } from 'node:util';
 import { Dict, POPS_AHEAD, PREFETCH_SIZE, type TableOwner } from '../../datastructs/dict.js';
 import type { SipHasher } from '../../datastructs/hashing/siphash.js';
 import type { Arena } from '../../datastructs/memory/arena.js';

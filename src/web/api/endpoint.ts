@@ -2,6 +2,7 @@
  * What an endpoint of the web UI's JSON API receives. It sends commands as the session's user, so
  * each user sees only what their ACL rules allow.
  */
+import type { URLSearchParams } from 'node:url';
 import type { Server } from '../../app/server.js';
 import type { Link } from '../../server/network/link.js';
 import type { Connections } from '../connections.js';

@@ -2,7 +2,10 @@
  * The endpoints of the Search tab. The commands go to this server, which answers for the whole
  * cluster unless `cluster-query-scope` is `node`. The `index` parameter is in base64url.
  */
+
 import { isUtf8 } from 'node:buffer';
+import { performance } from 'node:perf_hooks';
+import type { URLSearchParams } from 'node:url';
 import { pairs } from '../../resp/reply-text.js';
 import { type Argument, CommandError, optional, type Reply } from '../../server/network/link.js';
 import { HttpError } from '../http.js';

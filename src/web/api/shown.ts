@@ -2,6 +2,7 @@
  * Bytes in JSON. Keys and values are strings if they are valid UTF-8, and `{ "hex": … }` otherwise.
  * The web UI identifies a key by its bytes in base64url.
  */
+import { TextDecoder } from 'node:util';
 
 /** Longer members are truncated to this many bytes. */
 export const MEMBER_SHOWN = 512;

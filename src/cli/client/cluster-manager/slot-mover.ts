@@ -7,6 +7,7 @@
  * On a terminal, a progress bar replaces the output for each slot. The first Ctrl-C stops after the
  * current slot, so that no slot is left open.
  */
+import { performance } from 'node:perf_hooks';
 import { optional } from '../../../server/network/link.js';
 import { ProgressBar } from '../../../text/progress-bar.js';
 import { quoteBytes } from '../../../text/quote.js';

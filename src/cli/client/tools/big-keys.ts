@@ -1,4 +1,5 @@
 /** `--bigkeys` and `--memkeys`: scan the keyspace, and report the largest key and the totals of each type. */
+import { performance } from 'node:perf_hooks';
 import { type Argument, optional } from '../../../server/network/link.js';
 import { twoDecimals } from '../../../text/memory-units.js';
 import { ProgressBar } from '../../../text/progress-bar.js';

@@ -1,4 +1,5 @@
 /** `--stat` and `--latency`: sample a server at intervals, and reconnect if it restarts. */
+import { performance } from 'node:perf_hooks';
 import { CommandError } from '../../../server/network/link.js';
 import { humanBytes, twoDecimals } from '../../../text/memory-units.js';
 import { infoField, infoParts, parseInfo } from '../../../web/info-text.js';

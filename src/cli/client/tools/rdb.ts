@@ -5,8 +5,10 @@
  *     $LENGTH CRLF file
  *     $EOF:MARKER CRLF file MARKER        diskless; the marker has 40 bytes
  */
+
 import { open } from 'node:fs/promises';
 import type { Socket } from 'node:net';
+import { performance } from 'node:perf_hooks';
 import { PassThrough } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { ProgressBar } from '../../../text/progress-bar.js';

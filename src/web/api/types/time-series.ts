@@ -2,6 +2,7 @@
  * The endpoints for a time series. Timestamps and durations are strings of digits, in the series'
  * own unit.
  */
+import type { URLSearchParams } from 'node:url';
 import type { Reply } from '../../../server/network/link.js';
 import { HttpError } from '../../http.js';
 import type { ApiRequest } from '../endpoint.js';

@@ -1,4 +1,5 @@
 /** Validates the parameters of the value endpoints. Each function throws HttpError with status 400. */
+import type { URLSearchParams } from 'node:url';
 import { HttpError } from '../../http.js';
 
 /** About 3,000 years. EXPIRE accepts any TTL up to this, so it cannot fail within a transaction. */
