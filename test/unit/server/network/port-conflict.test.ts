@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { createServer } from '../../../../src/index.js';
 import { Opened } from '../../../support/opened.js';
 import { freePort } from '../../../support/ports.js';
-import { connectTo, showReply } from '../../../support/resp-client.js';
+import { RespClient, showReply } from '../../../support/resp-client.js';
 
 const opened = new Opened();
 const { platform } = process;
@@ -47,7 +47,7 @@ test('CONFIG SET refuses an occupied port, and can rebind its own', async () => 
   const own = await freePort();
   const port = await occupy('127.0.0.1');
   const server = opened.keep(await createServer({ port: own }));
-  const client = opened.keep(await connectTo(own));
+  const client = opened.keep(await RespClient.connect(own));
   expect(showReply(await client.send('CONFIG', 'SET', 'bind', '*'))).toContain('OK');
   expect(showReply(await client.send('CONFIG', 'SET', 'port', `${port}`))).toContain(
     'Unable to listen',
