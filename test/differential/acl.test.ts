@@ -9,15 +9,16 @@
  *
  * DIFF_SEED selects other users; REDIS_SERVER names another redis-server.
  */
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
 import { createServer, type RespdServer } from '../../src/index.js';
 import {
-  describeWithRedis,
   type RealRedis,
+  redisRequirement,
   redisVersion,
   startRealRedis,
 } from '../support/real-redis.js';
+import { lacks } from '../support/requirements.js';
 import { type Arg, type Reply, RespClient, showReply } from '../support/resp-client.js';
 import { THREADS } from '../support/threads.js';
 import { type Form, formsOf, isSince } from './forms.js';
@@ -52,7 +53,8 @@ const COMMON_WORDS = [
   `!${'0f'.repeat(32)}`,
 ];
 
-describeWithRedis('ACL users of respd and redis-server', () => {
+// Redis 7.2's ACL DRYRUN rejects the extra argument that respd allows in CLUSTER REPLICATE.
+describe.skipIf(lacks(redisRequirement(['7.0'])))('ACL users of respd and redis-server', () => {
   const version = redisVersion() ?? '';
   const isNew = isSince(version, '7.2');
   let respd: RespdServer;

@@ -1,7 +1,8 @@
 /** Scripts see the same globals as in redis-server. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { Opened } from '../support/opened.js';
-import { describeWithRedis, redisVersion, startRealRedis } from '../support/real-redis.js';
+import { redisRequirement, redisVersion, startRealRedis } from '../support/real-redis.js';
+import { lacks } from '../support/requirements.js';
 import { showReply } from '../support/resp-client.js';
 import { isSince } from './forms.js';
 
@@ -22,7 +23,8 @@ const THEIRS_ONLY = /^__redis__err__handler /;
 /** Redis 7.0 has taken these away in its last versions; 7.2 has them. */
 const SINCE_72 = /^(getfenv|setfenv|newproxy) /;
 
-describeWithRedis('the globals of a script', () => {
+// Redis 7.2.11 has fewer globals (no getfenv) than 7.2.6, which respd follows.
+describe.skipIf(lacks(redisRequirement(['7.0'])))('the globals of a script', () => {
   const opened = new Opened();
 
   it('are those of Redis, plus the `server` alias', async () => {

@@ -3,14 +3,15 @@
  * the replies, the MONITOR output and the final data must be identical.
  * SCRIPT_SEED and SCRIPT_STEPS select other requests.
  */
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createServer, type RespdServer } from '../../src/index.js';
 import {
-  describeWithRedis,
   type RealRedis,
+  redisRequirement,
   redisVersion,
   startRealRedis,
 } from '../support/real-redis.js';
+import { lacks } from '../support/requirements.js';
 import { THREADS } from '../support/threads.js';
 import { isSince } from './forms.js';
 import { Random } from './random.js';
@@ -23,7 +24,8 @@ const STEPS = Number(process.env.SCRIPT_STEPS || 1500);
 const SEEDS = process.env.SCRIPT_SEED ? [Number(process.env.SCRIPT_SEED)] : [1, 2, 3];
 const TIMEOUT_MS = 300_000;
 
-describeWithRedis('scripts compared with redis-server', () => {
+// With Redis 7.2 the scripts call LOLWUT, whose reply has the server's patch version.
+describe.skipIf(lacks(redisRequirement(['7.0'])))('scripts compared with redis-server', () => {
   const isOld = !isSince(redisVersion() ?? '', '7.2');
   let real: RealRedis;
   let server: RespdServer;

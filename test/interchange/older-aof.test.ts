@@ -12,12 +12,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isSince } from '../differential/forms.js';
 import { Opened } from '../support/opened.js';
-import {
-  ANY_REDIS,
-  redisRequirement,
-  redisVersion,
-  startRealRedis,
-} from '../support/real-redis.js';
+import { redisRequirement, redisVersion, startRealRedis } from '../support/real-redis.js';
 import { lacks } from '../support/requirements.js';
 import { ask, type RespClient } from '../support/resp-client.js';
 
@@ -39,7 +34,7 @@ const STREAMS = `
 /** A consumer group's progress, without the fields that only newer versions report. */
 const GROUP_FACTS = /pending \d+ last-delivered-id \S+/g;
 
-describe.skipIf(lacks(redisRequirement(ANY_REDIS)))(
+describe.skipIf(lacks(redisRequirement(['3', '4', '5', '6', '7'])))(
   'an AOF that respd wrote without an RDB preamble',
   () => {
     const opened = new Opened();

@@ -23,9 +23,7 @@ const MAX_START_ATTEMPTS = 5;
 const MAX_KEPT_OUTPUT_CHARS = 64 * 1024;
 
 /** respd follows Redis 7.2, and the comparisons know how 7.0 differs from it. */
-const REDIS_7 = /^Redis 7\.[02]\./;
-const REDIS_7_OR_8 = /^Redis (7\.[02]|8\.8)\./;
-export const ANY_REDIS = /^Redis /;
+const REDIS_7 = ['7.0', '7.2'];
 
 /** A running redis-server. */
 export interface RealRedis {
@@ -160,13 +158,13 @@ async function answersPing(port: number): Promise<boolean> {
   }
 }
 
-/** @param accepted matches the results of `identifyServer` that the tests can be compared with */
-export function redisRequirement(accepted: RegExp = REDIS_7): Requirement {
+/** @param releases the Redis releases that the tests can be compared with, such as '7.0' or '6' */
+export function redisRequirement(releases: readonly string[] = REDIS_7): Requirement {
   const found = identifyServer();
   return {
-    isMet: found !== undefined && accepted.test(found),
+    isMet: releases.some((release) => found?.startsWith(`Redis ${release}.`)),
     needs:
-      `Redis 7.0 or 7.2 to compare with (found ${found ?? 'no redis-server'}): ` +
+      `Redis ${releases.join(' or ')} to compare with (found ${found ?? 'no redis-server'}): ` +
       'set REDIS_SERVER to its redis-server, as CONTRIBUTING.md describes',
     hasOtherRedis: found !== undefined,
   };
@@ -182,5 +180,5 @@ export function describeWithRedis(name: string, body: () => void): void {
 
 /** Like `describeWithRedis`, for behavior that is the same in Redis 8.8. */
 export function describeWithRedis7Or8(name: string, body: () => void): void {
-  describe.skipIf(lacks(redisRequirement(REDIS_7_OR_8)))(name, body);
+  describe.skipIf(lacks(redisRequirement([...REDIS_7, '8.8'])))(name, body);
 }
