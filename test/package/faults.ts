@@ -8,7 +8,7 @@ import { Cluster } from 'ioredis';
 import { expect, test } from 'vitest';
 import { settled, startCluster, takeOver } from '../interchange/cluster/node-process.js';
 import { Opened } from '../support/opened.js';
-import { describeWithProgram } from '../support/programs.js';
+import { describeWithRedis } from '../support/real-redis.js';
 import { text } from '../support/resp-client.js';
 import { folder } from './project.js';
 
@@ -65,7 +65,7 @@ async function real() {
   };
 }
 
-describeWithProgram('redis-server', 'faults on demand', () => {
+describeWithRedis('faults on demand', () => {
   test.each([
     ['createCluster', ours],
     ['redis-server', real],

@@ -2,8 +2,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { lacks } from '../support/requirements.js';
 import { folder, ROOT, run, TARBALL, write } from './project.js';
 
+const CLONE = { isMet: existsSync(join(ROOT, '.git')), needs: 'a git clone of respd' };
 const HELP = /Build a tarball and install that instead/;
 const SERVE = `require('respd').createServer().then(async (server) => {
   console.log(await server.call('SET', 'a', 'b'), await server.call('GET', 'a'));
@@ -33,7 +35,7 @@ test.each([
   expect(inProject(manager, command)).toMatch(/respd.*\nOK b\n$/);
 });
 
-describe.runIf(existsSync(join(ROOT, '.git')))('installing from git', () => {
+describe.skipIf(lacks(CLONE))('installing from git', () => {
   const url = `'git+file://${folder}/installs/respd.git'`;
   beforeAll(() => void run('git', 'clone', '--quiet', '--bare', ROOT, 'installs/respd.git'));
 
