@@ -179,10 +179,16 @@ export function chunkFrom(root, name) {
 export const constantImports = {
   name: 'constant-imports',
   generateBundle(_options, bundle) {
+    const variables = new Map(
+      chunksOf(bundle).map(({ code, fileName }) => [
+        fileName,
+        new Set(code.match(/(?<=^let )\w+/gm)),
+      ]),
+    );
     for (const chunk of chunksOf(bundle)) {
       const imports = chunk.code.matchAll(/^const (require_\w+) = require\("\.\/([^"]+)"\);$/gm);
       for (const [line, object, file] of imports) {
-        const changing = new Set(bundle[file].code.match(/(?<=^let )\w+/gm));
+        const changing = variables.get(file);
         const used = new Set();
         replaceInChunk(bundle, chunk, new RegExp(`\\b${object}\\.([\\w$]+)`, 'g'), (use, name) => {
           if (changing.has(name.replace(/\$\d+$/, ''))) return use;

@@ -59,7 +59,7 @@ const [types] = generateDtsBundle(
       output: { noBanner: true, exportReferencedTypes: false },
     },
   ],
-  { preferredConfigPath: path('tsconfig.build.json') },
+  { preferredConfigPath: path('scripts/tsconfig.declarations.json') },
 );
 // `await using` needs this lib, which the user's tsconfig may not include.
 const text = `/// <reference lib="esnext.disposable" />\n${types}`;
