@@ -67,6 +67,8 @@ export class ClusterNode {
   /** The outbound and inbound links. */
   link: BusLink | undefined = undefined;
   inbound: BusLink | undefined = undefined;
+  /** The last outbound link on which a PONG with this node's ID arrived. */
+  answeredLink: BusLink | undefined = undefined;
   /** Whether the last outbound link was dialed by host name, and when the name was last tried. */
   isDialedByName = false;
   nameDialedMs = 0;
@@ -102,6 +104,16 @@ export class ClusterNode {
   /** Neither PFAIL nor FAIL. */
   get isWorking(): boolean {
     return !this.is(NodeFlag.Pfail | NodeFlag.Fail);
+  }
+
+  /**
+   * Whether the bus currently shows that this node, and no other process, is at its address: it has
+   * answered on the outbound link, which is still open. Always false for `myself`.
+   */
+  get isAddressConfirmed(): boolean {
+    const { link } = this;
+    if (!this.isWorking || this.is(NodeFlag.NoAddress | NodeFlag.Handshake)) return false;
+    return link?.isOpen === true && link === this.answeredLink;
   }
 
   /** The config epoch of the node's shard: its own for a master, its master's for a replica. */

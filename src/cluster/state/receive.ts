@@ -181,6 +181,7 @@ export class Receiver {
     if (type === 'pong' && !link.isInbound) {
       sender.pongReceivedMs = view.nowMs;
       sender.pingSentMs = 0;
+      sender.answeredLink = link;
       failures.clearFailureIfNeeded(sender);
       probe.answered(sender, header, link);
     }
