@@ -24,6 +24,7 @@ import {
   type Report,
   readAnswer,
   TOO_LARGE,
+  UNDECODABLE_REPLY,
 } from './messages.js';
 import type { FanOutParts } from './parts.js';
 import { type Command, PeerFailure, type PeerRequest } from './peer-links.js';
@@ -115,8 +116,7 @@ export class Attempt<Question> implements Shards<Question> {
     const ownAnswer = own && (yield* runPart(parts, part, own.question, mode));
     const answers = new Map<ClusterNode, Answer>();
     for (const [node, { request }] of asked) {
-      const batches = request && ((yield* this.replyTo(request)) as Buffer[] | undefined);
-      const answer = request ? batches && (yield* readAnswer(batches)) : ownAnswer;
+      const answer = request ? yield* this.answerTo(request) : ownAnswer;
       if (answer !== undefined) answers.set(node, answer);
     }
     for (const [node, { report }] of answers) this.check(node, report);
@@ -208,6 +208,14 @@ export class Attempt<Question> implements Shards<Question> {
       throw errorAt(node, outcome.message);
     else this.leaveOut(node, new PeerFailure('down', `replies: ${outcome.message}`));
     return undefined;
+  }
+
+  private *answerTo(request: PeerRequest): Work<Answer | undefined> {
+    const batches = yield* this.replyTo(request);
+    if (batches === undefined) return undefined;
+    const answer = yield* readAnswer(batches);
+    if (answer === undefined) this.leaveOut(request.node, UNDECODABLE_REPLY);
+    return answer;
   }
 
   private leaveOut(node: ClusterNode, { kind, text }: PeerFailure): void {

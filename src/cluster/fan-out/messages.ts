@@ -8,6 +8,7 @@ import type { Work } from '../../datastructs/work.js';
 import { HeapMark, processHeap } from '../../platform/heap-gauge.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
+import { PeerFailure } from './peer-links.js';
 
 /** The most bytes that the shards may send in one round, together. */
 export const MAX_ROUND_BYTES = 256 * 1024 * 1024;
@@ -15,6 +16,9 @@ export const TOO_LARGE = new ReplyError(
   `ERR The shards' results are too large: the limit is ${MAX_ROUND_BYTES} bytes`,
 );
 const HEAP_FULL = new ReplyError("OOM The shards' results do not fit into the JavaScript heap");
+const UNDECODABLE = 'cannot be decoded. Run the same versions of respd and Node.js on all nodes';
+export const UNDECODABLE_REQUEST = new ReplyError(`ERR The calling node's request ${UNDECODABLE}`);
+export const UNDECODABLE_REPLY = new PeerFailure('other', `has sent a reply that ${UNDECODABLE}`);
 const BATCH_BYTES = 32 * 1024;
 const FIRST_BATCH_ITEMS = 16;
 const MAX_BATCH_ITEMS = 256;
@@ -71,13 +75,28 @@ export function* writeAnswer(reply: ReplyWriter, { items, report }: Answer): Wor
   }
 }
 
-export function* readAnswer(batches: readonly Buffer[]): Work<Answer> {
-  const [report, ...items]: [Report, ...unknown[]] = deserialize(batches[0]!);
+/** @returns undefined if the message is damaged, or in a format that this Node.js cannot read */
+export function decode(message: unknown): unknown {
+  try {
+    return deserialize(message as Uint8Array);
+  } catch {
+    return undefined;
+  }
+}
+
+/** @returns undefined if a batch cannot be decoded */
+export function* readAnswer(batches: unknown): Work<Answer | undefined> {
+  if (!Array.isArray(batches)) return undefined;
+  const first = decode(batches[0]);
+  if (!Array.isArray(first) || typeof first[0]?.digest !== 'string') return undefined;
+  const [report, ...items] = first as [Report, ...unknown[]];
   for (let i = 1; i < batches.length; i++) {
     yield;
     processHeap.look();
     if (processHeap.isAbove(HeapMark.Exhausted)) throw HEAP_FULL;
-    items.push(...deserialize(batches[i]!));
+    const batch = decode(batches[i]);
+    if (!Array.isArray(batch)) return undefined;
+    items.push(...batch);
   }
   return { report, items };
 }

@@ -9,14 +9,13 @@
  *     DEFINITIONS summary   compares definitions (../definitions/exchanges.ts)
  *     LOCK, UNLOCK          orders their changes (../definitions/change-lock.ts)
  */
-import { deserialize } from 'node:v8';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
 import { type ClientApi, ClientGate } from '../../server/api/client.js';
 import type { Client } from '../../server/clients/client.js';
 import type { Freeze } from './freezes.js';
-import type { Order } from './messages.js';
+import { decode, type Order, UNDECODABLE_REQUEST } from './messages.js';
 import type { FanOutParts } from './parts.js';
 import { UNKNOWN_NODE } from './peer-links.js';
 
@@ -82,25 +81,24 @@ export class PeerSteps {
 
   private takeOrder({ args, client, keyspace, reply }: Call, peer: Peer): void {
     const { acl } = this.parts;
-    const order: Order = deserialize(args.view(3));
-    const user = acl.user(order.user);
-    const db = keyspace.databases[order.db];
-    if (!user?.isOn || db === undefined) {
-      const isKnown = user?.isOn;
-      reply.error(
-        isKnown
-          ? 'ERR DB index is out of range'
-          : `NOPERM User ${order.user} is missing or disabled`,
-      );
+    const refuse = (error: string): void => {
+      reply.error(error);
       // The command that follows must not run.
       client.close(true);
-      return;
+    };
+    const order = decode(args.view(3)) as Order | undefined;
+    const user = typeof order?.user === 'string' ? acl.user(order.user) : undefined;
+    const db = order && keyspace.databases[order.db];
+    if (!order) refuse(UNDECODABLE_REQUEST.text);
+    else if (!user?.isOn) refuse(`NOPERM User ${order.user} is missing or disabled`);
+    else if (db === undefined) refuse('ERR DB index is out of range');
+    else {
+      acl.become(client as Client, user, true);
+      client.db = db;
+      client.resp = order.resp;
+      peer.order = order;
+      reply.ok();
     }
-    acl.become(client as Client, user, true);
-    client.db = db;
-    client.resp = order.resp;
-    peer.order = order;
-    reply.ok();
   }
 
   private freeze({ args, client }: Call, peer: Peer): void {
