@@ -49,6 +49,8 @@ export class Cluster implements ClusterApi, ServerPart {
   readonly reports: Reports;
   readonly moves: SlotMoves;
   readonly lock: NodesLock;
+  /** Finds a reachable node in this process by its ID. `createCluster` sets it. */
+  sibling: (id: string) => Cluster | undefined = () => undefined;
   private readonly bus: Bus;
   private readonly listener: BusListener;
   private readonly role: NodeRole;
@@ -109,6 +111,7 @@ export class Cluster implements ClusterApi, ServerPart {
     this.shared ??= new (onDemand(Definitions))(this.fanOut, {
       lines: this.store.definitions,
       isRunning: () => this.timer !== undefined,
+      sibling: (id) => this.sibling(id)?.definitions,
       save: (lines) => {
         this.store.definitions = lines;
         this.store.saveSoon();
@@ -219,6 +222,7 @@ export class Cluster implements ClusterApi, ServerPart {
     const sender = this.state.view.nodes.get(packet.header.sender);
     if (sender === undefined) return;
     this.explainer.heard(sender, packet.header);
+    this.queries?.parts.links.heard();
     if (packet.header.messageFlags & MessageFlag.Definitions || this.shared)
       this.definitions.heard(sender);
     if (packet.type === 'publish' || packet.type === 'publishshard') this.deliver(packet);

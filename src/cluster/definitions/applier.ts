@@ -15,6 +15,8 @@ export class Applier {
   private reply: ReplyWriter | undefined = undefined;
   /** The versions that could not be applied, so that each is logged once. */
   private readonly failed = new Map<string, number>();
+  /** The versions of the drops that have deleted keys elsewhere, but not here. */
+  private readonly kept = new Map<string, number>();
 
   constructor(private readonly parts: DefinitionParts) {}
 
@@ -43,6 +45,18 @@ export class Applier {
     }
   }
 
+  /** Fails a client's command if repair has already done the part of it that deletes no keys. @throws ReplyError */
+  checkNotKept(command: string): void {
+    for (const [name, version] of this.kept) {
+      const entry = this.parts.ledger.entry(name);
+      if (entry?.version !== version) this.kept.delete(name);
+      else if (entry.repeats?.includes(command))
+        throw new ReplyError(
+          `ERR This shard has dropped ${name} without deleting its documents. To delete them, create it and drop it again`,
+        );
+    }
+  }
+
   /** Removes the definitions that have come back with older data. */
   removeRevived(): void {
     for (const name of this.parts.ledger.revived()) {
@@ -56,13 +70,34 @@ export class Applier {
     return this.run(this.parts.store.commandsToRemove(name, deletesKeys));
   }
 
-  private apply({ content, deletesKeys = false, digest, name }: Entry): string | undefined {
-    const { ledger, log, store } = this.parts;
+  private apply({
+    content,
+    deletesKeys = false,
+    digest,
+    name,
+    version,
+  }: Entry): string | undefined {
+    const { log, store } = this.parts;
     if (digest !== '' && content === undefined) return undefined;
     log.notice(`${digest === '' ? 'Removing' : 'Updating'} ${name} to match another master`);
-    if (content !== undefined) return this.run(store.commandsToSet(name, content));
-    // The command that has deleted keys elsewhere was not meant for a definition that only this node knows.
-    return this.remove(name, deletesKeys && !ledger.entry(name)?.isOriginal);
+    if (content !== undefined) return this.set(name, content);
+    // Another shard's word is never enough to delete keys. Here, this shard's own TTL has run out as well.
+    if (deletesKeys && store.isExpired(name)) return this.remove(name, true);
+    if (deletesKeys && store.hasKeys(name)) {
+      this.kept.set(name, version);
+      log.warning(`Keeping the documents of ${name}, although another master has deleted its own`);
+    }
+    return this.remove(name, false);
+  }
+
+  private set(name: string, content: Uint8Array): string | undefined {
+    let requests: (string | Uint8Array)[][];
+    try {
+      requests = this.parts.store.commandsToSet(name, content);
+    } catch (error) {
+      return `it cannot be decoded (${error instanceof Error ? error.message : 'truncated'})`;
+    }
+    return this.run(requests);
   }
 
   private run(requests: readonly (string | Uint8Array)[][]): string | undefined {

@@ -7,7 +7,8 @@
  *     freeze     if keys will be deleted, none may migrate (fan-out/freezes.ts)
  *     commit     this master runs the command, and then the others do
  *
- * A master that is down gets the result later. Any other failure before the commit leaves everything unchanged.
+ * A master that is down gets the definitions later, but deletes no keys then. Any other failure before the commit
+ * leaves everything unchanged.
  */
 import type { Work } from '../../datastructs/work.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -22,6 +23,8 @@ import type { ChangeLock } from './change-lock.js';
 import { byName, type Exchanges, failureOf, type Outcome } from './exchanges.js';
 import type { Entry } from './ledger.js';
 import type { DefinitionParts } from './parts.js';
+
+const NEEDS_ALL = '. Deleting documents needs all shards';
 
 export interface Commit {
   /** The new versions. */
@@ -65,8 +68,11 @@ export class ChangeRounds {
     yield* this.ask('check');
     yield* this.exchange([...this.others]);
     if (deletesKeys()) {
-      this.requireAll('. Deleting documents needs all shards');
+      this.requireAll(NEEDS_ALL);
       yield* this.freeze();
+      // The exchange may have dropped the index on a master that missed an earlier run of this command.
+      yield* this.ask('check');
+      this.requireAll(NEEDS_ALL);
     } else if (2 * this.down.size > this.holders.length)
       this.requireAll('. A change needs at least half of the masters');
     yield* waits.until(() => applier.mayWrite);
@@ -79,6 +85,8 @@ export class ChangeRounds {
     try {
       const replies = yield* this.ask(commit);
       const behind = [...this.others].filter((node) => replies.get(node) !== 1);
+      for (const node of this.frozen === undefined ? [] : behind)
+        this.leaveOut(node, new PeerFailure('other', `could not drop ${entries[0]!.name}`));
       for (const [node, outcome] of yield* this.exchange(behind)) {
         if (outcome instanceof PeerFailure) continue;
         const theirs = byName(outcome.entries);
@@ -91,7 +99,8 @@ export class ChangeRounds {
       if (this.frozen !== undefined) this.requireAll('');
     } catch (error) {
       if (!(error instanceof ReplyError)) throw error;
-      throw new ReplyError(`${error.text}. The change has not reached all shards yet`);
+      const kept = this.frozen === undefined ? '' : ', and those keep their documents';
+      throw new ReplyError(`${error.text}. The change has not reached all shards yet${kept}`);
     }
   }
 

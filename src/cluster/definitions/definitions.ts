@@ -4,9 +4,17 @@
  *
  *     ledger.ts          versions and tombstones        exchanges.ts   anti-entropy between two nodes
  *     change-rounds.ts   a client's change              applier.ts     applying another master's version
+ *
+ * Invariants:
+ *  - Anti-entropy never deletes a key. A client's command deletes keys while it runs, and fails unless it has
+ *    reached every shard.
+ *  - A TEMPORARY index deletes a shard's keys only once it has expired on that shard. It is copied to other
+ *    shards only if a client has created it for the whole cluster.
+ *  - What a node does before it joins has no version, and so replaces or drops nothing in the cluster.
  */
 import { createHash } from 'node:crypto';
 import type { Work } from '../../datastructs/work.js';
+import { Args } from '../../resp/args.js';
 import { LOADING, SYNTAX_ERROR } from '../../resp/errors.js';
 import { errorCode, ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -16,6 +24,8 @@ import {
   type DefinitionsApi,
   replyToChange,
 } from '../../server/api/cluster/definitions.js';
+import { NodeFlag } from '../bus/packet.js';
+import { errorAt, shardName } from '../fan-out/attempt.js';
 import type { FanOut } from '../fan-out/fan-out.js';
 import { PeerFailure } from '../fan-out/peer-links.js';
 import type { ClusterNode } from '../state/cluster-node.js';
@@ -28,7 +38,7 @@ import {
   type Commit,
 } from './change-rounds.js';
 import { Exchanges, type Outcome } from './exchanges.js';
-import { Ledger, type Stamp } from './ledger.js';
+import { type Entry, Ledger, type Stamp } from './ledger.js';
 import { Waits } from './waits.js';
 
 const NODE_SCOPE = new ReplyError('ERR cluster-query-scope is node');
@@ -41,6 +51,8 @@ interface Host {
   save(lines: string): void;
   /** False until the data set has been loaded. */
   isRunning(): boolean;
+  /** Another node, if it is in this process and reachable. */
+  sibling(nodeId: string): Definitions | undefined;
 }
 
 export class Definitions implements DefinitionsApi {
@@ -58,15 +70,22 @@ export class Definitions implements DefinitionsApi {
   ) {
     const { call, turn, view } = fanOut.parts;
     const store = call.server.modules.definitions();
-    const ledger = new Ledger(store, host.lines, () => {
-      this.isUnsaved = true;
-      turn.schedule();
-    });
+    const ledger = new Ledger(
+      store,
+      host.lines,
+      () => view.myself.isVoter,
+      () => {
+        this.isUnsaved = true;
+        turn.schedule();
+      },
+    );
     const parts = { ...fanOut.parts, ledger, store, waits: new Waits(fanOut.parts) };
     const applier = new Applier(parts);
     const exchanges = new Exchanges(parts, applier);
     this.parts = { ...parts, applier, exchanges, lock: new ChangeLock(parts) };
     this.wasMaster = view.myself.isMaster;
+    // Version 0.3.0 recorded versions on such a node.
+    if (this.isOutsideCluster) ledger.forget();
   }
 
   /** The ledger's lines for nodes.conf. */
@@ -148,8 +167,10 @@ export class Definitions implements DefinitionsApi {
       );
     // The library's calls cannot wait for other nodes.
     else if (this.fanOut.role === 'alone' || call.client.user === acl.superuser) {
+      const siblings = change.deletesKeys() ? this.prepareSiblings() : [];
       const { count, entries } = this.runFirst(change);
       if (entries.length > 0) exchanges.spread('all');
+      for (const sibling of siblings) sibling.dropWithKeys(entries);
       replyToChange(call.reply, count);
     } else if (!call.canBlock) throw new ReplyError(cannotBlock);
     else call.server.longReads.run(this.coordinate(change));
@@ -158,7 +179,8 @@ export class Definitions implements DefinitionsApi {
   flush(run: () => void): void {
     const { call, exchanges, log, view } = this.parts;
     // A master without slots is usually flushed in order to leave the cluster.
-    if (!this.isShared(call) || !view.myself.isVoter) this.runAlone(run);
+    if (!this.isShared(call) || !view.myself.isVoter || !mayRemoveAll(this.parts))
+      this.runAlone(run);
     else if (this.stamped(run, {}).entries.length > 0) {
       log.notice("The flush removes this master's search definitions from the whole cluster");
       exchanges.spread('all');
@@ -224,7 +246,37 @@ export class Definitions implements DefinitionsApi {
 
   /** Whether the command's changes are meant for the whole cluster. */
   private isShared(call: Call): boolean {
-    return this.parts.exchanges.isEnabled && this.isClients(call);
+    return this.parts.exchanges.isEnabled && !this.isOutsideCluster && this.isClients(call);
+  }
+
+  private get isOutsideCluster(): boolean {
+    const { all, myself } = this.parts.view;
+    return !myself.isVoter && all.every((node) => node === myself || node.is(NodeFlag.Handshake));
+  }
+
+  /** For a synchronous call that deletes keys: gives the other shards this node's definitions. @throws ReplyError */
+  private prepareSiblings(): Definitions[] {
+    const { exchanges, layout, view } = this.parts;
+    return layout.holders
+      .filter((node) => node !== view.myself)
+      .map((node) => {
+        const sibling = this.host.sibling(node.id);
+        if (!sibling?.parts.applier.mayWrite || !sibling.parts.view.myself.isMaster)
+          throw new ReplyError(
+            `CLUSTERDOWN ${shardName(node)} is not available to a synchronous call. Deleting documents needs all shards: send this command with a client`,
+          );
+        if (!sibling.parts.exchanges.isEnabled) throw errorAt(node, NODE_SCOPE.text);
+        exchanges.pushTo(sibling.parts.exchanges);
+        return sibling;
+      });
+  }
+
+  /** A sibling's part of that call. @param tombstones the index, and then its aliases */
+  private dropWithKeys(tombstones: readonly Entry[]): void {
+    const { applier, view } = this.parts;
+    const problem = applier.remove(tombstones[0]!.name, true);
+    if (problem !== undefined) throw errorAt(view.myself, problem);
+    applier.merge(tombstones);
   }
 
   private isClients({ client, isReplayed }: Call): boolean {
@@ -271,13 +323,14 @@ export class Definitions implements DefinitionsApi {
 
   /** Runs a client's command on the master that has received it. */
   private runFirst(change: DefinitionChange): Commit & { count: number | undefined } {
-    const { call, ledger, store } = this.parts;
+    const { applier, call, ledger, store } = this.parts;
     const conflict =
       change.kind === 'removes'
         ? undefined
         : this.conflictIn(store.usedBy(call.command.fullName, call.args));
     if (conflict !== undefined) throw new ReplyError(conflict);
     const command = digestOfCommand(call);
+    applier.checkNotKept(command);
     const deletesKeys = change.deletesKeys();
     let count: number | undefined;
     const run = () => {
@@ -298,9 +351,10 @@ export class Definitions implements DefinitionsApi {
 
   /** Another master's round. The reply to a commit is 1 if this node now has the coordinator's content. */
   private serve(change: DefinitionChange): void {
-    const { call, exchanges, ledger, store } = this.parts;
+    const { applier, call, exchanges, ledger, store } = this.parts;
     const question = this.fanOut.steps.orderOf(call.client)!.question as ChangeQuestion;
     if (!exchanges.isEnabled) throw NODE_SCOPE;
+    applier.checkNotKept(digestOfCommand(call));
     if (question === 'check') {
       change.authorize();
       call.reply.ok();
@@ -320,13 +374,15 @@ export class Definitions implements DefinitionsApi {
   }
 
   private endExpiry(outcomes: readonly Outcome[]): void {
-    const { applier, clock, exchanges, store, view } = this.parts;
+    const { applier, clock, exchanges, ledger, store, view } = this.parts;
     const isKnown = !outcomes.some((outcome) => outcome instanceof PeerFailure);
     const mayExpire = isKnown && view.myself.isMaster && applier.mayWrite;
     this.expiryMs = mayExpire ? 0 : clock.monotonicNow() + EXPIRY_RETRY_MS;
     for (const name of mayExpire ? this.expiring : []) {
       if (!store.isExpired(name) || this.conflictIn([name]) !== undefined) continue;
-      this.stamped(() => applier.remove(name, true), { deletesKeys: true });
+      const remove = () => applier.remove(name, true);
+      if (ledger.isClusterWide(name)) this.stamped(remove, { deletesKeys: true });
+      else remove();
       exchanges.spread('all');
     }
     this.expiring.clear();
@@ -352,6 +408,19 @@ export class Definitions implements DefinitionsApi {
     const names = new Set([...before.keys(), ...after.keys()]);
     return [...names].filter((name) => before.get(name) !== after.get(name));
   }
+}
+
+/** Whether the caller's ACL allows removing each definition. */
+function mayRemoveAll({ acl, call: { client }, commands, store }: ChangeParts): boolean {
+  if (client.user === acl.superuser) return true;
+  // A transaction may have deleted its own user.
+  if (!acl.hasUser(client.user.name)) return false;
+  return store.removals().every(({ prefixes, request }) => {
+    const args = Args.from(request);
+    const command = commands.byOriginalName(args.text(0))!;
+    if (acl.explainRefusal(client.user.name, command, args, 0) !== undefined) return false;
+    return acl.mayUsePrefixes(client, command, args, prefixes, 'change');
+  });
 }
 
 function digestOfCommand({ args, command, db }: Call): string {

@@ -8,27 +8,21 @@
  *
  * A master starts an exchange after a change, when a node has connected or changed its role, and on a slow timer.
  */
-import { deserialize, serialize } from 'node:v8';
+import { serialize } from 'node:v8';
 import type { Reply } from '../../server/network/resp-client.js';
 import { NodeFlag } from '../bus/packet.js';
 import { shardName } from '../fan-out/attempt.js';
+import { UNDECODABLE_REPLY, UNDECODABLE_REQUEST } from '../fan-out/messages.js';
 import { PeerFailure } from '../fan-out/peer-links.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { Applier } from './applier.js';
 import { type Entry, wins } from './ledger.js';
 import type { DefinitionParts } from './parts.js';
+import { decodeSummary, type Summary } from './summary.js';
 
 /** The slow timer takes one node in each period, if its last exchange is REPEAT_MS ago. */
 const PERIOD_MS = 1000;
 const REPEAT_MS = 5000;
-
-export interface Summary {
-  readonly nodeId: string;
-  readonly isMaster: boolean;
-  /** The replication offset. */
-  readonly offset: number;
-  readonly entries: readonly Entry[];
-}
 
 export type Outcome = Summary | PeerFailure;
 
@@ -46,7 +40,7 @@ class Partner {
 }
 
 export class Exchanges {
-  /** Whether a write pause has kept this node from applying something. */
+  /** Whether a write pause or a freeze has kept this node from applying something. */
   private isBehind = true;
   private readonly partners = new WeakMap<ClusterNode, Partner>();
   private timerMs = 0;
@@ -111,11 +105,11 @@ export class Exchanges {
     });
   }
 
-  /** Makes up for what a write pause has prevented. */
+  /** Makes up for what a write pause or a freeze has prevented. */
   resume(): void {
     const { applier } = this;
     if (!this.isBehind || !this.isEnabled || !this.parts.view.myself.isMaster) return;
-    if (!applier.mayWrite) return;
+    if (!applier.mayWrite || this.parts.freezes.isFrozen) return;
     this.isBehind = false;
     applier.removeRevived();
     this.spread('all');
@@ -159,9 +153,15 @@ export class Exchanges {
     });
   }
 
+  /** One direction of an exchange, at once, with a node in this process. */
+  pushTo(other: Exchanges): void {
+    other.take(this.summaryOf(this.offerFor(other.summaryOf(other.parts.ledger.entries()))));
+  }
+
   /** The receiving end. @returns the reply */
   answer(message: Uint8Array): Buffer {
-    const theirs: Summary = deserialize(message);
+    const theirs = decodeSummary(message);
+    if (theirs === undefined) throw UNDECODABLE_REQUEST;
     this.take(theirs);
     return serialize(this.summaryOf(this.offerFor(theirs)));
   }
@@ -197,7 +197,7 @@ export class Exchanges {
   }
 
   private take({ entries, isMaster, nodeId }: Summary): void {
-    const { ledger, store, view } = this.parts;
+    const { freezes, ledger, store, view } = this.parts;
     if (!isMaster) return;
     if (nodeId === view.myself.master?.id) {
       for (const entry of entries) ledger.mirror(entry);
@@ -205,7 +205,10 @@ export class Exchanges {
     }
     if (!view.myself.isMaster) return;
     this.resume();
-    if (this.applier.mayWrite) this.applier.merge(entries);
+    // A command that deletes keys holds a freeze. Its tombstone must not overtake it and remove the index first.
+    const mayOvertake =
+      freezes.isFrozen && entries.some((entry) => entry.deletesKeys && ledger.isNews(entry));
+    if (this.applier.mayWrite && !mayOvertake) this.applier.merge(entries);
     else this.isBehind ||= entries.some((entry) => ledger.isNews(entry));
     for (const { idleMs, name } of entries) if (idleMs !== undefined) store.noteUse(name, idleMs);
   }
@@ -226,9 +229,9 @@ export class Exchanges {
         if (failure?.kind === 'transient' && !isRetry) this.send(node, entries, onEnd, true);
         else if (failure !== undefined) onEnd(failure);
         else {
-          const theirs: Summary = deserialize(reply as Buffer);
-          this.take(theirs);
-          onEnd(theirs);
+          const theirs = decodeSummary(reply);
+          if (theirs !== undefined) this.take(theirs);
+          onEnd(theirs ?? UNDECODABLE_REPLY);
         }
       },
     });

@@ -25,9 +25,9 @@ export interface Entry {
   readonly version: number;
   /** '' for a tombstone. */
   readonly digest: string;
-  /** Whether the content was created on this node alone. No other content replaces it. */
+  /** Whether the content was created on this node alone, and the node has slots. No other content replaces it. */
   readonly isOriginal?: boolean;
-  /** For a tombstone: whether the definition's keys are deleted with it. */
+  /** For a tombstone: whether keys were deleted with the definition. It is no request to delete any. */
   readonly deletesKeys?: boolean;
   /** Digests of the commands that led to this version. Each master accepts each of them once. */
   readonly repeats?: readonly string[];
@@ -44,6 +44,9 @@ interface VersionRecord extends Pick<Entry, 'version' | 'digest' | 'deletesKeys'
 let lastVersion = AGREED;
 
 export function wins(theirs: Entry, mine: Entry | undefined): boolean {
+  // No client has created this TEMPORARY index for other shards, where its expiry would delete keys.
+  const isLocal = theirs.idleMs !== undefined && theirs.version <= AGREED;
+  if (isLocal && theirs.digest !== mine?.digest) return false;
   if (mine === undefined) return true;
   if (theirs.digest === mine.digest) return Math.max(theirs.version, AGREED) > mine.version;
   if (mine.isOriginal && theirs.digest !== '') return false;
@@ -60,6 +63,7 @@ export class Ledger {
   constructor(
     private readonly store: DefinitionStore,
     lines: string,
+    private readonly hasSlots: () => boolean,
     private readonly onChange: () => void,
   ) {
     for (const [, name, version, digest] of lines.matchAll(LINE)) {
@@ -90,7 +94,13 @@ export class Ledger {
       return { name, version, digest, deletesKeys, repeats, idleMs };
     }
     if (digest === '') return undefined;
-    return { name, version: UNVERSIONED, digest, isOriginal: record === undefined, idleMs };
+    return {
+      name,
+      version: UNVERSIONED,
+      digest,
+      isOriginal: record === undefined && this.hasSlots(),
+      idleMs,
+    };
   }
 
   /** In the order in which they must be applied. */
@@ -102,6 +112,11 @@ export class Ledger {
   /** The definitions that exist in spite of a tombstone, because older data was loaded. */
   revived(): string[] {
     return this.tombstones().filter((name) => this.store.digest(name) !== '');
+  }
+
+  /** Whether a command for the whole cluster has created or changed this definition. */
+  isClusterWide(name: string): boolean {
+    return (this.entry(name)?.version ?? UNVERSIONED) > AGREED;
   }
 
   isNews(entry: Entry): boolean {

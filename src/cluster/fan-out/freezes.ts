@@ -29,6 +29,10 @@ export class Freezes {
     private readonly moves: SlotMoves,
   ) {}
 
+  get isFrozen(): boolean {
+    return this.granted.size > 0;
+  }
+
   add(freeze: Freeze): void {
     this.waiting.add(freeze);
     this.poll();

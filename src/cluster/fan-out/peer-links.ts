@@ -7,6 +7,8 @@
  *
  *     A ──▶ B   CLUSTER PEER LOGIN  A's ID, B's ID, a random token
  *     A ◀── B   CLUSTER PEER VOUCH  the token, B's ID        on a new connection to A's address in B's view
+ *
+ * `masterauth` is sent before LOGIN, but only while the bus confirms that B is at that address.
  */
 import { randomBytes } from 'node:crypto';
 import type { TimerHandle } from '../../server/api/clock.js';
@@ -75,6 +77,8 @@ export class PeerLinks {
   private readonly open = new Map<PeerRequest, TimerHandle | undefined>();
   /** The requests that have no connection yet, oldest first. */
   private readonly queued = new Set<PeerRequest>();
+  /** The requests that were refused without `masterauth`, and wait for the bus to confirm the address. */
+  private readonly unconfirmed = new Set<PeerRequest>();
 
   constructor(
     private readonly parts: ClusterParts,
@@ -118,6 +122,15 @@ export class PeerLinks {
       else onEnd(reply === 1 ? undefined : 'it has not sent this request');
     });
     return () => client?.close();
+  }
+
+  /** Called for each bus packet. */
+  heard(): void {
+    for (const request of this.unconfirmed) {
+      if (!request.node.isAddressConfirmed) continue;
+      this.unconfirmed.delete(request);
+      if (!this.start(request)) this.queued.add(request);
+    }
   }
 
   tick(): void {
@@ -164,13 +177,20 @@ export class PeerLinks {
       },
       onClose: (error) => this.lost(link, error),
     });
+    const login = loginOf(this.parts);
+    const isWithheld = login.length > 0 && !node.isAddressConfirmed;
     // A node without passwords rejects AUTH. LOGIN fails if AUTH was needed.
-    for (const words of loginOf(this.parts)) link.client?.send(words.map(bytesFromText), () => {});
+    for (const words of isWithheld ? [] : login)
+      link.client?.send(words.map(bytesFromText), () => {});
     link.client?.send(
       ['CLUSTER', 'PEER', 'LOGIN', this.view.myself.id, node.id, token],
       (reply) => {
         if (!(reply instanceof Error)) this.run(link, request);
-        else if (reply.message === UNKNOWN_NODE)
+        else if (isWithheld) {
+          this.unconfirmed.add(request);
+          this.close(link);
+          this.heard();
+        } else if (reply.message === UNKNOWN_NODE)
           this.fail(request, 'transient', 'does not know this node');
         else if (!node.isRespd || UNSUPPORTED.test(reply.message))
           this.fail(request, 'other', NOT_RESPD);
@@ -238,6 +258,7 @@ export class PeerLinks {
   private forget(request: PeerRequest): void {
     this.parts.clock.clearTimer(this.open.get(request));
     this.open.delete(request);
+    this.unconfirmed.delete(request);
     this.queued.delete(request);
   }
 }

@@ -132,12 +132,16 @@ export abstract class Deployment implements RespdDeployment {
     for (const port of [...PORTS, 'cluster-port'] as const) {
       if (Number(own[port]) > 0) own[port] = Number(own[port]) + this.nodes.length;
     }
-    const node: Member = new Member(own, {
-      name,
-      isSentinel,
-      dialBy: (sockets) => this.network.dialOf(node, sockets),
-      onStateChanged: () => this.network.unblock(),
-    });
+    const node: Member = new Member(
+      own,
+      {
+        name,
+        isSentinel,
+        dialBy: (sockets) => this.network.dialOf(node, sockets),
+        onStateChanged: () => this.network.unblock(),
+      },
+      this.nodes,
+    );
     await node.listen();
     this.nodes.push(node);
     return node;

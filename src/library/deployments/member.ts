@@ -17,7 +17,11 @@ export class Member extends Instance implements RespdNode {
   /** The nodes on the other side of a partition. */
   readonly unreachable = new Set<Member>();
 
-  constructor(options: StartOptions, among: Surroundings) {
+  constructor(
+    options: StartOptions,
+    among: Surroundings,
+    private readonly all: readonly Member[],
+  ) {
     super(options, among);
     this.name = among.name;
   }
@@ -37,9 +41,15 @@ export class Member extends Instance implements RespdNode {
     return master?.port === port && master.state === 'connected';
   }
 
+  private reachable(nodeId: string): Member | undefined {
+    const node = this.all.find(({ inside }) => inside.cluster?.reports.myId === nodeId);
+    return node?.state === 'running' && !this.unreachable.has(node) ? node : undefined;
+  }
+
   override async listen(): Promise<void> {
     await super.listen();
-    const { config, port, tlsPort } = this.inside;
+    const { cluster, config, port, tlsPort } = this.inside;
+    if (cluster !== undefined) cluster.sibling = (id) => this.reachable(id)?.inside.cluster;
     const host = reachableAt(config.values.bind);
     this.host = host === 'localhost' ? '127.0.0.1' : host;
     this.port = (config.values['tls-replication'] && tlsPort) || port;

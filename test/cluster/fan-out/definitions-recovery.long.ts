@@ -56,16 +56,16 @@ describe('a master that was down', () => {
     await untilAll(masters, expected);
   });
 
-  test('makes a repeated DD fail until it has deleted its documents too', async () => {
+  test('makes a synchronous DD fail before anything is deleted', async () => {
     const { cluster, masters, once } = await startIndexed(opened);
     await cluster.kill(masters[2]);
-    masters[0].server.call('FT.DROPINDEX', 'idx', 'DD');
-    await untilAll([masters[1]], { indexes: [], words: [] });
+    expect(() => masters[0].server.call('FT.DROPINDEX', 'idx', 'DD')).toThrow('CLUSTERDOWN');
     expect(await once(masters[1], 'FT.DROPINDEX idx DD')).toContain('-CLUSTERDOWN');
     await cluster.restart(masters[2]);
     await cluster.settled();
-    expect(await once(masters[1], 'FT.DROPINDEX idx DD')).toBe('+OK');
-    expect(masters[2].server.keys()).toEqual([]);
+    expect(await once(masters[1], COUNT)).toBe(ALL);
+    expect(masters[0].server.call('FT.DROPINDEX', 'idx', 'DD')).toBe('OK');
+    expect(masters.flatMap(({ server }) => server.keys())).toEqual([]);
   });
 
   test('makes DD fail before anything is deleted', async () => {

@@ -8,7 +8,7 @@
 import { createHash } from 'node:crypto';
 import type { Args } from '../../../resp/args.js';
 import type { Clock } from '../../../server/api/clock.js';
-import type { DefinitionStore } from '../../../server/api/cluster/definitions.js';
+import type { DefinitionStore, Removal } from '../../../server/api/cluster/definitions.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import { deserializeDefinition, restoreRequest } from '../rdb-aux.js';
 import { Definition } from '../schema.js';
@@ -88,6 +88,24 @@ export class SearchDefinitions implements DefinitionStore {
     if (kind === 'dictionary') return this.commandsToSet(name, bytes('[]'));
     if (kind === 'alias') return [['FT._ALIASDELIFX', bytes(own)]];
     return [['FT._DROPINDEXIFX', bytes(own), deletesKeys ? 'DD' : '_FORCEKEEPDOCS']];
+  }
+
+  hasKeys(name: string): boolean {
+    return parse(name)[0] === 'index' && this.search.db.size > 0;
+  }
+
+  removals(): Removal[] {
+    const { dictionaries, indexes } = this.search;
+    return [
+      ...[...indexes].map(([name, { definition }]) => ({
+        request: ['FT.DROPINDEX', bytes(name)],
+        prefixes: definition.prefixes,
+      })),
+      ...[...dictionaries.keys()].map((name) => ({
+        request: ['FT.DICTDEL', bytes(name), ''],
+        prefixes: [],
+      })),
+    ];
   }
 
   usedBy(fullName: string, args: Args): string[] {

@@ -8,6 +8,12 @@ import type { Work } from '../../../datastructs/work.js';
 import type { Args } from '../../../resp/args.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
 
+/** A command that removes a definition, and the key prefixes that its caller must be allowed to change. */
+export interface Removal {
+  readonly request: (string | Uint8Array)[];
+  readonly prefixes: readonly string[];
+}
+
 export interface DefinitionStore {
   /** Each definition comes after those that it depends on. */
   names(): string[];
@@ -17,6 +23,10 @@ export interface DefinitionStore {
   /** The commands for database 0 that give a definition this content, whatever it has now. */
   commandsToSet(name: string, content: Uint8Array): (string | Uint8Array)[][];
   commandsToRemove(name: string, deletesKeys: boolean): (string | Uint8Array)[][];
+  /** Whether removing a definition could delete keys on this node. */
+  hasKeys(name: string): boolean;
+  /** What a client would send to remove all definitions. */
+  removals(): Removal[];
   /** The existing definitions that a command depends on. @param command its full name */
   usedBy(command: string, args: Args): string[];
   /** For a definition that expires: how long it has not been used. */
@@ -41,7 +51,7 @@ export interface DefinitionChange {
 export interface DefinitionsApi {
   /** Runs the current command on every master, and replies. @param cannotBlock the error in MULTI or a script */
   change(change: DefinitionChange, cannotBlock: string): void;
-  /** Runs a flush. The definitions that it removes are then removed from the other masters too. */
+  /** Runs a flush. The definitions that it removes are then removed from the other masters too, if the ACL allows. */
   flush(run: () => void): void;
   /**
    * Removes a definition that has expired here, with its keys, once it has expired on all shards.

@@ -1,0 +1,138 @@
+/** What an operator does to one node deletes no keys on the others, and leaks no password. */
+import { once as onceEvent } from 'node:events';
+import { cpSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { Serializer } from 'node:v8';
+import { expect, test, vi } from 'vitest';
+import { Opened } from '../../support/opened.js';
+import { run } from '../../support/resp-client.js';
+import { Nodes, type TestNode } from '../nodes.js';
+import { ALL, COUNT, DOCUMENTS, definitionsOf, shardName, startIndexed, untilAll } from './rig.js';
+
+const opened = new Opened();
+const nodes = new Nodes(opened);
+const OWN = 'FT.CREATE idx PREFIX 1 smoke: SCHEMA x TAG';
+const keyCount = (all: TestNode[]) => all.flatMap(({ server }) => server.keys()).length;
+
+async function fill(masters: TestNode[]): Promise<TestNode[]> {
+  await run(masters[0].client, 'FT.CREATE idx PREFIX 1 doc: SCHEMA t TEXT');
+  // Only the owner of a key accepts it.
+  for (let i = 0; i < DOCUMENTS; i++)
+    for (const node of masters) await node.ask(`HSET doc:${i} t word`);
+  return masters;
+}
+
+async function join(joiner: TestNode, masters: TestNode[]): Promise<void> {
+  for (const { busPort, server } of masters)
+    await joiner.ask(`CLUSTER MEET 127.0.0.1 ${server.port} ${busPort}`);
+  for (const node of masters) await nodes.until(node, 'CLUSTER NODES', joiner.id);
+  await nodes.untilUp();
+  await nodes.until(joiner, COUNT, String(DOCUMENTS));
+}
+
+test.each([
+  [[OWN, 'FT.DROPINDEX idx DD']],
+  [[OWN]],
+  [['FT.CREATE idx TEMPORARY 5 SCHEMA t TEXT']],
+  [['FT.CREATE all TEMPORARY 5 SCHEMA t TEXT']],
+])('a node that joins after %j changes nothing in the cluster', async (past) => {
+  const masters = await fill(await nodes.masters(3));
+  const expected = definitionsOf(masters[0].server);
+  const joiner = await nodes.start();
+  await run(joiner.client, ...past);
+  await join(joiner, masters);
+  await nodes.until(joiner, 'FT._LIST', /^\W*idx\W*$/);
+  await untilAll([joiner, ...masters], expected);
+  expect(keyCount(masters)).toBe(DOCUMENTS);
+});
+
+test('a node that rejoins after CLUSTER RESET takes the altered index', async () => {
+  const masters = await fill(await nodes.masters(2));
+  const joiner = await nodes.start();
+  await join(joiner, masters);
+  await run(joiner.client, 'CLUSTER RESET HARD');
+  for (const { client } of masters) await run(client, `CLUSTER FORGET ${joiner.id}`);
+  await run(masters[0].client, 'FT.ALTER idx SCHEMA ADD n NUMERIC');
+  await join({ ...joiner, id: await joiner.text('CLUSTER MYID') }, masters);
+  await untilAll([joiner], definitionsOf(masters[0].server));
+});
+
+test('a backup that is restored node by node after DD keeps its keys', async () => {
+  const dirs = [opened.folder(), opened.folder(), opened.folder()];
+  const backups = dirs.map(() => opened.folder());
+  let count = 0;
+  const masters = await fill(await nodes.masters(3, () => ({ dir: dirs[count++], save: '' })));
+  for (const [i, node] of masters.entries()) {
+    await run(node.client, 'SAVE', 'CLUSTER SAVECONFIG');
+    cpSync(dirs[i], backups[i], { recursive: true });
+  }
+  await run(masters[0].client, 'FT.DROPINDEX idx DD');
+  expect(keyCount(masters)).toBe(0);
+  for (const [i, node] of masters.entries()) {
+    const ports = { port: node.server.port, 'cluster-port': node.busPort };
+    await nodes.stop(node);
+    rmSync(dirs[i], { recursive: true });
+    cpSync(backups[i], dirs[i], { recursive: true });
+    masters[i] = await nodes.start({ dir: dirs[i], save: '', ...ports });
+    await nodes.untilUp();
+    await nodes.until(masters[i], 'FT._LIST', /^\W*$/);
+    expect(masters[i].log.join()).toContain('Keeping the documents of index idx');
+  }
+  expect(await masters[1].ask('FT.DROPINDEX idx DD')).toContain('without deleting its documents');
+  expect(keyCount(masters)).toBe(DOCUMENTS);
+});
+
+test.each(['~* +@all -ft.dropindex', '~other:* +@all'])(
+  'FLUSHDB by a user with %s drops no index elsewhere',
+  async (rules) => {
+    const { connect, masters, once } = await startIndexed(opened);
+    await run(
+      await connect(masters[0]),
+      `ACL SETUSER app on >pw ${rules}`,
+      'AUTH app pw',
+      'FLUSHDB',
+    );
+    const left = masters.flatMap(({ server }) => server.keys()).length;
+    expect(await once(masters[1], COUNT)).toBe(`[:${left}]`);
+  },
+);
+
+test("masterauth is not sent to a stranger at a dead node's address", async () => {
+  const { cluster, masters, once } = await startIndexed(opened, { requirepass: 'secret' });
+  await cluster.kill(masters[2]);
+  await cluster.advance(100);
+  let received = '';
+  const stranger = createServer((socket) =>
+    socket.on('data', (bytes) => {
+      received += bytes;
+      socket.destroy();
+    }),
+  );
+  await onceEvent(stranger.listen(masters[2].port, '127.0.0.1'), 'listening');
+  opened.keep({ close: () => void stranger.close() });
+  expect(await once(masters[0], COUNT)).toContain('-CLUSTERDOWN');
+  expect(received).toContain('LOGIN');
+  expect(received).not.toContain('secret');
+});
+
+test.each([
+  ['question', 'FT.DROPINDEX idx'],
+  ['isMaster', 'FT.DROPINDEX idx'],
+  ['obstacle', COUNT],
+])('a message with "%s" in an unknown format fails only its request', async (field, request) => {
+  const { masters, once } = await startIndexed(opened, { masters: 2 });
+  const ownId = masters[0].server.call('CLUSTER', 'MYID') as string;
+  const { releaseBuffer } = Serializer.prototype;
+  const spy = vi.spyOn(Serializer.prototype, 'releaseBuffer').mockImplementation(function (
+    this: Serializer,
+  ) {
+    const message = releaseBuffer.call(this);
+    // The second byte is the format's version.
+    if (message.includes(field) && !message.includes(ownId)) message[1] = 99;
+    return message;
+  });
+  const reply = await once(masters[0], request).finally(() => spy.mockRestore());
+  expect(reply).toContain(`-ERR ${shardName(masters[1])}`);
+  expect(reply).toContain('cannot be decoded');
+  expect(await once(masters[1], COUNT)).toBe(ALL);
+});
