@@ -12,7 +12,8 @@
  *
  * RediSearch indexes inside the write command instead. Deferring makes writes cheap, and indexes a
  * key once when it is written several times in a row. A query runs as a long read, so other clients
- * are served while it runs.
+ * are served while it runs. So a key may change between its match and its load. A query checks for that
+ * (`Request.isCurrent`), matches the new version if needed, and reads the row, all without yielding.
  *
  * The index itself is described in indexing/search-index.ts.
  *
@@ -33,7 +34,7 @@ import { Args } from '../../resp/args.js';
 import { type Cursor, Cursors, type ShardCursor } from './aggregate/cursors.js';
 import type { TextDirectives } from './indexing/fields.js';
 import { SearchIndex } from './indexing/search-index.js';
-import { entryOf } from './indexing/source.js';
+import { entryOf, hasExpiredFields } from './indexing/source.js';
 import { checkLimit } from './limits.js';
 import { loadDefinitions, loadDictionaries, restoreRequest, saveAll } from './rdb-aux.js';
 import type { Definition } from './schema.js';
@@ -135,6 +136,15 @@ export class Search implements KeyspaceObserver {
     const until = this.taken + this.noted.length;
     while (this.taken < until && this.indexNoted()) yield;
     this.account();
+  }
+
+  /** Makes a document agree with its key, ahead of the queue, for a query that is about to read both. */
+  catchUpKey(index: SearchIndex, key: string, now: number): void {
+    const { db } = this;
+    if (this.orders.size > 0) this.indexIfNoted(key);
+    // A query can outlive its index, which gets no more updates after a drop or a rebuild.
+    const isDetached = this.indexes.get(index.definition.name) !== index;
+    if (isDetached || hasExpiredFields(db, key, now)) index.reindex(db, key, now);
   }
 
   cron(): void {
@@ -268,10 +278,16 @@ export class Search implements KeyspaceObserver {
   private indexNoted(): boolean {
     const key = this.noted.shift();
     if (key === undefined) return false;
-    this.update(key, this.orders.get(key)!);
-    this.orders.delete(key);
+    this.indexIfNoted(key);
     this.taken++;
     return true;
+  }
+
+  private indexIfNoted(key: string): void {
+    const order = this.orders.get(key);
+    if (order === undefined) return;
+    this.update(key, order);
+    this.orders.delete(key);
   }
 
   /** Advances the initial scan by one step. @returns whether a scan was running */

@@ -282,3 +282,22 @@ test('mutated commands cause no internal error', async () => {
     await client.send('FLUSHDB');
   }
 });
+
+test.each([
+  ['HSET d:2 t bob', ''],
+  ['HSET d:2 t annie', ' ["t" "annie"]'],
+  ['DEBUG SET-ACTIVE-EXPIRE 0,HPEXPIRE d:2 1 FIELDS 1 t', ''],
+  ['SELECT 1,HSET d:2 t bob,SWAPDB 0 1,SELECT 0', ''],
+  ['FT.ALTER idx SCHEMA ADD u TEXT,HSET d:2 t bob u ann', ''],
+])('a cursor matches a key again after %s', async (lines, row) => {
+  const { ask, run, server } = await start({ clock: 'manual' }, [
+    'FT.CREATE idx SCHEMA t TEXT',
+    'HSET d:1 t ann',
+    'FT.SEARCH idx *',
+    'HSET d:2 t ann x 1',
+    'FT.AGGREGATE idx @t:ann* LOAD 1 @t WITHCURSOR COUNT 1',
+  ]);
+  await run(...lines.split(','));
+  server.advance(5);
+  expect(await ask('FT.CURSOR READ idx 1 COUNT 5')).toBe(`[[:${row ? 1 : 0}${row}] :0]`);
+});

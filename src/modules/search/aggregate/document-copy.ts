@@ -1,9 +1,9 @@
 /**
- * In a cluster, the steps after a SORTBY or LIMIT run on the coordinator, which does not have the documents.
- * So a shard sends with each row what those steps will read. The methods mirror those of `Request` and `Doc`.
+ * What the remaining steps of a pipeline will read of a document. A row gets a copy if the key may change
+ * before they run, or if they run on a cluster's coordinator. The methods mirror those of `Request` and `Doc`.
  */
 import type { Field } from '../indexing/fields.js';
-import { bytesOf, revived, type Value } from '../value.js';
+import { bytesOf, type Value } from '../value.js';
 
 /** Has only the parts that the pipeline reads. */
 export interface Copied {
@@ -20,9 +20,7 @@ export class DocumentCopy {
   constructor(
     readonly key: string,
     readonly copied: Copied,
-  ) {
-    for (const values of [copied.whole, copied.properties]) revived(values ?? null);
-  }
+  ) {}
 
   open(_key: string): boolean {
     return !this.copied.isMissing;

@@ -83,7 +83,7 @@ export class ShardedAggregate implements ShardedCommand<Question> {
     const head: unknown[] = [input.properties];
     const { after, arrange, before, grouping } = this.split(input.properties);
     const stages = arrange ? [...before, { ...arrange, start: 0 }] : before;
-    const rows = chained(input.rows, stages, pace);
+    const rows = chained(input.rows, stages, pace, input.renew, after);
     if (grouping) {
       const groups = new Groups(grouping, pace);
       yield* groups.add(rows);

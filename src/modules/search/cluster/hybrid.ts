@@ -4,22 +4,16 @@
  */
 import type { Work } from '../../../datastructs/work.js';
 import { copiedBytes } from '../aggregate/document-copy.js';
-import { copierFor } from '../aggregate/stages.js';
 import type { Answer } from '../commands/answers.js';
-import { HybridCommand, type Ranked, type Rankings, SIDES } from '../commands/hybrid.js';
+import { byRank, HybridCommand, type Ranked, type Rankings, SIDES } from '../commands/hybrid.js';
 import type { Request } from '../commands/request.js';
-import { compareOrder } from '../indexing/doc.js';
 import { best } from '../pace.js';
 import { searchOf } from '../part.js';
 import type { Query } from '../query/tree.js';
 import type { Rounds, ShardedCommand } from './rounds.js';
-import { receivedRow, type SentRow, sentRows } from './shard-rows.js';
+import { receivedRow, type SentRow, sentRow } from './shard-rows.js';
 
 type SentHit = readonly [side: keyof Rankings, score: number, row: SentRow];
-
-function byScore(a: Ranked, b: Ranked): number {
-  return b.score - a.score || compareOrder(a.row.order, b.row.order);
-}
 
 export class ShardedHybrid implements ShardedCommand<'rankings'> {
   private readonly command: HybridCommand;
@@ -35,12 +29,12 @@ export class ShardedHybrid implements ShardedCommand<'rankings'> {
   *part(): Work<SentHit[]> {
     const { command, request } = this;
     const rankings = yield* command.rankings();
-    const copy = copierFor(command.stages());
     const hits: SentHit[] = [];
     for (const side of SIDES) {
-      const rows = rankings[side].map(({ row }) => row);
-      for (const [i, row] of (yield* sentRows(rows, copy, request)).entries())
-        hits.push([side, rankings[side][i].score, row]);
+      for (const { row, score } of rankings[side]) {
+        hits.push([side, score, sentRow(row)]);
+        if (request.pace.spend(1)) yield;
+      }
     }
     return hits;
   }
@@ -60,7 +54,7 @@ export class ShardedHybrid implements ShardedCommand<'rankings'> {
       }
     }
     const top = (side: keyof Rankings) =>
-      best([...found[side].values()], command.windows[side], byScore, pace);
+      best([...found[side].values()], command.windows[side], byRank, pace);
     const rankings = { text: yield* top('text'), vector: yield* top('vector') };
     pace.release();
     const { cursors } = searchOf(call);

@@ -1,6 +1,7 @@
 /**
  * FT.SEARCH in a cluster. Each shard sends its total, and its hits up to the end of the page. Their content
  * comes with them for an early page. For a later one, another round fetches the content of that page alone.
+ * If a write has moved one of its rows in between, both rounds are repeated.
  */
 import type { Work } from '../../../datastructs/work.js';
 import type { Answer } from '../commands/answers.js';
@@ -14,6 +15,8 @@ import type { Rounds, ShardedCommand } from './rounds.js';
 
 /** From this offset on, the content of the skipped hits would cost more than another round. */
 const LATE_PAGE_OFFSET = 30;
+/** After this many attempts, a late page is fetched in one round, which writes cannot disturb. */
+const LATE_PAGE_ATTEMPTS = 3;
 
 interface Question {
   readonly withContent: boolean;
@@ -42,11 +45,21 @@ export class ShardedSearch implements ShardedCommand<Question> {
   }
 
   *merge(rounds: Rounds<Question>): Work<Answer> {
-    const { command, query, request } = this;
+    const { command, query } = this;
     const { page, shows, sortBy } = command;
     const ranksByScore = sortBy === undefined && query.knn === undefined;
     yield* rounds.prepare(query, page.count > 0 && (shows.scores || ranksByScore));
     const isLate = shows.content && page.offset >= LATE_PAGE_OFFSET;
+    for (let attempt = 0; ; attempt++) {
+      const answer = yield* this.attempt(rounds, isLate && attempt < LATE_PAGE_ATTEMPTS);
+      if (answer !== undefined) return answer;
+      this.request.pace.release();
+    }
+  }
+
+  private *attempt(rounds: Rounds<Question>, isLate: boolean): Work<Answer | undefined> {
+    const { command, request } = this;
+    const { page } = command;
     const owners = new Map<string, string>();
     const found: Result[] = [];
     let total = 0;
@@ -67,8 +80,8 @@ export class ShardedSearch implements ShardedCommand<Question> {
     const results = (yield* best(found, command.pageEnd, this.order(rounds), request.pace)).slice(
       page.offset,
     );
-    if (isLate) yield* this.fetchContent(rounds, results, owners);
-    return yield* command.reply(total, results);
+    const loaded = isLate ? yield* this.fetchContent(rounds, results, owners) : results;
+    return loaded && (yield* command.reply(total, loaded));
   }
 
   private order({ ranks }: Rounds<Question>): (a: Result, b: Result) => number {
@@ -76,16 +89,20 @@ export class ShardedSearch implements ShardedCommand<Question> {
     if (direction !== undefined)
       return (a, b) =>
         sortOrder(a.sortKey, b.sortKey, direction) || compareOrder(a.key, b.key) * direction;
-    if (this.query.knn) return (a, b) => ranks.get(a.key)! - ranks.get(b.key)!;
+    // A 0.3.0 shard sends no distances.
+    if (this.query.knn)
+      return (a, b) =>
+        (a.distance ?? Number.NaN) - (b.distance ?? Number.NaN) ||
+        ranks.get(a.key)! - ranks.get(b.key)!;
     return (a, b) => b.score - a.score || compareOrder(a.key, b.key);
   }
 
-  /** The content of a document that has been deleted meanwhile is null, as on one server. */
+  /** @returns the current versions of the results, or undefined if one has lost its place */
   private *fetchContent(
     rounds: Rounds<Question>,
     results: Result[],
     owners: Map<string, string>,
-  ): Work {
+  ): Work<Result[] | undefined> {
     const answers = yield* rounds.ask<number | Result>((nodeId) => {
       const keys = new Set(
         results.map(({ key }) => key).filter((key) => owners.get(key) === nodeId),
@@ -93,8 +110,10 @@ export class ShardedSearch implements ShardedCommand<Question> {
       return keys.size > 0 ? { withContent: true, keys } : undefined;
     });
     const loaded = answers.flatMap(({ items }) => items.slice(1) as Result[]);
-    const contents = new Map(loaded.map(revivedResult).map(({ key, content }) => [key, content]));
-    for (const result of results) result.content = contents.get(result.key) ?? null;
+    const byKey = new Map(loaded.map((result) => [result.key, revivedResult(result)]));
+    const order = this.order(rounds);
+    const isInPlace = (old: Result) => byKey.has(old.key) && order(old, byKey.get(old.key)!) === 0;
+    return results.every(isInPlace) ? results.map(({ key }) => byKey.get(key)!) : undefined;
   }
 }
 

@@ -14,7 +14,7 @@ import { Row, type Rows, takeRows } from '../aggregate/rows.js';
 import type { Request } from '../commands/request.js';
 import { searchOf } from '../part.js';
 import type { Definition } from '../schema.js';
-import type { Value } from '../value.js';
+import { revived, type Value } from '../value.js';
 
 export type SentRow = readonly [key: string, properties: Map<string, Value>, copied?: Copied];
 
@@ -50,21 +50,21 @@ export function shardIdleMs({ server }: Call, clientIdleMs: number): number {
   return 2 * (clientIdleMs + server.config.values['cluster-query-timeout']);
 }
 
-export function* sentRows(
-  rows: readonly Row[],
-  copy: ((row: Row) => Copied) | undefined,
-  { pace }: Request,
-): Work<SentRow[]> {
-  const sent: SentRow[] = [];
+export function sentRow(row: Row): SentRow {
+  const doc = row.doc!;
+  return doc instanceof DocumentCopy ? [doc.key, row, doc.copied] : [doc.key, row];
+}
+
+/** Copies each document as its row leaves the pipeline, before the key can change. */
+function* detached(rows: Rows, copy: (row: Row) => Copied, { pace }: Request): Rows {
   for (const row of rows) {
-    const copied = copy?.(row);
-    sent.push(copied ? [row.doc!.key, row, copied] : [row.doc!.key, row]);
-    if (pace.hold(copied ? copiedBytes(copied) : 0)) yield;
+    if (row instanceof Row && pace.hold(copiedBytes(row.detach(copy)))) yield;
+    yield row;
   }
-  return sent;
 }
 
 export function receivedRow([key, properties, copied = {}]: SentRow): Row {
+  for (const values of [copied.whole, copied.properties]) revived(values ?? null);
   return new Row(key, new DocumentCopy(key, copied)).receive(properties);
 }
 
@@ -78,11 +78,16 @@ export function batchesOf(
 ): ShardCursor['next'] {
   const { pace } = request;
   const { fanOut } = request.call.server.cluster!;
+  const output = copy ? detached(rows, copy, request) : rows;
   let isFirst = true;
   return function* (count) {
     const { lostDocuments } = request;
     if (!isFirst) pace.restart();
-    const items = yield* sentRows(yield* takeRows(rows, count, pace), copy, request);
+    const items: SentRow[] = [];
+    for (const row of yield* takeRows(output, count, pace)) {
+      items.push(sentRow(row));
+      if (pace.spend(1)) yield;
+    }
     // The fan-out itself guards the first batch against migrations.
     if (!isFirst && request.lostDocuments > lostDocuments && fanOut.departures !== departures)
       throw MIGRATED;

@@ -2,8 +2,10 @@
 
 import type { Work } from '../../../datastructs/work.js';
 import type { Cursor } from '../aggregate/cursors.js';
-import { Row, type Rows } from '../aggregate/rows.js';
+import { type Renew, Row, type Rows } from '../aggregate/rows.js';
 import { chained } from '../aggregate/stages.js';
+import { Doc } from '../indexing/doc.js';
+import type { Hit } from '../query/collector.js';
 import type { Query } from '../query/tree.js';
 import type { Answer } from './answers.js';
 import { answerOf, type Batches, cursorOver, nextBatch, parseBatches } from './cursor.js';
@@ -16,6 +18,7 @@ const HIT_BYTES = 150;
 /** The input of the pipeline. */
 interface Input {
   readonly rows: Rows;
+  readonly renew: Renew;
   readonly properties: string[];
   /** The memory that a cursor over the rows holds. */
   readonly bytes: number;
@@ -51,30 +54,35 @@ export class AggregateCommand {
 
   *run(): Work<Answer> {
     const { call, pace } = this.request;
-    const { bytes, properties, rows } = yield* this.input();
-    const output = chained(rows, this.pipeline.stages(properties), pace);
+    const { bytes, properties, renew, rows } = yield* this.input();
+    const output = chained(rows, this.pipeline.stages(properties), pace, renew);
     return yield* answerOf(call, yield* nextBatch(call, this.cursorOver(output, bytes)), pace);
   }
 
   *input(): Work<Input> {
     const { addsScores, batches, request } = this;
-    const { plan, hits } = yield* request.find(this.query);
+    const { plan, hits, rematch } = yield* request.find(this.query);
+    function rowOf({ doc, score }: Hit): Row {
+      const row = new Row(doc.order, doc, plan);
+      if (addsScores) row.set('__score', score);
+      for (const [name, byKey] of plan.distances)
+        if (byKey.has(doc.key)) row.set(name, byKey.get(doc.key)!);
+      return row;
+    }
     function* found(): Rows {
-      for (const { doc, score } of hits) {
-        if (doc.isGone) {
-          request.lostDocuments++;
-          continue;
-        }
-        const row = new Row(doc.order, doc, plan);
-        if (addsScores) row.set('__score', score);
-        for (const [name, byKey] of plan.distances)
-          if (byKey.has(doc.key)) row.set(name, byKey.get(doc.key)!);
-        yield row;
-        if (request.pace.spend(3)) yield;
+      for (const old of hits) {
+        const hit = request.isCurrent(old.doc) ? old : rematch(old.doc);
+        if (hit !== undefined) yield rowOf(hit);
+        if (request.pace.spend(3) || hit !== old) yield;
       }
     }
     return {
       rows: found(),
+      renew(row) {
+        if (!(row.doc instanceof Doc) || request.isCurrent(row.doc)) return row;
+        const hit = rematch(row.doc);
+        return hit && rowOf(hit);
+      },
       properties: [...plan.distances.keys(), ...(addsScores ? ['__score'] : [])],
       bytes: batches ? hits.reduce((sum, { doc }) => sum + HIT_BYTES + doc.key.length, 0) : 0,
     };

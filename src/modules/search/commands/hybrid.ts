@@ -8,15 +8,15 @@
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Cursor } from '../aggregate/cursors.js';
-import { copiedBytes, DocumentCopy } from '../aggregate/document-copy.js';
+import { type Copied, copiedBytes, DocumentCopy } from '../aggregate/document-copy.js';
 import { Row, type Rows, takeRows, visited } from '../aggregate/rows.js';
-import { chained, type Stage } from '../aggregate/stages.js';
+import { chained, copierFor, type Stage } from '../aggregate/stages.js';
 import { compareOrder } from '../indexing/doc.js';
 import { VectorField } from '../indexing/vector-field.js';
 import { best } from '../pace.js';
 import { setVectorOption, vectorClause } from '../query/clauses.js';
 import type { Hit } from '../query/collector.js';
-import { byScore } from '../query/find.js';
+import { byScore, type Matches } from '../query/find.js';
 import { childrenOf, type Node, type Query } from '../query/tree.js';
 import { type Answer, Double, Shown } from './answers.js';
 import { type Batches, cursorOver, parseBatches, suspend } from './cursor.js';
@@ -42,6 +42,10 @@ export interface Ranked {
 
 /** The top WINDOW hits of both queries, best first. */
 export type Rankings = Record<(typeof SIDES)[number], Ranked[]>;
+
+export function byRank(a: Ranked, b: Ranked): number {
+  return b.score - a.score || compareOrder(a.row.order, b.row.order);
+}
 
 function hasWeight(node: Node): boolean {
   return node.weight !== undefined || childrenOf(node).some(hasWeight);
@@ -119,7 +123,7 @@ export class HybridCommand {
     };
   }
 
-  stages(): Stage[] {
+  private stages(): Stage[] {
     return this.pipeline.stages([...OWN_PROPERTIES, ...Object.values(this.names)]);
   }
 
@@ -223,7 +227,7 @@ export class HybridCommand {
     return root;
   }
 
-  private *nearest(): Work<Hit[]> {
+  private *nearest(): Work<Matches> {
     const { request } = this;
     const { param, filter, k, radius, options } = this.vector;
     const field = request.index.field(this.vector.field);
@@ -238,32 +242,59 @@ export class HybridCommand {
     const root = this.plainQuery(filter);
     if (hasWeight(root))
       throw new ReplyError('Weight attributes are not allowed in FT.HYBRID VSIM FILTER');
-    const { plan, hits } = yield* request.find(
+    const matches = yield* request.find(
       radius < 0
         ? { root, knn: { clause, k } }
         : { root: { kind: 'and', children: [root, { kind: 'near', clause, radius }] } },
     );
-    for (const hit of hits) {
-      hit.score = SIMILARITY[field.spec.vector!.metric](
-        plan.distances.get(DISTANCE)!.get(hit.doc.key)!,
-      );
+    const similarity = SIMILARITY[field.spec.vector!.metric];
+    const distances = matches.plan.distances.get(DISTANCE)!;
+    const scored = (hit: Hit | undefined) => {
+      // A hit that has left the range has no distance. It is stale, so it will be matched again.
+      if (hit) hit.score = similarity(distances.get(hit.doc.key) ?? Infinity);
+      return hit;
+    };
+    for (const hit of matches.hits) {
+      scored(hit);
       if (request.pace.spend(2)) yield;
     }
-    return hits;
+    return { ...matches, rematch: (doc) => scored(matches.rematch(doc)) };
   }
 
+  /** Both scores of a key, and the copy of its document, are from one version. */
   *rankings(): Work<Rankings> {
-    const { request, fusion } = this;
-    const { plan, hits } = yield* request.find(this.query);
-    function* top(all: Hit[]): Work<Ranked[]> {
-      const ranked: Ranked[] = [];
-      for (const { doc, score } of yield* best(all, fusion.window, byScore, request.pace)) {
-        ranked.push({ row: new Row(doc.order, doc, plan), score });
-        if (request.pace.spend(2)) yield;
+    const { request, windows } = this;
+    const { pace } = request;
+    const found = { text: yield* request.find(this.query), vector: yield* this.nearest() };
+    const byKey = new Map<string, Record<keyof Rankings, Hit | undefined>>();
+    for (const side of SIDES) {
+      for (const hit of yield* best(found[side].hits, windows[side], byScore, pace)) {
+        const hits = byKey.get(hit.doc.key) ?? { text: undefined, vector: undefined };
+        hits[side] = hit;
+        byKey.set(hit.doc.key, hits);
+        if (pace.spend(2)) yield;
       }
-      return ranked;
     }
-    return { text: yield* top(hits), vector: yield* top(yield* this.nearest()) };
+    const copy = copierFor(this.stages());
+    const rankings: Rankings = { text: [], vector: [] };
+    for (const hits of byKey.values()) {
+      // The text query ran first: if its hit is current, so is the other.
+      const isCurrent = request.isCurrent((hits.text ?? hits.vector)!.doc);
+      let copied: Copied | undefined;
+      for (const side of SIDES) {
+        const hit = isCurrent ? hits[side] : found[side].rematch((hits.vector ?? hits.text)!.doc);
+        if (hit === undefined) continue;
+        const row = new Row(hit.doc.order, hit.doc, found.text.plan);
+        if (copy) copied = row.detach(() => copied ?? copy(row));
+        rankings[side].push({ row, score: hit.score });
+      }
+      if (pace.hold(copiedBytes(copied ?? {})) || !isCurrent) yield;
+    }
+    // The pipeline counts the copied values again when it loads them.
+    pace.release();
+    for (const side of SIDES)
+      rankings[side] = yield* best(rankings[side], windows[side], byRank, pace);
+    return rankings;
   }
 
   private *fused(found: Rankings): Rows {

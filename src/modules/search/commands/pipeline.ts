@@ -21,7 +21,6 @@ import {
 } from '../aggregate/reducers.js';
 import type { Row, SortKeys } from '../aggregate/rows.js';
 import type { Stage, Visit } from '../aggregate/stages.js';
-import { Doc } from '../indexing/doc.js';
 import { type Field, NumericField } from '../indexing/fields.js';
 import { jsonPathOf } from '../indexing/source.js';
 import { checkLimit } from '../limits.js';
@@ -191,7 +190,6 @@ export class Pipeline {
       return true;
     };
     this.visit(1, visit, ({ doc }, into) => {
-      if (doc instanceof Doc && doc.isGone) request.lostDocuments++;
       into.sortKeys ??= new Map();
       into.sortKeys.set(field.spec.name, doc!.sortKey(field) ?? null);
     });
@@ -240,7 +238,6 @@ export class Pipeline {
     const { evaluate, parts, properties, readsMatchedWords } = expression;
     for (const name of properties) this.need(name, 'pipeline');
     const copy = (row: Row, into: Copied) => {
-      if (row.doc instanceof Doc && row.doc.isGone) request.lostDocuments++;
       into.matchedWords = row.matchedWords();
     };
     this.visit(parts, (row) => use(row, evaluate(row)), readsMatchedWords ? copy : undefined);

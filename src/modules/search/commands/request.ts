@@ -3,16 +3,18 @@
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
+import type { Doc } from '../indexing/doc.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import { checkLimit } from '../limits.js';
 import { EXPANSIONS_CUT, Pace, TIMED_OUT } from '../pace.js';
 import { SearchPart, searchOf } from '../part.js';
-import type { Found, Ranking } from '../query/collector.js';
-import { find } from '../query/find.js';
+import type { Ranking } from '../query/collector.js';
+import { find, type Matches } from '../query/find.js';
 import { parseQuery } from '../query/parser.js';
 import { Plan } from '../query/plan.js';
 import { SCORERS } from '../query/scoring.js';
 import { type Query, QueryOptions } from '../query/tree.js';
+import type { Search } from '../search.js';
 import { type Format, JsonMatches, type Value } from '../value.js';
 import type { Options, Tokens } from './tokens.js';
 
@@ -54,6 +56,7 @@ export class Request {
   /** How often a document has turned out to be gone after the query had found it. */
   lostDocuments = 0;
   private hasDialect = false;
+  private readonly search: Search;
   /** Counts and logs a timeout. @throws ReplyError if the outcome is an error */
   readonly timedOut: (outcome: 'error' | 'partial result') => void;
   /** The queries that have run, for FT.PROFILE. */
@@ -66,6 +69,7 @@ export class Request {
     readonly settings: Settings = call.server.config.values,
   ) {
     const { clock } = call.server;
+    this.search = searchOf(call);
     this.options = new QueryOptions(
       settings['search-default-dialect'],
       settings['search-min-prefix'],
@@ -156,14 +160,14 @@ export class Request {
     return parseQuery(text, this.index, this.options);
   }
 
-  *find(query: Query, ranking?: Ranking): Work<Found & { plan: Plan }> {
+  *find(query: Query, ranking?: Ranking): Work<Matches> {
     const { clock, modules } = this.call.server;
     const before = new Set(this.pace.warnings);
     const isNew = (warning: string) => this.pace.warnings.has(warning) && !before.has(warning);
     const begin = clock.micros();
     const plan = new Plan(this.index, this.options, this.pace);
-    const { hits, total } = yield* find(plan, query, this.call.now, ranking);
-    this.searches.push({ query, found: total, micros: clock.micros() - begin });
+    const matches = yield* find(plan, query, this.call.now, ranking);
+    this.searches.push({ query, found: matches.total, micros: clock.micros() - begin });
     if (isNew(EXPANSIONS_CUT)) {
       const { incomplete } = modules.part(SearchPart);
       incomplete.recordCutExpansion(this.index.definition.name, this.options.maxExpansions);
@@ -173,7 +177,18 @@ export class Request {
       const isAllowed = this.call.reply.resp3 || this.settings['search-on-timeout'] === 'return';
       this.timedOut(isAllowed ? 'partial result' : 'error');
     }
-    return { plan, hits, total };
+    return matches;
+  }
+
+  /**
+   * Whether a key is still the version that the query has found. Either way, the index and the keyspace
+   * agree on it until the next yield.
+   */
+  isCurrent(doc: Doc): boolean {
+    this.search.catchUpKey(this.index, doc.key, this.call.now);
+    if (!doc.isStale) return true;
+    if (doc.isGone) this.lostDocuments++;
+    return false;
   }
 
   /** A property of the open key. @param name a field of the schema, or else a path */
@@ -192,9 +207,8 @@ export class Request {
    * Opens the index's source on a key. @returns false if the key has been deleted or has expired
    */
   open(key: string): boolean {
-    const { db } = searchOf(this.call);
+    const { db } = this.search;
     const e = this.index.open(db, key, this.call.now);
-    if (e === 0) this.lostDocuments++;
     return e !== 0 && !(db.isVolatile(e) && db.expiry(e) < this.call.now);
   }
 

@@ -1,6 +1,9 @@
 /**
  * FT.SEARCH: finds the matching documents, sorts them, and loads the content of one page from the
  * keyspace.
+ *
+ * A document that has changed in between is matched and ranked again. If it leaves the page, the next hits
+ * move up. If those have been pruned, the query runs again and keeps spare hits.
  */
 
 import type { Work } from '../../../datastructs/work.js';
@@ -8,9 +11,9 @@ import { ReplyError } from '../../../resp/reply-error.js';
 import { compareOrder, type Doc } from '../indexing/doc.js';
 import { type Field, NumericField, TextField } from '../indexing/fields.js';
 import { checkLimit } from '../limits.js';
-import { best } from '../pace.js';
+import { best, TIMED_OUT } from '../pace.js';
 import type { Hit, Ranking } from '../query/collector.js';
-import { byScore } from '../query/find.js';
+import { byDistance, byScore, type Matches } from '../query/find.js';
 import type { Plan } from '../query/plan.js';
 import type { Query } from '../query/tree.js';
 import { excerpt, type Summary } from '../text/excerpts.js';
@@ -20,14 +23,22 @@ import { type Filter, geoFilter, numericFilter } from './legacy-filters.js';
 import { noSuchProperty, notLoaded, type Page, type Request, type Wanted } from './request.js';
 
 /** One document of the reply. */
-export interface Result extends Pick<Hit, 'score' | 'sortKey'> {
+export interface Result extends Pick<Hit, 'score' | 'sortKey' | 'distance'> {
   readonly key: string;
   readonly payload: string | null;
   /** For EXPLAINSCORE. */
   readonly reasons: Answer | undefined;
-  /** Null if the key has been deleted since it was found. */
-  content: Map<string, Value> | null | undefined;
+  /** Null only from a 0.3.0 shard, for a key that was deleted during the query. */
+  readonly content: Map<string, Value> | null | undefined;
 }
+
+interface Results {
+  readonly total: number;
+  readonly results: Result[];
+}
+
+/** Each repetition of a query keeps this many times as many hits from the offset on. */
+const SPARE_FACTOR = 16;
 
 export class SearchCommand {
   readonly query: Query;
@@ -120,20 +131,65 @@ export class SearchCommand {
   }
 
   /** The results from this offset to the end of the page. */
-  *results(offset: number, withContent: boolean): Work<{ total: number; results: Result[] }> {
-    const { request, shows } = this;
-    const { plan, hits, total } = yield* request.find(this.query, this.ranking());
-    const results: Result[] = [];
-    for (const hit of (yield* this.first(plan, hits)).slice(offset)) {
-      const { doc, score, sortKey } = hit;
-      const content = shows.content && withContent ? this.content(plan, doc) : undefined;
-      if (content && (this.highlight || this.summary)) yield* this.mark(plan, content);
-      const payload = (shows.payloads ? doc.payload : undefined) ?? null;
-      const reasons = shows.reasons ? reasonsFor(plan, hit) : undefined;
-      results.push({ key: doc.key, score, sortKey, payload, reasons, content });
-      if (request.pace.hold(bytesOf(content))) yield;
+  *results(offset: number, withContent: boolean): Work<Results> {
+    const { pageEnd, query, request } = this;
+    for (let kept = pageEnd; ; kept = offset + (kept - offset) * SPARE_FACTOR) {
+      const matches = yield* request.find(query, this.ranking(kept));
+      const hits = yield* this.first(matches.plan, matches.hits, kept);
+      const page = yield* this.loadPage(matches, hits, offset, withContent);
+      if (page !== undefined) return page;
+      request.searches.pop();
     }
-    return { total, results };
+  }
+
+  /** @param hits the first matches, sorted @returns undefined if the page needs more of them */
+  private *loadPage(
+    matches: Matches,
+    hits: Hit[],
+    offset: number,
+    withContent: boolean,
+  ): Work<Results | undefined> {
+    const { request } = this;
+    const { pace } = request;
+    const { plan } = matches;
+    const count = this.pageEnd - offset;
+    const order = this.order();
+    let { total } = matches;
+    let page: { hit: Hit; result: Result }[] = [];
+    let hasChanges = false;
+    for (let at = offset; at < hits.length; at += count) {
+      const batch = hits.slice(at, at + count);
+      for (const old of batch) {
+        const hit = request.isCurrent(old.doc) ? old : matches.rematch(old.doc);
+        if (hit && hit !== old && this.sortBy)
+          hit.sortKey = this.sortKeyReader(plan)(hit.doc) ?? null;
+        const result = hit && this.resultOf(plan, hit, withContent);
+        if (hit && result) page.push({ hit, result });
+        else total--;
+        if (result?.content && (this.highlight || this.summary))
+          yield* this.mark(plan, result.content);
+        hasChanges ||= hit !== old || result === undefined;
+        if (pace.hold(bytesOf(result?.content)) || hit !== old) yield;
+      }
+      if (!hasChanges) break;
+      page = yield* best(page, count, (a, b) => order(a.hit, b.hit), pace);
+      if (page.length === count && order(page[count - 1].hit, batch.at(-1)!) <= 0) break;
+      pace.release();
+      const needsMore = at + count >= hits.length && hits.length < matches.total;
+      if (needsMore && !pace.warnings.has(TIMED_OUT)) return undefined;
+    }
+    return { total, results: page.map(({ result }) => result) };
+  }
+
+  /** @returns undefined if the key has expired */
+  private resultOf(plan: Plan, hit: Hit, withContent: boolean): Result | undefined {
+    const { shows } = this;
+    const { distance, doc, score, sortKey } = hit;
+    const content = shows.content && withContent ? this.content(plan, doc) : undefined;
+    if (content === null) return undefined;
+    const payload = (shows.payloads ? doc.payload : undefined) ?? null;
+    const reasons = shows.reasons ? reasonsFor(plan, hit) : undefined;
+    return { key: doc.key, score, sortKey, distance, payload, reasons, content };
   }
 
   *reply(total: number, results: readonly Result[]): Work<Answer> {
@@ -178,44 +234,49 @@ export class SearchCommand {
     });
   }
 
-  private ranking(): Ranking {
+  private ranking(count: number): Ranking {
     const { request, sortBy } = this;
-    const prune = (plan: Plan, hits: Hit[]) => this.first(plan, hits);
+    const prune = (plan: Plan, hits: Hit[]) => this.first(plan, hits, count);
     if (sortBy === undefined) return { by: 'score', prune };
     const field = request.index.field(sortBy.name);
     const { direction } = sortBy;
     return { by: field instanceof NumericField ? { field, direction } : undefined, prune };
   }
 
-  /** The hits up to the end of the page, sorted. */
-  private *first(plan: Plan, hits: Hit[]): Work<Hit[]> {
-    const { index, pace } = this.request;
-    const count = this.pageEnd;
-    if (this.sortBy === undefined)
-      return this.query.knn ? hits.slice(0, count) : yield* best(hits, count, byScore, pace);
-    const { name, direction } = this.sortBy;
+  private order(): (a: Hit, b: Hit) => number {
+    if (this.sortBy === undefined) return this.query.knn ? byDistance : byScore;
+    const { direction } = this.sortBy;
+    return (a, b) =>
+      sortOrder(a.sortKey, b.sortKey, direction) ||
+      compareOrder(a.doc.order, b.doc.order) * direction;
+  }
+
+  /** The first `count` hits, sorted. */
+  private *first(plan: Plan, hits: Hit[], count: number): Work<Hit[]> {
+    const { pace } = this.request;
+    if (this.sortBy !== undefined) {
+      const keyOf = this.sortKeyReader(plan);
+      for (const hit of hits) {
+        hit.sortKey ??= keyOf(hit.doc) ?? null;
+        if (pace.hold(bytesOf(hit.sortKey))) yield;
+      }
+      pace.release();
+    } else if (this.query.knn) return hits.slice(0, count);
+    return yield* best(hits, count, this.order(), pace);
+  }
+
+  private sortKeyReader(plan: Plan): (doc: Doc) => Value | undefined {
+    const { index } = this.request;
+    const { name } = this.sortBy!;
     const distances = plan.distances.get(name);
     const field = index.field(name);
     const loaded = this.loaded.find((each) => each.name === name);
     if (!distances && !field && !loaded) throw notLoaded(name, 'schema');
-    const keyOf = (doc: Doc) => {
+    return (doc) => {
       if (field) return this.sortKey(field, doc);
       if (distances) return distances.get(doc.key);
       return this.request.open(doc.key) ? this.returned(loaded!.path, doc.key) : null;
     };
-    for (const hit of hits) {
-      hit.sortKey ??= keyOf(hit.doc) ?? null;
-      if (pace.hold(bytesOf(hit.sortKey))) yield;
-    }
-    pace.release();
-    return yield* best(
-      hits,
-      count,
-      (a, b) =>
-        sortOrder(a.sortKey, b.sortKey, direction) ||
-        compareOrder(a.doc.order, b.doc.order) * direction,
-      pace,
-    );
   }
 
   private sortKey(field: Field, doc: Doc): Value | undefined {

@@ -18,22 +18,30 @@ export function compareOrder(a: Order, b: Order): number {
 export class Doc {
   readonly key: string;
   readonly order: Order;
-  private readonly created: number;
+  /** The index's version when the document was found. */
+  private readonly version: number;
 
+  /** @param order how ties are broken, or an earlier version whose place this one takes */
   constructor(
     private readonly index: SearchIndex,
     readonly id: number,
-    isOrderedByKey = false,
+    order: 'by write' | 'by key' | Doc = 'by write',
   ) {
     const { docs } = index;
     this.key = docs.keyOf(id);
-    this.order = isOrderedByKey ? this.key : docs.records.get(id, Fact.Order);
-    this.created = docs.records.get(id, Fact.Created);
+    if (typeof order === 'object') this.order = order.order;
+    else this.order = order === 'by key' ? this.key : docs.records.get(id, Fact.Order);
+    this.version = index.version;
   }
 
   /** Whether the document has been deleted since. Its ID may belong to another key then. */
   get isGone(): boolean {
-    return this.index.docs.records.get(this.id, Fact.Created) !== this.created;
+    return this.isNewer(Fact.Created);
+  }
+
+  /** Whether the document has been indexed again or deleted since. */
+  get isStale(): boolean {
+    return this.isNewer(Fact.Updated);
   }
 
   get score(): number {
@@ -60,6 +68,12 @@ export class Doc {
     return termsIn(terms, this.fact(Fact.Forward))
       .filter((term) => terms.spaceOf(term) === space)
       .map((term) => terms.textOf(term));
+  }
+
+  private isNewer(field: number): boolean {
+    if (this.index.version === this.version) return false;
+    const version = this.index.docs.records.get(this.id, field);
+    return version === 0 || version > this.version;
   }
 
   private fact(field: number): number {

@@ -184,22 +184,25 @@ export class SearchIndex {
     }
   }
 
+  /** Updates a key if it is a document, and keeps its place in the write order. */
+  reindex(db: Database, key: string, now: number): void {
+    const id = this.docs.idOf(key);
+    if (id !== NO_DOCUMENT) this.update(db, key, this.docs.records.get(id, Fact.Order), now);
+  }
+
   /**
    * Leaves out the hash fields that have expired, but have not been deleted yet. Deleting them is up to the
    * expire cycle, or to a replica's master.
    */
   *hideExpiredFields(db: Database, now: number): Work {
     if (this.definition.on === 'JSON') return;
-    const { docs } = this;
     const table = db.fieldExpires;
     // Backwards, because a slot that is freed meanwhile is filled with the last one.
     let block = table.expiredBlockBelow(table.blocks, now);
     for (; block >= 0; block = table.expiredBlockBelow(block, now)) {
       for (let slot = (block + 1) * BLOCK_SLOTS - 1; slot >= block * BLOCK_SLOTS; slot--) {
         if (slot >= table.size || table.get(slot) >= now) continue;
-        const key = db.keyName(table.entryOf(slot)).toString('latin1');
-        const id = docs.idOf(key);
-        if (id !== NO_DOCUMENT) this.update(db, key, docs.records.get(id, Fact.Order), now);
+        this.reindex(db, db.keyName(table.entryOf(slot)).toString('latin1'), now);
         yield;
       }
     }
@@ -307,6 +310,7 @@ export class SearchIndex {
     const read = (path: string | undefined) => (path === undefined ? undefined : source.text(path));
     const score = numberOf(read(definition.scoreField));
     docs.records.set(id, Fact.Order, order);
+    docs.records.set(id, Fact.Updated, this.version);
     docs.records.set(id, Fact.ExpiresMs, expiresMs);
     docs.records.set(id, Fact.Score, Number.isFinite(score) ? score : definition.score);
     this.payloads.set(id, read(definition.payloadField));

@@ -29,6 +29,12 @@ export function entryOf(db: Database, key: string): number {
   return db.find(bytesOfText(key), 0, key.length, 0);
 }
 
+/** Whether a key may be a hash with fields that have expired, but have not been deleted yet. */
+export function hasExpiredFields(db: Database, key: string, now: number): boolean {
+  const e = db.fieldExpires.size === 0 ? 0 : entryOf(db, key);
+  return e !== 0 && db.kind(e) >= Kind.HashListpackEx && db.fieldExpiry(e) < now;
+}
+
 /** Memoizes `make`, with a bounded cache. */
 function remembered<T>(make: (path: string) => T): (path: string) => T {
   const known = new Map<string, T>();

@@ -76,6 +76,13 @@ export class VectorField extends Field<Float32Array[]> {
     return READERS[this.spec.vector!.type](bytes);
   }
 
+  /** The distance of a document's nearest vector, if it has any. */
+  distanceOf(doc: number, measure: (id: number) => number): number | undefined {
+    const ids = this.ids.all(doc);
+    if (ids.length === 0) return undefined;
+    return ids.reduce((least, id) => Math.min(least, measure(id)), Infinity);
+  }
+
   private fromJson(value: unknown): Float32Array | undefined {
     const fits = Array.isArray(value) && value.length === this.spec.vector!.dimensions;
     return fits && value.every((n) => typeof n === 'number') ? new Float32Array(value) : undefined;

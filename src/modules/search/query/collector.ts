@@ -19,6 +19,8 @@ export interface Hit {
   readonly doc: Doc;
   score: number;
   sortKey: Value;
+  /** With KNN. */
+  distance?: number | undefined;
 }
 
 export interface Found {
@@ -53,7 +55,7 @@ export class Collector {
   constructor(
     private readonly plan: Plan,
     readonly root: Matcher,
-    private readonly rewrites: Rewrites,
+    readonly rewrites: Rewrites,
     private readonly now: number,
   ) {
     this.docs = plan.index.docs.records;
@@ -72,6 +74,15 @@ export class Collector {
     return root && this.hitOf(id, this.scoreOf(id, root));
   }
 
+  /** Tests the current version of a document that has been found before, also after the collection. */
+  rematch(old: Doc): Hit | undefined {
+    if (old.isGone) return undefined;
+    const { id } = old;
+    const root = this.rewrites.matcherFor(id);
+    if (!root.matches(id)) return undefined;
+    return { doc: new Doc(this.plan.index, id, old), score: this.scoreOf(id, root), sortKey: null };
+  }
+
   /** @returns undefined if the document does not match */
   private matcherOf(id: number): Matcher | undefined {
     if (!this.isVisible(id)) return undefined;
@@ -81,7 +92,7 @@ export class Collector {
 
   private hitOf(id: number, score: number): Hit {
     return {
-      doc: new Doc(this.plan.index, id, this.plan.options.shard !== undefined),
+      doc: new Doc(this.plan.index, id, this.plan.options.shard ? 'by key' : 'by write'),
       score,
       sortKey: null,
     };

@@ -7,7 +7,7 @@
  */
 
 import type { Work } from '../../../datastructs/work.js';
-import { compareOrder } from '../indexing/doc.js';
+import { compareOrder, type Doc } from '../indexing/doc.js';
 import { best, TIMED_OUT } from '../pace.js';
 import { DEFAULT_EF_RUNTIME } from '../schema.js';
 import { NO_DOCUMENT } from '../storage/documents.js';
@@ -27,6 +27,16 @@ const MEASURED_PART = 0.1;
  */
 const CHEAP_TEST = 64;
 
+export interface Matches extends Found {
+  readonly plan: Plan;
+  /** The hit for the version of a document that the index has now, if it matches. Yield after each call. */
+  rematch(doc: Doc): Hit | undefined;
+}
+
+export function byDistance(a: Hit, b: Hit): number {
+  return a.distance! - b.distance! || compareOrder(a.doc.order, b.doc.order);
+}
+
 export function byScore(a: Hit, b: Hit): number {
   return b.score - a.score || compareOrder(a.doc.order, b.doc.order);
 }
@@ -37,14 +47,15 @@ export function* find(
   { root, knn }: Query,
   now: number,
   ranking?: Ranking,
-): Work<Found> {
+): Work<Matches> {
   const isNormed = plan.options.scorer === 'BM25STD.NORM';
   const { only, topScore } = plan.options.shard ?? {};
   const rewrites = new Rewrites(plan, root);
   let found: Found;
+  let collector: Collector;
   plan.index.listeners.add(rewrites.record);
   try {
-    const collector = new Collector(plan, yield* plan.compile(root), rewrites, now);
+    collector = new Collector(plan, yield* plan.compile(root), rewrites, now);
     // Patterns may be expanded only in part.
     if (plan.pace.isLate) plan.pace.warnings.add(TIMED_OUT);
     if (only !== undefined) found = yield* chosen(plan, collector, only, knn?.clause);
@@ -53,14 +64,32 @@ export function* find(
   } finally {
     plan.index.listeners.delete(rewrites.record);
   }
+  let top = 1;
   if (isNormed) {
-    const top = topScore ?? ((yield* best(found.hits, 1, byScore, plan.pace))[0]?.score || 1);
+    top = topScore ?? ((yield* best(found.hits, 1, byScore, plan.pace))[0]?.score || 1);
     for (const hit of found.hits) {
       hit.score /= top;
       if (plan.pace.spend(1)) yield;
     }
   }
-  return found;
+  const rematch = (doc: Doc) => {
+    const hit = collector.rematch(doc);
+    if (hit && isNormed) hit.score = Math.min(1, hit.score / top);
+    return hit && knn ? withDistance(plan, hit, knn.clause) : hit;
+  };
+  return { plan, hits: found.hits, total: found.total, rematch };
+}
+
+/** Measures and records the KNN distance of a hit. @returns undefined if it has no vector */
+function withDistance(
+  plan: Plan,
+  hit: Hit,
+  { field, name, vector }: VectorClause,
+): Hit | undefined {
+  hit.distance = field.distanceOf(hit.doc.id, field.vectors.distanceFrom(vector));
+  if (hit.distance === undefined) return undefined;
+  if (name !== undefined) plan.distances.get(name)!.set(hit.doc.key, hit.distance);
+  return hit;
 }
 
 /** The hits for the keys that an earlier round of a cluster-wide query has chosen, in that order. */
@@ -70,14 +99,14 @@ function* chosen(
   keys: ReadonlyMap<string, number>,
   clause?: VectorClause,
 ): Work<Found> {
-  const distances = clause && plan.distancesOf(clause);
+  if (clause) plan.distancesOf(clause);
   const hits: Hit[] = [];
-  for (const [key, distance] of keys) {
+  for (const key of keys.keys()) {
     const id = plan.index.docs.idOf(key);
     const hit = id === NO_DOCUMENT ? undefined : collector.hitAt(id);
-    if (hit !== undefined) hits.push(hit);
-    distances?.set(key, distance);
-    if (plan.pace.spend(10 * plan.cost)) yield;
+    // The vector may have changed since that round.
+    if (hit && (!clause || withDistance(plan, hit, clause))) hits.push(hit);
+    if (plan.pace.spend(10 * plan.cost + (clause?.vector.length ?? 0) / 16)) yield;
   }
   return { hits, total: hits.length };
 }
@@ -100,25 +129,16 @@ function* nearest(
     ? (yield* collector.collect()).hits
     : yield* walk(plan, collector, clause, k, hasFilter);
   const measure = field.vectors.distanceFrom(vector);
-  const measured: { hit: Hit; distance: number }[] = [];
+  const measured: Hit[] = [];
   for (const hit of candidates) {
-    const ids = hit.doc.isGone ? [] : field.ids.all(hit.doc.id);
-    if (ids.length > 0)
-      measured.push({
-        hit,
-        distance: ids.reduce((least, id) => Math.min(least, measure(id)), Infinity),
-      });
-    if (pace.spend(2 + (ids.length * vector.length) / 64)) yield;
+    const { id, isGone } = hit.doc;
+    hit.distance = isGone ? undefined : field.distanceOf(id, measure);
+    if (hit.distance !== undefined) measured.push(hit);
+    if (pace.spend(2 + (field.ids.count(id) * vector.length) / 64)) yield;
   }
-  const hits: Hit[] = [];
-  for (const { hit, distance } of yield* best(
-    measured,
-    k,
-    (a, b) => a.distance - b.distance || compareOrder(a.hit.doc.order, b.hit.doc.order),
-    pace,
-  )) {
-    distances.set(hit.doc.key, distance);
-    hits.push(hit);
+  const hits = yield* best(measured, k, byDistance, pace);
+  for (const { doc, distance } of hits) {
+    distances.set(doc.key, distance!);
     if (pace.spend(2)) yield;
   }
   return { hits, total: hits.length };
@@ -152,6 +172,12 @@ function* walk(
     if (hit !== undefined) hits.set(owners[id], hit);
     else if (!testsAll) return yield* walk(plan, collector, clause, k, true);
     if (plan.pace.spend(plan.cost)) yield;
+  }
+  // The search may have missed both the old and the new vector of these.
+  for (const id of [...collector.rewrites.ids]) {
+    const hit = collector.hitAt(id);
+    if (hit !== undefined) hits.set(id, hit);
+    yield;
   }
   return [...hits.values()];
 }

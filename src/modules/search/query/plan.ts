@@ -312,14 +312,18 @@ export class Plan {
 
   private textScope(fields: readonly TextField[], isOfStems: boolean): TextScope {
     const { index, texts, textScopes } = this;
-    const name = `${isOfStems} ${fields.map(({ number }) => number)}`;
+    // FT.ALTER may add fields while a cursor holds the plan.
+    const name = `${isOfStems} ${index.fields.length} ${fields.map(({ number }) => number)}`;
     if (!textScopes.has(name)) {
       const mask = new Uint8Array(index.fields.length);
       const weights = new Float64Array(index.fields.length);
       for (const { number } of fields) mask[number] = 1;
       for (const field of texts)
         weights[field.number] = isOfStems ? field.stemWeight : field.weight;
-      textScopes.set(name, { mask, weights, isWhole: fields.length === texts.length });
+      const isWhole = index.fields.every(
+        (field) => mask[field.number] === 1 || !(field instanceof TextField),
+      );
+      textScopes.set(name, { mask, weights, isWhole });
     }
     return textScopes.get(name)!;
   }
@@ -387,10 +391,8 @@ export class Plan {
   private nearOne({ clause, radius }: Of<'near'>, { id, key }: Doc): Matcher {
     const distances = clause.name === undefined ? undefined : this.distances.get(clause.name);
     const measure = clause.field.vectors.distanceFrom(clause.vector);
-    const apart = clause.field.ids
-      .all(id)
-      .reduce((least, each) => Math.min(least, measure(each)), Infinity);
-    const isNear = Number.isFinite(apart) && apart <= radius;
+    const apart = clause.field.distanceOf(id, measure);
+    const isNear = apart !== undefined && Number.isFinite(apart) && apart <= radius;
     if (isNear) distances?.set(key, apart);
     else distances?.delete(key);
     return this.listed(isNear ? [id] : []);

@@ -39,10 +39,12 @@ export const Fact = {
   Forward: 7,
   /** The number of indexed values in all fields. */
   Size: 8,
+  /** The index's version when the document was last indexed. */
+  Updated: 9,
 } as const;
 
 export class Documents {
-  readonly records = new Records(Fact.Size + 1);
+  readonly records = new Records(Fact.Updated + 1);
   private readonly ids: Rax;
 
   constructor(private readonly arena: Arena) {
