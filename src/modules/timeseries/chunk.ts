@@ -5,6 +5,7 @@
  * Only the end of a chunk is changed in place. For any other change a new chunk replaces it, so a
  * long read can keep using the old one.
  */
+import { firstReached } from '../../datastructs/binary-search.js';
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { ModuleWriter } from '../../keyspace/module/module-value.js';
 import { Aggregate, Need } from './aggregate.js';
@@ -128,20 +129,6 @@ export class PlainChunk extends Chunk {
   protected enlarge(): void {
     this.sizeBytes += SAMPLE_BYTES;
   }
-}
-
-/**
- * Binary search: the first index below `length` for which the monotonic `isReached` holds, or
- * `length`.
- */
-export function firstReached(length: number, isReached: (i: number) => boolean): number {
-  let low = 0;
-  for (let high = length; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (isReached(middle)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }
 
 /** The index in `samples` of the first sample at or after `offset`. */

@@ -40,8 +40,11 @@ export class LabelIndex<Item extends Labelled> {
     }
   }
 
-  /** The series that pass the most selective filter. The caller tests the other filters. */
-  candidates(filters: readonly LabelFilter[]): ReadonlySet<Item>[] {
+  /**
+   * The series that pass the most selective filter. The caller tests the other filters. They are
+   * copied, because new labels could move a series to a set that the caller has already read.
+   */
+  candidates(filters: readonly LabelFilter[]): Item[][] {
     let best = [this.all];
     let fewest = this.all.size;
     for (const { name, values, isWanted } of filters) {
@@ -50,7 +53,7 @@ export class LabelIndex<Item extends Labelled> {
       const count = sets.reduce((sum, { size }) => sum + size, 0);
       if (count < fewest) [best, fewest] = [sets, count];
     }
-    return best;
+    return best.map((items) => [...items]);
   }
 }
 

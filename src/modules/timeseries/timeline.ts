@@ -15,17 +15,11 @@
  * chunk.ts and compressed-chunk.ts have the two encodings. Chunk sizes follow RedisTimeSeries,
  * since TS.INFO and RDB files show them.
  */
+import { firstReached } from '../../datastructs/binary-search.js';
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { DuplicatePolicy, Encoding } from '../../server/config/types/timeseries.js';
 import type { Sample } from './aggregate.js';
-import {
-  type Chunk,
-  firstReached,
-  MAX_CHUNK_SAMPLES,
-  PlainChunk,
-  placeOf,
-  type Samples,
-} from './chunk.js';
+import { type Chunk, MAX_CHUNK_SAMPLES, PlainChunk, placeOf, type Samples } from './chunk.js';
 import { CompressedChunk } from './compressed-chunk.js';
 import { boundIn, epochOf, later, minus, offsetOf, type Time, timeOf } from './time.js';
 

@@ -5,19 +5,18 @@ import type { Work } from '../../../datastructs/work.js';
 import {
   type Latest,
   labelTexts,
-  latestOf,
+  latestOfEach,
   replyLatest,
   replyTexts,
 } from '../commands/by-labels.js';
 import { findSeries, readsAllKeys } from '../commands/filters.js';
 import { parseGetMany, parseQueryIndex, parseQueryLabels } from '../commands/label-options.js';
 import { STEP } from '../commands/steps.js';
-import type { Series } from '../series.js';
 import { mergeReports, type Reported, report } from './reported.js';
 
-function* reportEach(
-  found: Map<string, Series>,
-  describe: (name: string, series: Series) => Reported,
+function* reportEach<Item>(
+  found: Map<string, Item>,
+  describe: (name: string, series: Item) => Reported,
 ): Work<Reported[]> {
   const items: Reported[] = [];
   for (const [name, series] of found) if (items.push(describe(name, series)) % STEP === 0) yield;
@@ -28,16 +27,16 @@ export const splitGetMany: Split<null> = {
   *part(call, _, { isForeign }) {
     const query = parseGetMany(call.args);
     const found = yield* findSeries(call, query.filters, 'fails', isForeign);
-    return yield* reportEach(found, (name, series) => ({
-      ...report(call, name, query.labelsOf(series)),
-      sample: latestOf(call, series, query).sample,
+    return yield* reportEach(yield* latestOfEach(call, found, query), (name, latest) => ({
+      ...report(call, name, query.labelsOf(latest)),
+      sample: latest.sample,
     }));
   },
   *coordinate(call, gather) {
     const query = parseGetMany(call.args);
     const answers = yield* gather((shards) => shards.ask<Reported & Latest>(null));
     const merged = yield* mergeReports(call, answers, 'fails');
-    yield* replyLatest(call, query, merged.keys(), (name) => merged.get(name)!);
+    yield* replyLatest(call, query, merged);
   },
 };
 

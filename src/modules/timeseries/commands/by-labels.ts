@@ -1,8 +1,8 @@
 /**
  * The commands that select series by label: TS.MRANGE, MREVRANGE, MGET, QUERYINDEX and QUERYLABELS.
  * They run as long reads, and each series is read in the state that it has when the command reaches
- * it. In a cluster, ../cluster/ runs the same steps: it reads on the shards, and replies on the
- * coordinator.
+ * it, if it still matches then. In a cluster, ../cluster/ runs the same steps: it reads on the
+ * shards, and replies on the coordinator.
  */
 
 import { replyFields } from '../../../commands/reply-fields.js';
@@ -10,9 +10,8 @@ import type { Work } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
 import type { Sample } from '../aggregate.js';
 import type { Labelled } from '../label-index.js';
-import type { Series } from '../series.js';
 import { reduceRows } from './combine.js';
-import { findSeries } from './filters.js';
+import { findSeries, type Match } from './filters.js';
 import {
   type GetQuery,
   type Grouping,
@@ -93,25 +92,36 @@ export function* replyTexts(call: Call, unsorted: Iterable<string>): Work {
 export function* getMany(call: Call): Work {
   const query = parseGetMany(call.args);
   const found = yield* findSeries(call, query.filters, 'fails');
-  yield* replyLatest(call, query, found.keys(), (name) => latestOf(call, found.get(name)!, query));
+  yield* replyLatest(call, query, yield* latestOfEach(call, found, query));
 }
 
-export function latestOf(call: Call, series: Series, { withLatest }: GetQuery): Latest {
-  const sample = (withLatest ? openSample(call, series) : undefined) ?? lastSample(series);
-  return { labels: series.labels, sample };
+export function* latestOfEach(
+  call: Call,
+  found: Map<string, Match>,
+  { withLatest }: GetQuery,
+): Work<Map<string, Latest>> {
+  const each = new Map<string, Latest>();
+  let seen = 0;
+  for (const [name, match] of found) {
+    if (withLatest || ++seen % STEP === 0) yield;
+    const series = match.current();
+    if (series === undefined) continue;
+    const sample = (withLatest ? openSample(call, series) : undefined) ?? lastSample(series);
+    each.set(name, { labels: series.labels, sample });
+  }
+  return each;
 }
 
 export function* replyLatest(
   call: Call,
   { labelsOf }: GetQuery,
-  unsorted: Iterable<string>,
-  read: (name: string) => Latest,
+  each: ReadonlyMap<string, Latest>,
 ): Work {
-  const names = yield* sorted(unsorted);
+  const names = yield* sorted(each.keys());
   yield* replyInSteps(call, ITEMS_OF_SERIES * names.length, function* (reply) {
     beginNamed(reply, names.length);
     for (const name of names) {
-      const latest = read(name);
+      const latest = each.get(name)!;
       beginEntry(reply, name, 2);
       replyLabels(reply, labelsOf(latest));
       replySample(reply, latest.sample);
@@ -153,16 +163,18 @@ export function* replyRanges(
 
 export function* queryEach(
   call: Call,
-  found: Map<string, Series>,
+  found: Map<string, Match>,
   query: RangeQuery,
   budget: Budget,
 ): Work<Result[]> {
   const results: Result[] = [];
   for (const name of yield* sorted(found.keys())) {
-    const series = found.get(name)!;
-    const rows = yield* queryRows(scanOf(call, series, query), query, budget);
-    results.push({ name, labels: series.labels, rows });
     yield;
+    const series = found.get(name)!.current();
+    if (series === undefined) continue;
+    const { labels } = series;
+    const rows = yield* queryRows(scanOf(call, series, query), query, budget);
+    results.push({ name, labels, rows });
   }
   return results;
 }

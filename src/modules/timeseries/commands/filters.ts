@@ -7,7 +7,7 @@ import type { Work } from '../../../datastructs/work.js';
 import type { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
-import { type LabelFilter, passes } from '../label-index.js';
+import { type LabelFilter, type Labelled, passes } from '../label-index.js';
 import { labelIndexOf, type Series } from '../series.js';
 import { failure } from './arguments.js';
 import { liveEntry } from './lookup.js';
@@ -61,26 +61,44 @@ export function admits(call: Call, name: string, unreadable: Unreadable): boolea
   return false;
 }
 
+/** A series, with the name and the labels that it had when it was found. */
+export class Match implements Labelled {
+  constructor(
+    private readonly series: Series,
+    private readonly name: string,
+    readonly labels: Labelled['labels'],
+    private readonly filters: readonly LabelFilter[],
+  ) {}
+
+  /** The series, if it still matches. Read it before the next yield. */
+  current(): Series | undefined {
+    const { filters, labels, name, series } = this;
+    const isMatch = series.labels === labels || filters.every((filter) => passes(series, filter));
+    return isMatch && series.name === name ? series : undefined;
+  }
+}
+
 /** The matching series, by key. @param isForeign selects keys to leave out */
 export function* findSeries(
   call: Call,
   filters: readonly LabelFilter[],
   unreadable: Unreadable,
   isForeign?: (key: string) => boolean,
-): Work<Map<string, Series>> {
+): Work<Map<string, Match>> {
   const readsAll = readsAllKeys(call);
-  const found = new Map<string, Series>();
+  const found = new Map<string, Match>();
   let work = 0;
   for (const candidates of labelIndexOf(call.db).candidates(filters)) {
     for (const series of candidates) {
       const { labels, name } = series;
+      const match = new Match(series, name, labels, filters);
       let isMatch = call.db.expires.size === 0 || liveEntry(call, name) !== 0;
       for (let i = 0; isMatch && i < filters.length; i++) {
-        isMatch = passes(series, filters[i]!);
+        isMatch = passes(match, filters[i]!);
         if (labels.length * i > 16 * STEP) yield;
       }
       if (isMatch && !isForeign?.(name) && (readsAll || admits(call, name, unreadable)))
-        found.set(name, series);
+        found.set(name, match);
       work += 1 + labels.length * filters.length;
       if (work < 4 * STEP) continue;
       work = 0;

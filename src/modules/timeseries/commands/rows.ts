@@ -4,7 +4,7 @@
  * ../time.ts).
  */
 
-import { firstReached } from '../chunk.js';
+import { firstReached } from '../../../datastructs/binary-search.js';
 import { epochOf, offsetOf, type Time, timeOf } from '../time.js';
 import { failure } from './arguments.js';
 
