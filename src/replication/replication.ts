@@ -293,6 +293,7 @@ export class Replication implements ReplicationApi, ServerPart {
 
   /** Called at shutdown. */
   stop(): void {
+    this.applier.disconnect();
     this.link.leave();
   }
 

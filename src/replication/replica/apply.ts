@@ -11,12 +11,13 @@
  * that fails here (divergence.ts), invalidates the offset.
  *
  * The stream is held back while clients are paused, a script is busy, or a snapshot is encoding a
- * large value that the next commands will change.
+ * large value that the next commands will change. What waits for a snapshot or a time slice is
+ * never dropped. If the connection breaks, the master client lingers until it is applied. If this
+ * server ends the link, as for a promotion, it is applied at once.
  * Source: `commandProcessed`, `replicationSendAck` and `replicationCacheMaster` in Redis 7.2.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { encodeRequest } from '../../resp/encode-request.js';
-import type { RequestReader } from '../../resp/request-reader.js';
 import type { Log } from '../../server/api/log.js';
 import type { StreamPosition } from '../../server/api/replication.js';
 import type { Pauses } from '../../server/blocking/pauses.js';
@@ -44,8 +45,8 @@ export interface StreamApplierParts {
   readonly gate: Gate;
   readonly log: Log;
   readonly pauses: Pauses;
-  /** The reader from which `commands` takes its requests. */
-  readonly reader: RequestReader;
+  /** Gives `work` a replacement for `commands` that can run inside another client's command. */
+  nested(work: (commands: StreamCommands) => void): void;
   readonly slices: Pick<TimeSlices<Client>, 'isOver'>;
   /** Receives the applied bytes, for sub-replicas. */
   readonly stream: ReplicationStream;
@@ -60,6 +61,8 @@ export interface StreamApplierParts {
 }
 
 const STAR = 42;
+/** The gate bits under which the data set must not change. */
+const FROZEN = ServerGate.Paused | ServerGate.Scripting;
 
 export class StreamApplier implements RequestRunner {
   /** Called when the connection to the master is lost. */
@@ -81,6 +84,8 @@ export class StreamApplier implements RequestRunner {
   private isUnsafe = false;
   /** The end of the applied bytes in the buffer passed to `run`. */
   private appliedTo = 0;
+  /** Keeps `applyHeld` out of a query buffer that is in use. Stays set after an error in it. */
+  private isApplying = false;
 
   constructor(private readonly parts: StreamApplierParts) {
     this.safe = 0;
@@ -179,8 +184,14 @@ export class StreamApplier implements RequestRunner {
     this.connect(transport, rest, peer);
   }
 
-  /** Closes the connection without calling `onLost`. */
+  /** Applies the commands that have been received, and disconnects. */
   leave(): void {
+    this.applyHeld();
+    this.disconnect();
+  }
+
+  /** Closes the connection without calling `onLost`. */
+  disconnect(): void {
     const { client } = this;
     if (client === undefined) return;
     this.forget();
@@ -189,11 +200,12 @@ export class StreamApplier implements RequestRunner {
 
   private connect(transport: Transport, rest: Buffer, peer: Peer = IN_PROCESS): void {
     const { clients, commands, databases } = this.parts;
-    this.leave();
+    this.disconnect();
     const client = clients.addMaster(transport, peer, this);
     commands.lacksDatabase = this.selected >= databases.length;
     client.db = databases[this.selected] ?? databases[0]!;
     this.client = client;
+    this.isApplying = false;
     this.onSwitched();
     this.acknowledge();
     if (rest.length > 0) clients.receiveFromMaster(client, rest, rest.length);
@@ -212,6 +224,7 @@ export class StreamApplier implements RequestRunner {
 
   onGone(client: Client): void {
     if (client !== this.client) return;
+    this.applyHeld();
     this.forget();
     this.onLost('Connection with master lost.');
   }
@@ -254,9 +267,10 @@ export class StreamApplier implements RequestRunner {
   // ---- the stream
 
   run(client: Client, buf: Buffer, at: number, end: number): number {
-    const { gate, pauses, reader } = this.parts;
+    const { commands, gate, pauses } = this.parts;
+    const { reader } = commands;
     client.inNeededBytes = 0;
-    if (gate.has(ServerGate.Paused | ServerGate.Scripting)) {
+    if (gate.has(FROZEN)) {
       pauses.hold(client);
       return at;
     }
@@ -271,8 +285,32 @@ export class StreamApplier implements RequestRunner {
     }
   }
 
+  /** Applies all complete commands and transactions in the query buffer, without yielding. */
+  private applyHeld(): void {
+    const { client, parts } = this;
+    if (client === undefined || this.isApplying || parts.gate.has(FROZEN)) return;
+    const { inBuf, inEnd, inStart } = client;
+    if (inStart === inEnd) return;
+    this.isApplying = true;
+    this.appliedTo = inStart;
+    this.lookahead?.reset();
+    parts.nested((commands) => {
+      commands.lacksDatabase = parts.commands.lacksDatabase;
+      let at = inStart;
+      while (at < inEnd && client === this.client && !this.lookahead?.isWaiting) {
+        commands.reader.parse(inBuf, at, inEnd, true);
+        if (commands.reader.count === 0) break;
+        commands.open(client);
+        at = this.runBatch(commands, client, inBuf, inEnd);
+      }
+      parts.commands.lacksDatabase = commands.lacksDatabase;
+    });
+  }
+
   private runBatches(client: Client, buf: Buffer, at: number, end: number): number {
-    const { clock, commands, reader, slices } = this.parts;
+    const { clock, commands, slices } = this.parts;
+    const { reader } = commands;
+    this.isApplying = true;
     const beganUs = clock.micros();
     this.appliedTo = at;
     while (at < end) {
@@ -286,16 +324,17 @@ export class StreamApplier implements RequestRunner {
       }
       commands.open(client);
       if (commands.waitsForSnapshot(client)) {
-        client.endSlice();
+        client.retryLater();
         break;
       }
-      at = this.runBatch(client, buf, end);
+      at = this.runBatch(commands, client, buf, end);
       if (client.closed || this.lookahead?.isWaiting) break;
       if (at < end && !commands.isInUnit && slices.isOver(beganUs, clock.us)) {
         client.endSlice();
         break;
       }
     }
+    this.isApplying = false;
     return client.closed ? end : at;
   }
 
@@ -303,8 +342,8 @@ export class StreamApplier implements RequestRunner {
    * Runs the parsed requests. @returns the buffer position after them, or of a MULTI whose EXEC has
    * not arrived
    */
-  private runBatch(client: Client, buf: Buffer, end: number): number {
-    const { commands, reader } = this.parts;
+  private runBatch(commands: StreamCommands, client: Client, buf: Buffer, end: number): number {
+    const { reader } = commands;
     const { begin, count } = reader;
     for (let i = 0; i < count; i++) {
       if (buf[begin[i]!] !== STAR) {
@@ -354,6 +393,7 @@ export class StreamApplier implements RequestRunner {
         'all data anew',
     );
     this.forgetPosition();
+    this.isApplying = true;
     client.close(false);
   }
 }

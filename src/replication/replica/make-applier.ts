@@ -10,6 +10,7 @@ import type { Pauses } from '../../server/blocking/pauses.js';
 import type { Client } from '../../server/clients/client.js';
 import type { Clients } from '../../server/clients/clients.js';
 import type { TimeSlices } from '../../server/clients/time-slices.js';
+import type { Turn } from '../../server/clients/turn.js';
 import type { ServerClock } from '../../server/clock.js';
 import type { CommandTable } from '../../server/command-table/command-table.js';
 import type { Config } from '../../server/config/config.js';
@@ -21,7 +22,12 @@ import type { Stats } from '../../server/stats.js';
 import type { ReplicationStream } from '../stream/stream.js';
 import { StreamApplier } from './apply.js';
 import { Divergence } from './divergence.js';
-import { StreamCommands, type UnhurriedScripts } from './stream-commands.js';
+import { runNested } from './nested-stream.js';
+import {
+  StreamCommands,
+  type StreamCommandsParts,
+  type UnhurriedScripts,
+} from './stream-commands.js';
 import { SyncedOffset } from './synced-offset.js';
 
 /** The server components that the applier needs. */
@@ -40,6 +46,7 @@ export interface ApplierHost {
   readonly propagation: Propagation;
   readonly slices: TimeSlices<Client>;
   readonly stats: Stats;
+  readonly turn: Turn;
   readonly persistence: Persistence;
   /** In [0, 1). */
   random(): number;
@@ -60,30 +67,34 @@ export function makeApplier(
   dropReplicas: () => void,
   countRead: (bytes: number) => void,
 ): StreamApplier {
-  const { execution, keyspace, propagation, persistence } = host;
+  const { keyspace, propagation, persistence } = host;
   const synced = new SyncedOffset({
     offset: () => stream.history.offset,
     sequence: () => propagation.sequence,
     syncedSequence: () => persistence.appendOnly.file.syncedSequence,
   });
+  const commandsParts: StreamCommandsParts = {
+    ...host,
+    waiting: () => host.blocking,
+    onError(error, command = '<unknown>') {
+      if (isDivergence(host, error, command)) applier.diverge(command);
+      tellError(host, error, command);
+    },
+    onSkipped: (command) => applier.diverge(command),
+  };
   const applier: StreamApplier = new StreamApplier({
     clients: host.clients,
     clock: host.clock,
-    commands: new StreamCommands({
-      ...host,
-      waiting: () => host.blocking,
-      onError(error, command = '<unknown>') {
-        if (isDivergence(host, error, command)) applier.diverge(command);
-        tellError(host, error, command);
-      },
-      onSkipped: (command) => applier.diverge(command),
-    }),
+    commands: new StreamCommands(commandsParts),
     disk: persistence.diskErrors,
     divergence: new Divergence(host),
     gate: host.gate,
     log: host.log,
     pauses: host.pauses,
-    reader: execution.batch.reader,
+    nested(work) {
+      runNested(commandsParts, work);
+      host.turn.schedule();
+    },
     slices: host.slices,
     stream,
     synced,

@@ -16,6 +16,7 @@
  */
 import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
+import type { RequestReader } from '../../resp/request-reader.js';
 import type { Call } from '../../server/api/call.js';
 import { CommandBit } from '../../server/api/command-table.js';
 import type { Client } from '../../server/clients/client.js';
@@ -45,7 +46,7 @@ export interface StreamCommandsParts {
   readonly call: Call;
   readonly clock: ServerClock;
   readonly commands: CommandTable;
-  readonly execution: Execution;
+  readonly execution: Pick<Execution, 'batch' | 'commandStats' | 'processor' | 'runner'>;
   readonly gate: Gate;
   readonly propagation: Propagation;
   readonly stats: Stats;
@@ -68,6 +69,8 @@ export class StreamCommands {
   isInUnit = false;
   /** Whether the stream is in a database that this server lacks. */
   lacksDatabase = false;
+  /** Parses the requests of the batch. */
+  readonly reader: RequestReader;
 
   private readonly args: Args;
   private readonly reply: ReplyWriter;
@@ -79,6 +82,7 @@ export class StreamCommands {
   constructor(private readonly parts: StreamCommandsParts) {
     const { call, commands, execution } = parts;
     this.args = execution.batch.args;
+    this.reader = execution.batch.reader;
     this.reply = call.reply;
     this.multi = commands.byOriginalName('multi');
     this.exec = commands.byOriginalName('exec');

@@ -28,7 +28,9 @@ import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { BlockingApi, KeyWait, WaitingCall } from '../api/blocking.js';
 import { type BlockReason, type ClientApi, ClientFlag } from '../api/client.js';
 import type { TimerHandle } from '../api/clock.js';
+import { type Command, MAY_CHANGE } from '../api/command-table.js';
 import type { CommandGroup } from '../api/declaration.js';
+import { keyPositions } from '../api/keys.js';
 import type { Client } from '../clients/client.js';
 import type { Turn } from '../clients/turn.js';
 import type { ServerClock } from '../clock.js';
@@ -62,6 +64,8 @@ const KINDS_OF_GROUP: { readonly [group in CommandGroup]?: number } = {
 };
 /** Commands of other groups are woken only by deletions, if at all. */
 const NO_KINDS = 0;
+/** The number of blocked clients that `waitsForSnapshot` examines for one command. */
+const PREDICTED_CLIENTS_MAX = 8;
 
 /** The state of one client that is blocked on keys. */
 class KeyWaiting implements BlockReason, ResumedCommand, Waiting {
@@ -95,6 +99,12 @@ class KeyWaiting implements BlockReason, ResumedCommand, Waiting {
     return this.request.buf.length;
   }
 
+  /** Whether the command has a key besides those that it waits for, as BLMOVE does. */
+  get hasDestination(): boolean {
+    const { keyFirst, keyLast } = this.command;
+    return keyLast - keyFirst >= this.wait.keys.length;
+  }
+
   charge(usec: number): void {
     this.usec += usec;
   }
@@ -121,6 +131,8 @@ export class Blocking implements BlockingApi {
   /** Keyed by database index. */
   private readonly queues = new Map<number, KeyQueues<KeyWaiting>>();
   private waitingClients = 0;
+  /** The number of those whose command has a destination key. */
+  private movingClients = 0;
   /** The queues of ready keys, in serving order. */
   private readonly ready: Queue[] = [];
   /** Queues with clients that could not be served because of a pause. */
@@ -184,6 +196,7 @@ export class Blocking implements BlockingApi {
     for (const i of keys)
       waiting.queues.push(queues.enter(waiting, args.buf, args.off(i), args.len(i)));
     this.waitingClients++;
+    if (waiting.hasDestination) this.movingClients++;
     this.parts.gate.set(ServerGate.KeysAwaited, true);
   }
 
@@ -201,6 +214,7 @@ export class Blocking implements BlockingApi {
   leave(waiting: KeyWaiting): void {
     this.retryIn(waiting, undefined);
     for (const queue of waiting.queues) queue.leave(waiting);
+    if (waiting.hasDestination) this.movingClients--;
     if (--this.waitingClients === 0) {
       this.parts.gate.set(ServerGate.KeysAwaited, false);
     }
@@ -226,6 +240,45 @@ export class Blocking implements BlockingApi {
   /** Whether any key with blocked clients is ready. */
   get hasReady(): boolean {
     return this.ready.length > 0;
+  }
+
+  /**
+   * Like `waitsForSnapshot` in snapshot-wait.ts, but also for the blocked commands that this one may
+   * wake. Once woken they cannot wait, because another command could take their element.
+   */
+  readonly waitsForSnapshot = (db: Database, command: Command, args: Args): boolean => {
+    if (waitsForSnapshot(db, command, args)) return true;
+    if (this.movingClients === 0 || (command.bits & MAY_CHANGE) === 0) return false;
+    const woken = this.addWoken(undefined, db, command, args);
+    if (woken === undefined) return false;
+    for (const waiting of woken) {
+      if (waitsForSnapshot(db, waiting.command, waiting.request)) return true;
+      this.addWoken(woken, db, waiting.command, waiting.request);
+    }
+    return false;
+  };
+
+  /** Collects the clients blocked on a command's keys. The set is created only if there are any. */
+  private addWoken(
+    woken: Set<KeyWaiting> | undefined,
+    db: Database,
+    command: Command,
+    args: Args,
+  ): Set<KeyWaiting> | undefined {
+    const queues = this.queues.get(db.index);
+    const add = (i: number) => {
+      const queue = queues?.find(args.buf, args.off(i), args.len(i));
+      if (queue === undefined || queue.kind(this.parts.clock.ms) !== 0) return;
+      woken ??= new Set();
+      for (const waiting of queue.waiting) {
+        if (woken.size === PREDICTED_CLIENTS_MAX) return;
+        woken.add(waiting);
+      }
+    };
+    const { keyFirst, keyLast, movableKeys, spec } = command;
+    if (!movableKeys && keyFirst > 0 && keyFirst === keyLast) add(keyFirst);
+    else for (const { index } of keyPositions(spec, args)) add(index);
+    return woken;
   }
 
   /** Serves the clients blocked on ready keys. Call only between two commands. */
@@ -262,11 +315,7 @@ export class Blocking implements BlockingApi {
       if (kind === 0 && queue.onDeletion === 0) return;
       if (!waiting.onDeletion && ((waiting.kinds >>> kind) & 1) === 0) continue;
       if (this.isHeld(waiting)) this.paused.add(queue);
-      else if (waitsForSnapshot(waiting.client.db, waiting.command, waiting.request)) {
-        // For example for BLMOVE's destination. Stopping here preserves the order of the queue.
-        clock.defer(() => queue.home.ready(queue));
-        return;
-      } else this.reprocess(waiting);
+      else this.reprocess(waiting);
     }
   }
 

@@ -124,7 +124,7 @@ export class KeyQueues<W extends Waiting> implements KeyWaiters<Database> {
     this.onReady(queue);
   }
 
-  private find(key: Uint8Array, off: number, len: number): KeyQueue<W> | undefined {
+  find(key: Uint8Array, off: number, len: number): KeyQueue<W> | undefined {
     let queue = this.byHash.get(this.db.hasher.hash(key, off, len));
     while (queue !== undefined && !isKey(queue.key, key, off, len)) queue = queue.next;
     return queue;

@@ -114,6 +114,14 @@ const SPARE_INPUT = new SpareBuffers();
 /** The share of the common read buffer that is reported for a recently active client. */
 const READ_SHARE = 16 * 1024;
 
+/**
+ * How much input is read behind a request that waits to be retried. For a normal client it is half
+ * the smallest `client-query-buffer-limit`.
+ */
+const READ_AHEAD_BYTES = { normal: 512 * 1024, master: 32 * 1024 * 1024 };
+/** The outlet of a client whose connection is broken. */
+const DISCARD: Outlet = { hasRoom: true, write: (_buf, _start, end) => end };
+
 export interface ClientOptions {
   id: number;
   peer: Peer;
@@ -162,6 +170,8 @@ export class Client implements ClientApi {
   closed = false;
   /** Whether the peer has half-closed the connection and will send no more. */
   hasEnded = false;
+  /** Whether the connection is broken, and the client remains only to run its buffered requests. */
+  isLingering = false;
 
   /** The query buffer. The unprocessed input is inBuf[inStart..inEnd). */
   inBuf: Buffer = NO_BYTES;
@@ -538,7 +548,9 @@ export class Client implements ClientApi {
       this.host.outputShrank(this);
     }
     if (this.output.bytes > 0) return;
-    if ((this.flags & ClientFlag.CloseAfterReply) !== 0) this.transport.end();
+    if ((this.flags & ClientFlag.CloseAfterReply) === 0) return;
+    if (this.isLingering) this.close(false);
+    else this.transport.end();
   }
 
   /** Writes this turn's segment and queues whatever the transport does not accept. */
@@ -565,6 +577,30 @@ export class Client implements ClientApi {
     this.flags |= ClientFlag.SliceOver;
     this.transport.pauseReading();
     this.host.resumeLater(this);
+  }
+
+  /**
+   * Like `endSlice`, for a request that cannot run yet. Reading continues, because input that is
+   * left in the socket is lost if the connection breaks.
+   */
+  retryLater(): void {
+    if ((this.flags & ClientFlag.SliceOver) !== 0) return;
+    if (this.canReadAhead) this.resumeReading();
+    else this.transport.pauseReading();
+    this.flags |= ClientFlag.SliceOver;
+    this.host.resumeLater(this);
+  }
+
+  get canReadAhead(): boolean {
+    const { master, normal } = READ_AHEAD_BYTES;
+    return this.inputBytes < ((this.flags & ClientFlag.Master) === 0 ? normal : master);
+  }
+
+  /** Keeps the client after its connection has broken. Its replies are discarded. */
+  linger(): void {
+    this.isLingering = this.hasEnded = true;
+    this.outlet = DISCARD;
+    this.drained();
   }
 
   /** Resumes reading, unless the client is waiting for its next time slice. */

@@ -9,6 +9,9 @@
  * Input that cannot run yet goes to the client's query buffer, limited by
  * `client-query-buffer-limit`. An internal error while processing a client's input closes only that
  * client.
+ *
+ * Requests that wait for a time slice, a snapshot or a script would already have run in Redis, or
+ * would run before it noticed a disconnect. They therefore outlive their connection.
  */
 
 import { Duplex } from 'node:stream';
@@ -87,6 +90,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   blockedCount = 0;
   private readonly clients = new Map<number, Client>();
   private nextId = 1;
+  private isStopped = false;
   /** The cron's position in the client list. */
   private cronCursor: Iterator<Client> = this.clients.values();
   /** Unblocked clients whose buffered requests run at the end of the turn. */
@@ -203,10 +207,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
       onData,
       onEnd: () => this.ended(client),
       onDrain: () => client.drained(),
-      onClose: () => {
-        this.gathered.run();
-        this.gone(client);
-      },
+      onClose: () => this.connectionClosed(client),
     });
   }
 
@@ -229,7 +230,11 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   closeAll(): void {
     this.deadlines.stop();
     this.gathered.clear();
-    for (const client of this.clients.values()) client.transport.destroy();
+    this.isStopped = true;
+    for (const client of this.clients.values()) {
+      if (client.isLingering) this.gone(client);
+      else client.transport.destroy();
+    }
   }
 
   applyConfig(config: Config): void {
@@ -513,6 +518,8 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
 
   private checkQueryBuffer(client: Client): void {
     const { clock, queryBufferLimit, stats, log } = this.parts;
+    if ((client.flags & ClientFlag.SliceOver) !== 0 && !client.canReadAhead)
+      client.transport.pauseReading();
     if (client.inputBytes <= queryBufferLimit()) return;
     // The master and the source of a slot migration enforce their own limits.
     if (isObeyed(client)) return;
@@ -595,11 +602,24 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.closeEnded(client);
   }
 
+  private connectionClosed(client: Client): void {
+    this.gathered.run();
+    if (!this.isStopped && this.hasDelayedInput(client)) client.linger();
+    else this.gone(client);
+  }
+
+  /** Whether the client has requests that wait only for the server's own work. */
+  private hasDelayedInput({ blockedBy, closed, flags, inputBytes }: Client): boolean {
+    if (closed || inputBytes === 0 || (flags & (CLOSING | ClientFlag.Behind)) !== 0) return false;
+    if (blockedBy === undefined) return (flags & ClientFlag.SliceOver) !== 0;
+    return blockedBy.kind === 'pause' && this.isAnsweredFirst(blockedBy);
+  }
+
   /** Closes a half-closed connection, unless the client still has requests to be answered. */
   private closeEnded(client: Client): void {
     if ((client.flags & HELD) !== 0) return;
     if (client.blockedBy !== undefined && this.isAnsweredFirst(client.blockedBy)) return;
-    client.close(client.outputBytes > 0);
+    client.close(!client.isLingering && client.outputBytes > 0);
   }
 
   /**

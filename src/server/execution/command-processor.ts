@@ -45,7 +45,7 @@ import {
   type Verdict,
 } from './gate.js';
 import type { Pushes } from './pushes.js';
-import { anyWaitsForSnapshot, waitsForSnapshot } from './snapshot-wait.js';
+import { anyWaitsForSnapshot, type waitsForSnapshot } from './snapshot-wait.js';
 
 /** Why a command runs: a new request, a retry after blocking, or a call from a script. */
 export type Origin = 'request' | 'again' | 'script';
@@ -75,7 +75,11 @@ export interface CommandListeners {
   /** EXEC was rejected before it ran; the transaction must be discarded. */
   onExecRefused(client: Client): void;
   /** Clients blocked on keys, which may be served between two commands. */
-  waiting(): { readonly hasReady: boolean; serve(): void };
+  waiting(): {
+    readonly hasReady: boolean;
+    serve(): void;
+    readonly waitsForSnapshot: typeof waitsForSnapshot;
+  };
   /**
    * Called while ServerGate.Monitored is set, after a command has run or blocked (not on its
    * retry).
@@ -171,7 +175,7 @@ export class CommandProcessor {
       const verdict = this.admit(client, command);
       if (verdict === 'postponed' || verdict === 'preparing') {
         pushes.end();
-        if (verdict === 'preparing') client.endSlice();
+        if (verdict === 'preparing') client.retryLater();
         else this.parts.listeners.onPaused(client);
         return false;
       }
@@ -295,15 +299,17 @@ export class CommandProcessor {
   }
 
   private waitsForSnapshot({ db, transaction }: Client, command: RegisteredCommand): boolean {
-    const { call, gateParts } = this.parts;
+    const { call, gateParts, listeners } = this.parts;
     if (!call.canBlock || this.interceptor !== undefined) return false;
+    const waits = listeners.waiting().waitsForSnapshot;
     if (transaction !== undefined) {
       return (
-        command.fullName === 'exec' && anyWaitsForSnapshot(call.keyspace, db, transaction.queue)
+        command.fullName === 'exec' &&
+        anyWaitsForSnapshot(call.keyspace, db, transaction.queue, waits)
       );
     }
     const mayChange = (ownBitsOf(gateParts, command, call.args) & MAY_CHANGE) !== 0;
-    return mayChange && waitsForSnapshot(db, command, call.args);
+    return mayChange && waits(db, command, call.args);
   }
 
   /**

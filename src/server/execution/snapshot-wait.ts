@@ -43,10 +43,11 @@ export function anyWaitsForSnapshot(
   { databases }: Keyspace,
   db: Database,
   requests: Iterable<Request>,
+  waits: typeof waitsForSnapshot = waitsForSnapshot,
 ): boolean {
   for (const { command, args } of requests) {
     if (command.fullName === 'select') db = databases[Number(args.text(1))] ?? db;
-    else if (waitsForSnapshot(db, command, args)) return true;
+    else if (waits(db, command, args)) return true;
   }
   return false;
 }
