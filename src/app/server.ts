@@ -276,20 +276,24 @@ export class Server implements ServerApi {
   /**
    * Opens the listening sockets. If it throws, nothing is left open.
    * @throws ListenError if an address cannot be bound, TlsConfigError for unusable certificates,
-   *   LoadError for an unusable nodes.conf
+   *   LoadError for an unusable nodes.conf, or an AOF that another server is using
    */
   async listen(): Promise<void> {
     const { cluster, network } = this;
     this.isStarting = true;
-    if (cluster === undefined) return network.open();
-    await cluster.lock.acquire();
+    if (this.sentinel !== undefined) return network.open();
+    const { locks } = this.appendOnly;
+    await cluster?.lock.acquire();
     try {
-      cluster.restore();
+      await locks.acquire();
+      cluster?.restore();
       await network.open();
-      await cluster.listen();
+      await cluster?.listen();
+      locks.listening();
     } catch (error) {
-      cluster.stop();
-      cluster.lock.release();
+      cluster?.stop();
+      cluster?.lock.release();
+      locks.release();
       await network.close();
       throw error;
     }

@@ -167,6 +167,7 @@ async function serve(server: Server, request: RunRequest, parts: ProcessParts): 
   const { config } = server;
   const failures = new Failures(server, log);
   handleSignals(server, log);
+  process.once('exit', () => server.appendOnly.locks.release());
   showProgress(server, log);
   setProcessTitle(server, request.configFile);
   config.onChange(['proc-title-template', 'port', 'tls-port', 'bind'], () => {

@@ -16,7 +16,7 @@ import { seed } from './testing/seeding.js';
  * @throws ConfigError if an option is unknown or has an invalid value
  * @throws ListenError if the server cannot listen on an address
  * @throws TlsConfigError if TLS is enabled and the certificates cannot be used
- * @throws LoadError if an RDB file or AOF exists but cannot be loaded
+ * @throws LoadError if an RDB file or AOF exists but cannot be loaded, or another server is using the AOF
  */
 export function createServer(options: CreateServerOptions = {}): Promise<RespdServer> {
   return keepAwake(async () => {

@@ -79,6 +79,8 @@ export interface Disk {
    * see.
    */
   tryLock?(fd: number): FlockResult;
+  /** The device and inode of an open file; undefined for an invalid descriptor. Absent like `tryLock`. */
+  fileId?(fd: number): string | undefined;
   close(fd: number): void;
   rename(from: string, to: string): void;
   /** Fsyncs a directory, which makes new and renamed entries durable. */
@@ -137,6 +139,7 @@ export function diskWith(appending: Appending): Disk {
     sync: (fd) => fdatasyncSync(fd),
     syncLater: (fd, done) => fdatasync(fd, done),
     tryLock: tryFlock,
+    fileId,
     close: (fd) => closeSync(fd),
     rename: (from, to) => renameSync(from, to),
     syncFolder,
@@ -144,4 +147,13 @@ export function diskWith(appending: Appending): Disk {
     remove: (path) => rmSync(path, { force: true }),
     removeLater,
   };
+}
+
+function fileId(fd: number): string | undefined {
+  try {
+    const { dev, ino } = fstatSync(fd, { bigint: true });
+    return `${dev}:${ino}`;
+  } catch {
+    return undefined;
+  }
 }

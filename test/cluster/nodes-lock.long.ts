@@ -49,6 +49,10 @@ test('without flock, a holder in the same namespace is found by its bus port', a
   await nodes.start({ dir });
   expect(readFileSync(join(dir, 'nodes.conf.lock'), 'latin1')).toContain(' lease ');
   await expect(nodes.start({ dir })).rejects.toThrow(TAKEN);
+  // Under another PID, the holder's descriptor says nothing.
+  const path = join(dir, 'nodes.conf.lock');
+  writeFileSync(path, readFileSync(path, 'latin1').replace(/^\d+/, String(process.ppid)));
+  await expect(nodes.start({ dir })).rejects.toThrow(TAKEN);
 });
 
 test('a lease holds while it is renewed, and is taken over once it is not', async () => {

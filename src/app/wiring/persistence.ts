@@ -4,6 +4,7 @@
 import { moduleLoaders } from '../../modules/loaders.js';
 import { nodeDisk } from '../../persistence/disk.js';
 import { ProcessLauncher } from '../../persistence/snapshot/process-launcher.js';
+import { reachableAt } from '../../server/network/listeners.js';
 import { Persistence } from '../../server/persistence/persistence.js';
 import { Propagation } from '../../server/propagation/propagation.js';
 import type { ServerOptions } from '../server-options.js';
@@ -44,6 +45,10 @@ export function makePersistence(server: WiredServer, options: ServerOptions): Pe
     reply: server.replyWriter,
     turn: server.turn,
     scripts: () => server.scripting,
+    address: () => {
+      const [first] = server.network.listeners();
+      return { host: first ? encodeURI(reachableAt(first.addresses)) : '', port: first?.port ?? 0 };
+    },
     history: () => server.replication.restart,
     position: () => server.replication.position,
     usedBytes: () => server.memory.used(),

@@ -11,6 +11,7 @@
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
 import type { Disk } from '../../persistence/disk.js';
+import type { HolderAddress } from '../../persistence/lock-file.js';
 import type { WorkerLauncher } from '../../persistence/snapshot/worker-process.js';
 import { onDemand } from '../../platform/on-demand.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -81,6 +82,8 @@ export interface PersistenceParts {
   readonly reply: ReplyWriter;
   readonly turn: Turn;
   scripts(): StoredScripts;
+  /** Where clients reach this server, for its lock files. */
+  address(): HolderAddress;
   /** See DataLoaderParts. */
   history: DataLoaderParts['history'];
   /** See RdbSettingsParts. */
@@ -251,6 +254,7 @@ export class Persistence implements PersistenceApi {
 
   finish(): void {
     this.appendOnly.file.finish();
+    this.appendOnly.locks.release();
   }
 
   private makeSnapshots(): Snapshots {
@@ -287,6 +291,7 @@ export class Persistence implements PersistenceApi {
       log,
       propagation,
       base,
+      address: this.parts.address,
       saveBase: (path, format) => base.save(path, format),
       needsRdb: () =>
         !this.moduleKeep.isEmpty ||

@@ -243,7 +243,8 @@ export class AppendOnlyFile implements PropagationSink {
     this.parts.onHealth();
   }
 
-  private fatal(message: string): void {
+  /** Stops writing to the AOF, and makes the server exit. */
+  fatal(message: string): void {
     this.isDoomed = true;
     this.parts.log.warning(message);
     this.parts.onFatal();

@@ -1,11 +1,15 @@
 /** Combines the AOF itself (aof.ts) with its rewrites (rewriter.ts), behind `AppendOnlyApi`. */
+import { randomBytes } from 'node:crypto';
+import type { LockFileParts } from '../../../persistence/lock-file.js';
 import type { AppendOnlyApi, RewriteRequest } from '../../api/append-only.js';
 import type { ClientApi } from '../../api/client.js';
+import { DataLocks } from '../data-locks.js';
 import { AppendOnlyFile, type AppendOnlyParts } from './aof.js';
 import { AofRewriter, type BaseWriter } from './rewriter.js';
 
 export interface AppendOnlyServiceParts
-  extends Omit<AppendOnlyParts, 'isSaving' | 'onProgress' | 'onSwitched'> {
+  extends Omit<AppendOnlyParts, 'isSaving' | 'onProgress' | 'onSwitched'>,
+    Pick<LockFileParts, 'address'> {
   readonly base: BaseWriter;
   /** Schedules the end-of-turn processing. */
   scheduleTurn(): void;
@@ -14,9 +18,22 @@ export interface AppendOnlyServiceParts
 export class AppendOnly implements AppendOnlyApi {
   readonly file: AppendOnlyFile;
   readonly rewriter: AofRewriter;
+  readonly locks: DataLocks;
 
   constructor(private readonly parts: AppendOnlyServiceParts) {
-    const { base, propagation } = parts;
+    const { base, config, propagation } = parts;
+    this.locks = new DataLocks({
+      ...parts,
+      disk: parts.files,
+      // Not the server's generator: two servers may have the same seed.
+      randomHex: (bytes) => randomBytes(bytes).toString('hex'),
+      store: () => this.file.store,
+      onLost: (message) => this.file.fatal(message),
+    });
+    // Hooks run in order: lock, switch the AOF on or off, unlock.
+    config.onChange(['appendonly', 'dir'], () =>
+      this.needsLock ? this.locks.lockAof() : undefined,
+    );
     this.file = new AppendOnlyFile({
       ...parts,
       isSaving: () => base.isBusy,
@@ -26,8 +43,18 @@ export class AppendOnly implements AppendOnlyApi {
     this.rewriter = new AofRewriter({
       ...parts,
       aof: this.file,
+      locks: this.locks,
       isInUnit: () => propagation.isInUnit,
     });
+    config.onChange(['appendonly'], () => void this.unlockIfUnused());
+  }
+
+  private get needsLock(): boolean {
+    return this.parts.config.values.appendonly || this.rewriter.isRunning;
+  }
+
+  private unlockIfUnused(): void {
+    if (!this.needsLock) this.locks.unlockAof();
   }
 
   /** Whether the AOF receives commands, and so needs `flush` calls. */
@@ -49,6 +76,7 @@ export class AppendOnly implements AppendOnlyApi {
   cron(isSecond: boolean): void {
     this.file.cron(isSecond);
     this.rewriter.cron();
+    if (isSecond) this.unlockIfUnused();
   }
 
   /**

@@ -20,6 +20,7 @@ import type { RewriteRequest } from '../../api/append-only.js';
 import type { Clock } from '../../api/clock.js';
 import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
+import type { DataLocks } from '../data-locks.js';
 import type { AppendOnlyFile } from './aof.js';
 
 /**
@@ -61,6 +62,7 @@ export interface AofRewriterParts {
   readonly log: Log;
   readonly base: BaseWriter;
   readonly aof: AppendOnlyFile;
+  readonly locks: DataLocks;
   /** Whether a transaction or script is running. */
   isInUnit(): boolean;
 }
@@ -223,7 +225,7 @@ export class AofRewriter {
   private start(): boolean {
     const { aof, base, clock } = this.parts;
     if (base.isBusy) return false;
-    if (!this.makeFolder()) {
+    if (!this.prepareFolder()) {
       this.hasFailed = true;
       return false;
     }
@@ -262,11 +264,13 @@ export class AofRewriter {
     return 'started';
   }
 
-  private makeFolder(): boolean {
-    const { aof, log } = this.parts;
+  private prepareFolder(): boolean {
+    const { aof, locks, log } = this.parts;
     try {
       aof.store.makeFolder();
-      return true;
+      const refusal = locks.lockAof();
+      if (refusal !== undefined) log.warning(refusal);
+      return refusal === undefined;
     } catch (error) {
       if (!(error instanceof AofError)) throw error;
       log.warning(error.message);
@@ -284,6 +288,7 @@ export class AofRewriter {
       this.phase = 'replacing';
       aof.replaceBase(outcome.path, format, (isReplaced) => {
         if (isReplaced) {
+          this.parts.locks.unlockAof(this.parts.config.values.appendonly);
           this.hasFailed = false;
           this.failures = 0;
           log.notice('Background AOF rewrite finished successfully');

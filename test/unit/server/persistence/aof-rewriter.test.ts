@@ -64,6 +64,7 @@ function make(directives: DirectiveOptions = {}): void {
   }
   const line = (message: string) => void log.push(message);
   appendOnly = new AppendOnly({
+    address: () => ({ host: '', port: 0 }),
     position: () => undefined,
     clock,
     config,

@@ -123,8 +123,8 @@ describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
     await replaceAll(rig);
     for (const [path] of modes(dir)) chmodSync(path, 0o600);
     await replaceAll(rig);
-    // The config, ACL and RDB files, and the AOF's manifest, base and incr files.
-    expect(modes(dir).map(([, mode]) => mode)).toEqual(Array(6).fill(0o600));
+    // The config, ACL and RDB files, and the AOF's manifest, base, incr and lock files.
+    expect(modes(dir).map(([, mode]) => mode)).toEqual(Array(7).fill(0o600));
   });
 
   it('obeys the umask when it is new', async () => {
@@ -133,7 +133,7 @@ describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
       const { dir, rig } = await begin();
       rmSync(join(dir, 'users.acl'));
       await replaceAll(rig);
-      expect(modes(dir).map(([, mode]) => mode)).toEqual(Array(6).fill(0o640));
+      expect(modes(dir).map(([, mode]) => mode)).toEqual(Array(7).fill(0o640));
     } finally {
       process.umask(before);
     }

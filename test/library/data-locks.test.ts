@@ -1,0 +1,79 @@
+/** Two servers on the same data files. */
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { type CreateServerOptions, createServer } from '../../src/index.js';
+import { Opened } from '../support/opened.js';
+
+const opened = new Opened();
+let dir: string;
+let lock: string;
+
+beforeEach(() => {
+  dir = opened.folder();
+  lock = join(dir, 'appendonlydir', 'appendonly.aof.lock');
+});
+afterEach(() => void vi.unstubAllEnvs());
+
+const start = async (options: CreateServerOptions = {}) =>
+  opened.keep(
+    await createServer({ dir, appendonly: true, 'enable-protected-configs': 'yes', ...options }),
+  );
+const holderAt = (port: number) => `(process ${process.pid}, at 127.0.0.1:${port})`;
+
+describe.each(['with', 'without'])('%s flock', (kind) => {
+  beforeEach(() => {
+    if (kind === 'without') vi.stubEnv('PATH', opened.folder());
+  });
+
+  it('a second server on an AOF is refused until the first has closed', async () => {
+    const first = await start();
+    for (let i = 0; i < 2; i++) await expect(start()).rejects.toThrow(holderAt(first.port));
+    await start({ appendfilename: 'other.aof' });
+    first.call('SET', 'k', 'v');
+    await first.close();
+    expect(existsSync(lock)).toBe(false);
+    expect((await start()).call('GET', 'k')).toBe('v');
+  });
+
+  it('CONFIG SET and BGREWRITEAOF cannot take an AOF that is in use', async () => {
+    const first = await start();
+    const second = await start({ appendonly: false });
+    const third = await start({ dir: opened.folder() });
+    expect(() => second.call('CONFIG', 'SET', 'appendonly', 'yes')).toThrow(holderAt(first.port));
+    expect(() => second.call('BGREWRITEAOF')).toThrow("Can't execute an AOF background rewriting");
+    expect(() => third.call('CONFIG', 'SET', 'dir', dir)).toThrow(holderAt(first.port));
+    first.call('CONFIG', 'SET', 'appendonly', 'no');
+    third.call('CONFIG', 'SET', 'dir', dir);
+    await expect(start()).rejects.toThrow(holderAt(third.port));
+  });
+
+  it('a copied lock, or one left under the same PID, blocks nothing', async () => {
+    const first = await start();
+    const copy = opened.folder();
+    cpSync(dir, copy, { recursive: true });
+    await start({ dir: copy });
+    // A server leaves a file with another token in place.
+    writeFileSync(lock, readFileSync(lock, 'latin1').replace(/ (flock|lease) /, '$&x'));
+    await first.close();
+    expect(existsSync(lock)).toBe(true);
+    await start();
+  });
+});
+
+it('a server that cannot listen releases the AOF', async () => {
+  const { port } = await start({ appendonly: false });
+  await expect(start({ port })).rejects.toMatchObject({ name: 'ListenError' });
+  await start();
+});
+
+it('servers that share only an RDB file start, with a warning', async () => {
+  const lines: string[] = [];
+  const log = { warning: (line: string) => void lines.push(line) };
+  const options = { appendonly: false, save: [{ seconds: 3600, changes: 1 }], log };
+  const first = await start(options);
+  await start({ ...options, dbfilename: 'other.rdb' });
+  expect(lines.join()).not.toContain('Another server');
+  await start(options);
+  expect(lines.join()).toContain(`Another server ${holderAt(first.port)}`);
+});
