@@ -4,6 +4,9 @@
  * The other nodes are reached as a cluster client would reach them: on their client port, with the
  * user name and password of the login. Each node therefore applies its own ACLs, and it may run Redis.
  * Only nodes of this node's cluster view are dialed, whatever a redirection names.
+ *
+ * Another process may listen at a dead node's address. The password is therefore sent only while the
+ * cluster bus confirms the address, and the user's commands only after `identify`.
  */
 import type { Server } from '../app/server.js';
 import { NodeFlag } from '../cluster/bus/packet.js';
@@ -16,18 +19,15 @@ import type { TypedReply } from '../resp/reply-tagger.js';
 import type { Selector } from '../server/acl/selector.js';
 import { ClientGate } from '../server/api/client.js';
 import type { Client } from '../server/clients/client.js';
-import {
-  type Argument,
-  type CommandError,
-  Link,
-  type Reply,
-  replyOf,
-} from '../server/network/link.js';
+import { type Argument, CommandError, Link, type Reply, replyOf } from '../server/network/link.js';
 import { HttpError } from './http.js';
 
 const CONNECT_TIMEOUT_MS = 5000;
 /** How often a connection checks whether its node has failed. */
 const WATCH_MS = 250;
+/** How long to wait for the bus, which reopens a closed link within a tick or two. */
+const CONFIRM_TIMEOUT_MS = 500;
+const UNCONFIRMED = 'CLOSED it does not answer on the cluster bus';
 const MAX_ATTEMPTS = 16;
 const TRYAGAIN_MS = 50;
 const UNUSABLE = NodeFlag.Handshake | NodeFlag.NoAddress;
@@ -146,6 +146,7 @@ export class Connections {
    */
   async link(node: ClusterNode | undefined): Promise<Link> {
     if (node === undefined || this.isMyself(node)) return this.local.link;
+    if (!this.remotes.get(node)?.link.isOpen) await waitForBus(node);
     await this.expectAccess();
     let remote = this.remotes.get(node);
     if (!remote?.link.isOpen) remote = this.connect(node);
@@ -265,11 +266,20 @@ export class Connections {
 
   private connect(node: ClusterNode): Remote {
     const { credentials, server } = this;
+    if (!node.isAddressConfirmed)
+      throw nodeError(this.addressOf(node), new CommandError(UNCONFIRMED));
+    const busLink = node.link;
     let isConnected = false;
+    let onDialed = (): void => {};
+    const dialed = new Promise<void>((resolve) => {
+      onDialed = resolve;
+    });
     const stream = server.dial(dialTarget(server, node, prefersTls(server, node)), () => {
       isConnected = true;
+      onDialed();
     });
     const link = new Link(stream);
+    link.onClose = () => onDialed();
     let waitedMs = 0;
     const watch = setInterval(() => {
       waitedMs += WATCH_MS;
@@ -277,12 +287,33 @@ export class Connections {
       else if (!isConnected && waitedMs >= CONNECT_TIMEOUT_MS) link.close('connecting timed out');
     }, WATCH_MS).unref();
     stream.once('close', () => clearInterval(watch));
-    // Nothing else is sent until AUTH has succeeded, since it would run as the default user.
-    const ready =
-      credentials === undefined ? needsNoLogin(link) : link.command('AUTH', ...credentials);
-    const remote = { link, ready: ready.then(() => introduce(link)), db: '0' };
+    const ready = dialed.then(async () => {
+      if (!node.isAddressConfirmed || node.link !== busLink) throw new CommandError(UNCONFIRMED);
+      // Nothing else is sent until AUTH has succeeded, since it would run as the default user.
+      if (credentials !== undefined) await link.command('AUTH', ...credentials);
+      if (!(await this.identify(node, link)))
+        throw new CommandError('CLOSED another server answers at its address');
+      introduce(link);
+    });
+    const remote = { link, ready, db: '0' };
     this.remotes.set(node, remote);
     return remote;
+  }
+
+  /**
+   * Whether `link` leads to `node`. For a user who may not ask for the ID, it must lead to a cluster
+   * node, and the ID is the one that the bus has checked.
+   */
+  private async identify(node: ClusterNode, link: Link): Promise<boolean> {
+    try {
+      // A command that is known to be forbidden would only add to the node's ACL log.
+      if (this.selectorsFor('cluster|myid').length > 0)
+        return (await link.text('CLUSTER', 'MYID')) === node.id;
+    } catch (error) {
+      if ((error as CommandError).code !== 'NOPERM') throw error;
+    }
+    const fields = (await link.text('HELLO')).split(',');
+    return fields[fields.indexOf('mode') + 1] === 'cluster' && node.isAddressConfirmed;
   }
 }
 
@@ -292,11 +323,10 @@ export function introduce(link: Link): void {
   link.command('CLIENT', 'SETINFO', 'LIB-NAME', 'respd-web').catch(() => {});
 }
 
-async function needsNoLogin(link: Link): Promise<void> {
-  try {
-    await link.command('PING');
-  } catch (error) {
-    if ((error as CommandError).code !== 'NOPERM') throw error;
+async function waitForBus(node: ClusterNode): Promise<void> {
+  for (let ms = 0; ms < CONFIRM_TIMEOUT_MS; ms += TRYAGAIN_MS) {
+    if (node.isAddressConfirmed || !node.isWorking) return;
+    await new Promise((resolve) => setTimeout(resolve, TRYAGAIN_MS));
   }
 }
 

@@ -20,7 +20,7 @@ const COOKIE = 'respd_session';
 const TOKEN_BYTES = 24;
 /** A session expires after this long without a request. */
 const IDLE_MS = 15 * 60 * 1000;
-/** Beyond this many sessions, the oldest is closed. */
+/** Beyond this many sessions of one user, or without a login, the oldest of them is closed. */
 const MAX_SESSIONS = 64;
 
 export class Session {
@@ -40,6 +40,15 @@ export class Session {
     readonly credentials: Credentials | undefined,
   ) {
     this.connections = new Connections(server, this, credentials);
+  }
+
+  /** Whether it may run commands. Unlike a RESP connection, it may not once its user is disabled. */
+  get isAuthorized(): boolean {
+    return this.link.isOpen && this.client?.user.isOn === true && !this.needsLogin;
+  }
+
+  get needsLogin(): boolean {
+    return this.client === undefined || (this.client.gate & ClientGate.NeedsAuth) !== 0;
   }
 
   /** Serializes the session's requests, because each depends on the database that it selects. */
@@ -67,9 +76,11 @@ export class Sessions {
     return session;
   }
 
-  /** Creates a session as the default user. With `credentials`, the caller then sends AUTH. */
+  /**
+   * Creates a session as the default user. With `credentials`, the caller then sends AUTH, and calls
+   * `admit` if it succeeds.
+   */
   begin(request: IncomingMessage, credentials?: Credentials): Session {
-    if (this.byToken.size >= MAX_SESSIONS) this.end(this.byToken.values().next().value!);
     const { client, far, near } = connectInside(this.server, networkPeer(request.socket));
     if (client !== undefined) client.gate |= ClientGate.Uncounted;
     far.on('data', ({ length }) => {
@@ -79,10 +90,18 @@ export class Sessions {
       this.outBytes += length;
     });
     const session = new Session(this.server, new Link(near), client, credentials);
-    if (credentials === undefined) introduce(session.link);
+    if (credentials === undefined) this.admit(session);
+    return session;
+  }
+
+  /** Makes the session's cookie valid. It can displace only a session of the same user. */
+  admit(session: Session): void {
+    const user = session.credentials?.[0];
+    const others = [...this.byToken.values()].filter((each) => each.credentials?.[0] === user);
+    if (others.length >= MAX_SESSIONS) this.end(others[0]!);
+    introduce(session.link);
     session.lastUsedMs = this.server.clock.monotonicNow();
     this.byToken.set(session.token, session);
-    return session;
   }
 
   end(session: Session): void {
@@ -115,7 +134,8 @@ export class Sessions {
   private expire(): void {
     const before = this.server.clock.monotonicNow() - IDLE_MS;
     for (const session of [...this.byToken.values()]) {
-      if (session.lastUsedMs < before || !session.link.isOpen) this.end(session);
+      const isUsable = session.needsLogin ? session.link.isOpen : session.isAuthorized;
+      if (session.lastUsedMs < before || !isUsable) this.end(session);
     }
   }
 }

@@ -7,7 +7,6 @@ import { setTimeout } from '../platform/timers.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import { CommandError } from '../server/network/link.js';
 import { ACTIONS, ENDPOINTS, SENTINEL_ENDPOINTS, STREAMS } from './api/routes.js';
-import { introduce } from './connections.js';
 import type { History } from './history.js';
 import { asHttpError, HttpError, readJson, send, sendJson } from './http.js';
 import { startLiveStream } from './live/live-stream.js';
@@ -91,9 +90,9 @@ export class UiApi {
       await new Promise((resolve) => setTimeout(resolve, LOGIN_PENALTY_MS));
       throw error;
     }
-    introduce(session.link);
     const before = this.sessions.find(request);
     if (before !== undefined) this.sessions.end(before);
+    this.sessions.admit(session);
     sendJson(response, 200, await describe(session, this.server), {
       'Set-Cookie': Sessions.cookie(session.token),
     });

@@ -1,7 +1,6 @@
 /** Requests of the web UI that write or block, and therefore get connections of their own. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Server } from '../app/server.js';
-import { ClientGate } from '../server/api/client.js';
 import type { Action } from './api/endpoint.js';
 import { Connections } from './connections.js';
 import { HttpError, readJson, sendJson } from './http.js';
@@ -13,6 +12,10 @@ export interface UserRequest {
   readonly connections: Connections;
 }
 
+export function expectAuthorized(session: Session | undefined): asserts session is Session {
+  if (!session?.isAuthorized) throw new HttpError(401, 'Log in first.');
+}
+
 /** Opens connections as the session's user, which close with the response. @throws HttpError */
 export function connectAsUser(
   server: Server,
@@ -20,11 +23,9 @@ export function connectAsUser(
   session: Session | undefined,
   flags = 0,
 ): UserRequest {
-  const client = session?.client;
-  if (client === undefined || (client.gate & ClientGate.NeedsAuth) !== 0)
-    throw new HttpError(401, 'Log in first.');
-  const local = new OneRequest(server, response, client.user, flags);
-  const connections = new Connections(server, local, session!.credentials);
+  expectAuthorized(session);
+  const local = new OneRequest(server, response, session.client!.user, flags);
+  const connections = new Connections(server, local, session.credentials);
   response.once('close', () => connections.close());
   return { local, connections };
 }
@@ -50,6 +51,8 @@ export async function runAction(
   expectJson(response.req);
   const { connections, local } = connectAsUser(server, response, session);
   const body = await readJson(response.req, COMMANDS_MAX_BYTES);
+  // The session may have ended while the body arrived.
+  expectAuthorized(session);
   await connections.select(String(body['db'] ?? 0));
   const refusal = (words: readonly Buffer[]) => local.refusal(words);
   sendJson(response, 200, await action({ connections, body, refusal }));

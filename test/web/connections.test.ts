@@ -1,6 +1,6 @@
 /** How the web UI reaches the other nodes of a cluster. */
-import { afterEach, beforeEach, expect, it } from 'vitest';
-import { createCluster, type RespdCluster, type RespdNode } from '../../src/index.js';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { createCluster, createServer, type RespdCluster, type RespdNode } from '../../src/index.js';
 import { ENDPOINTS } from '../../src/web/api/routes.js';
 import { Visitor } from './visitor.js';
 
@@ -102,4 +102,36 @@ it('closes its connections at logout', async () => {
   expect(clients()).toContain('respd-web');
   await visitor.post('logout', {});
   await expect.poll(clients).not.toContain('respd-web');
+});
+
+it("sends nothing to a server that has taken a dead node's address", async () => {
+  for (const node of cluster.nodes) addUser(node, '~*');
+  await visitor.login('reader', 'secret');
+  await cluster.kill(other);
+  const stranger = await createServer({ port: other.port, user: 'reader on >secret ~* +@all' });
+  onTestFinished(() => stranger.close());
+  expect((await visitor.post('command', { line: 'DEL a' })).status).toBe(503);
+  expect(stranger.call('INFO', 'commandstats')).not.toMatch(/cmdstat_(auth|del)/);
+});
+
+it.each([
+  ['another node', '+@all'],
+  ['a standalone server', '+@all'],
+  ['a standalone server', '-cluster'],
+])('runs no command on %s at an announced port, as a user with %s', async (kind, rule) => {
+  const standalone = await createServer({ user: 'reader on >secret ~* +@all' });
+  onTestFinished(() => standalone.close());
+  const stranger = kind === 'another node' ? cluster.masterOf('c').server : standalone;
+  const own = cluster.masterOf('b').server;
+  for (const node of cluster.nodes) addUser(node, '~*', rule);
+  await visitor.login('reader', 'secret');
+  other.server.call('CONFIG', 'SET', 'cluster-announce-port', String(stranger.port));
+  other.server.call('CONFIG', 'SET', 'cluster-ping-interval', '1');
+  await expect
+    .poll(() => own.call('CLUSTER', 'NODES'))
+    .toContain(`${other.server.call('CLUSTER', 'MYID')} 127.0.0.1:${stranger.port}`);
+  expect((await visitor.post('command', { line: 'DEL a' })).json.error).toMatch(
+    /another server answers|cluster support disabled/,
+  );
+  expect(stranger.call('INFO', 'commandstats')).not.toContain('cmdstat_del');
 });

@@ -15,7 +15,7 @@ import { introduce } from '../connections.js';
 import { beginEvents, endEvents } from '../event-stream.js';
 import { HttpError, readJson } from '../http.js';
 import type { Session } from '../sessions.js';
-import { connectAsUser, expectJson, type UserRequest } from '../user-request.js';
+import { connectAsUser, expectAuthorized, expectJson, type UserRequest } from '../user-request.js';
 import { EventQueue } from './event-queue.js';
 import { NodeFeed } from './node-feed.js';
 import type { Node, Source, SourceFactory } from './source.js';
@@ -44,7 +44,7 @@ export async function startLiveStream(
 ): Promise<void> {
   expectJson(response.req);
   const body = await readJson(response.req, BODY_MAX_BYTES);
-  if (session === undefined || !isValid(session)) throw new HttpError(401, 'Log in first.');
+  expectAuthorized(session);
   // The flag gives a monitor the output buffer limit of a subscriber.
   const request = connectAsUser(server, response, session, ClientFlag.Rest);
   const { client, link } = request.local;
@@ -55,10 +55,6 @@ export async function startLiveStream(
   const queue = new EventQueue();
   const source = createSource({ ...request, server, body, queue });
   await new LiveStream(server, response, session, request, source, queue).start();
-}
-
-function isValid({ client, link }: Session): boolean {
-  return link.isOpen && client?.user.isOn === true && (client.gate & ClientGate.NeedsAuth) === 0;
 }
 
 function countStream(session: Session, response: ServerResponse): void {
@@ -109,8 +105,8 @@ class LiveStream {
   private tick(): void {
     const { response, session } = this;
     if (response.writableEnded) return;
-    if (!isValid(session) || !this.request.local.link.isOpen) {
-      this.end(isValid(session) ? CONNECTION_CLOSED : SESSION_ENDED);
+    if (!session.isAuthorized || !this.request.local.link.isOpen) {
+      this.end(session.isAuthorized ? CONNECTION_CLOSED : SESSION_ENDED);
       return;
     }
     // A running stream keeps the session from expiring, and its connection from `timeout`.
