@@ -19,9 +19,10 @@ const ALONE = [
 /** These files start many servers or take over ten seconds, so they run in the long suite. */
 export const LONG = [
   'test/interchange/**/*.test.ts',
-  'test/crash/{damage,disk-full,snapshot-worker,take-away}.test.ts',
+  'test/crash/{damage,disk-full,kill,snapshot-worker,take-away}.test.ts',
+  'test/differential/scripting.test.ts',
   'test/docs/operations.test.ts',
-  'test/protocol/many-arguments.test.ts',
+  'test/protocol/{many-arguments,request-reader}.test.ts',
   'test/simulation/simulation.test.ts',
   'test/unit/keyspace/defragmenter.test.ts',
   'test/unit/persistence/rdb-damage.test.ts',
