@@ -13,7 +13,13 @@ import { installHelp } from '../bin/install-help.cjs';
 import { BUNDLE_STEPS, DECLARATIONS_STEP, ROLLDOWN } from './build-steps.mjs';
 
 const INPUT_FOLDERS = ['src', 'scripts'];
-const INPUT_FILES = ['package.json', 'package-lock.json', 'rolldown.config.js', 'tsconfig.json'];
+const INPUT_FILES = [
+  'package.json',
+  'package-lock.json',
+  'rolldown.config.js',
+  'tsconfig.json',
+  'tsconfig.build.json',
+];
 /** Written after a successful build. Its mtime is the time at which that build started. */
 const STAMP = 'build/.built';
 
