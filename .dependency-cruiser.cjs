@@ -3,7 +3,8 @@
  * Type imports count too, because a reader has to understand the imported module either way.
  *
  *     main.ts, index.ts, runners
- *     cli  tools  library
+ *     cli  tools
+ *     library
  *     web
  *     app
  *     replication  cluster  sentinel  modules    (cluster may import replication)
@@ -23,12 +24,25 @@
  *     network  pubsub  transactions
  *     clients
  *     acl
- *     command-table  propagation
+ *     command-table  propagation  clock  log
  *     the files directly in src/server
  *     api  config
  *
- * A new folder needs a row in MAY_IMPORT, MODULE_MAY_IMPORT or SERVER_MAY_IMPORT before it can import
- * anything.
+ * So are those of src/modules/search:
+ *
+ *     commands
+ *     cluster
+ *     execution
+ *     engine
+ *     aggregate
+ *     query
+ *     indexing
+ *     expression  storage
+ *     text
+ *     the files directly in src/modules/search
+ *
+ * The layers of src/web are described at WEB_MAY_IMPORT. A new folder needs a row in one of the
+ * tables before it can import anything.
  */
 const belowServer = [
   'persistence',
@@ -80,8 +94,8 @@ const MAY_IMPORT = {
   app: ['modules/index.ts', 'modules/loaders.ts', 'replication', 'cluster', 'sentinel', ...fromApp],
   web: ['cluster', ...fromApp],
   library: ['web', 'cluster', 'sentinel', ...fromApp],
-  cli: ['web', 'cluster', ...fromApp],
-  runners: ['library'],
+  cli: ['library', 'web', 'cluster', ...fromApp],
+  runners: ['library', 'platform'],
 };
 
 /** Each folder of src/modules, and the other modules that it may import. */
@@ -94,7 +108,7 @@ const MODULE_MAY_IMPORT = {
 };
 
 /** The subfolders that every higher one may import. */
-const GROUND = ['command-table', 'propagation', 'api', 'config'];
+const GROUND = ['command-table', 'propagation', 'clock', 'log', 'api', 'config'];
 
 /**
  * Each subfolder of src/server, and the other subfolders that it may import. One that may import api
@@ -103,6 +117,8 @@ const GROUND = ['command-table', 'propagation', 'api', 'config'];
 const SERVER_MAY_IMPORT = {
   config: [],
   api: ['config'],
+  clock: ['api'],
+  log: ['api'],
   propagation: ['api', 'config'],
   'command-table': ['api', 'config'],
   acl: GROUND,
@@ -121,6 +137,45 @@ const SERVER_MAY_IMPORT = {
   scripting: ['persistence', 'execution', 'clients', 'acl', ...GROUND],
 };
 const SERVER_FILES = '^src/server/[^/]+$';
+
+const fromQuery = ['query', 'indexing', 'expression', 'storage', 'text'];
+const fromEngine = ['engine', 'aggregate', ...fromQuery];
+
+/**
+ * Each subfolder of src/modules/search, and the other subfolders that it may import. All may import
+ * the files directly in src/modules/search.
+ */
+const SEARCH_MAY_IMPORT = {
+  text: [],
+  storage: ['text'],
+  expression: ['text'],
+  indexing: ['expression', 'storage', 'text'],
+  query: ['indexing', 'storage', 'text'],
+  aggregate: fromQuery,
+  engine: ['aggregate', ...fromQuery],
+  execution: fromEngine,
+  cluster: ['execution', ...fromEngine],
+  commands: ['cluster', 'execution', ...fromEngine],
+};
+const SEARCH_FILES = '^src/modules/search/[^/]+$';
+
+/**
+ * Each subfolder of src/web, and the other subfolders that it may import.
+ *
+ *     http-port.ts  web-server.ts  ui-api.ts
+ *     api  live  metrics
+ *     the other files directly in src/web        page (runs in the browser)
+ *     contract                                   (the types that both sides share)
+ */
+const WEB_MAY_IMPORT = {
+  contract: [],
+  page: ['contract'],
+  metrics: [],
+  live: ['contract'],
+  api: ['contract'],
+};
+const WEB_FILES = '^src/web/[^/]+$';
+const WEB_TOP_FILES = '^src/web/(http-port|web-server|ui-api).ts$';
 
 const ENTRY_FILES = '^src/(main|index|tools/[a-z-]+)\\.ts$';
 
@@ -145,18 +200,30 @@ function moduleRule([module, others]) {
   };
 }
 
-function serverRule([folder, others]) {
-  const allowed = `^src/server/(${[folder, ...others].join('|')})/`;
-  return {
-    name: `server-${folder}-imports-downward`,
-    comment: `src/server/${folder} may import ${others.join(', ') || 'no other subfolder'}.`,
+/**
+ * The rules for a table of subfolders.
+ * @param importsFiles whether a subfolder that may import these others may also import the files directly in `root`
+ */
+function subfolderRules(root, table, importsFiles = () => true) {
+  const allowed = (folders, hasFiles) => [
+    `^${root}/(${folders.join('|')})/`,
+    ...(hasFiles ? [`^${root}/[^/]+$`] : []),
+  ];
+  const rules = Object.entries(table).map(([folder, others]) => ({
+    name: `${root}/${folder}-imports-downward`.replaceAll('/', '-'),
+    comment: `${root}/${folder} may import ${others.join(', ') || 'no other subfolder'}.`,
     severity: 'error',
-    from: { path: `^src/server/${folder}/` },
-    to: {
-      path: '^src/server/',
-      pathNot: others.includes('api') ? [allowed, SERVER_FILES] : allowed,
-    },
+    from: { path: `^${root}/${folder}/` },
+    to: { path: `^${root}/`, pathNot: allowed([folder, ...others], importsFiles(others)) },
+  }));
+  const isKnown = {
+    name: `${root}-folder-is-known`.replaceAll('/', '-'),
+    comment: `A subfolder of ${root} needs a row in its table (.dependency-cruiser.cjs).`,
+    severity: 'error',
+    from: { path: `^${root}/`, pathNot: allowed(Object.keys(table), true) },
+    to: {},
   };
+  return [...rules, isKnown];
 }
 
 /** @type {import('dependency-cruiser').IConfiguration} */
@@ -164,7 +231,7 @@ module.exports = {
   forbidden: [
     ...Object.entries(MAY_IMPORT).map(folderRule),
     ...Object.entries(MODULE_MAY_IMPORT).map(moduleRule),
-    ...Object.entries(SERVER_MAY_IMPORT).map(serverRule),
+    ...subfolderRules('src/server', SERVER_MAY_IMPORT, (others) => others.includes('api')),
     {
       name: 'server-files-import-downward',
       comment:
@@ -173,16 +240,43 @@ module.exports = {
       from: { path: SERVER_FILES },
       to: { path: '^src/server/', pathNot: ['^src/server/(api|config)/', SERVER_FILES] },
     },
+    ...subfolderRules('src/modules/search', SEARCH_MAY_IMPORT),
     {
-      name: 'server-folder-is-known',
-      comment:
-        'A subfolder of src/server needs a row in SERVER_MAY_IMPORT (.dependency-cruiser.cjs).',
+      name: 'search-files-import-downward',
+      comment: 'A file of src/modules/search itself lies below its subfolders: it may import none.',
       severity: 'error',
-      from: {
-        path: '^src/server/',
-        pathNot: [`^src/server/(${Object.keys(SERVER_MAY_IMPORT).join('|')})/`, SERVER_FILES],
-      },
-      to: {},
+      from: { path: SEARCH_FILES },
+      to: { path: '^src/modules/search/', pathNot: SEARCH_FILES },
+    },
+    ...subfolderRules('src/web', WEB_MAY_IMPORT),
+    {
+      name: 'web-top-files-are-on-top',
+      comment: 'In src/web, only http-port.ts, web-server.ts and ui-api.ts import each other.',
+      severity: 'error',
+      from: { path: '^src/web/', pathNot: WEB_TOP_FILES },
+      to: { path: WEB_TOP_FILES },
+    },
+    {
+      name: 'web-files-import-downward',
+      comment: 'The other files of src/web itself lie below its subfolders, except contract.',
+      severity: 'error',
+      from: { path: WEB_FILES, pathNot: WEB_TOP_FILES },
+      to: { path: '^src/web/', pathNot: ['^src/web/contract/', WEB_FILES] },
+    },
+    {
+      name: 'web-page-has-no-server-code',
+      comment:
+        'The page and the contract are compiled for the browser. Packages give only their types.',
+      severity: 'error',
+      from: { path: '^src/web/(page|contract)/' },
+      to: { pathNot: ['^src/web/(page|contract)/', 'node_modules/(msgpackr|uplot)/'] },
+    },
+    {
+      name: 'web-page-is-not-imported',
+      comment: 'The server embeds the page as text.',
+      severity: 'error',
+      from: { path: '^src/', pathNot: '^src/web/page/' },
+      to: { path: '^src/web/page/' },
     },
     {
       name: 'module-is-known',
@@ -238,8 +332,8 @@ module.exports = {
       to: {
         dependencyTypes: ['npm-dev'],
         // @types packages are needed to compile only; import type is all they can give.
-        // The build copies the stemmers into dist.
-        pathNot: '^node_modules/(@types|@orama/stemmers)/',
+        // The build copies the stemmers, msgpackr, re2js and uPlot into dist.
+        pathNot: '^node_modules/(@types|@orama/stemmers|msgpackr|re2js|uplot)/',
       },
     },
     {

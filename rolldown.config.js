@@ -25,13 +25,17 @@ import {
   sourceMaps,
 } from './scripts/source-maps.mjs';
 
-/** The only package whose code is bundled: see src/modules/search/text/stemmers.ts. */
 const STEMMERS = '@orama/stemmers';
-const isPackage = (id) => !/^[.\0]/.test(id) && !isAbsolute(id) && !id.startsWith(STEMMERS);
+/** The packages whose code is bundled, because they take several times as much space when they are installed. */
+const BUNDLED = [STEMMERS, 're2js'];
+const isPackage = (id) =>
+  !/^[.\0]/.test(id) && !isAbsolute(id) && !BUNDLED.some((name) => id.startsWith(name));
 
-/** The licenses of the packages that are copied into dist. uPlot is embedded for the web UI. */
+/** The licenses of the packages that are copied into dist. msgpackr and uPlot are for the web UI. */
 const LICENSES = {
+  'msgpackr.LICENSE.md': 'node_modules/msgpackr/LICENSE',
   'orama-stemmers.LICENSE.md': `node_modules/${STEMMERS}/LICENSE.md`,
+  're2js.LICENSE.md': 'node_modules/re2js/LICENSE',
   'uplot.LICENSE.md': 'node_modules/uplot/LICENSE',
 };
 
@@ -82,8 +86,9 @@ const INPUTS = {
   index: 'build/index.js',
   cli: 'build/cli/run.js',
   'command-help': 'build/cli/client/command-help.js',
-  jest: 'build/runners/jest.js',
-  runners: 'build/runners/start.js',
+  'start-host': 'build/library/controls/host.js',
+  'thread-host': 'build/library/controls/thread-host.js',
+  'directory-host': 'build/library/controls/directory-host.js',
   vite: 'build/runners/vite.js',
 };
 
@@ -130,26 +135,32 @@ const apart = (prefix, input, plugins = []) => ({
     cleanDir: false,
     chunkFileNames: `${prefix}-[name].cjs`,
     codeSplitting: true,
+    dynamicImportInCjs: false,
   },
 });
 
-/** The client's `help` and completion need the command table, which is in the server's bundle. */
-const helpFromServer = {
-  name: 'help-from-server',
-  resolveId: (id) =>
-    id === './command-help.js' ? { id: './command-help.cjs', external: true } : null,
-};
+/** Takes a dynamically imported module from one of the server's INPUTS, instead of bundling it again. */
+const fromServer = (path, input) => ({
+  name: 'from-server',
+  resolveId: (id) => (id === path ? { id: `./${input}.cjs`, external: true } : null),
+});
 
+/** The client's `help` and completion need the command table. */
 const client = apart(
   'client',
   { client: 'build/cli/client/run-client.js', 'respd-cli': 'build/cli/client/respd-cli.js' },
-  [helpFromServer],
+  [fromServer('./command-help.js', 'command-help')],
 );
 
 const MAIN_IMPORTS = {
   './cli/preload.js': 'preload.cjs',
   './cli/run.js': 'cli.cjs',
   './cli/client/run-client.js': 'client.cjs',
+};
+
+const HOST_IMPORTS = {
+  './thread-host.js': 'thread-host.cjs',
+  './directory-host.js': 'directory-host.cjs',
 };
 
 /** A small ES module entry point that loads the CommonJS bundle. */
@@ -200,13 +211,22 @@ export default defineConfig([
   entry('index', 'index.js'),
   unmapped(entry('vitest', 'runners/vitest.js', () => 'runners.cjs')),
   unmapped(entry('vitest-worker', 'runners/vitest-worker.js', () => 'runners.cjs')),
-  entry('node-test', 'runners/node-test.js'),
+  unmapped(entry('isolate', 'runners/isolate.js', () => 'runners.cjs')),
+  entry('node-test', 'runners/node-test.js', () => 'runners.cjs'),
+  entry('respd-host', 'library/controls/worker-main.js', (path) => HOST_IMPORTS[path]),
   unmapped(
-    apart('test', {
-      test: 'build/runners/test.js',
-      redirect: 'build/runners/redirect.js',
-      'jest-worker': 'build/runners/jest-worker.js',
-    }),
+    apart(
+      'test',
+      {
+        test: 'build/runners/test.js',
+        redirect: 'build/runners/redirect.js',
+        'jest-worker': 'build/runners/jest-worker.js',
+        'jest-isolate': 'build/runners/jest-isolate.js',
+        jest: 'build/runners/jest.js',
+        runners: 'build/runners/start.js',
+      },
+      [fromServer('../controls/host.js', 'start-host')],
+    ),
   ),
   tools('check', {
     'check-aof': 'build/tools/check-aof.js',

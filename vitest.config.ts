@@ -1,32 +1,39 @@
 /**
  * The default suite (`npm test`). Most test files share a worker process, so the server's modules are
- * loaded once, which halves the run time. Files that mock modules, measure their process's heap or
+ * loaded once, which halves the run time. Files that patch Node.js, measure their process's heap or
  * timing, or depend on a process-wide cache are listed in ALONE and run isolated.
  */
 import { defineConfig } from 'vitest/config';
+import { builtSources } from './test/support/built-sources.js';
 import { skipReporter } from './test/support/skip-reporter.js';
 
 const ALONE = [
-  'test/protocol/freed-memory.test.ts',
-  'test/unit/datastructs/memory/release.test.ts',
-  'test/unit/scripting/lua/lib/cmsgpack.test.ts',
-  'test/unit/scripting/lua/running.test.ts',
-  'test/unit/scripting/lua/table.test.ts',
-  'test/unit/server/persistence/saved-files.test.ts',
-  'test/unit/server/observability/slow-commands.test.ts',
+  'test/memory/freed-memory.test.ts',
+  'test/datastructs/memory/release.test.ts',
+  'test/scripting/lua/lib/cmsgpack.test.ts',
+  'test/scripting/lua/running.test.ts',
+  'test/scripting/lua/table.test.ts',
+  'test/server/persistence/saved-files.test.ts',
+  'test/server/observability/slow-commands.test.ts',
 ];
 
 /** These files start many servers or take over ten seconds, so they run in the long suite. */
 export const LONG = [
   'test/interchange/**/*.test.ts',
-  'test/crash/{damage,disk-full,kill,snapshot-worker,take-away}.test.ts',
+  'test/cluster/interchange/*.test.ts',
+  'test/crash/{damage,disk-full,kill,resource-exhaustion,snapshot-worker}.test.ts',
   'test/differential/scripting.test.ts',
   'test/docs/operations.test.ts',
-  'test/protocol/{many-arguments,request-reader}.test.ts',
-  'test/simulation/simulation.test.ts',
-  'test/unit/keyspace/defragmenter.test.ts',
-  'test/unit/persistence/rdb-damage.test.ts',
-  'test/unit/server/memory-recount.test.ts',
+  'test/resp/{many-arguments,request-reader}.test.ts',
+  'test/persistence/rdb/damage.test.ts',
+  'test/server/memory/recount.test.ts',
+];
+
+/** With a worker on each core, fewer and single-threaded collections take a tenth less CPU. */
+export const THROUGHPUT_FLAGS = [
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  '--single-threaded-gc',
 ];
 
 export const SETUP = ['test/support/background-errors.ts', 'test/support/seed.ts'];
@@ -39,17 +46,27 @@ export default defineConfig({
     hookTimeout: 60_000,
     expect: { poll: { timeout: 50_000 } },
     maxWorkers: 2,
+    coverage: {
+      include: ['src/**/*.ts'],
+      // These run in the browser and in WebAssembly.
+      exclude: ['src/web/page', 'src/datastructs/simd/assembly'],
+      reporter: ['text-summary', 'json', 'html'],
+      reportsDirectory: 'build/coverage',
+      reportOnFailure: true,
+    },
     projects: [
       {
         extends: true,
+        plugins: [builtSources()],
         test: {
           name: 'shared',
           include: ['test/**/*.test.ts'],
           exclude: ['**/node_modules/**', ...ALONE, ...LONG],
           isolate: false,
+          execArgv: THROUGHPUT_FLAGS,
         },
       },
-      { extends: true, test: { name: 'alone', include: ALONE } },
+      { extends: true, plugins: [builtSources()], test: { name: 'alone', include: ALONE } },
     ],
   },
 });

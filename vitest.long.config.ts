@@ -1,21 +1,64 @@
 /**
  * The long suite (`npm run test:long`): tests that take minutes, and some randomized tests of the default
- * suite with more iterations. CI runs both suites.
+ * suite with more iterations. Its projects are grouped by how they use the machine, so that `.ci/run` can
+ * run them side by side. As in the default suite, most files share a worker process.
  */
 import { defineConfig } from 'vitest/config';
+import { builtSources } from './test/support/built-sources.js';
 import { skipReporter } from './test/support/skip-reporter.js';
-import { LONG, SETUP } from './vitest.config.js';
+import { LONG, SETUP, THROUGHPUT_FLAGS } from './vitest.config.js';
+
+/** CPU-bound and independent of real time, so they can run at a low priority. */
+const DETERMINISTIC = [
+  'test/simulation/*.long.ts',
+  'test/differential/lua/language.test.ts',
+  'test/commands/growth.long.ts',
+];
+
+/** These spend much of their time waiting for the timers of real servers. */
+const INTERCHANGE = [
+  'test/interchange/**/*.{long,test}.ts',
+  'test/cluster/interchange/*.{long,test}.ts',
+];
+
+const GENERAL = [
+  'test/**/*.long.ts',
+  ...LONG,
+  'test/differential/differential.test.ts',
+  'test/differential/propagation.test.ts',
+  'test/tools/check-aof.test.ts',
+];
+
+/** These measure or fill the heap of their process. */
+const ISOLATED = [
+  'test/memory/*.long.ts',
+  'test/modules/json/many-matches.long.ts',
+  'test/modules/search/backlog.long.ts',
+  'test/resp/many-arguments.test.ts',
+  'test/server/memory/recount.test.ts',
+];
+
+/** These spy on the exports of a module. */
+const SPYING = ['test/cluster/fan-out/versions.long.ts', 'test/simulation/planted-bugs.long.ts'];
+
+/** A project of the built sources, without the files of the more specific lists. */
+const project = (name: string, include: string[], others: string[][], settings = {}) => ({
+  extends: true as const,
+  plugins: [builtSources()],
+  test: {
+    name,
+    include,
+    exclude: ['**/node_modules/**', ...others.flat()],
+    isolate: false,
+    execArgv: THROUGHPUT_FLAGS,
+    ...settings,
+  },
+});
+
+const LOW_PRIORITY_TIMEOUT_MS = 2_400_000;
 
 export default defineConfig({
   test: {
-    include: [
-      'test/**/*.long.ts',
-      ...LONG,
-      'test/differential/differential.test.ts',
-      'test/differential/lua/language.test.ts',
-      'test/differential/propagation.test.ts',
-      'test/cli/check-aof.test.ts',
-    ],
     env: {
       DIFF_COUNT: '500000',
       LUA_PROGRAMS: '20000',
@@ -28,5 +71,16 @@ export default defineConfig({
     hookTimeout: 600_000,
     expect: { poll: { timeout: 50_000 } },
     maxWorkers: 2,
+    projects: [
+      project('deterministic', DETERMINISTIC, [SPYING], {
+        isolate: true,
+        testTimeout: LOW_PRIORITY_TIMEOUT_MS,
+        hookTimeout: LOW_PRIORITY_TIMEOUT_MS,
+      }),
+      project('interchange', INTERCHANGE, []),
+      project('general', GENERAL, [DETERMINISTIC, INTERCHANGE, ISOLATED, SPYING]),
+      project('general-isolated', ISOLATED, [], { isolate: true, execArgv: [] }),
+      { extends: true, test: { name: 'general-spying', include: SPYING } },
+    ],
   },
 });

@@ -10,12 +10,11 @@
  *     scans     zipf, interrupted by long sequences of keys that are read once
  *     shifting  zipf, with a set of hot keys that changes over time
  */
-import { createConnection } from 'node:net';
-import RedisParser from 'redis-parser';
+import { Connection } from './lib/connection.mjs';
 import { machine, machineLine, table } from './lib/report.mjs';
 import { seeded, zipfRanks } from './lib/seeded.mjs';
 import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
-import { ask, encode } from './lib/wire.mjs';
+import { ask } from './lib/wire.mjs';
 
 const POLICIES = ['allkeys-lru', 'allkeys-lfu', 'allkeys-random'];
 /** Policies whose hit rate must not be below Redis's by more than CHANCE. */
@@ -65,43 +64,6 @@ const TRACES = {
     }
   },
 };
-
-/** Sends batches of commands and collects their replies. */
-class Connection {
-  /** @param {number} port */
-  constructor(port) {
-    /** @type {unknown[]} */
-    this.replies = [];
-    this.expected = 0;
-    this.done = () => {};
-    const parser = new RedisParser({
-      returnReply: (/** @type {unknown} */ reply) => this.take(reply),
-      returnError: (/** @type {unknown} */ error) => this.take(error),
-    });
-    this.socket = createConnection({ port, host: '127.0.0.1', noDelay: true });
-    this.socket.on('data', (chunk) => parser.execute(chunk));
-  }
-
-  /** @param {unknown} reply */
-  take(reply) {
-    this.replies.push(reply);
-    if (this.replies.length === this.expected) this.done();
-  }
-
-  /** @param {string[][]} commands @returns {Promise<unknown[]>} */
-  send(commands) {
-    this.replies = [];
-    this.expected = commands.length;
-    return new Promise((resolve) => {
-      this.done = () => resolve(this.replies);
-      this.socket.write(commands.map(encode).join(''));
-    });
-  }
-
-  close() {
-    this.socket.destroy();
-  }
-}
 
 /** @param {number} port @param {string} field */
 async function info(port, field) {

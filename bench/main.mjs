@@ -13,8 +13,10 @@ import { benchBitmaps } from './bitmaps.mjs';
 import { benchBloom } from './bloom.mjs';
 import { benchCluster } from './cluster.mjs';
 import { benchClusterSearch } from './cluster-search.mjs';
+import { benchCompression } from './compression.mjs';
 import { benchFailover } from './failover.mjs';
 import { benchFirstWrite } from './first-write.mjs';
+import { benchFullCache } from './full-cache.mjs';
 import { benchFulltext } from './fulltext.mjs';
 import { benchHitRates } from './hit-rates.mjs';
 import { benchIdle } from './idle.mjs';
@@ -24,6 +26,7 @@ import { benchKnn } from './knn.mjs';
 import { benchLargeValues } from './large-values.mjs';
 import { benchLazyFree } from './lazy-free.mjs';
 import { chooseTests, GROUPS, USUAL_TESTS } from './lib/command-cases.mjs';
+import { MANUAL_MODES, writeManual } from './lib/manual.mjs';
 import { machine } from './lib/report.mjs';
 import { rivalPrograms } from './lib/rivals.mjs';
 import { cleanUpAtEnd, compareWith } from './lib/servers.mjs';
@@ -37,11 +40,14 @@ import { benchReplay } from './replay.mjs';
 import { benchSearch } from './search.mjs';
 import { benchSeries } from './series.mjs';
 import { benchSmallKeys } from './small-keys.mjs';
+import { benchSoak } from './soak.mjs';
 import { benchSpeed } from './speed.mjs';
 import { benchStartup } from './startup.mjs';
 import { benchStorm } from './storm.mjs';
 import { benchSync } from './sync.mjs';
+import { benchTestFiles } from './test-files.mjs';
 import { benchThreads } from './threads.mjs';
+import { benchTraces } from './traces.mjs';
 import { benchUpkeep } from './upkeep.mjs';
 import { benchVectors } from './vectors.mjs';
 import { benchWeb } from './web.mjs';
@@ -54,13 +60,17 @@ import { benchWeb } from './web.mjs';
  * @property {number} patience the most seconds for the paired rounds of one ratio
  * @property {number | undefined} requests instead of `seconds`
  * @property {number | undefined} keys
+ * @property {number} scale multiplies `maxmemory` and the data of full-cache and traces
+ * @property {number} minutes the duration of soak
+ * @property {number} maxmemoryMb
+ * @property {number} rateMb what soak writes per second
  * @property {string[]} rivals the programs to compare with
  */
 /** @typedef {{ name: string, broken: string[] }} Result `broken` lists the missed goals */
 
 /**
  * The benchmarks other than CPU per request. Each runs once for each server that respd is compared
- * with.
+ * with, except those in RUN_ONCE.
  * @type {Record<string, (options: Options) => Promise<Result>>}
  */
 const MODES = {
@@ -96,8 +106,15 @@ const MODES = {
   'cluster-search': benchClusterSearch,
   failover: benchFailover,
   library: benchLibrary,
+  compression: benchCompression,
+  'test-files': benchTestFiles,
   web: ({ keys = 1_000_000 }) => benchWeb({ keys }),
+  'full-cache': benchFullCache,
+  soak: benchSoak,
+  traces: benchTraces,
 };
+const RUN_ONCE = ['full-cache', 'soak', 'traces'];
+const DEPTHS = '1,16,64';
 
 /**
  * Alternative names of benchmarks.
@@ -130,11 +147,19 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
                        members for members and first-write [1000000] and lazy-free [10000000],
                        accesses for hit-rates [1000000], vectors for knn [100000],
                        documents for fulltext [200000] and cluster-search [300000]
+  --maxmemory 512      in MB, for full-cache and soak
+  --scale 1            multiplies maxmemory and the data written in full-cache and traces
+  --minutes 20         the duration of soak
+  --rate 5             MB that soak writes per second
+  --docs               run what docs/performance.md shows, and rewrite its tables and chart.
+                       Only full-cache runs against more than the first server
   --json FILE          also write all results to FILE
   --max-ratio          exit 1 when a goal of bench/lib/goals.mjs is missed
 
 REDIS_SERVER or REDIS_8_SERVER: the default for --against. REDIS_BENCHMARK: overrides the one in PATH.
-ROWS: a pattern that selects rows of jobs, small-keys, large-values, such as '^GET,' or usual.
+ROWS: a pattern that selects rows of jobs, small-keys, large-values, full-cache, such as '^GET,' or usual.
+SERVERS: a pattern that selects servers of full-cache, such as respd.
+TRACES: a directory of files with lines of "key size", for traces.
 RESPD: overrides the command line node dist/main.js.
 `;
 
@@ -144,14 +169,19 @@ function parseCommandLine() {
     options: {
       against: { type: 'string', multiple: true, default: [] },
       quick: { type: 'boolean', default: false },
-      pipeline: { type: 'string', default: '1,16,64' },
+      pipeline: { type: 'string', default: DEPTHS },
       rounds: { type: 'string' },
       seconds: { type: 'string' },
       patience: { type: 'string' },
       requests: { type: 'string' },
       keys: { type: 'string' },
+      maxmemory: { type: 'string', default: '512' },
+      scale: { type: 'string', default: '1' },
+      minutes: { type: 'string', default: '20' },
+      rate: { type: 'string', default: '5' },
       profile: { type: 'string' },
       json: { type: 'string' },
+      docs: { type: 'boolean', default: false },
       'max-ratio': { type: 'boolean', default: false },
       help: { type: 'boolean', short: 'h', default: false },
     },
@@ -181,8 +211,18 @@ async function measure(what, options) {
       compareWith(rival);
       const result = await MODES[mode](options);
       results.push({ machine: machine(), ...result, broken: place === 0 ? result.broken : [] });
+      if (RUN_ONCE.includes(mode)) break;
     }
   }
+  return results;
+}
+
+/** @param {Options} options */
+async function measureForManual(options) {
+  const first = { ...options, rivals: options.rivals.slice(0, 1) };
+  const results = await measure(USUAL_TESTS, first);
+  for (const mode of MANUAL_MODES)
+    results.push(...(await measure([mode], RUN_ONCE.includes(mode) ? options : first)));
   return results;
 }
 
@@ -202,17 +242,23 @@ async function main() {
     patience: positive('patience', values.patience ?? (quick ? '2' : '10')),
     requests: values.requests === undefined ? undefined : positive('requests', values.requests),
     keys: values.keys === undefined ? undefined : positive('keys', values.keys),
+    scale: positive('scale', values.scale),
+    minutes: positive('minutes', values.minutes),
+    maxmemoryMb: positive('maxmemory', values.maxmemory),
+    rateMb: positive('rate', values.rate),
     rivals: rivalPrograms(values.against),
   };
   if (values.profile !== undefined) return profile(values.profile, options);
-  const results = await measure(
+  if (values.docs && (positionals.length > 0 || values.pipeline !== DEPTHS))
+    throw new Error('--docs selects the benchmarks and pipeline depths itself.');
+  const what =
     positionals.length > 0
       ? positionals.map((name) => ALIASES[name] ?? name)
-      : [...USUAL_TESTS, 'jobs'],
-    options,
-  );
+      : [...USUAL_TESTS, 'jobs'];
+  const results = await (values.docs ? measureForManual(options) : measure(what, options));
   if (values.json !== undefined)
     writeFileSync(values.json, `${JSON.stringify(results, null, 2)}\n`);
+  if (values.docs) writeManual(results);
   const broken = results.flatMap((result) => result.broken);
   console.log(`\n${LEGEND}`);
   if (broken.length > 0) console.log(`\nMissed goals:\n- ${broken.join('\n- ')}`);

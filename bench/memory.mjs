@@ -30,7 +30,7 @@ const WARM_UP_REQUESTS = 30_000;
  */
 
 /**
- * One collection of each type, and many small hashes. `share` is the number of commands per
+ * One collection of each type, many small hashes, and many counters. `share` is the number of commands per
  * requested member.
  * @type {Filling[]}
  */
@@ -43,12 +43,20 @@ const FILLINGS = [
   { name: 'stream', args: ['XADD', 'x', '#############-1', 'field', VALUE] },
 ]
   .map((filling) => ({ ...filling, share: 1, limit: GOALS.memory.membersRatio }))
-  .concat({
-    name: 'small hashes (5 fields)',
-    args: ['HSET', 'user:########', ...smallHash()],
-    share: 0.4,
-    limit: GOALS.memory.smallHashesRatio,
-  });
+  .concat(
+    {
+      name: 'small hashes (5 fields)',
+      args: ['HSET', 'user:########', ...smallHash()],
+      share: 0.4,
+      limit: GOALS.memory.smallHashesRatio,
+    },
+    {
+      name: 'integer keys',
+      args: ['SET', KEY, '1#######'],
+      share: 2,
+      limit: GOALS.memory.membersRatio,
+    },
+  );
 
 function smallHash() {
   return [
@@ -98,7 +106,8 @@ export async function benchMemory({ keys }) {
 export async function benchMembers({ members }) {
   const about = machine();
   console.log(`## Bytes per member\n\n${machineLine(about)}`);
-  console.log(`one key of ${thousands(members)} members, or ${thousands(members * 0.4)} hashes\n`);
+  const keys = `${thousands(members * 0.4)} hashes, or ${thousands(members * 2)} integers`;
+  console.log(`one key of ${thousands(members)} members, ${keys}\n`);
   const rows = [];
   const broken = [];
   for (const { name, args, share, limit } of FILLINGS) {

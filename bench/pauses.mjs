@@ -128,9 +128,9 @@ async function runPhases(server, probe, keys) {
     send(new Template(['ZADD', 'z', '##########', KEY], [anyKey, (i) => i])),
   );
   await phase('hash grows', () => send(new Template(['HSET', 'h', KEY, VALUE])));
-  await phase('DEL of both', () => ask(port, ['DEL', 'z', 'h']).then(() => sleep(1000, 0)));
+  await phase('UNLINK of both', () => ask(port, ['UNLINK', 'z', 'h']).then(() => sleep(1000, 0)));
   await phase('flush', async () => {
-    const reply = await ask(port, ['FLUSHALL']);
+    const reply = await ask(port, ['FLUSHALL', 'ASYNC']);
     if (!reply.startsWith('+OK')) console.log(`nothing flushed: ${reply}`);
     await sleep(WATCH_AFTER_FLUSH_SECONDS * 1000);
     return reply.startsWith('+OK') ? keys : 0;

@@ -10,7 +10,6 @@
  */
 
 import { createHash } from 'node:crypto';
-import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chooseTests } from './lib/command-cases.mjs';
 import { GOALS } from './lib/goals.mjs';
@@ -21,7 +20,7 @@ import { machine, machineLine, median, table, thousands } from './lib/report.mjs
 import { runOnce } from './lib/run.mjs';
 import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
 import { SlowWire } from './lib/slow-wire.mjs';
-import { ask, drive, Template } from './lib/wire.mjs';
+import { ask, drive, field, Template } from './lib/wire.mjs';
 
 const WRITES_PER_SECOND = 50_000;
 const CONNECTIONS = 8;
@@ -37,7 +36,6 @@ const TOGETHER = ['--repl-diskless-sync-max-replicas', '2'];
 const POLL_MS = 50;
 const MEMORY_POLL_MS = 250;
 const PATIENCE_MS = 300_000;
-const DRIVER_NICENESS = 10;
 
 /** The slow replica: its bandwidth, its fraction of the keys, and its output buffer limit. */
 const SLOW_BYTES_PER_SECOND = 2e6;
@@ -162,8 +160,6 @@ async function underWrites({ port }, keys, work) {
 async function syncTwo(master, keys, looksAtMemory) {
   const replicas = [await startReplica(), await startReplica()];
   const probe = looksAtMemory ? undefined : startProbe(master);
-  const niceness = DRIVER_NICENESS;
-  setPriority(0, niceness);
   try {
     await load(master, keys);
     await insideSummary(master);
@@ -205,11 +201,6 @@ async function follow({ port }, masterPort) {
  */
 async function isInSync(port) {
   return (await ask(port, ['INFO', 'replication'])).includes('master_link_status:up');
-}
-
-/** @param {string} info @param {string} name */
-function field(info, name) {
-  return Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(info)?.[1] ?? Number.NaN);
 }
 
 /**

@@ -7,21 +7,11 @@
  * package, and says what to do when a build is not possible.
  */
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { installHelp } from '../bin/install-help.cjs';
+import { isBuilt, stamped } from './build-stamp.mjs';
 import { BUNDLE_STEPS, DECLARATIONS_STEP, ROLLDOWN } from './build-steps.mjs';
-
-const INPUT_FOLDERS = ['src', 'scripts'];
-const INPUT_FILES = [
-  'package.json',
-  'package-lock.json',
-  'rolldown.config.js',
-  'tsconfig.json',
-  'tsconfig.build.json',
-];
-/** Written after a successful build. Its mtime is the time at which that build started. */
-const STAMP = 'build/.built';
 
 const { env } = process;
 const isPrepare = env['npm_lifecycle_event'] === 'prepare';
@@ -32,7 +22,7 @@ if (!existsSync(ROLLDOWN)) {
   if (isForced || !existsSync('dist/main.js')) reportMissingTools();
 } else if (isForced || !isBuilt()) {
   checkNodeVersion();
-  build();
+  stamped(build);
 }
 
 function fail(message) {
@@ -62,29 +52,13 @@ function checkNodeVersion() {
   fail(installHelp(reason, 'npx --yes --package node@24 --call "npm ci && npm pack"'));
 }
 
-function isBuilt() {
-  if (!existsSync(STAMP) || !existsSync('dist/main.js')) return false;
-  const builtMs = statSync(STAMP).mtimeMs;
-  // Directories are included because their mtime changes when a file is added or removed.
-  const contents = INPUT_FOLDERS.flatMap((folder) =>
-    readdirSync(folder, { recursive: true }).map((name) => `${folder}/${name}`),
-  );
-  return [...INPUT_FOLDERS, ...contents, ...INPUT_FILES].every(
-    (path) => (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0) < builtMs,
-  );
-}
-
 function build() {
-  const began = new Date();
-  rmSync(STAMP, { force: true });
   const steps = [...BUNDLE_STEPS, DECLARATIONS_STEP];
   for (const [i, { title, args }] of steps.entries()) {
     showProgress(`Building respd (${i + 1}/${steps.length}): ${title}`);
     const result = spawnSync(process.execPath, args, { stdio: ['ignore', 'ignore', 'inherit'] });
     if (result.status !== 0) fail(`The build of respd failed while ${title}.`);
   }
-  writeFileSync(STAMP, '');
-  utimesSync(STAMP, began, began);
 }
 
 /** Package managers hide the output of a dependency's scripts, so this goes to the terminal if there is one. */

@@ -148,6 +148,8 @@ export function ownRegistry(inputs) {
           // Node.js reads the names for `import { … }` from this statement.
           `0 && (module.exports = { ${names.join(', ')} });\n`,
         ];
+        if (`${chunk.name}.cjs` in bundle)
+          this.error(`A chunk has the name of the input ${chunk.name}`);
         emit(`${chunk.name}.cjs`, lines.join('\n'));
       }
       emit(LOADER, readFileSync(new URL(LOADER, import.meta.url)));

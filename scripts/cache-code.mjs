@@ -1,6 +1,6 @@
-/** Build step: starts a server once and writes V8's code cache for server.cjs (src/cli/code-cache.ts). */
+/** Build step: starts a server once and writes V8's code cache for server.cjs (src/platform/code-cache.ts). */
 import { createRequire } from 'node:module';
-import { writeCache } from '../build/cli/code-cache.js';
+import { writeCache } from '../build/platform/code-cache.js';
 
 const require = createRequire(import.meta.url);
 

@@ -79,6 +79,9 @@ for (const [name, c] of RUNNERS) {
   const own = readFileSync(path(`build/types/runners/${name}.d.ts`), 'utf8')
     .replace(/from '\.\.\/[^']*'/g, `from './index.${c}js'`)
     // A default export becomes `module.exports`.
-    .replace(/^export default (function (\w+).*)^export \{\};/ms, 'declare $1export = $2;');
+    .replace(
+      /^export default (function (\w+).*?)(export \{\};\n)?(?!.)/ms,
+      'declare $1export = $2;\n',
+    );
   writeFileSync(path(`dist/${name}.d.${c}ts`), name === 'vitest' ? own + PROVIDED : own);
 }

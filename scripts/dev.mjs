@@ -31,11 +31,22 @@ let isQuitting = false;
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => quit(0));
 watchTypeScript();
-// The static files of the web UI and the SIMD kernels are embedded by rolldown; tsc does not see them.
-for (const folder of ['src/web/page', 'src/datastructs/simd/assembly']) watch(folder, rebuild);
+// tsc sees neither the SIMD kernels nor the web UI's HTML and CSS.
+watch('src/datastructs/simd/assembly', rebuild);
+watch(
+  'src/web/page',
+  { recursive: true },
+  (_, name) => /\.(html|css|svg)$/.test(name) && rebuild(),
+);
 
 function watchTypeScript() {
-  const options = ['-p', 'tsconfig.build.json', '--watch', '--preserveWatchOutput'];
+  const options = [
+    '--build',
+    'tsconfig.build.json',
+    'tsconfig.page.json',
+    '--watch',
+    '--preserveWatchOutput',
+  ];
   const tsc = startNode([TSC, ...options], ['ignore', 'pipe', 'inherit']);
   tsc.on('exit', (code) => quit(code ?? 0));
   createInterface({ input: tsc.stdout }).on('line', (line) => {

@@ -23,8 +23,19 @@ export type {
   SlotMove,
 } from './library/deployments/types.js';
 export type { CreateServerOptions } from './library/own-options.js';
+export { joinServer } from './library/remote/join-server.js';
 export { setupTestServer } from './library/remote/setup-test-server.js';
-export type { Recording, TestFault, TestServer } from './library/remote/types.js';
+export { spawnCluster, spawnSentinels, spawnServer } from './library/remote/spawn.js';
+export type {
+  Recording,
+  SpawnedCluster,
+  SpawnedDeployment,
+  SpawnedNode,
+  SpawnedSentinels,
+  SpawnedServer,
+  TestFault,
+  TestServer,
+} from './library/remote/types.js';
 export type { Fault, RespdServer, Snapshot } from './library/server-types.js';
 export { type SharedServerOptions, sharedServer } from './library/shared-server.js';
 export { ConfigError } from './server/config/config-error.js';

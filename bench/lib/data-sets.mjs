@@ -4,7 +4,7 @@
  *
  * A family is a group of COMMAND DOCS, or the prefix of a command name (`json` for JSON.GET). A new
  * entry in DATA_SETS adds all commands of a type to the benchmark and to
- * test/protocol/growth.long.ts.
+ * test/commands/growth.long.ts.
  */
 
 /**

@@ -54,6 +54,8 @@ export const GOALS = {
   vectors: { ratio: 1, recallGap: 0.003, indexSeconds: 15 },
   /** Resident bytes. */
   memory: { keysRatio: 0.75, membersRatio: 0.9, smallHashesRatio: 0.8, oneElementRatio: 1 },
+  /** Ratios of CPU time with values of kilobytes to megabytes. See also `residentGoal`. */
+  fullCache: { evicting: 1.2, large: 1.25, aof: 1.25, tls: 1.5, idle: 1 },
   /** The longest event-loop turn under any workload. */
   turnMs: 5,
   /** The longest turn while a large value is freed. */
@@ -69,6 +71,11 @@ export const GOALS = {
   start: { processMs: 150, createServerMs: 15 },
   /** Additional memory for a snapshot or a full sync, as a fraction of the memory used before. */
   snapshotExtraMemory: 0.1,
+  /**
+   * Misses of allkeys-adaptive relative to allkeys-lru: with compression at equal peak RSS, and as the
+   * geometric mean over trace files. `worst` is any one file, relative to the better of LRU and LFU.
+   */
+  traces: { equalRss: 0.75, bySizes: { equal: 0.93, varying: 0.85 }, worst: 1.03 },
   loadRatio: 1.2,
   replayRatio: 1.2,
   setWithReplicaRatio: 0.8,
@@ -82,8 +89,15 @@ export const GOALS = {
    */
   clusterSearch: { cpuOfSingle: 1.5, bytesOfFewHits: 1.1 },
   /** Embedded use: starting a cluster, and 2,000 SETs through ioredis. */
-  library: { clusterStartMs: 300, setsMs: 175 },
+  library: { clusterStartMs: 300, setsMs: 175, runToStart: 1.5 },
+  /** The keys are lower bounds relative to Redis. The CPU times are relative to respd without compression. */
+  compression: { keys: { json: 2.5, html: 4 }, hotGet: 1.05, zipf: 1.5 },
 };
+
+/** The most resident bytes of a full cache. @param {number} maxmemory in bytes */
+export function residentGoal(maxmemory) {
+  return 1.15 * maxmemory + 100 * 2 ** 20;
+}
 
 /** @param {number[]} goal one of `GOALS.speed` @param {number} depth */
 export function goalAtDepth(goal, depth) {

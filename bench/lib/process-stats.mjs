@@ -6,11 +6,12 @@
  * schedstat. The fallback is the 10 ms ticks in /proc/PID/stat, and `ps` on other systems.
  */
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 
 const NS_PER_TICK = 10_000_000;
 const NS_PER_SECOND = 1e9;
 const BYTES_PER_KIB = 1024;
+const RESET_PEAK = '5';
 
 /**
  * CPU time, user and system, of all live threads of a process.
@@ -89,6 +90,18 @@ export function residentBytes(pid) {
   }
   const text = execFileSync('ps', ['-o', 'rss=', '-p', String(pid)], { encoding: 'utf8' });
   return Number(text.trim()) * BYTES_PER_KIB;
+}
+
+/**
+ * The peak resident memory of a process since its start or the previous call (Linux only).
+ * @param {number} pid
+ * @returns {number} bytes
+ */
+export function takePeakResidentBytes(pid) {
+  const line = /VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
+  if (line === null) throw new Error(`Process ${pid} has exited, so its peak RSS is unknown.`);
+  writeFileSync(`/proc/${pid}/clear_refs`, RESET_PEAK);
+  return Number(line[1]) * BYTES_PER_KIB;
 }
 
 /**

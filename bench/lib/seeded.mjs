@@ -21,6 +21,21 @@ export function seededNumbers() {
   return () => (bits(27) * 2 ** 26 + bits(26)) / 2 ** 53;
 }
 
+/** Incompressible bytes. @param {number} length */
+export function seededBytes(length) {
+  const random = seeded(1);
+  return Buffer.from(new Uint8Array(length).map(() => random() * 256).buffer);
+}
+
+/**
+ * A log-normal size with a sigma of 1, from 1 to `max`.
+ * @param {() => number} random @param {number} median @param {number} max
+ */
+export function logNormalSize(random, median, max) {
+  const normal = Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
+  return Math.min(max, Math.ceil(median * Math.exp(normal)));
+}
+
 /**
  * Returns a generator of Zipf-distributed ranks, from 0 to `count - 1`.
  * @param {() => number} random

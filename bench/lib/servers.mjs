@@ -30,6 +30,7 @@ const MAIN_FILE = fileURLToPath(new URL('../../dist/main.js', import.meta.url));
  * @property {number} port
  * @property {number} pid of the server itself, even where a wrapper started it
  * @property {import('node:child_process').ChildProcess} child
+ * @property {{ text: string }} output the end of what it has printed
  * @property {() => Promise<void>} stop
  */
 
@@ -132,8 +133,9 @@ export async function startServer(name, command, options = {}) {
     port,
     pid,
     child,
+    output,
     async stop() {
-      tryKill(pid, 'SIGTERM');
+      if (!hasEnded(child)) tryKill(pid, 'SIGTERM');
       const deadline = Date.now() + STOP_TIMEOUT_MS;
       while (!hasEnded(child) && Date.now() < deadline) await sleep(POLL_MS);
       cleanup();

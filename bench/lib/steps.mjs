@@ -1,6 +1,6 @@
 /**
  * Counts the steps of every command on values of 100, 1,000 and 10,000 elements, and prints them as
- * JSON. test/protocol/growth.long.ts checks them against the documented complexity.
+ * JSON. test/commands/growth.long.ts checks them against the documented complexity.
  *
  * A step is one execution of a block of respd's code, as counted by V8's block coverage, so the
  * machine's load has no effect. A native call, such as a buffer copy, counts as one step. WebAssembly

@@ -7,6 +7,7 @@
  * buffers, and both servers get the same bytes.
  */
 import { createConnection } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 
 const DIGIT_0 = 48;
 const MAX_ERROR_CHARS = 200;
@@ -37,6 +38,11 @@ export function ask(port, args) {
     socket.once('error', reject);
     socket.once('close', () => reject(new Error(`${args[0]}: the server closed the connection.`)));
   });
+}
+
+/** An integer in a reply to INFO. @param {string} info @param {string} name */
+export function field(info, name) {
+  return Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(info)?.[1] ?? Number.NaN);
 }
 
 /**
@@ -189,13 +195,20 @@ export class ReplyCounter {
 }
 
 /**
+ * What `drive` needs of a Template. A batch may be in parts, which saves copying large values.
+ * @typedef {{ replies: number, batch: (from: number, count: number) => Buffer | Buffer[] }} Requests
+ */
+
+/**
  * Sends commands until `total` have been answered, or `performance.now()` reaches `until`.
  * @param {object} plan
  * @param {number} plan.port
  * @param {number} plan.connections
  * @param {number} plan.depth commands in flight per connection
  * @param {number} plan.total
- * @param {Template} plan.template
+ * @param {Requests} plan.template
+ * @param {Buffer} [plan.ca] connects with TLS, and trusts this certificate
+ * @param {boolean} [plan.allowsErrors] continues after error replies
  * @param {number} [plan.until]
  * @param {AbortSignal} [plan.signal] stops the load early
  * @param {number} [plan.perSecond] rate limit in commands per second
@@ -203,7 +216,6 @@ export class ReplyCounter {
  */
 export async function drive(plan) {
   const {
-    port,
     connections,
     depth,
     total,
@@ -214,32 +226,34 @@ export async function drive(plan) {
   } = plan;
   const started = performance.now();
   let sent = 0;
-  /** @returns {Buffer | undefined} */
+  /** @returns {Batch | undefined} */
   const nextBatch = () => {
     const count = Math.min(depth, total - sent);
     if (count <= 0 || performance.now() >= until || signal?.aborted) return undefined;
     sent += count;
-    return template.batch(sent - count, count);
+    return { bytes: template.batch(sent - count, count), replies: count * template.replies };
   };
   /** Milliseconds until the rate limit allows the next batch. */
   const wait = () => (sent / perSecond) * 1000 - (performance.now() - started);
-  const line = () => driveOne(port, template, nextBatch, wait);
+  const line = () => driveOne(plan, nextBatch, wait);
   const lines = Array.from({ length: connections }, line);
   await Promise.all(lines);
   return { sent, seconds: (performance.now() - started) / 1000 };
 }
 
+/** @typedef {{ bytes: Buffer | Buffer[], replies: number }} Batch */
+
 /**
- * @param {number} port
- * @param {Template} template
- * @param {() => Buffer | undefined} nextBatch
+ * @param {{ port: number, ca?: Buffer, allowsErrors?: boolean }} plan
+ * @param {() => Batch | undefined} nextBatch
  * @param {() => number} wait
  * @returns {Promise<void>}
  */
-function driveOne(port, template, nextBatch, wait) {
+function driveOne({ port, ca, allowsErrors }, nextBatch, wait) {
   return new Promise((resolve, reject) => {
     const counter = new ReplyCounter();
-    const socket = createConnection({ port, host: '127.0.0.1', noDelay: true });
+    const address = { port, host: '127.0.0.1' };
+    const socket = (ca ? connectTls({ ...address, ca }) : createConnection(address)).setNoDelay();
     let expected = 0;
     const send = () => {
       const ms = wait();
@@ -253,13 +267,18 @@ function driveOne(port, template, nextBatch, wait) {
         resolve();
         return;
       }
-      expected += (batch.length / template.bytes.length) * template.replies;
-      socket.write(batch);
+      expected += batch.replies;
+      if (Array.isArray(batch.bytes)) {
+        socket.cork();
+        for (const part of batch.bytes) socket.write(part);
+        socket.uncork();
+      } else socket.write(batch.bytes);
     };
     socket.once('connect', send);
     socket.on('data', (chunk) => {
       counter.push(chunk);
-      if (counter.errorDone) socket.destroy(new Error(`The server answered: ${counter.error}`));
+      if (counter.errorDone && !allowsErrors)
+        socket.destroy(new Error(`The server answered: ${counter.error}`));
       else if (counter.count === expected) send();
     });
     socket.once('error', reject);

@@ -6,6 +6,7 @@
  *
  *     step                                                    reason
  *     0  cluster: save nodes.conf, redirect blocked clients   they must not be served from slots that have moved
+ *        replica: apply the input that a lost link has left   before a waiting client starts another script
  *     1  serve blocked clients whose keys are ready           their writes belong to this turn
  *     2  run the fast expire cycle
  *     3  send broadcast invalidations (client tracking)       before replies that reveal the change
@@ -46,6 +47,7 @@ export function beforeSleep(parts: BeforeSleepParts): () => void {
   const { cluster, replication, scripting, tracking, turn } = parts;
   return () => {
     cluster?.beforeSleep();
+    replication.applier.catchUp();
     if (blocking.hasReady) blocking.serve();
     clients.runReady();
     expireCycle.fast();

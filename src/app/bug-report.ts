@@ -54,7 +54,7 @@ function chapter(log: Log, title: string, text: () => string): void {
   try {
     for (const line of text().split(/\r?\n/)) if (line !== '') log.warning(line);
   } catch (error) {
-    log.warning(`(not to be had: ${(error as Error).message})`);
+    log.warning(`(unavailable: ${(error as Error).message})`);
   }
 }
 
@@ -65,7 +65,7 @@ function explain(cause: CrashCause): string[] {
       return [`Redis ${REDIS_VERSION} crashed by signal: ${number}, si_code: 0`];
     }
     case 'exception':
-      return [`respd crashed by an exception that nobody caught: ${cause.error.message}`];
+      return [`respd crashed with an uncaught exception: ${cause.error.message}`];
     case 'panic':
       return [
         '------------------------------------------------',

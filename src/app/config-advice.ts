@@ -3,6 +3,7 @@
  * logged at startup, and when CONFIG SET causes one. Where Redis has such a warning, its text is
  * used.
  */
+import { isAtLeast } from '../platform/version.js';
 import type { Log } from '../server/api/log.js';
 import { isLoopback } from '../server/clients/peers.js';
 import type { Config } from '../server/config/config.js';
@@ -54,7 +55,7 @@ export class ConfigAdvice {
     config.onChange(['requirepass'], () => {
       const { aclfile } = config.values;
       if (aclfile !== '')
-        this.say(`requirepass counts until '${aclfile}' is read again: ${SAVE_IT}`);
+        this.say(`requirepass applies only until '${aclfile}' is reloaded: ${SAVE_IT}`);
       return undefined;
     });
     config.onChange(OF_ACCESS, () => {
@@ -76,6 +77,7 @@ export class ConfigAdvice {
       ...this.ofMemory(),
       this.ofBacklog(),
       this.ofAclFile(),
+      this.ofAuthentication(),
       this.ofAccess(),
     );
   }
@@ -116,9 +118,22 @@ export class ConfigAdvice {
     if (aclfile === '' || !requirepass) return undefined;
     const isOpen = this.parts.defaultUserIsOpen();
     return (
-      `requirepass is without effect: the users are those of '${aclfile}'.` +
-      (isOpen ? ` They let everybody in without a password: ${GIVE_PASSWORD}` : '')
+      `requirepass has no effect, because users are defined in '${aclfile}'.` +
+      (isOpen ? ` Its default user needs no password: ${GIVE_PASSWORD}` : '')
     );
+  }
+
+  /** The line of Redis 8.8, which log monitors may look for. */
+  private ofAuthentication(): string | undefined {
+    const { values } = this.parts.config;
+    if (!isAtLeast(values['redis-version'], '8.8') || !this.parts.defaultUserIsOpen())
+      return undefined;
+    const open = 'Redis does not require authentication';
+    const accepts = 'Redis will accept connections from any';
+    if (values['protected-mode']) return `${open}. ${accepts} local client.`;
+    return values.bind.some((address) => /^-?(\*|0\.0\.0\.0|::\*?)$/.test(address))
+      ? `${open} and is not protected by network restrictions. ${accepts} IP address on any network interface.`
+      : `${open}. ${accepts} IP address on the configured network interface.`;
   }
 
   /** A warning if access without a password is wider or narrower than the user probably expects. */
@@ -133,12 +148,12 @@ export class ConfigAdvice {
   }
 }
 
-const GIVE_PASSWORD = "write 'user default on >password ~* &* +@all' there.";
-const SAVE_IT = 'ACL SAVE writes the password there.';
+const GIVE_PASSWORD = "add 'user default on >password ~* &* +@all' to the file.";
+const SAVE_IT = 'run ACL SAVE to keep the password.';
 
 function withoutEffect(names: readonly string[]): string | undefined {
   if (names.length === 0) return undefined;
-  return `without effect in this version of respd: ${names.join(', ')}`;
+  return `these directives have no effect in this version of respd: ${names.join(', ')}`;
 }
 
 function adviceOfLimit(maxmemory: number, machine: MachineMemory): string | undefined {
@@ -152,13 +167,13 @@ function adviceOfLimit(maxmemory: number, machine: MachineMemory): string | unde
       : `this machine has only ${humanBytes(totalBytes)}`;
   if (maxmemory >= usableBytes) {
     return (
-      `maxmemory is ${humanBytes(maxmemory)}, but ${has}: the system would end the server before ` +
+      `maxmemory is ${humanBytes(maxmemory)}, but ${has}: the system would kill the server before ` +
       `anything is evicted. Set maxmemory to ${fitting} or less.`
     );
   }
   if (maxmemory > 0 || usableBytes === totalBytes) return undefined;
   return (
-    `${has}, and maxmemory sets no limit: the system would end the server when the data outgrow it. ` +
+    `${has}, and maxmemory is not set: the system will kill the server if it runs out of memory. ` +
     `Set maxmemory to ${fitting} or less.`
   );
 }
@@ -172,14 +187,14 @@ function adviceOfAccess(values: DirectiveValues, isDefaultBind: boolean): string
   if (addresses.length === 0) return undefined;
   if (!values['protected-mode']) {
     return (
-      'there is no password, and protected-mode is off: whoever reaches this machine may read and ' +
+      'no password is set, and protected-mode is off: anyone who can connect can read and ' +
       'change all data. Set requirepass, or bind 127.0.0.1.'
     );
   }
   // Only warn if the addresses were set explicitly, which shows that remote clients are expected.
   if (isDefaultBind) return undefined;
   return (
-    `there is no password, so that protected-mode refuses all who come from other machines to ` +
+    `no password is set, so protected-mode refuses remote clients on ` +
     `${addresses.join(' ')}. Set requirepass.`
   );
 }

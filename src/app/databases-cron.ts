@@ -4,6 +4,7 @@
  *
  *     MemoryTracker      used_memory and its breakdown
  *     Eviction           enforces maxmemory before a command
+ *     Compression        compresses strings that are not in use
  *     HeapGuard          refuses writes or evicts near V8's heap limit
  *     ExpireCycle        active expiry of keys that no client accesses
  *     Maintenance        incremental rehashing, and returning memory to the OS
@@ -12,18 +13,22 @@
  */
 
 import { CollectionMemory } from '../keyspace/collection-memory.js';
-import { Defragmenter, type DefragSettings } from '../keyspace/defragmenter.js';
+import { Compactor } from '../keyspace/defrag/compactor.js';
+import { Defragmenter, type DefragSettings } from '../keyspace/defrag/defragmenter.js';
 import { ExpireCycle } from '../keyspace/expire-cycle.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import { Maintenance } from '../keyspace/maintenance.js';
+import { onDemand } from '../platform/on-demand.js';
 import type { PausesApi } from '../server/api/pauses.js';
 import type { Turn } from '../server/clients/turn.js';
-import type { ServerClock } from '../server/clock.js';
+import type { ServerClock } from '../server/clock/clock.js';
 import type { Config } from '../server/config/config.js';
 import type { Cron } from '../server/cron.js';
 import type { Gate } from '../server/execution/gate.js';
+import { Compression } from '../server/memory/compression.js';
 import { Eviction } from '../server/memory/eviction.js';
 import { HeapGuard, type HeapGuardParts } from '../server/memory/heap-guard.js';
+import { HitRatioEstimator } from '../server/memory/hit-ratio/estimator.js';
 import { type MemoryOverheads, MemoryTracker } from '../server/memory/memory.js';
 import type { LatencyMonitor } from '../server/observability/latency-monitor.js';
 import type { Propagation } from '../server/propagation/propagation.js';
@@ -55,11 +60,14 @@ export interface DatabasesCronParts {
 export class DatabasesCron {
   readonly memory: MemoryTracker;
   readonly eviction: Eviction;
+  /** Exists while `value-compression` is on, or compressed strings are left. */
+  compression: Compression | undefined = undefined;
   readonly heap: HeapGuard;
   readonly defragmenter: Defragmenter;
   readonly expireCycle: ExpireCycle;
+  private readonly compactor: Compactor;
   private readonly collectionMemory: CollectionMemory;
-  private readonly maintenance: Maintenance;
+  readonly maintenance: Maintenance;
 
   constructor(private readonly parts: DatabasesCronParts) {
     const { clients, clock, config, keyspace, overheads } = parts;
@@ -69,17 +77,32 @@ export class DatabasesCron {
       keyspace,
       () => clients.memoryBytes,
       () => clients.count,
-      { ...overheads, collections },
+      {
+        ...overheads,
+        collections,
+        tableBytes: () => overheads.tableBytes() + this.cacheTableBytes,
+      },
       () => clock.now(),
     );
+    this.defragmenter = this.makeDefragmenter(collections);
+    this.compactor = this.makeCompactor();
     this.eviction = this.makeEviction();
     this.heap = this.makeHeapGuard();
     this.maintenance = new Maintenance(keyspace, {
       micros: () => clock.micros(),
       rehashes: () => config.values.activerehashing,
     });
-    this.defragmenter = this.makeDefragmenter(collections);
     this.expireCycle = this.makeExpireCycle();
+  }
+
+  /** The memory of the optional features of a cache. */
+  private get cacheTableBytes(): number {
+    const { hitRatio, ranking } = this.parts.keyspace;
+    return (
+      (this.compression?.converter.codec.memoryBytes ?? 0) +
+      (hitRatio?.memoryBytes ?? 0) +
+      (ranking?.bytes ?? 0)
+    );
   }
 
   /** Registers the periodic jobs. */
@@ -90,6 +113,12 @@ export class DatabasesCron {
     cron.every(100, () => this.maintenance.collectorCron());
     cron.every(0, () => this.collectionMemory.run());
     cron.every(0, () => this.heap.cron());
+    cron.every(100, () => this.compactor.cron());
+    cron.every(100, () => {
+      if (this.compression?.cron() === false)
+        this.eviction.compression = this.compression = undefined;
+    });
+    cron.every(100, () => this.parts.keyspace.hitRatio?.cron());
     cron.every(1000, () => this.defragmenter.check());
     cron.every(SAMPLE_PERIOD_MS, () => {
       this.memory.sample();
@@ -117,22 +146,40 @@ export class DatabasesCron {
   applyConfig(config: Config): void {
     const { keyspace, pauses } = this.parts;
     applyKeyspaceConfig(config, keyspace);
+    config.follow(['value-compression', 'value-compression-dictionary'], (values) => {
+      if (values['value-compression'] || values['value-compression-force'])
+        this.compression ??= this.makeCompression();
+      this.eviction.compression = this.compression;
+      this.compression?.configure();
+    });
     config.follow(['import-mode'], (values) => {
       if (values['import-mode']) pauses.set('import', { waits: 'expiry' });
       else pauses.lift('import');
+    });
+    config.follow(['hit-ratio-estimation'], (values) => {
+      if (!values['hit-ratio-estimation']) keyspace.hitRatio = undefined;
+      else
+        keyspace.hitRatio ??= new (onDemand(HitRatioEstimator))({
+          ...this.parts,
+          memory: this.memory,
+        });
     });
   }
 
   resetStats(): void {
     this.parts.keyspace.resetCounters();
+    this.parts.keyspace.hitRatio?.resetCounters();
     this.expireCycle.resetCounters();
     this.eviction.resetCounters();
+    if (this.compression !== undefined) this.compression.converter.reads = 0;
     this.defragmenter.resetCounters();
   }
 
   stop(): void {
     this.maintenance.stop();
+    this.compression?.stop();
     this.defragmenter.end();
+    this.compactor.end();
   }
 
   private makeEviction(): Eviction {
@@ -143,6 +190,7 @@ export class DatabasesCron {
       config,
       gate,
       keyspace,
+      compactor: this.compactor,
       clientBytes: () => memory.recentClientBytes(),
       sample: () => memory.sample(),
       refresh: (now, minPauseMs) => memory.refresh(now, minPauseMs),
@@ -151,6 +199,27 @@ export class DatabasesCron {
       latency,
       defer: (go) => clock.defer(go),
       sendPending: () => turn.end(),
+    });
+  }
+
+  private makeCompression(): Compression {
+    const { clock, config, ignoresMemoryLimit, keyspace, pauses } = this.parts;
+    const isHeld = () => pauses.has('loading') || pauses.has('migration') || pauses.has('script');
+    return new (onDemand(Compression))({ clock, config, ignoresMemoryLimit, isHeld, keyspace });
+  }
+
+  private makeCompactor(): Compactor {
+    const { clock, config, keyspace, latency, pauses } = this.parts;
+    return new Compactor({
+      keyspace,
+      collections: this.collectionMemory,
+      limitBytes: () => config.values.maxmemory,
+      micros: () => clock.micros(),
+      isHeld: () => pauses.isPaused('eviction'),
+      defer: (go) => clock.defer(go),
+      onDue: () => keyspace.meter.onFull(),
+      defragmenter: this.defragmenter,
+      onSlice: (micros) => latency.add('active-defrag-cycle', micros / 1000),
     });
   }
 
@@ -175,7 +244,9 @@ export class DatabasesCron {
       collections,
       settings: () => defragSettings(config),
       micros: () => clock.micros(),
-      isHeld: () => keyspace.isBeingSaved || pauses.isPaused('eviction'),
+      maxMovedBytes: () => this.compactor.maxMovedBytes,
+      isHeld: () =>
+        this.compactor.isRunning || keyspace.isBeingSaved || pauses.isPaused('eviction'),
       later: (go, ms) => void (ms === 0 ? clock.defer(go) : clock.setTimer(go, ms)),
       onSlice: (micros) => latency.add('active-defrag-cycle', micros / 1000),
     });

@@ -26,14 +26,14 @@ import { IN_PROCESS, type Peer } from '../server/clients/peers.js';
 import type { TimeSlices } from '../server/clients/time-slices.js';
 import { StreamTransport } from '../server/clients/transport.js';
 import type { Turn } from '../server/clients/turn.js';
-import type { ServerClock } from '../server/clock.js';
+import type { ServerClock } from '../server/clock/clock.js';
 import { CommandTable } from '../server/command-table/command-table.js';
 import type { Config } from '../server/config/config.js';
 import { Cron } from '../server/cron.js';
 import type { Execution } from '../server/execution/execution.js';
 import { Gate } from '../server/execution/gate.js';
 import type { ServerLifecycle } from '../server/lifecycle.js';
-import type { ServerLog } from '../server/log.js';
+import type { ServerLog } from '../server/log/log.js';
 import type { Migrations } from '../server/migration/migrations.js';
 import type { ModuleParts } from '../server/module-parts.js';
 import type { AcceptPolicy } from '../server/network/accept-policy.js';
@@ -189,7 +189,7 @@ export class Server implements ServerApi {
     this.latency = new LatencyMonitor(clock);
     this.propagation = makePropagation(this);
     this.hotKeys = makeHotKeys(this);
-    this.slowCommands = new SlowCommands(this.slowLog, this.latency);
+    this.slowCommands = new SlowCommands(this.slowLog, this.latency, this.stats);
     this.execution = makeExecution(this);
 
     this.clients = makeClients(this, options);
@@ -205,7 +205,7 @@ export class Server implements ServerApi {
     this.replication = makeReplication(this, options);
     this.scripting = makeScripting(this, options, (forked) => new Server(forked));
     this.migration = makeMigrations(this);
-    this.longReads = makeLongReads(this);
+    this.longReads = makeLongReads(this, options);
     this.databasesCron = makeDatabasesCron(this, options);
 
     this.spareFiles = new SpareFiles(log);

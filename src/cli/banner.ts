@@ -3,18 +3,18 @@
  * to connect.
  */
 import { resolve } from 'node:path';
-import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
+import { RESPD_VERSION } from '../platform/version.js';
 import type { ServerApi } from '../server/api/server.js';
 import type { RunRequest } from '../server/config/command-line.js';
 import { valueText } from '../server/config/hints.js';
 import { reachableAt } from '../server/network/listeners.js';
 
-export function logStart({ config, log, mode }: ServerApi, request: RunRequest): void {
-  const { values } = config;
+export function logStart({ config, log }: ServerApi, request: RunRequest): void {
   const pid = process.pid;
+  const version = config.values['redis-version'];
   log.notice('oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo');
   log.notice(
-    `Redis version=${REDIS_VERSION}, bits=64, commit=00000000, modified=0, pid=${pid}, just ` +
+    `Redis version=${version}, bits=64, commit=00000000, modified=0, pid=${pid}, just ` +
       `started (respd ${RESPD_VERSION} on Node.js ${process.version})`,
   );
   if (
@@ -29,10 +29,14 @@ export function logStart({ config, log, mode }: ServerApi, request: RunRequest):
   } else {
     log.notice('Configuration loaded');
   }
+}
+
+/** Logs the mode and the port, with the logo on a terminal. */
+export function logMode({ config: { values }, log, mode }: ServerApi): void {
   const isTerminal = process.stdout.isTTY === true && values.logfile === '';
   const port = values.port || values['tls-port'];
   if (isTerminal || values['always-show-logo']) {
-    for (const line of logo(mode, port, pid)) log.notice(line);
+    for (const line of logo(values['redis-version'], mode, port, process.pid)) log.notice(line);
   } else {
     log.notice(`Running mode=${mode}, port=${port}.`);
   }
@@ -44,9 +48,9 @@ export function logFirstSteps({ config: { values }, log, mode }: ServerApi): voi
     ...(values.appendonly ? [values.appenddirname] : []),
     ...(values.save.length > 0 ? [values.dbfilename] : []),
   ].map((name) => resolve(values.dir, name));
-  if (files.length > 0) log.notice(`Data are kept in ${files.join(' and ')}`);
+  if (files.length > 0) log.notice(`Data is saved in ${files.join(' and ')}`);
   else if (mode !== 'sentinel')
-    log.notice('Data are in memory only. save or appendonly would keep them.');
+    log.notice('Persistence is off. Set save or appendonly to keep data across restarts.');
   log.notice(`To type commands: respd cli ${valueText(clientArguments(values))}`);
 }
 
@@ -70,10 +74,10 @@ function clientArguments(values: ServerApi['config']['values']): string[] {
   ];
 }
 
-function logo(mode: string, port: number, pid: number): string[] {
+function logo(version: string, mode: string, port: number, pid: number): string[] {
   return [
     '',
-    `   ┌──────┐   respd ${RESPD_VERSION}, speaks Redis ${REDIS_VERSION}`,
+    `   ┌──────┐   respd ${RESPD_VERSION}, speaks Redis ${version}`,
     `   │ ▪▪▪▪ │   Running in ${mode} mode`,
     `   │ ▪▪▪▪ │   Port: ${port}`,
     `   └──────┘   PID: ${pid}`,

@@ -1,6 +1,7 @@
 /**
  * Handles uncaught exceptions. A system error is logged, and the server keeps running. Any other
- * error ends the process, with a crash report in the server log and a failure exit status.
+ * error ends the process, with a crash report in the server log and a failure exit status. So does a
+ * violated invariant, even inside a command.
  *
  * An exception from inside the server has left some operation half done. But an error that Node.js
  * raises by itself (a socket, a child process, a full disk) has no server code on its stack, and is
@@ -10,9 +11,10 @@
 
 import type { CrashSignal } from '../app/debug.js';
 import type { Server } from '../app/server.js';
+import { watchInvariants } from '../platform/invariant.js';
 import { stackOf } from '../platform/stack-trace.js';
-import type { OpenLog } from '../server/log.js';
-import { LogThrottle } from '../server/log-throttle.js';
+import type { OpenLog } from '../server/log/log.js';
+import { LogThrottle } from '../server/log/log-throttle.js';
 
 export class Failures {
   /**
@@ -30,6 +32,7 @@ export class Failures {
       endBySignal('SIGABRT', log);
     });
     process.on('uncaughtException', (error) => this.uncaught(error));
+    watchInvariants((error) => this.end(error));
     // Writes fail after the terminal was closed.
     for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   }
@@ -43,7 +46,7 @@ export class Failures {
   private uncaught(error: Error): void {
     if (!this.isServing || !isOfSystem(error)) this.end(error);
     if (!this.throttle.allows(error.message)) return;
-    this.log.warning(`The system has failed, and the server serves on: ${stackOf(error)}`);
+    this.log.warning(`A system call failed, and the server keeps running: ${stackOf(error)}`);
   }
 }
 

@@ -18,6 +18,11 @@ const CHILD_MARK = 'RESPD_DAEMON_CHILD';
 /** The contents of the configuration files, by path. */
 export type FilesRead = ReadonlyMap<string, Uint8Array>;
 
+/** The child's report of success, with the text that the parent prints for it. */
+interface Ready {
+  readonly output: string;
+}
+
 export function isDaemonChild(): boolean {
   return process.env[CHILD_MARK] !== undefined;
 }
@@ -40,8 +45,9 @@ export function daemonize(workingDirectory: string, filesRead: FilesRead): Promi
       process.stderr.write(message);
       process.exitCode = 1;
     };
-    child.once('message', (message) => {
-      if (message !== 'ready') fail(String(message));
+    child.once('message', (message: string | Ready) => {
+      if (typeof message === 'string') fail(message);
+      else if (message.output !== '') process.stdout.write(message.output);
       child.disconnect();
       child.unref();
       resolve();
@@ -67,8 +73,8 @@ export async function filesOfParent(): Promise<FilesRead> {
   });
 }
 
-/** In the child: reports `ready`, or the reason for the failure, to the parent. */
-export function notifyParent(message: string): void {
+/** In the child: reports success, or the reason for the failure, to the parent. */
+export function notifyParent(message: string | Ready): void {
   if (process.send === undefined || !isDaemonChild()) return;
   process.send(message, () => {
     if (process.connected) process.disconnect();

@@ -7,7 +7,9 @@
  * NODE_OPTIONS asks for stays open, but with a warning, because the variable may be set by
  * accident.
  */
+
 import { URL } from 'node:url';
+import { isDebuggerRequested } from '../platform/runtime.js';
 import { setImmediate } from '../platform/timers.js';
 
 /** Makes SIGUSR1 do nothing. Call it as early as possible. */
@@ -39,14 +41,8 @@ export async function checkDebugger(): Promise<string[]> {
     return lines;
   }
   lines.push(
-    `Node.js's debugger listens on ${new URL(url).host}: who can connect to it can run any code in ` +
+    `Node.js's debugger listens on ${new URL(url).host}: anyone who can connect to it can run any code in ` +
       'this server. Start it without --inspect.',
   );
   return lines;
-}
-
-/** Whether Node.js was started with --inspect or one of its variants. */
-export function isDebuggerRequested(): boolean {
-  const options = [...process.execArgv, process.env['NODE_OPTIONS'] ?? ''];
-  return options.some((option) => option.includes('--inspect'));
 }

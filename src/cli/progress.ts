@@ -2,7 +2,7 @@
 
 import { performance } from 'node:perf_hooks';
 import type { Server } from '../app/server.js';
-import type { ServerLog } from '../server/log.js';
+import type { ServerLog } from '../server/log/log.js';
 import { ProgressBar } from '../text/progress-bar.js';
 
 export function showProgress(server: Server, log: ServerLog): void {

@@ -5,14 +5,15 @@
 import { join } from 'node:path';
 import type { Log } from '../server/api/log.js';
 import type { Config } from '../server/config/config.js';
+import type { FreePorts } from '../server/network/network.js';
 
 const FOLDER = 'respd-tls';
 
 /** @throws Error if the directory cannot be written */
-export async function applyQuickTls(config: Config, log: Log): Promise<void> {
+export async function applyQuickTls(config: Config, log: Log, freePorts: FreePorts): Promise<void> {
   const { values } = config;
   // The two are equal when CONFIG REWRITE has saved the tls-port that these options set last time.
-  if (values['tls-port'] === 0 || values['tls-port'] === values.port) {
+  if (!freePorts.has('tls-port') && [0, values.port].includes(values['tls-port'])) {
     config.force('tls-port', values.port);
     config.force('port', 0);
   }

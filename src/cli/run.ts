@@ -7,14 +7,16 @@
  * open), exit status 1, and nothing left behind.
  */
 
+import { slowCronWhenIdle } from '../app/idle-cron.js';
 import { commandsOf } from '../app/mode.js';
 import { Server } from '../app/server.js';
 import type { ServerOptions } from '../app/server-options.js';
+import { onDemand } from '../platform/on-demand.js';
 import { mapUncaughtStacks } from '../platform/stack-trace.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import { AclStartError } from '../server/acl/acl.js';
 import { userLineRules } from '../server/acl/user-lines.js';
-import { RealClock } from '../server/clock.js';
+import { RealClock } from '../server/clock/clock.js';
 import { HELP_TEXT, parseCommandLine, type RunRequest } from '../server/config/command-line.js';
 import { Config } from '../server/config/config.js';
 import { ConfigError, fatalConfigText } from '../server/config/config-error.js';
@@ -22,8 +24,8 @@ import { toLatin1 } from '../server/config/config-text.js';
 import { type FileExtras, loadConfig } from '../server/config/file.js';
 import { nodeFiles } from '../server/config/node-files.js';
 import { configRewriter } from '../server/config/rewrite.js';
-import type { OpenLog, ServerLog } from '../server/log.js';
-import { openLog } from '../server/log.js';
+import type { OpenLog, ServerLog } from '../server/log/log.js';
+import { openLog } from '../server/log/log.js';
 import { ListenError } from '../server/network/listeners.js';
 import { openFileLimit, RESERVED_FILES } from '../server/network/open-files.js';
 import { TlsConfigError } from '../server/network/tls/pem-files.js';
@@ -31,13 +33,14 @@ import { LoadError } from '../server/persistence/loading/data-loader.js';
 import { lowerAscii } from '../text/ascii-case.js';
 import { fileErrorText, systemErrorText } from '../text/system-error.js';
 import { HttpPort } from '../web/http-port.js';
-import { logFirstSteps, logStart } from './banner.js';
+import { logFirstSteps, logMode, logStart } from './banner.js';
 import { collectAlone } from './collector.js';
 import { forgetFlushedCode, inlineMore } from './compiler.js';
 import { ConfigInput } from './config-input.js';
 import { endBySignal, Failures } from './crash.js';
 import { daemonize, filesOfParent, isDaemonChild, notifyParent } from './daemon.js';
 import { checkDebugger, keepDebuggerClosed } from './debugger.js';
+import { keepChosenPorts } from './free-ports.js';
 import { enlargeHeap } from './heap-size.js';
 import { isLaunched, joinLauncher } from './launched.js';
 import { OomScore } from './oom-score.js';
@@ -45,15 +48,17 @@ import { PidFile } from './pid-file.js';
 import { setProcessTitle } from './process-title.js';
 import { showProgress } from './progress.js';
 import { applyQuickTls } from './quick-tls.js';
+import { reportAddresses } from './report-addresses.js';
 import {
   applySentinelDefaults,
   dropServerDirectives,
   sentinelFileRefusal,
 } from './sentinel-start.js';
-import { handleSignals } from './signals.js';
+import { exitWithParent, handleSignals } from './signals.js';
 import { runSubprogram } from './subprograms.js';
 import { Supervisor } from './supervisor.js';
 import { warmUp } from './warm-up.js';
+import { limitYoungGeneration } from './young-generation.js';
 
 /** The first line has redis-server's format, because programs parse it. */
 const VERSION_TEXT =
@@ -101,6 +106,10 @@ async function runServer(request: RunRequest): Promise<void> {
   const { config, extras } = readConfig(request, input);
   const { values } = config;
   if (values.daemonize && !isDaemonChild() && values.supervised === 'no') {
+    if (request.exitsWithParent)
+      failWithoutLog(
+        "--exit-with-parent can't be used with daemonize yes: a daemon has no parent.\n",
+      );
     await daemonize(workingDirectory, input.filesRead);
     return;
   }
@@ -110,9 +119,10 @@ async function runServer(request: RunRequest): Promise<void> {
   const log = openServerLog(config, request);
   const refusal = request.isSentinel ? sentinelFileRefusal(request.configFile) : undefined;
   if (refusal !== undefined) fail(log, refusal);
+  const freePorts = new Set(request.freePorts);
   if (request.wantsTls)
-    await applyQuickTls(config, log).catch((error) =>
-      fail(log, `--tls can't make its certificate: ${fileErrorText(error) ?? error.message}`),
+    await applyQuickTls(config, log, freePorts).catch((error) =>
+      fail(log, `--tls can't create its certificate: ${fileErrorText(error) ?? error.message}`),
     );
   const pidFile = new PidFile(pidFilePath(config), log);
   const supervisor = new Supervisor(values.supervised, log);
@@ -123,6 +133,7 @@ async function runServer(request: RunRequest): Promise<void> {
     clock: new RealClock(),
     configFile: request.configFile,
     isSentinel: request.isSentinel,
+    freePorts,
     ownsHeap: true,
     executable: process.argv[1],
     supervisedBy: supervisor.kind,
@@ -137,7 +148,7 @@ async function runServer(request: RunRequest): Promise<void> {
   };
   fitMaxClients(config, log);
   const server = new Server(options);
-  const web = new HttpPort(server);
+  const web = new HttpPort(server, { zeroIsAny: freePorts.has('http-port'), keepsProcess: true });
   applyRenames(server, extras);
   orConfigFailure(() => server.sentinel?.configure(extras.sentinel));
   if (request.configFile !== undefined) {
@@ -146,14 +157,16 @@ async function runServer(request: RunRequest): Promise<void> {
     }));
   }
   logStart(server, request);
+  if (request.freePorts === undefined) logMode(server);
   for (const warning of extras.warnings) log.warning(warning);
   if (heapAdvice !== undefined) log.notice(heapAdvice);
-  await serve(server, request, { extras, log, oomScore, pidFile, supervisor, web });
+  await serve(server, request, { extras, freePorts, log, oomScore, pidFile, supervisor, web });
 }
 
 /** What `runServer` has prepared besides the server. */
 interface ProcessParts {
   readonly extras: FileExtras;
+  readonly freePorts: Set<string>;
   readonly log: OpenLog;
   readonly oomScore: OomScore;
   readonly pidFile: PidFile;
@@ -163,10 +176,11 @@ interface ProcessParts {
 
 /** Installs the signal handlers, listens, loads the data, and reports that the server is ready. */
 async function serve(server: Server, request: RunRequest, parts: ProcessParts): Promise<void> {
-  const { extras, log, oomScore, pidFile, supervisor, web } = parts;
+  const { extras, freePorts, log, oomScore, pidFile, supervisor, web } = parts;
   const { config } = server;
   const failures = new Failures(server, log);
   handleSignals(server, log);
+  if (request.exitsWithParent) exitWithParent(server);
   process.once('exit', () => server.appendOnly.locks.release());
   showProgress(server, log);
   setProcessTitle(server, request.configFile);
@@ -185,20 +199,43 @@ async function serve(server: Server, request: RunRequest, parts: ProcessParts): 
   if (server.network.listeners().length === 0) {
     fail(log, 'Configured to not listen anywhere, exiting.');
   }
+  if (request.freePorts !== undefined) {
+    keepChosenPorts(server, web, freePorts);
+    setProcessTitle(server, request.configFile);
+    logMode(server);
+  }
   for (const warning of await checkDebugger()) log.warning(warning);
   if (isLaunched()) await joinLauncher(server);
   pidFile.write();
-  notifyParent('ready');
+  if (request.addressesFile === undefined) notifyParent({ output: '' });
   log.notice('Server initialized');
   failures.isServing = true;
   if (!request.isSentinel && !(await loadData(server, log, failures))) return;
+  server.cron.every(
+    100,
+    limitYoungGeneration(() => server.config.values.maxmemory),
+  );
   server.begin();
+  slowCronWhenIdle(server);
+  announce(server, request, parts);
   if (!isLaunched()) logFirstSteps(server);
   for (const { kind } of server.network.listeners()) {
     log.notice(`Ready to accept connections ${kind}`);
   }
   supervisor.ready();
   if (!request.isSentinel) void warmUp(server);
+}
+
+/** Writes the addresses file, for which a daemon's parent has been waiting. */
+function announce(server: Server, request: RunRequest, { log, pidFile, web }: ProcessParts): void {
+  const { addressesFile: path, wantsTls = false } = request;
+  if (path === undefined) return;
+  try {
+    notifyParent({ output: onDemand(reportAddresses)(path, server, web, wantsTls) });
+  } catch (error) {
+    pidFile.remove();
+    fail(log, `Can't write the addresses file: ${systemErrorText(error)} (${path})`);
+  }
 }
 
 /** @returns false if the server was stopped during the load */
@@ -209,6 +246,7 @@ async function loadData(server: Server, log: ServerLog, failures: Failures): Pro
     if (!(error instanceof LoadError)) failures.end(error as Error);
     // The details are already in the server log.
     if (error.lastWords !== undefined) log.warning(error.lastWords);
+    notifyParent("Can't load the data. Check the server log.\n");
     process.exit(1);
   }
 }
@@ -259,12 +297,21 @@ function orConfigFailure<T>(read: () => T): T {
   }
 }
 
-function openServerLog(config: Config, { isSentinel }: RunRequest): OpenLog {
+function openServerLog(config: Config, { addressesFile, isSentinel }: RunRequest): OpenLog {
   const { loglevel, logfile, daemonize: isDaemon } = config.values;
   try {
     const file = logfile === '' && isDaemon && isDaemonChild() ? '/dev/null' : logfile;
     const role = isSentinel ? () => 'X' : () => (config.values.replicaof === null ? 'M' : 'S');
-    const log = openLog({ level: loglevel, file, format: config.values['log-format'], role });
+    const usesStderr = addressesFile === '-';
+    const { 'syslog-ident': ident, 'syslog-facility': facility } = config.values;
+    const log = openLog({
+      level: loglevel,
+      file,
+      usesStderr,
+      format: config.values['log-format'],
+      role,
+      syslog: config.values['syslog-enabled'] ? { ident, facility } : undefined,
+    });
     process.once('exit', () => log.finish());
     config.onChange(['loglevel', 'log-format'], (now) => {
       log.setLevel(now.loglevel);
@@ -305,7 +352,7 @@ function startFailure(error: unknown, { values }: Config, log: ServerLog): strin
   if (error.code === 'EADDRINUSE') {
     const option = error.kind === 'tcp' ? '--port' : `--${error.kind}-port`;
     log.warning(
-      `Another program has port ${error.port}. End it, or take another port: ${option} ${error.port! + 1}`,
+      `Port ${error.port} is in use by another program. Stop it, or use another port: ${option} ${error.port! + 1}`,
     );
   }
   return `Failed listening on port ${error.port} (${error.kind}), aborting.`;

@@ -13,12 +13,28 @@
  */
 
 import type { Server } from '../app/server.js';
+import { onDemand } from '../platform/on-demand.js';
+import { setInterval } from '../platform/timers.js';
 import type { Log } from '../server/api/log.js';
+import { onParentExit } from './parent-watch.js';
 
 const IS_WINDOWS = process.platform === 'win32';
 const TERMINATING = IS_WINDOWS ? ['SIGTERM', 'SIGHUP', 'SIGBREAK'] : ['SIGTERM'];
 const IGNORED = IS_WINDOWS ? [] : ['SIGHUP', 'SIGALRM'];
 const REFUSED = ['SIGQUIT', 'SIGUSR2', 'SIGVTALRM', 'SIGIO', 'SIGPWR', 'SIGXCPU'] as const;
+const SHUTDOWN_RETRY_MS = 100;
+
+/** `--exit-with-parent`: the parent's end acts like SIGTERM, but a failed save does not cancel it. */
+export function exitWithParent({ config, lifecycle, log }: Server): void {
+  const shutDown = (): void =>
+    lifecycle.shutdownBySignal([...config.values['shutdown-on-sigterm'], 'force']);
+  onDemand(onParentExit)(() => {
+    log.warning('The parent process has ended, scheduling shutdown...');
+    shutDown();
+    // The request is ignored during another shutdown, which may still fail.
+    setInterval(shutDown, SHUTDOWN_RETRY_MS).unref();
+  });
+}
 
 export function handleSignals(server: Server, log: Log): void {
   const { config, lifecycle } = server;
@@ -47,7 +63,7 @@ export function handleSignals(server: Server, log: Log): void {
   for (const name of IGNORED) process.on(name, () => {});
   for (const name of REFUSED) {
     process.on(name, () =>
-      log.notice(`Received ${name}, which does nothing. SIGTERM ends the server.`),
+      log.notice(`Received ${name}, which is ignored. Send SIGTERM to stop the server.`),
     );
   }
 }

@@ -1,9 +1,11 @@
-/** Recognizes `respd cli` and `respd cluster` on the command line. */
+/** Recognizes `respd cli`, `respd cluster` and `respd run` on the command line. */
 import { createRequire } from 'node:module';
 
 /** @returns false if a configuration file has that name: the arguments are then for a server */
-export function namesSubprogram([first]: readonly string[], name: 'cli' | 'cluster'): boolean {
-  if (first !== name) return false;
+export function namesSubprogram(args: readonly string[], name: 'cli' | 'cluster' | 'run'): boolean {
+  if (args[0] !== name) return false;
+  // Many projects have a script that is called `run`.
+  if (name === 'run' && args.includes('--')) return true;
   // An `import` of node:fs would load its promise API and streams at every start.
   const fs: typeof import('node:fs') = createRequire(import.meta.url)('node:fs');
   return !fs.statSync(name, { throwIfNoEntry: false })?.isFile();

@@ -19,10 +19,10 @@ import { abandon } from '../datastructs/memory/scratch.js';
 import { FrameKind } from '../persistence/snapshot/frames.js';
 import type { WorkerEvents, WorkerLauncher } from '../persistence/snapshot/worker-process.js';
 import { setImmediate } from '../platform/timers.js';
-import { RealClock } from '../server/clock.js';
+import { RealClock } from '../server/clock/clock.js';
 import { Config } from '../server/config/config.js';
 import { nodeFiles } from '../server/config/node-files.js';
-import { silentLog } from '../server/silent-log.js';
+import { silentLog } from '../server/log/silent-log.js';
 
 /** The number of pipelines, and of requests in each. */
 const PIPELINES = 300;

@@ -12,6 +12,7 @@
  * failed over.
  */
 import type { Duplex } from 'node:stream';
+import { crc16 } from '../keyspace/key-slot.js';
 import { onDemand } from '../platform/on-demand.js';
 import { Args } from '../resp/args.js';
 import { ReplyError } from '../resp/reply-error.js';
@@ -114,8 +115,8 @@ export class Cluster implements ClusterApi, ServerPart {
       sibling: (id) => this.sibling(id)?.definitions,
       save: (lines) => {
         this.store.definitions = lines;
-        this.store.saveSoon();
-        this.hasAdminChanges = true;
+        // With fsync: an index that is in the AOF but has no version would conflict with later changes.
+        this.store.save();
       },
     });
     return this.shared;
@@ -143,6 +144,11 @@ export class Cluster implements ClusterApi, ServerPart {
     this.store.read(text);
     this.role.restore(view.myself);
     this.parts.routes.update(view);
+  }
+
+  /** The bound port of the bus, which may differ from the announced one. */
+  get busPort(): number {
+    return this.listener.port;
   }
 
   /** @throws ListenError, TlsConfigError */
@@ -297,6 +303,11 @@ export class Cluster implements ClusterApi, ServerPart {
 
   publish(channel: Uint8Array, message: Uint8Array, kind: 'channel' | 'shard'): void {
     this.state.publish(channel, message, kind === 'shard');
+  }
+
+  get secretChecksum(): number {
+    const secret = Buffer.from(this.state.view.secret);
+    return crc16(secret, 0, secret.length);
   }
 
   dropPackets(type: number): void {

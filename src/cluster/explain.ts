@@ -2,14 +2,16 @@
  * CLUSTER EXPLAIN: describes the cluster's problems and their fixes in plain sentences. It sends no
  * packets, and only compares the local view with the last packet header received from each node.
  */
+
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
+import { toRanges } from '../server/api/cluster/slot-moves.js';
 import { type Header, MessageFlag, NodeFlag } from './bus/packet.js';
 import { nodeFacts } from './node-line.js';
 import type { NodesStore } from './nodes-store.js';
 import type { SlotMoves } from './slot-migration/slot-moves.js';
 import type { ClusterNode } from './state/cluster-node.js';
 import type { ClusterState } from './state/cluster-state.js';
-import { hasSlot, toRanges, toSlots } from './state/slot-map.js';
+import { hasSlot, toSlots } from './state/slot-map.js';
 import { slotsIn } from './state/slot-table.js';
 import type { ClusterView } from './state/view.js';
 
@@ -37,8 +39,8 @@ export class Explainer {
     const findings = [...this.ofCluster(), ...this.ofSlots()];
     for (const node of nodes.values()) findings.push(...this.ofNode(node));
     const nothing = isUp
-      ? 'No node is known to disagree. There is nothing to do.'
-      : 'This master has just started, or was cut off. It waits up to 5 seconds for news of the others.';
+      ? 'No problems were found.'
+      : 'This master has just started, or was partitioned. It waits up to 5 seconds to hear from the other nodes.';
     return [
       `The cluster is ${isUp ? 'up' : 'down'}, as this node sees it. Nodes: ${nodes.size}. Masters with slots: ${size}.`,
       ...(findings.length > 0 ? findings : [nothing]),
@@ -49,10 +51,10 @@ export class Explainer {
     const { nodes, quorum, size } = this.view;
     const working = [...nodes.values()].filter((node) => node.isVoter && node.isWorking).length;
     if (size > 0 && working < quorum) {
-      yield `This node reaches ${working} of ${size} masters, and it takes ${quorum} to serve or to elect. Check the network. If the others are gone for good, send CLUSTER FAILOVER TAKEOVER to their replicas.`;
+      yield `This node reaches ${working} of ${size} masters, but needs ${quorum} to serve clients or hold an election. Check the network. If the others are permanently lost, send CLUSTER FAILOVER TAKEOVER to their replicas.`;
     }
     if (this.store.failure !== undefined) {
-      yield `This node can't write its cluster-config-file (${this.store.failure}), so it gives no vote. Repair the disk or the folder.`;
+      yield `This node can't write its cluster-config-file (${this.store.failure}), so it cannot vote. Check the disk and the directory's permissions.`;
     }
   }
 
@@ -61,11 +63,11 @@ export class Explainer {
     const all = toSlots([{ from: 0, to: SLOT_COUNT - 1 }]);
     const free = all.filter((slot) => slots.owners[slot] === undefined);
     if (free.length > 0) {
-      yield `Nobody serves ${named(free)}. Send CLUSTER ADDSLOTSRANGE to a master, or run ${FIX}.`;
+      yield `No node serves ${named(free)}. Send CLUSTER ADDSLOTSRANGE to a master, or run ${FIX}.`;
     }
     if (!myself.isMaster) return;
     if (disputed.length > 0) {
-      yield `This node does not serve ${named(toSlots(disputed))}: another master claims the same under the same epoch, and this node can't save a new one. Repair its disk, or send CLUSTER BUMPEPOCH to the other master.`;
+      yield `This node does not serve ${named(toSlots(disputed))}: another master has a claim with the same config epoch, and this node can't save a new one. Repair its disk, or send CLUSTER BUMPEPOCH to the other master.`;
     }
     for (const [way, open] of [
       ['to', slots.migrating],
@@ -79,28 +81,28 @@ export class Explainer {
       this.state.view.serves(slot) || this.moves.strays.has(slot);
     const foreign = all.filter((slot) => facts.keysIn(slot) > 0 && !isExpected(slot));
     if (foreign.length > 0) {
-      yield `This node has keys of ${named(foreign)} that no client is sent to. Run ${FIX} with --cluster-search-multiple-owners.`;
+      yield `This node has unreachable keys in ${named(foreign)}, which it does not own. Run ${FIX} with --cluster-search-multiple-owners.`;
     }
   }
 
   private *ofNode(node: ClusterNode): Generator<string> {
     const name = this.name(node);
     if (node.is(NodeFlag.Handshake)) {
-      yield `Nobody has answered yet at ${node.ip}, bus port ${node.busPort}. Check that this port is open, too.`;
+      yield `No reply to the handshake yet from ${node.ip}, bus port ${node.busPort}. Check that this port is open, too.`;
     } else if (node.is(NodeFlag.NoAddress)) {
       yield `Another node has the address of ${node.id}. Send CLUSTER MEET with its new address, or CLUSTER FORGET if it is gone.`;
     } else if (node.is(NodeFlag.Fail)) yield `${name} has failed. ${this.cureFor(node)}`;
     else if (node.is(NodeFlag.Pfail)) {
-      yield `${name} does not answer this node. Other masters that say the same: ${this.state.failures.countReports(node)}. Check its process and its bus port ${node.busPort}.`;
+      yield `${name} does not answer this node (PFAIL). Failure reports from other masters: ${this.state.failures.countReports(node)}. Check its process and its bus port ${node.busPort}.`;
     } else yield* this.ofWorking(node, name);
   }
 
   private cureFor(node: ClusterNode): string {
-    if (!node.isVoter) return `It has no slots. Start it again, or send CLUSTER FORGET ${node.id}.`;
+    if (!node.isVoter) return `It has no slots. Restart it, or send CLUSTER FORGET ${node.id}.`;
     const slots = named(slotsIn(node.slots));
     const successor = [...node.replicas].find(({ isWorking }) => isWorking);
-    if (successor === undefined) return `No replica can take ${slots} over. Start it again.`;
-    return `Its replica ${this.name(successor)} has not taken ${slots} over yet: that node's log says why. CLUSTER FAILOVER FORCE there does it.`;
+    if (successor === undefined) return `No replica can take over ${slots}. Restart the node.`;
+    return `Its replica ${this.name(successor)} has not taken over ${slots} yet. Check that replica's server log, or send it CLUSTER FAILOVER FORCE.`;
   }
 
   private *ofWorking(node: ClusterNode, name: string): Generator<string> {
@@ -110,7 +112,7 @@ export class Explainer {
       yield `${name} answers this node, but not ${reporters}. Check the network between them.`;
     }
     if (node.isVoter && node.replicas.size > 0 && node.workingReplicas === 0) {
-      yield `${name} has no working replica: nobody could take its slots over.`;
+      yield `${name} has no working replica: its slots cannot fail over.`;
     }
     const said = this.lastHeaders.get(node);
     const saysDiverged = said?.isRespd && (said.messageFlags & MessageFlag.Diverged) !== 0;
@@ -124,11 +126,11 @@ export class Explainer {
     if (said.master !== '') return;
     for (const [owner, claimed] of byNode(slotsIn(said.slots), (slot) => slots.owners[slot])) {
       if (owner === node) continue;
-      yield `${name} claims ${named(claimed)} under epoch ${said.configEpoch}, and ${this.name(owner)} under epoch ${owner.configEpoch}. The greater epoch wins; if this stays, send CLUSTER BUMPEPOCH to the node that has the data.`;
+      yield `${name} claims ${named(claimed)} under epoch ${said.configEpoch}, and ${this.name(owner)} under epoch ${owner.configEpoch}. The greater epoch wins; if the conflict persists, send CLUSTER BUMPEPOCH to the node that has the data.`;
     }
     const dropped = slotsIn(node.slots).filter((slot) => !hasSlot(said.slots, slot));
     if (dropped.length > 0) {
-      yield `This node sends clients of ${named(dropped)} to ${name}, which no longer claims that. Run ${FIX}.`;
+      yield `This node redirects clients for ${named(dropped)} to ${name}, which has given up that claim. Run ${FIX}.`;
     }
   }
 

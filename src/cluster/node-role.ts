@@ -113,6 +113,11 @@ export class NodeRole implements ServerFacts {
     return this.parts.replication.applier.divergence.isActive;
   }
 
+  get isHeldByScript(): boolean {
+    const { replication, scripting } = this.parts;
+    return scripting.isSuspended && replication.applier.heldBytes > 0;
+  }
+
   get masterSeenMs(): number | undefined {
     return this.seenSinceFollowedMs ?? this.seenBeforeMs;
   }

@@ -98,7 +98,7 @@ export function readNodes(text: string, view: ClusterView): void {
       if (words[0] === 'vars') readEpochs(words, epochs);
       else {
         const record = readNode(words, view.settings.usesTls);
-        if (records.has(record.id)) throw new NodesFileError(`node ${record.id} is there twice`);
+        if (records.has(record.id)) throw new NodesFileError(`duplicate node ${record.id}`);
         records.set(record.id, record);
       }
     } catch (error) {
@@ -141,7 +141,7 @@ function readNode(words: readonly string[], usesTls: boolean): NodeRecord {
       continue;
     }
     const [, from, to] = SLOTS.exec(word) ?? [];
-    if (from === undefined) throw new NodesFileError(`'${word}' is no slot`);
+    if (from === undefined) throw new NodesFileError(`invalid slot '${word}'`);
     slots.push({ from: slotNumber(from), to: slotNumber(to ?? from) });
   }
   return {
@@ -168,7 +168,7 @@ function readAddress(text: string, usesTls: boolean): Address {
   const [place, hostname = '', ...pairs] = text.split(',');
   const values = new Map(pairs.map((pair) => pair.split('=', 2) as [string, string | undefined]));
   const colon = place!.lastIndexOf(':');
-  if (colon === -1) throw new NodesFileError(`'${place}' is no address`);
+  if (colon === -1) throw new NodesFileError(`invalid address '${place}'`);
   const [main, bus] = place!.slice(colon + 1).split('@');
   const port = portNumber(main);
   // Old files have a single port. It is the TLS port if the bus uses TLS.
@@ -194,7 +194,7 @@ function readAddress(text: string, usesTls: boolean): Address {
 
 function number(text: string | undefined, what: string): number {
   const value = /^\d+$/.test(text ?? '') ? Number(text) : Number.NaN;
-  if (!Number.isSafeInteger(value)) throw new NodesFileError(`${what} '${text}' is no number`);
+  if (!Number.isSafeInteger(value)) throw new NodesFileError(`${what} '${text}' is not a number`);
   return value;
 }
 
@@ -217,7 +217,7 @@ function slotNumber(text: string): number {
 }
 
 function nodeId(text: string): string {
-  if (!ID.test(text)) throw new NodesFileError(`'${text}' is no id of a node`);
+  if (!ID.test(text)) throw new NodesFileError(`invalid node ID '${text}'`);
   return text;
 }
 

@@ -98,13 +98,14 @@ export class NodesStore {
     const whole = text.slice(0, text.length - lastLine.length) + kept;
     const knowsItself = MYSELF.test(whole);
     if (knowsItself) readNodes(whole, view);
-    else if (!/^[0-9a-z]{40} /.test(text)) throw new NodesFileError('line 1: it names no node');
+    else if (!/^[0-9a-z]{40} /.test(text))
+      throw new NodesFileError('line 1: the file lists no nodes');
     view.lastVoteEpoch = view.currentEpoch;
     replaceSmallFile(this.parts.disk!, `${this.path}.torn`, Buffer.from(text, 'latin1'));
     const outcome = knowsItself
-      ? 'The other nodes will tell what is missing.'
-      : 'It no longer names this node, which starts as a new one: send it CLUSTER MEET.';
-    this.parts.log.warning(`${this.path} has lost its end, and is kept as *.torn. ${outcome}`);
+      ? 'The missing entries will be learned from the other nodes.'
+      : "This node's own entry is lost, so it starts as a new node: send it CLUSTER MEET.";
+    this.parts.log.warning(`${this.path} is truncated. A copy is kept as *.torn. ${outcome}`);
   }
 
   /** Returns '' if the file does not exist. */
@@ -151,13 +152,13 @@ export class NodesStore {
     try {
       if (!this.appendToJournal(text, outlasts)) this.replaceFile(disk, text, outlasts);
       this.failure = undefined;
-      if (before !== undefined) log.notice(`${this.path} can be written again.`);
+      if (before !== undefined) log.notice(`${this.path} is writable again.`);
     } catch (error) {
       this.failure = systemErrorText(error);
       if (this.failure !== before) {
         log.warning(
           `Could not write the cluster config file ${this.path}: ${this.failure}. ` +
-            'This node serves on, but gives no vote and takes no new epoch until it can.',
+            'This node keeps serving, but cannot vote or change its epoch until the file is writable.',
         );
       }
     }

@@ -11,7 +11,7 @@ import type { MemoryApi } from '../server/api/server.js';
 import type { Blocking } from '../server/blocking/blocking.js';
 import type { Clients } from '../server/clients/clients.js';
 import type { Turn } from '../server/clients/turn.js';
-import type { ServerClock } from '../server/clock.js';
+import type { ServerClock } from '../server/clock/clock.js';
 import type { CommandTable } from '../server/command-table/command-table.js';
 import type { Config } from '../server/config/config.js';
 import type { Cron } from '../server/cron.js';

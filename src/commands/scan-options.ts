@@ -1,6 +1,7 @@
 /** The cursor and options shared by SCAN, SSCAN, HSCAN and ZSCAN. */
 
 import type { Dict } from '../datastructs/dict.js';
+import { ArgCursor } from '../resp/arg-cursor.js';
 import type { Args } from '../resp/args.js';
 import { SYNTAX_ERROR } from '../resp/errors.js';
 import { ReplyError } from '../resp/reply-error.js';
@@ -70,21 +71,18 @@ export function parseScanOptions(
     noValues: false,
     withType: false,
   };
-  for (let i = from; i < args.count; i += 2) {
-    if (keyword !== undefined && args.is(i, keyword)) {
+  const cursor = new ArgCursor(args, from);
+  while (cursor.hasNext) {
+    if (keyword !== undefined && cursor.take(keyword)) {
       options[keyword === 'WITHTYPE' ? 'withType' : 'noValues'] = true;
-      i--;
-      continue;
-    }
-    if (i + 1 === args.count) throw SYNTAX_ERROR;
-    if (args.is(i, 'COUNT')) {
-      options.count = args.int(i + 1);
+    } else if (cursor.take('COUNT')) {
+      options.count = cursor.int();
       if (options.count < 1) throw SYNTAX_ERROR;
-    } else if (args.is(i, 'MATCH')) {
-      const pattern = args.view(i + 1);
+    } else if (cursor.take('MATCH')) {
+      const pattern = cursor.view();
       options.pattern = pattern.length === 1 && pattern[0] === STAR ? undefined : pattern;
-    } else if (takesType && args.is(i, 'TYPE')) {
-      options.type = untilNul(args.text(i + 1)).toLowerCase();
+    } else if (takesType && cursor.take('TYPE')) {
+      options.type = untilNul(cursor.text()).toLowerCase();
     } else throw SYNTAX_ERROR;
   }
   return options;

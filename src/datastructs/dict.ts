@@ -33,6 +33,7 @@ import { blockSize, lengthBytes, readLength, writeLength } from './block-lengths
 import { DOUBLE_FIELD } from './double-field.js';
 import type { EntryMarks } from './entry-marks.js';
 import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT, sameClass } from './memory/arena.js';
+import type { ArenaGroup } from './memory/arena-group.js';
 import type { MemoryMeter } from './memory/memory-meter.js';
 import { copyBytes, sameBytes } from './memory/move-bytes.js';
 import { type BigArray, release } from './memory/release.js';
@@ -44,10 +45,14 @@ const ENTRY_SHIFT = 18;
 const ENTRY_MASK = (1 << ENTRY_SHIFT) - 1;
 /** The initial entry capacity. It is low because there may be many small collections. */
 const FIRST_ENTRIES = 8;
+/** A smaller entry table is not worth shortening. */
+const SHRUNK_FROM_BYTES = 4096;
 const MIN_BUCKETS = 4;
 const MAX_BUCKETS = 1 << 29;
 /** The maximum number of empty buckets that one rehash step visits. */
 const EMPTY_VISITS = 10;
+/** Per `removeDense`. A shrink takes up to two steps per entry, and should end while half of them are left. */
+const DENSE_REHASH_STEPS = 4;
 /** The maximum factor by which one resize shrinks the table. */
 const MAX_SHRINK = 1024;
 /** The number of buckets whose entries are prefetched together during rehashing. */
@@ -71,7 +76,7 @@ const META = 3;
 /** The number of 32-bit words per entry. */
 export const EntryWords = { WithMeta: 4, WithoutMeta: 3 } as const;
 
-const BUCKET_BYTES = 4;
+export const BUCKET_BYTES = 4;
 /** The load factor above which a table grows even beyond the memory limit, as in Redis. */
 const MAX_LOAD_FACTOR = 1.618;
 /** Greater than any entry number. */
@@ -123,6 +128,9 @@ export class Dict {
   /** The `tableBytes` last reported to the meter. */
   private meteredBytes = DOUBLE_FIELD;
 
+  /** Set once a database's dict has blocks in several arenas. `arena` is then the one for new blocks. */
+  group: ArenaGroup | undefined = undefined;
+
   /** Notified when a rehash ends. */
   owner: TableOwner | undefined = undefined;
 
@@ -170,10 +178,17 @@ export class Dict {
     while (e !== 0) {
       const words = this.entries[e >>> ENTRY_SHIFT]!;
       const at = (e & ENTRY_MASK) * this.stride;
-      if (words[at] === hash && this.keyIs(words[at + BLOCK]!, key, off, len)) return e;
+      if (words[at] === hash && this.keyIs(e, words[at + BLOCK]!, key, off, len)) return e;
       e = words[at + NEXT]!;
     }
     return 0;
+  }
+
+  /** Returns an entry whose key has this hash, or 0. */
+  findHash(hash: number): number {
+    let e = this.chain(hash);
+    while (e !== 0 && this.hashOf(e) !== hash) e = this.nextOf(e);
+    return e;
   }
 
   /**
@@ -217,6 +232,7 @@ export class Dict {
       }
       left = again;
     }
+    if (this.group !== undefined) blocks = 0;
     for (let i = 0; i < blocks; i++) {
       const block = scratch[BLOCKS + i]!;
       sum ^= bytes[block >>> SEGMENT_SHIFT]![(block & SEGMENT_MASK) << 3]!;
@@ -247,6 +263,7 @@ export class Dict {
   prefetchKeys(numbers: Int32Array, count: number): void {
     const { bytes } = this.arena;
     for (let i = 0; i < count; i++) PREFETCH_SCRATCH[i] = this.blockOf(numbers[i]!);
+    if (this.group !== undefined) return;
     let sum = 0;
     for (let i = 0; i < count; i++) {
       const block = PREFETCH_SCRATCH[i]!;
@@ -258,7 +275,7 @@ export class Dict {
   /** Points `buf`, `keyOff`, `keyLen`, `valOff` and `valLen` at the entry's key and value. */
   locate(e: number): void {
     const block = this.entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride + BLOCK]!;
-    const bytes = this.arena.bytes[block >>> SEGMENT_SHIFT]!;
+    const bytes = this.arenaOf(e).bytes[block >>> SEGMENT_SHIFT]!;
     let at = (block & SEGMENT_MASK) << 3;
     this.buf = bytes;
     let keyLen = bytes[at]!;
@@ -295,12 +312,14 @@ export class Dict {
   ): number {
     if (this.rehashAt >= 0) this.rehashStep();
     else if (this.size > this.mask) this.grow();
-    const block = this.makeBlock(len, valLen);
+    const { arena } = this;
+    const block = this.makeBlock(arena, len, valLen);
     const bytes = this.buf;
     const to = this.keyOff;
     copyBytes(key, off, len, bytes, to);
 
     const e = this.takeEntry();
+    this.group?.setArena(e, arena);
     const words = this.entries[e >>> ENTRY_SHIFT]!;
     const at = (e & ENTRY_MASK) * this.stride;
     words[at] = hash;
@@ -315,8 +334,8 @@ export class Dict {
     return e;
   }
 
-  /** Resizes the entry's value to `valLen` bytes, keeping its prefix, and locates it. */
-  resizeValue(e: number, valLen: number): void {
+  /** Resizes the entry's value to `valLen` bytes, keeping up to `keptLen` of them, and locates it. */
+  resizeValue(e: number, valLen: number, keptLen: number = valLen): void {
     this.locate(e);
     const oldVal = this.valLen;
     if (valLen === oldVal) return;
@@ -325,21 +344,24 @@ export class Dict {
     const newSize = blockSize(keyLen, valLen);
     const words = this.entries[e >>> ENTRY_SHIFT]!;
     const at = (e & ENTRY_MASK) * this.stride + BLOCK;
-    const keep = Math.min(oldVal, valLen);
+    const keep = Math.min(oldVal, keptLen);
+    const from = this.arenaOf(e);
     if (sameClass(oldSize, newSize)) {
       const block = words[at]!;
       if (lengthBytes(oldVal) !== lengthBytes(valLen)) {
         const shift = lengthBytes(valLen) - lengthBytes(oldVal);
         oldBuf.copyWithin(oldKey + shift, oldKey, oldKey + keyLen + keep);
       }
-      this.writeHeader(block, keyLen, valLen);
+      this.writeHeader(from, block, keyLen, valLen);
       return;
     }
     const oldBlock = words[at]!;
-    words[at] = this.makeBlock(keyLen, valLen);
+    const { arena } = this;
+    words[at] = this.makeBlock(arena, keyLen, valLen);
+    this.group?.setArena(e, arena);
     const { buf, keyOff } = this;
     copyBytes(oldBuf, oldKey, keyLen + keep, buf, keyOff);
-    this.arena.free(oldBlock, oldSize);
+    from.free(oldBlock, oldSize);
   }
 
   remove(e: number): void {
@@ -349,7 +371,7 @@ export class Dict {
     this.locate(e);
     this.unlink(e, words[at + HASH]!);
     if (this.index !== undefined) this.index.remove(e, this.buf, this.keyOff, this.keyLen);
-    this.arena.free(words[at + BLOCK]!, blockSize(this.keyLen, this.valLen));
+    this.arenaOf(e).free(words[at + BLOCK]!, blockSize(this.keyLen, this.valLen));
     words[at + BLOCK] = 0;
     if (this.stride > META) words[at + META] = 0;
     if (e < this.reusedBelow) {
@@ -376,9 +398,12 @@ export class Dict {
     if (last !== e) this.renumber(last, e);
     this.entries[last >>> ENTRY_SHIFT]![(last & ENTRY_MASK) * this.stride + BLOCK] = 0;
     this.size--;
-    if (this.rehashAt >= 0) this.rehashStep();
-    // Keep one spare segment, so that a fluctuating size does not allocate and free it repeatedly.
-    if (this.entries.length - 1 > (last + ENTRY_MASK) >>> ENTRY_SHIFT) {
+    for (let i = 0; i < DENSE_REHASH_STEPS && this.rehashAt >= 0; i++) this.rehashStep();
+    // Wait for half a segment, so that a fluctuating size does not allocate and free one repeatedly.
+    if (
+      this.entries.length - 1 > (last + (ENTRY_MASK >>> 1)) >>> ENTRY_SHIFT ||
+      this.hasSparseSegment
+    ) {
       this.trim((array) => this.arena.discard(array));
     }
   }
@@ -393,6 +418,11 @@ export class Dict {
 
   setMeta(e: number, meta: number): void {
     this.entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride + META] = meta;
+  }
+
+  /** The arena of the entry's block. */
+  arenaOf(e: number): Arena {
+    return this.group === undefined ? this.arena : this.group.arenaOf(e);
   }
 
   /** The address of the entry's block. It changes only when the block is reallocated. */
@@ -608,29 +638,49 @@ export class Dict {
   }
 
   /**
-   * Releases one unused segment of entries, which takes 1 or 2 ms.
+   * Releases one unused segment of entries, which takes 1 or 2 ms, or shortens a sparse one.
    * @param give receives the segment; by default it is released immediately
    * @returns whether there was one
    */
   trim(give: (array: BigArray) => void = release): boolean {
     const last = this.entries.length - 1;
-    if (last < 1 || this.top > last << ENTRY_SHIFT) return false;
+    const isSparse = this.hasSparseSegment;
+    if (!isSparse && (last < 1 || this.top > last << ENTRY_SHIFT)) return false;
     const segment = this.entries.pop()!;
     this.entryBytes -= segment.byteLength;
+    if (isSparse) {
+      this.entries.push(segment.slice(0, this.stride << (32 - Math.clz32(this.top))));
+      this.entryBytes = this.entries[0]!.byteLength;
+    }
     if (beginsSlab(segment)) give(segment);
     this.index?.fit(this.top);
     this.updateMeter();
     return true;
   }
 
+  /** Whether there is one segment of entries, at most a quarter of which is needed. */
+  private get hasSparseSegment(): boolean {
+    const neededBytes = this.top * this.stride * Int32Array.BYTES_PER_ELEMENT;
+    return (
+      this.entries.length === 1 && this.entryBytes >= Math.max(4 * neededBytes, SHRUNK_FROM_BYTES)
+    );
+  }
+
   /** Relocates the entry's block if its segment is being emptied. @returns whether it moved */
   moveBlock(e: number): boolean {
-    const { arena } = this;
-    const block = this.blockOf(e);
-    if (!arena.isLeaving(block)) return false;
-    this.adoptBlock(e, arena);
-    arena.free(block, blockSize(this.keyLen, this.valLen));
+    const arena = this.arenaOf(e);
+    if (!arena.isLeaving(this.blockOf(e))) return false;
+    this.moveBlockTo(e, arena);
     return true;
+  }
+
+  /** @param to the block's arena, or another of `group` */
+  moveBlockTo(e: number, to: Arena): void {
+    const from = this.arenaOf(e);
+    const block = this.blockOf(e);
+    this.adoptBlock(e, from, to);
+    this.group?.setArena(e, to);
+    from.free(block, blockSize(this.keyLen, this.valLen));
   }
 
   /** Starts compacting the entry table: the highest entries are renumbered into the gaps. */
@@ -677,8 +727,8 @@ export class Dict {
     return true;
   }
 
-  /** Copies an entry's block from the arena `from` into this dict's arena. */
-  private adoptBlock(e: number, from: Arena): void {
+  /** Copies an entry's block from one arena into another. */
+  private adoptBlock(e: number, from: Arena, to: Arena = this.arena): void {
     const words = this.entries[e >>> ENTRY_SHIFT]!;
     const at = (e & ENTRY_MASK) * this.stride + BLOCK;
     const block = words[at]!;
@@ -686,9 +736,9 @@ export class Dict {
     const start = (block & SEGMENT_MASK) << 3;
     const keyLen = readLength(bytes, start);
     const valLen = readLength(bytes, start + lengthBytes(keyLen));
-    const target = this.makeBlock(keyLen, valLen);
+    const target = this.makeBlock(to, keyLen, valLen);
     words[at] = target;
-    this.arena.copyBlock(from, block, target, blockSize(keyLen, valLen));
+    to.copyBlock(from, block, target, blockSize(keyLen, valLen));
   }
 
   /** The histogram of chain lengths, for DEBUG HTSTATS: element n counts buckets with n entries. */
@@ -875,6 +925,7 @@ export class Dict {
     target[toAt + BLOCK] = words[at + BLOCK]!;
     if (this.stride > META) target[toAt + META] = words[at + META]!;
     target[toAt + NEXT] = this.putFirst(to, hash);
+    this.group?.setArena(to, this.arenaOf(e));
     if (this.index === undefined) return;
     this.locate(to);
     this.index.remove(e, this.buf, this.keyOff, this.keyLen);
@@ -882,8 +933,8 @@ export class Dict {
   }
 
   /** Whether the block's key equals these bytes. */
-  private keyIs(block: number, key: Uint8Array, off: number, len: number): boolean {
-    const bytes = this.arena.bytes[block >>> SEGMENT_SHIFT]!;
+  private keyIs(e: number, block: number, key: Uint8Array, off: number, len: number): boolean {
+    const bytes = this.arenaOf(e).bytes[block >>> SEGMENT_SHIFT]!;
     let at = (block & SEGMENT_MASK) << 3;
     const keyLen = bytes[at]!;
     if (keyLen < 128) {
@@ -898,14 +949,14 @@ export class Dict {
   }
 
   /** Allocates a block, writes its header, and locates its key and value. */
-  private makeBlock(keyLen: number, valLen: number): number {
-    const block = this.arena.alloc(blockSize(keyLen, valLen));
-    this.writeHeader(block, keyLen, valLen);
+  private makeBlock(arena: Arena, keyLen: number, valLen: number): number {
+    const block = arena.alloc(blockSize(keyLen, valLen));
+    this.writeHeader(arena, block, keyLen, valLen);
     return block;
   }
 
-  private writeHeader(block: number, keyLen: number, valLen: number): void {
-    const bytes = this.arena.bytes[block >>> SEGMENT_SHIFT]!;
+  private writeHeader(arena: Arena, block: number, keyLen: number, valLen: number): void {
+    const bytes = arena.bytes[block >>> SEGMENT_SHIFT]!;
     let at = (block & SEGMENT_MASK) << 3;
     if (keyLen < 128 && valLen < 128) {
       bytes[at] = keyLen;

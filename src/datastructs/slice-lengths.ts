@@ -12,6 +12,12 @@ export const SLICE_US = {
   rehash: 1000,
   /** Active defragmentation. It is short because it can share a turn with the cron. */
   defrag: 300,
+  /** Compaction under `maxmemory`, before one command. */
+  compaction: 1000,
+  /** Compressing strings in the background. */
+  compression: 500,
+  /** The same before one command, while memory is over `maxmemory`. */
+  compressionForWriter: 2000,
 
   /** A background snapshot runs about as long as the clients did since its last slice, within these bounds. */
   snapshotMin: 200,

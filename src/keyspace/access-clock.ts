@@ -10,6 +10,8 @@
  * The decay is computed lazily, when the counter is read. A new key starts at 5, so that it is not
  * the first to be evicted.
  *
+ * The adaptive policies use LFU's layout with their own time and counter (eviction/adaptive.ts).
+ *
  * Redis: evict.c.
  */
 import { CLOCK_MASK } from './kinds.js';
@@ -21,7 +23,19 @@ const MINUTE_MS = 60_000;
 
 /** Whether the policy counts accesses instead of recording the time of the last one. */
 export function isLfuPolicy(policy: string): boolean {
-  return policy.endsWith('-lfu');
+  return policy.endsWith('-lfu') || isAdaptivePolicy(policy);
+}
+
+export function isAdaptivePolicy(policy: string): boolean {
+  return policy.endsWith('-adaptive');
+}
+
+/** The decay to read a counter with. An adaptive policy's clock holds no minutes, so it has none. */
+export function counterDecayMinutes(values: {
+  'maxmemory-policy': string;
+  'lfu-decay-time': number;
+}): number {
+  return isAdaptivePolicy(values['maxmemory-policy']) ? 0 : values['lfu-decay-time'];
 }
 
 /** Whether the policy evicts by the time of the last access (LRU) or the last write (LRM). */

@@ -5,7 +5,7 @@
  * Nothing signals that a collection has acquired an arena or has shrunk, so the cron scans all
  * objects incrementally, and the totals are those of the last complete pass. The scan also releases
  * the empty segments of a collection that has shrunk a lot, as Maintenance does for databases.
- * Segments that are only sparse are left to collection-defragmenter.ts.
+ * Segments that are only sparse are left to defrag/pass.ts.
  */
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import type { BigArray } from '../datastructs/memory/release.js';
@@ -61,7 +61,7 @@ export class CollectionMemory {
     const give = (array: BigArray) => db.discard([array]);
     if (arena.capacityBytes - arena.usedBytes > SPARE_BYTES) arena.trim(give);
     this.roundUsed += arena.usedBytes;
-    this.roundWasted += arena.touchedBytes - arena.usedBytes;
+    this.roundWasted += arena.wastedBytes;
   }
 
   private endRound(): void {

@@ -20,6 +20,8 @@ export interface Cut<D> {
    *   not take it over, in which case `beforeChange` must be called
    */
   beforeLoss(e: number): D | undefined;
+  /** Whether the entry is partly encoded, so that its blocks must not move. */
+  isEncoding(e: number): boolean;
   /** Whether `beforeChange` would stall the event loop: the value is large and not fully encoded. */
   wouldStall(e: number): boolean;
   /**

@@ -20,43 +20,48 @@
 import { Dict } from '../datastructs/dict.js';
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import type { SipHasher } from '../datastructs/hashing/siphash.js';
-import { Arena } from '../datastructs/memory/arena.js';
-import { MAX_BUFFER_BYTES } from '../datastructs/memory/buffer-limit.js';
+import type { Arena } from '../datastructs/memory/arena.js';
+import { ArenaGroup } from '../datastructs/memory/arena-group.js';
 import { leaveToCollector } from '../datastructs/memory/collector-release.js';
 import { MemoryMeter } from '../datastructs/memory/memory-meter.js';
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
 import { type BigArray, RELEASE_MIN, release } from '../datastructs/memory/release.js';
+import type { SegmentPool } from '../datastructs/memory/segment-pool.js';
 import { readUint32, writeUint32 } from '../datastructs/memory/uint32.js';
 import { isInt64 } from '../text/int64.js';
+import { CompressedStrings, plainLength } from './compression/compressed-strings.js';
 import type { Cut } from './cut.js';
 import { EncodingLimits } from './encoding-limits.js';
 import { ExpiryTable } from './expiry-table.js';
 import type { KeyWaiters } from './key-waiters.js';
-import { CLOCK_SHIFT, isObject, KIND_MASK, Kind, VOLATILE } from './kinds.js';
+import {
+  CLOCK_SHIFT,
+  INCOMPRESSIBLE,
+  isObject,
+  KIND_MASK,
+  Kind,
+  UNUSED,
+  VOLATILE,
+} from './kinds.js';
+import { LargeString } from './large-string.js';
 import type { PlacedValue } from './module/placed-value.js';
-import { type FieldOwner, LargeString, ObjectTable, type OwnedObject } from './object-table.js';
+import { type FieldOwner, ObjectTable, type OwnedObject } from './object-table.js';
 import { SlotIndex } from './slot-index.js';
-import { SpareStrings } from './spare-strings.js';
 
 /** Longest string that shares a block with its key, in bytes. */
-export const INLINE_MAX = 4096;
+export const INLINE_MAX = 64 * 1024;
+/** A string that grows beyond this becomes a LargeString, with spare capacity. */
+export const INLINE_GROWTH_MAX = 4096;
 /** Longest `embstr` (Redis: what fits a 64-byte allocation with its headers). */
 export const EMBSTR_MAX = 44;
 /** Length of the longest 64-bit integer in decimal. */
 const INT_TEXT_MAX = 20;
 const SLOT_BYTES = 4;
 const REFERENCE_BYTES = 4;
-/** More entries than any collection in a shared arena has, so that it is relocated in one step. */
-const ALL_PLACES = 0x7fffffff;
 /** Objects of flushed keys disposed of per step: under 100 microseconds. */
 const DISPOSED_AT_ONCE = 1024;
 /** Stored instead of a slot in `fieldExpires` when no field has a TTL. */
 const NO_SLOT = -1;
-/**
- * A growing large string doubles its capacity, but adds at most this many bytes or an eighth of its
- * length, whichever is more.
- */
-const MAX_DOUBLING = 1024 * 1024;
 
 export class Database {
   /** Whether a key ever held a module value, which cannot be rewritten as commands. */
@@ -68,8 +73,8 @@ export class Database {
   hasNeededRedis8 = false;
   /** Whether a key has ever been a stream. */
   hasHadStreams = false;
-  /** Holds only this database's blocks, so that a flush can discard it whole. */
-  arena: Arena;
+  /** They hold only this database's blocks, so that a flush can discard them whole. */
+  arenas: ArenaGroup;
   dict: Dict;
   expires: ExpiryTable;
   /** The hashes that have field TTLs, each with its earliest expiry time. */
@@ -79,11 +84,15 @@ export class Database {
   objectBytes = DOUBLE_FIELD;
   /** Access clock given to new entries; kept up to date by the cron. */
   clock = 0;
+  /** Gives new entries their clock instead, under an adaptive policy. */
+  ranking: { added(db: Database, hash: number): number } | undefined = undefined;
   /** Average TTL of the keys sampled by the expire cycle, in ms. */
   avgTtlMs = DOUBLE_FIELD;
   /** The slot at which the expire cycle takes its next sample. */
   expireCursor = 0;
 
+  /** Undefined until a string is compressed. */
+  compressed: CompressedStrings<Database> | undefined = undefined;
   /** The clients blocked on keys of this database; undefined while there are none. */
   waiters: KeyWaiters<Database> | undefined = undefined;
   /** Called before an entry's object is replaced. */
@@ -100,7 +109,6 @@ export class Database {
   buf: Uint8Array = EMPTY;
   off = 0;
   len = 0;
-  readonly spareStrings = new SpareStrings((buffer) => this.discard([buffer]));
 
   constructor(
     /** The index used by SELECT. SWAPDB changes it. */
@@ -115,10 +123,11 @@ export class Database {
     private readonly indexesSlots = false,
     /** Discarded memory that has not been released yet. */
     private readonly discarded: BigArray[] = [],
+    private readonly pool: SegmentPool | undefined = undefined,
   ) {
     this.objectBytes = 0;
     this.avgTtlMs = 0;
-    this.arena = new Arena({ debug: debugArena, discarded: this.discarded });
+    this.arenas = this.makeArenas();
     this.dict = this.makeDict();
     const discard = (array: BigArray) => this.discard([array]);
     this.expires = new ExpiryTable(discard);
@@ -126,8 +135,27 @@ export class Database {
     this.countContent(meter);
   }
 
+  /** The arena for new values. */
+  get arena(): Arena {
+    return this.arenas.current;
+  }
+
+  private makeArenas(): ArenaGroup {
+    return new ArenaGroup({ debug: this.debugArena, discarded: this.discarded, pool: this.pool });
+  }
+
   private makeDict(): Dict {
-    return new Dict(this.arena, undefined, this.indexesSlots ? new SlotIndex() : undefined);
+    const { arenas } = this;
+    const dict = new Dict(
+      arenas.current,
+      undefined,
+      this.indexesSlots ? new SlotIndex() : undefined,
+    );
+    arenas.onSwitch = () => {
+      dict.arena = arenas.current;
+      dict.group = arenas;
+    };
+    return dict;
   }
 
   /** The keys of each hash slot. Exists only in cluster mode. */
@@ -142,7 +170,7 @@ export class Database {
   /** Bytes of all keys and values, their tables included. */
   get usedBytes(): number {
     const tables = this.dict.tableBytes + this.expires.bytes + this.fieldExpires.bytes;
-    return this.arena.usedBytes + tables + this.objectBytes;
+    return this.arenas.sum('usedBytes') + tables + this.objectBytes;
   }
 
   /**
@@ -184,22 +212,78 @@ export class Database {
 
   // ---- strings
 
-  /** Sets `buf`, `off`, `len` to the string's bytes. */
-  open(e: number): void {
-    const meta = this.dict.meta(e);
+  /**
+   * Sets `buf`, `off`, `len` to the string's bytes. Those of a compressed string are a copy, so call `resizeString`
+   * before changing them.
+   * @param isBrief whether the caller is done with them before the next `open`, which saves allocating that copy
+   */
+  open(e: number, isBrief = false): void {
+    const kind = this.openStored(e);
+    if (kind === Kind.StringLarge || kind === Kind.StringCompressed)
+      this.openIndirect(e, kind, isBrief);
+  }
+
+  /** Like `open`, for the value as it is in the key's block. @returns its kind */
+  openStored(e: number): number {
     const { dict } = this;
+    const meta = dict.meta(e);
     dict.locate(e);
     const skip = (meta & VOLATILE) !== 0 ? SLOT_BYTES : 0;
-    if ((meta & KIND_MASK) === Kind.StringLarge) {
-      const large = this.objects.get(readUint32(dict.buf, dict.valOff + skip)) as LargeString;
-      this.buf = large.buf;
-      this.off = 0;
-      this.len = large.length;
-      return;
-    }
     this.buf = dict.buf;
     this.off = dict.valOff + skip;
     this.len = dict.valLen - skip;
+    return meta & KIND_MASK;
+  }
+
+  private openIndirect(e: number, kind: number, isBrief: boolean): void {
+    const { buf, off } = this;
+    if (kind === Kind.StringLarge) {
+      const large = this.objects.get(readUint32(buf, off)) as LargeString;
+      this.buf = large.buf;
+      this.len = large.length;
+    } else {
+      this.buf = this.compressed!.inflate(this, e, isBrief);
+      this.len = plainLength(buf, off);
+    }
+    this.off = 0;
+  }
+
+  /** The length of a string, without decompressing it. */
+  stringLength(e: number): number {
+    const kind = this.openStored(e);
+    if (kind === Kind.StringCompressed) return plainLength(this.buf, this.off);
+    return kind === Kind.StringLarge ? (this.objectOf(e) as LargeString).length : this.len;
+  }
+
+  /** Replaces a raw string with its compressed form. */
+  storeCompressed(e: number, form: Uint8Array): void {
+    const isLarge = this.kind(e) === Kind.StringLarge;
+    // The allocation comes first, because it may fail. It keeps the object's ID.
+    this.resizeRaw(e, form.length);
+    if (isLarge) this.freeObject(e);
+    this.buf.set(form, this.off);
+    this.setKind(e, Kind.StringCompressed);
+    this.countCompressed(e, 1);
+  }
+
+  /** Replaces a compressed string with its plain form. */
+  expandString(e: number): void {
+    const form = this.rawValue(e);
+    this.open(e, true);
+    const { buf, len } = this;
+    const large = len > INLINE_MAX ? LargeString.copyOf(this.arena, buf, 0, len) : undefined;
+    this.resizeRaw(e, large === undefined ? len : REFERENCE_BYTES);
+    if (large === undefined) copyBytes(buf, 0, len, this.buf, this.off);
+    else writeUint32(this.buf, this.off, this.addObject(large));
+    this.setKind(e, large === undefined ? Kind.StringRaw : Kind.StringLarge);
+    this.compressed!.count(form, 0, form.length, -1);
+  }
+
+  private countCompressed(e: number, sign: 1 | -1): void {
+    const { dict } = this;
+    dict.locate(e);
+    const skip = this.isVolatile(e) ? SLOT_BYTES : 0;
+    this.compressed!.count(dict.buf, dict.valOff + skip, dict.valLen - skip, sign);
   }
 
   /** A copy of the string. */
@@ -226,15 +310,19 @@ export class Database {
     const { dict } = this;
     const h = hash !== 0 ? hash : this.hasher.hash(key, keyOff, keyLen);
     if (len > INLINE_MAX) {
-      const large = this.spareStrings.copyOf(value, off, len);
+      const large = LargeString.copyOf(this.arena, value, off, len);
       return this.addObjectKey(key, keyOff, keyLen, h, Kind.StringLarge, large);
     }
-    const e = dict.insert(key, keyOff, keyLen, h, len, this.freshMeta(kind));
+    const e = dict.insert(key, keyOff, keyLen, h, len, this.freshMeta(kind, h));
     copyBytes(value, off, len, dict.buf, dict.valOff);
     return e;
   }
 
-  /** Replaces an entry's value, of any type, with a string. */
+  /**
+   * Replaces an entry's value, of any type, with a string.
+   * @param value may be the entry's own bytes only if it is longer than INLINE_MAX: a shorter one is copied after
+   *   they have been freed
+   */
   setString(
     e: number,
     value: Uint8Array,
@@ -245,18 +333,23 @@ export class Database {
   ): void {
     const { dict } = this;
     if (len > INLINE_MAX) {
-      // Reuse the buffer unless a snapshot may need the old value: allocating costs several times
-      // as much as copying.
+      // In place, unless a snapshot may need the old value.
       const isOwn = this.kind(e) === Kind.StringLarge && this.cut === undefined;
       if (isOwn && (this.objectOf(e) as LargeString).overwrite(value, off, len)) {
+        dict.setMeta(e, dict.meta(e) & ~INCOMPRESSIBLE);
         if (!keepTtl) this.persist(e);
       } else
-        this.setObject(e, Kind.StringLarge, this.spareStrings.copyOf(value, off, len), keepTtl);
+        this.setObject(
+          e,
+          Kind.StringLarge,
+          LargeString.copyOf(this.arena, value, off, len),
+          keepTtl,
+        );
       return;
     }
     const meta = this.vacate(e, keepTtl);
     const skip = (meta & VOLATILE) !== 0 ? SLOT_BYTES : 0;
-    dict.resizeValue(e, skip + len);
+    dict.resizeValue(e, skip + len, skip);
     copyBytes(value, off, len, dict.buf, dict.valOff + skip);
     dict.setMeta(e, (meta & ~KIND_MASK) | kind);
     if (this.waiters !== undefined) this.notifyReplaced(e);
@@ -268,24 +361,25 @@ export class Database {
    */
   resizeString(e: number, length: number): void {
     const { dict } = this;
-    const meta = dict.meta(e);
+    if (this.kind(e) === Kind.StringCompressed) this.expandString(e);
+    const meta = dict.meta(e) & ~INCOMPRESSIBLE;
     const skip = (meta & VOLATILE) !== 0 ? SLOT_BYTES : 0;
     if ((meta & KIND_MASK) === Kind.StringLarge) {
       dict.locate(e);
-      this.growLarge(
-        this.objects.get(readUint32(dict.buf, dict.valOff + skip)) as LargeString,
-        length,
-      );
+      const large = this.objects.get(readUint32(dict.buf, dict.valOff + skip)) as LargeString;
+      large.resize(this.arena, length);
+      this.updateMemory(large);
       this.open(e);
       return;
     }
     this.open(e);
     const before = this.len;
-    if (length > INLINE_MAX) {
-      // Reserve spare capacity only when an existing string grows.
-      const capacity = before > 0 ? grownCapacity(length) : length;
-      const large = new LargeString(Buffer.alloc(capacity), length);
-      large.buf.set(this.buf.subarray(this.off, this.off + before));
+    if (length > before && length > INLINE_GROWTH_MAX) {
+      const large = LargeString.padded(
+        this.arena,
+        length,
+        this.buf.subarray(this.off, this.off + before),
+      );
       dict.resizeValue(e, skip + REFERENCE_BYTES);
       writeUint32(dict.buf, dict.valOff + skip, this.addObject(large));
       dict.setMeta(e, (meta & ~KIND_MASK) | Kind.StringLarge);
@@ -321,7 +415,7 @@ export class Database {
   ): number {
     const { dict } = this;
     const h = hash !== 0 ? hash : this.hasher.hash(key, keyOff, keyLen);
-    const e = dict.insert(key, keyOff, keyLen, h, len, this.freshMeta(kind));
+    const e = dict.insert(key, keyOff, keyLen, h, len, this.freshMeta(kind, h));
     copyBytes(value, off, len, dict.buf, dict.valOff);
     if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
     return e;
@@ -340,8 +434,9 @@ export class Database {
     atMs: number,
   ): number {
     const { dict } = this;
-    const meta = this.freshMeta(kind) | VOLATILE;
-    const e = dict.insert(key, keyOff, keyLen, hash, SLOT_BYTES + len, meta);
+    const h = hash !== 0 ? hash : this.hasher.hash(key, keyOff, keyLen);
+    const meta = this.freshMeta(kind, h) | VOLATILE;
+    const e = dict.insert(key, keyOff, keyLen, h, SLOT_BYTES + len, meta);
     copyBytes(value, off, len, dict.buf, dict.valOff + SLOT_BYTES);
     writeUint32(dict.buf, dict.valOff, this.expires.add(e, atMs));
     if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
@@ -360,7 +455,7 @@ export class Database {
     const { dict } = this;
     const meta = this.vacate(e, keepTtl);
     const skip = (meta & VOLATILE) !== 0 ? SLOT_BYTES : 0;
-    dict.resizeValue(e, skip + len);
+    dict.resizeValue(e, skip + len, skip);
     copyBytes(value, off, len, dict.buf, dict.valOff + skip);
     dict.setMeta(e, (meta & ~KIND_MASK) | kind);
     if (this.waiters !== undefined) this.notifyReplaced(e);
@@ -413,7 +508,7 @@ export class Database {
     const { dict } = this;
     const h = hash !== 0 ? hash : this.hasher.hash(key, keyOff, keyLen);
     const id = this.addObject(object);
-    const e = dict.insert(key, keyOff, keyLen, h, REFERENCE_BYTES, this.freshMeta(kind));
+    const e = dict.insert(key, keyOff, keyLen, h, REFERENCE_BYTES, this.freshMeta(kind, h));
     writeUint32(dict.buf, dict.valOff, id);
     if (kind === Kind.Module) this.notifyStored(e);
     if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
@@ -487,6 +582,7 @@ export class Database {
     if (this.waiters !== undefined) this.notifyRemoved(e);
     if ((meta & KIND_MASK) >= Kind.HashListpackEx) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
     if (isObject(meta & KIND_MASK)) this.freeObject(e);
+    else if ((meta & KIND_MASK) === Kind.StringCompressed) this.countCompressed(e, -1);
     if ((meta & VOLATILE) !== 0) this.freeSlot(e);
     this.dict.remove(e);
   }
@@ -514,10 +610,7 @@ export class Database {
       const object = this.takeObject(e);
       if (target !== this) object.moveTo(target.arena);
       added = target.addObjectKey(key, keyOff, keyLen, 0, kind, object);
-    } else {
-      this.open(e);
-      added = target.addRaw(key, keyOff, keyLen, 0, kind, this.buf, this.off, this.len);
-    }
+    } else added = this.copyInline(e, target, key, keyOff, keyLen);
     if (fieldExpiryMs !== Number.POSITIVE_INFINITY) target.setFieldExpiry(added, fieldExpiryMs);
     if (this.isVolatile(e)) target.setExpiry(added, this.expiryExact(e));
     this.remove(e);
@@ -529,22 +622,39 @@ export class Database {
     const kind = this.kind(e);
     let added: number;
     if (isObject(kind)) {
-      const source = this.objectOf(e) as OwnedObject;
-      const object =
-        source instanceof LargeString
-          ? target.spareStrings.copyOf(source.buf, 0, source.length)
-          : source.copy(target.arena);
+      const object = (this.objectOf(e) as OwnedObject).copy(target.arena);
       added = target.addObjectKey(key, keyOff, keyLen, 0, kind, object);
-    } else {
-      this.open(e);
-      added = target.addRaw(key, keyOff, keyLen, 0, kind, this.buf, this.off, this.len);
-    }
+    } else added = this.copyInline(e, target, key, keyOff, keyLen);
     if (kind >= Kind.HashListpackEx) {
       const fieldExpiryMs = this.fieldExpiry(e);
       target.setFieldSlot(added, NO_SLOT);
       target.setFieldExpiry(added, fieldExpiryMs);
     }
     if (this.isVolatile(e)) target.setExpiry(added, this.expiryExact(e));
+    return added;
+  }
+
+  private copyInline(
+    e: number,
+    target: Database,
+    key: Uint8Array,
+    keyOff: number,
+    keyLen: number,
+  ): number {
+    const kind = this.openStored(e);
+    if (kind === Kind.StringCompressed && target.meter !== this.meter) {
+      // Another keyspace does not have the dictionaries.
+      this.open(e, true);
+      return target.addString(key, keyOff, keyLen, 0, this.buf, 0, this.len, Kind.StringRaw);
+    }
+    const added = target.addRaw(key, keyOff, keyLen, 0, kind, this.buf, this.off, this.len);
+    if (kind === Kind.StringCompressed) {
+      target.compressed ??= new CompressedStrings(
+        this.compressed!.inflate,
+        this.compressed!.inflaters,
+      );
+      target.countCompressed(added, 1);
+    }
     return added;
   }
 
@@ -587,10 +697,11 @@ export class Database {
     }
     const { resizePaused } = this.dict;
     this.discardContent(this);
-    this.arena = new Arena({ debug: this.debugArena, discarded: this.discarded });
+    this.arenas = this.makeArenas();
     this.dict = this.makeDict();
     this.dict.resizePaused = resizePaused;
     this.objects = new ObjectTable();
+    this.compressed = undefined;
     this.objectBytes = 0;
     this.countContent(this.meter);
     this.avgTtlMs = 0;
@@ -615,7 +726,7 @@ export class Database {
    */
   discardContent(successor: Database): void {
     this.countContent(undefined);
-    successor.discard(this.arena.takeMemory());
+    for (const arena of this.arenas.all) successor.discard(arena.takeMemory());
     successor.discard(this.dict.takeMemory());
     successor.discard(this.expires.clear());
     successor.discard(this.fieldExpires.clear());
@@ -624,11 +735,11 @@ export class Database {
 
   /** Hands all keys over to the snapshot in a separate database, and leaves this one empty. */
   private detach(cut: Cut<Database>): void {
-    const { arena, dict, expires, fieldExpires, objects, objectBytes } = this;
+    const { arenas, dict, expires, fieldExpires, objects, objectBytes } = this;
     const twin = this.twin();
     this.countContent(undefined);
     twin.countContent(undefined);
-    this.arena = twin.arena;
+    this.arenas = this.makeArenas();
     this.dict = this.makeDict();
     this.dict.resizePaused = dict.resizePaused;
     this.expires = twin.expires;
@@ -638,11 +749,13 @@ export class Database {
     this.avgTtlMs = 0;
     this.expireCursor = 0;
     this.cut = undefined;
-    twin.arena = arena;
+    twin.arenas = arenas;
     twin.dict = dict;
     twin.expires = expires;
     twin.fieldExpires = fieldExpires;
     twin.objects = objects;
+    twin.compressed = this.compressed;
+    this.compressed = undefined;
     twin.objectBytes = objectBytes;
     this.countContent(this.meter);
     twin.countContent(twin.meter);
@@ -681,21 +794,6 @@ export class Database {
     if (this.isVolatile(e)) successor.setExpiry(left, this.expiryExact(e));
   }
 
-  // ---- defragmentation: see defragmenter.ts
-
-  /**
-   * Relocates an entry's blocks out of the segments that are being emptied.
-   * @returns whether a block may have moved
-   */
-  moveBlocks(e: number): boolean {
-    const hasMoved = this.dict.moveBlock(e);
-    if (!isObject(this.kind(e))) return hasMoved;
-    // Only the object knows where its blocks are. One with its own arena has none in this one.
-    const object = this.objectOf(e) as OwnedObject;
-    if (object.ownArena === undefined) object.evacuate(ALL_PLACES).next();
-    return true;
-  }
-
   /** See Dict.compactEntries. */
   compactEntries(count: number): boolean {
     return this.dict.compactEntries(count, this.renumbered);
@@ -720,7 +818,9 @@ export class Database {
       give(piece);
       return true;
     }
-    return this.disposeFlushed() || this.dict.trim(give) || this.arena.trim(give);
+    if (this.disposeFlushed() || this.dict.trim(give)) return true;
+    for (const arena of this.arenas.all) if (arena.trim(give)) return true;
+    return false;
   }
 
   /**
@@ -734,7 +834,8 @@ export class Database {
       const object = table.pop() as OwnedObject | undefined;
       if (object === undefined) continue;
       // Blocks in the shared arena were discarded with it, so small objects need no call.
-      const isApart = object.ownArena !== undefined || object instanceof LargeString;
+      const isApart =
+        object.ownArena !== undefined || (object instanceof LargeString && !object.arena);
       if (isApart) this.discard(object.dispose());
       else leaveToCollector(object.memoryBytes);
       if (this.discarded.length > 0) return true;
@@ -753,8 +854,8 @@ export class Database {
     for (const array of arrays) if (array.byteLength >= RELEASE_MIN) this.discarded.push(array);
   }
 
-  private freshMeta(kind: number): number {
-    return kind | (this.clock << CLOCK_SHIFT);
+  private freshMeta(kind: number, hash: number): number {
+    return kind | ((this.ranking?.added(this, hash) ?? this.clock) << CLOCK_SHIFT);
   }
 
   /** Moves the accounting of all content to `meter`; undefined stops the accounting. */
@@ -762,7 +863,7 @@ export class Database {
     if (this.counting !== undefined) this.counting.add(-this.objectBytes);
     this.counting = meter;
     meter?.add(this.objectBytes);
-    this.arena.setMeter(meter);
+    this.arenas.setMeter(meter);
     this.dict.setMeter(meter);
     this.expires.setMeter(meter);
     this.fieldExpires.setMeter(meter);
@@ -833,8 +934,7 @@ export class Database {
     this.accountObjects(-object.accountedBytes);
     this.objects.remove(id);
     if (this.kind(e) === Kind.Module) (object as PlacedValue<Database>).removed(this);
-    if (object instanceof LargeString && this.cut === undefined) this.spareStrings.add(object.buf);
-    else this.discard(object.dispose());
+    this.discard(object.dispose());
   }
 
   /** Detaches the object from an entry that is about to be removed. */
@@ -855,13 +955,15 @@ export class Database {
   private vacate(e: number, keepTtl: boolean): number {
     if (this.onReplaced !== undefined && isObject(this.kind(e))) this.onReplaced(this, e);
     if (this.cut !== undefined) this.beforeLoss(this.cut, e);
-    let meta = this.dict.meta(e);
+    let meta = this.dict.meta(e) & ~(UNUSED | INCOMPRESSIBLE);
     if ((meta & KIND_MASK) >= Kind.HashListpackEx) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
-    if ((meta & VOLATILE) !== 0 && !keepTtl) {
-      this.dropSlot(e);
-      meta &= ~VOLATILE;
-    }
     if (isObject(meta & KIND_MASK)) this.freeObject(e);
+    else if ((meta & KIND_MASK) === Kind.StringCompressed) this.countCompressed(e, -1);
+    if ((meta & VOLATILE) !== 0 && !keepTtl) {
+      this.freeSlot(e);
+      meta &= ~VOLATILE;
+      this.dict.setMeta(e, meta);
+    }
     return meta;
   }
 
@@ -881,20 +983,6 @@ export class Database {
     dict.locate(e);
     this.waiters!.keyRemoved(dict.buf, dict.keyOff, dict.keyLen);
   }
-
-  private growLarge(large: LargeString, length: number): void {
-    if (length > large.buf.length) {
-      const bigger = this.spareStrings.extended(
-        large,
-        Math.max(length, grownCapacity(large.length)),
-      );
-      if (this.cut === undefined) this.spareStrings.add(large.buf);
-      large.buf = bigger;
-      this.updateMemory(large);
-    }
-    if (length < large.length) large.buf.fill(0, length, large.length);
-    large.length = length;
-  }
 }
 
 const EMPTY = new Uint8Array(0);
@@ -903,10 +991,4 @@ const EMPTY = new Uint8Array(0);
 export function stringKind(value: Uint8Array, off: number, len: number): number {
   if (len <= INT_TEXT_MAX && isInt64(value, off, len)) return Kind.StringInt;
   return len <= EMBSTR_MAX ? Kind.StringEmbstr : Kind.StringRaw;
-}
-
-/** The capacity for a growing string. Geometric growth makes appends amortized O(1) per byte. */
-function grownCapacity(length: number): number {
-  const spare = Math.min(length, Math.max(MAX_DOUBLING, length >>> 3));
-  return Math.min(length + spare, MAX_BUFFER_BYTES);
 }

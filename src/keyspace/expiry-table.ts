@@ -134,6 +134,12 @@ export class ExpiryTable {
       const unused = this.segments.pop()!;
       this.account(-unused.byteLength);
       if (beginsSlab(unused)) this.discard(unused);
+    } else if (
+      this.segments.length === 1 &&
+      from.length > Math.max(4 * last, FIRST_SLOTS) * WORDS
+    ) {
+      this.segments[0] = from.slice(0, from.length / 2);
+      this.account(-from.byteLength / 2);
     }
     return slot === last ? 0 : moved;
   }

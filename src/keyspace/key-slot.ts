@@ -49,7 +49,7 @@ function indexOf(buf: Uint8Array, byte: number, off: number, end: number): numbe
  * Processes four bytes at a time, so that the table lookups are independent.
  * @returns the checksum, with the HAS_OPEN flag
  */
-function crc16(buf: Uint8Array, off: number, end: number): number {
+export function crc16(buf: Uint8Array, off: number, end: number): number {
   let crc = 0;
   let found = 0;
   let i = off;

@@ -6,6 +6,7 @@
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import { SipHasher } from '../datastructs/hashing/siphash.js';
 import { MemoryMeter } from '../datastructs/memory/memory-meter.js';
+import { SegmentPool } from '../datastructs/memory/segment-pool.js';
 import { Database } from './database.js';
 import { EncodingLimits } from './encoding-limits.js';
 import {
@@ -16,6 +17,7 @@ import {
   type RemovalReason,
 } from './events.js';
 import { freeEffort, LAZY_FREE_FROM } from './free-effort.js';
+import type { HitRatioEstimate } from './hit-ratio.js';
 import { Observers } from './observers.js';
 import type { OwnExpiries } from './own-expiries.js';
 
@@ -31,14 +33,31 @@ export interface KeyspaceOptions {
   indexesSlots?: boolean;
 }
 
+/** An eviction policy that has state of its own (eviction/adaptive.ts). */
+export interface KeyRanking {
+  /** The memory of its tables. */
+  readonly bytes: number;
+  /** Called before a key is inserted. @returns its access clock */
+  added(db: Database, hash: number): number;
+  /** Called before a key is evicted. */
+  evicted(db: Database, e: number): void;
+  /** A higher score is evicted sooner. */
+  scoreOf(db: Database, e: number): number;
+}
+
 export class Keyspace {
   readonly databases: Database[];
+  /** The result of `makeSpares`, until it has been used or dropped. */
+  spares: Database[] = [];
   readonly hasher: SipHasher;
   readonly random: () => number;
   /** The size limits of the compact encodings, shared by all databases. */
   readonly limits = new EncodingLimits();
   /** Counts the memory of all databases, and holds the memory limit if there is one. */
   readonly meter = new MemoryMeter();
+  readonly pool = new SegmentPool();
+  /** The number of keys at which a database is full. It leaves some of the 2^31 entry numbers for the delay of eviction. */
+  maxKeys = 2_100_000_000;
   /** Whether any observer is registered. Check this before calling `observers`. */
   observed = false;
   readonly observers = new Observers();
@@ -57,6 +76,10 @@ export class Keyspace {
    * writable replica.
    */
   ownExpiries: OwnExpiries | undefined = undefined;
+  /** Set while `hit-ratio-estimation` is on. */
+  hitRatio: HitRatioEstimate | undefined = undefined;
+  /** Defined under an adaptive policy. */
+  ranking: KeyRanking | undefined = undefined;
 
   // Counters, for INFO stats.
   hits = DOUBLE_FIELD;
@@ -93,7 +116,16 @@ export class Keyspace {
 
   private makeDatabase(index: number): Database {
     const { debugArena, indexesSlots } = this.options;
-    return new Database(index, this.hasher, this.limits, debugArena, this.meter, indexesSlots);
+    return new Database(
+      index,
+      this.hasher,
+      this.limits,
+      debugArena,
+      this.meter,
+      indexesSlots,
+      [],
+      this.pool,
+    );
   }
 
   /**
@@ -101,11 +133,12 @@ export class Keyspace {
    * (`replaceAll`). Their memory counts towards the same meter.
    */
   makeSpares(): Database[] {
-    return this.databases.map(({ clock }, index) => {
+    this.spares = this.databases.map(({ clock }, index) => {
       const spare = this.makeDatabase(index);
       spare.clock = clock;
       return spare;
     });
+    return this.spares;
   }
 
   /** The number of keys in a hash slot, in all databases. Only for cluster mode. */
@@ -125,8 +158,8 @@ export class Keyspace {
   /** `usedBytes` plus the unused capacity of the arenas. */
   get capacityBytes(): number {
     let total = 0;
-    for (const { arena, usedBytes } of this.databases) {
-      total += usedBytes + arena.capacityBytes - arena.usedBytes;
+    for (const { arenas, usedBytes } of this.databases) {
+      total += usedBytes + arenas.sum('capacityBytes') - arenas.sum('usedBytes');
     }
     return total;
   }
@@ -144,6 +177,11 @@ export class Keyspace {
   /** Sets the access clock that new entries get, in all databases. */
   setClock(clock: number): void {
     for (const db of this.databases) db.clock = clock;
+  }
+
+  setRanking(ranking: KeyRanking | undefined): void {
+    this.ranking = ranking;
+    for (const db of this.databases) db.ranking = ranking;
   }
 
   addObserver(observer: KeyspaceObserver): void {
@@ -202,6 +240,8 @@ export class Keyspace {
   /** Evicts a key, propagates the removal and notifies observers. */
   evict(db: Database, e: number): void {
     this.evicted++;
+    this.hitRatio?.beforeEviction(db, e);
+    this.ranking?.evicted(db, e);
     if (this.evictsLazily) this.noteLazy(db, e);
     this.removeAndPropagate(db, e, 'evicted');
   }
@@ -226,7 +266,7 @@ export class Keyspace {
     if (why !== 'disowned') this.observers.keyEvent(db, REMOVAL_CLASS[why], why, key);
   }
 
-  /** Whether a snapshot is running, during which entries must not be relocated. */
+  /** Whether a snapshot is running. */
   get isBeingSaved(): boolean {
     return this.databases.some((db) => db.cut !== undefined);
   }
@@ -237,10 +277,12 @@ export class Keyspace {
    * @param spares from `makeSpares`
    */
   replaceAll(spares: readonly Database[]): void {
+    this.spares = [];
     for (const [i, next] of spares.entries()) {
       const old = this.databases[i]!;
       this.databases[i] = next;
       next.onReplaced = old.onReplaced;
+      next.ranking = old.ranking;
       next.waiters = old.waiters;
       old.waiters = undefined;
       next.waiters?.replaced(next);
@@ -250,6 +292,7 @@ export class Keyspace {
 
   /** Discards databases from `makeSpares` that are not going to be used. */
   dropSpares(spares: readonly Database[]): void {
+    this.spares = [];
     for (const [i, spare] of spares.entries()) spare.retire(this.databases[i]!);
   }
 

@@ -1,7 +1,7 @@
 /**
  * A key's kind: its type and encoding as one small number, stored in the dict entry's `meta`.
  *
- *     meta   | access clock (24 bits) | spare | epoch | volatile | kind (5 bits) |
+ *     meta   | access clock (24 bits) | incompressible | unused | volatile | kind (5 bits) |
  *
  * The access clock is Redis's LRU clock, or the LFU counter with its decrement time
  * (access-clock.ts). `volatile` means that the key has a TTL, and that its value starts with its
@@ -15,31 +15,33 @@ export const Kind = {
   StringEmbstr: 2,
   /** Any string, stored inline in the key's block. */
   StringRaw: 3,
-  /** A `raw` string in its own buffer. The value is the ID of a LargeString object. */
+  /** A `raw` string apart from its key. The value is the ID of a LargeString object. */
   StringLarge: 4,
-  ListListpack: 5,
-  ListQuicklist: 6,
-  SetIntset: 7,
-  SetListpack: 8,
-  SetDict: 9,
-  ZsetListpack: 10,
-  ZsetSkiplist: 11,
-  HashListpack: 12,
-  HashDict: 13,
-  Stream: 14,
+  /** A `raw` string in compressed form (compression/compressed-strings.ts). */
+  StringCompressed: 5,
+  ListListpack: 6,
+  ListQuicklist: 7,
+  SetIntset: 8,
+  SetListpack: 9,
+  SetDict: 10,
+  ZsetListpack: 11,
+  ZsetSkiplist: 12,
+  HashListpack: 13,
+  HashDict: 14,
+  Stream: 15,
   /** A listpack that reports `hashtable`, because Redis would convert it (wide-limits.ts). */
-  HashWide: 15,
+  HashWide: 16,
   /** A ModuleValue, which knows its type. */
-  Module: 16,
+  Module: 17,
   /** Like HashWide, for a set. */
-  SetWide: 17,
+  SetWide: 18,
   /** Like HashWide, for a sorted set. It reports `skiplist`. */
-  ZsetWide: 18,
+  ZsetWide: 19,
   // This kind and all later ones are hashes that support field TTLs.
-  HashListpackEx: 19,
-  HashDictEx: 20,
+  HashListpackEx: 20,
+  HashDictEx: 21,
   /** Like HashWide, with the layout of a HashListpackEx. */
-  HashWideEx: 21,
+  HashWideEx: 22,
 } as const;
 
 /** For each type, a bitmask of its kinds. Commands use these for their type checks. */
@@ -48,7 +50,8 @@ export const KindSet = {
     (1 << Kind.StringInt) |
     (1 << Kind.StringEmbstr) |
     (1 << Kind.StringRaw) |
-    (1 << Kind.StringLarge),
+    (1 << Kind.StringLarge) |
+    (1 << Kind.StringCompressed),
   List: (1 << Kind.ListListpack) | (1 << Kind.ListQuicklist),
   Set: (1 << Kind.SetIntset) | (1 << Kind.SetListpack) | (1 << Kind.SetWide) | (1 << Kind.SetDict),
   Zset: (1 << Kind.ZsetListpack) | (1 << Kind.ZsetWide) | (1 << Kind.ZsetSkiplist),
@@ -65,17 +68,21 @@ export const KindSet = {
 
 export const KIND_MASK = 0x1f;
 export const VOLATILE = 0x20;
+/** Marks on strings, for compression/sweep.ts. An access clears the first, and a new value clears both. */
+export const UNUSED = 0x40;
+export const INCOMPRESSIBLE = 0x80;
 /** The access clock within `meta`. */
 export const CLOCK_SHIFT = 8;
 export const CLOCK_MASK = 0xffffff;
-/** All of `meta` but the access clock. */
-export const META_REST = 0xff;
+/** The part of `meta` that an access keeps. */
+export const META_REST = 0xbf;
 
 /** The replies of TYPE. 'module' is a placeholder for the value's own type name (type-of.ts). */
 export type TypeName = 'string' | 'list' | 'set' | 'zset' | 'hash' | 'stream' | 'module';
 
 const TYPES: readonly (TypeName | 'none')[] = [
   'none',
+  'string',
   'string',
   'string',
   'string',
@@ -103,6 +110,7 @@ const ENCODINGS: readonly string[] = [
   'none',
   'int',
   'embstr',
+  'raw',
   'raw',
   'raw',
   'listpack',
@@ -135,7 +143,7 @@ export function encodingName(kind: number): string {
 }
 
 export function isString(kind: number): boolean {
-  return kind <= Kind.StringLarge;
+  return kind <= Kind.StringCompressed;
 }
 
 /** Whether the value is the ID of an object in the database's ObjectTable. */

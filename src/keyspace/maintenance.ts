@@ -34,6 +34,8 @@ export interface MaintenanceOptions {
 }
 
 export class Maintenance {
+  /** Whether the last run found memory to release. */
+  isReleasing = false;
   private at = 0;
   private rehashAt = 0;
   private readonly release = (array: BigArray) => this.thread.release(array);
@@ -58,19 +60,20 @@ export class Maintenance {
     const start = this.options.micros();
     const end = start + TRIM_MICROS;
     let isLate = false;
+    this.isReleasing = this.thread.hasQueued;
     for (let i = 0; i < count; i++) {
       const db = databases[this.at++ % databases.length]!;
       db.dict.shrinkIfSparse();
-      db.spareStrings.age();
       while (!isLate && !this.thread.hasQueued && db.trim(this.give)) {
         this.idleCalls = 0;
+        this.isReleasing = true;
         isLate = this.options.micros() >= end;
       }
     }
     if (this.options.rehashes()) this.rehash(start + SLICE_US.rehash);
   }
 
-  /** Must be called ten times a second, regardless of `hz`. */
+  /** Must be called ten times a second, regardless of `hz`, unless the server is idle. */
   collectorCron(): void {
     this.collector.tick(this.release);
   }

@@ -5,8 +5,6 @@
 
 import type { Arena } from '../datastructs/memory/arena.js';
 import type { BigArray } from '../datastructs/memory/release.js';
-import { fitsWell } from '../datastructs/memory/spare-buffers.js';
-import type { Work } from '../datastructs/work.js';
 
 export type { BigArray };
 
@@ -85,6 +83,8 @@ export interface OwnedObject {
   copy(arena: Arena): OwnedObject;
   /** Moves its shared blocks to the arena of another database. */
   moveTo(arena: Arena): void;
+  /** The arena that has its blocks, shared or not. */
+  readonly arena?: Arena | undefined;
   /** Its own arena, if it has one. */
   readonly ownArena: Arena | undefined;
   /**
@@ -109,45 +109,4 @@ export const NO_LEDGER: Ledger = { updateMemory() {} };
 export interface FieldOwner extends OwnedObject {
   /** Its slot in the database's `fieldExpires`, or -1. Written only by the database. */
   expirySlot: number;
-}
-
-/** A string in its own buffer, which may have spare capacity for appends. */
-export class LargeString implements OwnedObject {
-  readonly sharedBytes = 0;
-  readonly ownArena = undefined;
-  accountedBytes = 0;
-
-  constructor(
-    public buf: Buffer,
-    public length: number,
-  ) {}
-
-  get memoryBytes(): number {
-    return this.buf.length;
-  }
-
-  /** Overwrites the string in place if the new length suits the buffer. @returns whether it did */
-  overwrite(value: Uint8Array, off: number, len: number): boolean {
-    const { buf } = this;
-    if (!fitsWell(len, buf)) return false;
-    buf.set(value.subarray(off, off + len));
-    if (len < this.length) buf.fill(0, len, this.length);
-    this.length = len;
-    return true;
-  }
-
-  copy(): LargeString {
-    const buf = Buffer.allocUnsafeSlow(this.length);
-    buf.set(this.buf.subarray(0, this.length));
-    return new LargeString(buf, this.length);
-  }
-
-  moveTo(): void {}
-
-  /** Does nothing: the buffer is not in an arena. */
-  *evacuate(): Work {}
-
-  dispose(): readonly BigArray[] {
-    return [this.buf];
-  }
 }

@@ -8,7 +8,10 @@ import type { RespdServer } from './server-types.js';
 export type Addresses = Pick<RespdServer, 'port' | 'tlsPort' | 'httpPort' | 'url'>;
 
 /** @param hasTlsOption `tls: true`, under which `port` is the TLS port unless there is a plain one */
-export function addressesOf({ server, web }: OpenServer, hasTlsOption: boolean): Addresses {
+export function addressesOf(
+  { server, web }: Pick<OpenServer, 'server' | 'web'>,
+  hasTlsOption: boolean,
+): Addresses {
   const { tlsPort } = server;
   const port = server.port || (hasTlsOption ? tlsPort : 0);
   return { port, tlsPort, httpPort: web.port, url: urlOf(server) };

@@ -9,7 +9,8 @@
  *     start                                                                  end
  */
 import type { Server } from '../app/server.js';
-import type { ManualClock } from '../server/clock.js';
+import type { ManualClock } from '../server/clock/clock.js';
+import { expectDuration } from './testing/helper-arguments.js';
 
 /** The length of each end: long enough for the tasks that run once a second. */
 const EDGE_MS = 2000;
@@ -21,9 +22,7 @@ const LAST_DATE_MS = 8.64e15;
 /** @throws Error without a manual clock, RangeError unless `ms` is a period that the clock can advance by */
 export function expectPeriod(clock: ManualClock | undefined, ms: number): void {
   if (clock === undefined) throw new Error("advance() needs { clock: 'manual' }");
-  if (typeof ms === 'number' && ms >= 0 && clock.ms + ms <= LAST_DATE_MS) return;
-  const given = typeof ms === 'string' ? `the string '${ms}'` : String(ms);
-  throw new RangeError(`advance() takes a non-negative number of milliseconds, not ${given}.`);
+  expectDuration(ms, LAST_DATE_MS - clock.ms);
 }
 
 /** When it returns, all expired keys have been removed, and all output has been written to the clients. */

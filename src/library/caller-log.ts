@@ -4,8 +4,8 @@
  */
 import type { Log } from '../server/api/log.js';
 import { ConfigError } from '../server/config/config-error.js';
-import type { ServerLog } from '../server/log.js';
-import { silentLog } from '../server/silent-log.js';
+import type { ServerLog } from '../server/log/log.js';
+import { silentLog } from '../server/log/silent-log.js';
 
 /** A logger with any of Redis's levels (`debug`, `verbose`, `notice`, `warning`), or one like `console`. */
 export type CallerLog = Partial<Log> | ConsoleLike;
@@ -53,7 +53,7 @@ export function logOfCaller(
     const method = (log as Record<string, unknown>)[name];
     if (typeof method === 'function')
       methods.set(name, (message) => method.call(log, prefix + message));
-    else if (method !== undefined) throw notALog(`its ${name} is no function`);
+    else if (method !== undefined) throw notALog(`its ${name} is not a function`);
   }
   if (methods.size === 0) throw notALog(`expected an object with ${known.join(', ')}`);
   const result = { ...silentLog };

@@ -9,13 +9,11 @@
 
 import { type Disk, nodeDisk } from '../persistence/disk.js';
 import type { WorkerLauncher } from '../persistence/snapshot/worker-process.js';
-import { guarded } from '../platform/guarded.js';
+import { guarded, warnHost } from '../platform/guarded.js';
 import { stackOf } from '../platform/stack-trace.js';
-import type { ServerLog } from '../server/log.js';
-import { LogThrottle } from '../server/log-throttle.js';
+import type { ServerLog } from '../server/log/log.js';
+import { LogThrottle } from '../server/log/log-throttle.js';
 import type { Dial } from '../server/network/dial.js';
-
-const WARNING_CODE = 'RESPD_BACKGROUND_ERROR';
 
 export class HostGuard {
   /** The host's logger, wrapped so that its exceptions do not reach the server. */
@@ -23,14 +21,14 @@ export class HostGuard {
   private readonly throttle = new LogThrottle();
 
   constructor(log: ServerLog) {
-    const logFailed = (error: unknown) => void this.warn('The log of respd has failed', error);
+    const logFailed = (error: unknown) => void this.warn("respd's logger threw an error", error);
     this.log = { ...log };
     for (const level of ['debug', 'verbose', 'notice', 'warning'] as const)
       this.log[level] = guarded(log[level], logFailed);
   }
 
   readonly onError = (error: unknown): void => {
-    const text = this.warn('Background work of respd has failed', error);
+    const text = this.warn('A background task of respd failed', error);
     if (text !== undefined) this.log.warning(text);
   };
 
@@ -85,8 +83,8 @@ export class HostGuard {
   /** @returns the warning's text, or undefined if the same error was reported less than a minute ago */
   private warn(what: string, error: unknown): string | undefined {
     if (!this.throttle.allows(String(error))) return undefined;
-    const text = `${what}, and the server serves on: ${stackOf(error)}`;
-    process.emitWarning(text, { code: WARNING_CODE });
+    const text = `${what}, and the server keeps running: ${stackOf(error)}`;
+    warnHost(text);
     return text;
   }
 }

@@ -21,8 +21,8 @@ import { Interception } from './testing/interception.js';
 import { nextTurn } from './until.js';
 
 const SCRIPT_GRACE_MS = 5000;
-const STOPPED = 'a client has ended the server while its data were loaded';
-const NOT_SAVED = 'The server has ended, but its data could not be saved: see its log.';
+const STOPPED = 'a client shut the server down while it was loading';
+const NOT_SAVED = 'The server has stopped, but its data could not be saved. Check server logs.';
 const HALF_DONE =
   'The server was killed during a script that had already written, and has no files to recover from. ' +
   'Use restart({ data: false }).';

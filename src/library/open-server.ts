@@ -3,21 +3,26 @@
  * then loads the data and starts it.
  */
 import { existsSync, mkdirSync } from 'node:fs';
+import { commandsOf } from '../app/mode.js';
 import { Server } from '../app/server.js';
 import { NO_SHELL, ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
 import { AclStartError } from '../server/acl/acl.js';
-import { ManualClock, RealClock } from '../server/clock.js';
+import type { CommandSpec } from '../server/api/command.js';
+import { ManualClock, RealClock } from '../server/clock/clock.js';
+import { DateClock } from '../server/clock/date-clock.js';
 import { Config } from '../server/config/config.js';
 import { ConfigError } from '../server/config/config-error.js';
 import type { DirectiveName, DirectiveOptions } from '../server/config/directives/index.js';
 import { nodeFiles } from '../server/config/node-files.js';
-import { DateClock } from '../server/date-clock.js';
 import { type Dial, socketDial } from '../server/network/dial.js';
 import { systemErrorText } from '../text/system-error.js';
 import { HttpPort } from '../web/http-port.js';
 import { logOfCaller } from './caller-log.js';
 import { HostGuard } from './host-guard.js';
 import { idleDirectives, type OwnOptions, readOptions, type StartOptions } from './own-options.js';
+
+/** An internal option: commands that the server has besides the usual ones. */
+export const EXTRA_COMMANDS = Symbol('extra commands');
 
 export interface OpenServer {
   readonly server: Server;
@@ -38,7 +43,10 @@ export interface Surroundings {
 }
 
 /** @throws ConfigError, ListenError or TlsConfigError, in which case nothing is left open */
-export async function openServer(options: StartOptions, among?: Surroundings): Promise<OpenServer> {
+export async function openServer(
+  options: StartOptions & { [EXTRA_COMMANDS]?: readonly CommandSpec[] },
+  among?: Surroundings,
+): Promise<OpenServer> {
   const { own, directives } = readOptions(options);
   const config = configOf(directives, own);
   const guard = new HostGuard(logOfCaller(own.log, directives.loglevel, among?.name));
@@ -56,6 +64,7 @@ export async function openServer(options: StartOptions, among?: Surroundings): P
     clock: manual ?? new (own.clock === 'date' ? DateClock : RealClock)(own.keepsProcess, onError),
     log,
     isSentinel: among?.isSentinel,
+    commands: [...commandsOf(among ?? {}), ...(options[EXTRA_COMMANDS] ?? [])],
     dial: guard.dial(among?.dialBy(sockets) ?? sockets),
     disk,
     workers: guard.workers(launcher),

@@ -2,6 +2,7 @@
  * The options of `createServer` that are not directives: their type, and the validation that JavaScript
  * callers need.
  */
+import { inspect } from 'node:util';
 import { isTestProcess } from '../platform/test-process.js';
 import type { UserLine } from '../server/acl/acl.js';
 import { ConfigError } from '../server/config/config-error.js';
@@ -165,4 +166,15 @@ function usersOf(user: string | readonly string[] | undefined): UserLine[] {
 
 export function expect(directive: string, isRight: boolean, wanted: string): void {
   if (!isRight) throw new ConfigError('BAD_VALUE', `expected ${wanted}`, { directive });
+}
+
+export function expectOptions(options: unknown): void {
+  const isObject = typeof options === 'object' && options !== null && !Array.isArray(options);
+  expect('respd', isObject, 'an object with options of createServer');
+}
+
+/** A text that is the same for equal options. A reload creates new functions and loggers, so they are left out. */
+export function fingerprintOf(options: CreateServerOptions): string {
+  const whole = { depth: null, maxArrayLength: null, maxStringLength: null, sorted: true };
+  return inspect({ ...options, log: undefined, random: undefined }, whole);
 }

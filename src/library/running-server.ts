@@ -1,14 +1,16 @@
 /** The implementation of `RespdServer`. Its members are documented in server-types.ts. */
 
+import { isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { connectInside } from '../app/own-connection.js';
 import type { Server } from '../app/server.js';
 import { ClientFlag } from '../server/api/client.js';
+import { reachableAt } from '../server/network/listeners.js';
 import { advance, expectPeriod } from './advance.js';
-import { expectNames } from './expect-names.js';
 import type { Instance } from './instance.js';
 import type { OpenServer } from './open-server.js';
+import { isPeer } from './peer-clients.js';
 import type {
   CallOptions,
   CallReply,
@@ -24,6 +26,7 @@ import type {
 import { connectorTo } from './testing/connector.js';
 import { DataCopy, flush } from './testing/data-copy.js';
 import type { DirectCommands } from './testing/direct-commands.js';
+import { CLIENT_KINDS, expectCounts, keepsData } from './testing/helper-arguments.js';
 import { callFromHost } from './testing/host-calls.js';
 import { until } from './until.js';
 
@@ -54,6 +57,11 @@ export class RunningServer implements RespdServer {
     return this.instance.direct;
   }
 
+  /** Whether any connection is not from another node. */
+  get hasClients(): boolean {
+    return [...this.server.clients.all()].some((client) => !isPeer(client));
+  }
+
   get port(): number {
     return this.instance.addresses.port;
   }
@@ -68,6 +76,14 @@ export class RunningServer implements RespdServer {
 
   get url(): string {
     return this.instance.addresses.url;
+  }
+
+  /** The URL of the web UI, or ''. */
+  get webUrl(): string {
+    const host = reachableAt(this.server.config.values['http-bind']);
+    return this.httpPort === 0
+      ? ''
+      : `http://${isIPv6(host) ? `[${host}]` : host}:${this.httpPort}/`;
   }
 
   get caFile(): string {
@@ -99,10 +115,7 @@ export class RunningServer implements RespdServer {
   }
 
   async restart(options: { data?: boolean } = {}): Promise<void> {
-    expectNames('restart', options, ['data']);
-    const { data = true } = options;
-    if (typeof data !== 'boolean') throw new TypeError('data must be true or false.');
-    await this.instance.restart(data);
+    await this.instance.restart(keepsData(options));
   }
 
   pause(): Promise<void> {
@@ -140,7 +153,7 @@ export class RunningServer implements RespdServer {
 
   restore(snapshot: Snapshot): void {
     if (!(snapshot instanceof DataCopy))
-      throw new TypeError('restore() takes what snapshot() has returned.');
+      throw new TypeError('restore() requires a value returned by snapshot().');
     snapshot.expectOwnKeys(this.direct);
     snapshot.putBack(this.direct, Math.floor(this.server.clock.now()) - snapshot.takenMs);
   }
@@ -162,11 +175,10 @@ export class RunningServer implements RespdServer {
   }
 
   async waitFor(counts: ClientCounts & { timeoutMs?: number }): Promise<void> {
-    const kinds = ['connected', 'blocked', 'subscribed'] as const;
-    expectNames('waitFor', counts, [...kinds, 'timeoutMs']);
+    expectCounts(counts);
     await until(() => {
       const found = this.countClients();
-      const kind = kinds.find((name) => found[name] < (counts[name] ?? 0));
+      const kind = CLIENT_KINDS.find((name) => found[name] < (counts[name] ?? 0));
       return kind && `${found[kind]} of ${counts[kind]} clients are ${kind}`;
     }, counts.timeoutMs ?? PATIENCE_MS);
   }

@@ -2,10 +2,9 @@
  * `sharedServer`: one server per process and name, for dev servers that evaluate modules again after an edit.
  * The registry is a global, because a reload can also load a second copy of respd.
  */
-import { inspect } from 'node:util';
 import { createServer } from './create-server.js';
 import { setVariables, variablesOf } from './environment.js';
-import type { CreateServerOptions } from './own-options.js';
+import { type CreateServerOptions, fingerprintOf } from './own-options.js';
 import type { RespdServer } from './server-types.js';
 
 /** Options of `sharedServer` and of the Vite plugin: those of `createServer`, and `name`. */
@@ -20,7 +19,6 @@ interface Entry {
 }
 
 const REGISTRY = Symbol.for('respd.sharedServers');
-const WHOLE = { depth: null, maxArrayLength: null, maxStringLength: null, sorted: true };
 
 /**
  * Starts a server on the first call, and returns the same server on later calls until it is closed. Without
@@ -34,8 +32,7 @@ export async function sharedServer(options: SharedServerOptions = {}): Promise<R
   const host = globalThis as { [REGISTRY]?: Map<string | undefined, Entry> };
   host[REGISTRY] ??= new Map();
   const registry = host[REGISTRY];
-  // A reload creates new functions and loggers, so they are not compared.
-  const fingerprint = inspect({ ...own, log: undefined, random: undefined }, WHOLE);
+  const fingerprint = fingerprintOf(own);
   const entry = registry.get(name) ?? {
     fingerprint,
     server: start(own, () => registry.get(name) === entry && registry.delete(name)),

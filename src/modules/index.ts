@@ -7,7 +7,7 @@ import type { CommandSpec } from '../server/api/command.js';
 import type { ModulePartClass } from '../server/api/module.js';
 import { jsonCommands } from './json/commands/index.js';
 import { searchCommands } from './search/commands/index.js';
-import { SearchPart } from './search/part.js';
+import { SearchPart } from './search/engine/part.js';
 import { sketchCommands } from './sketches/commands/index.js';
 import { seriesCommands } from './timeseries/commands/index.js';
 import { vectorSetCommands } from './vectorset/commands/index.js';

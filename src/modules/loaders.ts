@@ -6,7 +6,7 @@
 import type { ModuleLoad, ModuleLoaders } from '../keyspace/module/module-value.js';
 import { onDemand } from '../platform/on-demand.js';
 import { loadJson } from './json/load.js';
-import { loadSuggestions } from './search/suggestions.js';
+import { loadSuggestions } from './search/storage/suggestions.js';
 import { loadBloomFilter } from './sketches/bloom-filter.js';
 import { loadCountMin } from './sketches/count-min.js';
 import { loadCuckooFilter } from './sketches/cuckoo-filter.js';

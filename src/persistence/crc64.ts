@@ -19,6 +19,7 @@ import { rdbKernels } from './kernels.js';
 /** The reflected polynomial. */
 const POLY_LOW = 0xac4bc9b5 | 0;
 const POLY_HIGH = 0x95ac9329 | 0;
+const X_TO_THE_8_HIGH = 1 << 23;
 const SLICES = 8;
 const BLOCK_BYTES = 4096;
 const MIN_KERNEL_BYTES = 256;
@@ -97,15 +98,33 @@ export class Crc64 {
    * checksum is `next`. That lets a file's header be chosen after the rest has been written.
    */
   append(next: Crc64, len: number): void {
-    const step = zeroByteMatrix();
-    let vector = this.toBigInt();
+    // A zero byte multiplies a checksum by x^8, so `len` of them take a square-and-multiply.
+    const power = new Crc64();
+    power.high = X_TO_THE_8_HIGH;
     for (let rest = len; rest > 0; rest = Math.floor(rest / 2)) {
-      if (rest % 2 === 1) vector = times(step, vector);
-      square(step);
+      if (rest % 2 === 1) this.multiply(power);
+      power.multiply(power);
     }
-    const sum = vector ^ next.toBigInt();
-    this.low = Number(BigInt.asIntN(32, sum));
-    this.high = Number(BigInt.asIntN(32, sum >> 32n));
+    this.low ^= next.low;
+    this.high ^= next.high;
+  }
+
+  /** Multiplies as polynomials over GF(2), modulo the CRC's. Bit 63 is the coefficient of x^0. */
+  private multiply(factor: Crc64): void {
+    let { low, high } = this;
+    let sumLow = 0;
+    let sumHigh = 0;
+    for (let bit = 63; bit >= 0; bit--) {
+      if (((bit < 32 ? factor.low : factor.high) >>> (bit % 32)) & 1) {
+        sumLow ^= low;
+        sumHigh ^= high;
+      }
+      const carry = -(low & 1);
+      low = ((low >>> 1) | (high << 31)) ^ (POLY_LOW & carry);
+      high = (high >>> 1) ^ (POLY_HIGH & carry);
+    }
+    this.low = sumLow;
+    this.high = sumHigh;
   }
 
   /** Writes it as in RDB files: 8 bytes, little-endian. */
@@ -159,30 +178,4 @@ function makeTable(): Int32Array {
     table[at + 1] = (high >>> 8) ^ table[i + 1]!;
   }
   return table;
-}
-
-// ---- appending zero bytes as a GF(2) matrix: row i is the image of bit i
-
-function zeroByteMatrix(): bigint[] {
-  const crc = new Crc64();
-  const zero = new Uint8Array(1);
-  return Array.from({ length: 64 }, (_, bit) => {
-    crc.low = bit < 32 ? 1 << bit : 0;
-    crc.high = bit < 32 ? 0 : 1 << (bit - 32);
-    crc.update(zero, 0, 1);
-    return crc.toBigInt();
-  });
-}
-
-function times(matrix: readonly bigint[], vector: bigint): bigint {
-  let sum = 0n;
-  for (let bit = 0, rest = vector; rest !== 0n; bit++, rest >>= 1n) {
-    if ((rest & 1n) !== 0n) sum ^= matrix[bit]!;
-  }
-  return sum;
-}
-
-function square(matrix: bigint[]): void {
-  const squared = matrix.map((row) => times(matrix, row));
-  for (let i = 0; i < matrix.length; i++) matrix[i] = squared[i]!;
 }

@@ -11,9 +11,11 @@
  * cannot, the holder is alive if the line changes within the lease. A holder that stalled for longer
  * finds another token in the file, and must exit.
  */
+
 import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { processExists } from '../platform/processes.js';
 import { clearInterval, setInterval, setTimeout } from '../platform/timers.js';
 import type { Disk } from './disk.js';
 import { readSmallFile } from './small-file.js';
@@ -81,6 +83,15 @@ export class LockFile {
     return result !== 'busy';
   }
 
+  /** Tries the flock. @returns whether another process has the lock, or the holder whose lease decides that */
+  rival(): boolean | Holder {
+    if (!this.tryFlock()) return true;
+    const holder = this.readHolder();
+    if (holder === undefined) return false;
+    const state = this.probe(holder);
+    return state === 'unknown' ? holder : state === 'alive';
+  }
+
   /** Whether the file has been unlinked since it was opened, as a holder does when it shuts down. */
   get isUnlinked(): boolean {
     const { disk } = this.parts;
@@ -129,7 +140,7 @@ export class LockFile {
   /** Waits until the holder renews its lease, releases the lock, or lets the lease expire. */
   async isRenewed({ line }: Holder): Promise<boolean> {
     this.parts.log.notice(
-      `${this.path} may belong to a running server. Waiting ${LEASE_MS / 1000} s for a sign of life.`,
+      `${this.path} may belong to a running server. Waiting ${LEASE_MS / 1000} s to see whether its lease is renewed.`,
     );
     for (let ms = 0; ms < LEASE_MS; ms += POLL_MS) {
       await new Promise((done) => setTimeout(done, POLL_MS));
@@ -203,12 +214,4 @@ function ownNamespace(): string {
     // Not Linux: use the host name alone.
   }
   return hash.digest('hex').slice(0, 16);
-}
-
-function processExists(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
 }

@@ -2,9 +2,9 @@
 import { fileURLToPath, URL } from 'node:url';
 
 /**
- * The path of a built file: next to the bundle or, when the sources run directly (tests), in dist.
+ * The path of a built file: next to the bundle or, when this module runs unbundled (tests), in dist.
  */
 export function builtFile(name: string): string {
-  const folder = import.meta.url.endsWith('.ts') ? '../../dist' : '.';
+  const folder = /\/built-file\.[jt]s$/.test(import.meta.url) ? '../../dist' : '.';
   return fileURLToPath(new URL(`${folder}/${name}`, import.meta.url));
 }

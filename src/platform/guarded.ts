@@ -20,3 +20,8 @@ export function guarded<Args extends unknown[]>(
     }
   };
 }
+
+/** Tells the host process of an error that no caller can catch. */
+export function warnHost(message: string): void {
+  process.emitWarning(message, { code: 'RESPD_BACKGROUND_ERROR' });
+}

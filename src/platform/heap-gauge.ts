@@ -15,14 +15,20 @@
  * that doubles needs space for both copies, and commands need space for temporary objects. Below
  * the first mark the gauge never collects.
  *
+ * What queries hold (query-budget.ts) is kept apart from `liveBytes`, so it causes no eviction and no
+ * rejected write. Queries fail when both together pass `Critical`.
+ *
  * All servers in a process share the heap with their host program, so they also share the gauge.
  */
+import { QueryBudget } from './query-budget.js';
 import { type Heap, v8Heap } from './v8-heap.js';
 
 /** Fractions of the heap limit. */
 export const HeapMark = { Full: 0.66, Critical: 0.74, Exhausted: 0.88 } as const;
 
 const STEP = 0.06;
+/** Above this fraction there is no time left to wait for revoked queries to end. */
+const WRITE_OFF_MARK = 0.92;
 /**
  * Smaller heaps get no incremental collection: a full one is short there, and the young generation
  * alone can fill a step.
@@ -32,7 +38,8 @@ const INCREMENTAL_FROM_BYTES = 512 * 1024 * 1024;
 const PRESSURE_BYTES = 65 * 1024 * 1024;
 
 export class HeapGauge {
-  /** The heap size after the last full collection, or the smallest size seen since. */
+  readonly queries = new QueryBudget();
+  /** The heap size after the last full collection without queries, or the smallest size seen since. */
   liveBytes = 0;
   /** How much the heap may grow after the last `look` before a `look` triggers a collection. */
   headroomBytes = 0;
@@ -54,9 +61,28 @@ export class HeapGauge {
     return this.heap.usedBytes();
   }
 
-  /** Whether `liveBytes` plus `moreBytes` exceeds a HeapMark. */
-  isAbove(mark: number, moreBytes = 0): boolean {
-    return this.liveBytes + moreBytes > mark * this.heap.limitBytes;
+  /** Whether `liveBytes` exceeds a HeapMark. */
+  isAbove(mark: number): boolean {
+    return this.liveBytes > mark * this.heap.limitBytes;
+  }
+
+  /** Whether an allocation stays below HeapMark.Exhausted, with all that queries hold. */
+  hasRoomFor(bytes: number): boolean {
+    return this.totalBytes + bytes <= HeapMark.Exhausted * this.heap.limitBytes;
+  }
+
+  /** Whether `look` may have to collect at this heap size. */
+  isNearFull(usedBytes: number): boolean {
+    return usedBytes > HeapMark.Full * this.heap.limitBytes;
+  }
+
+  /** Whether another cursor may be kept. They are refused early, to leave room for reading the others. */
+  admitsCursor(): boolean {
+    const { queries } = this;
+    if (!queries.exceedsReserve || !this.isNearFull(Math.min(this.totalBytes, this.usedBytes)))
+      return true;
+    queries.failures++;
+    return false;
   }
 
   /** Updates `liveBytes`. Above HeapMark.Full it is then accurate to within one step. */
@@ -86,23 +112,33 @@ export class HeapGauge {
 
   /** Runs a full collection to measure `liveBytes` exactly. */
   measure(): void {
-    this.heap.collect('major');
-    this.liveBytes = this.heap.usedBytes();
-    this.headroomBytes = this.collectAt - this.liveBytes;
+    const { heap, queries } = this;
+    heap.collect('major');
+    const used = heap.usedBytes();
+    if (used > WRITE_OFF_MARK * heap.limitBytes) queries.writeOffRevoked();
+    queries.attribute(Math.max(0, used - this.liveBytes), heap.limitBytes - used);
+    this.liveBytes = used - queries.heldBytes;
+    this.headroomBytes = this.collectAt - used;
+    const excessBytes = used - HeapMark.Critical * heap.limitBytes;
+    if (excessBytes > 0) queries.shed(excessBytes);
     this.measurements++;
     this.isTransient = false;
+  }
+
+  private get totalBytes(): number {
+    return this.liveBytes + this.queries.heldBytes;
   }
 
   private get stepBytes(): number {
     const { limitBytes } = this.heap;
     return Math.max(
-      Math.min(STEP * limitBytes, (limitBytes - this.liveBytes) / 3),
+      Math.min(STEP * limitBytes, (limitBytes - this.totalBytes) / 3),
       limitBytes / 100,
     );
   }
 
   private get collectAt(): number {
-    return Math.max(HeapMark.Full * this.heap.limitBytes, this.liveBytes) + this.stepBytes;
+    return Math.max(HeapMark.Full * this.heap.limitBytes, this.totalBytes) + this.stepBytes;
   }
 
   /**

@@ -11,6 +11,8 @@
  * are never two masters at once.
  * Source: `failoverCommand` and `updateFailoverStatus` in Redis 7.2's replication.c.
  */
+
+import { invariant } from '../platform/invariant.js';
 import { ReplyError } from '../resp/reply-error.js';
 import type { Clock } from '../server/api/clock.js';
 import type { FailoverApi, FailoverOptions, FailoverState } from '../server/api/failover.js';
@@ -139,6 +141,10 @@ export class Failover implements FailoverApi {
   }
 
   private handOver(target: MasterAddress): void {
+    invariant(
+      this.parts.pauses.isPaused('writes'),
+      'writes are paused while FAILOVER swaps the roles',
+    );
     this.target = target;
     this.state = 'failover-in-progress';
     this.parts.follow(target);

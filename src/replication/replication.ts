@@ -22,13 +22,13 @@ import type { Client } from '../server/clients/client.js';
 import type { Clients } from '../server/clients/clients.js';
 import type { TimeSlices } from '../server/clients/time-slices.js';
 import { NONE_HELD, type Turn } from '../server/clients/turn.js';
-import type { ServerClock } from '../server/clock.js';
+import type { ServerClock } from '../server/clock/clock.js';
 import type { CommandTable } from '../server/command-table/command-table.js';
 import type { Config } from '../server/config/config.js';
 import type { Cron } from '../server/cron.js';
 import type { Execution } from '../server/execution/execution.js';
-import type { Gate, MemoryGate } from '../server/execution/gate.js';
-import type { ServerLog } from '../server/log.js';
+import { type Gate, type MemoryGate, ServerGate } from '../server/execution/gate.js';
+import type { ServerLog } from '../server/log/log.js';
 import type { Dial } from '../server/network/dial.js';
 import type { ServerPart } from '../server/part.js';
 import type { Persistence } from '../server/persistence/persistence.js';
@@ -287,6 +287,7 @@ export class Replication implements ReplicationApi, ServerPart {
     cron.every(1000, () => this.applier.acknowledge());
     cron.every(0, () => this.fullSyncs.startIfReady());
     cron.every(1000, () => this.fullSyncs.cron());
+    cron.every(0, () => this.applier.catchUp());
     cron.every(0, () => this.link.cron());
     cron.every(0, () => this.failover.check());
   }
@@ -318,6 +319,10 @@ export class Replication implements ReplicationApi, ServerPart {
     this.stream.countUnseen();
     this.role.follow();
     this.parts.onRole();
+    // A new master, like a promotion, does not wait for the end of a pause.
+    this.applier.leave();
+    if (!this.parts.gate.has(ServerGate.Scripting | ServerGate.Loading))
+      this.applier.applyLeftover();
     this.link.follow(master);
   }
 

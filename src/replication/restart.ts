@@ -36,8 +36,8 @@ export class Restart implements LoadedHistory {
     this.hasPosition = true;
     const { applier, role, stream } = this.parts;
     stream.history.adopt(id, offset);
+    stream.reset();
     if (role.isReplica) {
-      stream.reset();
       applier.keepPosition(db);
       role.restored();
       return;

@@ -8,6 +8,7 @@
  * collected. The pool is held weakly, so its memory is freed when the server stops sending long
  * replies.
  */
+import { borrowCopy, returnBuffer, SPARE_MIN_BYTES } from '../datastructs/memory/spare-buffers.js';
 import { withView } from '../datastructs/memory/views.js';
 
 /** Large enough for the replies of a turn, and small enough to stay in the L2 cache. */
@@ -16,7 +17,7 @@ const FREE_BLOCKS_MAX = 64;
 
 export class ReplyBlocks {
   private free: WeakRef<Buffer[]> | undefined = undefined;
-  /** Maps each lent chunk to its block. */
+  /** Maps each lent chunk to its block, or to itself if it came from `copy`. */
   private readonly lent = new WeakMap<Buffer, Buffer>();
 
   /** Returns a block with arbitrary content. */
@@ -31,12 +32,21 @@ export class ReplyBlocks {
     return chunk;
   }
 
+  /** Lends out a copy of `buf[start..end)` that does not occupy a whole block. */
+  copy(buf: Buffer, start: number, end: number): Buffer {
+    if (end - start < SPARE_MIN_BYTES) return Buffer.from(buf.subarray(start, end));
+    const chunk = borrowCopy(buf, start, end);
+    this.lent.set(chunk, chunk);
+    return chunk;
+  }
+
   /** Called when a chunk has been written. Returns its block to the pool if the chunk was lent. */
   sent(chunk: Buffer): void {
     const block = this.lent.get(chunk);
     if (block === undefined) return;
     this.lent.delete(chunk);
-    this.giveBack(block);
+    if (block === chunk) returnBuffer(chunk);
+    else this.giveBack(block);
   }
 
   /** @param block must no longer be in use */

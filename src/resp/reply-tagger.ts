@@ -71,7 +71,7 @@ export class ReplyTagger {
     if ('+-:(,#'.includes(mark)) return `*2\r\n+${mark}\r\n+${rest}\r\n`;
     if (mark === '_' || rest === '-1') return '$-1\r\n';
     if (!'$=!*~%>|'.includes(mark) || !/^\d{1,10}$/.test(rest)) {
-      throw new Error('the other side does not speak the protocol of Redis');
+      throw new Error('the peer does not speak RESP');
     }
     const count = Number(rest);
     if (mark in SCALARS) {

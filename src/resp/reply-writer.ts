@@ -58,6 +58,8 @@ export class ReplyWriter {
   overflow: Buffer[] = [];
   /** Bytes in `overflow`. */
   overflowBytes = 0;
+  /** Whether a chunk has been completed in this turn. Reset by the turn. */
+  hasOverflowed = false;
   /** Whether the current client uses RESP3. */
   resp3 = false;
   /** Error replies written so far. */
@@ -68,6 +70,11 @@ export class ReplyWriter {
    * @returns false to drop the client's output, including everything written later
    */
   onGrown: (bytes: number) => boolean = () => true;
+  /**
+   * Offers a long bulk string that starts the current output for sending at once.
+   * @returns how many of its bytes were sent after its header; undefined if not even that was sent
+   */
+  sendBulk: ((value: Buffer) => number | undefined) | undefined = undefined;
   private deferred = 0;
   /** A block that filled up in this turn and still holds the ranges of other clients. */
   private left: Buffer | undefined = undefined;
@@ -106,7 +113,12 @@ export class ReplyWriter {
   /** Appends this writer's output to `target`, and empties this writer. */
   moveTo(target: ReplyWriter): void {
     if (this.overflowBytes === 0) target.raw(this.buf, this.start, this.pos - this.start);
-    else for (const chunk of this.take()) target.raw(chunk, 0, chunk.length);
+    else {
+      for (const chunk of this.take()) {
+        target.raw(chunk, 0, chunk.length);
+        this.blocks.sent(chunk);
+      }
+    }
     this.rewind();
   }
 
@@ -420,8 +432,13 @@ export class ReplyWriter {
   }
 
   private bulkLarge(src: Uint8Array, off: number, len: number): void {
-    this.beginBulk(len);
-    this.raw(src, off, len);
+    const isOffered = len > REPLY_BLOCK_BYTES && this.size === 0 && this.deferred === 0;
+    const sent = isOffered
+      ? this.sendBulk?.(Buffer.from(src.buffer, src.byteOffset + off, len))
+      : undefined;
+    if (sent === undefined) this.beginBulk(len);
+    const from = sent ?? 0;
+    this.raw(src, off + from, len - from);
     this.endBulk();
   }
 
@@ -486,7 +503,7 @@ export class ReplyWriter {
     const { blocks, buf, pos, start } = this;
     this.pos = start;
     if (pos - start < LENT_MIN_BYTES || buf.length > REPLY_BLOCK_BYTES) {
-      return Buffer.from(buf.subarray(start, pos));
+      return blocks.copy(buf, start, pos);
     }
     const other = blocks.take();
     if (start > 0) return blocks.lend(other, buf.copy(other, 0, start, pos));
@@ -497,6 +514,7 @@ export class ReplyWriter {
   private addChunk(chunk: Buffer): void {
     if (this.isDropped) return;
     this.overflow.push(chunk);
+    this.hasOverflowed = true;
     this.overflowBytes += chunk.length;
     if (!this.onGrown(this.overflowBytes)) this.drop();
   }

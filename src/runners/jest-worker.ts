@@ -3,7 +3,7 @@
  * jest.ts has started.
  */
 import { setVariables } from '../library/environment.js';
-import { testVariables } from '../library/remote/protocol.js';
+import { testVariables } from '../library/remote/descriptor.js';
 
 const descriptor = process.env[`RESPD_WORKER_${process.env['JEST_WORKER_ID']}`];
 if (descriptor === undefined) throw new Error("respd/jest/worker needs globalSetup: 'respd/jest'.");

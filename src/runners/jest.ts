@@ -2,9 +2,10 @@
  * Jest's `globalSetup: 'respd/jest'`: starts one server for all tests, with the options in
  * `testEnvironmentOptions: { respd }`, and sets the environment variables. If `setupFiles` includes
  * `respd/jest/worker`, it starts one server per worker. Jest's workers keep no state between test files, so all
- * servers run in the main process, and end with it.
+ * servers run in one thread of the main process, and end with it.
  */
 import type { CreateServerOptions } from '../library/own-options.js';
+import { createSibling } from '../library/remote/connection.js';
 import { setVariables, startForRunner, testVariables } from './start.js';
 
 /** The part of Jest's `ProjectConfig` that the setup uses. */
@@ -18,11 +19,15 @@ export default async function setup(
   { setupFiles, testEnvironmentOptions }: ProjectConfig,
 ): Promise<void> {
   const isPerWorker = setupFiles.some((path) => path.endsWith('jest-worker.cjs'));
-  const start = () =>
-    startForRunner(testEnvironmentOptions?.respd, { isBesideTests: false, isPerWorker });
-  for (let worker = 1; worker <= (isPerWorker ? maxWorkers : 1); worker++) {
-    // In watch mode the setup runs repeatedly, so existing servers are reused.
-    process.env[`RESPD_WORKER_${worker}`] ??= JSON.stringify((await start()).descriptor);
-  }
-  setVariables(testVariables(JSON.parse(process.env['RESPD_WORKER_1']!)));
+  const arrangement = { isBesideTests: false, isPerWorker };
+  // In watch mode the setup runs repeatedly, so existing servers are reused.
+  process.env['RESPD_WORKER_1'] ??= JSON.stringify(
+    (await startForRunner(testEnvironmentOptions?.respd, arrangement)).descriptor,
+  );
+  const first = JSON.parse(process.env['RESPD_WORKER_1']);
+  for (let worker = 2; isPerWorker && worker <= maxWorkers; worker++)
+    process.env[`RESPD_WORKER_${worker}`] ??= JSON.stringify(
+      (await createSibling(first)).descriptor,
+    );
+  setVariables(testVariables(first));
 }

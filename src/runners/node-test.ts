@@ -1,4 +1,4 @@
 /** `node --import respd/node-test --test`: starts one server per test file, and sets the environment variables. */
-import { setupTestServer } from '../library/remote/setup-test-server.js';
+import { setupTestServer } from './start.js';
 
 await setupTestServer();

@@ -4,13 +4,15 @@
  * part of the CommonJS bundle.
  */
 import { type CreateServerOptions, expect, isOn } from '../library/own-options.js';
-import { type ControlledServer, startControlled } from '../library/remote/controlled-server.js';
+import type { Hosted } from '../library/remote/descriptor.js';
+import { startForTests } from '../library/remote/setup-test-server.js';
 
 export { setVariables } from '../library/environment.js';
-export { testVariables } from '../library/remote/protocol.js';
+export { testVariables } from '../library/remote/descriptor.js';
+export { isolate, setupTestServer } from '../library/remote/setup-test-server.js';
 
 interface Arrangement {
-  /** Whether the server runs in the same thread and context as the tests. */
+  /** Whether the setup runs in the same thread and context as the tests. */
   readonly isBesideTests: boolean;
   /** Whether other servers start with the same options. */
   readonly isPerWorker: boolean;
@@ -20,7 +22,7 @@ interface Arrangement {
 export async function startForRunner(
   options: CreateServerOptions | undefined,
   { isBesideTests, isPerWorker }: Arrangement,
-): Promise<ControlledServer> {
+): Promise<Hosted> {
   expect(
     'clock',
     isBesideTests || options?.clock !== 'date',
@@ -34,5 +36,5 @@ export async function startForRunner(
       'no persistence, because the servers of all workers would write the same files',
     );
   }
-  return startControlled(options);
+  return startForTests(options);
 }

@@ -1,6 +1,9 @@
-/** `respd/test`: the handle to the server that the runner's setup has started. */
-import { handle } from '../library/remote/handle.js';
+/** `respd/test`: handles to servers in other threads and processes. Importing it loads no server code. */
+import { currentDescriptor } from '../library/remote/descriptor.js';
+import { serverHandle } from '../library/remote/handle.js';
 import type { TestServer } from '../library/remote/types.js';
 
-/** The server of `respd/vitest`, `respd/jest`, `respd/node-test` or `setupTestServer`. */
-export const server: TestServer = handle;
+export { spawnCluster, spawnSentinels, spawnServer } from '../library/remote/spawn.js';
+
+/** The server of `respd run`, `respd/vitest`, `respd/jest`, `respd/node-test` or `setupTestServer`. */
+export const server: TestServer = serverHandle(currentDescriptor);

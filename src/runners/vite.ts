@@ -2,6 +2,7 @@
  * `respd/vite`: a plugin that runs a shared server for as long as Vite's dev server. On a restart, Vite creates
  * the new dev server before it closes the old one, so a reference count keeps respd open in between.
  */
+import type { RunningServer } from '../library/running-server.js';
 import type { RespdServer } from '../library/server-types.js';
 import { type SharedServerOptions, sharedServer } from '../library/shared-server.js';
 
@@ -42,7 +43,10 @@ export function respd(options: SharedServerOptions = {}): RespdPlugin {
       const count = references.get(server) ?? 0;
       references.set(server, count + 1);
       const url = server.url.replace(/(?<=\/\/):.*@|\?password=.*/, '');
-      if (count === 0) config.logger.info(`  respd is listening on ${url}`);
+      if (count > 0) return;
+      config.logger.info(`  respd is listening on ${url}`);
+      const { webUrl } = server as RunningServer;
+      if (webUrl) config.logger.info(`  respd's web UI is at ${webUrl}`);
     },
     async closeBundle(this: { readonly environment?: { readonly name: string } }) {
       // Vite 6 and later call this hook once per environment.

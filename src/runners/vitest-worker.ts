@@ -3,12 +3,12 @@
  * `provide: { respd }`, and sets the environment variables. The server ends with the worker.
  */
 import type { CreateServerOptions } from '../library/own-options.js';
-import type { ControlledServer } from '../library/remote/controlled-server.js';
+import type { Hosted } from '../library/remote/descriptor.js';
 import { setVariables, startForRunner, testVariables } from './start.js';
 
 const worker = globalThis as {
   /** A worker runs this module once per test file, so the server is cached in a global. */
-  respdServer?: ControlledServer;
+  respdServer?: Hosted;
   /** The values of vitest's `inject`. respd does not depend on vitest, so it cannot import that function. */
   __vitest_worker__?: { providedContext: { respd?: CreateServerOptions } };
 };

@@ -12,7 +12,7 @@ import type { Config } from '../server/config/config.js';
 import { fileText } from '../server/config/config-lines.js';
 import { bytesFromText } from '../server/config/config-text.js';
 import { rewriteConfigText } from '../server/config/rewrite.js';
-import { LogThrottle } from '../server/log-throttle.js';
+import { LogThrottle } from '../server/log/log-throttle.js';
 import { quoteBytes } from '../text/quote.js';
 import { systemErrorText } from '../text/system-error.js';
 import { DIRECTIVE_NAMES, writeDirectives } from './directives.js';
@@ -70,7 +70,7 @@ export class ConfigStore {
       const how = await replaceSmallFileLater(disk, path, bytesFromText(this.rewritten(old)));
       if (how === 'in place') {
         this.warn(
-          `${path} can't be replaced and is written in place, which a crash may tear. Give Sentinel the whole folder.`,
+          `${path} can't be replaced atomically, so a crash may corrupt it. Mount its directory, and make that writable.`,
         );
       }
       log.notice('Sentinel new configuration saved on disk');
@@ -78,7 +78,7 @@ export class ConfigStore {
     } catch (error) {
       this.retryMs = clock.monotonicNow() + RETRY_MS;
       this.warn(
-        `WARNING: Sentinel was not able to save the new configuration on disk!!!: ${systemErrorText(error)}. It gives no vote until it can.`,
+        `WARNING: Sentinel was not able to save the new configuration on disk!!!: ${systemErrorText(error)}. It cannot vote until the file is writable.`,
       );
       return false;
     }

@@ -133,7 +133,8 @@ function assign(values: Record<string, Value>, name: string, text: string): void
 
 function readEpoch(view: SentinelView, text: string): number {
   const epoch = Number(text);
-  if (!Number.isSafeInteger(epoch) || epoch < 0) refuse('An epoch is a number, 0 or greater.');
+  if (!Number.isSafeInteger(epoch) || epoch < 0)
+    refuse('The epoch must be a non-negative integer.');
   view.currentEpoch = Math.max(view.currentEpoch, epoch);
   return epoch;
 }

@@ -4,10 +4,17 @@
  *
  * Tasks must be short; long work is done in time-limited slices. The time comes from the server's
  * clock, so a test that advances a manual clock also runs the cron.
+ *
+ * After QUIET_MS without a command, it runs only once a second for as long as `isIdle` agrees.
  */
 import { nextTick } from '../platform/timers.js';
 import type { Clock, TimerHandle } from './api/clock.js';
 import type { Stats } from './stats.js';
+
+/** Longer than the delays after which tasks trim buffers and collect garbage. */
+const QUIET_MS = 5000;
+/** Just over a second, so that tasks with that period are due even if the timer fires early. */
+export const IDLE_PERIOD_MS = 1010;
 
 interface Task {
   readonly periodMs: number;
@@ -21,6 +28,13 @@ export class Cron {
   paused = false;
   /** The number of runs so far. */
   runs = 0;
+  /** Whether all background work can wait for IDLE_PERIOD_MS. Asked at most once a second. */
+  isIdle: () => boolean = () => false;
+  /** Called before the first command after an idle period, to refresh cached state. */
+  onWake: () => void = () => {};
+  private isSlow = false;
+  /** The time left until `isIdle` is asked, in whole ms. */
+  private quietInMs = QUIET_MS;
   private readonly tasks: Task[] = [];
   private timer: TimerHandle | undefined = undefined;
 
@@ -41,15 +55,31 @@ export class Cron {
   }
 
   start(): void {
-    this.timer = this.clock.setTimer(() => this.run(), 1000 / this.hz(), 'tick');
+    const periodMs = this.isSlow ? IDLE_PERIOD_MS : 1000 / this.hz();
+    this.quietInMs -= Math.ceil(periodMs);
+    this.timer = this.clock.setTimer(() => this.run(), periodMs, 'tick');
   }
 
   stop(): void {
     this.clock.clearTimer(this.timer);
     this.timer = undefined;
+    this.isSlow = false;
+  }
+
+  /** Restores the full rate. Called before the first command of each turn. */
+  wake(): void {
+    this.quietInMs = QUIET_MS;
+    if (!this.isSlow) return;
+    this.stop();
+    this.start();
+    this.onWake();
   }
 
   private run(): void {
+    if (this.quietInMs <= 0) {
+      this.quietInMs = IDLE_PERIOD_MS;
+      this.isSlow = !this.paused && this.isIdle();
+    }
     this.start();
     if (this.paused) return;
     this.runs++;

@@ -41,6 +41,14 @@ export class ModuleParts implements ModulesApi, ModuleDataOwner, ServerPart {
     for (const part of this.parts) cron.every(0, () => part.cron());
   }
 
+  reduceBacklog(micros: number): void {
+    for (const part of this.parts) part.reduceBacklog(micros);
+  }
+
+  stop(): void {
+    for (const part of this.parts) part.stop();
+  }
+
   roleChanged(): void {
     for (const part of this.parts) part.roleChanged();
   }

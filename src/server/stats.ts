@@ -10,6 +10,11 @@ import { RateSampler } from './rate-sampler.js';
 /** The maximum number of distinct error codes tracked, since a script can invent any number. */
 const ERROR_CODES_MAX = 128;
 
+export interface ThreadCounters {
+  reads: number;
+  writes: number;
+}
+
 export class Stats implements ServerStats {
   connectionsReceived = DOUBLE_FIELD;
   connectionsRejected = 0;
@@ -20,15 +25,25 @@ export class Stats implements ServerStats {
   /** Read and write calls on sockets. */
   readsProcessed = DOUBLE_FIELD;
   writesProcessed = DOUBLE_FIELD;
-  /** The reads and writes made by I/O threads. */
-  threadedReads = DOUBLE_FIELD;
-  threadedWrites = DOUBLE_FIELD;
+  /** The reads and writes made by each I/O thread, from number 1. */
+  readonly threads: ThreadCounters[] = [];
   hasIoThreads = false;
+  /** The reads that completed no request, and the requests that the others did. */
+  idleReads = 0;
+  readRequests = DOUBLE_FIELD;
+  /** The batches whose keys were prefetched, and those keys. */
+  prefetchedBatches = DOUBLE_FIELD;
+  prefetchedKeys = DOUBLE_FIELD;
+  /** The entries that each command has added to the slow log, by its full name. */
+  readonly slowCalls = new Map<string, { count: number; sumMs: number; maxMs: number }>();
   errorReplies = DOUBLE_FIELD;
   /** Error replies by code, for INFO errorstats. */
   readonly errorsByCode = new Map<string, number>();
+  /** Called when `errorsByCode` has become full. */
+  onErrorCodesFull: () => void = () => {};
   /** Turns of the event loop that ran requests or the cron. */
   turns = 0;
+  turnsWithCommands = 0;
   commandMicros = DOUBLE_FIELD;
   /** The longest turn. */
   longestTurnMicros = DOUBLE_FIELD;
@@ -48,6 +63,7 @@ export class Stats implements ServerStats {
   deniedKeys = 0;
   deniedDatabases = 0;
   deniedChannels = 0;
+  deniedCertificates = 0;
   clientOutputLimitDisconnections = 0;
   queryBufferLimitDisconnections = 0;
   // Rates sampled by the cron: per second, except `turnDuration`, which is per turn.
@@ -65,11 +81,26 @@ export class Stats implements ServerStats {
     return this.dirtyOf();
   }
 
+  /** The total of a counter over all I/O threads. */
+  threaded(counter: keyof ThreadCounters): number {
+    return this.threads.reduce((sum, thread) => sum + thread[counter], 0);
+  }
+
   countError(code: string): void {
     this.errorReplies++;
     const before = this.errorsByCode.get(code);
     if (before === undefined && this.errorsByCode.size >= ERROR_CODES_MAX) return;
     this.errorsByCode.set(code, (before ?? 0) + 1);
+    if (before === undefined && this.errorsByCode.size === ERROR_CODES_MAX) this.onErrorCodesFull();
+  }
+
+  countSlowCall(command: string, ms: number): void {
+    const { count = 0, sumMs = 0, maxMs = 0 } = this.slowCalls.get(command) ?? {};
+    this.slowCalls.set(command, {
+      count: count + 1,
+      sumMs: sumMs + ms,
+      maxMs: Math.max(maxMs, ms),
+    });
   }
 
   private commandsBefore = 0;
@@ -87,6 +118,7 @@ export class Stats implements ServerStats {
     if (micros >= this.longTurnMicros) this.onLongTurn(micros);
     const commands = this.commandsProcessed - this.commandsBefore;
     this.commandsBefore = this.commandsProcessed;
+    if (commands > 0) this.turnsWithCommands++;
     if (commands > this.mostCommandsInTurn) this.mostCommandsInTurn = commands;
   }
 
@@ -113,12 +145,13 @@ export class Stats implements ServerStats {
     this.netOutputBytes = 0;
     this.readsProcessed = 0;
     this.writesProcessed = 0;
-    this.threadedReads = 0;
-    this.threadedWrites = 0;
+    for (const thread of this.threads) thread.reads = thread.writes = 0;
     this.errorReplies = 0;
     this.unexpectedErrorReplies = 0;
     this.errorsByCode.clear();
-    this.turns = 0;
+    this.slowCalls.clear();
+    this.idleReads = this.readRequests = this.prefetchedBatches = this.prefetchedKeys = 0;
+    this.turns = this.turnsWithCommands = 0;
     this.commandsBefore = 0;
     this.busyAtReset = busyMicros();
     this.commandMicros = 0;

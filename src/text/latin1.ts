@@ -21,3 +21,9 @@ export function writeLatin1(buf: Buffer, at: number, text: string): void {
   if (length <= SHORT) for (let i = 0; i < length; i++) buf[at + i] = text.charCodeAt(i);
   else buf.write(text, at, length, 'latin1');
 }
+
+/** Whether Node.js or V8 has refused to create a string of more than about 512 MiB. */
+export function isStringTooLong(thrown: unknown): boolean {
+  const error = thrown as NodeJS.ErrnoException | undefined;
+  return error?.code === 'ERR_STRING_TOO_LONG' || error?.message === 'Invalid string length';
+}

@@ -39,7 +39,7 @@ export function lookalikeIn(text: string): Lookalike | undefined {
     const found = pattern.exec(text)?.[0];
     if (found === undefined) continue;
     const code = found.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
-    const remedy = plain === '' ? 'delete it' : `write ${plain} there`;
+    const remedy = plain === '' ? 'delete it' : `replace it with ${plain}`;
     return { name: `${name} (U+${code})`, remedy };
   }
   return undefined;
@@ -48,7 +48,7 @@ export function lookalikeIn(text: string): Lookalike | undefined {
 /** A sentence for the error message about a rejected string, if it has a lookalike character. */
 export function lookalikeAdvice(text: string): string | undefined {
   const odd = lookalikeIn(text);
-  return odd && `There is ${odd.name} in it, as copied text may have: ${odd.remedy}.`;
+  return odd && `It contains ${odd.name}, probably from copy and paste: ${odd.remedy}.`;
 }
 
 /** Whether a free-form value is probably a copy-and-paste mistake. */

@@ -20,6 +20,7 @@ import type { Selector } from '../server/acl/selector.js';
 import { ClientGate } from '../server/api/client.js';
 import type { Client } from '../server/clients/client.js';
 import { type Argument, CommandError, Link, type Reply, replyOf } from '../server/network/link.js';
+import type { KeyLocation } from './contract/values.js';
 import { HttpError } from './http.js';
 
 const CONNECT_TIMEOUT_MS = 5000;
@@ -121,7 +122,7 @@ export class Connections {
   }
 
   /** The slot of a key and the address of its master; undefined outside a cluster. */
-  locate(key: Uint8Array): { slot: number; node: string } | undefined {
+  locate(key: Uint8Array): KeyLocation | undefined {
     const slot = keySlot(key, 0, key.length);
     const owner = this.ownerOf(slot);
     return owner && { slot, node: this.addressOf(owner) };

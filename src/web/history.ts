@@ -4,29 +4,12 @@
  */
 import { type ErrorSink, guarded } from '../platform/guarded.js';
 import { clearInterval, setInterval } from '../platform/timers.js';
+import type { HistorySample } from './contract/status.js';
 import { type InfoFields, infoField, parseInfo } from './info-text.js';
 
 const LENGTH = 600;
 const PERIOD_MS = 1000;
 const SECTIONS = ['clients', 'cpu', 'memory', 'stats'];
-
-/** One sample: the statistics of one second. */
-export interface HistorySample {
-  /** Monotonic time in milliseconds. */
-  readonly time: number;
-  readonly commandsPerSecond: number;
-  /** CPU usage as a fraction of one core; can exceed 1. */
-  readonly cpu: number;
-  /** Mean command execution time, in microseconds. */
-  readonly usecPerCommand: number;
-  readonly usedBytes: number;
-  readonly residentBytes: number;
-  /** The fraction of key lookups that were hits; null if there were no lookups. */
-  readonly hitRate: number | null;
-  readonly clients: number;
-  readonly inBytesPerSecond: number;
-  readonly outBytesPerSecond: number;
-}
 
 /** Cumulative counters. A sample is the difference between two readings. */
 interface Totals {

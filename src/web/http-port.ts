@@ -3,7 +3,7 @@
  * code is loaded lazily, when a port is first set, so it adds no startup time if unused.
  */
 import type { Server } from '../app/server.js';
-import { ListenError } from '../server/network/listeners.js';
+import { ListenError, retryFreePort } from '../server/network/listeners.js';
 import type { WebServer } from './web-server.js';
 
 export interface HttpPortOptions {
@@ -18,7 +18,7 @@ export class HttpPort {
 
   constructor(
     private readonly server: Server,
-    private readonly options: HttpPortOptions = { zeroIsAny: false, keepsProcess: true },
+    private options: HttpPortOptions = { zeroIsAny: false, keepsProcess: true },
   ) {
     server.config.onChange(['http-port', 'http-bind'], () => this.restart(), true);
   }
@@ -35,11 +35,17 @@ export class HttpPort {
     const { WebServer } = await import('./web-server.js');
     this.web ??= new WebServer(this.server, this.options);
     try {
-      await this.web.start();
+      await retryFreePort(port, () => this.web!.start());
     } catch (error) {
       const { address, message } = error as Error & { address?: string };
       throw new ListenError(`port ${port}`, message, 'http', { cause: error, host: address, port });
     }
+  }
+
+  /** Makes the port in use the configured one. From then on, port 0 disables HTTP. */
+  keepPort(): void {
+    this.server.config.force('http-port', this.port);
+    this.options = { ...this.options, zeroIsAny: false };
   }
 
   async stop(): Promise<void> {

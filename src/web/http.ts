@@ -101,25 +101,31 @@ export async function readBody(request: IncomingMessage, maxBytes: number): Prom
   for await (const chunk of request) {
     bytes += (chunk as Buffer).length;
     if (bytes > maxBytes)
-      throw new HttpError(413, `The request is too long: ${maxBytes} bytes at most.`);
+      throw new HttpError(413, `The request is larger than the limit of ${maxBytes} bytes.`);
     chunks.push(chunk as Buffer);
   }
   return Buffer.concat(chunks);
 }
 
+/** The field names of a type, or of any member of a union. */
+type FieldName<T> = T extends unknown ? keyof T : never;
+
+/** A `T` from a client, before validation: the names of its fields are known, but not their values. */
+export type Unchecked<T> = Readonly<Record<FieldName<T>, unknown>>;
+
 /** @throws HttpError if the body is longer than `maxBytes` or is not a JSON object */
-export async function readJson(
+export async function readJson<T>(
   request: IncomingMessage,
   maxBytes: number,
-): Promise<Record<string, unknown>> {
+): Promise<Unchecked<T>> {
   const body = await readBody(request, maxBytes);
   try {
     const value: unknown = JSON.parse(String(body));
-    if (typeof value === 'object' && value !== null) return value as Record<string, unknown>;
+    if (typeof value === 'object' && value !== null) return value as Unchecked<T>;
   } catch {
     // Reported below.
   }
-  throw new HttpError(400, 'The request holds no JSON object.');
+  throw new HttpError(400, 'The request body must be a JSON object.');
 }
 
 /**

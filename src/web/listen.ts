@@ -2,7 +2,7 @@
 import { createServer, type Server as HttpListener, type RequestListener } from 'node:http';
 import type { Server } from '../app/server.js';
 import { descriptorOf } from '../server/clients/transport.js';
-import { LogThrottle } from '../server/log-throttle.js';
+import { LogThrottle } from '../server/log/log-throttle.js';
 import { addressOf, listenTcp } from '../server/network/listeners.js';
 import { limitConnections } from './connection-limit.js';
 
@@ -31,7 +31,7 @@ export async function listen(
   const throttle = new LogThrottle();
   const limit = () => connectionLimit(server);
   limitConnections(listener, limit, () => {
-    const text = `HTTP connections are refused: there are ${limit()}.`;
+    const text = `HTTP connections are refused: the limit of ${limit()} has been reached.`;
     if (throttle.allows(text)) log.warning(text);
   });
   if (!keepsProcess) listener.unref();

@@ -8,6 +8,7 @@ import { connectInside } from '../app/own-connection.js';
 import type { Server } from '../app/server.js';
 import type { TypedReply } from '../resp/reply-tagger.js';
 import type { User } from '../server/acl/user.js';
+import { NEEDS_PERSISTENT_CONNECTION } from '../server/api/traits.js';
 import type { Client } from '../server/clients/client.js';
 import { networkPeer } from '../server/clients/peers.js';
 import { Link } from '../server/network/link.js';
@@ -15,9 +16,6 @@ import { Link } from '../server/network/link.js';
 /** The maximum size of a request body. */
 export const COMMANDS_MAX_BYTES = 32 * 1024 * 1024;
 
-/** Rejected commands: they only change connection state, or do not send exactly one reply. */
-const NEEDS_CONNECTION =
-  /^(auth|hello|select|reset|quit|multi|exec|discard|(un)?watch|[ps]?(un)?subscribe|monitor|p?sync|replconf|client\|(reply|tracking)|script\|debug)$/;
 /** No command name is longer than this. */
 const NAME_MAX = 128;
 
@@ -51,9 +49,9 @@ export class OneRequest {
     const [first = '', second] = words
       .slice(0, 2)
       .map((word) => word.toString('latin1', 0, NAME_MAX));
-    const name = (commands.byName(`${first}|${second}`) ?? commands.byName(first))?.fullName ?? '';
-    return NEEDS_CONNECTION.test(name)
-      ? `ERR '${name}' needs a connection that stays, and HTTP has none`
+    const command = commands.byName(`${first}|${second}`) ?? commands.byName(first);
+    return command?.has(NEEDS_PERSISTENT_CONNECTION)
+      ? `ERR '${command.fullName}' is not supported over HTTP, because it needs a persistent connection`
       : undefined;
   }
 

@@ -44,7 +44,7 @@ export async function answerRest(
   if (!METHODS.includes(request.method!))
     throw new HttpError(405, 'ERR unknown method', { Allow: METHODS.join(', ') });
   if ((request.headers['upstash-response-format'] ?? 'json') !== 'json') {
-    throw new HttpError(400, 'ERR replies by HTTP are JSON only');
+    throw new HttpError(400, 'ERR only JSON replies are supported over HTTP');
   }
   const user = userOf(server, tokenOf(request, url));
   const connection = new OneRequest(server, response, user, ClientFlag.Rest);
@@ -82,15 +82,15 @@ function tokenOf({ headers }: IncomingMessage, { searchParams }: Target): string
 /** Authenticates a token. @throws HttpError */
 function userOf({ acl, config, stats }: Server, given = ''): User {
   const { 'http-token': token, 'http-token-user': name } = config.values;
-  if (!token)
-    throw new HttpError(401, 'NOAUTH this server takes no commands by HTTP: set http-token');
+  if (!token) throw new HttpError(401, 'NOAUTH commands over HTTP are disabled: set http-token');
   const digest = (text: string) => createHash('sha256').update(text).digest();
   if (!timingSafeEqual(digest(given), digest(token))) {
     stats.authFailures++;
     throw new HttpError(401, 'WRONGPASS the token is missing or wrong');
   }
   const user = acl.user(toLatin1(name));
-  if (!user?.isOn) throw new HttpError(401, 'WRONGPASS http-token-user names no user that is on');
+  if (!user?.isOn)
+    throw new HttpError(401, 'WRONGPASS the user in http-token-user is missing or disabled');
   return user;
 }
 
@@ -121,7 +121,7 @@ function parseJson(body: Buffer): unknown {
   try {
     return JSON.parse(withQuotedNumbers(String(body)));
   } catch {
-    throw new HttpError(400, 'ERR the request holds no JSON');
+    throw new HttpError(400, 'ERR the request body is not valid JSON');
   }
 }
 
@@ -149,13 +149,13 @@ function endOfString(json: string, from: number): number {
 
 function listOf(value: unknown): unknown[] {
   if (Array.isArray(value) && value.length > 0) return value;
-  throw new HttpError(400, 'ERR a command, or a list of commands, is an array that is not empty');
+  throw new HttpError(400, 'ERR a command, or a list of commands, must be a non-empty array');
 }
 
 function wordsOf(command: unknown): Buffer[] {
   return listOf(command).map((word) => {
     if (typeof word !== 'object') return Buffer.from(String(word));
-    throw new HttpError(400, 'ERR the words of a command are texts, numbers, true or false');
+    throw new HttpError(400, 'ERR command arguments must be strings, numbers or booleans');
   });
 }
 

@@ -1,4 +1,7 @@
-/** Serves the web UI's files (page/) and its chart library, which are embedded in the build. */
+/**
+ * Serves the web UI's files and its libraries, which are embedded in the build.
+ * scripts/transpile.mjs compiles page/ to build/page.
+ */
 import type { ServerResponse } from 'node:http';
 import { extname } from 'node:path';
 import xxhash from 'xxhashjs';
@@ -13,6 +16,7 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 };
 
 const LIBRARY_FILES = new Map([
+  ['values/msgpackr.js', () => embeddedFile('node_modules/msgpackr/unpack.js')],
   ['uplot/uplot.js', () => embeddedFile('node_modules/uplot/dist/uPlot.esm.js')],
   ['uplot/uplot.css', () => embeddedFile('node_modules/uplot/dist/uPlot.min.css')],
 ]);
@@ -20,7 +24,7 @@ const LIBRARY_FILES = new Map([
 /** Sends a file with an ETag, or 304 if the browser's copy is current. @throws HttpError */
 export function sendStaticFile(response: ServerResponse, pathname: string): void {
   const name = pathname.slice(1) || 'index.html';
-  const page = embeddedFolder('src/web/page');
+  const page = embeddedFolder('build/page');
   const text = Object.hasOwn(page, name) ? page[name] : LIBRARY_FILES.get(name)?.();
   if (text === undefined) throw new HttpError(404, 'There is no such page.');
   const content = Buffer.from(text);

@@ -1,4 +1,7 @@
-/** Answers the web UI's requests below `/api/`: login, logout, and the routes of api/routes.ts. */
+/**
+ * Answers the web UI's requests below `/api/`: login, logout, and the routes of api/routes.ts and
+ * live/routes.ts.
+ */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { URLSearchParams } from 'node:url';
@@ -6,12 +9,17 @@ import type { Server } from '../app/server.js';
 import { setTimeout } from '../platform/timers.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import { CommandError } from '../server/network/link.js';
-import { ACTIONS, ENDPOINTS, SENTINEL_ENDPOINTS, STREAMS } from './api/routes.js';
+import { ACTIONS, ENDPOINTS, SENTINEL_ENDPOINTS } from './api/routes.js';
+import type { DatabaseRequest } from './contract/common.js';
+import type { ActionRoute, RequestOf } from './contract/routes.js';
+import type { SessionReply } from './contract/status.js';
 import type { History } from './history.js';
 import { asHttpError, HttpError, readJson, send, sendJson } from './http.js';
 import { startLiveStream } from './live/live-stream.js';
+import { STREAMS } from './live/routes.js';
+import { COMMANDS_MAX_BYTES } from './one-request.js';
 import { type Session, Sessions } from './sessions.js';
-import { runAction } from './user-request.js';
+import { connectAsUser, expectAuthorized, expectJson } from './user-request.js';
 
 const LOGIN_MAX_BYTES = 4096;
 /** The delay after a wrong password, to slow down guessing. */
@@ -30,10 +38,10 @@ export class UiApi {
     if (request.method !== 'POST') return this.callApi(name, query, request, response);
     if (name === 'login') return this.login(request, response);
     if (name === 'logout') return this.logout(request, response);
-    if (Object.hasOwn(ACTIONS, name))
-      return runAction(this.server, response, this.sessions.find(request), ACTIONS[name]!);
-    if (Object.hasOwn(STREAMS, name))
-      return startLiveStream(this.server, response, this.sessions.find(request), STREAMS[name]!);
+    if (isRoute(ACTIONS, name))
+      return runAction(this.server, response, this.sessions.find(request), name);
+    if (isRoute(STREAMS, name))
+      return startLiveStream(this.server, response, this.sessions.find(request), name);
     throw new HttpError(404, 'This path does not accept POST.');
   }
 
@@ -43,7 +51,7 @@ export class UiApi {
     request: IncomingMessage,
     response: ServerResponse,
   ): Promise<void> {
-    const endpoint = Object.hasOwn(ENDPOINTS, name) ? ENDPOINTS[name] : undefined;
+    const endpoint = isRoute(ENDPOINTS, name) ? ENDPOINTS[name] : undefined;
     if (endpoint === undefined && name !== 'session') throw new HttpError(404, 'No such endpoint.');
     if (this.server.mode === 'sentinel' && endpoint && !Object.hasOwn(SENTINEL_ENDPOINTS, name)) {
       throw new HttpError(404, 'A Sentinel has no keys and no slow log.');
@@ -58,7 +66,7 @@ export class UiApi {
     const answer = await session
       .enqueue(async () => {
         if (endpoint !== undefined) await connections.expectAccess();
-        await connections.select(query.get('db') ?? '0');
+        await connections.select(query.get('db' satisfies keyof DatabaseRequest) ?? '0');
         const settings = this.server.config.values;
         return ask({
           link,
@@ -77,7 +85,7 @@ export class UiApi {
   }
 
   private async login(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { user, password } = await readJson(request, LOGIN_MAX_BYTES);
+    const { user, password } = await readJson<RequestOf<'login'>>(request, LOGIN_MAX_BYTES);
     if (typeof user !== 'string' || typeof password !== 'string') {
       throw new HttpError(400, 'A user and a password are needed.');
     }
@@ -105,11 +113,34 @@ export class UiApi {
   }
 }
 
+function isRoute<Table extends object>(table: Table, name: string): name is string & keyof Table {
+  return Object.hasOwn(table, name);
+}
+
+/** Runs an action of the JSON API, if `http-write` allows it. */
+async function runAction<R extends ActionRoute>(
+  server: Server,
+  response: ServerResponse,
+  session: Session | undefined,
+  route: R,
+): Promise<void> {
+  if (!server.config.values['http-write'])
+    throw new HttpError(403, 'The web UI is read-only: http-write is no.');
+  expectJson(response.req);
+  const { connections, local } = connectAsUser(server, response, session);
+  const body = await readJson<RequestOf<R> | DatabaseRequest>(response.req, COMMANDS_MAX_BYTES);
+  // The session may have ended while the body arrived.
+  expectAuthorized(session);
+  await connections.select(String(body['db'] ?? 0));
+  const refusal = (words: readonly Buffer[]) => local.refusal(words);
+  sendJson(response, 200, await ACTIONS[route]({ connections, body, refusal }));
+}
+
 /** `/api/session`: the session's user and the kind of server, or that a login is required. */
 async function describe(
   { link, credentials }: Session,
   { config, mode }: Server,
-): Promise<unknown> {
+): Promise<SessionReply> {
   const isLoggedIn = credentials !== undefined;
   try {
     await link.command('PING').catch((error) => {

@@ -1,10 +1,9 @@
 /** Requests of the web UI that write or block, and therefore get connections of their own. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Server } from '../app/server.js';
-import type { Action } from './api/endpoint.js';
 import { Connections } from './connections.js';
-import { HttpError, readJson, sendJson } from './http.js';
-import { COMMANDS_MAX_BYTES, OneRequest } from './one-request.js';
+import { HttpError } from './http.js';
+import { OneRequest } from './one-request.js';
 import type { Session } from './sessions.js';
 
 export interface UserRequest {
@@ -37,23 +36,4 @@ export function connectAsUser(
 export function expectJson({ headers }: IncomingMessage): void {
   if (headers['content-type'] !== 'application/json')
     throw new HttpError(415, 'Send application/json.');
-}
-
-/** Runs an action of the JSON API, if `http-write` allows it. */
-export async function runAction(
-  server: Server,
-  response: ServerResponse,
-  session: Session | undefined,
-  action: Action,
-): Promise<void> {
-  if (!server.config.values['http-write'])
-    throw new HttpError(403, 'The web UI is read-only: http-write is no.');
-  expectJson(response.req);
-  const { connections, local } = connectAsUser(server, response, session);
-  const body = await readJson(response.req, COMMANDS_MAX_BYTES);
-  // The session may have ended while the body arrived.
-  expectAuthorized(session);
-  await connections.select(String(body['db'] ?? 0));
-  const refusal = (words: readonly Buffer[]) => local.refusal(words);
-  sendJson(response, 200, await action({ connections, body, refusal }));
 }

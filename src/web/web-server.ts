@@ -5,14 +5,15 @@
  *     browser ──HTTP──> session ──RESP, as its user──> server
  *
  * It is disabled unless a port is set, and binds to loopback by default. It is read-only except for
- * user-request.ts and rest.ts, which must each be enabled. A user with a password logs in to the
- * web UI (sessions.ts), and uses HTTP Basic authentication for /metrics. Requests of the web UI are
- * checked for DNS rebinding and CSRF (http.ts).
+ * the actions of ui-api.ts and for rest.ts, which must each be enabled. A user with a password logs in
+ * to the web UI (sessions.ts), and uses HTTP Basic authentication for /metrics. Requests of the web UI
+ * are checked for DNS rebinding and CSRF (http.ts).
  */
 import type { Server as HttpListener, IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Server } from '../app/server.js';
 import { CommandError } from '../server/network/link.js';
+import type { ErrorReply } from './contract/common.js';
 import { History } from './history.js';
 import {
   asHttpError,
@@ -25,7 +26,7 @@ import {
   targetOf,
 } from './http.js';
 import { listen } from './listen.js';
-import { scrape } from './metrics.js';
+import { scrape } from './metrics/scrape.js';
 import { answerRest, isRest } from './rest.js';
 import { Sessions } from './sessions.js';
 import { sendStaticFile } from './static-files.js';
@@ -128,7 +129,7 @@ export class WebServer {
     if (!isTrustedHost(request.headers.host, this.server.config.values['http-hosts'])) {
       throw new HttpError(
         421,
-        'Call this server by localhost, its address or its own name, or add this name to http-hosts.',
+        'This Host header is not allowed. Use localhost, an IP address or the machine name, or add the name to http-hosts.',
       );
     }
     const isPost = request.method === 'POST';
@@ -177,7 +178,7 @@ export class WebServer {
     if (status === 500) {
       this.server.log.warning(`Internal error while answering HTTP: ${String(error)}`);
     }
-    sendJson(response, status, { error: message }, headers);
+    sendJson(response, status, { error: message } satisfies ErrorReply, headers);
   }
 }
 

@@ -186,9 +186,7 @@ test('logfile and log-format json take effect from an included file', async () =
   writeFileSync(join(dir, 'more.conf'), `logfile ${log}\nlog-format json\n`);
   writeFileSync(join(dir, 'main.conf'), `include more.conf\nport ${port}\n`);
   const server = start([join(dir, 'main.conf')]);
-  while (!existsSync(log) || !readFileSync(log, 'utf8').includes('Ready to accept')) {
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
+  await expect.poll(() => readFileSync(log, 'utf8'), { interval: 5 }).toContain('Ready to accept');
   const lines = readFileSync(log, 'utf8').trim().split('\n');
   expect(JSON.parse(lines.at(-1)!)).toMatchObject({ pid: server.child.pid });
 });
@@ -203,7 +201,7 @@ test('daemonize returns once the daemon accepts connections, and the pidfile is 
   expect(second.status).toBe(1);
   expect(second.err).toContain('Failed listening on port');
   process.kill(Number(readFileSync(pidFile, 'utf8')), 'SIGTERM');
-  while (existsSync(pidFile)) await new Promise((resolve) => setTimeout(resolve, 5));
+  await expect.poll(() => existsSync(pidFile), { interval: 5 }).toBe(false);
 });
 
 test.each([

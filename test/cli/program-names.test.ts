@@ -23,6 +23,14 @@ test('redis-server runs the server', () => {
   expect(execFileSync(node, [link, '-v'], { encoding: 'utf8' })).toMatch(/^Redis server v=7/);
 });
 
+test.runIf(process.platform === 'linux')('redis-cli keeps the bytes of an option', async () => {
+  const server = await opened.server();
+  await (await opened.client(server)).send('EVAL', "redis.call('SET', 'k\\255', 1)", '0');
+  const script = `"$0" "$1" --pattern "$(printf '*\\377')" --scan -p ${server.port}`;
+  const args = ['-c', script, ...linked(opened.folder(), 'redis-cli')];
+  expect((await promisify(execFile)('sh', args, { encoding: 'latin1' })).stdout).toBe('k\xff\n');
+});
+
 test('redis-check-aof and redis-check-rdb check files', () => {
   const folder = opened.folder();
   const log = join(folder, 'log.aof');

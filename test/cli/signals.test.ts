@@ -39,7 +39,7 @@ test.skipIf(process.platform === 'win32')('stray signals do not end the server',
     process.kill(server.pid, signal);
     expect(await ask(client, 'PING')).toBe('+PONG');
   }
-  await server.logs(/Received SIGQUIT, which does nothing\. SIGTERM ends the server\./);
+  await server.logs(/Received SIGQUIT, which is ignored\. Send SIGTERM to stop the server\./);
 });
 
 test('--inspect in NODE_OPTIONS takes effect and is logged as a warning', async () => {
@@ -48,7 +48,7 @@ test('--inspect in NODE_OPTIONS takes effect and is logged as a warning', async 
   expect(server.output).toContain(LISTENS);
   expect(server.output).toMatch(/# NODE_OPTIONS is set .*: '--inspect=127\.0\.0\.1:0'/);
   expect(server.output).toMatch(
-    /# Node\.js's debugger listens on 127\.0\.0\.1:\d+: who can connect/,
+    /# Node\.js's debugger listens on 127\.0\.0\.1:\d+: anyone who can connect/,
   );
 });
 

@@ -1,9 +1,8 @@
 /** A slow reader of the server log's pipe neither loses lines nor blocks the server. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
 import { connectTo } from '../support/server-process.js';
@@ -23,8 +22,8 @@ test('no log line is lost when the pipe is not read until after SIGTERM', async 
     { stdio: ['ignore', 'pipe', 'inherit'] },
   );
   opened.keep({ close: () => child.kill('SIGKILL') });
-  await expect.poll(() => existsSync(socket), { timeout: 20_000 }).toBe(true);
-  const client = opened.keep(await connectTo(socket));
+  // The socket file exists before the server listens on it.
+  const client = opened.keep(await vi.waitFor(() => connectTo(socket), { timeout: 20_000 }));
   const requests = Array.from({ length: LINES }, (_, i) => ['DEBUG', 'LOG', `${i} ${TEXT}`]);
   const replies = await client.pipeline(requests);
   expect(replies.every(({ reply }) => reply.kind === 'status')).toBe(true);

@@ -2,10 +2,10 @@ import { readdirSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { Server } from '../../src/app/server.js';
 import { USED_COMMANDS, warmUp } from '../../src/cli/warm-up.js';
-import { RealClock } from '../../src/server/clock.js';
+import { RealClock } from '../../src/server/clock/clock.js';
 import { Config } from '../../src/server/config/config.js';
 import { nodeFiles } from '../../src/server/config/node-files.js';
-import { silentLog } from '../../src/server/silent-log.js';
+import { silentLog } from '../../src/server/log/silent-log.js';
 import { Opened } from '../support/opened.js';
 
 const opened = new Opened();

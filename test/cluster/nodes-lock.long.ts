@@ -39,7 +39,7 @@ test.runIf(process.platform === 'linux')(
     const log: string[] = [];
     const again = await nodes.start({ dir, log: { notice: (line: string) => log.push(line) } });
     expect(again.id).toBe(holder.id);
-    expect(log.join()).not.toContain('sign of life');
+    expect(log.join()).not.toContain('lease is renewed');
   },
 );
 
@@ -58,7 +58,7 @@ test('without flock, a holder in the same namespace is found by its bus port', a
 test('a lease holds while it is renewed, and is taken over once it is not', async () => {
   const dir = opened.folder();
   writeForeignLine(dir, 1);
-  const renew = (line: string) => line.includes('sign of life') && writeForeignLine(dir, 2);
+  const renew = (line: string) => line.includes('lease is renewed') && writeForeignLine(dir, 2);
   await expect(nodes.start({ dir, log: { notice: renew } })).rejects.toThrow(TAKEN);
   await nodes.start({ dir });
   const line = () => readFileSync(join(dir, 'nodes.conf.lock'), 'latin1');
@@ -88,7 +88,7 @@ test('SIGTERM while a node waits for the lease leaves its RDB file alone', async
   await node.close();
   writeForeignLine(node.dir, 1);
   const start = node.run();
-  await node.process.logs(/sign of life/);
+  await node.process.logs(/lease is renewed/);
   node.process.child.kill('SIGTERM');
   await expect(start).rejects.toThrow();
   expect(readFileSync(join(node.dir, 'dump.rdb'), 'latin1')).toContain('kept');

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { CreateServerOptions, RespdServer } from '../../src/index.js';
 import type { Opened } from '../support/opened.js';
 import { ask, type RespClient, text } from '../support/resp-client.js';
+import { until } from '../support/wait.js';
 
 export interface TestNode {
   readonly server: RespdServer;
@@ -87,13 +88,19 @@ export class Nodes {
 
   /** Advances the clocks until the reply to a request matches. */
   async until(node: TestNode, request: string, wanted: string | RegExp): Promise<void> {
-    for (let ms = 0; ; ms += STEP_MS) {
-      const reply = await node.text(request);
-      if (typeof wanted === 'string' ? reply.includes(wanted) : wanted.test(reply)) return;
-      if (ms > PATIENCE_MS) throw new Error(`${request}: no ${wanted} in ${reply}`);
-      for (const { server } of this.running) server.advance(STEP_MS);
-      if (ms % 100 === 0) await sleep(1);
-    }
+    let reply = '';
+    const matches = async () => {
+      reply = await node.text(request);
+      return typeof wanted === 'string' ? reply.includes(wanted) : wanted.test(reply);
+    };
+    await until(matches, {
+      step: async (steps) => {
+        for (const { server } of this.running) server.advance(STEP_MS);
+        if (steps % 5 === 0) await sleep(1);
+      },
+      maxSteps: PATIENCE_MS / STEP_MS,
+      describe: () => `${wanted} in the reply to ${request}: ${reply}`,
+    });
   }
 
   private async meetAll(node: TestNode): Promise<void> {

@@ -75,7 +75,7 @@ test('a replica serves reads after READONLY, receives PUBLISH, and inherits MIGR
 
 test('CLUSTERDOWN is reported to clients, in Prometheus metrics and in the web UI', async () => {
   const [a, , c] = await nodes.masters(3, () => ({ 'http-port': 'any' }));
-  await nodes.until(a, 'CLUSTER EXPLAIN', 'There is nothing to do.');
+  await nodes.until(a, 'CLUSTER EXPLAIN', 'No problems were found.');
   await nodes.stop(c);
   await nodes.until(a, 'GET bar', '-CLUSTERDOWN The cluster is down');
   await a.ask('CONFIG SET cluster-allow-reads-when-down yes');
@@ -83,7 +83,7 @@ test('CLUSTERDOWN is reported to clients, in Prometheus metrics and in the web U
   expect(await a.ask('SET bar 1')).toContain('only accepts read commands');
   const get = async (path: string) =>
     (await fetch(`http://127.0.0.1:${a.server.httpPort}${path}`)).text();
-  expect(await get('/api/overview')).toContain('No replica can take slots 10922-16383 over');
+  expect(await get('/api/overview')).toContain('No replica can take over slots 10922-16383');
   expect((await get('/metrics')).split('\n')).toEqual(
     expect.arrayContaining([
       'redis_cluster_state 0',

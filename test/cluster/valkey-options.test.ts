@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { infoField, infoNumber } from '../support/info.js';
 import { Opened } from '../support/opened.js';
 import { ask, run } from '../support/resp-client.js';
 import { Nodes } from './nodes.js';
@@ -68,10 +69,9 @@ test('CLUSTER SETSLOT with TIMEOUT takes effect only once the replicas have caug
   // A replica that never acknowledges.
   const stalled = connect(a.server.port, '127.0.0.1').resume();
   opened.keep({ close: () => stalled.destroy() });
-  const [, id, offset] = /master_replid:(\w+)[\s\S]*master_repl_offset:(\d+)/.exec(
-    await a.text('INFO'),
-  )!;
-  stalled.write(`PSYNC ${id} ${Number(offset) + 1}\r\n`);
+  const info = await a.text('INFO');
+  const offset = infoNumber(info, 'master_repl_offset');
+  stalled.write(`PSYNC ${infoField(info, 'master_replid')} ${offset + 1}\r\n`);
   await nodes.until(a, 'INFO replication', /slave1:.*online/);
   const reply = ask(await opened.client(a.server), 'CLUSTER SETSLOT 1 STABLE TIMEOUT 100');
   await nodes.until(a, 'INFO errorstats', 'NOREPLICAS');

@@ -35,8 +35,9 @@ function copyOf(...files: string[]): string {
 }
 
 async function serve(policy: string, options: CreateServerOptions): Promise<RespClient> {
-  const debug = { 'enable-debug-command': 'yes', 'maxmemory-policy': policy };
-  return opened.client(await opened.server({ ...debug, ...options } as CreateServerOptions));
+  // LFU counters would decay whenever the clock passes a full minute.
+  const all = { 'enable-debug-command': 'yes', 'maxmemory-policy': policy, 'lfu-decay-time': 0 };
+  return opened.client(await opened.server({ ...all, ...options } as CreateServerOptions));
 }
 
 const sets = readdirSync(FILES).flatMap((writer) => [

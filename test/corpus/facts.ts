@@ -3,6 +3,7 @@
  * it, and compared with respd's after loading. Facts that a server cannot report are omitted.
  */
 import { createHash } from 'node:crypto';
+import { infoField } from '../support/info.js';
 import { type Arg, type Reply, type RespClient, showReply } from '../support/resp-client.js';
 
 export interface Facts {
@@ -63,7 +64,7 @@ export async function factsOf(client: RespClient): Promise<Facts> {
 /** Whether the server is Redis 7.2 or newer, or compatible. */
 async function isRecent(client: RespClient): Promise<boolean> {
   const info = bytesOf(await client.send('INFO', 'server')).toString();
-  const [, major, minor] = /^redis_version:(\d+)\.(\d+)/m.exec(info)!;
+  const [major, minor] = infoField(info, 'redis_version')!.split('.');
   return Number(major) + Number(minor) / 10 >= 7.2;
 }
 

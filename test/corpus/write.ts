@@ -21,9 +21,15 @@ import { existsSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { type Arg, encodeCommand, type RespClient, showReply } from '../support/resp-client.js';
+import {
+  type Arg,
+  encodeCommand,
+  type RespClient,
+  showReply,
+  text,
+} from '../support/resp-client.js';
 import { ServerProcess } from '../support/server-process.js';
+import { until } from '../support/wait.js';
 import { AFTERWARDS, CONTENTS, LONG_KEY } from './contents.js';
 import { bytesOf, databases, expiryOf, type Facts, factsOf } from './facts.js';
 
@@ -81,9 +87,9 @@ async function touch(client: RespClient, key: string, ...how: Arg[]): Promise<bo
 async function rewrite(client: RespClient): Promise<void> {
   await must(client, 'BGREWRITEAOF');
   const isBusy = /aof_rewrite_(in_progress|scheduled):1/;
-  while (isBusy.test(bytesOf(await client.send('INFO', 'persistence')).toString())) {
-    await sleep(POLL_MS);
-  }
+  await until(async () => !isBusy.test(await text(client, 'INFO persistence')), {
+    intervalMs: POLL_MS,
+  });
   for (const request of AFTERWARDS) await must(client, ...request);
 }
 

@@ -16,12 +16,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createServer, LoadError, type RespdServer } from '../../src/index.js';
 import { Manifest } from '../../src/persistence/aof/manifest.js';
 import { Args } from '../../src/resp/args.js';
+import { smallRig } from '../persistence/rdb-support.js';
 import { writeCommands } from '../support/aof-file.js';
 import { writeRdb } from '../support/rdb-file.js';
 import { ask } from '../support/resp-client.js';
 import { seeded } from '../support/seeded.js';
 import { connectTo, ServerProcess } from '../support/server-process.js';
-import { smallRig } from '../unit/persistence/rdb-support.js';
 
 const DAMAGES = Number(process.env.CRASH_DAMAGES ?? 500);
 const SEED = Number(process.env.CRASH_SEED ?? 7);

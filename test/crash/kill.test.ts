@@ -7,12 +7,12 @@
  * as after that command, with no partial transaction.
  * CRASH_KILLS sets the number of kills (200 by hand), CRASH_SEED their timing.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, it } from 'vitest';
-import { childrenOf } from '../support/children.js';
+import { childrenOf, stateOf } from '../support/children.js';
 import type { Arg, RespClient } from '../support/resp-client.js';
 import { ask, showReply } from '../support/resp-client.js';
 import { seeded } from '../support/seeded.js';
@@ -214,17 +214,5 @@ it('every acknowledged write survives SIGKILL', async () => {
 
 /** Resolves when an orphaned worker has exited. */
 async function isGone(pid: number): Promise<void> {
-  for (let i = 0; i < 200; i++) {
-    if (!readdirSync('/proc').includes(String(pid)) || isZombie(pid)) return;
-    await sleep(50);
-  }
-  throw new Error(`The worker ${pid} goes on though its server is dead`);
-}
-
-function isZombie(pid: number): boolean {
-  try {
-    return /^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
-  } catch {
-    return true;
-  }
+  await expect.poll(() => stateOf(pid) ?? 'Z', { message: `the orphaned worker ${pid}` }).toBe('Z');
 }

@@ -7,12 +7,14 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
+import { childrenOf, stateOf } from '../support/children.js';
 import { ask, type RespClient } from '../support/resp-client.js';
 import { ServerProcess } from '../support/server-process.js';
 
 const STARTED = /Background saving started by pid (\d+)/g;
 /** The number of keys for a large server. */
 const MANY = 400_000;
+const POLL = { interval: 20 };
 
 const dirs: string[] = [];
 const running: ServerProcess[] = [];
@@ -31,8 +33,15 @@ async function start(...args: string[]): Promise<[ServerProcess, RespClient]> {
   return [server, await server.connect()];
 }
 
-async function populate(client: RespClient, keys: number): Promise<void> {
+/** Adds keys. For a large server, waits until its cron has started the launcher shell. */
+async function populate(server: ServerProcess, client: RespClient, keys: number): Promise<void> {
   await ask(client, `DEBUG POPULATE ${keys} key 100`);
+  if (keys < MANY || process.platform !== 'linux') return;
+  // The shell forks a child, reports its PID and then sleeps.
+  const isReady = (shell: number) => childrenOf(shell).length > 0 && stateOf(shell) === 'S';
+  await expect.poll(() => childrenOf(server.pid).some(isReady), POLL).toBe(true);
+  // The server has read that report by the end of this round trip.
+  await ask(client, 'PING');
 }
 
 /** The PID of the last save's worker. */
@@ -49,13 +58,6 @@ function isAlive(pid: number): boolean {
   }
 }
 
-async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  for (let tries = 0; tries < 1000 && !(await condition()); tries++) {
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-  expect(await condition()).toBe(true);
-}
-
 async function isSaving(client: RespClient): Promise<boolean> {
   return (await ask(client, 'INFO persistence')).includes('rdb_bgsave_in_progress:1');
 }
@@ -68,18 +70,18 @@ describe('A snapshot worker', () => {
     ['large', MANY],
   ])('completes repeated BGSAVEs for a %s server', async (_, keys) => {
     const [server, client] = await start();
-    await populate(client, keys);
-    // Let the cron observe the server's size.
-    await new Promise((resolve) => setTimeout(resolve, 500));
+    await populate(server, client, keys);
     const workers = new Set<number>();
     for (let round = 0; round < 3; round++) {
       await ask(client, `SET round ${round}`);
       await ask(client, 'BGSAVE');
       // Log output arrives asynchronously.
-      await until(async () => server.output.match(/saving started by pid/g)?.length === round + 1);
+      await expect
+        .poll(() => server.output.match(/saving started by pid/g), POLL)
+        .toHaveLength(round + 1);
       workers.add(lastWorker(server));
       await ask(client, 'SET round changed');
-      await until(async () => !(await isSaving(client)));
+      await expect.poll(() => isSaving(client), POLL).toBe(false);
       expect(files(server)).toEqual(['dump.rdb']);
       await ask(client, 'DEBUG RELOAD NOSAVE');
       expect(await ask(client, 'GET round')).toBe(`"${round}"`);
@@ -94,11 +96,10 @@ describe('A snapshot worker', () => {
     ['large', MANY, '10'],
   ])('that is killed fails only that BGSAVE of a %s server', async (_, keys, delay) => {
     const [server, client] = await start();
-    await populate(client, keys);
-    await new Promise((resolve) => setTimeout(resolve, 500));
+    await populate(server, client, keys);
     await ask(client, `CONFIG SET rdb-key-save-delay ${delay}`);
     await ask(client, 'BGSAVE');
-    await until(() => files(server).length > 0);
+    await expect.poll(() => files(server), POLL).not.toEqual([]);
     process.kill(lastWorker(server), 'SIGKILL');
     await server.logs(/Background saving terminated by signal 9/);
     expect(files(server)).toEqual([]);
@@ -117,13 +118,12 @@ describe('A snapshot worker', () => {
     'exits when its %s server is killed, and removes its temporary file',
     async (_, keys, delay) => {
       const [server, client] = await start('--rdb-key-save-delay', delay);
-      await populate(client, keys);
-      await new Promise((resolve) => setTimeout(resolve, 500));
+      await populate(server, client, keys);
       await ask(client, 'BGSAVE');
-      await until(() => files(server).length > 0);
+      await expect.poll(() => files(server), POLL).not.toEqual([]);
       const worker = lastWorker(server);
       await server.kill();
-      await until(() => !isAlive(worker));
+      await expect.poll(() => isAlive(worker), POLL).toBe(false);
       expect(files(server)).toEqual([]);
       expect(execFileSync('ps', ['-eo', 'args'], { encoding: 'latin1' })).not.toContain(server.dir);
     },

@@ -9,6 +9,7 @@ import { chmodSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
+import { childrenOf } from '../support/children.js';
 import { distFile } from '../support/dist.js';
 import type { Opened } from '../support/opened.js';
 import type { Requirement } from '../support/requirements.js';
@@ -22,11 +23,6 @@ export const ROOT_NAMESPACES: Requirement = {
   isMet: process.getuid?.() === 0 && spawnSync('unshare', [...NAMESPACES, 'true']).status === 0,
   needs: 'Linux mount, network and PID namespaces: run as root, and give a container --privileged',
 };
-
-export function childrenOf(pid: number): number[] {
-  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
-  return children.split(' ').filter(Boolean).map(Number);
-}
 
 export function deployFile(name: string): string {
   return readFileSync(join(CHECKOUT, 'deploy', name), 'utf8');

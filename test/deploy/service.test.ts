@@ -1,18 +1,18 @@
 /** Runs respd as a systemd service and as PID 1 of a container, using the files in deploy/. */
-import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { childrenOf, stateOf } from '../support/children.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
 import { programInPath } from '../support/programs.js';
 import { lacks, type Requirement } from '../support/requirements.js';
 import { showReply } from '../support/resp-client.js';
 import { connectTo } from '../support/server-process.js';
-import { childrenOf } from './image.js';
 
 const DEPLOY = fileURLToPath(new URL('../../deploy/', import.meta.url));
 const IN_NAMESPACE = [
@@ -112,7 +112,3 @@ describe.skipIf(lacks(USER_NAMESPACES, programInPath('ps')))('PID 1 of a contain
     expect((await once(container, 'exit'))[0]).toBe(0);
   });
 });
-
-function stateOf(pid: number): string | undefined {
-  return execFileSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' })[0];
-}

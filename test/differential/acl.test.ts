@@ -187,7 +187,7 @@ const ARITY = /wrong number of arguments/;
 /** They are in `@blocking` since Redis 8. */
 const WAITS = /^wait(aof)?$/i;
 
-/** Redis 7 also checks no key of a PFMERGE without sources. acl-successors.long.ts compares both with Redis 8.8. */
+/** Redis 7 also checks no key of a PFMERGE without sources. acl-strictness.long.ts compares both with Redis 8.8. */
 function isCorrectedLater(request: readonly Buffer[]): boolean {
   const name = String(request[0]);
   return WAITS.test(name) || (/^pfmerge$/i.test(name) && request.length === 2);

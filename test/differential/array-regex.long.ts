@@ -1,12 +1,12 @@
 /**
  * Compares ARGREP's regular expressions with Redis 8.8: seeded patterns, valid and malformed. The
  * generators avoid the differences that docs/arrays.md lists. A pattern that only RE2's syntax
- * allows is an extension, which test/modules/array-re2.test.ts covers.
+ * allows is an extension, which test/commands/array/re2.test.ts covers.
  */
 import { RE2JS } from 're2js';
 import { describe, expect, it } from 'vitest';
 import { Opened } from '../support/opened.js';
-import { lacksSuccessors } from '../support/successors.js';
+import { lacksSuccessors } from '../support/redis-8-valkey.js';
 import { differences, SEEDS, sendToBoth } from './generated.js';
 import { Random } from './random.js';
 

@@ -6,9 +6,9 @@
 import { describe, expect, it, vi } from 'vitest';
 import { Opened } from '../support/opened.js';
 import { describeWithRedis, startRealRedis } from '../support/real-redis.js';
+import { lacksSuccessors, successorProgram } from '../support/redis-8-valkey.js';
 import { type RespClient, showReply } from '../support/resp-client.js';
 import { seeded } from '../support/seeded.js';
-import { lacksSuccessors, successorProgram } from '../support/successors.js';
 
 const HISTORIES = 600;
 const COMMANDS = 14;

@@ -34,6 +34,7 @@
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
 import { createServer, type RespdServer } from '../../src/index.js';
+import { compressionFor } from '../support/compression.js';
 import {
   describeWithRedis,
   type RealRedis,
@@ -75,12 +76,13 @@ describeWithRedis('respd compared with redis-server', () => {
     let redis: RealRedis;
     let warnings: string[];
 
-    beforeEach(async () => {
+    beforeEach(async ({ task }) => {
       warnings = [];
       const warning = (message: string) => void warnings.push(message);
       const log = { debug() {}, verbose() {}, notice() {}, warning };
       respd = await createServer({
         ...THREADS,
+        ...compressionFor(task.name.length),
         port: 0,
         ...LIMITS,
         ...AS_A_PROCESS,

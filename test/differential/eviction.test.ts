@@ -17,13 +17,14 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
 import { createServer, type RespdServer } from '../../src/index.js';
 import { readCommands } from '../support/aof-file.js';
+import { infoNumber } from '../support/info.js';
 import {
   describeWithRedis,
   type RealRedis,
   redisVersion,
   startRealRedis,
 } from '../support/real-redis.js';
-import { type Reply, RespClient, run, showReply } from '../support/resp-client.js';
+import { type Reply, RespClient, run, showReply, text } from '../support/resp-client.js';
 import { THREADS } from '../support/threads.js';
 import { type Form, formsOf } from './forms.js';
 import { Random } from './random.js';
@@ -78,7 +79,7 @@ async function both(...words: (string | Buffer)[]): Promise<string> {
 }
 
 async function info({ client }: Side, field: string): Promise<number> {
-  return Number(new RegExp(`${field}:(\\d+)`).exec(await run(client, 'INFO everything'))![1]);
+  return infoNumber(await text(client, 'INFO everything'), field);
 }
 
 /** Lowers maxmemory enough to evict one value. @returns its key */

@@ -2,8 +2,8 @@
 import { vi } from 'vitest';
 import type { Opened } from '../support/opened.js';
 import { startRealRedis } from '../support/real-redis.js';
+import { successorProgram } from '../support/redis-8-valkey.js';
 import { type Reply, showReply } from '../support/resp-client.js';
-import { successorProgram } from '../support/successors.js';
 
 export const SEEDS = process.env.DIFF_SEED ? [Number(process.env.DIFF_SEED)] : [1, 2, 3];
 

@@ -1,8 +1,9 @@
 /** Compares lazyfreed_objects with redis-server, command by command. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createServer, type RespdServer } from '../../src/index.js';
+import { infoNumber } from '../support/info.js';
 import { describeWithRedis, type RealRedis, startRealRedis } from '../support/real-redis.js';
-import { RespClient, run } from '../support/resp-client.js';
+import { RespClient, text } from '../support/resp-client.js';
 import { THREADS } from '../support/threads.js';
 
 const SET = `local t = {} for i = 1, 300 do t[i] = 'm' .. i end redis.call('sadd', KEYS[1], unpack(t))`;
@@ -13,7 +14,7 @@ const STREAM = `for i = 1, 300 do redis.call('xadd', KEYS[1], i, 'field', string
 /** Scripts that create a large value of each type. */
 const BIG: Readonly<Record<string, string>> = { SET, HASH, ZSET, LIST, STREAM };
 
-/** Sequences of requests; `BIG <kind> <key>` creates a large value. */
+/** Sequences of requests; `BIG <kind> <key>` creates a large value, and `UNTIL-GONE <key>` polls EXISTS. */
 const CASES = [
   ...['SET', 'HASH', 'ZSET', 'LIST', 'STREAM'].map((kind) => `BIG ${kind} k|UNLINK k`),
   'SADD k a b|UNLINK k',
@@ -33,7 +34,7 @@ const CASES = [
   'BIG SET k|SPOP k 299|SPOP k',
   'BIG SET k|PEXPIRE k -1',
   'BIG SET k|EXPIREAT k 1',
-  'BIG SET k|PEXPIRE k 1|WAIT-A-MOMENT|EXISTS k',
+  'BIG SET k|PEXPIRE k 1|UNTIL-GONE k',
   'BIG SET k|FLUSHDB',
   'BIG SET k|BIG SET j|FLUSHALL ASYNC',
   'BIG SET k|FLUSHALL SYNC',
@@ -62,17 +63,17 @@ describeWithRedis('lazy freeing compared with redis-server', () => {
   async function tell(client: RespClient, request: string): Promise<void> {
     const words = request.split(' ');
     if (words[0] === 'BIG') await client.send('EVAL', BIG[words[1]!]!, '1', words[2]!);
-    else if (words[0] === 'WAIT-A-MOMENT') await new Promise((go) => setTimeout(go, 10));
+    else if (words[0] === 'UNTIL-GONE')
+      await expect.poll(() => text(client, `EXISTS ${words[1]}`), { interval: 1 }).toBe(':0');
     else await client.send(...words);
   }
 
   /** Returns lazyfreed_objects once no objects are pending. */
-  async function freed(client: RespClient): Promise<string> {
-    for (;;) {
-      const info = await run(client, 'INFO memory');
-      if (!/lazyfree_pending_objects:0/.test(info)) continue;
-      return /lazyfreed_objects:\d+/.exec(info)![0];
-    }
+  async function freed(client: RespClient): Promise<number> {
+    let info = '';
+    const read = async () => (info = await text(client, 'INFO memory'));
+    await expect.poll(read, { interval: 1 }).toContain('lazyfree_pending_objects:0');
+    return infoNumber(info, 'lazyfreed_objects');
   }
 
   it.each(['no', 'yes'])('counts the same objects (directives: %s)', async (value) => {
@@ -93,7 +94,7 @@ describeWithRedis('lazy freeing compared with redis-server', () => {
   });
 
   it('counts the scripts freed by SCRIPT FLUSH ASYNC', async () => {
-    const counts: string[] = [];
+    const counts: number[] = [];
     for (const client of clients) {
       for (let i = 0; i < 80; i++) await client.send('SCRIPT', 'LOAD', `return ${i}`);
       await client.send('SCRIPT', 'FLUSH', 'ASYNC');
@@ -101,6 +102,6 @@ describeWithRedis('lazy freeing compared with redis-server', () => {
       await client.send('SCRIPT', 'FLUSH', 'ASYNC');
       counts.push(await freed(client));
     }
-    expect(counts).toEqual(['lazyfreed_objects:80', 'lazyfreed_objects:80']);
+    expect(counts).toEqual([80, 80]);
   });
 });

@@ -4,7 +4,6 @@
  * A sequence has one request per line, with binary arguments quoted as in redis-cli ("\xff", "\0").
  * Both servers start empty.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
 import { createServer, type RespdServer } from '../../src/index.js';
@@ -16,7 +15,7 @@ import {
   redisVersion,
   startRealRedis,
 } from '../support/real-redis.js';
-import { encodeCommand, type Received, RespClient } from '../support/resp-client.js';
+import { ask, encodeCommand, type Received, RespClient } from '../support/resp-client.js';
 import { THREADS } from '../support/threads.js';
 import { FormTable, formsOf } from './forms.js';
 import { latin1 } from './pools.js';
@@ -126,7 +125,10 @@ describeWithRedis7Or8('respd answers as Redis does', () => {
 
   it('when keys have expired', async () => {
     await expectSameAnswers('MSET a 1 b 2 c 3\nSET d 4 PX 40\nPEXPIRE a 40\nGETEX b PX 40');
-    await sleep(120);
+    // This key expires last, and polling it leaves the others untouched.
+    await expectSameAnswers('SET last 1 PX 40');
+    for (const client of [ours, theirs])
+      await expect.poll(() => ask(client, 'EXISTS last'), { interval: 10 }).toBe(':0');
     await expectSameAnswers(`
       EXISTS a b c d
       MGET a b c d

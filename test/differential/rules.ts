@@ -126,7 +126,7 @@ const BOUNDS = words('0 5 100 -100 0.5 inf -inf 9223372036854775807 -92233720368
 
 export const RULES: Readonly<Record<string, Rule>> = {
   // Connections.
-  quit: { excluded: 'ends the connection; see test/protocol' },
+  quit: { excluded: 'ends the connection; see test/commands/connection' },
   'client|reply': { excluded: 'leaves requests without replies; regressions.test.ts has it' },
   'client|pause': { excluded: 'holds up the stream; regressions.test.ts has its errors' },
   'client|kill': { excluded: 'would end connections of the stream; regressions.test.ts has it' },

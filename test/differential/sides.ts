@@ -9,6 +9,7 @@
  * Unlike stream.ts, it works on raw bytes, so it also sees messages, pushes and MONITOR output.
  */
 import { type Arg, encodeCommand, RespClient } from '../support/resp-client.js';
+import { until } from '../support/wait.js';
 
 /** One server's side. */
 export interface Side {
@@ -60,8 +61,7 @@ export async function takeStep(side: Side, { client, commands }: SideStep): Prom
     for (const [i, each] of clients.entries()) {
       const word = `round ${round}`;
       each.stream.write(encodeCommand(['PING', word]));
-      while (!got[i]!.includes(`$7\r\n${word}\r\n`))
-        await new Promise((next) => setImmediate(next));
+      await until(() => got[i]!.includes(`$7\r\n${word}\r\n`));
     }
   }
   return got

@@ -5,8 +5,8 @@
 import { describe, expect, it } from 'vitest';
 import { vectorSetCommands } from '../../src/modules/vectorset/commands/index.js';
 import { Opened } from '../support/opened.js';
+import { lacksSuccessors } from '../support/redis-8-valkey.js';
 import { type Reply, showReply } from '../support/resp-client.js';
-import { lacksSuccessors } from '../support/successors.js';
 import { differences, SEEDS, sendToBoth } from './generated.js';
 import { Random } from './random.js';
 

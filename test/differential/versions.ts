@@ -239,6 +239,13 @@ export interface Watched {
   readonly calls: boolean;
 }
 
+/** The entries that apply to a command on a server of this version. */
+function differencesOf(form: Form | undefined, version: string): VersionDifference[] {
+  return VERSION_DIFFERENCES.filter(
+    ({ command, since }) => (command === '*' || command === form?.name) && !isSince(version, since),
+  );
+}
+
 /** Whether a request would leave an older Redis in another state than respd. */
 export function isAvoided(
   form: Form,
@@ -246,13 +253,11 @@ export function isAvoided(
   version: string,
   watched: Watched,
 ): boolean {
-  return VERSION_DIFFERENCES.some(
+  return differencesOf(form, version).some(
     (one) =>
-      !isSince(version, one.since) &&
-      (one.command === '*' || one.command === form.name) &&
-      (one.avoids?.(request) ||
-        (watched.events && one.hasOtherEvents?.(request)) ||
-        (watched.calls && one.isRefused?.(request))),
+      one.avoids?.(request) ||
+      (watched.events && one.hasOtherEvents?.(request)) ||
+      (watched.calls && one.isRefused?.(request)),
   );
 }
 
@@ -272,12 +277,7 @@ export function versionDifference(
   exchange: Exchange,
   version: string,
 ): VersionDifference | undefined {
-  return VERSION_DIFFERENCES.find(
-    (one) =>
-      !isSince(version, one.since) &&
-      (one.command === '*' || one.command === exchange.form?.name) &&
-      one.explains?.(exchange),
-  );
+  return differencesOf(exchange.form, version).find((one) => one.explains?.(exchange));
 }
 
 /** A difference in the text of an error alone. */

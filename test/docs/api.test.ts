@@ -37,7 +37,8 @@ test.each(EXPORTS)('api.md describes $name and its members', ({ name, statements
   const bases = (declaration as ts.InterfaceDeclaration).heritageClauses?.[0]?.types ?? [];
   for (const base of bases) {
     const inherited = declarationOf(base.getText(), statements);
-    if (inherited !== undefined) expect(undocumented(inherited, COMMON_SECTION)).toEqual([]);
+    const section = SECTIONS.has(base.getText()) ? base.getText() : COMMON_SECTION;
+    if (inherited !== undefined) expect(undocumented(inherited, section)).toEqual([]);
   }
 });
 

@@ -58,6 +58,18 @@ const RETIRED_WORDS: [RegExp, string][] = [
   [/(^|\. )(Who|Whoever|Somebody) [a-z]/, 'a noun as the subject'],
 ];
 
+/** Retired phrases of messages, and what to write. Redis's own texts must not match. */
+const RETIRED_PHRASES: [RegExp, string][] = [
+  [/\bnobody\b(?! is serving its slots)|\bwhoever\b/i, 'a noun as the subject'],
+  [/\b(go|goes|serves) on\b/, 'continues, or keeps running'],
+  [/\b(mend|anew|blanks?)\b/, 'repair, again, space'],
+  [/\bdata (are|were|do|have|need)\b/i, 'the singular'],
+  [/\bis there twice\b/, 'duplicate'],
+  [/\bis no (number|function|slot|address|text)\b/, 'is not a, or invalid'],
+  [/\bbegins otherwise\b|\bmore behind\b|\bends too early\b/, 'invalid, trailing, truncated'],
+  [/\bgives no vote\b/, 'cannot vote'],
+];
+
 function filesIn(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
     if (entry.name === 'node_modules') return [];
@@ -71,6 +83,7 @@ function inspect(path: string, text: string) {
   const source = ts.createSourceFile(path, text, ts.ScriptTarget.Latest);
   const lineAt = (position: number) => source.getLineAndCharacterOfPosition(position).line;
   const names = new Set<string>();
+  const literals: string[] = [];
   const comments = new Map<number, string>();
   const longFunctions: string[] = [];
   const collect = (start: number, end: number) => void comments.set(start, text.slice(start, end));
@@ -79,13 +92,21 @@ function inspect(path: string, text: string) {
     ts.forEachTrailingCommentRange(text, node.end, collect);
     if (ts.isBlock(node)) ts.forEachLeadingCommentRange(text, node.statements.end, collect);
     if (ts.isIdentifier(node)) names.add(node.text);
+    if (ts.isStringLiteral(node) || ts.isTemplateLiteralToken(node)) literals.push(node.text);
     if (ts.isFunctionLike(node) && lineAt(node.end) - lineAt(node.getStart(source)) >= MAX_LINES)
       longFunctions.push(`${path} ${node.name?.getText(source) ?? '(anonymous)'}`);
     ts.forEachChild(node, visit);
   };
   visit(source);
   const hasHeader = /^(#!.*\n)?\/\*\*/.test(text);
-  return { path, names: [...names], comments: [...comments.values()], longFunctions, hasHeader };
+  return {
+    path,
+    names: [...names],
+    literals,
+    comments: [...comments.values()],
+    longFunctions,
+    hasHeader,
+  };
 }
 
 function retiredNames(names: string[]): string[] {
@@ -112,6 +133,12 @@ function retiredWords(text: string): string[] {
   });
 }
 
+function retiredPhrases(text: string): string[] {
+  return RETIRED_PHRASES.filter(([old]) => old.test(text)).map(
+    ([, use]) => `"${text}": use ${use}`,
+  );
+}
+
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 const paths = filesIn('src');
 const files = paths
@@ -127,6 +154,12 @@ describe('The source', () => {
   test('has no retired word in a comment', () => {
     expect(
       files.flatMap(({ path, comments }) => withPath(path, comments.flatMap(retiredWords))),
+    ).toEqual([]);
+  });
+
+  test('has no retired phrase in a string literal', () => {
+    expect(
+      files.flatMap(({ path, literals }) => withPath(path, literals.flatMap(retiredPhrases))),
     ).toEqual([]);
   });
 
@@ -174,4 +207,6 @@ test('The rules find what they are meant to find', () => {
   expect(comments.flatMap(retiredWords)).toHaveLength(2);
   expect(longFunctions).toEqual(['a.ts goOn']);
   expect(hasHeader).toBe(false);
+  const { literals } = inspect('b.ts', `log('nobody votes', \`\${key} is there twice\`);`);
+  expect(literals.flatMap(retiredPhrases)).toHaveLength(2);
 });

@@ -9,9 +9,9 @@ import { createServer, type RespdServer } from '../../src/index.js';
 import { moduleCommands } from '../../src/modules/index.js';
 import type { CommandSpec } from '../../src/server/api/command.js';
 import { Random } from '../differential/random.js';
+import { overMemory, overTcp } from '../support/connection.js';
 import { describeWithRedis, type RealRedis, startRealRedis } from '../support/real-redis.js';
 import { encodeCommand, type Reply, ReplyDecoder, showReply } from '../support/resp-client.js';
-import { overMemory, overTcp } from './connection.js';
 import { type Reading, readRequests } from './reference-reader.js';
 import { anyRequest, cut, mutate, plainRequest } from './streams.js';
 

@@ -98,9 +98,7 @@ describe.skipIf(lacks(redisRequirement(['3', '4', '5', '6', '7'])))(
 );
 
 async function infoSays(client: RespClient, line: string): Promise<void> {
-  while (!(await ask(client, 'INFO persistence')).includes(line)) {
-    await new Promise((next) => setImmediate(next));
-  }
+  await expect.poll(() => ask(client, 'INFO persistence'), { interval: 1 }).toContain(line);
 }
 
 /** Concatenates the AOF files in manifest order. */

@@ -149,7 +149,7 @@ describe('when permissions change', () => {
     await admin.acl('SETUSER', 'u', 'on', 'nopass', '+@all', '~*');
     const waiting = connect(server, 'u', 'x');
     const reply = errorOf(waiting.blpop('l', 0));
-    while (!/blocked_clients:1/.test(await admin.info('clients')));
+    await expect.poll(() => admin.info('clients'), { interval: 1 }).toContain('blocked_clients:1');
     await admin.acl('SETUSER', 'u', 'resetkeys');
     await admin.lpush('l', 'x');
     expect(await reply).toBe('NOPERM No permissions to access a key');

@@ -117,8 +117,8 @@ describe('a cluster', () => {
   test('explains why settled() timed out, and rejects invalid requests and options', async () => {
     const cluster = await start({ replicas: 0 });
     await cluster.kill(cluster.nodes[1]);
-    await expect(cluster.settled(20)).rejects.toThrow('nobody has taken the place of node 1');
-    await expect(cluster.failover(cluster.nodes[0])).rejects.toThrow('no replica');
+    await expect(cluster.settled(20)).rejects.toThrow('no replica was promoted for node 1');
+    await expect(cluster.failover(cluster.nodes[0])).rejects.toThrow('no running replica');
     await expect(createCluster({ masters: 0 })).rejects.toThrow('masters: expected a whole number');
     await expect(createCluster({ appendonly: true })).rejects.toThrow('respd cluster --dir');
   });

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { CreateServerOptions } from '../../src/index.js';
 import { Args } from '../../src/resp/args.js';
 import { Nodes } from '../cluster/nodes.js';
+import { infoField } from '../support/info.js';
 import { Opened } from '../support/opened.js';
 import { ask, run, text } from '../support/resp-client.js';
 
@@ -18,8 +19,7 @@ async function start(options: CreateServerOptions = {}) {
     ...options,
   });
   const client = await opened.client(server);
-  const info = async (field: string) =>
-    new RegExp(`^${field}:(.*)\r$`, 'm').exec(await text(client, 'INFO'))?.[1];
+  const info = async (field: string) => infoField(await text(client, 'INFO'), field);
   return Object.assign(client, { server, info, warnings });
 }
 

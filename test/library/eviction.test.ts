@@ -1,7 +1,8 @@
 /** maxmemory as clients see it: evictions, OOM errors, and memory staying within the limit. */
 import { describe, expect, it } from 'vitest';
+import { infoNumber } from '../support/info.js';
 import { Opened } from '../support/opened.js';
-import { type RespClient, run, showReply } from '../support/resp-client.js';
+import { type RespClient, run, showReply, text } from '../support/resp-client.js';
 
 const opened = new Opened();
 
@@ -15,20 +16,38 @@ async function start(): Promise<{
   return { client, port: server.port, ask: (line) => run(client, line) };
 }
 
-async function infoNumber(ask: (line: string) => Promise<string>, field: string): Promise<number> {
-  return Number(new RegExp(`${field}:(\\d+)`).exec(await ask('INFO everything'))![1]);
+async function info(client: RespClient, field: string): Promise<number> {
+  return infoNumber(await text(client, 'INFO everything'), field);
 }
 
 /** Sets maxmemory to used_memory plus `room` bytes. */
-async function limit(ask: (line: string) => Promise<string>, room: number): Promise<number> {
-  const bytes = (await infoNumber(ask, 'used_memory')) + room;
-  await ask(`CONFIG SET maxmemory ${bytes}`);
+async function limit(client: RespClient, room: number): Promise<number> {
+  const bytes = (await info(client, 'used_memory')) + room;
+  await run(client, `CONFIG SET maxmemory ${bytes}`);
   return bytes;
 }
 
 const OOM = "OOM command not allowed when used memory > 'maxmemory'.";
 
 describe('maxmemory', () => {
+  it('under allkeys-adaptive keeps the count of RESTORE through an RDB file', async () => {
+    const server = await opened.server({
+      dir: opened.folder(),
+      'enable-debug-command': 'yes',
+      'maxmemory-policy': 'allkeys-adaptive',
+    });
+    const client = await opened.client(server);
+    const ask = (line: string): Promise<string> => run(client, line);
+    await client.send(
+      'EVAL',
+      "redis.call('SET', 'a', 1) redis.call('RESTORE', 'b', 0, redis.call('DUMP', 'a'), 'FREQ', 9)",
+      '0',
+    );
+    await ask('MSET c 1 d 1 e 1');
+    expect(await ask('DEBUG RELOAD')).toContain('OK');
+    expect(await ask('OBJECT FREQ b')).toBe(':9');
+  });
+
   it('under noeviction rejects writes and queuing in MULTI with OOM, but allows GET and DEL', async () => {
     const { ask } = await start();
     await ask('SET k v');
@@ -54,13 +73,13 @@ describe('maxmemory', () => {
     await ask('CONFIG SET notify-keyspace-events Ee');
     const listener = await opened.client({ port });
     await listener.send('SUBSCRIBE', '__keyevent@0__:evicted');
-    const bytes = await limit(ask, 512 * 1024);
+    const bytes = await limit(client, 512 * 1024);
     const value = 'x'.repeat(1000);
     for (let i = 0; i < 3000; i++) {
       await client.send('SET', `key:${i}`, value);
-      if (i % 100 === 0) expect(await infoNumber(ask, 'used_memory')).toBeLessThan(bytes * 1.02);
+      if (i % 100 === 0) expect(await info(client, 'used_memory')).toBeLessThan(bytes * 1.02);
     }
-    const evicted = await infoNumber(ask, 'evicted_keys');
+    const evicted = await info(client, 'evicted_keys');
     expect(evicted).toBeGreaterThan(2000);
     expect(Number((await ask('DBSIZE')).replace(/\D/g, ''))).toBe(3000 - evicted);
     const { reply } = await listener.nextOutOfBand();
@@ -80,7 +99,7 @@ describe('maxmemory', () => {
   });
 
   it('counts large evicted values in lazyfreed_objects only with lazyfree-lazy-eviction', async () => {
-    const { ask } = await start();
+    const { client, ask } = await start();
     await ask('CONFIG SET maxmemory-policy allkeys-random');
     const members = Array.from({ length: 1000 }, (_, i) => `member:${i}`).join(' ');
     for (const [lazy, counted] of [
@@ -93,7 +112,7 @@ describe('maxmemory', () => {
       expect(await ask('GET nothing')).toBe('null-bulk');
       await ask('CONFIG SET maxmemory 0');
       expect(await ask('EXISTS big')).toBe(':0');
-      expect(await infoNumber(ask, 'lazyfreed_objects')).toBe(counted);
+      expect(await info(client, 'lazyfreed_objects')).toBe(counted);
     }
   });
 });

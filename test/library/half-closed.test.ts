@@ -2,7 +2,7 @@
 import { type AddressInfo, createServer as createSocketServer } from 'node:net';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { RespdServer } from '../../src/index.js';
-import { overTcp } from '../fuzz/connection.js';
+import { overTcp } from '../support/connection.js';
 import { Opened } from '../support/opened.js';
 import { ask, type RespClient, showReply } from '../support/resp-client.js';
 

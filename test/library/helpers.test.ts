@@ -126,7 +126,7 @@ test('fail() and hang() inject faults, and record() logs each command once', asy
   fault.end();
   expect(await late).toBe(3);
   expect(seen.join(' ')).toBe('INCR,n GET,n INCR,n GET,n GET,n INCR,n INCR,n');
-  expect(() => server.fail({ command: 'gte' })).toThrow('no command "gte"');
+  expect(() => server.fail({ command: 'gte' })).toThrow('Unknown command "gte"');
 });
 
 test('ioredis works without a socket', async () => {

@@ -58,5 +58,5 @@ test('a logger that throws does not stop startup or replication', async () => {
   const master = await opened.server({ log, data: { k: 'v' } });
   const replica = await opened.server({ log, replicaof: { host: '127.0.0.1', port: master.port } });
   await expect.poll(() => replica.keys()).toEqual(['k']);
-  expect(warnings).toHaveBeenCalledWith(expect.stringContaining('The log of'), expect.anything());
+  expect(warnings).toHaveBeenCalledWith(expect.stringContaining('logger threw'), expect.anything());
 });

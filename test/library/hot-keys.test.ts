@@ -36,8 +36,9 @@ describe('HOTKEYS', () => {
   it('counts each command of a pipeline', async () => {
     const client = await opened.client(await opened.server());
     await run(client, 'HOTKEYS START METRICS 2 CPU NET');
-    await client.request('GET a\r\n'.repeat(30), 30);
-    await client.request('GET b\r\nMGET a b\r\n', 2);
+    // A pipeline's commands share its time. Each has more of `a`, so the order holds however long they take.
+    await client.request('GET a\r\n'.repeat(28), 28);
+    await client.request('GET b\r\nMGET a b\r\nGET a\r\nGET a\r\n', 4);
     const report = await run(client, 'HOTKEYS STOP', 'HOTKEYS GET');
     // GET has a 16-byte request and a 5-byte reply; MGET has 24 and 14, shared by two keys.
     expect(report).toMatch(/"by-net-bytes" \["a" :649 "b" :40\]/);

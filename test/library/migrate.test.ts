@@ -140,7 +140,9 @@ describe('MIGRATE', () => {
     await there.received();
     (source.stream as Socket).resetAndDestroy();
     await expect(gone).rejects.toThrow('closed');
-    while ((await ask(other, 'CLIENT LIST')).split('\\n').length > 2);
+    await expect
+      .poll(async () => (await ask(other, 'CLIENT LIST')).split('\\n').length, { interval: 1 })
+      .toBeLessThanOrEqual(2);
     expect(await ask(other, 'EXISTS k')).toBe(':1');
     there.answer('+OK\r\n+OK\r\n');
     expect(await ask(other, 'DEL k')).toBe(':0');

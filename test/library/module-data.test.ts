@@ -58,7 +58,9 @@ function expectAll(path: string): void {
 }
 
 async function untilSaved(client: RespClient): Promise<void> {
-  while (!/rdb_bgsave_in_progress:0/.test(await ask(client, 'INFO persistence')));
+  await expect
+    .poll(() => ask(client, 'INFO persistence'), { interval: 1 })
+    .toContain('rdb_bgsave_in_progress:0');
 }
 
 const base = (dir: string): string => {
@@ -89,9 +91,9 @@ test.each(['yes', 'no'] as const)(
     expectAll(base(dir));
     const first = base(dir);
     await run(client, 'SET other 1', 'BGREWRITEAOF');
-    while (existsSync(first)) await ask(client, 'PING');
+    await expect.poll(() => existsSync(first), { interval: 1 }).toBe(false);
     expectAll(base(dir));
-    const isTold = lines.some((line) => /though aof-use-rdb-preamble is no/.test(line));
+    const isTold = lines.some((line) => /although aof-use-rdb-preamble is no/.test(line));
     expect(isTold).toBe(preamble === 'no');
   },
 );
@@ -119,7 +121,7 @@ test('Keys of an unknown module type are preserved, and the server log names one
   expect(await run(client, 'COPY m n', 'RENAME n m', 'SAVE', 'TYPE m')).toBe('+AQIDBAUGB');
   const first = base(dir);
   await ask(client, 'BGREWRITEAOF');
-  while (existsSync(first)) await ask(client, 'PING');
+  await expect.poll(() => existsSync(first), { interval: 1 }).toBe(false);
   for (const path of [join(dir, 'dump.rdb'), base(dir)])
     expect(readFileSync(path).includes(key)).toBe(true);
 });

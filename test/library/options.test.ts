@@ -71,15 +71,18 @@ test("`'any'` picks a free HTTP port, and 0 disables HTTP", async () => {
 });
 
 test('an unclosed server keeps the process alive, except under node:test', () => {
-  const run = (before: string) => {
+  const run = (before: string, after = '') => {
     const code = `${before}; const { createServer } = await import(${JSON.stringify(distFile('index.js'))});
       const server = await createServer({ 'http-port': 'any' }); console.log(server.url);
-      setTimeout(() => { console.log('still there'); process.exit(); }, 300).unref();`;
+      ${after}`;
     const args = ['--input-type=module', '-e', code];
-    return execFileSync(process.execPath, args, { encoding: 'utf8' });
+    return execFileSync(process.execPath, args, { encoding: 'utf8', timeout: 50_000 });
   };
   expect(run("await import('node:test')")).toMatch(/^redis:.*\n$/);
-  expect(run('')).toContain('still there');
+  // This lists only the resources that keep the event loop alive.
+  const list =
+    'setImmediate(() => { console.log(process.getActiveResourcesInfo()); process.exit(); })';
+  expect(run('', list)).toContain('TCPServerWrap');
 });
 
 test('`files: false` does not load an existing RDB file', async () => {

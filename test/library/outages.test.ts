@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { describe, expect, test } from 'vitest';
 import { createCluster, type RespdServer } from '../../src/index.js';
-import { nextTurn } from '../../src/library/until.js';
 import { Opened } from '../support/opened.js';
+import { turns, until } from '../support/wait.js';
 
 const opened = new Opened();
 const RETRYING = { retryStrategy: () => 2, maxRetriesPerRequest: null };
@@ -19,7 +19,7 @@ async function isPending(reply: Promise<unknown>): Promise<boolean> {
   void reply.then(() => {
     isOver = true;
   });
-  for (let i = 0; i < 10; i++) await nextTurn();
+  await turns(10);
   return !isOver;
 }
 
@@ -124,7 +124,7 @@ describe('kill() and restart()', () => {
       .redis(server)
       .eval(script, 0)
       .catch(() => {});
-    while (seen.length === 0) await nextTurn();
+    await until(() => seen.length > 0);
     await server.restart();
     expect(server.call('GET', 'n')).toBe('100000');
   });

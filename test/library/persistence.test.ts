@@ -67,6 +67,6 @@ test('A corrupt RDB file rejects createServer with a LoadError that gives the of
 test('close() rejects if the final save fails, and still stops the server', async () => {
   const server = await createServer({ dir, save: POINTS });
   mkdirSync(join(dir, 'dump.rdb'));
-  await expect(server.close()).rejects.toThrow(/has ended, but its data could not be saved/);
+  await expect(server.close()).rejects.toThrow(/has stopped, but its data could not be saved/);
   await expect(RespClient.connect(server.port)).rejects.toThrow();
 });

@@ -69,10 +69,12 @@ test('CONFIG lists the directives of the version, and rejects behavior that resp
   expect(await run(client, 'CONFIG SET lookahead 4', 'CONFIG GET lookahea?')).toBe(
     '["lookahead" "4"]',
   );
-  expect(await ask(client, 'CONFIG SET tls-auth-clients-user off')).toBe('+OK');
-  expect(await ask(client, 'CONFIG SET lookahead 5 tls-auth-clients-user CN')).toContain(
-    "'tls-auth-clients-user') - respd supports only the default value",
-  );
+  expect(
+    await ask(client, 'CONFIG SET cluster-slot-migration-sync-buffer-drain-timeout 60000'),
+  ).toBe('+OK');
+  expect(
+    await ask(client, 'CONFIG SET lookahead 5 cluster-slot-migration-sync-buffer-drain-timeout 1'),
+  ).toContain("drain-timeout') - respd supports only the default value");
   expect(await ask(client, 'CONFIG GET lookahead')).toBe('["lookahead" "4"]');
 });
 
@@ -83,3 +85,15 @@ test('the slowlog-entry directives limit what an entry stores', async () => {
     '["SADD" "abcd... (2 more bytes)" "... (2 more arguments)"]',
   );
 });
+
+test.each(['SUBSCRIBE', 'PSUBSCRIBE', 'SSUBSCRIBE'])(
+  '%s fails above maxmemory from 8.0',
+  async (name) => {
+    const [old, { client }] = [
+      await start('7.2.6', { maxmemory: 1 }),
+      await start('8.0.0', { maxmemory: 1 }),
+    ];
+    expect(await ask(old.client, `${name} a`)).toContain('"a" :1');
+    expect(await ask(client, `${name} a`)).toMatch(/^-OOM/);
+  },
+);

@@ -7,9 +7,9 @@ import { Opened } from '../support/opened.js';
 const opened = new Opened();
 
 async function untilConnected(redis: Redis): Promise<void> {
-  while (((await redis.role()) as unknown[])[3] !== 'connected') {
-    await new Promise((next) => setTimeout(next, 5));
-  }
+  await expect
+    .poll(async () => ((await redis.role()) as unknown[])[3], { interval: 5 })
+    .toBe('connected');
 }
 
 test("a replica gets its master's data, and accepts writes after REPLICAOF NO ONE", async () => {

@@ -1,14 +1,13 @@
 /** The handle of `respd/test`, its control channel, and `respd/redirect`. test/package runs them under real runners. */
-import { once } from 'node:events';
 import { connect, Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { CreateServerOptions } from '../../src/index.js';
+import { startHost } from '../../src/library/controls/host.js';
 import { setVariables, variablesOf } from '../../src/library/environment.js';
-import { startControlled } from '../../src/library/remote/controlled-server.js';
-import { testVariables } from '../../src/library/remote/protocol.js';
+import { testVariables } from '../../src/library/remote/descriptor.js';
 import { redirectDefaultAddress } from '../../src/library/remote/redirect.js';
 import { startForRunner } from '../../src/runners/start.js';
 import { server } from '../../src/runners/test.js';
@@ -25,7 +24,7 @@ afterEach(() => {
 });
 
 async function setup(options: CreateServerOptions = {}) {
-  const controlled = opened.keep(await startControlled(options));
+  const controlled = opened.keep(await startHost({ kind: 'server', options }));
   setVariables(testVariables(controlled.descriptor));
   return controlled;
 }
@@ -80,7 +79,7 @@ describe('the handle', () => {
     await expect(server.fail({ time: 1 } as never)).rejects.toThrow(TypeError);
     await expect(server.restore({ takenMs: 0 })).rejects.toThrow(TypeError);
     await expect(server.advance(1)).rejects.toThrow('manual');
-    await expect(server.call('SET', 'a', new Date() as never)).rejects.toThrow('A Date');
+    await expect(server.call('SET', 'a', new Date() as never)).rejects.toThrow('Argument 2 is');
   });
 
   test('advances, records, takes snapshots and injects faults under fake timers', async () => {
@@ -128,13 +127,14 @@ describe('the handle', () => {
     expect(await server.keys()).toEqual([]);
   });
 
-  test('has a control port that closes connections without the secret', async () => {
+  test('has a control port that refuses commands without the secret', async () => {
     const { controlPort } = (await setup({ data: { a: 1 } })).descriptor;
-    for (const request of ['PING\r\n', `${'0'.repeat(32)}["array",[["json","flush"]]]`]) {
-      const socket = connect(controlPort, '127.0.0.1').end(request).resume();
-      await once(socket, 'close');
-      expect(socket.bytesRead).toBe(0);
-    }
+    const socket = connect(controlPort, '127.0.0.1').end(
+      `RESPD FLUSH\r\nAUTH ${'0'.repeat(32)}\r\nRESPD FLUSH\r\n`,
+    );
+    expect((await socket.toArray()).join('')).toMatch(
+      /^-NOAUTH .*\r\n-WRONGPASS .*\r\n-NOAUTH .*\r\n$/,
+    );
     expect(await server.keys()).toEqual(['a']);
   });
 });

@@ -284,6 +284,15 @@ describe('client certificates', () => {
 });
 
 describe('an incomplete TLS handshake', () => {
+  /** Opens a connection that sends nothing, and waits until the server has accepted it. */
+  async function silentConnection(server: RespdServer): Promise<Socket> {
+    const silent = connectTcp(server.tlsPort, '127.0.0.1');
+    await new Promise((resolve) => silent.once('connect', resolve));
+    // Connections are accepted in order.
+    expect(await ping(server, clientFiles())).toBe('+PONG');
+    return silent;
+  }
+
   test('is logged, is not counted as a connection, and does not affect other clients', async () => {
     const server = await start();
     const one = await client(server);
@@ -305,9 +314,7 @@ describe('an incomplete TLS handshake', () => {
 
   test('times out', async () => {
     const server = await start({ clock: 'manual' });
-    const silent = connectTcp(server.tlsPort, '127.0.0.1');
-    await new Promise((resolve) => silent.once('connect', resolve));
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    const silent = await silentConnection(server);
     server.advance(31_000);
     await ended(silent);
     await logged('Error accepting a client connection: Connection timed out (addr=');
@@ -330,9 +337,7 @@ describe('an incomplete TLS handshake', () => {
 
   test('does not block shutdown', async () => {
     const server = await start();
-    const silent = connectTcp(server.tlsPort, '127.0.0.1');
-    await new Promise((resolve) => silent.once('connect', resolve));
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    const silent = await silentConnection(server);
     await Promise.all([server.close(), ended(silent)]);
   });
 });

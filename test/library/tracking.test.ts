@@ -1,6 +1,7 @@
 /** Client-side caching over sockets, as a client library would use it. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { RespdServer } from '../../src/index.js';
+import { infoNumber } from '../support/info.js';
 import { Opened } from '../support/opened.js';
 import { showReply } from '../support/resp-client.js';
 
@@ -67,11 +68,10 @@ describe('a client with CLIENT TRACKING', () => {
       await client.pipeline(Array.from({ length: 50 }, (_, i) => ['GET', `k${i}`]));
     }
     const writer = opened.redis(server);
-    const count = async (field: string) =>
-      Number(new RegExp(`${field}:(\\d+)`).exec(await writer.info())?.[1]);
+    const count = async (field: string) => infoNumber(await writer.info(), field);
     expect(await count('tracking_total_items')).toBe(1000);
     for (const client of clients) client.close();
-    while ((await count('tracking_clients')) > 0);
+    await expect.poll(() => count('tracking_clients'), { interval: 1 }).toBe(0);
     expect(await count('tracking_total_keys')).toBe(50);
     for (let i = 0; i < 50; i++) await writer.set(`k${i}`, 1);
     expect(await count('tracking_total_items')).toBe(0);

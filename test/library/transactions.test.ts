@@ -84,7 +84,9 @@ describe('a transaction', () => {
 
   it('serves blocked clients only after it completes', async () => {
     const waiting = other.send('BLPOP', 'q', '0');
-    while (!(await ask(one, 'INFO clients')).includes('blocked_clients:1'));
+    await expect
+      .poll(() => ask(one, 'INFO clients'), { interval: 1 })
+      .toContain('blocked_clients:1');
     expect(await run(one, 'MULTI', 'LPUSH q a', 'LPUSH q b', 'LLEN q', 'EXEC')).toBe('[:1 :2 :2]');
     expect(showReply(await waiting)).toBe('["q" "b"]');
     await run(one, 'DEL q');
@@ -162,7 +164,9 @@ describe('a watched key', () => {
   it('can still be written after its watcher disconnects', async () => {
     await run(one, 'WATCH k');
     one.close();
-    while (!(await ask(other, 'INFO clients')).includes('connected_clients:1'));
+    await expect
+      .poll(() => ask(other, 'INFO clients'), { interval: 1 })
+      .toContain('connected_clients:1');
     expect(await ask(other, 'SET k 5')).toBe('+OK');
   });
 });

@@ -70,7 +70,7 @@ describe.each([
       const workload = new Workload({ seed, cases: all, samples, randomSteps, oneSlot });
       // After a flush, the other cases find no keys.
       if (flushes) for (const step of workload.steps) step.mayFail ||= beside.includes(step.line);
-      await play(new Stage(opened, workload));
+      await play(new Stage(opened, workload, seed));
     });
   }
 

@@ -8,6 +8,7 @@ import { setImmediate } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { RespdCluster } from '../../src/index.js';
 import { showReply } from '../support/resp-client.js';
+import { until } from '../support/wait.js';
 import { textOf } from './read-back.js';
 import { info, type Node, type Stage } from './stage.js';
 import { runStep, succeed } from './workload.js';
@@ -108,7 +109,7 @@ export class SlotMigration {
   private async resumeWhile(holds: () => boolean): Promise<void> {
     if (!this.isCopying) return;
     await this.cluster.resume(this.cluster.nodes[1]);
-    while (holds() && this.isCopying) await setImmediate();
+    await until(() => !holds() || !this.isCopying);
     await this.cluster.pause(this.cluster.nodes[1]);
   }
 

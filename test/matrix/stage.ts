@@ -1,10 +1,14 @@
 /** The servers of one run of the matrix. They share a manual clock, which moves only when the run says so. */
+
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { connectInside } from '../../src/app/own-connection.js';
 import type { CreateServerOptions, RespdServer } from '../../src/index.js';
+import { compressionFor } from '../support/compression.js';
+import { infoField } from '../support/info.js';
 import type { Opened } from '../support/opened.js';
 import { RespClient } from '../support/resp-client.js';
+import { until } from '../support/wait.js';
 import { START_MS } from './fixtures.js';
 import { differences, type Facts } from './read-back.js';
 import { runStep, type Step, type Workload } from './workload.js';
@@ -41,7 +45,7 @@ export const OTHER_DEFAULTS: CreateServerOptions = {
 /** Makes a snapshot take 50 ms of the manual clock for each key, so that it outlasts the workload. */
 export const SLOW_SNAPSHOT: CreateServerOptions = { 'rdb-key-save-delay': 50_000 };
 
-const PATIENCE_MS = 60_000;
+const POLLED_SECTIONS = ['clients', 'persistence', 'replication', 'stats'];
 
 export class Stage {
   nowMs = START_MS;
@@ -50,10 +54,17 @@ export class Stage {
   constructor(
     readonly opened: Opened,
     readonly workload: Workload,
+    private readonly seed = 0,
   ) {}
 
   async start(options: CreateServerOptions = {}): Promise<Node> {
-    const all = { ...COMMON, debugArena: false, startMs: this.nowMs, ...options };
+    const all = {
+      ...COMMON,
+      ...compressionFor(this.seed + this.servers.size),
+      debugArena: false,
+      startMs: this.nowMs,
+      ...options,
+    };
     return this.join(await this.opened.server(all));
   }
 
@@ -98,12 +109,10 @@ export class Stage {
   }
 
   /** Moves the clock until something holds. @param stepMs 0: only real time passes */
-  async until(holds: () => boolean | Promise<boolean>, stepMs = 100): Promise<void> {
-    const deadline = performance.now() + PATIENCE_MS;
-    for (let i = 1; !(await holds()); i++) {
-      if (performance.now() > deadline) throw new Error(`Still not so: ${holds}`);
-      await (i % 8 === 0 ? setTimeout(1) : this.advance(stepMs));
-    }
+  until(holds: () => boolean | Promise<boolean>, stepMs = 100): Promise<void> {
+    return until(holds, {
+      step: (steps) => (steps % 8 === 7 ? setTimeout(1) : this.advance(stepMs)),
+    });
   }
 
   /** Waits until a replica has applied all that its master has sent. @param fullSyncs how many there were */
@@ -120,7 +129,9 @@ export class Stage {
 }
 
 export function info({ server }: Node, field: string): string | undefined {
-  return new RegExp(`^${field}:(.*)\r$`, 'm').exec(server.call('INFO') as string)?.[1];
+  // The memory section visits every index, which is too slow for polling.
+  const sections = field === 'used_memory' ? ['memory'] : POLLED_SECTIONS;
+  return infoField(server.call('INFO', ...sections) as string, field);
 }
 
 export function expectSame(expected: Facts, actual: Facts): void {

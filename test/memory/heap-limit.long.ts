@@ -99,7 +99,7 @@ describe('a full heap', () => {
 describe('data that does not fit in the heap', () => {
   async function expectClearEnd(server: ServerProcess): Promise<void> {
     expect(await server.ended).toEqual({ code: 1, signal: null });
-    expect(server.output).toMatch(/data do not fit into the JavaScript heap/);
+    expect(server.output).toMatch(/data does not fit into the JavaScript heap/);
     expect(server.output).toMatch(REMEDY);
   }
 

@@ -1,6 +1,7 @@
 /** Starts servers with a small heap, and fills them. */
 import { expect } from 'vitest';
 import { distFile } from '../support/dist.js';
+import { infoNumber } from '../support/info.js';
 import { type RespClient, text } from '../support/resp-client.js';
 import { ServerProcess } from '../support/server-process.js';
 import type { HeapLoad } from './heap-loads.js';
@@ -16,7 +17,7 @@ export function withHeap(heapMb: number, dir: string, ...args: string[]): Server
 }
 
 export async function info(client: RespClient, field: string): Promise<number> {
-  return Number(new RegExp(`^${field}:(\\d+)`, 'm').exec(await text(client, 'INFO'))![1]);
+  return infoNumber(await text(client, 'INFO'), field);
 }
 
 /** Adds a batch of items. @returns the errors */

@@ -1,7 +1,6 @@
 /** Values whose later writes depend on earlier reads, on saves or on the configuration stay equal on all copies. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { CreateServerOptions } from '../../src/index.js';
 import { ChunkWriter } from '../../src/persistence/rdb/chunk-writer.js';
@@ -11,6 +10,7 @@ import { readCommands } from '../support/aof-file.js';
 import { Opened } from '../support/opened.js';
 import { ask, type RespClient, run } from '../support/resp-client.js';
 import { seeded } from '../support/seeded.js';
+import { until } from '../support/wait.js';
 
 const opened = new Opened();
 const CREATE = ['TDIGEST.CREATE {bar} COMPRESSION 10', 'TDIGEST.CREATE {bar}2 COMPRESSION 10'];
@@ -22,13 +22,16 @@ async function start(options: CreateServerOptions = {}) {
   return Object.assign(await opened.client(server), { port: server.port });
 }
 
-function until(client: RespClient, info: RegExp): Promise<void> {
+function untilInfo(client: RespClient, info: RegExp): Promise<void> {
   return expect.poll(() => ask(client, 'INFO'), { interval: 5 }).toMatch(info);
 }
 
 async function replicaOf({ port }: { port: number }, options: CreateServerOptions = {}) {
   const replica = await start({ ...options, replicaof: `127.0.0.1 ${port}` });
-  await until(replica, /aof_rewrite_in_progress:0.*aof_rewrite_scheduled:0.*master_link_status:up/);
+  await untilInfo(
+    replica,
+    /aof_rewrite_in_progress:0.*aof_rewrite_scheduled:0.*master_link_status:up/,
+  );
   return replica;
 }
 
@@ -50,7 +53,7 @@ test('a t-digest is the same in the AOF of a replica, also across its rewrites',
     await run(master, 'WAIT 1 0');
     if (seed === 3) break;
     await run(replica, 'BGREWRITEAOF');
-    await until(replica, /aof_rewrite_in_progress:0.*aof_rewrite_scheduled:0/);
+    await untilInfo(replica, /aof_rewrite_in_progress:0.*aof_rewrite_scheduled:0/);
   }
   await run(replica, 'DEBUG LOADAOF');
   expect(await ask(replica, QUANTILES)).toBe(await ask(master, QUANTILES));
@@ -78,7 +81,7 @@ test('a t-digest that is used during MIGRATESLOTS is the same on the target and 
   // The handover waits for the target's replica.
   await replica.ask('CLIENT PAUSE 100000 WRITE');
   await source.ask(`CLUSTER MIGRATESLOTS SLOTSRANGE 5061 5061 NODE ${target.id}`);
-  while (target.server.call('CLUSTER', 'COUNTKEYSINSLOT', 5061) !== 2) await nextTurn();
+  await until(() => target.server.call('CLUSTER', 'COUNTKEYSINSLOT', 5061) === 2);
   await useDigest(source.client, 2);
   const wanted = await source.ask(QUANTILES);
   await run(replica.client, 'CLIENT UNPAUSE', 'READONLY');

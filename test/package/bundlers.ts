@@ -99,8 +99,6 @@ describe('bundlers and hosts:', () => {
 
   test('Next.js bundles it into a route handler', () => {
     write('bundlers/next/package.json', '{"private": true}');
-    const packages = ['next@16.5.3', 'react@19.3.1', 'react-dom@19.3.1'];
-    run('npm', 'install', '--prefix', 'bundlers/next', ...packages);
     const config = JSON.stringify({ turbopack: { root: folder } });
     write('bundlers/next/next.config.mjs', `export default ${config};`);
     // The build runs the handler of a static route, and stores the response.
@@ -109,8 +107,7 @@ describe('bundlers and hosts:', () => {
       `${IMPORTS.replace('./', '../../../')}export const dynamic = 'force-static';
       export const GET = async () => Response.json((await everyFeature(respd)).warnings);`,
     );
-    const next = 'bundlers/next/node_modules/.bin/next';
-    run('env', 'NEXT_TELEMETRY_DISABLED=1', next, 'build', 'bundlers/next');
+    run('env', 'NEXT_TELEMETRY_DISABLED=1', 'node_modules/.bin/next', 'build', 'bundlers/next');
     expect(readFileSync(join(HOME, 'next/.next/server/app/features.body'), 'utf8')).toBe('[]');
   });
 

@@ -135,7 +135,7 @@ describe('respd cluster', () => {
     const { out, status } = await respd(
       `cluster --masters 2 --replicas 0 --port ${port} --dir ${dir}`,
     );
-    expect(out).toMatch(new RegExp(`^${port + 1} \\| .*take another port`, 'm'));
+    expect(out).toMatch(new RegExp(`^${port + 1} \\| .*use another port`, 'm'));
     expect([status, readdirSync(dir)]).toEqual([1, []]);
   });
 });

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { folder, run, TARBALL, write } from './project.js';
 
 /** These await at their top level, or are loaded by vitest, so nothing can `require` them. */
-const ES_MODULES = ['vitest', 'vitest/worker', 'node-test'];
+const ES_MODULES = ['vitest', 'vitest/worker', 'node-test', 'isolate'];
 
 test('publint and attw find no problem', () => {
   write('lint/package.json', '{"private": true}');

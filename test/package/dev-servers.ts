@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { freePort } from '../support/ports.js';
 import { folder, ROOT, run, write } from './project.js';
 
@@ -16,7 +16,7 @@ function example(name: string): string {
 const VITE_DRIVER = `
 import { deepStrictEqual, equal, rejects } from 'node:assert';
 import { appendFileSync, existsSync } from 'node:fs';
-import { build, createServer } from 'vite';
+import { build, createLogger, createServer } from 'vite';
 import { respd } from 'respd/vite';
 
 
@@ -25,7 +25,10 @@ await build({ logLevel: 'silent', build: { ssr: 'visit.js' } });
 deepStrictEqual([process.env.REDIS_URL, existsSync('.respd')], [undefined, false]);
 
 const settings = { logLevel: 'silent', server: { middlewareMode: true, ws: false } };
-let vite = await createServer(settings);
+const lines = [];
+const customLogger = { ...createLogger('silent'), info: (line) => lines.push(line) };
+let vite = await createServer({ ...settings, customLogger });
+equal((await fetch(/web UI is at (.*)/.exec(lines.join('\\n'))[1])).status, 200);
 const visit = async () => (await vite.ssrLoadModule('/visit.js')).visit();
 const url = process.env.REDIS_URL;
 // The client ID shows that the server was not restarted from its AOF.
@@ -87,15 +90,6 @@ describe('a dev server', () => {
       `import { visit } from '../visit.js';
       export const GET = async () => Response.json([${version}, process.env.EDITED, process.pid, await visit()]);`;
     write('next-dev/package.json', '{"private": true, "type": "module"}');
-    run(
-      'npm',
-      'install',
-      '--prefix',
-      'next-dev',
-      'next@16.5.3',
-      'react@19.3.1',
-      'react-dom@19.3.1',
-    );
     // As JavaScript, so that Next.js does not install TypeScript.
     write('next-dev/instrumentation.js', file('instrumentation.ts'));
     write('next-dev/.env.development', file('.env.development'));
@@ -112,7 +106,7 @@ describe('a dev server', () => {
     const cwd = join(folder, 'next-dev');
     const next = spawn(
       'node',
-      ['node_modules/.bin/next', 'dev', '-H', '127.0.0.1', '-p', String(httpPort)],
+      ['../node_modules/.bin/next', 'dev', '-H', '127.0.0.1', '-p', String(httpPort)],
       {
         cwd,
         env: {
@@ -132,12 +126,11 @@ describe('a dev server', () => {
     let lastCount = 0;
     /** Requests the route until it shows an edit. The counter must have grown meanwhile. */
     async function visitUntil(hasEdit: (reply: unknown[]) => boolean): Promise<unknown> {
-      const visit = async () => {
-        const reply = (await (await fetch(`http://127.0.0.1:${httpPort}`)).json()) as unknown[];
-        if (!hasEdit(reply)) throw new Error(`The edit is missing in ${reply}`);
-        return reply as [number, string, number, [count: number]];
-      };
-      const [, , pid, [count]] = await vi.waitFor(visit, { timeout: 200_000, interval: 200 });
+      let reply: unknown[] = [];
+      const visit = async () =>
+        (reply = (await (await fetch(`http://127.0.0.1:${httpPort}`)).json()) as unknown[]);
+      await expect.poll(visit, { timeout: 200_000, interval: 200 }).toSatisfy(hasEdit);
+      const [, , pid, [count]] = reply as [number, string, number, [count: number]];
       expect(count).toBeGreaterThan(lastCount);
       lastCount = count;
       return pid;

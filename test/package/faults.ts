@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { Cluster } from 'ioredis';
 import { expect, test } from 'vitest';
-import { settled, startCluster, takeOver } from '../interchange/cluster/node-process.js';
+import { settled, startCluster, takeOver } from '../cluster/interchange/node-process.js';
 import { Opened } from '../support/opened.js';
 import { describeWithRedis } from '../support/real-redis.js';
 import { text } from '../support/resp-client.js';

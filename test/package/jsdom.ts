@@ -1,7 +1,7 @@
 /** respd in DOM test environments, which remove or replace Node's globals and have their own typed arrays. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, describe, test } from 'vitest';
+import { describe, test } from 'vitest';
 import { folder, ROOT, run, write } from './project.js';
 
 const TESTS = `
@@ -41,8 +41,6 @@ test('the REST API and the web UI', async () => {
 `;
 
 describe('in a DOM environment', () => {
-  beforeAll(() => void run('npm', 'install', 'jest-environment-jsdom@30', 'happy-dom@21'));
-
   test.each([
     ['jest', 'jsdom'],
     ['vitest', 'jsdom'],

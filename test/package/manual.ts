@@ -37,6 +37,11 @@ test.each(PAGES)('the examples of %s run and give the documented results', async
   const home = `manual/${page}`;
   write(`${home}/package.json`, '{"type": "module"}');
   const script = [SHELL, `PATH='${folder}/node_modules/.bin':$PATH; cd ${home}`];
+  // Debian's pytest finds Debian's redis-py, whatever Python comes first in PATH.
+  if (text.includes('-- pytest'))
+    script.push(
+      'mkdir bin; ln -s "$(command -v pytest-3 || command -v pytest)" bin/pytest; PATH=$PWD/bin:$PATH',
+    );
   if (text.includes('respd/redirect')) script.push(`export '${PORT_GUARD}'`);
   for (const { 1: mark, 2: language, 3: code, index } of text.matchAll(EXAMPLE)) {
     if (mark?.startsWith('file: ')) write(`${home}/${mark.slice('file: '.length)}`, code);

@@ -18,7 +18,12 @@ export function run(program: string, ...args: string[]): string {
     cwd: folder,
     encoding: 'utf8',
     timeout: 300_000,
-    env: { ...process.env, DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1' },
+    env: {
+      ...process.env,
+      DENO_NO_UPDATE_CHECK: '1',
+      DO_NOT_TRACK: '1',
+      REDISMS_DISABLE_POSTINSTALL: '1',
+    },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
 }
@@ -44,8 +49,15 @@ beforeAll(() => {
     '@upstash/ratelimit@2.2.3',
     '@upstash/lock@0.2.1',
     '@upstash/realtime@1.1.0',
+    'next@16.5.3',
+    'react@19.3.1',
+    'react-dom@19.3.1',
     'jest',
+    'jest-environment-jsdom@30',
+    'happy-dom@21',
     'vitest',
+    'mocha@12.0.3',
+    'redis-memory-server@0.17.1',
     'typescript@5.9',
   );
 });

@@ -23,6 +23,8 @@ test('variables, options and the handle', async () => {
   const { REDIS_HOST: host, REDIS_PORT: port, REDIS_PASSWORD: password, REDIS_URL: url } = process.env;
   deepStrictEqual([server.url, password], [url, 'p@ss']);
   const redis = new Redis({ host, port, password }).on('error', () => {});
+  const ping = execFileSync('redis-cli', ['-p', port, '--no-auth-warning', '-a', password, 'PING']);
+  deepStrictEqual(String(ping).trim(), 'PONG');
   await server.reset();
   await redis.set('session', 'x', 'EX', 60);
   await server.advance(61_000);
@@ -48,6 +50,18 @@ test('clients without an address', async () => {
   await queue.add('send', { n: 1 });
   deepStrictEqual(await result, 2);
   await Promise.all([worker.close(), queue.close(), ioredis.quit(), nodeRedis.close()]);
+}, 60_000);`;
+
+/** Leaves data, a fault, and an open client that is blocked. */
+const UNTIDY = `
+const redis = new Redis(process.env.REDIS_URL);
+const count = redis.incr('n');
+afterAll(async () => deepStrictEqual(await redis.ping(), 'PONG'));
+test('starts clean', async () => {
+  deepStrictEqual([await count, await redis.rpush('jobs', 'a'), await redis.lpop('jobs')], [1, 1, 'a']);
+  redis.duplicate().blpop('jobs', 0);
+  await server.waitFor({ blocked: 1, timeoutMs: 50_000 });
+  await server.fail({ command: 'incr' });
 }, 60_000);`;
 
 /** Writes a test file with the imports that its code uses. */
@@ -76,7 +90,7 @@ function runTests(runner: 'jest' | 'vitest', name: string, settings: string, cod
   write(`runners/${root}/package.json`, '{}');
   write(`runners/${root}/${runner}.config.mjs`, `export default { ${config} };`);
   writeTest(`${root}/a.test.${runner === 'jest' ? 'cjs' : 'mjs'}`, code);
-  return runIn(root, runner === 'jest' ? 'jest' : 'vitest run 2>&1');
+  return runIn(root, runner === 'jest' ? 'jest 2>&1' : 'vitest run 2>&1');
 }
 
 describe('the runner setups', () => {
@@ -97,6 +111,27 @@ describe('the runner setups', () => {
     ['jest', "globalSetup: 'respd/jest', setupFiles: ['respd/redirect']"],
   ] as const)('%s redirects ioredis, node-redis and BullMQ', (runner, settings) => {
     expect(runTests(runner, 'redirect', settings, HARD_CODED)).not.toMatch(/sourcemap/i);
+  });
+
+  test.each([
+    ['jest', 'cjs', "setupFiles: ['respd/jest/isolate']"],
+    ['vitest', 'mjs', "setupFiles: ['respd/isolate'], isolate: false"],
+  ] as const)(
+    '%s starts each file clean, and exits despite open clients',
+    (runner, extension, setting) => {
+      for (const name of ['b', 'c'])
+        writeTest(`${runner}-isolate/${name}.test.${extension}`, UNTIDY);
+      const settings = `globalSetup: 'respd/${runner}', maxWorkers: 1, ${setting}`;
+      expect(runTests(runner, 'isolate', settings, UNTIDY)).toContain('3 passed');
+    },
+  );
+
+  test('node:test under respd run starts each file clean', () => {
+    for (const name of ['a', 'b'])
+      writeTest(`node-isolate/${name}.mjs`, "deepStrictEqual(await server.call('INCR', 'n'), 1);");
+    expect(
+      runIn('node-isolate', 'respd run -- node --import respd/isolate --test a.mjs b.mjs'),
+    ).toContain('pass 2');
   });
 
   test('each vitest project has its own server and options', () => {
@@ -160,11 +195,13 @@ describe('the runner setups', () => {
       import jestSetup from 'respd/jest';
       import 'respd/jest/worker';
       import 'respd/redirect';
-      import { server } from 'respd/test';
+      import 'respd/jest/isolate';
+      import { server, spawnCluster } from 'respd/test';
       import { respd } from 'respd/vite';
       export async function use(): Promise<string[]> {
         await jestSetup({ maxWorkers: 1 }, { setupFiles: [] });
         await setupTestServer({ clock: 'manual' });
+        await (await (await spawnCluster()).masterOf('a')).kill();
         await sharedServer({ name: 'a', port: 1 });
         await using _fault: TestFault = await server.delay({ ms: 1, key: 'a*' });
         await server.restore(await server.snapshot());

@@ -7,21 +7,22 @@ import { expect, test } from 'vitest';
 import { folder, run, write } from './project.js';
 
 test.each(['createServer', 'createCluster', 'createSentinels'])(
-  'advance() of %s takes under 50 ms for a year',
+  'advance() of %s takes under 50 ms of CPU for a year',
   (create) => {
     write(
       'year.mjs',
       `import { ${create} } from 'respd';
       const subject = await ${create}({ clock: 'manual' });
       for (let i = 0; i < 5; i++) {
-        const begin = performance.now();
+        const begin = process.cpuUsage();
         await subject.advance(365 * 86_400_000);
-        console.log(String(performance.now() - begin));
+        const { user, system } = process.cpuUsage(begin);
+        console.log(String((user + system) / 1000));
       }
       await subject.close();`,
     );
     const times = run('node', 'year.mjs').trim().split('\n').map(Number);
-    // Other tests share the cores, and can only make it slower.
+    // V8's compiler threads can only add to the time.
     expect(Math.min(...times)).toBeLessThan(50);
   },
 );

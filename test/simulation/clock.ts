@@ -4,7 +4,7 @@
  * and at the same point.
  */
 import type { TimerHandle } from '../../src/server/api/clock.js';
-import type { ServerClock } from '../../src/server/clock.js';
+import type { ServerClock } from '../../src/server/clock/clock.js';
 import type { Draws } from './random.js';
 import type { Host, SimulatedEvent } from './world.js';
 

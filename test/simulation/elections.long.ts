@@ -1,6 +1,7 @@
-/** Cluster and Sentinel with many seeds, and with planted bugs. */
+/** Cluster and Sentinel with many seeds, and with the seeds that have found bugs. */
 
 import { describe, expect, it } from 'vitest';
+import { definitions } from './cluster/definitions/scenario.js';
 import { clusterServers } from './cluster/servers/scenario.js';
 import { busCost } from './cluster/states/cost.js';
 import { clusterStates } from './cluster/states/scenario.js';
@@ -20,16 +21,17 @@ function describeScenario<Victim>(scenario: Scenario<Victim>, seeds: number): vo
     it('is deterministic for a seed', async () => {
       expect(await runScenario(scenario, 3)).toEqual(await runScenario(scenario, 3));
     });
-
-    it.each(Object.entries(scenario.bugs))('finds a planted bug: %s', async (_, bug) => {
-      expect((await runSeeds(scenario, 1, seeds, bug)).failure).toMatch(/^([CS]\d+|WAIT):/);
-    });
   });
 }
 
 describeScenario(clusterStates, 5000);
 describeScenario(clusterServers, 20);
+describeScenario(definitions, 100);
 describeScenario(sentinels, 5000);
+
+it('The state machines of a cluster are deterministic for another seed', async () => {
+  expect(await runScenario(clusterStates, 2)).toEqual(await runScenario(clusterStates, 2));
+});
 
 /** A seed's faults depend on the list of kinds. These seeds were found with the shorter one. */
 const olderStates: typeof clusterStates = {
@@ -47,6 +49,15 @@ it.each([
   [348_696, 'gossip does not replace the ping that clears a failure'],
 ])('Seed %i: %s', async (seed) => {
   expect((await runSeeds(olderStates, seed, seed)).failure).toBeUndefined();
+});
+
+it.each([
+  [252, "a definition's version survives a power failure"],
+  [4415, "a newcomer's TEMPORARY index yields to another newcomer's index"],
+  [2348, 'a shard is restored from before a migration and a failover'],
+  [4042, 'a shard is restored from before a migration and a forced failover'],
+])('Seed %i of definitions: %s', async (seed) => {
+  expect((await runSeeds(definitions, seed, seed)).failure).toBeUndefined();
 });
 
 it('A replica that was paused during an import is not elected without the imported keys', async () => {

@@ -48,7 +48,15 @@ export type FaultKind =
   /** … migrates slots to it, … */
   | 'reshard'
   /** … or removes it permanently. */
-  | 'forget';
+  | 'forget'
+  /** A node without slots is reset, used on its own, and added to the cluster. */
+  | 'join'
+  /** The folders of a cluster's nodes are copied. */
+  | 'backup'
+  /** One shard is restored from that copy, … */
+  | 'restore'
+  /** … or all are, at once or in turn. */
+  | 'rollback';
 
 export interface Fault {
   readonly kind: FaultKind;
@@ -224,6 +232,10 @@ export class Faults {
       case 'failover':
       case 'reshard':
       case 'forget':
+      case 'join':
+      case 'backup':
+      case 'restore':
+      case 'rollback':
         target.undergoes?.(fault);
         return () => {};
       case 'lag':

@@ -8,6 +8,7 @@
  *     npm run simulate -- cluster-cost                   the bus's cost per node among 100
  */
 
+import { definitions } from './cluster/definitions/scenario.js';
 import { clusterServers } from './cluster/servers/scenario.js';
 import { busCost } from './cluster/states/cost.js';
 import { clusterStates } from './cluster/states/scenario.js';
@@ -84,5 +85,6 @@ await runIfWanted(persistence);
 await runIfWanted(replication);
 await runIfWanted(clusterStates);
 await runIfWanted(clusterServers);
+await runIfWanted(definitions);
 await runIfWanted(sentinels);
 if (wanted.includes('cluster-cost')) console.table([15_000, 5000, 2000].map(busCost));

@@ -2,6 +2,8 @@
  * A scenario defines the machines, their clients and the invariants. The seed decides everything
  * else, including the faults.
  */
+
+import { watchInvariants } from '../../src/platform/invariant.js';
 import { drawFaults, type Fault, type FaultRange } from './faults.js';
 import type { Trace } from './trace.js';
 import type { WholeServer } from './whole-server.js';
@@ -46,7 +48,8 @@ export async function runScenario<Victim>(
 ): Promise<Outcome> {
   const { faults = drawFaults(seed, scenario), trace, ...rest } = options;
   const world = new World(seed, trace);
-  const counts = await scenario.run(world, faults, rest);
+  const unwatch = watchInvariants((error) => world.fail(error));
+  const counts = await scenario.run(world, faults, rest).finally(unwatch);
   const { events, failure, hash, nowUs } = world;
   return { failure: failure?.message, hash, events, simulatedMs: nowUs / 1000, counts };
 }

@@ -77,6 +77,8 @@ async function issue(name: string, ca: Pair): Promise<Pair> {
         name: 'subjectAltName',
         altNames: [
           { type: 2, value: 'localhost' },
+          { type: 6, value: 'spiffe://test/a, URI:quoted' },
+          { type: 6, value: `spiffe://test/${name}` },
           { type: 7, ip: '127.0.0.1' },
         ],
       },

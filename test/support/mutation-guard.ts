@@ -129,6 +129,7 @@ export class MutationGuard {
           tracked.lost.add(nameOf(db, e));
           return undefined;
         },
+        isEncoding: () => false,
         wouldStall: () => false,
         encodeAhead: () => true,
         detached: () => {

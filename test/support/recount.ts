@@ -28,21 +28,20 @@ import type { ExpiryTable } from '../../src/keyspace/expiry-table.js';
 import { HashTable } from '../../src/keyspace/hash/hash-table.js';
 import type { Keyspace } from '../../src/keyspace/keyspace.js';
 import { isObject } from '../../src/keyspace/kinds.js';
+import { LargeString } from '../../src/keyspace/large-string.js';
 import { ModuleValue } from '../../src/keyspace/module/module-value.js';
-import { LargeString, type OwnedObject } from '../../src/keyspace/object-table.js';
+import type { OwnedObject } from '../../src/keyspace/object-table.js';
 import { DictSet } from '../../src/keyspace/set/dict-set.js';
 import { CONSUMER_BYTES, GROUP_BYTES } from '../../src/keyspace/stream/consumer-group.js';
 import { PENDING_BYTES } from '../../src/keyspace/stream/pending.js';
 import { Stream } from '../../src/keyspace/stream/stream.js';
 import { ZsetSkiplist } from '../../src/keyspace/zset/zset-skiplist.js';
 
-const PAGE_BYTES = 64 * 1024;
 const PAGE_SHIFT = 13;
 const UNIT_BYTES = 8;
-/** The size class of pages in a multi-page block. */
-const LARGE_PAGE = 255;
-const LONGEST_SMALL_BLOCK = 32768;
+const LONGEST_SMALL_BLOCK = 4096;
 /** Estimated sizes of objects on the JavaScript heap, excluding their tables. */
+const STRING_BYTES = 184;
 const STREAM_BYTES = 820;
 const LIST_BYTES = 520;
 const SET_BYTES = 720;
@@ -109,7 +108,10 @@ export class Recount {
       const object = db.objectOf(e) as OwnedObject;
       if (seen.has(object)) this.fault('an object has two keys');
       seen.add(object);
-      const own = this.object(object, db.arena);
+      const own = this.object(
+        object,
+        db.arenas.all.find((each) => each === object.arena) ?? db.arena,
+      );
       this.expectEqual('the object', object.memoryBytes, own);
       this.expectEqual('what the database has counted of it', object.accountedBytes, own);
       objects += own;
@@ -120,7 +122,8 @@ export class Recount {
     this.expectEqual("all objects' bytes", db.objectBytes, objects);
     this.expectEqual('deadlines', db.expires.bytes, deadlines(db.expires));
     this.expectEqual("fields' deadlines", db.fieldExpires.bytes, deadlines(db.fieldExpires));
-    tables += objects + this.arena(db.arena);
+    tables += objects;
+    for (const arena of db.arenas.all) tables += this.arena(arena);
     this.expectEqual('all of it', db.usedBytes, tables);
     return tables;
   }
@@ -183,7 +186,11 @@ export class Recount {
   }
 
   private ownOf(object: OwnedObject, shared: Arena): number {
-    if (object instanceof LargeString) return object.buf.byteLength;
+    if (object instanceof LargeString) {
+      if (object.arena === undefined) return object.buf.byteLength;
+      this.block(shared, object['address'], object.buf.length);
+      return STRING_BYTES;
+    }
     if (object instanceof DictSet) return SET_BYTES + this.hashed(object.dict, shared);
     if (object instanceof HashTable) {
       const { expiries: table } = object as unknown as { expiries: ExpiryTable | undefined };
@@ -267,7 +274,7 @@ export class Recount {
       if (!dict.isUsed(e)) continue;
       size++;
       dict.locate(e);
-      this.block(dict.arena, dict.blockOf(e), blockSize(dict.keyLen, dict.valLen));
+      this.block(dict.arenaOf(e), dict.blockOf(e), blockSize(dict.keyLen, dict.valLen));
     }
     this.expectEqual("a dict's entries", dict.size, size);
   }
@@ -286,8 +293,7 @@ export class Recount {
     blocks.set(address, bytes);
     const { pageClass } = arena as unknown as { pageClass: Uint8Array };
     const cls = pageClass[address >>> PAGE_SHIFT]!;
-    const isRight =
-      cls === LARGE_PAGE ? bytes % PAGE_BYTES === 0 : cls !== 0 && CLASS_SIZES[cls] === bytes;
+    const isRight = bytes > LONGEST_SMALL_BLOCK ? cls === 0 : CLASS_SIZES[cls] === bytes;
     if (!isRight) this.fault(`block ${address} is not of ${bytes} bytes`);
   }
 

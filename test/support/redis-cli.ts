@@ -8,7 +8,7 @@ import { Readable, Writable } from 'node:stream';
 import { describe } from 'vitest';
 import type { Program } from '../../src/cli/client/client-options.js';
 import { runClient } from '../../src/cli/client/run-client.js';
-import { lacksSuccessors, successorProgram } from './successors.js';
+import { lacksSuccessors, successorProgram } from './redis-8-valkey.js';
 
 /** Input and output are latin1, so that they are compared byte for byte. */
 export interface CliResult {

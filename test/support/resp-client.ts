@@ -15,6 +15,7 @@
  */
 import { createConnection } from 'node:net';
 import type { Duplex } from 'node:stream';
+import Denque from 'denque';
 
 /** A reply, tagged with its RESP type. Simple strings are decoded as latin1, so no byte is lost. */
 export type Reply =
@@ -142,9 +143,9 @@ export class ReplyDecoder {
   }
 
   private peekLine(): { text: string; next: number } | undefined {
-    const from = Math.max(this.at, this.lineSearchedTo);
-    const lf = this.kept.subarray(0, this.end).indexOf(LF, from);
-    if (lf < 0) {
+    let lf = Math.max(this.at, this.lineSearchedTo);
+    while (lf < this.end && this.kept[lf] !== LF) lf++;
+    if (lf === this.end) {
       if (this.end - this.at > MAX_LINE_BYTES) throw this.broken('a line without an end');
       this.lineSearchedTo = this.end;
       return undefined;
@@ -241,12 +242,18 @@ function lineReply(type: string, rest: string, line: string): Reply {
 
 /** A command as its bytes: an array of bulk strings. */
 export function encodeCommand(args: readonly Arg[]): Buffer {
-  const parts: Buffer[] = [Buffer.from(`*${args.length}\r\n`)];
+  const parts: Buffer[] = [];
+  let text = `*${args.length}\r\n`;
   for (const arg of args) {
-    const bytes = Buffer.isBuffer(arg) ? arg : Buffer.from(String(arg));
-    parts.push(Buffer.from(`$${bytes.length}\r\n`), bytes, Buffer.from('\r\n'));
+    if (Buffer.isBuffer(arg)) {
+      parts.push(Buffer.from(`${text}$${arg.length}\r\n`), arg);
+      text = '\r\n';
+    } else {
+      text += `$${Buffer.byteLength(String(arg))}\r\n${arg}\r\n`;
+    }
   }
-  return Buffer.concat(parts);
+  parts.push(Buffer.from(text));
+  return parts.length === 1 ? parts[0] : Buffer.concat(parts);
 }
 
 /** A reply as one line of text for a failure message; kinds stay distinguishable. */
@@ -303,7 +310,7 @@ export class RespClient {
   /** Pushes, and replies that no request waited for (RESP2 messages, MONITOR), oldest first. */
   readonly outOfBand: Received[] = [];
   private readonly decoder = new ReplyDecoder();
-  private readonly waiting: Waiting[] = [];
+  private readonly waiting = new Denque<Waiting>();
   private readonly outOfBandWaiting: Waiting[] = [];
   private ended: Error | undefined;
   private readonly whenEnded: Promise<void>;
@@ -400,7 +407,7 @@ export class RespClient {
 
   private fail(error: Error): void {
     this.ended ??= error;
-    for (const one of this.waiting.splice(0)) one.reject(this.ended);
+    while (!this.waiting.isEmpty()) this.waiting.shift()!.reject(this.ended);
     for (const one of this.outOfBandWaiting.splice(0)) one.reject(this.ended);
   }
 }

@@ -137,7 +137,7 @@ export class ServerProcess {
     }, PATIENCE_MS);
     while (!text.test(this.output)) {
       if (this.end !== undefined || isLate) {
-        const what = isLate ? 'does not say' : 'has ended without';
+        const what = isLate ? 'does not say' : `has ended (${JSON.stringify(this.end)}) without`;
         clearTimeout(alarm);
         throw new Error(`The server ${what} ${text}. It has said:\n${this.output}`);
       }

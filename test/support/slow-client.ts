@@ -6,12 +6,13 @@ import { tmpdir } from 'node:os';
 import { Duplex } from 'node:stream';
 import { Server } from '../../src/app/server.js';
 import type { ServerOptions } from '../../src/app/server-options.js';
-import { ManualClock } from '../../src/server/clock.js';
+import { ManualClock } from '../../src/server/clock/clock.js';
 import { Config } from '../../src/server/config/config.js';
 import type { DirectiveOptions } from '../../src/server/config/directives/index.js';
 import { nodeFiles } from '../../src/server/config/node-files.js';
-import { silentLog } from '../../src/server/silent-log.js';
+import { silentLog } from '../../src/server/log/silent-log.js';
 import { InProcessLauncher } from './in-process-worker.js';
+import { turns } from './wait.js';
 
 /** Event-loop turns needed for an in-memory round trip. */
 const TURNS = 4;
@@ -104,8 +105,8 @@ export class SlowRig {
     return client;
   }
 
-  async settle(): Promise<void> {
-    for (let i = 0; i < TURNS; i++) await new Promise((next) => setImmediate(next));
+  settle(): Promise<void> {
+    return turns(TURNS);
   }
 
   async advance(ms: number): Promise<void> {

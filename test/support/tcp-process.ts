@@ -6,9 +6,9 @@ import { distFile } from './dist.js';
 import type { Opened } from './opened.js';
 import { freePort } from './ports.js';
 import { findRedisServer } from './real-redis.js';
+import { type Successor, successorProgram } from './redis-8-valkey.js';
 import { RespClient, text } from './resp-client.js';
 import { ServerProcess } from './server-process.js';
-import { type Successor, successorProgram } from './successors.js';
 
 export type Kind = 'respd' | 'redis' | Successor;
 

@@ -20,12 +20,14 @@ import { Kind, KindSet } from '../../src/keyspace/kinds.js';
 import { ReplyError } from '../../src/resp/reply-error.js';
 import type { Call } from '../../src/server/api/call.js';
 import type { CommandFlag, CommandSpec } from '../../src/server/api/command.js';
-import { ManualClock } from '../../src/server/clock.js';
+import { ManualClock } from '../../src/server/clock/clock.js';
 import { Config } from '../../src/server/config/config.js';
 import type { DirectiveOptions } from '../../src/server/config/directives/index.js';
 import { nodeFiles } from '../../src/server/config/node-files.js';
-import { silentLog } from '../../src/server/silent-log.js';
-import { pair } from '../fuzz/connection.js';
+import { silentLog } from '../../src/server/log/silent-log.js';
+import { pair } from './connection.js';
+import { infoField } from './info.js';
+import { turns, until } from './wait.js';
 
 /** Event-loop turns needed for an in-memory round trip. */
 const TURNS = 4;
@@ -64,8 +66,8 @@ export class WaitingRig {
   }
 
   /** Lets pending I/O complete. */
-  async settle(): Promise<void> {
-    for (let i = 0; i < TURNS; i++) await new Promise((next) => setImmediate(next));
+  settle(): Promise<void> {
+    return turns(TURNS);
   }
 
   /** Advances the clock. */
@@ -83,8 +85,7 @@ export class WaitingRig {
 
   /** A field of INFO. */
   info(section: string, field: string): string | undefined {
-    const text = this.server.info.render([section]);
-    return new RegExp(`^${field.replace('|', '\\|')}:(.*)\r$`, 'm').exec(text)?.[1];
+    return infoField(this.server.info.render([section]), field);
   }
 
   async close(): Promise<void> {
@@ -119,7 +120,7 @@ export class RigClient {
       for (const word of words) parts.push(Buffer.from(`$${word.length}\r\n`), word, CRLF);
     }
     this.stream.write(Buffer.concat(parts));
-    while (!this.text.endsWith(`${end}\r\n`)) await new Promise((next) => setImmediate(next));
+    await until(() => this.text.endsWith(`${end}\r\n`));
     return this.taken();
   }
 

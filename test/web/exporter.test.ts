@@ -39,14 +39,9 @@ async function scrape(url: string): Promise<Metrics> {
 
 /** The exporter's metrics once it listens. */
 async function scrapeWhenUp(url: string): Promise<Metrics> {
-  for (let tries = 0; ; tries++) {
-    try {
-      return await scrape(url);
-    } catch (error) {
-      if (tries === 200) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
-  }
+  let metrics: Metrics | undefined;
+  await expect.poll(async () => (metrics = await scrape(url))).toBeDefined();
+  return metrics!;
 }
 
 /** Compares names, types, labels and steady values. @returns the exporter's metrics */

@@ -1,6 +1,6 @@
 /** The Prometheus text exposition format. */
 import { expect, test } from 'vitest';
-import { Metrics } from '../../src/web/metric-set.js';
+import { Metrics } from '../../src/web/metrics/metric-set.js';
 
 test('labels and help texts are escaped, and special values have their names', () => {
   const metrics = new Metrics();

@@ -37,6 +37,14 @@ describe('the range of a time series', () => {
     });
   });
 
+  it('has the extremes of averaged buckets', async () => {
+    const bandOf = async (more: Record<string, string>) =>
+      (await get('time-series-range', 'series', more)).band;
+    const { max, min } = await bandOf({});
+    expect([min[1][1], max[1][1], max.at(-1)[1]]).toEqual(['5', '9', '2999']);
+    expect(await bandOf({ aggregator: 'sum' })).toBeUndefined();
+  });
+
   it('covers every sample, whatever the bucket', async () => {
     expect(await counts({ bucket: '7000' })).toEqual({
       total: 3000,

@@ -38,6 +38,31 @@ describe('the flag allow-key-locking', () => {
     await expect(redis.eval('#!lua flags=other\n', [], [])).rejects.toThrow('Unexpected flag');
   });
 
+  test('may follow script_name, over HTTP only', async () => {
+    const { redis, resp } = await start();
+    for (const flags of ['', ' flags=allow-key-locking']) {
+      const script = `#!lua script_name=limit${flags}\nreturn 1`;
+      expect(await redis.pipeline().eval(script, [], []).exec()).toEqual([1]);
+      expect(await resp('EVAL', script, '0')).toContain('Unknown lua shebang option');
+    }
+  });
+
+  test.each(["'allow-key-locking', 'no-writes'", '"no-writes",\n"allow-key-locking" -- fast\n'])(
+    'is accepted in a library, which loads again: %j',
+    async (flags) => {
+      const options = { dir: opened.folder(), appendonly: true };
+      const { post, resp, server } = await start(options);
+      const code = `#!lua name=lib
+redis.register_function{function_name='f', flags={${flags}}, callback=function() return {'allow-key-locking'} end}`;
+      expect(await resp('FUNCTION', 'LOAD', code)).toContain('unknown flag given');
+      expect(await post('/multi-exec', JSON.stringify([['FUNCTION', 'LOAD', code]]))).toContain(
+        '"lib"',
+      );
+      await server.close();
+      expect(await (await start(options)).resp('FCALL_RO', 'f', '0')).toBe('["allow-key-locking"]');
+    },
+  );
+
   test('is refused over RESP, before and after the script is cached', async () => {
     const { redis, resp } = await start();
     for (let round = 0; round < 2; round++) {

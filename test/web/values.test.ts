@@ -283,3 +283,20 @@ describe('renaming across slots', () => {
     expect(values()).toEqual(['v', null]);
   });
 });
+
+it.each<[string, (value: string, i: number) => unknown]>([
+  ['hash', (value, i) => call('HSET', 'a', i, value)],
+  ['list', (value) => call('RPUSH', 'a', value)],
+  ['set', (value) => call('SADD', 'a', value)],
+  ['zset', (value, i) => call('ZADD', 'a', i, value)],
+  ['stream', (value) => call('XADD', 'a', '*', 'f', value)],
+])('searches a %s in steps, beyond the previews, and opens the match', async (type, add) => {
+  const long = `${'x'.repeat(600)}né*dle`;
+  for (let i = 0; i < 1500; i++) add(i === 1234 ? long : `néedle ${i}`, i);
+  const first = await get('elements', { type, find: 'é*d' });
+  const second = await get('elements', { type, find: 'é*d', cursor: first.next });
+  expect([first.next === '', second.next]).toEqual([false, '']);
+  const found = [...first.rows, ...second.rows];
+  expect(found).toHaveLength(1);
+  expect((await get('content', { ref: { ...found[0].ref, position: 1 } })).part).toBe(long);
+});

@@ -1,20 +1,28 @@
 /** INFO commandstats, errorstats and latencystats. */
+import { isAtLeast } from '../../platform/version.js';
 import type { Command, CommandTableApi } from '../../server/api/command-table.js';
 import type { InfoLine, InfoSection } from './context.js';
 
 export const commandStatsSection: InfoSection = {
   name: 'commandstats',
   shown: 'all',
-  *lines({ commands }): Generator<InfoLine> {
+  *lines({ commands, config, stats }): Generator<InfoLine> {
+    // Some exporters expect a fixed number of values in these lines.
+    const showsSlow = isAtLeast(config.values['redis-version'], '8.8');
     for (const command of everyCommand(commands)) {
       const { calls, rejected, failed } = command;
       if (calls === 0 && rejected === 0 && failed === 0) continue;
       const usec = Math.floor(command.usec);
       const perCall = calls === 0 ? 0 : usec / calls;
+      const slow = showsSlow && stats.slowCalls.get(command.fullName);
+      const slowFields = slow
+        ? `,slowlog_count=${slow.count},slowlog_time_ms_sum=${slow.sumMs.toFixed(2)}` +
+          `,slowlog_time_ms_max=${slow.maxMs.toFixed(2)}`
+        : '';
       yield [
         `cmdstat_${safe(command.fullName)}`,
         `calls=${calls},usec=${usec},usec_per_call=${perCall.toFixed(2)},` +
-          `rejected_calls=${rejected},failed_calls=${failed}`,
+          `rejected_calls=${rejected},failed_calls=${failed}${slowFields}`,
       ];
     }
   },

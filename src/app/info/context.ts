@@ -3,7 +3,7 @@
  * lines. Fields about something absent (replicas, files, scripts) report zero or none.
  */
 
-import type { Defragmenter } from '../../keyspace/defragmenter.js';
+import type { Defragmenter } from '../../keyspace/defrag/defragmenter.js';
 import type { ExpireCycle } from '../../keyspace/expire-cycle.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Replication } from '../../replication/replication.js';
@@ -13,13 +13,16 @@ import type { Clock } from '../../server/api/clock.js';
 import type { ClusterReports } from '../../server/api/cluster/cluster.js';
 import type { CommandTableApi } from '../../server/api/command-table.js';
 import type { Config } from '../../server/api/config.js';
+import type { HotKeysApi } from '../../server/api/hot-keys.js';
 import type { MigrationApi } from '../../server/api/migration.js';
 import type { ModulesApi } from '../../server/api/module.js';
 import type { PubsubApi } from '../../server/api/pubsub.js';
 import type { MemoryApi, ServerMode } from '../../server/api/server.js';
 import type { TrackingCounts } from '../../server/api/tracking.js';
+import type { Compression } from '../../server/memory/compression.js';
 import type { Eviction } from '../../server/memory/eviction.js';
 import type { ListenerFacts } from '../../server/network/listeners.js';
+import type { CertificateExpiries } from '../../server/network/tls/certificate-expiry.js';
 import type { AppendOnly } from '../../server/persistence/aof/append-only.js';
 import type { RdbSaves } from '../../server/persistence/rdb/saves.js';
 import type { Snapshots } from '../../server/persistence/snapshots.js';
@@ -34,6 +37,7 @@ export interface InfoContext {
   readonly cluster: ClusterReports | undefined;
   readonly commands: CommandTableApi;
   readonly config: Config;
+  readonly hotKeys: HotKeysApi;
   readonly keyspace: Keyspace;
   readonly loading: LoadProgress;
   readonly migration: MigrationApi;
@@ -53,10 +57,13 @@ export interface InfoContext {
   readonly stats: Stats;
   readonly expireCycle: ExpireCycle;
   readonly eviction: Eviction;
+  compression(): Compression | undefined;
   readonly defragmenter: Defragmenter;
   readonly identity: ServerIdentity;
   /** The addresses that the server listens on now. */
   listeners(): readonly ListenerFacts[];
+  /** Undefined without TLS. */
+  certificates(): CertificateExpiries | undefined;
   /** When a pending shutdown times out, by the monotonic clock; undefined if none is pending. */
   shutdownAtMs(): number | undefined;
 }
@@ -125,5 +132,7 @@ export interface InfoSection {
   readonly aliases?: readonly string[];
   /** `asked`: only when named; `all`: with ALL and EVERYTHING too; `default`: always. */
   readonly shown: 'default' | 'all' | 'asked';
+  /** If this returns false, the section is shown only when named. */
+  applies?(context: InfoContext): boolean;
   lines(context: InfoContext): Iterable<InfoLine>;
 }

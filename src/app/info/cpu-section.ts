@@ -1,6 +1,6 @@
 /** INFO cpu: the CPU time of the process, its children and its main thread, in seconds. */
 
-import { readFileSync } from 'node:fs';
+import { statFields } from '../../platform/processes.js';
 import { recent } from '../../server/recent.js';
 import type { InfoLine, InfoSection } from './context.js';
 
@@ -38,8 +38,7 @@ export const cpuSection: InfoSection = {
 /** Two times in seconds from a stat file; undefined on systems other than Linux. */
 function procTimes(path: string, first: number, second: number): string[] | undefined {
   try {
-    const text = readFileSync(path, 'latin1');
-    const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
+    const fields = statFields(path);
     return [first, second].map((i) => seconds((Number(fields[i]) * 1e6) / PROC_TICKS));
   } catch {
     return undefined;

@@ -19,6 +19,7 @@ import type { InfoContext, InfoSection } from './context.js';
 import { cpuSection } from './cpu-section.js';
 import { keyspaceSection, modulesSection } from './keyspace-section.js';
 import { memorySection } from './memory-section.js';
+import { hotKeysSection, threadsSection, tlsSection } from './optional-sections.js';
 import { persistenceSection } from './persistence-section.js';
 import { clusterSection, replicationSection } from './replication-section.js';
 import { SectionText } from './section-text.js';
@@ -29,12 +30,15 @@ import { debugSection, statsSection } from './stats-section.js';
 /** In the order in which INFO shows them, whatever the order of its arguments. */
 const SECTIONS: readonly InfoSection[] = [
   serverSection,
+  tlsSection,
   clientsSection,
   memorySection,
   persistenceSection,
+  threadsSection,
   statsSection,
   replicationSection,
   cpuSection,
+  hotKeysSection,
   modulesSection,
   commandStatsSection,
   errorStatsSection,
@@ -44,7 +48,14 @@ const SECTIONS: readonly InfoSection[] = [
   debugSection,
 ];
 
-const OF_SENTINEL = [serverSection, clientsSection, statsSection, cpuSection, sentinelSection];
+const OF_SENTINEL = [
+  serverSection,
+  tlsSection,
+  clientsSection,
+  statsSection,
+  cpuSection,
+  sentinelSection,
+];
 
 export class Info implements InfoApi {
   private readonly texts = new Map<InfoSection, SectionText>();
@@ -52,7 +63,7 @@ export class Info implements InfoApi {
   constructor(private readonly context: InfoContext) {}
 
   render(sections: readonly string[]): string {
-    return chosen(this.context.mode === 'sentinel' ? OF_SENTINEL : SECTIONS, sections)
+    return chosen(this.context, sections)
       .map((section) => this.text(section))
       .join('\r\n');
   }
@@ -71,15 +82,14 @@ export class Info implements InfoApi {
  * The sections that the arguments name, ignoring case; the default sections if there are no
  * arguments.
  */
-function chosen(sections: readonly InfoSection[], words: readonly string[]): InfoSection[] {
+function chosen(context: InfoContext, words: readonly string[]): InfoSection[] {
   const asked = new Set(words.map((word) => word.toLowerCase()));
   const defaults = words.length === 0 || asked.has('default');
   const all = asked.has('all') || asked.has('everything');
-  return sections.filter(
-    ({ name, aliases, shown }) =>
+  return (context.mode === 'sentinel' ? OF_SENTINEL : SECTIONS).filter(
+    ({ name, aliases, applies, shown }) =>
       asked.has(name) ||
       aliases?.some((alias) => asked.has(alias)) ||
-      (defaults && shown === 'default') ||
-      (all && shown !== 'asked'),
+      ((all ? shown !== 'asked' : defaults && shown === 'default') && (applies?.(context) ?? true)),
   );
 }

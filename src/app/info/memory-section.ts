@@ -2,17 +2,41 @@
 
 import os from 'node:os';
 import { v8Heap } from '../../platform/v8-heap.js';
+import { isAtLeast } from '../../platform/version.js';
 import { ALLOCATOR } from '../../server/api/server.js';
+import type { Compression } from '../../server/memory/compression.js';
 import { recent } from '../../server/recent.js';
 import { humanBytes } from '../../text/memory-units.js';
 import type { InfoLine, InfoSection } from './context.js';
 
 const totalMemory = recent(os.totalmem);
 
+/**
+ * Kinds of memory that only Redis 8 has: jemalloc's lazily freed pages, the buffer of a dual-channel sync,
+ * replies that refer to values, and the buffers of its slot migration protocol.
+ */
+const ABSENT = [
+  'allocator_muzzy',
+  'mem_replica_full_sync_buffer',
+  'mem_clients_normal_shared',
+  'mem_clients_normal_unshared',
+  'mem_cluster_slot_migration_output_buffer',
+  'mem_cluster_slot_migration_input_buffer',
+  'mem_cluster_slot_migration_input_buffer_peak',
+];
+
 export const memorySection: InfoSection = {
   name: 'memory',
   shown: 'default',
-  *lines({ cluster, config, defragmenter, keyspace, memory, scripting }): Generator<InfoLine> {
+  *lines({
+    cluster,
+    compression,
+    config,
+    defragmenter,
+    keyspace,
+    memory,
+    scripting,
+  }): Generator<InfoLine> {
     const report = memory.report();
     const { usedBytes, residentBytes, allocatedBytes, activeBytes } = report;
     const { maxmemory } = config.values;
@@ -62,8 +86,21 @@ export const memorySection: InfoSection = {
     yield ['active_defrag_running', defragmenter.effort];
     yield ['lazyfree_pending_objects', keyspace.pendingPieces];
     yield ['lazyfreed_objects', keyspace.lazyFreed];
+    yield ['mem_overhead_db_hashtable_rehashing', report.buckets.oldBytes];
+    if (isAtLeast(config.values['redis-version'], '8.0'))
+      for (const name of ABSENT) yield [name, 0];
+    yield* compressionLines(compression());
   },
 };
+
+function* compressionLines(compression: Compression | undefined): Generator<InfoLine> {
+  if (compression === undefined) return;
+  const { keys, plainBytes, storedBytes } = compression.totals;
+  yield ['compressed_keys', keys];
+  yield ['compressed_bytes', storedBytes];
+  yield ['compression_saved_bytes', plainBytes - storedBytes];
+  yield ['decompressions', compression.converter.reads];
+}
 
 function* withHuman(name: string, bytes: number): Generator<InfoLine> {
   yield [name, bytes];

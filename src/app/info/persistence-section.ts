@@ -25,6 +25,7 @@ export const persistenceSection: InfoSection = {
     yield ['rdb_last_bgsave_time_sec', rdbSaves.lastSeconds];
     yield ['rdb_current_bgsave_time_sec', rdbSaves.currentSeconds];
     yield ['rdb_saves', rdbSaves.saves];
+    yield ['rdb_saves_consecutive_failures', rdbSaves.failures];
     yield ['rdb_last_cow_size', rdbSaves.lastCopiedBytes];
     yield ['rdb_last_load_keys_expired', loading.keysExpired];
     yield ['rdb_last_load_keys_loaded', loading.keysLoaded];

@@ -8,6 +8,9 @@ export const statsSection: InfoSection = {
     yield* trafficLines(context);
     yield* keyspaceLines(context);
     yield* otherLines(context);
+    yield* pipelineLines(context);
+    yield* slowLogLines(context);
+    yield* hitRatioLines(context);
   },
 };
 
@@ -70,8 +73,8 @@ function* otherLines(context: InfoContext): Generator<InfoLine> {
   yield ['dump_payload_sanitizations', 0];
   yield ['total_reads_processed', stats.readsProcessed];
   yield ['total_writes_processed', stats.writesProcessed];
-  yield ['io_threaded_reads_processed', stats.threadedReads];
-  yield ['io_threaded_writes_processed', stats.threadedWrites];
+  yield ['io_threaded_reads_processed', stats.threaded('reads')];
+  yield ['io_threaded_writes_processed', stats.threaded('writes')];
   yield ['client_query_buffer_limit_disconnections', stats.queryBufferLimitDisconnections];
   yield ['client_output_buffer_limit_disconnections', stats.clientOutputLimitDisconnections];
   yield ['reply_buffer_shrinks', 0];
@@ -86,6 +89,34 @@ function* otherLines(context: InfoContext): Generator<InfoLine> {
   yield ['acl_access_denied_key', stats.deniedKeys];
   yield ['acl_access_denied_channel', stats.deniedChannels];
   yield ['acl_access_denied_db', stats.deniedDatabases];
+  yield ['acl_access_denied_tls_cert', stats.deniedCertificates];
+}
+
+function* pipelineLines({ stats }: InfoContext): Generator<InfoLine> {
+  const pipelines = Math.max(stats.readsProcessed - stats.idleReads, 0);
+  yield ['io_threaded_total_prefetch_batches', stats.prefetchedBatches];
+  yield ['io_threaded_total_prefetch_entries', stats.prefetchedKeys];
+  yield ['eventloop_cycles_with_clients_processing', stats.turnsWithCommands];
+  yield ['total_client_processing_events', stats.readsProcessed];
+  yield ['avg_pipeline_length_sum', stats.readRequests];
+  yield ['avg_pipeline_length_cnt', pipelines];
+  yield ['avg_pipeline_length', (stats.readRequests / (pipelines || 1)).toFixed(2)];
+}
+
+function* slowLogLines({ stats }: InfoContext): Generator<InfoLine> {
+  const all = [...stats.slowCalls.values()];
+  yield ['slowlog_commands_count', all.reduce((sum, { count }) => sum + count, 0)];
+  yield ['slowlog_commands_time_ms_max', Math.max(0, ...all.map(({ maxMs }) => maxMs)).toFixed(2)];
+  yield ['slowlog_commands_time_ms_sum', all.reduce((sum, { sumMs }) => sum + sumMs, 0).toFixed(2)];
+}
+
+function* hitRatioLines({ keyspace }: InfoContext): Generator<InfoLine> {
+  if (keyspace.hitRatio === undefined) return;
+  const { points, sampledKeys, status } = keyspace.hitRatio.curve();
+  yield ['hit_ratio_status', status];
+  yield ['hit_ratio_sampled_keys', sampledKeys];
+  for (const [i, { bytes, factor, ratio }] of points.entries())
+    yield [`hit_ratio_point${i}`, `factor=${factor},bytes=${bytes},ratio=${ratio.toFixed(4)}`];
 }
 
 export const debugSection: InfoSection = {

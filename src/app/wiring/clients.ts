@@ -10,6 +10,7 @@ import { TimeSlices } from '../../server/clients/time-slices.js';
 import { Turn } from '../../server/clients/turn.js';
 import { Pubsub } from '../../server/pubsub/pubsub.js';
 import { Tracking } from '../../server/tracking/tracking.js';
+import { sendDirectly } from '../direct-reply.js';
 import type { ServerOptions } from '../server-options.js';
 import type { WiredServer } from './wired-server.js';
 
@@ -17,6 +18,7 @@ export function makeReplyWriter(server: WiredServer): ReplyWriter {
   const { stats } = server;
   const writer = new ReplyWriter((code) => stats.countError(code));
   writer.onGrown = (bytes) => server.clients.replyGrows(server.call.client, bytes);
+  writer.sendBulk = (value) => sendDirectly(server, value);
   return writer;
 }
 

@@ -1,6 +1,9 @@
 /**
  * Wires command execution: ACL, the gate and its listeners, blocking commands, transactions and long reads.
  */
+
+import { processHeap } from '../../platform/heap-gauge.js';
+import { isAtLeast } from '../../platform/version.js';
 import { Acl } from '../../server/acl/acl.js';
 import { Blocking } from '../../server/blocking/blocking.js';
 import { LongReads } from '../../server/blocking/long-reads.js';
@@ -51,6 +54,7 @@ function makeGateParts(server: WiredServer): GateParts {
     acl: server.acl,
     router: server.routes?.router,
     pauses: server.pauses,
+    limitsSubscriptions: () => isAtLeast(server.config.values['redis-version'], '8.0'),
     get memory() {
       return server.databasesCron.eviction;
     },
@@ -81,6 +85,7 @@ function makeListeners(server: WiredServer, crossProtocol: CrossProtocolGuard): 
       server.monitors.tell(client, command, args, isInScript),
     onTracked: (client, command, args) => server.tracking.remember(client, command, args),
     onTrackedDone: (client, command) => server.tracking.done(client, command),
+    reduceBacklog: (micros) => server.modules.reduceBacklog(micros),
     onTrackingFull: () => server.tracking.evict(),
   };
 }
@@ -115,12 +120,13 @@ export function makeTransactions({
   });
 }
 
-export function makeLongReads(server: WiredServer): LongReads {
+export function makeLongReads(server: WiredServer, options: ServerOptions): LongReads {
   const { call, clock, config, execution } = server;
   return new LongReads({
     call,
     clock,
     config,
+    gauge: options.heapGauge ?? processHeap,
     resumed: execution.resumed,
     mustWait: () => isKeyspaceBusy(server),
   });

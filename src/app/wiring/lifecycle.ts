@@ -47,6 +47,11 @@ export function connectParts(server: WiredServer): readonly ServerPart[] {
     turn,
   });
   stats.onLongTurn = (micros) => latency.add('event-loop', micros / 1000);
+  stats.onErrorCodesFull = () =>
+    server.log.warning(
+      `Errorstats stopped adding new errors after ${stats.errorsByCode.size} different codes. ` +
+        'A script may be returning errors that lack a code. CONFIG RESETSTAT clears the list.',
+    );
   stats.dirtyOf = () => call.dirty;
   stats.resetOthers = () => {
     for (const part of parts) part.resetStats?.();
@@ -62,10 +67,13 @@ function listParts(server: WiredServer): ServerPart[] {
   const { call, clock, config, execution, keyspace, random, stats } = server;
   return [
     {
-      schedule: (cron) =>
-        cron.every(0, followAccessClock({ call, clock, config, keyspace, random })),
+      schedule: (cron) => {
+        const updateClock = followAccessClock({ call, clock, config, keyspace, random });
+        cron.every(0, updateClock);
+        cron.onWake = updateClock;
+      },
     },
-    { applyConfig: () => server.slowCommands.follow(config, execution.commandStats, stats) },
+    { applyConfig: () => server.slowCommands.follow(config, execution.commandStats) },
     server.acl,
     server.execution,
     server.lifecycle,

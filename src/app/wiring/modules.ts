@@ -1,6 +1,8 @@
 /** Wires the parts of the modules in src/modules to the server (server/api/module.ts). */
+
 import { moduleParts } from '../../modules/index.js';
 import { PropagateTo } from '../../server/api/propagation.js';
+import { ServerGate } from '../../server/execution/gate.js';
 import { ModuleParts } from '../../server/module-parts.js';
 import { isKeyspaceBusy } from './execution.js';
 import type { WiredServer } from './wired-server.js';
@@ -13,6 +15,7 @@ export function makeModules(server: WiredServer): ModuleParts {
     keyspace,
     log,
     mustWait: () => server.isStopped || isKeyspaceBusy(server),
+    setBacklogged: (isFull) => server.gate.set(ServerGate.Backlogged, isFull),
     expireInCluster: (name) => server.cluster?.definitions.expire(name) ?? false,
     propagate: (command) => {
       propagation.also(keyspace.databases[0]!, command, PropagateTo.All);

@@ -44,6 +44,7 @@ export function makeInfo(server: WiredServer, options: ServerOptions): Info {
     clock: server.clock,
     commands: server.commands,
     config: server.config,
+    hotKeys: server.hotKeys,
     keyspace: server.keyspace,
     loading: server.persistence.dataLoading,
     snapshots: server.persistence.snapshots,
@@ -62,6 +63,7 @@ export function makeInfo(server: WiredServer, options: ServerOptions): Info {
     stats: server.stats,
     expireCycle: server.databasesCron.expireCycle,
     eviction: server.databasesCron.eviction,
+    compression: () => server.databasesCron.compression,
     defragmenter: server.databasesCron.defragmenter,
     identity: {
       startedMs: server.startedMs,
@@ -71,6 +73,7 @@ export function makeInfo(server: WiredServer, options: ServerOptions): Info {
       supervised: options.supervisedBy ?? 'no',
     },
     listeners: () => server.network.listeners(),
+    certificates: () => server.network.expiries,
     isBackingUp: () => server.persistence.isBackingUp,
     shutdownAtMs: () => server.lifecycle.waitsUntilMs,
   });

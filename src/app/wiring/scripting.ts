@@ -4,7 +4,6 @@ import { onDemand } from '../../platform/on-demand.js';
 import { isAtLeast, versionNumber } from '../../platform/version.js';
 import { LateEngine } from '../../scripting/late-engine.js';
 import { LuaEngine, type LuaEngineOptions } from '../../scripting/lua/engine.js';
-import type { Config } from '../../server/config/config.js';
 import { OUT_OF_MEMORY, ServerGate } from '../../server/execution/gate.js';
 import { DebugForks } from '../../server/scripting/debug-forks.js';
 import { ScriptSlots } from '../../server/scripting/script-slots.js';
@@ -31,7 +30,7 @@ export function makeScripting(
     config,
     forks: options.isFork ? undefined : makeDebugForks(server, options, newServer),
     engines: options.engines ?? [
-      new LateEngine('LUA', () => new (onDemand(LuaEngine))(luaOptions(config))),
+      new LateEngine('LUA', () => new (onDemand(LuaEngine))(luaOptions(server))),
     ],
     gate: server.gate,
     nested: server.execution.nested,
@@ -77,10 +76,11 @@ function makeDebugForks(
   });
 }
 
-function luaOptions({ values }: Config): LuaEngineOptions {
+function luaOptions({ config: { values }, keyspace }: WiredServer): LuaEngineOptions {
   const text = values['redis-version'];
   return {
     version: { text, number: versionNumber(text) },
+    dataBytes: () => keyspace.meter.usedBytes,
     hasOs: isAtLeast(text, '7.4'),
     hasJsonArrays: isAtLeast(text, '8.0'),
     hidesDeprecated: !values['lua-enable-deprecated-api'],

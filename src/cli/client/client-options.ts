@@ -1,15 +1,25 @@
 /** Parses the arguments of the client. Options have the same names as in redis-cli. */
 
-import { unescape as decode } from 'node:querystring';
-import { URL } from 'node:url';
 import { nearest } from '../../server/config/guesses.js';
 import { UsageError, wholeNumber } from '../usage-error.js';
+import { originalBytes, textOrBytes } from './argument-bytes.js';
+import { optionsOfUrl } from './url-options.js';
 
 /** The name that the client runs under. It decides the output format and the exit status. */
 export type Program = 'respd cli' | 'redis-cli' | 'valkey-cli';
 
 /** Something that the client does instead of sending a command. */
-export type Mode = 'scan' | 'pipe' | 'rdb' | 'bigkeys' | 'memkeys' | 'stat' | 'latency' | 'cluster';
+export type Mode =
+  | 'scan'
+  | 'pipe'
+  | 'rdb'
+  | 'bigkeys'
+  | 'memkeys'
+  | 'hotkeys'
+  | 'keystats'
+  | 'stat'
+  | 'latency'
+  | 'cluster';
 
 const DEFAULTS = {
   host: '127.0.0.1',
@@ -20,8 +30,8 @@ const DEFAULTS = {
   family: undefined as 4 | 6 | undefined,
   /** 0 for no limit. */
   connectTimeoutMs: 0,
-  user: '',
-  password: undefined as string | undefined,
+  user: '' as string | Buffer,
+  password: undefined as string | Buffer | undefined,
   asksPassword: false,
   warnsOfPassword: true,
   db: 0,
@@ -43,8 +53,8 @@ const DEFAULTS = {
   /** By default `readable` in a terminal, and `raw` otherwise. */
   format: undefined as 'readable' | 'raw' | 'csv' | 'json' | 'quoted-json' | undefined,
   /** In raw output: the string between the elements of a reply, and the string after a reply. */
-  elementDelimiter: '\n',
-  replyDelimiter: '\n',
+  elementDelimiter: '\n' as string | Buffer,
+  replyDelimiter: '\n' as string | Buffer,
   showsPushes: undefined as boolean | undefined,
   failsOnError: false,
   /** Negative for no limit. */
@@ -56,9 +66,11 @@ const DEFAULTS = {
   hasQuotedInput: false,
   scriptFile: undefined as string | undefined,
   mode: undefined as Mode | undefined,
-  pattern: undefined as string | undefined,
+  pattern: undefined as string | Buffer | undefined,
   hasQuotedPattern: false,
   scanCount: 10,
+  startCursor: '0',
+  topCount: 10,
   memorySamples: undefined as number | undefined,
   pipeTimeoutSeconds: 30,
   rdbFile: '',
@@ -87,6 +99,7 @@ const CLUSTER_DEFAULTS = {
   usesEmptyMasters: false,
   isSimulation: false,
   searchesOwners: false,
+  ignoresUnreachableMasters: false,
   onlyRole: undefined as 'master' | 'replica' | undefined,
 };
 
@@ -96,6 +109,7 @@ export type ClientOptions = typeof DEFAULTS & {
   readonly cluster: ClusterManagerOptions;
   /** The arguments that are not options. */
   readonly command: string[];
+  readonly commandBytes: Buffer[];
 };
 
 /** Sets fields; as a function, from the option's values. */
@@ -105,7 +119,7 @@ const MAX_PORT = 65535;
 const MAX_INT = 2 ** 31 - 1;
 
 const OPTIONS: Readonly<Record<string, Option<typeof DEFAULTS>>> = {
-  '-u': (value) => optionsOfUrl(value.string(), value.isRedisCli),
+  '-u': (value) => optionsOfUrl(Buffer.from(value.binary()), value.isRedisCli),
   '-h': (value) => ({ host: value.string() }),
   '-p': (value) => ({ port: value.port() }),
   '-s': (value) => ({ path: value.string() }),
@@ -114,8 +128,8 @@ const OPTIONS: Readonly<Record<string, Option<typeof DEFAULTS>>> = {
   '-t': (value) => ({
     connectTimeoutMs: value.decimal('Invalid connection timeout for -t.') * 1000,
   }),
-  '-a': (value) => ({ password: value.string() }),
-  '--user': (value) => ({ user: value.string() }),
+  '-a': (value) => ({ password: value.binary() }),
+  '--user': (value) => ({ user: value.binary() }),
   '--askpass': { asksPassword: true },
   '--no-auth-warning': { warnsOfPassword: false },
   '-n': (value) => ({ db: value.integer() }),
@@ -137,8 +151,8 @@ const OPTIONS: Readonly<Record<string, Option<typeof DEFAULTS>>> = {
   '--csv': { format: 'csv' },
   '--json': { format: 'json' },
   '--quoted-json': { format: 'quoted-json' },
-  '-d': (value) => ({ elementDelimiter: value.string() }),
-  '-D': (value) => ({ replyDelimiter: value.string() }),
+  '-d': (value) => ({ elementDelimiter: value.binary() }),
+  '-D': (value) => ({ replyDelimiter: value.binary() }),
   '--show-pushes': (value) => ({ showsPushes: /^y/i.test(value.string()) }),
   '-e': { failsOnError: true },
   '-r': (value) => ({ repeat: value.signedInteger() }),
@@ -148,8 +162,8 @@ const OPTIONS: Readonly<Record<string, Option<typeof DEFAULTS>>> = {
   '--quoted-input': { hasQuotedInput: true },
   '--eval': (value) => ({ scriptFile: value.string() }),
   '--scan': { mode: 'scan' },
-  '--pattern': (value) => ({ pattern: value.string(), hasQuotedPattern: false }),
-  '--quoted-pattern': (value) => ({ pattern: value.string(), hasQuotedPattern: true }),
+  '--pattern': (value) => ({ pattern: value.binary(), hasQuotedPattern: false }),
+  '--quoted-pattern': (value) => ({ pattern: value.binary(), hasQuotedPattern: true }),
   '--count': (value) => ({ scanCount: value.integer() }),
   '--pipe': { mode: 'pipe' },
   '--pipe-timeout': (value) => ({ pipeTimeoutSeconds: value.integer() }),
@@ -162,6 +176,11 @@ const OPTIONS: Readonly<Record<string, Option<typeof DEFAULTS>>> = {
   '--bigkeys': { mode: 'bigkeys' },
   '--memkeys': { mode: 'memkeys' },
   '--memkeys-samples': (value) => ({ mode: 'memkeys', memorySamples: value.integer() }),
+  '--hotkeys': { mode: 'hotkeys' },
+  '--keystats': { mode: 'keystats' },
+  '--keystats-samples': (value) => ({ mode: 'keystats', memorySamples: value.integer() }),
+  '--cursor': (value) => ({ startCursor: value.digits() }),
+  '--top': (value) => ({ topCount: Number(value.digits()) }),
   '--stat': { mode: 'stat' },
   '--latency': { mode: 'latency' },
   '--latency-history': { mode: 'latency', wantsHistory: true },
@@ -187,6 +206,7 @@ const CLUSTER_OPTIONS: Readonly<Record<string, Option<ClusterManagerOptions>>> =
   '--cluster-use-empty-masters': { usesEmptyMasters: true },
   '--cluster-simulate': { isSimulation: true },
   '--cluster-search-multiple-owners': { searchesOwners: true },
+  '--cluster-fix-with-unreachable-masters': { ignoresUnreachableMasters: true },
   '--cluster-only-masters': { onlyRole: 'master' },
   '--cluster-only-replicas': { onlyRole: 'replica' },
 };
@@ -201,11 +221,12 @@ const ALIASES: Readonly<Record<string, string>> = {
   '--cluster-replica': '--cluster-slave',
   '--cluster-primary-id': '--cluster-master-id',
   '--cluster-use-empty-primaries': '--cluster-use-empty-masters',
+  '--cluster-fix-with-unreachable-primaries': '--cluster-fix-with-unreachable-masters',
   '--cluster-only-primaries': '--cluster-only-masters',
 };
 
 const UNSUPPORTED =
-  /^--(ldb.*|hotkeys|keystats.*|latency-dist|intrinsic-latency|lru-test|replica|slave|vset-recall.*)$/;
+  /^--(ldb.*|latency-dist|intrinsic-latency|lru-test|replica|slave|vset-recall.*)$/;
 
 /** @throws UsageError */
 export function parseClientOptions(
@@ -213,14 +234,15 @@ export function parseClientOptions(
   program: Program = 'respd cli',
 ): ClientOptions {
   const isRedisCli = program !== 'respd cli';
-  const rest = [...args];
+  const rest = originalBytes(args);
   const cluster = { ...CLUSTER_DEFAULTS };
-  const options: ClientOptions = { ...DEFAULTS, program, cluster, command: [] };
+  const options: ClientOptions = { ...DEFAULTS, program, cluster, command: [], commandBytes: [] };
   const seen = new Set<string>();
   while (rest.length > 0 && !options.wantsHelp) {
-    const arg = rest.shift()!;
+    const bytes = rest.shift()!;
+    const arg = String(bytes);
     if (!arg.startsWith('-')) {
-      options.command.push(arg);
+      options.commandBytes.push(bytes);
       // Options may follow the arguments of --cluster, but not a command.
       if (cluster.subcommand === '') break;
       continue;
@@ -235,7 +257,8 @@ export function parseClientOptions(
     const fields = typeof option === 'function' ? option(values) : option;
     Object.assign(name in OPTIONS ? options : cluster, fields);
   }
-  for (const arg of rest) options.command.push(arg);
+  for (const bytes of rest) options.commandBytes.push(bytes);
+  for (const bytes of options.commandBytes) options.command.push(String(bytes));
   for (const pair of isRedisCli ? ['-2 -3', '-4 -6', '-x -X'] : ['-x -X']) {
     if (pair.split(' ').every((name) => seen.has(name)))
       throw new UsageError(`Options ${pair.replace(' ', ' and ')} are mutually exclusive.`);
@@ -264,12 +287,23 @@ function unknownOption(name: string, isRedisCli: boolean): UsageError {
 class OptionValues {
   constructor(
     private readonly name: string,
-    private readonly rest: string[],
+    private readonly rest: Buffer[],
     readonly isRedisCli: boolean,
   ) {}
 
   string(): string {
-    if (this.rest.length > 0) return this.rest.shift()!;
+    return String(this.binary());
+  }
+
+  /** An unsigned number of any size. */
+  digits(): string {
+    const text = this.string();
+    if (/^\d+$/.test(text)) return text;
+    throw new UsageError(`${this.name} conversion error.`);
+  }
+
+  binary(): string | Buffer {
+    if (this.rest.length > 0) return textOrBytes(this.rest.shift()!);
     throw this.isRedisCli
       ? unknownOption(this.name, true)
       : new UsageError(`${this.name} needs a value.`);
@@ -282,7 +316,7 @@ class OptionValues {
 
   /** Any negative number becomes -1. */
   signedInteger(): number {
-    if (!/^-\d+$/.test(this.rest[0] ?? '')) return this.integer();
+    if (!/^-\d+$/.test(String(this.rest[0] ?? ''))) return this.integer();
     this.rest.shift();
     return -1;
   }
@@ -302,29 +336,7 @@ class OptionValues {
   /** One or more values of the form `name=value`. */
   assignments(): string[] {
     const values = [this.string()];
-    while (/^[^-].*=/.test(this.rest[0] ?? '')) values.push(this.string());
+    while (/^[^-].*=/.test(String(this.rest[0] ?? ''))) values.push(this.string());
     return values;
   }
-}
-
-function optionsOfUrl(text: string, isRedisCli: boolean): Partial<ClientOptions> {
-  if (!/^(rediss?|valkeys?|unix):\/\//i.test(text) || !URL.canParse(text)) {
-    throw new UsageError(
-      isRedisCli ? 'Invalid URI scheme' : '-u takes a URL such as redis://127.0.0.1:6379.',
-    );
-  }
-  const { hostname, password, pathname, port, protocol, searchParams, username } = new URL(text);
-  const isUnix = protocol === 'unix:';
-  // redis-cli reads `redis://secret@host` as a password without a user.
-  const hasOnlyPassword = isRedisCli && /^\w+:\/\/[^:@/]*@/.test(text);
-  const given = {
-    host: hostname.replace(/^\[|\]$/g, ''),
-    port: Number(port),
-    path: isUnix && decode(pathname),
-    user: !hasOnlyPassword && decode(username),
-    password: searchParams.get('password') ?? decode(hasOnlyPassword ? username : password),
-    db: !isUnix && wholeNumber('The path of a URL', pathname.slice(1) || '0', 0, MAX_INT),
-    usesTls: protocol === 'rediss:' || protocol === 'valkeys:',
-  };
-  return Object.fromEntries(Object.entries(given).filter(([, value]) => value));
 }

@@ -14,6 +14,8 @@ const COMMANDS = [
   ).values(),
 ];
 
+const GROUPS = [...new Set(COMMANDS.map(({ group }) => `@${group}`))].sort();
+
 interface Found {
   readonly spec: CommandSpec;
   /** In upper case, including its container command. */
@@ -40,13 +42,13 @@ function find(words: readonly string[]): Found | undefined {
 export function complete(line: string): [string[], string] {
   const words = line
     .trimStart()
-    .replace(/^help +/i, '')
+    .replace(/^(help|\d+) +/i, '')
     .split(/ +/);
   const begun = words.pop()!;
   const spec = find(words)?.spec;
   const commands = words.length === 0 ? COMMANDS : spec?.subcommands;
   const all = commands?.map(({ name }) => name) ?? spec?.args?.flatMap(tokensOf) ?? [];
-  const fitting = [...new Set(all)]
+  const fitting = [...new Set(/^\s*help +@/i.test(line) ? GROUPS : all)]
     .map((word) => (/[a-z]/.test(begun) ? word.toLowerCase() : word.toUpperCase()))
     .filter((word) => word.toLowerCase().startsWith(begun.toLowerCase()));
   return [fitting.sort().map((word) => `${begun}${word.slice(begun.length)} `), begun];
@@ -54,7 +56,7 @@ export function complete(line: string): [string[], string] {
 
 /** The arguments that may still follow; empty if there are none or they are unknown. */
 export function hint(line: string): string {
-  const found = find(lineWords(line) ?? []);
+  const found = find(lineWords(line.replace(/^\s*\d+ /, '')) ?? []);
   if (found === undefined) return '';
   let left = found.spec.args ?? [];
   for (let at = 0; at < found.given.length && left.length > 0; ) {
@@ -80,8 +82,11 @@ export function hint(line: string): string {
 
 export function helpText(words: readonly string[]): string {
   if (words.length === 0) {
-    return 'Type a command. Tab completes it, "help SET" explains it, Ctrl-C interrupts a blocking command, and "quit" exits.';
+    return `Type a command. Tab completes it, "help SET" explains it, Ctrl-C interrupts a blocking command, and "quit" exits.
+"help @list" describes a group, "3 INCR n" repeats a command, and Ctrl-R searches the history.
+"connect HOST PORT" changes the server, and "clear" clears the screen.`;
   }
+  if (words[0]!.startsWith('@')) return groupHelp(words[0]!);
   const found = find(words);
   if (found === undefined) return `There is no command ${words[0]}.`;
   const describe = (name: string, { args = [], summary }: CommandSpec) =>
@@ -91,6 +96,18 @@ export function helpText(words: readonly string[]): string {
     spec.subcommands?.map((sub) => describe(`${name} ${sub.name.toUpperCase()}`, sub)).join('\n') ??
     describe(name, spec)
   );
+}
+
+function groupHelp(word: string): string {
+  const plain = (text: string) => text.toLowerCase().replace('_', '-');
+  const names = COMMANDS.filter(({ group }) => plain(`@${group}`) === plain(word)).map(
+    ({ name }) => name,
+  );
+  if (names.length === 0) return `There is no group ${word}. The groups are: ${GROUPS.join(' ')}`;
+  return names
+    .sort()
+    .map((name) => helpText([name]))
+    .join('\n');
 }
 
 function usage(arg: ArgSpec): string {

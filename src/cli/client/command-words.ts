@@ -9,7 +9,7 @@ import type { Stdio } from './stdio.js';
 /** @throws UsageError */
 export async function commandWords(options: ClientOptions, stdio: Stdio): Promise<Buffer[]> {
   const { command, hasQuotedInput, scriptFile, stdinTag } = options;
-  const given = originalBytes(command);
+  const given = [...options.commandBytes];
   if (scriptFile !== undefined) return evalWords(scriptFile, given);
   const words = hasQuotedInput ? given.map(unquoted) : given;
   if (!options.appendsStdin && stdinTag === undefined) return words;
@@ -37,19 +37,4 @@ function evalWords(file: string, args: readonly Buffer[]): Buffer[] {
   const comma = args.findIndex((arg) => String(arg) === ',');
   const keyCount = Buffer.from(String(comma < 0 ? args.length : comma));
   return [Buffer.from('EVAL'), script, keyCount, ...args.filter((_, i) => i !== comma)];
-}
-
-/**
- * Node.js decodes the command line as UTF-8, and replaces other bytes with U+FFFD. Linux still has
- * the original bytes.
- * @param args the last arguments of the process
- */
-function originalBytes(args: readonly string[]): Buffer[] {
-  const encoded = args.map((arg) => Buffer.from(arg));
-  if (process.platform !== 'linux' || !args.some((arg) => arg.includes('\ufffd'))) return encoded;
-  const originals = readFileSync('/proc/self/cmdline', 'latin1')
-    .split('\0')
-    .slice(-args.length - 1, -1)
-    .map((arg) => Buffer.from(arg, 'latin1'));
-  return args.every((arg, i) => String(originals[i]) === arg) ? originals : encoded;
 }

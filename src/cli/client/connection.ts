@@ -105,6 +105,7 @@ export async function dial<T>(options: ClientOptions, wrap: (socket: Socket) => 
       : connect(path === '' ? { host, port } : { path });
     isNegotiating = false;
     socket.setNoDelay(true).setKeepAlive(true, KEEPALIVE_MS).setTimeout(connectTimeoutMs);
+    readAfterBrokenPipe(socket);
     const wrapped = wrap(socket);
     await new Promise((resolve, reject) => {
       socket.once('connect', () => {
@@ -123,6 +124,22 @@ export async function dial<T>(options: ClientOptions, wrap: (socket: Socket) => 
       : `Could not connect to ${server} at ${addressOf(options)}`;
     throw new ConnectError(error as Error, `${prefix}: ${systemErrorText(error).trim()}`);
   }
+}
+
+/**
+ * A server that rejects its input sends an error and closes the connection. A failed write would
+ * destroy the socket with that error unread, so it stays pending, and the reading side ends the link.
+ */
+function readAfterBrokenPipe(socket: Socket): void {
+  const [write, writev] = [socket._write.bind(socket), socket._writev!.bind(socket)];
+  type Done = (error?: NodeJS.ErrnoException | null) => void;
+  const guarded =
+    (done: Done): Done =>
+    (error) => {
+      if (error?.code !== 'EPIPE' && error?.code !== 'ECONNRESET') done(error);
+    };
+  socket._write = (chunk, encoding, done) => write(chunk, encoding, guarded(done));
+  socket._writev = (chunks, done) => writev(chunks, guarded(done));
 }
 
 /** Applies -4 or -6. A host without such an address is resolved as usual. */

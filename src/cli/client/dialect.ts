@@ -7,13 +7,14 @@ import type { Session } from './session.js';
 
 export interface Dialect {
   readonly session: Session;
-  /** Runs the command of the command line, as often as -r asks. @returns the exit status */
-  runCommand(words: readonly Buffer[]): Promise<number>;
+  /** Runs a command, by default as often as -r asks. @returns the exit status */
+  runCommand(words: readonly Buffer[], repeat?: number): Promise<number>;
   /** Runs the lines of standard input, which is not a terminal. @returns the exit status */
   runPiped(): Promise<number>;
   /** Connects before the first prompt. */
   prepareTerminal(): Promise<void>;
   /** Runs one line of input. @throws CommandError if there is no connection */
   runLine(line: Buffer): Promise<unknown>;
+  refuseRepeatCount(): void;
   failureText(error: CommandError): string;
 }

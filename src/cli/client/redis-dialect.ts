@@ -8,6 +8,7 @@ import { splitArgs } from '../../text/quote.js';
 import type { ClientOptions } from './client-options.js';
 import { reportOf } from './connection.js';
 import type { Dialect } from './dialect.js';
+import { answerHelp, runInputLine } from './input-line.js';
 import { formatReply } from './redis-format.js';
 import { Session } from './session.js';
 import { inputLines, pause, type Stdio } from './stdio.js';
@@ -37,12 +38,9 @@ export class RedisDialect implements Dialect {
 
   async runCommand(words: readonly Buffer[], repeat = this.options.repeat): Promise<number> {
     const { failsOnError, intervalMs } = this.options;
-    if (/^(help|\?)$/i.test(String(words[0]))) {
-      const { helpText } = await import('./command-help.js');
-      this.stdio.stdout.write(`${helpText(words.slice(1).map(String))}\n`);
-      return 0;
-    }
-    for (let done = 0; done !== repeat; done++) {
+    if (await answerHelp(words, this.stdio)) return 0;
+    const { signal } = this.session;
+    for (let done = 0; done !== repeat && !signal.aborted; done++) {
       if (!(await this.session.run(words)) && failsOnError && !this.readsLines) return 1;
       await pause(this.stdio, intervalMs);
     }
@@ -66,17 +64,11 @@ export class RedisDialect implements Dialect {
     const { stdout } = this.stdio;
     const words = splitArgs(line)?.map((word) => Buffer.from(word));
     if (words === undefined) return stdout.write('Invalid argument(s)\n');
-    if (words.length === 0) return undefined;
-    const first = String(words[0]).toLowerCase();
-    if (first === 'clear' && words.length === 1) return stdout.write('\x1b[H\x1b[2J');
-    if (first === 'connect' && words.length === 3) {
-      this.session.switchServer(String(words[1]), Number(String(words[2])));
-      return this.session.connected();
-    }
-    // A number before a command repeats it.
-    if (words.length === 1 || !/^[-+]?\d+$/.test(first)) return this.runCommand(words, 1);
-    if (Number(first) > 0) return this.runCommand(words.slice(1), Number(first));
-    return stdout.write(`Invalid ${this.options.program} repeat command option value.\n`);
+    return runInputLine(this, words, this.stdio);
+  }
+
+  refuseRepeatCount(): void {
+    this.stdio.stdout.write(`Invalid ${this.options.program} repeat command option value.\n`);
   }
 
   failureText(error: CommandError): string {

@@ -21,7 +21,7 @@ export function formatReply(
   options: ClientOptions,
   request: readonly Buffer[] = [],
 ): Buffer {
-  const latin1 = (text: string) => Buffer.from(text).toString('latin1');
+  const latin1 = (text: string | Buffer) => Buffer.from(text).toString('latin1');
   const name = request.slice(0, 3).map((word) => word.toString('latin1', 0, NAME_BYTES));
   const isReport = REPORT.test(name.join(' '));
   if (isReport || options.format === 'raw') {

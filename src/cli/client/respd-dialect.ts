@@ -6,6 +6,7 @@ import { splitArgs } from '../../text/quote.js';
 import { UsageError } from '../usage-error.js';
 import type { ClientOptions } from './client-options.js';
 import type { Dialect } from './dialect.js';
+import { answerHelp, runInputLine } from './input-line.js';
 import { formatReply } from './redis-format.js';
 import { Session } from './session.js';
 import { inputLines, pause, type Stdio } from './stdio.js';
@@ -23,11 +24,14 @@ export class RespdDialect implements Dialect {
     });
   }
 
-  async runCommand(words: readonly Buffer[]): Promise<number> {
-    const { failsOnError, intervalMs, repeat } = this.options;
+  async runCommand(words: readonly Buffer[], repeat = this.options.repeat): Promise<number> {
+    const { failsOnError, intervalMs } = this.options;
+    if (await answerHelp(words, this.stdio)) return 0;
+    const { signal } = this.session;
     let status = 0;
     for (let done = 0; done !== repeat && !(failsOnError && status === 1); done++) {
       if (done > 0) await pause(this.stdio, intervalMs);
+      if (signal.aborted) break;
       if (!(await this.session.run(words))) status = 1;
     }
     return status;
@@ -41,8 +45,9 @@ export class RespdDialect implements Dialect {
       }
       const withoutMark = line.replace(/^\xef\xbb\xbf/, '');
       if (!(await this.runLine(Buffer.from(withoutMark, 'latin1')))) status = 1;
-      if (status === 1 && this.options.failsOnError) break;
+      if (status === 1 && this.options.failsOnError) return status;
     }
+    await this.session.readMessages();
     return status;
   }
 
@@ -55,11 +60,19 @@ export class RespdDialect implements Dialect {
     if (/^\s*(#|$)/.test(line.toString('latin1'))) return true;
     const words = splitArgs(line);
     if (words !== undefined)
-      return words.length === 0 || this.session.run(words.map((word) => Buffer.from(word)));
+      return runInputLine(
+        this,
+        words.map((word) => Buffer.from(word)),
+        this.stdio,
+      );
     this.stdio.stderr.write(
-      'A quote is not closed, or no blank follows it. The line was not sent.\n',
+      'A quote is not closed, or no space follows it. The line was not sent.\n',
     );
     return false;
+  }
+
+  refuseRepeatCount(): void {
+    this.stdio.stderr.write('A repeat count must be at least 1. The line was not sent.\n');
   }
 
   failureText({ code, message }: CommandError): string {

@@ -71,11 +71,18 @@ async function runInDialect(options: ClientOptions, stdio: Stdio): Promise<numbe
     }
     if (options.mode !== undefined)
       return await (await import('./tools/run-tool.js')).runTool(options.mode, options, stdio);
-    if (options.command.length > 0 || options.scriptFile !== undefined)
-      return await dialect.runCommand(await commandWords(options, stdio));
-    if (!stdio.stdin.isTTY) return await dialect.runPiped();
+    if (options.command.length > 0 || options.scriptFile !== undefined) {
+      const status = await dialect.runCommand(await commandWords(options, stdio));
+      await dialect.session.readMessages();
+      return status;
+    }
+    if (!stdio.stdin.isTTY) {
+      // A subscriber that waits for more input fails when its connection ends.
+      dialect.session.onSubscriptionsLost = (error) => stdio.stdin.destroy(error);
+      return await dialect.runPiped();
+    }
     await dialect.prepareTerminal();
-    await (await import('./terminal.js')).converse(dialect);
+    await (await import('./terminal.js')).converse(dialect, stdio);
     return 0;
   } catch (error) {
     throw error instanceof CommandError ? new UsageError(dialect.failureText(error)) : error;

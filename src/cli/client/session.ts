@@ -6,11 +6,8 @@ import type { TypedReply } from '../../resp/reply-tagger.js';
 import { CommandError, Link } from '../../server/network/link.js';
 import type { ClientOptions } from './client-options.js';
 import { addressOf, dial, type Handshake, handshakeOf, shakeHands } from './connection.js';
+import { SUBSCRIPTION_COMMAND, Subscriptions } from './subscriptions.js';
 
-/** The commands that are followed by an endless stream of replies. */
-const STREAMS = /^(monitor|[ps]?subscribe)$/;
-/** In RESP3 these have no reply, only pushes. */
-const UNSUBSCRIBES = /^[ps]?unsubscribe$/;
 const REDIRECTION = /^(MOVED|ASK) (\d+) (.*):(\d+)$/;
 const MAX_REDIRECTIONS = 16;
 
@@ -25,6 +22,12 @@ export interface SessionEvents {
 }
 
 export class Session {
+  /** Wraps the output of a message that arrives unasked, so that a prompt can be redrawn. */
+  aroundMessage = (show: () => void): void => show();
+  /** Called if a subscribed connection ends between commands. */
+  onSubscriptionsLost: (error: CommandError) => void = () => {};
+  private readonly subscriptions = new Subscriptions();
+  private interruption = new AbortController();
   private link: Link | undefined = undefined;
   private isInTransaction = false;
   private readonly handshake: Handshake;
@@ -44,11 +47,36 @@ export class Session {
 
   get prompt(): string {
     const db = String(this.handshake.get('select')?.[1] ?? 0);
-    return `${this.address}${db === '0' ? '' : `[${db}]`}${this.isInTransaction ? '(TX)' : ''}> `;
+    const mode = this.isSubscribed ? '(subscribed mode)' : '';
+    return `${this.address}${db === '0' ? '' : `[${db}]`}${this.isInTransaction ? '(TX)' : ''}${mode}> `;
+  }
+
+  get isSubscribed(): boolean {
+    return !this.subscriptions.isEmpty;
+  }
+
+  /** Aborted by the next `interrupt`. */
+  get signal(): AbortSignal {
+    return this.interruption.signal;
+  }
+
+  /** Ends the running command, its repetitions, and all subscriptions. */
+  interrupt(): void {
+    this.interruption.abort();
+    this.interruption = new AbortController();
+    this.close();
+  }
+
+  /** If there are subscriptions, waits while messages are shown. @throws CommandError at their end */
+  async readMessages(): Promise<void> {
+    if (!this.isSubscribed) return;
+    await new Promise((_, reject) => {
+      this.onSubscriptionsLost = reject;
+    });
   }
 
   /**
-   * Sends a command and shows its reply. For MONITOR and SUBSCRIBE it shows all messages until the
+   * Sends a command and shows its reply. For MONITOR it shows all messages until the
    * connection ends.
    * @returns false for an error reply
    * @throws CommandError if there is no connection
@@ -92,6 +120,7 @@ export class Session {
     const { link } = this;
     this.link = undefined;
     this.isInTransaction = false;
+    this.subscriptions.clear();
     link?.close();
   }
 
@@ -108,7 +137,16 @@ export class Session {
       this.link = new Link(socket);
       return this.link;
     });
-    link.onMessage = (message) => this.events.onPush(message);
+    link.onMessage = (message) =>
+      this.aroundMessage(() => {
+        if (this.pubSubKind(message) === undefined) this.events.onPush(message);
+        else this.events.onReply(message);
+      });
+    link.onClose = (error) => {
+      if (!this.isSubscribed) return;
+      this.subscriptions.clear();
+      this.onSubscriptionsLost(error);
+    };
     await this.sendHandshake(link);
     return link;
   }
@@ -136,13 +174,13 @@ export class Session {
   ): Promise<TypedReply | undefined> {
     // SHUTDOWN closes the connection instead of replying, so check with PING that the server is
     // there.
-    if (name === 'shutdown')
+    if (name === 'shutdown' && !this.isSubscribed)
       return link.request(['PING']).then(() => link.request(words).catch(() => undefined));
     try {
-      if (STREAMS.test(name) && !this.isInTransaction)
-        return await this.listen(link, words, Number.POSITIVE_INFINITY);
-      if (UNSUBSCRIBES.test(name) && !this.isInTransaction)
-        return await this.listen(link, words, words.length - 1);
+      const isStream =
+        (name === 'monitor' || SUBSCRIPTION_COMMAND.test(name)) && !this.isInTransaction;
+      if (link.isOpen && (isStream || this.isSubscribed))
+        return await this.listen(link, name, words);
       return await link.request(words);
     } catch (error) {
       if (link === this.link) throw error;
@@ -150,19 +188,41 @@ export class Session {
     }
   }
 
-  /** Shows incoming messages. @returns an error, or message number `count` */
-  private listen(link: Link, words: readonly Buffer[], count: number): Promise<TypedReply> {
-    const { onMessage } = link;
-    let left = count;
+  /**
+   * Sends a command, and shows the messages that arrive until it is answered.
+   * @returns its reply, or undefined after its last confirmation
+   */
+  private listen(
+    link: Link,
+    name: string,
+    words: readonly Buffer[],
+  ): Promise<TypedReply | undefined> {
+    const { onClose, onMessage } = link;
+    let left = this.subscriptions.confirmationCount(name, words.length - 1);
     return new Promise((resolve, reject) => {
-      link.onClose = reject;
+      const finish = (reply?: TypedReply) => {
+        Object.assign(link, { onClose, onMessage });
+        resolve(reply);
+      };
+      link.onClose = (error) => {
+        this.subscriptions.clear();
+        reject(error);
+      };
       link.onMessage = (message) => {
-        if (--left > 0 && message.type !== 'error') return this.events.onReply(message);
-        link.onMessage = onMessage;
-        resolve(message);
+        const kind = this.pubSubKind(message);
+        const isMessage = kind !== undefined || message.type === 'push' || name === 'monitor';
+        if (!isMessage || message.type === 'error') return finish(message);
+        this.events.onReply(message);
+        if (kind === name && --left === 0) finish();
       };
       link.send(words);
     });
+  }
+
+  private pubSubKind(message: TypedReply): string | undefined {
+    // A refused handshake may have left the connection in RESP2.
+    const isResp3 = String(this.handshake.get('hello')?.[1]) === '3' && !this.isHandshakeIncomplete;
+    return this.subscriptions.note(message, isResp3);
   }
 
   private note(name: string, words: readonly Buffer[], hasWorked: boolean): void {
@@ -170,6 +230,7 @@ export class Session {
     if (!hasWorked || this.isInTransaction) return;
     if (name === 'multi') this.isInTransaction = true;
     if (name === 'reset') this.handshake.clear();
+    if (name === 'reset' || name === 'quit') this.subscriptions.clear();
     if (['auth', 'hello', 'select'].includes(name) && words.length > 1)
       this.handshake.set(name, words);
   }

@@ -2,19 +2,20 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface, type Interface } from 'node:readline';
+import { createInterface, type Interface, type Key } from 'node:readline';
 import { CommandError } from '../../server/network/link.js';
-import { complete, helpText, hint } from './command-help.js';
+import { complete, hint } from './command-help.js';
 import type { Dialect } from './dialect.js';
+import { HistorySearch, replaceLine } from './history-search.js';
+import type { Stdio } from './stdio.js';
 
 const HISTORY_LINES = 1000;
 /** Lines that may contain a password are not written to the history file. */
-const SECRET = /^\W*(auth|hello|migrate|acl\W+setuser|config\W+set|sentinel\W+(set|config))\b/i;
+const SECRET = /^[\W\d]*(auth|hello|migrate|acl\W+setuser|config\W+set|sentinel\W+(set|config))\b/i;
 const CLEAR_RIGHT = '\x1b[K';
 
-export async function converse(dialect: Dialect): Promise<void> {
-  const { session } = dialect;
-  const { env, stdin: input, stdout: output } = process;
+export async function converse(dialect: Dialect, stdio: Stdio): Promise<void> {
+  const { env, stdin: input, stdout: output } = stdio;
   const file = env['RESPD_HISTFILE'] ?? join(homedir(), '.respd_history');
   const history = readHistory(file);
   const editor = createInterface({
@@ -24,48 +25,81 @@ export async function converse(dialect: Dialect): Promise<void> {
     history,
     historySize: HISTORY_LINES,
   });
-  let isBusy = false;
-  let isClosed = false;
+  editor.on('history', (lines) => writeHistory(file, lines));
+  if (editor.terminal && env['TERM'] !== 'dumb') {
+    // The search sees each key before readline does.
+    const search = new HistorySearch(editor, history);
+    const edit = input.listeners('keypress').at(-1) as (text: string, key: Key) => void;
+    input.on('keypress', (text, key) => search.handle(text, key) || edit(text, key));
+    input.off('keypress', edit);
+    showHints(editor, stdio);
+  }
+  await runLines(editor, dialect, stdio);
+  editor.close();
+}
+
+async function runLines(editor: Interface, dialect: Dialect, { stdout }: Stdio): Promise<void> {
+  const { session } = dialect;
+  let [isBusy, isClosed] = [false, false];
+  // Lines that are typed while a command runs wait for it, and are discarded if it is cut short.
+  let [typed, taken, discardedUpTo] = [0, 0, 0];
   const prompt = () => {
     isBusy = false;
     editor.setPrompt(session.prompt);
     if (!isClosed) editor.prompt(true);
   };
-  editor.on('history', (lines) => writeHistory(file, lines));
+  const discardInput = () => {
+    if (typed > Math.max(taken, discardedUpTo))
+      stdout.write('The lines typed ahead were not sent.\n');
+    discardedUpTo = typed;
+    if (!isClosed && editor.line !== '') replaceLine(editor, '');
+  };
+  const fail = (error: unknown) => {
+    if (!(error instanceof CommandError)) throw error;
+    stdout.write(`${dialect.failureText(error)}\n`);
+    discardInput();
+  };
+  session.aroundMessage = (show) => {
+    if (isBusy || isClosed || !editor.terminal) return show();
+    // readline redraws from as many rows up as the input has wrapped.
+    const { rows } = editor.getCursorPos();
+    stdout.write(`${'\x1b[A'.repeat(rows)}\r\x1b[J`);
+    show();
+    stdout.write('\n'.repeat(rows));
+    editor.prompt(true);
+  };
+  session.onSubscriptionsLost = (error) => {
+    stdout.write('\n');
+    fail(error);
+    prompt();
+  };
+  editor.on('line', () => typed++);
   editor.on('close', () => {
     isClosed = true;
   });
   editor.on('SIGINT', () => {
-    if (isBusy) session.close();
+    if (isBusy || session.isSubscribed) session.interrupt();
     else if (editor.line === '') editor.close();
-    else for (const name of ['e', 'u']) editor.write(null, { ctrl: true, name });
+    discardInput();
+    if (!isBusy) prompt();
   });
-  if (editor.terminal && env['TERM'] !== 'dumb') showHints(editor);
   prompt();
   for await (const line of editor) {
+    if (++taken <= discardedUpTo) continue;
     isBusy = true;
-    const [first, ...rest] = line.trim().toLowerCase().split(/\s+/);
-    if (first === 'quit' || first === 'exit') break;
-    try {
-      if (first === 'help') output.write(`${helpText(rest)}\n`);
-      else await dialect.runLine(Buffer.from(line));
-    } catch (error) {
-      if (!(error instanceof CommandError)) throw error;
-      output.write(`${dialect.failureText(error)}\n`);
-    }
+    if (/^\s*(quit|exit)(\s|$)/i.test(line)) break;
+    await dialect.runLine(Buffer.from(line)).catch(fail);
     prompt();
   }
-  if (isClosed) output.write('\n');
-  editor.close();
+  if (isClosed) stdout.write('\n');
 }
 
 /** A hint is erased before readline handles a key, and drawn again afterwards. */
-function showHints(editor: Interface): void {
-  const { stdin, stdout } = process;
+function showHints(editor: Interface, { stdin, stdout }: Stdio): void {
   const isAtEnd = () => editor.cursor === editor.line.length;
   stdin.prependListener('keypress', () => isAtEnd() && stdout.write(CLEAR_RIGHT));
   stdin.on('keypress', () => {
-    const columnsLeft = Math.max(0, stdout.columns - editor.getCursorPos().cols - 1);
+    const columnsLeft = Math.max(0, (stdout.columns ?? 0) - editor.getCursorPos().cols - 1);
     const text = `${editor.line.endsWith(' ') ? '' : ' '}${hint(editor.line)}`.slice(
       0,
       columnsLeft,

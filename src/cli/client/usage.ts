@@ -53,8 +53,11 @@ Tools:
                       --count N sets the batch size
   --bigkeys           find the keys with the most elements
   --memkeys           find the keys that use the most memory; see also --memkeys-samples N
+  --hotkeys           find the most used keys; needs an LFU maxmemory-policy
+  --keystats          report key sizes and their distribution; see also --keystats-samples N,
+                      --top N, and --cursor N to resume after Ctrl-C
   --stat              print server statistics every second
-  --latency           measure PING round trips; --latency-history starts anew every 15 seconds
+  --latency           measure PING round trips; --latency-history restarts every 15 seconds
   --pipe              send standard input, in RESP, to the server; see also --pipe-timeout SECONDS
   --rdb FILE          download an RDB file; --functions-rdb FILE downloads only the functions
   --cluster help      list the cluster management commands

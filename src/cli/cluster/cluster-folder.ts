@@ -37,12 +37,12 @@ export async function prepareFolder(
   const { masters = 3, replicas = masters === 1 ? 0 : 1 } = shape;
   const length = masters * (1 + replicas);
   if (length > MAX_NODES)
-    throw new UsageError(`That makes ${length} nodes; it runs ${MAX_NODES} at most.`);
+    throw new UsageError(`That is ${length} nodes, and the limit is ${MAX_NODES}.`);
   const first = shape.port ?? (await choosePort(length));
   const ports = Array.from({ length }, (_, i) => first + i);
   const taken = ports.map((port) => join(dir, String(port))).find(existsSync);
   if (taken !== undefined)
-    throw new UsageError(`${taken} is there already, and is no node's folder.`);
+    throw new UsageError(`${taken} already exists, and is not the directory of a node.`);
   const newId = () => randomBytes(ID_LENGTH / 2).toString('hex');
   const nodes = ports.map((port) => ({
     id: newId(),
@@ -70,8 +70,8 @@ function checkShape(dir: string, ports: readonly number[], wanted: Partial<Clust
   for (const name of ['masters', 'replicas', 'port'] as const) {
     if ((wanted[name] ?? found[name]) === found[name]) continue;
     throw new UsageError(
-      `${dir} has a cluster of ${ports.length} nodes with ${masters} masters, from port ${ports[0]} on. ` +
-        `Leave out --${name}, or take another --dir.`,
+      `${dir} has a cluster of ${ports.length} nodes with ${masters} masters, starting at port ${ports[0]}. ` +
+        `Omit --${name}, or use another --dir.`,
     );
   }
 }

@@ -2,7 +2,8 @@
 import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
 import { findDirective } from '../../server/config/directives/index.js';
 import { nearest } from '../../server/config/guesses.js';
-import { UsageError, wholeNumber } from '../usage-error.js';
+import { OptionList } from '../option-list.js';
+import { UsageError } from '../usage-error.js';
 
 export interface ClusterShape {
   readonly masters: number;
@@ -46,35 +47,28 @@ const OWN = ['masters', 'replicas', 'port', 'dir', 'http-port'];
  * Directives that the nodes cannot share, or that would keep the launcher from supervising them.
  */
 const REFUSED =
-  /^(daemonize|unixsocket|pidfile|tls(-.*)?|cluster-(enabled|port|config-file|announce-.*port))$/;
+  /^(daemonize|unixsocket|pidfile|addresses-file|exit-with-parent|tls(-.*)?|cluster-(enabled|port|config-file|announce-.*port))$/;
 
 /** @throws UsageError */
 export function parseClusterOptions(args: readonly string[]): ClusterOptions {
-  const all: [string, ...string[]][] = [];
-  for (const arg of args) {
-    if (arg.startsWith('--')) all.push(arg.slice(2).split(/=(.*)/s, 2) as [string]);
-    else if (all.length > 0) all.at(-1)!.push(arg);
-    else throw new UsageError(`${arg} is no option. See respd cluster --help.`);
-  }
-  const directives = all.filter(([name]) => !OWN.includes(name));
+  const list = new OptionList(args, 'respd cluster');
+  const directives = list.all.filter(([name]) => !OWN.includes(name));
   for (const [name] of directives) {
     if (REFUSED.test(name))
-      throw new UsageError(`--${name} is for nodes that are started one by one.`);
+      throw new UsageError(`--${name} applies only to nodes that are started individually.`);
     const meant = findDirective(name) === undefined && nearest(name.replace(/^cluster-/, ''), OWN);
     if (meant) throw new UsageError(`There is no option --${name}. Write: --${meant}`);
   }
-  const text = (option: string) =>
-    all
-      .findLast(([name]) => name === option)
-      ?.slice(1)
-      .join(' ');
-  const number = (option: string, min: number, max: number) =>
-    text(option) === undefined ? undefined : wholeNumber(`--${option}`, text(option), min, max);
-  if (text('dir') === '') throw new UsageError('--dir takes a folder.');
+  if (list.text('dir') === '') throw new UsageError('--dir requires a directory.');
   const shape = {
-    masters: number('masters', 1, MAX_NODES),
-    replicas: number('replicas', 0, MAX_NODES),
-    port: number('port', 1, MAX_PORT - BUS_PORT_OFFSET),
+    masters: list.number('masters', 1, MAX_NODES),
+    replicas: list.number('replicas', 0, MAX_NODES),
+    port: list.number('port', 1, MAX_PORT - BUS_PORT_OFFSET),
   };
-  return { shape, dir: text('dir'), httpPort: number('http-port', 0, MAX_PORT) ?? 0, directives };
+  return {
+    shape,
+    dir: list.text('dir'),
+    httpPort: list.number('http-port', 0, MAX_PORT) ?? 0,
+    directives,
+  };
 }

@@ -1,7 +1,7 @@
 /** Finds ports for a new cluster, by listening on each one for a moment as its node would. */
 import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
+import { silentLog } from '../../server/log/silent-log.js';
 import { type ListenError, PortListener } from '../../server/network/listeners.js';
-import { silentLog } from '../../server/silent-log.js';
 import { UsageError } from '../usage-error.js';
 
 const MAX_PORTS_TRIED = 1000;

@@ -139,8 +139,8 @@ class Nodes {
     );
     say(
       options.dir === undefined
-        ? 'Its data go when it ends. --dir keeps them.'
-        : `Its data are kept in ${dir}.`,
+        ? 'Its data is deleted on exit. Use --dir to keep it.'
+        : `Its data is saved in ${dir}.`,
     );
   }
 
@@ -148,10 +148,10 @@ class Nodes {
     if (this.isEnding || this.running.size === 0) this.status ||= how === 0 ? 0 : 1;
     if (this.isEnding) return;
     if (this.ready === this.ports.length) {
-      say(`Node ${port} has ended (${how}). ${this.running.size} go on.`);
+      say(`Node ${port} has exited (${how}). Nodes still running: ${this.running.size}.`);
       return;
     }
-    say(`Node ${port} could not start: its last lines say why.`);
+    say(`Node ${port} could not start. See its output above.`);
     this.status = 1;
     this.endAll();
   }

@@ -3,7 +3,7 @@ import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
 import type { Log } from '../../server/api/log.js';
 import { networkPeer, type Peer } from '../../server/clients/peers.js';
 import { StreamTransport, type Transport } from '../../server/clients/transport.js';
-import type { ServerClock } from '../../server/clock.js';
+import type { ServerClock } from '../../server/clock/clock.js';
 import type { Config } from '../../server/config/config.js';
 import { ListenError, PortListener, reachableAt } from '../../server/network/listeners.js';
 import type { Network } from '../../server/network/network.js';
@@ -65,7 +65,7 @@ export class BusListener {
     const clientPort = values['tls-cluster'] ? values['tls-port'] : values.port;
     const port = values['cluster-port'] || (clientPort && clientPort + BUS_PORT_OFFSET);
     if (port > MAX_PORT) {
-      const reason = `the cluster bus needs a port ${BUS_PORT_OFFSET} above ${clientPort}. Take a lower port, or set cluster-port`;
+      const reason = `the cluster bus needs a port ${BUS_PORT_OFFSET} above ${clientPort}. Use a lower port, or set cluster-port`;
       log.warning(`Port number too high: ${reason}.`);
       throw new ListenError(`port ${port}`, reason, 'cluster', { port });
     }

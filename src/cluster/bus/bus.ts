@@ -11,9 +11,9 @@ import type { Duplex } from 'node:stream';
 import type { Log } from '../../server/api/log.js';
 import { IN_PROCESS, networkPeer, type Peer } from '../../server/clients/peers.js';
 import { StreamTransport, type Transport } from '../../server/clients/transport.js';
-import type { ServerClock } from '../../server/clock.js';
+import type { ServerClock } from '../../server/clock/clock.js';
 import type { Config } from '../../server/config/config.js';
-import { LogThrottle } from '../../server/log-throttle.js';
+import { LogThrottle } from '../../server/log/log-throttle.js';
 import type { Dial } from '../../server/network/dial.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import { BusConnection, type ConnectionEvents } from './bus-connection.js';
@@ -154,7 +154,8 @@ export class Bus implements ConnectionEvents {
     if (type !== undefined && type === this.dropped) return;
     const packet = decodePacket(bytes);
     if (packet !== undefined) this.parts.onPacket(packet, connection);
-    else this.complain(connection, 'Ignoring a packet of another version, or with wrong content,');
+    else
+      this.complain(connection, 'Ignoring a malformed packet, or one of an unsupported version,');
   }
 
   onBadPacket(connection: BusConnection): void {

@@ -70,6 +70,7 @@ const Extension = {
   ClientPort: 6,
   ClientTlsPort: 7,
   OpenSlots: 0x7273,
+  Secret: 0x7274,
 } as const;
 /**
  * Open slots are sent in groups: partner's node ID, 1 if migrating (2 bytes), count (2), then the
@@ -172,6 +173,7 @@ function extensionsOf(extensions: Extensions): Buffer[] {
     all.push(buf);
   }
   if (shardId !== undefined) all.push(extension(Extension.ShardId, shardId));
+  if (extensions.secret !== undefined) all.push(extension(Extension.Secret, extensions.secret));
   if (clientAddress !== undefined) all.push(...clientAddressExtensions(clientAddress));
   if (openSlots !== undefined)
     all.push(extension(Extension.OpenSlots, openSlots.map(encodeGroup).join('')));
@@ -327,6 +329,7 @@ function readExtensions(buf: Buffer, begin: number, count: number): Extensions |
   let hostname: string | undefined;
   let nodeName: string | undefined;
   let shardId: string | undefined;
+  let secret: string | undefined;
   let openSlots: OpenSlots[] | undefined;
   let clientAddress: ClientAddress | undefined;
   const forgotten: { id: string; seconds: number }[] = [];
@@ -342,6 +345,7 @@ function readExtensions(buf: Buffer, begin: number, count: number): Extensions |
     else if (type === Extension.NodeName) nodeName = printableName(data);
     else if (type === Extension.OpenSlots) openSlots = readGroups(buf, dataAt, at + length);
     else if (type === Extension.ShardId && ID.test(data)) shardId = data;
+    else if (type === Extension.Secret && ID.test(data)) secret = data;
     else if (type === Extension.Forgotten && length === EXTENSION_HEAD + ID_LENGTH + 8) {
       const seconds = readNumber(buf, dataAt + ID_LENGTH);
       const id = text(buf, dataAt, ID_LENGTH);
@@ -353,7 +357,7 @@ function readExtensions(buf: Buffer, begin: number, count: number): Extensions |
     at += length;
   }
   if (at !== buf.length) return undefined;
-  return { clientAddress, hostname, nodeName, shardId, forgotten, openSlots };
+  return { clientAddress, hostname, nodeName, shardId, secret, forgotten, openSlots };
 }
 
 /** @param ip @param port the extension's data, read as a string and as a number */

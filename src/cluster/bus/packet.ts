@@ -126,6 +126,8 @@ export interface Extensions {
   readonly hostname?: string | undefined;
   readonly nodeName?: string | undefined;
   readonly shardId?: string | undefined;
+  /** respd only: see `ClusterView.secret`. */
+  readonly secret?: string | undefined;
   /** Nodes removed by CLUSTER FORGET, with the remaining time of their ban. */
   readonly forgotten?: readonly { readonly id: string; readonly seconds: number }[];
   /**

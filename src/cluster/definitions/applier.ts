@@ -6,7 +6,7 @@ import { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Client } from '../../server/clients/client.js';
-import type { Entry } from './ledger.js';
+import { AGREED, dropsAnother, type Entry } from './entry.js';
 import type { DefinitionParts } from './parts.js';
 
 export class Applier {
@@ -15,8 +15,6 @@ export class Applier {
   private reply: ReplyWriter | undefined = undefined;
   /** The versions that could not be applied, so that each is logged once. */
   private readonly failed = new Map<string, number>();
-  /** The versions of the drops that have deleted keys elsewhere, but not here. */
-  private readonly kept = new Map<string, number>();
 
   constructor(private readonly parts: DefinitionParts) {}
 
@@ -28,33 +26,27 @@ export class Applier {
 
   /** Adopts those of another master's entries that win, if their content is here or comes with them. */
   merge(entries: readonly Entry[]): void {
-    const { ledger, log, store } = this.parts;
+    const { ledger, store } = this.parts;
     for (const entry of entries) {
       if (!ledger.isNews(entry)) continue;
-      const { content, digest, name, version } = entry;
-      const problem = store.digest(name) === digest ? undefined : this.apply(entry);
-      if (store.digest(name) === digest) {
-        ledger.adopt(entry);
-        this.failed.delete(name);
-      } else if (content !== undefined && this.failed.get(name) !== version) {
-        this.failed.set(name, version);
-        log.warning(
-          `Could not take ${name} from another master: ${problem ?? 'its name is in use'}`,
-        );
-      }
+      const mine = ledger.entry(entry.name);
+      if (dropsAnother(entry, mine)) ledger.adopt({ ...mine!, version: entry.version + 1 });
+      else if (store.digest(entry.name) === entry.digest) ledger.adopt(entry);
+      else if (entry.digest === '') this.drop(entry);
+      else if (entry.content !== undefined && this.freeName(entry))
+        this.update(entry, entry.content);
     }
   }
 
-  /** Fails a client's command if repair has already done the part of it that deletes no keys. @throws ReplyError */
-  checkNotKept(command: string): void {
-    for (const [name, version] of this.kept) {
-      const entry = this.parts.ledger.entry(name);
-      if (entry?.version !== version) this.kept.delete(name);
-      else if (entry.repeats?.includes(command))
-        throw new ReplyError(
-          `ERR This shard has dropped ${name} without deleting its documents. To delete them, create it and drop it again`,
-        );
-    }
+  /** Removes a definition whose TTL has run out on this shard. */
+  expire(name: string): void {
+    const { ledger, log, store } = this.parts;
+    const deletesKeys = ledger.wasCreatedHere(name);
+    if (!deletesKeys && store.hasKeys(name))
+      log.warning(
+        `Keeping the documents of the expired ${name}: it was created before this shard joined`,
+      );
+    this.remove(name, deletesKeys);
   }
 
   /** Removes the definitions that have come back with older data. */
@@ -70,24 +62,50 @@ export class Applier {
     return this.run(this.parts.store.commandsToRemove(name, deletesKeys));
   }
 
-  private apply({
-    content,
-    deletesKeys = false,
-    digest,
-    name,
-    version,
-  }: Entry): string | undefined {
-    const { log, store } = this.parts;
-    if (digest !== '' && content === undefined) return undefined;
-    log.notice(`${digest === '' ? 'Removing' : 'Updating'} ${name} to match another master`);
-    if (content !== undefined) return this.set(name, content);
+  private drop(tombstone: Entry): void {
+    const { ledger, log, store } = this.parts;
+    const { deletesKeys, name, repeats = [] } = tombstone;
+    log.notice(`Removing ${name} to match another master`);
     // Another shard's word is never enough to delete keys. Here, this shard's own TTL has run out as well.
-    if (deletesKeys && store.isExpired(name)) return this.remove(name, true);
-    if (deletesKeys && store.hasKeys(name)) {
-      this.kept.set(name, version);
-      log.warning(`Keeping the documents of ${name}, although another master has deleted its own`);
+    if (deletesKeys && store.isExpired(name)) this.expire(name);
+    else {
+      if (deletesKeys && store.hasKeys(name))
+        log.warning(
+          `Keeping the documents of ${name}, although another master has deleted its own`,
+        );
+      this.remove(name, false);
     }
-    return this.remove(name, false);
+    // A repeat of the command must not claim to have deleted them.
+    if (store.digest(name) === '')
+      ledger.adopt({ ...tombstone, repeats: deletesKeys ? [] : repeats });
+  }
+
+  /** Where two definitions exclude each other, the cluster's own stays. @returns whether to apply the entry */
+  private freeName({ name, version }: Entry): boolean {
+    const { ledger, log, store } = this.parts;
+    const rivalName = store.rivalOf(name);
+    const rival = rivalName === undefined ? undefined : ledger.entry(rivalName);
+    if (!rival?.digest) return true;
+    if (rival.version > AGREED) return version > AGREED;
+    if (version > AGREED && !rival.isOriginal) {
+      log.warning(`Removing ${rival.name}: the cluster uses its name for ${name}`);
+      this.remove(rival.name, false);
+    }
+    return true;
+  }
+
+  private update(entry: Entry, content: Uint8Array): void {
+    const { ledger, log, store } = this.parts;
+    const { digest, name, version } = entry;
+    log.notice(`Updating ${name} to match another master`);
+    const problem = this.set(name, content) ?? 'its name is in use';
+    if (store.digest(name) === digest) {
+      ledger.adopt(entry);
+      this.failed.delete(name);
+    } else if (this.failed.get(name) !== version) {
+      this.failed.set(name, version);
+      log.warning(`Could not copy ${name} from another master: ${problem}`);
+    }
   }
 
   private set(name: string, content: Uint8Array): string | undefined {

@@ -1,6 +1,6 @@
 /**
  * Orders the changes that clients send to different masters. Each coordinator takes the lock of the reachable
- * master with the lowest node ID. If two disagree about that node, the versions still converge (ledger.ts).
+ * master with the lowest node ID. If two disagree about that node, the versions still converge (entry.ts).
  */
 import type { Work } from '../../datastructs/work.js';
 import type { ClientApi } from '../../server/api/client.js';

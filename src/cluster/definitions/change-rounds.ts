@@ -14,26 +14,19 @@ import type { Work } from '../../datastructs/work.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { READ_ONLY } from '../../server/execution/gate.js';
 import type { Reply } from '../../server/network/resp-client.js';
-import { Attempt, errorAt, orderedCommands, Retry, shardName } from '../fan-out/attempt.js';
+import { Attempt, errorAt, Retry, shardCommands, shardName } from '../fan-out/attempt.js';
 import { byId } from '../fan-out/layout.js';
 import { PeerFailure, type PeerRequest } from '../fan-out/peer-links.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { Applier } from './applier.js';
 import type { ChangeLock } from './change-lock.js';
 import { byName, type Exchanges, failureOf, type Outcome } from './exchanges.js';
-import type { Entry } from './ledger.js';
+import type { Commit } from './ledger.js';
 import type { DefinitionParts } from './parts.js';
 
-const NEEDS_ALL = '. Deleting documents needs all shards';
+const INCOMPLETE = 'The change has not reached all shards yet';
 
-export interface Commit {
-  /** The new versions. */
-  readonly entries: readonly Entry[];
-  /** The coordinator's digests of those definitions before the command. */
-  readonly before: readonly string[];
-}
-
-export type ChangeQuestion = Commit | 'check';
+export type ChangeRequest = Commit | 'check';
 
 export interface ChangeParts extends DefinitionParts {
   readonly applier: Applier;
@@ -68,11 +61,8 @@ export class ChangeRounds {
     yield* this.ask('check');
     yield* this.exchange([...this.others]);
     if (deletesKeys()) {
-      this.requireAll(NEEDS_ALL);
+      this.requireAll('. Deleting documents needs all shards');
       yield* this.freeze();
-      // The exchange may have dropped the index on a master that missed an earlier run of this command.
-      yield* this.ask('check');
-      this.requireAll(NEEDS_ALL);
     } else if (2 * this.down.size > this.holders.length)
       this.requireAll('. A change needs at least half of the masters');
     yield* waits.until(() => applier.mayWrite);
@@ -81,27 +71,34 @@ export class ChangeRounds {
 
   /** Repeats on the other masters what this one has done. @throws ReplyError */
   *commit(commit: Commit): Work {
-    const { entries } = commit;
     try {
-      const replies = yield* this.ask(commit);
-      const behind = [...this.others].filter((node) => replies.get(node) !== 1);
-      for (const node of this.frozen === undefined ? [] : behind)
-        this.leaveOut(node, new PeerFailure('other', `could not drop ${entries[0]!.name}`));
-      for (const [node, outcome] of yield* this.exchange(behind)) {
+      for (const [node, outcome] of yield* this.exchange(yield* this.send(commit))) {
         if (outcome instanceof PeerFailure) continue;
         const theirs = byName(outcome.entries);
-        const lacking = entries.find(
+        const lacking = commit.entries.find(
           ({ name, version }) => (theirs.get(name)?.version ?? 0) < version,
         );
         if (lacking)
           this.leaveOut(node, new PeerFailure('other', `could not change ${lacking.name}`));
       }
-      if (this.frozen !== undefined) this.requireAll('');
     } catch (error) {
-      if (!(error instanceof ReplyError)) throw error;
-      const kept = this.frozen === undefined ? '' : ', and those keep their documents';
-      throw new ReplyError(`${error.text}. The change has not reached all shards yet${kept}`);
+      throw extended(error, INCOMPLETE);
     }
+  }
+
+  /** Like `commit`, for a drop that deletes keys. No exchange can make up for it. @param command its digest */
+  *commitDeletion(commit: Commit, command: string): Work {
+    const { exchanges, ledger, waits } = this.parts;
+    const tombstone = commit.entries[0]!;
+    try {
+      for (const node of yield* this.send(commit))
+        this.leaveOut(node, new PeerFailure('other', `could not drop ${tombstone.name}`));
+      this.requireAll('');
+    } catch (error) {
+      throw extended(error, `${INCOMPLETE}, and those may keep their documents`);
+    }
+    ledger.confirm(tombstone, command);
+    yield* waits.all([...this.others], (node, onEnd) => exchanges.run(node, onEnd));
   }
 
   close(): void {
@@ -134,9 +131,15 @@ export class ChangeRounds {
     }
   }
 
-  private ask(question: ChangeQuestion): Work<Map<ClusterNode, Reply | PeerFailure>> {
+  /** @returns the masters that have answered without applying it */
+  private *send(commit: Commit): Work<ClusterNode[]> {
+    const replies = yield* this.ask(commit);
+    return [...this.others].filter((node) => replies.get(node) !== 1);
+  }
+
+  private ask(shardRequest: ChangeRequest): Work<Map<ClusterNode, Reply | PeerFailure>> {
     const { call, links } = this.parts;
-    const commands = orderedCommands(call, question, 'unchecked');
+    const commands = shardCommands(call, shardRequest, 'unchecked');
     return this.round([...this.others], (node, onEnd) =>
       links.send({ node, commands, timeoutMs: this.timeoutMs, onEnd }),
     );
@@ -173,7 +176,13 @@ export class ChangeRounds {
   private *freeze(): Work {
     const { parts, timeoutMs } = this;
     const nodes = [parts.view.myself, ...this.others];
-    this.frozen = new Attempt(parts, { part: undefined!, nodes, mode: 'frozen', timeoutMs });
+    this.frozen = new Attempt(parts, {
+      part: undefined!,
+      nodes,
+      mode: 'frozen',
+      needsAll: true,
+      timeoutMs,
+    });
     try {
       yield* this.frozen.freeze();
     } catch (error) {
@@ -194,4 +203,8 @@ export class ChangeRounds {
     const [sentence] = this.down.values();
     if (sentence !== undefined) throw new ReplyError(`CLUSTERDOWN ${sentence}${consequence}`);
   }
+}
+
+function extended(error: unknown, sentence: string): unknown {
+  return error instanceof ReplyError ? new ReplyError(`${error.text}. ${sentence}`) : error;
 }

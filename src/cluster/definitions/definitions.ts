@@ -2,15 +2,18 @@
  * Implements `DefinitionsApi`: keeps a module's definitions equal on all masters. It is loaded once this node or
  * another has any.
  *
- *     ledger.ts          versions and tombstones        exchanges.ts   anti-entropy between two nodes
- *     change-rounds.ts   a client's change              applier.ts     applying another master's version
+ *     entry.ts    versions and identities     change-rounds.ts   a client's change
+ *     ledger.ts   this node's versions        exchanges.ts       anti-entropy between two nodes
+ *     expiry.ts   TEMPORARY indexes           applier.ts         applying another master's version
  *
  * Invariants:
  *  - Anti-entropy never deletes a key. A client's command deletes keys while it runs, and fails unless it has
  *    reached every shard.
- *  - A TEMPORARY index deletes a shard's keys only once it has expired on that shard. It is copied to other
- *    shards only if a client has created it for the whole cluster.
- *  - What a node does before it joins has no version, and so replaces or drops nothing in the cluster.
+ *  - A drop applies to the definition that was dropped and to its predecessors, not to others of that name.
+ *  - A TEMPORARY index deletes a shard's keys only if a client has created it for that shard, and only once it has
+ *    expired there.
+ *  - What a node does before it joins replaces or drops nothing in the cluster.
+ *  - Masters that can reach each other end up with the same definitions, or report a conflict.
  */
 import { createHash } from 'node:crypto';
 import type { Work } from '../../datastructs/work.js';
@@ -27,22 +30,19 @@ import {
 import { NodeFlag } from '../bus/packet.js';
 import { errorAt, shardName } from '../fan-out/attempt.js';
 import type { FanOut } from '../fan-out/fan-out.js';
+import { UNDECODABLE_REQUEST } from '../fan-out/messages.js';
 import { PeerFailure } from '../fan-out/peer-links.js';
+import { Waits } from '../fan-out/waits.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import { Applier } from './applier.js';
 import { ChangeLock } from './change-lock.js';
-import {
-  type ChangeParts,
-  type ChangeQuestion,
-  ChangeRounds,
-  type Commit,
-} from './change-rounds.js';
+import { type ChangeParts, type ChangeRequest, ChangeRounds } from './change-rounds.js';
+import { areEntries, type Entry } from './entry.js';
 import { Exchanges, type Outcome } from './exchanges.js';
-import { type Entry, Ledger, type Stamp } from './ledger.js';
-import { Waits } from './waits.js';
+import { Expiry } from './expiry.js';
+import { type Commit, Ledger } from './ledger.js';
 
 const NODE_SCOPE = new ReplyError('ERR cluster-query-scope is node');
-const EXPIRY_RETRY_MS = 1000;
 
 /** What the node provides. */
 interface Host {
@@ -59,10 +59,7 @@ export class Definitions implements DefinitionsApi {
   private readonly parts: ChangeParts;
   private isUnsaved = false;
   private wasMaster: boolean;
-  /** The definitions that have expired here, and wait for the other shards' idle times. */
-  private readonly expiring = new Set<string>();
-  /** Monotonic time of the next request for those. */
-  private expiryMs = 0;
+  private readonly expiry: Expiry;
 
   constructor(
     private readonly fanOut: FanOut,
@@ -70,22 +67,17 @@ export class Definitions implements DefinitionsApi {
   ) {
     const { call, turn, view } = fanOut.parts;
     const store = call.server.modules.definitions();
-    const ledger = new Ledger(
-      store,
-      host.lines,
-      () => view.myself.isVoter,
-      () => {
-        this.isUnsaved = true;
-        turn.schedule();
-      },
-    );
+    const ledger = new Ledger(fanOut.parts, store, host.lines, () => {
+      this.isUnsaved = true;
+      turn.schedule();
+    });
     const parts = { ...fanOut.parts, ledger, store, waits: new Waits(fanOut.parts) };
     const applier = new Applier(parts);
     const exchanges = new Exchanges(parts, applier);
     this.parts = { ...parts, applier, exchanges, lock: new ChangeLock(parts) };
     this.wasMaster = view.myself.isMaster;
-    // Version 0.3.0 recorded versions on such a node.
-    if (this.isOutsideCluster) ledger.forget();
+    this.expiry = new Expiry(this.parts);
+    this.detachIfAlone();
   }
 
   /** The ledger's lines for nodes.conf. */
@@ -105,10 +97,11 @@ export class Definitions implements DefinitionsApi {
     const { exchanges, ledger, view } = this.parts;
     const { isMaster } = view.myself;
     if (isMaster && !this.wasMaster) {
-      ledger.doubtRevived();
-      exchanges.spread('all');
+      ledger.invalidateTombstones();
+      exchanges.broadcast('all');
     }
     this.wasMaster = isMaster;
+    this.detachIfAlone();
   }
 
   beforeSleep(): void {
@@ -117,14 +110,16 @@ export class Definitions implements DefinitionsApi {
     exchanges.resume();
     waits.poll();
     if (!this.isUnsaved) return;
+    this.detachIfAlone();
     this.isUnsaved = false;
     this.host.save(this.lines);
     this.announce();
-    exchanges.spread('replicas');
+    exchanges.broadcast('replicas');
     exchanges.startPending();
   }
 
   tick(): void {
+    this.detachIfAlone();
     this.announce();
     this.parts.exchanges.tick();
     this.parts.exchanges.resume();
@@ -134,6 +129,7 @@ export class Definitions implements DefinitionsApi {
   /** After CLUSTER RESET: the versions mean nothing in another cluster. */
   reset(): void {
     this.parts.ledger.forget();
+    this.detachIfAlone();
   }
 
   /** Runs the current command, which gives this node slots, once the node has met the other masters. */
@@ -142,7 +138,7 @@ export class Definitions implements DefinitionsApi {
     exchanges.meet();
     if (!call.canBlock || !exchanges.isMeeting) run();
     else
-      call.server.longReads.run(
+      call.server.longReads.runChange(
         (function* () {
           yield* waits.until(() => !exchanges.isMeeting);
           run();
@@ -158,56 +154,35 @@ export class Definitions implements DefinitionsApi {
   // ---- DefinitionsApi
 
   change(change: DefinitionChange, cannotBlock: string): void {
-    const { acl, call, exchanges } = this.parts;
-    if (this.fanOut.steps.orderOf(call.client) !== undefined) this.serve(change);
-    else if (!this.isShared(call))
-      replyToChange(
-        call.reply,
-        this.runAlone(() => change.run()),
-      );
+    const { acl, call } = this.parts;
+    if (this.fanOut.steps.requestOf(call.client) !== undefined) this.serve(change);
+    else if (!this.isShared(call)) this.runLocally(() => replyToChange(call.reply, change.run()));
     // The library's calls cannot wait for other nodes.
-    else if (this.fanOut.role === 'alone' || call.client.user === acl.superuser) {
-      const siblings = change.deletesKeys() ? this.prepareSiblings() : [];
-      const { count, entries } = this.runFirst(change);
-      if (entries.length > 0) exchanges.spread('all');
-      for (const sibling of siblings) sibling.dropWithKeys(entries);
-      replyToChange(call.reply, count);
-    } else if (!call.canBlock) throw new ReplyError(cannotBlock);
-    else call.server.longReads.run(this.coordinate(change));
+    else if (this.fanOut.role === 'alone' || call.client.user === acl.superuser)
+      this.runSynchronously(change);
+    else if (!call.canBlock) throw new ReplyError(cannotBlock);
+    else call.server.longReads.runChange(this.coordinate(change));
   }
 
   flush(run: () => void): void {
-    const { call, exchanges, log, view } = this.parts;
+    const { call, exchanges, ledger, log, view } = this.parts;
     // A master without slots is usually flushed in order to leave the cluster.
     if (!this.isShared(call) || !view.myself.isVoter || !mayRemoveAll(this.parts))
-      this.runAlone(run);
-    else if (this.stamped(run, {}).entries.length > 0) {
+      this.runLocally(run);
+    else if (ledger.record(run, {}).entries.length > 0) {
       log.notice("The flush removes this master's search definitions from the whole cluster");
-      exchanges.spread('all');
+      exchanges.broadcast('all');
     }
   }
 
   expire(name: string): boolean {
-    const { clock, exchanges, view } = this.parts;
-    if (!exchanges.isEnabled || view.all.filter((node) => node.isMaster).length === 1) return false;
-    this.expiring.add(name);
-    if (clock.monotonicNow() < this.expiryMs) return true;
-    this.expiryMs = Number.POSITIVE_INFINITY;
-    const nodes = this.otherHolders;
-    const outcomes: Outcome[] = [];
-    if (nodes.length === 0) this.endExpiry(outcomes);
-    for (const node of nodes) {
-      exchanges.run(node, (outcome) => {
-        if (outcomes.push(outcome) === nodes.length) this.endExpiry(outcomes);
-      });
-    }
-    return true;
+    return this.expiry.start(name);
   }
 
   *catchUp(): Work {
     const { clock, config, exchanges, store, view, waits } = this.parts;
     const { master } = view.myself;
-    const nodes = master === undefined ? this.otherHolders : [master];
+    const nodes = master === undefined ? exchanges.otherHolders : [master];
     const outcomes = yield* waits.all<ClusterNode, Outcome>(nodes, (node, onEnd) =>
       exchanges.run(node, onEnd),
     );
@@ -233,25 +208,36 @@ export class Definitions implements DefinitionsApi {
     } else if (args.is(2, 'UNLOCK')) {
       lock.release(client);
       reply.ok();
-    } else if (args.is(2, 'LOCK')) call.server.longReads.run(this.grantLock());
+    } else if (args.is(2, 'LOCK')) call.server.longReads.runChange(this.grantLock());
     else throw SYNTAX_ERROR;
   }
 
   // ---- changes
 
-  private get otherHolders(): ClusterNode[] {
-    const { layout, view } = this.parts;
-    return layout.holders.filter((node) => node !== view.myself && node.isRespd);
-  }
-
   /** Whether the command's changes are meant for the whole cluster. */
   private isShared(call: Call): boolean {
-    return this.parts.exchanges.isEnabled && !this.isOutsideCluster && this.isClients(call);
+    return this.parts.exchanges.isEnabled && this.isClients(call);
   }
 
-  private get isOutsideCluster(): boolean {
-    const { all, myself } = this.parts.view;
-    return !myself.isVoter && all.every((node) => node === myself || node.is(NodeFlag.Handshake));
+  private detachIfAlone(): void {
+    const { exchanges, ledger, view } = this.parts;
+    const isAlone = view.all.every((node) => node === view.myself || node.is(NodeFlag.Handshake));
+    if (isAlone && exchanges.isEnabled) ledger.detach();
+  }
+
+  /** For a command that cannot wait for other nodes, or need not. Nodes in this process answer at once. */
+  private runSynchronously(change: DefinitionChange): void {
+    const { call, exchanges, ledger } = this.parts;
+    for (const { id } of exchanges.otherHolders) {
+      const other = this.host.sibling(id)?.parts.exchanges;
+      if (other?.isEnabled) other.pushTo(exchanges);
+    }
+    const siblings = change.deletesKeys() ? this.prepareSiblings() : [];
+    const { count, entries } = this.runFirst(change);
+    if (entries.length > 0) exchanges.broadcast('all');
+    for (const sibling of siblings) sibling.dropWithKeys(entries);
+    if (entries[0]?.deletesKeys) ledger.confirm(entries[0], digestOfCommand(call));
+    replyToChange(call.reply, count);
   }
 
   /** For a synchronous call that deletes keys: gives the other shards this node's definitions. @throws ReplyError */
@@ -285,13 +271,10 @@ export class Definitions implements DefinitionsApi {
     return !isReplayed && !isObeyed(client) && client !== applier.client && view.myself.isMaster;
   }
 
-  private runAlone<Result>(run: () => Result): Result {
+  private runLocally(run: () => void): void {
     const { call, ledger } = this.parts;
-    if (ledger.isEmpty || !this.isClients(call)) return run();
-    const before = this.digests();
-    const result = run();
-    ledger.forget(this.changedSince(before));
-    return result;
+    if (ledger.isEmpty || !this.isClients(call)) run();
+    else ledger.bypass(run);
   }
 
   private *grantLock(): Work {
@@ -301,37 +284,37 @@ export class Definitions implements DefinitionsApi {
   }
 
   private *coordinate(change: DefinitionChange): Work {
-    const { call, exchanges, ledger, propagation } = this.parts;
+    const { call, exchanges, propagation } = this.parts;
     change.authorize();
     const rounds = new ChangeRounds(this.parts);
     let isPartlyDone = false;
     try {
-      yield* rounds.prepare(
-        () => change.deletesKeys() || ledger.hasDeletedKeys(digestOfCommand(call)),
-      );
+      yield* rounds.prepare(() => change.deletesKeys());
       const { count, ...commit } = this.runFirst(change);
       if (call.propagating) propagation.afterCommand(call, call.command);
       isPartlyDone = commit.entries.length > 0;
-      if (isPartlyDone) yield* rounds.commit(commit);
+      if (commit.entries[0]?.deletesKeys)
+        yield* rounds.commitDeletion(commit, digestOfCommand(call));
+      else if (isPartlyDone) yield* rounds.commit(commit);
       isPartlyDone = false;
       replyToChange(call.reply, count);
     } finally {
       rounds.close();
-      if (isPartlyDone) exchanges.spread('all');
+      if (isPartlyDone) exchanges.broadcast('all');
     }
   }
 
   /** Runs a client's command on the master that has received it. */
   private runFirst(change: DefinitionChange): Commit & { count: number | undefined } {
-    const { applier, call, ledger, store } = this.parts;
+    const { call, ledger, store } = this.parts;
+    const deletesKeys = change.deletesKeys();
+    // A drop resolves a conflict. Which documents it would delete is ambiguous.
     const conflict =
-      change.kind === 'removes'
+      change.kind === 'removes' && !deletesKeys
         ? undefined
         : this.conflictIn(store.usedBy(call.command.fullName, call.args));
     if (conflict !== undefined) throw new ReplyError(conflict);
     const command = digestOfCommand(call);
-    applier.checkNotKept(command);
-    const deletesKeys = change.deletesKeys();
     let count: number | undefined;
     const run = () => {
       try {
@@ -341,8 +324,8 @@ export class Definitions implements DefinitionsApi {
         if (!isRefusal || !ledger.acceptsRepeat(command)) throw error;
       }
     };
-    const commit = this.stamped(run, {
-      command,
+    const commit = ledger.record(run, {
+      command: deletesKeys ? undefined : command,
       deletesKeys,
       replaces: change.kind === 'replaces',
     });
@@ -351,62 +334,27 @@ export class Definitions implements DefinitionsApi {
 
   /** Another master's round. The reply to a commit is 1 if this node now has the coordinator's content. */
   private serve(change: DefinitionChange): void {
-    const { applier, call, exchanges, ledger, store } = this.parts;
-    const question = this.fanOut.steps.orderOf(call.client)!.question as ChangeQuestion;
+    const { call, exchanges, freezes, ledger, store } = this.parts;
+    const shardRequest = this.fanOut.steps.requestOf(call.client)!.question as ChangeRequest;
     if (!exchanges.isEnabled) throw NODE_SCOPE;
-    applier.checkNotKept(digestOfCommand(call));
-    if (question === 'check') {
+    if (shardRequest === 'check') {
       change.authorize();
       call.reply.ok();
       return;
     }
-    const { before, entries } = question;
+    if (!areEntries(shardRequest?.entries) || !Array.isArray(shardRequest.before))
+      throw UNDECODABLE_REQUEST;
+    const { before, entries } = shardRequest;
     // An exchange may have brought the change already.
     const isNew = entries.every((entry) => ledger.isNews(entry));
-    const fits =
-      change.kind === 'removes'
-        ? store.digest(entries[0]!.name) !== ''
-        : entries.every(({ name }, i) => store.digest(name) === before[i]);
+    const fits = change.deletesKeys()
+      ? // Without its freeze, the coordinator has given up, and has told its client so.
+        freezes.isFrozen && store.digest(entries[0]!.name) === before[0]
+      : entries.every(({ name }, i) => store.digest(name) === before[i]);
     if (isNew && fits) change.run();
     const isEqual = entries.every(({ digest, name }) => store.digest(name) === digest);
     if (isNew && isEqual) for (const entry of entries) ledger.adopt(entry);
-    call.reply.int(Number(isNew && isEqual));
-  }
-
-  private endExpiry(outcomes: readonly Outcome[]): void {
-    const { applier, clock, exchanges, ledger, store, view } = this.parts;
-    const isKnown = !outcomes.some((outcome) => outcome instanceof PeerFailure);
-    const mayExpire = isKnown && view.myself.isMaster && applier.mayWrite;
-    this.expiryMs = mayExpire ? 0 : clock.monotonicNow() + EXPIRY_RETRY_MS;
-    for (const name of mayExpire ? this.expiring : []) {
-      if (!store.isExpired(name) || this.conflictIn([name]) !== undefined) continue;
-      const remove = () => applier.remove(name, true);
-      if (ledger.isClusterWide(name)) this.stamped(remove, { deletesKeys: true });
-      else remove();
-      exchanges.spread('all');
-    }
-    this.expiring.clear();
-  }
-
-  /** Gives a new version to whatever `run` changes. */
-  private stamped(run: () => void, stamp: Stamp): Commit {
-    const { clock, ledger } = this.parts;
-    const before = this.digests();
-    run();
-    const names = this.changedSince(before);
-    const entries = ledger.stamp(names, clock.unixMicros(), stamp);
-    return { entries, before: names.map((name) => before.get(name) ?? '') };
-  }
-
-  private digests(): Map<string, string> {
-    const { store } = this.parts;
-    return new Map(store.names().map((name) => [name, store.digest(name)]));
-  }
-
-  private changedSince(before: ReadonlyMap<string, string>): string[] {
-    const after = this.digests();
-    const names = new Set([...before.keys(), ...after.keys()]);
-    return [...names].filter((name) => before.get(name) !== after.get(name));
+    call.reply.int(Number(isNew && fits && isEqual));
   }
 }
 

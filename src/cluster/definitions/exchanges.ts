@@ -8,15 +8,15 @@
  *
  * A master starts an exchange after a change, when a node has connected or changed its role, and on a slow timer.
  */
-import { serialize } from 'node:v8';
 import type { Reply } from '../../server/network/resp-client.js';
 import { NodeFlag } from '../bus/packet.js';
 import { shardName } from '../fan-out/attempt.js';
+import { encode, versionOf } from '../fan-out/codec.js';
 import { UNDECODABLE_REPLY, UNDECODABLE_REQUEST } from '../fan-out/messages.js';
 import { PeerFailure } from '../fan-out/peer-links.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { Applier } from './applier.js';
-import { type Entry, wins } from './ledger.js';
+import { type Entry, wins } from './entry.js';
 import type { DefinitionParts } from './parts.js';
 import { decodeSummary, type Summary } from './summary.js';
 
@@ -62,13 +62,18 @@ export class Exchanges {
     });
   }
 
+  get otherHolders(): ClusterNode[] {
+    const { layout, view } = this.parts;
+    return layout.holders.filter((node) => node !== view.myself && node.isRespd);
+  }
+
   /** The nodes that a master keeps up to date. */
   private get nodes(): ClusterNode[] {
     return this.parts.view.all.filter((node) => this.concerns(node));
   }
 
   /** Schedules an exchange with all nodes, or only with this node's replicas. */
-  spread(to: 'all' | 'replicas'): void {
+  broadcast(to: 'all' | 'replicas'): void {
     for (const node of this.nodes)
       if (to === 'all' || !node.isMaster) this.partnerOf(node).isPending = true;
   }
@@ -112,7 +117,7 @@ export class Exchanges {
     if (!applier.mayWrite || this.parts.freezes.isFrozen) return;
     this.isBehind = false;
     applier.removeRevived();
-    this.spread('all');
+    this.broadcast('all');
     this.startPending();
   }
 
@@ -163,7 +168,7 @@ export class Exchanges {
     const theirs = decodeSummary(message);
     if (theirs === undefined) throw UNDECODABLE_REQUEST;
     this.take(theirs);
-    return serialize(this.summaryOf(this.offerFor(theirs)));
+    return encode(this.summaryOf(this.offerFor(theirs)), versionOf(message));
   }
 
   private concerns(node: ClusterNode): boolean {
@@ -198,7 +203,7 @@ export class Exchanges {
 
   private take({ entries, isMaster, nodeId }: Summary): void {
     const { freezes, ledger, store, view } = this.parts;
-    if (!isMaster) return;
+    if (!isMaster || !view.nodes.has(nodeId)) return;
     if (nodeId === view.myself.master?.id) {
       for (const entry of entries) ledger.mirror(entry);
       ledger.prune();
@@ -207,7 +212,10 @@ export class Exchanges {
     this.resume();
     // A command that deletes keys holds a freeze. Its tombstone must not overtake it and remove the index first.
     const mayOvertake =
-      freezes.isFrozen && entries.some((entry) => entry.deletesKeys && ledger.isNews(entry));
+      freezes.isFrozen &&
+      entries.some(
+        (entry) => entry.deletesKeys && store.digest(entry.name) !== '' && ledger.isNews(entry),
+      );
     if (this.applier.mayWrite && !mayOvertake) this.applier.merge(entries);
     else this.isBehind ||= entries.some((entry) => ledger.isNews(entry));
     for (const { idleMs, name } of entries) if (idleMs !== undefined) store.noteUse(name, idleMs);
@@ -220,9 +228,10 @@ export class Exchanges {
     isRetry = false,
   ): void {
     const { config, links } = this.parts;
+    const summary = this.summaryOf(entries);
     links.send({
       node,
-      commands: [['CLUSTER', 'PEER', 'DEFINITIONS', serialize(this.summaryOf(entries))]],
+      commands: [['CLUSTER', 'PEER', 'DEFINITIONS', (version) => encode(summary, version)]],
       timeoutMs: config.values['cluster-query-timeout'],
       onEnd: (reply) => {
         const failure = failureOf(reply);
@@ -274,7 +283,7 @@ export function failureOf(reply: Reply | PeerFailure): PeerFailure | undefined {
 
 function conflictText(node: ClusterNode, name: string): string {
   return (
-    `${shardName(node)} has a conflicting definition of ${name}. Drop it and create it again, ` +
+    `${shardName(node)} has a conflicting definition of ${name}. Drop it without its documents and create it again, ` +
     'or make the masters agree under cluster-query-scope node'
   );
 }

@@ -1,12 +1,11 @@
 /**
- * One attempt at a cluster-wide query, on its coordinator: the rounds, and the checks that make their answers
- * complete. It ends with a `Retry` if the shards' answers do not fit together (messages.ts has the modes).
+ * One attempt at a cluster-wide query, on its coordinator: the rounds, and the checks that make their replies
+ * complete. It ends with a `Retry` if the shards' replies do not fit together (messages.ts has the modes).
  */
-import { serialize } from 'node:v8';
 import type { Work } from '../../datastructs/work.js';
 import { errorCode, ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ShardAnswer, ShardPart, Shards } from '../../server/api/cluster/fan-out.js';
+import type { ShardPart, ShardReply, Shards } from '../../server/api/cluster/fan-out.js';
 import {
   DefinitionMismatch,
   firstDifference,
@@ -14,21 +13,23 @@ import {
 } from '../../server/api/cluster/used-definitions.js';
 import type { Reply } from '../../server/network/resp-client.js';
 import type { ClusterNode } from '../state/cluster-node.js';
+import { encode } from './codec.js';
 import type { Freeze } from './freezes.js';
 import { byId } from './layout.js';
 import {
-  type Answer,
   MAX_ROUND_BYTES,
   type Mode,
-  type Order,
+  type ReplyMessage,
   type Report,
-  readAnswer,
+  type RequestMessage,
+  readReply,
   TOO_LARGE,
   UNDECODABLE_REPLY,
 } from './messages.js';
 import type { FanOutParts } from './parts.js';
 import { type Command, PeerFailure, type PeerRequest } from './peer-links.js';
 import { runPart } from './run-part.js';
+import { Waits } from './waits.js';
 
 /** The errors of a node that cannot run any query now. */
 const UNAVAILABLE = ['LOADING', 'BUSY', 'MASTERDOWN'];
@@ -44,11 +45,13 @@ export class Retry {
   ) {}
 }
 
-export interface Plan<Question> {
-  readonly part: ShardPart<Question>;
+export interface Plan<ShardRequest> {
+  readonly part: ShardPart<ShardRequest>;
   readonly nodes: readonly ClusterNode[];
   readonly mode: Mode;
   readonly forwards?: boolean;
+  /** Overrides `cluster-query-partial-results`. */
+  readonly needsAll?: boolean;
   /** For each round. */
   readonly timeoutMs: number;
 }
@@ -57,20 +60,24 @@ export function shardName({ id, ip, port, tlsPort }: ClusterNode): string {
   return `Shard ${ip}:${port || tlsPort} (${id})`;
 }
 
-/** Makes another node run the current command, with a question. */
-export function orderedCommands({ args, client }: Call, question: unknown, mode: Mode): Command[] {
-  const order: Order = {
-    question,
+/** Makes another node run the current command, with a shard request. */
+export function shardCommands(
+  { args, client }: Call,
+  shardRequest: unknown,
+  mode: Mode,
+): Command[] {
+  const message: RequestMessage = {
+    question: shardRequest,
     mode,
     user: client.user.name,
     db: client.db.index,
     resp: client.resp,
   };
   const command = Array.from({ length: args.count }, (_, i) => Buffer.from(args.view(i)));
-  return [['CLUSTER', 'PEER', 'ORDER', serialize(order)], command];
+  return [['CLUSTER', 'PEER', 'ORDER', (version) => encode(message, version)], command];
 }
 
-export class Attempt<Question> implements Shards<Question> {
+export class Attempt<ShardRequest> implements Shards<ShardRequest> {
   readonly warnings: string[] = [];
   /** Whether all reports so far have had this node's own digest. */
   isSteady = true;
@@ -80,49 +87,55 @@ export class Attempt<Question> implements Shards<Question> {
   private readonly requests: PeerRequest[] = [];
   private readonly outcomes = new Map<PeerRequest, Reply | PeerFailure>();
   private readonly frozen: PeerRequest[] = [];
+  private readonly waits: Waits;
   private ownFreeze: Freeze | undefined = undefined;
   private roundBytes = 0;
-  private wake = () => {};
 
   constructor(
     private readonly parts: FanOutParts,
-    private readonly plan: Plan<Question>,
+    private readonly plan: Plan<ShardRequest>,
   ) {
     this.digest = parts.layout.digest;
     this.definitions = usedDigests(parts.call);
+    this.waits = new Waits(parts);
   }
 
-  ask<Item>(question: Question): Work<ShardAnswer<Item>[]> {
-    return this.askEach(() => question);
+  ask<Item>(shardRequest: ShardRequest): Work<ShardReply<Item>[]> {
+    return this.askEach(() => shardRequest);
   }
 
-  *askEach<Item>(questionFor: (nodeId: string) => Question | undefined): Work<ShardAnswer<Item>[]> {
+  *askEach<Item>(
+    requestFor: (nodeId: string) => ShardRequest | undefined,
+  ): Work<ShardReply<Item>[]> {
     const { parts } = this;
     const { mode, nodes, part } = this.plan;
-    const asked = new Map<ClusterNode, { question: Question; request?: PeerRequest }>();
+    const asked = new Map<ClusterNode, { shardRequest: ShardRequest; request?: PeerRequest }>();
     this.roundBytes = 0;
     for (const node of nodes) {
-      const question = this.leftOut.has(node) ? undefined : questionFor(node.id);
-      if (question === undefined) continue;
+      const shardRequest = this.leftOut.has(node) ? undefined : requestFor(node.id);
+      if (shardRequest === undefined) continue;
       const isRemote = node !== parts.view.myself;
       asked.set(
         node,
         isRemote
-          ? { question, request: this.send(node, orderedCommands(parts.call, question, mode)) }
-          : { question },
+          ? {
+              shardRequest,
+              request: this.send(node, shardCommands(parts.call, shardRequest, mode)),
+            }
+          : { shardRequest },
       );
     }
     const own = asked.get(parts.view.myself);
-    const ownAnswer = own && (yield* runPart(parts, part, own.question, mode));
-    const answers = new Map<ClusterNode, Answer>();
+    const ownReply = own && (yield* runPart(parts, part, own.shardRequest, mode));
+    const replies = new Map<ClusterNode, ReplyMessage>();
     for (const [node, { request }] of asked) {
-      const answer = request ? yield* this.answerTo(request) : ownAnswer;
-      if (answer !== undefined) answers.set(node, answer);
+      const reply = request ? yield* this.replyMessageTo(request) : ownReply;
+      if (reply !== undefined) replies.set(node, reply);
     }
-    for (const [node, { report }] of answers) this.check(node, report);
-    for (const [node, { report }] of answers) this.checkDefinitions(node, report);
-    throwErrors(answers);
-    return [...answers].map(([{ id }, { items }]) => ({ nodeId: id, items: items as Item[] }));
+    for (const [node, { report }] of replies) this.check(node, report);
+    for (const [node, { report }] of replies) this.checkDefinitions(node, report);
+    throwErrors(replies);
+    return [...replies].map(([{ id }, { items }]) => ({ nodeId: id, items: items as Item[] }));
   }
 
   /** Stops the migration of keys on all nodes. */
@@ -134,11 +147,11 @@ export class Attempt<Question> implements Shards<Question> {
         let isGranted = false;
         const onGranted = () => {
           isGranted = true;
-          this.wake();
+          this.waits.poll();
         };
         this.ownFreeze = { untilMs: clock.monotonicNow() + leaseMs, onGranted };
         freezes.add(this.ownFreeze);
-        yield* this.until(() => isGranted);
+        yield* this.waits.until(() => isGranted);
       } else {
         const request = this.send(node, [['CLUSTER', 'PEER', 'FREEZE', String(leaseMs)]], true);
         if ((yield* this.replyTo(request)) !== undefined) this.frozen.push(request);
@@ -182,7 +195,7 @@ export class Attempt<Question> implements Shards<Question> {
       takesBytes: (bytes) => (this.roundBytes += bytes) <= MAX_ROUND_BYTES,
       onEnd: (outcome) => {
         this.outcomes.set(request, outcome);
-        this.wake();
+        this.waits.poll();
       },
     };
     this.requests.push(request);
@@ -190,14 +203,10 @@ export class Attempt<Question> implements Shards<Question> {
     return request;
   }
 
-  private *until(isDone: () => boolean): Work {
-    while (!isDone()) yield* this.parts.call.server.longReads.sleep((wake) => (this.wake = wake));
-  }
-
-  /** @returns undefined if the node is left out of a partial answer */
+  /** @returns undefined if the node is left out of a partial result */
   private *replyTo(request: PeerRequest): Work<Reply | undefined> {
     const { outcomes } = this;
-    yield* this.until(() => outcomes.has(request));
+    yield* this.waits.until(() => outcomes.has(request));
     const outcome = outcomes.get(request)!;
     outcomes.delete(request);
     if (this.roundBytes > MAX_ROUND_BYTES) throw TOO_LARGE;
@@ -210,22 +219,23 @@ export class Attempt<Question> implements Shards<Question> {
     return undefined;
   }
 
-  private *answerTo(request: PeerRequest): Work<Answer | undefined> {
+  private *replyMessageTo(request: PeerRequest): Work<ReplyMessage | undefined> {
     const batches = yield* this.replyTo(request);
     if (batches === undefined) return undefined;
-    const answer = yield* readAnswer(batches);
-    if (answer === undefined) this.leaveOut(request.node, UNDECODABLE_REPLY);
-    return answer;
+    const reply = yield* readReply(batches);
+    if (reply === undefined) this.leaveOut(request.node, UNDECODABLE_REPLY);
+    return reply;
   }
 
   private leaveOut(node: ClusterNode, { kind, text }: PeerFailure): void {
     const { config, layout } = this.parts;
-    const { mode, nodes } = this.plan;
+    const { mode, needsAll, nodes } = this.plan;
     const sentence = `${shardName(node)} ${text}`;
     const isReplaced = this.digest !== layout.digest && !layout.holders.includes(node);
     if (mode !== 'unchecked' && (kind === 'transient' || isReplaced)) throw new Retry(sentence);
     this.leftOut.add(node);
-    if (!config.values['cluster-query-partial-results'] || this.leftOut.size === nodes.length)
+    const mayBePartial = config.values['cluster-query-partial-results'] && !needsAll;
+    if (!mayBePartial || this.leftOut.size === nodes.length)
       throw new ReplyError(`${kind === 'down' ? 'CLUSTERDOWN' : 'ERR'} ${sentence}`);
     this.warnings.push(`The result is partial. ${sentence}`);
   }
@@ -238,9 +248,9 @@ export class Attempt<Question> implements Shards<Question> {
       throw new DefinitionMismatch(`ERR ${shardName(node)} has a different definition of ${name}`);
   }
 
-  private check(node: ClusterNode, { digest, holders = [], obstacle }: Report): void {
+  private check(node: ClusterNode, { digest, holders = [], obstacle: retryReason }: Report): void {
     const { mode, nodes } = this.plan;
-    if (obstacle !== undefined) throw new Retry(`${shardName(node)} ${obstacle}`);
+    if (retryReason !== undefined) throw new Retry(`${shardName(node)} ${retryReason}`);
     const disagreement = () =>
       `${shardName(node)} disagrees with this node about the owners of slots`;
     this.isSteady &&= digest !== '' && digest === this.digest;
@@ -257,11 +267,11 @@ export class Attempt<Question> implements Shards<Question> {
 }
 
 /** An error that all shards agree on, such as a syntax error, is the command's own. */
-function throwErrors(answers: ReadonlyMap<ClusterNode, Answer>): void {
-  for (const [node, { report }] of answers) {
+function throwErrors(replies: ReadonlyMap<ClusterNode, ReplyMessage>): void {
+  for (const [node, { report }] of replies) {
     const { error } = report;
     if (error === undefined) continue;
-    const isCommon = [...answers.values()].every((other) => other.report.error === error);
+    const isCommon = [...replies.values()].every((other) => other.report.error === error);
     throw isCommon ? new ReplyError(error) : errorAt(node, error);
   }
 }

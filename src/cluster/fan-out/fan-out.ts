@@ -1,12 +1,13 @@
 /**
  * Implements `FanOutApi`: cluster-wide queries. This file chooses the nodes and repeats an attempt until the
- * shards' answers fit together.
+ * shards' replies fit together.
  *
  *     attempt.ts      the coordinator's rounds and checks     run-part.ts     a shard's part
  *     peer-links.ts   connections to other nodes              peer-steps.ts   their other end
  *     layout.ts       which node has which slots              freezes.ts      holding migrations
+ *     messages.ts     what a round sends                      codec.ts        its wire format
  *
- * Normally no slot is migrating, which the shards confirm in their answers at no further cost. Otherwise the
+ * Normally no slot is migrating, which the shards confirm in their replies at no further cost. Otherwise the
  * query runs again, with all migrations held. Later queries then start that way, until one finds none.
  */
 import type { Work } from '../../datastructs/work.js';
@@ -28,11 +29,12 @@ import type { ClusterView } from '../state/view.js';
 import { Attempt, Retry } from './attempt.js';
 import { Freezes } from './freezes.js';
 import { Layout } from './layout.js';
-import { type Mode, writeAnswer } from './messages.js';
+import { type Mode, writeReply } from './messages.js';
 import type { FanOutParts } from './parts.js';
 import { PeerLinks } from './peer-links.js';
 import { PeerSteps } from './peer-steps.js';
 import { runPart } from './run-part.js';
+import { Waits } from './waits.js';
 
 /** Further attempts wait for a change of the cluster state, or for RETRY_MS. */
 const IMMEDIATE_ATTEMPTS = 8;
@@ -46,8 +48,10 @@ export class FanOut implements FanOutApi {
   readonly parts: FanOutParts;
   readonly steps: PeerSteps;
   private expectsMigration = false;
-  /** Wakes the queries that wait for their next attempt. */
-  private readonly retries = new Set<() => void>();
+  /** The queries that wait for their next attempt. */
+  private readonly retries: Waits;
+  /** How often the cluster state has changed. */
+  private changeCount = 0;
   private warnedMs = 0;
 
   constructor(parts: ClusterParts, view: ClusterView, moves: SlotMoves) {
@@ -60,6 +64,7 @@ export class FanOut implements FanOutApi {
       links: new PeerLinks(parts, view),
     };
     this.steps = new PeerSteps(this.parts);
+    this.retries = new Waits(parts);
     parts.routes.holdsMigration = () => freezes.holdsMigration();
   }
 
@@ -68,7 +73,8 @@ export class FanOut implements FanOutApi {
   /** Called when the cluster state has changed. */
   changed(): void {
     this.parts.layout.changed();
-    for (const wake of this.retries) wake();
+    this.changeCount++;
+    this.retries.poll();
   }
 
   beforeSleep(): void {
@@ -97,28 +103,28 @@ export class FanOut implements FanOutApi {
   get role(): FanOutRole {
     const { call, config, layout, view } = this.parts;
     const { client, isReplayed } = call;
-    if (this.steps.orderOf(client) !== undefined) return 'shard';
+    if (this.steps.requestOf(client) !== undefined) return 'shard';
     if (isReplayed || isObeyed(client) || config.values['cluster-query-scope'] === 'node')
       return 'alone';
     return layout.holders.every((node) => node === view.shardMaster) ? 'alone' : 'coordinator';
   }
 
-  *serve<Question>(part: ShardPart<Question>): Work {
+  *serve<ShardRequest>(part: ShardPart<ShardRequest>): Work {
     const { call } = this.parts;
-    const { mode, question } = this.steps.orderOf(call.client)!;
-    const answer = yield* runPart(this.parts, part, question as Question, mode);
-    yield* call.server.longReads.reply((reply) => writeAnswer(reply, answer));
+    const { mode, question: shardRequest, version } = this.steps.requestOf(call.client)!;
+    const message = yield* runPart(this.parts, part, shardRequest as ShardRequest, mode);
+    yield* call.server.longReads.reply((reply) => writeReply(reply, message, version));
   }
 
-  *gather<Question, Result>(
-    part: ShardPart<Question>,
-    merge: (shards: Shards<Question>) => Work<Result>,
+  *gather<ShardRequest, Result>(
+    part: ShardPart<ShardRequest>,
+    merge: (shards: Shards<ShardRequest>) => Work<Result>,
     { cannotBlock, forwards = false, graceMs = 0, nodeIds }: GatherOptions,
   ): Work<Result> {
     const { call, clock, config, layout, scripting } = this.parts;
     if (call.client === scripting.synchronousClient && !call.inScript) throw SYNCHRONOUS;
     if (!call.canBlock) throw new ReplyError(cannotBlock);
-    const patienceMs = config.values['cluster-query-timeout'];
+    const timeoutMs = config.values['cluster-query-timeout'];
     const missed = new Set<ClusterNode>();
     let deadlineMs: number | undefined;
     for (let count = 1; ; count++) {
@@ -129,7 +135,7 @@ export class FanOut implements FanOutApi {
         nodes,
         mode,
         forwards,
-        timeoutMs: patienceMs + graceMs,
+        timeoutMs: timeoutMs + graceMs,
       });
       try {
         if (mode === 'frozen') yield* attempt.freeze();
@@ -140,13 +146,13 @@ export class FanOut implements FanOutApi {
         return result;
       } catch (error) {
         if (!(error instanceof Retry)) throw error;
-        deadlineMs ??= clock.monotonicNow() + patienceMs;
+        deadlineMs ??= clock.monotonicNow() + timeoutMs;
         if (clock.monotonicNow() > deadlineMs) throw new ReplyError(`TRYAGAIN ${error.reason}`);
         if (error.missed) missed.add(error.missed);
       } finally {
         attempt.close();
       }
-      if (count >= IMMEDIATE_ATTEMPTS) yield* this.pause(call);
+      if (count >= IMMEDIATE_ATTEMPTS) yield* this.pause();
     }
   }
 
@@ -172,18 +178,18 @@ export class FanOut implements FanOutApi {
     return node;
   }
 
-  private *pause({ server }: Call): Work {
+  private *pause(): Work {
+    const { changeCount, retries } = this;
     const { clock } = this.parts;
-    let wake = () => {};
-    const timer = clock.setTimer(() => wake(), RETRY_MS);
+    let isOver = false;
+    const timer = clock.setTimer(() => {
+      isOver = true;
+      retries.poll();
+    }, RETRY_MS);
     try {
-      yield* server.longReads.sleep((given) => {
-        wake = given;
-        this.retries.add(wake);
-      });
+      yield* retries.until(() => isOver || this.changeCount !== changeCount);
     } finally {
       clock.clearTimer(timer);
-      this.retries.delete(wake);
     }
   }
 

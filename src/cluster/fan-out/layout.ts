@@ -1,6 +1,6 @@
 /**
  * What a node knows about the placement of keys. A coordinator compares the shards' layouts with its own, to
- * find out whether their answers cover each key exactly once.
+ * find out whether their replies cover each key exactly once.
  */
 import { createHash } from 'node:crypto';
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';

@@ -1,13 +1,13 @@
 /**
- * The messages of a round, in V8's serialization format. A shard's reply is an array of bulk strings: its
- * items in batches, so that both ends can yield between two batches. The first batch starts with the report,
- * because each call of V8's serializer is costly, above all for the garbage collector.
+ * The messages of a round, and their validation. codec.ts has their format. A shard's reply is an array of bulk
+ * strings: its items in batches, so that both ends can yield between two batches. The first batch starts with
+ * the report.
  */
-import { deserialize, serialize } from 'node:v8';
+import { isMap } from 'node:util/types';
 import type { Work } from '../../datastructs/work.js';
-import { HeapMark, processHeap } from '../../platform/heap-gauge.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
+import { decode, encode, versionOf } from './codec.js';
 import { PeerFailure } from './peer-links.js';
 
 /** The most bytes that the shards may send in one round, together. */
@@ -15,8 +15,7 @@ export const MAX_ROUND_BYTES = 256 * 1024 * 1024;
 export const TOO_LARGE = new ReplyError(
   `ERR The shards' results are too large: the limit is ${MAX_ROUND_BYTES} bytes`,
 );
-const HEAP_FULL = new ReplyError("OOM The shards' results do not fit into the JavaScript heap");
-const UNDECODABLE = 'cannot be decoded. Run the same versions of respd and Node.js on all nodes';
+const UNDECODABLE = 'cannot be decoded. Run the same version of respd on all nodes';
 export const UNDECODABLE_REQUEST = new ReplyError(`ERR The calling node's request ${UNDECODABLE}`);
 export const UNDECODABLE_REPLY = new PeerFailure('other', `has sent a reply that ${UNDECODABLE}`);
 const BATCH_BYTES = 32 * 1024;
@@ -27,9 +26,11 @@ const MAX_BATCH_ITEMS = 256;
  * How a round makes sure that it sees each key once. `steady`: all nodes must report the same layout, with no
  * migration. `frozen`: no key can migrate (freezes.ts). `unchecked`: the round reads from the shards' cursors.
  */
-export type Mode = 'steady' | 'frozen' | 'unchecked';
+export type Mode = (typeof MODES)[number];
+const MODES = ['steady', 'frozen', 'unchecked'] as const;
 
-export interface Order {
+export interface RequestMessage {
+  /** The module's shard request. The field's name is part of the wire format. */
   readonly question: unknown;
   readonly mode: Mode;
   readonly user: string;
@@ -37,12 +38,20 @@ export interface Order {
   readonly resp: number;
 }
 
+export interface ReceivedRequest extends RequestMessage {
+  /** The codec's version for the reply. */
+  readonly version: number;
+}
+
 export interface Report {
   /** `Layout.digest`, if it was the same before and after the part; otherwise ''. */
   readonly digest: string;
   /** `Layout.holders` with their config epochs, in the mode `frozen`. */
   readonly holders?: readonly (readonly [id: string, epoch: number])[] | undefined;
-  /** Why the round must be repeated, as the predicate of a sentence about the shard. */
+  /**
+   * The retry reason: why the round must be repeated, as the predicate of a sentence about the shard. The field's
+   * name is part of the wire format.
+   */
   readonly obstacle?: string | undefined;
   /** The digests of the definitions that the part has used, by name. */
   readonly definitions?: ReadonlyMap<string, string>;
@@ -50,18 +59,22 @@ export interface Report {
   readonly error?: string | undefined;
 }
 
-export interface Answer {
+export interface ReplyMessage {
   readonly report: Report;
   readonly items: readonly unknown[];
 }
 
-export function* writeAnswer(reply: ReplyWriter, { items, report }: Answer): Work {
+export function* writeReply(
+  reply: ReplyWriter,
+  { items, report }: ReplyMessage,
+  version: number,
+): Work {
   const batches: Buffer[] = [];
   let bytes = 0;
   for (let at = 0, count = FIRST_BATCH_ITEMS; at === 0 || at < items.length; ) {
     if (at > 0) yield;
     const slice = items.slice(at, at + count);
-    const batch = serialize(at === 0 ? [report, ...slice] : slice);
+    const batch = encode(at === 0 ? [report, ...slice] : slice, version);
     batches.push(batch);
     bytes += batch.length;
     if (bytes > MAX_ROUND_BYTES) throw TOO_LARGE;
@@ -75,28 +88,39 @@ export function* writeAnswer(reply: ReplyWriter, { items, report }: Answer): Wor
   }
 }
 
-/** @returns undefined if the message is damaged, or in a format that this Node.js cannot read */
-export function decode(message: unknown): unknown {
-  try {
-    return deserialize(message as Uint8Array);
-  } catch {
-    return undefined;
-  }
+/** @returns undefined if the message is not a valid request */
+export function readRequest(message: Uint8Array): ReceivedRequest | undefined {
+  const request = decode(message) as RequestMessage | undefined;
+  const isValid =
+    typeof request?.user === 'string' &&
+    MODES.includes(request.mode) &&
+    Number.isInteger(request.db) &&
+    (request.resp === 2 || request.resp === 3);
+  return isValid ? { ...request, version: versionOf(message) } : undefined;
+}
+
+function isReport(report: Report | undefined): boolean {
+  if (typeof report?.digest !== 'string') return false;
+  const { definitions, error = '', holders = [], obstacle } = report;
+  return (
+    typeof error === 'string' &&
+    (obstacle === undefined ? isMap(definitions) : typeof obstacle === 'string') &&
+    Array.isArray(holders) &&
+    holders.every((each) => Array.isArray(each) && typeof each[1] === 'number')
+  );
 }
 
 /** @returns undefined if a batch cannot be decoded */
-export function* readAnswer(batches: unknown): Work<Answer | undefined> {
+export function* readReply(batches: unknown): Work<ReplyMessage | undefined> {
   if (!Array.isArray(batches)) return undefined;
   const first = decode(batches[0]);
-  if (!Array.isArray(first) || typeof first[0]?.digest !== 'string') return undefined;
+  if (!Array.isArray(first) || !isReport(first[0])) return undefined;
   const [report, ...items] = first as [Report, ...unknown[]];
   for (let i = 1; i < batches.length; i++) {
     yield;
-    processHeap.look();
-    if (processHeap.isAbove(HeapMark.Exhausted)) throw HEAP_FULL;
     const batch = decode(batches[i]);
     if (!Array.isArray(batch)) return undefined;
-    items.push(...batch);
+    for (const item of batch) items.push(item);
   }
   return { report, items };
 }

@@ -10,7 +10,6 @@
  *
  * `masterauth` is sent before LOGIN, but only while the bus confirms that B is at that address.
  */
-import { randomBytes } from 'node:crypto';
 import type { TimerHandle } from '../../server/api/clock.js';
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { Reply, RespClient, RespClientEvents } from '../../server/network/resp-client.js';
@@ -18,17 +17,19 @@ import { dialNode, loginOf, prefersTls } from '../dial-node.js';
 import type { ClusterParts } from '../parts.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { ClusterView } from '../state/view.js';
+import { V8_VERSION, VERSION } from './codec.js';
 
 /** Further requests to a node wait for a connection. */
 const LINKS_PER_NODE = 16;
 const IDLE_MS = 60_000;
 const TOKEN_BYTES = 20;
 const UNSUPPORTED = /^(ERR unknown (sub)?command|NOPERM .*cluster)/i;
-const NOT_RESPD = 'is not a respd that supports cluster-wide queries';
+const NOT_RESPD = 'is not a version of respd that supports cluster-wide queries';
 /** The error of a node that has not heard of the caller yet. */
 export const UNKNOWN_NODE = 'TRYAGAIN The calling node is not known here';
 
-export type Command = readonly (string | Uint8Array)[];
+/** A function encodes a message in the connection's version (codec.ts). */
+export type Command = readonly (string | Uint8Array | ((version: number) => Uint8Array))[];
 
 /** Why a node has not answered, as the predicate of a sentence about it. */
 export class PeerFailure {
@@ -64,6 +65,8 @@ class PeerLink {
   /** Whether it has been idle. The other node may be closing it for that reason. */
   isReused = false;
   idleSinceMs = 0;
+  /** respd 0.3.0 replies to LOGIN without a version. */
+  version = V8_VERSION;
 
   constructor(
     readonly node: ClusterNode,
@@ -166,7 +169,7 @@ export class PeerLinks {
 
   private connect(request: PeerRequest): void {
     const { node } = request;
-    const token = randomBytes(TOKEN_BYTES).toString('hex');
+    const token = this.parts.randomHex(TOKEN_BYTES);
     const link = new PeerLink(node, token);
     link.request = request;
     this.links.add(link);
@@ -185,6 +188,7 @@ export class PeerLinks {
     link.client?.send(
       ['CLUSTER', 'PEER', 'LOGIN', this.view.myself.id, node.id, token],
       (reply) => {
+        if (typeof reply === 'number') link.version = Math.min(reply, VERSION);
         if (!(reply instanceof Error)) this.run(link, request);
         else if (isWithheld) {
           this.unconfirmed.add(request);
@@ -205,8 +209,11 @@ export class PeerLinks {
 
   private run(link: PeerLink, request: PeerRequest): void {
     link.request = request;
-    let left = request.commands.length;
-    link.client!.sendAll(request.commands, (reply) => {
+    const commands = request.commands.map((words) =>
+      words.map((word) => (typeof word === 'function' ? word(link.version) : word)),
+    );
+    let left = commands.length;
+    link.client!.sendAll(commands, (reply) => {
       if (--left > 0 && !(reply instanceof Error)) return;
       this.forget(request);
       if (left > 0) this.close(link);

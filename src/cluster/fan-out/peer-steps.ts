@@ -1,9 +1,9 @@
 /**
  * The receiving end of the connections in peer-links.ts: the steps of CLUSTER PEER.
  *
- *     LOGIN from to token   authenticates the connection as that of the node `from`
+ *     LOGIN from to token   authenticates the connection as that of the node `from`; replies with a version (codec.ts)
  *     VOUCH token to        replies 1 if this node has sent that LOGIN
- *     ORDER order           makes the next command a shard's part of a query, run as the order's user
+ *     ORDER request         makes the next command a shard's part of a query, run as the request's user
  *     FREEZE ms             replies once no key can migrate (freezes.ts)
  *     THAW                  ends that; replies 0 if it had timed out
  *     DEFINITIONS summary   compares definitions (../definitions/exchanges.ts)
@@ -14,8 +14,9 @@ import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
 import { type ClientApi, ClientGate } from '../../server/api/client.js';
 import type { Client } from '../../server/clients/client.js';
+import { VERSION } from './codec.js';
 import type { Freeze } from './freezes.js';
-import { decode, type Order, UNDECODABLE_REQUEST } from './messages.js';
+import { type ReceivedRequest, readRequest, UNDECODABLE_REQUEST } from './messages.js';
 import type { FanOutParts } from './parts.js';
 import { UNKNOWN_NODE } from './peer-links.js';
 
@@ -26,8 +27,9 @@ const NO_PASSWORD = new ReplyError(
 const OTHER_NODE = new ReplyError('ERR Another node has this address now');
 
 interface Peer {
+  readonly nodeId: string;
   /** For the next command. */
-  order?: Order | undefined;
+  request?: ReceivedRequest | undefined;
   freeze?: Freeze | undefined;
 }
 
@@ -36,20 +38,22 @@ export class PeerSteps {
 
   constructor(private readonly parts: FanOutParts) {}
 
-  orderOf(client: ClientApi): Order | undefined {
-    return this.peers.get(client)?.order;
+  requestOf(client: ClientApi): ReceivedRequest | undefined {
+    return this.peers.get(client)?.request;
   }
 
   run(call: Call): void {
     const { args, client, reply } = call;
     const is = (step: string, count: number) => args.is(2, step) && args.count === 3 + count;
     const peer = this.peers.get(client);
-    if (peer !== undefined) peer.order = undefined;
+    if (peer !== undefined) peer.request = undefined;
     if (is('LOGIN', 3)) this.login(call);
     else if (is('VOUCH', 2))
       reply.int(Number(this.parts.links.vouches(args.text(3), args.text(4))));
     else if (peer === undefined) throw NOT_A_PEER;
-    else if (is('ORDER', 1)) this.takeOrder(call, peer);
+    // After CLUSTER RESET or FORGET, the caller must log in again.
+    else if (!this.parts.view.nodes.has(peer.nodeId)) client.close(true);
+    else if (is('ORDER', 1)) this.acceptRequest(call, peer);
     else if (is('FREEZE', 1)) this.freeze(call, peer);
     else if (is('THAW', 0)) reply.int(Number(this.parts.freezes.delete(peer.freeze!)));
     else call.server.cluster!.definitions.peerStep();
@@ -66,37 +70,37 @@ export class PeerSteps {
     let cancel = () => {};
     const answer = this.replyLater(client, () => cancel());
     cancel = links.verify(node, args.text(5), (problem) => {
-      if (problem === undefined) this.admit(client);
+      if (problem === undefined) this.admit(client, node.id);
       answer((reply) => {
-        if (problem === undefined) reply.ok();
+        if (problem === undefined) reply.int(VERSION);
         else reply.error(`NOPERM The calling node does not confirm this connection: ${problem}`);
       });
     });
   }
 
-  private admit(client: ClientApi): void {
-    this.peers.set(client, {});
+  private admit(client: ClientApi, nodeId: string): void {
+    this.peers.set(client, { nodeId });
     if ((client.gate & ClientGate.NeedsAuth) !== 0) this.parts.acl.admitNode(client as Client);
   }
 
-  private takeOrder({ args, client, keyspace, reply }: Call, peer: Peer): void {
+  private acceptRequest({ args, client, keyspace, reply }: Call, peer: Peer): void {
     const { acl } = this.parts;
     const refuse = (error: string): void => {
       reply.error(error);
       // The command that follows must not run.
       client.close(true);
     };
-    const order = decode(args.view(3)) as Order | undefined;
-    const user = typeof order?.user === 'string' ? acl.user(order.user) : undefined;
-    const db = order && keyspace.databases[order.db];
-    if (!order) refuse(UNDECODABLE_REQUEST.text);
-    else if (!user?.isOn) refuse(`NOPERM User ${order.user} is missing or disabled`);
+    const request = readRequest(args.view(3));
+    const user = request && acl.user(request.user);
+    const db = request && keyspace.databases[request.db];
+    if (!request) refuse(UNDECODABLE_REQUEST.text);
+    else if (!user?.isOn) refuse(`NOPERM User ${request.user} is missing or disabled`);
     else if (db === undefined) refuse('ERR DB index is out of range');
     else {
       acl.become(client as Client, user, true);
       client.db = db;
-      client.resp = order.resp;
-      peer.order = order;
+      client.resp = request.resp;
+      peer.request = request;
       reply.ok();
     }
   }

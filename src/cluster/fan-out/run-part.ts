@@ -4,21 +4,22 @@ import { slotOfName } from '../../keyspace/key-slot.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ShardPart } from '../../server/api/cluster/fan-out.js';
 import { usedDigests } from '../../server/api/cluster/used-definitions.js';
-import type { Answer, Mode } from './messages.js';
+import type { Mode, ReplyMessage } from './messages.js';
 import type { FanOutParts } from './parts.js';
 
 const MOVING = 'is migrating slots';
 
-export function* runPart<Question>(
+export function* runPart<ShardRequest>(
   parts: FanOutParts,
-  part: ShardPart<Question>,
-  question: Question,
+  part: ShardPart<ShardRequest>,
+  shardRequest: ShardRequest,
   mode: Mode,
-): Work<Answer> {
+): Work<ReplyMessage> {
   const { layout, view } = parts;
   const { digest, mayHaveCopies } = layout;
-  const refusal = obstacleOf(parts, mode, digest, mayHaveCopies);
-  if (refusal !== undefined) return { report: { digest: '', obstacle: refusal }, items: [] };
+  const retryReason = retryReasonOf(parts, mode, digest, mayHaveCopies);
+  if (retryReason !== undefined)
+    return { report: { digest: '', obstacle: retryReason }, items: [] };
   const isForeign = (key: string) => !view.serves(slotOfName(key));
   const scope = {
     isForeign: mayHaveCopies ? isForeign : undefined,
@@ -26,7 +27,7 @@ export function* runPart<Question>(
   let items: readonly unknown[] = [];
   let error: string | undefined;
   try {
-    items = yield* part(question, scope);
+    items = yield* part(shardRequest, scope);
   } catch (thrown) {
     if (!(thrown instanceof ReplyError)) throw thrown;
     error = thrown.text;
@@ -35,7 +36,7 @@ export function* runPart<Question>(
     digest: digest === layout.digest ? digest : '',
     holders:
       mode === 'frozen' ? layout.holders.map(({ id, epoch }) => [id, epoch] as const) : undefined,
-    obstacle: obstacleOf(parts, mode, digest, mayHaveCopies),
+    obstacle: retryReasonOf(parts, mode, digest, mayHaveCopies),
     definitions: usedDigests(parts.call),
     error,
   };
@@ -43,7 +44,7 @@ export function* runPart<Question>(
 }
 
 /** The last two parameters are the layout's values at the start of the part. */
-function obstacleOf(
+function retryReasonOf(
   { layout, view }: FanOutParts,
   mode: Mode,
   digest: string,

@@ -4,7 +4,6 @@
  */
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { RespClient } from '../../server/network/resp-client.js';
-import { loginOf } from '../dial-node.js';
 import { Move } from './move.js';
 import { slotsText } from './slots-text.js';
 
@@ -13,20 +12,21 @@ export class ImportRequest extends Move {
   private link: RespClient | undefined = undefined;
 
   start(): void {
-    const { name, source, target } = this.plan;
-    this.link = this.dial(source, {
-      onClose: (error) =>
-        this.end('failed', `No connection to the source: ${error?.message ?? 'closed'}`),
+    const onClose = (error: Error | undefined) =>
+      this.end('failed', `No connection to the source: ${error?.message ?? 'closed'}`);
+    this.link = this.dial('source', { onClose }, () => this.request());
+  }
+
+  private request(): void {
+    const { name, target } = this.plan;
+    const words = ['CLUSTER', 'SYNCSLOTS', 'SEND', name, target.id, slotsText(this.slots)];
+    this.link!.send(words.map(bytesFromText), (reply) => {
+      if (reply instanceof Error) this.end('failed', `The source replied: ${reply.message}`);
     });
-    const request = ['CLUSTER', 'SYNCSLOTS', 'SEND', name, target.id, slotsText(this.slots)];
-    for (const words of [...loginOf(this.parts), request]) {
-      this.link?.send(words.map(bytesFromText), (reply) => {
-        if (reply instanceof Error) this.end('failed', `The source has answered: ${reply.message}`);
-      });
-    }
   }
 
   tick(): void {
+    this.check?.resume();
     this.canContinue();
   }
 

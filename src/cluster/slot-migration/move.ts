@@ -6,11 +6,12 @@
 import type { Dict } from '../../datastructs/dict.js';
 import type { MoveFacts, MoveState, SlotRange } from '../../server/api/cluster/slot-moves.js';
 import type { RespClient, RespClientEvents } from '../../server/network/resp-client.js';
-import { dialNode } from '../dial-node.js';
+import { dialNode, loginOf } from '../dial-node.js';
 import type { ClusterParts } from '../parts.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { ClusterState } from '../state/cluster-state.js';
 import { toSlots } from '../state/slot-map.js';
+import { NodeCheck } from './node-check.js';
 import { slotsText } from './slots-text.js';
 
 export interface MovePlan {
@@ -31,6 +32,7 @@ export abstract class Move {
   isOver = false;
   /** Monotonic time of the last contact with the other node. */
   protected heardMs: number;
+  protected check: NodeCheck | undefined = undefined;
   private message = '';
   private readonly createdMs: number;
   private updatedMs: number;
@@ -94,10 +96,27 @@ export abstract class Move {
   }
 
   /**
-   * Connects to a node's client port. @returns undefined on failure, after calling `events.onClose`
+   * Connects to the other node's client port. Nothing may be sent before `onVerified`.
+   * @returns undefined on failure, after calling `events.onClose`
    */
-  protected dial(node: ClusterNode, events: RespClientEvents): RespClient | undefined {
-    return dialNode(this.parts, node, this.parts.config.values['tls-replication'], events);
+  protected dial(
+    role: 'source' | 'target',
+    events: RespClientEvents,
+    onVerified: () => void,
+  ): RespClient | undefined {
+    const { parts } = this;
+    const node = this.plan[role];
+    const link = dialNode(parts, node, parts.config.values['tls-replication'], {
+      ...events,
+      onWritable: () => {
+        this.check?.resume();
+        events.onWritable?.();
+      },
+    });
+    const onFailed = (message: string) => this.end('failed', message);
+    this.check =
+      link && new NodeCheck({ link, node, role, login: loginOf(parts), onVerified, onFailed });
+    return link;
   }
 
   /** Fails the migration if `obstacle` reports a reason. @returns whether it is still running */
@@ -116,7 +135,7 @@ export abstract class Move {
     const { clock, cluster, config, keyspace } = this.parts;
     const { target } = this.plan;
     if (keyspace.databases.some(({ dict }, i) => dict !== this.dicts[i]))
-      return 'The data were flushed';
+      return 'The data was flushed';
     if (!this.areSlotsAtSource) return 'The source no longer owns all of the slots';
     if (!target.isMaster || !cluster.view.nodes.has(target.id)) {
       return 'The target is no longer a master of this cluster';

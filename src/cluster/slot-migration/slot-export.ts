@@ -2,7 +2,7 @@
  * The source side of an atomic slot migration. The source connects to the target as a client, and
  * sends the slots' content as ordinary commands.
  *
- *     connecting        AUTH, CLUSTER SYNCSLOTS BEGIN
+ *     connecting        verify the target (node-check.ts), CLUSTER SYNCSLOTS BEGIN
  *     snapshotting      copy slot by slot, and forward writes to copied slots (slot-stream.ts)
  *     replicating       wait until the target has executed everything sent so far
  *     failover-paused   block the slots; send the rest, WAIT for a replica of the target, SYNCSLOTS PREPARE
@@ -16,9 +16,8 @@ import { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { MoveFacts } from '../../server/api/cluster/slot-moves.js';
 import { bytesFromText } from '../../server/config/config-text.js';
-import type { Reply, RespClient } from '../../server/network/resp-client.js';
+import type { Reply, RespClient, RespClientEvents } from '../../server/network/resp-client.js';
 import { NodeFlag } from '../bus/packet.js';
-import { loginOf } from '../dial-node.js';
 import { Move, type MoveParts, type MovePlan } from './move.js';
 import { SlotStream } from './slot-stream.js';
 import { slotsText } from './slots-text.js';
@@ -62,11 +61,9 @@ export class SlotExport extends Move {
     };
   }
 
-  start(): void {
+  private begin(): void {
     const { propagation } = this.parts;
     const { name, source } = this.plan;
-    if (!this.connect()) return;
-    for (const words of loginOf(this.parts)) this.send(...words);
     const ranges = slotsText(this.slots);
     this.ask(['CLUSTER', 'SYNCSLOTS', 'BEGIN', name, source.id, ranges], (replicas) => {
       this.targetHasReplicas = replicas !== 0;
@@ -80,7 +77,8 @@ export class SlotExport extends Move {
     if (this.isGranted) this.findOutcome();
     else if (this.canContinue()) {
       const isIdle = this.parts.clock.monotonicNow() - this.sentMs > KEEPALIVE_MS;
-      if (isIdle) this.send('PING');
+      if (this.state === 'connecting') this.check?.resume();
+      else if (isIdle) this.send('PING');
       this.runSoon();
     }
   }
@@ -96,7 +94,7 @@ export class SlotExport extends Move {
     const { clock, config } = this.parts;
     const limit = config.values['client-output-buffer-limit'].replica.hardBytes;
     if (limit > 0 && this.stream.addedBytes > limit) {
-      return 'Clients write faster than the target takes it (client-output-buffer-limit replica)';
+      return 'Clients write faster than the target can import (client-output-buffer-limit replica)';
     }
     if (clock.monotonicNow() > this.deadlineMs) return 'The handover took too long';
     return super.obstacle();
@@ -195,17 +193,17 @@ export class SlotExport extends Move {
 
   // ---- the connection
 
-  private connect(): boolean {
+  start(): void {
     const lost = (error: Error | undefined) => {
-      const why = error?.message ?? 'closed by the target, whose log says why';
+      const why = error?.message ?? 'closed by the target (see its server log)';
       if (!this.isGranted) this.end('failed', `No connection to the target: ${why}`);
     };
-    this.link = this.dial(this.plan.target, {
+    const events: RespClientEvents = {
       onWritable: () => this.runSoon(),
       onReply: (reply) => this.replied(reply),
       onClose: lost,
-    });
-    return !this.isOver;
+    };
+    this.link = this.dial('target', events, () => this.begin());
   }
 
   private flush(): void {
@@ -236,7 +234,7 @@ export class SlotExport extends Move {
     this.lastReply = reply;
     if (reply instanceof Error) {
       const hint = LACKS_DATABASE.test(reply.message) ? '. Raise its cluster-databases' : '';
-      this.end('failed', `The target has answered: ${reply.message}${hint}`);
+      this.end('failed', `The target replied: ${reply.message}${hint}`);
     } else if (Buffer.isBuffer(reply) && reply.equals(this.token)) {
       this.onAnswer = undefined;
       onAnswer?.(lastReply);

@@ -16,11 +16,12 @@ import type {
   SlotOrder,
   SlotRange,
 } from '../../server/api/cluster/slot-moves.js';
+import { toRanges } from '../../server/api/cluster/slot-moves.js';
 import { ID_LENGTH } from '../bus/packet.js';
 import type { ClusterParts } from '../parts.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { ClusterState } from '../state/cluster-state.js';
-import { toRanges, toSlots } from '../state/slot-map.js';
+import { toSlots } from '../state/slot-map.js';
 import type { ClusterView } from '../state/view.js';
 import { ImportRequest } from './import-request.js';
 import type { Move, MoveParts } from './move.js';

@@ -2,8 +2,9 @@
  * Serializes a set of slots as a single argument, such as `0-10,20-20`, for CLUSTER SYNCSLOTS and
  * nodes.conf.
  */
+
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
-import { toRanges } from '../state/slot-map.js';
+import { toRanges } from '../../server/api/cluster/slot-moves.js';
 
 export function slotsText(slots: Iterable<number>): string {
   const ranges = toRanges(Uint16Array.from(new Set(slots)).sort());

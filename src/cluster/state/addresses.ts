@@ -52,7 +52,10 @@ export class Addresses {
     const { view } = this;
     view.dropLink(node);
     if (node.isDialedByName) return;
-    view.log('notice', `Another node answers at the address of ${node}: it has none now.`);
+    view.log(
+      'notice',
+      `Another node answers at the address of ${node}, so that node is marked noaddr.`,
+    );
     node.flags |= NodeFlag.NoAddress;
     // Keep the ports if the node can still be dialed by name.
     if (node.hostname !== '') node.ip = '';

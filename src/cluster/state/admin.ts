@@ -4,8 +4,10 @@
  */
 
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
+import { invariant } from '../../platform/invariant.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { SetslotAction } from '../../server/api/cluster/cluster.js';
+import { toRanges } from '../../server/api/cluster/slot-moves.js';
 import { NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { Election } from './election.js';
@@ -14,7 +16,6 @@ import type { ManualFailover } from './manual-failover.js';
 import type { Messages } from './messages.js';
 import { mirrorSetslot } from './open-slots.js';
 import type { Roles } from './roles.js';
-import { toRanges } from './slot-map.js';
 import { type ClusterView, MAX_PLAIN_EPOCH } from './view.js';
 
 const BAN_MS = 60_000;
@@ -165,6 +166,10 @@ export class Admin {
   /** Takes the slots and broadcasts the claim, so that all nodes drop the old owner's. */
   private claim(slots: readonly number[], epoch: number): void {
     const { messages, view } = this.parts;
+    invariant(
+      view.all.every((node) => node === view.myself || node.configEpoch < epoch),
+      'imported slots are claimed under the greatest config epoch',
+    );
     if (!view.takeSlots(toRanges(slots), epoch)) throw unsaved();
     messages.pongAll();
   }
@@ -193,8 +198,8 @@ export class Admin {
     view.changed(true);
     view.log(
       'warning',
-      `There are keys of slots that were not this node's. It takes ${free.length} slots that ` +
-        `have no owner, and marks ${foreign} of other nodes as importing.`,
+      `This node has keys in slots that it does not own. It claims ${free.length} slots that ` +
+        `have no owner, and marks ${foreign} slots of other nodes as importing.`,
     );
   }
 
@@ -331,7 +336,7 @@ export class Admin {
 
 function unsaved(): ReplyError {
   return new ReplyError(
-    "ERR The cluster config file can't be saved, so nothing was changed. The log says why.",
+    "ERR The cluster config file can't be saved, so nothing was changed. Check server logs.",
   );
 }
 

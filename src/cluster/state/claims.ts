@@ -21,6 +21,8 @@
  *
  * Source: "Hash slots configuration propagation" in the Redis Cluster specification.
  */
+
+import { invariant } from '../../platform/invariant.js';
 import type { Header } from '../bus/packet.js';
 import type { BusLink, ClusterNode } from './cluster-node.js';
 import type { Messages } from './messages.js';
@@ -43,7 +45,18 @@ export class Claims {
   applyRelayed(claimant: ClusterNode, epoch: number, claimed: Uint8Array): void {
     if (claimant === this.view.myself || epoch < claimant.configEpoch) return;
     if (epoch === claimant.configEpoch) this.applyRelayedImport(claimant, claimed);
-    else if (slotRanges(claimed).length > 0) this.apply(claimant, epoch, claimed);
+    else if (slotRanges(claimed).length > 0 && !this.wouldSplitShard(claimant, claimed))
+      this.apply(claimant, epoch, claimed);
+  }
+
+  /**
+   * Whether a relayed claim gives only some of this master's slots to its own, reachable replica. That would delete
+   * their keys on both if they have been restored from a backup. A promoted replica makes its claim itself.
+   */
+  private wouldSplitShard(claimant: ClusterNode, claimed: Uint8Array): boolean {
+    const { myself, slots } = this.view;
+    if (claimant.master !== myself || !claimant.isWorking) return false;
+    return slots.claimedBy(myself).some((byte, i) => (byte & ~claimed[i]!) !== 0);
   }
 
   /**
@@ -77,16 +90,29 @@ export class Claims {
       .holdings(slotRanges(claimed))
       .filter(({ isClaimed, owner }) => !isClaimed || owner!.configEpoch < epoch);
     if (won.length === 0) return;
+    invariant(
+      won.every(
+        ({ from, owner }) => !owner || owner.configEpoch < epoch || slots.unclaimed.has(from),
+      ),
+      'a claim takes a claimed slot only with a greater config epoch',
+    );
     view.give(won, claimant);
     // Resharding notifies every node of every slot. Uninvolved nodes need not wait for a save each
     // time.
     view.changed(won.some(({ owner }) => owner === view.myself));
-    if (this.isNewShardMaster(claimant, won)) this.roles.followSuccessor(claimant);
+    const successor = this.isNewShardMaster(claimant, won) && this.preferOwnShard(claimant);
+    if (successor && successor !== view.shardMaster) this.roles.followSuccessor(successor);
     else {
       const lost = won.filter(({ owner }) => owner === view.shardMaster && owner !== claimant);
       if (lost.length > 0) view.outputs.dropSlots(toSlots(lost));
     }
     reviewOpenSlots(view, claimant);
+  }
+
+  /** A node that learns of a failover first, and of a migration later, stays in its shard. */
+  private preferOwnShard(claimant: ClusterNode): ClusterNode {
+    const { all, myself } = this.view;
+    return [claimant, ...all].find((node) => node.isVoter && node.isInShardOf(myself)) ?? claimant;
   }
 
   /** Records the slots that `claimant` owns but no longer claims. */
@@ -123,7 +149,10 @@ export class Claims {
     if (isSameMap((sender.master ?? sender).slots, header.slots)) return;
     const epoch = header.configEpoch - (sender.isMaster ? 1 : 0);
     const owners = new Set(this.newerThan(epoch, header.slots).map(({ owner }) => owner!));
-    for (const owner of owners) if (owner !== sender) this.messages.update(link, owner);
+    // Its successor comes last. It then loses all remaining slots at once, and becomes its replica.
+    const rank = (owner: ClusterNode) => Number(owner.isInShardOf(sender));
+    for (const owner of [...owners].sort((a, b) => rank(a) - rank(b)))
+      if (owner !== sender) this.messages.update(link, owner);
   }
 
   /**

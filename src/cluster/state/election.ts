@@ -21,6 +21,8 @@
  *
  * Source: "Replica election and promotion" in the Redis Cluster specification.
  */
+
+import { invariant } from '../../platform/invariant.js';
 import { type Header, NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { ManualFailover } from './manual-failover.js';
@@ -92,6 +94,10 @@ export class Election {
         'Disconnected from master for longer than allowed. ' +
           "Please check the 'cluster-replica-validity-factor' configuration option.",
       );
+      return;
+    }
+    if (view.facts.isHeldByScript) {
+      this.explain('A script is running, and writes from the master are waiting for it.');
       return;
     }
     const durationMs = Math.max(DURATION * view.settings.nodeTimeoutMs, MIN_DURATION_MS);
@@ -238,6 +244,7 @@ export class Election {
       this.postpone(attempt);
       return;
     }
+    invariant(view.isSaved, "an election's epoch is saved before votes are requested");
     const { shardMaster } = view;
     attempt.epoch = view.currentEpoch;
     attempt.masterEpoch = shardMaster.configEpoch;
@@ -251,6 +258,8 @@ export class Election {
   }
 
   private win(attempt: Attempt): void {
+    const votes = this.view.all.filter((node) => node.isVoter && attempt.voters.has(node));
+    invariant(2 * votes.length > this.view.size, 'an election is won by a majority of the masters');
     if (!this.roles.replaceMaster(attempt.epoch)) {
       this.postpone(attempt);
       return;
@@ -264,7 +273,7 @@ export class Election {
     attempt.startMs = this.view.nowMs + REPLICA_TURN_MS;
     attempt.epoch = 0;
     attempt.voters.clear();
-    this.explain("The file of nodes can't be written.");
+    this.explain("The cluster config file can't be written.");
   }
 
   /**

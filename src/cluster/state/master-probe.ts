@@ -1,6 +1,6 @@
 /**
- * Proves over the bus that a replication connection leads to this node's master, for replicas whose user may not
- * run CLUSTER MYID.
+ * Proves over the bus that a replication connection leads to this node's master: before `masterauth` is sent,
+ * and for replicas whose user may not run CLUSTER MYID.
  *
  * The connection is open when the probe begins. If the master then answers a PING at the same IP address and names
  * the same client port, it owned that port while the connection was open. Two processes cannot share a port, so a

@@ -180,6 +180,7 @@ export class Messages {
       hostname: hostname || undefined,
       nodeName: nodeName || undefined,
       shardId: myself.shardId,
+      secret: receiver.isRespd ? this.view.secret : undefined,
       forgotten,
       // Redis 8 would take the IPv4 address for its internal secret.
       clientAddress: receiver.knowsClientAddresses ? clientAddress : undefined,

@@ -54,6 +54,8 @@ export interface ServerFacts {
    * yet.
    */
   readonly isDiverged?: boolean;
+  /** Whether writes from the master wait for a running script. A promotion must wait too. */
+  readonly isHeldByScript?: boolean;
   /** Monotonic time of the last data on the replication link; undefined if there was none. */
   readonly masterSeenMs: number | undefined;
   hasKeys(): boolean;

@@ -61,7 +61,9 @@ export class Receiver {
       type === 'update' ? packet.configEpoch : 0,
     );
     if (!view.isCredible(epoch)) {
-      view.complain(`Ignoring a packet from ${header.sender}: its epoch ${epoch} can't be true.`);
+      view.complain(
+        `Ignoring a packet from ${header.sender}: its epoch ${epoch} is implausibly high.`,
+      );
       return;
     }
     const sender = link.isInbound
@@ -188,6 +190,8 @@ export class Receiver {
     this.takeNames(sender, extensions);
     this.takeClientAddress(sender, extensions);
     this.takeBans(sender, extensions);
+    const { secret } = extensions;
+    if (secret !== undefined && secret < view.secret) view.secret = secret;
     gossip.hear(packet, sender);
     claims.updateReplica(sender, header, link);
     if (header.master !== '' || header.configEpoch !== sender.configEpoch) return;

@@ -2,6 +2,8 @@
  * Maintains the master/replica relations and shard IDs in the view, and changes this node's own
  * role.
  */
+
+import { invariant } from '../../platform/invariant.js';
 import { NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import { reviewOpenSlots } from './open-slots.js';
@@ -63,6 +65,10 @@ export class Roles {
   replaceMaster(epoch: number): boolean {
     const { view } = this;
     const { shardMaster, myself, slots } = view;
+    invariant(
+      epoch > shardMaster.configEpoch,
+      "a promoted replica's config epoch exceeds its master's",
+    );
     reviewOpenSlots(view, shardMaster);
     this.setMaster(myself);
     if (!view.takeSlots(slots.claimedRangesOf(shardMaster), epoch)) {
@@ -70,6 +76,7 @@ export class Roles {
       return false;
     }
     reviewOpenSlots(view, myself);
+    invariant(view.isSaved, 'a promotion is saved before it takes effect');
     view.outputs.follow(undefined);
     this.onChange();
     return true;
@@ -87,6 +94,7 @@ export class Roles {
   follow(master: ClusterNode): void {
     const { view } = this;
     const { myself } = view;
+    invariant(master !== myself, 'a node does not replicate itself');
     if (!myself.isInShardOf(master) || !master.isRespd) view.slots.close();
     this.setReplica(myself, master);
     view.changed(true);

@@ -44,7 +44,11 @@ export class SenderRole {
     if (master === sender || master?.is(NodeFlag.Handshake)) return;
     if (sender.isMaster && isBeforePromotion(sender, master, header)) return;
     if (master === myself && myself.master === sender) {
-      view.log('warning', `This node and ${sender} follow each other: this one takes the lead.`);
+      if (view.facts.isHeldByScript) return;
+      view.log(
+        'warning',
+        `This node and ${sender} replicate each other, so this node becomes the master.`,
+      );
       if (!roles.replaceMaster(view.currentEpoch + 1)) return;
     }
     if (sender.slotCount > 0) {
@@ -66,7 +70,7 @@ export class SenderRole {
     let top = replica;
     while (top.master !== undefined && !passed.has(top.master)) passed.add((top = top.master));
     if (top === replica) return;
-    view.log('notice', `This node's master has become a replica. It follows ${top} now.`);
+    view.log('notice', `This node's master has become a replica. This node now replicates ${top}.`);
     roles.follow(top);
   }
 }

@@ -46,17 +46,6 @@ export function flipRange(map: Uint8Array, { from, to }: SlotRange): void {
   map[to >> 3]! ^= 0xfe << (to & 7);
 }
 
-/** Merges consecutive slots into ranges. */
-export function toRanges(slots: Iterable<number>): SlotRange[] {
-  const ranges: { from: number; to: number }[] = [];
-  for (const slot of slots) {
-    const last = ranges.at(-1);
-    if (last?.to === slot - 1) last.to = slot;
-    else ranges.push({ from: slot, to: slot });
-  }
-  return ranges;
-}
-
 export function toSlots(ranges: readonly SlotRange[]): number[] {
   const slots: number[] = [];
   for (const { from, to } of ranges) for (let slot = from; slot <= to; slot++) slots.push(slot);

@@ -32,6 +32,11 @@ export class ClusterView {
   /** Forgotten nodes that gossip must not re-add (Redis's blacklist), with the end of each ban. */
   readonly bans = new Map<string, number>();
   myself: ClusterNode;
+  /**
+   * The internal secret: a random ID on which the respd nodes agree, by keeping the lowest. It is not
+   * confidential and must grant no access. That of Redis 8 bypasses ACLs, so the two are kept apart.
+   */
+  secret: string;
   /** The greatest epoch seen. */
   currentEpoch = 0;
   /** The last epoch in which this node voted. */
@@ -61,6 +66,7 @@ export class ClusterView {
     this.myself = new ClusterNode(facts.newId(), NodeFlag.Myself | NodeFlag.Master, 0);
     this.myself.shardId = facts.newId();
     this.myself.isRespd = true;
+    this.secret = this.myself.shardId;
     this.add(this.myself);
   }
 
@@ -74,7 +80,7 @@ export class ClusterView {
   /** Whether another node may be added. Logs a warning if not. */
   canAddNode(): boolean {
     if (this.nodes.size < MAX_NODES) return true;
-    this.complain(`Ignoring a new node: ${MAX_NODES} are known already.`);
+    this.complain(`Ignoring a new node: the limit of ${MAX_NODES} nodes has been reached.`);
     return false;
   }
 
@@ -211,6 +217,11 @@ export class ClusterView {
   changed(isUrgent = false): void {
     this.isChanged = true;
     if (this.unsaved !== 'now') this.unsaved = isUrgent ? 'now' : 'soon';
+  }
+
+  /** Whether no save of nodes.conf is pending or has failed. */
+  get isSaved(): boolean {
+    return this.unsaved === 'no' && !this.isSaveOwed;
   }
 
   /** Saves and fsyncs nodes.conf now. @returns whether that succeeded */

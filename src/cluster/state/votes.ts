@@ -7,6 +7,8 @@
  * master for 2 node timeouts. respd refuses it only to a different replica, and not in a manual
  * failover. It also answers a stale request with an UPDATE.
  */
+
+import { invariant } from '../../platform/invariant.js';
 import { type Header, MessageFlag, NodeFlag } from '../bus/packet.js';
 import type { Claims } from './claims.js';
 import type { BusLink, ClusterNode } from './cluster-node.js';
@@ -35,12 +37,17 @@ export class Votes {
       view.log('warning', `Failover auth denied to ${candidate}: ${refusal}`);
       return;
     }
+    invariant(
+      request.currentEpoch === view.currentEpoch && view.currentEpoch > view.lastVoteEpoch,
+      'a master votes only in the current epoch, and only once',
+    );
     view.lastVoteEpoch = view.currentEpoch;
     // Save first: a vote that is forgotten in a crash could be given twice.
     if (!view.save()) {
-      view.log('warning', `No vote for ${candidate}: the file of nodes can't be written`);
+      view.log('warning', `Cannot vote for ${candidate}: the cluster config file can't be written`);
       return;
     }
+    invariant(view.isSaved, 'a vote is saved before it is sent');
     candidate.master!.vote = { candidate, atMs: view.nowMs, epoch: request.configEpoch };
     this.messages.plain(link, 'auth-ack');
     view.log('notice', `Failover auth granted to ${candidate} for epoch ${view.currentEpoch}`);
@@ -57,7 +64,7 @@ export class Votes {
     const isForced = (request.messageFlags & MessageFlag.ForceVote) !== 0;
     if (!candidate.master.is(NodeFlag.Fail) && !isForced) return 'its master is up';
     if (!isForced && this.hasVotedForSibling(candidate))
-      return 'another replica of its master has just got a vote';
+      return 'another replica of its master has recently received a vote';
     const [taken] = this.claims.newerThan(request.configEpoch, request.slots);
     if (taken === undefined) return undefined;
     const owner = taken.owner!;

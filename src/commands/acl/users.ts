@@ -17,6 +17,7 @@ export const setUser: CommandSpec = {
   summary: 'Creates or modifies a user. Either all rules are applied or none.',
   complexity: 'O(N) for N rules.',
   arity: -3,
+  traits: ['GrowsHeap', 'KeepsArguments'],
   args: [
     { name: 'username', type: 'string' },
     { name: 'rule', type: 'string', optional: true, multiple: true },
@@ -43,6 +44,7 @@ export const delUser: CommandSpec = {
   args: [{ name: 'username', type: 'string', multiple: true }],
   tips: ON_ALL_NODES,
   reply: 'integer',
+  redactedArgs: (args) => argumentsFrom(args, 2),
   run({ args, client, reply, server }: Call) {
     reply.int(server.acl.deleteUsers(textsFrom(args, 2), client));
   },
@@ -60,6 +62,7 @@ export const getUser: CommandSpec = {
     ['7.0.0', 'Also returns selectors; keys and channels are rule strings instead of lists.'],
   ],
   reply: { oneOf: [{ mapOf: 'any' }, 'null'] },
+  redactedArgs: (args) => argumentsFrom(args, 2),
   run({ args, reply, server }: Call) {
     const user = server.acl.describe(args.text(2));
     if (user === undefined) {

@@ -9,7 +9,7 @@
  */
 
 import { fitsWell } from '../../datastructs/memory/spare-buffers.js';
-import type { Database } from '../../keyspace/database.js';
+import { type Database, INLINE_MAX } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { typeOf } from '../../keyspace/type-of.js';
@@ -70,9 +70,7 @@ export const bitop: CommandSpec = {
     for (let i = SOURCES; i < args.count; i++) {
       const e = call.readString(i);
       entries.push(e);
-      if (e === 0) continue;
-      db.open(e);
-      length = Math.max(length, db.len);
+      if (e !== 0) length = Math.max(length, db.stringLength(e));
     }
     const result = length > 0 ? store(call, operation, entries, length) : EMPTY;
     if (length === 0) deleteDestination(call, DESTINATION);
@@ -124,7 +122,7 @@ function stringOf(db: Database, e: number): Uint8Array {
 function reusableString(db: Database, e: number, length: number): Uint8Array | undefined {
   if (e === 0 || db.cut !== undefined || db.kind(e) !== Kind.StringLarge) return undefined;
   const old = stringOf(db, e);
-  return old.length === length && fitsWell(length, db.buf) ? old : undefined;
+  return length > INLINE_MAX && old.length === length && fitsWell(length, db.buf) ? old : undefined;
 }
 
 /**

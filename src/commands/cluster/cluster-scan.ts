@@ -10,6 +10,7 @@
  * Source: https://valkey.io/commands/clusterscan/
  */
 import { keySlot, SLOT_COUNT } from '../../keyspace/key-slot.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -46,9 +47,10 @@ function readOptions(args: Args): { only: number | undefined; options: ScanOptio
   const rest: Uint8Array[] = [];
   let only: number | undefined;
   if (args.count % 2 !== 0) throw SYNTAX_ERROR;
-  for (let i = 2; i < args.count; i += 2) {
-    if (!args.is(i, 'SLOT')) rest.push(args.view(i), args.view(i + 1));
-    else if (only === undefined) only = slotArg(args, i + 1);
+  const cursor = new ArgCursor(args, 2);
+  while (cursor.hasNext) {
+    if (!cursor.take('SLOT')) rest.push(cursor.view(), cursor.view());
+    else if (only === undefined) only = slotArg(args, cursor.next());
     else throw TWO_SLOTS;
   }
   return { only, options: parseScanOptions(Args.from(rest), 0, true) };

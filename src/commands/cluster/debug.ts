@@ -15,6 +15,12 @@ export function debugDropPackets({ args, reply, server }: Call): void {
   reply.ok();
 }
 
+/** DEBUG INTERNAL_SECRET */
+export function debugInternalSecret({ reply, server }: Call): void {
+  if (server.cluster === undefined) throw new ReplyError('ERR Internal secret is missing');
+  reply.int(server.cluster.secretChecksum);
+}
+
 /** DEBUG CLUSTERLINK KILL direction node-id */
 export function debugClusterLink(call: Call): void {
   const { args, reply, server } = call;

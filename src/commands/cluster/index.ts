@@ -44,6 +44,7 @@ const cluster: CommandSpec = {
   complexity: 'See each subcommand.',
   arity: -2,
   flags: [],
+  traits: ['Handshake'],
   reply: 'any',
   subcommands: [...SUBCOMMANDS, help],
 };

@@ -105,6 +105,7 @@ const syncslots: CommandSpec = {
   complexity: 'O(N) for N slots.',
   arity: -3,
   flags: [...CHANGES_CLUSTER, 'noscript', 'no_multi'],
+  traits: ['ChangesSession'],
   docFlags: ['syscmd'],
   args: [
     { name: 'step', type: 'string' },

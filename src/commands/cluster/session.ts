@@ -30,6 +30,7 @@ export const readonly: CommandSpec = {
   complexity: 'O(1)',
   arity: 1,
   flags: ['fast', 'loading', 'stale'],
+  traits: ['Handshake'],
   categories: ['connection'],
   reply: 'OK',
   run(call: Call) {

@@ -1,13 +1,12 @@
 /** Parsing of slot arguments. Each function throws a ReplyError for the first invalid one. */
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import type { Args } from '../../resp/args.js';
-import { wrongArity } from '../../resp/errors.js';
+import { BAD_SLOT, wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { SlotRange } from '../../server/api/cluster/slot-moves.js';
 import { clusterOf } from './cluster-of.js';
 
-const BAD_SLOT = new ReplyError('ERR Invalid or out of range slot');
 const NO_RANGES = new ReplyError('ERR No slot ranges specified');
 const NO_END = new ReplyError('ERR No end slot for final slot range');
 

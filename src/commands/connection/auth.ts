@@ -1,5 +1,6 @@
 /** AUTH and HELLO: authentication and protocol negotiation. */
 
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import type { Args } from '../../resp/args.js';
 import { FOREIGN_MIGRATION, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -37,6 +38,7 @@ export const auth: CommandSpec = {
   complexity: 'O(N) for a user with N passwords.',
   arity: -2,
   flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'sentinel', 'allow_busy'],
+  traits: ['Handshake', 'ChangesSession'],
   args: [
     { name: 'username', type: 'string', optional: true, since: '6.0.0' },
     { name: 'password', type: 'string' },
@@ -67,6 +69,7 @@ export const hello: CommandSpec = {
   complexity: 'O(1)',
   arity: -1,
   flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'sentinel', 'allow_busy'],
+  traits: ['Handshake', 'ChangesSession'],
   args: [
     {
       name: 'arguments',
@@ -97,7 +100,7 @@ export const hello: CommandSpec = {
     const { args, client, reply } = call;
     const version = args.count > 1 ? args.int(1, NOT_A_VERSION) : client.resp;
     if (version !== 2 && version !== 3) throw UNKNOWN_VERSION;
-    const options = parseHello(call);
+    const options = parseHello(new ArgCursor(call.args, 2));
     if (options.auth > 0) authenticate(call, args.text(options.auth), args.view(options.auth + 1));
     if (!client.authenticated) throw HELLO_NEEDS_AUTH;
     if (options.name !== undefined) client.name = options.name;
@@ -124,21 +127,14 @@ interface HelloOptions {
   name: string | undefined;
 }
 
-function parseHello(call: Call): HelloOptions {
-  const { args } = call;
+function parseHello(cursor: ArgCursor): HelloOptions {
   const options: HelloOptions = { auth: 0, name: undefined };
-  for (let i = 2; i < args.count; i++) {
-    const more = args.count - 1 - i;
-    if (more >= 2 && args.is(i, 'AUTH')) {
-      options.auth = i + 1;
-      i += 2;
-    } else if (more >= 1 && args.is(i, 'SETNAME')) {
-      options.name = args.text(i + 1);
+  while (cursor.hasNext) {
+    if (cursor.take('AUTH', 2)) options.auth = cursor.next(2);
+    else if (cursor.take('SETNAME', 1)) {
+      options.name = cursor.text();
       checkName(options.name);
-      i++;
-    } else {
-      throw new ReplyError(`ERR Syntax error in HELLO option '${untilNul(args.text(i))}'`);
-    }
+    } else throw new ReplyError(`ERR Syntax error in HELLO option '${untilNul(cursor.text())}'`);
   }
   return options;
 }

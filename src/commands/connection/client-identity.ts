@@ -19,6 +19,7 @@ export const clientId: CommandSpec = {
   complexity: 'O(1)',
   arity: 2,
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
+  traits: ['UsesConnection'],
   reply: 'integer',
   run(call: Call) {
     call.reply.int(call.client.id);
@@ -33,6 +34,7 @@ export const clientInfoCommand: CommandSpec = {
   complexity: 'O(1)',
   arity: 2,
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
+  traits: ['UsesConnection'],
   tips: ['nondeterministic_output'],
   reply: 'verbatim',
   run(call: Call) {
@@ -131,6 +133,7 @@ export const clientGetname: CommandSpec = {
   complexity: 'O(1)',
   arity: 2,
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
+  traits: ['UsesConnection'],
   reply: { oneOf: ['bulk', 'null'] },
   run(call: Call) {
     const { client, reply } = call;
@@ -147,6 +150,7 @@ export const clientSetname: CommandSpec = {
   complexity: 'O(1)',
   arity: 3,
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
+  traits: ['UsesConnection'],
   tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
   args: [{ name: 'connection-name', type: 'string' }],
   reply: 'OK',
@@ -166,6 +170,7 @@ export const clientSetinfo: CommandSpec = {
   complexity: 'O(1)',
   arity: 4,
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
+  traits: ['UsesConnection'],
   tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
   args: [
     {
@@ -204,6 +209,7 @@ export const clientCapa: CommandSpec = {
   complexity: 'O(1)',
   arity: -3,
   flags: ['noscript', 'loading', 'stale'],
+  traits: ['UsesConnection'],
   args: [{ name: 'capability', type: 'string', multiple: true }],
   reply: 'OK',
   run({ args, client, reply, server }: Call) {

@@ -24,6 +24,7 @@ export const clientNoEvict: CommandSpec = {
   complexity: 'O(1)',
   arity: 3,
   flags: ['admin', 'noscript', 'loading', 'stale', 'sentinel'],
+  traits: ['UsesConnection'],
   args: [ON_OR_OFF],
   reply: 'OK',
   run(call: Call) {
@@ -39,6 +40,7 @@ export const clientNoTouch: CommandSpec = {
   complexity: 'O(1)',
   arity: 3,
   flags: ['noscript', 'loading', 'stale'],
+  traits: ['UsesConnection'],
   args: [ON_OR_OFF],
   reply: 'OK',
   run(call: Call) {
@@ -54,6 +56,7 @@ export const clientImportSource: CommandSpec = {
   complexity: 'O(1)',
   arity: 3,
   flags: ['noscript', 'loading', 'stale'],
+  traits: ['UsesConnection'],
   args: [ON_OR_OFF],
   reply: 'OK',
   run(call: Call) {
@@ -79,6 +82,7 @@ export const clientReply: CommandSpec = {
   complexity: 'O(1)',
   arity: 3,
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
+  traits: ['BreaksRequestReply'],
   args: [
     {
       name: 'action',

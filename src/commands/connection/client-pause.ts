@@ -24,6 +24,7 @@ export const clientPause: CommandSpec = {
   complexity: 'O(1)',
   arity: -3,
   flags: ['admin', 'noscript', 'loading', 'stale', 'sentinel'],
+  traits: ['StopsServing'],
   args: [
     { name: 'timeout', type: 'integer' },
     {

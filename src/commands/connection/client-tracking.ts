@@ -1,4 +1,5 @@
 /** Client-side caching: CLIENT TRACKING, CACHING, TRACKINGINFO, GETREDIR. */
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -26,6 +27,7 @@ export const clientTracking: CommandSpec = {
   complexity: 'O(1), plus the cost of checking and registering any prefixes.',
   arity: -3,
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
+  traits: ['ChangesSession', 'GrowsHeap', 'KeepsArguments'],
   args: [
     {
       name: 'status',
@@ -63,17 +65,17 @@ export const clientTracking: CommandSpec = {
 function parseOptions({ args, server }: Call): TrackingOptions {
   const prefixes: Uint8Array[] = [];
   const options = { redirect: 0, isBcast: false, optin: false, optout: false, noLoop: false };
-  for (let i = 3; i < args.count; i++) {
-    const hasValue = i + 1 < args.count;
-    if (args.is(i, 'REDIRECT') && hasValue) {
+  const cursor = new ArgCursor(args, 3);
+  while (cursor.hasNext) {
+    if (cursor.take('REDIRECT', 1)) {
       if (options.redirect !== 0) throw TWO_REDIRECTIONS;
-      options.redirect = Number(args.int64(++i));
+      options.redirect = Number(cursor.int64());
       if (!server.tracking.canRedirect(options.redirect)) throw NO_SUCH_CLIENT;
-    } else if (args.is(i, 'BCAST')) options.isBcast = true;
-    else if (args.is(i, 'OPTIN')) options.optin = true;
-    else if (args.is(i, 'OPTOUT')) options.optout = true;
-    else if (args.is(i, 'NOLOOP')) options.noLoop = true;
-    else if (args.is(i, 'PREFIX') && hasValue) prefixes.push(args.view(++i));
+    } else if (cursor.take('BCAST')) options.isBcast = true;
+    else if (cursor.take('OPTIN')) options.optin = true;
+    else if (cursor.take('OPTOUT')) options.optout = true;
+    else if (cursor.take('NOLOOP')) options.noLoop = true;
+    else if (cursor.take('PREFIX')) prefixes.push(cursor.view());
     else throw SYNTAX_ERROR;
   }
   return { ...options, prefixes };
@@ -87,6 +89,7 @@ export const clientCaching: CommandSpec = {
   complexity: 'O(1)',
   arity: 3,
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
+  traits: ['UsesConnection'],
   args: [
     {
       name: 'mode',
@@ -122,6 +125,7 @@ export const clientGetredir: CommandSpec = {
   complexity: 'O(1)',
   arity: 2,
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
+  traits: ['UsesConnection'],
   reply: { oneOf: [{ const: 0 }, { const: -1 }, 'integer'] },
   run(call: Call) {
     call.reply.int(call.client.tracking?.redirect ?? -1);
@@ -136,6 +140,7 @@ export const clientTrackinginfo: CommandSpec = {
   complexity: 'O(1)',
   arity: 2,
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
+  traits: ['UsesConnection'],
   reply: { mapOf: 'any' },
   run(call: Call) {
     const { client, reply } = call;

@@ -109,6 +109,7 @@ export const client: CommandSpec = {
   complexity: 'See each subcommand.',
   arity: -2,
   flags: ['sentinel'],
+  traits: ['Handshake'],
   reply: 'any',
   subcommands: [
     clientCaching,

@@ -32,6 +32,8 @@ export const select: CommandSpec = {
   complexity: 'O(1)',
   arity: 2,
   flags: ['loading', 'stale', 'fast'],
+  traits: ['Handshake', 'ChangesSession'],
+  databases: { use: 'select', positions: () => [1] },
   args: [{ name: 'index', type: 'integer' }],
   reply: 'OK',
   run(call: Call) {
@@ -53,6 +55,7 @@ export const reset: CommandSpec = {
   complexity: 'O(1)',
   arity: 1,
   flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'allow_busy'],
+  traits: ['NeverQueued', 'EndsTransaction', 'WhileSubscribed', 'ChangesSession'],
   reply: { const: 'RESET' },
   run(call: Call) {
     const { client, keyspace, reply, server } = call;
@@ -82,6 +85,7 @@ export const quit: CommandSpec = {
   complexity: 'O(1)',
   arity: -1,
   flags: ['allow_busy', 'noscript', 'loading', 'stale', 'fast', 'no_auth'],
+  traits: ['NeverQueued', 'EndsTransaction', 'WhileSubscribed', 'Handshake', 'ChangesSession'],
   deprecated: { since: '7.2.0', replacedBy: 'just closing the connection' },
   docFlags: ['deprecated'],
   reply: 'OK',

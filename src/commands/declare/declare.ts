@@ -29,7 +29,12 @@ export interface Family {
 
 export interface ShortDeclaration
   extends Pick<CommandDeclaration, 'summary' | 'complexity' | 'arity' | 'reply'>,
-    Partial<Pick<CommandDeclaration, 'since' | 'categories' | 'tips' | 'getKeys' | 'deprecated'>> {
+    Partial<
+      Pick<
+        CommandDeclaration,
+        'since' | 'traits' | 'categories' | 'tips' | 'getKeys' | 'deprecated'
+      >
+    > {
   /** The name and the arguments: see syntax.ts. */
   readonly syntax: string;
   readonly flags: readonly CommandFlag[];

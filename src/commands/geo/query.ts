@@ -6,6 +6,7 @@
  */
 
 import type { Zset } from '../../keyspace/zset/zset.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -104,11 +105,8 @@ class QueryParser {
   parse(): Query {
     const { args, form } = this;
     if (form.middle !== 'options') this.parseFixed();
-    let i = form.options;
-    while (i < args.count) {
-      const rest = args.count - i - 1;
-      i += 1 + (this.plainOption(i) ? 0 : this.takeOption(i, rest));
-    }
+    const cursor = new ArgCursor(args, form.options);
+    while (cursor.hasNext) this.takeOption(cursor);
     this.check();
     const { place, extent } = this;
     return {
@@ -135,79 +133,54 @@ class QueryParser {
     this.units.push(form.options - 1);
   }
 
-  /** Parses an option without arguments. @returns whether argument `i` is one */
-  private plainOption(i: number): boolean {
-    const { args } = this;
-    if (args.is(i, 'WITHDIST')) this.withDistance = true;
-    else if (args.is(i, 'WITHHASH')) this.withHash = true;
-    else if (args.is(i, 'WITHCOORD')) this.withCoordinates = true;
-    else if (args.is(i, 'ANY')) this.any = true;
-    else if (args.is(i, 'ASC')) this.order = 'asc';
-    else if (args.is(i, 'DESC')) this.order = 'desc';
-    else return false;
-    return true;
-  }
-
-  /**
-   * Parses an option with arguments.
-   * @param rest arguments after it
-   * @returns how many it consumed
-   */
-  private takeOption(i: number, rest: number): number {
-    const { args, form } = this;
-    if (args.is(i, 'COUNT') && rest >= 1) {
-      this.count = args.int(i + 1);
+  private takeOption(cursor: ArgCursor): void {
+    const { form } = this;
+    if (cursor.take('WITHDIST')) this.withDistance = true;
+    else if (cursor.take('WITHHASH')) this.withHash = true;
+    else if (cursor.take('WITHCOORD')) this.withCoordinates = true;
+    else if (cursor.take('ANY')) this.any = true;
+    else if (cursor.take('ASC')) this.order = 'asc';
+    else if (cursor.take('DESC')) this.order = 'desc';
+    else if (cursor.take('COUNT')) {
+      this.count = cursor.int();
       if (this.count <= 0) throw BAD_COUNT;
-      return 1;
-    }
-    const isDistances = args.is(i, 'STOREDIST');
-    if (form.storeOption && rest >= 1 && (isDistances || args.is(i, 'STORE'))) {
-      this.destination = i + 1;
-      this.storesDistances = isDistances;
-      return 1;
-    }
-    if (form.destination !== 0 && isDistances) {
+    } else if (form.storeOption && cursor.take('STORE')) {
+      this.destination = cursor.next();
+      this.storesDistances = false;
+    } else if (form.storeOption && cursor.take('STOREDIST')) {
+      this.destination = cursor.next();
       this.storesDistances = true;
-      return 0;
-    }
-    if (form.middle === 'options') return this.takeShapeOption(i, rest);
-    throw SYNTAX_ERROR;
+    } else if (form.destination !== 0 && cursor.take('STOREDIST')) this.storesDistances = true;
+    else if (form.middle === 'options') this.takeShapeOption(cursor);
+    else throw SYNTAX_ERROR;
   }
 
   /**
    * Like `takeOption`, for FROM… and BY…. Each may be repeated, but not combined with its
    * alternative.
    */
-  private takeShapeOption(i: number, rest: number): number {
+  private takeShapeOption(cursor: ArgCursor): void {
     const { args, zset } = this;
-    if (args.is(i, 'BYPOLYGON') && rest >= 2 && this.from === 'none' && this.by === 'none') {
-      this.polygon = polygonAt(args, i + 1);
-      return 1 + 2 * this.polygon.corners.length;
-    }
-    if (this.polygon !== undefined) throw SYNTAX_ERROR;
-    if (args.is(i, 'FROMMEMBER') && rest >= 1 && this.from !== 'coordinates') {
+    if (this.from === 'none' && this.by === 'none' && cursor.take('BYPOLYGON', 2)) {
+      this.polygon = polygonAt(args, cursor.at);
+      cursor.next(1 + 2 * this.polygon.corners.length);
+    } else if (this.polygon !== undefined) throw SYNTAX_ERROR;
+    else if (this.from !== 'coordinates' && cursor.take('FROMMEMBER')) {
       this.from = 'member';
-      if (zset !== undefined) this.place = memberPlace(zset, args, i + 1);
-      return 1;
-    }
-    if (args.is(i, 'FROMLONLAT') && rest >= 2 && this.from !== 'member') {
+      const member = cursor.next();
+      if (zset !== undefined) this.place = memberPlace(zset, args, member);
+    } else if (this.from !== 'member' && cursor.take('FROMLONLAT')) {
       this.from = 'coordinates';
-      this.place = placeArgument(args, i + 1);
-      return 2;
-    }
-    if (args.is(i, 'BYRADIUS') && rest >= 2 && this.by !== 'box') {
+      this.place = placeArgument(args, cursor.next(2));
+    } else if (this.by !== 'box' && cursor.take('BYRADIUS')) {
       this.by = 'radius';
-      this.extent = radiusAt(args, i + 1);
-      this.units.push(i + 2);
-      return 2;
-    }
-    if (args.is(i, 'BYBOX') && rest >= 3 && this.by !== 'radius') {
+      this.extent = radiusAt(args, cursor.next(2));
+      this.units.push(cursor.at - 1);
+    } else if (this.by !== 'radius' && cursor.take('BYBOX')) {
       this.by = 'box';
-      this.extent = boxAt(args, i + 1);
-      this.units.push(i + 3);
-      return 3;
-    }
-    throw SYNTAX_ERROR;
+      this.extent = boxAt(args, cursor.next(3));
+      this.units.push(cursor.at - 1);
+    } else throw SYNTAX_ERROR;
   }
 
   private check(): void {

@@ -31,6 +31,7 @@ const FORM = {
   complexity: 'O(N) for N fields named.',
   arity: -6,
   flags: ['write', 'fast'],
+  traits: ['GrowsHeap'],
   keys: [oneKey(['RW', 'update'])],
   reply: { arrayOf: { oneOf: [{ const: -2 }, { const: 0 }, { const: 1 }, { const: 2 }] } },
 } as const;

@@ -39,6 +39,7 @@ export const hgetex: CommandSpec = {
   complexity: 'O(N) for N fields named.',
   arity: -5,
   flags: ['write', 'fast'],
+  traits: ['GrowsHeap'],
   keys: [
     {
       ...oneKey(['RW', 'access', 'update']),

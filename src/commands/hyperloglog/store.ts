@@ -32,7 +32,9 @@ export function openChecked(call: Call, e: number): void {
 /** Like `openChecked`, and makes the string raw, so that it may be changed in place. */
 export function openRaw(call: Call, e: number): void {
   openChecked(call, e);
-  if (call.db.kind(e) === Kind.StringEmbstr) call.db.resizeString(e, call.db.len);
+  const kind = call.db.kind(e);
+  if (kind === Kind.StringEmbstr || kind === Kind.StringCompressed)
+    call.db.resizeString(e, call.db.len);
 }
 
 /** Stores an empty HyperLogLog under argument `i`, which has no entry. @returns the entry */

@@ -3,6 +3,8 @@
 import type { Database } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/events.js';
 import { typeOf } from '../../keyspace/type-of.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
+import type { Args } from '../../resp/args.js';
 import { SAME_OBJECT, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -21,6 +23,7 @@ export const copy: CommandSpec = {
   complexity: 'O(N) for a collection of N elements; O(1) for a string.',
   arity: -3,
   flags: ['write', 'denyoom'],
+  databases: { use: 'destination', positions: databasesOfCopy },
   keys: [oneKey(['RO', 'access']), oneKey(['OW', 'update'], 2)],
   args: [
     { name: 'source', type: 'key', keySpec: 0 },
@@ -63,6 +66,7 @@ export const move: CommandSpec = {
   complexity: 'O(1)',
   arity: 3,
   flags: ['write', 'fast'],
+  databases: { use: 'destination', positions: () => [2] },
   keys: [oneKey(['RW', 'access', 'update'])],
   args: [
     { name: 'key', type: 'key', keySpec: 0 },
@@ -86,13 +90,20 @@ export const move: CommandSpec = {
   },
 };
 
+/** The argument after each DB, even if the request is malformed. */
+function databasesOfCopy(args: Args): number[] {
+  const found: number[] = [];
+  for (let i = 4; i < args.count; i++) if (args.is(i - 1, 'DB')) found.push(i);
+  return found;
+}
+
 function parseOptions(call: Call): { target: Database; replaces: boolean } {
-  const { args } = call;
+  const cursor = new ArgCursor(call.args, 3);
   let target = call.db;
   let replaces = false;
-  for (let i = 3; i < args.count; i++) {
-    if (args.is(i, 'REPLACE')) replaces = true;
-    else if (args.is(i, 'DB') && i + 1 < args.count) target = databaseArgument(call, ++i);
+  while (cursor.hasNext) {
+    if (cursor.take('REPLACE')) replaces = true;
+    else if (cursor.take('DB')) target = databaseArgument(call, cursor.next());
     else throw SYNTAX_ERROR;
   }
   return { target, replaces };

@@ -72,6 +72,7 @@ export const flushall: CommandSpec = {
   complexity: 'O(N) for N databases.',
   arity: -1,
   flags: ['write'],
+  databases: { use: 'all' },
   categories: ['keyspace', 'dangerous'],
   args: [FLUSH_TYPE],
   history: FLUSH_HISTORY,
@@ -110,6 +111,7 @@ export const swapdb: CommandSpec = {
   complexity: 'O(N) for N clients.',
   arity: 3,
   flags: ['write', 'fast'],
+  databases: { use: 'swap', positions: () => [1, 2] },
   categories: ['keyspace', 'dangerous'],
   args: [
     { name: 'index1', type: 'integer' },

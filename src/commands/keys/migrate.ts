@@ -7,6 +7,7 @@
  */
 import { EventClass } from '../../keyspace/events.js';
 import { keySlot } from '../../keyspace/key-slot.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -51,6 +52,7 @@ export const migrate: CommandSpec = {
     'Per key, a DUMP and a DEL on this server and a RESTORE on the target, plus O(N) to send N bytes.',
   arity: -6,
   flags: ['write'],
+  traits: ['UsesConnection'],
   categories: ['dangerous'],
   keys: [
     oneKey(KEY_FLAGS, KEY),
@@ -186,17 +188,14 @@ function readOptions(args: Args): Options | undefined {
     first: KEY,
     end: KEY + 1,
   };
-  for (let i = FIRST_OPTION; i < args.count; i++) {
-    const left = args.count - 1 - i;
-    if (args.is(i, 'COPY')) options.copies = true;
-    else if (args.is(i, 'REPLACE')) options.replaces = true;
-    else if (args.is(i, 'AUTH') && left >= 1) options.credentials = [++i];
-    else if (args.is(i, 'AUTH2') && left >= 2) options.credentials = [++i, ++i];
-    else if (args.is(i, 'KEYS')) {
-      options.first = i + 1;
-      options.end = args.count;
-      break;
-    } else return undefined;
+  const cursor = new ArgCursor(args, FIRST_OPTION);
+  while (cursor.hasNext) {
+    if (cursor.take('COPY')) options.copies = true;
+    else if (cursor.take('REPLACE')) options.replaces = true;
+    else if (cursor.take('AUTH', 1)) options.credentials = [cursor.next()];
+    else if (cursor.take('AUTH2', 2)) options.credentials = [cursor.next(), cursor.next()];
+    else if (cursor.take('KEYS')) return { ...options, first: cursor.at, end: args.count };
+    else return undefined;
   }
   return options;
 }

@@ -1,5 +1,11 @@
 /** OBJECT: a value's encoding, reference count and LRU/LFU data. */
-import { idleSeconds, isIdlePolicy, isLfuPolicy, lfuCounter } from '../../keyspace/access-clock.js';
+import {
+  counterDecayMinutes,
+  idleSeconds,
+  isIdlePolicy,
+  isLfuPolicy,
+  lfuCounter,
+} from '../../keyspace/access-clock.js';
 
 import { Kind } from '../../keyspace/kinds.js';
 import { encodingOf } from '../../keyspace/type-of.js';
@@ -62,7 +68,7 @@ const freq: CommandSpec = {
       return;
     }
     if (!isLfuPolicy(values['maxmemory-policy'])) throw LFU_NOT_SELECTED;
-    reply.int(lfuCounter(db.clockOf(e), db.clock, values['lfu-decay-time']));
+    reply.int(lfuCounter(db.clockOf(e), db.clock, counterDecayMinutes(values)));
   },
 };
 
@@ -146,7 +152,7 @@ export function isShared(call: Call, e: number): boolean {
   if (db.kind(e) !== Kind.StringInt) return false;
   const { maxmemory, 'maxmemory-policy': policy } = call.server.config.values;
   // Shared objects have no access clock of their own, which these policies need.
-  if (maxmemory > 0 && (isIdlePolicy(policy) || policy.endsWith('-lfu'))) return false;
+  if (maxmemory > 0 && (isIdlePolicy(policy) || isLfuPolicy(policy))) return false;
   db.open(e);
   return db.len <= SHARED_DIGITS && db.buf[db.off] !== MINUS;
 }

@@ -10,6 +10,7 @@ import { DetachedValue } from '../../keyspace/detached-value.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { typeOf } from '../../keyspace/type-of.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -97,7 +98,7 @@ function readAhead({ args, client, server }: Call): boolean {
 
 function restoreKey(call: Call): void {
   const { args, db, reply } = call;
-  const options = parseOptions(call);
+  const options = parseOptions(new ArgCursor(call.args, 4));
   if (!options.replaces && call.overwrite(1) !== 0) throw BUSY_KEY;
   const ttl = args.int64(2);
   if (ttl < 0n) throw INVALID_TTL;
@@ -160,17 +161,16 @@ function sum(ttl: bigint, now: bigint): bigint {
   return ttl + now > INT64_MAX ? BigInt.asIntN(64, ttl + now) : ttl + now;
 }
 
-function parseOptions({ args }: Call): Options {
+function parseOptions(cursor: ArgCursor): Options {
   const options: Options = { replaces: false, isAbsolute: false, idle: NONE, uses: NONE };
-  for (let i = 4; i < args.count; i++) {
-    const hasValue = i + 1 < args.count;
-    if (args.is(i, 'REPLACE')) options.replaces = true;
-    else if (args.is(i, 'ABSTTL')) options.isAbsolute = true;
-    else if (args.is(i, 'IDLETIME') && hasValue && options.uses === NONE) {
-      options.idle = args.int(++i);
+  while (cursor.hasNext) {
+    if (cursor.take('REPLACE')) options.replaces = true;
+    else if (cursor.take('ABSTTL')) options.isAbsolute = true;
+    else if (options.uses === NONE && cursor.take('IDLETIME')) {
+      options.idle = cursor.int();
       if (options.idle < 0) throw INVALID_IDLE;
-    } else if (args.is(i, 'FREQ') && hasValue && options.idle === NONE) {
-      options.uses = args.int(++i);
+    } else if (options.idle === NONE && cursor.take('FREQ')) {
+      options.uses = cursor.int();
       if (options.uses < 0 || options.uses > FREQ_MAX) throw INVALID_FREQ;
     } else throw SYNTAX_ERROR;
   }

@@ -1,5 +1,6 @@
 /** LPOS: the indexes at which an element occurs in a list. */
 import { KindSet } from '../../keyspace/kinds.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -64,20 +65,17 @@ export const lpos: CommandSpec = {
 function parse({ args }: Call): Options {
   const max = Number.POSITIVE_INFINITY;
   const options = { rank: 1, count: -1, maxLen: max };
-  for (let i = 3; i < args.count; i += 2) {
-    const at = i + 1;
-    if (at >= args.count) throw SYNTAX_ERROR;
-    if (args.is(i, 'RANK')) {
+  const cursor = new ArgCursor(args, 3);
+  while (cursor.hasNext) {
+    if (cursor.take('RANK')) {
+      const at = cursor.next();
       options.rank = args.int(at);
       if (options.rank === 0) throw RANK_ZERO;
       if (options.rank <= -(2 ** 63) && args.text(at) === INT64_MIN_TEXT) throw RANK_OUT_OF_RANGE;
-    } else if (args.is(i, 'COUNT')) {
-      options.count = args.intWithin(at, 0, max, COUNT_NEGATIVE, COUNT_NEGATIVE);
-    } else if (args.is(i, 'MAXLEN')) {
-      options.maxLen = args.intWithin(at, 0, max, MAXLEN_NEGATIVE, MAXLEN_NEGATIVE) || max;
-    } else {
-      throw SYNTAX_ERROR;
-    }
+    } else if (cursor.take('COUNT')) options.count = cursor.intWithin(0, max, COUNT_NEGATIVE);
+    else if (cursor.take('MAXLEN'))
+      options.maxLen = cursor.intWithin(0, max, MAXLEN_NEGATIVE) || max;
+    else throw SYNTAX_ERROR;
   }
   return options;
 }

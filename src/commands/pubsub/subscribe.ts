@@ -17,11 +17,17 @@ const NOT_WHERE_NONE_MAY_WAIT = new ReplyError(
 const COMMON = {
   group: 'pubsub',
   flags: ['pubsub', 'noscript', 'loading', 'stale'],
+  traits: ['WhileSubscribed', 'BreaksRequestReply'],
   reply: 'none',
 } as const satisfies Partial<CommandSpec>;
 
-export const subscribe: CommandSpec = {
+const SUBSCRIBES = {
   ...COMMON,
+  traits: [...COMMON.traits, 'GrowsHeap', 'KeepsArguments'],
+} as const satisfies Partial<CommandSpec>;
+
+export const subscribe: CommandSpec = {
+  ...SUBSCRIBES,
   name: 'subscribe',
   summary: 'Subscribes to channels.',
   since: '2.0.0',
@@ -34,7 +40,7 @@ export const subscribe: CommandSpec = {
 };
 
 export const psubscribe: CommandSpec = {
-  ...COMMON,
+  ...SUBSCRIBES,
   name: 'psubscribe',
   summary: 'Subscribes to all channels that match glob patterns.',
   since: '2.0.0',
@@ -47,7 +53,7 @@ export const psubscribe: CommandSpec = {
 };
 
 export const ssubscribe: CommandSpec = {
-  ...COMMON,
+  ...SUBSCRIBES,
   name: 'ssubscribe',
   summary: 'Subscribes to shard channels.',
   since: '7.0.0',

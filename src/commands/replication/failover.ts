@@ -1,5 +1,5 @@
 /** FAILOVER: a coordinated failover from this master to one of its replicas. */
-import type { Args } from '../../resp/args.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -40,28 +40,24 @@ export const failover: CommandSpec = {
     const { config, replication } = server;
     if (config.values['cluster-enabled']) throw NOT_IN_CLUSTER;
     if (args.count === 2 && args.is(1, 'ABORT')) replication.failover.abort();
-    else replication.failover.begin(parseOptions(args));
+    else replication.failover.begin(parseOptions(new ArgCursor(args, 1)));
     reply.ok();
   },
 };
 
 /** @throws ReplyError for an unknown or repeated option */
-function parseOptions(args: Args): FailoverOptions {
+function parseOptions(cursor: ArgCursor): FailoverOptions {
   let target: MasterAddress | undefined;
   let timeoutMs: number | undefined;
   let isForced = false;
-  for (let i = 1; i < args.count; i++) {
-    if (args.is(i, 'TIMEOUT') && i + 1 < args.count && timeoutMs === undefined) {
-      timeoutMs = args.int(++i);
+  while (cursor.hasNext) {
+    if (timeoutMs === undefined && cursor.take('TIMEOUT')) {
+      timeoutMs = cursor.int();
       if (timeoutMs <= 0) throw BAD_TIMEOUT;
-    } else if (args.is(i, 'TO') && i + 2 < args.count && target === undefined) {
-      target = { host: args.text(i + 1), port: args.int(i + 2) };
-      i += 2;
-    } else if (args.is(i, 'FORCE') && !isForced) {
-      isForced = true;
-    } else {
-      throw SYNTAX_ERROR;
-    }
+    } else if (target === undefined && cursor.take('TO', 2)) {
+      target = { host: cursor.text(), port: cursor.int() };
+    } else if (!isForced && cursor.take('FORCE')) isForced = true;
+    else throw SYNTAX_ERROR;
   }
   return { target, timeoutMs, isForced };
 }

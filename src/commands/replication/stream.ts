@@ -22,6 +22,7 @@ export const psync: CommandSpec = {
   complexity: '',
   arity: -3,
   flags: SYNC_FLAGS,
+  traits: ['Handshake', 'BreaksRequestReply'],
   args: [
     { name: 'replicationid', type: 'string' },
     { name: 'offset', type: 'integer' },
@@ -55,6 +56,7 @@ export const sync: CommandSpec = {
   complexity: '',
   arity: 1,
   flags: SYNC_FLAGS,
+  traits: ['BreaksRequestReply'],
   reply: 'none',
   run({ client, reply, server }: Call) {
     if (isReplica(client)) return;
@@ -71,6 +73,7 @@ export const replconf: CommandSpec = {
   complexity: 'O(1)',
   arity: -1,
   flags: ['admin', 'noscript', 'loading', 'stale', 'allow_busy'],
+  traits: ['Handshake', 'BreaksRequestReply'],
   docFlags: ['syscmd'],
   reply: 'OK',
   run(call: Call) {

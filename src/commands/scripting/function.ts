@@ -1,6 +1,8 @@
 /** FUNCTION: manages function libraries, which are implemented in server/scripting/libraries.ts. */
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
+import { ClientFlag } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import type { FunctionInfo, LibraryInfo } from '../../server/api/scripting.js';
 import { untilNul } from '../../text/c-string.js';
@@ -9,6 +11,7 @@ import { badSubcommand } from '../bad-subcommand.js';
 import { helpCommand } from '../server/help.js';
 import { FLUSH_MODE, isFlushMode } from './flush-mode.js';
 import { killCommand } from './kill-command.js';
+import { loadUpstashLibrary } from './upstash-library.js';
 
 const FLUSH_MODES = new ReplyError('ERR FUNCTION FLUSH only supports SYNC|ASYNC option');
 const NO_CODE = new ReplyError('ERR Function code is missing');
@@ -53,7 +56,10 @@ const load: CommandSpec = {
       replaces = true;
     }
     if (i >= args.count) throw NO_CODE;
-    const name = server.scripting.functions.load(args.text(i), replaces, true);
+    const name =
+      (call.client.flags & ClientFlag.Rest) !== 0
+        ? loadUpstashLibrary(call, args.text(i), replaces)
+        : server.scripting.functions.load(args.text(i), replaces, true);
     call.dirty++;
     reply.bulkText(name);
   },
@@ -167,14 +173,13 @@ const list: CommandSpec = {
 function listOptions({ args }: Call): { pattern: string | undefined; withCode: boolean } {
   let pattern: string | undefined;
   let withCode = false;
-  for (let i = 2; i < args.count; i++) {
-    if (!withCode && args.is(i, 'WITHCODE')) withCode = true;
-    else if (pattern === undefined && args.is(i, 'LIBRARYNAME')) {
-      if (++i === args.count) throw NO_PATTERN;
-      pattern = args.text(i);
-    } else {
+  const cursor = new ArgCursor(args, 2, NO_PATTERN);
+  while (cursor.hasNext) {
+    if (!withCode && cursor.take('WITHCODE')) withCode = true;
+    else if (pattern === undefined && cursor.take('LIBRARYNAME')) pattern = cursor.text();
+    else {
       // Unlike in other errors, Redis does not trim trailing newlines from this argument.
-      const argument = untilNul(args.text(i)).replace(/[\r\n]/g, ' ');
+      const argument = untilNul(cursor.text()).replace(/[\r\n]/g, ' ');
       throw new ReplyError(`ERR Unknown argument ${argument}`);
     }
   }

@@ -25,6 +25,7 @@ const load: CommandSpec = {
   complexity: 'O(N) for N bytes of source.',
   arity: 3,
   flags: ['noscript', 'stale'],
+  traits: ['GrowsHeap'],
   args: [{ name: 'script', type: 'string' }],
   tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
   reply: 'bulk',
@@ -96,6 +97,7 @@ const debug: CommandSpec = {
   since: '3.2.0',
   complexity: 'O(1)',
   arity: 3,
+  traits: ['BreaksRequestReply'],
   args: [
     {
       name: 'mode',

@@ -2,10 +2,14 @@
  * HOTKEYS: tracks which keys use the most CPU time and traffic (see
  * server/observability/hot-keys.ts).
  */
-import { SYNTAX_ERROR } from '../../resp/errors.js';
+import { SLOT_COUNT } from '../../keyspace/key-slot.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
+import { BAD_SLOT, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
+import { toRanges } from '../../server/api/cluster/slot-moves.js';
+import { isOfShard, type SlotRoutes } from '../../server/api/cluster/slot-routes.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import type { HotKeysReport } from '../../server/api/hot-keys.js';
 import { helpCommand } from './help.js';
@@ -15,7 +19,6 @@ const COUNT_MAX = 64;
 const DURATION_MAX_SECONDS = 1_000_000;
 const RATIO_MAX = 0x7fffffff;
 const METRICS_MAX = 2;
-const LAST_SLOT = 16383;
 
 const IN_PROGRESS = new ReplyError('ERR hotkey tracking session already in progress');
 const STOP_FIRST = new ReplyError('ERR hotkey tracking session in progress, stop tracking first');
@@ -30,7 +33,10 @@ const UNKNOWN_METRICS = new ReplyError('ERR METRICS no valid metrics passed. Sup
 const BAD_COUNT = new ReplyError(`ERR COUNT must be between 1 and ${COUNT_MAX}`);
 const BAD_DURATION = new ReplyError(`ERR DURATION must be between 1 and ${DURATION_MAX_SECONDS}`);
 const BAD_RATIO = new ReplyError('ERR SAMPLE ratio must be positive');
-const NO_SLOTS = new ReplyError('ERR SLOTS is not supported: all slots of this node are watched');
+const TWICE_SLOTS = new ReplyError('ERR SLOTS parameter already specified');
+const BAD_SLOT_COUNT = new ReplyError(`ERR SLOTS count must be between 1 and ${SLOT_COUNT}`);
+const TOO_FEW_SLOTS = new ReplyError('ERR not enough slot numbers provided');
+const DUPLICATE_SLOT = new ReplyError('ERR duplicate slot number');
 const NO_CLUSTER = new ReplyError('ERR SLOTS parameter cannot be used in non-cluster mode');
 
 const COMMON = {
@@ -39,6 +45,7 @@ const COMMON = {
   complexity: 'O(1)',
   arity: 2,
   flags: ['admin', 'noscript'],
+  tips: ['request_policy:special'],
 } as const satisfies Partial<CommandSpec>;
 
 const start: CommandSpec = {
@@ -81,17 +88,19 @@ const start: CommandSpec = {
     if (args.count - 4 < metrics) throw TOO_FEW_METRICS;
     if (!byCpu && !byNet) throw UNKNOWN_METRICS;
     let [count, seconds, sampleRatio] = [DEFAULT_COUNT, 0, 1];
-    for (let i = 4 + metrics; i < args.count; i += 2) {
-      if (i + 1 === args.count) throw SYNTAX_ERROR;
-      if (args.is(i, 'COUNT')) count = args.intWithin(i + 1, 1, COUNT_MAX, BAD_COUNT, BAD_COUNT);
-      else if (args.is(i, 'DURATION')) {
-        seconds = args.intWithin(i + 1, 1, DURATION_MAX_SECONDS, BAD_DURATION, BAD_DURATION);
-      } else if (args.is(i, 'SAMPLE')) {
-        sampleRatio = args.intWithin(i + 1, 1, RATIO_MAX, BAD_RATIO, BAD_RATIO);
-      } else if (args.is(i, 'SLOTS')) throw server.cluster === undefined ? NO_CLUSTER : NO_SLOTS;
-      else throw SYNTAX_ERROR;
+    let slots: Set<number> | undefined;
+    const cursor = new ArgCursor(args, 4 + metrics);
+    while (cursor.hasNext) {
+      if (cursor.take('COUNT')) count = cursor.intWithin(1, COUNT_MAX, BAD_COUNT);
+      else if (cursor.take('DURATION'))
+        seconds = cursor.intWithin(1, DURATION_MAX_SECONDS, BAD_DURATION);
+      else if (cursor.take('SAMPLE')) sampleRatio = cursor.intWithin(1, RATIO_MAX, BAD_RATIO);
+      else if (cursor.take('SLOTS', 1)) {
+        if (slots !== undefined) throw TWICE_SLOTS;
+        slots = readSlots(cursor, server.routes);
+      } else throw SYNTAX_ERROR;
     }
-    hotKeys.start({ byCpu, byNet, count, durationMs: seconds * 1000, sampleRatio });
+    hotKeys.start({ byCpu, byNet, count, durationMs: seconds * 1000, sampleRatio, slots });
     reply.ok();
 
     /** Whether the metric was given. Unknown metrics are ignored, for forward compatibility. */
@@ -106,6 +115,20 @@ const start: CommandSpec = {
     }
   },
 };
+
+function readSlots(cursor: ArgCursor, routes: SlotRoutes | undefined): Set<number> {
+  if (routes === undefined) throw NO_CLUSTER;
+  const count = cursor.intWithin(1, SLOT_COUNT, BAD_SLOT_COUNT);
+  const slots = new Set<number>();
+  while (slots.size < count) {
+    if (!cursor.hasNext) throw TOO_FEW_SLOTS;
+    const slot = cursor.intWithin(0, SLOT_COUNT - 1, BAD_SLOT);
+    if (!isOfShard(routes, slot)) throw new ReplyError(`ERR slot ${slot} not handled by this node`);
+    if (slots.has(slot)) throw DUPLICATE_SLOT;
+    slots.add(slot);
+  }
+  return slots;
+}
 
 const stop: CommandSpec = {
   ...COMMON,
@@ -139,7 +162,7 @@ const get: CommandSpec = {
   name: 'get',
   summary: 'Returns the keys that used the most CPU time or network traffic.',
   complexity: 'O(K) for K keys returned.',
-  tips: ['nondeterministic_output'],
+  tips: ['nondeterministic_output', ...COMMON.tips, 'response_policy:special'],
   reply: { oneOf: [{ arrayOf: { mapOf: 'any' } }, 'null'] },
   run({ reply, server }: Call) {
     const report = server.hotKeys.report();
@@ -153,7 +176,7 @@ const get: CommandSpec = {
     for (const [name, value] of fields) {
       reply.bulkText(name);
       if (value === 'slots') {
-        replyAllSlots(reply);
+        replySlots(reply, report.options.slots, server.routes);
         continue;
       }
       if (typeof value === 'number') {
@@ -169,23 +192,43 @@ const get: CommandSpec = {
   },
 };
 
-/** All hash slots, as one range. */
-function replyAllSlots(reply: ReplyWriter): void {
-  reply.array(1);
-  reply.array(2);
-  reply.int(0);
-  reply.int(LAST_SLOT);
+/** The tracked slots as ranges: the selected ones, or all that this server has. */
+function replySlots(
+  reply: ReplyWriter,
+  selected: ReadonlySet<number> | undefined,
+  routes: SlotRoutes | undefined,
+): void {
+  const isTracked = (slot: number) => selected?.has(slot) ?? (!routes || isOfShard(routes, slot));
+  const ranges = toRanges([...Array(SLOT_COUNT).keys()].filter(isTracked));
+  reply.array(ranges.length);
+  for (const { from, to } of ranges) {
+    reply.array(from === to ? 1 : 2);
+    reply.int(from);
+    if (from !== to) reply.int(to);
+  }
 }
 
 type Field = readonly [name: string, value: number | 'slots' | HotKeysReport['byCpu']];
 
 function fieldsOf(report: HotKeysReport): Field[] {
-  const { options } = report;
+  const { options, sampled, selected } = report;
+  const ofSlots = (ofSampled: Field, ofAll: Field): Field[] => {
+    if (options.slots === undefined) return [];
+    return options.sampleRatio > 1 ? [ofSampled, ofAll] : [ofAll];
+  };
   const fields: Field[] = [
     ['tracking-active', report.isActive ? 1 : 0],
     ['sample-ratio', options.sampleRatio],
     ['selected-slots', 'slots'],
+    ...ofSlots(
+      ['sampled-commands-selected-slots-us', sampled.micros],
+      ['all-commands-selected-slots-us', selected.micros],
+    ),
     ['all-commands-all-slots-us', report.allMicros],
+    ...ofSlots(
+      ['net-bytes-sampled-commands-selected-slots', sampled.bytes],
+      ['net-bytes-all-commands-selected-slots', selected.bytes],
+    ),
     ['net-bytes-all-commands-all-slots', report.allBytes],
     ['collection-start-time-unix-ms', report.startMs],
     ['collection-duration-ms', report.durationMs],
@@ -224,6 +267,7 @@ export const hotkeys: CommandSpec = {
         'RESET',
         '    Discard the results.',
         'START METRICS <count> [CPU] [NET] [COUNT <k>] [DURATION <seconds>] [SAMPLE <ratio>]',
+        '      [SLOTS <count> <slot> ...]',
         '    Start tracking the keys that use the most CPU time (CPU) or traffic (NET).',
         'STOP',
         '    Stop tracking and keep the results.',

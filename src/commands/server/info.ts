@@ -12,6 +12,7 @@ export const info: CommandSpec = {
   complexity: 'O(1)',
   arity: -1,
   flags: ['loading', 'stale', 'sentinel'],
+  traits: ['Handshake'],
   categories: ['dangerous'],
   args: [{ name: 'section', type: 'string', multiple: true, optional: true }],
   history: [['7.0.0', 'Several sections can be named.']],

@@ -19,17 +19,26 @@ const UNITS = ['', 'K', 'M', 'G'];
 /** @param others the text of the other sections that were asked for */
 export function* replyWithKeySizes(call: Call, others: string): Work {
   let text = `${others}${others && '\r\n'}# Keysizes\r\n`;
-  for (const db of call.keyspace.databases) if (db.size > 0) text += yield* linesOf(db);
+  const { cluster, config } = call.server;
+  const hasMemory =
+    config.values['key-memory-histograms'] ||
+    (cluster !== undefined && /yes|mem/.test(config.values['cluster-slot-stats-enabled']));
+  for (const db of call.keyspace.databases) if (db.size > 0) text += yield* linesOf(db, hasMemory);
   call.reply.verbatim(text);
 }
 
-function* linesOf(db: Database): Work<string> {
+function* linesOf(db: Database, hasMemory: boolean): Work<string> {
   const histograms = histogramsOf(db);
+  const ofMemory = hasMemory ? memoryHistogramsOf(db) : {};
   for (let e = 1; e < db.dict.entryTop; e++) {
-    if (db.dict.isUsed(e)) histograms[typeName(db.kind(e))]?.add(e);
+    if (db.dict.isUsed(e)) {
+      const type = typeName(db.kind(e));
+      histograms[type]?.add(e);
+      ofMemory[type]?.add(e);
+    }
     if (e % KEYS_AT_ONCE === 0) yield;
   }
-  return Object.values(histograms)
+  return [...Object.values(histograms), ...Object.values(ofMemory)]
     .map((histogram) => histogram.line(db.index))
     .join('');
 }
@@ -37,10 +46,7 @@ function* linesOf(db: Database): Work<string> {
 function histogramsOf(db: Database): Record<string, Histogram> {
   const [list, set, zset, hash] = [new List(), new KeySet(), new ZsetReader(), new HashFields()];
   return {
-    string: new Histogram('strings_sizes', (e) => {
-      db.open(e);
-      return db.len;
-    }),
+    string: new Histogram('strings_sizes', (e) => db.stringLength(e)),
     list: new Histogram('lists_items', (e) => list.open(db, e).length),
     set: new Histogram('sets_items', (e) => set.attach(db, e).size),
     zset: new Histogram('zsets_items', (e) => zset.open(db, e).size),
@@ -48,9 +54,14 @@ function histogramsOf(db: Database): Record<string, Histogram> {
   };
 }
 
+function memoryHistogramsOf(db: Database): Record<string, Histogram> {
+  const of = (name: string) => new Histogram(`${name}_sizes`, (e) => db.memoryBytes(e));
+  return { list: of('lists'), set: of('sets'), zset: of('zsets'), hash: of('hashes') };
+}
+
 class Histogram {
   /** Indexed by the bit length of the size. */
-  private readonly counts: number[] = Array(33).fill(0);
+  private readonly counts: number[] = Array(10 * UNITS.length + 1).fill(0);
 
   constructor(
     private readonly name: string,
@@ -58,7 +69,8 @@ class Histogram {
   ) {}
 
   add(e: number): void {
-    this.counts[32 - Math.clz32(this.lengthOf(e))]!++;
+    const size = this.lengthOf(e);
+    this.counts[size < 2 ** 32 ? 32 - Math.clz32(size) : 64 - Math.clz32(size / 2 ** 32)]!++;
   }
 
   line(db: number): string {

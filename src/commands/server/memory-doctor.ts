@@ -1,4 +1,5 @@
 /** MEMORY DOCTOR: a plain-text report on memory problems, with advice. */
+import type { HitRatioCurve } from '../../keyspace/hit-ratio.js';
 import type { MemoryReport } from '../../server/api/server.js';
 import { humanBytes } from '../../text/memory-units.js';
 
@@ -27,6 +28,17 @@ export function diagnose(report: MemoryReport, clients: number): string {
   const found = symptoms(report, clients);
   if (found.length === 0) return 'No problem with memory was found.\n';
   return `Problems found:\n\n${found.map((s) => ` * ${s}\n\n`).join('')}`;
+}
+
+/** @returns the paragraph that follows the report while `hit-ratio-estimation` is on */
+export function describeCurve({ points, status }: HitRatioCurve): string {
+  if (status !== 'ok')
+    return `No estimate of the hit ratio yet: the sample has ${status.replaceAll('-', ' ')}.\n`;
+  const lines = points.map(
+    ({ bytes, factor, ratio }) =>
+      ` * ${humanBytes(bytes)} (${factor}x): ${(ratio * 100).toFixed(1)}%\n`,
+  );
+  return `Estimated hit ratio under allkeys-lru, by maxmemory:\n\n${lines.join('')}`;
 }
 
 function symptoms(report: MemoryReport, clients: number): string[] {

@@ -7,7 +7,7 @@ import type { DatabaseMemory, MemoryReport } from '../../server/api/server.js';
 import { humanBytes } from '../../text/memory-units.js';
 import { oneKey } from '../key-specs.js';
 import { helpCommand } from './help.js';
-import { diagnose } from './memory-doctor.js';
+import { describeCurve, diagnose } from './memory-doctor.js';
 
 const OBSERVED = [
   'nondeterministic_output',
@@ -51,10 +51,10 @@ const stats: CommandSpec = {
   flags: [],
   tips: OBSERVED,
   reply: { mapOf: 'any' },
-  run({ server, reply }: Call) {
+  run({ followsRedis8, server, reply }: Call) {
     const report = server.memory.report();
     const before = fieldsBeforeDatabases(report, server.cluster?.reports.linkBytes ?? 0);
-    const after = fieldsAfterDatabases(report);
+    const after = [...(followsRedis8 ? bucketFields(report) : []), ...fieldsAfterDatabases(report)];
     reply.map(before.length + report.databases.length + after.length);
     replyFields(reply, before);
     for (const db of report.databases) replyDatabase(reply, db);
@@ -72,8 +72,10 @@ const doctor: CommandSpec = {
   flags: [],
   tips: OBSERVED,
   reply: 'verbatim',
-  run({ server, reply }: Call) {
-    reply.verbatim(diagnose(server.memory.report(), server.clients.count));
+  run({ keyspace, server, reply }: Call) {
+    const report = diagnose(server.memory.report(), server.clients.count);
+    const curve = keyspace.hitRatio?.curve();
+    reply.verbatim(curve ? `${report.trimEnd()}\n\n${describeCurve(curve)}` : report);
   },
 };
 
@@ -106,11 +108,11 @@ const mallocStats: CommandSpec = {
   run({ keyspace, reply }: Call) {
     let text = 'Arena statistics, by database\n';
     for (const db of keyspace.databases) {
-      const { usedBytes, capacityBytes, blocks } = db.arena;
+      const blocks = db.arenas.sum('blocks');
       if (blocks === 0) continue;
       text +=
-        `db${db.index}: ${blocks} blocks, ${humanBytes(usedBytes)} of ` +
-        `${humanBytes(capacityBytes)} in use, tables ${humanBytes(db.dict.tableBytes)}\n`;
+        `db${db.index}: ${blocks} blocks, ${humanBytes(db.arenas.sum('usedBytes'))} of ` +
+        `${humanBytes(db.arenas.sum('capacityBytes'))} in use, tables ${humanBytes(db.dict.tableBytes)}\n`;
     }
     reply.verbatim(text);
   },
@@ -167,6 +169,14 @@ function fieldsBeforeDatabases(report: MemoryReport, linkBytes: number): Field[]
     ['aof.buffer', report.aofBufferBytes],
     ['lua.caches', report.scriptBytes],
     ['functions.caches', report.functionBytes],
+  ];
+}
+
+function bucketFields({ buckets }: MemoryReport): Field[] {
+  return [
+    ['overhead.db.hashtable.lut', buckets.bytes],
+    ['overhead.db.hashtable.rehashing', buckets.oldBytes],
+    ['db.dict.rehashing.count', buckets.oldTables],
   ];
 }
 

@@ -16,7 +16,7 @@ const LOADING_FLAGS: readonly CommandFlag[] = [
   'no_async_loading',
   'protected',
 ];
-const CANNOT_LOAD = 'respd cannot run modules, which are programs in C made for Redis.';
+const CANNOT_LOAD = 'respd cannot load native Redis modules.';
 const LOADING_FAILED = new ReplyError(
   'ERR Error loading the extension. Please check the server logs.',
 );

@@ -14,6 +14,7 @@ export const monitor: CommandSpec = {
   complexity: '',
   arity: 1,
   flags: ['admin', 'noscript', 'loading', 'stale'],
+  traits: ['BreaksRequestReply'],
   reply: 'OK',
   run({ canBlock, client, reply, server }: Call) {
     // A transaction or script expects exactly one reply per command.

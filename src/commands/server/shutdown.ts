@@ -1,5 +1,5 @@
 /** SHUTDOWN: stops the server. */
-import type { Args } from '../../resp/args.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -19,6 +19,7 @@ export const shutdown: CommandSpec = {
   complexity: 'O(N), with N the number of keys saved; O(1) without a save.',
   arity: -1,
   flags: ['admin', 'noscript', 'loading', 'stale', 'no_multi', 'sentinel', 'allow_busy'],
+  traits: ['UsesConnection', 'StopsServing'],
   args: [
     {
       name: 'save-selector',
@@ -38,7 +39,7 @@ export const shutdown: CommandSpec = {
   history: [['7.0.0', 'Added `NOW`, `FORCE` and `ABORT`.']],
   reply: { oneOf: ['OK', 'none'] },
   run({ args, canBlock, client, server }: Call) {
-    const options = parseOptions(args);
+    const options = parseOptions(new ArgCursor(args, 1));
     if (options === 'abort') {
       server.lifecycle.abortShutdown(client);
       return;
@@ -52,17 +53,17 @@ export const shutdown: CommandSpec = {
 };
 
 /** @throws SYNTAX_ERROR for unknown or conflicting options */
-function parseOptions(args: Args): ShutdownOptions | 'abort' {
+function parseOptions(cursor: ArgCursor): ShutdownOptions | 'abort' {
   const options: ShutdownOptions = { now: false, force: false };
   let abort = false;
-  for (let i = 1; i < args.count; i++) {
-    if (args.is(i, 'SAVE') && options.save !== false) options.save = true;
-    else if (args.is(i, 'NOSAVE') && options.save !== true) options.save = false;
-    else if (args.is(i, 'NOW')) options.now = true;
-    else if (args.is(i, 'FORCE')) options.force = true;
-    else if (args.is(i, 'SAFE')) options.safe = true;
-    else if (args.is(i, 'FAILOVER')) options.failover = true;
-    else if (args.is(i, 'ABORT')) abort = true;
+  while (cursor.hasNext) {
+    if (options.save !== false && cursor.take('SAVE')) options.save = true;
+    else if (options.save !== true && cursor.take('NOSAVE')) options.save = false;
+    else if (cursor.take('NOW')) options.now = true;
+    else if (cursor.take('FORCE')) options.force = true;
+    else if (cursor.take('SAFE')) options.safe = true;
+    else if (cursor.take('FAILOVER')) options.failover = true;
+    else if (cursor.take('ABORT')) abort = true;
     else throw SYNTAX_ERROR;
   }
   if (!abort) return options;

@@ -143,6 +143,7 @@ export const smove: CommandSpec = {
   complexity: 'O(1)',
   arity: 4,
   flags: ['write', 'fast'],
+  traits: ['GrowsHeap'],
   keys: [oneKey(['RW', 'access', 'delete']), oneKey(['RW', 'insert'], 2)],
   args: [
     { name: 'source', type: 'key', keySpec: 0 },

@@ -1,5 +1,6 @@
 /** SORT's and SORT_RO's options. */
 import { keySlot } from '../../keyspace/key-slot.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -44,28 +45,26 @@ export function parseSortOptions(call: Call, mayStore: boolean): SortOptions {
   let limitStart = 0;
   let limitCount = -1;
   let destination = 0;
-  let i = 2;
-  while (i < args.count) {
-    const rest = args.count - i - 1;
-    if (args.is(i, 'ASC')) descending = false;
-    else if (args.is(i, 'DESC')) descending = true;
-    else if (args.is(i, 'ALPHA')) alpha = true;
-    else if (rest >= 2 && args.is(i, 'LIMIT')) {
-      limitStart = args.int(++i);
-      limitCount = args.int(++i);
-    } else if (mayStore && rest >= 1 && args.is(i, 'STORE')) destination = ++i;
-    else if (rest >= 1 && args.is(i, 'BY')) {
-      by = ++i;
+  const cursor = new ArgCursor(args, 2);
+  while (cursor.hasNext) {
+    if (cursor.take('ASC')) descending = false;
+    else if (cursor.take('DESC')) descending = true;
+    else if (cursor.take('ALPHA')) alpha = true;
+    else if (cursor.take('LIMIT', 2)) {
+      limitStart = cursor.int();
+      limitCount = cursor.int();
+    } else if (mayStore && cursor.take('STORE')) destination = cursor.next();
+    else if (cursor.take('BY')) {
+      by = cursor.next();
       // As in Redis, a pattern without `*` turns sorting off even if another BY follows.
       if (!hasPlace(args.view(by))) unsorted = true;
       else if (mayLeaveSlot(call, by)) throw NO_BY_IN_CLUSTER;
       else if (!mayReadAllKeys(call)) throw NO_BY_BY_ACL;
-    } else if (rest >= 1 && args.is(i, 'GET')) {
-      if (mayLeaveSlot(call, i + 1)) throw NO_GET_IN_CLUSTER;
+    } else if (cursor.take('GET', 1)) {
+      if (mayLeaveSlot(call, cursor.at)) throw NO_GET_IN_CLUSTER;
       if (!mayReadAllKeys(call)) throw NO_GET_BY_ACL;
-      gets.push(++i);
+      gets.push(cursor.next());
     } else throw SYNTAX_ERROR;
-    i++;
   }
   return { by, unsorted, gets, descending, alpha, limitStart, limitCount, destination };
 }

@@ -12,11 +12,13 @@
 
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { scratch } from '../../datastructs/memory/scratch.js';
+import { dropExpiredField, notifyExpired } from '../../keyspace/hash/expire-fields.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { keySlot } from '../../keyspace/key-slot.js';
 import { isString, KindSet } from '../../keyspace/kinds.js';
 import { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
+import { CommandBit } from '../../server/api/command-table.js';
 
 const STAR = 42;
 const HASH = 35;
@@ -100,8 +102,16 @@ export class Pattern {
     const { db } = call;
     if (((KindSet.Hash >>> db.kind(e)) & 1) === 0) return false;
     fields.open(db, e);
-    if (!fields.find(field, 0, field.length) || fields.isExpired(call.expiryNow)) return false;
-    return this.found(fields.value, fields.valueOff, fields.valueLen);
+    if (!fields.find(field, 0, field.length)) return false;
+    if (call.isReplayed || !fields.isExpired(call.expiryNow))
+      return this.found(fields.value, fields.valueOff, fields.valueLen);
+    // A replica must get the HDEL before a SORT with STORE. SORT_RO does not stall for a snapshot.
+    const isWrite = (call.command.bits & CommandBit.Write) !== 0;
+    if (call.removesExpired && (isWrite || db.cut?.wouldStall(e) !== true)) {
+      dropExpiredField(call.keyspace, fields);
+      notifyExpired(call.keyspace, fields);
+    }
+    return false;
   }
 
   /** The entry of the key for an element, looked up as any command's key is. */

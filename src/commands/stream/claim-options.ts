@@ -1,6 +1,7 @@
 /** Parses XCLAIM's arguments: IDs up to the first argument that is not one, then options. */
 import { type Counter, counter } from '../../keyspace/stream/counter.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { isObeyed } from '../../server/api/client.js';
@@ -40,10 +41,10 @@ export function parseClaimOptions(call: Call): ClaimOptions {
   const { args, now } = call;
   const minIdleMs = Math.max(0, args.int(4, BAD_MIN_IDLE));
   const ids: StreamId[] = [];
-  let i = 5;
-  for (; i < args.count; i++) {
+  const cursor = new ArgCursor(args, 5);
+  for (; cursor.hasNext; cursor.next()) {
     const id = new StreamId();
-    if (!tryId(args, i, id)) break;
+    if (!tryId(args, cursor.at, id)) break;
     ids.push(id);
   }
   const lastId = new StreamId();
@@ -53,21 +54,20 @@ export function parseClaimOptions(call: Call): ClaimOptions {
   let isReplayed = false;
   let force = false;
   let justId = false;
-  for (; i < args.count; i++) {
-    const more = i + 1 < args.count;
-    if (args.is(i, 'FORCE')) force = true;
-    else if (args.is(i, 'JUSTID')) justId = true;
-    else if (more && args.is(i, 'IDLE')) {
-      idleMs = args.int(++i, BAD_IDLE);
+  while (cursor.hasNext) {
+    if (cursor.take('FORCE')) force = true;
+    else if (cursor.take('JUSTID')) justId = true;
+    else if (cursor.take('IDLE', 1)) {
+      idleMs = cursor.int(BAD_IDLE);
       deliveredMs = now - idleMs;
-    } else if (more && args.is(i, 'TIME')) {
-      deliveredMs = args.int(++i, BAD_TIME);
+    } else if (cursor.take('TIME', 1)) {
+      deliveredMs = cursor.int(BAD_TIME);
       isReplayed = isObeyed(call.client);
-    } else if (more && args.is(i, 'RETRYCOUNT')) {
-      const count = counter(args.int64(++i, BAD_RETRY_COUNT));
+    } else if (cursor.take('RETRYCOUNT', 1)) {
+      const count = counter(cursor.int64(BAD_RETRY_COUNT));
       retryCount = count < 0 ? undefined : count;
-    } else if (more && args.is(i, 'LASTID')) parseId(args, ++i, lastId);
-    else throw unknownOption(untilNul(args.text(i)));
+    } else if (cursor.take('LASTID', 1)) parseId(args, cursor.next(), lastId);
+    else throw unknownOption(untilNul(cursor.text()));
   }
   // An impossible time comes from a client's wrong clock, so use the current time instead of
   // failing.

@@ -14,6 +14,7 @@ import { passEntry } from '../../keyspace/stream/lag.js';
 import { countDelivery, deliveryTime, setDeliveries } from '../../keyspace/stream/pending.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
 import { ID_KEY_BYTES, StreamId } from '../../keyspace/stream/stream-id.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -60,6 +61,7 @@ export const xclaim: CommandSpec = {
   name: 'xclaim',
   summary: 'Transfers pending entries to another consumer of the group.',
   since: '5.0.0',
+  traits: ['GrowsHeap'],
   complexity: 'O(log N) per ID, in a group with N pending entries.',
   keys: [oneKey(['RW', 'update'])],
   args: [
@@ -106,6 +108,7 @@ export const xautoclaim: CommandSpec = {
   summary:
     'Scans for pending entries that have been idle long enough, and transfers them to a consumer.',
   since: '6.2.0',
+  traits: ['GrowsHeap'],
   complexity: 'O(1) for each pending entry examined, of which there are at most 10 times COUNT.',
   keys: [oneKey(['RW', 'delete'])],
   args: [
@@ -158,10 +161,10 @@ function parseAutoClaim(call: Call): AutoClaimOptions {
   const start = parseStart(args, 5, new StreamId());
   let count = DEFAULT_COUNT;
   let justId = false;
-  for (let i = 6; i < args.count; i++) {
-    if (args.is(i, 'COUNT') && i + 1 < args.count) {
-      count = args.intWithin(++i, 1, COUNT_MAX, BAD_COUNT, BAD_COUNT);
-    } else if (args.is(i, 'JUSTID')) justId = true;
+  const cursor = new ArgCursor(args, 6);
+  while (cursor.hasNext) {
+    if (cursor.take('COUNT')) count = cursor.intWithin(1, COUNT_MAX, BAD_COUNT);
+    else if (cursor.take('JUSTID')) justId = true;
     else throw SYNTAX_ERROR;
   }
   const deliveredMs = call.now;

@@ -7,7 +7,7 @@ import { EventClass } from '../../keyspace/events.js';
 import type { ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { deleteEntry, updateFirstId } from '../../keyspace/stream/edges.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
-import type { Args } from '../../resp/args.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -58,19 +58,18 @@ export const xackdel: CommandSpec = {
   },
 };
 
-function parseOptions(args: Args, from: number) {
+function parseOptions(cursor: ArgCursor) {
   let policy: Policy | undefined;
   let first = 0;
   let count = 0;
-  for (let i = from; i < args.count; i++) {
-    if (args.is(i, 'IDS') && i + 1 < args.count) {
-      count = args.int(++i, BAD_COUNT);
-      if (count < 1) throw BAD_COUNT;
-      first = i + 1;
-      i += count;
-      if (i >= args.count) throw TOO_FEW;
-    } else if (policy === undefined && policyAt(args, i) !== undefined) policy = policyAt(args, i);
-    else throw SYNTAX_ERROR;
+  while (cursor.hasNext) {
+    if (cursor.take('IDS')) {
+      count = cursor.intWithin(1, Infinity, BAD_COUNT);
+      first = cursor.next(count, TOO_FEW);
+    } else if (policy === undefined) {
+      policy = policyAt(cursor.args, cursor.next());
+      if (policy === undefined) throw SYNTAX_ERROR;
+    } else throw SYNTAX_ERROR;
   }
   return { policy, first, count };
 }
@@ -85,7 +84,7 @@ function remove(
   group: ConsumerGroup | undefined,
 ): void {
   const { args, reply } = call;
-  const { policy, first, count } = parseOptions(args, optionsAt);
+  const { policy, first, count } = parseOptions(new ArgCursor(args, optionsAt));
   if (stream === undefined) {
     reply.array(count);
     for (let i = 0; i < count; i++) reply.int(Outcome.Missing);

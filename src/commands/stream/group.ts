@@ -8,6 +8,7 @@ import { type Counter, counter } from '../../keyspace/stream/counter.js';
 import { clampEntriesRead } from '../../keyspace/stream/lag.js';
 import { Stream } from '../../keyspace/stream/stream.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
@@ -247,13 +248,13 @@ function parseOptions(
   call: Call,
   isCreate: boolean,
 ): { makesStream: boolean; entriesRead: Counter } {
-  const { args } = call;
+  const cursor = new ArgCursor(call.args, FIRST_OPTION);
   let makesStream = false;
   let entriesRead: Counter = ENTRIES_READ_UNKNOWN;
-  for (let i = FIRST_OPTION; i < args.count; i++) {
-    if (isCreate && args.is(i, 'MKSTREAM')) makesStream = true;
-    else if (args.is(i, 'ENTRIESREAD') && i + 1 < args.count) {
-      entriesRead = counter(args.int64(++i));
+  while (cursor.hasNext) {
+    if (isCreate && cursor.take('MKSTREAM')) makesStream = true;
+    else if (cursor.take('ENTRIESREAD', 1)) {
+      entriesRead = counter(cursor.int64());
       if (entriesRead < 0 && entriesRead !== ENTRIES_READ_UNKNOWN) throw BAD_ENTRIES_READ;
     } else throw badSubcommand(call);
   }

@@ -8,6 +8,7 @@ import { minus } from '../../keyspace/stream/counter.js';
 import { hasEntry } from '../../keyspace/stream/edges.js';
 import { deliveries, setDeliveries } from '../../keyspace/stream/pending.js';
 import { ID_KEY_BYTES } from '../../keyspace/stream/stream-id.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -89,20 +90,17 @@ function parseOptions(args: Args) {
   let first = 0;
   let count = 0;
   let force = false;
-  for (let i = 4; i < args.count; i++) {
-    const more = i + 1 < args.count;
-    if (args.is(i, 'FORCE')) force = true;
-    else if (more && args.is(i, 'IDS')) {
-      count = args.int32(++i, BAD_COUNT);
-      if (count < 1) throw BAD_COUNT;
-      first = i + 1;
-      i += count;
-      if (i >= args.count) throw TOO_FEW;
-    } else if (more && args.is(i, 'RETRYCOUNT')) {
-      const given = args.int64(++i);
+  const cursor = new ArgCursor(args, 4);
+  while (cursor.hasNext) {
+    if (cursor.take('FORCE')) force = true;
+    else if (cursor.take('IDS', 1)) {
+      count = cursor.intWithin(1, 2 ** 31 - 1, BAD_COUNT);
+      first = cursor.next(count, TOO_FEW);
+    } else if (cursor.take('RETRYCOUNT', 1)) {
+      const given = cursor.int64();
       if (given < 0) throw BAD_RETRY_COUNT;
       recount = () => given;
-    } else throw new ReplyError(`ERR Unrecognized XNACK option '${untilNul(args.text(i))}'`);
+    } else throw new ReplyError(`ERR Unrecognized XNACK option '${untilNul(cursor.text())}'`);
   }
   if (count === 0) throw NO_IDS;
   return { ids: parseIdList(args, first, count), force, recount };

@@ -70,6 +70,7 @@ export const xreadgroup: CommandSpec = {
   complexity: 'O(M) per stream, for M entries returned.',
   arity: -7,
   flags: ['blocking', 'write'],
+  traits: ['GrowsHeap'],
   keys: [streamKeys(4)],
   args: [
     {

@@ -5,6 +5,7 @@ import { counter } from '../../keyspace/stream/counter.js';
 import { deleteEntry, lastEntryId, updateFirstId } from '../../keyspace/stream/edges.js';
 import { clampEntriesRead } from '../../keyspace/stream/lag.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import { NO_SUCH_KEY, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -147,13 +148,13 @@ export const xsetid: CommandSpec = {
     // A Redis 7.0 master accepts an ID below the greatest deleted one.
     const checksDeleted = !isObeyed(call.client);
     let added: Counter | undefined;
-    for (let i = 3; i < args.count; i += 2) {
-      if (i + 1 >= args.count) throw SYNTAX_ERROR;
-      if (args.is(i, 'ENTRIESADDED')) {
-        added = counter(args.int64(i + 1));
+    const cursor = new ArgCursor(args, 3);
+    while (cursor.hasNext) {
+      if (cursor.take('ENTRIESADDED')) {
+        added = counter(cursor.int64());
         if (added < 0) throw NEGATIVE_ADDED;
-      } else if (args.is(i, 'MAXDELETEDID')) {
-        parseId(args, i + 1, maxDeletedId);
+      } else if (cursor.take('MAXDELETEDID')) {
+        parseId(args, cursor.next(), maxDeletedId);
         if (checksDeleted && id.compare(maxDeletedId) < 0) throw BELOW_GIVEN_DELETED;
       } else throw SYNTAX_ERROR;
     }

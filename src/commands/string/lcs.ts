@@ -8,6 +8,7 @@ import { LazyKernels } from '../../datastructs/simd/lazy-kernels.js';
 import { startLcsKernels } from '../../datastructs/simd/lcs.js';
 import { isString } from '../../keyspace/kinds.js';
 import { onDemand } from '../../platform/on-demand.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -70,7 +71,7 @@ export const lcs: CommandSpec = {
     const second = call.read(2);
     const a = stringOf(call, first);
     const b = stringOf(call, second);
-    const options = parseOptions(call);
+    const options = parseOptions(new ArgCursor(call.args, 3));
     if (a.length >= LCS_MAX_STRING_LENGTH || b.length >= LCS_MAX_STRING_LENGTH) throw TOO_LONG;
     const limitBytes = server.config.values['proto-max-bulk-len'];
     const shorter = Math.min(a.length, b.length);
@@ -100,14 +101,13 @@ function stringOf(call: Call, e: number): Uint8Array {
 
 const EMPTY = new Uint8Array(0);
 
-function parseOptions(call: Call): LcsOptions {
-  const { args } = call;
+function parseOptions(cursor: ArgCursor): LcsOptions {
   const options = { len: false, idx: false, withMatchLen: false, minMatchLen: 0 };
-  for (let i = 3; i < args.count; i++) {
-    if (args.is(i, 'IDX')) options.idx = true;
-    else if (args.is(i, 'LEN')) options.len = true;
-    else if (args.is(i, 'WITHMATCHLEN')) options.withMatchLen = true;
-    else if (args.is(i, 'MINMATCHLEN') && i + 1 < args.count) options.minMatchLen = args.int(++i);
+  while (cursor.hasNext) {
+    if (cursor.take('IDX')) options.idx = true;
+    else if (cursor.take('LEN')) options.len = true;
+    else if (cursor.take('WITHMATCHLEN')) options.withMatchLen = true;
+    else if (cursor.take('MINMATCHLEN')) options.minMatchLen = cursor.int();
     else throw SYNTAX_ERROR;
   }
   if (options.len && options.idx) throw LEN_WITH_IDX;

@@ -2,7 +2,7 @@
  * STRLEN, GETRANGE, SUBSTR (its old name), SETRANGE and APPEND.
  *
  * SETRANGE and APPEND convert the value to a raw string, even an integer, and modify it in place. A
- * long string has its own buffer with spare capacity (LargeString), so repeated appends take time
+ * long string has its own block with spare capacity (LargeString), so repeated appends take time
  * proportional to the bytes appended.
  */
 import { EventClass } from '../../keyspace/events.js';
@@ -29,7 +29,8 @@ export const strlen: CommandSpec = {
   args: [KEY],
   reply: 'integer',
   run(call: Call) {
-    call.reply.int(lengthOf(call, call.readString(1)));
+    const e = call.readString(1);
+    call.reply.int(e === 0 ? 0 : call.db.stringLength(e));
   },
 };
 

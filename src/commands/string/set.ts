@@ -25,7 +25,14 @@ import {
   SetOption,
   timeArgument,
 } from './options.js';
-import { deleteKey, expireKey, propagateSet, replyString, storeArgument } from './store.js';
+import {
+  deleteKey,
+  expireKey,
+  propagateSet,
+  replyString,
+  storeArgument,
+  storeVolatile,
+} from './store.js';
 
 const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 const VALUE: ArgSpec = { name: 'value', type: 'string' };
@@ -38,6 +45,7 @@ export const set: CommandSpec = {
   complexity: 'O(1)',
   arity: -3,
   flags: ['write', 'denyoom'],
+  traits: ['FastIfShort'],
   keys: [
     {
       ...oneKey(['RW', 'access', 'update', 'variable_flags']),
@@ -123,6 +131,7 @@ export const setex: CommandSpec = {
   complexity: 'O(1)',
   arity: 4,
   flags: ['write', 'denyoom'],
+  traits: ['FastIfShort'],
   keys: [oneKey(['OW', 'update'])],
   args: [KEY, { name: 'seconds', type: 'integer' }, VALUE],
   deprecated: { since: '2.6.12', replacedBy: '`SET` with the `EX` argument' },
@@ -141,6 +150,7 @@ export const psetex: CommandSpec = {
   complexity: 'O(1)',
   arity: 4,
   flags: ['write', 'denyoom'],
+  traits: ['FastIfShort'],
   keys: [oneKey(['OW', 'update'])],
   args: [KEY, { name: 'milliseconds', type: 'integer' }, VALUE],
   deprecated: { since: '2.6.12', replacedBy: '`SET` with the `PX` argument' },
@@ -249,8 +259,7 @@ function storePlain(call: Call, e: number, i: number): void {
 
 /** Like `storePlain`; the key then expires at `atMs`. */
 function storeUntil(call: Call, e: number, i: number, atMs: number | bigint): void {
-  const stored = storeArgument(call, 1, e, i, true);
-  call.db.setExpiry(stored, atMs);
+  const stored = storeVolatile(call, e, i, atMs);
   call.noteExpiry(call.db, stored);
   call.changed(1, EventClass.String, 'set');
   call.notify(1, EventClass.Generic, 'expire');

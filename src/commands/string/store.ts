@@ -4,9 +4,10 @@
  * SET, GET, MSET and MGET depend on this code, which allocates nothing; guarded by `npm run bench`.
  */
 import { fitsWell, SPARE_MAX_BYTES } from '../../datastructs/memory/spare-buffers.js';
+import { INLINE_MAX, stringKind } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
-import { LargeString } from '../../keyspace/object-table.js';
+import { LargeString } from '../../keyspace/large-string.js';
 import { typeOf } from '../../keyspace/type-of.js';
 import type { Call } from '../../server/api/call.js';
 
@@ -33,6 +34,21 @@ export function storeArgument(
   if (call.keyspace.notifiesReplaced) notifyReplaced(call, key, e);
   call.db.setString(e, args.buf, args.offs[at]!, len, keepTtl);
   return e;
+}
+
+/** Like `storeArgument` for the key in argument 1, with a TTL. A new key's block gets its final layout at once. */
+export function storeVolatile(call: Call, e: number, value: number, atMs: number | bigint): number {
+  const { args, db } = call;
+  const { buf } = args;
+  const off = args.off(value);
+  const len = args.len(value);
+  if (e === 0 && len <= INLINE_MAX && typeof atMs === 'number' && !call.keyspace.observed) {
+    const kind = stringKind(buf, off, len);
+    return db.addVolatile(buf, args.off(1), args.len(1), args.hash(1), kind, buf, off, len, atMs);
+  }
+  const stored = storeArgument(call, 1, e, value, true);
+  db.setExpiry(stored, atMs);
+  return stored;
 }
 
 /** A value that fills the query buffer keeps that buffer, as in Redis: a copy would double the memory. */
@@ -92,6 +108,6 @@ export function replyString(call: Call, e: number): void {
     reply.nil();
     return;
   }
-  db.open(e);
+  db.open(e, true);
   reply.bulk(db.buf, db.off, db.len);
 }

@@ -16,6 +16,7 @@ const multi: CommandSpec = {
   name: 'multi',
   summary: 'Begins a transaction: the commands that follow are queued.',
   since: '1.2.0',
+  traits: ['NeverQueued', 'ChangesSession'],
   run({ client, reply, server }: Call) {
     server.transactions.begin(client);
     reply.ok();
@@ -29,6 +30,7 @@ const exec: CommandSpec = {
   since: '1.2.0',
   complexity: "The sum of the queued commands' complexities.",
   flags: ['noscript', 'loading', 'stale', 'skip_slowlog'],
+  traits: ['NeverQueued', 'EndsTransaction', 'ChangesSession'],
   reply: { oneOf: [{ arrayOf: 'any' }, 'null'] },
   run({ client, server }: Call) {
     server.transactions.execute(client);
@@ -40,6 +42,7 @@ const discard: CommandSpec = {
   name: 'discard',
   summary: 'Aborts a transaction and drops its queued commands.',
   since: '2.0.0',
+  traits: ['NeverQueued', 'EndsTransaction', 'ChangesSession'],
   complexity: 'O(N) for N queued commands.',
   run({ client, reply, server }: Call) {
     server.transactions.discard(client);
@@ -54,6 +57,7 @@ const watch: CommandSpec = {
   since: '2.2.0',
   complexity: 'O(1) per key.',
   arity: -2,
+  traits: ['NeverQueued', 'ChangesSession', 'GrowsHeap', 'KeepsArguments'],
   keys: [allKeys(['RO'], 1)],
   args: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
   run({ args, client, db, now, reply, server }: Call) {
@@ -71,6 +75,7 @@ const unwatch: CommandSpec = {
   name: 'unwatch',
   summary: 'Cancels WATCH for all keys of this connection.',
   since: '2.2.0',
+  traits: ['ChangesSession'],
   run({ client, reply, server }: Call) {
     server.transactions.unwatch(client);
     reply.ok();

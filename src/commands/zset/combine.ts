@@ -10,6 +10,7 @@
 import type { Database } from '../../keyspace/database.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import { ScoreTable } from '../../keyspace/zset/score-table.js';
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -263,27 +264,21 @@ function parseRequest(call: Call, command: CombineCommand): CombineRequest {
     withScores: false,
     limit: 0,
   };
-  parseOptions(args, first + count, command, request);
+  parseOptions(new ArgCursor(args, first + count), command, request);
   return request;
 }
 
-function parseOptions(
-  args: Args,
-  from: number,
-  command: CombineCommand,
-  request: CombineRequest,
-): void {
+function parseOptions(cursor: ArgCursor, command: CombineCommand, request: CombineRequest): void {
   const { sources } = request;
-  for (let i = from; i < args.count; i++) {
-    const behind = args.count - i - 1;
-    if (command.takesWeights && behind >= sources.length && args.is(i, 'WEIGHTS')) {
-      for (const source of sources) source.weight = args.double(++i, WEIGHT_NOT_A_FLOAT);
-    } else if (command.takesWeights && behind >= 1 && args.is(i, 'AGGREGATE')) {
-      request.aggregate = parseAggregate(args, ++i);
-    } else if (command.takesScores && args.is(i, 'WITHSCORES')) {
+  while (cursor.hasNext) {
+    if (command.takesWeights && cursor.take('WEIGHTS', sources.length)) {
+      for (const source of sources) source.weight = cursor.double(WEIGHT_NOT_A_FLOAT);
+    } else if (command.takesWeights && cursor.take('AGGREGATE')) {
+      request.aggregate = parseAggregate(cursor.args, cursor.next());
+    } else if (command.takesScores && cursor.take('WITHSCORES')) {
       request.withScores = true;
-    } else if (command.takesLimit && behind >= 1 && args.is(i, 'LIMIT')) {
-      request.limit = args.intWithin(++i, 0, Number.MAX_VALUE, NEGATIVE_LIMIT, NEGATIVE_LIMIT);
+    } else if (command.takesLimit && cursor.take('LIMIT')) {
+      request.limit = cursor.intWithin(0, Number.MAX_VALUE, NEGATIVE_LIMIT);
     } else throw SYNTAX_ERROR;
   }
 }

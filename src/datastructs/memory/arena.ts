@@ -1,56 +1,47 @@
 /**
- * The arena: a slab allocator (Bonwick, 1994) for small objects outside the JavaScript heap. It
- * takes the place of Redis's zmalloc and jemalloc.
+ * The arena: an allocator for data outside the JavaScript heap. It takes the place of Redis's zmalloc and jemalloc.
  *
- * Keys, short values, listpacks and intsets are stored in blocks, whose sizes are rounded up to a
- * size class. Blocks are carved from pages of 64 KiB, and pages from segments: large ArrayBuffers
- * whose content the garbage collector never scans. A page holds blocks of one size class only. A
- * freed block therefore fits the next request of its class exactly, and an empty page can be reused
- * for any class.
+ * Keys, values and the parts of collections are stored in blocks, whose sizes are rounded up to a size class. The
+ * memory comes from segments: large ArrayBuffers whose content the garbage collector never scans.
  *
- *     segment  [ page 0: 40-byte blocks | page 1: 16-byte blocks | … ]
- *     address  = segment * 2^22 + offset / 8         (0 is "no block")
+ *     segment  [ page: 40-byte blocks | a block of 9 KB | free | page: 16-byte blocks | … ]
  *
- * Block sizes are multiples of 8, so a positive 32-bit address covers 16 GiB. Each page has a free
- * list, linked through the first four bytes of its free blocks. Blocks that were never used are
- * bump-allocated, so memory is touched (and becomes resident) only when it is needed.
+ * This file is a slab allocator (Bonwick, 1994) for blocks of up to 4 KiB. A page of 64 KiB holds blocks of one
+ * size class, so a freed block fits the next request of its class exactly. Each page has a free list, linked
+ * through the first four bytes of its free blocks. Pages and larger blocks are extents (segments.ts), so the memory
+ * that either frees can serve the other.
  *
  * Invariants:
  * - Every block has one owner, which knows its size and passes that size to `free`.
  * - `usedBytes` is exactly the sum of the rounded sizes of all live blocks.
- * - A page in the free pool has no live block.
  *
  * With `debug`, every `free` is checked for a wrong size class and a double free, and `leaks()`
  * lists the live blocks.
  */
 import { DOUBLE_FIELD } from '../double-field.js';
+import {
+  GRAIN_BYTES,
+  PAGE_BYTES,
+  PAGE_SHIFT,
+  PAGE_UNITS,
+  SEGMENT_BYTES,
+  SEGMENT_MASK,
+  SEGMENT_SHIFT,
+} from './address.js';
+import { SIZES_SHIFT } from './free-extents.js';
 import type { MemoryMeter } from './memory-meter.js';
 import { type BigArray, RELEASE_MIN, release } from './release.js';
-import { withView } from './views.js';
+import type { SegmentPool } from './segment-pool.js';
+import { Segments } from './segments.js';
 
-/**
- * log2 of the 8-byte units per segment: 2^22 units are 32 MiB, glibc's maximum mmap threshold. A C
- * library keeps smaller allocations in its heap, zeroes them in a loop on reuse, and rarely returns
- * them to the system. A segment of this size is mapped and unmapped as a whole.
- */
-export const SEGMENT_SHIFT = 22;
-export const SEGMENT_MASK = (1 << SEGMENT_SHIFT) - 1;
-export const SEGMENT_BYTES = 1 << (SEGMENT_SHIFT + 3);
-const PAGE_SHIFT = 13;
-const PAGE_UNITS = 1 << PAGE_SHIFT;
-const PAGE_BYTES = PAGE_UNITS * 8;
+export { SEGMENT_BYTES, SEGMENT_MASK, SEGMENT_SHIFT };
+
 const PAGES_PER_SEGMENT = SEGMENT_BYTES / PAGE_BYTES;
 const SEGMENT_PAGES_SHIFT = SEGMENT_SHIFT - PAGE_SHIFT;
-/** The first segments are short, so that an idle server stays small. They are never released. */
-const FIRST_SEGMENTS_BYTES: readonly number[] = [256 * 1024, 768 * 1024, 3 * 1024 * 1024];
-/** The largest size class, in bytes. A larger block takes whole pages. */
-const MAX_SMALL = 32768;
-/** Defragmentation skips a segment with at least this many bytes in use. */
-const MOST_TO_MOVE = SEGMENT_BYTES * 0.75;
+/** The largest block in a page, in bytes. */
+const MAX_SMALL = 4096;
 /** Longer blocks are copied by a native call, whose fixed cost equals copying this many words. */
 const NATIVE_COPY_WORDS = 128;
-/** The number of addressable segments. */
-const MAX_SEGMENTS = 1 << (31 - SEGMENT_SHIFT);
 
 /** The size classes in bytes: multiples of 8 up to 128, then eight classes per doubling. */
 const CLASS_BYTES: readonly number[] = (() => {
@@ -74,32 +65,23 @@ const CLASS_OF = (() => {
   return table;
 })();
 
-/** Marks the pages of a large block. */
-const LARGE = 255;
-
-/** The actual size of a block for `size` bytes: its size class, or whole pages. */
+/** The actual size of a block for `size` bytes. */
 export function blockBytes(size: number): number {
-  if (size > MAX_SMALL) return pagesFor(size) * PAGE_BYTES;
-  return CLASS_SIZE[CLASS_OF[(size + 7) >>> 3]!]!;
+  return size > MAX_SMALL ? extentBytes(size) : CLASS_SIZE[CLASS_OF[(size + 7) >>> 3]!]!;
 }
 
 /** Whether two sizes round up to the same block size, so that a block can be resized in place. */
 export function sameClass(a: number, b: number): boolean {
-  if (a > MAX_SMALL || b > MAX_SMALL) {
-    return a > MAX_SMALL && b > MAX_SMALL && pagesFor(a) === pagesFor(b);
-  }
+  if (a > MAX_SMALL || b > MAX_SMALL) return blockBytes(a) === blockBytes(b);
   return CLASS_OF[(a + 7) >>> 3] === CLASS_OF[(b + 7) >>> 3];
 }
 
-function pagesFor(size: number): number {
-  return Math.ceil(size / PAGE_BYTES);
-}
-
-export class ArenaFullError extends Error {
-  constructor() {
-    super('the arena has no address left: 16 GiB of small values are in use');
-    this.name = 'ArenaFullError';
-  }
+function extentBytes(size: number): number {
+  const step =
+    size > SEGMENT_BYTES
+      ? PAGE_BYTES
+      : Math.max(1 << (31 - Math.clz32(size) - SIZES_SHIFT), GRAIN_BYTES);
+  return Math.ceil(size / step) * step;
 }
 
 export interface ArenaOptions {
@@ -107,53 +89,77 @@ export interface ArenaOptions {
   debug?: boolean;
   /** The queue for arrays passed to `discard`. Without it, they are released immediately. */
   discarded?: BigArray[];
+  pool?: SegmentPool | undefined;
+  /** Called after a segment has been added. */
+  onGrown?(): void;
 }
 
 export class Arena {
   /** The segments, indexed by address >>> SEGMENT_SHIFT. Read them again after every `alloc`. */
-  readonly bytes: Uint8Array[] = [];
+  readonly bytes: Uint8Array[];
   /** The same memory as 32-bit words. */
-  readonly words: Int32Array[] = [];
+  readonly words: Int32Array[];
   /** Bytes of all blocks in use. */
   usedBytes = DOUBLE_FIELD;
-  /** Bytes of all segments. */
-  capacityBytes = DOUBLE_FIELD;
-  /** Bytes of the pages that were ever used, which is the resident part of the segments. */
-  touchedBytes = DOUBLE_FIELD;
   /** Blocks in use. */
   blocks = 0;
   private readonly discarded: BigArray[] | undefined;
   /** The meter that includes `usedBytes` in its total. */
   private meter: MemoryMeter | undefined = undefined;
 
-  // Per page: size class (0 if free), live blocks, head of the free list, and bump offset in units.
+  // Per page: size class (0 if it is no page), live blocks, head of the free list, and bump offset in units.
   private pageClass = new Uint8Array(0);
   private pageUsed = new Int32Array(0);
   private pageFreeList = new Int32Array(0);
   private pageBump = new Int32Array(0);
-  private pageTouched = new Uint8Array(0);
-  // Doubly linked lists of each class's partly full pages, and of free pages (class 0); -1 ends.
+  // Doubly linked lists of each class's partly full pages; -1 ends.
   private pageNext = new Int32Array(0);
   private pagePrev = new Int32Array(0);
   private readonly listHead = new Int32Array(CLASS_BYTES.length).fill(-1);
   /** For each size class, the page that serves allocations, or -1. */
   private readonly current = new Int32Array(CLASS_BYTES.length).fill(-1);
-  /** The numbers of released segments, for reuse. */
-  private readonly releasedSegments: number[] = [];
+  private readonly memory: Segments;
   /** 1 for each segment that is being emptied. Its pages are in no list. */
-  private readonly leaving = new Uint8Array(MAX_SEGMENTS);
-  /** The segment that `trim` examined last. */
-  private trimAt = 0;
-  /** How many times the arena has run out of free pages. */
-  private growths = 0;
+  private readonly leaving: Uint8Array;
+  /** The sizes of the live blocks, by address. */
   private readonly live: Map<number, number> | undefined;
 
   constructor(options: ArenaOptions = {}) {
     this.usedBytes = 0;
-    this.capacityBytes = 0;
-    this.touchedBytes = 0;
     this.live = options.debug ? new Map() : undefined;
     this.discarded = options.discarded;
+    this.memory = new Segments(options.pool, (segment) => {
+      this.fitPages(segment);
+      options.onGrown?.();
+    });
+    this.bytes = this.memory.bytes;
+    this.words = this.memory.words;
+    this.leaving = this.memory.closed;
+  }
+
+  /** Bytes of all segments. */
+  get capacityBytes(): number {
+    return this.memory.capacityBytes;
+  }
+
+  /** The resident part of the segments. */
+  get touchedBytes(): number {
+    return this.memory.touchedBytes;
+  }
+
+  /** Resident bytes that no block uses. */
+  get wastedBytes(): number {
+    return this.memory.touchedBytes - this.usedBytes;
+  }
+
+  /** The part of `wastedBytes` that is outside pages. */
+  get gapBytes(): number {
+    return this.memory.touchedBytes - this.memory.usedBytes;
+  }
+
+  /** The share of its addresses that its segments take, from 0 to 1. */
+  get load(): number {
+    return this.memory.load;
   }
 
   /** Moves the accounting of `usedBytes` to `meter`; undefined stops the accounting. */
@@ -180,7 +186,7 @@ export class Arena {
           this.words[address >>> SEGMENT_SHIFT]![(address & SEGMENT_MASK) << 1]!;
         this.pageUsed[page]!++;
         this.account(cls, 1);
-        if (this.live !== undefined) this.noteAlloc(address, cls);
+        if (this.live !== undefined) this.noteAlloc(address, CLASS_SIZE[cls]!);
         return address;
       }
       const units = CLASS_SIZE[cls]! >>> 3;
@@ -190,7 +196,7 @@ export class Arena {
         this.pageUsed[page]!++;
         this.account(cls, 1);
         address = (page << PAGE_SHIFT) + bump;
-        if (this.live !== undefined) this.noteAlloc(address, cls);
+        if (this.live !== undefined) this.noteAlloc(address, CLASS_SIZE[cls]!);
         return address;
       }
     }
@@ -206,7 +212,7 @@ export class Arena {
     }
     const cls = CLASS_OF[(size + 7) >>> 3]!;
     const page = address >>> PAGE_SHIFT;
-    if (this.live !== undefined) this.checkFree(address, cls, page);
+    if (this.live !== undefined) this.checkFree(address, CLASS_SIZE[cls]!);
     const head = this.pageFreeList[page]!;
     this.words[address >>> SEGMENT_SHIFT]![(address & SEGMENT_MASK) << 1] = head;
     this.pageFreeList[page] = address;
@@ -252,9 +258,9 @@ export class Arena {
     else if (array.byteLength >= RELEASE_MIN) this.discarded.push(array);
   }
 
-  /** The addresses and size classes of all live blocks (debug only). */
-  leaks(): { address: number; cls: number }[] {
-    return [...(this.live ?? [])].map(([address, cls]) => ({ address, cls }));
+  /** The addresses and sizes of all live blocks (debug only). */
+  leaks(): { address: number; bytes: number }[] {
+    return [...(this.live ?? [])].map(([address, bytes]) => ({ address, bytes }));
   }
 
   /**
@@ -264,25 +270,17 @@ export class Arena {
    * @returns whether there was one
    */
   trim(give: (array: BigArray) => void = release): boolean {
+    if (this.bytes.length < 2) return false;
     for (let cls = 1; cls < CLASS_BYTES.length; cls++) {
       const page = this.current[cls]!;
       if (page < 0 || this.pageUsed[page] !== 0) continue;
       this.current[cls] = -1;
       this.releasePage(page);
     }
-    const others = this.bytes.length - 1;
-    for (let i = 0; i < others; i++) {
-      // Resume where the last call stopped, because `trim` may be called many times in a row.
-      this.trimAt = this.trimAt < others ? this.trimAt + 1 : 1;
-      if (this.bytes[this.trimAt]!.length < SEGMENT_BYTES || !this.isEmptySegment(this.trimAt))
-        continue;
-      this.dropSegment(this.trimAt, give);
-      return true;
-    }
-    return false;
+    return this.memory.trim(give);
   }
 
-  // ---- defragmentation: see keyspace/defragmenter.ts
+  // ---- defragmentation: see keyspace/defrag/pass.ts
 
   /** An exclusive upper bound on segment numbers, including released segments. */
   get segments(): number {
@@ -291,22 +289,33 @@ export class Arena {
 
   /** The bytes in use in a segment, or -1 if it is not a candidate for emptying. */
   sparseBytes(segment: number): number {
-    if (this.leaving[segment] === 1 || this.bytes[segment]!.length !== SEGMENT_BYTES) return -1;
-    const used = this.usedOf(segment);
-    return used < MOST_TO_MOVE ? used : -1;
+    if (this.leaving[segment] === 1 || !this.memory.isReleasable(segment)) return -1;
+    let used = this.memory.used[segment]!;
+    const first = segment * PAGES_PER_SEGMENT;
+    for (let page = first; page < first + PAGES_PER_SEGMENT; page++) {
+      const cls = this.pageClass[page]!;
+      if (cls !== 0) used -= PAGE_BYTES - this.pageUsed[page]! * CLASS_SIZE[cls]!;
+    }
+    return used;
+  }
+
+  /** The resident bytes of a segment. */
+  touchedIn(segment: number): number {
+    return this.memory.touched[segment]!;
   }
 
   /** Starts emptying a segment: nothing is allocated in it until `endEmptying`. */
   beginEmptying(segment: number): void {
-    if (this.sparseBytes(segment) < 0) return; // filled or released in the meantime
+    if (this.sparseBytes(segment) < 0) return; // released in the meantime
     const first = segment * PAGES_PER_SEGMENT;
     for (let page = first; page < first + PAGES_PER_SEGMENT; page++) {
       const cls = this.pageClass[page]!;
-      if (cls === LARGE) continue;
-      if (cls !== 0 && this.current[cls] === page) this.current[cls] = -1;
-      else if (this.isListed(page, cls)) this.unlink(page, cls);
+      if (cls === 0) continue;
+      if (this.current[cls] === page) this.current[cls] = -1;
+      else if (this.hasRoom(page, cls)) this.unlink(page, cls);
+      if (this.pageUsed[page] === 0) this.releasePage(page);
     }
-    this.leaving[segment] = 1;
+    this.memory.setClosed(segment, true);
   }
 
   /** Whether a block is in a segment that is being emptied. */
@@ -316,90 +325,47 @@ export class Arena {
 
   /** Allows allocation in a segment again. An empty segment stays closed and waits for `trim`. */
   endEmptying(segment: number): void {
-    if (this.leaving[segment] === 0 || this.isEmptySegment(segment)) return;
-    this.leaving[segment] = 0;
+    if (this.leaving[segment] === 0 || this.memory.used[segment] === 0) return;
+    this.memory.setClosed(segment, false);
     const first = segment * PAGES_PER_SEGMENT;
     for (let page = first; page < first + PAGES_PER_SEGMENT; page++) {
       const cls = this.pageClass[page]!;
-      if (cls !== LARGE && this.isListed(page, cls)) this.link(page, cls);
+      if (cls !== 0 && this.hasRoom(page, cls)) this.link(page, cls);
     }
   }
 
-  /** Whether a page that is not a class's current one belongs in a list: it is free or not full. */
-  private isListed(page: number, cls: number): boolean {
-    if (cls === 0 || this.pageFreeList[page] !== 0) return true;
+  private hasRoom(page: number, cls: number): boolean {
+    if (this.pageFreeList[page] !== 0) return true;
     return this.pageBump[page]! + (CLASS_SIZE[cls]! >>> 3) <= PAGE_UNITS;
-  }
-
-  /** Bytes of a segment's blocks in use. */
-  private usedOf(segment: number): number {
-    let used = 0;
-    const first = segment * PAGES_PER_SEGMENT;
-    for (let page = first; page < first + PAGES_PER_SEGMENT; page++) {
-      const cls = this.pageClass[page]!;
-      if (cls === LARGE) used += PAGE_BYTES;
-      else if (cls !== 0) used += this.pageUsed[page]! * CLASS_SIZE[cls]!;
-    }
-    return used;
   }
 
   /** Hands over all segments to a caller that discards the arena, which is unusable afterwards. */
   takeMemory(): Uint8Array[] {
     this.words.length = 0;
+    this.leaving.fill(0);
     return this.bytes.splice(0);
   }
 
-  /** Allocates contiguous pages, or a dedicated segment for a block that exceeds a segment. */
   private allocLarge(size: number): number {
-    if (this.bytes.length === 0) this.addPages();
-    const pages = pagesFor(size);
-    let page = pages < PAGES_PER_SEGMENT ? this.findRun(pages) : -1;
-    if (page < 0) {
-      const segment = this.addSegment(Math.max(pages * PAGE_BYTES, SEGMENT_BYTES));
-      page = segment * PAGES_PER_SEGMENT;
-    }
-    const marked = Math.min(pages, PAGES_PER_SEGMENT);
-    for (let p = page; p < page + marked; p++) {
-      this.unlink(p, 0);
-      this.pageClass[p] = LARGE;
-      this.touch(p);
-    }
-    this.accountBytes(1, pages * PAGE_BYTES);
-    const address = page << PAGE_SHIFT;
-    this.live?.set(address, LARGE);
+    const bytes = extentBytes(size);
+    this.reserveFirstPage();
+    const address = this.memory.alloc(bytes, false);
+    this.accountBytes(1, bytes);
+    if (this.live !== undefined) this.noteAlloc(address, bytes);
     return address;
   }
 
   private freeLarge(address: number, size: number): void {
-    const page = address >>> PAGE_SHIFT;
-    const pages = pagesFor(size);
-    if (this.live !== undefined && !this.live.delete(address)) {
-      throw new Error(`arena: block ${address} is freed but not in use`);
-    }
-    this.accountBytes(-1, -pages * PAGE_BYTES);
-    const marked = Math.min(pages, PAGES_PER_SEGMENT);
-    for (let p = page; p < page + marked; p++) {
-      this.pageClass[p] = 0;
-      this.link(p, 0);
-    }
-    const segment = Math.floor(page / PAGES_PER_SEGMENT);
-    // An oversized segment served only this block, so release it.
-    if (this.bytes[segment]!.length <= SEGMENT_BYTES) return;
-    this.dropSegment(segment, (array) => this.discard(array));
+    const bytes = extentBytes(size);
+    if (this.live !== undefined) this.checkFree(address, bytes);
+    this.accountBytes(-1, -bytes);
+    const segment = this.memory.free(address, bytes);
+    if (segment !== undefined) this.discard(segment);
   }
 
-  /** First page of a run of free pages within one segment, or -1. */
-  private findRun(pages: number): number {
-    for (let segment = 0; segment < this.bytes.length; segment++) {
-      const first = segment * PAGES_PER_SEGMENT;
-      const end = first + Math.min(this.bytes[segment]!.length / PAGE_BYTES, PAGES_PER_SEGMENT);
-      let run = 0;
-      for (let p = Math.max(first, 1); p < end; p++) {
-        run = this.pageClass[p] === 0 && this.leaving[segment] === 0 ? run + 1 : 0;
-        if (run === pages) return p - pages + 1;
-      }
-    }
-    return -1;
+  /** Page 0 always stays a page, because no block may have the address 0. */
+  private reserveFirstPage(): void {
+    if (this.bytes.length === 0) this.memory.alloc(PAGE_BYTES, true);
   }
 
   private account(cls: number, blocks: number): void {
@@ -412,25 +378,22 @@ export class Arena {
     if (this.meter !== undefined) this.meter.add(bytes);
   }
 
-  private noteAlloc(address: number, cls: number): void {
-    this.live!.set(address, cls);
+  private noteAlloc(address: number, bytes: number): void {
+    this.live!.set(address, bytes);
     // Poison the block, to expose reads of uninitialized memory.
     const at = (address & SEGMENT_MASK) << 3;
-    this.bytes[address >>> SEGMENT_SHIFT]!.fill(0xcd, at, at + CLASS_SIZE[cls]!);
+    this.bytes[address >>> SEGMENT_SHIFT]!.fill(0xcd, at, at + bytes);
   }
 
-  private checkFree(address: number, cls: number, page: number): void {
+  private checkFree(address: number, bytes: number): void {
     const known = this.live!.get(address);
     if (known === undefined) throw new Error(`arena: block ${address} is freed but not in use`);
-    if (known !== cls || this.pageClass[page] !== cls) {
-      throw new Error(
-        `arena: block ${address} of ${CLASS_SIZE[known]} bytes is freed as ${CLASS_SIZE[cls]}`,
-      );
-    }
+    if (known !== bytes)
+      throw new Error(`arena: block ${address} of ${known} bytes is freed as ${bytes}`);
     this.live!.delete(address);
     // Poison the block, to expose use after free.
     const at = (address & SEGMENT_MASK) << 3;
-    this.bytes[address >>> SEGMENT_SHIFT]!.fill(0xdb, at, at + CLASS_SIZE[cls]!);
+    this.bytes[address >>> SEGMENT_SHIFT]!.fill(0xdb, at, at + bytes);
   }
 
   /**
@@ -441,13 +404,8 @@ export class Arena {
     if (page >= 0) {
       this.unlink(page, cls);
     } else {
-      page = this.listHead[0]!;
-      if (page < 0) {
-        this.addPages();
-        page = this.listHead[0]!;
-      }
-      this.unlink(page, 0);
-      this.touch(page);
+      this.reserveFirstPage();
+      page = this.pageClass[0] === 0 ? 0 : this.memory.alloc(PAGE_BYTES, true) >>> PAGE_SHIFT;
       this.pageClass[page] = cls;
       this.pageUsed[page] = 0;
       this.pageFreeList[page] = 0;
@@ -457,39 +415,9 @@ export class Arena {
     this.current[cls] = page;
   }
 
-  private touch(page: number): void {
-    if (this.pageTouched[page] === 1) return;
-    this.pageTouched[page] = 1;
-    this.touchedBytes += PAGE_BYTES;
-  }
-
-  /** Returns an empty page to the free pool. */
   private releasePage(page: number): void {
     this.pageClass[page] = 0;
-    this.link(page, 0);
-  }
-
-  private isEmptySegment(segment: number): boolean {
-    const first = segment * PAGES_PER_SEGMENT;
-    for (let p = first; p < first + PAGES_PER_SEGMENT; p++) {
-      if (this.pageClass[p] !== 0) return false;
-    }
-    return true;
-  }
-
-  private dropSegment(segment: number, give: (array: BigArray) => void): void {
-    const first = segment * PAGES_PER_SEGMENT;
-    for (let p = first; p < first + PAGES_PER_SEGMENT; p++) {
-      this.unlink(p, 0);
-      this.touchedBytes -= this.pageTouched[p]! * PAGE_BYTES;
-      this.pageTouched[p] = 0;
-    }
-    this.leaving[segment] = 0;
-    this.capacityBytes -= this.bytes[segment]!.length;
-    give(this.bytes[segment]!);
-    this.bytes[segment] = NO_BYTES;
-    this.words[segment] = NO_WORDS;
-    this.releasedSegments.push(segment);
+    if (page !== 0) this.memory.free(page << PAGE_SHIFT, PAGE_BYTES);
   }
 
   private link(page: number, list: number): void {
@@ -512,49 +440,19 @@ export class Arena {
     this.pagePrev[page] = -1;
   }
 
-  private addPages(): void {
-    this.addSegment(FIRST_SEGMENTS_BYTES[this.growths++] ?? SEGMENT_BYTES);
-  }
-
-  /**
-   * @param size in bytes; exceeds SEGMENT_BYTES only for a single oversized block
-   * @returns the segment's number
-   */
-  private addSegment(size: number): number {
-    const segment = this.releasedSegments.at(-1) ?? this.bytes.length;
-    if (segment >= MAX_SEGMENTS) throw new ArenaFullError();
-    const bytes = withView(new Uint8Array(size));
-    this.releasedSegments.pop();
-    this.setSegment(segment, bytes);
-    this.capacityBytes += size;
-    return segment;
-  }
-
-  /** Installs a segment and adds its pages to the free pool. */
-  private setSegment(segment: number, bytes: Uint8Array): void {
-    this.bytes[segment] = bytes;
-    this.words[segment] = new Int32Array(bytes.buffer);
-    const firstPage = segment * PAGES_PER_SEGMENT;
-    if (firstPage + PAGES_PER_SEGMENT > this.pageClass.length) {
-      const pages = Math.max(firstPage + PAGES_PER_SEGMENT, this.pageClass.length * 2);
-      this.pageClass = enlarge(this.pageClass, new Uint8Array(pages));
-      this.pageUsed = enlarge(this.pageUsed, new Int32Array(pages));
-      this.pageFreeList = enlarge(this.pageFreeList, new Int32Array(pages));
-      this.pageBump = enlarge(this.pageBump, new Int32Array(pages));
-      this.pageTouched = enlarge(this.pageTouched, new Uint8Array(pages));
-      this.pageNext = enlarge(this.pageNext, new Int32Array(pages).fill(-1));
-      this.pagePrev = enlarge(this.pagePrev, new Int32Array(pages).fill(-1));
-    }
-    // Link in reverse, so that pages are used in ascending order.
-    const pages = Math.min(bytes.length / PAGE_BYTES, PAGES_PER_SEGMENT);
-    for (let page = pages - 1; page >= 0; page--) {
-      this.link(firstPage + page, 0);
-    }
+  /** Extends the page tables to a new segment. */
+  private fitPages(segment: number): void {
+    const needed = (segment + 1) * PAGES_PER_SEGMENT;
+    if (needed <= this.pageClass.length) return;
+    const pages = Math.max(needed, this.pageClass.length * 2);
+    this.pageClass = enlarge(this.pageClass, new Uint8Array(pages));
+    this.pageUsed = enlarge(this.pageUsed, new Int32Array(pages));
+    this.pageFreeList = enlarge(this.pageFreeList, new Int32Array(pages));
+    this.pageBump = enlarge(this.pageBump, new Int32Array(pages));
+    this.pageNext = enlarge(this.pageNext, new Int32Array(pages));
+    this.pagePrev = enlarge(this.pagePrev, new Int32Array(pages));
   }
 }
-
-const NO_BYTES = new Uint8Array(0);
-const NO_WORDS = new Int32Array(0);
 
 function enlarge<T extends Uint8Array | Int32Array>(from: T, to: T): T {
   to.set(from);

@@ -7,7 +7,7 @@
  */
 
 /** Smaller buffers are cheap to allocate. */
-const SPARE_MIN_BYTES = 32 * 1024;
+export const SPARE_MIN_BYTES = 8 * 1024;
 export const SPARE_MAX_BYTES = 8 * 1024 * 1024;
 /** The maximum total size of the pool. */
 const TOTAL_MAX_BYTES = 32 * 1024 * 1024;
@@ -18,8 +18,6 @@ interface Spares {
   /** Oldest first. */
   readonly buffers: Buffer[];
   bytes: number;
-  /** Whether a buffer was added since the last `age`. */
-  isFresh: boolean;
 }
 
 /** Whether `bytes` fit in the buffer and leave at most an eighth of it unused. */
@@ -30,39 +28,20 @@ export function fitsWell(bytes: number, { length }: Uint8Array): boolean {
 export class SpareBuffers {
   private spares: WeakRef<Spares> | undefined = undefined;
 
-  /** @param discard receives the buffers that the pool rejects or evicts */
-  constructor(private readonly discard: (buffer: Buffer) => void = () => {}) {}
-
   /** @param buffer must no longer be in use */
   add(buffer: Buffer): void {
-    if (!isKept(buffer.length)) {
-      this.discard(buffer);
-      return;
-    }
+    if (!isKept(buffer.length)) return;
     let spares = this.spares?.deref();
     if (spares === undefined) {
-      spares = { buffers: [], bytes: 0, isFresh: true };
+      spares = { buffers: [], bytes: 0 };
       this.spares = new WeakRef(spares);
     }
-    spares.isFresh = true;
     spares.buffers.push(buffer);
     spares.bytes += buffer.length;
     while (spares.bytes > TOTAL_MAX_BYTES || spares.buffers.length > COUNT_MAX) {
       const oldest = spares.buffers.shift()!;
       spares.bytes -= oldest.length;
-      this.discard(oldest);
     }
-  }
-
-  /** Empties the pool if no buffer was added since the last call. */
-  age(): void {
-    const spares = this.spares?.deref();
-    if (spares?.isFresh) {
-      spares.isFresh = false;
-      return;
-    }
-    this.spares = undefined;
-    for (const buffer of spares?.buffers ?? []) this.discard(buffer);
   }
 
   /** Takes a buffer that fits `bytes` well, with arbitrary content; undefined if there is none. */
@@ -78,4 +57,29 @@ export class SpareBuffers {
 
 function isKept(bytes: number): boolean {
   return bytes >= SPARE_MIN_BYTES && bytes <= SPARE_MAX_BYTES;
+}
+
+const SHARED = new SpareBuffers();
+
+/**
+ * A buffer of `bytes` with arbitrary content, from the process's pool if possible. Its allocation is
+ * rounded up to one of four size classes per power of two, so that mixed sizes find a match.
+ */
+export function borrowBuffer(bytes: number): Buffer {
+  if (!isKept(bytes)) return Buffer.allocUnsafeSlow(bytes);
+  const step = 1 << (29 - Math.clz32(bytes));
+  const size = Math.ceil(bytes / step) * step;
+  return (SHARED.take(size) ?? Buffer.allocUnsafeSlow(size)).subarray(0, bytes);
+}
+
+/** Like `borrowBuffer`, filled with `buf[start..end)`. */
+export function borrowCopy(buf: Buffer, start: number, end: number): Buffer {
+  const copy = borrowBuffer(end - start);
+  buf.copy(copy, 0, start, end);
+  return copy;
+}
+
+/** @param buffer from `borrowBuffer`, and no longer in use. One that is not returned is collected. */
+export function returnBuffer(buffer: Buffer): void {
+  if (isKept(buffer.length)) SHARED.add(Buffer.from(buffer.buffer));
 }

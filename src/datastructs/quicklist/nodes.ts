@@ -87,7 +87,7 @@ export class QuicklistNodes {
   private freedBytes = DOUBLE_FIELD;
 
   constructor(
-    private arena: Arena,
+    public arena: Arena,
     /** The size in bytes up to which an end node's block is over-allocated. */
     private readonly headroomMaxBytes: number,
   ) {

@@ -100,6 +100,10 @@ export class Quicklist {
     return this.nodes.sharedBytes;
   }
 
+  get arena(): Arena {
+    return this.nodes.arena;
+  }
+
   get ownArena(): Arena | undefined {
     return this.nodes.ownArena;
   }

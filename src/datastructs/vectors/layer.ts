@@ -1,5 +1,6 @@
 /** One level of an HNSW graph: its nodes and their adjacency lists. Every link is bidirectional. */
 import type { DistancesTo } from './nearest.js';
+import { RowMap } from './row-map.js';
 import { Rows } from './rows.js';
 
 /** The vector space that a graph indexes. */
@@ -12,17 +13,12 @@ export interface Space {
   distancesFrom(a: number): DistancesTo;
 }
 
-const MAP_ENTRY_BYTES = 40;
-
 export class Layer {
-  size = 0;
   private readonly counts = new Rows(Int32Array, 1);
   readonly targets: Rows<Int32Array>;
   /** The cached distance of each link; NaN if it has not been computed yet. */
   private readonly lengths: Rows<Float32Array>;
-  /** Maps node IDs to rows. Undefined on level 0, which has all nodes and uses IDs as rows. */
-  private readonly rows: Map<number, number> | undefined;
-  private readonly freeRows: number[] = [];
+  private readonly rows: RowMap;
 
   constructor(
     private readonly space: Space,
@@ -31,28 +27,31 @@ export class Layer {
   ) {
     this.targets = new Rows(Int32Array, maxLinks);
     this.lengths = new Rows(Float32Array, maxLinks);
-    this.rows = level > 0 ? new Map() : undefined;
+    this.rows = new RowMap(level > 0);
+  }
+
+  get size(): number {
+    return this.rows.size;
   }
 
   get memoryBytes(): number {
     const { counts, targets, rows } = this;
-    return counts.memoryBytes + 2 * targets.memoryBytes + (rows?.size ?? 0) * MAP_ENTRY_BYTES;
+    return counts.memoryBytes + 2 * targets.memoryBytes + rows.memoryBytes;
   }
 
   add(id: number): void {
-    this.rows?.set(id, this.freeRows.pop() ?? this.size);
-    this.size++;
-    this.targets.make(this.rowOf(id));
-    this.lengths.make(this.rowOf(id));
+    this.counts.set(this.size, 0);
+    this.targets.make(this.size);
+    this.lengths.make(this.size);
+    this.rows.add(id);
   }
 
   /** @returns the node's former neighbours */
   remove(id: number): Int32Array {
     const neighbours = this.links(id).slice();
     for (const other of neighbours) this.unlink(id, other);
-    const row = this.rowOf(id);
-    if (this.rows?.delete(id)) this.freeRows.push(row);
-    this.size--;
+    const row = this.rows.delete(id);
+    for (const table of [this.counts, this.targets, this.lengths]) table.remove(row, this.size);
     return neighbours;
   }
 
@@ -90,9 +89,9 @@ export class Layer {
     this.drop(b, a);
   }
 
-  /** A node's row in `targets`. */
+  /** A node's row in `targets`. It can change when another node is removed. */
   rowOf(id: number): number {
-    return this.rows === undefined ? id : this.rows.get(id)!;
+    return this.rows.rowOf(id);
   }
 
   private append(row: number, target: number, distance: number): void {

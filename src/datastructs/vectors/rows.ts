@@ -1,4 +1,5 @@
-/** A table of numbers with fixed-width rows. It is stored in pages, so growing copies little. */
+/** A table of numbers with fixed-width rows. It is stored in pages, so resizing copies little. */
+import { leaveToCollector } from '../memory/collector-release.js';
 
 export type Cells = Float32Array | Int32Array | Int8Array;
 
@@ -12,7 +13,7 @@ const PAGE_CELLS = 1 << 16;
 
 export class Rows<Page extends Cells> {
   memoryBytes = 0;
-  private readonly pages: Page[] = [];
+  protected pages: Page[] = [];
   protected readonly shift: number;
   protected readonly mask: number;
 
@@ -25,7 +26,7 @@ export class Rows<Page extends Cells> {
     this.mask = (1 << this.shift) - 1;
   }
 
-  /** The row must have been allocated. The result is invalid after the next `make`. */
+  /** The row must have been allocated. The result is invalid once the table is resized. */
   page(row: number): Page {
     return this.pages[row >> this.shift];
   }
@@ -35,7 +36,7 @@ export class Rows<Page extends Cells> {
     return (row & this.mask) * this.width;
   }
 
-  /** The row must have been allocated. The result is invalid after the next `make`. */
+  /** The row must have been allocated. The result is invalid once the table is resized. */
   view(row: number, length = this.width): Page {
     const start = this.start(row);
     return this.page(row).subarray(start, start + length) as Page;
@@ -64,7 +65,40 @@ export class Rows<Page extends Cells> {
     const page = this.allocate(row >> this.shift, rows);
     if (old !== undefined) page.set(old);
     this.memoryBytes += page.byteLength - (old?.byteLength ?? 0);
-    this.pages[row >> this.shift] = page;
+    // Appending to an empty array reserves 17 slots, and most tables have one page.
+    if (row <= this.mask && this.pages.length === 0) this.pages = [page];
+    else this.pages[row >> this.shift] = page;
+  }
+
+  /** Removes a row of a table without holes, by moving the last row into its place. */
+  remove(row: number, last: number): void {
+    if (row !== last) this.page(row).set(this.view(last), this.start(row));
+    this.truncate(last);
+  }
+
+  /**
+   * Frees the last page, or halves the only one, if the first `count` rows are well short of needing it. Call it
+   * for each row that the table loses.
+   */
+  truncate(count: number): void {
+    const { pages, width } = this;
+    const last = pages.length - 1;
+    const old: Page | undefined = pages[last];
+    if (last > 0) {
+      if (count + (this.mask >> 2) >= last << this.shift) return;
+      if (old !== undefined) this.release(last);
+      this.memoryBytes -= pages.pop()?.byteLength ?? 0;
+    } else if (old !== undefined && old.length > width && 3 * count * width <= old.length) {
+      const half = old.slice(0, old.length / 2) as Page;
+      this.release(0);
+      pages[0] = half;
+      this.memoryBytes -= half.byteLength;
+    }
+  }
+
+  /** Called before the last page is dropped or halved. */
+  protected release(page: number): void {
+    leaveToCollector(this.pages[page].byteLength);
   }
 
   protected allocate(_page: number, rows: number): Page {

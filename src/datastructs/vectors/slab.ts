@@ -30,6 +30,8 @@ export class Slab {
   version = 0;
   /** The number of rows that wait for `run`. */
   queued = 0;
+  /** The end of the highest page that it has ever held. The memory beyond that takes no RAM. */
+  touchedBytes = 0;
   private readonly kernels: Compare[];
   private readonly list: Int32Array;
   private readonly floats: Float32Array;

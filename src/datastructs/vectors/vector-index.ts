@@ -86,7 +86,7 @@ export class VectorIndex {
   set(id: number, vector: Float32Array): void {
     const cells = this.prepare(vector);
     this.delete(id);
-    this.vectors.write(id, cells);
+    this.vectors.add(id, cells);
     if (this.graph !== undefined && this.flags.get(id) !== WAITING) this.waiting.push(id);
     this.flags.set(id, PRESENT | WAITING);
     this.idEnd = Math.max(this.idEnd, id + 1);
@@ -96,6 +96,7 @@ export class VectorIndex {
   delete(id: number): void {
     if (!this.has(id)) return;
     this.graph?.remove(id);
+    this.vectors.delete(id);
     this.flags.set(id, this.flags.get(id) & WAITING);
     this.size--;
     this.changes++;

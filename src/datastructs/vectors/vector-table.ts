@@ -1,90 +1,98 @@
 /**
- * The vectors of a set or an index, and the comparison of one with others.
+ * The vectors of a set or an index by ID, and the comparison of one with others.
  *
  * A SIMD kernel is seven times as fast as its scalar twin, but only for vectors in its own memory. So the full
- * pages of a table are allocated in slabs (slab.ts). A small table has no slab: its rows are copied to one that
- * all tables share.
+ * pages of a table are allocated in slabs (slab-rows.ts). A small table has no slab: its rows are copied to one
+ * that all tables share.
  */
 import { type Kernel, TWINS } from './kernels.js';
 import { MAX_BATCH } from './nearest.js';
-import { type Cells, type PageType, Rows } from './rows.js';
-import { RESIDENT_ADDRESS, SIMD_KERNELS, Slab } from './slab.js';
+import { RowMap } from './row-map.js';
+import type { Cells, PageType } from './rows.js';
+import { RESIDENT_ADDRESS, SIMD_KERNELS, type Slab } from './slab.js';
+import { COPY_ADDRESS, SlabRows, sharedSlab } from './slab-rows.js';
 
 export type KernelName = keyof typeof TWINS;
 
-/** Also the size of the largest vector. */
-const PAGE_BYTES = 256 * 1024;
-/**
- * Each slab is SLAB_GROWTH times as large as the table before it, within these limits. A batch takes one call
- * per slab, and the unused part of a slab takes no RAM. It does bring the next garbage collection nearer.
- */
-const MIN_SLAB_BYTES = 1 << 20;
-const MAX_SLAB_BYTES = 256 << 20;
-const SLAB_GROWTH = 8;
 /** Shorter vectors are compared faster than WebAssembly is called. */
 const MIN_SIMD_BYTES = 64;
-const CACHE_LINE = 64;
-const COPY_ADDRESS = RESIDENT_ADDRESS + PAGE_BYTES;
 
+const batchRows = new Int32Array(MAX_BATCH);
 /** For each row of a batch, the index of its result in its slab. */
 const slots = new Int32Array(MAX_BATCH);
 let lastVersion = 0;
-let shared: Slab | undefined;
 
-function sharedSlab(): Slab | undefined {
-  shared ??= Slab.create(COPY_ADDRESS + PAGE_BYTES);
-  return shared;
-}
-
-export class VectorTable<Page extends Cells> extends Rows<Page> {
-  private readonly rowBytes: number;
+export class VectorTable<Page extends Cells> {
+  private readonly rows: SlabRows<Page>;
+  private readonly map = new RowMap();
   private readonly twin: Kernel<Page>;
   /** An index of SIMD_KERNELS; -1 if only the twin is used. */
   private readonly kernel: number;
-  /** By page. */
-  private readonly slabs: (Slab | undefined)[] = [];
-  /** The address of each page in its slab. */
-  private readonly addresses: number[] = [];
-  private lastSlab: Slab | undefined = undefined;
-  private usedBytes = 0;
-  /** Changes with each write, and is unique among all tables. */
+  /** Changes with each addition and deletion, and is unique among all tables. */
   private version = 0;
 
-  constructor(type: PageType<Page>, width: number, kernel: KernelName) {
-    super(type, width, PAGE_BYTES / type.BYTES_PER_ELEMENT);
-    this.rowBytes = width * type.BYTES_PER_ELEMENT;
+  constructor(
+    type: PageType<Page>,
+    private readonly width: number,
+    kernel: KernelName,
+  ) {
     this.twin = TWINS[kernel] as Kernel<Page>;
-    this.kernel = this.rowBytes < MIN_SIMD_BYTES ? -1 : SIMD_KERNELS.indexOf(kernel);
+    this.kernel =
+      width * type.BYTES_PER_ELEMENT < MIN_SIMD_BYTES ? -1 : SIMD_KERNELS.indexOf(kernel);
+    this.rows = new SlabRows(type, width, this.kernel >= 0);
   }
 
-  override write(row: number, cells: ArrayLike<number>): void {
-    super.write(row, cells);
+  get memoryBytes(): number {
+    return this.rows.memoryBytes + this.map.memoryBytes;
+  }
+
+  /** @param id must have no vector. All other methods take IDs that have one. */
+  add(id: number, cells: ArrayLike<number>): void {
+    this.rows.write(this.map.size, cells);
+    this.map.add(id);
     this.version = ++lastVersion;
   }
 
+  delete(id: number): void {
+    const row = this.map.delete(id);
+    this.version = ++lastVersion;
+    this.rows.remove(row, this.map.size);
+  }
+
+  /** The view is invalid after a change. */
+  view(id: number): Page {
+    return this.rows.view(this.map.rowOf(id));
+  }
+
   /**
-   * Applies the kernel to a vector and a row.
-   * @param vector another row, or a query that is never changed. It should be the same in consecutive calls.
+   * Applies the kernel to two vectors.
+   * @param from another ID, or a query that is never changed. It should be the same in consecutive calls.
    */
-  compare(vector: Page | number, row: number): number {
-    const slab = this.slabs[row >> this.shift];
+  compare(from: Page | number, id: number): number {
+    const { map, rows } = this;
+    const vector = typeof from === 'number' ? map.rowOf(from) : from;
+    const row = map.rowOf(id);
+    const slab = rows.slabOf(row);
     if (slab === undefined) return this.compareOutside(vector, row);
-    slab.enqueue(this.addressOf(row));
+    slab.enqueue(rows.addressOf(row));
     this.run(slab, vector);
     return slab.results[0];
   }
 
-  /** Like `compare`, for the first `count` of `rows`, at most MAX_BATCH. */
-  compareAll(vector: Page | number, rows: Int32Array, count: number, out: Float64Array): void {
-    const { shift, slabs } = this;
+  /** Like `compare`, for the first `count` of `ids`, at most MAX_BATCH. */
+  compareAll(from: Page | number, ids: Int32Array, count: number, out: Float64Array): void {
+    const { map, rows } = this;
+    const vector = typeof from === 'number' ? map.rowOf(from) : from;
     for (let i = 0; i < count; i++) {
-      const slab = slabs[rows[i] >> shift];
-      if (slab !== undefined) slots[i] = slab.enqueue(this.addressOf(rows[i]));
+      const row = map.rowOf(ids[i]);
+      batchRows[i] = row;
+      const slab = rows.slabOf(row);
+      if (slab !== undefined) slots[i] = slab.enqueue(rows.addressOf(row));
     }
     for (let i = 0; i < count; i++) {
-      const slab = slabs[rows[i] >> shift];
+      const slab = rows.slabOf(batchRows[i]);
       if (slab === undefined) {
-        out[i] = this.compareOutside(vector, rows[i]);
+        out[i] = this.compareOutside(vector, batchRows[i]);
         continue;
       }
       if (slab.queued > 0) this.run(slab, vector);
@@ -92,17 +100,15 @@ export class VectorTable<Page extends Cells> extends Rows<Page> {
     }
   }
 
-  private addressOf(row: number): number {
-    return this.addresses[row >> this.shift] + (row & this.mask) * this.rowBytes;
-  }
-
+  /** @param vector a query, or a row */
   private run(slab: Slab, vector: Page | number): void {
-    if (typeof vector === 'number' && this.slabs[vector >> this.shift] === slab) {
-      slab.run(this.kernel, this.addressOf(vector), this.width);
+    const { rows } = this;
+    if (typeof vector === 'number' && rows.slabOf(vector) === slab) {
+      slab.run(this.kernel, rows.addressOf(vector), this.width);
       return;
     }
     if (slab.resident !== vector || slab.version !== this.version) {
-      slab.write(RESIDENT_ADDRESS, typeof vector === 'number' ? this.view(vector) : vector);
+      slab.write(RESIDENT_ADDRESS, typeof vector === 'number' ? rows.view(vector) : vector);
       slab.resident = vector;
       slab.version = this.version;
     }
@@ -110,40 +116,16 @@ export class VectorTable<Page extends Cells> extends Rows<Page> {
   }
 
   private compareOutside(vector: Page | number, row: number): number {
-    const { width } = this;
+    const { rows, width } = this;
     const slab = this.kernel < 0 ? undefined : sharedSlab();
     if (slab === undefined) {
-      const page = this.page(row);
-      if (typeof vector !== 'number') return this.twin(vector, 0, page, this.start(row), width);
-      return this.twin(this.page(vector), this.start(vector), page, this.start(row), width);
+      const page = rows.page(row);
+      if (typeof vector !== 'number') return this.twin(vector, 0, page, rows.start(row), width);
+      return this.twin(rows.page(vector), rows.start(vector), page, rows.start(row), width);
     }
-    slab.write(COPY_ADDRESS, this.view(row));
+    slab.write(COPY_ADDRESS, rows.view(row));
     slab.enqueue(COPY_ADDRESS);
     this.run(slab, vector);
     return slab.results[0];
   }
-
-  protected override allocate(page: number, rows: number): Page {
-    // The shared slab comes first, since all tables need it once the instances have run out.
-    if (rows <= this.mask || this.kernel < 0 || sharedSlab() === undefined)
-      return super.allocate(page, rows);
-    const bytes = rows * this.rowBytes;
-    if (this.lastSlab === undefined || this.usedBytes + bytes > this.lastSlab.buffer.byteLength) {
-      const slab = Slab.create(
-        Math.min(Math.max(SLAB_GROWTH * this.memoryBytes, MIN_SLAB_BYTES), MAX_SLAB_BYTES),
-      );
-      if (slab === undefined) return super.allocate(page, rows);
-      this.lastSlab = slab;
-      this.usedBytes = RESIDENT_ADDRESS + aligned(this.rowBytes);
-    }
-    const address = this.usedBytes;
-    this.slabs[page] = this.lastSlab;
-    this.addresses[page] = address;
-    this.usedBytes += aligned(bytes);
-    return new this.type(this.lastSlab.buffer, address, rows * this.width);
-  }
-}
-
-function aligned(bytes: number): number {
-  return Math.ceil(bytes / CACHE_LINE) * CACHE_LINE;
 }

@@ -33,6 +33,11 @@ export class Slice {
     return this.count + elements <= SLICE_ELEMENTS && this.values.range.len + bytes <= SLICE_BYTES;
   }
 
+  /** Whether both slices together would fill at most half of one. */
+  canJoin(other: Slice): boolean {
+    return this.hasRoom(other.count + SLICE_ELEMENTS / 2, other.values.range.len + SLICE_BYTES / 2);
+  }
+
   /** The number of elements whose index is less than `index`. */
   rank(index: bigint): number {
     let low = 0;

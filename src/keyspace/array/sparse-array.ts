@@ -4,6 +4,8 @@
  *     slices   | 0 1 2 … 127 | 128 129 5000 | 2^40 2^63 |      found by binary search
  *
  * Invariant: no slice is empty, and indexes increase from one slice to the next.
+ *
+ * While `elements` is being iterated, the list and its slices are copied on write.
  */
 
 import type { Work } from '../../datastructs/work.js';
@@ -27,7 +29,11 @@ export class SparseArray extends ModuleValue {
   count = 0;
   /** The index at which ARINSERT and ARRING write next; at most INDEX_MAX + 1. */
   next = 0n;
-  readonly slices: Slice[] = [];
+  slices: Slice[] = [];
+  /** The number of unfinished iterations. */
+  private readers = 0;
+  /** The slices that no reader has. Undefined until the list itself has been copied. */
+  private unshared: WeakSet<Slice> | undefined = undefined;
 
   /** The highest index plus one. */
   get length(): bigint {
@@ -43,14 +49,14 @@ export class SparseArray extends ModuleValue {
   }
 
   set(index: bigint, value: Uint8Array): void {
-    const { slices } = this;
+    const slices = this.writableSlices();
     let place = this.placeOf(index);
     if (place === slices.length) {
       if (slices.at(-1)?.hasRoom(1, value.length)) place--;
       else this.insert(place, new Slice());
     }
-    const slice = slices[place]!;
-    this.tally(slice, -1);
+    this.tally(slices[place]!, -1);
+    const slice = this.writableAt(place);
     slice.set(index, value);
     if (slice.count > 1 && !slice.hasRoom(0, 0)) this.insert(place + 1, slice.split());
     this.tally(slice, 1);
@@ -60,36 +66,46 @@ export class SparseArray extends ModuleValue {
   delete(from: bigint, to: bigint): void {
     const [low, high] = from <= to ? [from, to] : [to, from];
     const first = this.placeOf(low);
-    const touched = this.slices.slice(first, this.placeOf(high) + 1);
-    const kept = touched.filter((slice) => {
-      this.tally(slice, -1);
-      if (slice.indexes[0]! >= low && slice.last <= high) return false;
+    const touched = this.writableSlices().slice(first, this.placeOf(high) + 1);
+    const kept: Slice[] = [];
+    touched.forEach((old, i) => {
+      this.tally(old, -1);
+      if (old.indexes[0]! >= low && old.last <= high) return;
+      const slice = this.writableAt(first + i);
       slice.remove(slice.rank(low), slice.rank(high + 1n));
       this.tally(slice, 1);
-      return true;
+      kept.push(slice);
     });
     if (kept.length < touched.length) this.slices.splice(first, touched.length, ...kept);
+    this.joinIfSmall(first);
+    if (first > 0) this.joinIfSmall(first - 1);
   }
 
   /**
-   * Iterates over an inclusive range, in descending order if `from` > `to`. The array may be
-   * modified during iteration.
+   * Iterates over an inclusive range, in descending order if `from` > `to`. It sees the array as it
+   * was at the first step, even if the array is modified meanwhile.
    */
   *elements(from = 0n, to = INDEX_MAX): Generator<ArrayElement> {
+    const { slices } = this;
     const isUp = from <= to;
-    let [low, high] = isUp ? [from, to] : [to, from];
-    while (low <= high) {
-      let place = this.placeOf(isUp ? low : high);
-      if (!isUp && (this.slices[place]?.indexes[0] ?? UINT64_MAX) > high) place--;
-      const slice = this.slices[place];
-      if (slice === undefined) return;
-      const found = slice
-        .allValues()
-        .map((value, rank): ArrayElement => [slice.indexes[rank]!, value])
-        .slice(slice.rank(low), slice.rank(high + 1n));
-      if (isUp) low = slice.last + 1n;
-      else high = slice.indexes[0]! - 1n;
-      yield* isUp ? found : found.reverse();
+    const [low, high] = isUp ? [from, to] : [to, from];
+    let place = this.placeOf(from);
+    if (!isUp && (slices[place]?.indexes[0] ?? UINT64_MAX) > high) place--;
+    this.readers++;
+    this.unshared = undefined;
+    try {
+      for (; ; place += isUp ? 1 : -1) {
+        const slice = slices[place];
+        if (slice === undefined || slice.indexes[0]! > high || slice.last < low) return;
+        const values = slice.allValues();
+        const [start, end] = [slice.rank(low), slice.rank(high + 1n)];
+        for (let i = start; i < end; i++) {
+          const rank = isUp ? i : start + end - 1 - i;
+          yield [slice.indexes[rank]!, values[rank]!];
+        }
+      }
+    } finally {
+      if (--this.readers === 0) this.unshared = undefined;
     }
   }
 
@@ -139,6 +155,37 @@ export class SparseArray extends ModuleValue {
       else high = middle;
     }
     return low;
+  }
+
+  private writableSlices(): Slice[] {
+    if (this.readers > 0 && this.unshared === undefined) {
+      this.slices = this.slices.slice();
+      this.unshared = new WeakSet();
+    }
+    return this.slices;
+  }
+
+  /** Call `writableSlices` first. */
+  private writableAt(place: number): Slice {
+    const { slices, unshared } = this;
+    if (unshared?.has(slices[place]!) === false) {
+      slices[place] = slices[place]!.copy();
+      unshared.add(slices[place]);
+    }
+    return slices[place]!;
+  }
+
+  /** Merges the next slice into the one at `place` if both are small. Call `writableSlices` first. */
+  private joinIfSmall(place: number): void {
+    const { slices } = this;
+    const next = slices.at(place + 1);
+    if (next === undefined || !slices[place]!.canJoin(next)) return;
+    this.tally(slices[place]!, -1);
+    this.tally(next, -1);
+    const slice = this.writableAt(place);
+    for (const [rank, value] of next.allValues().entries()) slice.set(next.indexes[rank]!, value);
+    slices.splice(place + 1, 1);
+    this.tally(slice, 1);
   }
 
   private insert(place: number, slice: Slice): void {

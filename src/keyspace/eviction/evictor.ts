@@ -3,7 +3,8 @@
  *
  *     candidates   allkeys: every key; volatile: keys with a TTL
  *     order        lru: least recently used; lrm: least recently modified;
- *                  lfu: least frequently used; ttl: nearest expiry time; random
+ *                  lfu: least frequently used; ttl: nearest expiry time; random;
+ *                  adaptive: fewest expected hits per byte (adaptive.ts)
  *
  * Every policy except random samples some keys of each database and keeps the best in the eviction
  * pool (candidates.ts). Sampling picks entry numbers, which are dense, so it is uniform over the
@@ -15,7 +16,7 @@ import type { Keyspace } from '../keyspace.js';
 import { isObject, Kind } from '../kinds.js';
 import { EvictionPool } from './candidates.js';
 
-export type EvictionOrder = 'none' | 'lru' | 'lrm' | 'lfu' | 'ttl' | 'random';
+export type EvictionOrder = 'none' | 'lru' | 'lrm' | 'lfu' | 'ttl' | 'random' | 'adaptive';
 
 export interface EvictorSettings {
   /** `lfu-decay-time` */
@@ -30,6 +31,8 @@ export interface EvictorSettings {
 const DRAWS_AT_ONCE = 16;
 /** Maximum number of samples spent on finding one key with heap objects. */
 const OBJECT_DRAWS_MAX = 4096;
+/** Multiplies `maxmemory-samples` under an adaptive policy, whose best victims are few large keys. */
+const ADAPTIVE_SAMPLES = 3;
 const LFU_MAX = 255;
 /** Later than any expiry time. */
 const LATEST = Number.MAX_SAFE_INTEGER;
@@ -108,7 +111,7 @@ export class Evictor {
 
   private chooseObject(): number {
     const { candidates, keyspace } = this;
-    const samples = this.settings.samples();
+    const samples = this.samples();
     for (const db of keyspace.databases) {
       for (let i = 0; i < samples; i++) {
         const e = this.drawObject(db);
@@ -137,6 +140,10 @@ export class Evictor {
     return 0;
   }
 
+  private samples(): number {
+    return this.settings.samples() * (this.order === 'adaptive' ? ADAPTIVE_SAMPLES : 1);
+  }
+
   /** The number of keys in a database that the policy may evict. */
   private countOf(db: Database): number {
     return this.isVolatileOnly ? db.expires.size : db.size;
@@ -145,7 +152,7 @@ export class Evictor {
   /** Offers a sample of a database's keys to the pool, or all of them if there are few. */
   private draw(db: Database, count: number): void {
     const { random } = this.keyspace;
-    const samples = this.settings.samples();
+    const samples = this.samples();
     if (this.isVolatileOnly) {
       const all = count <= samples;
       const draws = all ? count : samples;
@@ -176,6 +183,8 @@ export class Evictor {
   private scoreOf(db: Database, e: number): number {
     if (this.order === 'lru' || this.order === 'lrm') return idleSeconds(db.clockOf(e), db.clock);
     if (this.order === 'ttl') return LATEST - db.expiry(e);
+    const { ranking } = this.keyspace;
+    if (ranking !== undefined) return ranking.scoreOf(db, e);
     return LFU_MAX - lfuCounter(db.clockOf(e), db.clock, this.decayMinutes);
   }
 }

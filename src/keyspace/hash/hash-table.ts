@@ -21,6 +21,7 @@ import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
 import { BLOCK_SLOTS, ExpiryTable } from '../expiry-table.js';
 import { type BigArray, type FieldOwner, type Ledger, NO_LEDGER } from '../object-table.js';
+import { isWorthRebuilding } from '../sparse-tables.js';
 
 /** Measured V8 heap size of this object with its dict, and of a table of field TTLs. */
 const OBJECT_BYTES = 770;
@@ -66,6 +67,10 @@ export class HashTable implements FieldOwner, TableOwner {
 
   get sharedBytes(): number {
     return this.ownArena === undefined ? this.dict.blockBytes : 0;
+  }
+
+  get arena(): Arena {
+    return this.dict.arena;
   }
 
   /** The number of fields, including expired ones. */
@@ -186,9 +191,10 @@ export class HashTable implements FieldOwner, TableOwner {
 
   // ---- OwnedObject
 
-  /** Whether the hash has shrunk enough to move back to the database's arena. */
+  /** Whether the hash has shrunk enough for `moveBack`. */
   get isSparse(): boolean {
-    return this.ownArena !== undefined && this.dict.size <= MOVE_BACK_FIELDS;
+    if (this.ownArena === undefined) return isWorthRebuilding(this, this.dict);
+    return this.dict.size <= MOVE_BACK_FIELDS;
   }
 
   /** Rebuilds the dict, without holes, in the database's arena. @returns the old memory */
@@ -212,7 +218,8 @@ export class HashTable implements FieldOwner, TableOwner {
     let cursor = 0;
     do cursor = from.scan(cursor, move);
     while (cursor !== 0);
-    const memory: BigArray[] = [...from.takeMemory(), ...ownArena!.takeMemory()];
+    if (ownArena === undefined) from.freeBlocks();
+    const memory: BigArray[] = [...from.takeMemory(), ...(ownArena?.takeMemory() ?? [])];
     if (expiries !== undefined) memory.push(...expiries.clear());
     return memory;
   }

@@ -68,6 +68,10 @@ export class DictSet implements OwnedObject, TableOwner {
     return this.ownsArena ? 0 : this.dict.blockBytes;
   }
 
+  get arena(): Arena {
+    return this.dict.arena;
+  }
+
   /** @param hash the member's hash, or 0 if it is not known */
   has(bytes: Uint8Array, off: number, len: number, hash: number): boolean {
     const h = hash !== 0 ? hash : this.hasher.hash(bytes, off, len);

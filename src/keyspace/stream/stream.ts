@@ -269,6 +269,10 @@ export class Stream implements OwnedObject, NodeOwner {
     return bytes;
   }
 
+  get arena(): Arena {
+    return this.home.arena;
+  }
+
   copy(shared: Arena): Stream {
     const home = new StreamHome(this.home.owned ? shared.sibling() : shared);
     home.owned = this.home.owned;

@@ -12,6 +12,7 @@ import type { Database } from '../database.js';
 import type { DetachedValue } from '../detached-value.js';
 import { InlineValue } from '../inline-value.js';
 import { Kind } from '../kinds.js';
+import { isWorthRebuilding } from '../sparse-tables.js';
 import { WIDE_MAX_BYTES, WIDE_MAX_ZSET_MEMBERS } from '../wide-limits.js';
 import type { Zset } from './zset.js';
 import { ZsetListpack } from './zset-listpack.js';
@@ -118,10 +119,15 @@ export class ZsetWriter {
     this.zset.add(buf, off, len, score, hash);
   }
 
-  /** Updates the memory accounting. Must be called after changes. */
+  /** Updates the memory accounting, and may replace `zset` with a smaller copy. Must be called after changes. */
   commitChanges(): void {
-    if (this.entry !== 0 && this.zset !== this.listpack)
-      this.db.updateMemory(this.zset as ZsetSkiplist);
+    const { db, entry, object } = this;
+    if (entry === 0 || object === undefined) return;
+    db.updateMemory(object);
+    if (!isWorthRebuilding(object, object.dict)) return;
+    const rebuilt = toSkiplist(object, db, object.size);
+    this.zset = rebuilt;
+    db.setObject(entry, Kind.ZsetSkiplist, rebuilt, true);
   }
 
   /** Kind.ZsetListpack, ZsetWide or ZsetSkiplist. */
@@ -186,7 +192,7 @@ function fitsWide(members: number, bytes: number): boolean {
 }
 
 /** @param members the initial capacity */
-function toSkiplist(source: ZsetListpack, db: Database, members: number): ZsetSkiplist {
+function toSkiplist(source: Zset, db: Database, members: number): ZsetSkiplist {
   const zset = ZsetSkiplist.create(db.arena, db.hasher, members);
   for (let p = source.first(); p !== 0; p = source.next(p)) {
     source.read(p);

@@ -204,6 +204,10 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
     return this.ownsArena ? 0 : this.dict.blockBytes;
   }
 
+  get arena(): Arena {
+    return this.dict.arena;
+  }
+
   copy(arena: Arena): ZsetSkiplist {
     const own = this.size > OWN_ARENA_MEMBERS;
     const dict = this.dict.copy(own ? arena.sibling() : arena);

@@ -75,7 +75,7 @@ class LocalCluster extends Deployment implements RespdCluster {
 
   masterOf(key: string): Member {
     const master = this.memberOf(this.view.slots.owners[slotOf(key)]);
-    if (master === undefined) throw new Error(`No node has slot ${slotOf(key)}.`);
+    if (master === undefined) throw new Error(`No node owns slot ${slotOf(key)}.`);
     return master;
   }
 
@@ -89,13 +89,13 @@ class LocalCluster extends Deployment implements RespdCluster {
       const { all, isUp, myself } = viewOf(node);
       const lost = all.find((one) => one.isVoter && !nodes.some((other) => idOf(other) === one.id));
       if (lost !== undefined)
-        return `nobody has taken the place of ${this.memberOf(lost)?.name ?? lost.id}`;
+        return `no replica was promoted for ${this.memberOf(lost)?.name ?? lost.id}`;
       if (!isUp) return `${node.name} says that the cluster is down`;
       const master = this.memberOf(myself.master);
       if (master !== undefined && !node.follows(master))
         return `${node.name} has no link to its master`;
       const mistaken = nodes.find((other) => other !== node && !knows(other, myself));
-      if (mistaken !== undefined) return `${mistaken.name} has an old view of ${node.name}`;
+      if (mistaken !== undefined) return `${mistaken.name} has a stale view of ${node.name}`;
     }
     return undefined;
   }
@@ -103,7 +103,7 @@ class LocalCluster extends Deployment implements RespdCluster {
   async failover(master: RespdNode): Promise<RespdNode> {
     const { mainSide } = this;
     const successor = this.replicasOf(master).find((node) => mainSide.includes(node));
-    if (successor === undefined) throw new Error(`${master.name} has no replica that runs.`);
+    if (successor === undefined) throw new Error(`${master.name} has no running replica.`);
     const force = mainSide.includes(this.member(master)) ? [] : ['FORCE'];
     const begin = () => successor.server.direct.run(['CLUSTER', 'FAILOVER', ...force]);
     await this.until(() => {
@@ -122,7 +122,7 @@ class LocalCluster extends Deployment implements RespdCluster {
     const slot = slotOf(key);
     const source = this.masterOf(key);
     const target = this.member(wanted ?? masters[(masters.indexOf(source) + 1) % masters.length]!);
-    if (target === source) throw new Error('A slot needs another master to go to.');
+    if (target === source) throw new Error('Moving a slot requires at least two masters.');
     const setSlot = (at: Member, how: string, whom: Member) =>
       at.server.direct.run(['CLUSTER', 'SETSLOT', slot, how, idOf(whom)]);
     const { databases } = source.inside.keyspace;

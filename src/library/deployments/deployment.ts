@@ -50,7 +50,7 @@ export abstract class Deployment implements RespdDeployment {
     if (directive !== undefined) {
       throw new ConfigError(
         'CONFLICT',
-        'it is for a single server; `respd cluster --dir` keeps files',
+        'it applies only to a single server; `respd cluster --dir` keeps files',
         { directive },
       );
     }
@@ -221,7 +221,7 @@ export abstract class Deployment implements RespdDeployment {
   settled(timeoutMs?: number): Promise<void> {
     return this.until(() => {
       const { mainSide } = this;
-      if (mainSide.length === 0) throw new Error('No node runs.');
+      if (mainSide.length === 0) throw new Error('No node is running.');
       return this.lack(mainSide);
     }, timeoutMs);
   }

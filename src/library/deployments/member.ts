@@ -1,5 +1,5 @@
 /** One node of a cluster or Sentinel deployment: an `Instance` with a name, a role and its place in the network. */
-import type { ManualClock } from '../../server/clock.js';
+import type { ManualClock } from '../../server/clock/clock.js';
 import { reachableAt } from '../../server/network/listeners.js';
 import { Instance } from '../instance.js';
 import type { Surroundings } from '../open-server.js';

@@ -46,7 +46,7 @@ export function createSentinels(options: CreateSentinelsOptions = {}): Promise<R
     expectCount('replicas', replicas, 0);
     expectCount('quorum', quorum, 1);
     expectCount('down-after-milliseconds', downAfterMs, 1);
-    expect('name', typeof name === 'string', 'a text');
+    expect('name', typeof name === 'string', 'a string');
     return new LocalSentinels(common, { name, sentinels, replicas, quorum, downAfterMs }).start(
       commands,
     );
@@ -138,11 +138,11 @@ class LocalSentinels extends Deployment implements RespdSentinels {
   protected lack(nodes: readonly Member[]): string | undefined {
     const { master } = this;
     if (!nodes.includes(master) || master.role !== 'master')
-      return `nobody has taken the place of ${master.name}`;
+      return `no replica was promoted for ${master.name}`;
     for (const node of nodes) {
       if (node.role === 'sentinel') {
         const unknown = nodes.find((other) => other !== node && !knows(groupOf(node), other));
-        if (unknown !== undefined) return `${node.name} has an old view of ${unknown.name}`;
+        if (unknown !== undefined) return `${node.name} has a stale view of ${unknown.name}`;
       } else if (node !== master && !node.follows(master))
         return `${node.name} does not follow ${master.name}`;
     }
@@ -152,7 +152,7 @@ class LocalSentinels extends Deployment implements RespdSentinels {
   async failover(): Promise<RespdNode> {
     const { mainSide, master, name } = this;
     const leader = mainSide.find(({ role }) => role === 'sentinel');
-    if (leader === undefined) throw new Error('No Sentinel runs.');
+    if (leader === undefined) throw new Error('No Sentinel is running.');
     const mayBePromoted = (node: Member) =>
       mainSide.includes(node) && node.inside.config.values['replica-priority'] !== 0;
     if (!this.replicas.some(mayBePromoted))
@@ -167,7 +167,7 @@ class LocalSentinels extends Deployment implements RespdSentinels {
       // On an overloaded machine, an attempt can time out, or find a node SDOWN for a moment.
       const isBusy = mainSide.some((node) => node.role === 'sentinel' && groupOf(node).failover);
       const refusal = isBusy ? undefined : refusalOf(begin);
-      return `${name} has the same master${refusal ? `: ${refusal}` : ''}`;
+      return `${name} still has the same master${refusal ? `: ${refusal}` : ''}`;
     });
     return this.master;
   }

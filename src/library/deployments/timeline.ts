@@ -6,8 +6,9 @@
  * peers were reachable meanwhile. If they do not come to rest, as during a partition, the steps cover
  * enough time for all failure detection to conclude, and the nodes experience the skipped time as a stall.
  */
-import { ClientFlag } from '../../server/api/client.js';
+
 import { expireAndFlush, skip } from '../advance.js';
+import { isPeer } from '../peer-clients.js';
 import type { Member } from './member.js';
 import type { Network } from './network.js';
 
@@ -80,9 +81,7 @@ function isAtRest({ inside, state, unreachable }: Member): boolean {
 function excuseSilence({ inside }: Member): void {
   const nowMs = inside.clock.monotonicNow();
   for (const client of inside.clients.all()) {
-    // Sentinels are ordinary clients, but they are never idle either.
-    const isPeer = (client.flags & (ClientFlag.Master | ClientFlag.Replica)) !== 0;
-    if (isPeer || client.name.startsWith('sentinel-')) client.lastInteractionMs = nowMs;
+    if (isPeer(client)) client.lastInteractionMs = nowMs;
   }
   inside.cluster?.state.skipTo(nowMs);
   inside.sentinel?.state.skipTo(nowMs);

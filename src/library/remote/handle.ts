@@ -1,101 +1,131 @@
 /**
- * The implementation of `TestServer`: the client of the control channel (protocol.ts). It loads no server code
- * and uses no timers. It looks up the server on each use, so it can be imported before the setup has run.
+ * The implementation of `TestServer`: each method sends one subcommand of RESPD to the control port. No
+ * connection outlives a call, so none keeps a test file's sandbox in memory.
  */
-import { connect } from 'node:net';
+import { randomUUID } from 'node:crypto';
+import type { Argument } from '../../server/network/link.js';
+import type { CallOptions, CallReply, ExactReply } from '../server-types.js';
+import { converted, type RawReply, readCallOptions, wordBytes } from '../testing/call-values.js';
 import {
-  CONTROL_HOST,
-  currentDescriptor,
-  parse,
-  type Request,
-  type Response,
-  serialize,
-} from './protocol.js';
-import type { TestFault, TestServer } from './types.js';
+  type AnyFaultOptions,
+  expectCounts,
+  expectDuration,
+  expectFaultOptions,
+  type FaultKind,
+  keepsData,
+} from '../testing/helper-arguments.js';
+import { ControlConnection } from './connection.js';
+import type { Descriptor } from './descriptor.js';
+import type { DataControls, NodeControls, TestFault, TestServer } from './types.js';
 
-const ERROR_CLASSES: Record<string, ErrorConstructor> = { TypeError, RangeError };
+/** Sends a subcommand with its arguments. */
+export type Send = (name: string, args?: readonly Argument[]) => Promise<RawReply>;
 
-/** Each request waits for the previous one, so that calls without `await` keep their order. */
-let previous: Promise<unknown> = Promise.resolve();
-
-export const handle: TestServer = {
-  get url() {
-    return currentDescriptor().url;
-  },
-  get port() {
-    return currentDescriptor().port;
-  },
-  get tlsPort() {
-    return currentDescriptor().tlsPort;
-  },
-  get httpPort() {
-    return currentDescriptor().httpPort;
-  },
-  get caFile() {
-    return currentDescriptor().caFile;
-  },
-  reset: () => request('reset'),
-  flush: () => request('flush'),
-  advance: (ms) => request('advance', ms),
-  keys: (...args) => request('keys', ...args),
-  call: (...args) => request('call', ...args),
-  callWith: (...args) => request('callWith', ...args),
-  snapshot: () => request('snapshot'),
-  restore: (snapshot) => request('restore', snapshot),
-  async record() {
-    const id = await request('record');
-    return { commands: () => request('commands', id) };
-  },
-  fail: (options) => inject('fail', options),
-  hang: (options) => inject('hang', options),
-  delay: (options) => inject('delay', options),
-  waitFor: (counts) => request('waitFor', counts),
-  kill: () => request('kill'),
-  restart: (options) => request('restart', options),
-  pause: () => request('pause'),
-  resume: () => request('resume'),
-  dropConnections: () => request('dropConnections'),
-};
-
-async function inject(method: string, options: unknown): Promise<TestFault> {
-  const id = await request(method, options);
-  const end = () => request<void>('end', id);
-  return { end, [Symbol.asyncDispose]: end };
+/** @param describe is called for each use, so that a handle can be imported before the setup has run */
+export function senderTo(describe: () => Descriptor): Send {
+  // Each request waits for the previous one, so that calls without `await` keep their order.
+  let previous: Promise<unknown> = Promise.resolve();
+  return async (name, args = []) => {
+    const descriptor = describe();
+    const reply = previous.then(() => {
+      const connection = new ControlConnection(descriptor);
+      return connection.request([name, ...args]).finally(() => connection.link.close());
+    });
+    // A later call may be the one that fulfills the awaited condition.
+    if (name !== 'WAITFOR' && name !== 'SETTLE') previous = reply.catch(() => {});
+    return reply;
+  };
 }
 
-async function request<Result>(...message: Request): Promise<Result> {
-  const { controlPort, secret } = currentDescriptor();
-  const data = secret + serialize(message);
-  const response = previous.then(() => exchange(controlPort, data));
-  // A later call may be the one that fulfills the condition of `waitFor`.
-  if (message[0] !== 'waitFor') previous = response;
-  const { result, error } = await response;
-  if (error === undefined) return result as Result;
-  const { name, message: text, ...details } = error;
-  throw Object.assign(new (ERROR_CLASSES[name] ?? Error)(text), { name }, details);
+export function serverHandle(describe: () => Descriptor): TestServer {
+  const send = senderTo(describe);
+  return {
+    get url() {
+      return describe().url;
+    },
+    get port() {
+      return describe().port;
+    },
+    get tlsPort() {
+      return describe().tlsPort;
+    },
+    get httpPort() {
+      return describe().httpPort;
+    },
+    get caFile() {
+      return describe().caFile;
+    },
+    ...dataControls(send),
+    ...nodeControls(send, []),
+  };
 }
 
-/** Never rejects: a failure of the connection becomes an error response. */
-function exchange(port: number, data: string): Promise<Response> {
-  return new Promise((resolve) => {
-    let json = '';
-    let failure: string | undefined;
-    connect(port, CONTROL_HOST)
-      .setEncoding('utf8')
-      .on('data', (chunk) => {
-        json += chunk;
-      })
-      .on('error', ({ message }) => {
-        failure = message;
-      })
-      .on('close', () => {
-        try {
-          resolve(parse<Response>(json));
-        } catch {
-          const message = `The server of the respd setup is not reachable (${failure ?? 'no response'}). The test run that started it may have ended.`;
-          resolve({ error: { name: 'Error', message } });
-        }
-      })
-      .end(data);
-  });
+export function dataControls(send: Send): DataControls {
+  return {
+    reset: () => done(send('RESET')),
+    flush: () => done(send('FLUSH')),
+    async advance(ms) {
+      expectDuration(ms, Number.POSITIVE_INFINITY);
+      await send('ADVANCE', [ms]);
+    },
+    async snapshot() {
+      const id = randomUUID();
+      return { takenMs: Number(await send('SNAPSHOT', [id])), id };
+    },
+    restore: (snapshot) => done(send('RESTORE', [(snapshot as { id?: string })?.id ?? ''])),
+  };
+}
+
+/** @param node the NODE option, or nothing for a single server */
+export function nodeControls(send: Send, node: readonly Argument[]): NodeControls {
+  async function call(options: CallOptions, words: readonly unknown[]): Promise<ExactReply> {
+    const { bigints, buffers, db } = readCallOptions(options);
+    // The request may wait for its turn, so the caller's bytes are copied.
+    const args = words.map((word, i) => Buffer.from(wordBytes(word, i)));
+    return converted(await send('CALL', [...node, db, ...args]), buffers, bigints);
+  }
+  async function inject(kind: FaultKind, options: AnyFaultOptions = {}): Promise<TestFault> {
+    expectFaultOptions(kind, options);
+    const { ms, ...named } = options;
+    const id = await send(kind, [...node, ...(ms === undefined ? [] : [ms]), ...keywords(named)]);
+    const end = () => done(send('END', [String(id)]));
+    return { end, [Symbol.asyncDispose]: end };
+  }
+  return {
+    keys: async (pattern = '*', db = 0) =>
+      ((await call({ db }, ['KEYS', pattern])) as string[]).sort(),
+    call: (...words) => call({}, words) as Promise<CallReply>,
+    callWith: (options, ...words) => call(options, words),
+    async record() {
+      const id = String(await send('RECORD', node));
+      const commands = async () => converted(await send('RECORDED', [id]), false, false);
+      return { commands: commands as () => Promise<string[][]> };
+    },
+    fail: (options) => inject('fail', options),
+    hang: (options) => inject('hang', options),
+    delay: (options) => inject('delay', options),
+    async waitFor(options) {
+      expectCounts(options);
+      const { timeoutMs: timeout, ...counts } = options;
+      await send('WAITFOR', [...node, ...keywords({ ...counts, timeout })]);
+    },
+    kill: () => done(send('KILL', node)),
+    restart: async (options = {}) =>
+      done(send('RESTART', keepsData(options) ? node : [...node, 'EMPTY'])),
+    pause: () => done(send('PAUSE', node)),
+    resume: () => done(send('RESUME', node)),
+    dropConnections: () => done(send('DISCONNECT', node)),
+  };
+}
+
+/** Discards a reply. */
+export async function done(reply: Promise<unknown>): Promise<void> {
+  await reply;
+}
+
+/** The defined options, as pairs of a keyword and a value. */
+export function keywords(options: Record<string, Argument | undefined>): Argument[] {
+  return Object.entries(options).flatMap(([name, value]) =>
+    value === undefined ? [] : [name, value],
+  );
 }

@@ -4,7 +4,7 @@
  */
 import { Socket } from 'node:net';
 import { addressOf } from '../environment.js';
-import { currentDescriptor } from './protocol.js';
+import { currentDescriptor } from './descriptor.js';
 
 const DEFAULT_PORT = 6379;
 const LOCAL_HOSTS = ['localhost', '127.0.0.1', '::1', '0.0.0.0'];

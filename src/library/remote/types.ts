@@ -1,4 +1,5 @@
-/** The public types of the handle that `respd/test` exports. */
+/** The public types of the handles to servers in other threads and processes. */
+import type { RespdNode, SlotMove } from '../deployments/types.js';
 import type { RespdServer, Snapshot } from '../server-types.js';
 
 /** A method of `RespdServer` with the same parameters, which returns a promise. */
@@ -65,4 +66,53 @@ export interface TestFault extends AsyncDisposable {
 export interface Recording {
   /** Returns the commands that have been recorded so far. */
   commands(): Promise<string[][]>;
+}
+
+/** The methods that apply to a deployment as a whole. */
+export type DataControls = Pick<TestServer, 'reset' | 'flush' | 'advance' | 'snapshot' | 'restore'>;
+/** The methods that apply to one node. */
+export type NodeControls = Omit<
+  TestServer,
+  keyof DataControls | 'url' | 'port' | 'tlsPort' | 'httpPort' | 'caFile'
+>;
+
+/** The result of `spawnServer` and `joinServer`. */
+export interface SpawnedServer extends TestServer, AsyncDisposable {
+  /** Shuts the server down; a shared one only if no other process uses it. `await using` calls this method. */
+  close(): Promise<void>;
+}
+
+/** One node of a spawned cluster or Sentinel deployment. */
+export interface SpawnedNode extends Omit<TestServer, keyof DataControls> {
+  readonly name: string;
+  readonly host: string;
+  status(): Promise<Pick<RespdNode, 'role' | 'state'>>;
+}
+
+/** The members that spawned clusters and Sentinel deployments share. They behave as those of `RespdCluster`. */
+export interface SpawnedDeployment extends DataControls, AsyncDisposable {
+  readonly nodes: readonly SpawnedNode[];
+  /** The seed addresses for a client: all nodes of a cluster, or the Sentinels. */
+  readonly addresses: { host: string; port: number }[];
+  cut(some: readonly SpawnedNode[], others?: readonly SpawnedNode[]): Promise<void>;
+  heal(): Promise<void>;
+  settled(timeoutMs?: number): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** The result of `spawnCluster`. */
+export interface SpawnedCluster extends SpawnedDeployment {
+  masterOf(key: string): Promise<SpawnedNode>;
+  /** @returns the new master */
+  failover(master: SpawnedNode): Promise<SpawnedNode>;
+  openSlot(key: string, target?: SpawnedNode): Promise<SlotMove>;
+}
+
+/** The result of `spawnSentinels`. */
+export interface SpawnedSentinels extends SpawnedDeployment {
+  /** The master name that clients ask the Sentinels for. */
+  readonly name: string;
+  master(): Promise<SpawnedNode>;
+  /** @returns the new master */
+  failover(): Promise<SpawnedNode>;
 }

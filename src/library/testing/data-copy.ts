@@ -6,6 +6,7 @@
 import type { Server } from '../../app/server.js';
 import type { Database } from '../../keyspace/database.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
+import { keySlot } from '../../keyspace/key-slot.js';
 import { RDB_VERSION_MAX } from '../../persistence/rdb/format.js';
 import { hasFieldTtls } from '../../persistence/rdb/needed-version.js';
 import { PayloadWriter } from '../../persistence/rdb/payload.js';
@@ -33,12 +34,16 @@ export class DataCopy {
   private readonly functions: Buffer;
   private readonly moduleRequests: readonly Args[];
 
-  /** @param server may have been stopped */
-  constructor(server: Server) {
+  /**
+   * @param server may have been stopped
+   * @param shards the other masters of its cluster, to copy their keys too
+   */
+  constructor(server: Server, shards: readonly Server[] = []) {
     this.takenMs = Math.floor(server.clock.now());
     this.functions = server.scripting.functions.dump();
     this.moduleRequests = server.modules.requests();
-    for (const db of usedDatabases(server)) this.keys.set(db.index, this.copy(db));
+    for (const db of [server, ...shards].flatMap(usedDatabases))
+      this.keys.set(db.index, this.copy(db).concat(this.keys.get(db.index) ?? []));
   }
 
   private copy(db: Database): SavedKey[] {
@@ -67,9 +72,28 @@ export class DataCopy {
    */
   putBack(direct: DirectCommands, shiftMs: number): void {
     flush(direct);
-    direct.run(['FUNCTION', 'RESTORE', this.functions, 'FLUSH']);
     for (const request of this.moduleRequests) direct.runRaw(request, 0);
-    for (const [db, keys] of this.keys) {
+    this.fill(direct, shiftMs, () => true);
+  }
+
+  /** Like `putBack`, for all masters of a cluster. Each key goes to the one that owns its slot now. */
+  distribute(shards: readonly DirectCommands[], shiftMs: number): void {
+    for (const shard of shards) flush(shard);
+    for (const request of this.moduleRequests) shards[0]!.runRaw(request, 0);
+    for (const shard of shards)
+      this.fill(shard, shiftMs, ({ name }) =>
+        shard.server.routes!.isMine(keySlot(name, 0, name.length)),
+      );
+  }
+
+  private fill(
+    direct: DirectCommands,
+    shiftMs: number,
+    isWanted: (key: SavedKey) => boolean,
+  ): void {
+    direct.run(['FUNCTION', 'RESTORE', this.functions, 'FLUSH']);
+    for (const [db, all] of this.keys) {
+      const keys = all.filter(isWanted);
       direct.runAll(
         keys.map((key) => restoreRequest(key, shiftMs)),
         db,

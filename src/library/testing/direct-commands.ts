@@ -20,9 +20,7 @@ import {
   CommandError,
   type Reply,
 } from '../../server/network/link.js';
-
-/** A RESP2 reply in which an integer is a string of digits, so that it is exact. */
-export type RawReply = Buffer | string | null | Error | RawReply[];
+import type { RawReply } from './call-values.js';
 
 export class DirectCommands {
   private readonly client: Client;

@@ -4,20 +4,10 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { ClientApi } from '../../server/api/client.js';
 import type { Command, CommandTableApi } from '../../server/api/command-table.js';
 import { keyPositions, takesKeys } from '../../server/api/keys.js';
+import { RUNS_SCRIPT, Trait } from '../../server/api/traits.js';
 import { toLatin1 } from '../../server/config/config-text.js';
-import { runsScript } from '../../server/execution/gate.js';
 import { globMatch } from '../../text/glob.js';
-import { expectNames } from '../expect-names.js';
-import type { FaultOptions } from '../server-types.js';
-
-export type FaultKind = 'fail' | 'hang' | 'delay';
-export type AnyFaultOptions = FaultOptions & { error?: string; ms?: number };
-
-const OWN_OPTIONS = { fail: ['error'], hang: [], delay: ['ms'] } as const;
-
-/** Handshake commands, which client libraries and other servers send on their own. They are skipped by default. */
-export const GREETINGS =
-  /^(auth|client|cluster|command|hello|info|psync|quit|readonly|replconf|select)(\||$)/;
+import { type AnyFaultOptions, expectFaultOptions, type FaultKind } from './helper-arguments.js';
 
 export class FaultRule {
   /** The number of commands that the rule still applies to. */
@@ -38,21 +28,13 @@ export class FaultRule {
     options: AnyFaultOptions,
     commands: CommandTableApi,
   ) {
-    expectNames(kind, options, ['command', 'key', 'times', ...OWN_OPTIONS[kind]]);
+    expectFaultOptions(kind, options);
     const { command = '', error = 'ERR failed on purpose', key, ms, times = 1 } = options;
-    for (const [name, value] of Object.entries({ command, error, key })) {
-      if (value !== undefined && typeof value !== 'string')
-        throw new TypeError(`${name} must be a string.`);
-    }
     const named = commands.byName(command.trim().replace(/ +/, '|'));
     if (named === undefined && command !== '' && command !== '*')
-      throw new RangeError(`There is no command ${JSON.stringify(command)}.`);
+      throw new RangeError(`Unknown command ${JSON.stringify(command)}.`);
     if (key !== undefined && named !== undefined && !hasKeys(named))
       throw new RangeError(`${JSON.stringify(command)} has no keys for the pattern to match.`);
-    if (key === '') throw new RangeError('key must not be empty.');
-    if (!(times >= 1)) throw new RangeError('times must be 1 or more.');
-    if (kind === 'delay' && !(Number.isFinite(ms) && ms! >= 0))
-      throw new RangeError('ms must be a number of milliseconds, 0 or more.');
     this.left = times;
     this.error = new ReplyError(toLatin1(error).replace(/[\r\n]/g, ' '));
     this.ms = ms ?? Number.POSITIVE_INFINITY;
@@ -64,7 +46,7 @@ export class FaultRule {
   meetsRequest(command: Command, args: Args): boolean {
     // A script's own commands meet the fault instead. `hang` cannot wait for those: scripts are atomic.
     const isLeftToScript =
-      this.pattern !== undefined && this.kind !== 'hang' && runsScript(command);
+      this.pattern !== undefined && this.kind !== 'hang' && command.has(RUNS_SCRIPT);
     return (!isLeftToScript || this.name === command.fullName) && this.meets(command, args);
   }
 
@@ -73,10 +55,13 @@ export class FaultRule {
     return this.pattern !== undefined && this.meets(command, args);
   }
 
-  private meets({ fullName, parent, spec }: Command, args: Args): boolean {
+  private meets(command: Command, args: Args): boolean {
+    const { fullName, parent, spec } = command;
     const { left, name, pattern } = this;
     const isNamed =
-      name === '' ? !GREETINGS.test(fullName) : ['*', fullName, parent?.fullName].includes(name);
+      name === ''
+        ? !command.has(Trait.Handshake)
+        : ['*', fullName, parent?.fullName].includes(name);
     if (left <= 0 || !isNamed) return false;
     if (pattern === undefined) return true;
     return keyPositions(spec, args).some(({ index }) =>

@@ -11,7 +11,7 @@ import {
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { Argument } from '../../server/network/link.js';
 import { systemErrorText } from '../../text/system-error.js';
-import { isWord } from './host-calls.js';
+import { isWord } from './call-values.js';
 
 export interface FirstCommand {
   readonly words: readonly Argument[];
@@ -29,10 +29,10 @@ export function commandsOfData(data: unknown): FirstCommand[] {
     const place = { directive: 'data', text: `data[${JSON.stringify(key)}]` };
     const [name, items] = writerOf(value);
     if (!items.every(isWord)) {
-      const reason = 'expected a text, a number, bytes, or an array, object, Set or Map of these';
+      const reason = 'expected a string, a number, bytes, or an array, object, Set or Map of these';
       throw new ConfigError('BAD_VALUE', reason, {
         ...place,
-        hint: 'JSON.stringify makes a text of other values',
+        hint: 'convert other values with JSON.stringify',
       });
     }
     const commands = [['DEL', key], ...(items.length > 0 ? [[name, key, ...items]] : [])];

@@ -8,12 +8,14 @@ import type { Args } from '../../resp/args.js';
 import type { ReplyError } from '../../resp/reply-error.js';
 import { ClientFlag } from '../../server/api/client.js';
 import type { Command } from '../../server/api/command-table.js';
+import { Trait } from '../../server/api/traits.js';
 import type { Client } from '../../server/clients/client.js';
 import type { Interceptor } from '../../server/execution/command-processor.js';
 import { ServerGate, type Verdict } from '../../server/execution/gate.js';
 import type { Fault } from '../server-types.js';
-import { type AnyFaultOptions, type FaultKind, FaultRule, GREETINGS } from './fault-rule.js';
+import { FaultRule } from './fault-rule.js';
 import { type Cause, HeldReplies } from './held-replies.js';
+import type { AnyFaultOptions, FaultKind } from './helper-arguments.js';
 
 const PAUSE: Cause = { ms: Number.POSITIVE_INFINITY };
 
@@ -81,7 +83,8 @@ export class Interception implements Interceptor {
   ): Verdict | ReplyError {
     if (!isOrdinary(client)) return pass();
     if (this.isPaused) return 'postponed';
-    const isRecorded = this.recorded !== undefined && !GREETINGS.test(command.fullName);
+    if (command.has(Trait.TestControl)) return pass();
+    const isRecorded = this.recorded !== undefined && !command.has(Trait.Handshake);
     const words = isRecorded
       ? Array.from({ length: args.count }, (_, i) => args.utf8(i))
       : undefined;

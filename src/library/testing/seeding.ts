@@ -12,6 +12,7 @@ import { Args } from '../../resp/args.js';
 import type { TypedReply } from '../../resp/reply-tagger.js';
 import { CommandBit } from '../../server/api/command-table.js';
 import { slotArguments } from '../../server/api/keys.js';
+import { Trait } from '../../server/api/traits.js';
 import type { Client } from '../../server/clients/client.js';
 import { IN_PROCESS } from '../../server/clients/peers.js';
 import { ConfigError } from '../../server/config/config-error.js';
@@ -31,12 +32,8 @@ interface Step extends FirstCommand {
   readonly slots: readonly number[];
   /** Whether it has no keys, and changes something that every master must have. */
   readonly isForAll: boolean;
+  readonly endsTransaction: boolean;
 }
-
-/** After these commands, the connection no longer gets one reply per request, or the server is gone. */
-const UNSUITABLE =
-  /^([ps]?(un)?subscribe|monitor|p?sync|replconf|shutdown|client\|(reply|pause)|script\|debug)$/;
-const ENDS_TRANSACTION = ['exec', 'discard', 'reset'];
 
 /** @throws ConfigError for the first command that cannot run or fails */
 export async function seed(
@@ -67,11 +64,14 @@ function stepOf(direct: DirectCommands, first: FirstCommand): Step {
     throw failure(first, (error as Error).message);
   }
   const { bits, fullName: name } = command;
-  if (UNSUITABLE.test(name)) throw failure(first, `'${name}' cannot be used to load data`);
+  if (command.has(Trait.BreaksRequestReply | Trait.StopsServing))
+    throw failure(first, `'${name}' cannot be used to load data`);
   const keys = direct.server.routes === undefined ? [] : slotArguments(command, args);
   const slots = keys.map((i) => keySlot(args.buf, args.off(i), args.len(i)));
   const changes = (bits & (CommandBit.Write | CommandBit.Noscript)) !== 0 || name === 'select';
-  return { ...first, name, slots, isForAll: changes && keys.length === 0 };
+  // A transaction that QUIT cuts off is reported as unfinished, instead of being dropped silently.
+  const endsTransaction = command.has(Trait.EndsTransaction) && name !== 'quit';
+  return { ...first, name, slots, isForAll: changes && keys.length === 0, endsTransaction };
 }
 
 /** Groups the steps into transactions and single commands. */
@@ -83,7 +83,7 @@ function unitsOf(steps: readonly Step[]): Step[][] {
     const unit = units.at(-1)!;
     unit.push(step);
     if (step.name === 'multi') open = unit;
-    else if (ENDS_TRANSACTION.includes(step.name)) open = undefined;
+    else if (step.endsTransaction) open = undefined;
   }
   if (open !== undefined) throw failure(open[0]!, 'this MULTI has no EXEC');
   return units;

@@ -30,7 +30,7 @@ export class JsonDocument extends ModuleValue {
   private big: Big | undefined = undefined;
 
   constructor(
-    private arena: Arena,
+    public arena: Arena,
     root: Json,
   ) {
     super();

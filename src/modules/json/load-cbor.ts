@@ -7,6 +7,7 @@ import { ARRAY, OBJECT } from './value/item.js';
 import { JsonError } from './value/limits.js';
 import type { Packer } from './value/packer.js';
 import { JSON_FALSE, JSON_NULL, JSON_TRUE } from './value/scalars.js';
+import { FLOAT_KINDS, shortest } from './value/short-floats.js';
 
 const Major = {
   Unsigned: 0,
@@ -41,6 +42,12 @@ const signed = (size: number): NumberFormat => [
   size,
   (bytes, at) => BigInt(bytes.readIntLE(at, size)),
 ];
+/** Reads a float as the decimal that JSON.SET stores with FPHA: 0.1, not 0.10000000149011612. */
+const short =
+  (kind: string, read: (bytes: Buffer, at: number) => number) => (bytes: Buffer, at: number) => {
+    const n = read(bytes, at);
+    return Number.isFinite(n) ? shortest(n, FLOAT_KINDS.get(kind)!) : n;
+  };
 /** The element format for each tag. The last tag is Redis's own, for bfloat16. */
 const TYPED_ARRAYS = new Map<number, NumberFormat>([
   [64, unsigned(1)],
@@ -51,10 +58,10 @@ const TYPED_ARRAYS = new Map<number, NumberFormat>([
   [77, signed(2)],
   [78, signed(4)],
   [79, [8, (bytes, at) => bytes.readBigInt64LE(at)]],
-  [84, [2, (bytes, at) => float16(bytes.readUInt16LE(at), 10)]],
-  [85, [4, (bytes, at) => bytes.readFloatLE(at)]],
+  [84, [2, short('FP16', (bytes, at) => float16(bytes.readUInt16LE(at), 10))]],
+  [85, [4, short('FP32', (bytes, at) => bytes.readFloatLE(at))]],
   [86, [8, (bytes, at) => bytes.readDoubleLE(at)]],
-  [65536, [2, (bytes, at) => float16(bytes.readUInt16LE(at), 7)]],
+  [65536, [2, short('BF16', (bytes, at) => float16(bytes.readUInt16LE(at), 7))]],
 ]);
 
 function float16(bits: number, fractionBits: number): number {
@@ -78,7 +85,7 @@ export class CborReader {
   /** @throws JsonError */
   read(): void {
     this.value();
-    if (this.at < this.bytes.length) throw new JsonError('there is more behind the CBOR');
+    if (this.at < this.bytes.length) throw new JsonError('trailing bytes after the CBOR data');
   }
 
   private value(): void {
@@ -104,7 +111,7 @@ export class CborReader {
     const float = FLOATS.get(info);
     if (float !== undefined) this.out.number(float[1](this.bytes, this.take(float[0])));
     else if (WORDS.has(info)) this.out.value(WORDS.get(info)!);
-    else throw new JsonError(`the simple value ${info} of CBOR is not JSON`);
+    else throw new JsonError(`CBOR simple value ${info} has no JSON equivalent`);
   }
 
   private container(type: number, info: number): void {
@@ -119,10 +126,10 @@ export class CborReader {
   }
 
   private typedArray(tag: number): void {
-    if (!TYPED_ARRAYS.has(tag)) throw new JsonError(`the CBOR tag ${tag} is unknown`);
+    if (!TYPED_ARRAYS.has(tag)) throw new JsonError(`unknown CBOR tag ${tag}`);
     const [size, read] = TYPED_ARRAYS.get(tag)!;
     const bytes = this.string(Major.Bytes);
-    if (bytes.length % size !== 0) throw new JsonError('a typed array ends within a number');
+    if (bytes.length % size !== 0) throw new JsonError('truncated CBOR typed array');
     this.out.container(ARRAY, () => {
       for (let at = 0; at < bytes.length; at += size) this.out.number(read(bytes, at));
     });
@@ -130,14 +137,13 @@ export class CborReader {
 
   private string(major: number): Buffer {
     const head = this.bytes[this.take(1)]!;
-    if (head >> 5 !== major)
-      throw new JsonError(`the CBOR has the type ${head >> 5} in place of ${major}`);
+    if (head >> 5 !== major) throw new JsonError(`expected CBOR type ${major}, got ${head >> 5}`);
     return this.bytes.subarray(this.take(Number(this.argument(head & 31))), this.at);
   }
 
   private argument(info: number): bigint {
     if (info < 24) return BigInt(info);
-    if (info > 27) throw new JsonError('the CBOR has a bad length');
+    if (info > 27) throw new JsonError('invalid CBOR length');
     const size = 1 << (info - 24);
     const at = this.take(size);
     return size === 8 ? this.bytes.readBigUInt64BE(at) : BigInt(this.bytes.readUIntBE(at, size));
@@ -145,7 +151,7 @@ export class CborReader {
 
   /** Consumes `size` bytes. @returns their offset */
   private take(size: number): number {
-    if (size > this.bytes.length - this.at) throw new JsonError('the CBOR ends too early');
+    if (size > this.bytes.length - this.at) throw new JsonError('truncated CBOR data');
     this.at += size;
     return this.at - size;
   }

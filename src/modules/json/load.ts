@@ -74,5 +74,5 @@ function readNode(input: ModuleReader, out: Packer): void {
         readNode(input, out);
       }
     });
-  } else throw input.fault(`${node} is no kind of node`);
+  } else throw input.fault(`unknown node type ${node}`);
 }

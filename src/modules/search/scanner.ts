@@ -5,6 +5,12 @@ import { checkLimit } from './limits.js';
 
 export const QUOTED = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/sy;
 export const WORD = /(?:[\w\x80-\xff]|\\.)+/sy;
+/** A backslash before ASCII whitespace or punctuation. Before any other character it is literal. */
+const ESCAPE = /\\([\t-\r -/:-@[-`{-~])/g;
+
+export function unescapedValue(text: string): string {
+  return text.replace(ESCAPE, '$1');
+}
 
 export class QueryScanner extends Scanner {
   private depth = 0;

@@ -36,6 +36,9 @@ export type FieldOption = keyof typeof FIELD_OPTIONS;
 export type IndexOption = keyof typeof INDEX_OPTIONS;
 
 export const DEFAULT_EF_RUNTIME = 10;
+export const DEFAULT_EPSILON = 0.01;
+/** The largest value of a vector field's sizes, and of TEMPORARY. */
+export const INT_MAX = 2 ** 31 - 1;
 
 export class VectorSpec {
   algorithm: (typeof ALGORITHMS)[number] = 'FLAT';
@@ -45,7 +48,7 @@ export class VectorSpec {
   m = 16;
   efConstruction = 200;
   efRuntime = DEFAULT_EF_RUNTIME;
-  epsilon = 0.01;
+  epsilon = DEFAULT_EPSILON;
 }
 
 export class FieldSpec {
@@ -81,10 +84,19 @@ export class Definition {
    */
   temporaryMs = 0;
   indexesAll = false;
+  /** SKIPINITIALSCAN, until an FT.ALTER scans the keys. */
+  skipsScan = false;
   stopWords: Set<string> | undefined = undefined;
   /** The synonym groups of each word. */
   readonly synonyms = new Synonyms();
   aliases = new WordSet();
 
   constructor(readonly name: string) {}
+}
+
+/** Redis needs MAXTEXTFIELDS for an index with more TEXT fields than this. */
+const NARROW_FIELDS = 32;
+
+export function isWide(fields: readonly FieldSpec[]): boolean {
+  return fields.filter(({ type }) => type === 'TEXT').length > NARROW_FIELDS;
 }

@@ -95,7 +95,7 @@ export function bytesOf(value: Value | undefined): number {
 
 /**
  * Compares numerically if one value is a number and the other parses as one, otherwise as strings.
- * Null is smallest.
+ * Null is smallest. Lists are ordered by their first elements, and then as strings.
  */
 export function compareValues(a: Value, b: Value): number {
   if (a === b) return 0;
@@ -103,6 +103,10 @@ export function compareValues(a: Value, b: Value): number {
   if (typeof a === 'number' || typeof b === 'number') {
     const difference = numberOf(a) - numberOf(b);
     if (!Number.isNaN(difference)) return difference;
+  }
+  if (Array.isArray(a) && Array.isArray(b)) {
+    const order = compareValues(a[0] ?? null, b[0] ?? null);
+    if (order !== 0) return order;
   }
   const x = textOf(a);
   const y = textOf(b);

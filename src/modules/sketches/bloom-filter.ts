@@ -234,6 +234,6 @@ export const loadBloomFilter: ModuleLoad = (input, version) => {
     filter.addLayer(new Uint8Array(input.string().buffer));
     shape.items = input.unsigned();
   }
-  if (!filter.isSound) throw input.fault('its sizes do not fit together');
+  if (!filter.isSound) throw input.fault('inconsistent filter sizes');
   return filter;
 };

@@ -109,6 +109,6 @@ export const loadCountMin: ModuleLoad = (input, version) => {
   const total = input.unsignedExact();
   const bytes = input.string();
   if (bytes.length === 0 || bytes.length !== 4 * width * depth)
-    throw input.fault('its counters do not fit its width and depth');
+    throw input.fault('the number of counters does not match the width and depth');
   return new CountMin(width, depth, bytes, total);
 };

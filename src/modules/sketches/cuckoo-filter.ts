@@ -247,9 +247,9 @@ export const loadCuckooFilter: ModuleLoad = (input, version) => {
   for (let i = 0; i < layers; i++) {
     const bytes = input.unsigned() * bucketSize;
     const layer = new Uint8Array(input.string().buffer);
-    if (layer.length !== bytes) throw input.fault('a layer has not the size that it says');
+    if (layer.length !== bytes) throw input.fault('a sub-filter does not have its declared size');
     filter.addLayer(layer);
   }
-  if (!filter.isSound) throw input.fault('its sizes do not fit together');
+  if (!filter.isSound) throw input.fault('inconsistent filter sizes');
   return filter;
 };

@@ -129,6 +129,6 @@ export const loadTDigest: ModuleLoad = (input, version) => {
     weights.every((weight) => isCount(weight, 1)) &&
     nodes.weight === sumOf(weights, Number) &&
     [nodes.min, nodes.max].every(Number.isFinite);
-  if (!isSound) throw input.fault('its numbers do not fit together');
+  if (!isSound) throw input.fault('inconsistent t-digest header');
   return new TDigest(nodes);
 };

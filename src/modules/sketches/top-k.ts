@@ -240,9 +240,9 @@ export const loadTopK: ModuleLoad = (input, version) => {
   const heap = input.string();
   if (!(decay > 0 && decay <= 1)) throw input.fault('its decay is not between 0 and 1');
   if (cells.length === 0 || cells.length !== CELL_BYTES * width * depth)
-    throw input.fault('its cells do not fit its width and depth');
+    throw input.fault('the number of buckets does not match the width and depth');
   if (!isCount(k, 1, input.remaining) || heap.length !== Place.Bytes * k)
-    throw input.fault('its list has not the length that it says');
+    throw input.fault('the item list does not have its declared length');
   const topK = new TopK({ k, width, depth, decay }, cells);
   topK.loadHeap(heap, input);
   return topK;

@@ -25,6 +25,8 @@ const HIGH_WORDS_PER_EPOCH = 2 ** 21;
 
 export abstract class Chunk {
   count = 0;
+  /** The number of samples whose value is NaN. */
+  nans = 0;
   protected firstOffset = DOUBLE_FIELD;
   protected lastOffset = DOUBLE_FIELD;
   lastValue = DOUBLE_FIELD;
@@ -70,6 +72,7 @@ export abstract class Chunk {
 
   protected appended(offset: number, value: number): void {
     if (this.count++ === 0) this.firstOffset = offset;
+    if (Number.isNaN(value)) this.nans++;
     this.lastOffset = offset;
     this.lastValue = value;
     this.known = undefined;
@@ -99,6 +102,7 @@ export class PlainChunk extends Chunk {
 
   replaceLast(value: number): void {
     this.count--;
+    if (Number.isNaN(this.lastValue)) this.nans--;
     this.append(this.lastOffset, value);
   }
 

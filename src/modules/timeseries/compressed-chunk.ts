@@ -78,6 +78,7 @@ export class CompressedChunk extends Chunk {
   }
 
   replaceLast(value: number): void {
+    this.nans += Number(Number.isNaN(value)) - Number(Number.isNaN(this.lastValue));
     if (this.count === 1) this.firstValue = value;
     else {
       const at = this.formerBits;

@@ -12,8 +12,8 @@ import { narrow } from '../../text/int64.js';
 import { SAMPLE_BYTES, type Samples } from './chunk.js';
 import { decode, SPARE_WORDS } from './compressed-chunk.js';
 import type { Label } from './label-index.js';
-import { loadSpan, Rule, VERSION_WITH_ALIGNMENT } from './rule.js';
-import { SERIES_VERSION, Series } from './series.js';
+import { loadSpan, Rule, VERSION_WITH_ALIGNMENT, VERSION_WITH_NAN } from './rule.js';
+import { Series, VERSION_WITH_IGNORE } from './series.js';
 import { epochOf, MAX_TIMESTAMP, offsetOf } from './time.js';
 import { Timeline } from './timeline.js';
 
@@ -22,12 +22,11 @@ const OLDEST_VERSION = 2;
 const VERSION_WITH_POLICY = 3;
 /** Before this version, a DUMP payload also has the rules that connect the series to other keys. */
 const VERSION_WITHOUT_DUMPED_RULES = 5;
-const VERSION_WITH_IGNORE = 8;
 /** Insertions can make a chunk larger than its CHUNK_SIZE. */
 const MAX_DATA_BYTES = 4 * CHUNK_BYTES.max;
 
 export const loadSeries: ModuleLoad = (input, version) => {
-  if (version < OLDEST_VERSION || version > SERIES_VERSION) return undefined;
+  if (version < OLDEST_VERSION || version > VERSION_WITH_NAN) return undefined;
   if (version >= VERSION_WITH_ALIGNMENT) return readSeries(input, version);
   // Old modules took settings that are invalid today. Such a series must not make the file fail.
   try {
@@ -45,7 +44,7 @@ function readSeries(input: ModuleReader, version: number): Series | undefined {
   const chunkBytes = 8 * Math.ceil(input.unsigned() / 8);
   const encoding = ENCODINGS[input.unsigned() & 1 ? 0 : 1];
   if (chunkBytes === 0 || chunkBytes > CHUNK_BYTES.max)
-    throw input.fault('the size of chunks is wrong');
+    throw input.fault('invalid chunk size setting');
   if (input.unsignedExact() > MAX_TIMESTAMP) return undefined;
   input.double(); // the last value
   input.unsigned(); // the number of samples
@@ -111,7 +110,7 @@ function hasRoundedTimes(samples: Samples): boolean {
 function loadData(input: ModuleReader, leastBytes: number): Buffer {
   const data = input.string();
   if (data.length < leastBytes || data.length > MAX_DATA_BYTES || data.length % 8 !== 0)
-    throw input.fault('a chunk has a wrong size');
+    throw input.fault('invalid chunk size');
   return data;
 }
 
@@ -145,7 +144,7 @@ function loadCompressed(input: ModuleReader): LoadedChunk {
   words.set(new Int32Array(data.buffer));
   samples[0] = Number(firstTime);
   new BigInt64Array(samples.buffer)[1] = firstValue;
-  if (decode(words, samples) > bits) throw input.fault('a chunk ends too early');
+  if (decode(words, samples) > bits) throw input.fault('truncated chunk');
   const times = hasRoundedTimes(samples) ? decodeTimes(words, samples, firstTime) : undefined;
   return { samples, sizeBytes: data.length, times };
 }

@@ -11,8 +11,8 @@ import { earlier, later, MAX_TIMESTAMP, plus, type Time } from './time.js';
 const VERSION_WITH_RESET_FLAGS = 3;
 const VERSION_WITH_OVERFLOW = 4;
 export const VERSION_WITH_ALIGNMENT = 6;
-const VERSION_WITHOUT_RESET_FLAGS = 7;
-const VERSION_WITH_NAN = 9;
+export const VERSION_WITHOUT_RESET_FLAGS = 7;
+export const VERSION_WITH_NAN = 9;
 
 export class Rule implements Grid {
   /** The start of the open bucket; undefined until the first sample. */
@@ -28,14 +28,21 @@ export class Rule implements Grid {
     this.open = new Aggregate(needsOf(aggregator));
   }
 
-  save(out: ModuleWriter): void {
+  /** Older versions lack two aggregators, and assume that an open bucket has a sample. */
+  get needsNanVersion(): boolean {
+    const { aggregator, open, start } = this;
+    if (aggregator === 'countnan' || aggregator === 'countall') return true;
+    return start !== undefined && !open.has(aggregator);
+  }
+
+  save(out: ModuleWriter, version: number): void {
     const { aggregator, open, start } = this;
     out.string(Buffer.from(this.destination, 'latin1'));
     out.unsigned(this.bucketMs);
     out.unsigned(this.alignMs);
     out.unsigned(AGGREGATORS.indexOf(aggregator) + 1);
     out.signed(start === undefined ? -1n : later(start, 0));
-    out.unsigned(Number(open.has(aggregator)));
+    if (version >= VERSION_WITH_NAN) out.unsigned(Number(open.has(aggregator)));
     if (needsOf(aggregator) & Need.Extremes) {
       out.double(open.max);
       out.double(open.min);
@@ -71,7 +78,7 @@ export class Rule implements Grid {
     const bucketMs = loadSpan(input);
     const alignMs = version < VERSION_WITH_ALIGNMENT ? 0 : loadSpan(input);
     const aggregator = AGGREGATORS[input.unsigned() - 1];
-    if (aggregator === undefined || bucketMs === 0) throw input.fault('a rule is wrong');
+    if (aggregator === undefined || bucketMs === 0) throw input.fault('invalid compaction rule');
     const rule = new Rule(destination, aggregator, bucketMs, alignMs);
     const start = narrow(input.signedExact());
     const hasSamples = version < VERSION_WITH_NAN || input.unsigned() !== 0;

@@ -12,11 +12,11 @@ import { Kind } from '../../keyspace/kinds.js';
 import { ModuleValue, type ModuleWriter } from '../../keyspace/module/module-value.js';
 import { DUPLICATE_POLICIES, ENCODINGS } from '../../server/config/types/timeseries.js';
 import { type Label, LabelIndex } from './label-index.js';
-import type { Rule } from './rule.js';
+import { type Rule, VERSION_WITH_NAN, VERSION_WITHOUT_RESET_FLAGS } from './rule.js';
 import { later } from './time.js';
 import type { Timeline } from './timeline.js';
 
-export const SERIES_VERSION = 9;
+export const VERSION_WITH_IGNORE = 8;
 // Approximate heap sizes. That of a label includes its entry in the label index.
 const SERIES_BYTES = 760;
 const LABEL_BYTES = 200;
@@ -41,8 +41,13 @@ export class Series extends ModuleValue {
     return 'TSDB-TYPE';
   }
 
+  /** The oldest that holds this series, from RedisTimeSeries 1.8 on. Redis refuses a newer one than its own. */
   get version(): number {
-    return SERIES_VERSION;
+    const { chunks, settings } = this.timeline;
+    if (chunks.some(({ nans }) => nans > 0) || this.rules.some((rule) => rule.needsNanVersion))
+      return VERSION_WITH_NAN;
+    const ignores = settings.ignoreMs !== 0 || settings.ignoreDifference !== 0;
+    return ignores ? VERSION_WITH_IGNORE : VERSION_WITHOUT_RESET_FLAGS;
   }
 
   get memoryBytes(): number {
@@ -106,7 +111,7 @@ export class Series extends ModuleValue {
   }
 
   *save(out: ModuleWriter): Work {
-    const { timeline } = this;
+    const { timeline, version } = this;
     const { settings, shownChunks } = timeline;
     const text = (latin1: string) => out.string(Buffer.from(latin1, 'latin1'));
     const source = out.isAlone ? undefined : this.source;
@@ -123,12 +128,14 @@ export class Series extends ModuleValue {
     );
     out.unsigned(Number(source !== undefined));
     if (source !== undefined) text(source);
-    out.unsigned(settings.ignoreMs);
-    out.double(settings.ignoreDifference);
+    if (version >= VERSION_WITH_IGNORE) {
+      out.unsigned(settings.ignoreMs);
+      out.double(settings.ignoreDifference);
+    }
     out.unsigned(this.labels.length);
     this.labels.flat().forEach(text);
     out.unsigned(rules.length);
-    for (const rule of rules) rule.save(out);
+    for (const rule of rules) rule.save(out, version);
     out.unsigned(shownChunks.length);
     for (const chunk of shownChunks) {
       chunk.save(out);

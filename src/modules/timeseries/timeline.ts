@@ -9,6 +9,8 @@
  * - An out-of-order sample or a deletion decodes the chunk, and replaces it with a new one. A chunk
  *   that has outgrown CHUNK_SIZE by 20 % is split in two.
  * - A read finds its chunks by binary search, and decodes only those.
+ * - A long read keeps its chunks. They may gain samples after the end of the series as the read saw
+ *   it. Any other change is made to a copy.
  * - Retention is lazy. Samples before `retainedFrom` are hidden from reads, and whole chunks of
  *   them are dropped when a new chunk is started.
  *
@@ -42,6 +44,8 @@ export class Timeline {
   memoryBytes = 0;
   /** -1 if there are no samples. */
   lastTime: Time = DOUBLE_FIELD;
+  /** Whether a read may still hold the last chunk. */
+  private isEndShared = false;
 
   constructor(readonly settings: Settings) {
     this.lastTime = -1;
@@ -60,11 +64,18 @@ export class Timeline {
   /** Stores a sample, and replaces one that has the same timestamp. */
   set(time: Time, value: number): void {
     const { chunks } = this;
+    if (this.isEndShared && time === this.lastTime) this.copyEnd();
     if (time < this.lastTime) this.insert(time, value);
     else if (chunks.length === 0 || !this.setAtEnd(chunks[chunks.length - 1]!, time, value)) {
       this.splice(0, this.chunkAt(this.retainedFrom), []);
       this.push(epochOf(time), Float64Array.of(offsetOf(time), value));
     }
+  }
+
+  private copyEnd(): void {
+    const { chunks } = this;
+    if (chunks.length > 0) this.splice(chunks.length - 1, 1, [chunks.at(-1)!.copy()]);
+    this.isEndShared = false;
   }
 
   private setAtEnd(chunk: Chunk, time: Time, value: number): boolean {
@@ -115,7 +126,9 @@ export class Timeline {
     const rests = touched
       .filter((chunk) => chunk.firstTime < from || chunk.lastTime > to)
       .flatMap((chunk) => this.pack(chunk.epoch, replaced(chunk, from, to, []), chunk.sizeBytes));
+    const exposesChunk = to >= this.lastTime && rests.length === 0;
     this.splice(this.chunkAt(from), touched.length, rests);
+    if (exposesChunk) this.copyEnd();
     return count;
   }
 
@@ -147,6 +160,13 @@ export class Timeline {
       this.chunkAt(from),
       firstReached(chunks.length, (i) => chunks[i]!.firstTime > to),
     );
+  }
+
+  /** Like `between`, for a read that yields. Their samples up to the present `lastTime` will not change. */
+  share(from: Time, to: Time): Chunk[] {
+    const shared = this.between(from, to);
+    this.isEndShared ||= shared.at(-1) === this.chunks.at(-1);
+    return shared;
   }
 
   /** The chunks as Redis reports and saves them: an empty series has one empty chunk. */

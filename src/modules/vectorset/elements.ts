@@ -1,6 +1,6 @@
 /**
  * The elements of a vector set (a name, a vector and an attribute each) and the HNSW graph over
- * them. Vectors and links are rows of typed arrays, and new elements reuse freed rows. Strings are
+ * them. Vectors and links are rows of typed arrays, and new elements reuse freed IDs. Strings are
  * latin1.
  */
 import { Hnsw } from '../../datastructs/vectors/hnsw.js';
@@ -16,7 +16,7 @@ export const MAX_DIMENSIONS = 65_536;
 export const M = { least: 4, usual: 16, most: 4096 } as const;
 export const DEFAULT_LINK_EF = 200;
 /** Approximate heap sizes. */
-const SET_BYTES = 3850;
+const SET_BYTES = 3500;
 const ELEMENT_BYTES = 150;
 
 /** The parameters that the first VADD fixes. */
@@ -30,7 +30,7 @@ export interface Shape {
 
 export interface Element {
   readonly name: string;
-  /** Its row, and its node in the graph. */
+  /** The ID of its vector, and of its node in the graph. */
   readonly id: number;
   /** Its node id in RDB files. */
   readonly uid: number;
@@ -100,7 +100,7 @@ export class Elements implements Space {
   ): Element {
     const id = this.freeIds.pop() ?? this.size;
     const element = { name, id, uid, norm: vector.norm, attribute: '', place: this.size };
-    this.vectors.write(id, vector.cells);
+    this.vectors.add(id, vector.cells);
     this.ranges.set(id, vector.range);
     this.all.push(element);
     this.byId[id] = element;
@@ -117,6 +117,7 @@ export class Elements implements Space {
     this.all[last.place] = last;
     this.all.pop();
     this.graph.remove(element.id);
+    this.vectors.delete(element.id);
     this.byId[element.id] = undefined;
     this.byName.remove(element);
     this.freeIds.push(element.id);

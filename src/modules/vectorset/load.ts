@@ -69,7 +69,7 @@ class ElementReader {
     const numbers = input.unsigned();
     const uid = readWithin(input, 1, MAX_UID, 'node id');
     if (this.idsByUid.has(uid) || elements.byName.get(name))
-      throw input.fault('a vector set has an element twice');
+      throw input.fault('duplicate element in a vector set');
     this.idsByUid.set(uid, id);
     if (this.readLevels(id, uid) + 2 !== numbers) throw wrong(input, 'length of a node');
     pair.setBigUint64(0, input.unsignedExact());
@@ -134,5 +134,5 @@ function readWithin(input: ModuleReader, least: number, most: number, what: stri
 }
 
 function wrong(input: ModuleReader, what: string): Error {
-  return input.fault(`a vector set has a wrong ${what}`);
+  return input.fault(`a vector set has an invalid ${what}`);
 }

@@ -8,15 +8,17 @@
  * Commands accumulate until the end of the turn, and are then flushed with one write. MULTI and
  * EXEC need no SELECT; the commands between them do.
  *
- * `append` allocates nothing while the buffer is large enough. It shrinks only if it exceeds
- * KEPT_BYTES.
+ * `append` allocates nothing while the buffer is large enough. An empty buffer above KEPT_BYTES is
+ * held weakly: the next large turn reuses it, unless it has been collected.
  */
 import type { Args } from '../../resp/args.js';
 import { encodedBytesMax, writeArgs } from '../../resp/encode-args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 
-/** A larger buffer is freed once it is empty. */
+/** A larger buffer is given up once it is empty. */
 const KEPT_BYTES = 1024 * 1024;
+/** A larger buffer is not reused, because steady use would keep it from being collected. */
+const REUSED_BYTES = 32 * 1024 * 1024;
 const FIRST_BYTES = 16 * 1024;
 /** Upper bound for a timestamp annotation plus a SELECT. */
 const COMMAND_OVERHEAD = 128;
@@ -24,8 +26,10 @@ const COMMAND_OVERHEAD = 128;
 export const NO_DATABASE = -1;
 
 export class CommandBuffer {
+  private readonly first = Buffer.allocUnsafeSlow(FIRST_BYTES);
+  private spare: WeakRef<Buffer> | undefined = undefined;
   /** The first `length` bytes are pending. */
-  bytes: Buffer = Buffer.allocUnsafeSlow(FIRST_BYTES);
+  bytes: Buffer = this.first;
   length = 0;
   /** `aof-timestamp-enabled` */
   stampsTime = false;
@@ -93,7 +97,9 @@ export class CommandBuffer {
     }
     this.length = 0;
     this.selectedBefore = this.selected;
-    if (this.bytes.length > KEPT_BYTES) this.bytes = Buffer.allocUnsafeSlow(FIRST_BYTES);
+    if (this.bytes.length <= KEPT_BYTES) return;
+    this.spare = this.bytes.length <= REUSED_BYTES ? new WeakRef(this.bytes) : undefined;
+    this.bytes = this.first;
   }
 
   /** Writes the timestamp annotation and the SELECT that a command needs, if any. */
@@ -116,7 +122,10 @@ export class CommandBuffer {
   private grow(size: number): void {
     const needed = this.length + size;
     if (needed <= this.bytes.length) return;
-    const bigger = Buffer.allocUnsafeSlow(Math.max(needed, this.bytes.length * 2));
+    let bigger = this.spare?.deref() ?? this.bytes;
+    this.spare = undefined;
+    if (bigger.length < needed)
+      bigger = Buffer.allocUnsafeSlow(Math.max(needed, bigger.length * 2));
     this.bytes.copy(bigger, 0, 0, this.length);
     this.bytes = bigger;
   }

@@ -187,7 +187,7 @@ export class EntryCommands implements EntryWriter {
       default:
         this.writer.raw(SET);
         target.writeKey();
-        db.open(e);
+        db.open(e, true);
         this.writer.bulk(db.buf, db.off, db.len);
     }
   }

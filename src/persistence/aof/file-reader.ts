@@ -176,12 +176,12 @@ export class AofFileReader {
     } catch (error) {
       return { kind: 'unreadable', offset, error };
     }
-    const reason = 'a length goes beyond the end of the file, yet commands follow';
+    const reason = 'an argument length exceeds the file size, but more commands follow';
     return { kind: 'bad', validUpTo, offset, reason };
   }
 }
 
-const UNFINISHED: PreambleFault = { reason: 'the data end early', offset: 0, key: undefined };
+const UNFINISHED: PreambleFault = { reason: 'unexpected end of file', offset: 0, key: undefined };
 
 /** Whether an open file begins with RDB data. */
 export function beginsWithRdb(files: Disk, fd: number): boolean {

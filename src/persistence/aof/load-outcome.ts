@@ -3,8 +3,9 @@
  * aborts startup. Also provides Redis's log messages for each case.
  *
  * A crash can leave only the last file torn, since the server writes to no other. That file is
- * truncated if `aof-load-truncated` allows it. An earlier torn file, or any malformed one, needs an
- * operator. (Redis truncates an earlier file too, and then exits.)
+ * truncated if `aof-load-truncated` allows it, and so is a malformed one within
+ * `aof-load-corrupt-tail-max-size`. An earlier file needs an operator.
+ * (Redis truncates an earlier file too, and then exits.)
  * Source: `loadSingleAppendOnlyFile` and `loadAppendOnlyFiles` in Redis 7.2's aof.c.
  */
 import { systemErrorText } from '../../text/system-error.js';
@@ -28,6 +29,7 @@ export interface LoadOutcome {
 
 export interface LoadedFile {
   readonly name: string;
+  readonly size: number;
   readonly isLast: boolean;
   /** Whether it is the single AOF of Redis before 7.0, named `appendfilename`. */
   readonly isOldStyle: boolean;
@@ -35,11 +37,15 @@ export interface LoadedFile {
 
 const LOADED: LoadOutcome = { kind: 'loaded', size: 0, messages: [] };
 
-/** @param loadTruncated `aof-load-truncated` */
+/**
+ * @param loadTruncated `aof-load-truncated`
+ * @param corruptTailMaxBytes `aof-load-corrupt-tail-max-size`
+ */
 export function judgeLoad(
   verdict: FileVerdict,
   file: LoadedFile,
   loadTruncated: boolean,
+  corruptTailMaxBytes = 0,
 ): LoadOutcome {
   const { name } = file;
   switch (verdict.kind) {
@@ -59,11 +65,7 @@ export function judgeLoad(
       return failed(`Unrecoverable error reading the append only file ${name}: ${why}`);
     }
     case 'bad':
-      return failed(
-        `At offset ${verdict.offset} of ${name}: ${verdict.reason}`,
-        `Bad file format reading the append only file ${name}: make a backup of your AOF file, ` +
-          'then use ./redis-check-aof --fix <filename.manifest>',
-      );
+      return judgeCorrupt(verdict, file, corruptTailMaxBytes);
     case 'torn': {
       const reverted = `Revert incomplete MULTI/EXEC transaction in AOF file ${name}`;
       const first = verdict.lacksExec ? [reverted] : [];
@@ -82,8 +84,35 @@ export function judgeLoad(
   }
 }
 
-/** Truncates the file and fsyncs it. @returns messages for the server log @throws AofError */
-export function cutBack(files: Disk, path: string, name: string, size: number): LogMessage[] {
+function judgeCorrupt(
+  { offset, reason, validUpTo }: FileVerdict & { kind: 'bad' },
+  { isLast, name, size }: LoadedFile,
+  maxBytes: number,
+): LoadOutcome {
+  const where = `At offset ${offset} of ${name}: ${reason}`;
+  const tailBytes = size - validUpTo;
+  if (isLast && tailBytes <= maxBytes) {
+    const messages = [
+      where,
+      '!!! Warning: corrupt AOF file tail!!!',
+      `!!! Truncating the AOF ${name} at offset ${validUpTo} (remaining ${tailBytes}) !!!`,
+    ];
+    return { kind: 'cut back', size: validUpTo, messages: messages.map(warning) };
+  }
+  if (tailBytes <= maxBytes)
+    return failed(where, 'Fatal error: the corrupt file is not the last file');
+  const alternative = isLast
+    ? `. Alternatively, set 'aof-load-corrupt-tail-max-size' to ${tailBytes} to discard the rest of the file.`
+    : '';
+  return failed(
+    where,
+    `Bad file format reading the append only file ${name}: make a backup of your AOF file, ` +
+      `then use ./redis-check-aof --fix <filename.manifest>${alternative}`,
+  );
+}
+
+/** Truncates the file and fsyncs it. @throws AofError */
+export function cutBack(files: Disk, path: string, name: string, size: number): void {
   let fd = -1;
   try {
     fd = files.open(path, 'repair');
@@ -95,7 +124,6 @@ export function cutBack(files: Disk, path: string, name: string, size: number): 
   } finally {
     if (fd >= 0) files.close(fd);
   }
-  return [warning(`AOF ${name} loaded anyway because aof-load-truncated is enabled`)];
 }
 
 /** Sizes in bytes: of all files in a manifest, and of its base file. */

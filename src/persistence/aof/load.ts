@@ -29,6 +29,8 @@ export interface AofLoadParts {
   readonly manifest: Manifest;
   /** `aof-load-truncated` */
   readonly loadTruncated: boolean;
+  /** `aof-load-corrupt-tail-max-size` */
+  readonly corruptTailMaxBytes: number;
   /** Creates a reader that loads up to `size` bytes of RDB data into the keyspace. */
   newPreamble(size: number): PreambleReader;
   log(level: LogMessage['level'], message: string): void;
@@ -152,7 +154,7 @@ export class AofLoad {
   }
 
   private finishFile(reader: AofFileReader): void {
-    const { files, store, loadTruncated, log } = this.parts;
+    const { files, store, loadTruncated, corruptTailMaxBytes, log } = this.parts;
     const name = this.fileName;
     const isLast = this.todo.length === 0;
     reader.close();
@@ -160,8 +162,9 @@ export class AofLoad {
     this.positions.endFile(this.lastCommandAt);
     this.lastCommandAt = NONE;
     this.passed += reader.size;
-    const { isOldStyle } = this;
-    const outcome = judgeLoad(reader.verdict!, { name, isLast, isOldStyle }, loadTruncated);
+    const verdict = reader.verdict!;
+    const file = { name, size: reader.size, isLast, isOldStyle: this.isOldStyle };
+    const outcome = judgeLoad(verdict, file, loadTruncated, corruptTailMaxBytes);
     for (const { level, text } of outcome.messages) log(level, text);
     if (outcome.kind === 'failed') {
       this.result = 'failed';
@@ -169,9 +172,10 @@ export class AofLoad {
     }
     if (outcome.kind === 'cut back') {
       try {
-        for (const { level, text } of cutBack(files, store.path(name), name, outcome.size)) {
-          log(level, text);
-        }
+        cutBack(files, store.path(name), name, outcome.size);
+        const directive =
+          verdict.kind === 'torn' ? 'aof-load-truncated' : 'aof-load-corrupt-tail-max-size';
+        log('warning', `AOF ${name} loaded anyway because ${directive} is enabled`);
         this.wasTruncated = true;
       } catch (error) {
         this.fail(error);

@@ -72,8 +72,8 @@ export class ManifestStore {
           : part.seq > manifest.incrSeq && files.sizeOf(this.path(name)) > 0;
       if (!isOrphan) continue;
       throw new AofError(
-        `The AOF manifest file ${path} ${isMissing ? 'is missing' : 'lacks lines'}: there is ${name} ` +
-          `in ${dirname}. Bring the manifest back, or move the file away if it is not wanted.`,
+        `The AOF manifest file ${path} ${isMissing ? 'is missing' : 'is incomplete'}, but ${name} exists ` +
+          `in ${dirname}. Restore the manifest, or move that file away if it is not needed.`,
       );
     }
   }

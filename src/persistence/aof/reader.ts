@@ -308,7 +308,7 @@ export class AofReader {
           break scan;
         }
         if (buf[until] !== CR || buf[until + 1] !== LF) {
-          this.fail(until, 'an argument does not end where its length says');
+          this.fail(until, 'an argument does not have its declared length');
           break scan;
         }
         offs[to] = at;
@@ -339,7 +339,7 @@ export class AofReader {
     if (line.startsWith('#TS:')) {
       const digits = /^#TS:(\d{1,15})\r\n$/.exec(line);
       if (digits === null) {
-        this.fail(at, 'a time annotation without a time');
+        this.fail(at, 'invalid timestamp annotation');
         return -1;
       }
       this.timestamp = Number(digits[1]);
@@ -372,7 +372,7 @@ export class AofReader {
     if (isCut && i < at + 1 + DIGITS_MAX) return SHORT;
     const hasDigits = i > at + 1 && !(buf[at + 1] === 48 && i > at + 2);
     if (!hasDigits || buf[i] !== CR || buf[i + 1] !== LF || value > 0x7fffffff) {
-      this.fail(at, `the ${what} is no number`);
+      this.fail(at, `the ${what} is not a number`);
       return BROKEN;
     }
     return value;

@@ -45,7 +45,7 @@ export class ArrayLoader implements ValueLoader {
     if (this.left < 0) {
       const count = input.elements(ELEMENT_BYTES);
       const flag = input.count();
-      if (flag > 1) throw input.fault(`${flag} is no flag of an array`);
+      if (flag > 1) throw input.fault(`unknown array flag ${flag}`);
       if (flag === 1) array.next = readIndex(input) + 1n;
       this.left = count;
     }
@@ -53,7 +53,7 @@ export class ArrayLoader implements ValueLoader {
       input.mark();
       const { count } = array;
       array.set(readIndex(input), this.readValue(input));
-      if (array.count === count) throw input.fault('an index of the array is there twice');
+      if (array.count === count) throw input.fault('duplicate array index');
     }
   }
 
@@ -73,7 +73,7 @@ export class ArrayLoader implements ValueLoader {
     if (tag === Tag.Double)
       return Buffer.from(formatDouble(input.double()).replace(/^-?\d+$/, '$&.0'));
     if (tag !== Tag.String && tag !== Tag.Short)
-      throw input.fault(`${tag} is no tag of an element`);
+      throw input.fault(`unknown array element tag ${tag}`);
     input.string(this.context.first);
     return this.context.first.view();
   }

@@ -33,10 +33,10 @@ import type { Database } from '../../keyspace/database.js';
 import { FIELD_SLOT_BYTES, HashFields } from '../../keyspace/hash/hash-fields.js';
 import type { HashTable } from '../../keyspace/hash/hash-table.js';
 import { Kind } from '../../keyspace/kinds.js';
+import type { LargeString } from '../../keyspace/large-string.js';
 import { ListCursor } from '../../keyspace/list/cursor.js';
 import { List } from '../../keyspace/list/list.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
-import type { LargeString } from '../../keyspace/object-table.js';
 import type { DictSet } from '../../keyspace/set/dict-set.js';
 import { KeySet } from '../../keyspace/set/key-set.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
@@ -323,7 +323,7 @@ export class EntryEncoder {
    * Writes the value's bytes as one string. @param skip length of a respd-internal prefix to omit
    */
   private writeInline(db: Database, e: number, skip: number): void {
-    db.open(e);
+    db.open(e, true);
     this.out.string(db.buf, db.off + skip, db.len - skip);
   }
 

@@ -15,7 +15,7 @@ import type { Crc64 } from '../crc64.js';
 import { CRC64_BYTES } from '../crc64.js';
 import type { ChunkWriter } from './chunk-writer.js';
 import { RdbOpcode, rdbHeaderText } from './format.js';
-import type { ModuleData } from './module-data.js';
+import { MODULE_EXTRA_AUX, type ModuleData } from './module-data.js';
 
 export class FileWriter {
   constructor(private readonly out: ChunkWriter) {}
@@ -34,7 +34,8 @@ export class FileWriter {
   }
 
   /** Writes a module's auxiliary data. */
-  moduleData({ bytes }: ModuleData): void {
+  moduleData({ bytes, extras = [] }: ModuleData): void {
+    for (const extra of extras) this.aux(MODULE_EXTRA_AUX, extra);
     this.out.bytes(bytes, 0, bytes.length);
   }
 

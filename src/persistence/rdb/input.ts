@@ -210,7 +210,7 @@ export class RdbInput {
   need(n: number): void {
     if (this.at + n <= this.end) return;
     if (this.total !== undefined && this.offset + n > this.total) {
-      throw this.cutShort('the data ends in the middle of it');
+      throw this.cutShort('unexpected end of data');
     }
     this.wanted = this.at + n - this.start;
     throw SHORT;
@@ -297,7 +297,7 @@ export class RdbInput {
     const from = this.offset;
     const n = this.count();
     if (n * bytes > this.remaining && this.doubtsCounts) {
-      throw new RdbFault(`${n} elements are announced, more than there can be`, from);
+      throw new RdbFault(`element count ${n} exceeds the remaining data`, from);
     }
     return n;
   }
@@ -339,7 +339,7 @@ export class RdbInput {
   }
 
   private tooLong(len: number): RdbFault {
-    if (len > this.remaining) return this.cutShort('the data ends in the middle of it');
+    if (len > this.remaining) return this.cutShort('unexpected end of data');
     return this.fault(`a string of ${len} bytes is too long`);
   }
 

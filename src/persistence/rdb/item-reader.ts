@@ -54,7 +54,7 @@ export abstract class ItemReader {
   /** Signals the end of the input. */
   end(): RdbProgress {
     if (this.isDone) return 'done';
-    if (this.fault === undefined) this.fail(this.input.cutShort('the data ends too early'));
+    if (this.fault === undefined) this.fail(this.input.cutShort('unexpected end of data'));
     return 'fault';
   }
 

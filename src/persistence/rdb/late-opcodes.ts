@@ -21,18 +21,18 @@ export function readLateOpcode(
   context: LoadContext,
 ): string | undefined {
   if (opcode === RdbOpcode.HashTemplate) {
-    if (context.isValkey) throw input.fault(`${opcode} is neither a type nor an opcode`);
+    if (context.isValkey) throw input.fault(`unknown type or opcode ${opcode}`);
     readTemplate(input, context);
     return undefined;
   }
   if (context.isValkey) {
     input.string(context.first);
     for (let left = 2 * input.elements(2); left > 0; left--) input.words();
-    return 'the state of an unfinished import of slots (its keys are loaded)';
+    return 'the state of an unfinished slot import (its keys are loaded)';
   }
   for (let left = input.elements(META_CLASS_BYTES); left > 0; left--) {
     input.take(META_CLASS_BYTES);
     while (skipModulePart(input, context));
   }
-  return 'what modules have attached to keys (the keys are loaded)';
+  return 'module metadata of keys (the keys are loaded)';
 }

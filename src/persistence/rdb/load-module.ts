@@ -41,7 +41,7 @@ export class ModuleLoader implements ValueLoader {
     if (this.value === undefined) {
       this.value = new UnreadValue(name, version, new Uint8Array(bytes));
       context.onUnread?.(name, version);
-    } else if (reader.remaining > 0) throw reader.fault('there is more behind its end');
+    } else if (reader.remaining > 0) throw reader.fault('trailing bytes');
     parts.clear();
   }
 
@@ -75,6 +75,6 @@ export function skipModulePart(input: RdbInput, { first }: LoadContext): boolean
       input.string(first);
       return true;
     default:
-      throw input.fault(`${opcode} is nothing that a module writes`);
+      throw input.fault(`unknown module opcode ${opcode}`);
   }
 }

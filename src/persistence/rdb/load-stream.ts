@@ -277,7 +277,7 @@ export class StreamLoader implements ValueLoader {
     const address = group.pending(key);
     this.pending--;
     if (address === NOT_FOUND || group.ownerOf(address) !== undefined || released.has(address)) {
-      this.torn(input, 'a released entry is not pending, has a consumer, or is there twice');
+      this.torn(input, 'a released entry is not pending, has a consumer, or is a duplicate');
       return;
     }
     released.add(address);
@@ -317,7 +317,7 @@ export class StreamLoader implements ValueLoader {
   private readListLength(input: RdbInput): number {
     const length = input.count();
     if (length * ID_KEY_BYTES > input.remaining && input.doubtsCounts)
-      this.torn(input, `${length} elements are announced, more than there can be`);
+      this.torn(input, `element count ${length} exceeds the remaining data`);
     return length;
   }
 
@@ -330,7 +330,7 @@ export class StreamLoader implements ValueLoader {
     const durationS = input.count();
     const maxSize = input.count();
     if (durationS < 1 || durationS > IDMP_DURATION_MAX_S || maxSize < 1 || maxSize > IDMP_SIZE_MAX)
-      throw input.fault('the limits of IDMP are out of range');
+      throw input.fault('the IDMP limits are out of range');
     this.producers = input.elements(2);
     this.stream.idempotency = new Idempotency(durationS, maxSize);
     this.stage = Stage.Idmp;

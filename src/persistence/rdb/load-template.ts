@@ -20,7 +20,7 @@ const FieldsForm = { Listpack: 0, Strings: 1 } as const;
 export function readTemplate(input: RdbInput, context: LoadContext): void {
   const number = input.count();
   const fields = readStrings(input, context);
-  if (context.templates.has(number)) throw input.fault(`hash template ${number} is there twice`);
+  if (context.templates.has(number)) throw input.fault(`duplicate hash template ${number}`);
   context.templates.set(number, fields);
 }
 
@@ -45,9 +45,9 @@ export class TemplateHashLoader extends HashLoader {
       const number = Number(this.packed.shift()?.toString());
       fields ??= context.templates.get(number);
     }
-    if (fields === undefined) throw input.fault('the template of the hash is not known');
+    if (fields === undefined) throw input.fault('unknown hash template');
     if (this.packed !== undefined && this.packed.length !== fields.length)
-      throw input.fault('the hash has not as many values as its template has fields');
+      throw input.fault('the number of hash values does not match the template');
     this.fields = fields;
     return fields.length;
   }
@@ -66,7 +66,7 @@ function readFields(input: RdbInput, context: LoadContext): Buffer[] {
   const form = input.count();
   if (form === FieldsForm.Listpack) return readPacked(input, context);
   if (form === FieldsForm.Strings) return readStrings(input, context);
-  throw input.fault(`${form} is no form of a hash template`);
+  throw input.fault(`unknown hash template format ${form}`);
 }
 
 function readStrings(input: RdbInput, { first }: LoadContext): Buffer[] {

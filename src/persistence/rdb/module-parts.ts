@@ -118,9 +118,9 @@ export class PartReader implements ModuleReader {
   }
 
   private behind(tag: number): RdbInput {
-    if (this.remaining === 0) throw this.fault('it ends too early');
+    if (this.remaining === 0) throw this.fault('unexpected end of module data');
     const found = this.input.count();
-    if (found !== tag) throw this.fault(`a part has the tag ${found}, and ${tag} is expected`);
+    if (found !== tag) throw this.fault(`expected module opcode ${tag}, got ${found}`);
     return this.input;
   }
 }

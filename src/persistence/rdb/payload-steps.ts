@@ -9,11 +9,11 @@
  */
 
 import type { Work } from '../../datastructs/work.js';
-import { type Database, INLINE_MAX } from '../../keyspace/database.js';
+import type { Database } from '../../keyspace/database.js';
 import { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
+import { ARENA_STRING_MAX, LargeString } from '../../keyspace/large-string.js';
 import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
-import { LargeString } from '../../keyspace/object-table.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { RdbFault, SHORT } from './fault.js';
 import { LENGTH_32BIT, RdbType, RdbVersion } from './format.js';
@@ -123,7 +123,7 @@ export class PayloadSteps {
   private *copyString(input: RdbInput): Work {
     const len = input.count();
     const off = input.take(len);
-    if (len <= INLINE_MAX) {
+    if (len <= ARENA_STRING_MAX) {
       this.value.setBytes(Kind.StringRaw, this.payload, off, len);
       return;
     }

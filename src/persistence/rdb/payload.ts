@@ -6,7 +6,7 @@
 
 import type { Database } from '../../keyspace/database.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
-import { Kind } from '../../keyspace/kinds.js';
+import { isString } from '../../keyspace/kinds.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { ChunkWriter } from './chunk-writer.js';
 import { type EncoderSettings, EntryEncoder } from './entry-encoder.js';
@@ -46,7 +46,7 @@ export class PayloadWriter {
    */
   *pieces(db: Database, e: number, compresses: boolean): Generator<Buffer> {
     const { crc, encoder, out } = this;
-    const isLong = db.kind(e) === Kind.StringLarge && db.memoryBytes(e) > COMPRESSED_MAX_BYTES;
+    const isLong = isString(db.kind(e)) && db.stringLength(e) > COMPRESSED_MAX_BYTES;
     this.begin(db, e, compresses && !isLong);
     while (!encoder.step(PIECE_BYTES)) {
       crc.update(out.buf, 0, out.length);

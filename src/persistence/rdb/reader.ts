@@ -41,7 +41,7 @@ import { isBlob } from './load-blob.js';
 import { LoadContext } from './load-context.js';
 import { skipModulePart } from './load-module.js';
 import { isValueType, loaderOf, readBlob } from './load-value.js';
-import { type ModuleData, ModuleDataWhen } from './module-data.js';
+import { MODULE_EXTRA_AUX, type ModuleData, ModuleDataWhen } from './module-data.js';
 import type { ValueLoader } from './value-loader.js';
 
 export interface RdbReaderOptions {
@@ -118,6 +118,7 @@ export class RdbReader extends ItemReader {
   private hasExpiry = false;
   private idle = DOUBLE_FIELD;
   private uses = NONE;
+  private readonly moduleExtras: string[] = [];
   private extraState: Buffer | undefined = undefined;
 
   constructor(private readonly options: RdbReaderOptions) {
@@ -175,8 +176,8 @@ export class RdbReader extends ItemReader {
     const { input } = this;
     const at = input.take(RDB_HEADER_BYTES);
     const header = parseRdbHeader(input.buf.subarray(at));
-    if (header === undefined) throw new RdbFault('this is no RDB file: it begins otherwise');
-    if (!header.isKnown) throw new RdbFault(`version ${header.digits} of RDB is not known`);
+    if (header === undefined) throw new RdbFault('invalid RDB signature');
+    if (!header.isKnown) throw new RdbFault(`unsupported RDB version ${header.digits}`);
     this.version = header.version;
     this.context.isValkey = header.version === RdbVersion.Valkey;
   }
@@ -224,7 +225,7 @@ export class RdbReader extends ItemReader {
         this.readFunctions();
         return;
       case RdbOpcode.FunctionPreGa:
-        throw input.fault('there are functions in the format of a pre-release');
+        throw input.fault('functions in the pre-release format are not supported');
       case RdbOpcode.ModuleAux:
         this.beginModule();
         return;
@@ -243,7 +244,7 @@ export class RdbReader extends ItemReader {
 
   /** Tries to read the key too, so that the fault can name it. A corrupt file may not have one. */
   private unknownType(type: number): RdbFault {
-    const fault = this.input.fault(`${type} is neither a type nor an opcode`);
+    const fault = this.input.fault(`unknown type or opcode ${type}`);
     try {
       this.input.string(this.key);
     } catch (error) {
@@ -272,7 +273,7 @@ export class RdbReader extends ItemReader {
     if (db === undefined) {
       const { length } = this.options.keyspace.databases;
       throw input.fault(
-        `the file has a database ${index}, and there are only ${length} ` +
+        `the file uses database ${index}, but the number of databases is ${length} ` +
           "(set by 'databases', or by 'cluster-databases' in cluster mode)",
       );
     }
@@ -297,6 +298,7 @@ export class RdbReader extends ItemReader {
     const name = Buffer.from(first.view()).toString('latin1');
     const value = Buffer.from(second.view());
     if (name === EXTRA_STATE_AUX) this.extraState = value;
+    else if (name === MODULE_EXTRA_AUX) this.moduleExtras.push(value.toString());
     else this.options.onAux?.(name, value.toString('latin1'));
   }
 
@@ -312,9 +314,14 @@ export class RdbReader extends ItemReader {
     const id = BigInt.asUintN(64, input.signedExact());
     const opcode = input.count();
     const when = input.count();
-    if (opcode !== ModuleOpcode.Uint) throw input.fault('the data of a module begins otherwise');
+    if (opcode !== ModuleOpcode.Uint) throw input.fault('invalid header of module AUX data');
     const isBehindKeys = when === ModuleDataWhen.BehindKeys;
-    this.moduleData = { module: moduleName(id), id, isBehindKeys };
+    this.moduleData = {
+      module: moduleName(id),
+      id,
+      isBehindKeys,
+      extras: this.moduleExtras.splice(0),
+    };
     this.moduleBytes = new ChunkWriter(false);
     this.keepModuleBytes(this.moduleBytes);
     this.stage = Stage.Module;
@@ -409,7 +416,7 @@ export class RdbReader extends ItemReader {
     const twice = batch.flush(db, options.replaces ?? false);
     if (twice === undefined) return;
     this.key.set(twice, 0, twice.length);
-    throw input.fault('the key is there twice');
+    throw input.fault('duplicate key');
   }
 
   private storeAlone(): void {
@@ -422,7 +429,7 @@ export class RdbReader extends ItemReader {
     if (existing !== 0) {
       if (!(options.replaces ?? false)) {
         value.drop(db);
-        throw input.fault('the key is there twice');
+        throw input.fault('duplicate key');
       }
       db.remove(existing);
     }
@@ -446,6 +453,6 @@ export class RdbReader extends ItemReader {
     const { input, options } = this;
     const { matches, found, expected } = input.checksum();
     if (matches || found === '0' || !(options.checksSum ?? true)) return;
-    throw input.fault(`RDB CRC error: the file ends with ${found}, its bytes have ${expected}`);
+    throw input.fault(`RDB CRC error: stored ${found}, computed ${expected}`);
   }
 }

@@ -9,7 +9,7 @@ import { NodeView } from '../../datastructs/quicklist/nodes.js';
 import type { Quicklist } from '../../datastructs/quicklist/quicklist.js';
 import type { Work } from '../../datastructs/work.js';
 import type { HashTable } from '../../keyspace/hash/hash-table.js';
-import type { LargeString } from '../../keyspace/object-table.js';
+import type { LargeString } from '../../keyspace/large-string.js';
 import type { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';
 import type { ChunkWriter } from './chunk-writer.js';
 import { NO_EXPIRY, NodeContainer, RdbType } from './format.js';

@@ -32,7 +32,7 @@ import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Cut } from '../../keyspace/cut.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
-import { isObject } from '../../keyspace/kinds.js';
+import { isObject, Kind } from '../../keyspace/kinds.js';
 import type { OwnedObject } from '../../keyspace/object-table.js';
 import { ChunkWriter, type Compression } from '../rdb/chunk-writer.js';
 import { EarlyEntries, SideEncoder } from './early-entries.js';
@@ -332,13 +332,15 @@ class DatabaseCut implements Cut<Database> {
   beforeLoss(e: number): Database | undefined {
     const { db, marks, snapshot } = this;
     if (e >= marks.top) return undefined;
+    const object = db.objectOf(e) as OwnedObject;
+    // Taking over a string in the arena would copy it. So does encoding it, which frees its memory sooner.
+    if (db.kind(e) === Kind.StringLarge && object.arena !== undefined) return undefined;
     const isWalked = marks.has(e);
     if (isWalked) {
       const partial = snapshot.partialOf(this, e);
       // A partly encoded value can move only if its blocks stay in place. One with blocks in the
       // shared arena is small.
-      if (partial === undefined || (db.objectOf(e) as OwnedObject).sharedBytes > 0)
-        return undefined;
+      if (partial === undefined || object.sharedBytes > 0) return undefined;
       partial.e = 0;
     }
     marks.add(e);
@@ -357,10 +359,14 @@ class DatabaseCut implements Cut<Database> {
     }
   }
 
+  isEncoding(e: number): boolean {
+    return this.snapshot.partialOf(this, e) !== undefined;
+  }
+
   wouldStall(e: number): boolean {
     const { db, marks } = this;
     if (e >= marks.top || !isObject(db.kind(e))) return false;
-    if (marks.has(e)) return this.snapshot.partialOf(this, e) !== undefined;
+    if (marks.has(e)) return this.isEncoding(e);
     return db.memoryBytes(e) > SMALL_BYTES;
   }
 

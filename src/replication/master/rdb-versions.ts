@@ -87,15 +87,15 @@ export class RdbVersions {
         this.onTrial.add(replica);
     } else if (version > known && !capabilities.respd) {
       this.rdb.log.warning(
-        `Replica ${name} (version ${replica.version}) will refuse the data, which need RDB version ` +
-          `${version}. It will ask again and again.`,
+        `Replica ${name} (version ${replica.version}) cannot load this dataset, which needs RDB version ` +
+          `${version}. It will keep retrying until it is upgraded.`,
       );
     }
     if (!isLossy) return;
     const advice =
       replica.version === '' ? ' If it is Redis 7.2 or newer, set rdb-version 11.' : '';
     this.rdb.log.warning(
-      `Replica ${name} does not get all data. ${streamLossText(version)}.${advice}`,
+      `Replica ${name} will receive incomplete data. ${streamLossText(version)}.${advice}`,
     );
   }
 

@@ -11,6 +11,8 @@
  * A replica must never receive a command reply, because it would parse it as part of the stream. A
  * replica whose command produces one is disconnected.
  */
+
+import { invariant } from '../../platform/invariant.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ClientApi } from '../../server/api/client.js';
@@ -24,7 +26,7 @@ import {
   type ReplicasApi,
 } from '../../server/api/replicas.js';
 import type { Client } from '../../server/clients/client.js';
-import type { ServerClock } from '../../server/clock.js';
+import type { ServerClock } from '../../server/clock/clock.js';
 import type { ReplicationCounters } from '../counters.js';
 import type { ReplicationStream } from '../stream/stream.js';
 import { newReplicaOptions, Replica } from './replica.js';
@@ -142,6 +144,10 @@ export class Replicas implements ReplicasApi {
 
   private continueFrom(replica: Replica, offset: number): void {
     const { log, stream } = this.parts;
+    invariant(
+      stream.isAligned,
+      'a partial resync is served from a backlog that ends at the offset',
+    );
     this.add(replica);
     replica.write(
       replica.capabilities.psync2 ? `+CONTINUE ${stream.history.id}\r\n` : '+CONTINUE\r\n',

@@ -20,7 +20,7 @@ import type { Clock } from '../../server/api/clock.js';
 import type { Log } from '../../server/api/log.js';
 import type { PausesApi } from '../../server/api/pauses.js';
 import type { OutputLimit } from '../../server/clients/output-limits.js';
-import { LogThrottle } from '../../server/log-throttle.js';
+import { LogThrottle } from '../../server/log/log-throttle.js';
 import type { History } from '../history.js';
 import type { Replica } from './replica.js';
 
@@ -145,7 +145,7 @@ export class WriterPace {
     this.checkedOffset = this.parts.history.offset;
     if (!this.told.allows(name)) return;
     this.parts.log.notice(
-      `Slowing writers down: ${pending} bytes wait for replica ${name}, which may have ${limitBytes}.`,
+      `Slowing writers down: ${pending} bytes are queued for replica ${name}, whose output buffer limit is ${limitBytes}.`,
     );
   }
 

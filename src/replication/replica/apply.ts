@@ -11,12 +11,15 @@
  * that fails here (divergence.ts), invalidates the offset.
  *
  * The stream is held back while clients are paused, a script is busy, or a snapshot is encoding a
- * large value that the next commands will change. What waits for a snapshot or a time slice is
- * never dropped. If the connection breaks, the master client lingers until it is applied. If this
- * server ends the link, as for a promotion, it is applied at once.
+ * large value that the next commands will change. Held input outlives the link. If the connection
+ * breaks during the server's own work, the master client lingers until its input is applied. What
+ * remains when the link ends is the "leftover". It is applied in one step as soon as the data set may
+ * change, and at the latest by a promotion. The link does not reconnect before that.
  * Source: `commandProcessed`, `replicationSendAck` and `replicationCacheMaster` in Redis 7.2.
  */
+
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { invariant } from '../../platform/invariant.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 import type { Log } from '../../server/api/log.js';
 import type { StreamPosition } from '../../server/api/replication.js';
@@ -26,7 +29,7 @@ import type { Clients } from '../../server/clients/clients.js';
 import { IN_PROCESS, type Peer } from '../../server/clients/peers.js';
 import type { TimeSlices } from '../../server/clients/time-slices.js';
 import type { Transport } from '../../server/clients/transport.js';
-import type { ServerClock } from '../../server/clock.js';
+import type { ServerClock } from '../../server/clock/clock.js';
 import type { Config } from '../../server/config/config.js';
 import { type DiskGate, type Gate, ServerGate } from '../../server/execution/gate.js';
 import type { ReplicationStream } from '../stream/stream.js';
@@ -71,6 +74,8 @@ export class StreamApplier implements RequestRunner {
   onSwitched: () => void = () => {};
 
   private client: Client | undefined = undefined;
+  /** The last master client, while its query buffer has input that is yet to be applied. */
+  private leftover: Client | undefined = undefined;
   /**
    * Whether the replication ID and offset describe the data set, so that PSYNC can use them
    * (Redis's "cached master").
@@ -84,7 +89,7 @@ export class StreamApplier implements RequestRunner {
   private isUnsafe = false;
   /** The end of the applied bytes in the buffer passed to `run`. */
   private appliedTo = 0;
-  /** Keeps `applyHeld` out of a query buffer that is in use. Stays set after an error in it. */
+  /** Keeps a query buffer that is in use from becoming the leftover. Stays set after an error in it. */
   private isApplying = false;
 
   constructor(private readonly parts: StreamApplierParts) {
@@ -150,7 +155,16 @@ export class StreamApplier implements RequestRunner {
 
   /** The offset of received bytes, applied or not (`slave_read_repl_offset`). */
   get readOffset(): number {
-    return this.parts.stream.history.offset + (this.client?.inputBytes ?? 0);
+    return this.parts.stream.history.offset + this.heldBytes;
+  }
+
+  /** Bytes that have been received but not applied. */
+  get heldBytes(): number {
+    return (this.client ?? this.leftover)?.inputBytes ?? 0;
+  }
+
+  get hasLeftover(): boolean {
+    return this.leftover !== undefined;
   }
 
   /**
@@ -176,6 +190,7 @@ export class StreamApplier implements RequestRunner {
    */
   resume(transport: Transport, rest: Buffer, id: string | undefined, peer?: Peer): void {
     const { history } = this.parts.stream;
+    invariant(this.hasPosition, 'a partial resync continues from a valid position');
     if (id !== undefined && id !== history.id) {
       this.parts.log.notice(`Master replication ID changed to ${id}`);
       history.rename(id);
@@ -184,9 +199,9 @@ export class StreamApplier implements RequestRunner {
     this.connect(transport, rest, peer);
   }
 
-  /** Applies the commands that have been received, and disconnects. */
+  /** Disconnects, without losing the commands that have been received. */
   leave(): void {
-    this.applyHeld();
+    this.keepHeld();
     this.disconnect();
   }
 
@@ -199,7 +214,10 @@ export class StreamApplier implements RequestRunner {
   }
 
   private connect(transport: Transport, rest: Buffer, peer: Peer = IN_PROCESS): void {
-    const { clients, commands, databases } = this.parts;
+    const { clients, commands, databases, stream } = this.parts;
+    invariant(!this.hasLeftover, "a link's input is applied before the next link starts");
+    invariant(!stream.isOwn, "a replica adds no commands of its own to its master's stream");
+    invariant(stream.isAligned, "a replica's backlog ends at the offset where the stream starts");
     this.disconnect();
     const client = clients.addMaster(transport, peer, this);
     commands.lacksDatabase = this.selected >= databases.length;
@@ -224,7 +242,7 @@ export class StreamApplier implements RequestRunner {
 
   onGone(client: Client): void {
     if (client !== this.client) return;
-    this.applyHeld();
+    this.keepHeld();
     this.forget();
     this.onLost('Connection with master lost.');
   }
@@ -255,7 +273,9 @@ export class StreamApplier implements RequestRunner {
     }
     const isIgnored = config.values['replica-ignore-disk-write-errors'];
     if (!this.isUnsafe) {
-      const consequence = isIgnored ? '' : ' It acknowledges nothing more until it can.';
+      const consequence = isIgnored
+        ? ''
+        : ' It stops acknowledging writes until the disk is writable.';
       log.warning(
         `Replica is applying a command even though it is unable to write to disk.${consequence}`,
       );
@@ -285,26 +305,41 @@ export class StreamApplier implements RequestRunner {
     }
   }
 
-  /** Applies all complete commands and transactions in the query buffer, without yielding. */
-  private applyHeld(): void {
-    const { client, parts } = this;
-    if (client === undefined || this.isApplying || parts.gate.has(FROZEN)) return;
+  private keepHeld(): void {
+    const { client } = this;
+    if (client !== undefined && client.inputBytes > 0 && !this.isApplying) this.leftover = client;
+    this.catchUp();
+  }
+
+  /** Applies the leftover, if there is one and the data set may change. */
+  catchUp(): void {
+    if (this.hasLeftover && !this.parts.gate.has(FROZEN | ServerGate.Loading)) this.applyLeftover();
+  }
+
+  /** Applies the leftover's complete commands and transactions without yielding, even in a pause. */
+  applyLeftover(): void {
+    const { leftover: client, parts } = this;
+    if (client === undefined) return;
     const { inBuf, inEnd, inStart } = client;
-    if (inStart === inEnd) return;
+    this.leftover = undefined;
     this.isApplying = true;
     this.appliedTo = inStart;
     this.lookahead?.reset();
     parts.nested((commands) => {
       commands.lacksDatabase = parts.commands.lacksDatabase;
       let at = inStart;
-      while (at < inEnd && client === this.client && !this.lookahead?.isWaiting) {
+      while (at < inEnd) {
         commands.reader.parse(inBuf, at, inEnd, true);
         if (commands.reader.count === 0) break;
         commands.open(client);
         at = this.runBatch(commands, client, inBuf, inEnd);
+        // An incomplete transaction, or a protocol error.
+        if (at !== commands.reader.consumed) break;
       }
       parts.commands.lacksDatabase = commands.lacksDatabase;
+      if (!commands.lacksDatabase) this.selected = client.db.index;
     });
+    this.lookahead?.reset();
   }
 
   private runBatches(client: Client, buf: Buffer, at: number, end: number): number {
@@ -389,8 +424,8 @@ export class StreamApplier implements RequestRunner {
    */
   private refuse(client: Client, error: string): void {
     this.parts.log.warning(
-      `Protocol error (${error}) from master ${client.addr}: closing the connection, and asking for ` +
-        'all data anew',
+      `Protocol error (${error}) from master ${client.addr}: closing the connection, and requesting ` +
+        'a full sync',
     );
     this.forgetPosition();
     this.isApplying = true;

@@ -3,6 +3,7 @@
  * one reply:
  *
  *     ping          PING                                        +PONG, or an authentication error
+ *     bus           in cluster mode, before a password          the master's PONG on the cluster bus
  *     auth          AUTH [user] password        pipelined       +OK; an error is fatal
  *     port          REPLCONF listening-port …        │          +OK, or an error from an old master
  *     address       REPLCONF ip-address …            │          likewise
@@ -67,6 +68,7 @@ export type HandshakeEnd =
 
 type Step =
   | 'ping'
+  | 'bus'
   | 'auth'
   | 'port'
   | 'address'
@@ -110,6 +112,9 @@ export class Handshake {
     switch (this.step) {
       case 'ping':
         return this.pinged(line);
+      case 'bus':
+        this.log.warning(`Unexpected data from master before AUTH: '${line}'`);
+        return FAILED;
       case 'auth':
         if (line.startsWith('-')) {
           this.log.warning(`Unable to AUTH to MASTER: ${line}`);
@@ -140,15 +145,25 @@ export class Handshake {
   }
 
   private pinged(line: string): HandshakeEnd | undefined {
-    const { log, facts } = this;
+    const { facts, identity, log } = this;
     if (!line.startsWith('+') && !WANTS_LOGIN.test(line)) {
       log.warning(`Error reply to PING from master: '${line}'`);
       return FAILED;
     }
     log.notice('Master replied to PING, replication can continue...');
-    this.step = facts.password.length > 0 ? 'auth' : 'port';
-    this.send(Buffer.concat(introduction(facts, this.identity)));
+    if (identity === undefined || facts.password.length === 0) this.introduce();
+    else {
+      this.step = 'bus';
+      log.notice(`Waiting for ${identity.nodeId} on the cluster bus before sending masterauth.`);
+      identity.confirm(() => this.introduce());
+    }
     return undefined;
+  }
+
+  private introduce(): void {
+    const { facts, identity } = this;
+    this.step = facts.password.length > 0 ? 'auth' : 'port';
+    this.send(Buffer.concat(introduction(facts, identity)));
   }
 
   /** Logs a REPLCONF option that the master does not support, which is not fatal. */

@@ -149,7 +149,7 @@ export class MasterConnection {
       return;
     }
     if (!lines.isTooLong) return;
-    this.parts.log.warning('Bad protocol from MASTER: it answers with no line, but much else');
+    this.parts.log.warning('Bad protocol from MASTER: reply line too long');
     this.end({ kind: 'lost' });
   };
 

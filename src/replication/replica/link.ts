@@ -32,6 +32,8 @@ export interface CommandStream {
   begin(transport: Transport, rest: Buffer, at: StreamPosition, peer: Peer): void;
   resume(transport: Transport, rest: Buffer, id: string | undefined, peer: Peer): void;
   leave(): void;
+  /** Whether input of the last connection is yet to be applied, which will move the offset for PSYNC. */
+  readonly hasLeftover: boolean;
   /** Whether the replica has diverged, and it is time for a full sync. */
   readonly needsResync: boolean;
 }
@@ -61,6 +63,8 @@ export class MasterLink {
   /** When the link last came up, and the total duration of earlier outages. */
   upSinceMs = 0;
   pastDownMs = 0;
+  /** `downSinceMs` before a promotion. As in Redis, that outage ends when the next link comes up. */
+  private leftAtMs: number | undefined = undefined;
   /** The number of times that the link has come up. */
   upCount = 0;
   /** Connection attempts since the link went down, and since the master was configured. */
@@ -124,6 +128,7 @@ export class MasterLink {
   leave(): void {
     this.master = undefined;
     this.drop();
+    this.leftAtMs = this.downSinceMs ?? this.leftAtMs;
     this.downSinceMs = undefined;
   }
 
@@ -178,7 +183,9 @@ export class MasterLink {
   // ---- connections
 
   private connect(verb: 'Connecting to' | 'Reconnecting to'): void {
-    const { config, log } = this.parts;
+    const { commands, config, log } = this.parts;
+    // The cron tries again.
+    if (commands.hasLeftover) return;
     const { host, port } = this.master!;
     const { 'bind-source-addr': from, 'tls-replication': tls } = config.values;
     this.currentAttempts++;
@@ -235,7 +242,7 @@ export class MasterLink {
     this.isConnected = true;
     this.upCount++;
     this.upSinceMs = this.parts.clock.monotonicNow();
-    this.pastDownMs += this.upSinceMs - (this.downSinceMs ?? this.upSinceMs);
+    this.pastDownMs += this.upSinceMs - (this.downSinceMs ?? this.leftAtMs ?? this.upSinceMs);
     const descriptor = stream instanceof Socket ? descriptorOf(stream) : -1;
     begin(StreamTransport.over(stream, descriptor), this.peerOf(stream));
     // The socket may have closed during loading, and no further close event will come.

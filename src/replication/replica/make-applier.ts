@@ -11,7 +11,7 @@ import type { Client } from '../../server/clients/client.js';
 import type { Clients } from '../../server/clients/clients.js';
 import type { TimeSlices } from '../../server/clients/time-slices.js';
 import type { Turn } from '../../server/clients/turn.js';
-import type { ServerClock } from '../../server/clock.js';
+import type { ServerClock } from '../../server/clock/clock.js';
 import type { CommandTable } from '../../server/command-table/command-table.js';
 import type { Config } from '../../server/config/config.js';
 import type { Execution } from '../../server/execution/execution.js';

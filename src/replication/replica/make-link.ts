@@ -4,7 +4,7 @@ import type { Call } from '../../server/api/call.js';
 import type { FailoverState } from '../../server/api/failover.js';
 import type { Log } from '../../server/api/log.js';
 import type { Clients } from '../../server/clients/clients.js';
-import type { ServerClock } from '../../server/clock.js';
+import type { ServerClock } from '../../server/clock/clock.js';
 import type { Config } from '../../server/config/config.js';
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { Dial } from '../../server/network/dial.js';

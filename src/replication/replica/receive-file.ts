@@ -82,7 +82,7 @@ export class ReceivedFile {
   /** Renames the file to `dbfilename`. @returns an error message, or undefined on success */
   install(): string | undefined {
     const { disk, path, temporary } = this;
-    if (!this.isOpen) return 'The DB received from the master is not wanted any more';
+    if (!this.isOpen) return 'Discarding the DB received from the master: the sync was canceled';
     try {
       disk.rename(temporary, path);
     } catch (error) {
@@ -97,7 +97,7 @@ export class ReceivedFile {
 
   private failed(error: unknown): string {
     this.drop();
-    return `Failed trying to put the DB received from the master in place: ${systemErrorText(error)}`;
+    return `Failed to rename the DB received from the master: ${systemErrorText(error)}`;
   }
 
   /** Closes and deletes the temporary file. */
@@ -127,12 +127,12 @@ export function receiveFile(
 function checkVersion(bytes: Buffer): void {
   const header = parseRdbHeader(bytes);
   if (header === undefined) {
-    throw new SnapshotRefusal('What the master sends is no RDB data: it begins otherwise');
+    throw new SnapshotRefusal('The data from the master has an invalid RDB signature');
   }
   if (header.isKnown) return;
   throw new SnapshotRefusal(
-    `Can't handle RDB format version ${header.digits}, which the master sends: up to ` +
-      `${RDB_VERSION_MAX} can be read`,
+    `Can't handle RDB format version ${header.digits}, which the master sends: the highest supported ` +
+      `version is ${RDB_VERSION_MAX}`,
   );
 }
 

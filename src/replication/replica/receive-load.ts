@@ -107,7 +107,7 @@ export class Takeover {
 
   private refuse(): true {
     this.parts.log.warning(
-      'The master has no keys, and this server has: it keeps them. If they are to go, CONFIG SET ' +
+      'Refusing a full sync from an empty master, which would delete all keys here. To allow it, CONFIG SET ' +
         'replica-refuse-empty-master no.',
     );
     return true;
@@ -253,7 +253,7 @@ export class Takeover {
     try {
       return await this.parts.persistence.dataLoading.run(source);
     } catch (error) {
-      const reason = `Internal error with the master's data: ${stackOf(error)}`;
+      const reason = `Internal error while loading the master's data: ${stackOf(error)}`;
       this.parts.log.warning(reason);
       return { kind: 'failed', reason };
     }
@@ -279,7 +279,7 @@ export class Takeover {
   /** Stops the AOF and any backup of the old data set, which is about to be replaced. */
   private replacing(): void {
     this.parts.persistence.appendOnly.file.suspend();
-    this.parts.persistence.endBackup('the data of a master replace those of this server');
+    this.parts.persistence.endBackup('a full sync is replacing the dataset');
     this.parts.onReplacing();
   }
 

@@ -121,7 +121,7 @@ export class FullSync {
       this.end({ kind: 'broken' });
       return;
     }
-    if (lines.isTooLong) this.refuse('Bad protocol from MASTER: it sends no line, but much else');
+    if (lines.isTooLong) this.refuse('Bad protocol from MASTER: reply line too long');
   }
 
   private begin(bounds: SnapshotBounds): void {

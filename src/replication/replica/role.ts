@@ -10,8 +10,10 @@
  * Redis, a replica that has never had data refuses reads, instead of appearing empty.
  * Source: `replicationSetMaster`, `replicationUnsetMaster` and `processCommand` in Redis 7.2.
  */
+
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { OwnExpiries } from '../../keyspace/own-expiries.js';
+import { invariant } from '../../platform/invariant.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { type BlockReason, ClientFlag, ClientGate } from '../../server/api/client.js';
 import { CommandBit } from '../../server/api/command-table.js';
@@ -21,6 +23,7 @@ import type { Client } from '../../server/clients/client.js';
 import type { CommandTable } from '../../server/command-table/command-table.js';
 import type { Config } from '../../server/config/config.js';
 import { type Gate, mayWrite, type ReplicaGate, ServerGate } from '../../server/execution/gate.js';
+import { NO_ID } from '../history.js';
 import type { ReplicationStream } from '../stream/stream.js';
 import type { StreamApplier } from './apply.js';
 
@@ -42,7 +45,7 @@ export interface RoleParts {
 const LINK_DOWN =
   "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
 /** Uses the LOADING code, because clients already retry on it. */
-const NO_DATA = 'LOADING This replica has no data yet: it waits for those of its master';
+const NO_DATA = 'LOADING This replica has no data yet: it is waiting for a full sync';
 const UNBLOCKED = new ReplyError(
   'UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)',
 );
@@ -90,14 +93,21 @@ export class Role implements ReplicaGate {
   lead(): void {
     if (!this.isReplica) return;
     const { applier, dropReplicas, log, pauses, stream } = this.parts;
+    applier.leave();
+    applier.applyLeftover();
     this.isReplica = false;
     this.hasData = false;
-    applier.leave();
+    invariant(stream.isAligned, "a promoted replica's backlog ends at its offset");
     applier.forgetPosition();
+    const mastersId = stream.history.id;
     if (applier.divergence.isActive) {
       log.warning('Promoted with diverged data: every replica needs a full resynchronization.');
       stream.history.renew();
     } else stream.history.shift();
+    invariant(
+      stream.history.id2 === (applier.divergence.isActive ? NO_ID : mastersId),
+      "a promotion keeps the master's ID as the secondary one, unless the data has diverged",
+    );
     applier.divergence.end();
     dropReplicas();
     stream.setRelay(false);

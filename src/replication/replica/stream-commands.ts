@@ -20,7 +20,7 @@ import type { RequestReader } from '../../resp/request-reader.js';
 import type { Call } from '../../server/api/call.js';
 import { CommandBit } from '../../server/api/command-table.js';
 import type { Client } from '../../server/clients/client.js';
-import type { ServerClock } from '../../server/clock.js';
+import type { ServerClock } from '../../server/clock/clock.js';
 import type { CommandTable, RegisteredCommand } from '../../server/command-table/command-table.js';
 import type { Execution } from '../../server/execution/execution.js';
 import {

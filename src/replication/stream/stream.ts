@@ -97,6 +97,14 @@ export class ReplicationStream implements PropagationSink {
     return this.isOpen && !this.isRelay;
   }
 
+  /** Whether the backlog ends at the replication offset. */
+  get isAligned(): boolean {
+    const { offset } = this.history;
+    // A master or a file may have supplied an offset with which no exact arithmetic is possible.
+    const isExact = offset >= 0 && Number.isSafeInteger(offset + 1);
+    return this.isOpen && (!isExact || this.backlog.endOffset === offset + 1);
+  }
+
   private follow(): void {
     this.parts.propagation.feed(this, this.isOwn);
   }

@@ -20,7 +20,7 @@ import { Tracer } from './debug/tracer.js';
 import { type ExecutionHome, LuaExecution } from './execution.js';
 import { LuaRandom } from './lib/math-random.js';
 import { LibraryApi } from './library-api.js';
-import { Lua } from './lua.js';
+import { Lua, type LuaOptions } from './lua.js';
 import {
   API_NAMES,
   addCommon,
@@ -38,24 +38,27 @@ const LIBRARY_CHUNK = '@user_function';
 /** Memory of an interpreter with its libraries, in bytes (measured: 39 KB of V8's heap). */
 const INTERPRETER_BYTES = 40 * 1024;
 
-export interface LuaEngineOptions extends LibraryOptions {
+export interface LuaEngineOptions extends LibraryOptions, Pick<LuaOptions, 'dataBytes'> {
   readonly version: ServerVersion;
 }
 
 /** An interpreter with its libraries, and the host of the running script. */
 class State implements HostHolder, ExecutionHome {
-  readonly lua = new Lua();
+  readonly lua: Lua;
   readonly maker = new ReplyMaker();
   readonly redis: RedisLibrary;
-  readonly globals = this.lua.globals;
-  private readonly execution = new LuaExecution(this.lua, this);
+  readonly globals: LuaTable;
+  private readonly execution: LuaExecution;
   host: ScriptHost | undefined = undefined;
   readonly shouldYield = () => this.host!.shouldYield();
   readonly isResp3 = () => this.host!.resp === 3;
   readonly toText: Lua['rawToString'] = (value) => this.lua.rawToString(value);
 
   constructor(options: LuaEngineOptions, random: LuaRandom) {
-    const { lua } = this;
+    const lua = new Lua({ dataBytes: options.dataBytes });
+    this.lua = lua;
+    this.globals = lua.globals;
+    this.execution = new LuaExecution(lua, this);
     openLibraries(lua, random, options);
     this.redis = new RedisLibrary(lua, this, options.version);
     for (const name of API_NAMES) lua.globals.setString(name, this.redis.table);

@@ -22,9 +22,11 @@
  * An interpreter runs one script at a time. A finished script leaves nothing behind except what it
  * stored in globals.
  */
+
 import { performance } from 'node:perf_hooks';
 import { stackOf } from '../../platform/stack-trace.js';
 import { totalHeapLimit } from '../../platform/v8-heap.js';
+import { isStringTooLong } from '../../text/latin1.js';
 import {
   BAIL,
   DEPTH_FULL,
@@ -69,6 +71,8 @@ export interface LuaOptions {
   /** The most memory that a script may hold at one time, in bytes. */
   memoryLimit?: number;
   heap?: Heap;
+  /** The size of the keyspace. Its growth is not charged to a script. */
+  dataBytes?: (() => number) | undefined;
   /** Monotonic microseconds. */
   micros?: () => number;
 }
@@ -143,7 +147,11 @@ export class Lua implements Interpreter {
   constructor(options: LuaOptions = {}) {
     this.heap = options.heap ?? scriptHeap;
     this.pace = new Pace(options.micros ?? (() => performance.now() * 1000));
-    this.memory = new MemoryLimit(options.memoryLimit ?? DEFAULT_MEMORY_LIMIT, this.heap);
+    this.memory = new MemoryLimit(
+      options.memoryLimit ?? DEFAULT_MEMORY_LIMIT,
+      this.heap,
+      options.dataBytes,
+    );
   }
 
   /** Creates a run of a function: see LuaRun. */
@@ -540,6 +548,7 @@ export class Lua implements Interpreter {
   /** Converts any thrown value into a Lua error. */
   asLuaError(thrown: unknown): LuaError {
     if (thrown instanceof LuaError) return thrown;
+    if (isStringTooLong(thrown)) return new LuaError('not enough memory');
     if (thrown instanceof RangeError) {
       const isStack = thrown.message.includes('call stack');
       return new LuaError(isStack ? 'stack overflow' : 'not enough memory');

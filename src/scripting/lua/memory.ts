@@ -1,10 +1,9 @@
 /**
  * The memory limit of a script. Allocations are only counted. Each time the count passes
  * CHECK_BYTES, the actual heap usage is measured, because most of what was counted may already be
- * garbage.
+ * garbage. What the script stores in keys is not its own memory.
  */
-import { getHeapStatistics } from 'node:v8';
-import { HeapMark, processHeap } from '../../platform/heap-gauge.js';
+import { processHeap } from '../../platform/heap-gauge.js';
 import { v8Heap } from '../../platform/v8-heap.js';
 
 export interface Heap {
@@ -22,13 +21,18 @@ export const CHECK_BYTES = Math.min(16 * 1024 * 1024, v8Heap.limitBytes / 64);
 export class MemoryLimit {
   /** Bytes in use when the script started; negative until the first check. */
   private before = -1;
+  private dataBefore = 0;
   /** The heap growth, in bytes, at which a garbage collection is forced to measure live data. */
   private collectAt: number;
 
-  /** @param limit the bytes by which a script may grow the heap */
+  /**
+   * @param limit the bytes by which a script may grow the heap
+   * @param dataBytes the size of the keyspace, part of which is on the heap
+   */
   constructor(
     private readonly limit: number,
     private readonly heap: Heap,
+    private readonly dataBytes: () => number = () => 0,
   ) {
     this.collectAt = limit;
   }
@@ -46,26 +50,40 @@ export class MemoryLimit {
    */
   isExceeded(counted: number, wanted: number): boolean {
     if (wanted > this.limit || !this.heap.hasRoomFor(wanted)) return true;
-    const used = this.heap.used();
+    if (this.before < 0) this.dataBefore = this.dataBytes();
+    const stored = Math.max(0, this.dataBytes() - this.dataBefore);
+    const used = this.heap.used() - stored;
     if (this.before < 0) this.before = Math.max(0, used - (counted - wanted));
     if (used + wanted - this.before <= this.collectAt) return false;
     this.heap.collect();
-    const left = this.heap.used() + wanted - this.before;
+    const left = this.heap.used() - stored + wanted - this.before;
     // A full collection is slow, so allow half the remaining headroom as garbage until the next.
     this.collectAt = this.limit + Math.max(0, this.limit - left) / 2;
     return left > this.limit;
   }
 }
 
-/** The heap of this process. */
+/**
+ * The heap of this process, with the long strings that Node.js keeps outside it. ArrayBuffers are left out:
+ * they are the server's segments and buffers.
+ */
 export const scriptHeap: Heap = {
   used: () => {
-    const { used_heap_size, external_memory } = getHeapStatistics();
-    return used_heap_size + external_memory;
+    try {
+      const { arrayBuffers, external, heapUsed } = process.memoryUsage();
+      return heapUsed + Math.max(0, external - arrayBuffers);
+    } catch {
+      // It also reads the RSS, which needs a free file descriptor.
+      return v8Heap.usedBytes();
+    }
   },
-  collect: () => v8Heap.collect('major'),
+  collect: () => {
+    v8Heap.collect('major');
+    // `external` includes the freed ArrayBuffers until the next collection.
+    v8Heap.collect('minor');
+  },
   hasRoomFor: (bytes) => {
     processHeap.lookInCommand();
-    return !processHeap.isAbove(HeapMark.Exhausted, bytes);
+    return processHeap.hasRoomFor(bytes);
   },
 };

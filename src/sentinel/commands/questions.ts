@@ -14,7 +14,7 @@ import type { Opinion } from '../state/votes.js';
 import { ADDRESS, COMMON, groupOf, MASTER_NAME, sentinelOf, wordsFrom } from './subcommand.js';
 
 const BAD_REQUEST = new ReplyError(
-  'ERR A vote needs an epoch of up to 15 digits and an id of 40 characters',
+  'ERR A vote needs an epoch of up to 15 digits and a run ID of 40 characters',
 );
 const INSTANCES = { arrayOf: { mapOf: 'bulk' } } as const;
 const OF_MASTER = { ...COMMON, arity: 3, args: [MASTER_NAME] } as const;

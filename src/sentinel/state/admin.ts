@@ -26,7 +26,7 @@ const NO_MASTER = new ReplyError(
   'NOGOODPRIMARY A coordinated failover needs a master that answers',
 );
 const NOT_NOW = new ReplyError(
-  'ERR The master is down or being replaced: this Sentinel may be the one that is cut off',
+  'ERR The master is down or being replaced: this Sentinel may be partitioned',
 );
 const SCRIPTS_DENIED = new ReplyError(
   'ERR Reconfiguration of scripts path is denied for security reasons. Check the deny-scripts-reconfig ' +
@@ -48,7 +48,7 @@ export class Admin {
     const isPlain = /^[^, ]+$/.test(name) && isPrintable(name);
     return isPlain
       ? undefined
-      : 'The name of a master must have no comma, blank or control character.';
+      : 'A master name must not contain commas, spaces or control characters.';
   }
 
   monitor(name: string, address: Address, quorum: number): void {

@@ -9,9 +9,11 @@
  * the election's epoch as its config epoch. A coordinated failover sends FAILOVER to the master
  * instead of SLAVEOF NO ONE to the replica, so writes are paused until the replica has caught up.
  */
+
+import { invariant } from '../../platform/invariant.js';
 import { chooseReplica } from './choice.js';
 import type { Election } from './election.js';
-import type { DataServer, Failover, Group } from './group.js';
+import type { DataServer, Failover, Group, Vote } from './group.js';
 import type { Hellos } from './hellos.js';
 import type { Infos } from './infos.js';
 import type { Links } from './links.js';
@@ -78,6 +80,7 @@ export class Failovers {
       retryMs: 0,
       promoted: undefined,
     };
+    invariant(group.failover === undefined, 'a master has one failover at a time');
     group.failover = failover;
     election.takeEpoch(group, failover);
     view.event('warning', '+try-failover', group.master);
@@ -117,6 +120,13 @@ export class Failovers {
       );
     }
     if (outcome !== 'won') return;
+    const isForMe = (vote?: Vote) => vote?.leader === view.myId && vote.epoch === failover.epoch;
+    const votes = 1 + group.peers.filter(({ vote }) => isForMe(vote)).length;
+    invariant(isForMe(group.savedVote), 'a leader has saved its own vote');
+    invariant(
+      failover.cause === 'forced' || votes >= group.majority,
+      'a leader has the votes of a majority in its epoch',
+    );
     view.event('warning', '+elected-leader', group.master);
     if (this.crashes('crash-after-election')) return;
     this.enter(failover, 'select_slave', group.master);
@@ -193,6 +203,11 @@ export class Failovers {
   private publish(group: Group, failover: Failover): void {
     const { hellos, links, members, view } = this.parts;
     const promoted = failover.promoted!;
+    invariant(
+      failover.epoch === group.vote.epoch,
+      'a promotion is announced under the epoch of its election',
+    );
+    invariant(failover.epoch > group.configEpoch, "a failover raises the master's config epoch");
     view.event('warning', '+promoted-slave', promoted);
     if (failover.cause === 'coordinated') {
       // FAILOVER has swapped the roles, but has neither rewritten the config files nor disconnected
@@ -283,6 +298,7 @@ export class Failovers {
   }
 
   private abort(group: Group, reason: string): void {
+    invariant(group.failover!.state !== 'reconf_slaves', 'an announced promotion is not aborted');
     // A failed manual failover must not delay an automatic one.
     if (group.failover!.cause !== 'odown' && group.vote.leader === this.parts.view.myId)
       group.attemptMs = 0;

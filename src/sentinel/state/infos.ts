@@ -39,14 +39,15 @@ export class Infos {
     if (isNew || nowMs - askedMs > Math.min(periodMs, periods['info-period'])) this.ask(server);
   }
 
-  ask(server: DataServer): void {
+  /** @param isBrief asks only for the sections of the report, and keeps the text for SENTINEL INFO-CACHE */
+  ask(server: DataServer, isBrief = false): void {
     if (!this.links.canSend(server)) return;
     server.askedMs = this.view.nowMs;
-    this.links.send(server, ['INFO'], (info) => {
+    this.links.send(server, isBrief ? ['INFO', 'server', 'replication'] : ['INFO'], (info) => {
       if (typeof info !== 'string' || server.isDropped) return;
       const report = info === server.info ? server.report : parseReport(info, server.report);
       if (report === undefined) return;
-      server.info = info;
+      if (!isBrief) server.info = info;
       this.take(server, report);
       if (server.kind === 'master') this.findReplicas(server);
       if (this.view.tilt.isOn) return;

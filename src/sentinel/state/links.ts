@@ -194,7 +194,7 @@ export class Links {
     const names =
       kind === 'sentinel' ? 'sentinel-user and sentinel-pass' : 'auth-user and auth-pass';
     const hint = /^(NOAUTH|WRONGPASS|NOPERM)/.test(code)
-      ? ` Check ${names}, and that user's rights.`
+      ? ` Check ${names}, and that user's ACL rules.`
       : '';
     // An "unknown command" error echoes the arguments, which may include a password.
     const said = error.replace(/, with args.*/s, '').slice(0, SHOWN_ERROR_MAX);

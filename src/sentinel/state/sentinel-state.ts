@@ -90,9 +90,18 @@ export class SentinelState {
   skipTo(nowMs: number): void {
     this.view.nowMs = nowMs;
     for (const link of this.instanceLinks()) {
+      link.pingedMs = nowMs;
       link.answeredMs = nowMs;
       link.validReplyMs = nowMs;
       if (link.hellos !== undefined) link.hellos.heardMs = nowMs;
+    }
+    for (const { peers, servers } of this.view.groups.values()) {
+      // Settings such as `replica-priority` may have changed meanwhile.
+      for (const server of servers) this.infos.ask(server, true);
+      // The Sentinels are known to agree only on the master that they were started with.
+      if (this.view.groups.size > 1) continue;
+      for (const instance of [...servers, ...peers]) instance.helloSentMs = nowMs;
+      for (const peer of peers) peer.helloMs = nowMs;
     }
   }
 

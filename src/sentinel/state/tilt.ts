@@ -42,16 +42,15 @@ export class Tilt {
     const triggerMs = periods['tilt-trigger'];
     const leapMs = outside.unixMs() - nowMs - this.dateOffsetMs;
     this.dateOffsetMs += leapMs;
-    if (nowMs - lastMs > triggerMs)
-      this.begin(nowMs, 'This process has stood still', nowMs - lastMs);
+    if (nowMs - lastMs > triggerMs) this.begin(nowMs, 'This process was stalled', nowMs - lastMs);
     else if (Math.abs(leapMs) > triggerMs) {
       const sleptMs = outside.uptimeMs() - nowMs - this.uptimeOffsetMs;
       this.uptimeOffsetMs += sleptMs;
-      if (sleptMs > triggerMs) this.begin(nowMs, 'This machine has slept', sleptMs);
+      if (sleptMs > triggerMs) this.begin(nowMs, 'This machine was suspended', sleptMs);
       else
         outside.log(
           'notice',
-          `The date was moved by ${Math.round(leapMs)} ms. No timeout depends on it.`,
+          `The system clock was changed by ${Math.round(leapMs)} ms. Timeouts are not affected.`,
         );
     } else if (this.isOn && nowMs - this.sinceMs >= this.lengthMs) {
       this.sinceMs = 0;

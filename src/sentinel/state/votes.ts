@@ -7,6 +7,8 @@
  * one, which another master's election may have raised. It does not vote while it leads a failover
  * of that master, or if it cannot save the vote.
  */
+
+import { invariant } from '../../platform/invariant.js';
 import type { Address } from './addresses.js';
 import { type Group, NO_LEADER, type Vote } from './group.js';
 import type { SentinelView } from './view.js';
@@ -54,6 +56,7 @@ export class Votes {
 
   cast(group: Group, vote: Vote): void {
     const { view } = this;
+    invariant(vote.epoch > group.vote.epoch, 'a Sentinel votes once per master and epoch');
     group.vote = vote;
     group.attemptMs = view.nowMs + view.outside.random() * SPREAD_MS;
     view.announce('warning', '+vote-for-leader', `${vote.leader} ${vote.epoch}`, group);

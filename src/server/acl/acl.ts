@@ -28,6 +28,7 @@ import { type ClientApi, ClientGate } from '../api/client.js';
 import { exactClientInfo } from '../api/client-info.js';
 import type { Clock } from '../api/clock.js';
 import type { Command } from '../api/command-table.js';
+import { databaseFor } from '../api/databases.js';
 import type { Log } from '../api/log.js';
 import { ACL_CATEGORIES, type CommandTable } from '../command-table/command-table.js';
 import type { Config } from '../config/config.js';
@@ -99,7 +100,6 @@ const NO_PERMISSION = {
 } as const;
 /** The reasons that EXEC gives for a queued command that is no longer permitted. */
 const WHY_NOT_IN_EXEC = {
-  auth: 'no permission',
   database: 'no permission to access the database',
   command: 'no permission to execute the command or subcommand',
   key: 'no permission to touch the specified keys',
@@ -213,6 +213,17 @@ export class Acl implements AclApi {
     return true;
   }
 
+  /** Logs a new client in as the first enabled user that its certificate names, if there is one. */
+  authenticateByCertificate(client: AclClient, names: readonly string[]): void {
+    const user = names.map((name) => this.users.get(name)).find((found) => found?.isOn);
+    if (user !== undefined) {
+      this.become(client, user, true);
+      return;
+    }
+    this.parts.stats.deniedCertificates++;
+    this.note(client, 'tls-cert', '', names[0]!, 'toplevel');
+  }
+
   resetClient(client: ClientApi): void {
     this.become(client as AclClient, this.defaultUser, this.isOpen);
   }
@@ -245,8 +256,8 @@ export class Acl implements AclApi {
     const { permissions } = this;
     const { db, transaction } = client;
     if (permissions.allows(client.user, command, args, transaction?.selected ?? db.index)) {
-      if (transaction !== undefined && command.fullName === 'select')
-        transaction.selected = Number(args.text(1));
+      if (transaction !== undefined)
+        transaction.selected = databaseFor('select', command, args) ?? transaction.selected;
       return undefined;
     }
     this.noteDenial(client, command, command.fullName, args, contextOf(client));
@@ -447,7 +458,6 @@ export class Acl implements AclApi {
     this.updateGates();
   }
 
-  /** Creates a user with all permissions. */
   /** Authenticates another cluster node, which lifts the limits on request sizes. It gets no permissions. */
   admitNode(client: AclClient): void {
     const user = new User(NODE_USER, newSelector(this.context));
@@ -455,6 +465,7 @@ export class Acl implements AclApi {
     this.become(client, user, true);
   }
 
+  /** Creates a user with all permissions. */
   private makeUser(name: string): User {
     const user = new User(name, newSelector(this.context));
     for (const rule of ['+@all', '~*', '&*', 'on', 'nopass']) applyRule(this.context, user, rule);

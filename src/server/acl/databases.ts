@@ -3,6 +3,7 @@
  */
 import type { Args } from '../../resp/args.js';
 import { type Command, CommandBit } from '../api/command-table.js';
+import { namedDatabases } from '../api/databases.js';
 import { takesKeys } from '../api/keys.js';
 
 /**
@@ -16,30 +17,16 @@ export function deniedDatabase(
   args: Args,
   selected: number,
 ): number | undefined {
-  if (command.fullName === 'flushall') return 0;
+  if (command.spec.databases?.use === 'all') return 0;
   if (!allowed.includes(selected) && usesSelected(command)) return 0;
-  return databaseArguments(command, args).find((i) => {
-    const index = Number(args.text(i));
-    // The command itself rejects an argument that is not a number.
-    return !Number.isNaN(index) && !allowed.includes(index);
-  });
+  return namedDatabases(command, args).find(({ db }) => !allowed.includes(db))?.at;
 }
 
-function usesSelected({ bits, fullName, spec }: Command): boolean {
-  if (fullName === 'swapdb') return false;
+function usesSelected({ bits, spec }: Command): boolean {
+  if (spec.databases?.use === 'swap') return false;
   return (
     (bits & (CommandBit.Write | CommandBit.Readonly)) !== 0 ||
     takesKeys(spec) ||
     spec.module !== undefined
   );
-}
-
-function databaseArguments({ fullName }: Command, args: Args): number[] {
-  if (fullName === 'select') return [1];
-  if (fullName === 'swapdb') return [1, 2];
-  if (fullName === 'move') return [2];
-  const found: number[] = [];
-  if (fullName !== 'copy') return found;
-  for (let i = 4; i < args.count; i++) if (args.is(i - 1, 'DB')) found.push(i);
-  return found;
 }

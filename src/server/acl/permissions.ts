@@ -56,7 +56,7 @@ export class Permissions {
   /**
    * The reason for the last denial. `deniedArg` is the index of its argument (0 for the command).
    */
-  reason: DenialReason = 'command';
+  reason: Exclude<DenialReason, 'auth' | 'tls-cert'> = 'command';
   deniedArg = 0;
   private readonly plans: (KeyPlan | undefined)[] = [];
   /** Caches the result of the general key extraction during one check. */

@@ -37,7 +37,7 @@ export interface UserDescription {
 }
 
 /** The reason for a denial. */
-export type DenialReason = 'command' | 'database' | 'key' | 'channel' | 'auth';
+export type DenialReason = 'command' | 'database' | 'key' | 'channel' | 'auth' | 'tls-cert';
 /** Where the denied command was issued. */
 export type DenialContext = 'toplevel' | 'multi' | 'lua';
 

@@ -21,10 +21,12 @@ import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { AccessRule } from '../../keyspace/access-clock.js';
 import type { Database } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/events.js';
+import { COUNTS, TOUCHES } from '../../keyspace/hit-ratio.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { CLOCK_SHIFT, isString, META_REST, VOLATILE } from '../../keyspace/kinds.js';
 import type { OwnedObject } from '../../keyspace/object-table.js';
 import { typeOf } from '../../keyspace/type-of.js';
+import { isAtLeast } from '../../platform/version.js';
 import type { Args } from '../../resp/args.js';
 import { WRONG_TYPE } from '../../resp/errors.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -76,6 +78,14 @@ export class Call {
   }
 
   /**
+   * Whether to follow Redis 8 where it rejects or answers a request differently from Redis 7.2. A
+   * replayed command has been accepted already. Parses the version: test the rare condition first.
+   */
+  get followsRedis8(): boolean {
+    return !this.isReplayed && isAtLeast(this.server.config.values['redis-version'], '8.0');
+  }
+
+  /**
    * Runs other commands inside this one and restores the call's fields afterwards. Used for
    * transactions, scripts and unblocked clients.
    */
@@ -102,12 +112,12 @@ export class Call {
    * Lookup for reading: expires the key lazily, counts a hit or miss, and updates the access clock.
    */
   read(i: number): number {
-    return this.counted(i, this.lookup(i));
+    return this.counted(i, this.lookup(i, COUNTS | TOUCHES));
   }
 
   /** Like `read`, but does not update the access clock (TTL, TYPE, EXISTS …). */
   look(i: number): number {
-    return this.counted(i, this.peek(i));
+    return this.counted(i, this.peek(i, COUNTS));
   }
 
   /**
@@ -133,9 +143,9 @@ export class Call {
   }
 
   /** Like `look`, without counting a hit or miss and without a `keymiss` event. */
-  peek(i: number): number {
+  peek(i: number, bits = 0): number {
     const { db } = this;
-    const e = this.find(db, i);
+    const e = this.find(db, i, bits);
     return e !== 0 && db.isVolatile(e) && this.isExpired(db, e) ? 0 : e;
   }
 
@@ -336,7 +346,7 @@ export class Call {
   /**
    * The entry for argument `i`, even if expired. The key's hash is cached, often by the prefetch.
    */
-  private find(db: Database, i: number): number {
+  private find(db: Database, i: number, bits: number): number {
     const { args } = this;
     const at = args.base + i;
     const off = args.offs[at]!;
@@ -346,7 +356,9 @@ export class Call {
       hash = db.hasher.hash(args.buf, off, len);
       args.hashes[at] = hash;
     }
-    return db.dict.find(args.buf, off, len, hash);
+    const e = db.dict.find(args.buf, off, len, hash);
+    this.keyspace.hitRatio?.lookedUp(this, hash, e, bits);
+    return e;
   }
 
   /** Counts a keyspace hit, or for entry 0 a miss with its `keymiss` event. */
@@ -360,9 +372,9 @@ export class Call {
     return 0;
   }
 
-  private lookup(i: number): number {
+  private lookup(i: number, bits = TOUCHES): number {
     const { db } = this;
-    const e = this.find(db, i);
+    const e = this.find(db, i, bits);
     if (e === 0) return 0;
     const meta = db.dict.meta(e);
     if ((meta & VOLATILE) !== 0 && this.isExpired(db, e)) return 0;

@@ -107,8 +107,11 @@ export function clientInfo(
   );
 }
 
-function trafficFields({ totalBytesIn, totalBytesOut, totalRequests }: ClientApi): string {
-  return ` tot-net-in=${totalBytesIn} tot-net-out=${totalBytesOut} tot-cmds=${totalRequests}`;
+/** A command that blocks on keys is counted when it ends. */
+function trafficFields(client: ClientApi): string {
+  const isWaiting = client.blockedBy?.kind === 'keys';
+  const commands = client.totalRequests + client.scriptCommands - Number(isWaiting);
+  return ` tot-net-in=${client.totalBytesIn} tot-net-out=${client.totalBytesOut} tot-cmds=${commands}`;
 }
 
 /** The average pipeline length is the number of requests per read that ran any. */

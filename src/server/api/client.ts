@@ -154,6 +154,8 @@ export interface ClientApi {
   readonly totalBytesIn: number;
   readonly totalBytesOut: number;
   readonly totalRequests: number;
+  /** The commands that its scripts have run. */
+  readonly scriptCommands: number;
   /** The reads that ran no request, for example because it was incomplete. */
   readonly idleReads: number;
   /** The number of the I/O thread that owns the socket, or 0 for the main thread. */

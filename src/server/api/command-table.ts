@@ -37,6 +37,8 @@ export interface Command {
   failed: number;
   /** The latency histogram; undefined until the first call. */
   latency: LatencyHistogramApi | undefined;
+  /** Whether it has any of these bits of Trait. */
+  has(traits: number): boolean;
 }
 
 export interface LatencyHistogramApi {

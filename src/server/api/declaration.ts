@@ -4,6 +4,7 @@
  * https://redis.io/docs/latest/develop/reference/key-specs/.
  */
 import type { Args } from '../../resp/args.js';
+import type { TraitName } from './traits.js';
 
 export type CommandGroup =
   | 'array'
@@ -96,6 +97,14 @@ export interface ChannelSpec {
   use: 'publish' | 'subscribe' | 'unsubscribe';
 }
 
+/** How a command uses databases other than the selected one. */
+export interface DatabaseSpec {
+  /** `swap` accesses only the named databases, and `all` every database. */
+  use: 'select' | 'destination' | 'swap' | 'all';
+  /** The indexes of the arguments that are database numbers. */
+  positions?: (args: Args) => readonly number[];
+}
+
 /** An argument as COMMAND DOCS describes it. */
 export interface ArgSpec {
   name: string;
@@ -165,6 +174,7 @@ export interface CommandDeclaration {
    */
   arity: number;
   flags: readonly CommandFlag[];
+  traits?: readonly TraitName[];
   /**
    * ACL categories in addition to those implied by group and flags; `-name` removes the group's.
    */
@@ -172,6 +182,7 @@ export interface CommandDeclaration {
   keys?: readonly KeySpec[];
   /** Pub/Sub channels among the arguments. */
   channels?: ChannelSpec;
+  databases?: DatabaseSpec;
   args?: readonly ArgSpec[];
   /**
    * The arguments that are members or fields of the collection in argument 1: every `step`th from

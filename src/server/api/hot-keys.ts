@@ -10,6 +10,13 @@ export interface HotKeysOptions {
   readonly durationMs: number;
   /** One in this many commands is sampled. */
   readonly sampleRatio: number;
+  /** The hash slots to track; undefined for all. */
+  readonly slots?: ReadonlySet<number> | undefined;
+}
+
+export interface CommandCosts {
+  micros: number;
+  bytes: number;
 }
 
 export interface HotKeysReport {
@@ -21,6 +28,9 @@ export interface HotKeysReport {
   /** Totals over all commands, sampled or not. */
   readonly allMicros: number;
   readonly allBytes: number;
+  /** With `slots`: the totals over their commands, and over the sampled ones. */
+  readonly selected: CommandCosts;
+  readonly sampled: CommandCosts;
   /** The CPU time of the process. */
   readonly cpuUserMs: number;
   readonly cpuSystemMs: number;

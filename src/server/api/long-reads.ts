@@ -14,8 +14,13 @@ export interface LongReadsApi {
    *
    * In a transaction or script, `work` runs without interruption and fails after
    * `busy-reply-threshold`.
+   *
+   * Any yield may throw an OOM error, if queries have used up the heap (platform/query-budget.ts).
    */
   run(work: Work): void;
+
+  /** Like `run`, for work that changes something. It is exempt from the query budget. */
+  runChange(work: Work): void;
 
   /**
    * Lets the work of `run` wait for an event, without using time slices. Only if `call.canBlock`.

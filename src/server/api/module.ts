@@ -19,6 +19,8 @@ export interface ModuleHost {
   readonly log: Log;
   /** Whether background work must pause: during a load or suspended script, or after shutdown. */
   mustWait(): boolean;
+  /** While this is set, writes wait for `ModulePart.reduceBacklog`. Only one module may use it. */
+  setBacklogged(isFull: boolean): void;
   /** Propagates a command for database 0, outside any client's command. */
   propagate(command: Args): void;
   /** `DefinitionsApi.expire`; false outside a cluster. */
@@ -45,8 +47,12 @@ export interface ModulePart extends ModuleDataOwner {
   definitions?(): DefinitionStore;
   /** Called on each run of the server's cron. */
   cron(): void;
+  /** Does work that earlier writes have deferred, for at most this long. Called between two commands. */
+  reduceBacklog(micros: number): void;
   /** Called when the server becomes a master or a replica. */
   roleChanged(): void;
+  /** Called when the server stops. */
+  stop(): void;
 }
 
 export type ModulePartClass<Part extends ModulePart = ModulePart> = new (host: ModuleHost) => Part;

@@ -174,6 +174,12 @@ export interface MemoryReport {
   readonly functionBytes: number;
   /** The non-empty databases. */
   readonly databases: readonly DatabaseMemory[];
+  /** The bucket tables of all databases, and those of them that a rehash is replacing. */
+  readonly buckets: {
+    readonly bytes: number;
+    readonly oldBytes: number;
+    readonly oldTables: number;
+  };
   readonly keys: number;
   /** Everything except the dataset: startup memory, clients, scripts, hash tables. */
   readonly overheadBytes: number;

@@ -33,7 +33,7 @@ import type { CommandGroup } from '../api/declaration.js';
 import { keyPositions } from '../api/keys.js';
 import type { Client } from '../clients/client.js';
 import type { Turn } from '../clients/turn.js';
-import type { ServerClock } from '../clock.js';
+import type { ServerClock } from '../clock/clock.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { CommandStats } from '../execution/command-stats.js';
 import { type Gate, ServerGate } from '../execution/gate.js';

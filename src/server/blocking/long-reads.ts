@@ -5,7 +5,7 @@
 
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Work } from '../../datastructs/work.js';
-import { runFor } from '../../datastructs/work.js';
+import type { HeapGauge } from '../../platform/heap-gauge.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { ReplyWriter } from '../../resp/reply-writer.js';
@@ -17,6 +17,7 @@ import type { LongReadsApi } from '../api/long-reads.js';
 import type { Client } from '../clients/client.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { ResumedCommand, ResumedCommands } from '../execution/resumed-commands.js';
+import { BudgetedWork } from './budgeted-work.js';
 
 const POLL_MS = 5;
 const TOO_LONG = new ReplyError(
@@ -27,6 +28,7 @@ export interface LongReadsParts {
   readonly call: Call;
   readonly clock: Clock;
   readonly config: Config;
+  readonly gauge: HeapGauge;
   readonly resumed: ResumedCommands;
   /**
    * Whether reads must wait because a suspended script or a load has left the data half changed.
@@ -51,7 +53,7 @@ class LongRead implements BlockReason, ResumedCommand {
 
   constructor(
     call: Call,
-    readonly work: Work,
+    readonly work: BudgetedWork,
   ) {
     this.client = call.client as Client;
     this.command = call.command as RegisteredCommand;
@@ -71,15 +73,25 @@ export class LongReads implements LongReadsApi {
   private pendingSleep: Sleep | undefined = undefined;
   /** The writer of the last `reply`. It is reused, since a new one allocates a block of 256 KB. */
   private spareWriter: WeakRef<ReplyWriter> | undefined = undefined;
+  private readonly isAsleep = () => this.pendingSleep !== undefined;
 
   constructor(private readonly parts: LongReadsParts) {}
 
   run(work: Work): void {
     if (work.next().done) return;
+    const { gauge } = this.parts;
+    this.start(new BudgetedWork(work, Number.isFinite(gauge.limitBytes) ? gauge : undefined));
+  }
+
+  runChange(work: Work): void {
+    if (!work.next().done) this.start(new BudgetedWork(work, undefined));
+  }
+
+  private start(work: BudgetedWork): void {
     const { call, clock, config } = this.parts;
     if (!call.canBlock) {
       const limitMs = config.values['busy-reply-threshold'] || Number.POSITIVE_INFINITY;
-      if (!runFor(work, clock, limitMs * 1000)) work.throw(TOO_LONG);
+      if (!work.runFor(clock, limitMs * 1000, this.isAsleep)) work.abort(TOO_LONG);
     } else if (!this.runSlice(work)) {
       const read = new LongRead(call, work);
       call.client.block(read);
@@ -104,14 +116,8 @@ export class LongReads implements LongReadsApi {
   }
 
   /** Runs work until its slice is over, or it sleeps. @returns whether it has finished */
-  private runSlice(work: Work): boolean {
-    const { clock } = this.parts;
-    const end = clock.micros() + SLICE_US.longRead;
-    while (this.pendingSleep === undefined) {
-      if (work.next().done) return true;
-      if (clock.micros() >= end) break;
-    }
-    return false;
+  private runSlice(work: BudgetedWork): boolean {
+    return work.runFor(this.parts.clock, SLICE_US.longRead, this.isAsleep);
   }
 
   /** Queues a read for its next slice, unless it sleeps. */
@@ -152,7 +158,7 @@ export class LongReads implements LongReadsApi {
     }
     this.isScheduled = false;
     this.waiting.delete(read);
-    if (read.client.closed) read.work.return();
+    if (read.client.closed) read.work.abort();
     else if (this.slice(read)) read.client.unblock();
     else this.suspend(read);
     this.schedule();

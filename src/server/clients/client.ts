@@ -13,7 +13,12 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import { SPARE_MAX_BYTES, SpareBuffers } from '../../datastructs/memory/spare-buffers.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
+import {
+  borrowBuffer,
+  returnBuffer,
+  SPARE_MAX_BYTES,
+} from '../../datastructs/memory/spare-buffers.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -109,8 +114,9 @@ const INPUT_RESIZE_FROM = 32 * 1024;
 const INPUT_SLACK = 64 * 1024;
 /** Shrinking is not worth a copy if it frees fewer bytes than this. */
 const INPUT_WASTE_MIN = 4096;
-/** Query buffers too large to keep per client, pooled for any client's next large request. */
-const SPARE_INPUT = new SpareBuffers();
+/** The rest of a request is read straight into the query buffer, in reads within these bounds. */
+const DIRECT_READ_MIN = 16 * 1024;
+const DIRECT_READ_MAX = 2 * 1024 * 1024;
 /** The share of the common read buffer that is reported for a recently active client. */
 const READ_SHARE = 16 * 1024;
 
@@ -159,6 +165,7 @@ export class Client implements ClientApi {
   totalBytesIn = DOUBLE_FIELD;
   totalBytesOut = DOUBLE_FIELD;
   totalRequests = DOUBLE_FIELD;
+  scriptCommands = DOUBLE_FIELD;
   blockedBy: BlockReason | undefined = undefined;
   prepared: ClientApi['prepared'] = undefined;
   subscriptions: ClientSubscriptions | undefined = undefined;
@@ -227,6 +234,7 @@ export class Client implements ClientApi {
     this.lastWrite = 0;
     this.lastWriteOffset = 0;
     this.totalReads = this.totalBytesIn = this.totalBytesOut = this.totalRequests = 0;
+    this.scriptCommands = 0;
     this.db = options.db;
     this.user = options.user;
     this.runner = options.runner;
@@ -295,9 +303,25 @@ export class Client implements ClientApi {
     const total = this.inEnd - this.inStart + length;
     if (this.inStart + Math.max(total, this.inNeededBytes) > this.inBuf.length)
       this.ensureInputCapacity(total);
-    this.inBuf.set(buf.subarray(start, end), this.inEnd);
+    copyBytes(buf, start, length, this.inBuf, this.inEnd);
     this.inEnd += length;
     if (total > this.inPeak) this.inPeak = total;
+  }
+
+  /**
+   * Reads more of a large incomplete request straight into the query buffer.
+   * @param limit the size that the buffered input must not exceed
+   * @returns the number of bytes read
+   */
+  readRest(limit: number): number {
+    const { inBuf, inEnd, inStart, transport } = this;
+    const wanted = Math.min(this.inNeededBytes, limit);
+    const end = Math.min(inStart + wanted, inEnd + DIRECT_READ_MAX, inBuf.length);
+    if (end - inEnd < DIRECT_READ_MIN || transport.readInto === undefined) return 0;
+    const length = transport.readInto(inBuf, inEnd, end);
+    this.inEnd += length;
+    this.inPeak = Math.max(this.inPeak, this.inEnd - inStart);
+    return length;
   }
 
   /**
@@ -315,9 +339,7 @@ export class Client implements ClientApi {
       const announced = inNeededBytes + (inNeededBytes > INPUT_KEEP_MAX / 2 ? INPUT_SLACK : 0);
       const wanted = inNeededBytes > total ? announced : Math.ceil(total * 1.5);
       const size = Math.max(wanted, 2 * have);
-      // Trim a pooled buffer, so that clients with equal input are charged equal memory.
-      this.inBuf = SPARE_INPUT.take(size)?.subarray(0, size) ?? Buffer.allocUnsafeSlow(size);
-      this.inBuf.set(inBuf.subarray(inStart, inEnd));
+      this.resizeInput(size);
       this.host.inputGrew(size);
     }
     this.inStart = 0;
@@ -331,7 +353,7 @@ export class Client implements ClientApi {
     this.inStart = 0;
     this.inEnd = 0;
     if (this.inBuf.length <= INPUT_KEEP_MAX) return;
-    SPARE_INPUT.add(Buffer.from(this.inBuf.buffer));
+    returnBuffer(this.inBuf);
     this.inBuf = NO_BYTES;
   }
 
@@ -360,8 +382,9 @@ export class Client implements ClientApi {
 
   private resizeInput(size: number): void {
     const used = this.inEnd - this.inStart;
-    const next = size === 0 ? NO_BYTES : Buffer.allocUnsafeSlow(size);
+    const next = size === 0 ? NO_BYTES : borrowBuffer(size);
     next.set(this.inBuf.subarray(this.inStart, this.inEnd));
+    returnBuffer(this.inBuf);
     this.inBuf = next;
     this.inStart = 0;
     this.inEnd = used;

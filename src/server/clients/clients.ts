@@ -22,7 +22,7 @@ import type { Acl } from '../acl/acl.js';
 import type { BlockReason, ClientApi, ClientRegistry } from '../api/client.js';
 import { ClientFlag, isObeyed } from '../api/client.js';
 import type { Log } from '../api/log.js';
-import type { ServerClock } from '../clock.js';
+import type { ServerClock } from '../clock/clock.js';
 import type { Config } from '../config/config.js';
 import type { Cron } from '../cron.js';
 import type { Stats } from '../stats.js';
@@ -174,6 +174,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
       runner: executor,
     });
     this.parts.acl.resetClient(client);
+    if (peer.userNames?.length) this.parts.acl.authenticateByCertificate(client, peer.userNames);
     log.verbose(`Accepted ${client.addr}`);
     this.register(client, (buf, length) => this.receiveOrGather(client, buf, length));
     return client;
@@ -422,8 +423,11 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     const { clock, slices } = this.parts;
     const begin = clock.micros();
     this.take(client, buf, 0, length);
-    if (client.closed || (client.flags & (ClientFlag.Master | CLOSING | WAITING)) !== 0) return;
-    if (slices.isFlooding(client.id, clock.micros() - begin)) client.endSlice();
+    if (!isStreaming(client)) return;
+    const rest = client.readRest(this.parts.queryBufferLimit());
+    if (rest > 0) this.take(client, buf, 0, 0, rest);
+    if (isStreaming(client) && slices.isFlooding(client.id, clock.micros() - begin))
+      client.endSlice();
   }
 
   /** An internal error while handling a client's input closes that client, not the server. */
@@ -474,8 +478,14 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.touch(client);
   }
 
-  private take(client: Client, buf: Buffer, start: number, end: number): void {
-    const length = end - start;
+  /** @param length the size of the read. If it went into the query buffer, the range is empty. */
+  private take(
+    client: Client,
+    buf: Buffer,
+    start: number,
+    end: number,
+    length = end - start,
+  ): void {
     const { clock, slices, stats, turn } = this.parts;
     if (client.runner.onRead === undefined) stats.netInputBytes += length;
     else client.runner.onRead(length);
@@ -484,7 +494,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     stats.readsProcessed++;
     if ((client.flags & CLOSING) !== 0) return;
     const heap = this.parts.heap();
-    heap.noteInput(length + client.inEnd - client.inStart);
+    heap.noteInput(end - start + client.inEnd - client.inStart);
     if (heap.hasGivenUp) return;
     const { totalRequests } = client;
     if (length > SMALL_READ && slices.isCrowded) client.endSlice();
@@ -505,7 +515,8 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     if (client.totalRequests === totalRequests) {
       client.lastInteractionMs = clock.monotonicNow();
       client.idleReads++;
-    }
+      stats.idleReads++;
+    } else stats.readRequests += client.totalRequests - totalRequests;
     if (client.inEnd !== client.inStart) this.checkQueryBuffer(client);
     if ((client.flags & ClientFlag.Behind) !== 0) this.output.followInput(client);
     turn.flushIfLarge();
@@ -640,6 +651,11 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.output.forget(client);
     client.runner.onGone?.(client);
   }
+}
+
+/** Whether a client other than the master can run further input at once. */
+function isStreaming({ closed, flags }: Client): boolean {
+  return !closed && (flags & (ClientFlag.Master | CLOSING | WAITING)) === 0;
 }
 
 export type { ClientApi };

@@ -16,7 +16,7 @@
 import { ClientFlag } from '../api/client.js';
 import { clientInfo } from '../api/client-info.js';
 import type { Log } from '../api/log.js';
-import type { ServerClock } from '../clock.js';
+import type { ServerClock } from '../clock/clock.js';
 import type { Stats } from '../stats.js';
 import type { Client } from './client.js';
 import { FAIR_BYTES, type OutputBudget } from './output-budget.js';
@@ -58,6 +58,11 @@ export class OutputControl {
     private readonly budget: OutputBudget<Client>,
     private readonly parts: OutputControlParts,
   ) {}
+
+  /** Whether any client has queued output. */
+  get hasPending(): boolean {
+    return this.budget.used > 0;
+  }
 
   /** @param maxMemory `maxmemory` in bytes, 0 for no limit */
   setMaxMemory(maxMemory: number): void {
@@ -173,7 +178,10 @@ export class OutputControl {
     for (const client of stalled) {
       if (replies <= budget.limitBytes && !budget.isFull) return;
       replies -= client.output.bytes;
-      this.logEnd(client, 'closed: it does not read, and too much waits for all clients.');
+      this.logEnd(
+        client,
+        'closed: it is not reading its replies, and the total of all output buffers is over the limit.',
+      );
       client.close(false);
     }
   }

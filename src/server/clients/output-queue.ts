@@ -66,6 +66,10 @@ export class OutputQueue {
   append(buf: Buffer, start: number, end: number): void {
     const size = end - start;
     if (size === 0) return;
+    if (size > BLOCK_MAX_BYTES && this.budget.blocks !== undefined) {
+      this.add(this.budget.blocks.copy(buf, start, end));
+      return;
+    }
     this.grow(size);
     if (this.block === undefined || this.blockEnd + size > this.block.length) {
       this.endBlock();

@@ -11,6 +11,8 @@ export interface Peer {
   readonly isLocal: boolean;
   readonly isUnixSocket: boolean;
   readonly isTls: boolean;
+  /** The ACL users that its verified certificate names, under `tls-auth-clients-user`. */
+  readonly userNames?: readonly string[];
 }
 
 /** The peer of an in-process stream. */

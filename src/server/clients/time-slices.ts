@@ -13,7 +13,7 @@
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
-import type { ServerClock } from '../clock.js';
+import type { ServerClock } from '../clock/clock.js';
 
 /** Once a turn has lasted this long, CPU time starts being measured. */
 const NOTED_US = 5000;

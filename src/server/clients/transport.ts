@@ -3,7 +3,8 @@
  *
  * Input: Node.js can read into one static buffer (`onread`). All connections share it, since each
  * read is processed before the next. The option exists only for `new net.Socket`, not for sockets
- * from a net.Server, so the handle of an accepted connection is moved to a new socket.
+ * from a net.Server, so the handle of an accepted connection is moved to a new socket. The rest of
+ * a large request is read from the descriptor straight into the query buffer (`readInto`).
  *
  * Output: replies are written synchronously to the descriptor, which returns the number of bytes
  * that the kernel accepted and needs no request object or callback. When the kernel's buffer is
@@ -13,15 +14,21 @@
  *
  * Each technique saves about half a microsecond per request (`npm run bench -- --pipeline 1`).
  * Where the handle or descriptor is unavailable (Windows, Bun, Deno, TLS, a Duplex in a test), the
- * public stream events and `write` are used instead.
+ * public stream events and `write` are used instead; shared-reads.ts still saves the allocations.
  */
 
-import { writeSync } from 'node:fs';
+import { readSync, writeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import {
+  borrowCopy,
+  returnBuffer,
+  SPARE_MIN_BYTES,
+} from '../../datastructs/memory/spare-buffers.js';
 import { IS_NODE } from '../../platform/runtime.js';
 import { nextTick } from '../../platform/timers.js';
 import { wouldBlock } from '../../text/system-error.js';
+import { shareReads } from './shared-reads.js';
 
 /** The maximum size of one read (Node's own default for sockets). */
 const READ_SIZE = 64 * 1024;
@@ -33,6 +40,9 @@ const PROBE_PIECE_BYTES = 2048;
 const WRITE_MAX_BYTES = 1 << 29;
 /** A stream without a descriptor accepts writes while it buffers no more than this many bytes. */
 const STREAM_HIGH_WATER_BYTES = 64 * 1024;
+
+/** The read buffer of sockets that are used as streams, allocated on first use. */
+let streamReadBuffer: Buffer | undefined;
 
 export interface TransportEvents {
   /** Input has arrived in `buf[0..length)`, which is valid only during the call. */
@@ -63,6 +73,11 @@ export interface Transport {
   /** Stops reading until `resumeReading`. Input backs up in the kernel, and then in the peer. */
   pauseReading(): void;
   resumeReading(): void;
+  /**
+   * Reads input that has already arrived into `buf[start..end)`. Call it only from `onData`.
+   * @returns the number of bytes read, possibly 0
+   */
+  readInto?(buf: Buffer, start: number, end: number): number;
   /** Whether `write` can accept any data. */
   readonly hasRoom: boolean;
   /**
@@ -166,8 +181,27 @@ export class StreamTransport implements Transport {
     this.events = events;
     if (this.fd >= 0 || !isFirst) return;
     this.stream.on('data', (chunk: Buffer) => this.events?.onData(chunk, chunk.length));
+    if (this.isSocket) {
+      streamReadBuffer ??= newReadBuffer();
+      shareReads(this.stream, streamReadBuffer, (buf, length) => this.events?.onData(buf, length));
+    }
     // Sockets from a net.Server with pauseOnConnect start out paused.
     this.stream.resume();
+  }
+
+  /** Unlike an in-process stream, a socket of Node.js keeps no chunk after writing it. */
+  private get isSocket(): boolean {
+    return IS_NODE && this.descriptor >= 0;
+  }
+
+  readInto(buf: Buffer, start: number, end: number): number {
+    if (this.fd < 0 || this.stream.destroyed) return 0;
+    try {
+      return readSync(this.fd, buf, start, end - start, null);
+    } catch (error) {
+      if (!wouldBlock(error)) this.destroy();
+      return 0;
+    }
   }
 
   get buffered(): number {
@@ -199,8 +233,17 @@ export class StreamTransport implements Transport {
     if (from === end) return end;
     const to = Math.min(end, from + (this.fd < 0 ? PIECE_BYTES : PROBE_PIECE_BYTES));
     if (this.fd < 0) this.gather();
-    this.stream.write(Buffer.from(buf.subarray(from, to)), this.onWritten);
+    if (to - from >= SPARE_MIN_BYTES && this.isSocket)
+      this.writeBorrowed(borrowCopy(buf, from, to));
+    else this.stream.write(Buffer.from(buf.subarray(from, to)), this.onWritten);
     return to;
+  }
+
+  private writeBorrowed(piece: Buffer): void {
+    this.stream.write(piece, (error) => {
+      if (!error) returnBuffer(piece);
+      this.onWritten();
+    });
   }
 
   writeOwned(chunk: Buffer): void {

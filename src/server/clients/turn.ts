@@ -22,7 +22,7 @@
 
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
-import type { ServerClock } from '../clock.js';
+import type { ServerClock } from '../clock/clock.js';
 import type { Stats } from '../stats.js';
 import { type Client, Due } from './client.js';
 import type { MessageBuffer } from './message-buffer.js';
@@ -132,12 +132,15 @@ export class Turn {
    * Flushes early if much output has accumulated. Call only between the requests of two clients.
    */
   flushIfLarge(): void {
-    if (this.reply.pos > EARLY_BYTES || this.messages.bytes > EARLY_MESSAGE_BYTES) this.end();
+    const { messages, reply } = this;
+    if (reply.pos > EARLY_BYTES || reply.hasOverflowed || messages.bytes > EARLY_MESSAGE_BYTES)
+      this.end();
   }
 
   /** Runs the end-of-turn steps and flushes the output. */
   end(): void {
     this.beforeSleep();
+    this.reply.hasOverflowed = false;
     // A stale clock means that no command ran in this turn.
     this.stats.countTurn(this.clock.stale ? 0 : this.clock.micros() - this.clock.turnUs);
     if (this.dueCount === this.kept) this.reply.rewind();

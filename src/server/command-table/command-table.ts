@@ -1,8 +1,9 @@
 /**
  * The command table of one server, built from the declarations (populateCommandTable in Redis).
  *
- * Derived data is computed once, here: arity bounds, flag bits, ACL categories and key positions.
- * The command statistics are stored here too, so that servers in one process do not share them.
+ * Derived data is computed once, here: arity bounds, flag and trait bits, ACL categories and key
+ * positions. The command statistics are stored here too, so that servers in one process do not
+ * share them.
  *
  * `find` and `findSubcommand` are on every request's path and allocate nothing (see NameTable).
  */
@@ -15,6 +16,7 @@ import type { Call } from '../api/call.js';
 import type { CommandFlag, CommandGroup, CommandSpec, ModuleName } from '../api/command.js';
 import { type Command, CommandBit, type CommandTableApi } from '../api/command-table.js';
 import { legacyKeyRange } from '../api/keys.js';
+import { Trait } from '../api/traits.js';
 import { LatencyHistogram } from './latency-histogram.js';
 import { NameTable } from './name-table.js';
 
@@ -26,12 +28,6 @@ const NOT_TIMED = -0.5;
 const ARGS_MAX = 0x7fffffff;
 /** The maximum length of an unknown subcommand's name in the error message. */
 const QUOTED_NAME_MAX = 128;
-/** Commands that run immediately inside a transaction. */
-const NEVER_QUEUED = new Set(['exec', 'discard', 'multi', 'watch', 'quit', 'reset']);
-/**
- * Redis does not flag these `fast`, as they may free a large old value. Here that takes no time.
- */
-const FAST_IF_SHORT = new Set(['set', 'setex', 'psetex']);
 /** Categories depend only on the declaration, so all servers in a process share the arrays. */
 const CATEGORIES_OF = new WeakMap<CommandSpec, readonly string[]>();
 
@@ -130,10 +126,8 @@ export class RegisteredCommand implements Command {
   openFrom: number;
   readonly prepare: CommandSpec['prepare'];
   readonly bits: number;
-  /** Whether a short request takes constant time here, although Redis does not flag it `fast`. */
-  readonly isFastIfShort: boolean;
-  /** Whether MULTI queues it. */
-  readonly isQueued: boolean;
+  /** Bits of Trait. */
+  private readonly traits: number;
   readonly keyFirst: number;
   readonly keyLast: number;
   readonly keyStep: number;
@@ -160,12 +154,14 @@ export class RegisteredCommand implements Command {
   /** Calls that were rejected or queued since the command was last charged time. */
   notRun = 0;
 
-  constructor(spec: CommandSpec, parent: Command | undefined) {
+  constructor(spec: CommandSpec, parent: RegisteredCommand | undefined) {
     this.calls = 0;
     this.usec = 0;
     this.spec = spec;
     this.fullName = parent === undefined ? spec.name : `${parent.fullName}|${spec.name}`;
     this.parent = parent;
+    this.traits = parent?.traits ?? 0;
+    for (const name of spec.traits ?? []) this.traits |= Trait[name];
     const subs = spec.subcommands?.map(
       (sub) => [sub.name, new RegisteredCommand(sub, this)] as const,
     );
@@ -177,8 +173,6 @@ export class RegisteredCommand implements Command {
     this.openFrom = spec.prepare === undefined ? this.minArgs : ARGS_MAX;
     this.maxArgs = spec.arity < 0 ? ARGS_MAX : spec.arity;
     this.bits = commandBits(spec.flags);
-    this.isFastIfShort = FAST_IF_SHORT.has(this.fullName);
-    this.isQueued = !NEVER_QUEUED.has(this.fullName);
     const range = legacyKeyRange(spec.keys);
     this.keyFirst = range.first;
     this.keyLast = range.last;
@@ -188,6 +182,10 @@ export class RegisteredCommand implements Command {
     this.movableKeys = range.movable;
     this.categories = CATEGORIES_OF.get(spec) ?? commandCategories(spec);
     CATEGORIES_OF.set(spec, this.categories);
+  }
+
+  has(traits: number): boolean {
+    return (this.traits & traits) !== 0;
   }
 
   ownSubcommands(): Iterable<RegisteredCommand> {

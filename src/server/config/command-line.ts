@@ -37,6 +37,12 @@ export interface RunRequest {
   readonly isSentinel: boolean;
   /** `--tls`: serve TLS with a generated certificate. */
   readonly wantsTls?: true;
+  /** The port directives that were given as `any`. They are 0 in `optionsText`. */
+  readonly freePorts?: readonly string[];
+  /** `--addresses-file`: an absolute path, or `-` for standard output. */
+  readonly addressesFile?: string;
+  /** `--exit-with-parent` */
+  readonly exitsWithParent?: true;
 }
 
 export interface CommandLineContext {
@@ -48,6 +54,9 @@ export interface CommandLineContext {
    */
   readonly programName?: string;
 }
+
+const NEEDS_PATH = '--addresses-file requires a path, or - for standard output.\n';
+const PORT_LINE = /^((?:tls-|http-)?port) +"?(\w+)"? *$/gim;
 
 /** @param args the arguments after the program name */
 export function parseCommandLine(
@@ -64,19 +73,45 @@ export function parseCommandLine(
   const hasFile = !first.startsWith('-');
   const lines = new OptionLines();
   let readsStdin = false;
+  let addressesFile: string | undefined;
   for (let i = hasFile ? 1 : 0; i < args.length; i++) {
     const isEnd = i === 0 || i === args.length - 1;
     if (args[i] === '-' && isEnd) readsStdin = true;
-    else lines.add(args[i] as string, args[i + 1]);
+    else if (args[i] === '--addresses-file' && lines.hasValue) {
+      const path = args[++i];
+      if (!path || path.startsWith('--')) return { mode: 'say', text: NEEDS_PATH, status: 1 };
+      addressesFile = path === '-' ? path : resolve(workingDirectory, path);
+    } else lines.add(args[i] as string, args[i + 1]);
   }
   return {
     mode: 'run',
     configFile: hasFile ? resolve(workingDirectory, first) : undefined,
     readsStdin,
-    optionsText: lines.text,
+    ...takeFreePorts(lines),
     isSentinel,
     wantsTls: lines.wantsTls,
+    addressesFile,
+    exitsWithParent: lines.exitsWithParent,
   };
+}
+
+/** Replaces the port `any` with 0. As for every directive, the last option wins. */
+function takeFreePorts({
+  text,
+  wantsTls,
+}: OptionLines): Pick<RunRequest, 'optionsText' | 'freePorts'> {
+  const ports = new Map<string, string>();
+  let optionsText = text.replace(PORT_LINE, (line: string, name: string, value: string) => {
+    ports.set(name.toLowerCase(), value);
+    return value === 'any' ? `${name} 0` : line;
+  });
+  if (wantsTls && ports.get('port') === 'any' && (ports.get('tls-port') ?? '0') === '0') {
+    // This overrides a tls-port that CONFIG REWRITE has saved, which would leave `port` unencrypted.
+    optionsText += '\ntls-port 0';
+    ports.set('tls-port', 'any').delete('port');
+  }
+  const freePorts = [...ports.keys()].filter((name) => ports.get(name) === 'any');
+  return freePorts.length > 0 ? { optionsText, freePorts } : { optionsText };
 }
 
 function specialOption(first: string, count: number): CommandLine | undefined {
@@ -92,7 +127,7 @@ function specialOption(first: string, count: number): CommandLine | undefined {
     case '--check-system':
       return {
         mode: 'say',
-        text: 'respd neither forks nor maps memory of its own: there is nothing to check.\n',
+        text: 'There is nothing to check: respd does not depend on fork or overcommit settings.\n',
         status: 0,
       };
     default:
@@ -104,7 +139,7 @@ function testMemory(count: number): CommandLine {
   const text =
     count === 2
       ? 'respd cannot test memory: a JavaScript program does not choose which memory it gets.\n' +
-        'Use memtest86 or the like.\n'
+        'Use a tool such as memtest86.\n'
       : 'Please specify the amount of memory to test in megabytes.\n' +
         'Example: respd --test-memory 4096\n\n';
   return { mode: 'say', text, status: 1 };
@@ -114,13 +149,16 @@ function testMemory(count: number): CommandLine {
 class OptionLines {
   text = '';
   wantsTls: true | undefined = undefined;
+  exitsWithParent: true | undefined = undefined;
   /** Whether the current option has a value, so that `--` starts the next option. */
-  private hasValue = true;
+  hasValue = true;
 
   /** @param next the following argument */
   add(argument: string, next: string | undefined): void {
     const isLastWord = next === undefined || next.startsWith('-');
     if (this.hasValue && argument === '--tls' && isLastWord) this.wantsTls = true;
+    else if (this.hasValue && argument === '--exit-with-parent' && isLastWord)
+      this.exitsWithParent = true;
     else if (this.hasValue && argument.startsWith('--')) this.addName(argument, next);
     else this.addValue(argument);
   }
@@ -153,12 +191,17 @@ export const HELP_TEXT = `Usage: respd [FILE] [--directive value ...] [-]
        respd FILE --sentinel         run as a Sentinel
        respd cli [COMMAND ...]       command-line client; see respd cli --help
        respd cluster                 run a local cluster; see respd cluster --help
+       respd run -- COMMAND          run a command with a temporary server; see respd run --help
        respd --version
 
 FILE is a redis.conf. Any directive can be given as an option, which overrides the file.
 With "-" as the first or last argument, more directives are read from standard input.
 
 Options that Redis does not have:
+  --port any                listen on a free port; also for --tls-port and --http-port
+  --addresses-file PATH     once ready, write the addresses as JSON; "-" is standard output
+  --exit-with-parent        shut down when the program that started the server ends
+  --test-controls           serve the RESPD command for tests; see respd run --help
   --tls                     serve TLS on the port, with a generated self-signed certificate
   --http-port PORT          serve the web UI, /metrics and /health; see also --http-bind
                             and --http-hosts

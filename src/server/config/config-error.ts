@@ -71,11 +71,7 @@ export function fatalConfigText(error: ConfigError, redisVersion: string): strin
     return `${[error.reason, ...hint].join('\n')}\n`;
   }
   if (error.line !== undefined && error.file === undefined) {
-    const lines = [
-      'respd: an option of the command line is wrong.',
-      `>>> '${error.text}'`,
-      error.reason,
-    ];
+    const lines = ['respd: invalid command-line option.', `>>> '${error.text}'`, error.reason];
     return `${[...lines, error.hint ?? 'See respd --help.'].join('\n')}\n`;
   }
   const lines = ['', `*** FATAL CONFIG FILE ERROR (Redis ${redisVersion}) ***`];

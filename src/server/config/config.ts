@@ -72,7 +72,7 @@ interface DueHook {
   readonly blamed: string;
 }
 
-const NOT_DONE = 'ERR CONFIG SET failed - another one is not done yet';
+const NOT_DONE = 'ERR CONFIG SET failed - another CONFIG SET is in progress';
 const UNSUPPORTED = 'respd supports only the default value';
 const PATTERN_CHARACTERS = /[[*?]/;
 
@@ -164,7 +164,7 @@ export class Config {
       const reason = `expected ${directive!.kind.title}`;
       throw new ConfigError('BAD_VALUE', reason, { directive: name });
     }
-    const reason = directive === undefined ? 'there is no such directive' : this.load(name, args);
+    const reason = directive === undefined ? 'unknown directive' : this.load(name, args);
     if (reason === undefined) return;
     throw new ConfigError(directive === undefined ? 'UNKNOWN_DIRECTIVE' : 'BAD_VALUE', reason, {
       directive: name,
@@ -249,7 +249,8 @@ export class Config {
     }
     const version = this.values['redis-version'];
     for (const registered of registeredNames()) {
-      const { isListed, listedSince } = registered;
+      const { directive, isListed, listedSince } = registered;
+      if (directive.until !== undefined && isAtLeast(version, directive.until)) continue;
       if (
         (isListed || (listedSince !== undefined && isAtLeast(version, listedSince))) &&
         (pattern === '*' || globMatchText(pattern, registered.name, true))
@@ -350,7 +351,9 @@ export class Config {
       if (directive.protected && !this.allowsProtected(origin)) {
         return setFailed(name, "can't set protected config");
       }
-      if (directive.denyWhileLoading && this.isLoading()) return LOADING;
+      const deny = this.isLoading() && directive.denyWhileLoading;
+      if (deny === true || (deny && !isAtLeast(this.values['redis-version'], deny.until)))
+        return LOADING;
       if (settings.some((setting) => setting.registered === registered)) {
         return setFailed(name, 'duplicate parameter');
       }

@@ -93,6 +93,8 @@ export interface DirectiveFacts {
   readonly unsupported?: true;
   /** The first `redis-version` for which CONFIG GET lists the directive. Its exact name always works. */
   readonly since?: string;
+  /** The first `redis-version` for which CONFIG GET no longer lists it. */
+  readonly until?: string;
   /** Explains why the directive has no effect in respd, or a different one than in Redis. */
   readonly note?: string;
   /** An equivalent second name. */
@@ -109,8 +111,8 @@ export interface DirectiveFacts {
   readonly protected?: true;
   /** The value is a secret, so CONFIG SET redacts it in MONITOR and the slow log. */
   readonly sensitive?: true;
-  /** CONFIG SET replies -LOADING while a dataset is being loaded. */
-  readonly denyWhileLoading?: true;
+  /** CONFIG SET replies -LOADING while a dataset is being loaded: always, or before a `redis-version`. */
+  readonly denyWhileLoading?: true | { readonly until: string };
   /** Hooks run even if the value is unchanged, because the file that it names may have changed. */
   readonly alwaysApplies?: true;
 }

@@ -183,8 +183,8 @@ class ConfigReader {
     if (odd === undefined) return;
     const place = file === undefined ? 'the command line' : `line ${line} of ${file}`;
     this.extras.warnings.push(
-      `WARNING: What '${name}' has in ${place} contains ${odd.name}, which looks like a plain ` +
-        `character. If it came in by copying, ${odd.remedy}.`,
+      `WARNING: The value of '${name}' in ${place} contains ${odd.name}, which looks like a plain ` +
+        `character. If it was pasted by mistake, ${odd.remedy}.`,
     );
   }
 
@@ -221,7 +221,9 @@ class ConfigReader {
     if (FORGOTTEN.has(name) && args.length === 1) return undefined;
     if (isForeign(name)) {
       if (asksForMore(name, args.join(' '))) {
-        this.extras.warnings.push(`WARNING: '${name}' is of another server: without effect here.`);
+        this.extras.warnings.push(
+          `WARNING: '${name}' is a directive of another server, and has no effect in respd.`,
+        );
       }
       return undefined;
     }
@@ -239,7 +241,7 @@ class ConfigReader {
       return badValue(
         args.length === 0
           ? 'Module config specified without value'
-          : 'Module Configuration detected, but respd cannot run modules, which are in C',
+          : 'Module Configuration detected, but respd cannot load native modules',
       );
     }
     return { code: 'UNKNOWN_DIRECTIVE', reason: BAD_DIRECTIVE };
@@ -252,7 +254,7 @@ class ConfigReader {
     if (depth === INCLUDE_DEPTH_LIMIT) {
       throw new ConfigError(
         'TOO_MANY_INCLUDES',
-        `More than ${INCLUDE_DEPTH_LIMIT} includes within each other; does a file include itself?`,
+        `More than ${INCLUDE_DEPTH_LIMIT} nested includes; does a file include itself?`,
         { ...place, directive: 'include' },
       );
     }

@@ -13,7 +13,6 @@ const FOREIGN: Readonly<Record<string, string>> = {
   'enable-debug-assert': 'no',
   'events-per-io-thread': '2',
   'extended-redis-compatibility': 'no',
-  unixsocketgroup: '',
   // Valkey 9
   'active-defrag-cycle-us': '500',
   'cluster-config-save-behavior': 'sync',
@@ -30,7 +29,6 @@ const FOREIGN: Readonly<Record<string, string>> = {
   'rdb-version-check': 'strict',
   'repl-mptcp': 'no',
   'slot-migration-max-failover-repl-bytes': '0',
-  'tls-auto-reload-interval': '0',
 };
 
 /** Prefixes of whole families of such directives, including those of modules. */

@@ -20,12 +20,12 @@ const NO = new Set(['false', 'off', '0', 'n', 'none', 'disable', 'disabled']);
 const NONE = new Set([...NO, 'no', 'never']);
 
 const SIZE_RULE =
-  'A size is a whole number with its unit right behind it: k, kb, m, mb, g or gb, or none for bytes.';
-const SHARE_RULE = 'A size is an amount, not a share of the memory.';
-const EMPTY_RULE = 'None is the empty text.';
-const QUOTES_RULE = 'A value that has blanks in it stands in quotes.';
-export const COMMENT_RULE = 'A comment stands in a line of its own.';
-const NUMBER_RULE = 'It is a whole number, without a unit.';
+  'A size is an integer directly followed by its unit: k, kb, m, mb, g or gb, or none for bytes.';
+const SHARE_RULE = 'A size cannot be a percentage.';
+const EMPTY_RULE = 'An empty string turns this off.';
+const QUOTES_RULE = 'Quote a value that contains spaces.';
+export const COMMENT_RULE = 'Put a comment on its own line.';
+const NUMBER_RULE = 'The value is an integer, without a unit.';
 
 /** Each time unit: its length in microseconds, and its spellings. */
 const TIMES: readonly [micros: number, unit: TimeUnit | undefined, words: string][] = [
@@ -72,7 +72,8 @@ export function guessNumber(
   const [, digits = '', suffix = ''] = match;
   const count = plainNumber(digits) * factorOf(suffix.toLowerCase(), unit);
   if (!Number.isFinite(count)) return undefined;
-  const because = unit === undefined ? NUMBER_RULE : `It is a number of ${unit}, without a unit.`;
+  const because =
+    unit === undefined ? NUMBER_RULE : `The value is a number of ${unit}, without a unit.`;
   return { value: String(Math.ceil(count)), because };
 }
 
@@ -108,7 +109,7 @@ export function guessAddresses(args: readonly string[]): Guess | undefined {
   const value = plain.filter((one) => one !== '').join(' ');
   return {
     value,
-    because: 'Addresses stand there alone, with blanks between; port says the port.',
+    because: 'Separate addresses with spaces, and set the port with the port directive.',
   };
 }
 

@@ -50,9 +50,9 @@ const OTHER_DASH = /^[\u2010-\u2015\u2212]/;
 const ASSIGNMENT = /^([^=:\s]+)(?:[=:](.*))?$/s;
 const PLAIN_WORD = /^[\w.:/*@%+,-]+$/;
 const DASHES_RULE = 'An option begins with two dashes.';
-const FILE_RULE = 'The configuration file is the first argument, and has no option before it.';
+const FILE_RULE = 'Give the configuration file as the first argument, without an option name.';
 const QUOTE_RULE =
-  'A value that has a quote in it stands between quotes of the other kind: \'a"b\' or "it\'s".';
+  'Enclose a value that contains a quote in the other kind of quotes: \'a"b\' or "it\'s".';
 
 function named(directive: string, others: string): Record<string, string> {
   return Object.fromEntries(others.split(' ').map((other) => [bareLetters(other), directive]));
@@ -77,7 +77,7 @@ export function hintFor(line: RefusedLine): string | undefined {
     const next = words.findIndex((word, at) => at > 0 && isOwnOption(word));
     if (next > 0) return hintFor({ ...line, text: valueText(words.slice(0, next)) });
     if (FILE_OPTION.test(words[0] ?? '')) return FILE_RULE;
-    if (TLS_OPTION.test(words[0] ?? '')) return 'It stands alone. Write: --tls';
+    if (TLS_OPTION.test(words[0] ?? '')) return 'This option takes no value. Write: --tls';
   }
   const { name, args, rules } = taken(words, line.isOption);
   const directive = findDirective(name)?.directive;
@@ -100,7 +100,7 @@ export function hintFor(line: RefusedLine): string | undefined {
 /** Like `hintFor`, for a first argument that is not an existing file. It may have been meant as an option. */
 export function hintForFile(name: string): string | undefined {
   if (OTHER_DASH.test(name)) return `${DASHES_RULE} This is ${lookalikeIn(name)!.name}.`;
-  if (/^\d+$/.test(name)) return `A port is an option. Write: --port ${name}`;
+  if (/^\d+$/.test(name)) return `Set the port with an option. Write: --port ${name}`;
   const program = nearest(name, ['cli', 'cluster']);
   if (program !== undefined) return `Write: respd ${program}`;
   const [first = ''] = name.split(/[=:]/);
@@ -126,7 +126,7 @@ function taken(words: readonly string[], isOption: boolean) {
   const args = assigned ? [assigned, ...rest] : rest;
   const hasSign = assigned !== undefined || /^[=:]/.test(args[0] ?? '');
   if (hasSign) {
-    rules.push('Only a blank stands between a directive and its value.');
+    rules.push('Separate a directive from its value with a space.');
     args[0] = (args[0] ?? '').replace(/^[=:]/, '');
     if (args[0] === '') args.shift();
   }
@@ -134,9 +134,9 @@ function taken(words: readonly string[], isOption: boolean) {
   const name = client ?? knownName(bare);
   if (client !== undefined) rules.push(`"-${bare}" is an option of redis-cli.`);
   else if (dashes !== '' && isOption) rules.push(DASHES_RULE);
-  else if (dashes !== '') rules.push('Dashes belong to the command line, not into a file.');
+  else if (dashes !== '') rules.push('Directives in a file have no leading dashes.');
   else if (name !== bare.toLowerCase())
-    rules.push(`There is no directive "${bare}", but "${name}".`);
+    rules.push(`Unknown directive "${bare}". The closest one is "${name}".`);
   return { name, args, rules };
 }
 

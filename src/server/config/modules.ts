@@ -79,7 +79,7 @@ export function loadModule(
     return [`WARNING: Module ${path} is not loaded, and respd does not provide its features.`];
   const module = BUILT_IN.find((one) => one.stem.test(stem));
   if (module === undefined)
-    return new Refusal(`Can't load module from ${path}: respd cannot run modules, which are in C`);
+    return new Refusal(`Can't load module from ${path}: respd cannot load native modules`);
   const ignored = applyArguments(config, module, args);
   if (ignored instanceof Refusal) return ignored;
   const messages = [`Module ${path} is not loaded: its commands are built in.`];

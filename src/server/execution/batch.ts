@@ -74,8 +74,8 @@ export class Batch<Reader extends ParsedRequests = RequestReader> {
     return command;
   }
 
-  /** Hashes the keys of all requests and prefetches their memory. */
-  prefetch(db: Database): void {
+  /** Hashes the keys of all requests and prefetches their memory. @returns the number of keys */
+  prefetch(db: Database): number {
     const { commands, reader, prefetchHashes } = this;
     const { hasher } = db;
     const { argc, buf, count, first, hashes, lens, offs } = reader;
@@ -109,5 +109,6 @@ export class Batch<Reader extends ParsedRequests = RequestReader> {
     }
     if (prefetched > 1) db.dict.prefetch(prefetchHashes, prefetched);
     if (hasMembers) this.members.prefetch(reader, commands, db);
+    return prefetched;
   }
 }

@@ -16,14 +16,16 @@
  * guarded (CommandTable.guard) or its cluster slot needs routing.
  */
 
+import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Args } from '../../resp/args.js';
 import type { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
 import { CommandBit, MAY_CHANGE } from '../api/command-table.js';
+import { Trait } from '../api/traits.js';
 import type { Client } from '../clients/client.js';
-import type { ServerClock } from '../clock.js';
+import type { ServerClock } from '../clock/clock.js';
 import {
   type CommandTable,
   type RegisteredCommand,
@@ -94,6 +96,8 @@ export interface CommandListeners {
   onTrackedDone(client: Client, command: RegisteredCommand | undefined): void;
   /** Called before a command runs while ServerGate.TrackingFull is set. */
   onTrackingFull(): void;
+  /** Called before a write while ServerGate.Backlogged is set. @param micros the time that it may take */
+  reduceBacklog(micros: number): void;
   /** Used while ServerGate.Measured is set. */
   readonly meter: CommandMeter;
   /** Used while ServerGate.HotKeys is set. */
@@ -228,7 +232,7 @@ export class CommandProcessor {
   /** Whether the command only needs to be queued by MULTI, with no other check. */
   private isOnlyQueued(client: Client, command: RegisteredCommand, args: Args): boolean {
     if (client.gate !== ClientGate.Multi || this.parts.gate.bits !== 0) return false;
-    if (!command.isQueued || (command.bits & CommandBit.NoMulti) !== 0) return false;
+    if (command.has(Trait.NeverQueued) || (command.bits & CommandBit.NoMulti) !== 0) return false;
     return (client.flags & ClientFlag.Replica) === 0 && this.isServed(client, command, args);
   }
 
@@ -271,7 +275,8 @@ export class CommandProcessor {
       if (origin === 'request' && !this.prepare(client, command)) return 'preparing';
       if (gate.has(ServerGate.TrackingFull)) listeners.onTrackingFull();
       pushes.beginReply();
-      if (client.transaction !== undefined && command.isQueued) this.enqueue(client, command);
+      if (client.transaction !== undefined && !command.has(Trait.NeverQueued))
+        this.enqueue(client, command);
       else if ((client.gate & ClientGate.SlotSource) !== 0) this.invokeReplayed(client, command);
       else this.invoke(client, command, call.args, origin);
     } else if (verdict === 'rejected') commandStats.rejected(command);
@@ -282,6 +287,7 @@ export class CommandProcessor {
   private prepare(client: Client, command: RegisteredCommand): boolean {
     const { call, clock, gate } = this.parts;
     if (gate.has(ServerGate.Saving) && this.waitsForSnapshot(client, command)) return false;
+    if (gate.has(ServerGate.Backlogged) && this.waitsForBacklog(client, command)) return false;
     const { prepare } = command;
     if (prepare === undefined || !call.canBlock || client.transaction !== undefined) return true;
     // An interceptor must see each request only once.
@@ -296,6 +302,18 @@ export class CommandProcessor {
     }
     command.usec += clock.micros() - begin;
     return false;
+  }
+
+  private waitsForBacklog({ transaction }: Client, command: RegisteredCommand): boolean {
+    const { call, gate, gateParts, listeners } = this.parts;
+    if (!call.canBlock || this.interceptor !== undefined) return false;
+    const mayChange =
+      transaction === undefined
+        ? (ownBitsOf(gateParts, command, call.args) & CommandBit.Write) !== 0
+        : command.fullName === 'exec';
+    if (!mayChange) return false;
+    listeners.reduceBacklog(SLICE_US.indexing);
+    return gate.has(ServerGate.Backlogged);
   }
 
   private waitsForSnapshot({ db, transaction }: Client, command: RegisteredCommand): boolean {
@@ -335,6 +353,9 @@ export class CommandProcessor {
   /** Runs a command and notifies its observers: the meter, HOTKEYS, MONITOR and client tracking. */
   invoke(client: Client, command: RegisteredCommand, args: Args, origin: Origin): void {
     const { call, gate, runner } = this.parts;
+    // A write of a script, a transaction or a master cannot be postponed.
+    if (gate.has(ServerGate.Backlogged) && (command.bits & CommandBit.Write) !== 0)
+      this.parts.listeners.reduceBacklog(Number.POSITIVE_INFINITY);
     if (gate.has(OBSERVING) && origin !== 'script') {
       this.invokeObserved(client, command, args, origin);
     } else runner.run(client, command, call, call.reply);

@@ -8,10 +8,11 @@
  *
  * On every request's path: allocates nothing, guarded by `npm run bench`.
  */
-import { ArenaFullError } from '../../datastructs/memory/arena.js';
+import { ArenaFullError } from '../../datastructs/memory/segments.js';
 import { stackOf } from '../../platform/stack-trace.js';
 import { Refusal, ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
+import { isStringTooLong } from '../../text/latin1.js';
 import type { Call } from '../api/call.js';
 import type { Log } from '../api/log.js';
 import type { Client } from '../clients/client.js';
@@ -77,17 +78,17 @@ export class CommandRunner {
     }
     if (isOutOfMemory(error)) {
       log.warning(`Out of memory in command '${command.fullName}': ${(error as Error).message}`);
-      reply.error('OOM the server has no memory for this');
+      reply.error('OOM the server could not allocate memory for this command');
       return;
     }
     log.warning(`Internal error in command '${command.fullName}': ${stackOf(error)}`);
-    reply.error('ERR internal error, see the log of the server');
+    reply.error('ERR internal error, see the server log');
   }
 }
 
-/** Whether an allocation failed, either in the arena or for a buffer. */
+/** Whether an allocation failed, in the arena or for a buffer or string. */
 function isOutOfMemory(error: unknown): boolean {
-  if (error instanceof ArenaFullError) return true;
+  if (error instanceof ArenaFullError || isStringTooLong(error)) return true;
   if (!(error instanceof RangeError)) return false;
   // V8's error has only a message. Since Node.js 24, `Buffer.allocUnsafe` throws one with a code.
   const { code, message } = error as NodeJS.ErrnoException;

@@ -22,8 +22,9 @@
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { Args } from '../../resp/args.js';
 import { CommandBit } from '../api/command-table.js';
+import { Trait } from '../api/traits.js';
 import type { Client } from '../clients/client.js';
-import type { ServerClock } from '../clock.js';
+import type { ServerClock } from '../clock/clock.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { Stats } from '../stats.js';
 import type { Batch } from './batch.js';
@@ -70,7 +71,7 @@ export class CommandStats {
   isTimedAlone(command: RegisteredCommand, args: Args): boolean {
     if (this.timesEach) return true;
     if ((command.bits & TIMING_BITS) === CommandBit.Fast) return false;
-    return !command.isFastIfShort || args.span > SAMPLE_MAX_BYTES;
+    return !command.has(Trait.FastIfShort) || args.span > SAMPLE_MAX_BYTES;
   }
 
   // ---- sampled commands

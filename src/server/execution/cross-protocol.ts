@@ -10,7 +10,7 @@ import type { Args } from '../../resp/args.js';
 import { type ClientApi, ClientFlag } from '../api/client.js';
 import type { Clock } from '../api/clock.js';
 import type { Log } from '../api/log.js';
-import { LogThrottle } from '../log-throttle.js';
+import { LogThrottle } from '../log/log-throttle.js';
 
 /** Command names that only an HTTP client sends. */
 const HTTP_WORDS = ['post', 'host:'];

@@ -16,7 +16,7 @@ import type { Call } from '../api/call.js';
 import type { Log } from '../api/log.js';
 import type { Client } from '../clients/client.js';
 import type { TimeSlices } from '../clients/time-slices.js';
-import type { ServerClock } from '../clock.js';
+import type { ServerClock } from '../clock/clock.js';
 import type { CommandTable } from '../command-table/command-table.js';
 import type { Config } from '../config/config.js';
 import type { Propagation } from '../propagation/propagation.js';

@@ -25,7 +25,7 @@ import type { Log } from '../api/log.js';
 import { type Client, HELD } from '../clients/client.js';
 import { describeProtocolError } from '../clients/protocol-error.js';
 import type { TimeSlices } from '../clients/time-slices.js';
-import type { ServerClock } from '../clock.js';
+import type { ServerClock } from '../clock/clock.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { Stats } from '../stats.js';
 import type { Batch } from './batch.js';
@@ -90,9 +90,12 @@ export class Executor {
   }
 
   private prepare(db: Database): void {
-    const { batch } = this.parts;
+    const { batch, stats } = this.parts;
     batch.open();
-    if (batch.reader.count > 1) batch.prefetch(db);
+    const keys = batch.reader.count > 1 ? batch.prefetch(db) : 0;
+    if (keys <= 1) return;
+    stats.prefetchedBatches++;
+    stats.prefetchedKeys += keys;
   }
 
   /**

@@ -14,6 +14,7 @@ import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { untilNul } from '../../text/c-string.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
 import { type Command, CommandBit } from '../api/command-table.js';
+import { RUNS_SCRIPT, Trait } from '../api/traits.js';
 import type { Client } from '../clients/client.js';
 import { SLOT_HELD, type SlotRouter } from './slot-router.js';
 
@@ -51,6 +52,8 @@ export const ServerGate = {
   Measured: 1 << 14,
   /** V8's heap may be near its limit (memory/heap-guard.ts). */
   HeapLimited: 1 << 15,
+  /** Too many keys wait to be indexed; a write must first index some (api/module.ts). */
+  Backlogged: 1 << 16,
 } as const;
 
 /** The ServerGate bits that are currently set. */
@@ -81,6 +84,8 @@ export interface GateParts {
   readonly scripts: ScriptGate;
   readonly pauses: PauseGate;
   readonly replica: ReplicaGate;
+  /** Whether subscribing fails above `maxmemory`, as in Redis 8. */
+  limitsSubscriptions(): boolean;
 }
 
 /** Restrictions on the clients of a replica. */
@@ -148,22 +153,6 @@ export interface PermissionGate {
   refusal(client: Client, command: Command, args: Args): string | undefined;
 }
 
-/** Commands allowed for a RESP2 client in subscriber mode. */
-const WHILE_SUBSCRIBED = new Set([
-  'ping',
-  'subscribe',
-  'ssubscribe',
-  'unsubscribe',
-  'sunsubscribe',
-  'psubscribe',
-  'punsubscribe',
-  'quit',
-  'reset',
-]);
-
-/** Commands whose flags depend on the script that they run. */
-const RUNS_SCRIPT = new Set(['eval', 'evalsha', 'eval_ro', 'evalsha_ro', 'fcall', 'fcall_ro']);
-
 const NOT_FOR_REPLICAS = "ERR Replica can't interact with the keyspace";
 const TOUCHES_DATA = CommandBit.Write | CommandBit.Readonly | CommandBit.MayReplicate;
 const NOT_IN_TRANSACTION = 'ERR Command not allowed inside a transaction';
@@ -172,7 +161,6 @@ export const OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmem
 export const NO_REPLICAS = 'NOREPLICAS Not enough good replicas to write.';
 /** The error for writes on a read-only replica. */
 export const READ_ONLY = "READONLY You can't write against a read only replica.";
-const ENDS_TRANSACTION = new Set(['exec', 'discard', 'quit', 'reset']);
 const NO_AUTH = 'NOAUTH Authentication required.';
 /** The number of argument bytes that Redis quotes in the unknown-command error. */
 const UNKNOWN_ARGS_SHOWN = 128;
@@ -332,14 +320,17 @@ function checkRedirect(
 
 /** Evicts if needed; if still over `maxmemory`, rejects commands that may allocate. */
 function checkMemory(
-  { memory }: GateParts,
+  parts: GateParts,
   client: Client,
   command: Command,
   bits: number,
   reply: ReplyWriter,
 ): boolean {
+  const { memory } = parts;
   memory.evictIfNeeded();
-  if (!memory.isOutOfMemory || !needsMemory(client, command, bits)) return true;
+  if (!memory.isOutOfMemory) return true;
+  const isLimited = command.spec.channels?.use === 'subscribe' && parts.limitsSubscriptions();
+  if (!isLimited && !needsMemory(client, command, bits)) return true;
   reply.error(refusal(command, OUT_OF_MEMORY));
   return false;
 }
@@ -360,7 +351,7 @@ function checkHeap(
 
 function needsMemory(client: Client, command: Command, bits: number): boolean {
   // Queuing a command in a transaction also takes memory.
-  const isQueued = client.transaction !== undefined && !ENDS_TRANSACTION.has(command.fullName);
+  const isQueued = client.transaction !== undefined && !command.has(Trait.EndsTransaction);
   return isQueued || (bits & CommandBit.DenyOom) !== 0;
 }
 
@@ -414,7 +405,7 @@ function checkStale(
 /** A RESP2 subscriber cannot distinguish messages from replies, so most commands are rejected. */
 function checkSubscribed(client: Client, command: Command, reply: ReplyWriter): boolean {
   if ((client.gate & ClientGate.Subscribed) === 0 || client.resp !== 2) return true;
-  if (WHILE_SUBSCRIBED.has(command.fullName)) return true;
+  if (command.has(Trait.WhileSubscribed)) return true;
   const error =
     `ERR Can't execute '${command.fullName}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / ` +
     'QUIT / RESET are allowed in this context';
@@ -480,14 +471,10 @@ function bitsOf(parts: GateParts, { transaction }: Client, command: Command, arg
 
 /** A command's bits, adjusted for its script's flags if it runs a script. */
 export function ownBitsOf({ scripts }: GateParts, command: Command, args: Args): number {
-  return runsScript(command) ? scripts.bitsOf(command, args) : command.bits;
+  return command.has(RUNS_SCRIPT) ? scripts.bitsOf(command, args) : command.bits;
 }
 
 /** Whether the command writes, or runs a script that might. */
 export function mayWrite(command: Command): boolean {
-  return (command.bits & CommandBit.Write) !== 0 || runsScript(command);
-}
-
-export function runsScript({ bits, fullName }: Command): boolean {
-  return (bits & CommandBit.Noscript) !== 0 && RUNS_SCRIPT.has(fullName);
+  return (command.bits & CommandBit.Write) !== 0 || command.has(RUNS_SCRIPT);
 }

@@ -11,7 +11,7 @@ import type { Acl } from '../acl/acl.js';
 import type { Call } from '../api/call.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
 import type { Client } from '../clients/client.js';
-import type { ServerClock } from '../clock.js';
+import type { ServerClock } from '../clock/clock.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { Stats } from '../stats.js';
 import type { CommandProcessor } from './command-processor.js';
@@ -79,6 +79,7 @@ export class NestedCommands {
     else if (this.isFailed(client, command, args, reply)) return 0;
     else processor.invoke(client, command, args, 'script');
     stats.commandsProcessed++;
+    client.scriptCommands++;
     if (isTimed) {
       const usec = clock.micros() - begin;
       commandStats.sample(command, args, usec);

@@ -13,7 +13,7 @@ import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
 import type { Client } from '../clients/client.js';
-import type { ServerClock } from '../clock.js';
+import type { ServerClock } from '../clock/clock.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { Stats } from '../stats.js';
 import type { CommandProcessor } from './command-processor.js';

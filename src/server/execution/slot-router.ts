@@ -17,6 +17,7 @@ import type { Clock } from '../api/clock.js';
 import { Served, type SlotRoutes } from '../api/cluster/slot-routes.js';
 import { type Command, CommandBit, MAY_CHANGE } from '../api/command-table.js';
 import type { Config } from '../api/config.js';
+import { databaseFor } from '../api/databases.js';
 import { slotArguments } from '../api/keys.js';
 import type { Client } from '../clients/client.js';
 
@@ -151,7 +152,8 @@ export class SlotRouter {
     let { db } = client;
     // A request that is being queued will run in the database that its transaction has selected.
     if (current.fullName !== 'exec' && this.keyspace.databases.length > 1) {
-      for (const queued of client.transaction?.queue ?? []) db = this.selectedBy(queued) ?? db;
+      for (const queued of client.transaction?.queue ?? [])
+        db = this.database('select', queued) ?? db;
     }
     let spansDatabases = false;
     const now = this.clock.now();
@@ -159,8 +161,8 @@ export class SlotRouter {
     const missing = new Set<string>();
     for (const request of requests) {
       const { args, command } = request;
-      db = this.selectedBy(request) ?? db;
-      spansDatabases ||= (this.destinationOf(request) ?? db) !== db;
+      db = this.database('select', request) ?? db;
+      spansDatabases ||= (this.database('destination', request) ?? db) !== db;
       if (isOfChannels(command) || hasCursor(command)) continue;
       for (const i of slotArguments(command, args)) {
         const e = db.find(args.buf, args.off(i), args.len(i), 0);
@@ -172,23 +174,9 @@ export class SlotRouter {
     return { all: all.size, missing: missing.size, spansDatabases };
   }
 
-  /** The database that a valid SELECT switches to. */
-  private selectedBy({ args, command }: Request): Database | undefined {
-    return command.fullName === 'select' ? this.databaseAt(args, 1) : undefined;
-  }
-
-  /** The database that MOVE or COPY … DB writes to. */
-  private destinationOf({ args, command }: Request): Database | undefined {
-    if (command.fullName === 'move') return this.databaseAt(args, 2);
-    if (command.fullName !== 'copy') return undefined;
-    for (let i = args.count - 2; i >= 3; i--)
-      if (args.is(i, 'DB')) return this.databaseAt(args, i + 1);
-    return undefined;
-  }
-
-  private databaseAt(args: Args, i: number): Database | undefined {
-    const index = args.text(i);
-    return /^(0|[1-9]\d*)$/.test(index) ? this.keyspace.databases[Number(index)] : undefined;
+  private database(use: 'select' | 'destination', request: Request): Database | undefined {
+    const index = databaseFor(use, request.command, request.args);
+    return index === undefined ? undefined : this.keyspace.databases[index];
   }
 
   private moved(slot: number, client: Client): string {

@@ -15,6 +15,7 @@ import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import type { Args } from '../../resp/args.js';
 import type { KeyFlag } from '../api/command.js';
 import { type Command, MAY_CHANGE } from '../api/command-table.js';
+import { databaseFor } from '../api/databases.js';
 import { keyPositions } from '../api/keys.js';
 
 /** Flags of keys that are only read, or are replaced or removed as a whole. */
@@ -46,7 +47,8 @@ export function anyWaitsForSnapshot(
   waits: typeof waitsForSnapshot = waitsForSnapshot,
 ): boolean {
   for (const { command, args } of requests) {
-    if (command.fullName === 'select') db = databases[Number(args.text(1))] ?? db;
+    const selected = databaseFor('select', command, args);
+    if (selected !== undefined) db = databases[selected] ?? db;
     else if (waits(db, command, args)) return true;
   }
   return false;

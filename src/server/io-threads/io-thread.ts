@@ -10,7 +10,7 @@ import type { Peer } from '../clients/peers.js';
 import { descriptorOf } from '../clients/transport.js';
 import type { SocketThreadsParts } from '../network/socket-threads.js';
 import type { TlsSettings } from '../network/tls/acceptor.js';
-import type { Stats } from '../stats.js';
+import type { ThreadCounters } from '../stats.js';
 import { Channel } from './channel.js';
 import { RING_BYTES, type ThreadData, type ThreadMessage, ToMain, ToThread } from './records.js';
 import { copyShared, newRingMemory } from './ring.js';
@@ -24,7 +24,7 @@ const STOP_LIMIT_MS = 1000;
 
 export class IoThread implements RingTransportHost {
   readonly channel: Channel;
-  readonly stats: Stats;
+  readonly counters: ThreadCounters;
   readonly refused = new Set<RingTransport>();
   /** Connections whose TLS handshake is in progress. */
   readonly handshakes = new Map<number, Peer>();
@@ -44,7 +44,7 @@ export class IoThread implements RingTransportHost {
     readonly number: number,
     private readonly onEnd: (why: string) => void,
   ) {
-    this.stats = parts.stats;
+    this.counters = parts.stats.threads[number - 1] ??= { reads: 0, writes: 0 };
     this.channel = new Channel({
       input: this.rings.toMain,
       output: this.rings.toThread,
@@ -125,7 +125,7 @@ export class IoThread implements RingTransportHost {
       this.post({ kind: 'socket', id, socket, tlsPeer: peer.isTls ? peer : undefined }, [socket]);
     } catch {
       // The transfer briefly needs a second descriptor, and none was free.
-      this.stats.connectionsRejected++;
+      this.parts.stats.connectionsRejected++;
       socket.destroy();
       return;
     }
@@ -157,7 +157,7 @@ export class IoThread implements RingTransportHost {
       // Copy to the usual read buffer, so that commands never see shared memory.
       const { readBuffer } = this.parts;
       copyShared(bytes, start, end, readBuffer, 0);
-      this.stats.threadedReads++;
+      this.counters.reads++;
       transport.received(readBuffer, end - start);
     } else if (kind === ToMain.Open) this.renumber(transport, bytes.readInt32LE(start));
     else if (kind === ToMain.End) transport.peerEnded();
@@ -170,6 +170,11 @@ export class IoThread implements RingTransportHost {
   private endHandshake(id: number, kind: ToMain, bytes: Buffer): void {
     const peer = this.handshakes.get(id);
     if (peer === undefined) return;
+    if (kind === ToMain.UserName) {
+      const userNames = [...(peer.userNames ?? []), bytes.toString('latin1')];
+      this.handshakes.set(id, { ...peer, userNames });
+      return;
+    }
     this.handshakes.delete(id);
     if (kind === ToMain.Open) this.open(id, bytes.readInt32LE(), peer);
     else this.parts.onHandshakeFailed(peer, bytes.toString());
@@ -181,7 +186,7 @@ export class IoThread implements RingTransportHost {
   private renumber(transport: RingTransport, descriptor: number): void {
     transport.descriptor = descriptor;
     if (!this.parts.files.isTouchedBy(descriptor)) return;
-    this.stats.connectionsRejected++;
+    this.parts.stats.connectionsRejected++;
     transport.destroy();
   }
 

@@ -95,9 +95,9 @@ export class IoThreads implements SocketThreads {
     this.deathsMs = [...this.deathsMs.filter((ms) => now - ms < DEATHS_PERIOD_MS), now];
     const isReplaced = this.deathsMs.length < DEATHS_MAX;
     const next = isReplaced
-      ? 'Another one is started.'
-      : `That was ${this.deathsMs.length} in a minute: the server goes on without it.`;
-    log.warning(`An I/O thread has ended (${why}), and its connections are closed. ${next}`);
+      ? 'Starting a replacement.'
+      : `After ${this.deathsMs.length} failures in a minute, it is not replaced.`;
+    log.warning(`An I/O thread has exited (${why}), and its connections are closed. ${next}`);
     if (isReplaced) this.add(thread.number);
   }
 }

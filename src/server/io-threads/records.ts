@@ -17,6 +17,8 @@ export enum ToMain {
   Data,
   /** The thread has the connection and any handshake is done. Payload: the descriptor. */
   Open,
+  /** Precedes Open. Payload: one of `Peer.userNames`. */
+  UserName,
   /** The handshake failed. Payload: the error message. */
   Failed,
   /** Payload: the number of further bytes that the kernel has accepted. */

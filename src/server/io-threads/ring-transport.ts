@@ -11,7 +11,7 @@
  */
 import { setImmediate } from '../../platform/timers.js';
 import type { Transport, TransportEvents } from '../clients/transport.js';
-import type { Stats } from '../stats.js';
+import type { ThreadCounters } from '../stats.js';
 import type { Channel } from './channel.js';
 import { RECORD_BYTES, ToThread, WINDOW_BYTES } from './records.js';
 
@@ -19,7 +19,7 @@ export interface RingTransportHost {
   /** The thread's number, from 1. */
   readonly number: number;
   readonly channel: Channel;
-  readonly stats: Stats;
+  readonly counters: ThreadCounters;
   /** Transports that found the ring full. Their `drained` is called when it has space again. */
   readonly refused: Set<RingTransport>;
 }
@@ -75,7 +75,7 @@ export class RingTransport implements Transport {
   /** Allocates nothing; guarded by the bench's group `threads`. */
   write(buf: Buffer, start: number, end: number): number {
     if (this.isDestroyed) return end;
-    const { channel, refused, stats } = this.host;
+    const { channel, counters, refused } = this.host;
     let at = start;
     while (at < end && this.hasRoom) {
       const size = Math.min(end - at, RECORD_BYTES, WINDOW_BYTES - this.unconfirmed);
@@ -83,7 +83,7 @@ export class RingTransport implements Transport {
         refused.add(this);
         break;
       }
-      stats.threadedWrites++;
+      counters.writes++;
       this.unconfirmed += size;
       at += size;
     }

@@ -13,10 +13,10 @@ import { setImmediate } from '../../platform/timers.js';
 import { OutputBudget } from '../clients/output-budget.js';
 import type { Peer } from '../clients/peers.js';
 import { newReadBuffer, StreamTransport, type Transport } from '../clients/transport.js';
-import { RealClock } from '../clock.js';
+import { RealClock } from '../clock/clock.js';
 import { TlsAcceptor } from '../network/tls/acceptor.js';
 import { Channel } from './channel.js';
-import { type ThreadData, type ThreadMessage, ToMain, ToThread } from './records.js';
+import { RECORD_BYTES, type ThreadData, type ThreadMessage, ToMain, ToThread } from './records.js';
 import { type ConnectionHost, ThreadConnection } from './thread-connection.js';
 
 class SocketWorker implements ConnectionHost {
@@ -28,7 +28,14 @@ class SocketWorker implements ConnectionHost {
   private readonly ids = new WeakMap<Peer, number>();
   private readonly acceptor = new TlsAcceptor({
     clock: new RealClock(),
-    onConnection: (transport, peer) => this.open(this.ids.get(peer)!, transport),
+    onConnection: (transport, peer, userNames) => {
+      const id = this.ids.get(peer)!;
+      for (const name of userNames) {
+        if (name.length > RECORD_BYTES) continue;
+        this.channel.sendBlocking(id, ToMain.UserName, Buffer.from(name, 'latin1'), 0, name.length);
+      }
+      this.open(id, transport);
+    },
     onFailed: (peer, words) => {
       const text = Buffer.from(words);
       this.channel.sendBlocking(this.ids.get(peer)!, ToMain.Failed, text, 0, text.length);

@@ -1,16 +1,20 @@
 /**
  * Selects the access clock that `maxmemory-policy` needs: last access (LRU), last modification
- * (LRM) or access frequency (LFU). See keyspace/access-clock.ts.
+ * (LRM), access frequency (LFU) or that of the adaptive policies. See keyspace/access-clock.ts.
  */
 
+import { leaveToCollector } from '../../datastructs/memory/collector-release.js';
 import {
   type AccessRule,
+  isAdaptivePolicy,
   isLfuPolicy,
   LfuClock,
   lruClock,
   newLfuClock,
 } from '../../keyspace/access-clock.js';
+import { AdaptivePolicy } from '../../keyspace/eviction/adaptive.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import { onDemand } from '../../platform/on-demand.js';
 import type { Call } from '../api/call.js';
 import type { Clock } from '../api/clock.js';
 import { CommandBit } from '../api/command-table.js';
@@ -33,13 +37,23 @@ export function followAccessClock(parts: AccessClockParts): () => void {
   const lrm: AccessRule = {
     used: (old, current) => ((call.command.bits & CommandBit.Write) === 0 ? old : current),
   };
+  let adaptive: AdaptivePolicy | undefined;
   const updateClock = (): void => {
     const now = clock.monotonicNow();
-    keyspace.setClock(call.accessRule === lfu ? newLfuClock(now) : lruClock(now));
+    if (adaptive !== undefined) adaptive.update();
+    else keyspace.setClock(call.accessRule === lfu ? newLfuClock(now) : lruClock(now));
   };
   const choose = (): undefined => {
     const policy = values['maxmemory-policy'];
-    if (isLfuPolicy(policy)) call.accessRule = lfu;
+    if (isAdaptivePolicy(policy)) {
+      const isVolatileOnly = (): boolean => values['maxmemory-policy'] === 'volatile-adaptive';
+      adaptive ??= new (onDemand(AdaptivePolicy))(keyspace, isVolatileOnly);
+    } else if (adaptive !== undefined) {
+      leaveToCollector(adaptive.bytes);
+      adaptive = undefined;
+    }
+    keyspace.setRanking(adaptive);
+    if (isLfuPolicy(policy)) call.accessRule = adaptive ?? lfu;
     else call.accessRule = policy.endsWith('-lrm') ? lrm : undefined;
     updateClock();
   };

@@ -7,7 +7,7 @@
  *
  * Eviction delays a command by at most the time limit of `maxmemory-eviction-tenacity`. Then the
  * command runs and eviction continues between turns. If nothing can be evicted, commands that need
- * memory are rejected.
+ * memory are rejected. The gaps that evicted keys leave are compacted (keyspace/defrag/compactor.ts).
  *
  * Below the limit there is no overhead. The keyspace's meter calls back when it exceeds its limit,
  * and ServerGate.MemoryLimited is set only from then until enough is freed.
@@ -20,6 +20,7 @@
  * command, even without `maxmemory`.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import type { Compactor } from '../../keyspace/defrag/compactor.js';
 import { Evictor } from '../../keyspace/eviction/evictor.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Config } from '../config/config.js';
@@ -27,6 +28,7 @@ import { type Gate, type MemoryGate, ServerGate } from '../execution/gate.js';
 
 export interface EvictionParts {
   readonly clock: { now(): number; micros(): number };
+  readonly compactor: Pick<Compactor, 'charge' | 'makesRoom'>;
   readonly config: Config;
   readonly gate: Gate;
   readonly keyspace: Keyspace;
@@ -48,6 +50,8 @@ export interface EvictionParts {
 
 /** Client buffers are recounted each time new query buffers add up to this many bytes. */
 const INPUT_NOTED = 64 * 1024;
+/** What evicting a key frees at least. */
+const KEY_BYTES_MIN = 8;
 /** The number of keys evicted between two clock reads. */
 const KEYS_AT_ONCE = 16;
 /** Up to this tenacity, the time limit is 50 microseconds per step. */
@@ -71,6 +75,9 @@ export class Eviction implements MemoryGate {
    * rejected.
    */
   isOutOfMemory = false;
+  /** Set while `value-compression` is in use (compression.ts). */
+  compression: { makeRoom(isLastResort: boolean): boolean; noteGrowth(): void } | undefined =
+    undefined;
   private limitBytes = 0;
   private readonly evictor: Evictor;
   private isDeferred = false;
@@ -124,7 +131,16 @@ export class Eviction implements MemoryGate {
   follow(): void {
     const { limitBytes, parts } = this;
     const bytes = limitBytes === 0 ? Number.POSITIVE_INFINITY : limitBytes - parts.clientBytes();
-    parts.keyspace.meter.setLimit(bytes);
+    parts.keyspace.meter.setLimit(Math.min(bytes, this.keyLimitBytes()));
+  }
+
+  /** A database that has too many keys counts as memory over the limit, so that the policy applies. */
+  private keyLimitBytes(): number {
+    const { databases, maxKeys, meter } = this.parts.keyspace;
+    let excess = 0;
+    if (meter.usedBytes > maxKeys * KEY_BYTES_MIN)
+      for (const { size } of databases) excess += Math.max(size - maxKeys, 0);
+    return excess === 0 ? Number.POSITIVE_INFINITY : meter.usedBytes - excess * KEY_BYTES_MIN;
   }
 
   /** Accounts for a new query buffer, which may require evicting keys. */
@@ -143,6 +159,26 @@ export class Eviction implements MemoryGate {
    * before each command while ServerGate.MemoryLimited is set.
    */
   evictIfNeeded(): void {
+    const { compactor, keyspace } = this.parts;
+    const before = keyspace.meter.usedBytes;
+    if (this.compression === undefined) this.makeRoom();
+    else this.compressOrEvict(this.compression);
+    compactor.charge(before - keyspace.meter.usedBytes);
+  }
+
+  private compressOrEvict(compression: NonNullable<Eviction['compression']>): void {
+    // Eviction is held on a replica and during a slot migration, but compression is not.
+    if (!compression.makeRoom(this.evictor.isIdle || this.parts.isHeld())) {
+      this.makeRoom();
+      compression.noteGrowth();
+      if (!this.isOutOfMemory) return;
+      if (!compression.makeRoom(true) && this.parts.keyspace.meter.isExceeded) return;
+    }
+    this.isOutOfMemory = false;
+    this.defer();
+  }
+
+  private makeRoom(): void {
     const { clock, isHeld, keyspace } = this.parts;
     const now = keyspace.meter.isExceeded || this.exceededSince !== 0 ? clock.micros() : 0;
     if (!this.isExceeded(now)) {
@@ -178,13 +214,17 @@ export class Eviction implements MemoryGate {
 
   /** @param start the current time, in microseconds */
   private evict(start: number): 'enough' | 'late' | 'failed' {
-    const { clock, keyspace, latency } = this.parts;
+    const { clock, compactor, keyspace, latency } = this.parts;
     const { evictor } = this;
     const { meter } = keyspace;
     const limitMicros = this.limitMicros();
     let outcome: 'enough' | 'late' | 'failed' = 'enough';
     for (let keys = 0; meter.isExceeded; keys++) {
-      if (keys % KEYS_AT_ONCE === 0 && keys > 0 && clock.micros() - start > limitMicros) {
+      const endsBatch = keys % KEYS_AT_ONCE === 0 && keys > 0;
+      if (
+        endsBatch &&
+        (clock.micros() - start > limitMicros || compactor.makesRoom(evictor.database!))
+      ) {
         outcome = 'late';
         break;
       }

@@ -10,6 +10,8 @@
  *     Exhausted         both kinds are also rejected inside a running script or EXEC; a load fails;
  *                       a replica stops
  *
+ * The memory of queries does not count here: platform/query-budget.ts makes them fail instead.
+ *
  * The heap is checked (platform/heap-gauge.ts) by the cron, and whenever enough input has arrived,
  * or the meter has grown enough, to use up the remaining headroom. ServerGate.HeapLimited is set
  * only when the headroom is small or a threshold is exceeded. Until then the cost is one
@@ -23,9 +25,10 @@ import type { Args } from '../../resp/args.js';
 import { humanBytes } from '../../text/memory-units.js';
 import { type Command, CommandBit } from '../api/command-table.js';
 import type { Log } from '../api/log.js';
+import { Trait } from '../api/traits.js';
 import type { Config } from '../config/config.js';
 import { type Gate, type HeapGate, ServerGate } from '../execution/gate.js';
-import { LogThrottle } from '../log-throttle.js';
+import { LogThrottle } from '../log/log-throttle.js';
 import { POLICY_DIRECTIVES } from './eviction.js';
 import { HeapEviction } from './heap-eviction.js';
 
@@ -58,41 +61,7 @@ export interface HeapGuardParts {
 const OUT_OF_HEAP =
   "OOM command not allowed when used memory is near Node's heap limit (--max-old-space-size).";
 
-/** Commands that can add objects without bound, though Redis does not flag them `denyoom`. */
-const GROWS_A_TABLE = new Set([
-  'acl|setuser',
-  'client|tracking',
-  'eval',
-  'eval_ro',
-  'ft.aggregate',
-  'ft.hybrid',
-  'hexpire',
-  'hexpireat',
-  'hgetex',
-  'himport|prepare',
-  'hpexpire',
-  'hpexpireat',
-  'psubscribe',
-  'script|load',
-  'smove',
-  'ssubscribe',
-  'subscribe',
-  'watch',
-  'xautoclaim',
-  'xclaim',
-  'xreadgroup',
-]);
-/** Commands that keep an object for each argument. */
-const KEEPS_ARGUMENTS = new Set([
-  'acl|setuser',
-  'client|tracking',
-  'ft.dictadd',
-  'ft.synupdate',
-  'psubscribe',
-  'ssubscribe',
-  'subscribe',
-  'watch',
-]);
+/** The heap that a command with Trait.KeepsArguments takes per argument, besides its bytes. */
 const ARGUMENT_BYTES = 512;
 
 /**
@@ -139,9 +108,11 @@ export class HeapGuard implements HeapGate {
   private measurement = 0;
   private measuredBytes = 0;
   private nextMeasurementUs = 0;
+  private loggedQueryFailures: number;
 
   constructor(private readonly parts: HeapGuardParts) {
     this.inputLeft = 0;
+    this.loggedQueryFailures = parts.gauge.queries.failures;
     this.eviction = new HeapEviction(parts.keyspace, parts.config);
     parts.keyspace.meter.onMilestone = () => this.checkBeforeNextCommand();
     parts.config.follow(POLICY_DIRECTIVES, () => {
@@ -164,13 +135,14 @@ export class HeapGuard implements HeapGate {
     this.check();
     this.stopExhaustedReplica();
     this.evictIfNeeded();
+    this.logQueryFailures();
   }
 
   /** Logs and returns the reason why a load must be aborted; undefined if it may continue. */
   loadFailure(): string | undefined {
     this.check();
     if (!this.isAbove(HeapMark.Exhausted)) return undefined;
-    const reason = `The data do not fit into the JavaScript heap ${this.figures}. ${this.remedy}`;
+    const reason = `The data does not fit into the JavaScript heap ${this.figures}. ${this.remedy}`;
     this.parts.log.warning(reason);
     this.stopExhaustedReplica();
     return reason;
@@ -185,7 +157,7 @@ export class HeapGuard implements HeapGate {
   refusal(command: Command, args: Args, needsMemory: boolean): string | undefined {
     if (this.needsCheck) this.check();
     this.evictIfNeeded();
-    const mayWrite = needsMemory || GROWS_A_TABLE.has(command.fullName);
+    const mayWrite = needsMemory || command.has(Trait.GrowsHeap);
     if (!mayWrite) return undefined;
     if (this.isRefused(command, args, needsMemory) && this.isMeasurementDue()) {
       this.check(true);
@@ -197,13 +169,13 @@ export class HeapGuard implements HeapGate {
   nestedRefusal(command: Command): string | undefined {
     if (this.needsCheck) this.checkInCommand();
     if (!this.isAbove(HeapMark.Exhausted)) return undefined;
-    const grows = (command.bits & CommandBit.DenyOom) !== 0 || GROWS_A_TABLE.has(command.fullName);
+    const grows = (command.bits & CommandBit.DenyOom) !== 0 || command.has(Trait.GrowsHeap);
     return grows ? this.refuse() : undefined;
   }
 
-  private isRefused({ fullName }: Command, args: Args, needsMemory: boolean): boolean {
+  private isRefused(command: Command, args: Args, needsMemory: boolean): boolean {
     if (needsMemory ? this.isFull : this.isAbove(HeapMark.Critical)) return true;
-    return KEEPS_ARGUMENTS.has(fullName) && !this.argumentsFit(args);
+    return command.has(Trait.KeepsArguments) && !this.argumentsFit(args);
   }
 
   private argumentsFit(args: Args): boolean {
@@ -214,7 +186,7 @@ export class HeapGuard implements HeapGate {
     if (bytes < NEGLIGIBLE_SHARE * gauge.limitBytes) return true;
     if (gauge.usedBytes + bytes <= HeapMark.Exhausted * gauge.limitBytes) return true;
     gauge.measure();
-    return !gauge.isAbove(HeapMark.Exhausted, bytes);
+    return gauge.hasRoomFor(bytes);
   }
 
   private refuse(): string {
@@ -306,7 +278,7 @@ export class HeapGuard implements HeapGate {
     this.isFull = true;
     this.eviction.aim(gauge.liveBytes - EVICTED_TO * gauge.limitBytes, gauge.liveBytes);
     if (gauge.isAbove(HeapMark.Critical)) this.parts.onCritical(true);
-    if (this.parts.isReplica()) this.warn('this replica will stop if its data grow much more');
+    if (this.parts.isReplica()) this.warn('this replica will stop if its data grows much more');
     else if (this.eviction.isOn) this.warn('keys are evicted as maxmemory-policy allows');
   }
 
@@ -337,10 +309,18 @@ export class HeapGuard implements HeapGate {
     if (parts.gauge.isTransient) return;
     this.hasGivenUp = true;
     parts.log.warning(
-      `This replica stops: its master's data do not fit into the JavaScript heap ${this.figures}. ` +
+      `This replica is exiting: its master's data does not fit into the JavaScript heap ${this.figures}. ` +
         this.remedy,
     );
     parts.stop();
+  }
+
+  private logQueryFailures(): void {
+    const { failures } = this.parts.gauge.queries;
+    if (failures === this.loggedQueryFailures) return;
+    this.loggedQueryFailures = failures;
+    const event = 'Queries have failed, or cursors were deleted, for lack of JavaScript heap';
+    if (this.throttle.allows(event)) this.parts.log.warning(`${event}. ${this.remedy}`);
   }
 
   private warn(consequence: string): void {

@@ -7,6 +7,8 @@
  * only in the resident size.
  */
 
+import { BUCKET_BYTES } from '../../datastructs/dict.js';
+import { release } from '../../datastructs/memory/release.js';
 import { clearScratch } from '../../datastructs/memory/scratch.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { DatabaseMemory, MemoryApi, MemoryReport } from '../api/server.js';
@@ -25,7 +27,7 @@ export interface MemoryOverheads {
   /** The source and compiled code of cached scripts. `functionBytes` is the same for libraries. */
   scriptBytes(): number;
   functionBytes(): number;
-  /** Channels, patterns and ACL users. */
+  /** Channels, patterns, ACL users, and the state of compression, adaptive eviction and the hit ratio estimate. */
   tableBytes(): number;
   /** The size of the AOF buffer. */
   aofBufferBytes(): number;
@@ -138,6 +140,7 @@ export class MemoryTracker implements MemoryApi {
    * Releases unused segments and tables, and runs the garbage collector if `--expose-gc` allows.
    */
   purge(): void {
+    this.keyspace.pool.setLimit(0, release);
     for (const db of this.keyspace.databases) while (db.trim());
     clearScratch();
     (globalThis as { gc?: () => void }).gc?.();
@@ -179,6 +182,7 @@ export class MemoryTracker implements MemoryApi {
       scriptBytes: scripts,
       functionBytes: functions,
       databases,
+      buckets: this.buckets(),
       keys,
       overheadBytes,
       datasetBytes,
@@ -207,12 +211,23 @@ export class MemoryTracker implements MemoryApi {
       }));
   }
 
+  private buckets(): MemoryReport['buckets'] {
+    const total = { bytes: 0, oldBytes: 0, oldTables: 0 };
+    for (const { dict } of this.keyspace.databases) {
+      if (dict.size === 0) continue;
+      const [current, target] = dict.buckets;
+      total.bytes += (current + target) * BUCKET_BYTES;
+      if (target === 0) continue;
+      total.oldBytes += current * BUCKET_BYTES;
+      total.oldTables++;
+    }
+    return total;
+  }
+
   /** Arena bytes that were used once and are now free. */
   private unusedArenaBytes(): number {
-    let total = this.overheads.collections.wastedBytes;
-    for (const { arena } of this.keyspace.databases) {
-      total += Math.max(arena.touchedBytes - arena.usedBytes, 0);
-    }
+    let total = this.overheads.collections.wastedBytes + this.keyspace.pool.bytes;
+    for (const { arenas } of this.keyspace.databases) total += arenas.sum('wastedBytes');
     return total;
   }
 }

@@ -9,7 +9,7 @@
 import { readFileSync } from 'node:fs';
 import type { Log } from '../api/log.js';
 import type { DirectiveValues } from '../config/directives/index.js';
-import { LogThrottle } from '../log-throttle.js';
+import { LogThrottle } from '../log/log-throttle.js';
 
 export const SOMAXCONN = '/proc/sys/net/core/somaxconn';
 /** Each system clamps this to its own limit. */
@@ -53,7 +53,7 @@ export class AcceptQueueWatch {
     const before = this.overflows;
     this.overflows = this.readOverflows();
     const text =
-      `More than ${this.limit} connections came at once, which is the system's limit: some clients ` +
+      `More than ${this.limit} connections arrived at once, which is the system's limit: some clients ` +
       `had to wait a second or more. Raise ${SOMAXCONN}, and restart.`;
     if (this.overflows > before && this.throttle.allows(text)) this.log.warning(text);
   }

@@ -11,8 +11,9 @@ import { onDemand } from '../../platform/on-demand.js';
 import { setImmediate } from '../../platform/timers.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Log } from '../api/log.js';
-import { LogThrottle } from '../log-throttle.js';
+import { LogThrottle } from '../log/log-throttle.js';
 import { LONGEST_BACKLOG } from './accept-queue.js';
+import { changeGroup } from './file-group.js';
 import { assertNoConflict, type TcpAddress } from './port-conflict.js';
 import { type TcpHandle, takeHandles } from './tcp-handles.js';
 
@@ -39,6 +40,8 @@ export interface UnixOptions {
   path: string;
   /** File mode, 0 for the default. */
   mode: number;
+  /** The name or number of the group that owns the socket. */
+  group?: string | null;
 }
 
 /** How accepted connections are handed over. */
@@ -73,6 +76,20 @@ export class ListenError extends Error {
   }
 }
 
+const FREE_PORT_ATTEMPTS = 5;
+
+/** For port 0, the system chooses one that is free on the first address, but maybe not on the others. */
+export async function retryFreePort(port: number, listenOnAll: () => Promise<void>): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await listenOnAll();
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      if (port !== 0 || code !== 'EADDRINUSE' || attempt === FREE_PORT_ATTEMPTS) throw error;
+    }
+  }
+}
+
 export class PortListener {
   /** The bound port (chosen by the system if 0 was requested); 0 while not listening. */
   port = 0;
@@ -87,7 +104,11 @@ export class PortListener {
    * unchanged: it cannot be bound twice, so they are closed first.
    * @throws ListenError
    */
-  async listen(options: ListenOptions): Promise<void> {
+  listen(options: ListenOptions): Promise<void> {
+    return retryFreePort(options.port, () => this.listenOnAll(options));
+  }
+
+  private async listenOnAll(options: ListenOptions): Promise<void> {
     if (options.port !== 0 && options.port === this.port) await this.close();
     const servers: Server[] = [];
     const addresses: string[] = [];
@@ -171,9 +192,15 @@ export class UnixListener {
     } catch (error) {
       throw new ListenError(options.path, bindFailure(error), 'unix', { cause: error });
     }
-    if (options.mode !== 0) chmodSync(options.path, options.mode);
+    const { group, mode, path } = options;
     this.server = server;
-    this.path = options.path;
+    this.path = path;
+    const failure = group ? onDemand(changeGroup)(path, group) : undefined;
+    if (failure !== undefined) {
+      await this.close();
+      throw new ListenError(path, `unixsocketgroup '${group}': ${failure}`, 'unix');
+    }
+    if (mode !== 0) chmodSync(path, mode);
   }
 
   /** Stops listening. Existing connections stay open. */

@@ -21,7 +21,7 @@ import {
   StreamTransport,
   type Transport,
 } from '../clients/transport.js';
-import type { ServerClock } from '../clock.js';
+import type { ServerClock } from '../clock/clock.js';
 import type { ChangeHook, Config } from '../config/config.js';
 import type { DirectiveName } from '../config/directives/index.js';
 import type { Cron } from '../cron.js';
@@ -40,6 +40,7 @@ import { maxClientsRefusal, type SpareFiles } from './open-files.js';
 import type { SocketThreads, SocketThreadsParts } from './socket-threads.js';
 import { peerOfHandle, type TcpHandle } from './tcp-handles.js';
 import { handshakeFailure, TlsAcceptor } from './tls/acceptor.js';
+import { type CertificateExpiries, certificateExpiries } from './tls/certificate-expiry.js';
 import { CertificateFiles } from './tls/certificate-files.js';
 import { TlsConfigError } from './tls/pem-files.js';
 import { acceptorSettings, serverOptions } from './tls/settings.js';
@@ -89,6 +90,8 @@ const TLS_FAILURE = 'Unable to update TLS configuration. Check server logs.';
 export class Network {
   /** Called after the certificates were reloaded. May throw TlsConfigError. */
   onCertificates: () => void = () => {};
+  /** The certificates in use; undefined without TLS. */
+  expiries: CertificateExpiries | undefined = undefined;
   private readonly tcp: PortListener;
   private readonly tls: PortListener;
   private readonly unix: UnixListener;
@@ -105,6 +108,8 @@ export class Network {
   private queue: AcceptQueueWatch | undefined = undefined;
   private threads: SocketThreads | undefined = undefined;
   private readonly certificates = new CertificateFiles();
+  /** When `certificates` was last checked, by the monotonic clock. */
+  private checkedMs = Number.NEGATIVE_INFINITY;
   /** The read buffer shared by all plain socket connections. */
   private readonly readBuffer = newReadBuffer();
 
@@ -171,6 +176,7 @@ export class Network {
         await this.unix.listen({
           path: values.unixsocket,
           mode: values.unixsocketperm,
+          group: values.unixsocketgroup,
         });
       }
       await this.listenTls();
@@ -191,14 +197,19 @@ export class Network {
 
   schedule(cron: Cron): void {
     cron.every(0, () => this.queue?.cron());
-    cron.every(10_000, () => this.renewCertificates());
+    cron.every(1000, () => this.renewCertificates());
   }
 
   /** Reloads the certificates if their files have changed. */
   private renewCertificates(): void {
-    const { config, log } = this.parts;
-    if (this.tlsOptions === undefined || !this.certificates.haveChanged(config.values)) return;
-    if (this.configured()) log.notice('TLS certificates were replaced: new connections get them.');
+    const { clock, config, log } = this.parts;
+    const intervalMs = config.values['tls-auto-reload-interval'] * 1000;
+    const now = clock.monotonicNow();
+    if (this.tlsOptions === undefined || intervalMs === 0 || now < this.checkedMs + intervalMs)
+      return;
+    this.checkedMs = now;
+    if (this.certificates.haveChanged(config.values) && this.configured())
+      log.notice('TLS certificates were reloaded, and apply to new connections.');
   }
 
   /**
@@ -293,9 +304,10 @@ export class Network {
     config.onChange(TLS_DIRECTIVES, () => {
       if (this.usesTls()) return this.configured() ? undefined : TLS_FAILURE;
       this.useTls(undefined);
+      this.expiries = undefined;
       return undefined;
     });
-    config.onChange(['tls-auth-clients'], () => {
+    config.onChange(['tls-auth-clients', 'tls-auth-clients-user'], () => {
       this.useTls(this.tlsOptions);
       return undefined;
     });
@@ -317,7 +329,10 @@ export class Network {
   private configure(): void {
     const { values } = this.parts.config;
     this.certificates.see(values);
-    this.useTls(onDemand(serverOptions)(values));
+    const options = onDemand(serverOptions)(values);
+    const expiries = onDemand(certificateExpiries)(options, values);
+    this.useTls(options);
+    this.expiries = expiries;
     this.onCertificates();
   }
 
@@ -326,7 +341,8 @@ export class Network {
     const settings = options && onDemand(acceptorSettings)(options, this.parts.config.values);
     this.acceptor ??= new (onDemand(TlsAcceptor))({
       clock: this.parts.clock,
-      onConnection: this.parts.onConnection,
+      onConnection: (transport, peer, userNames) =>
+        this.parts.onConnection(transport, { ...peer, userNames }),
       onFailed: (peer, words) => this.handshakeFailed(peer, words),
     });
     this.acceptor.use(settings);

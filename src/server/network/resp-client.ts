@@ -114,7 +114,7 @@ export class RespClient {
     const onReply = this.waiting.shift();
     if (onReply !== undefined) onReply(reply);
     else if (this.events.onReply !== undefined) this.events.onReply(reply);
-    else this.lost(new Error('a reply came that nobody had asked for'));
+    else this.lost(new Error('received a reply without a pending request'));
   }
 
   private lost(error: Error | undefined): void {

@@ -18,10 +18,11 @@ import type { SipHasher } from '../../datastructs/hashing/siphash.js';
 import { HeavyHitters } from '../../datastructs/heavy-hitters.js';
 import type { Args } from '../../resp/args.js';
 import type { TimerHandle } from '../api/clock.js';
-import type { HotKeysApi, HotKeysOptions, HotKeysReport } from '../api/hot-keys.js';
+import type { CommandCosts, HotKeysApi, HotKeysOptions, HotKeysReport } from '../api/hot-keys.js';
 import { keyPositions } from '../api/keys.js';
-import type { ServerClock } from '../clock.js';
+import type { ServerClock } from '../clock/clock.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
+import { firstSlot } from '../execution/slot-router.js';
 import type { Stats } from '../stats.js';
 
 export interface HotKeysParts {
@@ -69,6 +70,8 @@ class Session {
   readonly byCpu: HeavyHitters | undefined;
   readonly byNet: HeavyHitters | undefined;
   readonly begin: Totals;
+  readonly selected: CommandCosts = { micros: 0, bytes: 0 };
+  readonly sampled: CommandCosts = { micros: 0, bytes: 0 };
   /** Set once the session has ended. */
   end: Totals | undefined = undefined;
 
@@ -141,8 +144,12 @@ export class HotKeys implements HotKeysApi {
     this.session = undefined;
   }
 
-  /** Whether to sample the command that is about to run. */
+  /** Whether to measure the command that is about to run. The totals of selected slots need all. */
   takes(): boolean {
+    return this.session!.options.slots !== undefined || this.isSampled();
+  }
+
+  private isSampled(): boolean {
     if (--this.untilSample > 0) return false;
     this.untilSample = this.gap(this.session!.options.sampleRatio);
     return true;
@@ -185,10 +192,19 @@ export class HotKeys implements HotKeysApi {
     run.clear();
   }
 
-  /** Allocates nothing for commands whose keys are at fixed places; guarded by `npm run bench`. */
+  /** Without SLOTS, allocates nothing for keys at fixed places; guarded by `npm run bench`. */
   private count(command: RegisteredCommand, args: Args, micros: number, bytes: number): void {
     const { session } = this;
     if (session === undefined || session.end !== undefined) return;
+    const { slots } = session.options;
+    if (slots !== undefined) {
+      if (!slots.has(firstSlot(command, args))) return;
+      session.selected.micros += micros;
+      session.selected.bytes += bytes;
+      if (!this.isSampled()) return;
+      session.sampled.micros += micros;
+      session.sampled.bytes += bytes;
+    }
     const { keyFirst, keyStep, spec } = command;
     if (command.movableKeys || keyFirst === 0 || spec.group === 'pubsub') {
       const keys = keyPositions(spec, args);
@@ -227,6 +243,8 @@ export class HotKeys implements HotKeysApi {
       durationMs: Math.floor(end.ms - begin.ms),
       allMicros: end.micros - begin.micros,
       allBytes: end.bytes - begin.bytes,
+      selected: session.selected,
+      sampled: session.sampled,
       cpuUserMs: end.userMs - begin.userMs,
       cpuSystemMs: end.systemMs - begin.systemMs,
       netBytes: byNet?.total ?? 0,

@@ -20,7 +20,7 @@ import { type ClientApi, ClientFlag, ClientGate } from '../api/client.js';
 import { type Command, CommandBit } from '../api/command-table.js';
 import type { MonitorsApi } from '../api/monitors.js';
 import type { Client } from '../clients/client.js';
-import type { ServerClock } from '../clock.js';
+import type { ServerClock } from '../clock/clock.js';
 import { type Gate, ServerGate } from '../execution/gate.js';
 import type { Pushes } from '../execution/pushes.js';
 import { REDACTED, redactedArgs } from './redacted-args.js';

@@ -25,10 +25,11 @@ export class SlowCommands {
   constructor(
     private readonly slowLog: SlowLog,
     private readonly latency: LatencyMonitor,
+    private readonly stats: Stats,
   ) {}
 
   /** Keeps the thresholds in sync with the configuration. */
-  follow(config: Config, commandStats: CommandStats, stats: Stats): void {
+  follow(config: Config, commandStats: CommandStats): void {
     const apply = () => {
       const { values } = config;
       const slowerThan = values['slowlog-log-slower-than'];
@@ -36,7 +37,7 @@ export class SlowCommands {
       this.slowLogUsec = slowerThan < 0 ? Number.POSITIVE_INFINITY : slowerThan;
       this.latency.setThreshold(monitorMs);
       const monitorUsec = monitorMs === 0 ? Number.POSITIVE_INFINITY : monitorMs * 1000;
-      stats.longTurnMicros = monitorUsec;
+      this.stats.longTurnMicros = monitorUsec;
       commandStats.slowerThanUsec = Math.min(this.slowLogUsec, monitorUsec);
       commandStats.timesEach = monitorMs > 0 || this.slowLogUsec < TIME_EACH_BELOW;
       return undefined;
@@ -55,5 +56,6 @@ export class SlowCommands {
     this.latency.add(isFast ? 'fast-command' : 'command', usec / 1000);
     if (usec < this.slowLogUsec || (command.bits & CommandBit.SkipSlowLog) !== 0) return;
     this.slowLog.add(client, command, args, usec);
+    this.stats.countSlowCall(command.fullName, usec / 1000);
   }
 }

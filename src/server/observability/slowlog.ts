@@ -44,6 +44,7 @@ export class SlowLog implements SlowLogApi {
   }
 
   add(client: ClientApi, command: Command, args: Args, cost: number): void {
+    if (this.maxLength() === 0) return;
     this.entries.unshift({
       id: this.nextId++,
       timeSec: Math.floor(this.now() / 1000),

@@ -41,7 +41,7 @@ export interface BackupParts {
 
 /** A larger buffer is flushed at once, without waiting for the cron. */
 const PENDING_BYTES_MAX = 256 * 1024;
-const NO_BASE = 'the snapshot could not be written, see the log';
+const NO_BASE = 'the snapshot could not be written, see the server log';
 
 export class Backup implements BackupApi {
   state: BackupState = 'idle';

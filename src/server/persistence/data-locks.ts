@@ -36,7 +36,7 @@ export class DataLocks {
   async acquire(): Promise<void> {
     const file = this.parts.config.values.appendonly ? this.openAofLock() : undefined;
     if (file === undefined) return;
-    const rival = this.rivalOf(file);
+    const rival = file.rival();
     const refusal = this.holdOrRefuse(
       file,
       typeof rival === 'boolean' ? rival : await file.isRenewed(rival),
@@ -55,7 +55,7 @@ export class DataLocks {
   lockAof(): string | undefined {
     const file = this.openAofLock();
     if (file === undefined) return undefined;
-    const rival = this.rivalOf(file);
+    const rival = file.rival();
     return this.holdOrRefuse(file, typeof rival === 'boolean' ? rival : file.isFresh);
   }
 
@@ -94,15 +94,6 @@ export class DataLocks {
         log.warning(`Could not lock the AOF with ${path}: ${systemErrorText(error)}`);
       return undefined;
     }
-  }
-
-  /** @returns whether another server has the lock, or the holder whose lease decides that */
-  private rivalOf(file: LockFile): boolean | Holder {
-    if (!file.tryFlock()) return true;
-    const holder = file.readHolder();
-    if (holder === undefined) return false;
-    const state = file.probe(holder);
-    return state === 'unknown' ? holder : state === 'alive';
   }
 
   /** Holds the lock, unless it is taken. @returns the error message in that case */

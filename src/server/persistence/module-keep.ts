@@ -36,8 +36,8 @@ export class ModuleKeep {
     if (news.length === 0) return;
     const names = [...new Set(news.map(({ module }) => `'${module}'`))].join(', ');
     this.log.warning(
-      `The data have a part that only these modules understand: ${names}. They are not in ` +
-        'respd, so their commands are missing, but nothing is lost: the part is written again with ' +
+      `The file has auxiliary data of these modules: ${names}. They are not part of ` +
+        'respd, so their commands are missing, but nothing is lost: the data is preserved in ' +
         'each save.',
     );
   }
@@ -46,6 +46,6 @@ export class ModuleKeep {
   flushed(): void {
     if (this.unread.length === 0) return;
     this.unread = [];
-    this.log.notice('With all keys, what modules had written about them was removed');
+    this.log.notice('The flush also removed the auxiliary data of unknown modules');
   }
 }

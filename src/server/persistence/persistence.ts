@@ -16,21 +16,21 @@ import type { WorkerLauncher } from '../../persistence/snapshot/worker-process.j
 import { onDemand } from '../../platform/on-demand.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
-import type { ModuleDataOwner } from '../api/module.js';
+import type { ModuleDataOwner, ModulePart } from '../api/module.js';
 import type { PausesApi } from '../api/pauses.js';
 import type { BackgroundSave, PersistenceApi } from '../api/persistence.js';
 import type { StreamPosition } from '../api/replication.js';
 import type { SpareFunctions } from '../api/scripting.js';
 import type { Client } from '../clients/client.js';
 import type { Turn } from '../clients/turn.js';
-import type { ServerClock } from '../clock.js';
+import type { ServerClock } from '../clock/clock.js';
 import type { CommandTable } from '../command-table/command-table.js';
 import type { Config } from '../config/config.js';
 import type { Cron } from '../cron.js';
 import type { CommandRunner } from '../execution/command-runner.js';
 import { type Gate, ServerGate } from '../execution/gate.js';
 import type { DataKeeper } from '../lifecycle.js';
-import type { ServerLog } from '../log.js';
+import type { ServerLog } from '../log/log.js';
 import type { LatencyMonitor } from '../observability/latency-monitor.js';
 import type { Propagation } from '../propagation/propagation.js';
 import { AppendOnly } from './aof/append-only.js';
@@ -76,7 +76,7 @@ export interface PersistenceParts {
   readonly launcher: WorkerLauncher;
   readonly log: ServerLog;
   readonly pauses: PausesApi;
-  readonly modules: ModuleDataOwner;
+  readonly modules: ModuleDataOwner & Pick<ModulePart, 'reduceBacklog'>;
   readonly moduleLoaders: ModuleLoaders;
   readonly propagation: Propagation;
   readonly reply: ReplyWriter;
@@ -93,6 +93,7 @@ export interface PersistenceParts {
   sampleMemory(): void;
   /** As in LoadingParts. */
   heapFailure(): string | undefined;
+  onLoadStep(): void;
   /** A client without a connection. */
   makeClient(): Client;
   /** Discards a client's open transaction. */
@@ -317,13 +318,14 @@ export class Persistence implements PersistenceApi {
           pauses.lift('loading');
           return;
         }
-        this.endBackup('other data are being loaded');
+        this.endBackup('another dataset is being loaded');
         pauses.set('loading', { waits: 'eviction' });
         this.snapshots.expect(this.dataLoading.totalBytes);
       },
       sendPending: () => turn.end(),
       sample: sampleMemory,
       heapFailure: this.parts.heapFailure,
+      onLoadStep: this.parts.onLoadStep,
     });
   }
 
@@ -345,15 +347,17 @@ export class Persistence implements PersistenceApi {
   private makeLoader(): DataLoader {
     const { call, clock, commands, disk, runner } = this.parts;
     const { dropTransaction, makeClient, onUnexpectedError, reply, scripts } = this.parts;
+    const { gate, modules } = this.parts;
     return new DataLoader({
       commands,
-      replay: new AofReplay({ call, clock, runner, reply }),
+      replay: new AofReplay({ call, clock, gate, modules, runner, reply }),
       loading: this.dataLoading,
       rdb: this.rdbLoading,
       aof: {
         files: disk,
         flush: () => this.appendOnly.file.flushAll(),
         begin: (manifest, sizes) => this.appendOnly.file.begin(manifest, sizes),
+        resume: () => this.appendOnly.file.resume(),
       },
       history: this.parts.history,
       scripts,

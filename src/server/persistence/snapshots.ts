@@ -129,6 +129,11 @@ export class Snapshots {
     return this.running?.request.kind;
   }
 
+  /** Whether the running snapshot was cancelled, and only waits for its worker to exit. */
+  get isEnding(): boolean {
+    return this.running instanceof Running && this.running.wasKilled;
+  }
+
   /** The PID of the process that writes the running snapshot; 0 if there is none. */
   get pid(): number {
     return this.running?.pid ?? 0;
@@ -166,7 +171,7 @@ export class Snapshots {
    * @returns whether it has started
    */
   start(request: SnapshotRequest, onFailed: (why: string) => void): boolean {
-    if (this.active !== undefined) throw new Error('a snapshot is under way');
+    if (this.active !== undefined) throw new Error('a snapshot is in progress');
     const { clock, launcher } = this.parts;
     const begin = clock.micros();
     const worker = launcher.launch({
@@ -189,7 +194,7 @@ export class Snapshots {
    * running.
    */
   copy(request: CopyRequest): Copy {
-    if (this.active !== undefined) throw new Error('a snapshot is under way');
+    if (this.active !== undefined) throw new Error('a snapshot is in progress');
     const begin = this.parts.clock.micros();
     const copy = new Copy(request, this.parts, () => this.over());
     this.begun(copy, begin);
@@ -248,7 +253,7 @@ class Running {
   readonly snapshot: Snapshot;
   readonly startedMs: number;
   private readonly walk: SnapshotWalk;
-  private wasKilled = false;
+  wasKilled = false;
 
   constructor(
     readonly request: SnapshotRequest,

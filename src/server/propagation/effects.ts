@@ -10,6 +10,7 @@
  * beyond KEPT_BYTES is released when the queue is cleared.
  */
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
+import { borrowBuffer, returnBuffer } from '../../datastructs/memory/spare-buffers.js';
 import { Args } from '../../resp/args.js';
 
 const FIRST_BYTES = 4096;
@@ -68,7 +69,9 @@ export class EffectQueue {
     this.usedBytes = 0;
     this.usedArgs = 0;
     const { buf, offs } = this.args;
-    if (buf.length > KEPT_BYTES || offs.length > KEPT_ARGS) this.args = emptyArgs();
+    if (buf.length <= KEPT_BYTES && offs.length <= KEPT_ARGS) return;
+    returnBuffer(buf);
+    this.args = emptyArgs();
   }
 
   private begin(db: number, to: number, count: number): void {
@@ -104,8 +107,10 @@ export class EffectQueue {
     const { args, usedBytes } = this;
     const needed = usedBytes + length;
     if (needed > args.buf.length) {
-      const bigger = Buffer.allocUnsafeSlow(Math.max(needed, args.buf.length * 2));
+      // The slack is for the options after a large value, which would otherwise double the buffer.
+      const bigger = borrowBuffer(Math.max(needed + FIRST_BYTES, args.buf.length * 2));
       args.buf.copy(bigger, 0, 0, usedBytes);
+      returnBuffer(args.buf);
       args.buf = bigger;
     }
     args.offs[this.usedArgs] = usedBytes;
@@ -118,7 +123,7 @@ export class EffectQueue {
 
 function emptyArgs(): Args {
   const words = () => new Int32Array(FIRST_ARGS);
-  return new Args(Buffer.allocUnsafeSlow(FIRST_BYTES), words(), words(), words());
+  return new Args(borrowBuffer(FIRST_BYTES), words(), words(), words());
 }
 
 function grown(old: Int32Array, size: number): Int32Array {

@@ -17,7 +17,7 @@
  * while another snapshot is in progress.
  */
 import type { Duplex } from 'node:stream';
-import { isLfuPolicy } from '../../keyspace/access-clock.js';
+import { counterDecayMinutes, isLfuPolicy } from '../../keyspace/access-clock.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
 import { UsageField } from '../../persistence/rdb/entry-encoder.js';
@@ -123,7 +123,7 @@ class DebugFork implements BlockReason {
     const countsUses = isLfuPolicy(values['maxmemory-policy']);
     const format = new RdbFormat({
       usage: countsUses ? UsageField.Freq : UsageField.Idle,
-      lfuDecayMinutes: values['lfu-decay-time'],
+      lfuDecayMinutes: counterDecayMinutes(values),
       // An EVAL script cannot call functions, so no libraries are copied.
       functions: [],
       auxFields: [],

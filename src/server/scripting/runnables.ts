@@ -8,6 +8,7 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Probe } from '../../scripting/debugging.js';
 import { type Script, type ScriptEngine, ScriptSyntaxError } from '../../scripting/engine.js';
 import type { Command } from '../api/command-table.js';
+import { Trait } from '../api/traits.js';
 import { Engines } from './engines.js';
 import { Functions } from './functions.js';
 import { CachedScript, ScriptCache, sha1 } from './script-cache.js';
@@ -85,10 +86,10 @@ export class Runnables {
 
   /** The flags of the script that an EVAL, EVALSHA or FCALL would run; Undeclared if unknown. */
   flagsOf(command: Command, args: Args): number {
-    if (command.fullName.startsWith('fcall')) {
+    if (command.has(Trait.RunsFunction)) {
       return this.functions.find(args.text(1))?.flags ?? ScriptFlag.Undeclared;
     }
-    if (command.fullName.startsWith('evalsha')) {
+    if (command.has(Trait.RunsCached)) {
       return this.cache.get(args.text(1))?.flags ?? ScriptFlag.Undeclared;
     }
     const source = args.text(1);
@@ -122,7 +123,7 @@ export class Runnables {
     const { cache } = this;
     const known = cache.find(source);
     // A source with Upstash's flag is refused over RESP, whether or not it is cached.
-    if (known !== undefined && (isRest || (known.flags & ScriptFlag.KeyLocking) === 0)) {
+    if (known !== undefined && (isRest || (known.flags & ScriptFlag.Upstash) === 0)) {
       if (pins) cache.pin(known);
       cache.use(known);
       return known;

@@ -11,8 +11,8 @@ export const ScriptFlag = {
   AllowCrossSlotKeys: 1 << 4,
   /** The script has no shebang (`#!`), so each command that it calls is checked separately. */
   Undeclared: 1 << 5,
-  /** Upstash's `allow-key-locking`. It permits parallel execution, so respd has no use for it. */
-  KeyLocking: 1 << 6,
+  /** The shebang has Upstash's `allow-key-locking` or `script_name`. Neither has an effect here. */
+  Upstash: 1 << 6,
 } as const;
 
 /** @param names members of SCRIPT_FLAGS */

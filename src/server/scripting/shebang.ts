@@ -15,6 +15,7 @@ import { ScriptFlag, scriptFlagBits } from './script-flags.js';
 
 const MARK = '#!';
 const KEY_LOCKING = 'allow-key-locking';
+const SCRIPT_NAME = 'script_name=';
 const FLAGS = 'flags=';
 const NAME = 'name=';
 const DEFAULT_ENGINE = 'lua';
@@ -52,7 +53,7 @@ function refused(message: string, source: string): ReplyError {
 }
 
 /**
- * @param isRest whether Upstash's flag is accepted. Over RESP it is refused, as by Redis.
+ * @param isRest whether Upstash's additions are accepted. Over RESP they are refused, as by Redis.
  * @throws ReplyError if there is a shebang and it is invalid
  */
 export function parseScriptHeader(
@@ -73,6 +74,10 @@ export function parseScriptHeader(
   }
   let flags = 0;
   for (const option of options) {
+    if (isRest && option.startsWith(SCRIPT_NAME)) {
+      flags |= ScriptFlag.Upstash;
+      continue;
+    }
     if (!option.startsWith(FLAGS)) {
       throw new ReplyError(`ERR Unknown lua shebang option: ${option}`);
     }
@@ -90,7 +95,7 @@ function parseFlags(list: string, isRest: boolean): number {
       throw new ReplyError(`ERR Unexpected flag in script shebang: ${name}`);
     }
   }
-  return scriptFlagBits(names) | (names.length < all.length ? ScriptFlag.KeyLocking : 0);
+  return scriptFlagBits(names) | (names.length < all.length ? ScriptFlag.Upstash : 0);
 }
 
 /** @throws ReplyError if the shebang is missing or invalid */

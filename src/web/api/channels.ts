@@ -2,11 +2,12 @@
 import { optional, type Reply } from '../../server/network/link.js';
 import { quoteBytes } from '../../text/quote.js';
 import type { Master } from '../connections.js';
+import type { ReplyOf } from '../contract/routes.js';
 import { HttpError } from '../http.js';
 import { infoField, parseInfo } from '../info-text.js';
+import { shownShort } from '../shown.js';
 import { askEachNode } from './each-node.js';
 import type { ApiRequest } from './endpoint.js';
-import { shownShort } from './shown.js';
 
 const LISTED_MAX = 200;
 /** PUBSUB CHANNELS has no cursor, so a node with more channels is asked only with a pattern. */
@@ -18,7 +19,10 @@ interface Channel {
   subscribers: number;
 }
 
-export async function channels({ connections, query }: ApiRequest): Promise<unknown> {
+export async function channels({
+  connections,
+  query,
+}: ApiRequest<'channels'>): Promise<ReplyOf<'channels'>> {
   const match = query.get('match') || '*';
   const { answers, problems } = await askEachNode(connections.nodes(), async (node) => {
     if (match === '*') await expectFewChannels(node);

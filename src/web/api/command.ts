@@ -1,13 +1,20 @@
 /** `/api/command`: runs a console line or a key edit. */
 import { readableReply } from '../../resp/reply-text.js';
 import { splitArgs } from '../../text/quote.js';
+import type { ReplyOf } from '../contract/routes.js';
+import type { CommandRequest, KeyWord } from '../contract/status.js';
+import type { Unchecked } from '../http.js';
 import { HttpError } from '../http.js';
 import type { ActionRequest } from './endpoint.js';
 
 /** Replies are truncated to this many characters. */
 const SHOWN_MAX = 100_000;
 
-export async function command({ body, connections, refusal }: ActionRequest): Promise<unknown> {
+export async function command({
+  body,
+  connections,
+  refusal,
+}: ActionRequest<'command'>): Promise<ReplyOf<'command'>> {
   const words = wordsOf(body);
   const refused = refusal(words);
   const reply =
@@ -25,9 +32,9 @@ export async function command({ body, connections, refusal }: ActionRequest): Pr
 /**
  * The command's arguments, from `{ line }` or from `{ words }`: strings and `{ key: base64url }`.
  */
-function wordsOf({ line, words }: Record<string, unknown>): Buffer[] {
+function wordsOf({ line, words }: Unchecked<CommandRequest>): Buffer[] {
   const all = Array.isArray(words)
-    ? words.map((word) =>
+    ? words.map((word: Unchecked<KeyWord> | null) =>
         typeof word?.key === 'string'
           ? Buffer.from(word.key, 'base64url')
           : Buffer.from(String(word)),

@@ -5,15 +5,20 @@
  */
 import { CommandError } from '../../server/network/link.js';
 import type { Connections, Master } from '../connections.js';
+import type { DeletionResult } from '../contract/keys.js';
+import type { ReplyOf } from '../contract/routes.js';
 import { HttpError } from '../http.js';
+import { shownShort } from '../shown.js';
 import type { ActionRequest } from './endpoint.js';
 import { isKeyDenial, KeyAccess } from './key-access.js';
 import { filterOf, type KeyVisitor, scanSlice } from './key-scan.js';
-import { type Shown, shownShort } from './shown.js';
 
 const REFUSED_LISTED = 10;
 
-export async function deleteKeys({ body, connections }: ActionRequest): Promise<unknown> {
+export async function deleteKeys({
+  body,
+  connections,
+}: ActionRequest<'delete-keys'>): Promise<ReplyOf<'delete-keys'>> {
   const { cursor = '0', limit, match } = body;
   if (typeof match !== 'string' || match === '') throw new HttpError(400, 'A pattern is required.');
   if (typeof limit !== 'number' || !Number.isSafeInteger(limit) || limit < 0)
@@ -32,12 +37,10 @@ export async function deleteKeys({ body, connections }: ActionRequest): Promise<
 }
 
 class Deletion implements KeyVisitor {
-  readonly result = {
+  readonly result: DeletionResult = {
     deleted: 0,
-    /** The number of keys that the ACL rules protect, and the first of their names. */
     refused: 0,
-    refusedNames: [] as Shown[],
-    /** Whether matching keys were left because of the limit. */
+    refusedNames: [],
     isOverLimit: false,
   };
 

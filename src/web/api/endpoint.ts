@@ -2,18 +2,25 @@
  * What an endpoint of the web UI's JSON API receives. It sends commands as the session's user, so
  * each user sees only what their ACL rules allow.
  */
-import type { URLSearchParams } from 'node:url';
 import type { Server } from '../../app/server.js';
 import type { Link } from '../../server/network/link.js';
 import type { Connections } from '../connections.js';
+import type { ActionRoute, EndpointRoute, ReplyOf, RequestOf } from '../contract/routes.js';
 import type { History } from '../history.js';
+import type { Unchecked } from '../http.js';
 
-export interface ApiRequest {
+/** A query string that gives access only to the parameters `Name`. */
+export interface Query<Name> {
+  readonly get: (name: Name) => string | null;
+  readonly has: (name: Name) => boolean;
+}
+
+export interface ApiRequest<R extends EndpointRoute> {
   /** The connection to this server. */
   readonly link: Link;
   /** The connections to all nodes. The database of the `db` parameter is selected. */
   readonly connections: Connections;
-  readonly query: URLSearchParams;
+  readonly query: Query<keyof RequestOf<R>>;
   readonly history: History;
   /** The number of the server's clients that are web UI sessions. */
   readonly ownClients: number;
@@ -24,25 +31,35 @@ export interface ApiRequest {
   >;
 }
 
-/** Answers a GET request, and changes nothing. A Buffer is sent as it is, and anything else as JSON. */
-export type Endpoint = (request: ApiRequest) => Promise<unknown>;
+/** What a helper needs of any request for one key, with the further parameters `Name`. */
+export interface KeyApiRequest<Name = never> {
+  readonly connections: Connections;
+  readonly query: Query<'key' | Name>;
+}
 
-export interface ActionRequest {
+/** Answers a GET request, and changes nothing. A Buffer is sent as it is, and anything else as JSON. */
+export type Endpoint<R extends EndpointRoute> = (request: ApiRequest<R>) => Promise<ReplyOf<R>>;
+
+export interface ActionRequest<R extends ActionRoute> {
   /** Connections that last for this request. The database of the body's `db` is selected. */
   readonly connections: Connections;
-  readonly body: Record<string, unknown>;
+  readonly body: Unchecked<RequestOf<R>>;
   /** @returns the error if a command cannot run over HTTP */
   refusal(words: readonly Buffer[]): string | undefined;
 }
 
 /** Answers a POST request. It runs only with `http-write yes`. */
-export type Action = (request: ActionRequest) => Promise<unknown>;
+export type Action<R extends ActionRoute> = (request: ActionRequest<R>) => Promise<ReplyOf<R>>;
+
+/** The handlers by route. ui-api.ts answers `session` itself. */
+export type Endpoints = { readonly [R in Exclude<EndpointRoute, 'session'>]: Endpoint<R> };
+export type Actions = { readonly [R in ActionRoute]: Action<R> };
 
 /** The bytes of the `key` parameter, which is in base64url. */
-export function keyOf(query: URLSearchParams): Buffer {
+export function keyOf(query: Query<'key'>): Buffer {
   return Buffer.from(query.get('key') ?? '', 'base64url');
 }
 
-export function cursorOf(query: URLSearchParams): string {
+export function cursorOf(query: Query<'cursor'>): string {
   return query.get('cursor') || '0';
 }

@@ -15,6 +15,7 @@ import { dateNow, setImmediate } from '../../platform/timers.js';
 import { CommandError, optional } from '../../server/network/link.js';
 import { globMatch } from '../../text/glob.js';
 import type { Connections, Master } from '../connections.js';
+import type { FilterRequest, Slice } from '../contract/keys.js';
 import { HttpError } from '../http.js';
 import { KeyAccess, typeOf } from './key-access.js';
 
@@ -48,16 +49,6 @@ export interface KeyVisitor {
   isFull(): boolean;
 }
 
-export interface Slice {
-  readonly cursor: string;
-  /** About how many keys the slice has examined, whether they match or not. */
-  readonly scanned: number;
-  /** In the first slice: the number of keys to examine, if the user may run DBSIZE. */
-  readonly total: number | undefined;
-  /** In the last slice: the reasons that the result may be inexact. */
-  readonly warning: string | undefined;
-}
-
 interface Position {
   master: number;
   rules: 'untested' | 'same' | 'wider';
@@ -65,8 +56,8 @@ interface Position {
   cursor: string;
 }
 
-/** @param get returns the parameters `match`, `prefix` (base64url) and `type` */
-export function filterOf(get: (name: string) => unknown): KeyFilter {
+/** @param get returns a parameter of the request */
+export function filterOf(get: (name: keyof FilterRequest) => unknown): KeyFilter {
   return {
     match: Buffer.from(String(get('match') || '*')),
     prefix: Buffer.from(String(get('prefix') ?? ''), 'base64url'),

@@ -5,9 +5,12 @@
 import { pairs } from '../../resp/reply-text.js';
 import { type Argument, optional, type Reply } from '../../server/network/link.js';
 import type { Commands } from '../connections.js';
+import type { Shown } from '../contract/common.js';
+import type { ReplyOf } from '../contract/routes.js';
+import type { Consumer, ConsumerGroup, KeyMetadata, ValuePage } from '../contract/values.js';
 import { HttpError } from '../http.js';
+import { named, shown, shownShort } from '../shown.js';
 import { type ApiRequest, cursorOf, keyOf } from './endpoint.js';
-import { named, type Shown, shown, shownShort } from './shown.js';
 
 const MEMBERS_PER_PAGE = 100;
 /** The bytes of a string value returned by default. */
@@ -28,20 +31,24 @@ const LENGTHS: Readonly<Record<string, string>> = {
 };
 
 /** A key's metadata alone. A fact that the user may not read is null. */
-export async function keyFacts({ connections, query }: ApiRequest): Promise<unknown> {
+export async function keyFacts({
+  connections,
+  query,
+}: ApiRequest<'key-facts'>): Promise<ReplyOf<'key-facts'>> {
   const name = keyOf(query);
   const link = connections.at(name);
+  if (query.has('noTouch')) await link.command('CLIENT', 'NO-TOUCH', 'ON');
   const facts = await factsOf(link, name);
   const length = LENGTHS[facts.type];
   return {
     ...facts,
     ...connections.locate(name),
-    length: length && (await optional(link.command(length, name))),
+    length: length ? ((await optional(link.command(length, name))) as number | null) : undefined,
   };
 }
 
 /** A key's metadata and one page of its value. */
-export async function key({ connections, query }: ApiRequest): Promise<unknown> {
+export async function key({ connections, query }: ApiRequest<'key'>): Promise<ReplyOf<'key'>> {
   const name = keyOf(query);
   const link = connections.at(name);
   const facts = await factsOf(link, name);
@@ -54,13 +61,16 @@ export async function key({ connections, query }: ApiRequest): Promise<unknown> 
 }
 
 /** A stream's consumer groups. */
-export async function streamGroups({ connections, query }: ApiRequest): Promise<unknown> {
+export async function streamGroups({
+  connections,
+  query,
+}: ApiRequest<'stream-groups'>): Promise<ReplyOf<'stream-groups'>> {
   const name = keyOf(query);
   const groups = await groupsOf(connections.at(name), name, (reply) => reply);
   return { groups, isCut: groups.length === GROUPS_SHOWN };
 }
 
-async function factsOf(link: Commands, name: Buffer) {
+async function factsOf(link: Commands, name: Buffer): Promise<KeyMetadata> {
   const [type, ttlMs, encoding, bytes] = await Promise.all([
     link.command('TYPE', name),
     optional(link.command('PTTL', name)),
@@ -71,9 +81,9 @@ async function factsOf(link: Commands, name: Buffer) {
   return {
     ...named(name),
     type: String(type),
-    ttlMs,
+    ttlMs: ttlMs as number | null,
     encoding: encoding === null ? null : String(encoding),
-    bytes,
+    bytes: bytes as number | null,
   };
 }
 
@@ -85,25 +95,18 @@ async function groupsOf(
   link: Commands,
   stream: Buffer,
   handle: typeof optional,
-): Promise<unknown[]> {
+): Promise<ConsumerGroup[]> {
   const list = async (...args: Argument[]) =>
     (((await handle(link.command('XINFO', ...args))) ?? []) as Reply[][]).slice(0, GROUPS_SHOWN);
-  const fields = (flat: Reply[]) =>
+  const fields = <XInfo>(flat: Reply[]) =>
     Object.fromEntries(
       pairs(flat.map((item) => (Buffer.isBuffer(item) ? shownShort(item) : item))),
-    );
-  const describe = async (group: Reply[]) => ({
-    ...fields(group),
-    members: (await list('CONSUMERS', stream, group[1] as Buffer)).map(fields),
+    ) as XInfo;
+  const describe = async (group: Reply[]): Promise<ConsumerGroup> => ({
+    ...fields<Omit<ConsumerGroup, 'members'>>(group),
+    members: (await list('CONSUMERS', stream, group[1] as Buffer)).map(fields<Consumer>),
   });
   return Promise.all((await list('GROUPS', stream)).map(describe));
-}
-
-/** One page of a value: rows of one or two columns, and the next cursor ('' at the end). */
-interface ValuePage {
-  length: number;
-  rows: Shown[][];
-  next: string;
 }
 
 type ReadValue = (

@@ -1,11 +1,13 @@
 /** The endpoints that list keys. */
-import { optional, type Reply } from '../../server/network/link.js';
+import { optional } from '../../server/network/link.js';
 import { isPlainPattern } from '../../text/glob.js';
 import type { Connections } from '../connections.js';
+import type { KeyUsage, ListedKey } from '../contract/keys.js';
+import type { ReplyOf } from '../contract/routes.js';
+import { named } from '../shown.js';
 import { type ApiRequest, cursorOf } from './endpoint.js';
 import { KeyAccess, typeOf } from './key-access.js';
 import { filterOf, inBatches, type KeyFilter, scanSlice } from './key-scan.js';
-import { named, type Shown } from './shown.js';
 
 /** The SCAN COUNT of an unfiltered page. */
 const KEYS_PER_PAGE = 200;
@@ -14,26 +16,15 @@ const KEYS_PER_SEARCH = 1000;
 /** The length of a top list. */
 const TOP = 20;
 
-interface ListedKey {
-  readonly key: string;
-  readonly name: Shown;
-  readonly type: string;
-  readonly ttlMs: Reply;
-}
-
-/** Each figure is null if the user may not ask for it, or the eviction policy does not keep it. */
-interface Usage {
+interface Usage extends KeyUsage {
   readonly name: Buffer;
-  readonly bytes: number | null;
-  readonly frequency: number | null;
-  readonly idleSeconds: number | null;
 }
 
 /**
  * One page of key names. An exact name match comes first, even if it contains `[` or `*`. With the
  * `exact` parameter, or without glob characters, there is no scan.
  */
-export async function keys({ connections, query }: ApiRequest): Promise<unknown> {
+export async function keys({ connections, query }: ApiRequest<'keys'>): Promise<ReplyOf<'keys'>> {
   const filter = filterOf((name) => query.get(name));
   const { match, type } = filter;
   const cursor = cursorOf(query);
@@ -69,7 +60,7 @@ export async function describeKeys(
   const describe = async (name: Buffer) => {
     const type = await typeOf(connections, name);
     if (type === undefined) return [];
-    const ttlMs = await optional(connections.at(name).command('PTTL', name));
+    const ttlMs = (await optional(connections.at(name).command('PTTL', name))) as number | null;
     return [{ ...named(name), type, ttlMs }];
   };
   const all: ListedKey[] = [];
@@ -83,7 +74,10 @@ export async function describeKeys(
  * A batch of keys with size and access statistics. With the `top` parameter it scans for a whole
  * slice, and returns only the biggest and the hottest keys of that slice.
  */
-export async function sample({ connections, query }: ApiRequest): Promise<unknown> {
+export async function sample({
+  connections,
+  query,
+}: ApiRequest<'sample'>): Promise<ReplyOf<'sample'>> {
   const isTop = query.has('top');
   let found: Usage[] = [];
   let count = 0;
@@ -100,7 +94,7 @@ export async function sample({ connections, query }: ApiRequest): Promise<unknow
   const usages = new Map(found.map(({ name, ...usage }) => [name.toString('base64url'), usage]));
   const names = found.map(({ name }) => name);
   const listed = await describeKeys(connections, names);
-  return { ...slice, count, keys: listed.map((key) => ({ ...key, ...usages.get(key.key) })) };
+  return { ...slice, count, keys: listed.map((key) => ({ ...key, ...usages.get(key.key)! })) };
 }
 
 /** @param names keys of one master, which keeps either frequencies or idle times */

@@ -3,6 +3,9 @@
  * `prefix` parameter, a key belongs to the branch that ends at its next colon, or it is a leaf. The
  * browser adds up the slices, so the server keeps no state.
  */
+
+import type { PrefixCounts } from '../contract/keys.js';
+import type { ReplyOf } from '../contract/routes.js';
 import { type ApiRequest, cursorOf } from './endpoint.js';
 import { filterOf, scanSlice } from './key-scan.js';
 import { describeKeys } from './keys.js';
@@ -43,9 +46,10 @@ class Level {
     return false;
   }
 
-  /** The prefixes stay in latin1: one character per byte. */
-  summary(): object {
-    const branches = [...this.branches].map(([prefix, { bytes, count }]) => [prefix, count, bytes]);
+  summary(): PrefixCounts {
+    const branches: PrefixCounts['branches'] = [...this.branches].map(
+      ([prefix, { bytes, count }]) => [prefix, count, bytes],
+    );
     return { ...this.all, branches };
   }
 }
@@ -54,7 +58,7 @@ class Level {
  * Counts the keys that match `match` and `type`. It also lists as many leaves as the `leaves`
  * parameter asks for, and as many keys of the branches as `nested` does.
  */
-export async function tree({ connections, query }: ApiRequest): Promise<unknown> {
+export async function tree({ connections, query }: ApiRequest<'tree'>): Promise<ReplyOf<'tree'>> {
   const filter = filterOf((name) => query.get(name));
   const level = new Level(filter.prefix);
   const wanted = { leaves: Number(query.get('leaves')), nested: Number(query.get('nested')) };
@@ -70,7 +74,10 @@ export async function tree({ connections, query }: ApiRequest): Promise<unknown>
 }
 
 /** Adds up MEMORY USAGE, and lists the biggest leaves. */
-export async function memory({ connections, query }: ApiRequest): Promise<unknown> {
+export async function memory({
+  connections,
+  query,
+}: ApiRequest<'memory'>): Promise<ReplyOf<'memory'>> {
   const filter = filterOf((name) => query.get(name));
   const level = new Level(filter.prefix);
   let biggest: { name: Buffer; bytes: number }[] = [];

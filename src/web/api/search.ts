@@ -5,12 +5,14 @@
 
 import { isUtf8 } from 'node:buffer';
 import { performance } from 'node:perf_hooks';
-import type { URLSearchParams } from 'node:url';
 import { pairs } from '../../resp/reply-text.js';
 import { type Argument, CommandError, optional, type Reply } from '../../server/network/link.js';
+import type { Shown } from '../contract/common.js';
+import type { ReplyOf } from '../contract/routes.js';
+import type { DocumentField, SchemaField } from '../contract/search.js';
 import { HttpError } from '../http.js';
-import type { ApiRequest } from './endpoint.js';
-import { named, type Shown, shownShort } from './shown.js';
+import { named, shownShort } from '../shown.js';
+import type { ApiRequest, Query } from './endpoint.js';
 import { fieldsOf, numberOf } from './types/reader.js';
 
 const PAGE_DOCUMENTS = 20;
@@ -25,8 +27,11 @@ const STRING_OR_VECTOR = /"(?:[^"\\]|\\.)*"?|\[(?:[-+.\deE]+,){16}[-+.\deE,]+\]?
 /** The part of a JSON document that is searched for vectors. The rest is never shown. */
 const JSON_BYTES = 256 * 1024;
 
-/** The names of the indexes. If the user may not list them, `indexes` is null. */
-export async function searchIndexes({ link, settings }: ApiRequest): Promise<unknown> {
+/** The names of the indexes. */
+export async function searchIndexes({
+  link,
+  settings,
+}: ApiRequest<'search-indexes'>): Promise<ReplyOf<'search-indexes'>> {
   const names = await link.command('FT._LIST').catch((error) => {
     if (error instanceof CommandError && error.code === 'NOPERM') return null;
     throw error;
@@ -38,7 +43,10 @@ export async function searchIndexes({ link, settings }: ApiRequest): Promise<unk
   };
 }
 
-export async function searchIndex({ link, query }: ApiRequest): Promise<unknown> {
+export async function searchIndex({
+  link,
+  query,
+}: ApiRequest<'search-index'>): Promise<ReplyOf<'search-index'>> {
   const info = fieldsOf(await link.command('FT.INFO', indexOf(query)));
   const definition = fieldsOf(info['index_definition']);
   const errors = fieldsOf(info['Index Errors']);
@@ -64,7 +72,7 @@ export async function searchIndex({ link, query }: ApiRequest): Promise<unknown>
   };
 }
 
-function schemaField(flat: Reply[]): unknown {
+function schemaField(flat: Reply[]): SchemaField {
   const { attribute, identifier, type } = fieldsOf(flat.slice(0, 6));
   const rest = flat.slice(6).map(String);
   const options: string[][] = [];
@@ -82,7 +90,7 @@ function schemaField(flat: Reply[]): unknown {
  * A page of the results of `query`, from the offset in `cursor`. The optional `vector`, in
  * base64url, becomes the query parameter `$vector`. `sort` is a field, and `order` ASC or DESC.
  */
-export async function search({ link, query }: ApiRequest): Promise<unknown> {
+export async function search({ link, query }: ApiRequest<'search'>): Promise<ReplyOf<'search'>> {
   const index = indexOf(query);
   // A query would wait for the scan, and so would the session's requests for its progress.
   const { indexing } = fieldsOf(await optional(link.command('FT.INFO', index)));
@@ -118,8 +126,7 @@ export async function search({ link, query }: ApiRequest): Promise<unknown> {
   return { total, offset, ms, documents, next: end < total ? String(end) : '' };
 }
 
-/** A field of a result. `value` is null for binary data, such as a vector. */
-function documentField([name, value]: [Buffer, Buffer]): unknown {
+function documentField([name, value]: [Buffer, Buffer]): DocumentField {
   const field = { name: shownShort(name), bytes: value.length };
   if (String(name) === '$') return { ...field, value: withoutVectors(value) };
   return { ...field, value: isUtf8(value) && !value.includes(0) ? shownShort(value) : null };
@@ -133,6 +140,6 @@ function withoutVectors(json: Buffer): Shown {
   return shownShort(Buffer.from(json.length > JSON_BYTES ? `${text}…` : text));
 }
 
-function indexOf(query: URLSearchParams): Buffer {
+function indexOf(query: Query<'index'>): Buffer {
   return Buffer.from(query.get('index') ?? '', 'base64url');
 }

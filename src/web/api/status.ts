@@ -1,13 +1,29 @@
 /** The endpoints for this server's statistics, slow log and clients. */
-import { type Link, optional, type Reply } from '../../server/network/link.js';
+import { type Link, optional } from '../../server/network/link.js';
+import type { ReplyOf } from '../contract/routes.js';
+import type { ClusterFacts, Info } from '../contract/status.js';
 import { infoField, infoParts, parseInfo } from '../info-text.js';
+import { shown } from '../shown.js';
 import { askEachNode } from './each-node.js';
 import type { ApiRequest } from './endpoint.js';
-import { shown } from './shown.js';
 
-export async function overview({ link, query, history, ownClients }: ApiRequest): Promise<unknown> {
+type SlowLogReply = [
+  id: number,
+  time: number,
+  usec: number,
+  args: Buffer[],
+  address: Buffer,
+  name: Buffer,
+];
+
+export async function overview({
+  link,
+  query,
+  history,
+  ownClients,
+}: ApiRequest<'overview'>): Promise<ReplyOf<'overview'>> {
   const info = parseInfo(await link.text('INFO', 'default', 'commandstats'));
-  const sections: Record<string, Record<string, string>> = {};
+  const sections: Info = {};
   for (const [name, fields] of info) sections[name] = Object.fromEntries(fields);
   const nodes = infoField(info, 'cluster_enabled') === '1' ? await clusterNodes(link) : null;
   return {
@@ -18,37 +34,53 @@ export async function overview({ link, query, history, ownClients }: ApiRequest)
   };
 }
 
-async function clusterNodes(link: Link): Promise<unknown> {
+async function clusterNodes(link: Link): Promise<ClusterFacts | null> {
   const nodes = await optional(link.command('CLUSTER', 'NODES'));
   const sentences = (await optional(link.command('CLUSTER', 'EXPLAIN'))) as Buffer[] | null;
-  return nodes && { nodes: String(nodes), explanation: (sentences ?? []).map(String) };
+  return nodes === null
+    ? null
+    : { nodes: String(nodes), explanation: (sentences ?? []).map(String) };
 }
 
-/** The number of keys in all databases of all masters, or null if a master is missing. */
-export async function clusterKeys({ connections }: ApiRequest): Promise<unknown> {
+/** The databases that hold keys, summed over all masters. */
+export async function databases({
+  connections,
+}: Pick<ApiRequest<'databases'>, 'connections'>): Promise<ReplyOf<'databases'>> {
   const { answers, problems } = await askEachNode(connections.masters(), (master) =>
     master.command('INFO', 'keyspace'),
   );
-  const databases = answers.flatMap((text) => [
-    ...(parseInfo(String(text)).get('keyspace')?.values() ?? []),
-  ]);
-  const keys = databases.reduce((sum, line) => sum + Number(infoParts(line)['keys']), 0);
+  const counts: Record<string, number> = {};
+  for (const text of answers) {
+    for (const [name, line] of parseInfo(String(text)).get('keyspace') ?? []) {
+      const db = name.slice('db'.length);
+      counts[db] = (counts[db] ?? 0) + Number(infoParts(line)['keys']);
+    }
+  }
+  return { counts, problems };
+}
+
+/** The number of keys in all databases of all masters, or null if a master is missing. */
+export async function clusterKeys(
+  request: ApiRequest<'cluster-keys'>,
+): Promise<ReplyOf<'cluster-keys'>> {
+  const { counts, problems } = await databases(request);
+  const keys = Object.values(counts).reduce((sum, count) => sum + count, 0);
   return { keys: problems.length > 0 ? null : keys, problems };
 }
 
-export async function slowlog({ link }: ApiRequest): Promise<unknown> {
-  const entries = (await link.command('SLOWLOG', 'GET', 50)) as Reply[][];
+export async function slowlog({ link }: ApiRequest<'slowlog'>): Promise<ReplyOf<'slowlog'>> {
+  const entries = (await link.command('SLOWLOG', 'GET', 50)) as SlowLogReply[];
   return entries.map(([id, time, usec, args, address, name]) => ({
     id,
     time,
     usec,
-    command: (args as Buffer[]).map((arg) => shown(arg)),
+    command: args.map((arg) => shown(arg)),
     address: String(address),
     name: String(name),
   }));
 }
 
-export async function clients({ link }: ApiRequest): Promise<unknown> {
+export async function clients({ link }: ApiRequest<'clients'>): Promise<ReplyOf<'clients'>> {
   const text = await link.text('CLIENT', 'LIST');
   return text
     .trimEnd()

@@ -1,9 +1,10 @@
 /** The events that wait for a live stream's next batch. Those that do not fit are counted. */
+import type { StreamNote } from '../contract/live.js';
 
 const MAX_EVENTS = 500;
 const MAX_CHARACTERS = 256 * 1024;
 
-export class EventQueue {
+export class EventQueue<Event> {
   /** The number of events dropped since the stream began. */
   dropped = 0;
   private events: string[] = [];
@@ -14,13 +15,13 @@ export class EventQueue {
   }
 
   /** @param build is not called for a dropped event, which keeps a flood cheap */
-  offer(build: () => object): void {
+  offer(build: () => Event): void {
     if (this.events.length >= MAX_EVENTS || this.characters >= MAX_CHARACTERS) this.dropped++;
     else this.add(build());
   }
 
   /** Adds a rare event that must not be dropped. */
-  add(event: object): void {
+  add(event: Event | StreamNote): void {
     const json = JSON.stringify(event);
     this.events.push(json);
     this.characters += json.length;

@@ -12,13 +12,16 @@ import type { Server } from '../../app/server.js';
 import { clearInterval, setInterval } from '../../platform/timers.js';
 import { ClientFlag, ClientGate } from '../../server/api/client.js';
 import { introduce } from '../connections.js';
+import type { Batch, StreamNote, StreamState } from '../contract/live.js';
+import type { EventOf, RequestOf, StreamRoute } from '../contract/routes.js';
 import { beginEvents, endEvents } from '../event-stream.js';
 import { HttpError, readJson } from '../http.js';
 import type { Session } from '../sessions.js';
 import { connectAsUser, expectAuthorized, expectJson, type UserRequest } from '../user-request.js';
 import { EventQueue } from './event-queue.js';
 import { NodeFeed } from './node-feed.js';
-import type { Node, Source, SourceFactory } from './source.js';
+import { STREAMS } from './routes.js';
+import type { Node, Source } from './source.js';
 
 const BODY_MAX_BYTES = 64 * 1024;
 const BATCH_MS = 200;
@@ -28,6 +31,8 @@ const BATCHES_PER_UPDATE = 5;
 const MAX_STALLED_BATCHES = 60_000 / BATCH_MS;
 /** A browser opens six connections to a host, and needs some for other requests. */
 const MAX_STREAMS_PER_SESSION = 4;
+/** The events are serialized as they arrive, so this field is added to a batch as text. */
+const EVENTS_FIELD: keyof Batch<unknown> = 'events';
 
 const SESSION_ENDED = 'The session has ended, or its user is disabled.';
 const CONNECTION_CLOSED =
@@ -36,14 +41,14 @@ const CONNECTION_CLOSED =
 const streamCounts = new WeakMap<Session, number>();
 
 /** Starts a stream as the session's user. @throws HttpError or CommandError if this server refuses it */
-export async function startLiveStream(
+export async function startLiveStream<R extends StreamRoute>(
   server: Server,
   response: ServerResponse,
   session: Session | undefined,
-  createSource: SourceFactory,
+  route: R,
 ): Promise<void> {
   expectJson(response.req);
-  const body = await readJson(response.req, BODY_MAX_BYTES);
+  const body = await readJson<RequestOf<R>>(response.req, BODY_MAX_BYTES);
   expectAuthorized(session);
   // The flag gives a monitor the output buffer limit of a subscriber.
   const request = connectAsUser(server, response, session, ClientFlag.Rest);
@@ -52,8 +57,8 @@ export async function startLiveStream(
   countStream(session, response);
   if (client !== undefined) client.gate |= ClientGate.Uncounted;
   introduce(link);
-  const queue = new EventQueue();
-  const source = createSource({ ...request, server, body, queue });
+  const queue = new EventQueue<EventOf<R>>();
+  const source = STREAMS[route]({ ...request, server, body, queue });
   await new LiveStream(server, response, session, request, source, queue).start();
 }
 
@@ -78,7 +83,7 @@ class LiveStream {
     private readonly session: Session,
     private readonly request: UserRequest,
     private readonly source: Source,
-    private readonly queue: EventQueue,
+    private readonly queue: EventQueue<unknown>,
   ) {
     this.myself = server.cluster?.state.view.myself;
   }
@@ -143,7 +148,9 @@ class LiveStream {
   private noteGap(node: Node, feed: NodeFeed): void {
     if (node === undefined || feed.error !== undefined) return;
     const address = this.request.connections.addressOf(node);
-    this.queue.add({ note: `Now receiving from node ${address}. Earlier events may be missing.` });
+    this.queue.add({
+      note: `Now receiving from node ${address}. Earlier events may be missing.`,
+    } satisfies StreamNote);
   }
 
   private flush(end?: string): void {
@@ -154,10 +161,10 @@ class LiveStream {
       isConnecting: feeds.some((feed) => feed.isBusy && feed.error === undefined),
       problems: feeds.flatMap((feed) => feed.problem ?? []),
       end,
-    });
+    } satisfies StreamState);
     if (queue.isEmpty && state === this.lastState) return;
     this.lastState = state;
-    this.response.write(`data: ${state.slice(0, -1)},"events":${queue.take()}}\n\n`);
+    this.response.write(`data: ${state.slice(0, -1)},"${EVENTS_FIELD}":${queue.take()}}\n\n`);
   }
 
   private end(reason: string): void {

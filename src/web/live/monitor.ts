@@ -1,7 +1,5 @@
 /**
- * The source of the Monitor tab: MONITOR on this server, or on every node of its cluster. An event is
- * `{ time, db, client, node, command, length }`. The command is in MONITOR's quoting, and `length` is
- * its full length if it is truncated.
+ * The source of the Monitor tab: MONITOR on this server, or on every node of its cluster.
  *
  * This server does not report its web UI sessions to these monitors (observability/monitors.ts). Between
  * cluster nodes the web UI is an ordinary client, which is recognized by its library name; its reads are
@@ -25,7 +23,7 @@ const MAX_WEB_CLIENTS = 1000;
 const MAX_LAG_MS = 3000;
 const BYTES_PER_LAG_CHECK = 256 * 1024;
 
-export function monitorSource(parts: SourceParts): Source {
+export function monitorSource(parts: SourceParts<'monitor'>): Source {
   const { body, connections, queue, server } = parts;
   const view = server.cluster?.state.view;
   const matches = matcher(filterTerms(body));
@@ -87,7 +85,7 @@ function isFromMaster(view: ClusterView | undefined, node: Node, client: string)
 }
 
 /** @returns a test for reads that a web UI on another node sends to the link's node */
-async function webReadTest({ local, server }: SourceParts, link: Link) {
+async function webReadTest({ local, server }: SourceParts<'monitor'>, link: Link) {
   const list = String(await optional(link.command('CLIENT', 'LIST', 'TYPE', 'normal')));
   // A local session has the address of a browser's connection, which the console also uses.
   const addresses = new Set(
@@ -106,12 +104,12 @@ async function webReadTest({ local, server }: SourceParts, link: Link) {
     if (/^(auth|hello)$/i.test(name) || (library ?? 'respd-web') !== 'respd-web')
       return !addresses.delete(client);
     const bits = server.commands.byName(name)?.bits ?? MAY_CHANGE;
-    return (bits & MAY_CHANGE) === 0 && !/^(eval|evalsha|fcall)$/i.test(name);
+    return (bits & MAY_CHANGE) === 0;
   };
 }
 
 /** The smallest difference between the two nodes' clocks counts as no lag. */
-function lagCheck({ server: { clock } }: SourceParts, link: Link) {
+function lagCheck({ server: { clock } }: SourceParts<'monitor'>, link: Link) {
   let bytesUntilCheck = 0;
   let offsetMs = Number.POSITIVE_INFINITY;
   return (sentMs: number, bytes: number): void => {

@@ -3,6 +3,9 @@ import type { Server } from '../../app/server.js';
 import type { ClusterNode } from '../../cluster/state/cluster-node.js';
 import type { TypedReply } from '../../resp/reply-tagger.js';
 import type { Link } from '../../server/network/link.js';
+import type { StreamRequest } from '../contract/live.js';
+import type { EventOf, RequestOf, StreamRoute } from '../contract/routes.js';
+import type { Unchecked } from '../http.js';
 import type { UserRequest } from '../user-request.js';
 import type { EventQueue } from './event-queue.js';
 
@@ -23,16 +26,16 @@ export interface Source {
   open(node: Node, link: Link): Promise<(reply: TypedReply) => boolean>;
 }
 
-export interface SourceParts extends UserRequest {
+export interface SourceParts<R extends StreamRoute> extends UserRequest {
   readonly server: Server;
-  readonly body: Record<string, unknown>;
-  readonly queue: EventQueue;
+  readonly body: Unchecked<RequestOf<R>>;
+  readonly queue: EventQueue<EventOf<R>>;
 }
 
 /** @throws HttpError if the body is invalid */
-export type SourceFactory = (parts: SourceParts) => Source;
+export type SourceFactory<R extends StreamRoute> = (parts: SourceParts<R>) => Source;
 
 /** The terms of the body's `filter`. An event must contain all of them, in any case. */
-export function filterTerms({ filter = '' }: SourceParts['body']): string[] {
+export function filterTerms({ filter = '' }: Unchecked<StreamRequest>): string[] {
   return String(filter).slice(0, FILTER_MAX).match(/\S+/g) ?? [];
 }

@@ -1,7 +1,5 @@
 /**
- * The source of the Pub/Sub tab. The body's `channels`, `patterns` and `shardChannels` each hold names,
- * separated and quoted as in redis-cli. An event is `{ time, channel, pattern, isShard, message, length }`,
- * where `length` is the size of a truncated message.
+ * The source of the Pub/Sub tab.
  *
  *     in a cluster               is taken from
  *     an ordinary message        this node, because the cluster bus brings it to every node
@@ -10,8 +8,8 @@
  */
 import { keySlot } from '../../keyspace/key-slot.js';
 import { splitArgs } from '../../text/quote.js';
-import { shown, shownShort } from '../api/shown.js';
 import { HttpError } from '../http.js';
+import { shown, shownShort } from '../shown.js';
 import { bytesOf } from './node-feed.js';
 import {
   filterTerms,
@@ -28,7 +26,12 @@ const NOTIFICATION_PREFIX_MAX = 40;
 const NOTIFICATION_STARTS = ['__key', '__subkey'];
 const MESSAGE_KINDS = ['message', 'pmessage', 'smessage'];
 
-export function subscribeSource({ body, connections, queue, server }: SourceParts): Source {
+export function subscribeSource({
+  body,
+  connections,
+  queue,
+  server,
+}: SourceParts<'subscribe'>): Source {
   const view = server.cluster?.state.view;
   const ordinary = [
     ...subscriptions('SUBSCRIBE', body['channels']),

@@ -1,6 +1,7 @@
 /** Cluster-wide aggregations: the traffic between nodes, and cursors through expiry, migration and failover. */
 import { describe, expect, test } from 'vitest';
 import type { CreateClusterOptions, RespdNode } from '../../../src/index.js';
+import { infoNumber } from '../../support/info.js';
 import { Opened } from '../../support/opened.js';
 import { shardName, startIndexed } from './rig.js';
 import { plain, Twins } from './twins.js';
@@ -13,8 +14,7 @@ const range = (count: number) => Array.from({ length: count }, (_, i) => i);
 const keyOf = (i: number) => `row:${String(i).padStart(5, '0')}`;
 
 function figure({ server }: RespdNode, name: string): number {
-  const info = server.call('INFO', 'everything') as string;
-  return Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(info)![1]);
+  return infoNumber(server.call('INFO', 'everything') as string, name);
 }
 
 type Page = [[total: number, ...rows: string[][]], id: number] | { error: string };

@@ -118,7 +118,9 @@ describe('after a restart from files', () => {
     const { dirs, masters, restart } = await startWithFiles();
     await nodes.stop(masters[2]);
     expect(await masters[0].ask('FT.DROPINDEX idx')).toBe('+OK');
-    expect(readFileSync(join(dirs[1], 'nodes.conf'), 'latin1')).toMatch(/^vars definition \S+,$/m);
+    expect(readFileSync(join(dirs[1], 'nodes.conf'), 'latin1')).toMatch(
+      /^vars definition \S+, identity/m,
+    );
     for (const node of masters.slice(0, 2)) await nodes.stop(node);
     const restarted = [await restart(2), await restart(1), await restart(0)];
     await nodes.untilUp();
@@ -131,7 +133,8 @@ describe('after a restart from files', () => {
     for (let i = 0; i < 1100; i++)
       for (const command of ['FT.DICTADD', 'FT.DICTDEL']) server.call(command, `d${i}`, 'word');
     const count = (dir: string) =>
-      readFileSync(join(dir, 'nodes.conf'), 'latin1').match(/^vars definition \S+,$/gm)?.length;
+      readFileSync(join(dir, 'nodes.conf'), 'latin1').match(/^vars definition \S+, identity/gm)
+        ?.length;
     const advanced = () => {
       for (const node of masters) node.server.advance(200);
       return dirs.map(count);
@@ -213,7 +216,12 @@ test('indexes that were created on each master are kept, and a conflict is named
   for (const node of masters) await nodes.until(node, 'FT._LIST', 'single');
   for (const name of ['idx', 'single']) expect(await c.ask(`FT.SEARCH ${name} *`)).toBe('[:0]');
   const conflict = `Shard ${c.address} (${c.id}) has a conflicting definition of index odd`;
-  for (const request of ['FT.SEARCH odd *', 'FT.SEARCH odd *', 'FT.ALTER odd SCHEMA ADD n NUMERIC'])
+  for (const request of [
+    'FT.SEARCH odd *',
+    'FT.SEARCH odd *',
+    'FT.ALTER odd SCHEMA ADD n NUMERIC',
+    'FT.DROPINDEX odd DD',
+  ])
     expect(await a.ask(request)).toContain(`-ERR ${conflict}`);
   expect(a.log.filter((line) => line.includes(conflict))).toHaveLength(1);
   expect(JSON.stringify(definitionsOf(c.server))).toContain('"f1"');

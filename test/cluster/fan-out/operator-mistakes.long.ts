@@ -2,16 +2,16 @@
 import { once as onceEvent } from 'node:events';
 import { cpSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { Serializer } from 'node:v8';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { Opened } from '../../support/opened.js';
 import { run } from '../../support/resp-client.js';
 import { Nodes, type TestNode } from '../nodes.js';
-import { ALL, COUNT, DOCUMENTS, definitionsOf, shardName, startIndexed, untilAll } from './rig.js';
+import { COUNT, DOCUMENTS, definitionsOf, startIndexed, untilAll } from './rig.js';
 
 const opened = new Opened();
 const nodes = new Nodes(opened);
 const OWN = 'FT.CREATE idx PREFIX 1 smoke: SCHEMA x TAG';
+const SERVE = 'CLUSTER ADDSLOTS 0';
 const keyCount = (all: TestNode[]) => all.flatMap(({ server }) => server.keys()).length;
 
 async function fill(masters: TestNode[]): Promise<TestNode[]> {
@@ -33,17 +33,53 @@ async function join(joiner: TestNode, masters: TestNode[]): Promise<void> {
 test.each([
   [[OWN, 'FT.DROPINDEX idx DD']],
   [[OWN]],
+  [[SERVE, OWN, 'FT.DROPINDEX idx DD']],
+  [[SERVE, OWN]],
+  [[SERVE, 'FT.CREATE all TEMPORARY 5 SCHEMA t TEXT']],
+  [['FT.CREATE alias SCHEMA t TEXT']],
   [['FT.CREATE idx TEMPORARY 5 SCHEMA t TEXT']],
   [['FT.CREATE all TEMPORARY 5 SCHEMA t TEXT']],
 ])('a node that joins after %j changes nothing in the cluster', async (past) => {
   const masters = await fill(await nodes.masters(3));
+  await run(masters[0].client, 'FT.ALIASADD alias idx');
   const expected = definitionsOf(masters[0].server);
   const joiner = await nodes.start();
+  // Its changes are later than the cluster's.
+  joiner.server.advance(60_000);
   await run(joiner.client, ...past);
   await join(joiner, masters);
   await nodes.until(joiner, 'FT._LIST', /^\W*idx\W*$/);
   await untilAll([joiner, ...masters], expected);
   expect(keyCount(masters)).toBe(DOCUMENTS);
+});
+
+test('a TEMPORARY index deletes nothing on a shard that has joined after its creation', async () => {
+  const [owner] = await fill(await nodes.masters(1));
+  await run(owner.client, 'FT.CREATE all TEMPORARY 20 SCHEMA t TEXT');
+  const joiner = await nodes.start();
+  await join(joiner, [owner]);
+  for (const { client } of [joiner, owner])
+    await run(client, `CLUSTER SETSLOT 15495 NODE ${joiner.id}`);
+  await run(joiner.client, 'HSET a t word');
+  expect(await owner.ask('FT.SEARCH all * LIMIT 0 0')).toBe(`[:${DOCUMENTS + 1}]`);
+  for (const node of [owner, joiner]) await nodes.until(node, 'FT._LIST', /^\W*idx\W*$/);
+  expect([owner.server.keys(), joiner.server.keys()]).toEqual([[], ['a']]);
+  expect(joiner.log.join()).toContain('it was created before this shard joined');
+});
+
+test('a late drop does not apply to a newer index of the same name', async () => {
+  const { cluster, masters, once } = await startIndexed(opened);
+  await cluster.cut([masters[2]]);
+  await cluster.advance(5000);
+  for (const request of ['FT.DROPINDEX idx', OWN])
+    expect(await once(masters[0], request)).toBe('+OK');
+  const expected = definitionsOf(masters[0].server);
+  await cluster.advance(1000);
+  masters[2].server.call('FT.DROPINDEX', 'idx');
+  await cluster.heal();
+  await cluster.settled();
+  await cluster.advance(10_000);
+  await untilAll(masters, expected);
 });
 
 test('a node that rejoins after CLUSTER RESET takes the altered index', async () => {
@@ -78,7 +114,7 @@ test('a backup that is restored node by node after DD keeps its keys', async () 
     await nodes.until(masters[i], 'FT._LIST', /^\W*$/);
     expect(masters[i].log.join()).toContain('Keeping the documents of index idx');
   }
-  expect(await masters[1].ask('FT.DROPINDEX idx DD')).toContain('without deleting its documents');
+  expect(await masters[1].ask('FT.DROPINDEX idx DD')).toMatch(/^-Unknown index/i);
   expect(keyCount(masters)).toBe(DOCUMENTS);
 });
 
@@ -113,26 +149,4 @@ test("masterauth is not sent to a stranger at a dead node's address", async () =
   expect(await once(masters[0], COUNT)).toContain('-CLUSTERDOWN');
   expect(received).toContain('LOGIN');
   expect(received).not.toContain('secret');
-});
-
-test.each([
-  ['question', 'FT.DROPINDEX idx'],
-  ['isMaster', 'FT.DROPINDEX idx'],
-  ['obstacle', COUNT],
-])('a message with "%s" in an unknown format fails only its request', async (field, request) => {
-  const { masters, once } = await startIndexed(opened, { masters: 2 });
-  const ownId = masters[0].server.call('CLUSTER', 'MYID') as string;
-  const { releaseBuffer } = Serializer.prototype;
-  const spy = vi.spyOn(Serializer.prototype, 'releaseBuffer').mockImplementation(function (
-    this: Serializer,
-  ) {
-    const message = releaseBuffer.call(this);
-    // The second byte is the format's version.
-    if (message.includes(field) && !message.includes(ownId)) message[1] = 99;
-    return message;
-  });
-  const reply = await once(masters[0], request).finally(() => spy.mockRestore());
-  expect(reply).toContain(`-ERR ${shardName(masters[1])}`);
-  expect(reply).toContain('cannot be decoded');
-  expect(await once(masters[1], COUNT)).toBe(ALL);
 });

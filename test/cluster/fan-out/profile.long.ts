@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { Opened } from '../../support/opened.js';
 import { seeded } from '../../support/seeded.js';
 import { DOCUMENT_COUNT, loadDocuments, searches, vectorOf } from './documents.js';
-import { fieldsOf } from './surveys.js';
+import { fieldsOf } from './scatter-gather.js';
 import { plain, type Query, Twins } from './twins.js';
 
 const opened = new Opened();

@@ -15,7 +15,7 @@ const PROGRAMS = Number(process.env.LUA_PROGRAMS ?? 2_000);
 const BATCH = 500;
 
 describeWithProgram('lua5.1', 'The Lua interpreter compared with lua5.1', () => {
-  it(`prints the same for ${PROGRAMS} programs from seed ${SEED}`, { timeout: 600_000 }, () => {
+  it(`prints the same for ${PROGRAMS} programs from seed ${SEED}`, () => {
     const seeds = new Random(SEED);
     const ours = new OurLua();
     for (let done = 0; done < PROGRAMS; done += BATCH) {

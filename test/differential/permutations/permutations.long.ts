@@ -9,6 +9,7 @@
 import { describe, expect, it } from 'vitest';
 import { MAX_FIELD_EXPIRY_MS } from '../../../src/keyspace/hash/hash-fields.js';
 import { Opened } from '../../support/opened.js';
+import { lacksSuccessors, SUCCESSORS, startSuccessor } from '../../support/redis-8-valkey.js';
 import {
   type Arg,
   type Reply,
@@ -16,7 +17,6 @@ import {
   showReply,
   text,
 } from '../../support/resp-client.js';
-import { lacksSuccessors, SUCCESSORS, startSuccessor } from '../../support/successors.js';
 import { type DocArg, PAYLOAD, permutedRequests } from './requests.js';
 
 const SEED = Number(process.env.DIFF_SEED ?? 1);

@@ -52,9 +52,7 @@ describeWithRedis('a full sync from redis-server to respd', () => {
       const replica = await opened.client(server);
       await replica.send('CONFIG', 'SET', 'masterauth', PASSWORD);
       await replica.send('REPLICAOF', '127.0.0.1', String(redis.port));
-      while (!(await ask(replica, 'ROLE')).includes('connected')) {
-        await new Promise((next) => setTimeout(next, 10));
-      }
+      await expect.poll(() => ask(replica, 'ROLE'), { interval: 10 }).toContain('connected');
       expect(await differences(master, replica)).toEqual([]);
     },
   );

@@ -1,7 +1,7 @@
 /** WAIT and FAILOVER with redis-server as a replica of respd. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { describeWithRedis } from '../../support/real-redis.js';
-import { ask } from '../../support/resp-client.js';
+import { ask, showReply } from '../../support/resp-client.js';
 import { Member } from './member.js';
 
 describeWithRedis('respd as the master of a redis-server', () => {
@@ -21,12 +21,16 @@ describeWithRedis('respd as the master of a redis-server', () => {
   });
 
   it('WAIT returns once the replica has acknowledged the last write', async () => {
-    await ask(master.client, 'SET k v');
-    const beganMs = performance.now();
-    expect(await ask(master.client, 'WAIT 1 10000')).toBe(':1');
-    // This shows that REPLCONF GETACK was sent: unprompted, a replica acknowledges once a second.
-    expect(performance.now() - beganMs).toBeLessThan(900);
+    await ask(replica.client, 'CONFIG RESETSTAT');
+    // In one write, so that no periodic acknowledgment comes between the two and WAIT must block.
+    const [, waited] = await master.client.pipeline([
+      ['SET', 'k', 'v'],
+      ['WAIT', 1, 0],
+    ]);
+    expect(showReply(waited!.reply)).toBe(':1');
     expect(await ask(replica.client, 'GET k')).toBe('"v"');
+    // WAIT sent REPLCONF GETACK: unprompted, a replica acknowledges only once a second.
+    await expect.poll(() => replica.info('cmdstat_replconf')).toMatch(/^calls=1,/);
     expect(await ask(master.client, 'WAIT 2 50')).toBe(':1');
   });
 

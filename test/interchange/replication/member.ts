@@ -5,10 +5,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { createServer, type RespdServer } from '../../../src/index.js';
+import { infoField } from '../../support/info.js';
 import { type RealRedis, startRealRedis } from '../../support/real-redis.js';
-import { ask, RespClient } from '../../support/resp-client.js';
+import { ask, RespClient, text } from '../../support/resp-client.js';
+import { until } from '../../support/wait.js';
 
 export type Kind = 'respd' | 'redis';
 
@@ -21,7 +22,6 @@ const OPTIONS = {
   save: '3600 100000000',
 } as const;
 const POLL_MS = 20;
-const PATIENCE_MS = 60_000;
 
 export class Member {
   port = 0;
@@ -56,7 +56,7 @@ export class Member {
       this.port = this.redis.port;
     }
     this.client = await RespClient.connect(this.port);
-    while ((await this.info('loading')) !== '0') await sleep(POLL_MS);
+    await until(async () => (await this.info('loading')) === '0', { intervalMs: POLL_MS });
   }
 
   private async end(): Promise<void> {
@@ -93,25 +93,24 @@ export class Member {
 
   /** A field of INFO; '' if there is none. */
   async info(field: string): Promise<string> {
-    const reply = await this.client.send('INFO', 'everything');
-    const text = 'bytes' in reply ? reply.bytes.toString() : 'text' in reply ? reply.text : '';
-    return new RegExp(`^${field}:(.*)\r$`, 'm').exec(text)?.[1] ?? '';
+    return infoField(await text(this.client, 'INFO everything'), field) ?? '';
   }
 
   /** Waits until this replica has reached its master's offset. */
   async catchesUpWith(master: Member): Promise<void> {
-    const deadline = Date.now() + PATIENCE_MS;
-    for (;;) {
+    let state = '';
+    const hasCaughtUp = async () => {
       const [link, ours, theirs] = [
         await this.info('master_link_status'),
         await this.info('slave_repl_offset'),
         await master.info('master_repl_offset'),
       ];
-      if (link === 'up' && ours === theirs) return;
-      if (Date.now() > deadline) {
-        throw new Error(`${this.kind} stays behind: link ${link}, at ${ours} of ${theirs}`);
-      }
-      await sleep(POLL_MS);
-    }
+      state = `link ${link}, at ${ours} of ${theirs}`;
+      return link === 'up' && ours === theirs;
+    };
+    await until(hasCaughtUp, {
+      intervalMs: POLL_MS,
+      describe: () => `${this.kind} to catch up: ${state}`,
+    });
   }
 }

@@ -15,6 +15,7 @@ import { say } from '../../support/module-type.js';
 import { Opened } from '../../support/opened.js';
 import { showReply } from '../../support/resp-client.js';
 import { seeded } from '../../support/seeded.js';
+import { until } from '../../support/wait.js';
 
 const ROUNDS = 10 * Number(process.env.FUZZ_ROUNDS ?? 40);
 const opened = new Opened();
@@ -136,7 +137,7 @@ describe('a JSON document', () => {
     const [reader, writer] = [await opened.client(server), await opened.client(server)];
     await say(writer, `JSON.SET k $ [${Array(500).fill(1)}]`);
     const read = say(reader, `JSON.GET k '$[?$.sum() == 500].count()'`);
-    while (!(await say(writer, 'INFO stats')).includes('keyspace_hits:1'));
+    await until(async () => (await say(writer, 'INFO stats')).includes('keyspace_hits:1'));
     await say(writer, 'JSON.SET k $[0] 2');
     expect(await read).toBe('"[500]"');
   });
@@ -205,7 +206,12 @@ describe('JSON in DUMP payloads', () => {
     [2, '05025b5d 0201 050161 050162', '[]'],
     [3, '05c007', '7'],
     [4, string(CBOR), '{"a":[null,true,-1,18446744073709551615,-1.5,1.0,0.1,"\\"",[]]}'],
-    [4, string(TYPED), '[[1,2],[-2],[0.0000152587890625],[1.5],[1.5],[9223372036854775807]]'],
+    [
+      4,
+      string('83 d85544cdcccc3d d85444662eff7b da00010000 42cd3d'),
+      '[[0.1],[0.1,65504.0],[0.1]]',
+    ],
+    [4, string(TYPED), '[[1,2],[-2],[0.00001526],[1.5],[1.5],[9223372036854775807]]'],
   ])(
     'is read in version %i, and is rejected or still valid when corrupted',
     async (version, parts, text) => {

@@ -108,13 +108,13 @@ test("an RDB file has RediSearch's layout, and index data of a later version is 
   ).server.close();
   const hex = (text: string) => text.replaceAll(' ', '');
   const index = hex(
-    'f7 817edfe29dd7b1d019 0201 0201 05026900 024053 0201 05026e00 0200 0202 0200 0281ffffffffffffffff' +
-      '05054841534800 0201 050100 0200 0200 0200 0200 04000000000000f03f 0200 0200 0200 0200 00',
+    'f7 817edfe29dd7b1d015 0201 0201 05026900 024053 0201 05026e00 0200 0202 0200 0281ffffffffffffffff' +
+      '05054841534800 0201 050100 0200 0200 0200 0200 04000000000000f03f 0200 0200 0200 00',
   );
   const dump = readFileSync(file, 'hex');
   expect(dump).toContain(index);
   expect(dump).toContain(hex('81b6b89eb72a5ed001 0201 05026100 04000000000000f03f 050100 00'));
-  const later = index.replace('d019', 'd063');
+  const later = index.replace('d015', 'd063');
   writeFileSync(file, dump.replace(index, later), 'hex');
   expect(await (await start(options, ['SAVE'])).ask('FT._LIST')).toBe('[]');
   expect(readFileSync(file, 'hex')).toContain(later);

@@ -175,10 +175,10 @@ test("a DUMP payload has Redis's layout, byte for byte", async () => {
     'TS.MADD k 1000 1 k 2000 2 k 3000 2 k 4010 3.5',
   );
   const parts = [
-    '07 81 4d20c1f9360f1009',
+    '07 81 4d20c1f9360f1007',
     '05016b 0200 0230 0202', // name, retention, chunk size, encoding
     '024faa 040000000000000c40 0204', // the last sample, their number
-    '0201 0200 0200 040000000000000000', // policy, source, IGNORE
+    '0201 0200', // policy, source
     '0201 050161 050162 0200 0201', // labels, rules, chunks
     '0230 0204 023f 02813ff0000000000000 0243e8', // bytes, samples, bits, the first sample
     '024faa 0243f2 0281400c000000000000 020c 0232', // time, step, value, window
@@ -186,6 +186,26 @@ test("a DUMP payload has Redis's layout, byte for byte", async () => {
   ];
   const { bytes } = (await client.send('DUMP', 'k')) as { bytes: Buffer };
   expect(bytes.subarray(0, -10).toString('hex')).toBe(parts.join('').replaceAll(' ', ''));
+});
+
+test.each([
+  [7, 'TS.CREATE k,TS.CREATERULE k d AGGREGATION max 10'],
+  [7, 'TS.CREATE k,TS.CREATERULE k d AGGREGATION first 10,TS.ADD k 1 1'],
+  [7, 'TS.ADD k 1 nan,TS.ADD k 2 1,TS.DEL k 1 1'],
+  [7, 'TS.ADD k 1 nan,TS.ADD k 1 1 ON_DUPLICATE LAST'],
+  [7, 'TS.ADD k 1 nan ENCODING UNCOMPRESSED,TS.ADD k 1 1 ON_DUPLICATE LAST'],
+  [8, 'TS.CREATE k IGNORE 5 0'],
+  [8, 'TS.CREATE k IGNORE 0 0.5'],
+  [9, 'TS.ADD k 1 nan,TS.ADD k 2 1'],
+  [9, 'TS.CREATE k,TS.CREATERULE k d AGGREGATION countall 10'],
+])('a series is saved in version %i after %s', async (version, lines) => {
+  const client = await start({ dir: opened.folder() });
+  await run(client, 'TS.CREATE d', ...lines.split(','));
+  const dump = async () => ((await client.send('DUMP', 'k')) as { bytes: Buffer }).bytes;
+  const before = await dump();
+  expect(before[9]).toBe(version);
+  expect(await run(client, 'DEBUG RELOAD')).toBe('+OK');
+  expect(await dump()).toEqual(before);
 });
 
 test.each([

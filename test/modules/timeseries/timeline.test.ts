@@ -112,3 +112,22 @@ test('retention frees whole chunks', () => {
   expect(timeline.chunks).toHaveLength(4);
   expect(query(timeline, '- + COUNT 1')).toEqual([[979, 979]]);
 });
+
+test.each(ENCODINGS)(
+  'a query of %s chunks sees none of the writes between its steps',
+  (encoding) => {
+    const below = seeded(1);
+    for (let round = 0; round < 8; round++) {
+      const timeline = timelineOf(encoding, 128);
+      for (let time = 0; time < 1200; time += 2) timeline.set(time, time);
+      const line = ['- +', '101 1195 AGGREGATION twa 4'][round % 2];
+      const expected = query(timeline, line);
+      const write = () => {
+        if (below(2)) timeline.delete(timeline.chunks.at(-1)!.firstTime, 9999);
+        timeline.set(Math.max(0, Number(timeline.lastTime)) + below(2), -1);
+        timeline.set(100, -1);
+      };
+      expect(query(timeline, line, 1, write)).toEqual(expected);
+    }
+  },
+);

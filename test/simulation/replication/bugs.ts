@@ -26,6 +26,11 @@ export const replicationBugs: Readonly<Record<string, Bug>> = {
     };
   },
 
+  /** A promoted replica continues under its master's replication ID. */
+  promotionKeepsId({ server }) {
+    server.replication.history.shift = () => {};
+  },
+
   /** A replica acknowledges data that it has not received. */
   ackBeforeApply({ server }) {
     const { history } = server.replication;

@@ -27,12 +27,22 @@ describeUi('browsing keys', (ui) => {
   const branch = (prefix: string) => ui.page.locator(`summary:has(code:text-is("${prefix}"))`);
   const keyTotal = () => ui.everywhere('DBSIZE').reduce((sum: number, n) => sum + Number(n), 0);
 
+  if (!ui.isCluster)
+    it('switches to another database that holds keys', async () => {
+      ui.call('SET', 'elsewhere', 1);
+      ui.call('MOVE', 'elsewhere', 12);
+      await ui.open('#keys');
+      await button('db12 (1)').click();
+      await button('elsewhere').waitFor();
+    });
+
   it('counts all keys, loads a branch, and finds by substring, name, pattern and type', async () => {
     const { page } = ui;
     populate();
     ui.call('SET', 'odd[1]', '{"id":12345678901234567890,"tags":[]}');
     await ui.open('#keys');
     await text('3,279 keys found.');
+    await button('db0 (3,279)').waitFor();
     expect(await page.locator('summary').allInnerTexts()).toEqual([
       `${MARKUP}: 5`,
       'cache: 240',

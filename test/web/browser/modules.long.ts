@@ -108,6 +108,7 @@ describeUi('the views of module types', (ui) => {
     const plot = view().locator('.u-over');
     await plot.hover({ position: { x: 100, y: 50 } });
     await shows(/avg per 5 min: \d\d/);
+    await shows(/■ min: \d\d.*■ max: \d\d/s);
     await ui.page.mouse.down();
     await plot.hover({ position: { x: 130, y: 50 } });
     await plot.hover({ position: { x: 160, y: 50 } });

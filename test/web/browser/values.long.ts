@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
+import { Packr, pack } from 'msgpackr';
 import { expect, it } from 'vitest';
 import { describeUi, MARKUP } from './harness.js';
 
@@ -46,7 +47,8 @@ describeUi('the value panel', (ui) => {
     await see(`"html": "${MARKUP}"`);
     await ui.look('value-gzip');
     await panel().getByLabel('Decompress').click();
-    await see(compressed.toString('hex'));
+    const dump = await panel().locator('.dump').innerText();
+    expect(dump.replace(/^\w+|\|.*|\s/gm, '')).toBe(compressed.toString('hex'));
     const long = `${'word '.repeat(60_000)}THE END`;
     await show('SET', long);
     await press('Next');
@@ -65,6 +67,98 @@ describeUi('the value panel', (ui) => {
     ui.call('SET', 'hidden', 1);
     await ui.openKey('hidden');
     await see('NOPERM');
+  });
+
+  it('decodes msgpack, dumps other bytes, and shows dates and whole field names', async () => {
+    await start();
+    const content = () => panel().locator('.content').innerText();
+    // From Python: {1: 2**64 - 1, 'min': -2**63, 'raw': b'\xff', 'x': ExtType(5, b'a'), 'at': Timestamp(1)}
+    const python =
+      '8501cfffffffffffffffffa36d696ed38000000000000000a3726177c401ffa178d40561a26174d6ff00000001';
+    await show('SET', Buffer.from(python, 'hex'));
+    expect((await content()).replace(/\s+/g, ' ')).toBe(
+      '{ 1: 18446744073709551615, "min": -9223372036854775808, "raw": 0xff, "x": ext(5, 0x61), "at": 1970-01-01T00:00:01.000Z }',
+    );
+    await panel().getByLabel('Decode msgpack').click();
+    await see('00000000  85 01 cf ff ff ff ff ff ff ff ff a3 6d 69 6e d3  |............min.|');
+    await ui.look('value-hex');
+    const job = {
+      data: JSON.stringify({ text: 'word '.repeat(60), sent: 1_700_000_000 }),
+      stacktrace: 'Error: timeout '.repeat(30),
+      processedOn: 1_700_000_000_123,
+      opts: pack({ html: MARKUP }),
+      records: new Packr().pack([1, 2, 3, 4, 5].map((n) => ({ n }))),
+      ambiguous: Buffer.from('93010203', 'hex'),
+      trailing: Buffer.from('81a1610100', 'hex'),
+      invalid: Buffer.from('81a161c1', 'hex'),
+    };
+    const lua = "redis.call('HSET', KEYS[1], 'lua', cmsgpack.pack({delay = 1.5}))";
+    await show('HSET', ...Object.entries(job).flat());
+    ui.serverOf(KEY).call('EVAL', lua, 1, KEY);
+    await press('Refresh');
+    for (const text of ['"delay": 1.5', `"html": "${MARKUP}"`, '"n": 5']) await see(text);
+    expect(await panel().locator('.hex').allInnerTexts()).toEqual([
+      '93010203',
+      '81a1610100',
+      '81a161c1',
+    ]);
+    const date = (field: string) => row(field).locator('[data-date]').getAttribute('data-date');
+    expect(await date('processedOn')).toBe('2023-11-14 22:13:20.123 UTC');
+    expect(await date('sent')).toBe('2023-11-14 22:13:20 UTC');
+    await ui.look('value-job');
+    await ui.page.setViewportSize({ width: 1440, height: 900 });
+    const height = async (name: string) =>
+      (await panel().getByText(name, { exact: true }).boundingBox())!.height;
+    expect(await height('processedOn')).toBe(await height('lua'));
+    await press(/^Open/, row('ambiguous'));
+    await expanded().getByLabel('Decode msgpack').click();
+    await see('[ 1, 2, 3 ]');
+  });
+
+  it('searches a hash, and refreshes it without losing the search, the position or an edit', async () => {
+    ui.allowWrites();
+    await ui.loginWith('~key:*', '+@all');
+    await ui.page.clock.install();
+    await start();
+    const search = async (text: string) => {
+      await panel().getByLabel('Search in this key').fill(text);
+      await press('Search');
+    };
+    const refreshesTo = (text: string) =>
+      expect
+        .poll(() => ui.page.clock.fastForward(1000).then(() => panel().innerText()), {
+          timeout: 30_000,
+        })
+        .toContain(text);
+    await show('HSET', ...Array.from({ length: 5000 }, (_, i) => [`f${i}.`, `v${i}`]).flat());
+    await search('v');
+    await see(/^Incomplete: \d+ matches/);
+    await search('99.');
+    await see('50 matches for "99." in the whole key');
+    const table = panel().locator('.elements');
+    await table.evaluate((box) => box.scrollTo(0, 300));
+    await panel().getByLabel('Auto-refresh').check();
+    ui.call('HSET', KEY, '99.', MARKUP);
+    await refreshesTo('51 matches');
+    expect(await table.evaluate((box) => box.scrollTop)).toBe(300);
+    await press('Edit', row('f4999.'));
+    await expanded().getByLabel('Value').fill('mine');
+    ui.call('HDEL', KEY, '99.');
+    await refreshesTo('Paused');
+    await ui.look('value-search');
+    await press('Save');
+    await row('mine').waitFor();
+    ui.call('HSET', KEY, 'f99.', 'restored');
+    const age =
+      "redis.call('RESTORE', KEYS[1], 0, redis.call('DUMP', KEYS[1]), 'REPLACE', 'IDLETIME', 5000)";
+    ui.serverOf(KEY).call('EVAL', age, 1, KEY);
+    await refreshesTo('restored');
+    expect(ui.serverOf(KEY).call('OBJECT', 'IDLETIME', KEY)).toBeGreaterThan(4000);
+    ui.call('DEL', KEY);
+    await refreshesTo('There is no such key');
+    ui.everywhere('ACL', 'SETUSER', 'limited', '-client|no-touch');
+    await refreshesTo('NOPERM');
+    expect(await panel().getByLabel('Auto-refresh').isChecked()).toBe(false);
   });
 
   it('orders and pages leaderboards and streams, and shows GEO coordinates', async () => {

@@ -62,23 +62,26 @@ function checkCoverage({ manager, nodes }: Topology): boolean {
   return isCovered;
 }
 
-/** A master counts as an owner if it claims the slot or has keys in it. */
-async function checkOwners({ manager, masters }: Topology): Promise<boolean> {
+async function checkOwners(topology: Topology): Promise<boolean> {
+  const { manager } = topology;
   manager.print('>>> Check for multiple slot owners...');
+  const shared = await sharedSlots(topology);
+  for (const [slot, owners] of shared)
+    manager.print(
+      [`[WARNING] Slot ${slot} has ${owners.length} owners:`, ...owners].join('\n    '),
+    );
+  if (shared.size === 0) manager.print('[OK] No multiple owners found.');
+  return shared.size === 0;
+}
+
+/** The slots that several masters claim or have keys in, with their addresses. */
+export async function sharedSlots({ masters }: Topology): Promise<Map<number, string[]>> {
   const all = slotsBetween(0, SLOT_COUNT - 1);
   const owners = all.map((): string[] => []);
   for (const node of masters) {
     const claimed = new Set(node.slots);
-    const holds = await Promise.all(
-      all.map((slot) => claimed.has(slot) || node.command('CLUSTER', 'COUNTKEYSINSLOT', slot)),
-    );
-    for (const slot of all) if (holds[slot]) owners[slot]!.push(`    ${node.address}`);
+    const counts = await node.keyCounts(all);
+    for (const slot of all) if (claimed.has(slot) || counts[slot]) owners[slot]!.push(node.address);
   }
-  const shared = all.filter((slot) => owners[slot]!.length > 1);
-  for (const slot of shared)
-    manager.print(
-      `[WARNING] Slot ${slot} has ${owners[slot]!.length} owners:\n${owners[slot]!.join('\n')}`,
-    );
-  if (shared.length === 0) manager.print('[OK] No multiple owners found.');
-  return shared.length === 0;
+  return new Map([...owners.entries()].filter(([, addresses]) => addresses.length > 1));
 }

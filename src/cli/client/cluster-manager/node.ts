@@ -5,7 +5,7 @@ import { infoField, parseInfo } from '../../../web/info-text.js';
 import { UsageError } from '../../usage-error.js';
 import { openConnection } from '../connection.js';
 import { ClusterFailure, type Manager } from './manager.js';
-import { type Address, type NodeEntry, parseNodes, slotRanges } from './nodes-table.js';
+import { type Address, type NodeEntry, parseNodes, rangesText } from './nodes-table.js';
 
 /** A node has replied with an error, or its connection has ended. */
 export class NodeError extends ClusterFailure {
@@ -72,6 +72,27 @@ export class ManagedNode {
     this.self = this.entries.find(({ flags }) => flags.includes('myself'))!;
   }
 
+  /** Selects each database that has keys in turn. With `cluster-databases`, a slot spans several. */
+  async inEachDatabase(visit: (db: number) => Promise<void>): Promise<void> {
+    const keyspace = String(await this.command('INFO', 'keyspace'));
+    const others = [...keyspace.matchAll(/^db([1-9]\d*):/gm)].map(([, db]) => Number(db));
+    await visit(0);
+    for (const db of others) {
+      await this.command('SELECT', db);
+      await visit(db);
+      await this.command('SELECT', 0);
+    }
+  }
+
+  async keyCounts(slots: readonly number[]): Promise<number[]> {
+    const totals = slots.map(() => 0);
+    await this.inEachDatabase(async () => {
+      const counts = slots.map((slot) => this.command('CLUSTER', 'COUNTKEYSINSLOT', slot));
+      for (const [i, count] of (await Promise.all(counts)).entries()) totals[i]! += Number(count);
+    });
+    return totals;
+  }
+
   /** @throws ClusterFailure if the node has keys or knows other nodes */
   async requireEmpty(): Promise<void> {
     const keyspace = String(await this.command('INFO', 'keyspace'));
@@ -95,12 +116,9 @@ export class ManagedNode {
   /** The node's paragraph in the output of `check`. */
   describe(replicaCount: number, indent = ''): string {
     const { flags, masterId, slots } = this.self;
-    const ranges = slotRanges(slots).map(([from, to]) =>
-      from === to ? `[${from}]` : `[${from}-${to}]`,
-    );
     const lines = [
       `${this.isMaster ? 'M' : 'S'}: ${this.id} ${this.address}`,
-      `   slots:${ranges} (${slots.length} slots) ${flags.filter((flag) => flag !== 'myself')}`,
+      `   slots:${rangesText(slots)} (${slots.length} slots) ${flags.filter((flag) => flag !== 'myself')}`,
     ];
     if (masterId !== undefined) lines.push(`   replicates ${masterId}`);
     else if (replicaCount > 0) lines.push(`   ${replicaCount} additional replica(s)`);

@@ -10,6 +10,7 @@ export interface NodeEntry extends Address {
   readonly busPort: number;
   readonly flags: readonly string[];
   readonly masterId: string | undefined;
+  readonly epoch: number;
   readonly isConnected: boolean;
   /** In ascending order. */
   slots: readonly number[];
@@ -28,7 +29,8 @@ export function parseNodes(text: string): NodeEntry[] {
 }
 
 function parseLine(line: string): NodeEntry {
-  const [id = '', address = '', flags = '', master, , , , linkState, ...slots] = line.split(' ');
+  const [id = '', address = '', flags = '', master, , , epoch, linkState, ...slots] =
+    line.split(' ');
   const open = (arrow: string) =>
     slots.filter((word) => word.includes(arrow)).map((word) => Number.parseInt(word.slice(1), 10));
   return {
@@ -37,6 +39,7 @@ function parseLine(line: string): NodeEntry {
     busPort: Number(/@(\d+)/.exec(address)?.[1]),
     flags: flags.split(','),
     masterId: master === '-' ? undefined : master,
+    epoch: Number(epoch),
     isConnected: linkState === 'connected',
     slots: slots.filter((word) => /^\d/.test(word)).flatMap(expandRange),
     migrating: open('->-'),
@@ -51,6 +54,12 @@ function expandRange(range: string): number[] {
 
 export function slotsBetween(first: number, last: number): number[] {
   return Array.from({ length: last - first + 1 }, (_, i) => first + i);
+}
+
+export function rangesText(slots: readonly number[]): string {
+  return slotRanges(slots)
+    .map(([from, to]) => (from === to ? `[${from}]` : `[${from}-${to}]`))
+    .join();
 }
 
 /** @param slots in ascending order */

@@ -8,6 +8,7 @@ import { formatReply } from '../redis-format.js';
 import type { Stdio } from '../stdio.js';
 import { checkCluster, showInfo } from './check.js';
 import { create } from './create.js';
+import { fix } from './fix.js';
 import { ClusterFailure, Manager } from './manager.js';
 import { addNode, deleteNode } from './membership.js';
 import { rebalance } from './rebalance.js';
@@ -46,6 +47,17 @@ const SUBCOMMANDS: ReadonlyMap<string, Subcommand> = new Map<string, Subcommand>
     ),
   ],
   ['info', onCluster([], (topology) => showInfo(topology).then(() => true))],
+  [
+    'fix',
+    onCluster(
+      [
+        '--cluster-search-multiple-owners',
+        '--cluster-fix-with-unreachable-masters',
+        ...MIGRATION_OPTIONS,
+      ],
+      fix,
+    ),
+  ],
   [
     'reshard',
     onCluster(
@@ -96,7 +108,7 @@ const SUBCOMMANDS: ReadonlyMap<string, Subcommand> = new Map<string, Subcommand>
 export async function runClusterManager(options: ClientOptions, stdio: Stdio): Promise<number> {
   const { cluster, command: args } = options;
   const subcommand = SUBCOMMANDS.get(cluster.subcommand);
-  if (/^(fix|set-timeout|import|backup)$/.test(cluster.subcommand))
+  if (/^(set-timeout|import|backup)$/.test(cluster.subcommand))
     throw new UsageError(`respd's client does not support --cluster ${cluster.subcommand}.`);
   if (subcommand === undefined) throw new UsageError('Unknown --cluster subcommand');
   if (args.length < subcommand.minArgs || args.length > (subcommand.maxArgs ?? args.length))

@@ -8,7 +8,6 @@
  * current slot, so that no slot is left open.
  */
 import { performance } from 'node:perf_hooks';
-import { optional } from '../../../server/network/link.js';
 import { ProgressBar } from '../../../text/progress-bar.js';
 import { quoteBytes } from '../../../text/quote.js';
 import { ClusterFailure } from './manager.js';
@@ -71,24 +70,9 @@ async function moveSlot(
   onKeys: (count: number) => void,
 ): Promise<void> {
   const { slot, source, target } = move;
-  const { keysPerMigrate } = topology.manager.settings;
   await target.command('CLUSTER', 'SETSLOT', slot, 'IMPORTING', source.id);
   await source.command('CLUSTER', 'SETSLOT', slot, 'MIGRATING', target.id);
-  for (const db of await databasesWithKeys(source)) {
-    if (db !== 0) await source.command('SELECT', db);
-    for (;;) {
-      const keys = (await source.command(
-        'CLUSTER',
-        'GETKEYSINSLOT',
-        slot,
-        keysPerMigrate,
-      )) as Buffer[];
-      if (keys.length === 0) break;
-      await migrate(topology, move, db, keys);
-      onKeys(keys.length);
-    }
-    if (db !== 0) await source.command('SELECT', 0);
-  }
+  await moveKeys(topology, move, onKeys);
   const assign = (node: ManagedNode) => node.command('CLUSTER', 'SETSLOT', slot, 'NODE', target.id);
   // A master that has lost its last slot may have become a replica, and then refuses SETSLOT.
   const inform = (node: ManagedNode) =>
@@ -102,10 +86,22 @@ async function moveSlot(
   );
 }
 
-/** With `cluster-databases`, a slot has keys in several databases. */
-async function databasesWithKeys(node: ManagedNode): Promise<number[]> {
-  const keyspace = String(await node.command('INFO', 'keyspace'));
-  return [...keyspace.matchAll(/^db(\d+):/gm)].map(([, db]) => Number(db));
+/** Empties the slot on the source, where it must be open. */
+export function moveKeys(
+  topology: Topology,
+  move: SlotMove,
+  onKeys?: (count: number) => void,
+): Promise<void> {
+  const { slot, source } = move;
+  const batch = topology.manager.settings.keysPerMigrate;
+  return source.inEachDatabase(async (db) => {
+    for (;;) {
+      const keys = (await source.command('CLUSTER', 'GETKEYSINSLOT', slot, batch)) as Buffer[];
+      if (keys.length === 0) return;
+      await migrate(topology, move, db, keys);
+      onKeys?.(keys.length);
+    }
+  });
 }
 
 async function migrate(
@@ -149,8 +145,11 @@ async function requireEqualValues(
   const different: string[] = [];
   if (db !== 0) await target.command('SELECT', db);
   for (const key of keys) {
-    // The source redirects for a key that MIGRATE has already moved.
-    const ours = await optional(source.link.command('DUMP', key));
+    await source.command('ASKING');
+    const ours = await source.command('DUMP', key).catch((error: NodeError) => {
+      // The source redirects for a key that MIGRATE has already moved.
+      if (!error.reason.startsWith('ASK ')) throw error;
+    });
     await target.command('ASKING');
     const theirs = await target.command('DUMP', key);
     if (ours instanceof Buffer && theirs instanceof Buffer && !ours.equals(theirs))

@@ -94,12 +94,16 @@ export class Topology {
     return new Set(views).size === 1;
   }
 
+  async refresh(): Promise<void> {
+    await Promise.all(this.nodes.map((node) => node.refresh()));
+  }
+
   /** Waits until the nodes agree about the slots, and `isReady` holds. */
   async waitForAgreement(isReady = () => true): Promise<void> {
-    const { manager, nodes } = this;
+    const { manager } = this;
     manager.print('Waiting for the cluster to join');
     for (let polls = 1; ; polls++) {
-      await Promise.all(nodes.map((node) => node.refresh()));
+      await this.refresh();
       if (this.isConsistent && isReady()) break;
       if (polls % POLLS_PER_DOT === 0) manager.write('.');
       if (polls % POLLS_PER_WARNING === 0) this.warnOfMissingLinks();

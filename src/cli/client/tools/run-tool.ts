@@ -3,6 +3,8 @@ import type { ClientOptions, Mode } from '../client-options.js';
 import { openConnection } from '../connection.js';
 import type { Stdio } from '../stdio.js';
 import { findBigKeys } from './big-keys.js';
+import { findHotKeys } from './hot-keys.js';
+import { showKeyStatistics } from './key-stats.js';
 import { measureLatency, showStatistics } from './monitoring.js';
 import { pipe } from './pipe.js';
 import { downloadRdb } from './rdb.js';
@@ -15,6 +17,8 @@ const TOOLS: Readonly<Record<Exclude<Mode, 'cluster'>, Tool>> = {
   rdb: downloadRdb,
   bigkeys: findBigKeys,
   memkeys: findBigKeys,
+  hotkeys: findHotKeys,
+  keystats: showKeyStatistics,
   stat: showStatistics,
   latency: measureLatency,
 };

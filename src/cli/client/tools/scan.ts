@@ -7,14 +7,17 @@ import type { ToolContext } from './tool.js';
 
 const LINE_END = Buffer.from('\n');
 
-/** Yields the keys of each SCAN reply. */
-export async function* scanBatches({ link, options }: ToolContext): AsyncGenerator<Buffer[]> {
+/** Yields each SCAN reply. */
+export async function* scanBatches(
+  { link, options }: ToolContext,
+  start = '0',
+): AsyncGenerator<{ cursor: string; keys: Buffer[] }> {
   const { hasQuotedPattern, pattern, scanCount } = options;
   const filter =
     pattern === undefined
       ? []
       : ['MATCH', hasQuotedPattern ? unquoted(Buffer.from(pattern)) : pattern];
-  let cursor = '0';
+  let cursor = start;
   do {
     const reply = await link
       .command('SCAN', cursor, ...filter, 'COUNT', scanCount)
@@ -23,7 +26,7 @@ export async function* scanBatches({ link, options }: ToolContext): AsyncGenerat
       });
     const [next, keys] = reply as [Buffer, Buffer[]];
     cursor = String(next);
-    yield keys;
+    yield { cursor, keys };
   } while (cursor !== '0');
 }
 
@@ -31,7 +34,7 @@ export async function listKeys(context: ToolContext): Promise<number> {
   const { options, stdio } = context;
   const shown = (key: Buffer) =>
     options.format === 'readable' ? Buffer.from(quoteBytes(key)) : key;
-  for await (const keys of scanBatches(context)) {
+  for await (const { keys } of scanBatches(context)) {
     if (keys.length > 0)
       stdio.stdout.write(Buffer.concat(keys.flatMap((key) => [shown(key), LINE_END])));
     await pause(stdio, options.intervalMs);

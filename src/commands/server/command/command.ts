@@ -52,6 +52,7 @@ export const command: CommandSpec = {
   complexity: 'O(N) for N commands in the command table.',
   arity: -1,
   flags: ['loading', 'stale', 'sentinel'],
+  traits: ['Handshake'],
   categories: ['connection'],
   tips: ['nondeterministic_output_order'],
   reply: { arrayOf: 'any' },

@@ -13,7 +13,7 @@ import type { CommandSpec } from '../../../server/api/command.js';
 import { globMatch } from '../../../text/glob.js';
 import { answerWith } from '../../answer.js';
 import { badSubcommand } from '../../bad-subcommand.js';
-import { debugClusterLink, debugDropPackets } from '../../cluster/debug.js';
+import { debugClusterLink, debugDropPackets, debugInternalSecret } from '../../cluster/debug.js';
 import { isShared, SHARED_REFCOUNT } from '../../keys/object.js';
 import {
   debugListpack,
@@ -87,6 +87,7 @@ const SUBCOMMANDS: ReadonlyMap<string, Subcommand> = new Map([
   ['change-repl-id', exactly(2, debugChangeId)],
   ['clusterlink', exactly(5, debugClusterLink)],
   ['drop-cluster-packet-filter', exactly(3, debugDropPackets)],
+  ['internal_secret', exactly(2, debugInternalSecret)],
   ['segfault', atLeast(2, ({ server }) => server.debug.crash(SEGFAULT))],
   ['panic', atLeast(2, panic)],
   ['assert', atLeast(2, ({ server }) => server.debug.crash(ASSERTION))],
@@ -265,7 +266,7 @@ function panic({ server }: Call): void {
 /** Redis re-executes itself. respd cannot, so it replies as Redis does when that fails. */
 function restart({ args, server }: Call): void {
   if (args.count > 2) args.int(2);
-  server.log.warning('DEBUG RESTART: a process of Node.js cannot start itself anew.');
+  server.log.warning('DEBUG RESTART: respd cannot restart its own process.');
   throw CANNOT_RESTART;
 }
 

@@ -5,10 +5,22 @@ import type { Work } from '../../../datastructs/work.js';
 import { atOnce } from '../../../datastructs/work.js';
 import type { ModuleValue } from '../../../keyspace/module/module-value.js';
 
+/** Numbers are hashed in batches of this many characters, because each call into OpenSSL is slow. */
+const PENDING_MAX = 4096;
+
 export function moduleHash(value: ModuleValue): Buffer {
   const hash = createHash('sha1').update(value.typeName);
-  const number = (n: number | bigint) => void hash.update(`${n},`);
-  const string = (bytes: Uint8Array) => void hash.update(`${bytes.length}:`).update(bytes);
+  let pending = '';
+  function number(n: number | bigint): void {
+    pending += `${n},`;
+    if (pending.length < PENDING_MAX) return;
+    hash.update(pending);
+    pending = '';
+  }
+  function string(bytes: Uint8Array): void {
+    hash.update(`${pending}${bytes.length}:`).update(bytes);
+    pending = '';
+  }
   function* longString(bytes: Uint8Array): Work {
     yield string(bytes);
   }
@@ -22,5 +34,5 @@ export function moduleHash(value: ModuleValue): Buffer {
     isFull: false,
   });
   atOnce(steps);
-  return hash.digest();
+  return hash.update(pending).digest();
 }

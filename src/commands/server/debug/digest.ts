@@ -16,13 +16,14 @@ export class Digest {
   /** Adds data or another digest, independently of order. */
   add(data: Uint8Array | Digest): void {
     const hash = sha1(data instanceof Digest ? data.bytes : data);
-    for (let i = 0; i < SIZE; i++) this.bytes[i]! ^= hash[i]!;
+    for (let i = 0; i < SIZE; i++) this.bytes[i]! ^= hash.charCodeAt(i);
   }
 
   /** Adds data so that the result depends on the order. */
   mix(data: Uint8Array): void {
     this.add(data);
-    sha1(this.bytes).copy(this.bytes);
+    const hash = sha1(this.bytes);
+    for (let i = 0; i < SIZE; i++) this.bytes[i] = hash.charCodeAt(i);
   }
 
   mixNumber(n: number): void {
@@ -39,7 +40,8 @@ export class Digest {
 /** The faster crypto.hash exists since Node.js 20.12. */
 const hasOneShot = typeof crypto.hash === 'function';
 
-function sha1(data: Uint8Array): Buffer {
-  if (hasOneShot) return crypto.hash('sha1', data, 'buffer');
-  return crypto.createHash('sha1').update(data).digest();
+/** @returns the bytes as a latin1 string, since allocating a Buffer takes longer than a short hash */
+function sha1(data: Uint8Array): string {
+  if (hasOneShot) return crypto.hash('sha1', data, 'binary');
+  return crypto.createHash('sha1').update(data).digest('binary');
 }

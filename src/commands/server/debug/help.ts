@@ -26,6 +26,8 @@ export const DEBUG_HELP = helpLines('DEBUG', [
   "    Return the size and load of a database's hash tables.",
   'HTSTATS-KEY <key> [full]',
   "    Like HTSTATS, for the hash table in <key>'s value.",
+  'INTERNAL_SECRET',
+  "    Return a checksum of the random value that the cluster's respd nodes agree on.",
   'LOADAOF',
   '    Delete all keys, then load the AOF.',
   'LOG <message>',

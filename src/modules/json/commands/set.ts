@@ -19,6 +19,7 @@
 
 import { valueChanged } from '../../../commands/declare/lookup.js';
 import { atOnce } from '../../../datastructs/work.js';
+import { ArgCursor } from '../../../resp/arg-cursor.js';
 import { SYNTAX_ERROR } from '../../../resp/errors.js';
 import type { Call } from '../../../server/api/call.js';
 import type { JsonDocument } from '../document.js';
@@ -163,15 +164,14 @@ function assigned(
 }
 
 function parseOptions(call: Call): SetOptions {
-  const { args } = call;
+  const cursor = new ArgCursor(call.args, 4);
   const options = { ...NO_OPTIONS };
-  for (let i = 4; i < args.count; i++) {
-    const word = args.text(i).toUpperCase();
-    if ((word === 'NX' || word === 'XX') && options.condition === undefined)
-      options.condition = word;
-    else if (word === 'FPHA') {
-      checkCount(call, ++i + 1);
-      options.floats = FLOAT_KINDS.get(args.text(i).toUpperCase());
+  while (cursor.hasNext) {
+    if (options.condition === undefined && cursor.take('NX')) options.condition = 'NX';
+    else if (options.condition === undefined && cursor.take('XX')) options.condition = 'XX';
+    else if (cursor.take('FPHA')) {
+      checkCount(call, cursor.at + 1);
+      options.floats = FLOAT_KINDS.get(cursor.text().toUpperCase());
       if (options.floats === undefined) throw BAD_FPHA;
     } else throw SYNTAX_ERROR;
   }

@@ -47,11 +47,12 @@ function hasOnlyNumbers(array: Json): boolean {
 }
 
 /** The decimal with the fewest digits that rounds to the same float of this kind. */
-function shortest(n: number, kind: FloatKind): number {
+export function shortest(n: number, kind: FloatKind): number {
   if (kind.fractionBits === 52) return n;
   const float = rounded(n, kind);
   if (Math.abs(float) >= 2 ** (kind.maxExponent + 1)) throw new JsonError('value out of range');
-  if (float === 0) return float;
+  // Redis prints the integers of the 16-bit kinds in full.
+  if (float === 0 || (kind.fractionBits < 16 && Number.isInteger(float))) return float;
   for (let digits = Math.floor(kind.fractionBits * Math.log10(2)); ; digits++) {
     const short = Number(float.toPrecision(digits));
     if (rounded(short, kind) === float) return short;

@@ -1,12 +1,20 @@
 /** The cursors of FT.AGGREGATE … WITHCURSOR: suspended pipelines that wait for FT.CURSOR READ. */
+
 import type { Work } from '../../../datastructs/work.js';
+import { processHeap } from '../../../platform/heap-gauge.js';
+import { type Claim, OVER_QUERY_BUDGET } from '../../../platform/query-budget.js';
 import { ReplyError } from '../../../resp/reply-error.js';
-import type { Pace } from '../pace.js';
+import type { Budget } from '../budget.js';
 import type { Definition } from '../schema.js';
 import type { Format, Value } from '../value.js';
 import type { Row, Rows } from './rows.js';
 
+/** A claim must be an upper bound, and the size of a cursor is an estimate. */
+const CLAIM_FACTOR = 3;
+
 interface Suspended {
+  readonly claim: Claim;
+  readonly budget: Budget;
   readonly definition: Definition;
   readonly idleMs: number;
   readonly bytes: number;
@@ -45,7 +53,6 @@ export interface ShardCursor extends Suspended {
 
 export interface Cursor extends Suspended {
   readonly rows: Rows;
-  readonly pace: Pace;
   readonly feed?: Feed;
   readonly format: Format;
   /** Present for WITHSORTKEYS. */
@@ -53,8 +60,13 @@ export interface Cursor extends Suspended {
   /** The total that the reply reports for a batch of this many rows. */
   total(rows: number): number;
   count: number;
-  /** The part of `bytes` that belongs to the feed. */
+  /** The part of `bytes` that belongs to the feed and to document copies. */
   readonly fedBytes?: number;
+}
+
+/** @throws ReplyError unless the query budget has room for another cursor */
+export function checkCursorBudget(): void {
+  if (!processHeap.admitsCursor()) throw new ReplyError(OVER_QUERY_BUDGET);
 }
 
 export class Cursors<Kind extends Suspended> {
@@ -74,6 +86,7 @@ export class Cursors<Kind extends Suspended> {
   checkCapacity(definition: Definition, count: number, limit: number): void {
     if (this.countOf(definition) + count > limit)
       throw new ReplyError(`Too many cursors of an index: the limit is ${limit}`);
+    checkCursorBudget();
   }
 
   has(id: number): boolean {
@@ -84,6 +97,10 @@ export class Cursors<Kind extends Suspended> {
   put(cursor: Kind, id = ++this.lastId): number {
     this.idle.set(id, cursor);
     this.bytes += cursor.bytes;
+    const { claim, definition, budget } = cursor;
+    claim.bytes = CLAIM_FACTOR * (cursor.bytes + budget.peakBytes);
+    claim.drop = () => this.take(id, definition);
+    processHeap.queries.add(claim);
     return id;
   }
 
@@ -93,10 +110,24 @@ export class Cursors<Kind extends Suspended> {
     if (cursor?.definition !== definition) return undefined;
     this.idle.delete(id);
     this.bytes -= cursor.bytes;
+    cursor.claim.drop = undefined;
+    processHeap.queries.remove(cursor.claim);
     return cursor;
   }
 
   dropIf(test: (cursor: Kind) => boolean): void {
     for (const [id, cursor] of this.idle) if (test(cursor)) this.take(id, cursor.definition);
+  }
+}
+
+/** Keeps the claim of a cursor that has been taken, while `work` reads it. */
+export function* reading<Result>({ claim }: Suspended, work: Work<Result>): Work<Result> {
+  claim.isPinned = true;
+  processHeap.queries.add(claim);
+  try {
+    return yield* work;
+  } finally {
+    claim.isPinned = false;
+    if (claim.drop === undefined) processHeap.queries.remove(claim);
   }
 }

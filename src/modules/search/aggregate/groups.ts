@@ -3,8 +3,9 @@
  * first rows. In a cluster, each shard groups its own rows, and the coordinator merges the partial groups.
  */
 import type { Work } from '../../../datastructs/work.js';
+import type { Budget } from '../budget.js';
 import { compareOrder, type Order } from '../indexing/doc.js';
-import { best, type Pace } from '../pace.js';
+import { topK } from '../top-k.js';
 import { bytesOf, revived, textOf, type Value } from '../value.js';
 import { type Accumulator, identity, type Reducer } from './reducers.js';
 import { Row, type Rows } from './rows.js';
@@ -42,7 +43,7 @@ export class Groups {
 
   constructor(
     private readonly grouping: Grouping,
-    private readonly pace: Pace,
+    private readonly budget: Budget,
   ) {}
 
   *add(rows: Rows): Work {
@@ -56,7 +57,7 @@ export class Groups {
         const key = keyOf(values);
         for (const accumulator of this.groupAt(key, values, row.order).accumulators)
           accumulator.add(row);
-        if (this.pace.spend(4 + reducers.size + key.length / 8)) yield;
+        if (this.budget.spend(4 + reducers.size + key.length / 8)) yield;
       }
     }
   }
@@ -71,13 +72,13 @@ export class Groups {
         if (accumulator.prune) yield* accumulator.prune();
         for (const piece of accumulator.state()) {
           pieces.push(piece);
-          if (this.pace.spend(2)) yield;
+          if (this.budget.spend(2)) yield;
         }
       }
       const most = Math.max(1, ...states.map(({ length }) => length));
       for (let at = 0; at < most; at += PIECES_AT_ONCE) {
         partials.push([first, values, states.map((all) => all.slice(at, at + PIECES_AT_ONCE))]);
-        if (this.pace.spend(4 + 4 * states.length)) yield;
+        if (this.budget.spend(4 + 4 * states.length)) yield;
       }
     }
     return partials;
@@ -85,20 +86,20 @@ export class Groups {
 
   /** @param partials the `partials` of all shards, one after the other */
   *merge(partials: readonly PartialGroup[]): Work {
-    const { pace } = this;
+    const { budget } = this;
     // One row can be the first of several groups. Those stay in their shard's order.
     const byFirstRow = (a: number, b: number) =>
       compareOrder(partials[a][0], partials[b][0]) || a - b;
-    for (const at of yield* best([...partials.keys()], Infinity, byFirstRow, pace)) {
+    for (const at of yield* topK([...partials.keys()], Infinity, byFirstRow, budget)) {
       const [first, sent, pieces] = partials[at];
       const values = sent.map(revived);
       const { accumulators } = this.groupAt(keyOf(values), values, first);
       for (const [i, accumulator] of accumulators.entries())
         for (const piece of pieces[i]) {
           accumulator.merge(piece);
-          if (pace.spend(8)) yield;
+          if (budget.spend(8)) yield;
         }
-      if (pace.spend(4)) yield;
+      if (budget.spend(4)) yield;
     }
   }
 
@@ -113,16 +114,16 @@ export class Groups {
       }
       for (const [i, name] of [...names, ...reducers.keys()].entries()) row.set(name, values[i]);
       yield row;
-      if (this.pace.spend(4 * values.length)) yield;
+      if (this.budget.spend(4 * values.length)) yield;
     }
   }
 
   private groupAt(key: string, values: Value[], first: Order): Group {
     let group = this.groups.get(key);
     if (group !== undefined) return group;
-    const { grouping, pace } = this;
-    pace.keep(2 * bytesOf(values) + ACCUMULATOR_BYTES * grouping.reducers.size);
-    const accumulators = [...grouping.reducers.values()].map((begin) => begin(pace));
+    const { grouping, budget } = this;
+    budget.keep(2 * bytesOf(values) + ACCUMULATOR_BYTES * grouping.reducers.size);
+    const accumulators = [...grouping.reducers.values()].map((begin) => begin(budget));
     group = { first, values, accumulators };
     this.groups.set(key, group);
     return group;
@@ -133,8 +134,8 @@ function keyOf(values: Value[]): string {
   return identity(values.length === 1 ? values[0] : values);
 }
 
-export function* grouped(rows: Rows, grouping: Grouping, pace: Pace): Rows {
-  const groups = new Groups(grouping, pace);
+export function* grouped(rows: Rows, grouping: Grouping, budget: Budget): Rows {
+  const groups = new Groups(grouping, budget);
   yield* groups.add(rows);
   yield* groups.rows();
 }

@@ -4,8 +4,9 @@
  */
 
 import type { Work } from '../../../datastructs/work.js';
+import type { Budget } from '../budget.js';
 import { compareOrder, type Order } from '../indexing/doc.js';
-import { best, type Pace } from '../pace.js';
+import { topK } from '../top-k.js';
 import { bytesOf, JsonMatches, numberOf, revived, type Value } from '../value.js';
 import { Row, rowOrder, type SortKeys } from './rows.js';
 
@@ -22,7 +23,7 @@ export interface Accumulator<Piece = unknown> {
   result(): Value;
 }
 
-export type Reducer = (pace: Pace) => Accumulator;
+export type Reducer = (budget: Budget) => Accumulator;
 
 type RowPiece = readonly [order: Order, properties: Map<string, Value>];
 
@@ -119,11 +120,12 @@ class DistinctCount implements Accumulator<string> {
 
   constructor(
     private readonly name: string,
-    private readonly pace: Pace,
+    private readonly budget: Budget,
   ) {}
 
   add(row: Row): void {
-    for (const item of itemsOf(row.at(this.name))) this.merge(identity(item));
+    const value = row.at(this.name);
+    if (value !== null) this.merge(identity(value));
   }
 
   state(): Iterable<string> {
@@ -132,7 +134,7 @@ class DistinctCount implements Accumulator<string> {
 
   merge(id: string): void {
     const before = this.identities.size;
-    if (this.identities.add(id).size > before) this.pace.keep(2 * bytesOf(id));
+    if (this.identities.add(id).size > before) this.budget.keep(2 * bytesOf(id));
   }
 
   result(): number {
@@ -150,7 +152,7 @@ class DistinctList implements Accumulator<Listed> {
 
   constructor(
     private readonly name: string,
-    private readonly pace: Pace,
+    private readonly budget: Budget,
   ) {}
 
   add(row: Row): void {
@@ -193,7 +195,7 @@ class DistinctList implements Accumulator<Listed> {
     const all = [...this.entries.values()];
     const byFirstRow = (a: number, b: number) => compareOrder(all[a][1], all[b][1]) || a - b;
     this.list = this.isMerged
-      ? (yield* best([...all.keys()], Infinity, byFirstRow, this.pace)).map((at) => all[at][0])
+      ? (yield* topK([...all.keys()], Infinity, byFirstRow, this.budget)).map((at) => all[at][0])
       : all.map(([item]) => item);
   }
 
@@ -203,7 +205,7 @@ class DistinctList implements Accumulator<Listed> {
 
   private insert(id: string, entry: Listed): void {
     this.entries.set(id, entry);
-    this.pace.keep(2 * bytesOf(entry[0]));
+    this.budget.keep(2 * bytesOf(entry[0]));
   }
 }
 
@@ -217,9 +219,9 @@ export const PLAIN_REDUCERS: Readonly<Record<string, (name: string) => Reducer>>
   MIN: statistic(({ min }) => min),
   MAX: statistic(({ max }) => max),
   STDDEV: statistic(({ count, squares }) => (count < 2 ? 0 : Math.sqrt(squares / (count - 1)))),
-  COUNT_DISTINCT: (name) => (pace) => new DistinctCount(name, pace),
-  COUNT_DISTINCTISH: (name) => (pace) => new DistinctCount(name, pace),
-  TOLIST: (name) => (pace) => new DistinctList(name, pace),
+  COUNT_DISTINCT: (name) => (budget) => new DistinctCount(name, budget),
+  COUNT_DISTINCTISH: (name) => (budget) => new DistinctCount(name, budget),
+  TOLIST: (name) => (budget) => new DistinctList(name, budget),
 };
 
 export class Count implements Accumulator<number> {
@@ -253,20 +255,20 @@ export class Quantile implements Accumulator<number[]> {
   constructor(
     private readonly name: string,
     private readonly part: number,
-    private readonly pace: Pace,
+    private readonly budget: Budget,
   ) {}
 
   add(row: Row): void {
     for (const n of itemsOf(row.at(this.name)).map(numberOf)) {
       if (!Number.isNaN(n)) this.total = this.numbers.push(n);
-      this.pace.keep(Float64Array.BYTES_PER_ELEMENT);
+      this.budget.keep(Float64Array.BYTES_PER_ELEMENT);
     }
   }
 
   *prune(): Work {
     for (const n of this.numbers) {
       this.count(n, 1);
-      if (this.pace.spend(1)) yield;
+      if (this.budget.spend(1)) yield;
     }
   }
 
@@ -288,16 +290,16 @@ export class Quantile implements Accumulator<number[]> {
   }
 
   *finish(): Work {
-    const { counts, numbers, pace } = this;
+    const { counts, numbers, budget } = this;
     let rank = Math.ceil(this.total * this.part) || 1;
-    const least = yield* best(numbers, rank, (a, b) => a - b, pace);
+    const least = yield* topK(numbers, rank, (a, b) => a - b, budget);
     this.quantile = least.at(-1) ?? Number.NaN;
     if (counts === undefined) return;
     for (const n of least) {
       this.quantile = n;
       rank -= counts.get(n)!;
       if (rank <= 0) return;
-      if (pace.spend(1)) yield;
+      if (budget.spend(1)) yield;
     }
   }
 
@@ -310,7 +312,7 @@ export class Quantile implements Accumulator<number[]> {
     this.counts ??= new Map();
     const before = this.counts.get(n) ?? 0;
     this.counts.set(n, before + times);
-    if (before === 0) this.pace.keep(bytesOf(n));
+    if (before === 0) this.budget.keep(bytesOf(n));
     return before === 0;
   }
 }
@@ -322,14 +324,14 @@ export class FirstValue implements Accumulator<RowPiece> {
   constructor(
     private readonly name: string,
     private readonly by: SortKeys,
-    private readonly pace: Pace,
+    private readonly budget: Budget,
   ) {
-    this.compare = by.length > 0 ? rowOrder(by) : undefined;
+    this.compare = by.length > 0 ? rowOrder(by, 1) : undefined;
   }
 
   add(row: Row): void {
     const { compare, first } = this;
-    if (first === undefined) this.pace.keep(row.bytes);
+    if (first === undefined) this.budget.keep(row.bytes);
     if (first === undefined || (compare && compare(row, first) < 0)) this.first = row;
   }
 
@@ -358,7 +360,7 @@ export class RandomSample implements Accumulator<Sample> {
     private readonly name: string,
     private readonly size: number,
     private readonly random: () => number,
-    private readonly pace: Pace,
+    private readonly budget: Budget,
   ) {}
 
   add(row: Row): void {
@@ -366,7 +368,7 @@ export class RandomSample implements Accumulator<Sample> {
     const value = row.at(this.name);
     if (value === null) return;
     const place = this.seen++ < size ? drawn.length : Math.floor(this.random() * this.seen);
-    if (this.seen <= size) this.pace.keep(bytesOf(value));
+    if (this.seen <= size) this.budget.keep(bytesOf(value));
     if (place < size) drawn[place] = [row.order, value];
   }
 
@@ -382,7 +384,7 @@ export class RandomSample implements Accumulator<Sample> {
     this.seen += seen;
     this.drawn = [];
     for (const [, value] of theirs.pool.slice(0, this.size - ours.pool.length))
-      this.pace.keep(bytesOf(value));
+      this.budget.keep(bytesOf(value));
     while (this.drawn.length < Math.min(this.size, this.seen)) {
       const side = random() * (ours.left + theirs.left) < ours.left ? ours : theirs;
       side.left--;
@@ -410,17 +412,17 @@ export class Collect implements Accumulator<RowPiece> {
 
   constructor(
     private readonly collection: Collection,
-    private readonly pace: Pace,
+    private readonly budget: Budget,
   ) {}
 
   add(row: Row): void {
-    this.pace.keep(2 * row.bytes);
+    this.budget.keep(2 * row.bytes);
     this.rows.push(row);
   }
 
   *prune(): Work {
     const { by, count, offset } = this.collection;
-    this.rows = yield* best(this.rows, offset + count, rowOrder(by), this.pace);
+    this.rows = yield* topK(this.rows, offset + count, rowOrder(by), this.budget);
   }
 
   *state(): Iterable<RowPiece> {
@@ -436,7 +438,7 @@ export class Collect implements Accumulator<RowPiece> {
     yield* this.prune();
     for (const row of this.rows.slice(offset)) {
       this.collected.push(names === undefined ? row : picked(row, names));
-      if (this.pace.spend(2 * row.size)) yield;
+      if (this.budget.spend(2 * row.size)) yield;
     }
   }
 

@@ -3,26 +3,17 @@
  * rows from the one before it. Only sorting and grouping buffer rows.
  */
 
-import { firstReached } from '../../../datastructs/binary-search.js';
 import type { Work } from '../../../datastructs/work.js';
+import type { Budget } from '../budget.js';
 import { compareOrder, type Doc, type Order } from '../indexing/doc.js';
-import { best, type Pace } from '../pace.js';
 import type { Plan } from '../query/plan.js';
+import { topK } from '../top-k.js';
 import { bytesOf, revived, sortOrder, type Value } from '../value.js';
 import { type Copied, DocumentCopy } from './document-copy.js';
 
 /** Yields rows, and `undefined` wherever the work may pause. */
 export type Rows = Generator<unknown, void, void>;
 export type SortKeys = { name: string; direction: number }[];
-
-/** Returns the same row if its key is unchanged, else the row of the new version, if that matches. */
-export type Renew = (row: Row) => Row | undefined;
-
-export interface Renewal {
-  readonly renew: Renew;
-  /** Copies what the remaining stages read of a row's document. */
-  readonly copy: (row: Row) => Copied;
-}
 
 const ROW_BYTES = 200;
 /** A top-k sort discards the rows that cannot win after each batch of this many. */
@@ -66,112 +57,54 @@ export class Row extends Map<string, Value> {
   }
 }
 
-export function rowOrder(keys: SortKeys): (a: Row, b: Row) => number {
+/** @param ties the direction in which rows with equal keys keep their order */
+export function rowOrder(
+  keys: SortKeys,
+  ties = keys.at(-1)?.direction ?? 1,
+): (a: Row, b: Row) => number {
   return (a, b) => {
     for (const { name, direction } of keys) {
       const order = sortOrder(a.at(name), b.at(name), direction);
       if (order !== 0) return order;
     }
-    return compareOrder(a.order, b.order) * (keys.at(-1)?.direction ?? 1);
+    return compareOrder(a.order, b.order) * ties;
   };
 }
 
 /** The next `count` rows, or fewer at the end. */
-export function* takeRows(rows: Rows, count: number, pace: Pace): Work<Row[]> {
+export function* takeRows(rows: Rows, count: number, budget: Budget): Work<Row[]> {
   const taken: Row[] = [];
   while (taken.length < count) {
     const { done, value } = rows.next();
     if (done) break;
     if (value instanceof Row) taken.push(value);
-    if (!(value instanceof Row) || pace.hold(value.bytes)) yield;
+    if (!(value instanceof Row) || budget.hold(value.bytes)) yield;
   }
   return taken;
 }
 
-/**
- * Renews sorted rows as they are read. A row that now sorts later waits for its turn, which a merge of shards
- * relies on. A row that now sorts earlier has missed its turn, and is passed on at once.
- */
-export function* renewed(rows: Rows, keys: SortKeys, { copy, renew }: Renewal): Rows {
-  const order = rowOrder(keys);
-  /** In reverse order. */
-  const waiting: Row[] = [];
-  function* place(old: Row, row: Row | undefined): Rows {
-    if (row === undefined || order(row, old) <= 0) yield row;
-    else
-      waiting.splice(
-        firstReached(waiting.length, (i) => order(waiting[i], row) < 0),
-        0,
-        row,
-      );
-    yield;
-  }
-  function* due(next?: Row): Rows {
-    while (waiting.length > 0 && (next === undefined || order(waiting.at(-1)!, next) < 0)) {
-      const old = waiting.pop()!;
-      const row = renew(old);
-      // Otherwise a key that keeps changing would wait forever.
-      if (row !== old) row?.detach(copy);
-      yield* place(old, row);
-    }
-  }
-  for (const old of rows) {
-    if (old instanceof Row) {
-      if (waiting.length > 0) yield* due(old);
-      const row = renew(old);
-      if (row === old) yield row;
-      else yield* place(old, row);
-    } else yield;
-  }
-  yield* due();
-}
-
-/** @param detach renews and detaches a row. It is applied to the winners, before the others are discarded. */
-export function* sorted(
-  rows: Rows,
-  keys: SortKeys,
-  count: number,
-  pace: Pace,
-  detach?: Renew,
-): Rows {
+/** The first `count` rows in sorted order. */
+export function* topRows(rows: Rows, keys: SortKeys, count: number, budget: Budget): Work<Row[]> {
   let kept: Row[] = [];
   const batch = Math.max(count, SORTED_AT_ONCE);
   for (let hasMore = true; hasMore; ) {
-    const more = yield* takeRows(rows, batch, pace);
+    const more = yield* takeRows(rows, batch, budget);
     hasMore = more.length === batch;
-    const all = kept.concat(more);
-    kept = yield* best(all, count, rowOrder(keys), pace);
-    if (detach) kept = yield* detachWinners(all, kept, rowOrder(keys), detach, pace);
-    pace.release();
+    kept = yield* topK(kept.concat(more), count, rowOrder(keys), budget);
+    budget.release();
   }
-  for (const row of kept) {
+  return kept;
+}
+
+export function* streamed(rows: readonly Row[], budget: Budget): Rows {
+  for (const row of rows) {
     yield row;
-    if (pace.spend(1)) yield;
+    if (budget.spend(1)) yield;
   }
 }
 
-/** Chooses the winners again until all are detached. That ends, because a row is renewed at most once. */
-function* detachWinners(
-  rows: Row[],
-  first: Row[],
-  order: (a: Row, b: Row) => number,
-  detach: Renew,
-  pace: Pace,
-): Work<Row[]> {
-  let all = rows;
-  // Detaching more rows each time bounds the number of passes.
-  for (let top = first; ; top = yield* best(all, 2 * top.length, order, pace)) {
-    const changes = new Map<Row, Row | undefined>();
-    for (const row of top) {
-      const current = detach(row);
-      if (current !== row) changes.set(row, current);
-      if (pace.spend(10) || current !== row) yield;
-    }
-    if (changes.size === 0) return top.slice(0, first.length);
-    all = all.flatMap((row) => (changes.has(row) ? (changes.get(row) ?? []) : row));
-    const winners = yield* best(all, first.length, order, pace);
-    if (winners.every(({ doc }) => doc instanceof DocumentCopy)) return winners;
-  }
+export function* sorted(rows: Rows, keys: SortKeys, count: number, budget: Budget): Rows {
+  yield* streamed(yield* topRows(rows, keys, count, budget), budget);
 }
 
 /**
@@ -190,9 +123,14 @@ export function* paged(rows: Rows, start: number, end: number, last: number): Ro
  * @param visit may change the row; returns whether to keep it
  * @param cost the steps that `visit` takes for a small row
  */
-export function* visited(rows: Rows, visit: (row: Row) => boolean, cost: number, pace: Pace): Rows {
+export function* visited(
+  rows: Rows,
+  visit: (row: Row) => boolean,
+  cost: number,
+  budget: Budget,
+): Rows {
   for (const row of rows) {
     if (!(row instanceof Row) || visit(row)) yield row;
-    if (row instanceof Row && pace.spend((cost * row.bytes) / ROW_BYTES)) yield;
+    if (row instanceof Row && budget.spend((cost * row.bytes) / ROW_BYTES)) yield;
   }
 }

@@ -3,20 +3,21 @@
  * runs the first ones on the shards, and the rest on the coordinator (../cluster/aggregate.ts).
  *
  * A row passes from stage to stage without a pause, so they all read the same version of its key. Only a sort
- * holds rows back. If later stages read their documents, it renews the rows whose keys have changed.
+ * holds rows back. If later stages read their documents, it copies those of its page (../query/top.ts).
  */
-import type { Pace } from '../pace.js';
-import { type Copied, copiedBytes } from './document-copy.js';
+import { ReplyError } from '../../../resp/reply-error.js';
+import type { Budget } from '../budget.js';
+import { readTop, SPARE_FACTOR } from '../query/top.js';
+import { type Copied, DocumentCopy } from './document-copy.js';
 import { type Grouping, grouped } from './groups.js';
 import {
   paged,
-  type Renew,
-  type Renewal,
   type Row,
   type Rows,
-  renewed,
+  rowOrder,
   type SortKeys,
   sorted,
+  topRows,
   visited,
 } from './rows.js';
 
@@ -45,62 +46,92 @@ export interface Arrange {
 
 export type Stage = Visit | Arrange | ({ readonly kind: 'group' } & Grouping);
 
-/**
- * A sort for up to this many rows copies their documents as it goes. For more, that would cost too much time
- * and memory, so a row is renewed as it leaves the sort.
- */
-const DETACHED_ROWS_MAX = 100;
+/** The origin of rows whose documents can change. */
+export interface LiveRows {
+  /** Starts again from the first row. */
+  rows(): Rows;
+  /** Returns the same row if its key is unchanged, else the row of the new version, if that matches. */
+  renew(row: Row): Row | undefined;
+  /** Replaces the document of a current row by a copy. @returns false if the key has expired */
+  detach(row: Row, copy: (row: Row) => Copied): boolean;
+}
 
-/**
- * @param renew for input rows whose documents can change
- * @param later the stages that the coordinator will run on the output
- */
+/** Beyond this, a sort copies no more documents, and checks each row as it leaves instead. */
+const COPIED_BYTES_MAX = 64 * 1024 * 1024;
+const MOVED = new ReplyError(
+  'ERR A write has changed the order of a sorted result that is too large to copy. Run the query again, or load fewer rows or fields',
+);
+
+/** @param later the stages that the coordinator will run on the output */
 export function chained(
   input: Rows,
   stages: readonly Stage[],
-  pace: Pace,
-  renew?: Renew,
+  budget: Budget,
+  live?: LiveRows,
   later: readonly Stage[] = [],
 ): Rows {
   return stages.reduce((rows, stage, i) => {
-    if (stage.kind === 'visit') return visited(rows, stage.visit, stage.cost, pace);
-    if (stage.kind === 'group') return grouped(rows, stage, pace);
-    return arranged(rows, stage, pace, renew && renewalAt([...stages, ...later], i, renew));
+    if (stage.kind === 'visit') return visited(rows, stage.visit, stage.cost, budget);
+    if (stage.kind === 'group') return grouped(rows, stage, budget);
+    const { by, end, readsOn, start, total } = stage;
+    const before = stages.slice(0, i);
+    const isLive = live && by.length > 0 && before.every(({ kind }) => kind !== 'group');
+    const copy = isLive && copierFor([...stages.slice(i), ...later]);
+    if (copy) return sortedPage(rows, stage, { before, copy, live }, budget);
+    const counted = visited(rows, () => ++total.rows > 0, 1, budget);
+    const ordered = by.length > 0 ? sorted(counted, by, end, budget) : counted;
+    return paged(ordered, start, end, readsOn ? Infinity : end);
   }, input);
 }
 
-/** Takes a renewed input row through the stages before `at`. @returns undefined if there is no need */
-function renewalAt(stages: readonly Stage[], at: number, renewInput: Renew): Renewal | undefined {
-  const before = stages.slice(0, at);
-  const copy = copierFor(stages.slice(at));
-  if (copy === undefined || before.some(({ kind }) => kind === 'group')) return undefined;
-  const renew: Renew = (old) => {
-    const row = renewInput(old);
+/** A sort whose documents are read by later stages. */
+function* sortedPage(
+  input: Rows,
+  { by, end, start, total }: Arrange,
+  { before, copy, live }: { before: Stage[]; copy: (row: Row) => Copied; live: LiveRows },
+  budget: Budget,
+): Rows {
+  const order = rowOrder(by);
+  const needsCopy = (row: Row) =>
+    !(row.doc instanceof DocumentCopy) && budget.copiedBytes < COPIED_BYTES_MAX;
+  const renew = (old: Row) => {
+    const row = live.renew(old);
     if (row === old || row === undefined) return row;
     return before.every((stage) => stage.kind !== 'visit' || stage.visit(row)) ? row : undefined;
   };
-  return { renew, copy };
-}
-
-function arranged(
-  input: Rows,
-  { by, end, readsOn, start, total }: Arrange,
-  pace: Pace,
-  renewal?: Renewal,
-): Rows {
-  const counted = visited(input, () => ++total.rows > 0, 1, pace);
-  const page = (rows: Rows) => paged(rows, start, end, readsOn ? Infinity : end);
-  if (by.length === 0) return page(counted);
-  if (renewal === undefined) return page(sorted(counted, by, end, pace));
-  const detaches = end <= DETACHED_ROWS_MAX;
-  const renew: Renew = (old) => {
-    const row = renewal.renew(old);
-    if (row === undefined) total.rows--;
-    else if (detaches) pace.keep(copiedBytes(row.detach(renewal.copy)));
-    return row;
+  const read = (old: Row) => {
+    if (!needsCopy(old)) return old;
+    const row = renew(old);
+    if (row && live.detach(row, copy)) return row;
+    total.rows--;
+    return undefined;
   };
-  if (detaches) return page(sorted(counted, by, end, pace, renew));
-  return page(renewed(sorted(counted, by, end, pace), by, { ...renewal, renew }));
+  // What has passed an earlier LIMIT cannot be replaced, so it is copied as it arrives.
+  const isLimited = before.some(({ kind }) => kind === 'arrange');
+  const admit = (row: Row) =>
+    (!isLimited || !needsCopy(row) || live.detach(row, copy)) && ++total.rows > 0;
+  for (let rows = input, kept = end; ; kept = start + (kept - start) * SPARE_FACTOR) {
+    const first = yield* topRows(
+      visited(rows, admit, isLimited ? 10 : 1, budget),
+      by,
+      kept,
+      budget,
+    );
+    const candidates = { items: first.slice(start), hasMore: total.rows > kept, order };
+    const page = yield* readTop(candidates, end - start, read, budget);
+    budget.release();
+    const isCut = isLimited || total.rows > end;
+    for (const old of page ?? []) {
+      const row = renew(old);
+      if (row !== old && (row ? order(row, old) !== 0 : isCut)) throw MOVED;
+      if (row === undefined) total.rows--;
+      yield row;
+      if (budget.spend(1) || row !== old) yield;
+    }
+    if (page !== undefined) return;
+    rows = chained(live.rows(), before, budget);
+    total.rows = budget.copiedBytes = 0;
+  }
 }
 
 /** @returns a function that copies what the stages read of a row's document; undefined if they read nothing */

@@ -9,27 +9,33 @@
  *
  * With WITHCURSOR, rows are sent in batches (row-feed.ts, shard-rows.ts). Groups are always sent at once.
  */
+
 import type { Work } from '../../../datastructs/work.js';
+import { Claim } from '../../../platform/query-budget.js';
 import { ReplyError } from '../../../resp/reply-error.js';
-import type { ShardAnswer } from '../../../server/api/cluster/fan-out.js';
+import type { ShardReply } from '../../../server/api/cluster/fan-out.js';
 import type { Batch, Cursor } from '../aggregate/cursors.js';
+import { copiedBytes } from '../aggregate/document-copy.js';
 import { type Grouping, Groups, type PartialGroup } from '../aggregate/groups.js';
 import { paged, Row, type Rows, rowOrder } from '../aggregate/rows.js';
 import { type Arrange, chained, copierFor, type Stage } from '../aggregate/stages.js';
-import { AggregateCommand } from '../commands/aggregate.js';
-import type { Answer } from '../commands/answers.js';
-import { answerOf, CURSOR_BYTES, nextBatch } from '../commands/cursor.js';
-import type { Request } from '../commands/request.js';
-import { searchOf } from '../part.js';
+import { searchOf } from '../engine/part.js';
+import { AggregateCommand, type NearRow } from '../execution/aggregate.js';
+import { batchReply, CURSOR_BYTES, nextBatch } from '../execution/cursor.js';
+import type { ReplyTree } from '../execution/reply-tree.js';
+import type { Request } from '../execution/request.js';
 import type { Query } from '../query/tree.js';
 import type { Rounds, ShardedCommand } from './rounds.js';
 import { ifReachable, RowFeed } from './row-feed.js';
 import {
   batchesOf,
-  type CursorQuestion,
+  type CursorRequest,
   continueCursor,
   dropShardCursor,
+  receivedRow,
+  type SentRow,
   sendBatch,
+  sentRow,
   shardIdleMs,
 } from './shard-rows.js';
 
@@ -46,7 +52,14 @@ interface Start {
   readonly idleMs: number;
 }
 
-type Question = Start | CursorQuestion;
+type ShardRequest = Start | CursorRequest | { readonly step: 'nearest'; readonly queryId: string };
+
+/** An item of the reply to `nearest`. */
+interface SentNeighbour {
+  readonly key: string;
+  readonly distance: number;
+  readonly sent: SentRow;
+}
 
 interface Halves {
   readonly before: Stage[];
@@ -56,13 +69,13 @@ interface Halves {
   readonly after: Stage[];
 }
 
-export class ShardedAggregate implements ShardedCommand<Question> {
+export class ShardedAggregate implements ShardedCommand<ShardRequest> {
   private readonly command: AggregateCommand;
   private readonly graceMs: number;
 
   constructor(private readonly request: Request) {
     this.command = new AggregateCommand(request);
-    this.graceMs = request.pace.timeoutMs || Infinity;
+    this.graceMs = request.budget.timeoutMs || Infinity;
   }
 
   get query(): Query {
@@ -70,12 +83,18 @@ export class ShardedAggregate implements ShardedCommand<Question> {
   }
 
   /** @returns for `start`, the properties of the pipeline's input, and then partial groups or a batch */
-  *part(question: Question): Work<unknown[]> {
+  *part(shardRequest: ShardRequest): Work<unknown[]> {
     const { command, request } = this;
-    const { call, index, pace } = request;
+    const { call, index, budget } = request;
     const { definition } = index;
-    if (question.step !== 'start') return yield* continueCursor(call, definition, question);
-    const { count, idleMs, queryId } = question;
+    if (shardRequest.step === 'nearest') {
+      dropShardCursor(call, shardRequest.queryId);
+      return (yield* command.nearest()).found.map(
+        ({ distance, row }): SentNeighbour => ({ key: row.doc!.key, distance, sent: sentRow(row) }),
+      );
+    }
+    if (shardRequest.step !== 'start') return yield* continueCursor(call, definition, shardRequest);
+    const { count, idleMs, queryId } = shardRequest;
     // An earlier attempt may have left one.
     dropShardCursor(call, queryId);
     const { departures } = call.server.cluster!.fanOut;
@@ -83,22 +102,31 @@ export class ShardedAggregate implements ShardedCommand<Question> {
     const head: unknown[] = [input.properties];
     const { after, arrange, before, grouping } = this.split(input.properties);
     const stages = arrange ? [...before, { ...arrange, start: 0 }] : before;
-    const rows = chained(input.rows, stages, pace, input.renew, after);
+    const rows = chained(input.rows, stages, budget, input.live, after);
     if (grouping) {
-      const groups = new Groups(grouping, pace);
+      const groups = new Groups(grouping, budget);
       yield* groups.add(rows);
       return head.concat(yield* groups.partials());
     }
     const next = batchesOf(request, rows, copierFor(after), arrange?.total, departures);
-    const bytes = CURSOR_BYTES + input.bytes;
     const idle = { clientIdleMs: idleMs, idleMs: shardIdleMs(call, idleMs), usedMs: 0 };
-    const cursor = { definition, queryId, bytes, next, ...idle };
+    const cursor = {
+      claim: new Claim(),
+      budget,
+      definition,
+      queryId,
+      next,
+      ...idle,
+      get bytes() {
+        return CURSOR_BYTES + input.bytes + budget.copiedBytes;
+      },
+    };
     return head.concat(yield* sendBatch(call, cursor, count));
   }
 
-  *merge(rounds: Rounds<Question>): Work<Answer> {
+  *merge(rounds: Rounds<ShardRequest>): Work<ReplyTree> {
     const { command, graceMs, request } = this;
-    const { call, pace } = request;
+    const { call, budget } = request;
     const { batches } = command;
     const { queryId } = rounds;
     yield* rounds.prepare(this.query, command.addsScores);
@@ -106,11 +134,13 @@ export class ShardedAggregate implements ShardedCommand<Question> {
       ? Math.min(Math.max(batches.count, MIN_BATCH_ROWS), MAX_BATCH_ROWS)
       : Infinity;
     const idleMs = batches?.idleMs ?? Infinity;
-    const answers = yield* this.start(rounds, { step: 'start', queryId, count, idleMs });
-    const halves = this.split(answers[0].items[0] as string[]);
-    const shares = answers.map(({ items, nodeId }) => ({ nodeId, items: items.slice(1) }));
+    const replies = yield* this.start(rounds, { step: 'start', queryId, count, idleMs });
+    const properties = replies[0].items[0] as string[];
+    const halves = this.split(properties);
+    const shares = replies.map(({ items, nodeId }) => ({ nodeId, items: items.slice(1) }));
     let reading: Work<Batch>;
-    if (halves.grouping) reading = nextBatch(call, yield* this.overGroups(halves, shares));
+    if (rounds.hasStaleNeighbours) reading = this.readNearest(rounds, properties);
+    else if (halves.grouping) reading = nextBatch(call, yield* this.overGroups(halves, shares));
     else {
       const feed = new RowFeed(request, { queryId, count, idleMs, graceMs });
       yield* feed.receive(shares);
@@ -119,11 +149,11 @@ export class ShardedAggregate implements ShardedCommand<Question> {
     const batch = yield* reading;
     const { cursors } = searchOf(call);
     rounds.onDiscard = () => cursors.take(batch.id ?? 0, request.index.definition);
-    return yield* answerOf(call, batch, pace);
+    return yield* batchReply(call, batch, budget);
   }
 
   /** If one shard fails, the others' cursors are released, so that a client's retries do not pile them up. */
-  private *start(rounds: Rounds<Question>, start: Start): Work<ShardAnswer<unknown>[]> {
+  private *start(rounds: Rounds<ShardRequest>, start: Start): Work<ShardReply<unknown>[]> {
     try {
       return yield* rounds.ask(() => start);
     } catch (error) {
@@ -132,6 +162,22 @@ export class ShardedAggregate implements ShardedCommand<Question> {
         yield* ifReachable(rounds.ask(() => release));
       throw error;
     }
+  }
+
+  /** Runs the whole pipeline here, on copies of the k nearest documents. */
+  private *readNearest(rounds: Rounds<ShardRequest>, properties: string[]): Work<Batch> {
+    const { command, query } = this;
+    const { budget } = this.request;
+    const shardRequest = { step: 'nearest', queryId: rounds.queryId } as const;
+    const nearest = yield* rounds.askNearest<SentNeighbour>(shardRequest, query.knn!.k);
+    const found: NearRow[] = [];
+    for (const { distance, sent } of nearest) {
+      found.push({ distance, row: receivedRow(sent) });
+      const bytes = copiedBytes(sent[2] ?? {});
+      budget.copiedBytes += bytes;
+      if (budget.hold(bytes)) yield;
+    }
+    return yield* command.firstBatch(command.inputOf({ found, properties }));
   }
 
   private split(properties: string[]): Halves {
@@ -145,27 +191,27 @@ export class ShardedAggregate implements ShardedCommand<Question> {
     return { before, grouping: shared, after };
   }
 
-  private *overGroups({ after, grouping }: Halves, shares: ShardAnswer<unknown>[]): Work<Cursor> {
-    const { pace } = this.request;
-    const groups = new Groups(grouping!, pace);
+  private *overGroups({ after, grouping }: Halves, shares: ShardReply<unknown>[]): Work<Cursor> {
+    const { budget } = this.request;
+    const groups = new Groups(grouping!, budget);
     const partials = ([] as unknown[]).concat(...shares.map(({ items }) => items));
     yield* groups.merge(partials as PartialGroup[]);
-    return this.command.cursorOver(chained(groups.rows(), after, pace), pace.keptBytes);
+    return this.command.cursorOver(chained(groups.rows(), after, budget), budget.keptBytes);
   }
 
   private *readRows(
     { after, arrange }: Halves,
     feed: RowFeed,
-    rounds: Rounds<Question>,
+    rounds: Rounds<ShardRequest>,
   ): Work<Batch> {
-    const { call, pace } = this.request;
+    const { call, budget } = this.request;
     const by = arrange?.by ?? [];
     const { ranks } = rounds;
     const byRank = (a: Row, b: Row) => ranks.get(a.doc!.key)! - ranks.get(b.doc!.key)!;
     const merged = feed.merged(this.query.knn && by.length === 0 ? byRank : rowOrder(by));
-    const rows = chained(arrange ? pageOf(merged, arrange, feed) : merged, after, pace);
+    const rows = chained(arrange ? pageOf(merged, arrange, feed) : merged, after, budget);
     const cursor = { ...this.command.cursorOver(rows, 0), feed };
-    feed.ask = (questionFor) => rounds.ask(questionFor);
+    feed.ask = (requestFor) => rounds.ask(requestFor);
     try {
       return yield* feed.supply(nextBatch(call, cursor));
     } finally {

@@ -1,4 +1,4 @@
-/** Adapts the shared `byRole` to FT.* commands, whose replies are trees (../commands/answers.ts). */
+/** Adapts the shared `byRole` to FT.* commands, whose replies are trees (../execution/reply-tree.ts). */
 import {
   byRole as connect,
   type Gather,
@@ -13,17 +13,17 @@ import {
   firstDifference,
   usedDigests,
 } from '../../../server/api/cluster/used-definitions.js';
-import { cannotBlock } from '../commands/access.js';
-import { type Answer, replyWith } from '../commands/answers.js';
+import { cannotBlock } from '../execution/access.js';
+import { type ReplyTree, replyWith } from '../execution/reply-tree.js';
 
-export type Split<Question> = Halves<Question, Answer>;
+export type Split<ShardRequest> = Halves<ShardRequest, ReplyTree>;
 
 /** A query starts again this often if the nodes have different definitions, as they do during a change. */
 const MAX_CATCH_UPS = 8;
 
 /** @param alone the handler for a node that has all the keys */
-export function byRole<Question>(alone: Handler, split: Split<Question>): Handler {
-  const coordinate = (call: Call, gather: Gather<Question>) =>
+export function byRole<ShardRequest>(alone: Handler, split: Split<ShardRequest>): Handler {
+  const coordinate = (call: Call, gather: Gather<ShardRequest>) =>
     replyWith(call, withCurrentDefinitions(call, split, gather));
   return connect(alone, { part: split.part, coordinate }, cannotBlock);
 }
@@ -32,11 +32,11 @@ export function byRole<Question>(alone: Handler, split: Split<Question>): Handle
  * Coordinates a query, and starts again if this node or a shard has missed a change. The coordinator's own
  * errors, such as an unknown index or field, may have that cause too.
  */
-function* withCurrentDefinitions<Question>(
+function* withCurrentDefinitions<ShardRequest>(
   call: Call,
-  split: Split<Question>,
-  gather: Gather<Question>,
-): Work<Answer> {
+  split: Split<ShardRequest>,
+  gather: Gather<ShardRequest>,
+): Work<ReplyTree> {
   for (let count = 0; ; count++) {
     let hasAsked = false;
     try {

@@ -8,12 +8,12 @@ import type { Work } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
 import { isCursorOf } from '../aggregate/cursor-ids.js';
 import type { Batch } from '../aggregate/cursors.js';
-import { cannotBlock, uncountedIndexAt } from '../commands/access.js';
-import { type Answer, inSlices } from '../commands/answers.js';
-import { answerOf, parseRead, readBatch, takeCursor } from '../commands/cursor.js';
-import { Pace } from '../pace.js';
+import { Budget } from '../budget.js';
+import { cannotBlock, uncountedIndexAt } from '../execution/access.js';
+import { batchReply, parseRead, readBatch, takeCursor } from '../execution/cursor.js';
+import { inSlices, type ReplyTree } from '../execution/reply-tree.js';
 import { revived } from '../value.js';
-import { type CursorQuestion, continueCursor } from './shard-rows.js';
+import { type CursorRequest, continueCursor } from './shard-rows.js';
 
 /** A forwarded command returns items to the node that the client has asked. */
 type Forwarded = (call: Call) => Work<readonly unknown[]>;
@@ -24,10 +24,10 @@ function served(forwarded: Forwarded, handler: Handler): Handler {
   return (call) => {
     const fanOut = call.server.cluster?.fanOut;
     if (fanOut?.role !== 'shard') return handler(call);
-    const part = (question: CursorQuestion | 'forwarded') =>
-      question === 'forwarded'
+    const part = (shardRequest: CursorRequest | 'forwarded') =>
+      shardRequest === 'forwarded'
         ? forwarded(call)
-        : continueCursor(call, uncountedIndexAt(call, 2).definition, question);
+        : continueCursor(call, uncountedIndexAt(call, 2).definition, shardRequest);
     return call.server.longReads.run(fanOut.serve(part));
   };
 }
@@ -57,18 +57,18 @@ function* readForwarded(call: Call): Work<unknown[]> {
   return [{ ...rest, rows: [], sortKeys: sortKeys && [] } satisfies Batch as unknown].concat(sent);
 }
 
-function* read(call: Call): Work<Answer> {
-  const pace = new Pace(call.server.clock);
+function* read(call: Call): Work<ReplyTree> {
+  const budget = new Budget(call.server.clock);
   const owner = call.server.cluster && ownerOf(call, parseRead(call).id);
-  if (owner === undefined) return yield* answerOf(call, yield* readBatch(call), pace);
+  if (owner === undefined) return yield* batchReply(call, yield* readBatch(call), budget);
   const items = yield* forward(call, owner, readForwarded);
   const batch = items[0] as Batch;
   for (const [properties, sortKey] of items.slice(1) as SentRow[]) {
     batch.rows.push(revived(properties) as typeof properties);
     batch.sortKeys?.push(sortKey ?? null);
-    if (pace.spend(2 * properties.size)) yield;
+    if (budget.spend(2 * properties.size)) yield;
   }
-  return yield* answerOf(call, batch, pace);
+  return yield* batchReply(call, batch, budget);
 }
 
 function* deleteOwn(call: Call): Work<never[]> {

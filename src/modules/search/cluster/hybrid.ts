@@ -4,12 +4,12 @@
  */
 import type { Work } from '../../../datastructs/work.js';
 import { copiedBytes } from '../aggregate/document-copy.js';
-import type { Answer } from '../commands/answers.js';
-import { byRank, HybridCommand, type Ranked, type Rankings, SIDES } from '../commands/hybrid.js';
-import type { Request } from '../commands/request.js';
-import { best } from '../pace.js';
-import { searchOf } from '../part.js';
+import { searchOf } from '../engine/part.js';
+import { byRank, HybridCommand, type Ranked, type Rankings, SIDES } from '../execution/hybrid.js';
+import type { ReplyTree } from '../execution/reply-tree.js';
+import type { Request } from '../execution/request.js';
 import type { Query } from '../query/tree.js';
+import { topK } from '../top-k.js';
 import type { Rounds, ShardedCommand } from './rounds.js';
 import { receivedRow, type SentRow, sentRow } from './shard-rows.js';
 
@@ -33,15 +33,15 @@ export class ShardedHybrid implements ShardedCommand<'rankings'> {
     for (const side of SIDES) {
       for (const { row, score } of rankings[side]) {
         hits.push([side, score, sentRow(row)]);
-        if (request.pace.spend(1)) yield;
+        if (request.budget.spend(1)) yield;
       }
     }
     return hits;
   }
 
-  *merge(rounds: Rounds<'rankings'>): Work<Answer> {
+  *merge(rounds: Rounds<'rankings'>): Work<ReplyTree> {
     const { command, request } = this;
-    const { call, index, pace } = request;
+    const { call, index, budget } = request;
     const begin = call.server.clock.micros();
     yield* rounds.prepare(this.query, true);
     // By key, because a MIGRATE that has timed out can leave a key on both nodes.
@@ -50,17 +50,17 @@ export class ShardedHybrid implements ShardedCommand<'rankings'> {
       for (const [side, score, sent] of items) {
         const row = receivedRow(sent);
         found[side].set(sent[0], { row, score });
-        if (pace.hold(row.bytes + copiedBytes(sent[2] ?? {}))) yield;
+        if (budget.hold(row.bytes + copiedBytes(sent[2] ?? {}))) yield;
       }
     }
     const top = (side: keyof Rankings) =>
-      best([...found[side].values()], command.windows[side], byRank, pace);
+      topK([...found[side].values()], command.windows[side], byRank, budget);
     const rankings = { text: yield* top('text'), vector: yield* top('vector') };
-    pace.release();
+    budget.release();
     const { cursors } = searchOf(call);
     rounds.onDiscard = () => {
       for (const id of command.cursorIds) cursors.take(id, index.definition);
     };
-    return yield* command.answer(rankings, begin);
+    return yield* command.reply(rankings, begin);
   }
 }

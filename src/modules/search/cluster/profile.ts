@@ -1,13 +1,13 @@
-/** FT.PROFILE in a cluster. It runs the cluster-wide query, and each shard adds its timings to each round's answer. */
+/** FT.PROFILE in a cluster. It runs the cluster-wide query, and each shard adds its timings to each round's reply. */
 import type { Work } from '../../../datastructs/work.js';
 import type { ShardScope } from '../../../server/api/cluster/fan-out.js';
-import type { Answer } from '../commands/answers.js';
-import { inMs, Profiler, type Timings } from '../commands/profile.js';
-import type { Request } from '../commands/request.js';
+import { inMs, Profiler, type Timings } from '../execution/profile.js';
+import type { ReplyTree } from '../execution/reply-tree.js';
+import type { Request } from '../execution/request.js';
 import type { Query } from '../query/tree.js';
 import { ShardedAggregate } from './aggregate.js';
 import { ShardedHybrid } from './hybrid.js';
-import type { Remark, Rounds, ShardedCommand } from './rounds.js';
+import type { RoundProfile, Rounds, ShardedCommand } from './rounds.js';
 import { ShardedSearch } from './search.js';
 
 const COMMANDS = { SEARCH: ShardedSearch, AGGREGATE: ShardedAggregate, HYBRID: ShardedHybrid };
@@ -25,25 +25,25 @@ export class ShardedProfile implements ShardedCommand<unknown> {
     return this.command.query;
   }
 
-  part(question: unknown, scope: ShardScope): Work<readonly unknown[]> {
-    return this.command.part(question, scope);
+  part(shardRequest: unknown, scope: ShardScope): Work<readonly unknown[]> {
+    return this.command.part(shardRequest, scope);
   }
 
-  remark(): Timings {
+  profile(): Timings {
     return this.profiler.timings();
   }
 
-  *merge(rounds: Rounds<unknown>): Work<Answer> {
+  *merge(rounds: Rounds<unknown>): Work<ReplyTree> {
     const results = yield* this.command.merge(rounds);
     const { micros, warning = 'None' } = this.profiler.timings();
-    const shards = [...rounds.remarks].map(([nodeId, remarks]) => this.entryOf(nodeId, remarks));
+    const shards = [...rounds.profiles].map(([nodeId, profiles]) => this.entryOf(nodeId, profiles));
     const coordinator = { 'Total Coordinator time': inMs(micros), Warning: warning };
     return this.profiler.reply(results, shards, coordinator);
   }
 
   /** The iterators are those of the first round that reads the command's rows. */
-  private entryOf(nodeId: string, remarks: readonly Remark[]): Answer {
-    const all = remarks.map(({ step, value }) => ({ step, ...(value as Timings) }));
+  private entryOf(nodeId: string, profiles: readonly RoundProfile[]): ReplyTree {
+    const all = profiles.map(({ step, value }) => ({ step, ...(value as Timings) }));
     return {
       'Shard ID': nodeId,
       ...this.profiler.entryOf({

@@ -7,41 +7,43 @@
  *     top score    the divisor of BM25STD.NORM                   with that scorer
  *     own          the command's rows: search.ts, aggregate.ts, hybrid.ts
  *
+ * If one of the k winners changes before it is read, a last round has each shard read its own k nearest. The
+ * coordinator chooses among those, so writes cannot disturb it.
+ *
  * One server breaks ties by the order of writes, which shards do not share. A cluster breaks them by key.
  */
-import { randomUUID } from 'node:crypto';
 import type { Work } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
-import type { ShardAnswer, ShardScope, Shards } from '../../../server/api/cluster/fan-out.js';
+import type { ShardReply, ShardScope, Shards } from '../../../server/api/cluster/fan-out.js';
 import {
   indexAt,
   type Missing,
   uncountedCurrentIndex,
   uncountedIndexAt,
-} from '../commands/access.js';
-import type { Answer } from '../commands/answers.js';
-import { noSuchIndex, Request, type Settings, settingsOf } from '../commands/request.js';
-import { Tokens } from '../commands/tokens.js';
+} from '../execution/access.js';
+import type { ReplyTree } from '../execution/reply-tree.js';
+import { noSuchIndex, Request, type Settings, settingsOf } from '../execution/request.js';
+import { Tokens } from '../execution/tokens.js';
 import { compareOrder } from '../indexing/doc.js';
-import { best } from '../pace.js';
 import type { Ranking } from '../query/collector.js';
 import { byScore } from '../query/find.js';
 import { Plan } from '../query/plan.js';
 import { measure, type Statistics, summed } from '../query/statistics.js';
 import type { Query, ShardOptions } from '../query/tree.js';
+import { topK } from '../top-k.js';
 import type { Split } from './by-role.js';
 
 /** A parsed command. The coordinator has one, and each shard makes its own for each round. */
 export interface ShardedCommand<Own> {
   /** The query that `Rounds.prepare` is for. */
   readonly query: Query;
-  part(question: Own, scope: ShardScope): Work<readonly unknown[]>;
-  merge(rounds: Rounds<Own>): Work<Answer>;
-  /** Called on a shard at the end of each round. The coordinator finds the value in `Rounds.remarks`. */
-  remark?(): unknown;
+  part(shardRequest: Own, scope: ShardScope): Work<readonly unknown[]>;
+  merge(rounds: Rounds<Own>): Work<ReplyTree>;
+  /** Called on a shard at the end of each round. The coordinator finds the value in `Rounds.profiles`. */
+  profile?(): unknown;
 }
 
-export interface Remark {
+export interface RoundProfile {
   readonly step: Step<unknown>['step'];
   readonly value: unknown;
 }
@@ -49,23 +51,36 @@ export interface Remark {
 type Step<Own> =
   | { readonly step: 'statistics' | 'nearest' | 'top score' }
   | { readonly step: 'own'; readonly own: Own };
-type Question<Own> = Step<Own> & Omit<ShardOptions, 'isForeign'> & { readonly settings: Settings };
+type ShardRequest<Own> = Step<Own> &
+  Omit<ShardOptions, 'isForeign'> & { readonly settings: Settings };
 
-/** The first item of each answer. */
+/** The first item of each shard reply. */
 interface Notes {
   readonly warnings: ReadonlySet<string>;
-  readonly remark: Remark | undefined;
+  /** The profile. Its name is part of the wire format. */
+  readonly remark: RoundProfile | undefined;
+  /** `Request.hasChanges`. A 0.3.0 shard does not send it. */
+  readonly hasChanges?: boolean;
 }
 
 type Neighbour = readonly [key: string, distance: number];
 /** The name of the distance in the round `nearest`, if the query gives it none. */
 const DISTANCE = '__distance';
 
+interface Near {
+  readonly key: string;
+  readonly distance?: number | undefined;
+}
+
+function nearestFirst(a: Near, b: Near): number {
+  return a.distance! - b.distance! || compareOrder(a.key, b.key);
+}
+
 export class Rounds<Own> {
   /** With KNN: the k nearest keys and their ranks. */
   readonly ranks = new Map<string, number>();
-  /** For each shard's ID, its remarks in the order of the rounds. */
-  readonly remarks = new Map<string, Remark[]>();
+  /** For each shard's ID, its profiles in the order of the rounds. */
+  readonly profiles = new Map<string, RoundProfile[]>();
   /** Runs if this attempt is repeated or fails after `merge` has returned. For deleting a new cursor. */
   onDiscard: (() => void) | undefined = undefined;
   private statistics: Statistics | undefined = undefined;
@@ -73,10 +88,12 @@ export class Rounds<Own> {
   /** With KNN: each shard's winners, with their distances. */
   private neighbours: Map<string, Map<string, number>> | undefined = undefined;
   private readonly settings: Settings;
+  private hasChanges = false;
+  private hasOldShard = false;
 
   constructor(
     private readonly request: Request,
-    private readonly shards: Shards<Question<Own>>,
+    private readonly shards: Shards<ShardRequest<Own>>,
     /** The same for all attempts at one command. */
     readonly queryId: string,
   ) {
@@ -85,12 +102,12 @@ export class Rounds<Own> {
 
   /** Runs the first rounds. @param needsScores whether scores are shown, or decide the order */
   *prepare({ knn }: Query, needsScores: boolean): Work {
-    const { options, pace } = this.request;
-    const all = <Item>(answers: ShardAnswer<Item>[]) => answers.flatMap(({ items }) => items);
+    const { options, budget } = this.request;
+    const all = <Item>(replies: ShardReply<Item>[]) => replies.flatMap(({ items }) => items);
     if (needsScores)
       this.statistics = yield* summed(
         all(yield* this.round<Statistics>(() => ({ step: 'statistics' }))),
-        pace,
+        budget,
       );
     if (knn !== undefined) yield* this.chooseNearest(knn.k);
     if (needsScores && options.scorer === 'BM25STD.NORM')
@@ -98,48 +115,65 @@ export class Rounds<Own> {
         Math.max(0, ...all(yield* this.round<number>(() => ({ step: 'top score' })))) || 1;
   }
 
-  /** @param questionFor returns undefined to skip a shard */
-  ask<Item>(questionFor: (nodeId: string) => Own | undefined): Work<ShardAnswer<Item>[]> {
+  /** @param requestFor returns undefined to skip a shard */
+  ask<Item>(requestFor: (nodeId: string) => Own | undefined): Work<ShardReply<Item>[]> {
     return this.round((nodeId) => {
-      const own = questionFor(nodeId);
+      const own = requestFor(nodeId);
       return own === undefined ? undefined : { step: 'own', own };
     });
   }
 
+  /** Whether the command must use `askNearest`, which a 0.3.0 shard cannot answer. */
+  get hasStaleNeighbours(): boolean {
+    return this.neighbours !== undefined && this.hasChanges && !this.hasOldShard;
+  }
+
+  /** Asks each shard for its own k nearest. @returns the k nearest of all, nearest first */
+  *askNearest<Item extends Near>(shardRequest: Own, k: number): Work<Item[]> {
+    const { budget } = this.request;
+    this.neighbours = undefined;
+    // By key, because a MIGRATE that has timed out can leave a key on both nodes.
+    const found = new Map<string, Item>();
+    for (const { items } of yield* this.ask<Item>(() => shardRequest)) {
+      for (const item of items) {
+        found.set(item.key, item);
+        if (budget.spend(2)) yield;
+      }
+    }
+    return yield* topK<Item>([...found.values()], k, nearestFirst, budget);
+  }
+
   private *chooseNearest(k: number): Work {
-    const answers = yield* this.round<Neighbour>(() => ({ step: 'nearest' }));
-    const found = answers.flatMap(({ items, nodeId }) =>
+    const replies = yield* this.round<Neighbour>(() => ({ step: 'nearest' }));
+    const found = replies.flatMap(({ items, nodeId }) =>
       items.map(([key, distance]) => ({ key, distance, nodeId })),
     );
-    const neighbours = new Map(answers.map(({ nodeId }) => [nodeId, new Map<string, number>()]));
-    const { pace } = this.request;
-    for (const each of yield* best(
-      found,
-      k,
-      (a, b) => a.distance - b.distance || compareOrder(a.key, b.key),
-      pace,
-    )) {
+    const neighbours = new Map(replies.map(({ nodeId }) => [nodeId, new Map<string, number>()]));
+    const { budget } = this.request;
+    for (const each of yield* topK(found, k, nearestFirst, budget)) {
       neighbours.get(each.nodeId)!.set(each.key, each.distance);
       this.ranks.set(each.key, this.ranks.size);
-      if (pace.spend(2)) yield;
+      if (budget.spend(2)) yield;
     }
     this.neighbours = neighbours;
   }
 
   private *round<Item>(
     stepFor: (nodeId: string) => Step<Own> | undefined,
-  ): Work<ShardAnswer<Item>[]> {
+  ): Work<ShardReply<Item>[]> {
     const { neighbours, settings, shards, statistics, topScore } = this;
-    const { pace } = this.request;
-    const answers = yield* shards.askEach<Notes | Item>((nodeId) => {
+    const { budget } = this.request;
+    const replies = yield* shards.askEach<Notes | Item>((nodeId) => {
       const step = stepFor(nodeId);
       return step && { ...step, settings, statistics, topScore, only: neighbours?.get(nodeId) };
     });
-    for (const warning of shards.warnings) pace.warnings.add(warning);
-    return answers.map(({ items, nodeId }) => {
-      const { remark, warnings } = items[0] as Notes;
-      for (const warning of warnings) pace.warnings.add(warning);
-      if (remark) this.remarks.set(nodeId, [...(this.remarks.get(nodeId) ?? []), remark]);
+    for (const warning of shards.warnings) budget.warnings.add(warning);
+    return replies.map(({ items, nodeId }) => {
+      const { hasChanges, remark: profile, warnings } = items[0] as Notes;
+      this.hasChanges ||= hasChanges === true;
+      this.hasOldShard ||= hasChanges === undefined;
+      for (const warning of warnings) budget.warnings.add(warning);
+      if (profile) this.profiles.set(nodeId, [...(this.profiles.get(nodeId) ?? []), profile]);
       return { nodeId, items: items.slice(1) as Item[] };
     });
   }
@@ -149,35 +183,40 @@ export class Rounds<Own> {
 export function inRounds<Own>(
   parse: (request: Request) => ShardedCommand<Own>,
   missing: Missing = noSuchIndex,
-): Split<Question<Own>> {
+): Split<ShardRequest<Own>> {
   return {
-    *part(call: Call, question, scope) {
-      const { only, settings, statistics, topScore } = question;
+    *part(call: Call, shardRequest, scope) {
+      const { only, settings, statistics, topScore } = shardRequest;
       const index = yield* uncountedCurrentIndex(call, missing);
       const request = new Request(call, index, Tokens.of(call.args, 2), settings);
       request.options.shard = { isForeign: scope.isForeign, only, statistics, topScore };
       const command = parse(request);
-      const items = yield* question.step === 'own'
-        ? command.part(question.own, scope)
-        : SHARED_STEPS[question.step](request, command.query);
+      const items = yield* shardRequest.step === 'own'
+        ? command.part(shardRequest.own, scope)
+        : SHARED_STEPS[shardRequest.step](request, command.query);
       index.dialects.add(request.options.dialect);
-      const remark = command.remark && { step: question.step, value: command.remark() };
-      return [{ warnings: request.pace.warnings, remark } satisfies Notes as unknown].concat(items);
+      const profile = command.profile && { step: shardRequest.step, value: command.profile() };
+      const notes: Notes = {
+        warnings: request.budget.warnings,
+        remark: profile,
+        hasChanges: request.hasChanges,
+      };
+      return [notes as unknown].concat(items);
     },
     *coordinate(call, gather) {
       const start = (find = uncountedIndexAt) =>
         new Request(call, find(call, 1, missing), Tokens.of(call.args, 2));
       let request: Request | undefined = start(indexAt);
       let command = parse(request);
-      const graceMs = request.pace.timeoutMs || Number.POSITIVE_INFINITY;
-      const queryId = randomUUID();
+      const graceMs = request.budget.timeoutMs || Number.POSITIVE_INFINITY;
+      const queryId = call.server.randomHex(16);
       let rounds: Rounds<Own> | undefined;
-      const attempt = (shards: Shards<Question<Own>>) => {
+      const attempt = (shards: Shards<ShardRequest<Own>>) => {
         rounds?.onDiscard?.();
         // A second attempt starts from scratch.
         if (request === undefined) command = parse((request = start()));
         // The shards watch TIMEOUT.
-        request.pace.timeoutMs = 0;
+        request.budget.timeoutMs = 0;
         rounds = new Rounds(request, shards, queryId);
         request = undefined;
         return command.merge(rounds);
@@ -193,9 +232,9 @@ export function inRounds<Own>(
 }
 
 const SHARED_STEPS = {
-  *statistics({ index, options, pace }: Request, { root }: Query): Work<Statistics[]> {
-    const terms = yield* new Plan(index, options, pace).termsOf(root);
-    return [yield* measure(index, terms, options.shard?.isForeign, pace)];
+  *statistics({ index, options, budget }: Request, { root }: Query): Work<Statistics[]> {
+    const terms = yield* new Plan(index, options, budget).termsOf(root);
+    return [yield* measure(index, terms, options.shard?.isForeign, budget)];
   },
 
   *nearest(request: Request, { root, knn }: Query): Work<Neighbour[]> {
@@ -209,7 +248,7 @@ const SHARED_STEPS = {
     request.options.shard!.topScore = 1;
     const ranking: Ranking = {
       by: 'score',
-      prune: (_, hits) => best(hits, 1, byScore, request.pace),
+      prune: (_, hits) => topK(hits, 1, byScore, request.budget),
     };
     const { hits, plan } = yield* request.find(query, ranking);
     return (yield* ranking.prune(plan, hits)).map(({ score }) => score);

@@ -9,24 +9,24 @@
 import Denque from 'denque';
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
-import type { ShardAnswer } from '../../../server/api/cluster/fan-out.js';
+import type { ShardReply } from '../../../server/api/cluster/fan-out.js';
 import type { Batch, Feed } from '../aggregate/cursors.js';
 import { copiedBytes } from '../aggregate/document-copy.js';
 import type { Row, Rows } from '../aggregate/rows.js';
-import { cannotBlock } from '../commands/access.js';
-import type { Request } from '../commands/request.js';
+import { cannotBlock } from '../execution/access.js';
+import type { Request } from '../execution/request.js';
 import { checkLimit } from '../limits.js';
 import {
   type BatchHeader,
-  type CursorQuestion,
+  type CursorRequest,
   continueCursor,
   receivedRow,
   type SentRow,
 } from './shard-rows.js';
 
 type Ask = (
-  questionFor: (nodeId: string) => CursorQuestion | undefined,
-) => Work<ShardAnswer<unknown>[]>;
+  requestFor: (nodeId: string) => CursorRequest | undefined,
+) => Work<ShardReply<unknown>[]>;
 
 interface Stream {
   readonly buffer: Denque<{ row: Row; bytes: number }>;
@@ -72,21 +72,21 @@ export class RowFeed implements Feed {
   }
 
   /** Buffers one batch from each of these shards. */
-  *receive(answers: readonly ShardAnswer<unknown>[]): Work {
-    const { call, pace } = this.request;
+  *receive(replies: readonly ShardReply<unknown>[]): Work {
+    const { call, budget } = this.request;
     this.contactMs = call.server.clock.monotonicNow();
-    for (const { items, nodeId } of answers) {
+    for (const { items, nodeId } of replies) {
       const { id, total, warnings } = items[0] as BatchHeader;
       const buffer = this.streams.get(nodeId)?.buffer ?? new Denque();
       this.streams.set(nodeId, { buffer, id, total });
-      for (const warning of warnings) pace.warnings.add(warning);
+      for (const warning of warnings) budget.warnings.add(warning);
       for (let i = 1; i < items.length; i++) {
         const sent = items[i] as SentRow;
         const row = receivedRow(sent);
         const bytes = row.bytes + (sent[2] ? copiedBytes(sent[2]) : 0);
         buffer.push({ row, bytes });
         checkLimit('bytes in a result', (this.bytes += bytes));
-        if (pace.spend(bytes / 32)) yield;
+        if (budget.spend(bytes / 32)) yield;
       }
     }
   }
@@ -111,7 +111,7 @@ export class RowFeed implements Feed {
       // A MIGRATE that has timed out can leave a key on both nodes.
       if (row.order !== last?.order) yield row;
       last = row;
-      if (this.request.pace.spend(streams.size)) yield;
+      if (this.request.budget.spend(streams.size)) yield;
     }
   }
 
@@ -140,34 +140,34 @@ export class RowFeed implements Feed {
 
   /** Refills the buffers that are low, and keeps the other shards' cursors alive. */
   private *fetch(): Work {
-    const answers = yield* this.askOpen('read');
-    // A shard without an answer is left out of a partial result, with a warning.
+    const replies = yield* this.askOpen('read');
+    // A shard without a reply is left out of a partial result, with a warning.
     for (const stream of this.streams.values()) stream.id = 0;
-    yield* this.receive(answers);
+    yield* this.receive(replies);
     this.isStarved = false;
   }
 
   /** Runs a round on the shards that have a cursor. */
-  private *askOpen(step: CursorQuestion['step']): Work<ShardAnswer<unknown>[]> {
-    const { call, index, pace } = this.request;
+  private *askOpen(step: CursorRequest['step']): Work<ShardReply<unknown>[]> {
+    const { call, index, budget } = this.request;
     const { count, graceMs, queryId } = this.options;
     const open = new Map([...this.streams].filter(([, { id }]) => id !== 0));
     if (open.size === 0) return [];
-    const questionFor = (nodeId: string) => {
+    const requestFor = (nodeId: string) => {
       const stream = open.get(nodeId);
       if (stream === undefined) return undefined;
       return { step, queryId, id: stream.id, count: stream.buffer.length < count ? count : 0 };
     };
-    if (this.ask) return yield* this.ask(questionFor);
+    if (this.ask) return yield* this.ask(requestFor);
     const { fanOut, reports } = call.server.cluster!;
     // With this node in the list, a partial result continues even if no other shard answers.
     const nodeIds = [...new Set([reports.myId, ...open.keys()])];
     return yield* fanOut.gather(
-      (question: CursorQuestion) => continueCursor(call, index.definition, question),
+      (shardRequest: CursorRequest) => continueCursor(call, index.definition, shardRequest),
       function* (shards) {
-        const answers = yield* shards.askEach(questionFor);
-        for (const warning of shards.warnings) pace.warnings.add(warning);
-        return answers;
+        const replies = yield* shards.askEach(requestFor);
+        for (const warning of shards.warnings) budget.warnings.add(warning);
+        return replies;
       },
       { cannotBlock: cannotBlock(call), graceMs, nodeIds },
     );

@@ -8,11 +8,11 @@
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
-import type { ShardCursor } from '../aggregate/cursors.js';
+import { reading, type ShardCursor } from '../aggregate/cursors.js';
 import { type Copied, copiedBytes, DocumentCopy } from '../aggregate/document-copy.js';
 import { Row, type Rows, takeRows } from '../aggregate/rows.js';
-import type { Request } from '../commands/request.js';
-import { searchOf } from '../part.js';
+import { searchOf } from '../engine/part.js';
+import type { Request } from '../execution/request.js';
 import type { Definition } from '../schema.js';
 import { revived, type Value } from '../value.js';
 
@@ -27,7 +27,7 @@ export interface BatchHeader {
   readonly warnings: readonly string[];
 }
 
-export interface CursorQuestion {
+export interface CursorRequest {
   readonly step: 'read' | 'release';
   readonly queryId: string;
   readonly id: number;
@@ -56,9 +56,9 @@ export function sentRow(row: Row): SentRow {
 }
 
 /** Copies each document as its row leaves the pipeline, before the key can change. */
-function* detached(rows: Rows, copy: (row: Row) => Copied, { pace }: Request): Rows {
+function* detached(rows: Rows, copy: (row: Row) => Copied, { budget }: Request): Rows {
   for (const row of rows) {
-    if (row instanceof Row && pace.hold(copiedBytes(row.detach(copy)))) yield;
+    if (row instanceof Row && budget.hold(copiedBytes(row.detach(copy)))) yield;
     yield row;
   }
 }
@@ -76,23 +76,23 @@ export function batchesOf(
   total: { readonly rows: number } | undefined,
   departures: number,
 ): ShardCursor['next'] {
-  const { pace } = request;
+  const { budget } = request;
   const { fanOut } = request.call.server.cluster!;
   const output = copy ? detached(rows, copy, request) : rows;
   let isFirst = true;
   return function* (count) {
     const { lostDocuments } = request;
-    if (!isFirst) pace.restart();
+    if (!isFirst) budget.restart();
     const items: SentRow[] = [];
-    for (const row of yield* takeRows(output, count, pace)) {
+    for (const row of yield* takeRows(output, count, budget)) {
       items.push(sentRow(row));
-      if (pace.spend(1)) yield;
+      if (budget.spend(1)) yield;
     }
     // The fan-out itself guards the first batch against migrations.
     if (!isFirst && request.lostDocuments > lostDocuments && fanOut.departures !== departures)
       throw MIGRATED;
     isFirst = false;
-    return { items, total: total?.rows ?? 0, warnings: [...pace.warnings] };
+    return { items, total: total?.rows ?? 0, warnings: [...budget.warnings] };
   };
 }
 
@@ -119,16 +119,16 @@ function ensureCapacity(call: Call, definition: Definition): void {
   const { shardCursors } = searchOf(call);
   const { knownNodes } = cluster!.reports.summary();
   const limit = 3 * knownNodes * config.values['search-index-cursor-limit'];
-  if (shardCursors.countOf(definition) < limit) return;
   const nowMs = clock.monotonicNow();
-  shardCursors.dropIf(({ clientIdleMs, usedMs }) => nowMs - usedMs > 2 * clientIdleMs);
+  if (shardCursors.countOf(definition) >= limit)
+    shardCursors.dropIf(({ clientIdleMs, usedMs }) => nowMs - usedMs > 2 * clientIdleMs);
   shardCursors.checkCapacity(definition, 1, limit);
 }
 
 export function* continueCursor(
   call: Call,
   definition: Definition,
-  { count, id, queryId, step }: CursorQuestion,
+  { count, id, queryId, step }: CursorRequest,
 ): Work<unknown[]> {
   const { shardCursors } = searchOf(call);
   if (step === 'release') {
@@ -136,7 +136,8 @@ export function* continueCursor(
     return [];
   }
   const cursor = shardCursors.take(id, definition);
-  if (cursor?.queryId === queryId) return yield* sendBatch(call, cursor, count, id);
+  if (cursor?.queryId === queryId)
+    return yield* reading(cursor, sendBatch(call, cursor, count, id));
   // After a restart, another query may have this ID.
   if (cursor !== undefined) shardCursors.put(cursor, id);
   throw LOST;

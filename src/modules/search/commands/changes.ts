@@ -6,9 +6,10 @@ import type { Handler } from '../../../commands/declare/declare.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import { type DefinitionChange, replyToChange } from '../../../server/api/cluster/definitions.js';
-import { searchOf } from '../part.js';
+import { searchOf } from '../engine/part.js';
+import { cannotBlock, checkAccess } from '../execution/access.js';
+import { Tokens } from '../execution/tokens.js';
 import type { Definition } from '../schema.js';
-import { cannotBlock, checkAccess } from './access.js';
 import {
   alter,
   create,
@@ -22,7 +23,6 @@ import {
   updateSynonyms,
 } from './manage.js';
 import { parseDefinition } from './schema.js';
-import { Tokens } from './tokens.js';
 import { changeDictionary } from './vocabulary.js';
 
 /** A `DefinitionChange` that is not bound to a call yet. */
@@ -77,9 +77,16 @@ function ofDictionary(change: 'add' | 'delete'): Change {
   return { kind: 'edits', authorize() {}, run: (call) => changeDictionary(call, change) };
 }
 
-/** The IFX or IFNX variant: it has no effect unless the name in argument 1 is in this state. */
-function onlyIf(state: 'known' | 'new', change: Change): Change {
-  const applies = (call: Call) => (named(1)(call) !== undefined) === (state === 'known');
+type Condition = (call: Call) => boolean;
+
+const isKnown: Condition = (call) => named(1)(call) !== undefined;
+const isNew: Condition = (call) => !isKnown(call);
+const isNewIndex: Condition = (call) => !searchOf(call).indexes.has(call.args.text(1));
+const isDroppable: Condition = (call) =>
+  isKnown(call) || searchOf(call).disabled.has(call.args.text(1));
+
+/** The IFX or IFNX variant: it has no effect unless the name in argument 1 meets a condition. */
+function onlyIf(applies: Condition, change: Change): Change {
   return {
     ...change,
     authorize: (call) => (applies(call) ? change.authorize(call) : undefined),
@@ -89,14 +96,14 @@ function onlyIf(state: 'known' | 'new', change: Change): Change {
 
 const CREATE = editing(
   create,
-  given(({ args }) => parseDefinition(Tokens.of(args, 1)).definition),
+  given(({ args }) => parseDefinition(Tokens.of(args, 1))),
 );
 const ADD_ALIAS = editing((call) => setAlias(call, 'refused'), named(2));
 const DELETE_ALIAS: Change = { ...editing(deleteAlias, named(1)), kind: 'removes' };
 
 const changes: Record<string, Change> = {
   'ft.create': CREATE,
-  'ft._createifnx': onlyIf('new', CREATE),
+  'ft._createifnx': onlyIf(isNewIndex, CREATE),
   'ft._restoreifnx': editing(
     restoreIndex,
     given(({ args }) => definitionAt(args, 2)),
@@ -104,17 +111,17 @@ const changes: Record<string, Change> = {
   'ft.alter': editing((call) => alter(call, 'refused'), named(1)),
   'ft._alterifnx': editing((call) => alter(call, 'skipped'), named(1)),
   'ft.dropindex': dropping(parseDropIndex),
-  'ft._dropindexifx': onlyIf('known', dropping(parseDropIndex)),
+  'ft._dropindexifx': onlyIf(isDroppable, dropping(parseDropIndex)),
   'ft.drop': dropping(parseDrop),
-  'ft._dropifx': onlyIf('known', dropping(parseDrop)),
+  'ft._dropifx': onlyIf(isDroppable, dropping(parseDrop)),
   'ft.aliasadd': ADD_ALIAS,
-  'ft._aliasaddifnx': onlyIf('new', ADD_ALIAS),
+  'ft._aliasaddifnx': onlyIf(isNew, ADD_ALIAS),
   'ft.aliasupdate': {
     ...editing((call) => setAlias(call, 'moved'), named(2), named(1)),
     kind: 'replaces',
   },
   'ft.aliasdel': DELETE_ALIAS,
-  'ft._aliasdelifx': onlyIf('known', DELETE_ALIAS),
+  'ft._aliasdelifx': onlyIf(isKnown, DELETE_ALIAS),
   'ft.synupdate': editing(updateSynonyms, named(1)),
   'ft.dictadd': ofDictionary('add'),
   'ft.dictdel': ofDictionary('delete'),

@@ -6,7 +6,7 @@ import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import { SEARCH_OPTIONS, searchDirectives, searchOptionValue } from '../../../server/api/config.js';
 import { globMatchText } from '../../../text/glob.js';
-import { flattened, send } from './answers.js';
+import { flattened, send } from '../execution/reply-tree.js';
 
 /** The options that match the pattern in argument 2. */
 function matching({ args, server }: Call) {

@@ -6,18 +6,18 @@ import { deleteAnyCursor, readAnyCursor } from '../cluster/cursor.js';
 import { ShardedHybrid } from '../cluster/hybrid.js';
 import { ShardedProfile } from '../cluster/profile.js';
 import { inRounds } from '../cluster/rounds.js';
+import { scatterGather } from '../cluster/scatter-gather.js';
 import { ShardedSearch } from '../cluster/search.js';
-import { surveying } from '../cluster/survey.js';
-import { searchOf } from '../part.js';
+import { ShardedSpellcheck } from '../cluster/spellcheck.js';
+import { searchOf } from '../engine/part.js';
+import { indexAt, missingIndex } from '../execution/access.js';
+import { inSlices, send, Unordered } from '../execution/reply-tree.js';
+import { SpellcheckCommand } from '../execution/spellcheck.js';
 import { spelled } from '../text/words.js';
-import { indexAt, missingIndex } from './access.js';
-import { inSlices, send, Unordered } from './answers.js';
 import { changeHandlers } from './changes.js';
 import { describeConfig, getConfig, setConfig } from './config.js';
 import { info } from './info.js';
-import { profile } from './profile.js';
-import { explained, getDocuments, QUERIES, querying } from './queries.js';
-import { SpellcheckCommand } from './spellcheck.js';
+import { explained, getDocuments, profile, QUERIES, querying } from './queries.js';
 import { addSuggestion, countSuggestions, deleteSuggestion, suggest } from './suggest.js';
 import { dumpDictionary, tagValues } from './vocabulary.js';
 
@@ -25,8 +25,8 @@ const handlers: Record<string, Handler> = {
   ...changeHandlers,
   'ft.aliaslist': (call) => send(call, new Unordered([...indexAt(call).definition.aliases])),
   'ft._list': (call) => send(call, new Unordered([...searchOf(call).indexes.keys()])),
-  'ft.info': surveying(info),
-  'ft.mget': surveying(getDocuments),
+  'ft.info': scatterGather(info),
+  'ft.mget': scatterGather(getDocuments),
   'ft.search': byRole(
     querying(QUERIES.SEARCH),
     inRounds((request) => new ShardedSearch(request)),
@@ -47,10 +47,10 @@ const handlers: Record<string, Handler> = {
   'ft.explaincli': (call) => send(call, explained(call)),
   'ft.cursor|read': readAnyCursor,
   'ft.cursor|del': deleteAnyCursor,
-  'ft.tagvals': surveying(tagValues),
+  'ft.tagvals': scatterGather(tagValues),
   'ft.spellcheck': byRole(
     querying((request) => new SpellcheckCommand(request).run(), missingIndex),
-    inRounds((request) => new SpellcheckCommand(request), missingIndex),
+    inRounds((request) => new ShardedSpellcheck(request), missingIndex),
   ),
   'ft.dictdump': inSlices(dumpDictionary),
   'ft.syndump': (call) =>

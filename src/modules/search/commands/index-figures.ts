@@ -1,9 +1,9 @@
 /** The figures of FT.INFO: those of one node, and their combination over the shards of a cluster. */
 import type { Work } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
+import { Budget } from '../budget.js';
+import { searchOf } from '../engine/part.js';
 import type { SearchIndex } from '../indexing/search-index.js';
-import { Pace } from '../pace.js';
-import { searchOf } from '../part.js';
 import { type IsForeign, ownTotals } from '../query/statistics.js';
 
 /** FT.INFO advances the initial scan by this many steps, which completes it for a small database. */
@@ -23,7 +23,7 @@ export interface Figures {
 
 export function* figuresOf(call: Call, index: SearchIndex, isForeign: IsForeign): Work<Figures> {
   yield* searchOf(call).catchUp(index, SCAN_STEPS);
-  const { size, records } = yield* ownTotals(index, isForeign, new Pace(call.server.clock));
+  const { size, records } = yield* ownTotals(index, isForeign, new Budget(call.server.clock));
   const errorsOf = ({ failures, lastFailure }: Errors) => ({ failures, lastFailure });
   return {
     counts: countsOf(call, index, size, records),

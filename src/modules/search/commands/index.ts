@@ -120,13 +120,13 @@ export const searchCommands = declareCommands(
       ),
       command(ADDS, 3, 'FT.ALIASUPDATE alias index', 'Adds an alias, or moves it to this index.'),
       command(
-        ADDS,
+        { ...ADDS, traits: ['KeepsArguments'] },
         -4,
         'FT.SYNUPDATE index group [SKIPINITIALSCAN] term...',
         'Adds terms to a synonym group.',
       ),
       command(
-        { ...ADDS, reply: 'integer' },
+        { ...ADDS, reply: 'integer', traits: ['KeepsArguments'] },
         -3,
         'FT.DICTADD dict term...',
         'Adds terms to a spellcheck dictionary.',
@@ -167,14 +167,14 @@ export const searchCommands = declareCommands(
       'Returns the documents that match a query.',
     ),
     command(
-      SEARCHES,
+      { ...SEARCHES, traits: ['GrowsHeap'] },
       -3,
       `FT.AGGREGATE index query [VERBATIM] [ADDSCORES] [WITHCOUNT] [WITHSORTKEYS] ${STEPS} ` +
         `${CURSOR} [SCORER scorer] ${FORMAT} ${COMMON} ${DIALECT}`,
       'Runs a pipeline of grouping, computing and sorting steps over the results of a query.',
     ),
     command(
-      SEARCHES,
+      { ...SEARCHES, traits: ['GrowsHeap'] },
       -7,
       'FT.HYBRID index (SEARCH query [SCORER scorer] [YIELD_SCORE_AS name]) ' +
         '(VSIM field vector [(KNN|RANGE) count:int arg...] [FILTER filter] [YIELD_SCORE_AS name]) ' +

@@ -3,7 +3,9 @@
  * structures that respd does not have are 0.
  */
 
-import type { Survey } from '../cluster/survey.js';
+import type { ScatterGather } from '../cluster/scatter-gather.js';
+import { uncountedIndexAt } from '../execution/access.js';
+import { Double, flattened, type ReplyTree } from '../execution/reply-tree.js';
 import {
   type Definition,
   FIELD_OPTIONS,
@@ -14,13 +16,11 @@ import {
   type VectorSpec,
 } from '../schema.js';
 import { spelled } from '../text/words.js';
-import { uncountedIndexAt } from './access.js';
-import { type Answer, Double, flattened } from './answers.js';
 import { combined, type Errors, type Figures, figuresOf, NO_ERRORS } from './index-figures.js';
 
 const NONE = new Double(0);
 
-export const info: Survey<Figures> = {
+export const info: ScatterGather<Figures> = {
   *collect(call, isForeign) {
     return [yield* figuresOf(call, uncountedIndexAt(call), isForeign)];
   },
@@ -68,7 +68,7 @@ export const info: Survey<Figures> = {
   },
 };
 
-function ruleOf(definition: Definition): Answer {
+function ruleOf(definition: Definition): ReplyTree {
   return {
     key_type: definition.on,
     prefixes: definition.prefixes,

@@ -10,41 +10,67 @@ import type { Args } from '../../../resp/args.js';
 import { SYNTAX_ERROR } from '../../../resp/errors.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
+import { searchOf } from '../engine/part.js';
+import { alterCommands, createCommands, propagate } from '../engine/propagation.js';
+import { deserializeDefinition } from '../engine/rdb-aux.js';
+import { checkAccess, indexAt } from '../execution/access.js';
+import { Tokens } from '../execution/tokens.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import { entryOf } from '../indexing/source.js';
-import { searchOf } from '../part.js';
-import { deserializeDefinition } from '../rdb-aux.js';
-import type { Definition } from '../schema.js';
+import { Definition } from '../schema.js';
 import { folded } from '../text/words.js';
-import { checkAccess, indexAt } from './access.js';
 import { parseDefinition, parseFields } from './schema.js';
-import { Tokens } from './tokens.js';
 
-function changed(call: Call): void {
+/** @param commands what replicas and the AOF get */
+function changed(call: Call, ...commands: string[][]): void {
+  propagate(call, ...commands);
   call.dirty++;
   searchOf(call).account();
 }
 
+function dropCommand(name: string): string[] {
+  return ['_FT._DROPINDEXIFX', name, '_FORCEKEEPDOCS'];
+}
+
 export function create(call: Call): void {
-  const search = searchOf(call);
   if (call.db.index !== 0) throw new ReplyError('Cannot create index on db != 0');
-  if (search.find(call.args.text(1)) !== undefined) throw new ReplyError('Index already exists');
-  const { definition, scans } = parseDefinition(Tokens.of(call.args, 1));
-  checkAccess(call, definition);
-  const index = search.create(definition);
-  if (scans && search.db.size > 0) search.rescan(index);
-  changed(call);
+  const definition = addIndex(call, call.args.text(1), () =>
+    parseDefinition(Tokens.of(call.args, 1)),
+  );
+  changed(call, ...createCommands(definition));
 }
 
 /** Creates an index from its serialized definition, unless the index exists. */
 export function restoreIndex(call: Call): void {
+  const { args } = call;
+  if (!args.is(1, 'SCHEMA')) throw SYNTAX_ERROR;
+  const definition = definitionAt(args, 2);
+  if (searchOf(call).indexes.has(definition.name)) return;
+  addIndex(call, definition.name, () => definition);
+  changed(call, ['_FT._RESTOREIFNX', ...Tokens.of(args, 1).all]);
+}
+
+/** No client sees the error of a command from a master or the AOF, so its index is kept as a disabled one. */
+function addIndex(call: Call, name: string, parse: () => Definition): Definition {
   const search = searchOf(call);
-  if (!call.args.is(1, 'SCHEMA')) throw SYNTAX_ERROR;
-  const definition = definitionAt(call.args, 2);
-  if (search.find(definition.name) !== undefined) return;
-  checkAccess(call, definition);
-  search.rescan(search.create(definition));
-  changed(call);
+  if (search.find(name) !== undefined) throw new ReplyError('Index already exists');
+  const replaces = search.disabled.has(name);
+  if (replaces) checkDisabledAccess(call, name);
+  let definition: Definition | undefined;
+  try {
+    definition = parse();
+    checkAccess(call, definition);
+    search.create(definition);
+  } catch (error) {
+    if (call.isReplayed) search.disable(name, definition, error);
+    throw error;
+  }
+  if (replaces) propagate(call, dropCommand(name));
+  return definition;
+}
+
+function checkDisabledAccess(call: Call, name: string): void {
+  checkAccess(call, searchOf(call).disabled.get(name)?.definition ?? new Definition(name));
 }
 
 /** @param i the argument index of the encoding version, which the serialized definition follows */
@@ -65,14 +91,19 @@ export function alter(call: Call, knownFields: 'refused' | 'skipped'): void {
   tokens.expect('SCHEMA');
   tokens.expect('ADD');
   const fields = parseFields(tokens, index.definition);
-  index.addFields(fields.filter(({ name }) => knownFields === 'refused' || !index.field(name)));
-  if (scans) searchOf(call).rescan(index);
-  changed(call);
+  const added = fields.filter(({ name }) => knownFields === 'refused' || !index.field(name));
+  if (added.length === 0) return;
+  index.addFields(added);
+  if (scans) {
+    index.definition.skipsScan = false;
+    searchOf(call).rescan(index);
+  }
+  changed(call, ...alterCommands(index.definition.name, added, !scans));
 }
 
 /** Parses FT.DROPINDEX. @returns whether it deletes the documents */
-export function parseDropIndex(call: Call, index: SearchIndex): boolean {
-  let deletes = index.definition.temporaryMs > 0;
+export function parseDropIndex(call: Call, index?: SearchIndex): boolean {
+  let deletes = Boolean(index?.definition.temporaryMs);
   dropOption(call)
     .options({ DD: () => (deletes = true), _FORCEKEEPDOCS: () => (deletes = false) })
     .end();
@@ -80,10 +111,10 @@ export function parseDropIndex(call: Call, index: SearchIndex): boolean {
 }
 
 /** Like `parseDropIndex`, for FT.DROP, which deletes the documents by default. */
-export function parseDrop(call: Call, index: SearchIndex): boolean {
+export function parseDrop(call: Call, index?: SearchIndex): boolean {
   const tokens = dropOption(call);
   const keeps = tokens.take('KEEPDOCS')
-    ? index.definition.temporaryMs === 0
+    ? !index?.definition.temporaryMs
     : tokens.take('_FORCEKEEPDOCS');
   // Some clients send an empty string in place of KEEPDOCS.
   if (tokens.all[0] !== '') tokens.end();
@@ -99,12 +130,20 @@ function dropOption({ args }: Call): Tokens {
 }
 
 export function drop(call: Call, parse: typeof parseDrop): void {
+  const { disabled } = searchOf(call);
+  const given = call.args.text(1);
+  if (disabled.has(given) && !parse(call)) {
+    checkDisabledAccess(call, given);
+    disabled.delete(given);
+    changed(call, dropCommand(given));
+    return;
+  }
   const index = indexAt(call, 1, () => 'Unknown Index name');
   const { definition } = index;
   const keys = parse(call, index) ? documentsOf(call, index) : [];
   searchOf(call).drop(index);
   // A replica's index may lag or differ, so the deletions are propagated as explicit DELs.
-  call.propagateAs('FT._DROPINDEXIFX', Buffer.from(definition.name, 'latin1'), '_FORCEKEEPDOCS');
+  propagate(call, dropCommand(definition.name));
   for (const name of keys) {
     const e = entryOf(call.db, name);
     if (e === 0) continue;
@@ -143,22 +182,23 @@ export function setAlias(call: Call, knownAlias: 'refused' | 'moved'): void {
     indexAt(call).definition.aliases.delete(alias);
   }
   index.definition.aliases.add(alias);
-  changed(call);
+  const command = knownAlias === 'refused' ? '_FT._ALIASADDIFNX' : '_FT.ALIASUPDATE';
+  changed(call, [command, alias, index.definition.name]);
 }
 
 export function deleteAlias(call: Call): void {
   const missing = 'Alias does not exist';
   if (!indexAt(call, 1, () => missing).definition.aliases.delete(call.args.text(1)))
     throw new ReplyError(missing);
-  changed(call);
+  changed(call, ['_FT._ALIASDELIFX', call.args.text(1)]);
 }
 
 export function updateSynonyms(call: Call): void {
-  const { synonyms } = indexAt(call).definition;
+  const { name, synonyms } = indexAt(call).definition;
   const tokens = Tokens.of(call.args, 2);
   const group = tokens.text();
   // Synonyms are expanded at query time, so no scan is ever needed.
   tokens.take('SKIPINITIALSCAN');
   for (const word of tokens.each(() => folded(tokens.text()))) synonyms.join(word, [group]);
-  changed(call);
+  changed(call, ['_FT.SYNUPDATE', name, ...tokens.all]);
 }

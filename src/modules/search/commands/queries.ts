@@ -1,21 +1,22 @@
-/** The entry points for a query: run it, or explain it (FT.EXPLAIN). Also FT.MGET, which reads documents by key. */
+/** The entry points for a query: run, profile or explain it. Also FT.MGET, which reads documents by key. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
 import type { Work } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
-import type { Survey } from '../cluster/survey.js';
-import { Pace } from '../pace.js';
+import { Budget } from '../budget.js';
+import type { ScatterGather } from '../cluster/scatter-gather.js';
+import { currentIndex, indexAt, type Missing, uncountedCurrentIndex } from '../execution/access.js';
+import { AggregateCommand } from '../execution/aggregate.js';
+import { HybridCommand } from '../execution/hybrid.js';
+import { Profiler } from '../execution/profile.js';
+import { inSlices, type ReplyTree, Shown } from '../execution/reply-tree.js';
+import { noSuchIndex, Request } from '../execution/request.js';
+import { SearchCommand } from '../execution/search.js';
+import { Tokens } from '../execution/tokens.js';
 import { explain } from '../query/explain.js';
 import { bytesOf, revived, type Value } from '../value.js';
-import { currentIndex, indexAt, type Missing, uncountedCurrentIndex } from './access.js';
-import { AggregateCommand } from './aggregate.js';
-import { type Answer, inSlices, Shown } from './answers.js';
-import { HybridCommand } from './hybrid.js';
-import { noSuchIndex, Request } from './request.js';
-import { SearchCommand } from './search.js';
-import { Tokens } from './tokens.js';
 
-type Run = (request: Request) => Work<Answer>;
+type Run = (request: Request) => Work<ReplyTree>;
 
 export const QUERIES = {
   SEARCH: (request) => new SearchCommand(request).run(),
@@ -23,20 +24,26 @@ export const QUERIES = {
   HYBRID: (request) => new HybridCommand(request).run(),
 } satisfies Record<string, Run>;
 
+export function* profile(request: Request): Work<ReplyTree> {
+  const profiler = new Profiler(request);
+  const results = yield* QUERIES[profiler.kind](request);
+  return profiler.reply(results, [profiler.entryOf(profiler.timings())], {});
+}
+
 export function querying(run: Run, missing: Missing = noSuchIndex): Handler {
   return inSlices(function* (call) {
     const index = yield* currentIndex(call, missing);
     const request = new Request(call, index, Tokens.of(call.args, 2));
-    const answer = yield* run(request);
+    const reply = yield* run(request);
     index.dialects.add(request.options.dialect);
-    return answer;
+    return reply;
   });
 }
 
 const unknownIndex: Missing = () => 'Unknown Index name';
 
 /** FT.MGET. An item is a document with its position in the reply. A key that is not in the index gives null. */
-export const getDocuments: Survey<readonly [position: number, document: Value]> = {
+export const getDocuments: ScatterGather<readonly [position: number, document: Value]> = {
   missing: unknownIndex,
   *collect(call, isForeign) {
     const index = yield* uncountedCurrentIndex(call, unknownIndex);
@@ -48,16 +55,16 @@ export const getDocuments: Survey<readonly [position: number, document: Value]> 
           ? [...request.whole()].filter(([name]) => !request.isHidden(name)).flat()
           : null;
       if (document !== null) found.push([position, document]);
-      if (request.pace.hold(bytesOf(document))) yield;
+      if (request.budget.hold(bytesOf(document))) yield;
     }
     return found;
   },
   *merge({ args, server }, _, { items }) {
-    const pace = new Pace(server.clock);
+    const budget = new Budget(server.clock);
     const documents = new Array<Value>(args.count - 2).fill(null);
     for (const [position, document] of items) {
       documents[position] = revived(document);
-      if (pace.hold(bytesOf(documents[position]))) yield;
+      if (budget.hold(bytesOf(documents[position]))) yield;
     }
     return new Shown(documents);
   },

@@ -1,5 +1,12 @@
-/** Parses the arguments of FT.CREATE and FT.ALTER into a `Definition` and its fields. */
+/**
+ * Parses the arguments of FT.CREATE and FT.ALTER into a `Definition` and its fields.
+ *
+ * respd accepts a field's options in any order. RediSearch has a fixed order, and takes an option that is out of
+ * place for the name of the next field, as in `name TEXT SORTABLE weight NUMERIC`. A schema that is invalid by
+ * the first grammar is parsed again by the second.
+ */
 import { ReplyError } from '../../../resp/reply-error.js';
+import { type Options, Tokens } from '../execution/tokens.js';
 import { jsonPathOf } from '../indexing/source.js';
 import { checkLimit } from '../limits.js';
 import {
@@ -9,13 +16,13 @@ import {
   type FieldOption,
   FieldSpec,
   INDEX_OPTIONS,
+  INT_MAX,
   type IndexOption,
   METRICS,
   NUMBER_TYPES,
   VectorSpec,
 } from '../schema.js';
 import { folded } from '../text/words.js';
-import type { Options, Tokens } from './tokens.js';
 
 const COMPRESSIONS = [
   'NO_COMPRESSION',
@@ -26,15 +33,18 @@ const COMPRESSIONS = [
   'LEANVEC4X8',
   'LEANVEC8X8',
 ];
-const INT_MAX = 2 ** 31 - 1;
 
 function switches<Name extends string>(set: Set<Name>, ...names: Name[]): Options {
   return Object.fromEntries(names.map((name) => [name, () => set.add(name)]));
 }
 
-export function parseDefinition(tokens: Tokens): { definition: Definition; scans: boolean } {
+/** For the numbers that RediSearch accepts without a range check. */
+function clamped(n: number, max: number): number {
+  return Math.min(Math.max(n, 0), max);
+}
+
+export function parseDefinition(tokens: Tokens): Definition {
   const definition = new Definition(tokens.text());
-  let scans = true;
   tokens.options(switches(definition.options, ...(Object.keys(INDEX_OPTIONS) as IndexOption[])), {
     ON: () => (definition.on = tokens.oneOf(['HASH', 'JSON'])),
     PREFIX: () => (definition.prefixes = tokens.texts()),
@@ -44,9 +54,12 @@ export function parseDefinition(tokens: Tokens): { definition: Definition; scans
     SCORE: () => (definition.score = tokens.number(0, 1)),
     SCORE_FIELD: () => (definition.scoreField = tokens.text()),
     PAYLOAD_FIELD: () => (definition.payloadField = tokens.text()),
-    TEMPORARY: () => (definition.temporaryMs = tokens.integer(1, INT_MAX) * 1000),
+    TEMPORARY: () =>
+      (definition.temporaryMs = clamped(tokens.integer(-Infinity, Infinity), INT_MAX) * 1000),
     STOPWORDS: () => (definition.stopWords = new Set(tokens.texts().map(folded))),
-    SKIPINITIALSCAN: () => (scans = false),
+    SKIPINITIALSCAN: () => (definition.skipsScan = true),
+    NOSCOREIDX() {},
+    ASYNC() {},
     INDEXALL: () => (definition.indexesAll = tokens.oneOf(['ENABLE', 'DISABLE']) === 'ENABLE'),
   });
   if (!tokens.take('SCHEMA')) {
@@ -56,11 +69,29 @@ export function parseDefinition(tokens: Tokens): { definition: Definition; scans
   if (definition.prefixes.length === 0) definition.prefixes = [''];
   if (definition.options.has('NOOFFSETS')) definition.options.add('NOHL');
   definition.fields = parseFields(tokens, definition);
-  return { definition, scans };
+  return definition;
 }
 
 export function parseFields(tokens: Tokens, { on }: Definition): FieldSpec[] {
   if (!tokens.hasMore) throw new ReplyError('Fields arguments are missing');
+  const first = new Tokens(tokens.texts(tokens.remaining), 'SCHEMA');
+  const second = first.rewound();
+  try {
+    return parseFieldsWith(optionsInAnyOrder, first, on);
+  } catch (firstError) {
+    try {
+      return parseFieldsWith(optionsInRedisOrder, second, on);
+    } catch (secondError) {
+      throw second.remaining < first.remaining ? secondError : firstError;
+    }
+  }
+}
+
+function parseFieldsWith(
+  parseOptions: (tokens: Tokens, field: FieldSpec) => void,
+  tokens: Tokens,
+  on: Definition['on'],
+): FieldSpec[] {
   let count = 0;
   return tokens.each(() => {
     checkLimit('fields', ++count);
@@ -74,23 +105,49 @@ export function parseFields(tokens: Tokens, { on }: Definition): FieldSpec[] {
     const field = new FieldSpec(name, path, type);
     if (type === 'TAG' && on === 'HASH') field.separator = ',';
     if (type === 'VECTOR') field.vector = parseVector(tokens);
-    tokens.options(...fieldOptions(tokens, field));
+    parseOptions(tokens, field);
     const keepsForm = on === 'JSON' || type === 'NUMERIC' || field.isCaseSensitive;
     if (keepsForm && field.options.has('SORTABLE')) field.options.add('UNF');
     return field;
   });
 }
 
-function fieldOptions(tokens: Tokens, field: FieldSpec): Options[] {
+function optionsInAnyOrder(tokens: Tokens, field: FieldSpec): void {
+  const { options, type } = field;
+  const tables = optionsOfType(tokens, field);
+  if (type === 'GEOSHAPE') tables.push(switches(options, 'NOINDEX'));
+  else if (type !== 'VECTOR') tables.push(switches(options, 'SORTABLE', 'UNF', 'NOINDEX'));
+  tokens.options(...tables);
+}
+
+function optionsInRedisOrder(tokens: Tokens, field: FieldSpec): void {
+  const { options, type } = field;
+  if (type === 'GEOSHAPE') field.isSpherical = tokens.take('SPHERICAL') || !tokens.take('FLAT');
+  if (type === 'TEXT' || type === 'TAG') tokens.options(...optionsOfType(tokens, field));
+  else if (tokens.take('INDEXMISSING')) options.add('INDEXMISSING');
+  if (type === 'VECTOR') return;
+  tokens.options(switches(options, 'NOINDEX'), {
+    SORTABLE() {
+      const keepsForm = tokens.take('UNF');
+      if (type === 'GEOSHAPE') return; // Shapes have no sort key.
+      options.add('SORTABLE');
+      if (keepsForm) options.add('UNF');
+    },
+  });
+}
+
+function optionsOfType(tokens: Tokens, field: FieldSpec): Options[] {
   const allow = (...names: FieldOption[]) => switches(field.options, 'INDEXMISSING', ...names);
-  const sortable = allow('SORTABLE', 'UNF', 'NOINDEX');
   switch (field.type) {
     case 'TEXT':
       return [
-        sortable,
         allow('NOSTEM', 'WITHSUFFIXTRIE', 'INDEXEMPTY'),
         {
-          WEIGHT: () => (field.weight = tokens.number()),
+          WEIGHT: () =>
+            (field.weight = clamped(
+              tokens.number(-Number.MAX_VALUE, Number.MAX_VALUE),
+              Number.MAX_SAFE_INTEGER,
+            )),
           PHONETIC() {
             tokens.oneOf(['DM:EN', 'DM:FR', 'DM:PT', 'DM:ES']);
             field.options.add('PHONETIC');
@@ -99,7 +156,6 @@ function fieldOptions(tokens: Tokens, field: FieldSpec): Options[] {
       ];
     case 'TAG':
       return [
-        sortable,
         allow('WITHSUFFIXTRIE', 'INDEXEMPTY'),
         {
           CASESENSITIVE: () => (field.isCaseSensitive = true),
@@ -112,11 +168,11 @@ function fieldOptions(tokens: Tokens, field: FieldSpec): Options[] {
       ];
     case 'GEOSHAPE':
       return [
-        allow('NOINDEX'),
+        allow(),
         { FLAT: () => (field.isSpherical = false), SPHERICAL: () => (field.isSpherical = true) },
       ];
     default:
-      return [field.type === 'VECTOR' ? allow() : sortable];
+      return [allow()];
   }
 }
 

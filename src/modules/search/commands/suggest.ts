@@ -8,13 +8,14 @@ import type { Work } from '../../../datastructs/work.js';
 import { Kind } from '../../../keyspace/kinds.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
+import { Budget } from '../budget.js';
+import { Double, type ReplyTree } from '../execution/reply-tree.js';
+import { Tokens } from '../execution/tokens.js';
 import { checkLimit } from '../limits.js';
-import { best, Pace } from '../pace.js';
-import { lettersOf, type Suggestion, Suggestions } from '../suggestions.js';
+import { lettersOf, type Suggestion, Suggestions } from '../storage/suggestions.js';
 import { editDistances } from '../text/words.js';
+import { topK } from '../top-k.js';
 import { compareValues } from '../value.js';
-import { type Answer, Double } from './answers.js';
-import { Tokens } from './tokens.js';
 
 const INVALID_SCORE = new ReplyError('ERR invalid score');
 const SCORE_OF_EQUAL = 2 ** 31;
@@ -53,7 +54,7 @@ export function countSuggestions(call: Call): void {
   call.reply.int(valueAt(call, call.read(1), Suggestions)?.size ?? 0);
 }
 
-export function* suggest(call: Call): Work<Answer> {
+export function* suggest(call: Call): Work<ReplyTree> {
   checkLimit('bytes in a pattern', call.args.len(2));
   const tokens = Tokens.of(call.args, 2);
   const prefix = lettersOf(tokens.text());
@@ -66,12 +67,12 @@ export function* suggest(call: Call): Work<Answer> {
       MAX: () => (wants.max = tokens.integer(1)),
     })
     .end();
-  const pace = new Pace(call.server.clock);
+  const budget = new Budget(call.server.clock);
   const found: Suggestion[] = [];
   for (const entry of valueAt(call, call.read(1), Suggestions)?.candidates(
     wants.fuzzy ? '' : prefix,
   ) ?? []) {
-    if (pace.spend(wants.fuzzy ? 4 + prefix.length ** 2 / 16 : 2)) yield;
+    if (budget.spend(wants.fuzzy ? 4 + prefix.length ** 2 / 16 : 2)) yield;
     const { letters } = entry;
     const begins = letters.startsWith(prefix);
     if (
@@ -87,17 +88,17 @@ export function* suggest(call: Call): Work<Answer> {
       score: letters === prefix ? SCORE_OF_EQUAL : Math.fround(entry.score * factor),
     });
   }
-  const answer: Answer[] = [];
-  for (const { text, score, payload } of yield* best(
+  const reply: ReplyTree[] = [];
+  for (const { text, score, payload } of yield* topK(
     found,
     wants.max,
     (a, b) => b.score - a.score || compareValues(a.text, b.text),
-    pace,
+    budget,
   )) {
-    answer.push(text);
-    if (wants.scores) answer.push(new Double(score));
-    if (wants.payloads) answer.push(payload || null);
-    if (pace.spend(1)) yield;
+    reply.push(text);
+    if (wants.scores) reply.push(new Double(score));
+    if (wants.payloads) reply.push(payload || null);
+    if (budget.spend(1)) yield;
   }
-  return answer;
+  return reply;
 }

@@ -44,6 +44,11 @@ export class Doc {
     return this.isNewer(Fact.Updated);
   }
 
+  /** The index's version when the document was last indexed. */
+  get updatedAt(): number {
+    return this.fact(Fact.Updated);
+  }
+
   get score(): number {
     return this.fact(Fact.Score);
   }

@@ -49,7 +49,7 @@ export abstract class Field<Parsed extends Values = Values> {
 
   /** The field's memory outside the index's arena. */
   get bytes(): number {
-    return this.sortTexts.records.bytes;
+    return this.sortTexts.records.usedBytes;
   }
 
   sortKey(id: number): Value | undefined {
@@ -175,7 +175,7 @@ export abstract class OrderedField<T> extends Field<T[]> {
   }
 
   override get bytes(): number {
-    return super.bytes + this.column.records.bytes;
+    return super.bytes + this.column.records.usedBytes;
   }
 
   protected abstract numbersOf(values: T[]): number[];

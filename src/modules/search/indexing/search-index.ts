@@ -17,8 +17,8 @@ import type { Work } from '../../../datastructs/work.js';
 import type { Database } from '../../../keyspace/database.js';
 import { BLOCK_SLOTS } from '../../../keyspace/expiry-table.js';
 import { ReplyError } from '../../../resp/reply-error.js';
-import { Expression } from '../aggregate/expression.js';
-import { isTrue } from '../aggregate/functions.js';
+import { Expression } from '../expression/expression.js';
+import { isTrue } from '../expression/functions.js';
 import { checkLimit } from '../limits.js';
 import type { Definition, FieldSpec } from '../schema.js';
 import { TextColumn } from '../storage/columns.js';
@@ -74,8 +74,10 @@ export class SearchIndex {
   mostValues = 0;
   readonly stopWords: ReadonlySet<string>;
   readonly source: Source;
-  /** The state of the initial scan of existing keys; undefined when it has finished. */
-  scan: { cursor: number; seen: number } | undefined = undefined;
+  /** The state of the initial scan; undefined when it has finished. If it has `keys`, it visits only those. */
+  scan: { cursor: number; seen: number; keys: string[] | undefined } | undefined = undefined;
+  /** If SKIPINITIALSCAN has left out keys: the sequence number of the last write that the index ignores. */
+  skippedOrder: number | undefined = undefined;
   // Totals over all documents.
   length = 0;
   records = 0;
@@ -108,7 +110,7 @@ export class SearchIndex {
   get bytes(): number {
     const { aliases, synonyms } = this.definition;
     const { arena, docs, payloads, terms } = this;
-    const tables = docs.records.usedBytes + terms.bytes + payloads.records.bytes;
+    const tables = docs.records.usedBytes + terms.bytes + payloads.records.usedBytes;
     return this.fields.reduce(
       (sum, { bytes }) => sum + BYTES.field + bytes,
       BYTES.index + aliases.bytes + synonyms.bytes + arena.usedBytes + tables,
@@ -208,11 +210,6 @@ export class SearchIndex {
     }
   }
 
-  /** @throws ReplyError if V8's heap is almost full */
-  expectHeapRoom(): void {
-    if (!this.hasRoom()) throw HEAP_FULL;
-  }
-
   /** Inserts one pending vector into its HNSW graph. @returns whether there was one */
   linkSome(): boolean {
     return this.fields.some((field) => field instanceof VectorField && field.vectors.linkSome());
@@ -234,7 +231,7 @@ export class SearchIndex {
   private parseAll(key: string): (Parsed | undefined)[] | undefined {
     const parsed: (Parsed | undefined)[] = [];
     try {
-      this.expectHeapRoom();
+      if (!this.hasRoom()) throw HEAP_FULL;
       const language = this.language();
       let size = 0;
       for (const field of this.fields) {

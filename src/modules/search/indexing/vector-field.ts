@@ -65,7 +65,7 @@ export class VectorField extends Field<Float32Array[]> {
 
   override get bytes(): number {
     const { ids, vectors } = this;
-    return super.bytes + ids.records.bytes + vectors.memoryBytes + vectors.size * OWNER_BYTES;
+    return super.bytes + ids.records.usedBytes + vectors.memoryBytes + vectors.size * OWNER_BYTES;
   }
 
   /** @returns undefined if the blob has the wrong size */

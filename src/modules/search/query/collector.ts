@@ -5,15 +5,16 @@
  * nothing. But once a page of hits is known, a match that ranks below it is only counted: it gets no object.
  */
 import type { Work } from '../../../datastructs/work.js';
+import { TIMED_OUT } from '../budget.js';
 import { compareOrder, Doc, type Order } from '../indexing/doc.js';
 import type { NumericField } from '../indexing/fields.js';
-import { best, TIMED_OUT } from '../pace.js';
 import { Fact } from '../storage/documents.js';
 import type { Records } from '../storage/records.js';
+import { topK } from '../top-k.js';
 import type { Value } from '../value.js';
+import type { ConcurrentWrites } from './concurrent-writes.js';
 import type { Matcher } from './matchers.js';
 import type { Plan } from './plan.js';
-import type { Rewrites } from './rewrites.js';
 
 export interface Hit {
   readonly doc: Doc;
@@ -55,7 +56,7 @@ export class Collector {
   constructor(
     private readonly plan: Plan,
     readonly root: Matcher,
-    readonly rewrites: Rewrites,
+    readonly concurrentWrites: ConcurrentWrites,
     private readonly now: number,
   ) {
     this.docs = plan.index.docs.records;
@@ -78,7 +79,7 @@ export class Collector {
   rematch(old: Doc): Hit | undefined {
     if (old.isGone) return undefined;
     const { id } = old;
-    const root = this.rewrites.matcherFor(id);
+    const root = this.concurrentWrites.matcherFor(id);
     if (!root.matches(id)) return undefined;
     return { doc: new Doc(this.plan.index, id, old), score: this.scoreOf(id, root), sortKey: null };
   }
@@ -86,7 +87,9 @@ export class Collector {
   /** @returns undefined if the document does not match */
   private matcherOf(id: number): Matcher | undefined {
     if (!this.isVisible(id)) return undefined;
-    const root = this.rewrites.ids.has(id) ? this.rewrites.matcherFor(id) : this.root;
+    const root = this.concurrentWrites.ids.has(id)
+      ? this.concurrentWrites.matcherFor(id)
+      : this.root;
     return root.matches(id) ? root : undefined;
   }
 
@@ -100,41 +103,40 @@ export class Collector {
 
   /** @returns the hits, in write order unless there is a ranking */
   *collect(ranking?: Ranking): Work<Found> {
-    const { cost, index, pace, run } = this.plan;
+    const { cost, index, budget, context } = this.plan;
     const window = Math.ceil(WINDOW_STEPS / (cost * (1 + (index.mostValues >> 7))));
     let kept = 0;
-    for (let id = 0, { end } = this.docs; id < end && !pace.isLate; ) {
+    for (let id = 0, { end } = this.docs; id < end && !budget.isLate; ) {
       const prunedFrom = ranking === undefined ? Infinity : PRUNED_FROM + 2 * kept;
       const most = Math.min(prunedFrom, this.hits.length + HITS_AT_ONCE);
       id = this.collectWindow(id, Math.min(id + window, end), most, ranking?.by);
-      this.rewrites.doneBelow = id;
-      if (this.hits.length >= HITS_AT_ONCE) index.expectHeapRoom();
-      const { steps } = run;
-      run.steps = 0;
-      if (pace.spend(1 + steps / 4 + (cost > WINDOW_STEPS / 8 ? cost : 0))) yield;
+      this.concurrentWrites.doneBelow = id;
+      const { steps } = context;
+      context.steps = 0;
+      if (budget.spend(1 + steps / 4 + (cost > WINDOW_STEPS / 8 ? cost : 0))) yield;
       if (ranking === undefined || this.hits.length < prunedFrom) continue;
       const { length } = this.hits;
       this.hits = yield* ranking.prune(this.plan, this.hits);
       kept = this.hits.length;
       if (kept < length) this.last = this.hits.at(-1) ?? null;
     }
-    yield* this.collectRewritten();
-    if (pace.isLate) pace.warnings.add(TIMED_OUT);
+    yield* this.collectConcurrentWrites();
+    if (budget.isLate) budget.warnings.add(TIMED_OUT);
     const { hits, total } = this;
     return { hits: ranking === undefined ? yield* this.inWriteOrder(hits) : hits, total };
   }
 
-  private *collectRewritten(): Work {
-    const { plan, rewrites } = this;
-    rewrites.doneBelow = Infinity;
-    for (const id of rewrites.ids) {
-      if (plan.pace.isLate) return;
+  private *collectConcurrentWrites(): Work {
+    const { plan, concurrentWrites } = this;
+    concurrentWrites.doneBelow = Infinity;
+    for (const id of concurrentWrites.ids) {
+      if (plan.budget.isLate) return;
       const hit = this.hitAt(id);
       if (hit !== undefined) {
         this.hits.push(hit);
         this.total++;
       }
-      plan.pace.spend(1);
+      plan.budget.spend(1);
       yield;
     }
   }
@@ -142,16 +144,16 @@ export class Collector {
   /** Stops at `limit`, or when there are `most` hits. @returns the ID to continue from */
   private collectWindow(from: number, limit: number, most: number, by: Ranking['by']): number {
     const { hits, last, root } = this;
-    const rewritten = this.rewrites.ids;
+    const written = this.concurrentWrites.ids;
     let id = root.next(from, limit);
     for (; id < limit; id = root.next(id + 1, limit)) {
-      if (!this.isVisible(id) || (rewritten.size > 0 && rewritten.has(id))) continue;
+      if (!this.isVisible(id) || (written.size > 0 && written.has(id))) continue;
       this.total++;
       if (last === null || (last && typeof by === 'object' && this.sortsAfter(id, last, by)))
         continue;
       const score = this.scoreOf(id, root);
       if (last && by === 'score' && this.scoresBelow(id, score, last)) continue;
-      this.plan.run.steps += 8;
+      this.plan.context.steps += 8;
       if (hits.push(this.hitOf(id, score)) >= most) return id + 1;
     }
     return id;
@@ -164,7 +166,7 @@ export class Collector {
     if ((expiresMs >= 0 && expiresMs < this.now) || docs.get(id, Fact.Created) > this.version)
       return false;
     if (this.isForeign === undefined) return true;
-    this.plan.run.steps += 16;
+    this.plan.context.steps += 16;
     return docs.has(id) && !this.isForeign(this.plan.index.docs.keyOf(id));
   }
 
@@ -191,11 +193,16 @@ export class Collector {
 
   /** Sorts by `Doc.order`. IDs are in write order until documents are updated or deleted. */
   private *inWriteOrder(hits: Hit[]): Work<Hit[]> {
-    const { pace } = this.plan;
+    const { budget } = this.plan;
     for (let i = 1; i < hits.length; i++) {
       if (hits[i].doc.order < hits[i - 1].doc.order)
-        return yield* best(hits, Infinity, (a, b) => compareOrder(a.doc.order, b.doc.order), pace);
-      if (pace.spend(1 / 8)) yield;
+        return yield* topK(
+          hits,
+          Infinity,
+          (a, b) => compareOrder(a.doc.order, b.doc.order),
+          budget,
+        );
+      if (budget.spend(1 / 8)) yield;
     }
     return hits;
   }

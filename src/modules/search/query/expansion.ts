@@ -6,8 +6,8 @@
  */
 import type { Work } from '../../../datastructs/work.js';
 import { globMatchText } from '../../../text/glob.js';
+import type { Budget } from '../budget.js';
 import { checkLimit } from '../limits.js';
-import type { Pace } from '../pace.js';
 import { decoded, encoded, extendDistances, unescaped } from '../text/words.js';
 import type { Pattern } from './tree.js';
 
@@ -26,7 +26,7 @@ export function* expand(
   source: TermSource,
   pattern: Pattern,
   most: number,
-  pace: Pace,
+  budget: Budget,
 ): Work<string[]> {
   const { text } = pattern;
   checkLimit('bytes in a pattern', text.length);
@@ -35,13 +35,13 @@ export function* expand(
   const prefix = isFuzzy ? '' : unescaped(/^(?:\\.|[^*?[\\])*/s.exec(text)![0]);
   const found: string[] = [];
   const reader = source(prefix);
-  for (let { value: term } = reader.next(); typeof term === 'string' && !pace.isLate; ) {
+  for (let { value: term } = reader.next(); typeof term === 'string' && !budget.isLate; ) {
     const steps = 2 + (isFuzzy ? text.length : (term.length * text.length) / 16);
     checkLimit('steps to test a document', steps);
     const verdict = judge(term);
-    if (verdict === true) pace.keep(TERM_BYTES + term.length);
+    if (verdict === true) budget.keep(TERM_BYTES + term.length);
     if (verdict === true && found.push(term) === most) break;
-    if (pace.spend(steps)) yield;
+    if (budget.spend(steps)) yield;
     term = reader.next(typeof verdict === 'string' ? verdict : undefined).value;
   }
   return found;

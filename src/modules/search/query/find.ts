@@ -7,13 +7,15 @@
  */
 
 import type { Work } from '../../../datastructs/work.js';
+import { TIMED_OUT } from '../budget.js';
 import { compareOrder, type Doc } from '../indexing/doc.js';
-import { best, TIMED_OUT } from '../pace.js';
 import { DEFAULT_EF_RUNTIME } from '../schema.js';
 import { NO_DOCUMENT } from '../storage/documents.js';
+import { topK } from '../top-k.js';
 import { Collector, type Found, type Hit, type Ranking } from './collector.js';
+import { ConcurrentWrites } from './concurrent-writes.js';
 import type { Plan } from './plan.js';
-import { Rewrites } from './rewrites.js';
+import { SPARE_FACTOR } from './top.js';
 import type { Query, VectorClause } from './tree.js';
 
 /**
@@ -50,26 +52,26 @@ export function* find(
 ): Work<Matches> {
   const isNormed = plan.options.scorer === 'BM25STD.NORM';
   const { only, topScore } = plan.options.shard ?? {};
-  const rewrites = new Rewrites(plan, root);
+  const concurrentWrites = new ConcurrentWrites(plan, root);
   let found: Found;
   let collector: Collector;
-  plan.index.listeners.add(rewrites.record);
+  plan.index.listeners.add(concurrentWrites.record);
   try {
-    collector = new Collector(plan, yield* plan.compile(root), rewrites, now);
+    collector = new Collector(plan, yield* plan.compile(root), concurrentWrites, now);
     // Patterns may be expanded only in part.
-    if (plan.pace.isLate) plan.pace.warnings.add(TIMED_OUT);
+    if (plan.budget.isLate) plan.budget.warnings.add(TIMED_OUT);
     if (only !== undefined) found = yield* chosen(plan, collector, only, knn?.clause);
     else if (knn !== undefined) found = yield* nearest(plan, collector, knn, root.kind !== 'all');
     else found = yield* collector.collect(isNormed && topScore !== 1 ? undefined : ranking);
   } finally {
-    plan.index.listeners.delete(rewrites.record);
+    plan.index.listeners.delete(concurrentWrites.record);
   }
   let top = 1;
   if (isNormed) {
-    top = topScore ?? ((yield* best(found.hits, 1, byScore, plan.pace))[0]?.score || 1);
+    top = topScore ?? ((yield* topK(found.hits, 1, byScore, plan.budget))[0]?.score || 1);
     for (const hit of found.hits) {
       hit.score /= top;
-      if (plan.pace.spend(1)) yield;
+      if (plan.budget.spend(1)) yield;
     }
   }
   const rematch = (doc: Doc) => {
@@ -106,7 +108,7 @@ function* chosen(
     const hit = id === NO_DOCUMENT ? undefined : collector.hitAt(id);
     // The vector may have changed since that round.
     if (hit && (!clause || withDistance(plan, hit, clause))) hits.push(hit);
-    if (plan.pace.spend(10 * plan.cost + (clause?.vector.length ?? 0) / 16)) yield;
+    if (plan.budget.spend(10 * plan.cost + (clause?.vector.length ?? 0) / 16)) yield;
   }
   return { hits, total: hits.length };
 }
@@ -117,35 +119,72 @@ function* nearest(
   { clause, k }: NonNullable<Query['knn']>,
   hasFilter: boolean,
 ): Work<Found> {
-  const { field, vector, policy } = clause;
-  const { pace } = plan;
+  const { field, policy } = clause;
+  const { budget } = plan;
   const distances = plan.distancesOf(clause);
   if (k === 0 || field.vectors.size === 0) return { hits: [], total: 0 };
   const isFew =
-    collector.root.rule.estimate <= Math.max(k, MEASURED_MAX, field.vectors.size * MEASURED_PART);
+    collector.root.iterator.estimate <=
+    Math.max(k, MEASURED_MAX, field.vectors.size * MEASURED_PART);
   const measuresAll =
     plan.cost > CHEAP_TEST || (policy === undefined ? isFew : policy === 'ADHOC_BF');
-  const candidates = measuresAll
-    ? (yield* collector.collect()).hits
-    : yield* walk(plan, collector, clause, k, hasFilter);
-  const measure = field.vectors.distanceFrom(vector);
-  const measured: Hit[] = [];
-  for (const hit of candidates) {
-    const { id, isGone } = hit.doc;
-    hit.distance = isGone ? undefined : field.distanceOf(id, measure);
-    if (hit.distance !== undefined) measured.push(hit);
-    if (pace.spend(2 + (field.ids.count(id) * vector.length) / 64)) yield;
-  }
-  const hits = yield* best(measured, k, byDistance, pace);
+  const measured = yield* measuresAll
+    ? measureEach(plan, collector, clause, (yield* collector.collect()).hits)
+    : neighbours(plan, collector, clause, k, hasFilter);
+  const hits = yield* topK(measured, k, byDistance, budget);
   for (const { doc, distance } of hits) {
     distances.set(doc.key, distance!);
-    if (pace.spend(2)) yield;
+    if (budget.spend(2)) yield;
   }
   return { hits, total: hits.length };
 }
 
+function* measureEach(
+  { budget }: Plan,
+  collector: Collector,
+  { field, vector }: VectorClause,
+  hits: Hit[],
+): Work<Hit[]> {
+  const measure = field.vectors.distanceFrom(vector);
+  const measured: Hit[] = [];
+  for (const old of hits) {
+    const { id, isStale } = old.doc;
+    const hit = isStale ? collector.rematch(old.doc) : old;
+    if (hit) hit.distance = field.distanceOf(id, measure);
+    if (hit?.distance !== undefined) measured.push(hit);
+    if (budget.spend(2 + (field.ids.count(id) * vector.length) / 64) || isStale) yield;
+  }
+  return measured;
+}
+
 /**
- * Searches the vector index.
+ * Measured hits that include the k nearest. A vector that changes during the search may have displaced one of
+ * them, so the search is repeated for more vectors until that is ruled out.
+ */
+function* neighbours(
+  plan: Plan,
+  collector: Collector,
+  clause: VectorClause,
+  k: number,
+  hasFilter: boolean,
+): Work<Hit[]> {
+  const { field } = clause;
+  const { ids } = collector.concurrentWrites;
+  for (let count = k * field.mostPerDoc; ; count *= SPARE_FACTOR) {
+    const { version } = plan.index;
+    const found = yield* walk(plan, collector, clause, count, hasFilter);
+    const hits = yield* measureEach(plan, collector, clause, found);
+    const writes = plan.index.version - version;
+    if (
+      count >= Math.min((k + writes) * field.mostPerDoc, field.owners.length) ||
+      hits.filter(({ doc }) => !ids.has(doc.id)).length >= k
+    )
+      return hits;
+  }
+}
+
+/**
+ * Searches the vector index for `count` vectors.
  * @param testsAll whether to test each vector that the search visits. Otherwise only the results are tested,
  *   and the search is repeated in the rare case that one of them has expired.
  */
@@ -153,28 +192,28 @@ function* walk(
   plan: Plan,
   collector: Collector,
   clause: VectorClause,
-  k: number,
+  count: number,
   testsAll: boolean,
 ): Work<Hit[]> {
-  const { vectors, owners, mostPerDoc, spec } = clause.field;
+  const { vectors, owners, spec } = clause.field;
   const { efRuntime } = spec.vector!;
   // Redis's default of 10 misses many neighbours, so the graph's own default replaces it.
   const ef = clause.ef ?? (efRuntime === DEFAULT_EF_RUNTIME ? undefined : efRuntime);
   const isOwned = (id: number) => owners[id] !== NO_DOCUMENT;
   const accepts = (id: number) => isOwned(id) && collector.accepts(owners[id]);
   const hits = new Map<number, Hit>();
-  const count = Math.min(k * mostPerDoc, vectors.size);
-  for (const { id } of yield* vectors.nearest(clause.vector, count, {
+  const most = Math.min(count, owners.length);
+  for (const { id } of yield* vectors.nearest(clause.vector, most, {
     ef: ef && Math.min(ef, vectors.size),
     accepts: testsAll ? accepts : isOwned,
   })) {
     const hit = owners[id] === NO_DOCUMENT ? undefined : collector.hitAt(owners[id]);
     if (hit !== undefined) hits.set(owners[id], hit);
-    else if (!testsAll) return yield* walk(plan, collector, clause, k, true);
-    if (plan.pace.spend(plan.cost)) yield;
+    else if (!testsAll) return yield* walk(plan, collector, clause, count, true);
+    if (plan.budget.spend(plan.cost)) yield;
   }
   // The search may have missed both the old and the new vector of these.
-  for (const id of [...collector.rewrites.ids]) {
+  for (const id of [...collector.concurrentWrites.ids]) {
     const hit = collector.hitAt(id);
     if (hit !== undefined) hits.set(id, hit);
     yield;

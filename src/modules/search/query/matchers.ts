@@ -1,10 +1,10 @@
 /**
  * Matchers: the executable form of a query. Each finds the next matching document from a given ID on, so a
  * query is evaluated one document at a time, in ID order, and reads only the postings that it cannot skip.
- * term-rule.ts reads posting lists, and group-rules.ts has intersections and unions.
+ * term-iterator.ts reads posting lists, and boolean-iterators.ts has intersections and unions.
  *
  * Every search has a limit, which lets the query yield however rare its matches are. The index may change
- * meanwhile; a rule that keeps a position then starts again from the ID that it is asked for.
+ * meanwhile; an iterator that keeps a position then starts again from the ID that it is asked for.
  *
  * Source: Ding and Suel, "Faster Top-k Document Retrieval Using Block-Max Indexes" (2011), section 2.
  */
@@ -12,7 +12,7 @@ import { END, type PostingCursor } from '../storage/posting-cursor.js';
 import type { Records } from '../storage/records.js';
 
 /** What the matchers of one query share. */
-export class Run {
+export class QueryContext {
   /** Steps since the query last counted them. */
   steps = 0;
 
@@ -20,17 +20,17 @@ export class Run {
 }
 
 /** One kind of condition. `score`, `positions` and `children` are for the document that was last found. */
-export interface Rule {
+export interface DocIterator {
   /** An upper bound on the number of matches. */
   readonly estimate: number;
-  /** Set if the matches are exactly one posting list. `find` opens it. */
+  /** Set if the matches are exactly one posting list. `seek` opens it. */
   readonly wholeList?: PostingCursor | undefined;
   /**
    * Returns the first match from `target` on, if that is below `limit`. Otherwise returns an ID from `limit`
    * on, with no match before it.
    * @param isFresh whether the index has changed since the last call, or `target` is lower than it was
    */
-  find(target: number, limit: number, isFresh: boolean): number;
+  seek(target: number, limit: number, isFresh: boolean): number;
   score(id: number): number;
   /** Writes the positions of the matched words to `into`, from index `from` on. @returns the next index */
   positions?(id: number, into: number[], from: number): number;
@@ -38,7 +38,7 @@ export interface Rule {
   children?(id: number): Matcher[];
 }
 
-/** A rule with its weight, and its last result, which is often asked for again. */
+/** An iterator with its weight, and its last result, which is often asked for again. */
 export class Matcher {
   weight = 1;
   private target = END;
@@ -47,25 +47,25 @@ export class Matcher {
   private version = -1;
 
   constructor(
-    readonly rule: Rule,
-    private readonly run: Run,
+    readonly iterator: DocIterator,
+    private readonly context: QueryContext,
   ) {}
 
-  /** See `Rule.find`. */
+  /** See `DocIterator.seek`. */
   next(target: number, limit: number): number {
-    const { result, run } = this;
-    const isFresh = target < this.target || this.version !== run.index.version;
+    const { result, context } = this;
+    const isFresh = target < this.target || this.version !== context.index.version;
     if (!isFresh && target <= result && (this.isMatch || result >= limit)) return result;
-    run.steps++;
-    const found = this.rule.find(isFresh ? target : Math.max(target, result), limit, isFresh);
-    this.version = run.index.version;
+    context.steps++;
+    const found = this.iterator.seek(isFresh ? target : Math.max(target, result), limit, isFresh);
+    this.version = context.index.version;
     this.target = target;
     this.result = found;
     this.isMatch = found < limit;
     return found;
   }
 
-  /** Forgets the last result, so that the rule starts again. */
+  /** Forgets the last result, so that the iterator starts again. */
   reset(): void {
     this.target = END;
   }
@@ -75,7 +75,7 @@ export class Matcher {
   }
 
   score(id: number): number {
-    return this.weight * this.rule.score(id);
+    return this.weight * this.iterator.score(id);
   }
 }
 
@@ -83,13 +83,18 @@ type Test = (id: number) => boolean;
 type Score = (id: number) => number;
 
 /** The documents that have a record in a table, and pass a test. */
-export function scan(records: Records, run: Run, test: Test, score: Score): Rule {
+export function scan(
+  records: Records,
+  context: QueryContext,
+  test: Test,
+  score: Score,
+): DocIterator {
   return {
     estimate: records.size,
-    find(target, limit) {
+    seek(target, limit) {
       let id = records.next(target, limit);
       while (id < limit && !test(id)) id = records.next(id + 1, limit);
-      run.steps += id - target;
+      context.steps += id - target;
       return id;
     },
     score,
@@ -97,11 +102,11 @@ export function scan(records: Records, run: Run, test: Test, score: Score): Rule
 }
 
 /** The documents of a sorted list that pass a test. */
-export function listed(ids: ArrayLike<number>, test: Test, score: Score): Rule {
+export function listed(ids: ArrayLike<number>, test: Test, score: Score): DocIterator {
   let at = 0;
   return {
     estimate: ids.length,
-    find(target, limit, isFresh) {
+    seek(target, limit, isFresh) {
       if (isFresh) at = 0;
       for (let high = ids.length; at < high; ) {
         const middle = (at + high) >> 1;

@@ -4,7 +4,7 @@
  *     query   = or [ "=>" "[" "KNN" k @field $param option* "]" [attributes] ]
  *     or      = and { "|" and }
  *     and     = unary { unary }
- *     unary   = ("-" | "~") unary | atom [attributes]
+ *     unary   = ("-" | "~") unary | atom { attributes }
  *     atom    = "(" or ")" | "*" | term | %fuzzy% | "a phrase"
  *             | @field { "|" @field } ":" unary          text in these fields
  *             | @field ":" "{" tag { "|" tag } "}"
@@ -43,12 +43,13 @@ import type { Node, Pattern, Query, QueryOptions } from './tree.js';
 
 /**
  * What is ignored between words: punctuation that is no operator, a backslash that escapes nothing, an `=` that
- * does not start `=>`, and an apostrophe that does not open a quoted string.
+ * does not start `=>`, an `@` or `$` without a name, and an apostrophe that does not open a quoted string.
  */
 const NOISE =
-  /(?:[\0- \x7f,.!#&+/<>?^`]|\\(?=[A-Za-z0-9\x80-\xff])|=(?!>)|(?<=[\w\x80-\xff])'|'(?![^']*'))+/y;
+  /(?:[\0- \x7f,.!#&+/<>?^`]|\\(?=[A-Za-z0-9\x80-\xff])|=(?!>)|[@$](?![\w\x80-\xff\\]| +\w+:)|(?<=[\w\x80-\xff])'|'(?![^']*'))+/y;
 /** Dialect 1 also ignores `$` and every apostrophe. */
-const DIALECT_1_NOISE = /(?:[\0- \x7f,.!#&+/<>?^`'$]|\\(?=[A-Za-z0-9\x80-\xff])|=(?!>))+/y;
+const DIALECT_1_NOISE =
+  /(?:[\0- \x7f,.!#&+/<>?^`'$]|\\(?=[A-Za-z0-9\x80-\xff])|=(?!>)|@(?![\w\x80-\xff\\]| +\w+:))+/y;
 /** A quoted string, unless a `*` after it makes it a prefix. */
 const PHRASE = new RegExp(`(?:${QUOTED.source})(?!\\*)`, 'sy');
 /** A `*` that stands alone, unlike those of `a.*` and `a-*`. */
@@ -58,6 +59,12 @@ const DIALECT_1_MATCH_ALL = /\*(?![\w\x80-\xff\\"*])/y;
 const ARGUMENT = /\(? *[^\t-\r ,;()[\]{}|]+/y;
 /** In dialect 1, two dots also separate arguments, as in `[0..inf]`. */
 const DIALECT_1_ARGUMENT = /(?:\.\.)?\(? *(?:(?!\.\.)[^\t-\r ,;()[\]{}|])+/y;
+/** What may precede a number, in any order: signs, and the `(` of an exclusive bound. */
+const SIGNS = /[-+(\t-\r ]+/y;
+/** A number or parameter that an operator follows without a blank, as in `@n>1=>{…}`. */
+const ATTACHED_NUMBER = /(?:\d+(?:\.\d+)?(?:e[-+]?\d+)?|inf|\$\w+)(?=[=@~]|-@)/iy;
+/** What splits `covid-19` and `3.14` into terms, as it does in a document. This `-` is no negation. */
+const JOINT = /(?:(?<=[\w\x80-\xff*])-|(?<=\d)\.)(?=\d)/y;
 
 /** Undefined for a part of the query that has only stop words. */
 type Part = Node | undefined;
@@ -81,6 +88,8 @@ class Parser extends PatternScanner {
   private readonly language: string;
   /** The fields of the enclosing `@field:`. */
   private enclosingFields: (Field | undefined)[] | undefined = undefined;
+  /** Intersections such as `covid-19`, whose terms SLOP counts like those around them. */
+  private readonly compounds = new Map<Part, Part[]>();
   private synonymGroups: Map<string, string[]> | undefined = undefined;
 
   constructor(
@@ -93,10 +102,11 @@ class Parser extends PatternScanner {
   }
 
   query(): Query {
-    const root = (this.skipToPart() && this.expression()) || { kind: 'none' };
+    const hasParts = this.skipToPart();
+    const root = hasParts ? this.expression() : undefined;
     const knn = !this.isDialect1 && this.at > 0 && this.take('=>') ? this.knn() : undefined;
     if (this.peek() !== '') throw this.error();
-    return { root, knn };
+    return { root: root ?? { kind: knn && hasParts ? 'all' : 'none' }, knn };
   }
 
   /** Skips ignored punctuation. @returns whether another operand of an intersection follows */
@@ -115,7 +125,10 @@ class Parser extends PatternScanner {
   private intersection(part: () => Part): Part {
     const parts = [part()];
     while (this.skipToPart()) parts.push(part());
-    return joined('and', parts);
+    return joined(
+      'and',
+      parts.flatMap((each) => this.compounds.get(each) ?? [each]),
+    );
   }
 
   private union(part: () => Part): Part {
@@ -135,10 +148,12 @@ class Parser extends PatternScanner {
       const sign = this.match(/[-~]/y);
       if (sign !== undefined) {
         const child = this.counted(this.unary());
+        if (sign === '-' && child?.kind === 'not') return child.child;
         return child && { kind: sign === '-' ? 'not' : 'optional', child };
       }
       const node = this.counted(this.atom());
-      this.attributes((name, value) => node && this.setAttribute(node, name, value));
+      const set = (name: string, value: string) => node && this.setAttribute(node, name, value);
+      for (this.skipToPart(); this.attributes(set); this.skipToPart()) this.compounds.delete(node);
       return node;
     });
   }
@@ -158,9 +173,11 @@ class Parser extends PatternScanner {
     if (this.takeMatchAll()) return { kind: 'all' };
     const words = [this.word()];
     // In dialect 1, a run of plain words is one operand: `-a b` excludes the documents that have both.
-    while (this.isDialect1 && this.skipToPart() && this.sees(TERM))
+    while (this.match(JOINT) || (this.isDialect1 && this.skipToPart() && this.sees(TERM)))
       words.push(this.counted(this.word()));
-    return joined('and', words);
+    const node = joined('and', words);
+    if (node && words.length > 1 && !this.isDialect1) this.compounds.set(node, words);
+    return node;
   }
 
   /** From dialect 2 on, `*` cannot follow `@field:`. */
@@ -171,7 +188,7 @@ class Parser extends PatternScanner {
 
   /** @param percents the opening `%` signs, one for each edit */
   private fuzzy(percents: string): Node {
-    const text = folded(this.literal());
+    const text = this.match(/-?\d+(?:\.\d+)?(?= *%)/y) ?? folded(this.literal());
     this.expect(percents);
     return { kind: 'fuzzy', text, edits: percents.length };
   }
@@ -279,8 +296,10 @@ class Parser extends PatternScanner {
     this.enclosingFields = outer;
     const child = joined('or', parts);
     const wrong = names.find(({ field }) => !(field instanceof TextField));
-    if (wrong !== undefined) return this.wrongType('TEXT', wrong);
-    return child && { kind: 'in', fields: names.map(({ field }) => field!), child };
+    const fields = names.map(({ field }) => field).filter((field) => field instanceof TextField);
+    // Dialect 1 searches the other fields of the list.
+    if (wrong && !(this.isDialect1 && fields.length > 0)) return this.wrongType('TEXT', wrong);
+    return child && { kind: 'in', fields, child };
   }
 
   private tags(named: FieldName): Node {
@@ -303,11 +322,13 @@ class Parser extends PatternScanner {
    * @param isNumber whether a parameter must hold a number
    */
   private argument(isNumber = false): string {
-    if (this.isDialect1 && this.peek() === '$') throw this.error();
     const quoted = isNumber ? undefined : this.quoted();
     if (quoted !== undefined) return this.counted(quoted);
+    const signs = isNumber ? this.signs() : '';
+    if (this.isDialect1 && this.peek() === '$') throw this.error();
     const pattern = this.isDialect1 ? DIALECT_1_ARGUMENT : ARGUMENT;
-    const raw = this.counted(this.need(pattern)).replaceAll(' ', '');
+    const token = (isNumber && this.match(ATTACHED_NUMBER)) || this.need(pattern);
+    const raw = signs + this.counted(token).replaceAll(' ', '');
     this.take(',');
     if (this.isDialect1) return raw.replace(/^\.\.?/, '');
     const [, open, sign, name] = /^(\(?)([-+]?)\$(.*)$/s.exec(raw) ?? [];
@@ -316,6 +337,14 @@ class Parser extends PatternScanner {
     if (isNumber && Number.isNaN(numberOf(value.replace(/^\(/, ''))))
       throw new ReplyError(`Invalid numeric value (${value}) for parameter \`${name}\``);
     return open + (sign === '-' ? -numberOf(value) : value);
+  }
+
+  /** @returns at most one `(`, and then at most one sign */
+  private signs(): string {
+    const all = this.match(SIGNS) ?? '';
+    if (!this.isDialect1 && all.lastIndexOf('(') > 0) throw this.error();
+    const isNegative = all.split('-').length % 2 === 0;
+    return (all.includes('(') ? '(' : '') + (isNegative ? '-' : all.includes('+') ? '+' : '');
   }
 
   private comparison(named: FieldName, operator: string): Node {
@@ -386,8 +415,9 @@ class Parser extends PatternScanner {
     return { clause, k };
   }
 
-  private attributes(set: (name: string, value: string) => void): void {
-    if (this.match(/=>\s*\{/y) === undefined) return;
+  /** @returns whether there is a list of attributes */
+  private attributes(set: (name: string, value: string) => void): boolean {
+    if (this.match(/=>\s*\{/y) === undefined) return false;
     while (!this.take('}')) {
       this.expect('$');
       const name = this.need(WORD).toLowerCase();
@@ -395,8 +425,9 @@ class Parser extends PatternScanner {
       const value = this.argument();
       if (value === '') throw invalidAttribute(name, value);
       set(name, value);
-      this.take(';');
+      this.match(/[;\s]+/y);
     }
+    return true;
   }
 
   private setAttribute(node: Node, name: string, value: string): void {

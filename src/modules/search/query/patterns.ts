@@ -9,24 +9,18 @@
  * parameter. `*` and `$` have no special meaning in those two places.
  */
 import { checkLimit } from '../limits.js';
-import { QUOTED, QueryScanner } from '../scanner.js';
+import { QUOTED, QueryScanner, unescapedValue } from '../scanner.js';
 import { unescaped } from '../text/words.js';
 import type { Pattern, QueryOptions } from './tree.js';
 
-/** A backslash before ASCII whitespace or punctuation. Before any other character it is literal. */
-const ESCAPE = /\\([\t-\r -/:-@[-`{-~])/g;
 /** A word or a `$param`: letters, digits, `_`, non-ASCII bytes and escapes. */
 export const TERM = /\$?(?:[\w\x80-\xff]|\\[\t-\r -/:-@[-`{-~])+/y;
 /**
  * Redis requires an escape before all punctuation in a tag. Here it is optional where the character
  * cannot be meant as syntax, as in `ab-12`.
  */
-const TAG_PART = /(?![%(@[~']|-\D|w')(?:[^\t-\r \\|{}*"]|\\[^A-Za-z0-9])+/y;
+const TAG_PART = /(?![%(@[~']|-(?!\.?\d|inf\b).|w')(?:[^\t-\r \\|{}*"]|\\[^A-Za-z0-9])+/sy;
 const WILDCARD = new RegExp(`w(?:${QUOTED.source})`, 'sy');
-
-function unescapedValue(text: string): string {
-  return text.replace(ESCAPE, '$1');
-}
 
 export class PatternScanner extends QueryScanner {
   protected readonly isDialect1: boolean;

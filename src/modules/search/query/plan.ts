@@ -7,7 +7,7 @@
  *
  * The main job is expansion. A word becomes a union of its own term, its stem as a term and as a word, its
  * sound, and its synonyms. Each of them is scored separately, as in RediSearch. A pattern becomes a union of
- * the terms that it matches (merged-rule.ts if they are many), and gets the best of their scores. Field
+ * the terms that it matches (merged-iterator.ts if they are many), and gets the best of their scores. Field
  * restrictions, slop and negation are inherited down the tree in a `Scope`.
  *
  * There is no optimizer: each matcher estimates its matches, and an intersection is led by its rarest child.
@@ -15,22 +15,22 @@
  */
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
+import { type Budget, EXPANSIONS_CUT } from '../budget.js';
 import { Doc } from '../indexing/doc.js';
 import { type Field, TextField } from '../indexing/fields.js';
 import type { SearchIndex } from '../indexing/search-index.js';
-import { EXPANSIONS_CUT, type Pace } from '../pace.js';
 import { NO_DOCUMENT } from '../storage/documents.js';
 import { Space } from '../storage/terms.js';
 import { soundOf, stemOf } from '../text/languages.js';
+import { Intersection, Union } from './boolean-iterators.js';
 import { expand, type TermSource } from './expansion.js';
-import { Intersection, Union } from './group-rules.js';
 import { MatchedWords } from './matched-words.js';
-import { listed, Matcher, type Rule, Run, scan } from './matchers.js';
-import { mergedRule } from './merged-rule.js';
-import { isRange, noScore, rangeRule } from './ranges.js';
+import { type DocIterator, listed, Matcher, QueryContext, scan } from './matchers.js';
+import { mergedIterator } from './merged-iterator.js';
+import { isRange, noScore, rangeIterator } from './ranges.js';
 import { type Corpus, SCORERS, type Scorer } from './scoring.js';
 import { type Term, termName } from './statistics.js';
-import { TermRule, type TextScope } from './term-rule.js';
+import { TermIterator, type TextScope } from './term-iterator.js';
 import type { Node, Pattern, QueryOptions, VectorClause } from './tree.js';
 
 /** What a node inherits from its ancestors. */
@@ -58,7 +58,7 @@ export class Plan {
   readonly words: MatchedWords;
   /** Vector distances, by property name and then by key. */
   readonly distances = new Map<string, Map<string, number>>();
-  readonly run: Run;
+  readonly context: QueryContext;
   /** The most steps that it takes to test a short document. */
   cost = 0;
   private readonly language: string;
@@ -71,7 +71,7 @@ export class Plan {
   constructor(
     readonly index: SearchIndex,
     readonly options: QueryOptions,
-    readonly pace: Pace,
+    readonly budget: Budget,
   ) {
     const { size, length } = options.shard?.statistics ?? {
       size: index.docs.size,
@@ -85,7 +85,7 @@ export class Plan {
     this.language = options.language ?? index.definition.language;
     this.words = new MatchedWords(this.language, index.directives['search-min-stem-len']);
     this.texts = index.fields.filter((field) => field instanceof TextField);
-    this.run = new Run(index);
+    this.context = new QueryContext(index);
   }
 
   compile(root: Node): Work<Matcher> {
@@ -135,35 +135,35 @@ export class Plan {
     return byKey;
   }
 
-  private termRule(space: number, text: string, where: TextScope | undefined): TermRule {
+  private termIterator(space: number, text: string, where: TextScope | undefined): TermIterator {
     const { corpus, index, scorer } = this;
     this.listedTerms?.push([space, text]);
     const count = this.countOf(space, text);
     // TFIDF depends on the order of the terms by rarity, so all shards must estimate in proportion.
     const share = this.options.shard?.statistics ? (index.docs.size || 1) / (corpus.size || 1) : 1;
-    return new TermRule(index.terms, space, text, scorer, where, count, count * share);
+    return new TermIterator(index.terms, space, text, scorer, where, count, count * share);
   }
 
-  private matcher(rule: Rule): Matcher {
+  private matcher(iterator: DocIterator): Matcher {
     this.cost++;
-    return new Matcher(rule, this.run);
+    return new Matcher(iterator, this.context);
   }
 
   private *part(node: Node, outer: Scope): Work<Matcher> {
     const { weight, slop = outer.slop, inOrder = outer.inOrder, phonetic = outer.phonetic } = node;
-    if (this.pace.spend(30)) yield;
+    if (this.budget.spend(30)) yield;
     const matcher = yield* this.unweighted(node, { ...outer, slop, inOrder, phonetic });
     matcher.weight *= weight ?? 1;
     return matcher;
   }
 
   private *unweighted(node: Node, scope: Scope): Work<Matcher> {
-    const { index, run, scorer } = this;
+    const { index, context, scorer } = this;
     const { docs } = index;
     if (this.listedTerms && (node.kind === 'near' || isRange(node))) return this.listed([]);
     switch (node.kind) {
       case 'all':
-        return this.matcher(scan(docs.records, run, always, (id) => scorer.word(id, 1)));
+        return this.matcher(scan(docs.records, context, always, (id) => scorer.word(id, 1)));
       case 'none':
         return this.listed([]);
       case 'word':
@@ -181,12 +181,12 @@ export class Plan {
         return yield* this.intersection(node, scope);
       case 'not': {
         const child = yield* this.part(node.child, { ...scope, isNegated: true });
-        return this.matcher(scan(docs.records, run, (id) => !child.matches(id), noScore));
+        return this.matcher(scan(docs.records, context, (id) => !child.matches(id), noScore));
       }
       case 'optional': {
         const child = yield* this.part(node.child, scope);
         const score = (id: number) => (child.matches(id) ? child.score(id) : 0);
-        return this.matcher(scan(docs.records, run, always, score));
+        return this.matcher(scan(docs.records, context, always, score));
       }
       case 'in':
         return yield* this.part(node.child, {
@@ -200,15 +200,15 @@ export class Plan {
       case 'tags':
         return yield* this.tags(node, scope);
       case 'missing': {
-        const rule = this.termRule(Space.Missing, node.field.spec.name, undefined);
-        return Object.assign(this.matcher(rule), { weight: 0 });
+        const iterator = this.termIterator(Space.Missing, node.field.spec.name, undefined);
+        return Object.assign(this.matcher(iterator), { weight: 0 });
       }
       case 'near':
         return scope.only ? this.nearOne(node, scope.only) : yield* this.near(node);
       default: {
-        const { rule, cost } = yield* rangeRule(node, scope.asked, run, this.pace);
+        const { iterator, cost } = yield* rangeIterator(node, scope.asked, context, this.budget);
         this.cost += cost;
-        return this.matcher(rule);
+        return this.matcher(iterator);
       }
     }
   }
@@ -231,12 +231,12 @@ export class Plan {
       for (const [i, child] of node.children.entries()) {
         if (isRange(child) !== takesRanges) continue;
         parts[i] = yield* this.part(child, { ...scope, asked });
-        asked = Math.min(asked, parts[i].rule.estimate);
+        asked = Math.min(asked, parts[i].iterator.estimate);
       }
     }
-    if (node.kind === 'phrase') return this.matcher(new Intersection(parts, this.run, 0, true));
+    if (node.kind === 'phrase') return this.matcher(new Intersection(parts, this.context, 0, true));
     const slop = scope.slop < 0 ? Infinity : scope.slop;
-    return this.matcher(new Intersection(parts, this.run, slop, scope.inOrder));
+    return this.matcher(new Intersection(parts, this.context, slop, scope.inOrder));
   }
 
   private *tags({ field, children }: Of<'tags'>, scope: Scope): Work<Matcher> {
@@ -257,7 +257,7 @@ export class Plan {
     const words = yield* this.expand(pattern, Space.Words, scope);
     for (const word of scope.isNegated ? [] : words) {
       this.words.add(Space.Words, word);
-      if (this.pace.spend(1)) yield;
+      if (this.budget.spend(1)) yield;
     }
     return yield* this.bestOf(Space.Words, words, this.textScope(scope.fields, false), scope);
   }
@@ -269,31 +269,31 @@ export class Plan {
     where: TextScope | undefined,
     { only }: Scope,
   ): Work<Matcher> {
-    const ruleOf = (text: string) => this.termRule(space, text, where);
+    const iteratorOf = (text: string) => this.termIterator(space, text, where);
     if (this.listedTerms !== undefined) {
       for (const text of texts) this.listedTerms.push([space, text]);
       return this.listed([]);
     }
     if (texts.length > UNION_TERMS_MAX && only === undefined)
-      return this.matcher(yield* mergedRule(this, space, texts, ruleOf));
-    if (this.pace.spend(5 * texts.length)) yield;
+      return this.matcher(yield* mergedIterator(this, space, texts, iteratorOf));
+    if (this.budget.spend(5 * texts.length)) yield;
     return this.union(
-      texts.map((text) => this.matcher(ruleOf(text))),
+      texts.map((text) => this.matcher(iteratorOf(text))),
       true,
     );
   }
 
   private *expand(pattern: Pattern, space: number, { only }: Scope): Work<string[]> {
-    const { index, options, pace } = this;
+    const { index, options, budget } = this;
     if (pattern.kind === 'glob' && pattern.text === '') return [];
     const source: TermSource = (prefix) =>
       only
         ?.terms(space)
         .filter((term) => term.startsWith(prefix))
         .values() ?? index.terms.sorted(space, prefix);
-    const found = yield* expand(source, pattern, options.maxExpansions + 1, pace);
+    const found = yield* expand(source, pattern, options.maxExpansions + 1, budget);
     if (found.length > options.maxExpansions) {
-      pace.warnings.add(EXPANSIONS_CUT);
+      budget.warnings.add(EXPANSIONS_CUT);
       found.pop();
     }
     const skipsEmpty = pattern.kind === 'fuzzy' && options.dialect === 1;
@@ -306,7 +306,7 @@ export class Plan {
     const where = this.textScope(scope.fields, space === Space.Stems);
     return texts.map((text) => {
       if (!scope.isNegated) this.words.add(space, text);
-      return this.matcher(this.termRule(space, text, where));
+      return this.matcher(this.termIterator(space, text, where));
     });
   }
 
@@ -354,7 +354,7 @@ export class Plan {
     if (synonyms.length > 0)
       parts.push(this.union(this.occurrences(Space.Words, synonyms, scope), true));
     // Most words have no inflected forms in the index, and a union of one child costs time for nothing.
-    return this.union(parts.filter(({ rule }, i) => i === 0 || rule.estimate > 0));
+    return this.union(parts.filter(({ iterator }, i) => i === 0 || iterator.estimate > 0));
   }
 
   private *synonyms(word: string): Work<string[]> {
@@ -363,7 +363,7 @@ export class Plan {
     for (const group of synonyms.get(word) ?? []) {
       for (const [other, groups] of synonyms) {
         if (groups.has(group) && this.index.terms.count(Space.Words, other) > 0) found.add(other);
-        if (this.pace.spend(1)) yield;
+        if (this.budget.spend(1)) yield;
       }
     }
     return [...found];
@@ -374,8 +374,8 @@ export class Plan {
     const distances = this.distancesOf(clause);
     const measure = vectors.distanceFrom(clause.vector);
     const ids: number[] = [];
-    for (const { id } of this.pace.isLate ? [] : yield* vectors.within(clause.vector, radius)) {
-      if (this.pace.hold(64 + clause.vector.length / 4)) yield;
+    for (const { id } of this.budget.isLate ? [] : yield* vectors.within(clause.vector, radius)) {
+      if (this.budget.hold(64 + clause.vector.length / 4)) yield;
       if (owners[id] === NO_DOCUMENT) continue;
       const key = this.index.docs.keyOf(owners[id]);
       // The id may have been reused for another vector since the search.

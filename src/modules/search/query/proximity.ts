@@ -9,9 +9,9 @@ export class Positions {
   at = 0;
 
   /** @returns the number of positions */
-  read({ rule }: Matcher, id: number): number {
+  read({ iterator }: Matcher, id: number): number {
     const { values } = this;
-    const length = rule.positions?.(id, values, 0) ?? 0;
+    const length = iterator.positions?.(id, values, 0) ?? 0;
     this.length = length;
     this.at = 0;
     for (let i = 1; i < length; i++) {
@@ -63,7 +63,7 @@ export function isCloseInAnyOrder(lists: Positions[], count: number, span: numbe
  * this is the Euclidean norm of each pair's smallest distance.
  */
 export function distancePenalty(root: Matcher, id: number): number {
-  const children = root.rule.children?.(id) ?? [];
+  const children = root.iterator.children?.(id) ?? [];
   if (children.length < 2) return 1;
   const lists = children.flatMap((child) => {
     const list = new Positions();

@@ -1,14 +1,14 @@
 /**
- * The rules for numeric ranges, circles and shapes. Each tests the values in the field's column. If the
+ * The iterators for numeric ranges, circles and shapes. Each tests the values in the field's column. If the
  * field's range index has few candidates, only those are tested. Otherwise the column is scanned, or probed
  * by the rest of an intersection.
  */
 import { distance, EARTH_RADIUS_METRES, toDegrees } from '../../../datastructs/geo/distance.js';
 import type { Work } from '../../../datastructs/work.js';
+import type { Budget } from '../budget.js';
 import { checkLimit } from '../limits.js';
-import type { Pace } from '../pace.js';
 import { shapeCondition } from '../shapes.js';
-import { listed, type Rule, type Run, scan } from './matchers.js';
+import { type DocIterator, listed, type QueryContext, scan } from './matchers.js';
 import type { Node } from './tree.js';
 
 export type RangeNode = Node & { kind: 'range' | 'circle' | 'shape' };
@@ -31,30 +31,30 @@ export function isRange(node: Node): node is RangeNode {
   return node.kind === 'range' || node.kind === 'circle' || node.kind === 'shape';
 }
 
-/** @param asked about how many documents the rule will be asked for, if it does not lead */
-export function* rangeRule(
+/** @param asked about how many documents the iterator will be asked for, if it does not lead */
+export function* rangeIterator(
   node: RangeNode,
   asked: number,
-  run: Run,
-  pace: Pace,
-): Work<{ rule: Rule; cost: number }> {
+  context: QueryContext,
+  budget: Budget,
+): Work<{ iterator: DocIterator; cost: number }> {
   const { min, max, cost, test } = conditionOf(node);
   checkLimit('steps to test a document', cost);
   const { column, range, spec } = node.field;
-  if (spec.options.has('NOINDEX')) return { rule: listed([], test, noScore), cost };
+  if (spec.options.has('NOINDEX')) return { iterator: listed([], test, noScore), cost };
   const { records } = column;
   const most = LISTED_MIN + Math.min(Math.min(records.size, asked) * LISTED_SHARE, LISTED_MAX);
-  const { version } = run.index;
+  const { version } = context.index;
   const read = range.reader(min, max);
   const ids: number[] = [];
   for (let id = read(); id >= 0; id = read()) {
-    if (pace.spend(1)) yield;
+    if (budget.spend(1)) yield;
     // A write may have moved a document to the part of the range that has been read.
-    if (ids.push(id) > most || run.index.version !== version)
-      return { rule: scan(records, run, test, noScore), cost };
+    if (ids.push(id) > most || context.index.version !== version)
+      return { iterator: scan(records, context, test, noScore), cost };
   }
   const isMatch = (id: number) => records.has(id) && test(id);
-  return { rule: listed(Int32Array.from(ids).sort(), isMatch, noScore), cost };
+  return { iterator: listed(Int32Array.from(ids).sort(), isMatch, noScore), cost };
 }
 
 export function noScore(): number {

@@ -1,7 +1,7 @@
 /** The figures of a whole index that scores depend on. In a cluster, they are the sums over all shards. */
 import type { Work } from '../../../datastructs/work.js';
+import type { Budget } from '../budget.js';
 import type { SearchIndex } from '../indexing/search-index.js';
-import type { Pace } from '../pace.js';
 import { Fact } from '../storage/documents.js';
 import { END, PostingCursor } from '../storage/posting-cursor.js';
 
@@ -31,14 +31,14 @@ export function* measure(
   index: SearchIndex,
   wanted: Iterable<Term>,
   isForeign: IsForeign,
-  pace: Pace,
+  budget: Budget,
 ): Work<Statistics> {
   const counts = new Map<string, number>();
   for (const term of wanted) {
-    counts.set(termName(...term), yield* countOwn(index, term, isForeign, pace));
-    if (pace.spend(4)) yield;
+    counts.set(termName(...term), yield* countOwn(index, term, isForeign, budget));
+    if (budget.spend(4)) yield;
   }
-  const { length, size } = yield* ownTotals(index, isForeign, pace);
+  const { length, size } = yield* ownTotals(index, isForeign, budget);
   return { size, length, counts };
 }
 
@@ -46,7 +46,7 @@ export function* measure(
 export function* ownTotals(
   { docs, length, records }: SearchIndex,
   isForeign: IsForeign,
-  pace: Pace,
+  budget: Budget,
 ): Work<{ size: number; length: number; records: number }> {
   if (isForeign === undefined) return { size: docs.size, length, records };
   const totals = { size: 0, length: 0, records: 0 };
@@ -56,7 +56,7 @@ export function* ownTotals(
       totals.length += docs.records.get(id, Fact.Length);
       totals.records += docs.records.get(id, Fact.Size);
     }
-    if (pace.spend(KEY_STEPS)) yield;
+    if (budget.spend(KEY_STEPS)) yield;
   }
   return totals;
 }
@@ -66,7 +66,7 @@ export function* countOwn(
   { docs, terms }: SearchIndex,
   term: Term,
   isForeign: IsForeign,
-  pace: Pace,
+  budget: Budget,
 ): Work<number> {
   if (isForeign === undefined) return terms.count(...term);
   const cursor = new PostingCursor(terms.postings);
@@ -74,21 +74,21 @@ export function* countOwn(
   cursor.open(terms.find(...term));
   for (let id = cursor.seek(0); id !== END; id = cursor.seek(id + 1)) {
     if (!isForeign(docs.keyOf(id))) count++;
-    if (!pace.spend(KEY_STEPS)) continue;
+    if (!budget.spend(KEY_STEPS)) continue;
     yield;
     cursor.open(terms.find(...term));
   }
   return count;
 }
 
-export function* summed(shares: readonly Statistics[], pace: Pace): Work<Statistics> {
+export function* summed(shares: readonly Statistics[], budget: Budget): Work<Statistics> {
   const sum: Statistics = { size: 0, length: 0, counts: new Map() };
   for (const { counts, length, size } of shares) {
     sum.size += size;
     sum.length += length;
     for (const [name, count] of counts) {
       sum.counts.set(name, (sum.counts.get(name) ?? 0) + count);
-      if (pace.spend(2)) yield;
+      if (budget.spend(2)) yield;
     }
   }
   return sum;

@@ -14,8 +14,6 @@ type Page = Float64Array | Uint32Array;
 
 export class Records {
   size = 0;
-  /** The size of all pages. */
-  bytes = 0;
   private readonly pages: (Page | undefined)[] = [];
   private readonly counts: number[] = [];
   /** No lower ID is free. */
@@ -90,10 +88,7 @@ export class Records {
     const { counts, pages } = this;
     const number = id >> PAGE_SHIFT;
     while (pages.length <= number) counts[pages.push(undefined) - 1] = 0;
-    if (counts[number]++ === 0) {
-      pages[number] = new this.type(PAGE_RECORDS * this.width);
-      this.bytes += pages[number].byteLength + PAGE_OVERHEAD_BYTES;
-    }
+    if (counts[number]++ === 0) pages[number] = new this.type(PAGE_RECORDS * this.width);
     this.size++;
     this.set(id, 0, first);
   }
@@ -105,7 +100,6 @@ export class Records {
     this.size--;
     this.lowestFree = Math.min(this.lowestFree, id);
     if (--counts[number] > 0) return;
-    this.bytes -= pages[number]!.byteLength + PAGE_OVERHEAD_BYTES;
     pages[number] = undefined;
     while (counts.at(-1) === 0) pages.length = --counts.length;
   }

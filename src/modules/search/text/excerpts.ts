@@ -4,7 +4,8 @@
  */
 
 import type { Work } from '../../../datastructs/work.js';
-import { best, type Pace } from '../pace.js';
+import type { Budget } from '../budget.js';
+import { topK } from '../top-k.js';
 import { type Word, wordsOf } from './words.js';
 
 export interface Summary {
@@ -23,21 +24,21 @@ export function* excerpt(
   text: string,
   found: { has(word: string): boolean },
   { tags = ['', ''], summary, language }: Style,
-  pace: Pace,
+  budget: Budget,
 ): Work<string> {
   if (text === '' && found.has('')) return tags.join('') + (summary?.separator ?? '');
   const words: Word[] = [];
   for (const word of wordsOf(text, language)) {
     words.push(word);
-    if (pace.spend(3)) yield;
+    if (budget.spend(3)) yield;
   }
   function* marked(some: Word[], from = some[0].start, to = some.at(-1)!.end): Work<string> {
     let out = '';
     let at = from;
     for (const { word, start, end } of some) {
-      if (pace.spend(1)) yield;
+      if (budget.spend(1)) yield;
       if (!found.has(word)) continue;
-      if (pace.hold(tags[0].length + tags[1].length)) yield;
+      if (budget.hold(tags[0].length + tags[1].length)) yield;
       out += text.slice(at, start) + tags[0] + text.slice(start, end) + tags[1];
       at = end;
     }
@@ -47,7 +48,7 @@ export function* excerpt(
 
   const pieces: { from: number; some: Word[]; hits: number }[] = [];
   for (let i = 0, end = 0; i < words.length; i = Math.max(i + 1, end)) {
-    if (pace.spend(2)) yield;
+    if (budget.spend(2)) yield;
     if (!found.has(words[i].word)) continue;
     const from = Math.max(end, i - Math.floor(summary.words / 2));
     end = from + summary.words;
@@ -59,13 +60,13 @@ export function* excerpt(
     return text.slice(0, words.length > most ? words[most - 1].end : undefined);
   }
   let out = '';
-  for (const { some } of yield* best(
+  for (const { some } of yield* topK(
     pieces,
     summary.fragments,
     (a, b) => b.hits - a.hits || a.from - b.from,
-    pace,
+    budget,
   )) {
-    if (pace.hold(summary.separator.length)) yield;
+    if (budget.hold(summary.separator.length)) yield;
     out += (yield* marked(some)) + summary.separator;
   }
   return out;

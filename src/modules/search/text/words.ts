@@ -38,6 +38,11 @@ export function lowerCased(bytes: string): string {
   return converted(bytes, (text) => text.toLowerCase());
 }
 
+export function upperCased(bytes: string): string {
+  const convert = (text: string) => text.toUpperCase();
+  return NOT_ASCII.test(bytes) ? converted(bytes, convert) : convert(bytes);
+}
+
 /** The sort key of a SORTABLE field: in lower case, and with `ss` for ß, as in RediSearch. */
 export function sortForm(bytes: string): string {
   return converted(bytes, (text) => text.toLowerCase().replaceAll('ß', 'ss'));

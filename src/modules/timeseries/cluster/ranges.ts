@@ -26,7 +26,7 @@ import { mergeReports, type Reported, report } from './reported.js';
 /** A sum of integers is exact, even if each of 16,384 shards contributes this much. */
 const MAX_SHARD_SUM = 2 ** 53 / 16_384;
 
-interface Question {
+interface ShardRequest {
   readonly mayReduce: boolean;
 }
 
@@ -43,7 +43,7 @@ interface Packed extends Reported {
 
 type Received = Reported & Result;
 
-export function splitRanges(direction: Direction): Split<Question> {
+export function splitRanges(direction: Direction): Split<ShardRequest> {
   return {
     *part(call, { mayReduce }, { isForeign }) {
       const { filters, grouping, labelsOf, range } = parseRangeOfMany(call.args, direction);
@@ -122,7 +122,7 @@ function* reduceGroups(
 
 function* collect(
   call: Call,
-  shards: Shards<Question>,
+  shards: Shards<ShardRequest>,
   mayReduce: boolean,
 ): Work<{ budget: Budget; merged: Map<string, Received> }> {
   const budget = new Budget();

@@ -3,7 +3,7 @@
 import type { Work } from '../../../datastructs/work.js';
 import { slotOfName } from '../../../keyspace/key-slot.js';
 import type { Call } from '../../../server/api/call.js';
-import type { ShardAnswer } from '../../../server/api/cluster/fan-out.js';
+import type { ShardReply } from '../../../server/api/cluster/fan-out.js';
 import { admits, readsAllKeys, type Unreadable } from '../commands/filters.js';
 import type { ShownLabel } from '../commands/reply.js';
 import { STEP } from '../commands/steps.js';
@@ -25,7 +25,7 @@ export function report(call: Call, name: string, shown: readonly ShownLabel[]): 
 /** The series by key, with one copy of each. The coordinator's ACL applies too, as it may be stricter. */
 export function* mergeReports<Item extends Reported>(
   call: Call,
-  answers: readonly Pick<ShardAnswer<Item>, 'items'>[],
+  answers: readonly Pick<ShardReply<Item>, 'items'>[],
   unreadable: Unreadable,
 ): Work<Map<string, Item>> {
   const readsAll = readsAllKeys(call);

@@ -16,7 +16,7 @@ import { add, addMany, deleteRange, increment } from './write.js';
 const CANNOT_BLOCK =
   'Can not run multi sharded command inside a multi exec, lua, or when blocking is not allowed';
 
-function byLabels<Question>(alone: (call: Call) => Work, split: Split<Question>): Handler {
+function byLabels<ShardRequest>(alone: (call: Call) => Work, split: Split<ShardRequest>): Handler {
   return byRole(
     (call) => call.server.longReads.run(alone(call)),
     split,

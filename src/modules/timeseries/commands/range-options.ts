@@ -42,7 +42,7 @@ const PLACES = ['start', '-', 'mid', '~', 'end', '+'];
 export function parseRange(args: Args, at: number, direction: Direction, keys = 1): RangeQuery {
   const [from, to] = rangeAt(args, at);
   const first = at + 2;
-  return {
+  const query = {
     from,
     to,
     direction,
@@ -52,6 +52,10 @@ export function parseRange(args: Args, at: number, direction: Direction, keys = 
     values: parseValues(args, afterKeyword(args, 'FILTER_BY_VALUE', first)),
     times: parseTimes(args, afterKeyword(args, 'FILTER_BY_TS', first)),
   };
+  const { aggregation } = query;
+  const readsOutside =
+    aggregation?.showsEmpty || aggregation?.aggregators.some((list) => list.includes('twa'));
+  return Object.assign(query, { readsOutside });
 }
 
 /**

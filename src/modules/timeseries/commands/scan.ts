@@ -27,6 +27,8 @@ export interface Selection {
   readonly direction: Direction;
   readonly times?: ReadonlySet<Time> | undefined;
   readonly values?: readonly [min: number, max: number] | undefined;
+  /** Whether `Scan.outside` will be called after a yield. */
+  readonly readsOutside?: boolean | undefined;
 }
 
 /** Scratch space, valid only within one step. */
@@ -42,6 +44,8 @@ export class Scan {
   readonly chunks: Chunk[];
   readonly from: Time;
   private readonly to: Time;
+  /** The results of `outside`, taken at the start with `readsOutside`. */
+  private readonly sides: readonly [before: Scan, after: Scan] | undefined = undefined;
 
   /** @param latest one more sample after the stored ones, for LATEST */
   constructor(
@@ -51,7 +55,7 @@ export class Scan {
   ) {
     this.from = later(selection.from, timeline.retainedFrom);
     this.to = earlier(selection.to, later(timeline.lastTime, latest?.time ?? -1));
-    this.chunks = timeline.between(this.from, this.to);
+    this.chunks = timeline.share(this.from, this.to);
     if (latest !== undefined && latest.time > timeline.lastTime) {
       const chunk = new PlainChunk(SAMPLE_BYTES, epochOf(latest.time));
       chunk.append(offsetOf(latest.time), latest.value);
@@ -61,6 +65,7 @@ export class Scan {
       this.chunks.push(chunk);
     }
     if (selection.direction < 0) this.chunks.reverse();
+    if (selection.readsOutside) this.sides = [this.outside(-1), this.outside(1)];
   }
 
   takesAll(chunk: Chunk): boolean {
@@ -91,12 +96,12 @@ export class Scan {
 
   /** A scan of the samples before or after the range, from the range outward. */
   outside(direction: Direction): Scan {
-    const { selection } = this;
-    const range =
-      direction < 0
-        ? { from: 0, to: minus(selection.from, 1) }
-        : { from: plus(selection.to, 1), to: MAX_TIMESTAMP };
-    return new Scan(this.timeline, { ...selection, ...range, direction }, this.latest);
+    const { selection, sides } = this;
+    if (sides !== undefined) return sides[direction < 0 ? 0 : 1];
+    const { times, values } = selection;
+    const from = direction < 0 ? 0 : plus(selection.to, 1);
+    const to = direction < 0 ? minus(selection.from, 1) : MAX_TIMESTAMP;
+    return new Scan(this.timeline, { from, to, direction, times, values }, this.latest);
   }
 
   /** The first sample that is not NaN. */

@@ -3,6 +3,7 @@
 import { asSent } from '../../../commands/as-sent.js';
 import { valueAt, valueChanged } from '../../../commands/declare/lookup.js';
 import { Kind } from '../../../keyspace/kinds.js';
+import { ArgCursor } from '../../../resp/arg-cursor.js';
 import type { Args } from '../../../resp/args.js';
 import { wrongArity } from '../../../resp/errors.js';
 import { ReplyError } from '../../../resp/reply-error.js';
@@ -100,21 +101,18 @@ function parseAddition(args: Args): Addition {
     m: M.usual,
     ef: DEFAULT_LINK_EF,
   };
-  for (let i = at + 1; i < args.count; i++) {
-    // CAS lets Redis search for neighbours in a thread. It does not change the result.
-    if (args.is(i, 'CAS')) {
-      addition.casAt = (addition.casAt ?? new Set<number>()).add(i);
-      continue;
-    }
-    const quantization = QUANTIZATIONS.find(({ option }) => args.is(i, option));
+  const cursor = new ArgCursor(args, at + 1, INVALID_OPTION);
+  while (cursor.hasNext) {
+    const quantization = QUANTIZATIONS.find(({ option }) => cursor.take(option));
     if (quantization !== undefined) {
       addition.quantization ??= quantization;
       if (addition.quantization !== quantization) throw TWO_QUANTIZATIONS;
-    } else if (i + 1 === args.count) throw INVALID_OPTION;
-    else if (args.is(i, 'EF')) addition.ef = parseEf(args, ++i);
-    else if (args.is(i, 'M'))
-      addition.m = args.intWithin(++i, M.least, M.most, INVALID_M, INVALID_M);
-    else if (args.is(i, 'SETATTR')) addition.attribute = args.text(++i);
+    } else if (cursor.take('CAS')) {
+      // CAS lets Redis search for neighbours in a thread. It does not change the result.
+      addition.casAt = (addition.casAt ?? new Set<number>()).add(cursor.at - 1);
+    } else if (cursor.take('EF')) addition.ef = parseEf(args, cursor.next());
+    else if (cursor.take('M')) addition.m = cursor.intWithin(M.least, M.most, INVALID_M);
+    else if (cursor.take('SETATTR')) addition.attribute = cursor.text();
     else throw INVALID_OPTION;
   }
   return addition;

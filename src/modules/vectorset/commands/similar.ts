@@ -9,13 +9,13 @@ import {
   VISIT_WORK,
 } from '../../../datastructs/vectors/nearest.js';
 import type { Work } from '../../../datastructs/work.js';
+import { ArgCursor } from '../../../resp/arg-cursor.js';
 import type { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import type { Elements, Query } from '../elements.js';
 import {
   parseEf,
-  parsePositive,
   parseVector,
   project,
   readElements,
@@ -83,19 +83,19 @@ function parseQuery(args: Args, elements: Elements): [query: Float32Array, next:
 
 function parseOptions(args: Args, first: number): Options {
   const options: Options = { count: DEFAULT_COUNT, ef: DEFAULT_EF, epsilon: 2 };
-  for (let i = first; i < args.count; i++) {
+  const cursor = new ArgCursor(args, first, SYNTAX);
+  while (cursor.hasNext) {
     // Every search runs in the main thread.
-    if (args.is(i, 'NOTHREAD')) continue;
-    if (args.is(i, 'WITHSCORES')) options.withScores = true;
-    else if (args.is(i, 'WITHATTRIBS')) options.withAttributes = true;
-    else if (args.is(i, 'TRUTH')) options.isExact = true;
-    else if (i + 1 === args.count) throw SYNTAX;
-    else if (args.is(i, 'COUNT')) options.count = parsePositive(args, ++i, INVALID_COUNT);
-    else if (args.is(i, 'EF')) options.ef = parseEf(args, ++i);
-    else if (args.is(i, 'FILTER')) options.filter = new Filter(args.text(++i));
-    else if (args.is(i, 'FILTER-EF'))
-      options.filterEf = parsePositive(args, ++i, INVALID_FILTER_EF);
-    else if (args.is(i, 'EPSILON')) options.epsilon = args.double(++i, INVALID_EPSILON);
+    if (cursor.take('NOTHREAD')) continue;
+    if (cursor.take('WITHSCORES')) options.withScores = true;
+    else if (cursor.take('WITHATTRIBS')) options.withAttributes = true;
+    else if (cursor.take('TRUTH')) options.isExact = true;
+    else if (cursor.take('COUNT')) options.count = cursor.intWithin(1, Infinity, INVALID_COUNT);
+    else if (cursor.take('EF')) options.ef = parseEf(args, cursor.next());
+    else if (cursor.take('FILTER')) options.filter = new Filter(cursor.text());
+    else if (cursor.take('FILTER-EF'))
+      options.filterEf = cursor.intWithin(1, Infinity, INVALID_FILTER_EF);
+    else if (cursor.take('EPSILON')) options.epsilon = cursor.double(INVALID_EPSILON);
     else throw SYNTAX;
     if (options.epsilon <= 0) throw INVALID_EPSILON;
   }

@@ -143,6 +143,8 @@ export interface ClusterApi {
   explain(): readonly string[];
   /** Forwards a Pub/Sub message over the bus: to all nodes, or only to this shard. */
   publish(channel: Uint8Array, message: Uint8Array, kind: 'channel' | 'shard'): void;
+  /** For tests: the CRC16 of the internal secret. */
+  readonly secretChecksum: number;
   /** For tests: drops the bus packets with this type number. */
   dropPackets(type: number): void;
   /** For tests: closes the links to a node. @throws ReplyError */

@@ -23,6 +23,8 @@ export interface DefinitionStore {
   /** The commands for database 0 that give a definition this content, whatever it has now. */
   commandsToSet(name: string, content: Uint8Array): (string | Uint8Array)[][];
   commandsToRemove(name: string, deletesKeys: boolean): (string | Uint8Array)[][];
+  /** The definition that cannot exist beside this one, such as an alias with the name of an index. */
+  rivalOf(name: string): string | undefined;
   /** Whether removing a definition could delete keys on this node. */
   hasKeys(name: string): boolean;
   /** What a client would send to remove all definitions. */

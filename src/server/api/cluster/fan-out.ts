@@ -2,14 +2,15 @@
  * Commands without keys that answer for the whole cluster, such as FT.SEARCH and TS.MRANGE. A module says how
  * to split and merge, and the cluster does the rest (cluster/fan-out).
  *
- *     client ──command──▶ coordinator ──question + command──▶ each shard: part(question) ──▶ items
- *                          merge(shards) ◀───────────────────────────────────────────────────┘
+ *     client ──command──▶ coordinator ──shard request + command──▶ each shard: part(shard request) ──▶ items
+ *                          merge(shards) ◀─────────────────────────────────────────────────────────────┘
  *
  * Each shard runs the client's own command, as the client's user, so the gate and the ACL apply there as
  * usual. Its handler sees the role `shard`, and calls `serve`. A shard keeps no state between two rounds.
  *
- * Questions and items travel by structured clone, so a class instance arrives as a plain object. They are
- * serialized in batches between yields: split a large result into many items.
+ * The types of shard requests and items are a wire format: cluster/fan-out/codec.ts says what they may contain,
+ * and how they may change. A class instance arrives as a plain object. Items are encoded in batches between yields:
+ * split a large result into many items.
  */
 import type { Work } from '../../../datastructs/work.js';
 
@@ -25,21 +26,21 @@ export interface ShardScope {
 }
 
 /** One shard's share of a round. It also runs on the coordinator, if that is a master. */
-export type ShardPart<Question> = (
-  question: Question,
+export type ShardPart<ShardRequest> = (
+  shardRequest: ShardRequest,
   scope: ShardScope,
 ) => Work<readonly unknown[]>;
 
-export interface ShardAnswer<Item> {
+export interface ShardReply<Item> {
   readonly nodeId: string;
   readonly items: readonly Item[];
 }
 
-export interface Shards<Question> {
+export interface Shards<ShardRequest> {
   /** Runs a round on all shards at once. @throws ReplyError that names a shard that has failed */
-  ask<Item>(question: Question): Work<ShardAnswer<Item>[]>;
-  /** Like `ask`, with a question for each shard. Undefined skips the shard. */
-  askEach<Item>(questionFor: (nodeId: string) => Question | undefined): Work<ShardAnswer<Item>[]>;
+  ask<Item>(shardRequest: ShardRequest): Work<ShardReply<Item>[]>;
+  /** Like `ask`, with a request for each shard. Undefined skips the shard. */
+  askEach<Item>(requestFor: (nodeId: string) => ShardRequest | undefined): Work<ShardReply<Item>[]>;
   /** One line for each shard that is left out under `cluster-query-partial-results`. */
   readonly warnings: readonly string[];
 }
@@ -64,14 +65,14 @@ export interface FanOutApi {
    */
   readonly departures: number;
   /** For the role `shard`: runs the part, and replies with its items. */
-  serve<Question>(part: ShardPart<Question>): Work;
+  serve<ShardRequest>(part: ShardPart<ShardRequest>): Work;
   /**
    * For the role `coordinator`. `merge` starts again if slots have moved between its rounds, so it must have
    * no effect other than its result.
    */
-  gather<Question, Result>(
-    part: ShardPart<Question>,
-    merge: (shards: Shards<Question>) => Work<Result>,
+  gather<ShardRequest, Result>(
+    part: ShardPart<ShardRequest>,
+    merge: (shards: Shards<ShardRequest>) => Work<Result>,
     options: GatherOptions,
   ): Work<Result>;
   /** Runs a step of CLUSTER PEER. */

@@ -7,6 +7,17 @@ export interface SlotRange {
   readonly to: number;
 }
 
+/** Merges consecutive slots into ranges. */
+export function toRanges(slots: Iterable<number>): SlotRange[] {
+  const ranges: { from: number; to: number }[] = [];
+  for (const slot of slots) {
+    const last = ranges.at(-1);
+    if (last?.to === slot - 1) last.to = slot;
+    else ranges.push({ from: slot, to: slot });
+  }
+  return ranges;
+}
+
 export interface SlotOrder {
   /** Generated if unset. */
   readonly name?: string;

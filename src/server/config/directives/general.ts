@@ -54,28 +54,15 @@ export const generalDirectives = {
       'per line, or logfmt for name=value pairs. legacy is the same as redis.',
   }),
   'syslog-enabled': yesNo('no', {
-    inert: true,
-    about: 'In Redis, also sends the server log to syslog.',
-    note:
-      'No effect in respd, because Node.js has no syslog API. Use a service manager that ' +
-      'collects standard output.',
+    about: 'Also sends the server log to syslog.',
+    note: 'respd needs the logger program in PATH for this.',
     immutable: true,
   }),
-  'syslog-ident': text('redis', {
-    inert: true,
-    about: 'In Redis, the program name in syslog messages.',
-    note: 'No effect in respd; see syslog-enabled.',
-    immutable: true,
-  }),
+  'syslog-ident': text('redis', { about: 'The program name in syslog messages.', immutable: true }),
   'syslog-facility': oneOf(
     ['user', 'local0', 'local1', 'local2', 'local3', 'local4', 'local5', 'local6', 'local7'],
     'local0',
-    {
-      inert: true,
-      about: 'In Redis, the facility of syslog messages.',
-      note: 'No effect in respd; see syslog-enabled.',
-      immutable: true,
-    },
+    { about: 'The facility of syslog messages.', immutable: true },
   ),
   'crash-log-enabled': yesNo('yes', {
     about: 'Writes a crash report to the server log.',
@@ -135,8 +122,7 @@ export const generalDirectives = {
     about: 'How many times per second background tasks such as active expiry run, from 1 to 500.',
   }),
   'dynamic-hz': yesNo('yes', {
-    inert: true,
-    about: 'In Redis, raises hz when many clients are connected.',
+    about: 'Runs background tasks only once a second while a standalone server is idle.',
   }),
   'shutdown-timeout': integer({ min: 0, max: INT_MAX }, 10, {
     unit: 'seconds',

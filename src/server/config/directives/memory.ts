@@ -4,6 +4,19 @@ import { ANY_SIZE, integer, memory, memoryOrPercent, oneOf, yesNo } from '../typ
 
 const COUNT = { min: 0, max: INT_MAX };
 const MIB = 1024 ** 2;
+/** The error for an unknown policy lists only these, so that it matches Redis's. */
+const REDIS_POLICIES = [
+  'volatile-lru',
+  'volatile-lfu',
+  'volatile-random',
+  'volatile-ttl',
+  'volatile-lrm',
+  'allkeys-lru',
+  'allkeys-lfu',
+  'allkeys-random',
+  'allkeys-lrm',
+  'noeviction',
+] as const;
 
 export const memoryDirectives = {
   maxmemory: memory(ANY_SIZE, 0, {
@@ -12,18 +25,7 @@ export const memoryDirectives = {
       'limit.',
   }),
   'maxmemory-policy': oneOf(
-    [
-      'volatile-lru',
-      'volatile-lfu',
-      'volatile-random',
-      'volatile-ttl',
-      'volatile-lrm',
-      'allkeys-lru',
-      'allkeys-lfu',
-      'allkeys-random',
-      'allkeys-lrm',
-      'noeviction',
-    ],
+    [...REDIS_POLICIES, 'volatile-adaptive', 'allkeys-adaptive'],
     'noeviction',
     {
       about:
@@ -31,17 +33,50 @@ export const memoryDirectives = {
         'allkeys-lru evicts the least recently used key, allkeys-lfu the least frequently used, ' +
         'allkeys-lrm the least recently modified, and allkeys-random any key. volatile-lru, ' +
         'volatile-lfu, volatile-lrm and volatile-random do the same among keys that have a TTL. ' +
-        'volatile-ttl evicts the key that expires soonest.',
+        'volatile-ttl evicts the key that expires soonest. allkeys-adaptive and ' +
+        'volatile-adaptive, which Redis lacks, learn from the traffic and evict the key with ' +
+        'the fewest expected hits per byte.',
     },
+    {},
+    REDIS_POLICIES,
   ),
   'maxmemory-samples': integer({ min: 1, max: INT_MAX }, 5, {
     about:
-      'The number of keys sampled for each eviction. More samples are more accurate and slower.',
+      'The number of keys sampled for each eviction. More samples are more accurate and slower. ' +
+      'The adaptive policies sample three times as many.',
   }),
   'maxmemory-eviction-tenacity': integer({ min: 0, max: 100 }, 10, {
     about:
       'How long eviction may delay clients, from 0 (as little as possible) to 100 (until ' +
       'memory is below the limit).',
+  }),
+  'value-compression': yesNo('no', {
+    about:
+      'Compresses strings that are not in use, in memory only. At maxmemory, this comes before eviction.',
+  }),
+  'value-compression-idle-time': integer({ min: 1, max: INT_MAX }, 60, {
+    unit: 'seconds',
+    about:
+      'Below maxmemory, a string is compressed after one to two times this period without an access.',
+  }),
+  'value-compression-cpu': integer({ min: 1, max: 100 }, 25, {
+    about:
+      'The percentage of one core that compression may use. Beyond it, a full cache evicts instead.',
+  }),
+  'value-compression-dictionary': yesNo('yes', {
+    about:
+      'Compresses with a dictionary of sampled values, which helps short strings. The size of one ' +
+      'value then depends on the content of others: see docs/security.md.',
+  }),
+  'value-compression-force': yesNo('no', {
+    hidden: true,
+    immutable: true,
+    about: 'For tests: compresses every raw string of up to 1 MB after the command that wrote it.',
+  }),
+  'hit-ratio-estimation': yesNo('no', {
+    about:
+      'Estimates the hit ratio under LRU at a quarter to four times maxmemory, from a sample of ' +
+      'keys that takes up to 2.5 MB. INFO stats, MEMORY DOCTOR, the metrics and the web UI show it.',
   }),
   'replica-ignore-maxmemory': yesNo('yes', {
     alias: 'slave-ignore-maxmemory',

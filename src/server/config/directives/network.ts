@@ -36,6 +36,11 @@ export const networkDirectives = {
     about: 'The path of a Unix socket to listen on, in addition to any ports.',
     immutable: true,
   }),
+  unixsocketgroup: optionalText({
+    about: 'The group that owns the Unix socket, as a name or a number.',
+    hidden: true,
+    immutable: true,
+  }),
   unixsocketperm: octal(0o777, 0, {
     about: 'The permissions of the Unix socket, in octal. 0 keeps the system default.',
     immutable: true,

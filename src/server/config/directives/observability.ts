@@ -4,6 +4,10 @@ import { notificationClasses, percentiles } from '../types/list.js';
 import { integer, yesNo } from '../types/scalar.js';
 
 export const scriptingDirectives = {
+  'key-memory-histograms': yesNo('no', {
+    about: 'Adds histograms of the memory per key to INFO keysizes.',
+    since: '8.6',
+  }),
   'busy-reply-threshold': integer({ min: 0, max: LONG_MAX }, 5000, {
     unit: 'milliseconds',
     alias: 'lua-time-limit',

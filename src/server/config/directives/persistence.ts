@@ -89,7 +89,7 @@ export const appendOnlyDirectives = {
     about:
       'Enables the append-only file (AOF), which records every write and is replayed at ' +
       'startup.',
-    denyWhileLoading: true,
+    denyWhileLoading: { until: '8.0' },
   }),
   appendfilename: text(
     'appendonly.aof',
@@ -134,6 +134,12 @@ export const appendOnlyDirectives = {
     about:
       'Loads an AOF whose last command is incomplete, as after a power failure, and logs a ' +
       'warning. With no, the server refuses to start.',
+  }),
+  'aof-load-corrupt-tail-max-size': integer({ min: 0, max: LONG_MAX }, 0, {
+    about:
+      'If the last AOF file is corrupt, and at most this many bytes follow its last valid command, ' +
+      'they are discarded at startup with a warning. Otherwise the server refuses to start.',
+    since: '8.4',
   }),
   'aof-use-rdb-preamble': yesNo('yes', {
     about:

@@ -4,18 +4,12 @@
  * request behavior that respd lacks, so CONFIG SET does not accept a change to them.
  */
 import { INT_MAX, LONG_MAX } from '../c-numbers.js';
-import { integer, memory, oneOf, yesNo } from '../types/scalar.js';
+import { integer, memory, yesNo } from '../types/scalar.js';
 
 const COUNT = { min: 1, max: INT_MAX };
 const AMOUNT = { min: 0, max: LONG_MAX };
 
 export const redis8Directives = {
-  'aof-load-corrupt-tail-max-size': integer(AMOUNT, 0, {
-    about: 'In Redis, the largest corrupt tail of an AOF that is dropped at startup, in bytes.',
-    since: '8.4',
-    inert: true,
-    unsupported: true,
-  }),
   'array-slice-size': integer({ min: 256, max: 65536 }, 4096, {
     about: 'In Redis, the number of indexes in a slice of an array.',
     since: '8.8',
@@ -62,12 +56,6 @@ export const redis8Directives = {
     inert: true,
     unsupported: true,
   }),
-  'key-memory-histograms': yesNo('no', {
-    about: 'In Redis, adds histograms of the memory per key to INFO keysizes.',
-    since: '8.6',
-    inert: true,
-    unsupported: true,
-  }),
   'lazyexpire-nested-arbitrary-keys': yesNo('yes', {
     about: 'In Redis, lets SCAN and RANDOMKEY delete expired keys inside a transaction or script.',
     hidden: true,
@@ -104,11 +92,5 @@ export const redis8Directives = {
       'In Redis, the most that a replica buffers of the replication stream during a full sync.',
     since: '8.0',
     inert: true,
-  }),
-  'tls-auth-clients-user': oneOf(['cn', 'uri', 'off'], 'off', {
-    about: 'In Redis, the field of a client certificate that names the ACL user to log in as.',
-    since: '8.6',
-    inert: true,
-    unsupported: true,
   }),
 };

@@ -18,6 +18,7 @@ export const systemDirectives = {
     inert: true,
     about: 'In Redis, lets I/O threads also read and parse requests.',
     note: 'No effect in respd, whose I/O threads always read and never parse.',
+    until: '8.0',
     immutable: true,
   }),
   'vset-force-single-threaded-execution': yesNo('no', {

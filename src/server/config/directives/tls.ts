@@ -45,6 +45,17 @@ export const tlsDirectives = {
   'tls-auth-clients': oneOf(['no', 'yes', 'optional'], 'yes', {
     about: 'Whether clients must present a certificate (mutual TLS): yes, no or optional.',
   }),
+  'tls-auth-clients-user': oneOf(['cn', 'uri', 'off'], 'off', {
+    about:
+      'Logs a TLS client in as the ACL user that its certificate names: cn for the Common Name, ' +
+      'uri for a URI among the Subject Alternative Names, or off.',
+    since: '8.6',
+  }),
+  'tls-auto-reload-interval': integer({ min: 0, max: INT_MAX }, 10, {
+    unit: 'seconds',
+    about:
+      'Seconds between checks for changed certificate files, which are then reloaded. 0 disables it.',
+  }),
   'tls-replication': yesNo('no', {
     about: 'Uses TLS for the connection to the master.',
   }),

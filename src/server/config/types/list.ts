@@ -463,7 +463,7 @@ const MASTER: Kind<MasterAddress | null, MasterAddress | null, MasterAddress | n
   meant(args) {
     const [, host, port] = HOST_AND_PORT.exec(args.join(' ')) ?? [];
     if (host === undefined) return undefined;
-    return { value: `${host} ${port}`, because: 'A blank stands between host and port.' };
+    return { value: `${host} ${port}`, because: 'Separate the host and the port with a space.' };
   },
 };
 

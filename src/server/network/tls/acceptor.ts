@@ -18,6 +18,7 @@ import { setImmediate } from '../../../platform/timers.js';
 import type { Clock, TimerHandle } from '../../api/clock.js';
 import type { Peer } from '../../clients/peers.js';
 import { descriptorOf, StreamTransport, type Transport } from '../../clients/transport.js';
+import { certificateUsers, type UserField } from './certificate-users.js';
 import { openSslError, TlsConfigError } from './pem-files.js';
 import { SessionCache } from './session-cache.js';
 
@@ -31,6 +32,7 @@ const UNEXPECTED_EOF = 'error:0A000126:SSL routines::unexpected eof while readin
 /** All handshake settings, as plain data that can be sent to other threads. */
 export interface TlsSettings {
   readonly options: TlsOptions;
+  readonly userField: UserField;
   /** Undefined if session caching is off. */
   readonly sessions: SessionLimits | undefined;
 }
@@ -42,7 +44,8 @@ interface SessionLimits {
 
 export interface AcceptorParts {
   readonly clock: Clock;
-  onConnection(transport: Transport, peer: Peer): void;
+  /** @param userNames see Peer */
+  onConnection(transport: Transport, peer: Peer, userNames: readonly string[]): void;
   /** Called when a handshake fails. @param words OpenSSL's error message, for the server log */
   onFailed(peer: Peer, words: string): void;
 }
@@ -78,9 +81,9 @@ export class TlsAcceptor {
     }
   }
 
-  private newServer({ options, sessions }: TlsSettings): Server {
+  private newServer({ options, sessions, userField }: TlsSettings): Server {
     const server = createServer(options);
-    server.on('secureConnection', (socket) => this.established(socket));
+    server.on('secureConnection', (socket) => this.established(socket, userField));
     server.on('tlsClientError', (error, socket) => this.failed(socket, error));
     if (sessions !== undefined) this.keepSessions(server, sessions);
     return server;
@@ -121,7 +124,7 @@ export class TlsAcceptor {
     }
   }
 
-  private established(socket: TLSSocket): void {
+  private established(socket: TLSSocket, userField: UserField): void {
     // With `tls-auth-clients optional`, a certificate is not required, but must be valid if
     // presented.
     if (!socket.authorized && socket.getPeerX509Certificate() !== undefined) {
@@ -136,7 +139,8 @@ export class TlsAcceptor {
     }
     // A half-close ends a handshake, but an established client may still read after one.
     socket.allowHalfOpen = true;
-    this.parts.onConnection(StreamTransport.over(socket, handshake.fd), handshake.peer);
+    const userNames = certificateUsers(socket, userField);
+    this.parts.onConnection(StreamTransport.over(socket, handshake.fd), handshake.peer, userNames);
   }
 
   private failed(socket: TLSSocket, error: Error | undefined): void {

@@ -1,11 +1,14 @@
 /** Detects certificate files that were replaced on disk, as tools such as certbot do on renewal. */
 import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { systemErrorText } from '../../../text/system-error.js';
 import type { DirectiveName, DirectiveValues } from '../../config/directives/index.js';
 
 const FILES = [
   'tls-cert-file',
   'tls-key-file',
+  'tls-client-cert-file',
+  'tls-client-key-file',
   'tls-ca-cert-file',
   'tls-ca-cert-dir',
   'tls-dh-params-file',
@@ -28,7 +31,9 @@ export class CertificateFiles {
 }
 
 function stateOf(values: DirectiveValues): string {
-  return FILES.map((name) => (values[name] ? fileState(values[name]) : '')).join();
+  return FILES.map((name) =>
+    values[name] ? fileState(resolve(values.dir, values[name])) : '',
+  ).join();
 }
 
 function fileState(path: string): string {

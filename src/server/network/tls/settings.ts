@@ -111,6 +111,7 @@ export function acceptorSettings(options: TlsOptions, values: DirectiveValues): 
       rejectUnauthorized: mode === 'yes',
       ticketKeys: IS_NODE ? randomBytes(TICKET_KEYS_BYTES) : undefined,
     },
+    userField: values['tls-auth-clients-user'],
     sessions: values['tls-session-caching'] ? { count, timeoutMs } : undefined,
   };
 }

@@ -41,7 +41,7 @@ import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
 import { PropagateTo } from '../../api/propagation.js';
 import type { StreamPosition } from '../../api/replication.js';
-import type { ServerClock } from '../../clock.js';
+import type { ServerClock } from '../../clock/clock.js';
 import type { Propagation, PropagationSink } from '../../propagation/propagation.js';
 import { FirstBase } from './first-base.js';
 
@@ -102,7 +102,7 @@ export class AppendOnlyFile implements PropagationSink {
    */
   isFed = false;
   private wasFailing = false;
-  /** Whether `resume` has failed and must be retried, and the monotonic time of that attempt. */
+  /** Whether `resume` has failed or waits for a load, and the monotonic time of the last attempt. */
   private needsResume = false;
   private triedMs = DOUBLE_FIELD;
   /** The manifest replacement in progress, if any. */
@@ -139,7 +139,8 @@ export class AppendOnlyFile implements PropagationSink {
     apply();
     config.onChange(['no-appendfsync-on-rewrite', 'aof-timestamp-enabled', 'appendfsync'], apply);
     config.onChange(['appendonly'], ({ appendonly }) => {
-      if (!appendonly && this.state !== 'off') this.switchOff();
+      if (config.isLoading()) this.needsResume = true;
+      else if (!appendonly && this.state !== 'off') this.switchOff();
       else if (appendonly && this.state === 'off' && !this.switchOn()) return CANT_SWITCH_ON;
       return undefined;
     });
@@ -213,7 +214,8 @@ export class AppendOnlyFile implements PropagationSink {
   /** Called on each cron run, and once a second with `isSecond`. */
   cron(isSecond: boolean): void {
     const { writer } = this;
-    if (this.needsResume && this.parts.clock.monotonicNow() - this.triedMs > RETRY_MS)
+    const { clock, config } = this.parts;
+    if (this.needsResume && !config.isLoading() && clock.monotonicNow() - this.triedMs > RETRY_MS)
       this.resume();
     if (this.state === 'off' || this.isDoomed) return;
     if (writer.isPostponed || isSecond) {
@@ -331,12 +333,14 @@ export class AppendOnlyFile implements PropagationSink {
   }
 
   /**
-   * Re-enables the AOF if `appendonly` is set, with a new base file of the current data. The cron
-   * retries on failure.
+   * Applies `appendonly` after a load, during which it may have changed. A suspended AOF gets a new
+   * base file of the current data. The cron retries on failure.
    */
   resume(): void {
     this.needsResume = false;
-    if (!this.parts.config.values.appendonly || this.state !== 'off') return;
+    const { appendonly } = this.parts.config.values;
+    if (!appendonly) this.suspend();
+    if (!appendonly || this.state !== 'off') return;
     this.triedMs = this.parts.clock.monotonicNow();
     this.needsResume = !this.switchOn();
   }
@@ -680,9 +684,8 @@ export function writerClock(clock: Clock): AofWriterParts['clock'] {
 /** The retry interval after `resume` has failed. */
 const RETRY_MS = 10_000;
 const CANT_SWITCH_ON = 'Unable to turn on AOF. Check server logs.';
-const BASE_FAILED = 'The base of the append-only file could not be written.';
-const UNWRITTEN =
-  "The append-only file can't be rewritten while what was appended can't be written.";
+const BASE_FAILED = 'The AOF base file could not be written.';
+const UNWRITTEN = "The AOF can't be rewritten while writes to it are failing.";
 const TORN =
-  'The append-only file ends in the middle of a command, which could not be cut off: it must be gone ' +
-  'on with, and is not rewritten.';
+  'The AOF ends with a partial command that could not be truncated. It can only be ' +
+  'rewritten after that command has been written in full.';

@@ -54,7 +54,8 @@ export class AppendOnly implements AppendOnlyApi {
   }
 
   private unlockIfUnused(): void {
-    if (!this.needsLock) this.locks.unlockAof();
+    // A load goes on to open the AOF that it began with.
+    if (!this.needsLock && !this.isOn && !this.parts.config.isLoading()) this.locks.unlockAof();
   }
 
   /** Whether the AOF receives commands, and so needs `flush` calls. */

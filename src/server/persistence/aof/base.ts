@@ -14,8 +14,8 @@ import type { SnapshotEnd, Snapshots } from '../snapshots.js';
 import type { BaseJob, BaseOutcome, BaseWriter } from './rewriter.js';
 
 const NOT_AS_COMMANDS =
-  'The AOF base is written as RDB data, though aof-use-rdb-preamble is no: commands can not hold what ' +
-  'modules have written.';
+  'Writing the AOF base as RDB although aof-use-rdb-preamble is no: commands cannot represent ' +
+  'the data of unknown modules.';
 
 export interface AofBaseParts extends RdbSettingsParts {
   readonly disk: Disk;

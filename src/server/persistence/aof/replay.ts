@@ -6,17 +6,22 @@
  * expired. The state of the shared Call is restored afterwards, because the AOF may be replayed in
  * the middle of a client's command (DEBUG LOADAOF).
  */
+
 import type { Args } from '../../../resp/args.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../api/call.js';
+import type { ModulePart } from '../../api/module.js';
 import type { Client } from '../../clients/client.js';
-import type { ServerClock } from '../../clock.js';
+import type { ServerClock } from '../../clock/clock.js';
 import type { RegisteredCommand } from '../../command-table/command-table.js';
 import type { CommandRunner } from '../../execution/command-runner.js';
+import { type Gate, ServerGate } from '../../execution/gate.js';
 
 export interface AofReplayParts {
   readonly call: Call;
   readonly clock: ServerClock;
+  readonly gate: Gate;
+  readonly modules: Pick<ModulePart, 'reduceBacklog'>;
   /** Turns an exception from a command into an error reply. */
   readonly runner: Pick<CommandRunner, 'failed'>;
   readonly reply: ReplyWriter;
@@ -59,7 +64,8 @@ export class AofReplay {
     args: Args,
     resume?: (call: Call) => void,
   ): string | undefined {
-    const { call, reply } = this.parts;
+    const { call, gate, modules, reply } = this.parts;
+    if (gate.has(ServerGate.Backlogged)) modules.reduceBacklog(Number.POSITIVE_INFINITY);
     call.client = client;
     call.args = args;
     call.db = client.db;

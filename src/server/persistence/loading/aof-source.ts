@@ -87,6 +87,7 @@ export class AofSource implements LoadSource {
       store,
       manifest,
       loadTruncated: config.values['aof-load-truncated'],
+      corruptTailMaxBytes: config.values['aof-load-corrupt-tail-max-size'],
       newPreamble: (totalBytes) => this.newPreamble(totalBytes),
       log: (level, message) => this.log(level, message),
       micros: () => clock.micros(),

@@ -30,6 +30,8 @@ export interface AofToLoad {
    * @returns an error message, which has already been logged, or undefined
    */
   begin(manifest: Manifest, sizes: PartSizes): string | undefined;
+  /** Applies a change of `appendonly` that was made during the load. */
+  resume(): void;
 }
 
 export interface DataLoaderParts extends AofLoadingParts {
@@ -83,15 +85,17 @@ export class DataLoader implements LoadingApi {
   }
 
   private async findAndLoad(): Promise<boolean> {
-    const { config } = this.parts.rdb;
+    const { appendonly } = this.parts.rdb.config.values;
     // A corrupt manifest is reported even if the AOF is disabled.
-    const onDisk = this.find(config.values.appendonly);
+    const onDisk = this.find(appendonly);
     if (!('manifest' in onDisk)) throw new LoadError(onDisk.reason, undefined);
     const rdbMs = onDisk.files.changedMs(this.rdbPath);
     const outcome = await this.loadFirst(onDisk);
     if (outcome?.kind === 'failed') throw new LoadError(outcome.reason, outcome.lastWords);
-    if (outcome !== undefined) this.tellLeftOut(rdbMs, onDisk);
-    return outcome !== undefined;
+    if (outcome === undefined) return false;
+    this.tellLeftOut(appendonly, rdbMs, onDisk);
+    this.parts.aof.resume();
+    return true;
   }
 
   private loadFirst(onDisk: AofOnDisk): Promise<LoadOutcome | undefined> {
@@ -99,9 +103,13 @@ export class DataLoader implements LoadingApi {
     return onDisk.manifest.isEmpty ? this.createAof(onDisk) : this.loadAof(onDisk);
   }
 
-  private tellLeftOut(rdbMs: number, { changedMs: aofMs, manifest }: AofOnDisk): void {
+  private tellLeftOut(
+    appendonly: boolean,
+    rdbMs: number,
+    { changedMs: aofMs, manifest }: AofOnDisk,
+  ): void {
     const { config, log } = this.parts.rdb;
-    const { appenddirname, appendfilename, appendonly, dbfilename: rdbFile } = config.values;
+    const { appenddirname, appendfilename, dbfilename: rdbFile } = config.values;
     if (appendonly && manifest.isEmpty) return;
     const found = manifest.isEmpty ? appendfilename : appenddirname;
     const text = leftOutText(appendonly, { rdbFile, aof: found, rdbMs, aofMs });
@@ -165,8 +173,7 @@ export class DataLoader implements LoadingApi {
     if (outcome === undefined || outcome.kind === 'failed') return outcome;
     if (outcome.kind === 'nothing') return this.openAof(manifest, 0, 0) ?? outcome;
     rdb.log.notice(
-      `There is no append only file yet: it begins with the keys of ${rdb.config.values.dbfilename}, ` +
-        `as ${base.name}`,
+      `No AOF exists yet. Creating one from ${rdb.config.values.dbfilename}, as ${base.name}`,
     );
     return this.openAof(base.manifest, base.size, base.size) ?? outcome;
   }

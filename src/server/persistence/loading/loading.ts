@@ -72,6 +72,8 @@ export interface LoadingParts {
   sample(): void;
   /** An error message, already logged, if V8's heap is too full to continue. */
   heapFailure(): string | undefined;
+  /** Called after each piece of data has been loaded. */
+  onLoadStep(): void;
 }
 
 /** Input bytes per step: about a third of a millisecond of work. */
@@ -229,6 +231,7 @@ export class Loading {
     do {
       const items = source.itemsRead;
       const outcome = source.step(Math.min(PIECE_BYTES, interval));
+      this.parts.onLoadStep();
       if (outcome !== undefined) return outcome;
       const reason = this.parts.heapFailure();
       if (reason !== undefined) return { kind: 'failed', reason };

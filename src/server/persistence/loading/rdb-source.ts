@@ -88,8 +88,7 @@ export class RdbIntake {
       onAux: (name, value) => this.handleAux(name, value),
       onEmpty: (key) => this.skipped(key),
       onExpired: options.history && ((db, key) => this.notifyExpired(db, key)),
-      onLeftOut: (what) =>
-        parts.log.warning(`Left out of the data, for respd can't use it: ${what}`),
+      onLeftOut: (what) => parts.log.warning(`Skipping data that respd does not support: ${what}`),
       onUnread: (key, type, version) => this.unread(key, `'${type}' (version ${version})`),
       onRepair: values['rdb-repair-streams'] ? this.repaired.bind(this) : undefined,
       onModuleData: (data) => void this.moduleData.push(data),
@@ -117,7 +116,7 @@ export class RdbIntake {
     this.unreadTypes.add(type);
     this.parts.log.warning(
       `respd has no commands for keys of the module type ${type}, such as ${quoteBytes(key)}. ` +
-        'Nothing is lost: they are written again with each save.',
+        'Nothing is lost: they are preserved in each save.',
     );
   }
 
@@ -312,7 +311,9 @@ export class RdbFileLoad implements LoadSource {
     if (fault.key !== undefined)
       log.warning(`[additional info] Reading key ${quoteBytes(fault.key)}`);
     if (!fault.isTornStream)
-      log.warning(`${this.path} can't be loaded: mend it with redis-check-rdb, or move it away.`);
+      log.warning(
+        `${this.path} can't be loaded. Inspect it with redis-check-rdb, and restore a backup or move it away.`,
+      );
     const lastWords = 'Terminating server after rdb file reading failure.';
     return { kind: 'failed', reason: `${this.path} is damaged: ${what}`, lastWords };
   }

@@ -39,6 +39,8 @@ export class RdbSaves {
   lastSeconds = -1;
   /** Number of saves started (`rdb_saves`). */
   saves = 0;
+  /** Failed saves since the last successful one. */
+  failures = 0;
   /** Bytes that the last save encoded early (`rdb_last_cow_size`). */
   lastCopiedBytes = 0;
   /** Whether a background save starts as soon as no other snapshot is running. */
@@ -106,7 +108,7 @@ export class RdbSaves {
   saveInBackground(waits: boolean, inExec: boolean): BackgroundSave {
     if (this.isActive) return 'saving already';
     if (this.parts.snapshots.active !== undefined || inExec) {
-      if (!waits && !inExec) return 'rewriting';
+      if (!waits && !inExec && !this.parts.snapshots.isEnding) return 'rewriting';
       this.isScheduled = true;
       return 'scheduled';
     }
@@ -167,7 +169,7 @@ export class RdbSaves {
     }
     // Retry regardless of the save points: with writes refused, none would ever be reached.
     if (this.refusesWrites) {
-      log.notice('The last save has failed, and so writes are refused. Saving...');
+      log.notice('Writes are refused because the last save failed. Retrying...');
       this.begin();
       return;
     }
@@ -259,6 +261,7 @@ export class RdbSaves {
 
   private setStatus(isOk: boolean): void {
     this.isLastOk = isOk;
+    this.failures = isOk ? 0 : this.failures + 1;
     this.parts.onStatus();
   }
 

@@ -2,7 +2,7 @@
  * Builds the settings for writing an RDB file from the configuration and the server's current
  * state.
  */
-import { isIdlePolicy, isLfuPolicy } from '../../../keyspace/access-clock.js';
+import { counterDecayMinutes, isIdlePolicy, isLfuPolicy } from '../../../keyspace/access-clock.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { UsageField } from '../../../persistence/rdb/entry-encoder.js';
 import { RdbVersion } from '../../../persistence/rdb/format.js';
@@ -71,7 +71,7 @@ function settingsOf(
   return {
     version,
     usage: usageField(values['maxmemory-policy']),
-    lfuDecayMinutes: values['lfu-decay-time'],
+    lfuDecayMinutes: counterDecayMinutes(values),
     functions: functions(),
     moduleData: moduleData(),
     compresses: values.rdbcompression,

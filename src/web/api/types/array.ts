@@ -1,5 +1,6 @@
 /** The endpoint for an array: its size, and a page of the elements from an index on. */
 import { optional } from '../../../server/network/link.js';
+import type { ReplyOf } from '../../contract/routes.js';
 import { type ApiRequest, cursorOf, keyOf } from '../endpoint.js';
 import { preview } from '../values/version.js';
 import { numberOf, readerOf } from './reader.js';
@@ -9,7 +10,7 @@ const PAGE_ELEMENTS = 100;
 /** ARSCAN returns whole values, so an array of large values gets pages of about this size. */
 const PAGE_BYTES = 1024 * 1024;
 
-export async function array(request: ApiRequest): Promise<unknown> {
+export async function array(request: ApiRequest<'array'>): Promise<ReplyOf<'array'>> {
   const { connections, query } = request;
   const read = readerOf(request);
   const key = keyOf(query);

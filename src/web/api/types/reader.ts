@@ -5,12 +5,12 @@
 import type { TypedReply } from '../../../resp/reply-tagger.js';
 import { pairs } from '../../../resp/reply-text.js';
 import { type Argument, type Reply, replyOf } from '../../../server/network/link.js';
-import { type ApiRequest, keyOf } from '../endpoint.js';
+import { type KeyApiRequest, keyOf } from '../endpoint.js';
 
 /** Runs a command with the key as its first argument. Every scalar of the reply is a Buffer. */
 export type Reader = (command: string, ...args: Argument[]) => Promise<Reply>;
 
-export function readerOf({ connections, query }: ApiRequest): Reader {
+export function readerOf({ connections, query }: KeyApiRequest): Reader {
   const key = keyOf(query);
   const node = connections.at(key);
   return async (command, ...args) => replyOf(exact(await node.request([command, key, ...args])));

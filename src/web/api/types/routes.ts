@@ -1,11 +1,11 @@
 /** The endpoints for the values of module types, by their path below `/api/`. */
-import type { Endpoint } from '../endpoint.js';
+import type { Endpoints } from '../endpoint.js';
 import { array } from './array.js';
 import { bloom, countMin, cuckoo, lookup, tDigest, topK } from './sketches.js';
 import { timeSeries, timeSeriesRange } from './time-series.js';
 import { vector, vectorElements, vectorNeighbors, vectorSet } from './vector-set.js';
 
-export const TYPE_ENDPOINTS: Readonly<Record<string, Endpoint>> = {
+export const TYPE_ENDPOINTS = {
   array,
   bloom,
   cuckoo,
@@ -19,4 +19,4 @@ export const TYPE_ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   'vector-elements': vectorElements,
   'vector-neighbors': vectorNeighbors,
   vector,
-};
+} satisfies Partial<Endpoints>;

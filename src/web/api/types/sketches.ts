@@ -1,9 +1,10 @@
 /** The endpoints for Bloom and cuckoo filters, count-min sketches, top-k lists and t-digests. */
 import { pairs } from '../../../resp/reply-text.js';
 import { optional } from '../../../server/network/link.js';
+import type { ReplyOf } from '../../contract/routes.js';
 import { HttpError } from '../../http.js';
+import { shownShort } from '../../shown.js';
 import type { ApiRequest } from '../endpoint.js';
-import { shownShort } from '../shown.js';
 import { fieldsOf, numberOf, readerOf } from './reader.js';
 
 /** A scaling Bloom filter gives its first sub-filter this share of the configured error rate. */
@@ -22,7 +23,7 @@ const LOOKUPS = new Map([
 ]);
 
 /** The error rates are null if the user may not run BF.DEBUG, which alone reports them. */
-export async function bloom(request: ApiRequest): Promise<unknown> {
+export async function bloom(request: ApiRequest<'bloom'>): Promise<ReplyOf<'bloom'>> {
   const read = readerOf(request);
   const info = fieldsOf(await read('BF.INFO'));
   const lines = ((await optional(read('BF.DEBUG'))) ?? []) as Buffer[];
@@ -47,7 +48,7 @@ export async function bloom(request: ApiRequest): Promise<unknown> {
   };
 }
 
-export async function cuckoo(request: ApiRequest): Promise<unknown> {
+export async function cuckoo(request: ApiRequest<'cuckoo'>): Promise<ReplyOf<'cuckoo'>> {
   const info = fieldsOf(await readerOf(request)('CF.INFO'));
   const items = numberOf(info['Number of items inserted']);
   const filters = numberOf(info['Number of filters']);
@@ -68,7 +69,7 @@ export async function cuckoo(request: ApiRequest): Promise<unknown> {
   };
 }
 
-export async function countMin(request: ApiRequest): Promise<unknown> {
+export async function countMin(request: ApiRequest<'count-min'>): Promise<ReplyOf<'count-min'>> {
   const { count, depth, width } = fieldsOf(await readerOf(request)('CMS.INFO'));
   return { width: numberOf(width), depth: numberOf(depth), count: String(count) };
 }
@@ -77,7 +78,7 @@ export async function countMin(request: ApiRequest): Promise<unknown> {
  * TOPK.LIST sorts and returns all k items in one step. For a large k, `items` is therefore null
  * unless the request has the `force` parameter.
  */
-export async function topK(request: ApiRequest): Promise<unknown> {
+export async function topK(request: ApiRequest<'top-k'>): Promise<ReplyOf<'top-k'>> {
   const read = readerOf(request);
   const { decay, depth, k, width } = fieldsOf(await read('TOPK.INFO'));
   const shape = {
@@ -96,7 +97,7 @@ export async function topK(request: ApiRequest): Promise<unknown> {
 }
 
 /** A t-digest's summary, with the usual quantiles or the one in the `quantile` parameter. */
-export async function tDigest(request: ApiRequest): Promise<unknown> {
+export async function tDigest(request: ApiRequest<'t-digest'>): Promise<ReplyOf<'t-digest'>> {
   const read = readerOf(request);
   const wanted = request.query.get('quantile');
   const quantiles = wanted === null ? QUANTILES : [wanted];
@@ -112,7 +113,7 @@ export async function tDigest(request: ApiRequest): Promise<unknown> {
 }
 
 /** Looks up the `item` parameter. `count` is 0 or 1 for a Bloom filter and a top-k list. */
-export async function lookup(request: ApiRequest): Promise<unknown> {
+export async function lookup(request: ApiRequest<'lookup'>): Promise<ReplyOf<'lookup'>> {
   const read = readerOf(request);
   // BF.EXISTS and CF.COUNT reply 0 for a key of another type, which would read as "absent".
   const type = String(await read('TYPE'));

@@ -2,15 +2,18 @@
  * The endpoints for a time series. Timestamps and durations are strings of digits, in the series'
  * own unit.
  */
-import type { URLSearchParams } from 'node:url';
 import type { Reply } from '../../../server/network/link.js';
+import type { SeriesSample } from '../../contract/modules.js';
+import type { ReplyOf } from '../../contract/routes.js';
 import { HttpError } from '../../http.js';
-import type { ApiRequest } from '../endpoint.js';
-import { named, shownShort } from '../shown.js';
+import { named, shownShort } from '../../shown.js';
+import type { ApiRequest, Query } from '../endpoint.js';
 import { fieldsOf, readerOf } from './reader.js';
 
 const MAX_POINTS = 1000;
 const LATEST_SHOWN = 10;
+/** The aggregators that hide a bucket's extremes, and have the same scale. */
+const BANDED = ['avg', 'twa', 'first', 'last'];
 const MINUTE = 60_000n;
 const HOUR = 60n * MINUTE;
 const DAY = 24n * HOUR;
@@ -21,10 +24,10 @@ const ROUND_MS = [
   ...[1n, 2n, 7n, 30n].map((n) => n * DAY),
 ].sort((a, b) => Number(a - b));
 
-type Sample = [time: string, value: string];
-
 /** A series' settings, labels, compaction rules and latest samples. */
-export async function timeSeries(request: ApiRequest): Promise<unknown> {
+export async function timeSeries(
+  request: ApiRequest<'time-series'>,
+): Promise<ReplyOf<'time-series'>> {
   const read = readerOf(request);
   const info = fieldsOf(await read('TS.INFO'));
   const source = info['sourceKey'] as Buffer | null;
@@ -51,22 +54,28 @@ export async function timeSeries(request: ApiRequest): Promise<unknown> {
  * bucket is used, and the reply has `isDownsampled`. `perSecond` is the number of timestamp units in
  * a second, if known, and makes the automatic bucket a round duration.
  */
-export async function timeSeriesRange(request: ApiRequest): Promise<unknown> {
+export async function timeSeriesRange(
+  request: ApiRequest<'time-series-range'>,
+): Promise<ReplyOf<'time-series-range'>> {
   const { query } = request;
   const read = readerOf(request);
   const range = [query.get('from') || '-', query.get('to') || '+'];
   const wanted = query.get('aggregator') || undefined;
   const aggregator = wanted ?? 'avg';
-  const points = async (bucket?: bigint) => {
-    const aggregation = bucket === undefined ? [] : ['AGGREGATION', aggregator, bucket];
+  const points = async (bucket?: bigint, by = aggregator) => {
+    const aggregation = bucket === undefined ? [] : ['AGGREGATION', by, bucket];
     return samplesOf(await read('TS.RANGE', ...range, 'COUNT', MAX_POINTS + 1, ...aggregation));
   };
+  const bandOf = async (bucket?: bigint) =>
+    bucket !== undefined && BANDED.includes(aggregator)
+      ? { min: await points(bucket, 'min'), max: await points(bucket, 'max') }
+      : undefined;
   const bucket = positive(query, 'bucket');
   const exact = await points(bucket);
   const isAutomatic = wanted !== undefined && bucket === undefined && exact.length > 0;
   if (exact.length <= MAX_POINTS && !isAutomatic) {
     const aggregation = bucket === undefined ? null : { aggregator, bucket: String(bucket) };
-    return { points: exact, aggregation, isDownsampled: false };
+    return { points: exact, aggregation, isDownsampled: false, band: await bandOf(bucket) };
   }
   const [last = exact.at(-1)!] = samplesOf(await read('TS.REVRANGE', ...range, 'COUNT', 1));
   const span = BigInt(last[0]) - BigInt(exact[0]![0]);
@@ -79,14 +88,18 @@ export async function timeSeriesRange(request: ApiRequest): Promise<unknown> {
     points: await points(wider),
     aggregation: { aggregator, bucket: String(wider) },
     isDownsampled: !isAutomatic,
+    band: await bandOf(wider),
   };
 }
 
-function samplesOf(reply: Reply): Sample[] {
+function samplesOf(reply: Reply): SeriesSample[] {
   return (reply as Buffer[][]).map(([time, value]) => [String(time), String(value)]);
 }
 
-function positive(query: URLSearchParams, name: string): bigint | undefined {
+function positive<Name extends string>(
+  query: Query<Name>,
+  name: NoInfer<Name>,
+): bigint | undefined {
   const text = query.get(name);
   if (!text) return undefined;
   if (!/^[1-9]\d{0,18}$/.test(text))

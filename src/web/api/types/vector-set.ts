@@ -2,9 +2,11 @@
  * The endpoints for a vector set. Like a key, an element is identified by its bytes in base64url.
  */
 import { pairs } from '../../../resp/reply-text.js';
+import type { VectorElement } from '../../contract/modules.js';
+import type { ReplyOf } from '../../contract/routes.js';
 import { HttpError } from '../../http.js';
+import { shownShort } from '../../shown.js';
 import type { ApiRequest } from '../endpoint.js';
-import { shownShort } from '../shown.js';
 import { preview } from '../values/version.js';
 import { fieldsOf, numberOf, type Reader, readerOf } from './reader.js';
 
@@ -13,7 +15,7 @@ const PAGE_ELEMENTS = 20;
 const INLINE_DIMENSIONS = 8;
 const MAX_NEIGHBORS = 100;
 
-export async function vectorSet(request: ApiRequest): Promise<unknown> {
+export async function vectorSet(request: ApiRequest<'vector-set'>): Promise<ReplyOf<'vector-set'>> {
   const reply = await readerOf(request)('VINFO');
   if (reply === null) throw new HttpError(404, 'There is no such key.');
   const info = fieldsOf(reply);
@@ -29,7 +31,9 @@ export async function vectorSet(request: ApiRequest): Promise<unknown> {
 }
 
 /** A page of elements in lexicographical order. A cursor is the start argument of VRANGE. */
-export async function vectorElements(request: ApiRequest): Promise<unknown> {
+export async function vectorElements(
+  request: ApiRequest<'vector-elements'>,
+): Promise<ReplyOf<'vector-elements'>> {
   const read = readerOf(request);
   const cursor = request.query.get('cursor');
   const start = cursor ? Buffer.from(cursor, 'base64url') : '-';
@@ -47,19 +51,23 @@ export async function vectorElements(request: ApiRequest): Promise<unknown> {
 }
 
 /** The vector of `element`, or null if there is no such element. */
-export async function vector(request: ApiRequest): Promise<unknown> {
+export async function vector(request: ApiRequest<'vector'>): Promise<ReplyOf<'vector'>> {
   const name = Buffer.from(request.query.get('element') ?? '', 'base64url');
   return { vector: await vectorOf(readerOf(request), name) };
 }
 
 /** The `count` nearest neighbors of `element`, or of `vector` (FP32 in base64url), that pass `filter`. */
-export async function vectorNeighbors(request: ApiRequest): Promise<unknown> {
+export async function vectorNeighbors(
+  request: ApiRequest<'vector-neighbors'>,
+): Promise<ReplyOf<'vector-neighbors'>> {
   const { query } = request;
   const read = readerOf(request);
   const count = Number(query.get('count') ?? 10);
   if (!(count >= 1 && count <= MAX_NEIGHBORS))
     throw new HttpError(400, `count must be between 1 and ${MAX_NEIGHBORS}.`);
-  const [kind, name] = query.has('vector') ? ['FP32', 'vector'] : ['ELE', 'element'];
+  const [kind, name] = query.has('vector')
+    ? (['FP32', 'vector'] as const)
+    : (['ELE', 'element'] as const);
   const target = Buffer.from(query.get(name) ?? '', 'base64url');
   const filter = query.get('filter');
   const options = ['WITHSCORES', 'COUNT', count, ...(filter ? ['FILTER', filter] : [])];
@@ -71,7 +79,7 @@ export async function vectorNeighbors(request: ApiRequest): Promise<unknown> {
   return { neighbors: await Promise.all(neighbors) };
 }
 
-async function describe(read: Reader, element: Buffer) {
+async function describe(read: Reader, element: Buffer): Promise<VectorElement> {
   const attributes = (await read('VGETATTR', element)) as Buffer | null;
   return {
     element: element.toString('base64url'),

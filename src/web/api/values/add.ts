@@ -1,21 +1,16 @@
 /** The actions that create a key or add an element to one. Neither overwrites anything. */
+
+import type { ReplyOf } from '../../contract/routes.js';
+import type { NewElement, Ref } from '../../contract/values.js';
+import type { Unchecked } from '../../http.js';
 import type { ActionRequest } from '../endpoint.js';
-import {
-  bytesOf,
-  choose,
-  type Fields,
-  fieldsOf,
-  invalid,
-  keyIn,
-  scoreOf,
-  ttlSecondsOf,
-} from './input.js';
+import { bytesOf, choose, fieldsOf, invalid, keyIn, scoreOf, ttlSecondsOf } from './input.js';
 import { jsonPath, pathOf } from './json-path.js';
 import { exists, resolve, valueIn } from './reference.js';
 import { type Command, transact } from './transaction.js';
 import { changed } from './version.js';
 
-type Add = (key: Buffer, body: Fields) => Command;
+type Add = (key: Buffer, body: Unchecked<NewElement>) => Command;
 
 /** By type, the command that adds an element. It replies with 0 if the element exists. */
 const ADD_ELEMENT: Readonly<Record<string, Add>> = {
@@ -33,7 +28,10 @@ const CREATE: Readonly<Record<string, Add>> = {
 };
 
 /** Creates the key `name` with its first element, and with `ttlSeconds` if that is given. */
-export async function newKey({ body, connections }: ActionRequest): Promise<unknown> {
+export async function newKey({
+  body,
+  connections,
+}: ActionRequest<'new-key'>): Promise<ReplyOf<'new-key'>> {
   const key = bytesOf(body['name'], 'name');
   const commands = [choose(CREATE, body['type'], 'type')(key, body)];
   if (body['ttlSeconds'] !== undefined)
@@ -45,7 +43,10 @@ export async function newKey({ body, connections }: ActionRequest): Promise<unkn
   return { key: key.toString('base64url') };
 }
 
-export async function addElement({ body, connections }: ActionRequest): Promise<unknown> {
+export async function addElement({
+  body,
+  connections,
+}: ActionRequest<'add-element'>): Promise<ReplyOf<'add-element'>> {
   const key = keyIn(body);
   const { type } = body;
   const command = choose(ADD_ELEMENT, type, 'type')(key, body);
@@ -57,9 +58,12 @@ export async function addElement({ body, connections }: ActionRequest): Promise<
 }
 
 /** Adds the member `field` to the JSON object at `ref`, or without it, appends to the array there. */
-export async function addJson({ body, connections }: ActionRequest): Promise<unknown> {
+export async function addJson({
+  body,
+  connections,
+}: ActionRequest<'add-json'>): Promise<ReplyOf<'add-json'>> {
   const key = keyIn(body);
-  const ref = fieldsOf(body['ref'], 'reference');
+  const ref = fieldsOf<Ref>(body['ref'], 'reference');
   const path = pathOf(ref['path']);
   const { field } = body;
   const [reply] = await transact(connections, key, async (node) => {
@@ -73,12 +77,12 @@ export async function addJson({ body, connections }: ActionRequest): Promise<unk
   return {};
 }
 
-function fieldIn(body: Fields): Buffer {
+function fieldIn(body: { field: unknown }): Buffer {
   return bytesOf(body['field'], 'field');
 }
 
 /** The fields and values of a stream entry, alternating. */
-function entryIn({ entry }: Fields): Buffer[] {
+function entryIn({ entry }: Unchecked<NewElement>): Buffer[] {
   if (!Array.isArray(entry) || entry.length === 0 || entry.length % 2 !== 0)
     throw invalid('A stream entry needs fields, each with a value.');
   return entry.map((item) => bytesOf(item, 'field or value'));

@@ -3,9 +3,11 @@
  * display or whole. A gzip value is decompressed unless the request has `raw`.
  */
 import { count, isHyperLogLog } from '../../../datastructs/hyperloglog/hyperloglog.js';
+import type { ReplyOf } from '../../contract/routes.js';
+import type { ContentPart, Ref } from '../../contract/values.js';
 import { HttpError } from '../../http.js';
-import { type ApiRequest, cursorOf, keyOf } from '../endpoint.js';
-import { shown } from '../shown.js';
+import { shown } from '../../shown.js';
+import { type ApiRequest, cursorOf, type KeyApiRequest, keyOf } from '../endpoint.js';
 import { GZIP_INPUT_MAX_BYTES, GZIP_OUTPUT_MAX_BYTES, gunzip, isGzip } from './gunzip.js';
 import { fieldsOf, indexOf, jsonParameter } from './input.js';
 import { resolve, type Value } from './reference.js';
@@ -19,7 +21,7 @@ const WHOLE_MAX_BYTES = 16 * MIB;
 /** The bytes by which a part can be extended to end with a whole UTF-8 character. */
 const CHARACTER_REST = 3;
 
-export async function content(request: ApiRequest): Promise<unknown> {
+export async function content(request: ApiRequest<'content'>): Promise<ReplyOf<'content'>> {
   const { query } = request;
   const value = await requestedValue(request);
   const from = indexOf(cursorOf(query), 'cursor');
@@ -50,13 +52,13 @@ export async function content(request: ApiRequest): Promise<unknown> {
 }
 
 /** The stored bytes. One command reads them, so a concurrent write cannot tear them. */
-export async function download(request: ApiRequest): Promise<Buffer> {
+export async function download(request: ApiRequest<'download'>): Promise<ReplyOf<'download'>> {
   return readWhole(await requestedValue(request));
 }
 
-function requestedValue({ connections, query }: ApiRequest): Promise<Value> {
+function requestedValue({ connections, query }: KeyApiRequest<'ref'>): Promise<Value> {
   const key = keyOf(query);
-  return resolve(connections.at(key), key, fieldsOf(jsonParameter(query, 'ref'), 'reference'));
+  return resolve(connections.at(key), key, fieldsOf<Ref>(jsonParameter(query, 'ref'), 'reference'));
 }
 
 function readWhole(value: Value): Promise<Buffer> {
@@ -66,7 +68,7 @@ function readWhole(value: Value): Promise<Buffer> {
 }
 
 /** @param rest the value's bytes from the offset `from` */
-function partOf(rest: Buffer, from: number, size: number) {
+function partOf(rest: Buffer, from: number, size: number): ContentPart {
   let length = Math.min(rest.length, PART_BYTES);
   const isContinuation = () => ((rest[length] ?? 0) & 0xc0) === 0x80;
   while (length < PART_BYTES + CHARACTER_REST && isContinuation()) length++;

@@ -3,8 +3,11 @@
  * commands, which run only if the value is still the one that the web UI showed.
  */
 import type { Reply } from '../../../server/network/link.js';
+import type { ReplyOf } from '../../contract/routes.js';
+import type { Ref, RefRequest, VersionedRequest } from '../../contract/values.js';
+import type { Unchecked } from '../../http.js';
 import type { ActionRequest } from '../endpoint.js';
-import { type Fields, fieldsOf, invalid, keyIn, ttlSecondsOf } from './input.js';
+import { fieldsOf, invalid, keyIn, ttlSecondsOf } from './input.js';
 import { fieldOf, resolve, type Value } from './reference.js';
 import { transact } from './transaction.js';
 import { changed, digest } from './version.js';
@@ -17,7 +20,10 @@ const VERSIONED_MAX_BYTES = 16 * 1024 * 1024;
 const NO_FIELD = -2;
 
 /** Stores `value` (and a member's `score`) in place of the value at `ref`. */
-export async function editValue({ body, connections }: ActionRequest): Promise<unknown> {
+export async function editValue({
+  body,
+  connections,
+}: ActionRequest<'edit-value'>): Promise<ReplyOf<'edit-value'>> {
   const key = keyIn(body);
   const ref = refIn(body);
   const [reply] = await transact(connections, key, async (node) => {
@@ -31,7 +37,10 @@ export async function editValue({ body, connections }: ActionRequest): Promise<u
   return {};
 }
 
-export async function deleteValue({ body, connections }: ActionRequest): Promise<unknown> {
+export async function deleteValue({
+  body,
+  connections,
+}: ActionRequest<'delete-value'>): Promise<ReplyOf<'delete-value'>> {
   const key = keyIn(body);
   const ref = refIn(body);
   // A stream entry never changes, and WATCH would make this fail on a busy stream.
@@ -49,7 +58,10 @@ export async function deleteValue({ body, connections }: ActionRequest): Promise
 }
 
 /** Sets the TTL of the hash field at `ref`, or removes it if `ttlSeconds` is null. */
-export async function expireField({ body, connections }: ActionRequest): Promise<unknown> {
+export async function expireField({
+  body,
+  connections,
+}: ActionRequest<'expire-field'>): Promise<ReplyOf<'expire-field'>> {
   const key = keyIn(body);
   const node = connections.at(key);
   const { ttlSeconds } = body;
@@ -61,11 +73,11 @@ export async function expireField({ body, connections }: ActionRequest): Promise
   return {};
 }
 
-function refIn(body: Fields): Fields {
-  return fieldsOf(body['ref'], 'reference');
+function refIn(body: Unchecked<RefRequest>): Unchecked<Ref> {
+  return fieldsOf<Ref>(body['ref'], 'reference');
 }
 
-async function checkVersion(value: Value, body: Fields): Promise<void> {
+async function checkVersion(value: Value, body: Unchecked<VersionedRequest>): Promise<void> {
   if (SELF_CHECKING.includes(refIn(body)['type'])) return;
   const { version } = body;
   if (version === undefined) throw invalid('The version of the old value is missing.');

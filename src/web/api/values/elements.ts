@@ -4,18 +4,33 @@
  *
  * Only hashes have a command for the size of an element. For the other types, the page gets shorter
  * as the average element gets larger.
+ *
+ * With `find`, a request is one step of a search: it reads a few pages, and returns the rows that
+ * contain the text. A step without rows does not end the search; only an empty `next` does.
  */
+import { setImmediate } from '../../../platform/timers.js';
 import { CommandError, optional } from '../../../server/network/link.js';
 import type { Commands } from '../../connections.js';
+import type { ReplyOf } from '../../contract/routes.js';
+import type {
+  ElementPage,
+  HashRow,
+  ListRow,
+  PageRange,
+  SetRow,
+  SortedSetRow,
+  StreamRow,
+} from '../../contract/values.js';
 import { type ApiRequest, cursorOf, keyOf } from '../endpoint.js';
 import { guessGeo, positionOf } from './geo.js';
 import { choose } from './input.js';
 import {
   ELEMENTS_PER_PAGE,
+  type Filter,
   fieldTimes,
   hashFields,
   listElements,
-  type PageRange,
+  matchingFields,
   scoredMembers,
   setMembers,
   streamEntries,
@@ -30,20 +45,34 @@ const PAGE_BYTES = 512 * 1024;
 const AVERAGE_MAX_BYTES = 2 * 1024 * 1024;
 /** The fields and values shown of one stream entry. */
 const ENTRY_VALUES_SHOWN = 200;
+const PAGES_PER_SEARCH_STEP = 10;
+
+const keepAll: Filter = () => true;
 
 interface Collection {
   readonly lengthCommand: string;
-  read(node: Commands, key: Buffer, range: PageRange, length: number): Promise<object>;
+  read(
+    node: Commands,
+    key: Buffer,
+    range: PageRange,
+    keep: Filter,
+    length: number,
+  ): Promise<ElementPage>;
 }
 
-export async function elements({ connections, query }: ApiRequest): Promise<unknown> {
+export async function elements({
+  connections,
+  query,
+}: ApiRequest<'elements'>): Promise<ReplyOf<'elements'>> {
   const key = keyOf(query);
   const node = connections.at(key);
   const type = query.get('type');
+  const text = Buffer.from(query.get('find') ?? '');
+  const isSearch = text.length > 0;
   const { lengthCommand, read } = choose(COLLECTIONS, type, 'type');
   const [length, bytes] = (await Promise.all([
     node.command(lengthCommand, key),
-    type === 'hash' ? 0 : optional(node.command('MEMORY', 'USAGE', key)),
+    type === 'hash' && !isSearch ? 0 : optional(node.command('MEMORY', 'USAGE', key)),
   ])) as [number, number | null];
   const averageBytes = length === 0 ? 0 : Math.round((bytes ?? 0) / length);
   if (averageBytes > AVERAGE_MAX_BYTES && !query.has('force')) return { length, averageBytes };
@@ -52,7 +81,15 @@ export async function elements({ connections, query }: ApiRequest): Promise<unkn
     count: Math.min(Math.ceil(PAGE_BYTES / averageBytes), ELEMENTS_PER_PAGE),
     isDescending: query.get('order') === 'desc',
   };
-  return { length, ...(await read(node, key, range, length)) };
+  const keep: Filter = isSearch ? (part) => part.includes(text) : keepAll;
+  let page = await read(node, key, range, keep, length);
+  for (let pages = 1; isSearch && pages < PAGES_PER_SEARCH_STEP; pages++) {
+    if (page.next === '' || page.rows.length >= range.count) break;
+    await new Promise((resolve) => setImmediate(resolve));
+    const more = await read(node, key, { ...range, cursor: page.next }, keep, length);
+    page = { ...page, ...more, rows: [...page.rows, ...more.rows] };
+  }
+  return { length, ...page };
 }
 
 const COLLECTIONS: Readonly<Record<string, Collection>> = {
@@ -63,8 +100,15 @@ const COLLECTIONS: Readonly<Record<string, Collection>> = {
   stream: { lengthCommand: 'XLEN', read: readStream },
 };
 
-async function readHash(node: Commands, key: Buffer, range: PageRange) {
-  const { names, next } = await hashFields(node, key, range);
+async function readHash(
+  node: Commands,
+  key: Buffer,
+  range: PageRange,
+  keep: Filter,
+): Promise<ElementPage> {
+  const { names, next } = await (keep === keepAll
+    ? hashFields(node, key, range)
+    : matchingFields(node, key, range, keep));
   if (names.length === 0) return { rows: [], next };
   let budget = PAGE_BYTES;
   const values = await mapInSlices(names, async (name) => {
@@ -78,7 +122,7 @@ async function readHash(node: Commands, key: Buffer, range: PageRange) {
     if (!(error instanceof CommandError && error.code === 'NOPERM')) throw error;
     note = `Field TTLs are not shown: ${error.message}`;
   });
-  const rows = names.flatMap((name, i) => {
+  const rows = names.flatMap((name, i): HashRow | [] => {
     const value = values[i] ?? null;
     if (value === null) return [];
     return {
@@ -92,50 +136,81 @@ async function readHash(node: Commands, key: Buffer, range: PageRange) {
   return { rows, next, note };
 }
 
-async function readList(node: Commands, key: Buffer, range: PageRange, length: number) {
+async function readList(
+  node: Commands,
+  key: Buffer,
+  range: PageRange,
+  keep: Filter,
+  length: number,
+): Promise<ElementPage> {
   const values = await listElements(node, key, range);
   const page = { cursor: range.cursor, count: values.length, digest: digest(...values) };
-  const rows = values.map((value, i) => {
+  const rows = values.flatMap((value, i): ListRow | [] => {
+    if (!keep(value)) return [];
     const index = Number(range.cursor) + i;
     return { ref: { type: 'list', index, page }, index, value: preview(value) };
   });
   return { rows, next: after(range, length) };
 }
 
-async function readSet(node: Commands, key: Buffer, range: PageRange) {
+async function readSet(
+  node: Commands,
+  key: Buffer,
+  range: PageRange,
+  keep: Filter,
+): Promise<ElementPage> {
   const { names, next } = await setMembers(node, key, range);
-  const rows = names.map((name) => ({
-    ref: { type: 'set', name: nameReference(name, range) },
-    value: preview(name),
-  }));
+  const rows = names.filter(keep).map(
+    (name): SetRow => ({
+      ref: { type: 'set', name: nameReference(name, range) },
+      value: preview(name),
+    }),
+  );
   return { rows, next };
 }
 
-async function readSortedSet(node: Commands, key: Buffer, range: PageRange, length: number) {
+async function readSortedSet(
+  node: Commands,
+  key: Buffer,
+  range: PageRange,
+  keep: Filter,
+  length: number,
+): Promise<ElementPage> {
   const opposite = { cursor: '0', count: 1, isDescending: !range.isDescending };
   const [members, last] = await Promise.all([
     scoredMembers(node, key, range),
     scoredMembers(node, key, opposite),
   ]);
-  const rows = members.map(([name, score], i) => ({
-    ref: { type: 'zset', name: nameReference(name, range), score: String(score) },
-    index: Number(range.cursor) + i,
-    value: preview(name),
-    score: String(score),
-    position: positionOf(Number(String(score))),
-  }));
+  const rows = members.flatMap(([name, score], i): SortedSetRow | [] => {
+    if (!keep(name) && !keep(score)) return [];
+    return {
+      ref: { type: 'zset', name: nameReference(name, range), score: String(score) },
+      index: Number(range.cursor) + i,
+      value: preview(name),
+      score: String(score),
+      position: positionOf(Number(String(score))),
+    };
+  });
   const scores = [...members, ...last].map(([, score]) => Number(String(score)));
   return { rows, next: after(range, length), geo: guessGeo(scores, Date.now()) };
 }
 
-async function readStream(node: Commands, key: Buffer, range: PageRange) {
+async function readStream(
+  node: Commands,
+  key: Buffer,
+  range: PageRange,
+  keep: Filter,
+): Promise<ElementPage> {
   const entries = await streamEntries(node, key, { ...range, count: range.count + 1 });
-  const rows = entries.slice(0, range.count).map(([id, fields]) => ({
-    ref: { type: 'stream', id: String(id) },
-    id: String(id),
-    fields: fields.slice(0, ENTRY_VALUES_SHOWN).map(preview),
-    fieldCount: fields.length / 2,
-  }));
+  const kept = entries.slice(0, range.count).filter((entry) => entry.flat().some(keep));
+  const rows = kept.map(
+    ([id, fields]): StreamRow => ({
+      ref: { type: 'stream', id: String(id) },
+      id: String(id),
+      fields: fields.slice(0, ENTRY_VALUES_SHOWN).map(preview),
+      fieldCount: fields.length / 2,
+    }),
+  );
   return { rows, next: String(entries[range.count]?.[0] ?? '') };
 }
 

@@ -3,14 +3,12 @@
  * 52-bit integers.
  */
 import { decode, latitude, longitude } from '../../../commands/geo/geohash.js';
+import type { GeoGuess } from '../../contract/values.js';
 
 /** Lower scores, such as counts and Unix times in ms, all lie in one corner of Antarctica. */
 const PLAUSIBLE_MIN = 2 ** 44;
 const YEAR_USEC = 365 * 86_400e6;
 const TIMESTAMP_YEARS_BACK = 10;
-
-/** `ambiguous`: recent Unix times in microseconds are also the geohashes of parts of North America. */
-export type GeoGuess = 'yes' | 'no' | 'ambiguous';
 
 export function guessGeo(scores: readonly number[], nowMs: number): GeoGuess {
   if (!scores.every((score) => isGeohash(score) && score >= PLAUSIBLE_MIN)) return 'no';

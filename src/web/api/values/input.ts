@@ -1,12 +1,12 @@
 /** Validates the parameters of the value endpoints. Each function throws HttpError with status 400. */
-import type { URLSearchParams } from 'node:url';
+import type { KeyRequest, Shown } from '../../contract/common.js';
+import type { Unchecked } from '../../http.js';
 import { HttpError } from '../../http.js';
+import type { Query } from '../endpoint.js';
 
 /** About 3,000 years. EXPIRE accepts any TTL up to this, so it cannot fail within a transaction. */
 const TTL_MAX_SECONDS = 1e11;
 const SCORE = /^[-+]?(inf|(\d+\.?\d*|\.\d+)(e[-+]?\d+)?)$/i;
-
-export type Fields = Readonly<Record<string, unknown>>;
 
 /** The inverse of `shown`: a string is UTF-8, and `{ hex }` is any bytes. */
 export function bytesOf(value: unknown, label: string): Buffer {
@@ -14,25 +14,28 @@ export function bytesOf(value: unknown, label: string): Buffer {
     if (/\p{Surrogate}/u.test(value)) throw invalid(`The ${label} is not valid Unicode.`);
     return Buffer.from(value);
   }
-  const hex = fieldsOf(value, label)['hex'];
+  const hex = fieldsOf<Exclude<Shown, string>>(value, label)['hex'];
   if (typeof hex !== 'string' || hex.length % 2 !== 0 || /[^\da-f]/i.test(hex))
     throw invalid(`The ${label} must be pairs of hex digits.`);
   return Buffer.from(hex, 'hex');
 }
 
 /** The bytes of an action's `key`, which is in base64url. */
-export function keyIn(body: Fields): Buffer {
+export function keyIn(body: Unchecked<KeyRequest>): Buffer {
   if (typeof body['key'] !== 'string') throw invalid('The key is missing.');
   return Buffer.from(body['key'], 'base64url');
 }
 
-export function fieldsOf(value: unknown, label: string): Fields {
+export function fieldsOf<T>(value: unknown, label: string): Unchecked<T> {
   if (typeof value !== 'object' || value === null) throw invalid(`The ${label} is missing.`);
-  return value as Fields;
+  return value as Unchecked<T>;
 }
 
 /** A query parameter that holds JSON. */
-export function jsonParameter(query: URLSearchParams, name: string): unknown {
+export function jsonParameter<Name extends string>(
+  query: Query<Name>,
+  name: NoInfer<Name>,
+): unknown {
   try {
     return JSON.parse(query.get(name) ?? '');
   } catch {

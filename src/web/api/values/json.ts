@@ -3,10 +3,12 @@
  * values are serialized, so the cost does not depend on the size of the document.
  */
 import type { Commands } from '../../connections.js';
+import type { ReplyOf } from '../../contract/routes.js';
+import type { JsonPath, RefOf } from '../../contract/values.js';
 import { HttpError } from '../../http.js';
 import { type ApiRequest, cursorOf, keyOf } from '../endpoint.js';
 import { indexOf, jsonParameter } from './input.js';
-import { jsonFact, jsonPath, jsonSize, jsonText, type Path, pathOf } from './json-path.js';
+import { jsonFact, jsonPath, jsonSize, jsonText, pathOf } from './json-path.js';
 import { mapInSlices } from './slices.js';
 import { digest, preview, versionOf } from './version.js';
 
@@ -19,7 +21,7 @@ const NAMES_FORCED_MAX = 200_000;
 
 const LENGTHS: Readonly<Record<string, string>> = { array: 'JSON.ARRLEN', object: 'JSON.OBJLEN' };
 
-export async function json({ connections, query }: ApiRequest): Promise<unknown> {
+export async function json({ connections, query }: ApiRequest<'json'>): Promise<ReplyOf<'json'>> {
   const key = keyOf(query);
   const node = connections.at(key);
   const path = pathOf(jsonParameter(query, 'path'));
@@ -30,11 +32,11 @@ export async function json({ connections, query }: ApiRequest): Promise<unknown>
   });
   const { kind, length = 0 } = facts;
   const context = await contextOf(node, key, kind === 'array' ? [...path, 0] : path);
-  const ref = { type: 'json', path, context };
+  const ref: RefOf<'json'> = { type: 'json', path, context };
   if (kind === 'object' && length > (query.has('force') ? NAMES_FORCED_MAX : NAMES_MAX))
     return { ...facts, ref, canForce: length <= NAMES_FORCED_MAX };
   const to = Math.min(from + CHILDREN_PER_PAGE, length);
-  const steps: Path =
+  const steps: JsonPath =
     kind === 'object'
       ? ((await jsonFact(node, ['JSON.OBJKEYS'], key, path)) as Buffer[])
           .slice(from, to)
@@ -51,7 +53,7 @@ export async function json({ connections, query }: ApiRequest): Promise<unknown>
   return { ...facts, ref, rows, next: to < length ? String(to) : '' };
 }
 
-async function describe(node: Commands, key: Buffer, path: Path) {
+async function describe(node: Commands, key: Buffer, path: JsonPath) {
   const kind = String(await jsonFact(node, ['JSON.TYPE'], key, path));
   const command = LENGTHS[kind];
   const length = command ? ((await jsonFact(node, [command], key, path)) as number) : undefined;
@@ -62,7 +64,7 @@ async function describe(node: Commands, key: Buffer, path: Path) {
  * An index names another element after an insertion, which may have the same value at the rest of
  * the path. An edit therefore also checks the outermost small array, or element, around the value.
  */
-async function contextOf(node: Commands, key: Buffer, path: Path) {
+async function contextOf(node: Commands, key: Buffer, path: JsonPath) {
   const first = path.findIndex((step) => typeof step === 'number');
   for (let depth = first; first >= 0 && depth < path.length; depth++) {
     const around = path.slice(0, depth);

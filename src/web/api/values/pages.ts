@@ -2,6 +2,7 @@
 import { pairs } from '../../../resp/reply-text.js';
 import { type Argument, CommandError } from '../../../server/network/link.js';
 import type { Commands } from '../../connections.js';
+import type { PageRange } from '../../contract/values.js';
 import { indexOf } from './input.js';
 
 /** A scan may return no elements. It is resumed this often to fill a page. */
@@ -9,13 +10,8 @@ const MAX_SCANS = 10;
 
 export const ELEMENTS_PER_PAGE = 100;
 
-/** Which page to read. The first has the cursor '0'. */
-export interface PageRange {
-  readonly cursor: string;
-  readonly count: number;
-  /** For sorted sets and streams. */
-  readonly isDescending: boolean;
-}
+/** An element matches a search if any of its parts passes the filter. */
+export type Filter = (part: Buffer) => boolean;
 
 /** @returns the next cursor ('' at the end) and the field names */
 export async function hashFields(node: Commands, key: Buffer, range: PageRange) {
@@ -27,6 +23,12 @@ export async function hashFields(node: Commands, key: Buffer, range: PageRange) 
     const { next, names } = await scan(node, 'HSCAN', key, range);
     return { next, names: names.filter((_, i) => i % 2 === 0) };
   }
+}
+
+/** Like `hashFields`, but reads the values too, and returns only the fields that pass the filter. */
+export async function matchingFields(node: Commands, key: Buffer, range: PageRange, keep: Filter) {
+  const { next, names: flat } = await scan(node, 'HSCAN', key, range);
+  return { next, names: pairs(flat).flatMap((pair) => (pair.some(keep) ? [pair[0]] : [])) };
 }
 
 export function setMembers(node: Commands, key: Buffer, range: PageRange) {

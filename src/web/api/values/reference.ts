@@ -7,16 +7,25 @@
 
 import { randomUUID } from 'node:crypto';
 import type { Commands } from '../../connections.js';
+import type { RequestOf } from '../../contract/routes.js';
+import type {
+  JsonContext,
+  ListPageRef,
+  LongNameRef,
+  NameRef,
+  PageRange,
+  Ref,
+} from '../../contract/values.js';
+import type { Unchecked } from '../../http.js';
 import { HttpError } from '../../http.js';
-import { MEMBER_SHOWN } from '../shown.js';
-import { bytesOf, choose, type Fields, fieldsOf, indexOf, invalid, scoreOf } from './input.js';
+import { MEMBER_SHOWN } from '../../shown.js';
+import { bytesOf, choose, fieldsOf, indexOf, invalid, scoreOf } from './input.js';
 import { jsonPath, jsonSize, jsonText, pathOf } from './json-path.js';
 import {
   ELEMENTS_PER_PAGE,
   fieldTimes,
   hashFields,
   listElements,
-  type PageRange,
   scoredMembers,
   setMembers,
 } from './pages.js';
@@ -30,28 +39,27 @@ export interface Value {
   /** Reads a part without transferring the rest. */
   readRange?(from: number, to: number): Promise<Buffer>;
   /** The commands that store the request's `value`, or `score`. */
-  replace?(body: Fields): Promise<Command[]>;
+  replace?(body: Unchecked<RequestOf<'edit-value'>>): Promise<Command[]>;
   remove?(): Promise<Command[]>;
 }
 
-type Resolve = (node: Commands, key: Buffer, ref: Fields) => Promise<Value>;
+type Resolve = (node: Commands, key: Buffer, ref: Unchecked<Ref>) => Promise<Value>;
 
-export function resolve(node: Commands, key: Buffer, ref: Fields): Promise<Value> {
+export function resolve(node: Commands, key: Buffer, ref: Unchecked<Ref>): Promise<Value> {
   return choose(TYPES, ref['type'], 'type')(node, key, ref);
 }
 
-/** A field or member: its bytes in base64url, or if it is long, its digest and its page. */
-export function nameReference(name: Buffer, page: PageRange) {
+export function nameReference(name: Buffer, page: PageRange): NameRef {
   return name.length > MEMBER_SHOWN
     ? { ...page, digest: digest(name) }
     : name.toString('base64url');
 }
 
-export function fieldOf(node: Commands, key: Buffer, ref: Fields): Promise<Buffer> {
+export function fieldOf(node: Commands, key: Buffer, ref: Unchecked<Ref>): Promise<Buffer> {
   return nameOf(ref, async (page) => (await hashFields(node, key, page)).names);
 }
 
-const TYPES: Readonly<Record<string, Resolve>> = {
+const TYPES: Readonly<Record<Ref['type'], Resolve>> = {
   async string(node, key) {
     if (String(await node.command('TYPE', key)) !== 'string') throw changed();
     return {
@@ -80,7 +88,7 @@ const TYPES: Readonly<Record<string, Resolve>> = {
 
   /** Equal elements are common in lists, so the whole page must be unchanged. */
   async list(node, key, ref) {
-    const page = fieldsOf(ref['page'], 'page');
+    const page = fieldsOf<ListPageRef | PageRange>(ref['page'], 'page');
     const index = indexOf(ref['index'], 'index');
     const values = await listElements(node, key, rangeOf(page));
     const value = values[index - Number(page['cursor'])];
@@ -159,7 +167,7 @@ const TYPES: Readonly<Record<string, Resolve>> = {
   async json(node, key, ref) {
     const path = pathOf(ref['path']);
     if (ref['context'] !== undefined) {
-      const context = fieldsOf(ref['context'], 'context');
+      const context = fieldsOf<JsonContext>(ref['context'], 'context');
       const around = path.slice(0, indexOf(context['depth'], 'depth'));
       if (digest(await jsonText(node, key, around)) !== context['digest']) throw changed();
     }
@@ -176,19 +184,22 @@ export function exists(noun: string): HttpError {
   return new HttpError(409, `A ${noun} with this name already exists. Nothing was changed.`);
 }
 
-export function valueIn(body: Fields): Buffer {
+export function valueIn(body: { value: unknown }): Buffer {
   return bytesOf(body['value'], 'value');
 }
 
-async function nameOf(ref: Fields, read: (page: PageRange) => Promise<Buffer[]>): Promise<Buffer> {
+async function nameOf(
+  ref: Unchecked<Ref>,
+  read: (page: PageRange) => Promise<Buffer[]>,
+): Promise<Buffer> {
   if (typeof ref['name'] === 'string') return Buffer.from(ref['name'], 'base64url');
-  const page = fieldsOf(ref['name'], 'name');
+  const page = fieldsOf<LongNameRef>(ref['name'], 'name');
   const name = (await read(rangeOf(page))).find((one) => digest(one) === page['digest']);
   if (name === undefined) throw changed();
   return name;
 }
 
-function rangeOf(page: Fields): PageRange {
+function rangeOf(page: Unchecked<PageRange>): PageRange {
   const count = indexOf(page['count'], 'count');
   if (count < 1 || count > ELEMENTS_PER_PAGE) throw invalid('The count is out of range.');
   return { cursor: String(page['cursor']), count, isDescending: page['isDescending'] === true };

@@ -8,6 +8,7 @@
 import { pairs } from '../../../resp/reply-text.js';
 import { CommandError, type Reply } from '../../../server/network/link.js';
 import type { Commands, Connections } from '../../connections.js';
+import type { ReplyOf } from '../../contract/routes.js';
 import { HttpError } from '../../http.js';
 import type { ActionRequest } from '../endpoint.js';
 import { bytesOf, keyIn } from './input.js';
@@ -20,7 +21,10 @@ const COPY_MAX_MIB = 8;
 /** The replies of DUMP and PEXPIRETIME. */
 type Snapshot = [payload: Buffer | null, expiresAt: number];
 
-export async function rename({ body, connections }: ActionRequest): Promise<unknown> {
+export async function rename({
+  body,
+  connections,
+}: ActionRequest<'rename'>): Promise<ReplyOf<'rename'>> {
   const from = keyIn(body);
   const to = bytesOf(body['name'], 'name');
   try {

@@ -1,5 +1,5 @@
 /** The endpoints and actions of the value panel. */
-import type { Action, Endpoint } from '../endpoint.js';
+import type { Actions, Endpoints } from '../endpoint.js';
 import { keyFacts, streamGroups } from '../key.js';
 import { addElement, addJson, newKey } from './add.js';
 import { content, download } from './content.js';
@@ -8,16 +8,16 @@ import { elements } from './elements.js';
 import { json } from './json.js';
 import { rename } from './rename.js';
 
-export const VALUE_ENDPOINTS: Readonly<Record<string, Endpoint>> = {
+export const VALUE_ENDPOINTS = {
   'key-facts': keyFacts,
   'stream-groups': streamGroups,
   elements,
   json,
   content,
   download,
-};
+} satisfies Partial<Endpoints>;
 
-export const VALUE_ACTIONS: Readonly<Record<string, Action>> = {
+export const VALUE_ACTIONS = {
   'new-key': newKey,
   rename,
   'add-element': addElement,
@@ -25,4 +25,4 @@ export const VALUE_ACTIONS: Readonly<Record<string, Action>> = {
   'edit-value': editValue,
   'delete-value': deleteValue,
   'expire-field': expireField,
-};
+} satisfies Partial<Actions>;

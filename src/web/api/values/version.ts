@@ -3,17 +3,10 @@
  * a digest of the value, or only its size if it was too large to be read.
  */
 import { createHash } from 'node:crypto';
+import type { Preview } from '../../contract/common.js';
+import type { Version } from '../../contract/values.js';
 import { HttpError } from '../../http.js';
-import { MEMBER_SHOWN, type Shown, shown } from '../shown.js';
-
-export type Version = string | number;
-
-/** The start of a value in a table. `start` is missing if the value was too large to be read. */
-export interface Preview {
-  readonly size: number;
-  readonly start?: Shown;
-  readonly isCut: boolean;
-}
+import { MEMBER_SHOWN, shown } from '../../shown.js';
 
 export function digest(...values: readonly Buffer[]): string {
   const hash = createHash('sha256');

@@ -10,6 +10,8 @@ const PATIENCE_US = 1_000_000;
 const MOST_REDIRECTS = 2;
 const MOVED = /^MOVED \d+ (.*):\d+$/;
 
+export const NO_ANSWER = new Error('no answer');
+
 export class Caller {
   redirects = 0;
   private readonly links = new Map<string, RespClient>();
@@ -27,7 +29,7 @@ export class Caller {
     const link = this.linkTo(address);
     const timeout = host.world.after(PATIENCE_US, host, 'client', () => {
       link.close();
-      then(new Error('no answer'));
+      then(NO_ANSWER);
     });
     link.send(words, (reply) => {
       timeout.isCancelled = true;

@@ -22,7 +22,8 @@ export class ClusterServer extends WholeServer {
   staysFull = false;
   private step = 0;
 
-  constructor(network: Network, host: Host, layout: Layout) {
+  /** @param layout undefined for a node that starts on its own */
+  constructor(network: Network, host: Host, layout: Layout | undefined) {
     const draws = host.world.draws(`directives of ${host.name}`);
     super(network, host, {
       appendonly: true,
@@ -38,7 +39,7 @@ export class ClusterServer extends WholeServer {
       'repl-ping-replica-period': 1,
       'repl-timeout': 3,
     });
-    this.disk.put(FILE, layout.fileOf(host));
+    if (layout !== undefined) this.disk.put(FILE, layout.fileOf(host));
     this.disk.onOperation = (path) => {
       if (this.staysFull && this.step === 0 && path.startsWith(`${FILE}.tmp`))
         throw failure('ENOSPC');
@@ -56,6 +57,14 @@ export class ClusterServer extends WholeServer {
     this.host.world.after(ms * 1000, undefined, 'start', () => {
       if (!this.host.isUp) this.start();
     });
+  }
+
+  /** Restarts at another server's address. That one comes back after `ms`, at this one's. */
+  takesAddressOf(dead: ClusterServer, ms: number): void {
+    for (const server of [dead, this]) server.dies(false);
+    [dead.host.address, this.host.address] = [this.host.address, dead.host.address];
+    this.startsAfter(0);
+    dead.startsAfter(ms);
   }
 
   get cluster(): Cluster {

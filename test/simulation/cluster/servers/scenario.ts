@@ -170,10 +170,7 @@ class ServersRun {
   }
 
   private reuse(dead: ClusterServer, successor: ClusterServer, forMs: number): void {
-    for (const server of [dead, successor]) server.dies(false);
-    [dead.host.address, successor.host.address] = [successor.host.address, dead.host.address];
-    successor.startsAfter(0);
-    dead.startsAfter(forMs);
+    successor.takesAddressOf(dead, forMs);
     this.reuses++;
   }
 

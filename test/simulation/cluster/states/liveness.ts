@@ -1,7 +1,7 @@
 /**
  * Liveness properties, which must hold after the faults end. The checks return what is still wrong.
  *
- *     C8   All nodes agree on each slot's owner and each replica's master. Masters' epochs differ.
+ *     C8   All nodes agree on slot owners, replicas' masters and the secret. Masters' epochs differ.
  *     C9   If most masters are alive, and each dead one has a replica with its data, the cluster
  *          is up everywhere.
  *     C10  Every pair of nodes has two links. Replicas replicate masters. No node is in
@@ -74,6 +74,7 @@ function disagreement({ view }: Machine, other: Machine): [rule: string, what: s
   if (node.master?.id !== truth.master?.id) return ['C8', 'is wrong about the master of'];
   if (!isSameMap(node.slots, truth.slots)) return ['C8', 'is wrong about the slots of'];
   if (node.epoch !== truth.epoch) return ['C8', 'is wrong about the epoch of'];
+  if (view.secret !== other.view.secret) return ['C8', 'has another secret than'];
   if (!node.isMaster || !view.myself.isMaster) return undefined;
   return node.configEpoch === view.myself.configEpoch ? ['C8', 'has the epoch of'] : undefined;
 }

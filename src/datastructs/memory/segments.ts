@@ -1,0 +1,194 @@
+/**
+ * The lower half of an arena (arena.ts): its segments, and the extents that are carved from them. An extent is a
+ * page or a large block. It comes from the free extents if one fits, and otherwise from the top of the open
+ * segment, so memory becomes resident only when it is needed.
+ *
+ *     segment   [ page | block | free | page | block ]    untouched    ]
+ *                                                    top
+ *
+ * A block of a segment's size or more gets one of its own.
+ */
+import { DOUBLE_FIELD } from '../double-field.js';
+import { MAX_SEGMENTS, pageAligned, SEGMENT_BYTES, SEGMENT_SHIFT } from './address.js';
+import { FreeExtents } from './free-extents.js';
+import type { BigArray } from './release.js';
+import type { SegmentPool } from './segment-pool.js';
+import { withView } from './views.js';
+
+/** The first segments are short, so that an idle server stays small. They are never released. */
+const FIRST_SEGMENTS_BYTES: readonly number[] = [256 * 1024, 768 * 1024, 3 * 1024 * 1024];
+/** A smaller arena takes no spare segment, most of which it would waste. In segments. */
+const POOLED_FROM = 2;
+const NO_BYTES = new Uint8Array(0);
+const NO_WORDS = new Int32Array(0);
+
+export class ArenaFullError extends Error {
+  constructor() {
+    super('a single collection or search index has reached its limit of 16 GiB');
+    this.name = 'ArenaFullError';
+  }
+}
+
+export class Segments {
+  readonly bytes: Uint8Array[] = [];
+  readonly words: Int32Array[] = [];
+  /** 1 for each segment that is being emptied. Nothing is allocated in it. */
+  readonly closed = new Uint8Array(MAX_SEGMENTS);
+  /** Per segment: the bytes up to its top, and those of its extents in use. */
+  readonly touched: number[] = [];
+  readonly used: number[] = [];
+  // The totals of all segments.
+  capacityBytes = DOUBLE_FIELD;
+  touchedBytes = DOUBLE_FIELD;
+  usedBytes = DOUBLE_FIELD;
+  /** Created on first use: many arenas only grow. */
+  private freeExtents: FreeExtents | undefined = undefined;
+  /** The segment whose top may rise, or -1. */
+  private open = -1;
+  /** The numbers of released segments, for reuse. */
+  private readonly released: number[] = [];
+
+  constructor(
+    private readonly pool: SegmentPool | undefined,
+    private readonly onAdded: (segment: number) => void,
+  ) {
+    this.capacityBytes = 0;
+    this.touchedBytes = 0;
+    this.usedBytes = 0;
+  }
+
+  /** The share of the segment numbers that are in use. */
+  get load(): number {
+    return (this.bytes.length - this.released.length) / (this.pool?.maxSegments ?? MAX_SEGMENTS);
+  }
+
+  private get gaps(): FreeExtents {
+    this.freeExtents ??= new FreeExtents(this.words, this.closed);
+    return this.freeExtents;
+  }
+
+  /** The first extent has the address 0, and must never be freed. @throws ArenaFullError */
+  alloc(bytes: number, isPage: boolean): number {
+    const address =
+      bytes >= SEGMENT_BYTES
+        ? this.add(withView(new Uint8Array(bytes)), bytes) << SEGMENT_SHIFT
+        : this.freeExtents?.take(bytes >>> 3, isPage) || this.fromTop(bytes, isPage);
+    this.used[address >>> SEGMENT_SHIFT]! += bytes;
+    this.usedBytes += bytes;
+    return address;
+  }
+
+  /** @returns the segment if it has served only this block, and must be released */
+  free(address: number, bytes: number): BigArray | undefined {
+    this.used[address >>> SEGMENT_SHIFT]! -= bytes;
+    this.usedBytes -= bytes;
+    if (bytes >= SEGMENT_BYTES) return this.remove(address >>> SEGMENT_SHIFT);
+    this.gaps.add(address, bytes >>> 3);
+    return undefined;
+  }
+
+  /** Whether emptying a segment could release it, and would not just make another take its place. */
+  isReleasable(segment: number): boolean {
+    const { open, pool, touched } = this;
+    const isFilling =
+      segment === open && this.usesPool && touched[segment]! < POOLED_FROM * pool!.segmentBytes;
+    return this.isOrdinary(segment) && !isFilling;
+  }
+
+  setClosed(segment: number, isClosed: boolean): void {
+    this.closed[segment] = Number(isClosed);
+    if (segment === this.open) this.open = -1;
+    this.freeExtents?.relist(segment);
+  }
+
+  /** Hands an empty segment to the pool, or else to `give`. @returns whether there was one */
+  trim(give: (array: BigArray) => void): boolean {
+    for (let segment = 1; segment < this.bytes.length; segment++) {
+      if (this.used[segment] !== 0 || !this.isOrdinary(segment)) continue;
+      const touchedBytes = this.touched[segment]!;
+      this.gaps.remove(segment << SEGMENT_SHIFT);
+      const bytes = this.remove(segment);
+      if (!this.pool?.offer({ bytes, touchedBytes })) give(bytes);
+      return true;
+    }
+    return false;
+  }
+
+  private isOrdinary(segment: number): boolean {
+    const { length } = this.bytes[segment]!;
+    return length > 0 && length <= SEGMENT_BYTES && length !== FIRST_SEGMENTS_BYTES[segment];
+  }
+
+  private get usesPool(): boolean {
+    const { pool } = this;
+    if (pool === undefined || pool.limitBytes === 0) return false;
+    return this.usedBytes >= POOLED_FROM * pool.segmentBytes;
+  }
+
+  /** Allocates at the end of the open segment, together with the free extent there. */
+  private fromTop(bytes: number, isPage: boolean): number {
+    if (this.open < 0) this.openSegment(bytes);
+    const { open, pool } = this;
+    const top = this.touched[open]! >>> 3;
+    const from = top - (this.freeExtents?.sizeBefore(open, top) ?? 0);
+    const start = isPage ? pageAligned(from) : from;
+    const end = start + (bytes >>> 3);
+    if (8 * end > this.bytes[open]!.length || (pool && 8 * start >= pool.segmentBytes)) {
+      this.open = -1;
+      return this.fromTop(bytes, isPage);
+    }
+    const base = open << SEGMENT_SHIFT;
+    if (from < top) this.gaps.remove(base + from);
+    if (from < start) this.gaps.add(base + from, start - from);
+    if (end < top) this.gaps.add(base + end, top - end);
+    else this.touch(open, 8 * (end - top));
+    return base + start;
+  }
+
+  private openSegment(neededBytes: number): void {
+    const spare = this.usesPool ? this.pool!.take(neededBytes) : undefined;
+    if (spare !== undefined) {
+      this.open = this.add(spare.bytes, spare.touchedBytes);
+      this.gaps.add(this.open << SEGMENT_SHIFT, spare.touchedBytes >>> 3);
+      return;
+    }
+    const usual = FIRST_SEGMENTS_BYTES[this.bytes.length] ?? 0;
+    const size =
+      usual >= neededBytes
+        ? usual
+        : Math.min((this.pool?.segmentBytes ?? SEGMENT_BYTES) + neededBytes, SEGMENT_BYTES);
+    this.open = this.add(withView(new Uint8Array(size)), 0);
+  }
+
+  private add(bytes: Uint8Array, touchedBytes: number): number {
+    if (this.load >= 1) throw new ArenaFullError();
+    const segment = this.released.pop() ?? this.bytes.length;
+    this.bytes[segment] = bytes;
+    this.words[segment] = new Int32Array(bytes.buffer);
+    this.used[segment] = 0;
+    this.touched[segment] = 0;
+    this.capacityBytes += bytes.length;
+    this.touch(segment, touchedBytes);
+    this.onAdded(segment);
+    return segment;
+  }
+
+  private touch(segment: number, bytes: number): void {
+    this.touched[segment]! += bytes;
+    this.touchedBytes += bytes;
+    this.pool?.onGrowth(bytes);
+  }
+
+  private remove(segment: number): Uint8Array {
+    const bytes = this.bytes[segment]!;
+    this.capacityBytes -= bytes.length;
+    this.touchedBytes -= this.touched[segment]!;
+    this.bytes[segment] = NO_BYTES;
+    this.words[segment] = NO_WORDS;
+    this.closed[segment] = 0;
+    this.freeExtents?.forget(segment);
+    this.released.push(segment);
+    if (segment === this.open) this.open = -1;
+    return bytes;
+  }
+}

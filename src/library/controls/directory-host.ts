@@ -1,0 +1,93 @@
+/**
+ * The background process that serves a shared directory (remote/directory.ts). Several may start at once. The one
+ * that gets the lock publishes its address, and the others wait until their parents have joined it.
+ */
+import { randomBytes } from 'node:crypto';
+import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { nodeDisk } from '../../persistence/disk.js';
+import { LockFile } from '../../persistence/lock-file.js';
+import { silentLog } from '../../server/log/silent-log.js';
+import { keepAwake } from '../keep-awake.js';
+import { CONTROL_HOST } from '../remote/descriptor.js';
+import {
+  ADDRESS_FILE_VERSION,
+  type AddressFile,
+  addressPath,
+  type DirectoryData,
+} from '../remote/directory.js';
+import { describeError } from '../remote/errors.js';
+import { startHost } from './host.js';
+
+const RETRY_MS = 100;
+/** Without flock, two processes may write the lock file at once. After this time, the loser can tell. */
+const RACE_MS = 20;
+
+export function hostDirectory(): void {
+  process.on('message', (data: DirectoryData) =>
+    serve(data).catch((error) => process.send!(describeError(error), () => process.exit(1))),
+  );
+}
+
+async function serve({ dir, fingerprint, plan }: DirectoryData): Promise<void> {
+  const path = addressPath(dir);
+  let lock = await tryLock(`${path}.lock`);
+  while (lock === undefined) {
+    await sleep(RETRY_MS);
+    if (!process.connected) return;
+    lock = await tryLock(`${path}.lock`);
+  }
+  process.on('exit', () => lock.release());
+  const host = await startHost({ ...plan, options: { ...plan.options, keepsProcess: true } });
+  // While the server is killed, nothing else keeps the process alive.
+  void keepAwake(
+    () =>
+      new Promise<void>((resolve) => {
+        host.onClosed = () => {
+          rmSync(path, { force: true });
+          lock.release();
+          resolve();
+        };
+      }),
+  );
+  const { descriptor } = host;
+  const file: AddressFile = {
+    version: ADDRESS_FILE_VERSION,
+    dir,
+    pid: process.pid,
+    fingerprint,
+    descriptor,
+  };
+  rmSync(`${path}.tmp`, { force: true });
+  writeFileSync(`${path}.tmp`, JSON.stringify(file), { mode: 0o600, flag: 'wx' });
+  renameSync(`${path}.tmp`, path);
+  for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => host.close());
+  host.closeAfter({
+    get closed() {
+      return !process.connected;
+    },
+  });
+}
+
+async function tryLock(path: string): Promise<LockFile | undefined> {
+  const parts = {
+    disk: nodeDisk,
+    log: silentLog,
+    randomHex: (bytes: number) => randomBytes(bytes).toString('hex'),
+    address: () => ({ host: CONTROL_HOST, port: 0 }),
+  };
+  const file = new LockFile(parts, path);
+  const rival = file.rival();
+  let isTaken =
+    (typeof rival === 'boolean' ? rival : await file.isRenewed(rival)) || file.isUnlinked;
+  if (!isTaken) {
+    file.hold(() => {
+      isTaken = true;
+    });
+    await sleep(RACE_MS);
+    file.renew();
+  }
+  if (!isTaken) return file;
+  file.release();
+  return undefined;
+}

@@ -1,0 +1,177 @@
+/** The subcommands of RESPD for the clock, data, faults, outages and the lifetime of a server. */
+import { testVariables } from '../remote/descriptor.js';
+import type { RunningServer } from '../running-server.js';
+import { callFromHost } from '../testing/host-calls.js';
+import { type Control, NODE } from './control.js';
+
+const MATCH = '[COMMAND name] [KEY pattern] [TIMES count]';
+
+const DATA: readonly Control[] = [
+  {
+    syntax: 'ADVANCE milliseconds:double',
+    summary: 'Moves a manual clock forward.',
+    parse({ controller, cursor }) {
+      const ms = cursor.double();
+      return () => controller.subject.whole.advance(ms);
+    },
+  },
+  {
+    syntax: 'RESET',
+    summary: 'Ends all faults and outages, and returns to the initial data.',
+    parse: (request) => () => request.controller.reset(),
+  },
+  {
+    syntax: 'FLUSH',
+    summary: 'Deletes the keys of all databases, and all search indexes.',
+    parse: (request) => () => request.controller.subject.whole.flush(),
+  },
+  {
+    syntax: 'SNAPSHOT name',
+    summary: 'Keeps a copy of the data in memory. Returns its Unix time in milliseconds.',
+    parse({ controller, cursor }) {
+      const name = cursor.text();
+      return () => {
+        const copy = controller.subject.snapshot();
+        controller.snapshots.set(name, copy);
+        return copy.takenMs;
+      };
+    },
+  },
+  {
+    syntax: 'RESTORE name',
+    summary: 'Replaces all data with that of a snapshot.',
+    parse({ controller, cursor }) {
+      const copy = controller.snapshots.get(cursor.text());
+      if (copy === undefined) throw new TypeError('There is no such snapshot.');
+      return () => controller.subject.restore(copy);
+    },
+  },
+  {
+    syntax: `CALL ${NODE} db:int command [argument...]`,
+    summary: 'Runs a command, unaffected by faults and ACLs.',
+    needsControlPort: true,
+    parse(request) {
+      const { cursor, server } = request;
+      const options = { db: cursor.int(), buffers: true, bigints: true };
+      const words = request.rest(() => cursor.view());
+      return () => callFromHost(server.direct, options, words);
+    },
+  },
+  {
+    syntax: `RECORD ${NODE}`,
+    summary: 'Starts recording commands, and ends the previous recording. Returns an ID.',
+    parse: (request) => () => request.controller.recordings.add(request.server.record()),
+  },
+  {
+    syntax: 'RECORDED id:int',
+    summary: 'Returns the commands of a recording.',
+    parse({ controller, cursor }) {
+      const id = cursor.int();
+      return () => controller.recordings.find(id);
+    },
+  },
+  {
+    syntax: `WAITFOR ${NODE} [CONNECTED count:int] [BLOCKED count:int] [SUBSCRIBED count:int] [TIMEOUT milliseconds:int]`,
+    summary: 'Waits until the server has at least these numbers of clients.',
+    needsControlPort: true,
+    parse(request) {
+      const names = ['connected', 'blocked', 'subscribed', 'timeout'] as const;
+      const { timeout, ...counts } = request.options([], names);
+      return () => request.server.waitFor({ ...counts, timeoutMs: timeout });
+    },
+  },
+];
+
+const FAULTS: readonly Control[] = [
+  {
+    syntax: `FAIL ${NODE} ${MATCH} [ERROR message]`,
+    summary: 'Makes the next matching commands fail. TIMES may be inf. Returns an ID.',
+    parse(request) {
+      const options = request.options(['command', 'key', 'error'], ['times']);
+      return () => request.controller.inject(request.servers, (server) => server.fail(options));
+    },
+  },
+  {
+    syntax: `HANG ${NODE} ${MATCH}`,
+    summary: 'Holds the next matching commands until the fault ends. Returns an ID.',
+    parse(request) {
+      const options = request.options(['command', 'key'], ['times']);
+      return () => request.controller.inject(request.servers, (server) => server.hang(options));
+    },
+  },
+  {
+    syntax: `DELAY ${NODE} milliseconds:double ${MATCH}`,
+    summary: 'Delays the replies to the next matching commands. Returns an ID.',
+    parse(request) {
+      const ms = request.cursor.double();
+      const options = { ms, ...request.options(['command', 'key'], ['times']) };
+      return () => request.controller.inject(request.servers, (server) => server.delay(options));
+    },
+  },
+  {
+    syntax: 'END [id:int]',
+    summary: 'Ends one fault, or all.',
+    parse({ controller, cursor }) {
+      if (!cursor.hasNext) return () => controller.endFaults();
+      const id = cursor.int();
+      return () => controller.endFault(id);
+    },
+  },
+];
+
+/** @param flag an optional keyword; `act` is told whether it was given */
+function outage(
+  name: string,
+  summary: string,
+  act: (server: RunningServer, hasFlag: boolean) => Promise<void>,
+  flag?: string,
+): Control {
+  return {
+    syntax: `${name} ${NODE}${flag ? ` [${flag}]` : ''}`,
+    summary,
+    needsControlPort: true,
+    parse({ cursor, servers }) {
+      const hasFlag = flag !== undefined && cursor.take(flag);
+      return async () => void (await Promise.all(servers.map((server) => act(server, hasFlag))));
+    },
+  };
+}
+
+const OUTAGES: readonly Control[] = [
+  outage('KILL', 'Closes all connections and ports, as a crash would.', (server) => server.kill()),
+  outage(
+    'RESTART',
+    'Starts the server again on the same ports, with its data or EMPTY.',
+    (server, isEmpty) => server.restart({ data: !isEmpty }),
+    'EMPTY',
+  ),
+  outage('PAUSE', 'Freezes the server. Its connections stay open.', (server) => server.pause()),
+  outage('RESUME', 'Resumes a paused server.', (server) => server.resume()),
+  outage('DISCONNECT', 'Closes all connections.', (server) => server.dropConnections()),
+];
+
+const LIFETIME: readonly Control[] = [
+  {
+    syntax: 'CREATE',
+    summary: 'Starts and holds another server with the same options. Returns its variables.',
+    needsControlPort: true,
+    parse: (request) => async () => {
+      const variables = Object.entries(testVariables(await request.host.create(request.client)));
+      return new Map(variables.filter(([, value]) => value !== undefined));
+    },
+  },
+  {
+    syntax: 'HOLD',
+    summary: 'Keeps a shared server running until this connection closes.',
+    needsControlPort: true,
+    parse: (request) => () => request.host.hold(request.client),
+  },
+  {
+    syntax: 'RELEASE',
+    summary: 'Ends a HOLD. If it was the last, replies once the shared server has shut down.',
+    needsControlPort: true,
+    parse: (request) => () => request.host.release(request.client),
+  },
+];
+
+export const SERVER_CONTROLS = [...DATA, ...FAULTS, ...OUTAGES, ...LIFETIME];

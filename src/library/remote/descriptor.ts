@@ -1,0 +1,69 @@
+/**
+ * What a host (controls/host.ts) is told to start, and how it describes the result. Processes find the
+ * description in their environment. The files of this folder load no server code.
+ */
+import type { CreateClusterOptions, CreateSentinelsOptions } from '../deployments/types.js';
+import { type Variables, variablesOf } from '../environment.js';
+import type { RespdServer } from '../server-types.js';
+
+export const CONTROL_HOST = '127.0.0.1';
+export const DESCRIPTOR_VARIABLE = 'RESPD_TEST_SERVER';
+
+const NO_SETUP = `No respd setup has run for this test. Add one to the runner's configuration:
+  vitest:    globalSetup: 'respd/vitest'
+  Jest:      globalSetup: 'respd/jest'
+  node:test: node --import respd/node-test --test
+Or start any runner with: respd run -- COMMAND`;
+
+export interface Plan {
+  readonly kind: 'server' | 'cluster' | 'sentinels';
+  readonly options: CreateClusterOptions & CreateSentinelsOptions;
+  /** Whether the servers have the RESPD command on their own ports too. */
+  readonly hasCommand?: boolean;
+}
+
+export type ServerAddresses = Pick<RespdServer, 'url' | 'port' | 'tlsPort' | 'httpPort' | 'caFile'>;
+
+/** For a deployment, the addresses are those of its first master. */
+export interface Descriptor extends ServerAddresses {
+  /** The URL of the web UI, or ''. */
+  readonly webUrl: string;
+  readonly controlPort: number;
+  readonly secret: string;
+  readonly nodes?: readonly (ServerAddresses & { readonly host: string; readonly name: string })[];
+  /** The nodes of a cluster, or the Sentinels. */
+  readonly addresses?: { host: string; port: number }[];
+  /** Set for Sentinels. */
+  readonly masterName?: string;
+}
+
+/** A host in any thread or process, as its owner or one of its holders sees it. */
+export interface Hosted {
+  readonly descriptor: Descriptor;
+  close(): Promise<void>;
+}
+
+export function controlUrl({ controlPort, secret }: Descriptor): string {
+  return `redis://default:${secret}@${CONTROL_HOST}:${controlPort}`;
+}
+
+/** Returns all variables of a process that uses the described server. */
+export function testVariables(descriptor: Descriptor): Variables {
+  const { addresses, caFile, masterName, url } = descriptor;
+  const list = addresses?.map(({ host, port }) => `${host}:${port}`).join(',');
+  return {
+    ...variablesOf(url),
+    ...(list && !masterName && { REDIS_CLUSTER_NODES: list }),
+    ...(masterName && { REDIS_SENTINELS: list, REDIS_SENTINEL_NAME: masterName }),
+    RESPD_CA_FILE: caFile || undefined,
+    RESPD_CONTROL_URL: controlUrl(descriptor),
+    [DESCRIPTOR_VARIABLE]: JSON.stringify(descriptor),
+  };
+}
+
+/** @throws Error if no setup has run */
+export function currentDescriptor(): Descriptor {
+  const json = process.env[DESCRIPTOR_VARIABLE];
+  if (json === undefined) throw new Error(NO_SETUP);
+  return JSON.parse(json);
+}

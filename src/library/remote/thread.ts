@@ -1,0 +1,75 @@
+/**
+ * Runs a host in a worker thread, which ends with the process. Messages carry only its start, the server log and its
+ * end. Everything else goes through its control port.
+ */
+import { rmSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { Worker } from 'node:worker_threads';
+import { warnHost } from '../../platform/guarded.js';
+import { isTestProcess } from '../../platform/test-process.js';
+import type { Log } from '../../server/api/log.js';
+import { logOfCaller } from '../caller-log.js';
+import type { Descriptor, Hosted, Plan } from './descriptor.js';
+import { type ErrorFields, reviveError } from './errors.js';
+import { expectPortable, hostEnvironment, hostProgram } from './host-program.js';
+
+export interface ThreadData {
+  readonly plan: Plan;
+  readonly hasLog: boolean;
+}
+
+export type ThreadMessage =
+  | { readonly descriptor: Descriptor }
+  | { readonly level: keyof Log; readonly line: string }
+  | { readonly warning: ErrorFields }
+  | { readonly error: ErrorFields };
+
+/** @throws errors with the names and fields of those of `createServer` */
+export async function startThread(plan: Plan): Promise<Hosted> {
+  expectPortable(plan.options);
+  const { log: given, ...options } = plan.options;
+  const log = logOfCaller(given, undefined);
+  const workerData: ThreadData = { plan: { ...plan, options }, hasLog: given !== undefined };
+  const worker = new Worker(hostProgram(), {
+    workerData,
+    env: { ...hostEnvironment(), NODE_NO_WARNINGS: '1' },
+    execArgv: [],
+  });
+  let failure: Error | undefined;
+  const exited = new Promise((resolve) => worker.once('exit', resolve));
+  const descriptor = await new Promise<Descriptor>((resolve, reject) => {
+    worker.on('error', (error) => {
+      failure = error;
+      warnHost(`The thread of a respd server has failed: ${error.stack}`);
+    });
+    worker.on('message', (message: ThreadMessage) => {
+      if ('descriptor' in message) resolve(message.descriptor);
+      else if ('error' in message) failure = reviveError(message.error);
+      else if ('warning' in message) warnHost(message.warning.message);
+      else {
+        try {
+          log[message.level](message.line);
+        } catch (error) {
+          warnHost(`respd's logger threw an error: ${error}`);
+        }
+      }
+    });
+    void exited.then(() => reject(failure ?? new Error('The thread of the server has ended.')));
+  });
+  if (!(options.keepsProcess ?? !isTestProcess())) worker.unref();
+  if (options.tls) {
+    // A thread that ends with the process cannot delete its temporary certificate.
+    const remove = () => rmSync(dirname(descriptor.caFile), { recursive: true, force: true });
+    process.once('exit', remove);
+    void exited.then(() => process.off('exit', remove));
+  }
+  return {
+    descriptor,
+    async close() {
+      worker.ref();
+      worker.postMessage('close');
+      await exited;
+      if (failure !== undefined) throw failure;
+    },
+  };
+}

@@ -1,0 +1,451 @@
+/**
+ * The search engine of one server: its indexes, dictionaries and cursors.
+ *
+ * A write only queues its key. Indexing runs later, in time slices between turns:
+ *
+ *     HSET doc:1 … ──keyChanged──▶ queue of keys ──slice──▶ SearchIndex.update ──▶ the fields' indexes
+ *
+ * A query first indexes the keys that were queued before it, so it sees every acknowledged write:
+ *
+ *     FT.SEARCH ──▶ catchUp ──▶ query/parser ──▶ query/plan ──▶ query/find ──▶ sort, page ──▶ load content
+ *                               (tree)           (matchers)     (scored hits)                 (from the keyspace)
+ *
+ * RediSearch indexes inside the write command instead. Deferring makes writes cheap, and indexes a
+ * key once when it is written several times in a row. A query runs as a long read, so other clients
+ * are served while it runs. So a key may change between its match and its load. A query checks for that
+ * (`Request.isCurrent`), matches the new version if needed, and reads the row, all without yielding.
+ *
+ * The queue is bounded (../indexing/backlog.ts). While it is full, the server calls `reduceBacklog` before
+ * each write.
+ *
+ * The index itself is described in ../indexing/search-index.ts.
+ *
+ * Indexes belong to database 0, whichever keys SWAPDB puts there. Only their definitions are saved
+ * (rdb-aux.ts), and a background scan rebuilds them after loading. An index that has skipped its initial scan
+ * is rebuilt from the keys that it held, so that dropping it never deletes the others.
+ */
+
+import Denque from 'denque';
+import { leaveToCollector } from '../../../datastructs/memory/collector-release.js';
+import { SLICE_US } from '../../../datastructs/slice-lengths.js';
+import type { Work } from '../../../datastructs/work.js';
+import type { Database } from '../../../keyspace/database.js';
+import type { KeyspaceObserver } from '../../../keyspace/events.js';
+import type { Keyspace } from '../../../keyspace/keyspace.js';
+import type { ModuleData } from '../../../persistence/rdb/module-data.js';
+import { HeapMark, processHeap } from '../../../platform/heap-gauge.js';
+import { Args } from '../../../resp/args.js';
+import { ReplyError } from '../../../resp/reply-error.js';
+import { type Cursor, Cursors, type ShardCursor } from '../aggregate/cursors.js';
+import { Backlog } from '../indexing/backlog.js';
+import type { TextDirectives } from '../indexing/fields.js';
+import { SearchIndex } from '../indexing/search-index.js';
+import { entryOf, hasExpiredFields } from '../indexing/source.js';
+import { checkLimit } from '../limits.js';
+import type { Definition } from '../schema.js';
+import { textAt } from '../storage/blobs.js';
+import type { WordSet } from '../words.js';
+import {
+  loadDefinitions,
+  loadDictionaries,
+  loadHeldKeys,
+  restoreRequest,
+  saveAll,
+} from './rdb-aux.js';
+import { SpreadMap } from './spread-map.js';
+
+export interface SearchParts {
+  readonly keyspace: Keyspace;
+  readonly directives: TextDirectives;
+  readonly clock: { micros(): number; monotonicNow(): number; defer(callback: () => void): void };
+  /** Whether background work must not touch the keys now. */
+  mustWait(): boolean;
+  setBacklogged(isFull: boolean): void;
+  /** Whether the cluster takes over a TEMPORARY index that has expired here. Other shards may still use it. */
+  expiresInCluster(name: string): boolean;
+  /** Propagates the drop of an expired TEMPORARY index to the AOF and the replicas. */
+  expired(name: string): void;
+  warn(message: string): void;
+}
+
+/** An index from a file or a master that respd cannot build, such as one over a limit. */
+interface DisabledIndex {
+  /** The reply to commands that use it. */
+  readonly message: string;
+  /** Is saved again. Undefined if it could not be parsed. */
+  readonly definition: Definition | undefined;
+}
+
+const EXPIRED_AT_ONCE = 1000;
+
+export class Search implements KeyspaceObserver {
+  readonly indexes = new Map<string, SearchIndex>();
+  readonly disabled = new Map<string, DisabledIndex>();
+  readonly dictionaries = new Map<string, WordSet>();
+  readonly cursors = new Cursors<Cursor>();
+  readonly shardCursors = new Cursors<ShardCursor>();
+  private readonly noted = new Denque<string>();
+  /** The sequence number of the last write to each queued key. */
+  private orders = new SpreadMap<number>();
+  private readonly backlog: Backlog;
+  private lastOrder = 0;
+  /** The number of keys that have left the queue. */
+  private taken = 0;
+  /** The time that all indexes have spent on indexing. */
+  private indexingMicros = 0;
+  private accountedBytes = 0;
+  private accountedMicros = 0;
+  private isScheduled = false;
+
+  constructor(private readonly parts: SearchParts) {
+    this.backlog = new Backlog(this.noted, parts.keyspace.meter);
+  }
+
+  get db(): Database {
+    return this.parts.keyspace.databases[0];
+  }
+
+  get isEmpty(): boolean {
+    return this.indexes.size + this.disabled.size + this.dictionaries.size === 0;
+  }
+
+  /** Finds an index by its name or an alias. */
+  find(name: string): SearchIndex | undefined {
+    return (
+      this.indexes.get(name) ??
+      [...this.indexes.values()].find(({ definition }) => definition.aliases.has(name))
+    );
+  }
+
+  /** Like `find`, for a disabled index. */
+  findDisabled(name: string): DisabledIndex | undefined {
+    return (
+      this.disabled.get(name) ??
+      [...this.disabled.values()].find(({ definition }) => definition?.aliases.has(name))
+    );
+  }
+
+  create(definition: Definition): void {
+    checkLimit('indexes', this.indexes.size + 1);
+    const index = this.add(definition);
+    if (this.db.size === 0) return;
+    if (definition.skipsScan) index.skippedOrder = this.lastOrder;
+    else this.rescan(index);
+  }
+
+  disable(name: string, definition: Definition | undefined, error: unknown): void {
+    const reason = error instanceof ReplyError ? error.text : String(error);
+    const message =
+      `Index ${JSON.stringify(name)} is disabled: ${reason}. Its definition is ${definition ? 'still' : 'not'} saved. ` +
+      'Replace it with FT.CREATE, or remove it with FT.DROPINDEX without DD';
+    this.disabled.set(name, { message, definition });
+    this.parts.warn(message);
+    this.account();
+  }
+
+  drop(index: SearchIndex): void {
+    this.indexes.delete(index.definition.name);
+    leaveToCollector(index.bytes);
+    for (const cursors of [this.cursors, this.shardCursors])
+      cursors.dropIf(({ definition }) => definition === index.definition);
+  }
+
+  /** @param keys the only existing keys to index; by default, all */
+  rescan(index: SearchIndex, keys?: string[]): void {
+    index.scan = { cursor: 0, seen: 0, keys };
+    index.skippedOrder = keys && this.lastOrder;
+    this.schedule();
+  }
+
+  /**
+   * Updates `used_memory`, and observes the keyspace only while there is something to maintain.
+   * Call it after any change.
+   */
+  account(): void {
+    const { keyspace } = this.parts;
+    let bytes = this.cursors.bytes + this.shardCursors.bytes;
+    for (const index of this.indexes.values()) bytes += index.bytes;
+    for (const words of this.dictionaries.values()) bytes += words.bytes;
+    keyspace.meter.add(bytes - this.accountedBytes);
+    this.accountedBytes = bytes;
+    this.accountedMicros = this.parts.clock.micros();
+    this.backlog.takeGrowth();
+    this.parts.setBacklogged(this.backlog.isFull);
+    if (this.isEmpty) keyspace.removeObserver(this);
+    else keyspace.addObserver(this);
+  }
+
+  /** Indexes all writes so far. @param scanSteps how far to advance an initial scan at most */
+  *catchUp(index: SearchIndex, scanSteps = Infinity): Work {
+    if (this.noted.isEmpty() && index.scan === undefined) return;
+    for (let i = 0; i < scanSteps && this.scanSome(index); i++) yield;
+    const until = this.taken + this.noted.length;
+    while (this.taken < until && this.indexNoted()) yield;
+    this.account();
+  }
+
+  /** Indexes queued keys until the backlog is within its limits, or the time is over. */
+  reduceBacklog(micros: number): void {
+    const { clock } = this.parts;
+    const end = clock.micros() + micros;
+    while (this.backlog.isFull && this.indexNoted()) if (clock.micros() > end) break;
+    this.account();
+  }
+
+  /** Makes a document agree with its key, ahead of the queue, for a query that is about to read both. */
+  catchUpKey(index: SearchIndex, key: string, now: number): void {
+    const { db } = this;
+    if (this.orders.size > 0) this.indexIfNoted(key);
+    // A query can outlive its index, which gets no more updates after a drop or a rebuild.
+    const isDetached = this.indexes.get(index.definition.name) !== index;
+    if (isDetached || hasExpiredFields(db, key, now)) index.reindex(db, key, now);
+  }
+
+  cron(): void {
+    const { clock, keyspace, mustWait } = this.parts;
+    if (this.isEmpty || mustWait()) return;
+    const now = clock.monotonicNow();
+    for (const cursors of [this.cursors, this.shardCursors])
+      cursors.dropIf(({ usedMs, idleMs }) => now - usedMs > idleMs);
+    for (const { arena } of this.indexes.values()) if (arena.trim()) break;
+    for (const index of keyspace.expiryHeld ? [] : this.indexes.values()) {
+      const { name, temporaryMs } = index.definition;
+      const isExpired = temporaryMs > 0 && now - index.usedMs > temporaryMs;
+      if (isExpired && !this.parts.expiresInCluster(name)) this.expire(index);
+    }
+    this.schedule();
+  }
+
+  /** Releases the cursors, which the query budget of the process would keep reachable. */
+  stop(): void {
+    for (const cursors of [this.cursors, this.shardCursors]) cursors.dropIf(() => true);
+  }
+
+  /** After a promotion: the queries that kept TEMPORARY indexes alive went to the old master. */
+  restartIdleTimers(): void {
+    const now = this.parts.clock.monotonicNow();
+    for (const index of this.indexes.values()) index.usedMs = now;
+  }
+
+  // ---- RDB files
+
+  save(): ModuleData[] {
+    return saveAll(
+      [...this.indexes.values(), ...this.disabled.values()].flatMap(
+        ({ definition }) => definition ?? [],
+      ),
+      this.heldKeys(),
+      this.dictionaries,
+    );
+  }
+
+  /** The commands that recreate the indexes and dictionaries. */
+  requests(): Args[] {
+    const bytes = (text: string) => Buffer.from(text, 'latin1');
+    return [
+      ...[...this.indexes.values()].map(({ definition }) => restoreRequest(definition)),
+      ...[...this.dictionaries].map(([name, words]) => ['FT.DICTADD', name, ...words].map(bytes)),
+    ].map((words) => Args.from(words));
+  }
+
+  /** @throws if the record cannot be parsed; nothing has changed then */
+  load(data: ModuleData): void {
+    if (data.module === 'ft_index0') this.build(loadDefinitions(data), loadHeldKeys(data));
+    else for (const [name, words] of loadDictionaries(data)) this.dictionaries.set(name, words);
+    this.account();
+  }
+
+  /** Rebuilds all indexes, after keys have changed without notifications: a load, or SWAPDB. */
+  rebuild(): void {
+    this.build(
+      [...this.indexes.values()].map(({ definition }) => definition),
+      this.heldKeys(),
+    );
+  }
+
+  // ---- KeyspaceObserver
+
+  keyChanged(db: Database, bytes: Uint8Array, by: 'command' | 'server'): void {
+    const { backlog } = this;
+    const grownBytes = backlog.takeGrowth();
+    if (db.index !== 0) return;
+    const key = textAt(bytes, 0, bytes.length);
+    if (!this.covers(key)) return;
+    if (by === 'server' && entryOf(db, key) === 0) {
+      // Expired or evicted. Unindex it now, so that eviction sees the memory that was freed.
+      this.update(key, ++this.lastOrder);
+      this.account();
+      return;
+    }
+    if (!this.orders.has(key)) {
+      backlog.noteKey(key);
+      this.noted.push(key);
+    }
+    backlog.noteWrite(grownBytes);
+    if (backlog.isFull) this.parts.setBacklogged(true);
+    this.orders.set(key, ++this.lastOrder);
+    this.schedule();
+  }
+
+  keyEvent(): void {}
+
+  flushed(db: Database | undefined): void {
+    if (db !== undefined && db.index !== 0) return;
+    for (const index of this.indexes.values()) this.drop(index);
+    this.disabled.clear();
+    this.dictionaries.clear();
+    this.noted.clear();
+    this.orders = new SpreadMap();
+    this.account();
+  }
+
+  swapped(a: Database, b: Database): void {
+    if (a.index === 0 || b.index === 0) this.rebuild();
+  }
+
+  // ---- indexing
+
+  private add(definition: Definition): SearchIndex {
+    const { clock, directives } = this.parts;
+    const index = new SearchIndex(definition, clock.monotonicNow(), heapHasRoom, directives);
+    this.indexes.set(definition.name, index);
+    this.disabled.delete(definition.name);
+    return index;
+  }
+
+  private build(definitions: Definition[], held: Map<string, string[]>): void {
+    for (const definition of definitions) {
+      try {
+        this.rescan(this.add(definition), held.get(definition.name));
+      } catch (error) {
+        this.indexes.delete(definition.name);
+        this.disable(definition.name, definition, error);
+      }
+    }
+  }
+
+  /** For each index that has left out keys: its documents, and the keys that it has yet to index. */
+  private heldKeys(): Map<string, string[]> {
+    const held = new Map<string, string[]>();
+    for (const [name, index] of this.indexes) {
+      const { docs, scan, skippedOrder } = index;
+      if (skippedOrder === undefined) continue;
+      const queued = this.noted
+        .toArray()
+        .filter((key) => (this.orders.get(key) ?? 0) > skippedOrder && index.covers(key));
+      held.set(name, [...docs.keys(), ...(scan?.keys?.slice(scan.seen) ?? []), ...queued]);
+    }
+    return held;
+  }
+
+  private covers(key: string): boolean {
+    for (const index of this.indexes.values()) if (index.covers(key)) return true;
+    return false;
+  }
+
+  private update(
+    key: string,
+    order: number,
+    indexes: Iterable<SearchIndex> = this.indexes.values(),
+  ): void {
+    const { clock } = this.parts;
+    for (const index of indexes) {
+      if (!index.covers(key) || order <= (index.skippedOrder ?? 0)) continue;
+      const begin = clock.micros();
+      try {
+        index.update(this.db, key, order);
+      } catch (error) {
+        // For example, no memory for a vector. There is no command to fail, so count it as an
+        // indexing failure.
+        index.failures++;
+        index.lastFailure = { reason: String(error), key };
+      }
+      // A transaction indexes without time slices, so update the memory figure on the way.
+      if (begin - this.accountedMicros > SLICE_US.indexing) this.account();
+      const micros = clock.micros() - begin;
+      index.indexingMicros += micros;
+      this.indexingMicros += micros;
+      if (index.definition.temporaryMs > 0 && index.docs.has(key))
+        index.usedMs = clock.monotonicNow();
+    }
+  }
+
+  /** Indexes the next queued key. @returns whether there was one */
+  private indexNoted(): boolean {
+    const key = this.noted.shift();
+    if (key === undefined) return false;
+    const { indexingMicros } = this;
+    this.indexIfNoted(key);
+    this.backlog.noteIndexed(this.indexingMicros - indexingMicros);
+    this.taken++;
+    return true;
+  }
+
+  private indexIfNoted(key: string): void {
+    const order = this.orders.get(key);
+    if (order === undefined) return;
+    this.update(key, order);
+    this.orders.delete(key);
+  }
+
+  /** Advances the initial scan by one step. @returns whether a scan was running */
+  private scanSome(index: SearchIndex): boolean {
+    const { scan } = index;
+    if (scan === undefined) return false;
+    const keys = scan.keys?.slice(scan.seen, scan.seen + 1) ?? [];
+    const { dict } = this.db;
+    if (scan.keys === undefined)
+      scan.cursor = dict.scan(scan.cursor, (e) => {
+        dict.locate(e);
+        keys.push(textAt(dict.buf, dict.keyOff, dict.keyLen));
+      });
+    scan.seen += keys.length;
+    for (const key of keys) this.update(key, ++this.lastOrder, [index]);
+    if (scan.keys ? scan.seen === scan.keys.length : scan.cursor === 0) index.scan = undefined;
+    return true;
+  }
+
+  private schedule(): void {
+    if (this.isScheduled) return;
+    this.isScheduled = true;
+    this.parts.clock.defer(() => {
+      this.isScheduled = false;
+      if (this.parts.mustWait()) return;
+      if (!this.slice()) this.schedule();
+      this.account();
+    });
+  }
+
+  /** @returns whether all work is done */
+  private slice(): boolean {
+    const { clock } = this.parts;
+    const end = clock.micros() + SLICE_US.indexing;
+    while (this.indexNoted()) if (clock.micros() > end) return false;
+    for (const index of this.indexes.values()) {
+      while (this.scanSome(index) || index.linkSome()) if (clock.micros() > end) return false;
+    }
+    return true;
+  }
+
+  /** Deletes a batch of a TEMPORARY index's documents, and drops the index after the last batch. */
+  private expire(index: SearchIndex): void {
+    let left = EXPIRED_AT_ONCE;
+    for (const key of index.docs.keys()) {
+      // A queued key may no longer be a document of this index: wait until it has been indexed.
+      if (left-- === 0 || this.orders.has(key)) return;
+      const e = entryOf(this.db, key);
+      if (e !== 0) this.parts.keyspace.expire(this.db, e);
+    }
+    this.drop(index);
+    this.parts.expired(index.definition.name);
+  }
+}
+
+/**
+ * Write commands are refused long before this limit. It stops initial scans and queued keys, which
+ * have no command to refuse.
+ */
+function heapHasRoom(): boolean {
+  processHeap.look();
+  return !processHeap.isAbove(HeapMark.Exhausted);
+}

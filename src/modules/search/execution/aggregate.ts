@@ -1,0 +1,175 @@
+/**
+ * FT.AGGREGATE. The query's hits become the first rows of a pipeline (pipeline.ts).
+ *
+ * A KNN query whose documents change runs again, and copies all k before the pipeline starts. A cursor cannot
+ * take back its rows, so it always copies them.
+ */
+
+import type { Work } from '../../../datastructs/work.js';
+import type { Batch, Cursor } from '../aggregate/cursors.js';
+import { type Copied, copiedBytes } from '../aggregate/document-copy.js';
+import { Row, type Rows, streamed } from '../aggregate/rows.js';
+import { chained, copierFor, type LiveRows } from '../aggregate/stages.js';
+import { Doc } from '../indexing/doc.js';
+import type { Hit } from '../query/collector.js';
+import type { Matches } from '../query/find.js';
+import type { Plan } from '../query/plan.js';
+import type { Query } from '../query/tree.js';
+import { type Batches, batchReply, cursorOver, nextBatch, parseBatches } from './cursor.js';
+import { Pipeline } from './pipeline.js';
+import type { ReplyTree } from './reply-tree.js';
+import type { Request } from './request.js';
+
+/** A hit with its `Doc`, apart from the characters of the key. */
+const HIT_BYTES = 150;
+
+/** The input of the pipeline. */
+interface Input {
+  readonly rows: Rows;
+  readonly live?: LiveRows;
+  readonly properties: string[];
+  /** The memory that a cursor over the rows holds. */
+  readonly bytes: number;
+}
+
+/** A row with a copy of its document. */
+export interface NearRow {
+  readonly row: Row;
+  readonly distance: number;
+}
+
+interface Nearest {
+  readonly found: NearRow[];
+  readonly properties: string[];
+}
+
+export class AggregateCommand {
+  readonly query: Query;
+  readonly pipeline: Pipeline;
+  addsScores = false;
+  batches: Batches | undefined = undefined;
+  private showsSortKeys = false;
+
+  constructor(private readonly request: Request) {
+    const { tokens } = request;
+    const text = tokens.text();
+    const pipeline = new Pipeline(request);
+    tokens
+      .options(
+        pipeline.options,
+        {
+          ADDSCORES: () => (this.addsScores = true),
+          WITHCOUNT: () => (pipeline.countsAll = true),
+          WITHSORTKEYS: () => (this.showsSortKeys = true),
+          WITHCURSOR: () => (this.batches = parseBatches(request)),
+        },
+        request.commonOptions,
+      )
+      .end();
+    if (this.batches === undefined) pipeline.cap();
+    this.pipeline = pipeline;
+    this.query = request.parse(text);
+  }
+
+  *run(): Work<ReplyTree> {
+    const { batches, query, request } = this;
+    let batch = yield* this.firstBatch(yield* this.input());
+    if (query.knn && !batches && request.hasChanges)
+      batch = yield* this.firstBatch(this.inputOf(yield* this.nearest()));
+    return yield* batchReply(request.call, batch, request.budget);
+  }
+
+  firstBatch({ bytes, live, properties, rows }: Input): Work<Batch> {
+    const { call, budget } = this.request;
+    const output = chained(rows, this.pipeline.stages(properties), budget, live);
+    return nextBatch(call, this.cursorOver(output, bytes));
+  }
+
+  *input(): Work<Input> {
+    const { batches, query, request } = this;
+    if (query.knn && batches) return this.inputOf(yield* this.nearest());
+    const matches = yield* request.find(query);
+    const { plan, hits, rematch } = matches;
+    const live: LiveRows = {
+      rows: () => this.rowsOf(matches),
+      renew: (row) => {
+        if (!(row.doc instanceof Doc) || request.isCurrent(row.doc)) return row;
+        const hit = rematch(row.doc);
+        return hit && this.rowOf(plan, hit);
+      },
+      detach: (row, copy) => this.detach(row, copy),
+    };
+    return {
+      rows: live.rows(),
+      live,
+      properties: this.propertiesOf(plan),
+      bytes: batches ? hits.reduce((sum, { doc }) => sum + HIT_BYTES + doc.key.length, 0) : 0,
+    };
+  }
+
+  /** The k rows of a KNN query. */
+  *nearest(): Work<Nearest> {
+    const { pipeline, query, request } = this;
+    let properties: string[] = [];
+    const found = yield* request.readNearest(query, (plan) => {
+      properties = this.propertiesOf(plan);
+      request.budget.copiedBytes = 0;
+      const copy = copierFor(pipeline.stages(properties));
+      return (hit) => {
+        const row = this.rowOf(plan, hit);
+        return !copy || this.detach(row, copy) ? { row, distance: hit.distance! } : undefined;
+      };
+    });
+    return { found, properties };
+  }
+
+  inputOf({ found, properties }: Nearest): Input {
+    const { budget } = this.request;
+    const rows = found.map(({ row }) => row);
+    // The pipeline counts the copied values again when it loads them.
+    budget.release();
+    const bytes = rows.reduce((sum, row) => sum + row.bytes + row.doc!.key.length, 0);
+    return { rows: streamed(rows, budget), properties, bytes };
+  }
+
+  private propertiesOf({ distances }: Plan): string[] {
+    return [...distances.keys(), ...(this.addsScores ? ['__score'] : [])];
+  }
+
+  private *rowsOf({ hits, plan, rematch }: Matches): Rows {
+    const { request } = this;
+    for (const old of hits) {
+      const hit = request.isCurrent(old.doc) ? old : rematch(old.doc);
+      if (hit !== undefined) yield this.rowOf(plan, hit);
+      if (request.budget.spend(3) || hit !== old) yield;
+    }
+  }
+
+  private rowOf(plan: Plan, { doc, score }: Hit): Row {
+    const row = new Row(doc.order, doc, plan);
+    if (this.addsScores) row.set('__score', score);
+    for (const [name, byKey] of plan.distances)
+      if (byKey.has(doc.key)) row.set(name, byKey.get(doc.key)!);
+    return row;
+  }
+
+  private detach(row: Row, copy: (row: Row) => Copied): boolean {
+    const { budget } = this.request;
+    const copied = row.detach(copy);
+    const bytes = copiedBytes(copied);
+    budget.keep(bytes);
+    budget.copiedBytes += bytes;
+    return !copied.isMissing;
+  }
+
+  /** @param rows the output of the pipeline */
+  cursorOver(rows: Rows, bytes: number): Cursor {
+    const { sortedBy } = this.pipeline;
+    return {
+      ...cursorOver(this.request, this.pipeline, rows, bytes, this.batches),
+      sortKey: this.showsSortKeys
+        ? (row) => (sortedBy === undefined ? null : row.at(sortedBy))
+        : undefined,
+    };
+  }
+}

@@ -1,0 +1,43 @@
+/**
+ * Jest's `setupFiles: ['respd/jest/isolate']`: gives each test file a new server from the host of `respd/jest` or
+ * `respd run`. Jest reuses the process, so the connections that the file has left open are removed after it.
+ */
+import { Socket } from 'node:net';
+import { setVariables } from '../library/environment.js';
+import { createSibling } from '../library/remote/connection.js';
+import { currentDescriptor, type Descriptor, testVariables } from '../library/remote/descriptor.js';
+import { clearInterval, setInterval } from '../platform/timers.js';
+
+declare const jest: { isEnvironmentTornDown?(): boolean };
+
+const POLL_MS = 50;
+
+export default async function setup(): Promise<void> {
+  if (jest.isEnvironmentTornDown === undefined)
+    throw new Error('respd/jest/isolate needs Jest 29.5 or later.');
+  const { close, descriptor } = await createSibling(currentDescriptor());
+  setVariables(testVariables(descriptor));
+  // An `afterAll` of a setup file would run before those of the test file, which may still use their clients.
+  const { _getActiveHandles: handles } = process as unknown as { _getActiveHandles(): unknown[] };
+  const timer = setInterval(() => {
+    if (!jest.isEnvironmentTornDown!()) return;
+    const sockets = handles().filter((handle) => handle instanceof Socket);
+    for (const socket of sockets) if (isConnectedTo(descriptor, socket)) abandon(socket);
+    if (sockets.some(({ connecting }) => connecting)) return;
+    clearInterval(timer);
+    void close();
+  }, POLL_MS).unref();
+}
+
+function isConnectedTo(descriptor: Descriptor, socket: Socket): boolean {
+  const ports = (descriptor.nodes ?? [descriptor]).flatMap(({ port, tlsPort }) => [port, tlsPort]);
+  return socket.remoteAddress === socket.localAddress && ports.includes(socket.remotePort!);
+}
+
+/** Closes a socket without telling its client, which would reconnect, or reject promises that nobody awaits. */
+function abandon(socket: Socket): void {
+  socket
+    .removeAllListeners()
+    .on('error', () => {})
+    .destroy();
+}

@@ -1,0 +1,62 @@
+/** The requests and replies that scan the keyspace, one slice per request. */
+import type { DatabaseRequest, Named, PageRequest, Shown } from './common.js';
+
+/** A key must meet all conditions. */
+export interface FilterRequest extends DatabaseRequest {
+  /** A glob pattern. */
+  match?: string;
+  /** In base64url. */
+  prefix?: string;
+  /** A reply of TYPE. */
+  type?: string;
+}
+
+export type ScanRequest = FilterRequest & PageRequest;
+
+export interface Slice {
+  /** `0` after the last slice. */
+  cursor: string;
+  /** About how many keys the slice has examined, whether they match or not. */
+  scanned: number;
+  /** In the first slice: the number of keys to examine, if the user may run DBSIZE. */
+  total?: number;
+  /** In the last slice: the reasons that the result may be inexact. */
+  warning?: string;
+}
+
+export interface ListedKey extends Named {
+  type: string;
+  ttlMs: number | null;
+}
+
+/** Each figure is null if the user may not ask for it, or the eviction policy does not keep it. */
+export interface KeyUsage {
+  bytes: number | null;
+  frequency: number | null;
+  idleSeconds: number | null;
+}
+
+export type SampledKey = ListedKey & KeyUsage;
+
+/** The keys below a prefix: in total, and for each branch of the next level. */
+export interface PrefixCounts {
+  count: number;
+  bytes: number;
+  /** The prefixes are in latin1: one character per byte. */
+  branches: [prefix: string, count: number, bytes: number][];
+}
+
+export interface SizedKey {
+  /** In base64url. */
+  key: string;
+  bytes: number;
+}
+
+export interface DeletionResult {
+  deleted: number;
+  /** The number of keys that the ACL rules protect, and the first of their names. */
+  refused: number;
+  refusedNames: Shown[];
+  /** Whether matching keys were left because of the limit. */
+  isOverLimit: boolean;
+}

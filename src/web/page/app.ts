@@ -1,0 +1,92 @@
+/** The entry point of the web UI: starts the session, and routes to a view by the URL hash. */
+
+import type { SessionInfo, SessionReply } from '../contract/status.js';
+import { showConsole } from './console.js';
+import { ApiError, ask, byId, type Viewer } from './dom.js';
+import { showKeys } from './keys/keys.js';
+import { showMemory } from './keys/memory.js';
+import { showTop } from './keys/top.js';
+import { showMonitor } from './live/monitor.js';
+import { showPubSub } from './live/pubsub.js';
+import { setUpLogin, showLogin, showSession } from './login.js';
+import { showSearch } from './search/search.js';
+import { showClients } from './status/clients.js';
+import { showOverview } from './status/overview.js';
+import { showSlowLog } from './status/slow-log.js';
+import { setUpTheme } from './theme.js';
+
+const VIEWS: Record<string, (main: HTMLElement, viewer: Viewer) => void> = {
+  overview: showOverview,
+  keys: showKeys,
+  search: showSearch,
+  console: showConsole,
+  memory: showMemory,
+  top: showTop,
+  monitor: showMonitor,
+  pubsub: showPubSub,
+  slow: showSlowLog,
+  clients: showClients,
+};
+/** The views that work on a Sentinel, which has no keys, slow log or MONITOR. */
+const SENTINEL_VIEWS = ['overview', 'clients', 'console', 'pubsub'];
+
+/** Undefined while a login is required. */
+let session: SessionInfo | undefined;
+let currentView = new AbortController();
+
+/** Ends the current view. Its element is replaced, so a late response cannot change the next view. */
+function leave() {
+  currentView.abort();
+  currentView = new AbortController();
+  byId('status').textContent = '';
+  byId('main').replaceWith(byId('main').cloneNode());
+}
+
+function route() {
+  leave();
+  if (session === undefined) return;
+  const { mayWrite, mode } = session;
+  const names = Object.keys(VIEWS).filter(
+    (name) => mode !== 'sentinel' || SENTINEL_VIEWS.includes(name),
+  );
+  const name = names.find((one) => `#${one}` === location.hash.split('?')[0]) ?? 'overview';
+  for (const link of byId('views').querySelectorAll('a')) {
+    link.hidden = !names.includes(link.hash.slice(1));
+    link.ariaCurrent = link.hash === `#${name}` ? 'page' : null;
+  }
+  VIEWS[name]?.(byId('main'), { failed, mayWrite, mode, signal: currentView.signal });
+}
+
+function failed(error: unknown) {
+  if (error instanceof ApiError && error.status === 401) enter(undefined);
+  else byId('status').textContent = error instanceof Error ? error.message : String(error);
+}
+
+function enter(next: SessionInfo | undefined) {
+  session = next;
+  showSession(next);
+  route();
+  if (next === undefined) showLogin();
+}
+
+function onSession(reply: SessionReply) {
+  enter(reply.needsLogin ? undefined : reply);
+}
+
+function begin() {
+  ask('session').then(onSession).catch(failed);
+}
+
+setUpTheme();
+setUpLogin({ onLogin: onSession, onLogout: begin, beforeLogout: leave, failed });
+byId('skip').addEventListener('click', (event) => {
+  // Following the link would change the hash, and with it the view.
+  event.preventDefault();
+  byId('main').focus();
+});
+window.addEventListener('hashchange', () => {
+  if (session === undefined) return begin();
+  route();
+  byId('main').focus();
+});
+begin();

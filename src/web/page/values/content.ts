@@ -1,0 +1,94 @@
+/** Shows one value in full, in parts if it is long: a string, an element or a JSON value. */
+import type { ContentReply, ContentRequest, Ref } from '../../contract/values.js';
+import { ask, el } from '../dom.js';
+import * as format from '../format.js';
+import { facts, integer, note } from '../parts.js';
+import { withDates } from './dates.js';
+import { editor } from './editor.js';
+import { button, checkbox, type Editing, errorLine, focusFirstField } from './forms.js';
+import { bytesOf, hexDump } from './hex.js';
+import { decodeMsgpack } from './msgpack.js';
+import { pages } from './pages.js';
+
+/** How long the browser has to start a download. */
+const DOWNLOAD_URL_MS = 60_000;
+
+export async function contentView(editing: Editing, ref: Ref, isEditable: boolean) {
+  const { db, failed, key } = editing;
+  const query = { db, key, ref: JSON.stringify(ref) };
+  const { attempt, element: error } = errorLine(failed);
+  let isRaw = false;
+  /** Undefined until the user chooses. */
+  let wantsHex: boolean | undefined;
+  const setHex = (isHex: boolean) => {
+    wantsHex = isHex;
+    view.reload();
+  };
+  const edit = async () => {
+    view.element.replaceChildren(await editor(editing, ref, view.reload));
+    focusFirstField(view.element);
+  };
+  const view = pages(failed, 'Content', async (cursor) => {
+    const value = await ask('content', { ...query, cursor, raw: isRaw ? 1 : undefined });
+    const { cardinality, part, version } = value;
+    const canEdit = isEditable && editing.mayWrite && version !== undefined;
+    const isText = typeof part === 'string';
+    const packed = value.to - value.from === value.size ? decodeMsgpack(part) : undefined;
+    const readable = isText ? (format.json(part) ?? part) : packed?.text;
+    const isHex = readable === undefined || (wantsHex ?? packed?.isLikely === false);
+    const tools = el(
+      'div',
+      { class: 'bar' },
+      canEdit && cardinality === undefined && button('Edit', () => attempt(edit)),
+      value.canDownload && button('Download', () => attempt(() => download(query, value))),
+      value.isCompressed &&
+        checkbox('Decompress', !isRaw, (checked) => {
+          isRaw = !checked;
+          view.showFirst();
+        }),
+      isText && ref.type !== 'json' && checkbox('Hex view', isHex, setHex),
+      packed && checkbox('Decode msgpack', !isHex, (checked) => setHex(!checked)),
+    );
+    const lines = isHex ? [hexDump(bytesOf(part), value.from)] : withDates(readable);
+    const text =
+      part === ''
+        ? el('p', { class: 'empty' }, 'The value is empty.')
+        : el('pre', { tabIndex: 0, class: isHex ? 'content dump' : 'content' }, ...lines);
+    const shown =
+      cardinality === undefined
+        ? [text]
+        : [
+            facts(['HyperLogLog count (estimate)', integer(cardinality)]),
+            el('details', {}, el('summary', {}, 'Stored bytes'), text),
+          ];
+    return { content: [...notesOn(value), ...shown, tools, error], next: value.next };
+  });
+  await view.showFirst();
+  return view.element;
+}
+
+function notesOn({
+  canDownload,
+  from,
+  isDecompressed,
+  size,
+  storedSize,
+  to,
+  ...value
+}: ContentReply) {
+  const texts = [
+    isDecompressed &&
+      `Decompressed from gzip: ${format.bytes(storedSize)} stored, ${format.bytes(size)} decompressed.`,
+    value.note,
+    to - from < size && `Bytes ${integer(from + 1)} to ${integer(to)} of ${integer(size)}.`,
+    !canDownload && 'A value over 16 MiB cannot be downloaded here.',
+  ].filter(Boolean);
+  return texts.length === 0 ? [] : [note(texts.join(' '))];
+}
+
+/** Saves the stored bytes as a file. */
+async function download(query: ContentRequest, { isCompressed }: ContentReply) {
+  const href = URL.createObjectURL(await ask('download', query));
+  el('a', { href, download: isCompressed ? 'value.gz' : 'value' }).click();
+  setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_URL_MS);
+}

@@ -1,0 +1,99 @@
+/** The cells and buttons of a table of elements. Open and Edit expand a row below the element's. */
+import type { Preview } from '../../contract/common.js';
+import type { Ref, VersionedRequest } from '../../contract/values.js';
+import { act, bytesElement, el } from '../dom.js';
+import * as format from '../format.js';
+import { region } from '../parts.js';
+import { contentView } from './content.js';
+import { withDates } from './dates.js';
+import { editor } from './editor.js';
+import { button, type Editing, errorLine, focusFirstField, ttlForm } from './forms.js';
+import { decodeMsgpack } from './msgpack.js';
+
+const GZIP_HEX = '1f8b08';
+
+/** The start of a value, with a button that opens it if there is more to see. */
+export function previewCell(editing: Editing, ref: Ref, { isCut, size, start }: Preview) {
+  const isGzip = typeof start === 'object' && start.hex.startsWith(GZIP_HEX);
+  const packed = isCut ? undefined : decodeMsgpack(start ?? '');
+  const indented = packed?.isLikely ? packed.text : format.json(start);
+  const text = indented === undefined ? bytesElement(start ?? '') : el('pre', {}, indented);
+  if (!isCut && (indented !== undefined || typeof start === 'string'))
+    text.replaceChildren(...withDates(text.textContent ?? ''));
+  if (start === '') text.append(el('span', { class: 'note' }, '(empty)'));
+  if (!isCut && typeof start === 'string') return text;
+  if (!packed?.isLikely) text.classList.add('cut');
+  const kind = isGzip ? 'gzip ' : packed?.isLikely ? 'msgpack ' : '';
+  const open = linkButton(`Open ${kind}(${format.bytes(size)})`, () =>
+    expand(editing, open, async (close) => [
+      await contentView(editing, ref, false),
+      button('Close', close),
+    ]),
+  );
+  return el('div', {}, start !== undefined && text, open);
+}
+
+/**
+ * The Edit and Delete buttons of a row.
+ * @param noun what the row is, such as "field"
+ */
+export function rowActions(
+  editing: Editing,
+  { ref, version }: Pick<VersionedRequest, 'ref' | 'version'>,
+  noun: string,
+) {
+  const { db, key } = editing;
+  const expire = async (ttlSeconds: string | null) => {
+    await act('expire-field', { db, key, ref, ttlSeconds });
+    editing.onChanged();
+  };
+  const edit = linkButton('Edit', () =>
+    expand(editing, edit, async (close) => [await editor(editing, ref, close)]),
+  );
+  const ttl = linkButton('TTL', () =>
+    expand(editing, ttl, async (close) => {
+      const form = ttlForm(editing.failed, 'Field TTL (seconds)', expire);
+      form.lastChild?.before(button('Cancel', close));
+      return [form];
+    }),
+  );
+  const { attempt, element: error } = errorLine(editing.failed);
+  const remove = linkButton('Delete', async () => {
+    if (!confirm(`Delete this ${noun}?`)) return;
+    await attempt(async () => {
+      await act('delete-value', { db, key, ref, version });
+      editing.onChanged();
+    });
+    if (error.textContent)
+      expand(editing, remove, async (close) => [error, button('Close', close)]);
+  });
+  remove.classList.add('error');
+  const buttons = [ref.type !== 'stream' && edit, ref.type === 'hash' && ttl, remove];
+  return el('div', { class: 'row-actions' }, ...buttons);
+}
+
+export function linkButton(text: string, onclick: () => unknown) {
+  return button(text, onclick, { class: 'inline' });
+}
+
+/** Shows content below the row of `opener`, in place of what was there. */
+async function expand(
+  { failed }: Editing,
+  opener: HTMLElement,
+  load: (close: () => void) => Promise<Node[]>,
+) {
+  const row = opener.closest('tr');
+  if (row === null) return;
+  if (row.nextElementSibling?.classList.contains('expanded')) row.nextElementSibling.remove();
+  const { element, show } = region(failed);
+  const below = el('tr', { class: 'expanded' }, el('td', { colSpan: row.cells.length }, element));
+  row.after(below);
+  await show(() =>
+    load(() => {
+      below.remove();
+      opener.focus();
+    }),
+  );
+  below.scrollIntoView({ block: 'nearest' });
+  focusFirstField(below);
+}

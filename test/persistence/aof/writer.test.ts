@@ -1,0 +1,373 @@
+import fc from 'fast-check';
+import { beforeEach, describe, expect, test } from 'vitest';
+import { AofReader } from '../../../src/persistence/aof/reader.js';
+import { AofWriter, type FsyncPolicy } from '../../../src/persistence/aof/writer.js';
+import { Args } from '../../../src/resp/args.js';
+import { FakeDisk, failure } from './fake-disk.js';
+
+const PATH = '/a.1.incr.aof';
+const SELECT = '*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n';
+const SET = '*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n';
+
+let disk: FakeDisk;
+let seconds: number;
+let saving: boolean;
+let offset: number;
+let logged: string[];
+let ended: string[];
+let writer: AofWriter;
+
+beforeEach(() => open('everysec'));
+
+function open(policy: FsyncPolicy): void {
+  disk = new FakeDisk();
+  seconds = 1000;
+  saving = false;
+  offset = 0;
+  logged = [];
+  ended = [];
+  writer = new AofWriter({
+    files: disk,
+    clock: { unixSeconds: () => 0, seconds: () => seconds, micros: () => 0 },
+    log: (_level, message) => logged.push(message),
+    fatal: (message) => ended.push(message),
+    isSaving: () => saving,
+    sequence: () => offset,
+  });
+  writer.policy = policy;
+  expect(writer.open(disk.open(PATH, 'fresh'), 0)).toBe(true);
+  disk.syncFolder('/');
+  disk.log.length = 0;
+}
+
+function set(): void {
+  writer.append(0, Args.from(['SET', 'k', 'v']));
+  offset += SET.length;
+}
+
+function onDisk(): string {
+  return disk.synced(PATH)!.toString('latin1');
+}
+
+describe('appendfsync always', () => {
+  beforeEach(() => open('always'));
+
+  test('makes appended commands durable in flush, with one write and one fsync', () => {
+    set();
+    set();
+    expect(disk.log).toEqual([]);
+    expect(writer.flush()).toBe(true);
+    expect(disk.log).toEqual([`write ${PATH}`, `sync ${PATH}`]);
+    expect(onDisk()).toBe(SELECT + SET + SET);
+    expect(writer.syncedSequence).toBe(offset);
+    writer.flush();
+    expect(disk.log.length).toBe(2);
+  });
+
+  test('exits the server when a write fails', () => {
+    disk.nextWrites.push('ENOSPC');
+    set();
+    expect(writer.flush()).toBe(false);
+    expect(ended).toEqual([
+      "Can't recover from AOF write error when the AOF fsync policy is 'always'. Exiting...",
+    ]);
+    expect(logged).toEqual(['Error writing to the AOF file: No space left on device']);
+  });
+
+  test('exits the server when an fsync fails', () => {
+    disk.before = (name) => {
+      if (name === 'sync') throw failure('EIO');
+    };
+    set();
+    expect(writer.flush()).toBe(false);
+    expect(ended).toEqual([
+      "Can't persist AOF for fsync error when the AOF fsync policy is 'always': Input/output error. Exiting...",
+    ]);
+  });
+
+  test('set at run time fsyncs what a background fsync has not finished yet', () => {
+    open('everysec');
+    set();
+    seconds++;
+    writer.flush();
+    expect(writer.pendingSyncs).toBe(1);
+    writer.policy = 'always';
+    expect(writer.flush()).toBe(true);
+    expect(onDisk()).toBe(SELECT + SET);
+  });
+});
+
+describe('appendfsync everysec', () => {
+  test('writes on each flush, and fsyncs once a second in the background', () => {
+    set();
+    writer.flush();
+    expect(disk.log).toEqual([`write ${PATH}`]);
+    seconds++;
+    set();
+    writer.flush();
+    expect(disk.log).toEqual([`write ${PATH}`, `write ${PATH}`, `syncLater ${PATH}`]);
+    const reached = offset;
+    expect(writer.syncedSequence).toBe(0);
+    disk.laterSyncs[0]!();
+    expect(writer.syncedSequence).toBe(reached);
+    expect(onDisk()).toBe(SELECT + SET + SET);
+  });
+
+  test('fsyncs the last writes, even if none follow', () => {
+    set();
+    writer.flush();
+    seconds++;
+    writer.flush();
+    disk.laterSyncs[0]!();
+    expect(onDisk()).toBe(SELECT + SET);
+    seconds++;
+    writer.flush();
+    expect(disk.laterSyncs.length).toBe(1);
+  });
+
+  test('postpones writes for 2 s during a slow fsync, then writes and counts a delayed fsync', () => {
+    set();
+    seconds++;
+    writer.flush();
+    set();
+    expect(writer.flush()).toBe(false);
+    expect(writer.isPostponed).toBe(true);
+    seconds++;
+    expect(writer.flush()).toBe(false);
+    expect(disk.text(PATH)).toBe(SELECT + SET);
+    seconds++;
+    expect(writer.flush()).toBe(true);
+    expect(writer.isPostponed).toBe(false);
+    expect(disk.text(PATH)).toBe(SELECT + SET + SET);
+    expect(writer.delayedSyncs).toBe(1);
+    expect(logged[0]).toMatch(/^Asynchronous AOF fsync is taking too long/);
+  });
+
+  test('writes postponed bytes when the fsync finishes, or at once on a forced flush', () => {
+    set();
+    seconds++;
+    writer.flush();
+    set();
+    writer.flush();
+    disk.laterSyncs[0]!();
+    expect(disk.text(PATH)).toBe(SELECT + SET + SET);
+    seconds++;
+    writer.flush();
+    set();
+    expect(writer.flush(true)).toBe(true);
+    expect(writer.delayedSyncs).toBe(0);
+  });
+
+  test('reports a failed fsync until one succeeds', () => {
+    set();
+    seconds++;
+    writer.flush();
+    disk.laterSyncs[0]!(failure('EIO'));
+    expect(writer.isFailing).toBe(true);
+    expect(writer.failure).toBe('Input/output error');
+    expect(logged).toEqual(['Fail to fsync the AOF file: Input/output error']);
+    seconds++;
+    writer.flush();
+    disk.laterSyncs[1]!();
+    expect(writer.isFailing).toBe(false);
+  });
+
+  test('does not fsync during a background save with no-appendfsync-on-rewrite', () => {
+    writer.skipsFsyncOnRewrite = true;
+    saving = true;
+    set();
+    seconds++;
+    writer.flush();
+    expect(disk.laterSyncs.length).toBe(0);
+    saving = false;
+    writer.flush();
+    expect(disk.laterSyncs.length).toBe(1);
+  });
+});
+
+describe('a failed AOF write', () => {
+  beforeEach(() => open('no'));
+
+  test('is retried, and reported as failing until it succeeds', () => {
+    disk.nextWrites.push('ENOSPC', 'ENOSPC');
+    set();
+    expect(writer.flush()).toBe(false);
+    expect(writer.isWriteFailing).toBe(true);
+    seconds += 5;
+    writer.flush();
+    expect(logged).toEqual(['Error writing to the AOF file: No space left on device']);
+    expect(writer.flush()).toBe(true);
+    expect(writer.isFailing).toBe(false);
+    expect(logged[1]).toBe('AOF write error looks solved, Redis can write again.');
+    expect(disk.text(PATH)).toBe(SELECT + SET);
+  });
+
+  test('that is partial is truncated, so that the file ends with a complete command', () => {
+    set();
+    writer.flush();
+    set();
+    disk.nextWrites.push(7, 3, 'ENOSPC');
+    expect(writer.flush()).toBe(false);
+    expect(disk.text(PATH)).toBe(SELECT + SET);
+    expect(logged).toEqual([
+      `Short write while writing to the AOF file: (nwritten=10, expected=${SET.length})`,
+    ]);
+    expect(writer.flush()).toBe(true);
+    expect(disk.text(PATH)).toBe(SELECT + SET + SET);
+    expect(writer.incrSize).toBe((SELECT + SET + SET).length);
+  });
+
+  test('that cannot be truncated is resumed where it stopped, in the same file', () => {
+    disk.before = (name) => {
+      if (name === 'truncate') throw failure('EIO');
+    };
+    disk.nextWrites.push(7, 'ENOSPC', 'ENOSPC');
+    set();
+    writer.flush();
+    const fd = disk.open('/a.2.incr.aof', 'fresh');
+    expect(writer.open(fd, 0)).toBe(false);
+    expect(writer.flush()).toBe(true);
+    expect(disk.text(PATH)).toBe(SELECT + SET);
+    expect(writer.open(fd, 0)).toBe(true);
+  });
+});
+
+describe('the AOF writer', () => {
+  test('starts a new incr file with SELECT, and fsyncs and closes the old one in the background', () => {
+    set();
+    writer.flush();
+    const fd = disk.open('/a.2.incr.aof', 'fresh');
+    writer.open(fd, 0);
+    set();
+    writer.flush();
+    expect(disk.text('/a.2.incr.aof')).toBe(SELECT + SET);
+    expect(disk.log).not.toContain(`close ${PATH}`);
+    disk.laterSyncs[0]!();
+    expect(disk.log).toContain(`close ${PATH}`);
+    expect(onDisk()).toBe(SELECT + SET);
+  });
+
+  test("writes to a new incr file without waiting for the old one's fsync", () => {
+    set();
+    seconds++;
+    writer.flush();
+    set();
+    writer.open(disk.open('/a.2.incr.aof', 'fresh'), 0);
+    expect(disk.text(PATH)).toBe(SELECT + SET + SET);
+    set();
+    seconds++;
+    expect(writer.flush()).toBe(true);
+    for (let i = 0; i < disk.laterSyncs.length; i++) disk.laterSyncs[i]!();
+    expect(disk.laterSyncs.length).toBe(3);
+    expect(onDisk()).toBe(SELECT + SET + SET);
+    expect(writer.syncedSequence).toBe(offset);
+  });
+
+  test('writes and fsyncs its buffer on close', () => {
+    set();
+    writer.close();
+    expect(onDisk()).toBe(SELECT + SET);
+    expect(writer.isOpen).toBe(false);
+    expect(writer.flush()).toBe(true);
+  });
+
+  test('wraps the commands of a transaction in MULTI and EXEC', () => {
+    writer.multi();
+    set();
+    writer.exec();
+    writer.flush();
+    expect(disk.text(PATH)).toBe(`*1\r\n$5\r\nMULTI\r\n${SELECT}${SET}*1\r\n$4\r\nEXEC\r\n`);
+  });
+});
+
+describe('under random disk behaviour', () => {
+  const step = fc.oneof(
+    fc.constantFrom('set', 'set', 'flush', 'second', 'sync', 'badsync', 'switch', 'force'),
+    fc.constantFrom<number | string>(0, 1, 9, 30, 'ENOSPC', 'EIO'),
+  );
+
+  test('the AOF files hold each command once and in order, and no partial command', () => {
+    const policy = fc.constantFrom<FsyncPolicy>('everysec', 'no');
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 60 }), policy, (steps, how) => {
+        open(how);
+        let appended = 0;
+        let files = 1;
+        const paths = [PATH];
+        const endSync = (error?: unknown) => disk.laterSyncs.shift()?.(error);
+        for (const one of steps) {
+          if (typeof one === 'number' || one === 'ENOSPC' || one === 'EIO')
+            disk.nextWrites.push(one);
+          if (one === 'set') writer.append(0, Args.from(['INCRBY', 'k', String(appended++)]));
+          if (one === 'flush' || one === 'force') writer.flush(one === 'force');
+          if (one === 'second') seconds++;
+          if (one === 'sync') endSync();
+          if (one === 'badsync') endSync(failure('EIO'));
+          if (one === 'switch') {
+            const path = `/a.${++files}.incr.aof`;
+            expect(writer.open(disk.open(path, 'fresh'), 0)).toBe(true);
+            paths.push(path);
+          }
+          for (const path of paths) expect(verdict(path)).toBe('whole');
+        }
+        disk.nextWrites.length = 0;
+        writer.flush(true);
+        expect(paths.flatMap(numbers)).toEqual(Array.from({ length: appended }, (_, i) => i));
+        expect(writer.incrSize).toBe(disk.get(paths.at(-1)!)!.length);
+      }),
+      { numRuns: 200, seed: 4 },
+    );
+  });
+
+  test('with appendfsync always, everything flushed survives a power failure', () => {
+    fc.assert(
+      fc.property(
+        fc.array(fc.constantFrom('set', 'flush', 'switch'), { maxLength: 40 }),
+        (steps) => {
+          open('always');
+          let appended = 0;
+          let promised = 0;
+          const paths = [PATH];
+          for (const one of steps) {
+            if (one === 'set') writer.append(0, Args.from(['INCRBY', 'k', String(appended++)]));
+            if (one === 'flush' && writer.flush()) promised = appended;
+            if (one === 'switch') {
+              paths.push(`/a.${paths.length + 1}.incr.aof`);
+              const fd = disk.open(paths.at(-1)!, 'fresh');
+              disk.syncFolder('/');
+              writer.open(fd, 0);
+            }
+          }
+          disk.crash();
+          expect(paths.flatMap(numbers).length).toBeGreaterThanOrEqual(promised);
+        },
+      ),
+      { numRuns: 100, seed: 5 },
+    );
+  });
+
+  function readerOf(path: string): AofReader {
+    const content = disk.get(path)!;
+    return new AofReader(
+      (buf, off, len, at) => content.copy(buf, off, at, at + len),
+      0,
+      content.length,
+    );
+  }
+
+  function verdict(path: string): string {
+    const reader = readerOf(path);
+    while (reader.next());
+    return reader.verdict!.kind;
+  }
+
+  function numbers(path: string): number[] {
+    const reader = readerOf(path);
+    const found: number[] = [];
+    while (reader.next()) {
+      if (reader.offset === 0) expect(reader.args.text(0)).toBe('SELECT');
+      if (reader.args.is(0, 'INCRBY')) found.push(reader.args.int(2));
+    }
+    return found;
+  }
+});

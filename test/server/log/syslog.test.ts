@@ -1,0 +1,29 @@
+/** `syslog-enabled`, with a script in the place of logger(1). */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { Opened } from '../../support/opened.js';
+import { ask } from '../../support/resp-client.js';
+import { ServerProcess } from '../../support/server-process.js';
+
+const opened = new Opened();
+const ARGS = ['--syslog-enabled', 'yes', '--syslog-ident', 'cache', '--syslog-facility', 'user'];
+const start = (dir: string) =>
+  opened.process(ServerProcess.withEnvironment({ PATH: dir }, dir, ...ARGS));
+
+test('each line goes to logger with its priority, including the last one', async () => {
+  const dir = opened.folder();
+  const script = '#!/bin/sh\nwhile read -r line; do echo "$* $line"; done >> syslog\n';
+  writeFileSync(join(dir, 'logger'), script, { mode: 0o755 });
+  const [, server] = await start(dir);
+  await server.kill('SIGTERM');
+  const logged = () => readFileSync(join(dir, 'syslog'), 'utf8');
+  await expect.poll(logged).toContain(`-t cache[${server.pid}] -p user.notice Ready to accept`);
+  await expect.poll(logged).toMatch(/user.warning .*bye bye/);
+});
+
+test('without logger, the server warns and runs', async () => {
+  const [client, server] = await start(opened.folder());
+  await server.logs(/not reaching syslog: cannot run logger/);
+  expect(await ask(client, 'PING')).toBe('+PONG');
+});

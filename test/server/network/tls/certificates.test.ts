@@ -1,0 +1,76 @@
+/** Logging in with a client certificate, and reloading and reporting the server's certificates. */
+import { X509Certificate } from 'node:crypto';
+import { cpSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { connect } from 'node:tls';
+import { afterAll, expect, test } from 'vitest';
+import { makeCertificates } from '../../../support/certificates.js';
+import { infoField, infoNumber } from '../../../support/info.js';
+import { Opened } from '../../../support/opened.js';
+import { ask, RespClient, run } from '../../../support/resp-client.js';
+
+const opened = new Opened();
+const certificates = await makeCertificates();
+afterAll(certificates.remove);
+const read = (name: string) => readFileSync(certificates.path(name));
+
+async function start(options: object) {
+  const dir = opened.folder();
+  cpSync(certificates.dir, dir, { recursive: true });
+  const server = await opened.server({
+    dir,
+    clock: 'manual',
+    requirepass: 'secret',
+    'tls-port': 'any',
+    'tls-cert-file': 'server.crt',
+    'tls-key-file': 'server.key',
+    'tls-ca-cert-file': 'ca.crt',
+    'tls-auth-clients': 'optional',
+    ...options,
+  });
+  const client = (name?: string) => {
+    const identity = name && { cert: read(`${name}.crt`), key: read(`${name}.key`) };
+    const socket = connect(server.tlsPort, '127.0.0.1', { ca: read('ca.crt'), ...identity });
+    return opened.keep(new RespClient(socket));
+  };
+  return { client, dir, server, info: () => String(server.call('INFO')) };
+}
+
+test.each([
+  ['cn', 'client'],
+  ['uri', 'spiffe://test/client'],
+])('the %s of a certificate names the user, who must be enabled', async (field, user) => {
+  const { client, info, server } = await start({});
+  for (const name of [user, 'quoted', 'stranger'])
+    server.call('ACL', 'SETUSER', name, 'on', '+acl');
+  expect(await ask(client('client'), 'ACL WHOAMI')).toMatch(/^-NOAUTH/);
+  await run(client(), 'AUTH secret', `CONFIG SET tls-auth-clients-user ${field}`);
+  expect(await ask(client('client'), 'ACL WHOAMI')).toBe(`"${user}"`);
+  expect(await ask(client('client'), 'GET k')).toMatch(/^-NOPERM/);
+  await expect(ask(client('stranger'), 'ACL WHOAMI')).rejects.toThrow();
+  server.call('ACL', 'SETUSER', user, 'off');
+  for (const name of [undefined, 'second', 'client'])
+    expect(await ask(client(name), 'ACL WHOAMI')).toMatch(/^-NOAUTH/);
+  expect(infoNumber(info(), 'acl_access_denied_tls_cert')).toBe(2);
+  expect(await run(client(), 'AUTH secret', 'ACL LOG 1')).toContain('"reason" "tls-cert"');
+});
+
+test.each([
+  [3, 'second'],
+  [60, 'server'],
+  [0, 'server'],
+])(
+  'with tls-auto-reload-interval %i, INFO soon shows the %s certificate',
+  async (seconds, name) => {
+    const { dir, info, server } = await start({ 'tls-auto-reload-interval': seconds });
+    server.advance(1000);
+    for (const type of ['crt', 'key'])
+      cpSync(join(dir, `second.${type}`), join(dir, `server.${type}`));
+    server.advance(5000);
+    const { serialNumber, validTo } = new X509Certificate(read(`${name}.crt`));
+    expect(infoField(info(), 'tls_server_cert_serial')).toBe(serialNumber);
+    const leftMs = Date.parse(validTo) - infoNumber(info(), 'server_time_usec') / 1000;
+    expect(infoNumber(info(), 'tls_server_cert_expires_in_seconds')).toBeCloseTo(leftMs / 1000, -1);
+    expect(infoField(info(), 'tls_client_cert_serial')).toBe('none');
+  },
+);

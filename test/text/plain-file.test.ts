@@ -1,0 +1,27 @@
+import { describe, expect, it } from 'vitest';
+import { plainFile } from '../../src/text/plain-file.js';
+
+const TEXT = 'port 7000\nrequirepass "é €"\n';
+const utf16 = Buffer.from(TEXT, 'utf16le');
+const swapped = Buffer.from(utf16).swap16();
+
+describe('A text file', () => {
+  it.each([
+    ['UTF-8', Buffer.from(TEXT)],
+    ['UTF-8 behind a byte order mark', Buffer.from(`\ufeff${TEXT}`)],
+    ['UTF-16 behind its mark', Buffer.from(`\ufeff${TEXT}`, 'utf16le')],
+    ['UTF-16, big end first', Buffer.from(`\ufeff${TEXT}`, 'utf16le').swap16()],
+    ['UTF-16 without a mark', utf16],
+    ['UTF-16 without a mark, big end first', swapped],
+    ['UTF-8 with line ends of Windows', Buffer.from(TEXT.replaceAll('\n', '\r\n'))],
+    ['UTF-8 with line ends of old Macs', Buffer.from(TEXT.replaceAll('\n', '\r'))],
+  ])('is read alike in %s', (_form, bytes) => {
+    expect(plainFile(bytes).toString()).toBe(TEXT);
+  });
+
+  it('keeps non-text bytes, including NUL', () => {
+    const bytes = Buffer.from([112, 0xff, 0, 0xa0, 10]);
+    expect(plainFile(bytes).equals(bytes)).toBe(true);
+    expect(plainFile(Buffer.alloc(0)).length).toBe(0);
+  });
+});
