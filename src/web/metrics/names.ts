@@ -50,6 +50,7 @@ export const GAUGES: Readonly<Record<string, string>> = {
   mem_fragmentation_ratio: 'mem_fragmentation_ratio',
   mem_clients_normal: 'mem_clients_normal',
   mem_clients_slaves: 'mem_clients_slaves',
+  mem_overhead_db_hashtable_rehashing: 'mem_overhead_db_hashtable_rehashing_bytes',
   mem_not_counted_for_evict: 'mem_not_counted_for_eviction_bytes',
   mem_total_replication_buffers: 'mem_total_replication_buffers_bytes',
   compressed_keys: 'compressed_keys',

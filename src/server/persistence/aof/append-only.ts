@@ -54,7 +54,7 @@ export class AppendOnly implements AppendOnlyApi {
   }
 
   private unlockIfUnused(): void {
-    // A load goes on to open the AOF that it began with.
+    // After a load, the server opens the AOF that it has loaded, so the lock stays.
     if (!this.needsLock && !this.isOn && !this.parts.config.isLoading()) this.locks.unlockAof();
   }
 
