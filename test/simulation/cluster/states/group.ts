@@ -79,6 +79,7 @@ export class Group {
  * IDs.
  */
 export function speakAsRedis70(machine: Machine): void {
+  machine.speaksAsRedis = true;
   machine.translate = (sent): Packet => {
     const packet = machine.detached(sent);
     Object.assign(packet.header, { isRespd: false });

@@ -1,7 +1,8 @@
 /**
  * Liveness properties, which must hold after the faults end. The checks return what is still wrong.
  *
- *     C8   All nodes agree on slot owners, replicas' masters and the secret. Masters' epochs differ.
+ *     C8   All nodes agree on slot owners and replicas' masters, and the respd nodes on the secret.
+ *          Masters' epochs differ.
  *     C9   If most masters are alive, and each dead one has a replica with its data, the cluster
  *          is up everywhere.
  *     C10  Every pair of nodes has two links. Replicas replicate masters. No node is in
@@ -64,7 +65,8 @@ export function disorder(group: Group): string | undefined {
   return lackOfService(group);
 }
 
-function disagreement({ view }: Machine, other: Machine): [rule: string, what: string] | undefined {
+function disagreement(machine: Machine, other: Machine): [rule: string, what: string] | undefined {
+  const { view } = machine;
   const node = view.nodes.get(other.id);
   const truth = other.view.myself;
   if (node?.ip !== other.ip) return ['C8', 'lacks the address of'];
@@ -74,7 +76,8 @@ function disagreement({ view }: Machine, other: Machine): [rule: string, what: s
   if (node.master?.id !== truth.master?.id) return ['C8', 'is wrong about the master of'];
   if (!isSameMap(node.slots, truth.slots)) return ['C8', 'is wrong about the slots of'];
   if (node.epoch !== truth.epoch) return ['C8', 'is wrong about the epoch of'];
-  if (view.secret !== other.view.secret) return ['C8', 'has another secret than'];
+  const shareSecret = !machine.speaksAsRedis && !other.speaksAsRedis;
+  if (shareSecret && view.secret !== other.view.secret) return ['C8', 'has another secret than'];
   if (!node.isMaster || !view.myself.isMaster) return undefined;
   return node.configEpoch === view.myself.configEpoch ? ['C8', 'has the epoch of'] : undefined;
 }

@@ -60,6 +60,8 @@ export class Machine implements Target, ClusterOutputs, ServerFacts {
   /** Called with each new `state`. */
   onMade: () => void = () => {};
   undergoes: (fault: Fault) => void = () => {};
+  /** Whether it stands for a Redis node, which takes no part in respd's extensions. */
+  speaksAsRedis = false;
   /** Transforms outgoing packets. */
   translate: (packet: Packet) => Packet = (packet) => this.detached(packet);
   /** The address that it replicates from. */
