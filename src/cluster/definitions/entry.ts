@@ -21,7 +21,7 @@ export interface Entry {
   readonly version: number;
   /** '' for a tombstone. */
   readonly digest: string;
-  /** Missing unless a client has created the definition in a cluster. respd 0.3.0 sends none. */
+  /** Missing unless a client has created the definition in a cluster. respd before 0.5.0 sends none. */
   readonly identity?: Identity | undefined;
   /** The IDs of the shards for which a client has created it, if it expires. Empty for a newcomer's definition. */
   readonly shards?: readonly string[] | undefined;

@@ -13,7 +13,7 @@
  * change to a message needs a new version. The reply to LOGIN is the highest version that a node reads. A request
  * has the highest version that both nodes know, and its reply has the same.
  *
- * Version 0 is V8's serialization, which respd 0.3.0 speaks. It is used only with such a node.
+ * Version 0 is V8's serialization, which respd 0.3 and 0.4 speak. It is used only with such a node.
  */
 import { isFloat64Array, isUint8Array } from 'node:util/types';
 import { deserialize, serialize } from 'node:v8';

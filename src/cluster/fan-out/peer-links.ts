@@ -65,7 +65,7 @@ class PeerLink {
   /** Whether it has been idle. The other node may be closing it for that reason. */
   isReused = false;
   idleSinceMs = 0;
-  /** respd 0.3.0 replies to LOGIN without a version. */
+  /** respd before 0.5.0 replies to LOGIN without a version. */
   version = V8_VERSION;
 
   constructor(

@@ -59,7 +59,7 @@ interface Notes {
   readonly warnings: ReadonlySet<string>;
   /** The profile. Its name is part of the wire format. */
   readonly remark: RoundProfile | undefined;
-  /** `Request.hasChanges`. A 0.3.0 shard does not send it. */
+  /** `Request.hasChanges`. A shard before 0.5.0 does not send it. */
   readonly hasChanges?: boolean;
 }
 
@@ -123,7 +123,7 @@ export class Rounds<Own> {
     });
   }
 
-  /** Whether the command must use `askNearest`, which a 0.3.0 shard cannot answer. */
+  /** Whether the command must use `askNearest`, which a shard before 0.5.0 cannot answer. */
   get hasStaleNeighbours(): boolean {
     return this.neighbours !== undefined && this.hasChanges && !this.hasOldShard;
   }

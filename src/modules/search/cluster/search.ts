@@ -107,7 +107,7 @@ export class ShardedSearch implements ShardedCommand<ShardRequest> {
     if (direction !== undefined)
       return (a, b) =>
         sortOrder(a.sortKey, b.sortKey, direction) || compareOrder(a.key, b.key) * direction;
-    // A 0.3.0 shard sends no distances.
+    // A shard before 0.5.0 sends no distances.
     if (this.query.knn)
       return (a, b) =>
         (a.distance ?? Number.NaN) - (b.distance ?? Number.NaN) ||
