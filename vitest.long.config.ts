@@ -1,14 +1,14 @@
 /**
  * The long suite (`npm run test:long`): tests that take minutes, and some randomized tests of the default
- * suite with more iterations. Its projects are grouped by how they use the machine, so that `.ci/run` can
- * run them side by side. As in the default suite, most files share a worker process.
+ * suite with more iterations. Its projects are the parts of `.ci/full` with the same names. As in the
+ * default suite, most files share a worker process.
  */
 import { defineConfig } from 'vitest/config';
 import { builtSources } from './test/support/built-sources.js';
 import { skipReporter } from './test/support/skip-reporter.js';
 import { LONG, SETUP, THROUGHPUT_FLAGS } from './vitest.config.js';
 
-/** CPU-bound and independent of real time, so they can run at a low priority. */
+/** CPU-bound and independent of real time. */
 const DETERMINISTIC = [
   'test/simulation/*.long.ts',
   'test/differential/lua/language.test.ts',
@@ -55,8 +55,6 @@ const project = (name: string, include: string[], others: string[][], settings =
   },
 });
 
-const LOW_PRIORITY_TIMEOUT_MS = 2_400_000;
-
 export default defineConfig({
   test: {
     env: {
@@ -72,11 +70,7 @@ export default defineConfig({
     expect: { poll: { timeout: 50_000 } },
     maxWorkers: 2,
     projects: [
-      project('deterministic', DETERMINISTIC, [SPYING], {
-        isolate: true,
-        testTimeout: LOW_PRIORITY_TIMEOUT_MS,
-        hookTimeout: LOW_PRIORITY_TIMEOUT_MS,
-      }),
+      project('deterministic', DETERMINISTIC, [SPYING], { isolate: true }),
       project('interchange', INTERCHANGE, []),
       project('general', GENERAL, [DETERMINISTIC, INTERCHANGE, ISOLATED, SPYING]),
       project('general-isolated', ISOLATED, [], { isolate: true, execArgv: [] }),

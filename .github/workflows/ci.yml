@@ -2,8 +2,10 @@ name: CI
 
 on:
   push:
-    branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -11,9 +13,8 @@ permissions:
 jobs:
   linux:
     runs-on: ubuntu-latest
-    timeout-minutes: 50
-    # .ci/run installs Debian packages, and the tests compare respd with Debian 12's Redis.
-    # It also installs Node.js 24 and 26.
+    # The scripts time out each step themselves. They install Debian packages and other versions of
+    # Node.js, and the tests compare respd with Debian 12's Redis.
     container:
       image: node:20-bookworm
       # An init process reaps the daemons that tests start. The container tests create namespaces.
@@ -25,14 +26,19 @@ jobs:
           init-shell: none
       # One test clones the checkout, which belongs to another user than the container's root.
       - run: git config --global --add safe.directory '*'
-      - run: .ci/run
+      - name: Merge gate
+        if: github.event_name == 'push' || github.event_name == 'pull_request'
+        run: .ci/run
+      - name: Full run
+        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+        run: .ci/full
 
   smoke-test:
     strategy:
       fail-fast: false
       matrix:
         os: [macos-latest, windows-latest]
-        # As in .ci/run: the oldest, the container image's and the newest.
+        # As in .ci/step: the oldest, the container image's and the newest.
         node: [20, 24, 26]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 15

@@ -12,8 +12,7 @@ const BUS_OFFSET = 10_000;
 const RANGES = 4;
 const RANGE_SIZE = BUS_OFFSET / RANGES;
 
-/** Concurrent vitest runs number their workers alike, so `.ci/run` assigns the ranges of its extra runs. */
-const range = Number(process.env.TEST_PORT_RANGE ?? process.env.VITEST_POOL_ID ?? 0) % RANGES;
+const range = Number(process.env.VITEST_POOL_ID ?? 0) % RANGES;
 const start = FIRST_PORT + range * RANGE_SIZE;
 /** Starts at a different place in each process, so that concurrent vitest runs seldom meet. */
 let offset = (process.pid * 97) % RANGE_SIZE;
