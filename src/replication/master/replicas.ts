@@ -16,7 +16,7 @@ import { invariant } from '../../platform/invariant.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ClientApi } from '../../server/api/client.js';
-import { ClientFlag } from '../../server/api/client.js';
+import { ClientFlag, ClientGate } from '../../server/api/client.js';
 import { clientInfo } from '../../server/api/client-info.js';
 import type { Log } from '../../server/api/log.js';
 import {
@@ -181,6 +181,7 @@ export class Replicas implements ReplicasApi {
 
   private add(replica: Replica): void {
     replica.client.flags |= ClientFlag.Replica;
+    replica.client.gate |= ClientGate.Replica;
     if (this.parts.delaysPackets()) replica.client.transport.delayPackets();
     this.replicas.set(replica.client, replica);
   }

@@ -86,6 +86,8 @@ export const ClientGate = {
   Uncounted: 1 << 8,
   /** The client has ClientFlag.FollowsRedirect, and the server is a standalone replica. */
   Redirected: 1 << 9,
+  /** A replica's connection, which may not access the keyspace. */
+  Replica: 1 << 10,
 } as const;
 
 /** The ACL user that a client is authenticated as. */

@@ -233,7 +233,7 @@ export class CommandProcessor {
   private isOnlyQueued(client: Client, command: RegisteredCommand, args: Args): boolean {
     if (client.gate !== ClientGate.Multi || this.parts.gate.bits !== 0) return false;
     if (command.has(Trait.NeverQueued) || (command.bits & CommandBit.NoMulti) !== 0) return false;
-    return (client.flags & ClientFlag.Replica) === 0 && this.isServed(client, command, args);
+    return this.isServed(client, command, args);
   }
 
   private isServed(client: Client, command: RegisteredCommand, args: Args): boolean {

@@ -96,6 +96,17 @@ describe('a replica that sends PSYNC', () => {
     expect(info('connected_slaves')).toBe('0');
   });
 
+  test.each([
+    [['SET a 1']],
+    [['MULTI', 'SET a 1', 'EXEC']],
+    [["EVAL \"redis.call('SET','a',1)\" 0"]],
+  ])('cannot write once it is online: %j', async (requests) => {
+    const replica = await attach();
+    await rig.ask(replica, ...requests);
+    expect(replica.isEnded).toBe(true);
+    expect(await rig.ask(client, 'EXISTS a')).toBe(':0');
+  });
+
   test('has a bad offset or a keyspace command logged as a warning', async () => {
     const warnings: string[] = [];
     const log = { ...silentLog, warning: (text: string) => void warnings.push(text) };
