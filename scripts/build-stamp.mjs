@@ -1,5 +1,7 @@
-/** Records when the last successful build started, and tells from that whether the build is current. */
-import { existsSync, readdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+/** Records the inputs and outputs of the last successful build, and tells from them whether it is current. */
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 
 const INPUT_FOLDERS = ['src', 'scripts'];
 const INPUT_FILES = [
@@ -9,27 +11,57 @@ const INPUT_FILES = [
   'tsconfig.json',
   'tsconfig.build.json',
 ];
-/** Its mtime is the time at which the build started. */
+const OUTPUT_FOLDERS = ['build', 'dist'];
 const STAMP = 'build/.built';
 
-/** Whether build and dist are newer than all of their inputs. Paths are relative to the working directory. */
-export function isBuilt() {
-  if (!existsSync(STAMP) || !existsSync('dist/main.js')) return false;
-  const builtMs = statSync(STAMP).mtimeMs;
-  // Directories are included because their mtime changes when a file is added or removed.
-  const contents = INPUT_FOLDERS.flatMap((folder) =>
-    readdirSync(folder, { recursive: true }).map((name) => `${folder}/${name}`),
-  );
-  return [...INPUT_FOLDERS, ...contents, ...INPUT_FILES].every(
-    (path) => (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0) < builtMs,
+/**
+ * Whether no input has changed since the last build, and none of its outputs is missing.
+ * @param {string} root the project's folder
+ */
+export function isBuilt(root = '.') {
+  let stamp;
+  try {
+    stamp = JSON.parse(readFileSync(join(root, STAMP), 'utf8'));
+  } catch {
+    return false;
+  }
+  return (
+    stamp.inputs === digestOfInputs(root) &&
+    stamp.outputs.every((path) => existsSync(join(root, path)))
   );
 }
 
-/** Runs `build`, and stamps its result if it returns. */
-export function stamped(build) {
-  const began = new Date();
-  rmSync(STAMP, { force: true });
+/**
+ * Runs `build`, and stamps its result if it returns.
+ * @param {() => void} build
+ * @param {string} root the project's folder
+ */
+export function stamped(build, root = '.') {
+  const inputs = digestOfInputs(root);
+  rmSync(join(root, STAMP), { force: true });
   build();
-  writeFileSync(STAMP, '');
-  utimesSync(STAMP, began, began);
+  const outputs = contentsOf(root, OUTPUT_FOLDERS);
+  writeFileSync(join(root, STAMP), JSON.stringify({ inputs, outputs }));
+}
+
+/**
+ * Covers the name, size and mtime of each input, and the Node.js version, because dist holds a V8 code cache.
+ * @param {string} root
+ */
+function digestOfInputs(root) {
+  const hash = createHash('sha256').update(process.version);
+  for (const path of [...contentsOf(root, INPUT_FOLDERS), ...INPUT_FILES]) {
+    const stats = statSync(join(root, path), { throwIfNoEntry: false });
+    if (stats?.isFile()) hash.update(`\n${path} ${stats.size} ${stats.mtimeMs}`);
+  }
+  return hash.digest('hex');
+}
+
+/** @param {string} root @param {string[]} folders */
+function contentsOf(root, folders) {
+  return folders
+    .flatMap((folder) =>
+      readdirSync(join(root, folder), { recursive: true }).map((name) => join(folder, name)),
+    )
+    .sort();
 }

@@ -1,6 +1,6 @@
 /**
- * Builds dist, one process for each step. With `--if-changed` it does nothing if dist is newer than all of
- * its inputs.
+ * Builds dist, one process for each step. With `--if-changed` it does nothing if dist is complete and no
+ * input has changed.
  *
  * npm runs that form before `npm start`, the tests and the benchmarks, and as `prepare`: after
  * `npm install` in a clone, and when another project installs respd from git. So this file imports no
