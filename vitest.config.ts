@@ -9,7 +9,6 @@ import { skipReporter } from './test/support/skip-reporter.js';
 
 const ALONE = [
   'test/memory/freed-memory.test.ts',
-  'test/datastructs/memory/release.test.ts',
   'test/scripting/lua/lib/cmsgpack.test.ts',
   'test/scripting/lua/running.test.ts',
   'test/scripting/lua/table.test.ts',
@@ -21,7 +20,7 @@ const ALONE = [
 export const LONG = [
   'test/interchange/**/*.test.ts',
   'test/cluster/interchange/*.test.ts',
-  'test/crash/{damage,disk-full,kill,resource-exhaustion,snapshot-worker}.test.ts',
+  'test/crash/{damage,disk-full,resource-exhaustion,snapshot-worker}.test.ts',
   'test/differential/scripting.test.ts',
   'test/docs/operations.test.ts',
   'test/resp/{many-arguments,request-reader}.test.ts',

@@ -24,6 +24,7 @@ const INTERCHANGE = [
 const GENERAL = [
   'test/**/*.long.ts',
   ...LONG,
+  'test/crash/kill.test.ts',
   'test/differential/differential.test.ts',
   'test/differential/propagation.test.ts',
   'test/tools/check-aof.test.ts',
@@ -58,6 +59,7 @@ const project = (name: string, include: string[], others: string[][], settings =
 export default defineConfig({
   test: {
     env: {
+      CRASH_KILLS: '40',
       DIFF_COUNT: '500000',
       LUA_PROGRAMS: '20000',
       PROP_COUNT: '10000',

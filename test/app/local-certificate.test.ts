@@ -1,5 +1,4 @@
 /** The certificate of `--tls` and `tls: true`, as OpenSSL reads it. */
-import { spawnSync } from 'node:child_process';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
@@ -10,6 +9,7 @@ import { localCertificate } from '../../src/app/local-certificate.js';
 import { issueAuthority } from '../../src/app/x509.js';
 import { programInPath } from '../support/programs.js';
 import { lacks } from '../support/requirements.js';
+import { spawnSync } from '../support/run-sync.js';
 
 let folder: string;
 beforeEach(() => {

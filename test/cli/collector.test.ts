@@ -1,9 +1,9 @@
-import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { COLLECTOR_FLAGS } from '../../src/cli/collector.js';
 import { INLINING_FLAG } from '../../src/cli/compiler.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
+import { execFileSync } from '../support/run-sync.js';
 import { ServerProcess } from '../support/server-process.js';
 
 const opened = new Opened();

@@ -2,13 +2,14 @@
  * Invoked under the name of a Redis program, respd acts as that program. Helm charts and scripts
  * rely on this.
  */
-import { execFile, execFileSync, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
+import { execFileSync, spawnSync } from '../support/run-sync.js';
 
 const opened = new Opened();
 

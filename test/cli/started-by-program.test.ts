@@ -1,5 +1,4 @@
 /** The options for a program that starts a server: free ports, the addresses file, and ending with it. */
-import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
@@ -7,6 +6,7 @@ import { retryFreePort } from '../../src/server/network/listeners.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
 import { ask, text } from '../support/resp-client.js';
+import { spawnSync } from '../support/run-sync.js';
 import { ServerProcess } from '../support/server-process.js';
 
 const opened = new Opened();

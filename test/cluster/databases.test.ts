@@ -1,8 +1,10 @@
 /** `cluster-databases`. With two masters, the first owns `bar` (slot 5061). */
+
 import { expect, test } from 'vitest';
 import { createCluster } from '../../src/index.js';
 import { Opened } from '../support/opened.js';
 import { run } from '../support/resp-client.js';
+import { until } from '../support/wait.js';
 import { Nodes } from './nodes.js';
 
 const opened = new Opened();
@@ -47,7 +49,7 @@ test('an atomic migration moves the keys and concurrent writes of every database
   await run(a.client, 'SET bar zero', 'SELECT 2', 'SET bar two', 'SELECT 3');
   await a.ask(`CLUSTER MIGRATESLOTS SLOTSRANGE 5061 5061 NODE ${b.id}`);
   let count = 0;
-  while ((await a.ask('INCR bar')).startsWith(':')) count++;
+  await until(async () => !(await a.ask('INCR bar')).startsWith(':'), { step: () => count++ });
   await nodes.until(a, 'INFO keyspace', /^# Keyspace\s*$/);
   expect(await b.ask('GET bar')).toBe('"zero"');
   expect(await run(b.client, 'SELECT 2', 'GET bar')).toBe('"two"');
@@ -68,7 +70,7 @@ test('a node with too few databases fails as a migration target and diverges as 
 });
 
 test('openSlot of createCluster moves the keys of every database', async () => {
-  await using cluster = await createCluster({ masters: 2, replicas: 0, ...FOUR });
+  await using cluster = await createCluster({ masters: 2, replicas: 0, clock: 'manual', ...FOUR });
   await run(await opened.client(cluster.masterOf('bar').server), 'SELECT 1', 'SET bar 1');
   await (await cluster.openSlot('bar')).finish();
   const target = await opened.client(cluster.masterOf('bar').server);

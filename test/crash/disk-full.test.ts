@@ -4,7 +4,6 @@
  * A file size limit (ulimit -f, which the worker inherits) simulates the full disk. The unwritable
  * directory is /sys, where not even root can create files.
  */
-import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { Opened } from '../support/opened.js';
@@ -12,6 +11,7 @@ import { programInPath } from '../support/programs.js';
 import { lacks } from '../support/requirements.js';
 import type { RespClient } from '../support/resp-client.js';
 import { ask } from '../support/resp-client.js';
+import { execFileSync } from '../support/run-sync.js';
 import { ServerProcess } from '../support/server-process.js';
 
 /** In units of 512 bytes; a soft limit, which can be lifted. */

@@ -18,7 +18,7 @@ import { ask, showReply } from '../support/resp-client.js';
 import { seeded } from '../support/seeded.js';
 import { ServerProcess } from '../support/server-process.js';
 
-const KILLS = Number(process.env.CRASH_KILLS ?? 10);
+const KILLS = Number(process.env.CRASH_KILLS ?? 8);
 const SEED = Number(process.env.CRASH_SEED ?? 1);
 const WRITERS = 4;
 /** Commands in flight per writer. */
@@ -173,44 +173,50 @@ function ignoreBroken(error: Error): void {
 const dir = mkdtempSync(join(tmpdir(), 'respd-kill-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-it('every acknowledged write survives SIGKILL', async () => {
-  const random = seeded(SEED);
-  const counted = new Countdown();
-  const writers = Array.from({ length: WRITERS }, (_, id) => new Writer(id, () => counted.tick()));
-  for (let kill = 0; kill <= KILLS; kill++) {
-    const policy = kill % 3 === 2 ? 'everysec' : 'always';
-    const preamble = kill % 5 === 4 ? 'no' : 'yes';
-    const server = ServerProcess.respd(
-      dir,
-      ...['--appendonly', 'yes', '--appendfsync', policy, '--save', ''],
-      ...['--aof-use-rdb-preamble', preamble],
+it(
+  'every acknowledged write survives SIGKILL',
+  async () => {
+    const random = seeded(SEED);
+    const counted = new Countdown();
+    const writers = Array.from(
+      { length: WRITERS },
+      (_, id) => new Writer(id, () => counted.tick()),
     );
-    await server.ready();
-    const control = await server.connect();
-    for (const writer of writers) await writer.verify(control);
-    if (kill === KILLS) {
+    for (let kill = 0; kill <= KILLS; kill++) {
+      const policy = kill % 3 === 2 ? 'everysec' : 'always';
+      const preamble = kill % 5 === 4 ? 'no' : 'yes';
+      const server = ServerProcess.respd(
+        dir,
+        ...['--appendonly', 'yes', '--appendfsync', policy, '--save', ''],
+        ...['--aof-use-rdb-preamble', preamble],
+      );
+      await server.ready();
+      const control = await server.connect();
+      for (const writer of writers) await writer.verify(control);
+      if (kill === KILLS) {
+        await server.kill();
+        break;
+      }
+      if (kill === 0) await control.pipeline(filler());
+      const clients = await Promise.all(writers.map(() => server.connect()));
+      const enough = counted.start(random(ACKNOWLEDGED_MAX));
+      const writing = writers.map((writer, i) => writer.write(clients[i]!));
+      const job = ['', 'BGREWRITEAOF', 'BGSAVE', 'BGREWRITEAOF'][kill % 4]!;
+      if (job !== '') await ask(control, job);
+      await enough;
+      // Half of the jobs are allowed to finish, so that kills also land around the file renames.
+      if (job !== '' && kill % 8 >= 4) await server.logs(JOB_ENDS);
+      await sleep(random(LATEST_KILL_MS));
+      const workers = childrenOf(server.pid);
       await server.kill();
-      break;
+      await Promise.all(writing);
+      await Promise.all(workers.map(isGone));
     }
-    if (kill === 0) await control.pipeline(filler());
-    const clients = await Promise.all(writers.map(() => server.connect()));
-    const enough = counted.start(random(ACKNOWLEDGED_MAX));
-    const writing = writers.map((writer, i) => writer.write(clients[i]!));
-    const job = ['', 'BGREWRITEAOF', 'BGSAVE', 'BGREWRITEAOF'][kill % 4]!;
-    if (job !== '') await ask(control, job);
-    await enough;
-    // Half of the jobs are allowed to finish, so that kills also land around the file renames.
-    if (job !== '' && kill % 8 >= 4) await server.logs(JOB_ENDS);
-    await sleep(random(LATEST_KILL_MS));
-    const workers = childrenOf(server.pid);
-    await server.kill();
-    await Promise.all(writing);
-    await Promise.all(workers.map(isGone));
-  }
-  const written = writers.reduce((sum, { acknowledged }) => sum + acknowledged.n, 0);
-  console.log(`${KILLS} kills, ${written} commands acknowledged and found`);
-  expect(written).toBeGreaterThan(KILLS * WRITERS);
-}, 1_200_000);
+    const written = writers.reduce((sum, { acknowledged }) => sum + acknowledged.n, 0);
+    expect(written).toBeGreaterThan(KILLS * WRITERS);
+  },
+  KILLS * 15_000,
+);
 
 /** Resolves when an orphaned worker has exited. */
 async function isGone(pid: number): Promise<void> {

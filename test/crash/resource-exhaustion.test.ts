@@ -4,7 +4,6 @@
  * A file size limit simulates a full disk, and an open file limit exhausts descriptors. prlimit
  * sets both on a running process without privileges.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
@@ -16,6 +15,7 @@ import { freePort } from '../support/ports.js';
 import { programInPath } from '../support/programs.js';
 import { lacks } from '../support/requirements.js';
 import { ask, type RespClient, text } from '../support/resp-client.js';
+import { execFileSync, spawnSync } from '../support/run-sync.js';
 import { ServerProcess } from '../support/server-process.js';
 import { IO_THREADS } from '../support/threads.js';
 

@@ -2,13 +2,13 @@
  * Snapshot worker processes: what happens to the save, the server and the directory when the worker
  * or the server is killed. A small server spawns the worker directly, a large one through a shell.
  */
-import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { childrenOf, stateOf } from '../support/children.js';
 import { ask, type RespClient } from '../support/resp-client.js';
+import { execFileSync } from '../support/run-sync.js';
 import { ServerProcess } from '../support/server-process.js';
 
 const STARTED = /Background saving started by pid (\d+)/g;

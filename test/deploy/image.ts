@@ -3,7 +3,7 @@
  * Dockerfile, and commands run in Linux namespaces. The checkout is mounted inside a temporary folder,
  * so that an unprivileged user can read it.
  */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -13,6 +13,7 @@ import { childrenOf } from '../support/children.js';
 import { distFile } from '../support/dist.js';
 import type { Opened } from '../support/opened.js';
 import type { Requirement } from '../support/requirements.js';
+import { spawnSync } from '../support/run-sync.js';
 
 const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
 const DOCKERFILE = readFileSync(join(CHECKOUT, 'Dockerfile'), 'utf8');

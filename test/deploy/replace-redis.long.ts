@@ -2,7 +2,6 @@
  * Runs respd as deploy/respd.service and its drop-in describe, in place of Debian's Redis. The test
  * applies the unit's user, umask, working directory and read-only file system in a mount namespace.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -10,6 +9,7 @@ import { Opened } from '../support/opened.js';
 import { findRedisServer, redisRequirement } from '../support/real-redis.js';
 import { lacks } from '../support/requirements.js';
 import { text } from '../support/resp-client.js';
+import { execFileSync, spawnSync } from '../support/run-sync.js';
 import { connectTo } from '../support/server-process.js';
 import { deployFile, Image, ROOT_NAMESPACES } from './image.js';
 

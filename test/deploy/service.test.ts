@@ -1,5 +1,5 @@
 /** Runs respd as a systemd service and as PID 1 of a container, using the files in deploy/. */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,6 +12,7 @@ import { Opened } from '../support/opened.js';
 import { programInPath } from '../support/programs.js';
 import { lacks, type Requirement } from '../support/requirements.js';
 import { showReply } from '../support/resp-client.js';
+import { spawnSync } from '../support/run-sync.js';
 import { connectTo } from '../support/server-process.js';
 
 const DEPLOY = fileURLToPath(new URL('../../deploy/', import.meta.url));

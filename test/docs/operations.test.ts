@@ -1,5 +1,4 @@
 /** Runs the commands of docs/operations.md as they stand there, on folders and a service of the test's own. */
-import { execFileSync } from 'node:child_process';
 import {
   appendFileSync,
   existsSync,
@@ -15,6 +14,7 @@ import { Opened } from '../support/opened.js';
 import { describeWithProgram, findProgram } from '../support/programs.js';
 import { findRedisServer, redisRequirement } from '../support/real-redis.js';
 import { lacks } from '../support/requirements.js';
+import { execFileSync } from '../support/run-sync.js';
 
 const PAGE = readFileSync(new URL('../../docs/operations.md', import.meta.url), 'utf8');
 const BLOCK = /<!-- commands: (.*?) -->\n```sh\n([\s\S]*?)```/g;

@@ -5,7 +5,6 @@
  * Before 7.2, Redis formats scores differently in DEBUG DIGEST. With such a version only the first
  * server's digests, before and after, are compared.
  */
-import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -13,6 +12,7 @@ import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
 import { describeWithRedis, findRedisTool, redisVersion } from '../support/real-redis.js';
 import { ask, type RespClient } from '../support/resp-client.js';
+import { execFileSync } from '../support/run-sync.js';
 import { ServerProcess } from '../support/server-process.js';
 import { everything } from './data.js';
 

@@ -2,7 +2,6 @@
  * Exchanges RDB files and DUMP payloads between respd and redis-server in both directions, and
  * compares the loaded data.
  */
-import { execFileSync } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,6 +22,7 @@ import {
 } from '../support/real-redis.js';
 import type { Arg, RespClient } from '../support/resp-client.js';
 import { showReply } from '../support/resp-client.js';
+import { execFileSync } from '../support/run-sync.js';
 import { everything } from './data.js';
 
 const DEBUG = ['--enable-debug-command', 'yes'];

@@ -53,7 +53,7 @@ describe('a server', () => {
     const idle = await opened.client(server);
     await idle.send('PING');
     const job = opened.redis(server).blpop('jobs', 86_400);
-    await server.waitFor({ blocked: 1 });
+    await server.waitFor({ blocked: 1, timeoutMs: 50_000 });
     server.advance(DAY - 1);
     expect([stat(server, 'blocked_clients'), stat(server, 'connected_clients')]).toEqual([1, 2]);
     expect(server.call('FT._LIST')).toEqual([]);

@@ -127,8 +127,10 @@ describe('a cluster', () => {
 test.each(['manual', 'real'] as const)(
   'Sentinels fail over a master with the %s clock',
   async (clock) => {
+    // In real time, a stall of this process must not look like a failure of the master.
+    const patience = clock === 'real' ? { 'down-after-milliseconds': 60_000 } : {};
     const all = opened.keep(
-      await createSentinels({ clock, data: { k: 1 }, requirepass: 'secret' }),
+      await createSentinels({ clock, data: { k: 1 }, requirepass: 'secret', ...patience }),
     );
     const redis = keep(new Redis({ sentinels: all.addresses, name: all.name, password: 'secret' }));
     const first = all.master;

@@ -89,7 +89,7 @@ test("restore() brings back a snapshot's keys, TTLs and functions, and triggers 
 test('call() wakes blocked clients, and rejects commands that need a connection', async () => {
   const server = await opened.server({ clock: 'manual' });
   const popped = [1, 2].map(() => opened.redis(server).blpop('jobs', 5));
-  await server.waitFor({ blocked: 2, connected: 2 });
+  await server.waitFor({ blocked: 2, connected: 2, timeoutMs: 50_000 });
   server.call('RPUSH', 'jobs', 'a');
   expect(await Promise.race(popped)).toEqual(['jobs', 'a']);
   server.advance(6000);
@@ -119,7 +119,7 @@ test('fail() and hang() inject faults, and record() logs each command once', asy
   ]);
   const fault = server.hang({ command: 'incr' });
   const late = redis.incr('n');
-  await server.waitFor({ blocked: 1 });
+  await server.waitFor({ blocked: 1, timeoutMs: 50_000 });
   const other = opened.redis(server);
   await other.client('UNPAUSE');
   expect(await other.incr('n')).toBe(2);

@@ -174,7 +174,8 @@ describe('MIGRATE', () => {
     const failure = async (where: string) => ask(source, `MIGRATE ${where} k 0 500`);
     expect(await failure(`127.0.0.1 ${unused.port}`)).toBe(IO_ERROR.write);
     expect(await failure('127.0.0.1 99999')).toBe(IO_ERROR.connect);
-    expect(await failure('no.such.host.invalid 6379')).toBe(IO_ERROR.connect);
+    // The lookup of so long a name fails without a DNS query.
+    expect(await failure(`${'x'.repeat(300)} 6379`)).toBe(IO_ERROR.connect);
     expect(await ask(source, 'APPEND k w')).toBe(':2');
   });
 

@@ -1,9 +1,9 @@
 /** createServer's own options, and their validation. */
-import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 import { ConfigError, createServer } from '../../src/index.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
+import { execFileSync } from '../support/run-sync.js';
 
 const opened = new Opened();
 

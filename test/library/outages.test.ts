@@ -153,12 +153,12 @@ test('pause() holds requests, faults and timeouts until resume()', async () => {
   const popped = opened.redis(server).blpop('jobs', 1);
   const redis = opened.redis(server);
   await redis.ping();
-  await server.waitFor({ blocked: 1 });
+  await server.waitFor({ blocked: 1, timeoutMs: 50_000 });
   server.fail({ command: 'get' });
   await server.pause();
   server.advance(2000);
   const replies = [popped, redis.get('k').catch(String), opened.redis(server).incr('n')];
-  await server.waitFor({ blocked: 3 });
+  await server.waitFor({ blocked: 3, timeoutMs: 50_000 });
   expect([await isPending(Promise.race(replies)), server.keys()]).toEqual([true, []]);
   await server.resume();
   expect(await Promise.all(replies)).toEqual([null, 'ReplyError: ERR failed on purpose', 1]);
@@ -192,7 +192,7 @@ test('dropConnections() closes every client, and the server keeps serving', asyn
   const [blocked, subscriber] = [opened.redis(server), opened.redis(server)];
   const popped = blocked.blpop('jobs', 0).catch(String);
   await subscriber.subscribe('news');
-  await server.waitFor({ blocked: 1 });
+  await server.waitFor({ blocked: 1, timeoutMs: 50_000 });
   await Promise.all([once(subscriber, 'end'), server.dropConnections()]);
   expect(await popped).toContain('Connection is closed');
   expect(await opened.redis(server).get('k')).toBe('1');
@@ -211,7 +211,7 @@ describe('delay()', () => {
       redis.get('big'),
     ];
     await first;
-    await server.waitFor({ blocked: 1 });
+    await server.waitFor({ blocked: 1, timeoutMs: 50_000 });
     await expect.poll(() => server.call('GET', 'n'), { interval: 2 }).toBe('2');
     server.advance(99);
     expect(await isPending(Promise.race(later))).toBe(true);
@@ -224,7 +224,7 @@ describe('delay()', () => {
     const server = await opened.server({ clock: 'manual' });
     const fault = server.delay({ ms: 100 });
     const popped = opened.redis(server).blpop('jobs', 0);
-    await server.waitFor({ blocked: 1 });
+    await server.waitFor({ blocked: 1, timeoutMs: 50_000 });
     server.advance(500);
     server.call('RPUSH', 'jobs', 'a');
     expect(await isPending(popped)).toBe(true);
@@ -267,7 +267,7 @@ describe('a fault with a key pattern', () => {
       opened.redis(server).eval(script, 1, 'n'),
       opened.redis(server).eval(script, 0),
     ];
-    await server.waitFor({ blocked: 2 });
+    await server.waitFor({ blocked: 2, timeoutMs: 50_000 });
     expect([await isPending(Promise.race(replies)), server.call('GET', 'n')]).toEqual([true, '2']);
     fault.end();
     expect(await Promise.all(replies)).toEqual([4, 2]);
@@ -275,7 +275,7 @@ describe('a fault with a key pattern', () => {
     server.delay({ ms: 50, command: 'incr', key: 'n', times: 2 });
     for (const expected of [6, 8]) {
       const reply = opened.redis(server).eval(script, 0);
-      await server.waitFor({ blocked: 1 });
+      await server.waitFor({ blocked: 1, timeoutMs: 50_000 });
       server.advance(50);
       expect(await reply).toBe(expected);
     }

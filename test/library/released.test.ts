@@ -1,5 +1,4 @@
 /** Everything that programs written for an earlier release could use still exists. */
-import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -7,6 +6,7 @@ import * as library from '../../src/index.js';
 import { findDirective } from '../../src/server/config/directives/index.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
+import { spawnSync } from '../support/run-sync.js';
 import { RELEASED } from './released.js';
 
 const opened = new Opened();

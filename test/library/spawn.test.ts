@@ -1,9 +1,9 @@
 /** Servers and deployments in threads of their own. */
-import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { spawnCluster, spawnSentinels, spawnServer } from '../../src/index.js';
 import { Opened } from '../support/opened.js';
+import { execFileSync } from '../support/run-sync.js';
 
 const opened = new Opened();
 

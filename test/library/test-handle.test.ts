@@ -96,7 +96,7 @@ describe('the handle', () => {
     await server.restore(snapshot);
 
     const fault = await server.hang({ command: '*', times: Infinity });
-    const blocked = server.waitFor({ blocked: 1 });
+    const blocked = server.waitFor({ blocked: 1, timeoutMs: 50_000 });
     expect(await server.keys()).toEqual(['a']);
     const reply = redis.get('a');
     await blocked;
@@ -121,7 +121,7 @@ describe('the handle', () => {
     await setup();
     await server.hang();
     const reply = opened.redis(server).set('late', 1);
-    await server.waitFor({ blocked: 1 });
+    await server.waitFor({ blocked: 1, timeoutMs: 50_000 });
     await server.reset();
     await reply;
     expect(await server.keys()).toEqual([]);

@@ -1,5 +1,5 @@
 /** TLS as clients see it: node:tls, ioredis, redis-cli. */
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { copyFileSync, readFileSync } from 'node:fs';
 import { connect as connectTcp, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
@@ -12,6 +12,7 @@ import { Opened } from '../support/opened.js';
 import { freePort } from '../support/ports.js';
 import { lacks, type Requirement } from '../support/requirements.js';
 import { RespClient, showReply } from '../support/resp-client.js';
+import { spawnSync } from '../support/run-sync.js';
 
 const MIB = 1024 * 1024;
 const RELOAD_FAILED = 'Unable to update TLS configuration. Check server logs.';

@@ -64,7 +64,7 @@ test.each(FAMILIES)('commands on %s retain no flushed memory', async (family) =>
     call(['FLUSHALL']);
     await expect.poll(() => taken.length).toBeGreaterThan(0);
     // V8's compiler may hold an object while it works.
-    await expect.poll(() => survivorsOf(taken), { timeout: 5000 }).toBe(0);
+    await expect.poll(() => survivorsOf(taken)).toBe(0);
     taken.length = 0;
   }
   expect(answered).toBeGreaterThan(0);

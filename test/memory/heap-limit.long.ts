@@ -1,5 +1,4 @@
 /** Servers near V8's heap limit: scripts, loads, replicas and hosts of the library. None may abort. */
-import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
@@ -9,6 +8,7 @@ import { v8Heap } from '../../src/platform/v8-heap.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
 import { ask, run, text } from '../support/resp-client.js';
+import { execFileSync } from '../support/run-sync.js';
 import { ServerProcess } from '../support/server-process.js';
 import { HEAP_LOADS } from './heap-loads.js';
 import { addAll, addUntilRefused, info, REFUSAL, REMEDY, withHeap } from './small-heap.js';

@@ -1,17 +1,19 @@
 /** An empty folder, into which the package is installed as it is packed for the registry. */
-import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll } from 'vitest';
 import { RESPD_VERSION } from '../../src/platform/version.js';
+import { execFileSync } from '../support/run-sync.js';
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 export const folder = mkdtempSync(join(tmpdir(), 'respd-package-'));
 export const TARBALL = join(folder, `respd-${RESPD_VERSION}.tgz`);
 /** An argument for `env` that keeps a command's processes away from port 6379. */
 export const PORT_GUARD = `NODE_OPTIONS=--require=${JSON.stringify(join(ROOT, 'test/package/port-guard.cjs'))}`;
+/** Pins the dependencies of the installed packages. Move it forward when you upgrade one, or one of respd's. */
+const PUBLISHED_BEFORE = '2026-12-29';
 
 export function run(program: string, ...args: string[]): string {
   return execFileSync(program, args, {
@@ -20,6 +22,7 @@ export function run(program: string, ...args: string[]): string {
     timeout: 300_000,
     env: {
       ...process.env,
+      npm_config_before: PUBLISHED_BEFORE,
       DENO_NO_UPDATE_CHECK: '1',
       DO_NOT_TRACK: '1',
       REDISMS_DISABLE_POSTINSTALL: '1',
@@ -40,9 +43,9 @@ beforeAll(() => {
     'npm',
     'install',
     TARBALL,
-    'ioredis',
-    'ioredis-mock@8',
-    '@upstash/redis',
+    'ioredis@6.2.0',
+    'ioredis-mock@8.11.1',
+    '@upstash/redis@1.41.1',
     'redis@6.4.0',
     'bullmq@6.9.0',
     'vite@8.4.6',
@@ -52,13 +55,13 @@ beforeAll(() => {
     'next@16.5.3',
     'react@19.3.1',
     'react-dom@19.3.1',
-    'jest',
-    'jest-environment-jsdom@30',
-    'happy-dom@21',
-    'vitest',
+    'jest@30.5.2',
+    'jest-environment-jsdom@30.5.2',
+    'happy-dom@21.0.3',
+    'vitest@5.1.2',
     'mocha@12.0.3',
     'redis-memory-server@0.17.1',
-    'typescript@5.9',
+    'typescript@5.9.3',
   );
 });
 

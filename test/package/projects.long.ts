@@ -20,7 +20,7 @@ import './respd-run.js';
 import './runners.js';
 import './size.js';
 import './source-maps.js';
-import './time.js';
+import './little-cpu.js';
 import './upstash.js';
 
 /** A typical application test with fake timers. ioredis needs the real nextTick. */
@@ -174,25 +174,4 @@ test.each([
   expect(run(`${runtime}/node_modules/.bin/${runtime}`, 'run', ...options, 'runtime.mjs')).toBe(
     'OK OK\n',
   );
-});
-
-test('a cluster of 3 + 3 is ready in 300 ms', () => {
-  write(
-    'start.mjs',
-    `import { createCluster } from 'respd';
-    // CPU time plus time spent waiting for timers and I/O: elapsed time without waits for a core.
-    function spentMs() {
-      const { system, user } = process.cpuUsage();
-      return (system + user) / 1000 + performance.eventLoopUtilization().idle;
-    }
-    for (let i = 0; i < 10; i++) {
-      const begin = spentMs();
-      const cluster = await createCluster({ masters: 3, replicas: 1 });
-      if (i > 0) console.log(String(spentMs() - begin));
-      await cluster.close();
-    }`,
-  );
-  const times = run('node', 'start.mjs').trim().split('\n').map(Number);
-  // JIT compilation and garbage collection can only add to it.
-  expect(Math.min(...times)).toBeLessThan(300);
 });

@@ -1,11 +1,12 @@
 /** `respd run` from the packed package: statuses, signals, and shared directories. manual.ts runs its recipes. */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { isPortFree } from '../support/ports.js';
+import { spawnSync } from '../support/run-sync.js';
 import { folder, run, write } from './project.js';
 
 const RESPD = join(folder, 'node_modules/.bin/respd');

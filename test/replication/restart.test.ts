@@ -1,6 +1,7 @@
 /**
  * Partial resync after a restart: the RDB file and the AOF record the replication ID and offset.
  */
+
 import { appendFileSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,6 +9,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { encodeRequest } from '../../src/resp/encode-request.js';
 import type { DirectiveOptions } from '../../src/server/config/directives/index.js';
 import { FakeMaster, ID, START } from '../support/fake-master.js';
+import { until } from '../support/wait.js';
 import { WaitingRig } from '../support/waiting-rig.js';
 
 let dir: string;
@@ -102,7 +104,9 @@ test('the AOF records the replication offset, even after a rewrite', async () =>
   master.send('SET b 1', 'PING');
   await rig.settle();
   await rig.ask(rig.connect(), 'BGREWRITEAOF');
-  while (rig.info('persistence', 'aof_rewrite_in_progress') !== '0') await rig.advance(100);
+  await until(() => rig.info('persistence', 'aof_rewrite_in_progress') === '0', {
+    step: () => rig.advance(100),
+  });
   await rig.close();
   await start(LOGGED);
   const { history } = rig.server.replication;

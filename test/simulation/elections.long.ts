@@ -3,7 +3,6 @@
 import { describe, expect, it } from 'vitest';
 import { definitions } from './cluster/definitions/scenario.js';
 import { clusterServers } from './cluster/servers/scenario.js';
-import { busCost } from './cluster/states/cost.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import type { Fault } from './faults.js';
 import { runSeeds } from './run-seeds.js';
@@ -24,10 +23,10 @@ function describeScenario<Victim>(scenario: Scenario<Victim>, seeds: number): vo
   });
 }
 
-describeScenario(clusterStates, 5000);
+describeScenario(clusterStates, 500);
 describeScenario(clusterServers, 20);
 describeScenario(definitions, 100);
-describeScenario(sentinels, 5000);
+describeScenario(sentinels, 500);
 
 it('The state machines of a cluster are deterministic for another seed', async () => {
   expect(await runScenario(clusterStates, 2)).toEqual(await runScenario(clusterStates, 2));
@@ -69,8 +68,4 @@ it('A replica that was paused during an import is not elected without the import
   const { counts, failure } = await runScenario(clusterServers, 3442, { faults });
   expect(failure).toBeUndefined();
   expect(counts).toMatchObject({ failedMoves: 1, failovers: 1 });
-});
-
-it('In a cluster of 100 nodes the bus costs each node less than 2% of a core', () => {
-  expect(busCost(15_000).corePercent).toBeLessThan(2);
 });

@@ -3,7 +3,7 @@
  * Tests state which versions they can be compared with, and are skipped with any other.
  * REDIS_SERVER names the program; otherwise `redis-server` is looked up in PATH.
  */
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -14,6 +14,7 @@ import { freePort } from './ports.js';
 import { findProgram } from './programs.js';
 import { lacks, type Requirement } from './requirements.js';
 import { RespClient } from './resp-client.js';
+import { execFileSync } from './run-sync.js';
 
 const START_TIMEOUT_MS = 10_000;
 const STOP_TIMEOUT_MS = 10_000;
@@ -70,7 +71,7 @@ export function redisVersion(): string | undefined {
 }
 
 /**
- * Starts redis-server and waits until it answers PING (a -NOAUTH or -LOADING answer counts: it is
+ * Starts redis-server and waits until it answers (a -NOAUTH or -LOADING answer counts: it is
  * up). Snapshots are off; later `args` win over the defaults.
  */
 export async function startRealRedis(args: readonly string[] = []): Promise<RealRedis> {
@@ -135,13 +136,14 @@ async function whyNotUp(redis: RealRedis): Promise<string | undefined> {
     if (redis.pid === -1) return 'could not be run';
     if (redis.process.exitCode !== null) return `ended with code ${redis.process.exitCode}`;
     if (redis.process.signalCode !== null) return `was ended by ${redis.process.signalCode}`;
-    if (await answersPing(redis.port)) return undefined;
+    if (await answers(redis)) return undefined;
     await sleep(POLL_MS);
   }
-  return `did not answer PING within ${START_TIMEOUT_MS} ms`;
+  return `did not answer within ${START_TIMEOUT_MS} ms`;
 }
 
-async function answersPing(port: number): Promise<boolean> {
+/** False also if another server has taken the port, as far as its reply shows that. */
+async function answers({ pid, port }: RealRedis): Promise<boolean> {
   let client: RespClient;
   try {
     client = await RespClient.connect(port);
@@ -149,8 +151,8 @@ async function answersPing(port: number): Promise<boolean> {
     return false;
   }
   try {
-    await client.send('PING');
-    return true;
+    const reply = await client.send('INFO', 'server');
+    return reply.kind !== 'bulk' || reply.bytes.includes(`process_id:${pid}\r\n`);
   } catch {
     return false;
   } finally {

@@ -3,7 +3,6 @@
  * corrupt files.
  * CHECK_AOF_RUNS sets how many random files are compared (the long suite: 150).
  */
-import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,6 +13,7 @@ import { Args } from '../../src/resp/args.js';
 import { type CheckResult, checkAof } from '../support/check-tools.js';
 import { findRedisTool, redisRequirement } from '../support/real-redis.js';
 import { lacks } from '../support/requirements.js';
+import { execFileSync, spawnSync } from '../support/run-sync.js';
 
 const PROGRAM = fileURLToPath(new URL('../../dist/check-aof.js', import.meta.url));
 const REAL = findRedisTool('redis-check-aof');

@@ -3,7 +3,6 @@
  * corrupt files.
  * CHECK_RDB_RUNS sets how many corrupt files are compared.
  */
-import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,6 +13,7 @@ import { distFile } from '../support/dist.js';
 import { writeRdb } from '../support/rdb-file.js';
 import { findRedisTool, redisRequirement } from '../support/real-redis.js';
 import { lacks } from '../support/requirements.js';
+import { spawnSync } from '../support/run-sync.js';
 import { seeded } from '../support/seeded.js';
 
 const PROGRAM = distFile('check-rdb.js');

@@ -3,13 +3,13 @@
  *
  * RESPD_LUA_LIB_CASES and RESPD_LUA_LIB_SEED make a longer run, or another.
  */
-import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { scriptRunner } from '../../support/lua-script.js';
 import { describeWithProgram } from '../../support/programs.js';
+import { execFileSync } from '../../support/run-sync.js';
 import { Random } from '../random.js';
 import {
   type CaseMaker,

@@ -4,7 +4,6 @@
  * Both sides have the same harness, in Lua: it runs one program with globals of its own, gathers what
  * it prints, and the message with which it ends.
  */
-import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,6 +15,7 @@ import { stringLibrary } from '../../../src/scripting/lua/lib/string.js';
 import { tableLibrary } from '../../../src/scripting/lua/lib/table.js';
 import { Lua } from '../../../src/scripting/lua/lua.js';
 import type { LuaFunction, LuaTable } from '../../../src/scripting/lua/value.js';
+import { spawnSync } from '../../support/run-sync.js';
 
 const HARNESS = `
 local tostring, pcall, concat, select, error, pairs, globals =

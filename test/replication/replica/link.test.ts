@@ -1,4 +1,5 @@
 /** A replica's link to its master: its states, and the handling of each failure. */
+
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/persistence/disk.js';
 import type { PsyncPosition } from '../../../src/replication/replica/handshake.js';
@@ -10,6 +11,7 @@ import { Config } from '../../../src/server/config/config.js';
 import { nodeFiles } from '../../../src/server/config/node-files.js';
 import { silentLog } from '../../../src/server/log/silent-log.js';
 import { FakeMaster, settle } from '../../support/fake-master.js';
+import { until } from '../../support/wait.js';
 
 const ID = 'a'.repeat(40);
 const MARK = 'f'.repeat(40);
@@ -211,7 +213,7 @@ test('a replica that fails to load the RDB retries with exponential backoff, up 
     expect(master.last.isGone).toBe(true);
     const from = clock.monotonicNow();
     const { length } = master.connections;
-    while (master.connections.length === length) await wait(500);
+    await until(() => master.connections.length > length, { step: () => wait(500) });
     pauses.push((clock.monotonicNow() - from) / 1000);
   }
   expect(pauses).toEqual([1, 2, 4, 8, 16, 32, 60, 60]);
@@ -225,7 +227,7 @@ async function pausesAfter(fail: () => Promise<void>): Promise<number[]> {
     const from = clock.monotonicNow();
     const { length } = master.connections;
     await fail();
-    while (master.connections.length === length) await wait(500);
+    await until(() => master.connections.length > length, { step: () => wait(500) });
     pauses.push((clock.monotonicNow() - from) / 1000);
   }
   return pauses;

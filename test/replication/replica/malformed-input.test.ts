@@ -64,7 +64,7 @@ test.each(['disabled', 'swapdb', 'on-empty-db'] as const)(
       await master.say(bytes.subarray(0, cut), bytes.subarray(cut, cut + 100));
       master.hangUp();
       // Wait for the next attempt, however long the backoff has become.
-      while (master.connections.length === length) await rig.advance(1000);
+      await until(() => master.connections.length > length, { step: () => rig.advance(1000) });
       expect(await rig.ask(client, 'PING')).toBe('+PONG');
     }
     await master.accept();

@@ -177,7 +177,7 @@ test('while loading, a replica sends its master a newline every second and repli
   const before = master.last.received.length;
   await rig.advance(3050);
   expect(master.last.received.slice(before)).toBe('\n\n\n');
-  while (role() !== 'connected') await rig.advance(SLOW);
+  await until(() => role() === 'connected', { step: () => rig.advance(SLOW) });
 });
 
 describe('during a swapdb load the old dataset', () => {
@@ -195,7 +195,7 @@ describe('during a swapdb load the old dataset', () => {
 
   async function end(): Promise<void> {
     await master.say(MARK);
-    while (role() !== 'connected') await rig.advance(1000);
+    await until(() => role() === 'connected', { step: () => rig.advance(1000) });
   }
 
   test('is served if the replication ID is unchanged', async () => {
@@ -222,7 +222,7 @@ describe('during a swapdb load the old dataset', () => {
   test('is restored if the connection breaks', async () => {
     await begin(OTHER_ID);
     master.hangUp();
-    while (rig.server.loading.isActive) await rig.advance(1000);
+    await until(() => !rig.server.loading.isActive, { step: () => rig.advance(1000) });
     expect(await rig.ask(client, 'KEYS *')).toBe('*1 $3 old');
   });
 });

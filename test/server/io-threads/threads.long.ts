@@ -2,7 +2,6 @@
  * Tests `io-threads` on a Node.js version that can transfer sockets to threads, installed from the
  * package `node`.
  */
-import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -15,6 +14,7 @@ import { distFile } from '../../support/dist.js';
 import { Opened } from '../../support/opened.js';
 import { freePort } from '../../support/ports.js';
 import { RespClient, text } from '../../support/resp-client.js';
+import { execFileSync } from '../../support/run-sync.js';
 import { seeded } from '../../support/seeded.js';
 import { ServerProcess } from '../../support/server-process.js';
 

@@ -1,8 +1,8 @@
-import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { silentLog } from '../../../src/server/log/silent-log.js';
 import { AcceptQueueWatch, SOMAXCONN } from '../../../src/server/network/accept-queue.js';
 import { Opened } from '../../support/opened.js';
+import { execFileSync } from '../../support/run-sync.js';
 
 const opened = new Opened();
 

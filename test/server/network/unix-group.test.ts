@@ -1,9 +1,9 @@
 /** `unixsocketgroup`. */
-import { execFileSync } from 'node:child_process';
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Opened } from '../../support/opened.js';
+import { execFileSync } from '../../support/run-sync.js';
 
 const opened = new Opened();
 /** Only root can choose a group that it is not a member of. */

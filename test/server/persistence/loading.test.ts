@@ -2,6 +2,7 @@
  * Loading while clients are connected: which commands are served meanwhile, and how corrupt files
  * are handled.
  */
+
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,6 +13,7 @@ import { silentLog } from '../../../src/server/log/silent-log.js';
 import { LoadError } from '../../../src/server/persistence/loading/data-loader.js';
 import { writeRdb } from '../../support/rdb-file.js';
 import { ToyEngine } from '../../support/toy-engine.js';
+import { until } from '../../support/wait.js';
 import { type RigClient, WaitingRig } from '../../support/waiting-rig.js';
 
 const NOW = 1_700_000_000_000;
@@ -87,7 +89,7 @@ async function finish(load: Promise<boolean>): Promise<void> {
   void load.finally(() => {
     isDone = true;
   });
-  while (!isDone) await rig.advance(1000);
+  await until(() => isDone, { step: () => rig.advance(1000) });
   await load;
 }
 

@@ -1,0 +1,25 @@
+/** The first seeds of every scenario. The long suite runs more, and `npm run simulate` any number. */
+import { expect, it } from 'vitest';
+import { definitions } from './cluster/definitions/scenario.js';
+import { clusterServers } from './cluster/servers/scenario.js';
+import { clusterStates } from './cluster/states/scenario.js';
+import { persistence } from './persistence/scenario.js';
+import { replication } from './replication/scenario.js';
+import { runSeeds } from './run-seeds.js';
+import type { Scenario } from './scenario.js';
+import { sentinels } from './sentinel/scenario.js';
+
+function holds<Victim>(scenario: Scenario<Victim>, seeds: number): void {
+  it(`${scenario.name} violates no invariant in seeds 1 to ${seeds}`, async () => {
+    const { counts, failure } = await runSeeds(scenario, 1, seeds);
+    expect(failure).toBeUndefined();
+    expect(Object.values(counts).some((count) => count > 0)).toBe(true);
+  });
+}
+
+holds(persistence, 5);
+holds(replication, 5);
+holds(clusterStates, 50);
+holds(clusterServers, 4);
+holds(definitions, 6);
+holds(sentinels, 50);
