@@ -8,8 +8,8 @@
  * the pool if it scores higher than the worst candidate, and eviction takes the best one.
  *
  * A candidate is identified by its entry number and hash. By the time it is taken, the key may have
- * been deleted (and its number reused) or accessed again; it is then skipped. Redis (evict.c)
- * checks only that the name still exists, so it can evict a key that was just accessed.
+ * been deleted (and its number reused), accessed again, or changed so that the policy no longer
+ * covers it; it is then skipped. Redis (evict.c) does not check for an access.
  *
  * Source: https://redis.io/docs/latest/develop/reference/eviction/#approximated-lru-algorithm
  */
@@ -30,6 +30,9 @@ export class EvictionPool {
 
   /** The database of the key that `take` returned. */
   database: Database | undefined = undefined;
+
+  /** @param isEligible whether the policy allows a key to be evicted now */
+  constructor(private readonly isEligible: (db: Database, e: number) => boolean) {}
 
   /**
    * Adds a key if the pool is not full or the key beats the worst candidate. Allocates nothing.
@@ -60,7 +63,7 @@ export class EvictionPool {
   }
 
   /**
-   * Removes the best candidate that still exists and has not been accessed since it was sampled.
+   * Removes the best candidate that still exists, is still eligible, and has not been accessed since it was sampled.
    * @returns its entry in `database`, or 0 if there is none
    */
   take(): number {
@@ -70,7 +73,7 @@ export class EvictionPool {
       const e = this.entries[place]!;
       this.databases[place] = undefined;
       if (!db.dict.isUsed(e) || db.dict.hashOf(e) !== this.hashes[place]) continue;
-      if (db.clockOf(e) !== this.clocks[place]) continue;
+      if (db.clockOf(e) !== this.clocks[place] || !this.isEligible(db, e)) continue;
       this.database = db;
       return e;
     }

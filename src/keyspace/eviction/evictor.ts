@@ -40,7 +40,7 @@ const LATEST = Number.MAX_SAFE_INTEGER;
 export class Evictor {
   private order: EvictionOrder = 'none';
   private isVolatileOnly = false;
-  private readonly candidates = new EvictionPool();
+  private readonly candidates = new EvictionPool((db, e) => this.isEligible(db, e));
   private readonly drawn = new Int32Array(DRAWS_AT_ONCE);
   /** `lfu-decay-time`, cached for the current `choose` call. */
   private decayMinutes = 0;
@@ -134,10 +134,16 @@ export class Evictor {
       const e = this.isVolatileOnly
         ? db.expires.entryOf(Math.floor(random() * count))
         : db.dict.randomEntry(random);
-      const kind = db.kind(e);
-      if (isObject(kind) && kind !== Kind.StringLarge) return e;
+      if (this.isEligible(db, e)) return e;
     }
     return 0;
+  }
+
+  private isEligible(db: Database, e: number): boolean {
+    if (this.isVolatileOnly && !db.isVolatile(e)) return false;
+    if (!this.settings.takesObjectsOnly) return true;
+    const kind = db.kind(e);
+    return isObject(kind) && kind !== Kind.StringLarge;
   }
 
   private samples(): number {

@@ -84,7 +84,7 @@ describe('choosing keys to evict', () => {
   it('the eviction pool skips a key that was accessed after sampling, or whose entry was reused', () => {
     const { keyspace, add } = make();
     const db = keyspace.databases[0]!;
-    const candidates = new EvictionPool();
+    const candidates = new EvictionPool(() => true);
     const [used, gone, best] = [add('used', 1), add('gone', 2), add('kept', 3)];
     candidates.offer(db, used, 30);
     candidates.offer(db, gone, 20);

@@ -47,6 +47,22 @@ describe('maxmemory', () => {
     expect(rig.server.keyspace.evicted).toBe(evicted);
   });
 
+  it.each(['ttl', 'lru', 'lrm', 'lfu', 'adaptive'])(
+    'under volatile-%s spares a candidate that has lost its TTL',
+    async (order) => {
+      const carts = Array.from({ length: 100 }, (_, i) => `cart:${i}`);
+      await rig.ask(client, `CONFIG SET maxmemory-policy volatile-${order} lfu-log-factor 1000000`);
+      await rig.ask(client, ...carts.map((key) => `SET ${key} ${'x'.repeat(1000)} EX 100`));
+      await limit(-3000);
+      await rig.ask(client, 'CONFIG SET maxmemory 0', 'CLIENT NO-TOUCH ON');
+      await rig.ask(client, ...carts.map((key) => `PERSIST ${key}`));
+      const count = await rig.ask(client, 'DBSIZE');
+      await rig.ask(client, `SET page ${'x'.repeat(1000)} EX 1000`);
+      await limit(-20_000);
+      expect(await rig.ask(client, 'DBSIZE')).toBe(count);
+    },
+  );
+
   it('is enforced within a pipeline', async () => {
     await limit(5000);
     const sets = Array.from({ length: 50 }, (_, i) => `SET key:${i} ${'x'.repeat(1000)}`);
