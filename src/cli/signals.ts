@@ -2,7 +2,8 @@
  * Signal handling, as in Redis.
  *
  * SIGTERM and SIGINT act like SHUTDOWN, with the options in `shutdown-on-sigterm` and
- * `shutdown-on-sigint`. A SIGINT during a shutdown ends the process at once.
+ * `shutdown-on-sigint`. A SIGINT during a shutdown ends the process at once, unless it is a launcher's
+ * copy of the first signal (insistence.ts).
  *
  * SIGHUP and SIGALRM are ignored. So are SIGQUIT and a few others, with a log line. They would end
  * a Redis server unless its parent had set them to be ignored. Node.js resets that disposition at
@@ -16,6 +17,8 @@ import type { Server } from '../app/server.js';
 import { onDemand } from '../platform/on-demand.js';
 import { setInterval } from '../platform/timers.js';
 import type { Log } from '../server/api/log.js';
+import type { ShutdownWord } from '../server/lifecycle.js';
+import { COPY_WINDOW_MS, Insistence } from './insistence.js';
 import { onParentExit } from './parent-watch.js';
 
 const IS_WINDOWS = process.platform === 'win32';
@@ -38,20 +41,26 @@ export function exitWithParent({ config, lifecycle, log }: Server): void {
 
 export function handleSignals(server: Server, log: Log): void {
   const { config, lifecycle } = server;
+  const insistence = new Insistence();
+  const shutDown = (name: string, words: readonly ShutdownWord[]) => {
+    logSignal(name);
+    if (!lifecycle.isShutdownPending) insistence.begin();
+    lifecycle.shutdownBySignal(words);
+  };
   process.on('SIGINT', () => {
-    if (lifecycle.isShutdownPending) {
+    if (!lifecycle.isShutdownPending) shutDown('SIGINT', config.values['shutdown-on-sigint']);
+    else if (insistence.isSeparate) {
       log.warning('You insist... exiting now.');
       lifecycle.abandon();
       process.exit(1);
+    } else {
+      log.notice(
+        `Already shutting down. To exit without saving, press Ctrl-C again after ${COPY_WINDOW_MS / 1000} seconds.`,
+      );
     }
-    logSignal('SIGINT');
-    lifecycle.shutdownBySignal(config.values['shutdown-on-sigint']);
   });
   for (const name of TERMINATING) {
-    process.on(name, () => {
-      logSignal(name);
-      lifecycle.shutdownBySignal(config.values['shutdown-on-sigterm']);
-    });
+    process.on(name, () => shutDown(name, config.values['shutdown-on-sigterm']));
   }
   const logSignal = (name: string) => {
     log.warning(

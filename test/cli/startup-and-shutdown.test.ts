@@ -123,14 +123,18 @@ describe('The BGSAVE worker', () => {
 });
 
 describe('A second SIGINT', () => {
-  test('exits immediately and removes the partial RDB file', async () => {
+  test('exits once it cannot be a copy of the first, and removes the partial RDB file', async () => {
     const server = await start(...SAVING, '--rdb-key-save-delay', '100000');
-    for (let i = 0; i < 100; i++) await ask(server, 'SET', `k${i}`, 'v');
+    for (let i = 0; i < 600; i++) await ask(server, 'SET', `k${i}`, 'v');
     process.kill(server.pid, 'SIGINT');
     await server.logs(/Saving the final RDB snapshot/);
     const half = join(dir, `temp-${server.pid}.rdb`);
     await expect.poll(() => existsSync(half)).toBe(true);
-    expect(await server.kill('SIGINT')).toEqual({ code: 1, signal: null });
+    const pressing = setInterval(() => server.kill('SIGINT'), 100);
+    expect(await server.ended.finally(() => clearInterval(pressing))).toEqual({
+      code: 1,
+      signal: null,
+    });
     expect(server.output).toContain('You insist... exiting now.');
     expect(readdirSync(dir).filter((name) => name !== 's')).toEqual([]);
   });

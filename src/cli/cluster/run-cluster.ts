@@ -11,6 +11,7 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { newNodeUser } from '../../server/acl/node-user.js';
 import { reachableAt } from '../../server/network/listeners.js';
+import { Insistence } from '../insistence.js';
 import { LAUNCHED } from '../launched.js';
 import { UsageError } from '../usage-error.js';
 import { prepareFolder } from './cluster-folder.js';
@@ -64,6 +65,7 @@ class Nodes {
   private listening = 0;
   private ready = 0;
   private isEnding = false;
+  private readonly insistence = new Insistence();
   private readonly credentials: string[][];
 
   constructor(
@@ -76,7 +78,9 @@ class Nodes {
 
   /** Resolves when all nodes have exited. */
   async run(): Promise<void> {
-    process.on('SIGINT', () => (this.isEnding ? this.killAll() : this.endAll()));
+    process.on('SIGINT', () =>
+      this.isEnding && this.insistence.isSeparate ? this.killAll() : this.endAll(),
+    );
     for (const signal of ['SIGTERM', 'SIGHUP', 'SIGBREAK']) process.on(signal, () => this.endAll());
     process.stdout.on('error', () => this.endAll());
     await Promise.all(this.ports.map((port) => this.runNode(port)));
@@ -157,6 +161,7 @@ class Nodes {
   }
 
   private endAll(): void {
+    if (!this.isEnding) this.insistence.begin();
     this.isEnding = true;
     this.tell('end');
   }

@@ -49,9 +49,7 @@ export async function runWithServer(args: readonly string[]): Promise<number> {
 /** @throws UsageError */
 export async function serveWithControls(args: readonly string[]): Promise<number> {
   const options = parseRunOptions(args);
-  const stopped = new Promise((resolve) =>
-    process.once('SIGINT', resolve).once('SIGTERM', resolve),
-  );
+  const stopped = new Promise((resolve) => process.on('SIGINT', resolve).on('SIGTERM', resolve));
   const hosted = await start(options, (plan) =>
     startLogged({ ...plan, options: { port: DEFAULT_PORT, loglevel: 'notice', ...plan.options } }),
   );
