@@ -26,6 +26,8 @@ const MAX_SESSIONS = 64;
 export class Session {
   readonly token = randomBytes(TOKEN_BYTES).toString('base64url');
   lastUsedMs = 0;
+  /** Its user's `revocations` at the login. */
+  revocations: number | undefined = undefined;
   private last: Promise<unknown> = Promise.resolve();
   readonly connections: Connections;
 
@@ -42,9 +44,14 @@ export class Session {
     this.connections = new Connections(server, this, credentials);
   }
 
-  /** Whether it may run commands. Unlike a RESP connection, it may not once its user is disabled. */
+  /**
+   * Whether it may run commands. Unlike a RESP connection, it may not once its user has been disabled
+   * or has lost a password, since a cookie outlives the page.
+   */
   get isAuthorized(): boolean {
-    return this.link.isOpen && this.client?.user.isOn === true && !this.needsLogin;
+    const user = this.client?.user;
+    const isCurrent = user?.isOn === true && user.revocations === this.revocations;
+    return this.link.isOpen && isCurrent && !this.needsLogin;
   }
 
   get needsLogin(): boolean {
@@ -100,6 +107,7 @@ export class Sessions {
     const others = [...this.byToken.values()].filter((each) => each.credentials?.[0] === user);
     if (others.length >= MAX_SESSIONS) this.end(others[0]!);
     introduce(session.link);
+    session.revocations = session.client?.user.revocations;
     session.lastUsedMs = this.server.clock.monotonicNow();
     this.byToken.set(session.token, session);
   }

@@ -1,7 +1,9 @@
 /** Commands over HTTP: the Upstash-style REST API and the web UI. */
+
 import { Redis as Upstash } from '@upstash/redis';
 import { describe, expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
+import { Visitor } from './visitor.js';
 
 const opened = new Opened();
 const token = 'open-sesame';
@@ -90,6 +92,22 @@ describe('REST', () => {
 });
 
 describe('the web UI', () => {
+  test.each([
+    [['off resetpass', 'on >new'], 401],
+    [['off', 'on'], 401],
+    [['<old >new'], 401],
+    [['>second', '-flushall'], 200],
+  ])('after ACL SETUSER %j, an earlier cookie gets %i', async (changes, status) => {
+    const { server } = await start({ 'http-write': true });
+    const setUser = (rules: string) => server.call('ACL', 'SETUSER', 'u', ...rules.split(' '));
+    setUser('on >old ~* +@all');
+    const visitor = new Visitor(server.httpPort);
+    await visitor.login('u', 'old');
+    for (const rules of changes) setUser(rules);
+    expect((await visitor.post('command', { line: 'SET k v' })).status).toBe(status);
+    expect(server.keys()).toEqual(status === 200 ? ['k'] : []);
+  });
+
   test.each([
     [{}, {}, /^403 /],
     [{ 'http-write': true }, {}, /^200 {"text":"OK"/],

@@ -28,6 +28,8 @@ export class User implements AclUser {
   selectors: readonly Selector[];
   /** Whether the user has all permissions. */
   isUnlimited = false;
+  /** How often the user has been disabled, or has lost a password or `nopass`. */
+  revocations = 0;
 
   /** @param name latin1 */
   constructor(
@@ -59,8 +61,18 @@ export class User implements AclUser {
     return draft;
   }
 
+  private losesLoginTo({ isOn, needsNoPassword, passwords }: User): boolean {
+    if (!isOn) return this.isOn;
+    if (needsNoPassword) return false;
+    return (
+      this.needsNoPassword ||
+      this.passwords.some((old) => !passwords.some((kept) => kept.equals(old)))
+    );
+  }
+
   /** Takes over everything but the name from `other`, which must not be modified afterwards. */
   become(other: User): void {
+    if (this.losesLoginTo(other)) this.revocations++;
     this.isOn = other.isOn;
     this.needsNoPassword = other.needsNoPassword;
     this.skipsSanitizing = other.skipsSanitizing;

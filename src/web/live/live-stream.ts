@@ -34,7 +34,7 @@ const MAX_STREAMS_PER_SESSION = 4;
 /** The events are serialized as they arrive, so this field is added to a batch as text. */
 const EVENTS_FIELD: keyof Batch<unknown> = 'events';
 
-const SESSION_ENDED = 'The session has ended, or its user is disabled.';
+const SESSION_ENDED = 'The session has ended, or its user is disabled or has a new password.';
 const CONNECTION_CLOSED =
   'The server closed the connection (CLIENT KILL, an ACL change or client-output-buffer-limit).';
 
