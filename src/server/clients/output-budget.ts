@@ -12,20 +12,17 @@
  *
  * The default budget is large, a share of the machine's memory, and a single client may use all of
  * it. The input of a held client stays in the kernel, so TCP flow control eventually slows the
- * sender.
+ * sender. A client that writes everything before it reads gets more room (output-control.ts).
  *
  * With `maxmemory` set, pending output may use a quarter of it (`limitBytes`). Clients are held
  * from half of that, because not all output can be held back: a running command writes its whole
- * reply, and MONITOR output is unsolicited. Clients that exceed the limit anyway and do not read
- * are disconnected (output-control.ts). This budget may be small, and a program may write a huge
- * pipeline before it reads any reply, so the input of held clients is still read and buffered, up
- * to another quarter.
+ * reply, and MONITOR output is unsolicited.
  *
  * A client that reads never needs more than FAIR_BYTES of pending output, so one client that uses
  * the whole budget does not starve the others.
  *
  * Invariant: pending output <= holdBytes + clients x (FAIR_BYTES + the size of the shared reply
- * buffer + the reply of one command).
+ * buffer + the reply of one command) + the input received from held clients that do not read.
  */
 import type { ReplyBlocks } from '../../resp/reply-blocks.js';
 import { machineMemory } from '../config/machine-memory.js';
@@ -49,9 +46,7 @@ export class OutputBudget<C> {
   holdBytes: number;
   /** The total above which stalled clients are disconnected. */
   limitBytes = Number.POSITIVE_INFINITY;
-  /** The held clients, each with the size of its buffered requests. */
-  private readonly behind = new Map<C, number>();
-  private requestBytes = 0;
+  private readonly behind = new Set<C>();
 
   /** @param blocks the pool to which reply buffers return once they are sent */
   constructor(
@@ -76,21 +71,13 @@ export class OutputBudget<C> {
     return bytes + writing > FAIR_BYTES && this.used + writing > this.holdBytes;
   }
 
-  /** Records a held client. @param requestBytes the size of its buffered requests */
-  hold(client: C, requestBytes: number): void {
-    this.requestBytes += requestBytes - (this.behind.get(client) ?? 0);
-    this.behind.set(client, requestBytes);
+  hold(client: C): void {
+    this.behind.add(client);
   }
 
   /** Removes a client that has resumed or disconnected. */
   release(client: C): void {
-    this.requestBytes -= this.behind.get(client) ?? 0;
     this.behind.delete(client);
-  }
-
-  /** Whether no more input of held clients may be buffered. Always true without `maxmemory`. */
-  get isFull(): boolean {
-    return !this.isLimited || this.requestBytes >= this.limitBytes;
   }
 
   /** Whether `maxmemory` is set. */
@@ -100,13 +87,13 @@ export class OutputBudget<C> {
 
   /** The held clients. */
   held(): Iterable<C> {
-    return this.behind.keys();
+    return this.behind;
   }
 
   /** The held clients that may resume because the total has dropped. */
   resumable(): readonly C[] {
     if (this.behind.size === 0 || this.used > this.holdBytes * RESUME_BELOW) return NO_CLIENTS;
-    return [...this.behind.keys()];
+    return [...this.behind];
   }
 }
 

@@ -3,15 +3,19 @@
  *
  *     over the limit of the client's class        disconnect it               output-limits.ts
  *     over the budget for all clients             hold its requests           output-budget.ts
- *     … and the total output, or the input of     disconnect clients that have read nothing for
- *       held clients, is over `maxmemory` / 4     STALLED_MS, largest first
+ *     … and it reads nothing for a cron period    let its output grow by as much as it still sends
+ *     … and the total is over `maxmemory` / 4     disconnect clients that have neither read nor
+ *                                                 sent anything for STALLED_MS, largest first
  *
- * The last case is rare, because a single client is held long before, however long its pipeline. It
- * takes very many clients that read nothing, a single reply of that size, or MONITOR, which cannot
- * be held. Clients that read, however slowly, stay connected. So do subscribers and replicas, whose
- * classes have their own limits, and clients with CLIENT NO-EVICT. A client that sends more
- * requests than can be buffered before it starts reading would deadlock, so it too is disconnected,
- * with a warning in the server log. Without `maxmemory`, the last case never applies.
+ * The third case is a client that writes a whole pipeline before it reads, as redis-py does. Holding
+ * it would deadlock. Its input is read on, and each byte allows one more byte of output. Requests with
+ * short replies therefore run as in Redis, and those with long replies wait in the query buffer, which
+ * takes less memory. If that buffer is full, they run too.
+ *
+ * The last case takes very many clients that read nothing, a single reply of that size, or MONITOR,
+ * which cannot be held. Clients that read or send, however slowly, stay connected. So do subscribers and
+ * replicas, whose classes have their own limits, and clients with CLIENT NO-EVICT. Without `maxmemory`,
+ * it never applies.
  */
 import { ClientFlag } from '../api/client.js';
 import { clientInfo } from '../api/client-info.js';
@@ -44,15 +48,27 @@ export interface OutputControlParts {
   queryBufferLimit(): number;
 }
 
-/** When a client last accepted output. */
+/** A client's traffic when the cron last saw it change. */
 interface Progress {
-  sentBytes: number;
-  sinceMs: number;
+  readonly sentBytes: number;
+  readonly receivedBytes: number;
+  readonly sinceMs: number;
+}
+
+/** A held client's state when it was found not to read. */
+interface Writer {
+  readonly sentBytes: number;
+  /** Its pending output may grow to its total input plus this. */
+  readonly allowance: number;
 }
 
 export class OutputControl {
   /** Tracked for clients with large output buffers while the total is over the limit. */
-  private progress = new Map<Client, Progress>();
+  private readonly progress = new Map<Client, Progress>();
+  /** The output that each held client had accepted by the previous cron run. */
+  private heldAt = new Map<Client, number>();
+  /** The clients that are taken to write everything before they read. */
+  private readonly writers = new Map<Client, Writer>();
 
   constructor(
     private readonly budget: OutputBudget<Client>,
@@ -83,12 +99,15 @@ export class OutputControl {
     }
     if ((client.flags & NEVER_HELD) !== 0) return;
     if (!this.budget.isExceededBy(client.output.bytes, writing)) return;
+    if (this.spareBytes(client) > writing) return;
     client.flags |= ClientFlag.Behind;
     this.followInput(client);
   }
 
   /** Called when the client has accepted some of its pending output. */
   shrank(client: Client): void {
+    if (this.writers.get(client)?.sentBytes !== client.output.sentBytes)
+      this.writers.delete(client);
     if (client.hasCaughtUp) this.release(client);
     this.enforceBudget();
   }
@@ -97,6 +116,8 @@ export class OutputControl {
   forget(client: Client): void {
     this.release(client);
     this.progress.delete(client);
+    this.heldAt.delete(client);
+    this.writers.delete(client);
     this.enforceBudget();
   }
 
@@ -105,11 +126,8 @@ export class OutputControl {
   }
 
   private release(client: Client): void {
-    const { budget } = this;
-    const wasFull = budget.isFull;
-    budget.release(client);
+    this.budget.release(client);
     client.catchUp();
-    if (wasFull && !budget.isFull) for (const other of budget.held()) this.followInput(other);
   }
 
   /** Pauses or resumes reading from a client after its input has been run or buffered. */
@@ -119,11 +137,32 @@ export class OutputControl {
       client.resumeReading();
       return;
     }
-    const { inputBytes } = client;
-    this.budget.hold(client, inputBytes);
-    const fitsQueryBuffer = inputBytes + READ_BYTES <= this.parts.queryBufferLimit();
-    if (fitsQueryBuffer && !this.budget.isFull) client.resumeReading();
+    this.budget.hold(client);
+    if (this.spareBytes(client) > FAIR_BYTES) this.release(client);
+    else if (this.writers.has(client)) client.resumeReading();
     else client.transport.pauseReading();
+  }
+
+  /** By how much the output of a client that does not read may still grow beyond the budget. */
+  private spareBytes(client: Client): number {
+    const writer = this.writers.get(client);
+    if (writer === undefined) return 0;
+    if (client.inputBytes + READ_BYTES > this.parts.queryBufferLimit())
+      return Number.POSITIVE_INFINITY;
+    return writer.allowance + client.totalBytesIn - client.output.bytes;
+  }
+
+  /** Finds the held clients that have accepted no output since the previous cron run. */
+  private findWriters(): void {
+    const before = this.heldAt;
+    this.heldAt = new Map();
+    for (const client of [...this.budget.held()]) {
+      const { bytes, sentBytes } = client.output;
+      this.heldAt.set(client, sentBytes);
+      if (before.get(client) !== sentBytes || this.writers.has(client)) continue;
+      this.writers.set(client, { sentBytes, allowance: bytes - client.totalBytesIn });
+      this.followInput(client);
+    }
   }
 
   // ---- client-output-buffer-limit
@@ -157,11 +196,12 @@ export class OutputControl {
 
   // ---- the shared budget
 
-  /** Called by the cron: disconnects stalled clients while the total is over the limit. */
+  /** Called by the cron: finds writers, and disconnects stalled clients while the total is over the limit. */
   checkAll(): void {
     const { budget } = this;
+    if (this.hasPending || this.heldAt.size > 0) this.findWriters();
     if (!budget.isLimited) return;
-    if (budget.used <= budget.limitBytes && !budget.isFull) {
+    if (budget.used <= budget.limitBytes) {
       if (this.progress.size > 0) this.progress.clear();
       return;
     }
@@ -176,7 +216,7 @@ export class OutputControl {
     const stalled = unread.filter((client) => this.isStalled(client));
     stalled.sort((a, b) => sizeOf(b) - sizeOf(a));
     for (const client of stalled) {
-      if (replies <= budget.limitBytes && !budget.isFull) return;
+      if (replies <= budget.limitBytes) return;
       replies -= client.output.bytes;
       this.logEnd(
         client,
@@ -191,9 +231,11 @@ export class OutputControl {
     if ((client.flags & ClientFlag.Monitor) !== 0) return true;
     const now = this.parts.clock.monotonicNow();
     const { sentBytes } = client.output;
+    const receivedBytes = client.totalBytesIn;
     const before = this.progress.get(client);
-    if (before?.sentBytes === sentBytes) return now - before.sinceMs >= STALLED_MS;
-    this.progress.set(client, { sentBytes, sinceMs: now });
+    if (before?.sentBytes === sentBytes && before.receivedBytes === receivedBytes)
+      return now - before.sinceMs >= STALLED_MS;
+    this.progress.set(client, { sentBytes, receivedBytes, sinceMs: now });
     return false;
   }
 }

@@ -1,7 +1,9 @@
 /** Limits on client memory: output buffer limits, backpressure and client eviction. */
+
 import fc from 'fast-check';
 import { afterEach, describe, expect, test } from 'vitest';
 import { SlowRig } from '../../support/slow-client.js';
+import { until } from '../../support/wait.js';
 
 const KB = 1024;
 let rig: SlowRig;
@@ -170,27 +172,51 @@ describe('with maxmemory', () => {
     rig = new SlowRig();
   });
 
-  test('a client that keeps sending and never reads is closed, and the reason is logged', async () => {
+  test('a client that never reads is closed once it has stopped sending, and the reason is logged', async () => {
     rig = new SlowRig({ maxmemory: MAX_MEMORY });
     const requests = await prepare([100 * KB]);
     const [greedy, slow] = [rig.connect(), rig.connect()];
     greedy.stopReading();
     slow.stopReading();
-    for (const client of [greedy, slow]) client.send(requests.repeat(100));
+    for (const client of [greedy, slow]) client.send(requests.repeat(1000));
     await rig.settle();
     const long = `SET k ${'v'.repeat(50 * KB)}\r\n`;
-    for (let i = 0; i < 400; i++) greedy.send(long);
-    await rig.settle();
-    expect(greedy.isRead).toBe(false);
-    for (let i = 0; i < 12; i++) {
-      slow.read();
-      slow.stopReading();
-      await rig.advance(1000);
-    }
+    const pass = async (seconds: number, greedySends: string) => {
+      for (let i = 0; i < seconds; i++) {
+        slow.read();
+        slow.stopReading();
+        greedy.send(greedySends);
+        await rig.advance(1000);
+      }
+    };
+    await pass(15, long.repeat(20));
+    expect(greedy.isClosed).toBe(false);
+    await pass(12, '');
     expect([greedy.isClosed, slow.isClosed]).toEqual([true, false]);
     expect(rig.logged.at(-1)).toMatch(
       / closed: it is not reading its replies, and the total of all/,
     );
+  });
+
+  test.each([
+    ['GETSET', {}],
+    ['GET', {}],
+    ['GET', { 'client-query-buffer-limit': 1024 * KB }],
+  ])('a pipeline of %s is read in full before its replies are, with %j', async (name, limits) => {
+    rig = new SlowRig({ maxmemory: MAX_MEMORY / 4, ...limits });
+    const client = rig.connect();
+    const [key, value] = ['k'.repeat(2 * KB), 'v'.repeat(10 * KB)];
+    await rig.ask(client, `SET ${key} ${value}`);
+    client.received = 0;
+    client.stopReading();
+    const request = name === 'GET' ? `GET ${key}\r\n` : `GETSET ${key} ${value}\r\n`;
+    for (let i = 0; i < 1000; i++) client.send(request);
+    await until(() => client.unreadBytes === 0, { step: () => rig.advance(100), maxSteps: 1000 });
+    // Long replies are still held back, unless the query buffer is full.
+    if (name === 'GET' && Object.keys(limits).length === 0)
+      expect(unread()).toBeLessThan(5000 * KB);
+    client.read();
+    await expect.poll(() => client.received).toBe(1000 * `$10240\r\n${value}\r\n`.length);
   });
 
   test('a MONITOR client that does not read is closed', async () => {
