@@ -72,6 +72,7 @@ export class FileTransfer {
         if (!this.read()) return;
       }
       const at = transport.write(piece, this.start, this.end);
+      if (at > this.start) replica.moved();
       events.onBytes(at - this.start);
       this.start = at;
       if (at < this.end) return;

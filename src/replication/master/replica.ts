@@ -20,6 +20,9 @@ const TURN_BYTES = 1024 * 1024;
 /** A replica with fewer pending bytes than this has caught up. */
 const CAUGHT_UP_BYTES = 1024 * 1024;
 
+/** A loading replica sends a newline every second, so this is two missed ones. */
+const STALLED_MS = 2000;
+
 export interface ReplicaParts {
   readonly backlog: Backlog;
   /** Monotonic time in ms. */
@@ -55,6 +58,8 @@ export class Replica {
   private bytesPerSecond = 0;
   /** Whether it has sent an ACK since its snapshot began. */
   private hasAckedSinceCut = false;
+  /** When its connection last accepted a part of the snapshot or the stream. */
+  private movedMs = Number.NEGATIVE_INFINITY;
 
   constructor(
     readonly client: Client,
@@ -110,6 +115,17 @@ export class Replica {
   /** Time since its last ACK, or since the last newline, which it sends while loading. */
   get lagMs(): number {
     return this.parts.now() - Math.max(this.ackedMs, this.client.lastInteractionMs);
+  }
+
+  /** Whether it has lately accepted data, or has shown by a newline that it is loading. */
+  get makesProgress(): boolean {
+    const loadingMs = this.hasAckedSinceCut ? this.movedMs : this.client.lastInteractionMs;
+    return this.parts.now() - Math.max(this.movedMs, loadingMs) <= STALLED_MS;
+  }
+
+  /** Called when its connection has accepted data. */
+  moved(): void {
+    this.movedMs = this.parts.now();
   }
 
   /** Bytes of the stream not yet sent to it. */
@@ -200,6 +216,7 @@ export class Replica {
     if (!this.isFlowing || this.reader === undefined) return 0;
     const sent = this.reader.writeTo(this.client.transport, TURN_BYTES);
     this.sentBytes += sent;
+    if (sent > 0) this.moved();
     if (sent >= TURN_BYTES) this.parts.scheduleTurn();
     return sent;
   }

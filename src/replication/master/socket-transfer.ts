@@ -123,6 +123,7 @@ export class SocketTransfer implements SnapshotSink {
     const sent = reader.writeTo(replica.client.transport);
     if (sent > 0) {
       receiver.movedMs = this.events.now();
+      replica.moved();
       this.events.onBytes(sent);
     }
     if (!this.isWhole || reader.pendingBytes > 0) return;

@@ -13,8 +13,9 @@
  * well within that time, only the hard limit counts.
  *
  * The throttle is a short write pause after each turn that has added to the stream. A single huge
- * write can still exceed the limit and disconnect the replica. Writers are not throttled for a
- * replica that has gone silent.
+ * write can still exceed the limit and disconnect the replica. Writers are throttled only for
+ * a replica that is seen to make progress. One that is frozen, or only waits for its snapshot to be
+ * written to disk, is left to the limit, as in Redis.
  */
 import type { Clock } from '../../server/api/clock.js';
 import type { Log } from '../../server/api/log.js';
@@ -26,8 +27,6 @@ import type { Replica } from './replica.js';
 
 /** Throttling starts at this fraction of the limit. */
 const SLOW_FROM = 0.5;
-/** An online replica is ignored if it has been silent for longer than this. */
-const SILENT_MS = 5000;
 /** Minimum window for measuring a replica's read rate. */
 const MEASURED_MS = 200;
 /**
@@ -119,8 +118,8 @@ export class WriterPace {
   private furthestBehind(): Replica | undefined {
     let furthest: Replica | undefined;
     for (const replica of this.parts.replicas()) {
-      if (replica.state === 'online' && replica.lagMs > SILENT_MS) continue;
-      if (replica.pendingBytes > (furthest?.pendingBytes ?? 0)) furthest = replica;
+      if (replica.pendingBytes > (furthest?.pendingBytes ?? 0) && replica.makesProgress)
+        furthest = replica;
     }
     return furthest;
   }

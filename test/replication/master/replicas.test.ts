@@ -87,6 +87,26 @@ describe('a replica that sends PSYNC', () => {
     expect(rig.info('stats', 'sync_partial_ok')).toBe('1');
   });
 
+  test('makes progress while it accepts the stream, and not by its ACKs alone', async () => {
+    const connection = await attach();
+    const [replica] = rig.server.replication.replicas.all();
+    await rig.ask(client, 'SET a 1');
+    await rig.advance(2000);
+    expect(replica.makesProgress).toBe(true);
+    await rig.ask(connection, 'REPLCONF ACK 1');
+    await rig.advance(1);
+    expect(replica.makesProgress).toBe(false);
+  });
+
+  test('makes progress before its first ACK only while it sends newlines', async () => {
+    const connection = await attach();
+    const [replica] = rig.server.replication.replicas.all();
+    await rig.advance(2001);
+    expect(replica.makesProgress).toBe(false);
+    await rig.ask(connection, '');
+    expect(replica.makesProgress).toBe(true);
+  });
+
   test('is disconnected if it sends a command that has a reply', async () => {
     const replica = await attach('listening-port 1');
     await rig.ask(replica, 'PSYNC ? -1');

@@ -21,7 +21,7 @@ let history: History;
 let pausedUntilMs: number;
 let replica: {
   state: string;
-  lagMs: number;
+  makesProgress: boolean;
   pendingBytes: number;
   hasCaughtUp: boolean;
   takesPerSecond: () => number;
@@ -41,7 +41,7 @@ beforeEach(() => {
   } as unknown as PausesApi;
   replica = {
     state: 'online',
-    lagMs: 0,
+    makesProgress: true,
     pendingBytes: 0,
     hasCaughtUp: true,
     takesPerSecond: () => 0,
@@ -114,7 +114,7 @@ describe('Writers', () => {
 
   test('are not throttled for a small backlog or an unresponsive replica', () => {
     expect(run(1000, 0)).toBe(1000 * WRITTEN);
-    replica.lagMs = 10_000;
+    replica.makesProgress = false;
     expect(run(9000, 0)).toBe(10_000 * WRITTEN);
     expect(pace.waitedMs).toBe(0);
   });
