@@ -10,6 +10,7 @@ import type { Duplex } from 'node:stream';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Routes } from '../cluster/routes.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
+import { nodeDisk } from '../persistence/disk.js';
 import type { Replication } from '../replication/replication.js';
 import type { ReplyWriter } from '../resp/reply-writer.js';
 import type { Sentinel } from '../sentinel/sentinel.js';
@@ -47,6 +48,7 @@ import { SlowCommands } from '../server/observability/slow-commands.js';
 import type { SlowLog } from '../server/observability/slowlog.js';
 import { Traffic } from '../server/observability/traffic.js';
 import type { ServerPart } from '../server/part.js';
+import { DataDirectory } from '../server/persistence/data-directory.js';
 import type { Persistence } from '../server/persistence/persistence.js';
 import type { Propagation } from '../server/propagation/propagation.js';
 import type { Pubsub } from '../server/pubsub/pubsub.js';
@@ -124,6 +126,7 @@ export class Server implements ServerApi {
   readonly pubsub: Pubsub;
   readonly tracking: Tracking;
   readonly monitors: Monitors;
+  readonly directory: DataDirectory;
   readonly persistence: Persistence;
   readonly replication: Replication;
   /** Undefined unless cluster mode is enabled. */
@@ -201,6 +204,7 @@ export class Server implements ServerApi {
     this.transactions = makeTransactions(this);
 
     this.modules = makeModules(this);
+    this.directory = new DataDirectory(config, log, options.disk ?? nodeDisk);
     this.persistence = makePersistence(this, options);
     this.replication = makeReplication(this, options);
     this.scripting = makeScripting(this, options, (forked) => new Server(forked));
@@ -283,8 +287,9 @@ export class Server implements ServerApi {
     this.isStarting = true;
     if (this.sentinel !== undefined) return network.open();
     const { locks } = this.appendOnly;
-    await cluster?.lock.acquire();
     try {
+      this.directory.open();
+      await cluster?.lock.acquire();
       await locks.acquire();
       cluster?.restore();
       await network.open();
@@ -294,6 +299,7 @@ export class Server implements ServerApi {
       cluster?.stop();
       cluster?.lock.release();
       locks.release();
+      this.directory.close();
       await network.close();
       throw error;
     }
@@ -326,10 +332,12 @@ export class Server implements ServerApi {
   stop(exitCode = 0): Promise<void> {
     this.stopping ??= (async () => {
       this.cron.stop();
+      if (exitCode === 0) this.replication.applyHeldInput();
       for (const part of this.parts) part.stop?.();
       const closed = this.network.close();
       this.persistence.finish();
       this.cluster?.lock.release();
+      this.directory.close();
       this.turn.finish();
       this.clients.closeAll();
       await closed;

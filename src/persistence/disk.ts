@@ -16,12 +16,12 @@ import {
   readdirSync,
   readSync,
   renameSync,
+  rmdirSync,
   rmSync,
   statSync,
   utimesSync,
   writeSync,
 } from 'node:fs';
-import { type FlockResult, tryFlock } from '../platform/flock.js';
 import { fileError } from '../text/system-error.js';
 import {
   type Appending,
@@ -31,6 +31,7 @@ import {
   syncFolder,
   syncFolderLater,
 } from './file-system.js';
+import { type OpenedLock, openLock } from './kernel-lock.js';
 import { openNewFile } from './new-file.js';
 
 export type { Done };
@@ -74,13 +75,14 @@ export interface Disk {
   /** Flushes the file's data to disk (fdatasync). */
   sync(fd: number): void;
   syncLater(fd: number, done: Done): void;
-  /**
-   * Takes an exclusive lock that lasts until `close`. Absent on a disk that no other process can
-   * see.
-   */
-  tryLock?(fd: number): FlockResult;
-  /** The device and inode of an open file; undefined for an invalid descriptor. Absent like `tryLock`. */
-  fileId?(fd: number): string | undefined;
+  /** See kernel-lock.ts. Absent on a disk that no other process can see, like all optional methods. */
+  openLock?(path: string): OpenedLock | 'busy';
+  /** The device and inode of a path or an open file; undefined if there is none. */
+  fileId?(file: number | string): string | undefined;
+  /** Where a path leads now, if its directory has been moved. For paths that go to another process. */
+  locate?(path: string): string;
+  /** Removes a directory if it is empty. Never throws. */
+  removeIfEmpty?(path: string): void;
   close(fd: number): void;
   rename(from: string, to: string): void;
   /** Fsyncs a directory, which makes new and renamed entries durable. */
@@ -138,7 +140,8 @@ export function diskWith(appending: Appending): Disk {
     truncate: (fd, size) => ftruncateSync(fd, size),
     sync: (fd) => fdatasyncSync(fd),
     syncLater: (fd, done) => fdatasync(fd, done),
-    tryLock: tryFlock,
+    openLock,
+    removeIfEmpty,
     fileId,
     close: (fd) => closeSync(fd),
     rename: (from, to) => renameSync(from, to),
@@ -149,9 +152,20 @@ export function diskWith(appending: Appending): Disk {
   };
 }
 
-function fileId(fd: number): string | undefined {
+function removeIfEmpty(path: string): void {
   try {
-    const { dev, ino } = fstatSync(fd, { bigint: true });
+    rmdirSync(path);
+  } catch {
+    // It is in use.
+  }
+}
+
+function fileId(file: number | string): string | undefined {
+  try {
+    const { dev, ino } =
+      typeof file === 'number'
+        ? fstatSync(file, { bigint: true })
+        : statSync(file, { bigint: true });
     return `${dev}:${ino}`;
   } catch {
     return undefined;

@@ -1,217 +1,188 @@
 /**
- * A lock file that needs no cleanup after a crash.
+ * A lock file that needs no cleanup after a crash. lock-claim.ts acquires it.
  *
- * The holder takes flock(2) on the file, which works across containers. Since flock is not
- * available everywhere (platform/flock.ts), the holder also describes itself in the file and
- * rewrites that line every second:
+ * The holder has a kernel lock where there is one (kernel-lock.ts), and describes itself in the file
+ * (lock-holder.ts). Where that does not settle whether it is alive, a rival asks:
  *
- *     <pid> <host> <port> <namespace> flock|lease <token> <renewals> <fd> <file ID>
+ *     rival    appends a question mark, and takes over if the line stays the same for LEASE_MS
+ *     holder   reads the file every second, and rewrites its line only if it has been asked
  *
- * Unless both sides have flock, that line decides whether the holder is alive (`probe`). Where it
- * cannot, the holder is alive if the line changes within the lease. A holder that stalled for longer
- * finds another token in the file, and must exit.
+ * A holder that has stalled finds another token in the file, and must exit. Since a rival waits for
+ * LEASE_MS, a read is good for TRUSTED_MS, and `isHeld` reads again only after that.
+ *
+ * The file is read through the locked descriptor only. That still works after a rival has removed it,
+ * and SMB and Windows refuse any other descriptor.
  */
-
-import { createHash } from 'node:crypto';
-import { readFileSync, readlinkSync } from 'node:fs';
-import { hostname } from 'node:os';
+import { performance } from 'node:perf_hooks';
 import { processExists } from '../platform/processes.js';
-import { clearInterval, setInterval, setTimeout } from '../platform/timers.js';
+import { clearInterval, setInterval } from '../platform/timers.js';
 import type { Disk } from './disk.js';
-import { readSmallFile } from './small-file.js';
+import type { OpenedLock } from './kernel-lock.js';
+import { type Holder, type HolderAddress, holderLine, parseHolder } from './lock-holder.js';
 
-/**
- * These use real time rather than the server's clock, because the other side is another process.
- */
-const RENEW_MS = 1000;
-const LEASE_MS = 5000;
-const POLL_MS = 100;
+/** These use real time rather than the server's clock, because the other side is another process. */
+export const LEASE_MS = 5000;
+const TRUSTED_MS = 2000;
+const CHECK_MS = 1000;
 const TOKEN_BYTES = 8;
-
-export interface HolderAddress {
-  readonly host: string;
-  readonly port: number;
-}
-
-export interface Holder extends HolderAddress {
-  readonly line: string;
-  readonly pid: number;
-  /** Whether it is on this machine, in the same PID and network namespaces. */
-  readonly isLocal: boolean;
-  readonly hasFlock: boolean;
-  /** Undefined, like `fileId`, in lock files of older respd versions. */
-  readonly token: string | undefined;
-  readonly fd: number;
-  readonly fileId: string | undefined;
-}
+const READ_BYTES = 1024;
+const QUESTION = '?\n';
 
 export interface LockFileParts {
   readonly disk: Disk;
   readonly log: { notice(message: string): void };
   randomHex(bytes: number): string;
-  /** The host must not contain spaces. */
   address(): HolderAddress;
 }
 
 export class LockFile {
-  private readonly namespace = ownNamespace();
-  private readonly token: string;
-  /** Undefined after `release`. */
-  private fd: number | undefined;
-  private hasFlock = false;
+  readonly token: string;
+  /** As seen through its path. On some systems, its descriptor gives another ID. */
+  private readonly fileId: string | undefined;
+  private isOpen = true;
+  private isLost = false;
   /** The number of lines written. */
   private renewals = 0;
+  private checkedMs = Number.NEGATIVE_INFINITY;
   private timer: NodeJS.Timeout | undefined = undefined;
   private onLost: (() => void) | undefined = undefined;
 
-  /** Opens or creates the file, without locking it. @throws the disk's errors */
+  /** @param path must be updated if the file is moved */
   constructor(
     private readonly parts: LockFileParts,
-    readonly path: string,
+    public path: string,
+    private readonly opened: OpenedLock,
   ) {
-    const { disk } = parts;
     this.token = parts.randomHex(TOKEN_BYTES);
-    // Only the first mode creates the file, and only the second can overwrite it in place.
-    disk.close(disk.open(path, 'append'));
-    this.fd = disk.open(path, 'repair');
+    this.fileId = parts.disk.fileId?.(path);
   }
 
-  /** Takes the flock, where there is one. @returns false if another holder has it */
-  tryFlock(): boolean {
-    const result = this.parts.disk.tryLock?.(this.fd!);
-    this.hasFlock = result === 'locked';
-    return result !== 'busy';
+  /** Whether this is the file at `path`. */
+  isAt(path: string): boolean {
+    return this.parts.disk.fileId?.(path) === this.fileId;
   }
 
-  /** Tries the flock. @returns whether another process has the lock, or the holder whose lease decides that */
-  rival(): boolean | Holder {
-    if (!this.tryFlock()) return true;
-    const holder = this.readHolder();
-    if (holder === undefined) return false;
-    const state = this.probe(holder);
-    return state === 'unknown' ? holder : state === 'alive';
+  /** Whether it seems to have been removed between being opened and locked. */
+  get wasRemoved(): boolean {
+    return this.fileId !== this.parts.disk.fileId?.(this.opened.fd);
   }
 
-  /** Whether the file has been unlinked since it was opened, as a holder does when it shuts down. */
-  get isUnlinked(): boolean {
-    const { disk } = this.parts;
-    if (this.fd === undefined) return false;
-    if (!disk.isFile(this.path)) return true;
-    const current = disk.open(this.path, 'read');
-    const isReplaced = disk.fileId?.(current) !== disk.fileId?.(this.fd);
-    disk.close(current);
-    return isReplaced;
-  }
+  // ---- for a rival
 
+  /** @throws the disk's errors */
   readHolder(): Holder | undefined {
-    const { disk } = this.parts;
-    if (!disk.isFile(this.path)) return undefined;
-    // The file is overwritten in place, so the tail of a longer, older line may follow.
-    const line = readSmallFile(disk, this.path).toString('latin1').split('\n', 1)[0]!;
-    const [pid, host = '', port, namespace, kind, token, , fd, fileId] = line.split(' ');
-    if (!(Number(pid) > 0)) return undefined;
-    return {
-      line,
-      pid: Number(pid),
-      host,
-      port: Number(port),
-      isLocal: (namespace ?? this.namespace) === this.namespace,
-      hasFlock: kind === 'flock',
-      token,
-      fd: Number(fd),
-      fileId,
-    };
+    return parseHolder(this.read());
   }
 
   /** What is certain about a holder without waiting. A PID that exists may have been reused. */
   probe(holder: Holder): 'alive' | 'gone' | 'unknown' {
     const { disk } = this.parts;
-    if (this.hasFlock && holder.hasFlock) return 'gone';
+    const { fd, isLocked } = this.opened;
+    if (isLocked && holder.hasKernelLock) return 'gone';
     if (!holder.isLocal) return 'unknown';
     if (!processExists(holder.pid)) return 'gone';
     if (holder.fileId === undefined) return 'unknown';
     // The file is a copy of the holder's.
-    if (holder.fileId !== disk.fileId?.(this.fd!)) return 'gone';
+    if (holder.fileId !== disk.fileId?.(fd)) return 'gone';
     if (holder.pid !== process.pid) return 'unknown';
     // Threads share descriptors. An earlier process with this PID has left none.
-    return holder.fd !== this.fd && disk.fileId?.(holder.fd) === holder.fileId ? 'alive' : 'gone';
+    return holder.fd !== fd && disk.fileId?.(holder.fd) === holder.fileId ? 'alive' : 'gone';
   }
 
-  /** Waits until the holder renews its lease, releases the lock, or lets the lease expire. */
-  async isRenewed({ line }: Holder): Promise<boolean> {
-    this.parts.log.notice(
-      `${this.path} may belong to a running server. Waiting ${LEASE_MS / 1000} s to see whether its lease is renewed.`,
-    );
-    for (let ms = 0; ms < LEASE_MS; ms += POLL_MS) {
-      await new Promise((done) => setTimeout(done, POLL_MS));
-      const holder = this.readHolder();
-      if (holder?.line !== line) return holder !== undefined;
-    }
-    return false;
+  /** Asks the holder to renew its line. @throws the disk's errors */
+  ask({ line }: Holder): void {
+    this.write(`\n${QUESTION}`, line.length);
   }
 
-  /** Like `isRenewed`, for a caller that cannot wait. It relies on the file system's clock. */
-  get isFresh(): boolean {
-    return Date.now() - this.parts.disk.changedMs(this.path) < LEASE_MS;
-  }
+  // ---- for the holder
 
-  /** Becomes the holder. @param onLost called if another server takes the lock over */
+  /** Becomes the holder. @param onLost called once if another server takes the lock over */
   hold(onLost: () => void): void {
-    if (this.fd === undefined) return;
     this.onLost = onLost;
-    this.timer = setInterval(() => this.renew(), RENEW_MS).unref();
+    this.timer = setInterval(() => this.check(false), CHECK_MS).unref();
     this.renew();
   }
 
-  /** Writes the holder's line. */
+  /** Whether no rival can have taken the lock. Call it before and after a write that the lock guards. */
+  get isHeld(): boolean {
+    if (performance.now() - this.checkedMs > TRUSTED_MS) this.check(false);
+    return !this.isLost;
+  }
+
+  /** Rewrites the holder's line, for example with a new address. */
   renew(): void {
-    const { fd } = this;
-    if (fd === undefined) return;
-    const { disk } = this.parts;
-    const { host, port } = this.parts.address();
-    const kind = this.hasFlock ? 'flock' : 'lease';
-    const fields = [process.pid, host, port, this.namespace, kind, this.token, this.renewals + 1];
-    const fileId = disk.fileId?.(fd);
-    if (fileId !== undefined) fields.push(fd, fileId);
-    const line = Buffer.from(`${fields.join(' ')}\n`);
-    try {
-      if (this.renewals > 0 && this.isTakenOver()) this.onLost?.();
-      else if (disk.writeAt(fd, line, 0, line.length, 0) === line.length) this.renewals++;
-    } catch {
-      // Disk errors are reported when data is saved. The next renewal retries.
-    }
+    this.check(true);
   }
 
   /** Closes the file, and removes it if this is its holder. */
   release(): void {
-    const { fd } = this;
-    if (fd === undefined) return;
+    if (!this.isOpen) return;
     const { disk } = this.parts;
+    const attempt = (act: () => void) => {
+      try {
+        act();
+      } catch {
+        // A leftover lock file is harmless: the next server takes it over.
+      }
+    };
+    const close = () => disk.close(this.opened.fd);
     clearInterval(this.timer);
-    this.fd = undefined;
+    this.isOpen = false;
+    let isOwn = false;
+    attempt(() => {
+      isOwn = this.renewals > 0 && this.readHolder()?.token === this.token && this.isAt(this.path);
+    });
+    const remove = () => isOwn && disk.remove(this.path);
+    // Windows removes no open file, whether the next holder's or this one. Elsewhere the lock must
+    // last until the file is gone.
+    for (const step of process.platform === 'win32' ? [close, remove] : [remove, close])
+      attempt(step);
+  }
+
+  private check(mustWrite: boolean): void {
+    if (!this.isOpen || this.isLost || !this.opened.isWritable) return;
+    const beganMs = performance.now();
     try {
-      if (this.renewals > 0 && this.readHolder()?.token === this.token) disk.remove(this.path);
-    } catch {
-      // A leftover lock file is harmless: the next server takes it over.
-    } finally {
-      disk.close(fd);
+      const text = this.read();
+      const holder = parseHolder(text);
+      if (this.renewals > 0 && holder !== undefined && holder.token !== this.token) {
+        this.lose();
+        return;
+      }
+      if (this.renewals > 0) this.checkedMs = beganMs;
+      if (mustWrite || holder === undefined || text.includes(`\n${QUESTION}`)) this.writeLine();
+    } catch (error) {
+      // On NFS, a rival has removed the file. Other errors are reported when data is saved.
+      if ((error as NodeJS.ErrnoException).code === 'ESTALE') this.lose();
     }
   }
 
-  private isTakenOver(): boolean {
-    const holder = this.readHolder();
-    return holder !== undefined && holder.token !== this.token;
+  private lose(): void {
+    this.isLost = true;
+    this.onLost?.();
   }
-}
 
-/** Identifies the machine and its PID and network namespaces. */
-function ownNamespace(): string {
-  const hash = createHash('sha1').update(hostname());
-  try {
-    hash.update(readFileSync('/proc/sys/kernel/random/boot_id'));
-    for (const kind of ['pid', 'net']) hash.update(readlinkSync(`/proc/self/ns/${kind}`));
-  } catch {
-    // Not Linux: use the host name alone.
+  private writeLine(): void {
+    const { address, disk } = this.parts;
+    const { fd, isLocked: hasKernelLock } = this.opened;
+    const { token } = this;
+    const fileId = disk.fileId?.(fd);
+    const renewals = this.renewals + 1;
+    const line = holderLine({ ...address(), hasKernelLock, token, renewals, fd, fileId });
+    this.write(line, 0);
+    this.renewals = renewals;
+    disk.truncate(fd, line.length);
   }
-  return hash.digest('hex').slice(0, 16);
+
+  private read(): string {
+    const bytes = Buffer.allocUnsafe(READ_BYTES);
+    const count = this.parts.disk.read(this.opened.fd, bytes, 0, READ_BYTES, 0);
+    return bytes.toString('latin1', 0, count);
+  }
+
+  private write(text: string, position: number): void {
+    const bytes = Buffer.from(text, 'latin1');
+    for (let at = 0; at < bytes.length; )
+      at += this.parts.disk.writeAt(this.opened.fd, bytes, at, bytes.length - at, position + at);
+  }
 }

@@ -1,12 +1,12 @@
 /** What the operating system reports about a process. */
 import { readFileSync } from 'node:fs';
 
-/** A zombie still exists. */
+/** False only if the system says so. A zombie still exists. */
 export function processExists(pid: number): boolean {
   try {
     return process.kill(pid, 0);
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
+    return (error as NodeJS.ErrnoException).code !== 'ESRCH';
   }
 }
 

@@ -320,10 +320,19 @@ export class Replication implements ReplicationApi, ServerPart {
     this.role.follow();
     this.parts.onRole();
     // A new master, like a promotion, does not wait for the end of a pause.
-    this.applier.leave();
+    this.applyHeldInput();
+    this.link.follow(master);
+  }
+
+  /**
+   * Applies all that the master has sent, even during a pause or a snapshot. That takes the link down
+   * until the cron reconnects. Only a suspended script or a load keeps the input held.
+   */
+  applyHeldInput(): void {
+    if (this.applier.heldBytes === 0) return;
+    this.link.drop();
     if (!this.parts.gate.has(ServerGate.Scripting | ServerGate.Loading))
       this.applier.applyLeftover();
-    this.link.follow(master);
   }
 
   lead(): void {
@@ -356,6 +365,11 @@ export class Replication implements ReplicationApi, ServerPart {
   get position(): StreamPosition | undefined {
     if (this.isReplica) return this.applier.position;
     return this.stream.isOpen ? this.stream.position : undefined;
+  }
+
+  /** Like `position`, but undefined on a replica whose own clients may have changed the data. */
+  get exactPosition(): StreamPosition | undefined {
+    return this.role.mayHaveOwnWrites ? undefined : this.position;
   }
 
   /**

@@ -5,7 +5,8 @@
  *           └──SHUTDOWN ABORT       └──SHUTDOWN ABORT              └──the save fails
  *                                                                     ──> the server keeps running
  *
- * The server first pauses writes and waits up to `shutdown-timeout` for lagging replicas. Otherwise
+ * The server first runs the requests that it has only put off for its own work, since Redis would have
+ * run them already. It then pauses writes and waits up to `shutdown-timeout` for lagging replicas. Otherwise
  * the last acknowledged writes would be lost with the server.
  *
  * The DataKeeper then stops background saves and rewrites, and saves a final snapshot if save
@@ -79,6 +80,10 @@ export interface LifecycleParts {
   isBusy(): boolean;
   /** Whether the cron is paused (DEBUG PAUSE-CRON), which also delays signals. */
   isCronPaused(): boolean;
+  /** Resolves when the requests that only wait for a time slice or a snapshot have run, if there are any. */
+  delayedRequests(): Promise<void> | undefined;
+  /** On a replica, applies all that the master has sent. */
+  applyHeldInput(): void;
   /** Fsyncs the AOF and stops the server. */
   stop(): Promise<void>;
 }
@@ -193,6 +198,8 @@ export class ServerLifecycle implements Lifecycle {
   private async tryToEnd(options: ShutdownOptions): Promise<boolean> {
     const { log, ownsSlots, replicas, stop } = this.parts;
     log.notice('User requested shutdown...');
+    const delayed = this.parts.delayedRequests();
+    if (delayed !== undefined) await delayed;
     if (!options.now && !replicas().areInSync && (await this.waitForReplicas()) === 'aborted') {
       return false;
     }
@@ -272,6 +279,7 @@ export class ServerLifecycle implements Lifecycle {
     const { data, lacksData, log, pauses } = this.parts;
     // A partly loaded dataset must not overwrite the complete file.
     if (save === false || lacksData() || !(save ?? data.hasSavePoints)) return true;
+    this.parts.applyHeldInput();
     log.notice('Saving the final RDB snapshot before exiting.');
     pauses.set('shutdown', { waits: 'all' });
     if (await data.save()) return true;

@@ -64,7 +64,8 @@ test('a lease holds while it is renewed, and is taken over once it is not', asyn
   const line = () => readFileSync(join(dir, 'nodes.conf.lock'), 'latin1');
   const first = line();
   expect(first).not.toContain('elsewhere');
-  await expect.poll(line).not.toBe(first);
+  writeFileSync(join(dir, 'nodes.conf.lock'), `${first}?\n`);
+  await expect.poll(line).not.toContain(first);
 });
 
 test('a node whose lease was taken over stops, and leaves the files to the new holder', async () => {

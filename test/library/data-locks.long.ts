@@ -37,6 +37,23 @@ test("a server stops when its lease is taken over, and a dead container's lease 
   expect((await start(dir)).call('GET', 'k')).toBe('v');
 });
 
+test('without flock, a frozen server whose AOF was taken over acknowledges no write', async () => {
+  vi.stubEnv('PATH', opened.folder());
+  const frozen = await TcpProcess.start(opened, 'respd', ['appendonly yes']);
+  await frozen.text('SET before 1');
+  frozen.process.child.kill('SIGSTOP');
+  const late = frozen.text('SET late 1');
+  const other = await start(frozen.dir);
+  const client = opened.redis(other);
+  await client.bgrewriteaof();
+  await expect.poll(() => client.info('persistence')).toContain('aof_rewrite_in_progress:0');
+  await other.close();
+  frozen.process.child.kill('SIGCONT');
+  await expect(late).rejects.toThrow();
+  expect(await frozen.process.ended).toEqual({ code: 1, signal: null });
+  expect((await start(frozen.dir)).keys()).toEqual(['before']);
+});
+
 test('after CONFIG SET dir, the old AOF is locked until a rewrite has replaced it', async () => {
   const dir = opened.folder();
   const client = opened.redis(await start(dir));

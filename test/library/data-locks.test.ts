@@ -1,5 +1,13 @@
 /** Two servers on the same data files. */
-import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type CreateServerOptions, createServer } from '../../src/index.js';
@@ -61,19 +69,45 @@ describe.each(['with', 'without'])('%s flock', (kind) => {
   });
 });
 
-it('a server that cannot listen releases the AOF', async () => {
+it('a server that cannot listen releases the AOF, and leaves no directory', async () => {
   const { port } = await start({ appendonly: false });
   await expect(start({ port })).rejects.toMatchObject({ name: 'ListenError' });
+  expect(readdirSync(dir)).toEqual([]);
   await start();
 });
 
-it('servers that share only an RDB file start, with a warning', async () => {
-  const lines: string[] = [];
-  const log = { warning: (line: string) => void lines.push(line) };
-  const options = { appendonly: false, save: [{ seconds: 3600, changes: 1 }], log };
-  const first = await start(options);
-  await start({ ...options, dbfilename: 'other.rdb' });
-  expect(lines.join()).not.toContain('Another server');
+it('servers may share an RDB file, which has no lock', async () => {
+  const options = { appendonly: false, save: [{ seconds: 3600, changes: 1 }] };
   await start(options);
-  expect(lines.join()).toContain(`Another server ${holderAt(first.port)}`);
+  await start(options);
+  expect(readdirSync(dir)).toEqual([]);
+});
+
+it('CONFIG SET dir away and back leaves the other directory as it was', async () => {
+  const [server, other] = [await start(), opened.folder()];
+  server.call('CONFIG', 'SET', 'dir', other);
+  server.call('CONFIG', 'SET', 'dir', dir);
+  expect(readdirSync(other)).toEqual([]);
+  await expect(start()).rejects.toThrow(holderAt(server.port));
+});
+
+it("CONFIG SET dir accepts the new name of the server's own directory", async () => {
+  const [server, renamed] = [await start(), join(opened.folder(), 'renamed')];
+  renameSync(dir, renamed);
+  expect(server.call('CONFIG', 'SET', 'dir', renamed)).toBe('OK');
+  await expect(start({ dir: renamed })).rejects.toThrow(holderAt(server.port));
+  await server.close();
+  expect(readdirSync(join(renamed, 'appendonlydir')).join()).not.toContain('.lock');
+});
+
+it('a deleted lock file is replaced, unless another server has been quicker', async () => {
+  const first = await start({ clock: 'manual' });
+  const twoSeconds = () => [first.advance(1000), first.advance(1000)];
+  rmSync(lock);
+  twoSeconds();
+  await expect(start()).rejects.toThrow(holderAt(first.port));
+  rmSync(lock);
+  await start();
+  twoSeconds();
+  expect(first.server.isStopped).toBe(true);
 });

@@ -2,7 +2,14 @@
  * Partial resync after a restart: the RDB file and the AOF record the replication ID and offset.
  */
 
-import { appendFileSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -117,12 +124,101 @@ test('the AOF records the replication offset, even after a rewrite', async () =>
 test('an AOF with commands after its recorded offset does not restore the replication ID', async () => {
   await startReplica(LOGGED);
   await rig.close();
-  const folder = join(dir, 'appendonlydir');
-  const file = readdirSync(folder).find((name) => name.endsWith('.incr.aof'))!;
-  appendFileSync(join(folder, file), encodeRequest('SET', 'c', '1'));
+  appendFileSync(aofFile('.incr.aof'), encodeRequest('SET', 'c', '1'));
   await start(LOGGED, true);
   expect(rig.server.keyspace.databases[2]!.size).toBe(2);
   expect(rig.server.replication.history.id).not.toBe(ID);
+});
+
+/** The path of the AOF's last file with this ending. */
+function aofFile(ending: string): string {
+  const folder = join(dir, 'appendonlydir');
+  return join(folder, readdirSync(folder).findLast((name) => name.endsWith(ending))!);
+}
+
+/** Restarts the replica. @returns its position, or undefined if it needs a full sync or cannot load */
+async function positionAfterRestart() {
+  await rig.close();
+  await start(LOGGED, true).catch(() => {});
+  return rig.server.replication.applier.position;
+}
+
+test("a change to any one byte of the AOF's commands leads to a full sync", async () => {
+  await startReplica(LOGGED);
+  await rig.close();
+  const path = aofFile('.incr.aof');
+  const whole = readFileSync(path);
+  // The two last bytes end the position's line: without them it is cut off, like any torn write.
+  for (let at = 0; at < whole.length - 2; at++) {
+    await rig.close();
+    writeFileSync(
+      path,
+      whole.map((byte, i) => (i === at ? byte ^ 1 : byte)),
+    );
+    const position = await positionAfterRestart();
+    // An earlier position may be left, which describes the data up to there.
+    const keys = rig.server.keyspace.databases[2]!.size;
+    if (position !== undefined) expect([at, position.offset, keys]).toEqual([at, START, 0]);
+  }
+  await rig.close();
+  writeFileSync(path, whole);
+  expect((await positionAfterRestart())?.offset).toBeGreaterThan(START);
+});
+
+test('a replaced base file leads to a full sync', async () => {
+  await startReplica(LOGGED);
+  await rig.ask(rig.connect(), 'SAVE');
+  await rig.close();
+  writeFileSync(aofFile('.base.rdb'), readFileSync(join(dir, 'dump.rdb')));
+  expect(await positionAfterRestart()).toBeUndefined();
+});
+
+test('a position that version 0.4.0 has recorded leads to a full sync', async () => {
+  await startReplica(LOGGED);
+  await rig.close();
+  const lines = `#HISTORY:${ID}\r\n${encodeRequest('SET', 'a', '1')}#AT:1027:0\r\n`;
+  writeFileSync(aofFile('.incr.aof'), lines);
+  expect(await positionAfterRestart()).toBeUndefined();
+  expect(rig.server.keyspace.databases[0]!.size).toBe(1);
+});
+
+test('a replica that has been writable needs a full sync after a restart', async () => {
+  await start(LOGGED, true);
+  const master = FakeMaster.begin(rig);
+  const only = (answer: string) => `CONFIG SET replica-read-only ${answer}`;
+  await rig.ask(rig.connect(), only('no'), 'FLUSHALL', only('yes'));
+  master.send('SET a 1');
+  await rig.settle();
+  expect(await positionAfterRestart()).toBeUndefined();
+});
+
+test.each([
+  [['DEBUG', 'POPULATE', '1']],
+  [['EVAL', "redis.set_repl(redis.REPL_NONE) redis.call('SET', 'k', 1)", '0']],
+])('after %j, which the AOF lacks, only a rewrite makes a position valid', async (words) => {
+  for (const rewrites of [false, true]) {
+    await start({ ...LOGGED, 'enable-debug-command': 'yes' });
+    rig.server.replication.stream.open();
+    const client = rig.connect();
+    await rig.ask(client, 'SET a 1');
+    await client.askBytes([words.map((word) => Buffer.from(word))]);
+    if (rewrites) await rig.ask(client, 'BGREWRITEAOF');
+    await until(() => rig.info('persistence', 'aof_rewrite_in_progress') === '0', {
+      step: () => rig.advance(100),
+    });
+    expect((await positionAfterRestart()) !== undefined).toBe(rewrites);
+    await rig.close();
+  }
+});
+
+test('a large AOF keeps its position through restarts', async () => {
+  await start({ ...LOGGED, 'auto-aof-rewrite-percentage': 0 }, true);
+  const master = FakeMaster.begin(rig);
+  await rig.settle();
+  for (let i = 0; i < 20; i++) master.send(`SET k ${'v'.repeat(1_000_000)}`);
+  await until(() => rig.server.replication.offset === START + master.sent);
+  for (let i = 0; i < 2; i++)
+    expect((await positionAfterRestart())?.offset).toBe(START + master.sent);
 });
 
 test('a replica reports its fsynced offset with FACK only while the AOF is on', async () => {

@@ -46,6 +46,8 @@ beforeEach(() => {
   areInSync = true;
   isPaused = false;
   lifecycle = new ServerLifecycle({
+    delayedRequests: () => undefined,
+    applyHeldInput() {},
     clock,
     replicas: () => ({
       get areInSync() {

@@ -1,4 +1,5 @@
 /** Wires what runs by itself: the cron, the end of each turn, and shutdown. */
+import { delayedRequests } from '../../server/clients/delayed-requests.js';
 import { ServerLifecycle } from '../../server/lifecycle.js';
 import { followAccessClock } from '../../server/memory/access-clock.js';
 import type { ServerPart } from '../../server/part.js';
@@ -21,6 +22,8 @@ export function makeLifecycle(server: WiredServer, isStarting: () => boolean): S
     ownsSlots: () => server.cluster?.state.view.myself.isVoter ?? false,
     isBusy: () => server.scripting.isSuspended,
     isCronPaused: () => server.cron.paused || server.scripting.isSuspended,
+    delayedRequests: () => delayedRequests(server.clients.all(), clock),
+    applyHeldInput: () => server.replication.applyHeldInput(),
     stop: () => server.stop(),
   });
 }
@@ -78,6 +81,7 @@ function listParts(server: WiredServer): ServerPart[] {
     server.execution,
     server.lifecycle,
     server.databasesCron,
+    server.directory,
     server.persistence,
     server.replication,
     server.cluster ?? server.sentinel ?? {},

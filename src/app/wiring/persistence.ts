@@ -2,7 +2,6 @@
  * Wires RDB files and the AOF, and the propagation of writes that feeds the AOF and the replicas.
  */
 import { moduleLoaders } from '../../modules/loaders.js';
-import { nodeDisk } from '../../persistence/disk.js';
 import { ProcessLauncher } from '../../persistence/snapshot/process-launcher.js';
 import { reachableAt } from '../../server/network/listeners.js';
 import { Persistence } from '../../server/persistence/persistence.js';
@@ -25,7 +24,7 @@ export function makePropagation(server: WiredServer): Propagation {
 
 export function makePersistence(server: WiredServer, options: ServerOptions): Persistence {
   const { clients, log } = server;
-  const disk = options.disk ?? nodeDisk;
+  const { disk } = server.directory;
   return new Persistence({
     call: server.call,
     clock: server.clock,
@@ -51,6 +50,7 @@ export function makePersistence(server: WiredServer, options: ServerOptions): Pe
     },
     history: () => server.replication.restart,
     position: () => server.replication.position,
+    exactPosition: () => server.replication.exactPosition,
     usedBytes: () => server.memory.used(),
     sampleMemory: () => server.memory.sample(),
     heapFailure: () => server.databasesCron.heap.loadFailure(),

@@ -73,7 +73,7 @@ export function makeCluster(server: WiredServer, options: ServerOptions): Cluste
     routes: server.routes,
     scripting: server.scripting,
     turn: server.turn,
-    disk: options.hasFiles === false ? undefined : (options.disk ?? nodeDisk),
+    disk: options.hasFiles === false ? undefined : server.directory.disk,
     exit: (code) => void server.stop(code),
     keepsProcess: options.keepsProcess ?? true,
     randomHex: (bytes) => server.randomHex(bytes),

@@ -42,6 +42,7 @@ import type { Monitors } from '../../server/observability/monitors.js';
 import type { SlowCommands } from '../../server/observability/slow-commands.js';
 import type { SlowLog } from '../../server/observability/slowlog.js';
 import type { Traffic } from '../../server/observability/traffic.js';
+import type { DataDirectory } from '../../server/persistence/data-directory.js';
 import type { Persistence } from '../../server/persistence/persistence.js';
 import type { Propagation } from '../../server/propagation/propagation.js';
 import type { Pubsub } from '../../server/pubsub/pubsub.js';
@@ -89,6 +90,7 @@ export interface WiredServer {
   readonly monitors: Monitors;
   readonly network: Network;
   readonly pauses: Pauses;
+  readonly directory: DataDirectory;
   readonly persistence: Persistence;
   readonly port: number;
   readonly propagation: Propagation;

@@ -2,10 +2,12 @@
  * The background process that serves a shared directory (remote/directory.ts). Several may start at once. The one
  * that gets the lock publishes its address, and the others wait until their parents have joined it.
  */
+
 import { randomBytes } from 'node:crypto';
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeDisk } from '../../persistence/disk.js';
+import { LockClaim, unusableLockText } from '../../persistence/lock-claim.js';
 import { LockFile } from '../../persistence/lock-file.js';
 import { silentLog } from '../../server/log/silent-log.js';
 import { keepAwake } from '../keep-awake.js';
@@ -20,7 +22,7 @@ import { describeError } from '../remote/errors.js';
 import { startHost } from './host.js';
 
 const RETRY_MS = 100;
-/** Without flock, two processes may write the lock file at once. After this time, the loser can tell. */
+/** Without a kernel lock, two processes may write the lock file at once. After this time, the loser can tell. */
 const RACE_MS = 20;
 
 export function hostDirectory(): void {
@@ -76,18 +78,13 @@ async function tryLock(path: string): Promise<LockFile | undefined> {
     randomHex: (bytes: number) => randomBytes(bytes).toString('hex'),
     address: () => ({ host: CONTROL_HOST, port: 0 }),
   };
-  const file = new LockFile(parts, path);
-  const rival = file.rival();
-  let isTaken =
-    (typeof rival === 'boolean' ? rival : await file.isRenewed(rival)) || file.isUnlinked;
-  if (!isTaken) {
-    file.hold(() => {
-      isTaken = true;
-    });
-    await sleep(RACE_MS);
-    file.renew();
+  const file = await new LockClaim(parts, path, () => {}).acquire();
+  if (!(file instanceof LockFile)) {
+    if (file.kind === 'unusable') throw new Error(unusableLockText(path, file.why));
+    return undefined;
   }
-  if (!isTaken) return file;
+  await sleep(RACE_MS);
+  if (file.isHeld) return file;
   file.release();
   return undefined;
 }

@@ -55,7 +55,7 @@ export class AofFileReader {
   /** The verdict on the file, once `step` has returned 'end'. */
   verdict: FileVerdict | undefined = undefined;
 
-  private readonly fd: number;
+  readonly fd: number;
   private preamble: PreambleReader | undefined = undefined;
   private chunk = Buffer.alloc(0);
   private position = 0;

@@ -20,7 +20,7 @@ import { AofFileReader, type FileStep, type PreambleReader } from './file-reader
 import { cutBack, judgeLoad, type LogMessage, type PartSizes, partSizes } from './load-outcome.js';
 import type { AofFile, Manifest } from './manifest.js';
 import type { ManifestStore } from './manifest-store.js';
-import { type AofPosition, PositionReader } from './position-annotations.js';
+import { isWorthDigesting, PositionReader } from './position-annotations.js';
 import type { AofReader } from './reader.js';
 
 export interface AofLoadParts {
@@ -53,6 +53,8 @@ export class AofLoad {
   result: LoadResult | undefined = undefined;
   /** Bytes of all files, and of the base. */
   readonly sizes: PartSizes;
+  /** The replication position and the files' digests, once `step` has returned 'end'. */
+  readonly positions: PositionReader;
 
   private readonly todo: AofFile[];
   private file: AofFile | undefined = undefined;
@@ -61,9 +63,8 @@ export class AofLoad {
   /** Total size of the files already loaded. */
   private passed = 0;
   private wasTruncated = false;
-  private readonly positions = new PositionReader();
-  /** Offset of the last command in the current file. */
-  private lastCommandAt = NONE;
+  /** Offset of the last command in the current file; 0 if it has only RDB data so far. */
+  private lastDataAt = NONE;
 
   constructor(private readonly parts: AofLoadParts) {
     const { files, store, manifest } = parts;
@@ -75,16 +76,13 @@ export class AofLoad {
     } catch (error) {
       this.fail(error);
     }
+    const paths = manifest.parts.map(({ name }) => store.path(name));
+    this.positions = new PositionReader(files, isWorthDigesting(files, paths, this.sizes.total));
   }
 
   /** The reader, positioned at the current command until the next step. */
   get commands(): AofReader {
     return this.reader!.commands;
-  }
-
-  /** The replication ID and offset of the loaded data, if the AOF ends with them. */
-  get position(): AofPosition | undefined {
-    return this.positions.position;
   }
 
   /** The file that is being read. */
@@ -102,7 +100,8 @@ export class AofLoad {
     const { reader } = this;
     if (reader === undefined) return this.openNext();
     const step = reader.step();
-    if (step === 'command') this.lastCommandAt = reader.offset;
+    if (step === 'command') this.lastDataAt = reader.offset;
+    if (step !== 'end') this.positions.follow(reader.offset);
     if (step === 'command' || step === 'ahead') return step;
     if (step === 'preamble') {
       if (!reader.isInPreamble && this.isOldStyle) {
@@ -138,6 +137,8 @@ export class AofLoad {
       this.fail(new AofError(openFailure(file.name, error)));
       return 'end';
     }
+    this.positions.beginFile(this.reader.fd);
+    this.lastDataAt = this.reader.hasPreamble ? 0 : NONE;
     if (this.reader.hasPreamble) {
       this.parts.log(
         'notice',
@@ -157,14 +158,14 @@ export class AofLoad {
     const { files, store, loadTruncated, corruptTailMaxBytes, log } = this.parts;
     const name = this.fileName;
     const isLast = this.todo.length === 0;
-    reader.close();
-    this.reader = undefined;
-    this.positions.endFile(this.lastCommandAt);
-    this.lastCommandAt = NONE;
-    this.passed += reader.size;
     const verdict = reader.verdict!;
     const file = { name, size: reader.size, isLast, isOldStyle: this.isOldStyle };
     const outcome = judgeLoad(verdict, file, loadTruncated, corruptTailMaxBytes);
+    const size = outcome.kind === 'cut back' ? outcome.size : reader.size;
+    if (outcome.kind !== 'failed') this.positions.endFile(this.file!, size, this.lastDataAt);
+    reader.close();
+    this.reader = undefined;
+    this.passed += reader.size;
     for (const { level, text } of outcome.messages) log(level, text);
     if (outcome.kind === 'failed') {
       this.result = 'failed';

@@ -22,11 +22,13 @@
  *
  * Source: `flushAppendOnlyFile` in Redis 7.2's aof.c, and bio.c.
  */
+
 import type { Args } from '../../resp/args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Disk } from '../disk.js';
 import { CommandBuffer } from './command-buffer.js';
+import { FileDigest } from './file-digest.js';
 import { type AofPosition, PositionWriter } from './position-annotations.js';
 
 export type FsyncPolicy = 'always' | 'everysec' | 'no';
@@ -93,7 +95,7 @@ export class AofWriter {
   syncedSequence = 0;
 
   private readonly buffer = new CommandBuffer();
-  private readonly positions = new PositionWriter();
+  private readonly positions = new PositionWriter(this.buffer);
   private fsyncPolicy: FsyncPolicy = 'everysec';
   private fd = NONE;
   /** The file size when the last fsync was started. */
@@ -193,11 +195,20 @@ export class AofWriter {
 
   /**
    * Appends the replication position, if it has changed. Must not be called inside a transaction.
+   * @param files the combined digest of the AOF's earlier files, if known
    */
-  recordPosition(position: AofPosition): void {
-    if (this.fd === NONE) return;
-    const lines = this.positions.note(position, this.parts.sequence());
-    if (lines !== '') this.buffer.annotate(lines);
+  recordPosition(position: AofPosition | undefined, files: string | undefined): void {
+    if (this.fd !== NONE) this.positions.record(position, files, this.parts.sequence());
+  }
+
+  /** See `PositionWriter.stop`. */
+  stopPositions(cancelsLast: boolean): void {
+    this.positions.stop(cancelsLast && this.fd !== NONE);
+  }
+
+  /** The digest of the current file, if it is known and nothing is left to write. */
+  get digest(): FileDigest | undefined {
+    return this.positions.fileDigest;
   }
 
   /** Forces a SELECT before the next command. */
@@ -212,10 +223,11 @@ export class AofWriter {
    * closed in the background. Commands that cannot be written there go to the new file.
    * @param fd opened with 'append' or 'fresh'
    * @param size its current size
+   * @param digest of its current content, if that is not empty
    * @returns false if the old file ends in a partial command and must stay in use. The caller must
    *   then close `fd`.
    */
-  open(fd: number, size: number): boolean {
+  open(fd: number, size: number, digest?: FileDigest): boolean {
     if (this.fd !== NONE) {
       this.flush(true);
       if (this.isTorn) return false;
@@ -227,7 +239,9 @@ export class AofWriter {
     this.lastSyncAt = this.parts.clock.seconds();
     this.postponedSince = 0;
     this.buffer.beginFile();
-    this.positions.reset();
+    this.positions.beginFile(
+      size === 0 ? FileDigest.of() : digest?.size === size ? digest : undefined,
+    );
     return true;
   }
 
@@ -256,6 +270,7 @@ export class AofWriter {
   /** Discards the buffer, for example when the rewrite that enables the AOF has failed. */
   drop(): void {
     this.buffer.clear();
+    this.positions.stop(false);
     this.isTorn = false;
   }
 
@@ -339,6 +354,7 @@ export class AofWriter {
   private account(written: number): void {
     this.totalSize += written;
     this.incrSize += written;
+    this.positions.written(written);
     this.buffer.drop(written);
   }
 

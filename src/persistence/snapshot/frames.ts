@@ -40,6 +40,8 @@ export interface SaveJob {
   readonly sums: boolean;
   /** Whether to fsync the file incrementally (`rdb-save-incremental-fsync`). */
   readonly syncs: boolean;
+  /** Whether the answer should have the file's CRC-32 (aof/file-digest.ts). */
+  readonly digests?: boolean;
   /** See SnapshotFormat. */
   readonly headerBytes: number;
   readonly hasChecksum: boolean;
@@ -51,6 +53,6 @@ export interface SaveJob {
 export type SaveStep = 'open' | 'write' | 'fsync' | 'close' | 'rename' | 'directory';
 
 export type SaveAnswer =
-  | { readonly bytes: number }
+  | { readonly bytes: number; readonly crc?: number }
   /** `why` is the system error text. */
   | { readonly step: SaveStep; readonly why: string };

@@ -8,8 +8,10 @@
  * or none. The header, which holds the RDB version, is written last, and its checksum is combined
  * with that of the rest.
  */
+
 import { join } from 'node:path';
 import { systemErrorText } from '../../text/system-error.js';
+import { FileDigest } from '../aof/file-digest.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import type { Disk } from '../disk.js';
 import { ChunkWriter } from '../rdb/chunk-writer.js';
@@ -79,12 +81,13 @@ export class SaveWorker {
       this.fd = -1;
       disk.close(fd);
     });
-    const { directory, name } = this.job;
+    const { digests, directory, name } = this.job;
+    const digest = digests ? FileDigest.ofFile(disk, this.path) : undefined;
     if (name !== undefined) {
       this.attempt('rename', () => disk.rename(this.path, join(directory, name)));
       this.attempt('directory', () => disk.syncFolder(directory));
     }
-    return this.failure ?? { bytes: this.position };
+    return this.failure ?? { bytes: this.position, ...(digest && { crc: digest.crc }) };
   }
 
   /** Closes and deletes the temporary file. */

@@ -74,6 +74,17 @@ function waitToRetry(): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
 }
 
+/** Makes a directory the working one, so that the save follows it if it is moved. @returns its path */
+function enter(directory: string): string {
+  try {
+    process.chdir(directory);
+    return '.';
+  } catch {
+    // The save fails, with the reason.
+    return directory;
+  }
+}
+
 /** Processes all frames. @returns the result, or undefined if the server is gone */
 function work(): SaveAnswer | undefined {
   let worker: SaveWorker | undefined;
@@ -85,7 +96,7 @@ function work(): SaveAnswer | undefined {
     if (kind === FrameKind.Job) {
       const job = JSON.parse(payload.toString('utf8', 0, len)) as SaveJob;
       process.title = job.title;
-      worker = new SaveWorker(job, nodeDisk, process.pid);
+      worker = new SaveWorker({ ...job, directory: enter(job.directory) }, nodeDisk, process.pid);
       // If the server is gone, the next read detects that and the file is deleted.
       if (worker.failure === undefined) attempt(() => writeLine(READY));
     } else if (kind === FrameKind.Data) worker!.data(payload, 0, len, places, placeCount);

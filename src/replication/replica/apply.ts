@@ -14,7 +14,7 @@
  * large value that the next commands will change. Held input outlives the link. If the connection
  * breaks during the server's own work, the master client lingers until its input is applied. What
  * remains when the link ends is the "leftover". It is applied in one step as soon as the data set may
- * change, and at the latest by a promotion. The link does not reconnect before that.
+ * change, and at the latest by a promotion or a shutdown. The link does not reconnect before that.
  * Source: `commandProcessed`, `replicationSendAck` and `replicationCacheMaster` in Redis 7.2.
  */
 

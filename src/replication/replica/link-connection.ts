@@ -55,10 +55,8 @@ export type ConnectionEnd =
       readonly rest: Buffer;
       readonly id: string | undefined;
     }
-  /** A failure before any full sync has begun: retry soon. */
-  | { readonly kind: 'lost' }
-  /** The snapshot was cut short, or could not be stored or loaded: retry with backoff. */
-  | { readonly kind: 'sync failed' };
+  /** The handshake has failed, or the snapshot was cut short or could not be loaded. */
+  | { readonly kind: 'lost' };
 
 export class MasterConnection {
   state: ConnectionState = 'connecting';
@@ -101,7 +99,9 @@ export class MasterConnection {
 
   /** Sends a newline while loading, so that the master does not time out this replica. */
   keepAlive(): void {
-    if (this.fullSync?.isLoading === true && !this.stream.destroyed) this.stream.write('\n');
+    const { fullSync } = this;
+    if ((fullSync?.isLoading || fullSync?.isStreamed) && !this.stream.destroyed)
+      this.stream.write('\n');
   }
 
   /** Abandons the attempt without calling `onEnd`. */
@@ -206,7 +206,7 @@ export class MasterConnection {
   private synced(from: PsyncPosition | undefined, end: FullSyncEnd): void {
     if (this.hasEnded) return;
     if (end.kind !== 'loaded') {
-      this.end({ kind: 'sync failed' });
+      this.end({ kind: 'lost' });
       return;
     }
     const { db, rest } = end;

@@ -6,10 +6,7 @@
  *                         └── lost: retry at once, or after a delay
  *
  * An established link is reconnected immediately, while the master's backlog still allows a partial
- * resync. A failed attempt is retried within a second, with jitter. The delay grows exponentially
- * with consecutive full syncs that fail, because each one costs the master a snapshot. A full sync
- * also counts as failed if the link breaks right after it, as when the master has dropped the
- * replica for its output buffer limit during the load.
+ * resync. A failed attempt is retried within a second, with jitter.
  * Source of the behavior:
  * https://redis.io/docs/latest/operate/oss_and_stack/management/replication/
  */
@@ -47,11 +44,7 @@ export interface MasterLinkParts extends ConnectionParts {
   makeId(): string;
 }
 
-/** The retry delay, and its maximum after failed full syncs. */
 const RETRY_MS = 1000;
-const RETRY_MAX_MS = 60_000;
-/** A full sync has succeeded once the link has stayed up for this long. */
-const SETTLED_MS = 1000;
 const KEEPALIVE_MS = 1000;
 
 export class MasterLink {
@@ -75,8 +68,6 @@ export class MasterLink {
   /** Monotonic time of the next attempt. */
   private retryMs = DOUBLE_FIELD;
   private keptAliveMs = DOUBLE_FIELD;
-  /** Number of consecutive full syncs that have failed, or have not settled yet. */
-  private failedSyncs = 0;
 
   constructor(private readonly parts: MasterLinkParts) {
     this.retryMs = 0;
@@ -121,7 +112,6 @@ export class MasterLink {
   expect(master: MasterAddress): void {
     this.master = master;
     this.currentAttempts = this.totalAttempts = 0;
-    this.failedSyncs = 0;
   }
 
   /** Disconnects and forgets the master. */
@@ -132,7 +122,8 @@ export class MasterLink {
     this.downSinceMs = undefined;
   }
 
-  private drop(): void {
+  /** Closes the connection. While there is a master, the cron reconnects. */
+  drop(): void {
     this.connection?.drop();
     this.connection = undefined;
     if (this.isConnected) this.downSinceMs = this.parts.clock.monotonicNow();
@@ -149,8 +140,6 @@ export class MasterLink {
       return;
     }
     if (this.isConnected && this.parts.commands.needsResync) {
-      // Divergence has its own backoff.
-      this.failedSyncs = 0;
       this.parts.commands.leave();
       this.lost();
       return;
@@ -200,7 +189,7 @@ export class MasterLink {
       log.notice('MASTER <-> REPLICA sync started');
     } catch (error) {
       log.warning(`Unable to connect to MASTER: ${(error as Error).message}`);
-      this.retryLater(RETRY_MS);
+      this.retryLater();
     }
   }
 
@@ -208,14 +197,9 @@ export class MasterLink {
     this.connection = undefined;
     switch (end.kind) {
       case 'lost':
-        this.retryLater(RETRY_MS);
-        return;
-      case 'sync failed':
-        this.failedSyncs++;
-        this.backOff();
+        this.retryLater();
         return;
       case 'continued':
-        this.failedSyncs = 0;
         this.parts.log.notice(
           'MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.',
         );
@@ -224,7 +208,6 @@ export class MasterLink {
         );
         return;
       case 'synced': {
-        this.failedSyncs++;
         this.identity?.onFullSync();
         // After SYNC there is no replication ID. A random one ensures that no later PSYNC matches.
         const { id, offset } = end.from ?? { id: this.parts.makeId(), offset: 0 };
@@ -264,29 +247,15 @@ export class MasterLink {
     this.isConnected = false;
     this.downSinceMs = this.parts.clock.monotonicNow();
     this.currentAttempts = 0;
-    if (this.downSinceMs - this.upSinceMs >= SETTLED_MS) this.failedSyncs = 0;
-    if (this.master === undefined) return;
-    if (this.failedSyncs > 1) this.backOff();
-    else this.connect('Reconnecting to');
-  }
-
-  private backOff(): void {
-    const { failedSyncs, parts } = this;
-    const longestMs = Math.min(RETRY_MAX_MS, RETRY_MS * 2 ** (failedSyncs - 1));
-    if (failedSyncs > 1) {
-      parts.log.warning(
-        `${failedSyncs} full syncs in a row have failed. Retrying within ${longestMs / 1000} seconds.`,
-      );
-    }
-    this.retryLater(longestMs);
+    if (this.master !== undefined) this.connect('Reconnecting to');
   }
 
   /**
-   * Schedules a retry after 50 to 100% of `longestMs`, so that replicas do not all reconnect at
+   * Schedules a retry after 50 to 100% of RETRY_MS, so that replicas do not all reconnect at
    * once.
    */
-  private retryLater(longestMs: number): void {
+  private retryLater(): void {
     const { clock, random } = this.parts;
-    this.retryMs = clock.monotonicNow() + longestMs * (0.5 + random() / 2);
+    this.retryMs = clock.monotonicNow() + RETRY_MS * (0.5 + random() / 2);
   }
 }

@@ -167,7 +167,7 @@ export class Takeover {
       return this.failed(outcome, 'disk', () => this.flush());
     }
     persistence.rdbSaves.forgetChanges();
-    if (base?.hasFailed === false) aof.begin(base.manifest, { total: base.size, base: base.size });
+    if (base?.hasFailed === false) aof.begin(base.manifest, base.sizes, base.digests);
     aof.resume();
     return { kind: 'loaded', db: source.savedPosition.db };
   }

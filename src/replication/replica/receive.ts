@@ -63,7 +63,8 @@ export class FullSync {
   private readonly lines = new LineReader();
   private bounds: SnapshotBounds | undefined = undefined;
   private destination: Destination | undefined = undefined;
-  private isStreamed = false;
+  /** Whether the snapshot is loaded while it arrives. */
+  isStreamed = false;
   private hasEnded = false;
 
   /** @param hasSameHistory whether the current data set has the master's replication ID */

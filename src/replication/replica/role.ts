@@ -54,6 +54,8 @@ const ENDED: ReadonlySet<BlockReason['kind']> = new Set(['keys', 'wait']);
 
 export class Role implements ReplicaGate {
   isReplica = false;
+  /** Whether this replica has been writable since its last full sync. */
+  mayHaveOwnWrites = false;
   /** Whether the data set came from a master, even if it is stale or empty. */
   private hasData = false;
 
@@ -97,6 +99,7 @@ export class Role implements ReplicaGate {
     applier.applyLeftover();
     this.isReplica = false;
     this.hasData = false;
+    this.mayHaveOwnWrites = false;
     invariant(stream.isAligned, "a promoted replica's backlog ends at its offset");
     applier.forgetPosition();
     const mastersId = stream.history.id;
@@ -126,6 +129,8 @@ export class Role implements ReplicaGate {
     if (this.isConnected) this.hasData = true;
     // The data set is about to be replaced. If that fails, there is none.
     else if (this.parts.applier.position === undefined) this.hasData = false;
+    // Only a full sync gives the replica a position again.
+    if (this.parts.applier.position === undefined) this.mayHaveOwnWrites = false;
     this.update();
   }
 
@@ -142,6 +147,7 @@ export class Role implements ReplicaGate {
     gate.set(ServerGate.Stale, isStale);
     commands.guard((command) => this.isReadonly && mayWrite(command));
     const isWritable = this.isReplica && !this.isReadonly;
+    this.mayHaveOwnWrites ||= isWritable;
     keyspace.ownExpiries = isWritable
       ? (keyspace.ownExpiries ?? new OwnExpiries(keyspace))
       : undefined;

@@ -11,6 +11,8 @@ export interface AppendOnlyApi {
   flushSleepMicros: number;
   /** Starts or schedules an AOF rewrite. @returns a promise if it must wait for the disk first */
   rewrite(): RewriteRequest | Promise<RewriteRequest>;
+  /** Called after a change to the data that the AOF lacks, so that a restart leads to a full sync. */
+  forgetPosition(): void;
   /** 1 if all of this client's writes have been fsynced, otherwise 0. */
   syncedLocally(client: ClientApi): number;
 }

@@ -16,6 +16,8 @@ export interface PropagationApi {
    * that changes it must reset it to All.
    */
   targets: number;
+  /** Sends the running script's further writes only to these targets (`redis.set_repl`). */
+  restrict(targets: number): void;
   /** Counts the commands propagated to the AOF. WAITAOF compares against it. */
   readonly sequence: number;
   /**

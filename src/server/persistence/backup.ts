@@ -147,7 +147,7 @@ export class Backup implements BackupApi {
     this.increment = new Increment(this.parts, disk.open(this.paths[1]!, 'fresh', like));
     propagation.feed(this.increment, true);
     this.state = 'snapshotting';
-    this.job = base.start('rdb', like, (outcome) => this.snapshotEnded(outcome));
+    this.job = base.start('rdb', this.store.folder, like, (outcome) => this.snapshotEnded(outcome));
     if (this.job === undefined) this.fail(NO_BASE);
   }
 

@@ -1,16 +1,13 @@
 /**
- * Keeps two servers from writing the same data files (persistence/lock-file.ts).
- *
- * The AOF is locked while `appendonly` is on or a rewrite runs, and a second server is refused. An
- * RDB file is replaced atomically and may be shared. A server with save points only leaves its line
- * next to that file, without flock or a lease, so that a second one can log a warning.
- *
- * A disk that no other process can see needs neither.
+ * Keeps two servers from writing the same AOF (persistence/lock-file.ts). The AOF is locked while
+ * `appendonly` is on or a rewrite runs. An RDB file is replaced atomically, and has no lock. Neither
+ * has an AOF on a disk that no other process can see.
  */
-import { join } from 'node:path';
 import { AofError } from '../../persistence/aof/aof-error.js';
 import type { ManifestStore } from '../../persistence/aof/manifest-store.js';
-import { type Holder, LockFile, type LockFileParts } from '../../persistence/lock-file.js';
+import { LockClaim, type Refusal, unusableLockText } from '../../persistence/lock-claim.js';
+import { LEASE_MS, LockFile, type LockFileParts } from '../../persistence/lock-file.js';
+import type { Holder } from '../../persistence/lock-holder.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Config } from '../api/config.js';
 import type { Log } from '../api/log.js';
@@ -25,126 +22,170 @@ export interface DataLocksParts extends LockFileParts {
   onLost(message: string): void;
 }
 
+interface HeldLock {
+  readonly file: LockFile;
+  /** The AOF directory, if it was created for the lock. */
+  readonly newFolder: string | undefined;
+  /** Whether a file of this AOF has been opened. It is needed until a rewrite elsewhere has ended. */
+  isUsed: boolean;
+}
+
 export class DataLocks {
-  /** By path. After CONFIG SET dir, the old AOF is still appended to until the next rewrite. */
-  private readonly aofLocks = new Map<string, LockFile>();
-  private rdbMarker: LockFile | undefined = undefined;
+  private held: HeldLock[] = [];
+  /** Kept between attempts, because it remembers when the holder was asked. */
+  private claim: LockClaim | undefined = undefined;
+  private wasMissing = false;
 
   constructor(private readonly parts: DataLocksParts) {}
 
+  /** Whether no other server can have taken over the AOF. If one has, `onLost` has been called. */
+  get areHeld(): boolean {
+    const { held } = this;
+    for (let i = 0; i < held.length; i++) if (!held[i]!.file.isHeld) return false;
+    return true;
+  }
+
   /** At startup, before the server listens. @throws LoadError if another server has the AOF */
   async acquire(): Promise<void> {
-    const file = this.parts.config.values.appendonly ? this.openAofLock() : undefined;
-    if (file === undefined) return;
-    const rival = file.rival();
-    const refusal = this.holdOrRefuse(
-      file,
-      typeof rival === 'boolean' ? rival : await file.isRenewed(rival),
-    );
+    if (!this.parts.config.values.appendonly || this.parts.disk.openLock === undefined) return;
+    let refusal: string | undefined;
+    try {
+      const newFolder = this.makeFolder();
+      refusal = this.keep(await this.currentClaim().acquire(), newFolder);
+    } catch (error) {
+      this.logFailure(error);
+    }
     if (refusal !== undefined) throw new LoadError(refusal, refusal);
   }
 
   /** Records the server's address, once it has one. */
   listening(): void {
-    for (const file of this.aofLocks.values()) file.renew();
-    this.markRdb();
-    this.parts.config.onChange(['dir', 'dbfilename', 'save'], () => void this.markRdb());
+    for (const { file } of this.held) file.renew();
   }
 
   /** Locks the AOF of a running server. @returns the error message if another server has it */
   lockAof(): string | undefined {
-    const file = this.openAofLock();
-    if (file === undefined) return undefined;
-    const rival = file.rival();
-    return this.holdOrRefuse(file, typeof rival === 'boolean' ? rival : file.isFresh);
-  }
-
-  /** @param keepsCurrent whether to release only the AOFs of earlier values of `dir` */
-  unlockAof(keepsCurrent = false): void {
-    for (const file of this.aofLocks.values())
-      if (!keepsCurrent || file.path !== this.aofLockPath) this.drop(file);
-  }
-
-  release(): void {
-    this.unlockAof();
-    this.rdbMarker?.release();
-  }
-
-  private get aofLockPath(): string {
-    const store = this.parts.store();
-    return store.path(`${store.filename}.lock`);
-  }
-
-  /** @returns undefined if the lock is already held, is not needed, or cannot be opened */
-  private openAofLock(): LockFile | undefined {
-    const { disk, log } = this.parts;
-    if (disk.tryLock === undefined) return undefined;
-    const path = this.aofLockPath;
+    if (this.parts.disk.openLock === undefined) return undefined;
     try {
-      const held = this.aofLocks.get(path);
-      if (held?.isUnlinked === false) return undefined;
-      if (held !== undefined) this.drop(held);
-      this.parts.store().makeFolder();
-      const file = new LockFile(this.parts, path);
-      this.aofLocks.set(path, file);
-      return file;
+      if (this.current() === undefined) {
+        const newFolder = this.makeFolder();
+        const refusal = this.keep(this.currentClaim().attempt(), newFolder);
+        if (refusal !== undefined) return refusal;
+      }
     } catch (error) {
-      // An unusable AOF directory is reported when the AOF is opened.
-      if (!(error instanceof AofError))
-        log.warning(`Could not lock the AOF with ${path}: ${systemErrorText(error)}`);
-      return undefined;
+      this.logFailure(error);
     }
-  }
-
-  /** Holds the lock, unless it is taken. @returns the error message in that case */
-  private holdOrRefuse(file: LockFile, isTaken: boolean): string | undefined {
-    const { folder } = this.parts.store();
-    if (isTaken) {
-      this.drop(file);
-      return (
-        `The AOF in ${folder} is in use by another server (${describe(file.readHolder())}). ` +
-        'Connect to that server, stop it, or give this one its own dir.'
-      );
-    }
-    if (file.isUnlinked) return this.lockAof();
-    file.hold(() =>
-      this.parts.onLost(`Another server has taken over the AOF in ${folder}. Exiting.`),
-    );
+    const current = this.current();
+    this.keepOnly((lock) => lock === current || lock.isUsed);
     return undefined;
   }
 
-  private drop(file: LockFile): void {
-    file.release();
-    this.aofLocks.delete(file.path);
+  /** Called when a file of the AOF in the current `dir` is opened. */
+  markUsed(): void {
+    const current = this.current();
+    if (current !== undefined) current.isUsed = true;
   }
 
-  private markRdb(): void {
-    const { config, disk, log } = this.parts;
-    const { dbfilename, dir, save } = config.values;
-    this.rdbMarker?.release();
-    if (disk.tryLock === undefined || save.length === 0) return;
-    const path = join(dir, dbfilename);
+  /** Called once a second: replaces a lock file that somebody has deleted. */
+  check(): void {
+    if (this.held.length === 0) return;
+    const { disk, onLost, store } = this.parts;
+    const { wasMissing } = this;
+    this.wasMissing = this.current() === undefined;
+    // The first time, the whole directory may be in the middle of being deleted.
+    if (!wasMissing || !this.wasMissing || !disk.isFolder(store().folder)) return;
     try {
-      const file = new LockFile(this.parts, `${path}.lock`);
-      this.rdbMarker = file;
-      const holder = file.readHolder();
-      if (!holder?.isLocal || file.probe(holder) === 'gone') {
-        file.renew();
-        return;
-      }
-      file.release();
-      log.warning(
-        `Another server (${describe(holder)}) appears to save to ${path} too, so each would ` +
-          "overwrite the other's data. Give each server its own dir or dbfilename.",
-      );
+      const result = this.currentClaim().attempt();
+      if (result instanceof LockFile)
+        this.held.push({ file: result, newFolder: undefined, isUsed: true });
+      else if (result.kind === 'taken' && result.holder !== undefined && !this.isOwn(result))
+        onLost(takenOverText(store().folder));
     } catch {
       // An unwritable directory is reported when data is saved.
     }
   }
+
+  /** @param keepsCurrent whether to release only the AOFs of earlier values of `dir` */
+  release(keepsCurrent = false): void {
+    const current = keepsCurrent ? this.current() : undefined;
+    this.keepOnly((lock) => lock === current);
+  }
+
+  private get path(): string {
+    const store = this.parts.store();
+    return store.path(`${store.filename}.lock`);
+  }
+
+  /** The lock of the AOF in the current `dir`, under whatever path it was taken. */
+  private current(): HeldLock | undefined {
+    if (this.held.length === 0) return undefined;
+    const { path } = this;
+    const lock = this.held.find(({ file }) => file.isAt(path));
+    if (lock !== undefined) lock.file.path = path;
+    return lock;
+  }
+
+  private currentClaim(): LockClaim {
+    const { parts, path } = this;
+    const { folder } = parts.store();
+    if (this.claim?.path !== path)
+      this.claim = new LockClaim(parts, path, () => parts.onLost(takenOverText(folder)));
+    return this.claim;
+  }
+
+  /** @returns the AOF directory, if it is new */
+  private makeFolder(): string | undefined {
+    const store = this.parts.store();
+    if (this.parts.disk.isFolder(store.folder)) return undefined;
+    store.makeFolder();
+    return store.folder;
+  }
+
+  /** @returns the error message for a refusal */
+  private keep(result: LockFile | Refusal, newFolder: string | undefined): string | undefined {
+    if (result instanceof LockFile) {
+      this.held.push({ file: result, newFolder, isUsed: false });
+      return undefined;
+    }
+    if (this.isOwn(result)) return undefined;
+    if (result.kind === 'unusable') return unusableLockText(this.path, result.why);
+    const retry =
+      result.kind === 'asked' ? ` If it is not running, try again in ${LEASE_MS / 1000} s.` : '';
+    return (
+      `The AOF in ${this.parts.store().folder} is in use by another server (${describe(result.holder)}). ` +
+      `Connect to that server, stop it, or give this one its own dir.${retry}`
+    );
+  }
+
+  /** On a file system without stable IDs, `current` may fail to recognize a lock. */
+  private isOwn(refusal: Refusal): boolean {
+    const token = refusal.kind === 'unusable' ? undefined : refusal.holder?.token;
+    return this.held.some(({ file }) => file.token === token);
+  }
+
+  private keepOnly(isKept: (lock: HeldLock) => boolean): void {
+    const dropped = this.held.filter((lock) => !isKept(lock));
+    this.held = this.held.filter(isKept);
+    for (const { file, newFolder } of dropped) {
+      file.release();
+      if (newFolder !== undefined) this.parts.disk.removeIfEmpty?.(newFolder);
+    }
+  }
+
+  /** There is no lock file, so no other server has the AOF. This one runs without a lock, as Redis does. */
+  private logFailure(error: unknown): void {
+    // An unusable AOF directory is reported when the AOF is opened.
+    if (error instanceof AofError) return;
+    this.parts.log.warning(`Could not lock the AOF with ${this.path}: ${systemErrorText(error)}`);
+  }
+}
+
+function takenOverText(folder: string): string {
+  return `Another server has taken over the AOF in ${folder}. Exiting.`;
 }
 
 function describe(holder: Holder | undefined): string {
-  if (holder === undefined) return 'which is starting';
+  if (holder === undefined) return 'at an unknown address';
   const { host, isLocal, pid, port } = holder;
   const process = `process ${pid}${isLocal ? '' : ' in another container or machine'}`;
   if (host === '') return process;

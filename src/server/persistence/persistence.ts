@@ -11,7 +11,7 @@
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
 import type { Disk } from '../../persistence/disk.js';
-import type { HolderAddress } from '../../persistence/lock-file.js';
+import type { HolderAddress } from '../../persistence/lock-holder.js';
 import type { WorkerLauncher } from '../../persistence/snapshot/worker-process.js';
 import { onDemand } from '../../platform/on-demand.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -88,6 +88,8 @@ export interface PersistenceParts {
   history: DataLoaderParts['history'];
   /** See RdbSettingsParts. */
   position(): StreamPosition | undefined;
+  /** The position for the AOF: see AppendOnlyParts. */
+  exactPosition(): StreamPosition | undefined;
   /** Memory in use, in bytes. `sampleMemory` updates the memory statistics. */
   usedBytes(): number;
   sampleMemory(): void;
@@ -297,7 +299,7 @@ export class Persistence implements PersistenceApi {
       needsRdb: () =>
         !this.moduleKeep.isEmpty ||
         this.parts.keyspace.databases.some((db) => db.hasHadModuleValues && db.size > 0),
-      position: () => this.parts.position(),
+      position: () => this.parts.exactPosition(),
       timesWrites: () => latency.threshold > 0,
       onLatency: (event, micros) => latency.add(event, micros / 1000),
       sleep,
@@ -356,7 +358,7 @@ export class Persistence implements PersistenceApi {
       aof: {
         files: disk,
         flush: () => this.appendOnly.file.flushAll(),
-        begin: (manifest, sizes) => this.appendOnly.file.begin(manifest, sizes),
+        begin: (manifest, sizes, digests) => this.appendOnly.file.begin(manifest, sizes, digests),
         resume: () => this.appendOnly.file.resume(),
       },
       history: this.parts.history,

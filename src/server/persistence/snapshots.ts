@@ -74,6 +74,8 @@ interface Saved {
   /** The file's path and size. */
   readonly path: string;
   readonly bytes: number;
+  /** The CRC-32 of an AOF base file, if it could be computed. */
+  readonly crc?: number;
 }
 
 /** The worker could not write the file. */
@@ -261,19 +263,20 @@ class Running {
     frames: FramePool,
     private readonly parts: SnapshotsParts,
   ) {
-    const { clock, config, keyspace } = parts;
+    const { clock, config, disk, keyspace } = parts;
     const { compresses, directory, format, kind, like, name, syncs, temporary } = request;
     this.startedMs = clock.monotonicNow();
     const delay = saveDelay(config);
     const sink = new FrameSink(worker.input, frames, () => this.walk.resume());
     sink.job({
-      directory,
+      directory: disk.locate?.(directory) ?? directory,
       temporary,
       name,
-      like,
+      like: like && (disk.locate?.(like) ?? like),
       compresses,
       sums: config.values.rdbchecksum,
       syncs,
+      digests: kind === 'aof',
       headerBytes: format.headerBytes,
       hasChecksum: format.hasChecksum,
       title: kind === 'rdb' ? 'redis-rdb-bgsave' : 'redis-aof-rewrite',
@@ -319,7 +322,7 @@ class Running {
     const facts = { startedMs, copiedBytes: this.snapshot.copiedBytes };
     if (answer !== undefined && 'bytes' in answer) {
       const saved = name === undefined ? path : join(directory, name);
-      request.onEnd({ ...facts, kind: 'saved', path: saved, bytes: answer.bytes });
+      request.onEnd({ ...facts, kind: 'saved', path: saved, ...answer });
       return;
     }
     removeFile(this.parts.disk, path);

@@ -43,6 +43,8 @@ export interface PropagationSink {
   /** Starts an atomic group of commands, which `exec` ends. */
   multi(): void;
   exec(): void;
+  /** Called when the sinks may get different writes from now on. */
+  forgetPosition?(): void;
 }
 
 export interface PropagationParts {
@@ -94,6 +96,11 @@ export class Propagation implements PropagationApi, RemovalListener {
     }
     call.propagating = isAny;
     keyspace.removals = isAny ? this : undefined;
+  }
+
+  restrict(targets: number): void {
+    this.targets = targets;
+    if (targets !== PropagateTo.All) for (const sink of this.sinks) sink.forgetPosition?.();
   }
 
   // ---- commands

@@ -161,7 +161,7 @@ export class ScriptCalls implements ScriptHost {
   }
 
   setReplication(targets: number): void {
-    this.parts.propagation.targets = targets;
+    this.parts.propagation.restrict(targets);
   }
 
   log(level: number, text: string): void {

@@ -204,21 +204,6 @@ describe('a replica reconnects within a second when the master', () => {
   });
 });
 
-test('a replica that fails to load the RDB retries with exponential backoff, up to 60 seconds', async () => {
-  outcome = { kind: 'failed' };
-  const pauses: number[] = [];
-  for (let i = 0; i < 8; i++) {
-    await master.shakeHands();
-    await master.say(`+FULLRESYNC ${ID} 0\r\n$1\r\nx`);
-    expect(master.last.isGone).toBe(true);
-    const from = clock.monotonicNow();
-    const { length } = master.connections;
-    await until(() => master.connections.length > length, { step: () => wait(500) });
-    pauses.push((clock.monotonicNow() - from) / 1000);
-  }
-  expect(pauses).toEqual([1, 2, 4, 8, 16, 32, 60, 60]);
-});
-
 /** Fails six full syncs in this way. @returns the seconds before each retry */
 async function pausesAfter(fail: () => Promise<void>): Promise<number[]> {
   const pauses: number[] = [];
@@ -233,27 +218,27 @@ async function pausesAfter(fail: () => Promise<void>): Promise<number[]> {
   return pauses;
 }
 
-test('a replica backs off when full syncs are cut short, until one has succeeded', async () => {
-  const cutShort = async () => {
+test('a replica that fails to load the RDB retries every second', async () => {
+  outcome = { kind: 'failed' };
+  const pauses = await pausesAfter(() => master.say(`+FULLRESYNC ${ID} 0\r\n$1\r\nx`));
+  expect(pauses).toEqual([1, 1, 1, 1, 1, 1]);
+});
+
+test('a replica retries every second when full syncs are cut short', async () => {
+  const pauses = await pausesAfter(async () => {
     await master.say(`+FULLRESYNC ${ID} 0\r\n$100\r\nREDIS`);
     master.hangUp();
     await settle();
-  };
-  expect(await pausesAfter(cutShort)).toEqual([1, 2, 4, 8, 16, 32]);
-  await master.shakeHands();
-  await master.say(`+FULLRESYNC ${ID} 0\r\n$1\r\nx`);
-  await wait(1000);
-  commands.lose();
-  expect(link.state).toBe('connecting');
-  expect((await pausesAfter(cutShort))[0]).toBe(1);
+  });
+  expect(pauses).toEqual([1, 1, 1, 1, 1, 1]);
 });
 
-test('a replica backs off when the link breaks right after each full sync', async () => {
+test('a replica reconnects at once when the link breaks right after each full sync', async () => {
   const pauses = await pausesAfter(async () => {
     await master.say(`+FULLRESYNC ${ID} 0\r\n$1\r\nx`);
     commands.lose();
   });
-  expect(pauses).toEqual([0, 2, 4, 8, 16, 32]);
+  expect(pauses).toEqual([0, 0, 0, 0, 0, 0]);
 });
 
 describe('repl-timeout drops a master that is silent', () => {

@@ -180,6 +180,14 @@ test('while loading, a replica sends its master a newline every second and repli
   await until(() => role() === 'connected', { step: () => rig.advance(SLOW) });
 });
 
+test('a replica that loads from the socket sends newlines before the snapshot has ended', async () => {
+  await start({ 'repl-diskless-load': 'swapdb' });
+  await master.say(`+FULLRESYNC ${ID} 100\r\n$EOF:${MARK}\r\n`, dataOf('new'));
+  master.taken();
+  await rig.advance(3050);
+  expect(master.taken()).toBe('\n\n\n');
+});
+
 describe('during a swapdb load the old dataset', () => {
   /** Starts a second full sync, and waits until it is loading. */
   async function begin(id: string): Promise<void> {

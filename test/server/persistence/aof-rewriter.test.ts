@@ -22,7 +22,12 @@ class StubBase implements BaseWriter {
   canStart = true;
   private onEnd: ((outcome: BaseOutcome) => void) | undefined;
 
-  start(_format: string, _like: string | undefined, onEnd: (outcome: BaseOutcome) => void) {
+  start(
+    _format: string,
+    _directory: string,
+    _like: string | undefined,
+    onEnd: (outcome: BaseOutcome) => void,
+  ) {
     if (!this.canStart) return undefined;
     this.isBusy = true;
     this.onEnd = onEnd;

@@ -171,6 +171,7 @@ function reload(call: Call): void {
   }
   if (saves && !server.persistence.save()) throw RELOAD_SAVE_FAILED;
   if (flushes) empty(call);
+  server.appendOnly.forgetPosition();
   const loaded = server.loading.reloadRdb(merges, call.canBlock);
   answerLoad(call, loaded, 'DB reloaded by DEBUG RELOAD', RELOAD_FAILED);
 }
@@ -180,6 +181,7 @@ function loadAof(call: Call): void {
   const { loading } = call.server;
   loading.flushAof();
   empty(call);
+  call.server.appendOnly.forgetPosition();
   const loaded = loading.reloadAof(call.canBlock);
   answerLoad(call, loaded, 'Append Only File loaded by DEBUG LOADAOF', LOAD_AOF_FAILED);
 }

@@ -9,6 +9,7 @@ import { checkStringFits } from '../../string/length-limit.js';
 
 /** `DEBUG POPULATE <count> [<prefix>] [<size>]`: keys that exist stay as they are. */
 export function populate(call: Call): void {
+  call.server.appendOnly.forgetPosition();
   const { args, db, keyspace } = call;
   const count = positive(args, 2);
   const prefix = args.count > 3 ? args.bytes(3) : Buffer.from('key');

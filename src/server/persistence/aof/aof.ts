@@ -24,6 +24,7 @@
 import { basename } from 'node:path';
 import { DOUBLE_FIELD } from '../../../datastructs/double-field.js';
 import { AofError } from '../../../persistence/aof/aof-error.js';
+import { type Digests, FileDigest } from '../../../persistence/aof/file-digest.js';
 import type { PartSizes } from '../../../persistence/aof/load-outcome.js';
 import { type BaseFormat, Manifest, tempIncrName } from '../../../persistence/aof/manifest.js';
 import { ManifestStore } from '../../../persistence/aof/manifest-store.js';
@@ -43,6 +44,7 @@ import { PropagateTo } from '../../api/propagation.js';
 import type { StreamPosition } from '../../api/replication.js';
 import type { ServerClock } from '../../clock/clock.js';
 import type { Propagation, PropagationSink } from '../../propagation/propagation.js';
+import type { DataLocks } from '../data-locks.js';
 import { FirstBase } from './first-base.js';
 
 /** 'waiting' is Redis's AOF_WAIT_REWRITE: enabled, but without a base file yet. */
@@ -52,9 +54,10 @@ export interface AppendOnlyParts {
   readonly clock: ServerClock;
   readonly config: Config;
   readonly files: Disk;
+  readonly locks: Pick<DataLocks, 'areHeld' | 'markUsed'>;
   readonly log: Log;
   readonly propagation: Propagation;
-  /** The replication ID and offset of the data set, if it has valid ones. */
+  /** The replication ID and offset, if they are known to describe the data set. */
   position(): StreamPosition | undefined;
   /** Whether a snapshot of any kind is running. */
   isSaving(): boolean;
@@ -107,6 +110,9 @@ export class AppendOnlyFile implements PropagationSink {
   private triedMs = DOUBLE_FIELD;
   /** The manifest replacement in progress, if any. */
   private storing: Storing | undefined = undefined;
+  /** Of the files that are complete, and their combination for those before the current one. */
+  private digests: Digests = new Map();
+  private earlierFiles: string | undefined = undefined;
 
   constructor(private readonly parts: AppendOnlyParts) {
     const { clock, config, files, log, propagation } = parts;
@@ -196,19 +202,38 @@ export class AppendOnlyFile implements PropagationSink {
    *   Infinity if all may.
    */
   flush(): number {
-    if (this.isDoomed) return this.writtenSequence;
+    if (!this.mayWrite) return this.writtenSequence;
     this.recordPosition();
     const isWritten = this.writer.flush();
     if (this.writer.isFailing !== this.wasFailing) this.tellHealth();
-    if (this.isDoomed || !(isWritten || this.writer.isFailing)) return this.writtenSequence;
+    if (!this.mayWrite || !(isWritten || this.writer.isFailing)) return this.writtenSequence;
     this.writtenSequence = this.parts.propagation.sequence;
     return Number.POSITIVE_INFINITY;
   }
 
+  /** False after a fatal error, or once another server has taken over the files. */
+  private get mayWrite(): boolean {
+    return this.parts.locks.areHeld && !this.isDoomed;
+  }
+
   /** Records the replication position, so that a restart can do a partial resync. */
   private recordPosition(): void {
-    const position = this.parts.position();
-    if (position !== undefined) this.writer.recordPosition(position);
+    this.writer.recordPosition(this.parts.position(), this.earlierFiles);
+  }
+
+  /** Loading the AOF would no longer give the data set, so no position is valid until a rewrite. */
+  forgetPosition(): void {
+    this.writer.stopPositions(this.parts.position() !== undefined);
+  }
+
+  /** Makes `manifest` the one whose last file is being appended to. */
+  private appendTo(manifest: Manifest): void {
+    const earlier = manifest.parts.slice(0, -1);
+    this.manifest = manifest;
+    this.digests = new Map(
+      [...this.digests].filter(([name]) => earlier.some((file) => file.name === name)),
+    );
+    this.earlierFiles = FileDigest.combine(earlier, this.digests);
   }
 
   /** Called on each cron run, and once a second with `isSecond`. */
@@ -227,7 +252,7 @@ export class AppendOnlyFile implements PropagationSink {
   /** Flushes, fsyncs and closes the file at shutdown. */
   finish(): void {
     this.finishPendingWrites();
-    if (!this.writer.isOpen || this.isDoomed) return;
+    if (!this.writer.isOpen || !this.mayWrite) return;
     this.parts.log.notice('Calling fsync() on the AOF file.');
     this.parts.propagation.propagatePending();
     this.recordPosition();
@@ -258,10 +283,12 @@ export class AppendOnlyFile implements PropagationSink {
    * Opens the loaded AOF for appending, or creates one from the current data set.
    * @param manifest the manifest of the existing files
    * @param sizes their sizes
+   * @param digests their digests, as far as they are known
    * @returns an error message, which has already been logged, or undefined
    */
-  begin(manifest: Manifest, sizes: PartSizes): string | undefined {
+  begin(manifest: Manifest, sizes: PartSizes, digests: Digests = new Map()): string | undefined {
     this.manifest = manifest;
+    this.digests = digests;
     this.writer.totalSize = sizes.total;
     this.rewriteBaseSize = sizes.base;
     try {
@@ -290,6 +317,7 @@ export class AppendOnlyFile implements PropagationSink {
       log.notice(`Creating AOF base file ${name} on server start`);
       this.writer.totalSize = files.sizeOf(store.path(name));
       this.rewriteBaseSize = this.writer.totalSize;
+      this.noteDigest(name, FileDigest.ofFile(files, store.path(name)));
     }
     if (!hasIncr) manifest = manifest.withNextIncr(store.filename);
     this.syncOlder(manifest);
@@ -297,8 +325,8 @@ export class AppendOnlyFile implements PropagationSink {
     const fd = this.openFile(name, hasIncr ? 'append' : 'fresh');
     const size = files.size(fd);
     if (manifest !== this.manifest) store.store(manifest);
-    this.manifest = manifest;
-    this.writer.open(fd, size);
+    this.writer.open(fd, size, this.digests.get(name));
+    this.appendTo(manifest);
     const verb = hasIncr ? 'Opening' : 'Creating';
     log.notice(`${verb} AOF incr file ${name} on server start`);
   }
@@ -370,6 +398,7 @@ export class AppendOnlyFile implements PropagationSink {
   private switchOn(): boolean {
     this.finishPendingWrites();
     this.state = 'waiting';
+    this.earlierFiles = undefined;
     if (!this.reread() || !this.parts.onSwitched(true)) {
       this.state = 'off';
       this.feed(false);
@@ -468,8 +497,9 @@ export class AppendOnlyFile implements PropagationSink {
         return;
       }
       try {
-        this.switchIncr(name, fd);
-        this.manifest = manifest;
+        const digest = this.switchIncr(name, fd);
+        this.noteDigest(this.manifest.lastIncr!.name, digest);
+        this.appendTo(manifest);
       } catch (error) {
         this.logError(error);
         this.restoreManifest();
@@ -489,13 +519,19 @@ export class AppendOnlyFile implements PropagationSink {
     if (this.state === 'on' && !this.writer.flush(true)) throw new AofError(UNWRITTEN);
   }
 
-  /** Switches appending to this file. @throws AofError on failure, after closing `fd` */
-  private switchIncr(name: string, fd: number): void {
+  /**
+   * Switches appending to this file.
+   * @returns the digest of the previous one, if known
+   * @throws AofError on failure, after closing `fd`
+   */
+  private switchIncr(name: string, fd: number): FileDigest | undefined {
     const { files, log } = this.parts;
     try {
       this.writeAll();
       log.notice(`Creating AOF incr file ${name} on background rewrite`);
+      const { digest } = this.writer;
       if (!this.writer.open(fd, 0)) throw new AofError(TORN);
+      return digest;
     } catch (error) {
       files.close(fd);
       throw error;
@@ -505,10 +541,19 @@ export class AppendOnlyFile implements PropagationSink {
   /**
    * Completes a rewrite: installs its file as the base, followed by the incr file written since it
    * began. On failure, the AOF stays as it was.
-   * @param temp the path of the new, fsynced base file
+   * @param written the new, fsynced base file
    * @param then called, possibly synchronously, with whether it succeeded
    */
-  replaceBase(temp: string, format: BaseFormat, then: (isReplaced: boolean) => void): void {
+  replaceBase(
+    written: { path: string; digest?: FileDigest },
+    format: BaseFormat,
+    then: (isReplaced: boolean) => void,
+  ): void {
+    if (!this.parts.locks.areHeld) {
+      then(false);
+      return;
+    }
+    const temp = written.path;
     this.finishPendingWrites();
     const { store, state } = this;
     const { files, log } = this.parts;
@@ -545,13 +590,14 @@ export class AppendOnlyFile implements PropagationSink {
         failed();
         return;
       }
+      this.noteDigest(manifest.base!.name, written.digest);
       this.adopt(manifest, files.sizeOf(base));
       this.collectHistory(() => then(true));
     });
   }
 
   private adopt(manifest: Manifest, baseSize: number): void {
-    this.manifest = manifest;
+    this.appendTo(manifest);
     if (this.state !== 'off') {
       this.writer.totalSize = baseSize + this.writer.incrSize;
       this.rewriteBaseSize = this.writer.totalSize;
@@ -644,7 +690,13 @@ export class AppendOnlyFile implements PropagationSink {
 
   // ---- files
 
+  private noteDigest(name: string, digest: FileDigest | undefined): void {
+    if (digest === undefined) this.digests.delete(name);
+    else this.digests.set(name, digest);
+  }
+
   private openFile(name: string, mode: 'append' | 'fresh'): number {
+    this.parts.locks.markUsed();
     try {
       return this.parts.files.open(this.store.path(name), mode, this.lastFile);
     } catch (error) {

@@ -8,7 +8,7 @@ import { AppendOnlyFile, type AppendOnlyParts } from './aof.js';
 import { AofRewriter, type BaseWriter } from './rewriter.js';
 
 export interface AppendOnlyServiceParts
-  extends Omit<AppendOnlyParts, 'isSaving' | 'onProgress' | 'onSwitched'>,
+  extends Omit<AppendOnlyParts, 'isSaving' | 'locks' | 'onProgress' | 'onSwitched'>,
     Pick<LockFileParts, 'address'> {
   readonly base: BaseWriter;
   /** Schedules the end-of-turn processing. */
@@ -36,6 +36,7 @@ export class AppendOnly implements AppendOnlyApi {
     );
     this.file = new AppendOnlyFile({
       ...parts,
+      locks: this.locks,
       isSaving: () => base.isBusy,
       onProgress: () => parts.scheduleTurn(),
       onSwitched: (isOn) => this.switched(isOn),
@@ -55,7 +56,7 @@ export class AppendOnly implements AppendOnlyApi {
 
   private unlockIfUnused(): void {
     // After a load, the server opens the AOF that it has loaded, so the lock stays.
-    if (!this.needsLock && !this.isOn && !this.parts.config.isLoading()) this.locks.unlockAof();
+    if (!this.needsLock && !this.isOn && !this.parts.config.isLoading()) this.locks.release();
   }
 
   /** Whether the AOF receives commands, and so needs `flush` calls. */
@@ -77,7 +78,9 @@ export class AppendOnly implements AppendOnlyApi {
   cron(isSecond: boolean): void {
     this.file.cron(isSecond);
     this.rewriter.cron();
-    if (isSecond) this.unlockIfUnused();
+    if (!isSecond) return;
+    this.unlockIfUnused();
+    this.locks.check();
   }
 
   /**
@@ -122,6 +125,10 @@ export class AppendOnly implements AppendOnlyApi {
 
   rewrite(): RewriteRequest | Promise<RewriteRequest> {
     return this.rewriter.request();
+  }
+
+  forgetPosition(): void {
+    this.file.forgetPosition();
   }
 
   syncedLocally(client: ClientApi): number {

@@ -2,8 +2,10 @@
  * Writes an AOF base file: a snapshot of all keys, as RDB data or as commands. A rewrite does that
  * in the background. Startup does it synchronously, when there are normally no keys.
  */
+
 import { basename } from 'node:path';
 import { CommandFormat } from '../../../persistence/aof/command-format.js';
+import { FileDigest } from '../../../persistence/aof/file-digest.js';
 import type { BaseFormat } from '../../../persistence/aof/manifest.js';
 import type { Disk } from '../../../persistence/disk.js';
 import { SaveError, saveRdbFile } from '../../../persistence/rdb/save-file.js';
@@ -31,6 +33,7 @@ export class AofBase implements BaseWriter {
 
   start(
     format: BaseFormat,
+    directory: string,
     like: string | undefined,
     onEnd: (outcome: BaseOutcome) => void,
   ): BaseJob | undefined {
@@ -45,7 +48,7 @@ export class AofBase implements BaseWriter {
         kind: 'aof',
         format: this.format(format),
         compresses: format === 'rdb' && values.rdbcompression,
-        directory: values.dir,
+        directory,
         temporary: ['temp-rewriteaof-bg-', '.aof'],
         like,
         syncs: values['aof-rewrite-incremental-fsync'],
@@ -71,7 +74,11 @@ export class AofBase implements BaseWriter {
     switch (end.kind) {
       case 'saved':
         log.notice(`Successfully created the temporary AOF base file ${basename(end.path)}`);
-        return { kind: 'written', path: end.path };
+        return {
+          kind: 'written',
+          path: end.path,
+          digest: end.crc === undefined ? undefined : FileDigest.of(end.bytes, end.crc),
+        };
       case 'failed':
         log.warning(`Write error writing append only file on disk: ${end.why}`);
         return { kind: 'failed' };

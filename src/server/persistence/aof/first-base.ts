@@ -8,7 +8,10 @@
  * A hard link would be faster but unsafe: `cp` overwrites a file in place, so restoring a backup
  * over dump.rdb would change the AOF too.
  */
+
 import { AofError } from '../../../persistence/aof/aof-error.js';
+import { type Digests, FileDigest } from '../../../persistence/aof/file-digest.js';
+import type { PartSizes } from '../../../persistence/aof/load-outcome.js';
 import type { Manifest } from '../../../persistence/aof/manifest.js';
 import type { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import type { Disk } from '../../../persistence/disk.js';
@@ -25,6 +28,7 @@ export class FirstBase {
   hasFailed = false;
   private fd = -1;
   private unsynced = 0;
+  private readonly digest = FileDigest.of();
 
   /**
    * The file is created by the first `write`.
@@ -47,6 +51,14 @@ export class FirstBase {
     return this.manifest.base!.name;
   }
 
+  get sizes(): PartSizes {
+    return { total: this.size, base: this.size };
+  }
+
+  get digests(): Digests {
+    return new Map(this.digest && [[this.name, this.digest]]);
+  }
+
   /** Appends the next bytes of the RDB file. @throws AofError */
   write(bytes: Uint8Array): void {
     this.attempt(() => {
@@ -55,6 +67,7 @@ export class FirstBase {
         at += this.files.write(this.fd, bytes, at, bytes.length - at);
       }
       this.size += bytes.length;
+      this.digest?.update(bytes);
       this.unsynced += bytes.length;
       if (this.unsynced >= SYNC_BYTES) this.sync();
     });

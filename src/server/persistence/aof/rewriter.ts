@@ -13,7 +13,9 @@
  * A BaseWriter writes the snapshot, and aof.ts manages the files.
  * Source: aof.c and `serverCron` in Redis 7.2.
  */
+
 import { AofError } from '../../../persistence/aof/aof-error.js';
+import type { FileDigest } from '../../../persistence/aof/file-digest.js';
 import type { BaseFormat } from '../../../persistence/aof/manifest.js';
 import type { Disk } from '../../../persistence/disk.js';
 import type { RewriteRequest } from '../../api/append-only.js';
@@ -27,7 +29,7 @@ import type { AppendOnlyFile } from './aof.js';
  * The outcome of writing a base file: it is complete and fsynced at `path`, or it has been deleted.
  */
 export type BaseOutcome =
-  | { readonly kind: 'written'; readonly path: string }
+  | { readonly kind: 'written'; readonly path: string; readonly digest?: FileDigest }
   | { readonly kind: 'failed' }
   /** The worker was killed by a signal. */
   | { readonly kind: 'killed'; readonly signal: number };
@@ -45,11 +47,13 @@ export interface BaseWriter {
   /** Whether a snapshot of any kind is running. */
   readonly isBusy: boolean;
   /**
+   * @param directory the one to which the file will be renamed, which may be a mount of its own
    * @param like a file whose permissions the base file inherits
    * @returns undefined if it cannot be started. The reason is logged.
    */
   start(
     format: BaseFormat,
+    directory: string,
     like: string | undefined,
     onEnd: (outcome: BaseOutcome) => void,
   ): BaseJob | undefined;
@@ -253,7 +257,9 @@ export class AofRewriter {
     }
     this.count++;
     const format = aof.baseFormat;
-    const job = base.start(format, aof.lastFile, (outcome) => this.ended(format, outcome));
+    const job = base.start(format, aof.store.folder, aof.lastFile, (outcome) =>
+      this.ended(format, outcome),
+    );
     if (job === undefined) {
       aof.dropIncr();
       return 'failed';
@@ -268,6 +274,7 @@ export class AofRewriter {
     const { aof, locks, log } = this.parts;
     try {
       aof.store.makeFolder();
+      if (!locks.areHeld) return false;
       const refusal = locks.lockAof();
       if (refusal !== undefined) log.warning(refusal);
       return refusal === undefined;
@@ -286,9 +293,9 @@ export class AofRewriter {
     if (outcome.kind === 'written') {
       log.notice('Background AOF rewrite terminated with success');
       this.phase = 'replacing';
-      aof.replaceBase(outcome.path, format, (isReplaced) => {
+      aof.replaceBase(outcome, format, (isReplaced) => {
         if (isReplaced) {
-          this.parts.locks.unlockAof(this.parts.config.values.appendonly);
+          this.parts.locks.release(this.parts.config.values.appendonly);
           this.hasFailed = false;
           this.failures = 0;
           log.notice('Background AOF rewrite finished successfully');

@@ -7,6 +7,7 @@
  * replies are discarded. An error reply indicates a bug, and is reported.
  * Source: `loadSingleAppendOnlyFile` and `afterErrorReply` in Redis 7.2.
  */
+import type { Digests } from '../../../persistence/aof/file-digest.js';
 import type { PreambleReader } from '../../../persistence/aof/file-reader.js';
 import { AofLoad, type LoadResult } from '../../../persistence/aof/load.js';
 import type { Manifest } from '../../../persistence/aof/manifest.js';
@@ -73,6 +74,7 @@ export class AofSource implements LoadSource {
   private left: RegisteredCommand | undefined = undefined;
   /** The reason for a failure: the last warning logged. */
   private reason = '';
+  private hasHadError = false;
 
   constructor(
     private readonly parts: AofLoadingParts,
@@ -103,9 +105,18 @@ export class AofSource implements LoadSource {
     return this.load.sizes.base;
   }
 
-  /** The replication ID and offset recorded at the end of the AOF, if any. */
+  /** The replication ID and offset recorded at the end of the AOF, if they describe the loaded data. */
   get position(): StreamPosition | undefined {
-    return this.load.position;
+    return this.isExact ? this.load.positions.position : undefined;
+  }
+
+  /** The digests of the files, if loading them is certain to give the same data again. */
+  get digests(): Digests {
+    return this.isExact ? this.load.positions.digests : new Map();
+  }
+
+  private get isExact(): boolean {
+    return !this.hasHadError && this.intake?.isRepaired !== true;
   }
 
   get result(): LoadResult | undefined {
@@ -244,6 +255,7 @@ export class AofSource implements LoadSource {
   }
 
   private tellError(command: string, error: string): void {
+    this.hasHadError = true;
     this.log(
       'warning',
       '== CRITICAL == This server is sending an error to its AOF-loading-client: ' +

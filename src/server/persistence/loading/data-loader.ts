@@ -5,8 +5,10 @@
  * If `appendonly` is on and there is an RDB file but no AOF yet, the AOF is created from that file
  * (aof/first-base.ts). Redis starts empty in that case, and its next save destroys the data.
  */
+
 import { join } from 'node:path';
 import { AofError } from '../../../persistence/aof/aof-error.js';
+import type { Digests } from '../../../persistence/aof/file-digest.js';
 import type { PartSizes } from '../../../persistence/aof/load-outcome.js';
 import { Manifest } from '../../../persistence/aof/manifest.js';
 import { ManifestStore } from '../../../persistence/aof/manifest-store.js';
@@ -29,7 +31,7 @@ export interface AofToLoad {
    * Opens the AOF for appending, once the data set is loaded.
    * @returns an error message, which has already been logged, or undefined
    */
-  begin(manifest: Manifest, sizes: PartSizes): string | undefined;
+  begin(manifest: Manifest, sizes: PartSizes, digests: Digests): string | undefined;
   /** Applies a change of `appendonly` that was made during the load. */
   resume(): void;
 }
@@ -161,7 +163,8 @@ export class DataLoader implements LoadingApi {
     if (source.position !== undefined) this.parts.history().isAt(source.position);
     const seconds = (rdb.clock.micros() - began) / 1e6;
     rdb.log.notice(`DB loaded from append only file: ${seconds.toFixed(3)} seconds`);
-    return this.openAof(onDisk.manifest, source.totalBytes, source.baseBytes) ?? outcome;
+    const sizes = { total: source.totalBytes, base: source.baseBytes };
+    return this.openAof(onDisk.manifest, sizes, source.digests) ?? outcome;
   }
 
   /** Creates the AOF, from the RDB file if there is one. */
@@ -171,16 +174,17 @@ export class DataLoader implements LoadingApi {
     const source = openRdbFile(rdb, this.rdbPath, { base, history: this.parts.history() });
     const outcome = 'kind' in source ? source : await loading.run(source);
     if (outcome === undefined || outcome.kind === 'failed') return outcome;
-    if (outcome.kind === 'nothing') return this.openAof(manifest, 0, 0) ?? outcome;
+    if (outcome.kind === 'nothing')
+      return this.openAof(manifest, { total: 0, base: 0 }, new Map()) ?? outcome;
     rdb.log.notice(
       `No AOF exists yet. Creating one from ${rdb.config.values.dbfilename}, as ${base.name}`,
     );
-    return this.openAof(base.manifest, base.size, base.size) ?? outcome;
+    return this.openAof(base.manifest, base.sizes, base.digests) ?? outcome;
   }
 
   /** Opens the AOF for appending. @returns the failure, if any */
-  private openAof(manifest: Manifest, total: number, base: number): LoadOutcome | undefined {
-    const reason = this.parts.aof.begin(manifest, { total, base });
+  private openAof(manifest: Manifest, sizes: PartSizes, digests: Digests): LoadOutcome | undefined {
+    const reason = this.parts.aof.begin(manifest, sizes, digests);
     return reason === undefined ? undefined : { kind: 'failed', reason };
   }
 

@@ -65,6 +65,8 @@ export class RdbIntake {
   usedMemory = 0;
   /** The replication position from the AUX fields. The ID is empty if there is none. */
   position: StreamPosition = { id: '', offset: 0, db: 0 };
+  /** Whether `rdb-repair-streams` has changed the data. */
+  isRepaired = false;
   private empty = 0;
   private readonly unreadTypes = new Set<string>();
   private readonly moduleData: ModuleData[] = [];
@@ -121,6 +123,7 @@ export class RdbIntake {
   }
 
   private repaired(key: Uint8Array, group: Uint8Array, orphans: number): void {
+    this.isRepaired = true;
     // The repaired data no longer matches the saved replication offset.
     this.position = { ...this.position, id: '' };
     this.parts.log.warning(

@@ -35,6 +35,15 @@ function resetLastConnection(): void {
   [...rig.server.clients.all()].at(-1).transport.destroy();
 }
 
+async function saveAndRestart(): Promise<void> {
+  await rig.ask(client, 'SHUTDOWN SAVE');
+  await expect.poll(() => rig.server.isStopped).toBe(true);
+  await rig.close();
+  rig = new WaitingRig({ dir: rig.server.config.values.dir });
+  await rig.server.load();
+  client = rig.connect();
+}
+
 afterEach(() => rig.close());
 
 describe("the master's held writes", () => {
@@ -84,6 +93,11 @@ describe("the master's held writes", () => {
     await expectApplied();
   });
 
+  test('are applied when the server is closed without a shutdown', async () => {
+    await rig.server.stop();
+    expect(rig.server.replication.offset).toBe(offset);
+  });
+
   describe('under CLIENT PAUSE', () => {
     beforeEach(async () => {
       await rig.ask(client, 'CLIENT PAUSE 100000 WRITE');
@@ -103,6 +117,15 @@ describe("the master's held writes", () => {
       await expectApplied();
       expect(applier.position).toMatchObject({ offset, db: 1 });
     });
+
+    test.each(['PING', 'CLIENT KILL TYPE master'])(
+      'are in the final save after %s',
+      async (request) => {
+        await rig.ask(client, request, 'CONFIG SET rdb-key-save-delay 0');
+        await saveAndRestart();
+        await expectApplied();
+      },
+    );
 
     test.each(['PING', 'CLIENT KILL TYPE master'])(
       'are applied by a promotion after %s',
@@ -144,6 +167,17 @@ describe('a client', () => {
       expect(await rig.ask(client, 'LLEN large', 'GET n')).toBe(`:${ELEMENTS + 1} $1 1`);
     },
   );
+
+  test('has its held writes run before the final save', async () => {
+    const release = await save();
+    expect(await rig.ask(rig.connect(), 'RPUSH large y', 'INCR n')).toBe('');
+    await rig.ask(client, 'CONFIG SET rdb-key-save-delay 0');
+    const restarted = saveAndRestart();
+    await rig.settle();
+    release();
+    await restarted;
+    expect(await rig.ask(client, 'LLEN large', 'GET n')).toBe(`:${ELEMENTS + 1} $1 1`);
+  });
 
   test('that keeps sending behind a held write stays within the query buffer limit', async () => {
     await rig.ask(client, 'CONFIG SET client-query-buffer-limit 1mb');

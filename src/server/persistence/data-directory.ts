@@ -1,0 +1,118 @@
+/**
+ * Follows `dir` when it is renamed or moved. Redis gets that by making it the working directory, which
+ * servers that share a process cannot do.
+ *
+ * The directory is held open, and each use of a path first checks that `dir` still names it. If not, its
+ * new path comes from /proc on Linux, or from the working directory, which the program sets to `dir`.
+ * `dir` is updated, and paths that were built earlier are translated. A deleted directory is not followed.
+ */
+
+import { closeSync, openSync, realpathSync } from 'node:fs';
+import { sep } from 'node:path';
+import type { Disk } from '../../persistence/disk.js';
+import type { Log } from '../api/log.js';
+import type { Config } from '../config/config.js';
+import type { Cron } from '../cron.js';
+
+export class DataDirectory {
+  /** The server's disk, with paths that follow the directory if it is a real one. */
+  readonly disk: Disk;
+  private watched: { path: string; readonly fd: number; readonly id: string } | undefined =
+    undefined;
+  private formerPaths: string[] = [];
+
+  constructor(
+    private readonly config: Config,
+    private readonly log: Log,
+    private readonly plain: Disk,
+  ) {
+    this.disk = plain.fileId ? translating(plain, (path) => this.locate(path)) : plain;
+  }
+
+  /** Starts to follow the current `dir`, and later values of it. */
+  open(): void {
+    if (this.disk === this.plain) return;
+    this.watch();
+    this.config.onChange(['dir'], () => void this.watch());
+  }
+
+  close(): void {
+    if (this.watched !== undefined) closeSync(this.watched.fd);
+    this.watched = undefined;
+  }
+
+  /** Keeps `dir` current for code that does not use `disk`. */
+  schedule(cron: Cron): void {
+    cron.every(1000, () => this.follow());
+  }
+
+  /** Updates `dir` if the directory has moved. */
+  private follow(): void {
+    const { config, watched } = this;
+    if (watched?.path !== config.values.dir || this.plain.fileId!(watched.path) === watched.id)
+      return;
+    const path = [`/proc/self/fd/${watched.fd}`, '.']
+      .map(realPathOf)
+      .find((candidate) => candidate !== undefined && this.plain.fileId!(candidate) === watched.id);
+    if (path === undefined) return;
+    this.log.notice(`The data directory ${watched.path} has been moved to ${path}.`);
+    this.formerPaths = [...this.formerPaths.filter((former) => former !== path), watched.path];
+    watched.path = path;
+    config.force('dir', path);
+  }
+
+  private watch(): void {
+    const path = this.config.values.dir;
+    if (this.watched?.path === path) return;
+    this.close();
+    this.formerPaths = [];
+    try {
+      const fd = openSync(path, 'r');
+      this.watched = { path, fd, id: this.plain.fileId!(fd) ?? '' };
+    } catch {
+      // An unreadable directory is used by its path.
+    }
+  }
+
+  private locate(path: string): string {
+    this.follow();
+    const { dir } = this.config.values;
+    const former = this.formerPaths.findLast((each) => isInside(path, each));
+    return former === undefined || isInside(path, dir) ? path : dir + path.slice(former.length);
+  }
+}
+
+function realPathOf(path: string): string | undefined {
+  try {
+    return realpathSync.native(path);
+  } catch {
+    return undefined;
+  }
+}
+
+function isInside(path: string, folder: string): boolean {
+  return path === folder || path.startsWith(folder + sep);
+}
+
+function translating(disk: Disk, locate: (path: string) => string): Disk {
+  return {
+    ...disk,
+    locate,
+    makeFolder: (path) => disk.makeFolder(locate(path)),
+    isFolder: (path) => disk.isFolder(locate(path)),
+    list: (path) => disk.list(locate(path)),
+    isFile: (path) => disk.isFile(locate(path)),
+    sizeOf: (path) => disk.sizeOf(locate(path)),
+    changedMs: (path) => disk.changedMs(locate(path)),
+    touch: (path) => disk.touch(locate(path)),
+    open: (path, mode, like) => disk.open(locate(path), mode, like && locate(like)),
+    openLock: (path) => disk.openLock!(locate(path)),
+    fileId: (file) => disk.fileId!(typeof file === 'string' ? locate(file) : file),
+    rename: (from, to) => disk.rename(locate(from), locate(to)),
+    syncFolder: (path) => disk.syncFolder(locate(path)),
+    syncFolderLater: (path, done) => disk.syncFolderLater(locate(path), done),
+    remove: (path) => disk.remove(locate(path)),
+    removeIfEmpty: (path) => disk.removeIfEmpty!(locate(path)),
+    removeLater: (path, done) => disk.removeLater(locate(path), done),
+  };
+}
