@@ -16,7 +16,7 @@ import { allElements, isSet, rangeOfElements, SORTABLE, sizeOf, unpackZset } fro
 import { parseSortOptions, type SortOptions } from './options.js';
 import { sortedOrder } from './order.js';
 import { Pattern } from './pattern.js';
-import { storeList } from './store.js';
+import { propagateList, storeList } from './store.js';
 
 const OPTIONS: readonly ArgSpec[] = [
   { name: 'key', type: 'key', keySpec: 0 },
@@ -151,9 +151,16 @@ function runSort(call: Call, options: SortOptions): void {
   const { gets, destination } = options;
   if (destination !== 0) {
     const values = valuesToStore(call, selection, gets);
+    if (call.propagating && values.count > 0 && mayDiffer(options))
+      propagateList(call, destination, values);
     storeList(call, destination, values);
     reply.int(values.count);
   } else replyValues(call, selection, gets);
+}
+
+/** Whether another server may order elements with equal BY strings differently, by its hash table or its qsort. */
+function mayDiffer({ alpha, by, unsorted }: SortOptions): boolean {
+  return alpha && by !== 0 && !unsorted;
 }
 
 function select(call: Call, e: number, options: SortOptions): Selection {

@@ -8,6 +8,8 @@ import type { Call } from '../../server/api/call.js';
 import { deleteDestination } from '../delete-destination.js';
 import type { ByteTable } from './byte-table.js';
 
+const ELEMENTS_PER_PUSH = 1024;
+
 type Quicklist = ReturnType<typeof newQuicklist>;
 
 /**
@@ -21,6 +23,18 @@ export function storeList(call: Call, i: number, elements: ByteTable): void {
   putList(call, i, elements);
   call.changed(i, EventClass.List, 'sortstore');
   call.dirty += elements.count - 1;
+}
+
+/** Propagates the stored list instead of the command. */
+export function propagateList(call: Call, i: number, { buf, count, lens, offs }: ByteTable): void {
+  const key = call.args.view(i);
+  call.propagateAs('DEL', key);
+  for (let start = 0; start < count; start += ELEMENTS_PER_PUSH) {
+    const request: (string | Uint8Array)[] = ['RPUSH', key];
+    for (let k = start; k < Math.min(start + ELEMENTS_PER_PUSH, count); k++)
+      request.push(buf.subarray(offs[k]!, offs[k]! + lens[k]!));
+    call.propagateRequest(request);
+  }
 }
 
 function putList(call: Call, i: number, elements: ByteTable): void {

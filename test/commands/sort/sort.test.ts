@@ -158,6 +158,19 @@ describe('BY a pattern that names no key', () => {
     expect(sorted('SORT l BY w_* BY nosort')).toEqual(['c', 'a', 'b']);
   });
 
+  it.each(['SADD s x y', 'ZADD s 1 x 2 y', 'RPUSH s x y'])(
+    'propagates the result of BY with ALPHA after %s',
+    (fill) => {
+      run(fill);
+      run('SET w_x b');
+      run('SET w_y a');
+      run('SORT s BY w_* ALPHA STORE s');
+      expect(rig.propagated).toEqual(['DEL s', 'RPUSH s y x']);
+      run('SORT s ALPHA STORE d');
+      expect(rig.propagated).toEqual(['SORT s ALPHA STORE d']);
+    },
+  );
+
   it('still sorts a set with STORE, so that replicas store the same', () => {
     run('SADD s c a b');
     run('SORT s BY nosort STORE d');
