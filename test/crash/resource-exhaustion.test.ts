@@ -4,7 +4,7 @@
  * A file size limit simulates a full disk, and an open file limit exhausts descriptors. prlimit
  * sets both on a running process without privileges.
  */
-import { existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -175,10 +175,10 @@ describe.skipIf(lacks(programInPath('prlimit')))(
 
     it('its data directory', async () => {
       const rig = await new Rig().start();
-      renameSync(rig.data, `${rig.data}.away`);
+      rmSync(rig.data, { recursive: true });
       expect(await rig.save()).toBe('err');
       await rig.servesOn();
-      renameSync(`${rig.data}.away`, rig.data);
+      mkdirSync(rig.data);
       expect(await rig.save()).toBe('ok');
       expect(await ask(rig.client, 'SET a b')).toBe('+OK');
     });

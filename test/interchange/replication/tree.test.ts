@@ -7,6 +7,7 @@
  */
 import { afterEach, expect, it } from 'vitest';
 import { describeWithRedis } from '../../support/real-redis.js';
+import { ask } from '../../support/resp-client.js';
 import { Wire } from '../../support/wire.js';
 import { type Kind, Member } from './member.js';
 import { differences } from './same-data.js';
@@ -72,9 +73,12 @@ describeWithRedis('respd and redis-server as masters and replicas of each other'
 
       // … then after a restart from the RDB file …
       await last.restartFollowing(middle.port);
+      // A PING after the promotion would put the old master ahead of the new one.
+      await ask(master.client, 'CONFIG SET repl-ping-replica-period 3600');
       await write(master);
       await middle.catchesUpWith(master);
       await last.catchesUpWith(middle);
+      expect(await fullSyncs()).toBe(2);
 
       // … and after the middle server is promoted.
       await middle.lead();
