@@ -6,7 +6,7 @@ import { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Client } from '../../server/clients/client.js';
-import { AGREED, dropsAnother, type Entry } from './entry.js';
+import { byName, dropsAnother, type Entry, isVersioned } from './entry.js';
 import type { DefinitionParts } from './parts.js';
 
 export class Applier {
@@ -49,11 +49,16 @@ export class Applier {
     this.remove(name, deletesKeys);
   }
 
-  /** Removes the definitions that have come back with older data. */
-  removeRevived(): void {
-    for (const name of this.parts.ledger.revived()) {
-      this.parts.log.warning(`Removing ${name}: it was dropped after the loaded data was saved`);
+  /** For a master without slots: removes what no client has created in this cluster, unless a master with slots has it. */
+  removeOwn(theirs: readonly Entry[]): void {
+    const { ledger, log } = this.parts;
+    const known = byName(theirs);
+    for (const entry of ledger.entries()) {
+      const { digest, name } = entry;
+      if (isVersioned(entry) || digest === known.get(name)?.digest) continue;
+      log.warning(`Removing ${name}: a node without slots has only the cluster's definitions`);
       this.remove(name, false);
+      ledger.forget([name]);
     }
   }
 
@@ -81,14 +86,14 @@ export class Applier {
   }
 
   /** Where two definitions exclude each other, the cluster's own stays. @returns whether to apply the entry */
-  private freeName({ name, version }: Entry): boolean {
+  private freeName(entry: Entry): boolean {
     const { ledger, log, store } = this.parts;
-    const rivalName = store.rivalOf(name);
+    const rivalName = store.rivalOf(entry.name);
     const rival = rivalName === undefined ? undefined : ledger.entry(rivalName);
     if (!rival?.digest) return true;
-    if (rival.version > AGREED) return version > AGREED;
-    if (version > AGREED && !rival.isOriginal) {
-      log.warning(`Removing ${rival.name}: the cluster uses its name for ${name}`);
+    if (isVersioned(rival)) return isVersioned(entry);
+    if (isVersioned(entry) && !rival.isOriginal) {
+      log.warning(`Removing ${rival.name}: the cluster uses its name for ${entry.name}`);
       this.remove(rival.name, false);
     }
     return true;

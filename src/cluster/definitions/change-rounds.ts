@@ -20,7 +20,8 @@ import { PeerFailure, type PeerRequest } from '../fan-out/peer-links.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { Applier } from './applier.js';
 import type { ChangeLock } from './change-lock.js';
-import { byName, type Exchanges, failureOf, type Outcome } from './exchanges.js';
+import { byName } from './entry.js';
+import { type Exchanges, failureOf, type Outcome } from './exchanges.js';
 import type { Commit } from './ledger.js';
 import type { DefinitionParts } from './parts.js';
 

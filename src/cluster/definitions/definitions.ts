@@ -2,17 +2,19 @@
  * Implements `DefinitionsApi`: keeps a module's definitions equal on all masters. It is loaded once this node or
  * another has any.
  *
- *     entry.ts    versions and identities     change-rounds.ts   a client's change
- *     ledger.ts   this node's versions        exchanges.ts       anti-entropy between two nodes
- *     expiry.ts   TEMPORARY indexes           applier.ts         applying another master's version
+ *     entry.ts        versions               change-rounds.ts   a client's change
+ *     ledger.ts       this node's versions   exchanges.ts       anti-entropy between two nodes
+ *     membership.ts   their cluster          applier.ts         applying another master's version
+ *     expiry.ts       TEMPORARY indexes
  *
  * Invariants:
  *  - Anti-entropy never deletes a key. A client's command deletes keys while it runs, and fails unless it has
  *    reached every shard.
- *  - A drop applies to the definition that was dropped and to its predecessors, not to others of that name.
- *  - A TEMPORARY index deletes a shard's keys only if a client has created it for that shard, and only once it has
- *    expired there.
- *  - What a node does before it joins replaces or drops nothing in the cluster.
+ *  - A TEMPORARY index deletes a shard's keys only if a client has created it for that shard in this cluster, and
+ *    only once it has expired there.
+ *  - A definition is identified by its cluster, its name and the version that created it. A drop applies to that
+ *    definition and to its predecessors.
+ *  - A version from another cluster replaces, drops and shadows nothing.
  *  - Masters that can reach each other end up with the same definitions, or report a conflict.
  */
 import { createHash } from 'node:crypto';
@@ -27,7 +29,6 @@ import {
   type DefinitionsApi,
   replyToChange,
 } from '../../server/api/cluster/definitions.js';
-import { NodeFlag } from '../bus/packet.js';
 import { errorAt, shardName } from '../fan-out/attempt.js';
 import type { FanOut } from '../fan-out/fan-out.js';
 import { UNDECODABLE_REQUEST } from '../fan-out/messages.js';
@@ -37,7 +38,7 @@ import type { ClusterNode } from '../state/cluster-node.js';
 import { Applier } from './applier.js';
 import { ChangeLock } from './change-lock.js';
 import { type ChangeParts, type ChangeRequest, ChangeRounds } from './change-rounds.js';
-import { areEntries, type Entry } from './entry.js';
+import { areEntries, type Entry, isToken } from './entry.js';
 import { Exchanges, type Outcome } from './exchanges.js';
 import { Expiry } from './expiry.js';
 import { type Commit, Ledger } from './ledger.js';
@@ -77,7 +78,6 @@ export class Definitions implements DefinitionsApi {
     this.parts = { ...parts, applier, exchanges, lock: new ChangeLock(parts) };
     this.wasMaster = view.myself.isMaster;
     this.expiry = new Expiry(this.parts);
-    this.detachIfAlone();
   }
 
   /** The ledger's lines for nodes.conf. */
@@ -94,14 +94,10 @@ export class Definitions implements DefinitionsApi {
 
   /** Called when the cluster state has changed. */
   changed(): void {
-    const { exchanges, ledger, view } = this.parts;
+    const { exchanges, view } = this.parts;
     const { isMaster } = view.myself;
-    if (isMaster && !this.wasMaster) {
-      ledger.invalidateTombstones();
-      exchanges.broadcast('all');
-    }
+    if (isMaster && !this.wasMaster) exchanges.broadcast('all');
     this.wasMaster = isMaster;
-    this.detachIfAlone();
   }
 
   beforeSleep(): void {
@@ -110,7 +106,6 @@ export class Definitions implements DefinitionsApi {
     exchanges.resume();
     waits.poll();
     if (!this.isUnsaved) return;
-    this.detachIfAlone();
     this.isUnsaved = false;
     this.host.save(this.lines);
     this.announce();
@@ -119,7 +114,6 @@ export class Definitions implements DefinitionsApi {
   }
 
   tick(): void {
-    this.detachIfAlone();
     this.announce();
     this.parts.exchanges.tick();
     this.parts.exchanges.resume();
@@ -128,8 +122,8 @@ export class Definitions implements DefinitionsApi {
 
   /** After CLUSTER RESET: the versions mean nothing in another cluster. */
   reset(): void {
-    this.parts.ledger.forget();
-    this.detachIfAlone();
+    const { ledger, view } = this.parts;
+    ledger.join(view.facts.newId());
   }
 
   /** Runs the current command, which gives this node slots, once the node has met the other masters. */
@@ -216,13 +210,7 @@ export class Definitions implements DefinitionsApi {
 
   /** Whether the command's changes are meant for the whole cluster. */
   private isShared(call: Call): boolean {
-    return this.parts.exchanges.isEnabled && this.isClients(call);
-  }
-
-  private detachIfAlone(): void {
-    const { exchanges, ledger, view } = this.parts;
-    const isAlone = view.all.every((node) => node === view.myself || node.is(NodeFlag.Handshake));
-    if (isAlone && exchanges.isEnabled) ledger.detach();
+    return this.parts.exchanges.isEnabled && this.isFromClient(call);
   }
 
   /** For a command that cannot wait for other nodes, or need not. Nodes in this process answer at once. */
@@ -265,7 +253,7 @@ export class Definitions implements DefinitionsApi {
     applier.merge(tombstones);
   }
 
-  private isClients({ client, isReplayed }: Call): boolean {
+  private isFromClient({ client, isReplayed }: Call): boolean {
     const { applier, view } = this.parts;
     if (!this.host.isRunning()) return false;
     return !isReplayed && !isObeyed(client) && client !== applier.client && view.myself.isMaster;
@@ -273,7 +261,7 @@ export class Definitions implements DefinitionsApi {
 
   private runLocally(run: () => void): void {
     const { call, ledger } = this.parts;
-    if (ledger.isEmpty || !this.isClients(call)) run();
+    if (ledger.isEmpty || !this.isFromClient(call)) run();
     else ledger.bypass(run);
   }
 
@@ -342,11 +330,13 @@ export class Definitions implements DefinitionsApi {
       call.reply.ok();
       return;
     }
-    if (!areEntries(shardRequest?.entries) || !Array.isArray(shardRequest.before))
-      throw UNDECODABLE_REQUEST;
-    const { before, entries } = shardRequest;
+    if (!areEntries(shardRequest?.entries)) throw UNDECODABLE_REQUEST;
+    const { before, clusterId = ledger.clusterId, entries } = shardRequest;
+    if (!Array.isArray(before) || !isToken(clusterId)) throw UNDECODABLE_REQUEST;
+    // In a cluster that is still forming, the nodes derive different IDs.
+    if (ledger.isEmpty) ledger.join(clusterId);
     // An exchange may have brought the change already.
-    const isNew = entries.every((entry) => ledger.isNews(entry));
+    const isNew = clusterId === ledger.clusterId && entries.every((entry) => ledger.isNews(entry));
     const fits = change.deletesKeys()
       ? // Without its freeze, the coordinator has given up, and has told its client so.
         freezes.isFrozen && store.digest(entries[0]!.name) === before[0]

@@ -2,30 +2,25 @@
  * What one node tells another about a definition, and the rules for two entries with the same name.
  *
  * A version is a hybrid logical clock: the time in microseconds, but greater than any version seen before. The
- * higher version wins. A drop is a version without content, a tombstone.
+ * higher version wins. A drop is a version without content, a tombstone. Versions are compared only within one
+ * cluster (membership.ts).
  */
 
 /** The version of content that no record describes. */
 export const UNVERSIONED = 0;
-/** The version of such content once two masters have it, and of the content of a cluster with one node. */
+/** The version of such content once two masters have it, and of content that comes from another cluster. */
 export const AGREED = 1;
-
-/**
- * Tells apart definitions with the same name. `created` is the version that created this one. `lineage` is the
- * `created` of the first in a chain, each of which was created by a master that knew of the previous one's drop.
- */
-export type Identity = readonly [lineage: number, created: number];
 
 export interface Entry {
   readonly name: string;
   readonly version: number;
   /** '' for a tombstone. */
   readonly digest: string;
-  /** Missing unless a client has created the definition in a cluster. respd before 0.5.0 sends none. */
-  readonly identity?: Identity | undefined;
-  /** The IDs of the shards for which a client has created it, if it expires. Empty for a newcomer's definition. */
+  /** The version that created it, which tells apart definitions with the same name. Missing before respd 0.5.0. */
+  readonly created?: number | undefined;
+  /** If it expires: the IDs of the shards for which a client has created it. */
   readonly shards?: readonly string[] | undefined;
-  /** Whether the node has slots, and the content was created on it alone or came from a newcomer. */
+  /** Whether the node has slots, and the content was created on it alone. No other content replaces it. */
   readonly isOriginal?: boolean;
   /** For a tombstone: whether keys were deleted with the definition. It is no request to delete any. */
   readonly deletesKeys?: boolean;
@@ -36,47 +31,43 @@ export interface Entry {
 }
 
 export function wins(theirs: Entry, mine: Entry | undefined): boolean {
-  if (isLocal(theirs) && theirs.digest !== mine?.digest) return false;
+  if (theirs.digest === mine?.digest) return Math.max(theirs.version, AGREED) > mine.version;
+  if (isLocal(theirs)) return false;
   if (mine === undefined) return true;
-  // It is never copied, so it cannot win against another newcomer's.
-  if (isNewcomers(mine) && isLocal(mine) && theirs.digest !== mine.digest) return true;
-  if (isNewcomers(theirs) !== isNewcomers(mine)) return isNewcomers(mine);
-  if (isNewcomers(mine) && theirs.digest !== mine.digest)
-    return theirs.isOriginal === mine.isOriginal ? theirs.digest > mine.digest : !mine.isOriginal;
-  if (theirs.digest === mine.digest) return Math.max(theirs.version, AGREED) > mine.version;
   if (mine.isOriginal && theirs.digest !== '') return false;
   if (theirs.version !== mine.version) return theirs.version > mine.version;
-  if (theirs.isOriginal) return true;
-  return theirs.version > AGREED && theirs.digest > mine.digest;
+  return isVersioned(theirs) && theirs.digest > mine.digest;
 }
 
-/** Whether a node had it before it had slots or knew other nodes. It loses to any other entry. */
-export function isNewcomers({ shards, version }: Pick<Entry, 'shards' | 'version'>): boolean {
-  return version === AGREED && shards?.length === 0;
+/** Whether the version is that of a client's change in this cluster. */
+export function isVersioned({ version }: Pick<Entry, 'version'>): boolean {
+  return version > AGREED;
 }
 
-/** Whether it expires, and was not created for a cluster. It is never copied. */
-export function isLocal({ idleMs, shards, version }: Entry): boolean {
-  return idleMs !== undefined && !shards?.length && version <= AGREED;
+/** Whether it expires, and was not created for this cluster. It is never copied. */
+export function isLocal(entry: Entry): boolean {
+  return entry.idleMs !== undefined && !isVersioned(entry);
 }
 
-/** Whether `theirs` is the tombstone of another definition with the same name. */
+/** Whether `theirs` is the tombstone of an earlier definition with the same name. */
 export function dropsAnother(theirs: Entry, mine: Entry | undefined): boolean {
-  if (theirs.digest !== '' || !theirs.identity || !mine?.digest || !mine.identity) return false;
-  const [lineage, created] = theirs.identity;
-  return mine.identity[0] !== lineage || mine.identity[1] > created;
+  if (theirs.digest !== '' || !theirs.created || !mine?.digest || !mine.created) return false;
+  return mine.created > theirs.created;
+}
+
+export function byName(entries: readonly Entry[]): Map<string, Entry> {
+  return new Map(entries.map((entry) => [entry.name, entry]));
 }
 
 /** Validates another node's entries. Their fields must also fit into a line of nodes.conf. */
 export function areEntries(entries: unknown): entries is Entry[] {
   return isListOf(entries, (entry: Entry | undefined) => {
     if (typeof entry?.name !== 'string') return false;
-    const { content, digest, identity = [0, 0], idleMs = 0, repeats = [], shards = [] } = entry;
+    const { content, created = 0, digest, idleMs = 0, repeats = [], shards = [] } = entry;
     return (
       isVersion(entry.version) &&
       isToken(digest) &&
-      isListOf(identity, isVersion) &&
-      identity.length === 2 &&
+      isVersion(created) &&
       isListOf(shards, isToken) &&
       Number.isFinite(idleMs) &&
       isListOf(repeats, isToken) &&
@@ -93,6 +84,6 @@ function isVersion(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0;
 }
 
-function isToken(value: unknown): boolean {
+export function isToken(value: unknown): boolean {
   return typeof value === 'string' && /^[\w+/=-]*$/.test(value);
 }

@@ -16,7 +16,8 @@ import { UNDECODABLE_REPLY, UNDECODABLE_REQUEST } from '../fan-out/messages.js';
 import { PeerFailure } from '../fan-out/peer-links.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { Applier } from './applier.js';
-import { type Entry, wins } from './entry.js';
+import { byName, type Entry, isVersioned, wins } from './entry.js';
+import { mustJoin } from './membership.js';
 import type { DefinitionParts } from './parts.js';
 import { decodeSummary, type Summary } from './summary.js';
 
@@ -34,6 +35,8 @@ class Partner {
   /** The node's bus link and role at the start of the last exchange. */
   link: object | undefined = undefined;
   wasMaster = false;
+  /** As of its last message. Empty for a node before respd 0.5.0. */
+  clusterId: string | undefined = undefined;
   triedMs = 0;
   problem: string | undefined = undefined;
   conflicts: readonly string[] = [];
@@ -112,11 +115,9 @@ export class Exchanges {
 
   /** Makes up for what a write pause or a freeze has prevented. */
   resume(): void {
-    const { applier } = this;
     if (!this.isBehind || !this.isEnabled || !this.parts.view.myself.isMaster) return;
-    if (!applier.mayWrite || this.parts.freezes.isFrozen) return;
+    if (!this.applier.mayWrite || this.parts.freezes.isFrozen) return;
     this.isBehind = false;
-    applier.removeRevived();
     this.broadcast('all');
     this.startPending();
   }
@@ -151,9 +152,10 @@ export class Exchanges {
       this.note(node, outcome);
       onEnd(outcome);
     };
-    this.send(node, ledger.entries(), (outcome) => {
+    this.send(node, this.summaryOf(ledger.entries()), (outcome) => {
       const offer = outcome instanceof PeerFailure ? [] : this.offerFor(outcome);
-      if (offer.some(({ content }) => content !== undefined)) this.send(node, offer, end);
+      if (offer.some(({ content }) => content !== undefined))
+        this.send(node, this.summaryOf(offer), end);
       else end(outcome);
     });
   }
@@ -186,29 +188,60 @@ export class Exchanges {
 
   private summaryOf(entries: readonly Entry[]): Summary {
     const { facts, myself } = this.parts.view;
-    return { nodeId: myself.id, isMaster: myself.isMaster, offset: facts.offset, entries };
+    const { clusterId } = this.parts.ledger;
+    return {
+      nodeId: myself.id,
+      clusterId,
+      isMaster: myself.isMaster,
+      offset: facts.offset,
+      entries,
+    };
   }
 
   private offerFor(theirs: Summary): Entry[] {
     const { ledger, store, view } = this.parts;
     if (!theirs.isMaster || !view.myself.isMaster) return ledger.entries();
     const known = byName(theirs.entries);
+    const mayJoin = !this.isOwnCluster(theirs);
     return ledger.entries().map((entry) => {
       const { digest, name } = entry;
       const other = known.get(name);
-      const isNeeded = digest !== '' && digest !== other?.digest && wins(entry, other);
+      const isNeeded = digest !== '' && digest !== other?.digest && (mayJoin || wins(entry, other));
       return isNeeded ? { ...entry, content: store.content(name) } : entry;
     });
   }
 
-  private take({ entries, isMaster, nodeId }: Summary): void {
-    const { freezes, ledger, store, view } = this.parts;
-    if (!isMaster || !view.nodes.has(nodeId)) return;
-    if (nodeId === view.myself.master?.id) {
+  /** A node before respd 0.5.0 names no cluster. It belongs to this one if it has slots here, or is its master. */
+  private isOwnCluster({ clusterId, nodeId }: Summary): boolean {
+    const { ledger, view } = this.parts;
+    if (clusterId !== undefined) return clusterId === ledger.clusterId;
+    return nodeId === view.myself.master?.id || (view.nodes.get(nodeId)?.isVoter ?? false);
+  }
+
+  private take(summary: Summary): void {
+    const { ledger, view } = this.parts;
+    const sender = view.nodes.get(summary.nodeId);
+    if (!summary.isMaster || sender === undefined) return;
+    const { clusterId = '', entries } = summary;
+    this.partnerOf(sender).clusterId = clusterId;
+    const idOf = (node: ClusterNode) =>
+      node === view.myself ? ledger.clusterId : this.partnerOf(node).clusterId;
+    if (clusterId !== '' && mustJoin(this.parts, sender, idOf)) {
+      ledger.join(clusterId);
+      this.broadcast('all');
+    }
+    if (!this.isOwnCluster(summary)) return;
+    if (view.myself.isMaster) this.merge(sender, entries);
+    else if (sender === view.myself.master) {
       for (const entry of entries) ledger.mirror(entry);
       ledger.prune();
     }
-    if (!view.myself.isMaster) return;
+  }
+
+  private merge(sender: ClusterNode, all: readonly Entry[]): void {
+    const { freezes, layout, ledger, store, view } = this.parts;
+    // What no client has created in this cluster comes only from the masters that serve its slots.
+    const entries = sender.isVoter || layout.holders.length === 0 ? all : all.filter(isVersioned);
     this.resume();
     // A command that deletes keys holds a freeze. Its tombstone must not overtake it and remove the index first.
     const mayOvertake =
@@ -216,26 +249,27 @@ export class Exchanges {
       entries.some(
         (entry) => entry.deletesKeys && store.digest(entry.name) !== '' && ledger.isNews(entry),
       );
-    if (this.applier.mayWrite && !mayOvertake) this.applier.merge(entries);
-    else this.isBehind ||= entries.some((entry) => ledger.isNews(entry));
+    if (this.applier.mayWrite && !mayOvertake) {
+      if (sender.isVoter && !view.myself.isVoter) this.applier.removeOwn(entries);
+      this.applier.merge(entries);
+    } else this.isBehind ||= entries.some((entry) => ledger.isNews(entry));
     for (const { idleMs, name } of entries) if (idleMs !== undefined) store.noteUse(name, idleMs);
   }
 
   private send(
     node: ClusterNode,
-    entries: readonly Entry[],
+    summary: Summary,
     onEnd: (outcome: Outcome) => void,
     isRetry = false,
   ): void {
     const { config, links } = this.parts;
-    const summary = this.summaryOf(entries);
     links.send({
       node,
       commands: [['CLUSTER', 'PEER', 'DEFINITIONS', (version) => encode(summary, version)]],
       timeoutMs: config.values['cluster-query-timeout'],
       onEnd: (reply) => {
         const failure = failureOf(reply);
-        if (failure?.kind === 'transient' && !isRetry) this.send(node, entries, onEnd, true);
+        if (failure?.kind === 'transient' && !isRetry) this.send(node, summary, onEnd, true);
         else if (failure !== undefined) onEnd(failure);
         else {
           const theirs = decodeSummary(reply);
@@ -257,7 +291,8 @@ export class Exchanges {
       return;
     }
     partner.problem = undefined;
-    const entries = outcome.isMaster && view.myself.isMaster ? outcome.entries : [];
+    const areCompared = outcome.isMaster && view.myself.isMaster && this.isOwnCluster(outcome);
+    const entries = areCompared ? outcome.entries : [];
     const conflicts = entries.flatMap((theirs) => {
       const mine = ledger.entry(theirs.name);
       if (mine === undefined || mine.digest === theirs.digest) return [];
@@ -267,10 +302,6 @@ export class Exchanges {
       if (!partner.conflicts.includes(name)) log.warning(conflictText(node, name));
     partner.conflicts = conflicts;
   }
-}
-
-export function byName(entries: readonly Entry[]): Map<string, Entry> {
-  return new Map(entries.map((entry) => [entry.name, entry]));
 }
 
 /** A node that is loading counts as down: it catches up when it has finished. */

@@ -4,18 +4,20 @@
  * The content is in the RDB file and the AOF, in Redis's formats. The versions are in nodes.conf, in lines that
  * Redis ignores. Each has a digest of its content, so a node that has loaded other content, or none, notices.
  *
+ *     vars definition cluster:<the ID of the cluster that the versions belong to>
  *     vars definition <name in base64url>,<version>,<digest, or nothing for a tombstone>
- *         [identity <lineage>,<created>] [shards <shard IDs with commas, or ->]
+ *         [created <version>] [shards <shard IDs with commas, or ->]
  */
 import type { DefinitionStore } from '../../server/api/cluster/definitions.js';
 import type { FanOutParts } from '../fan-out/parts.js';
-import { AGREED, type Entry, isNewcomers, UNVERSIONED, wins } from './entry.js';
+import { AGREED, type Entry, isVersioned, UNVERSIONED, wins } from './entry.js';
+import { deriveClusterId } from './membership.js';
 
-const UNKNOWN_DIGEST = '?';
 const MAX_TOMBSTONES = 1000;
 const MAX_REPEATS = 64;
+const CLUSTER_LINE = /^vars definition cluster:([\w+/=-]+)/m;
 const LINE =
-  /^vars definition ([\w-]+),(\d{1,16}),(\S*)(?: identity (\d{1,16}),(\d{1,16}))?(?: shards (\S+))?/gm;
+  /^vars definition ([\w-]+),(\d{1,16}),(\S*)(?: created (\d{1,16}))?(?: shards (\S+))?/gm;
 
 interface VersionRecord extends Omit<Entry, 'name' | 'isOriginal' | 'idleMs' | 'content'> {
   /** The `repeats` that a client has sent to this node. */
@@ -32,6 +34,8 @@ interface Cause {
 }
 
 export interface Commit {
+  /** Missing before respd 0.5.0. */
+  readonly clusterId?: string;
   /** The new versions. */
   readonly entries: readonly Entry[];
   /** The digests of those definitions before the change. */
@@ -40,6 +44,8 @@ export interface Commit {
 
 export class Ledger {
   private readonly records = new Map<string, VersionRecord>();
+  /** Undefined until there has been a record. */
+  private fixedId: string | undefined;
   private lastVersion = AGREED;
   /** Tombstones up to this version have been discarded. */
   private prunedVersion = 0;
@@ -51,60 +57,59 @@ export class Ledger {
     lines: string,
     private readonly onChange: () => void,
   ) {
-    for (const [, name, version, digest, lineage, created, shards] of lines.matchAll(LINE)) {
+    for (const [, name, version, digest, created, shards] of lines.matchAll(LINE)) {
       this.records.set(Buffer.from(name!, 'base64url').toString('latin1'), {
         version: Number(version),
         digest: digest!,
-        identity: lineage ? [Number(lineage), Number(created)] : undefined,
+        created: created ? Number(created) : undefined,
         shards: shards?.split(',').filter((id) => id !== '-'),
         received: new Set(),
       });
       this.lastVersion = Math.max(this.lastVersion, Number(version));
     }
+    this.fixedId = this.isEmpty
+      ? undefined
+      : (CLUSTER_LINE.exec(lines)?.[1] ?? deriveClusterId(parts));
   }
 
   get isEmpty(): boolean {
     return this.records.size === 0;
   }
 
+  get clusterId(): string {
+    return this.fixedId ?? deriveClusterId(this.parts);
+  }
+
   toString(): string {
-    let text = '';
-    for (const [name, { digest, identity, shards, version }] of this.records) {
+    let text = this.isEmpty ? '' : `vars definition cluster:${this.clusterId}\n`;
+    for (const [name, { created, digest, shards, version }] of this.records) {
       text += `vars definition ${Buffer.from(name, 'latin1').toString('base64url')},${version},${digest}`;
-      text += `${identity ? ` identity ${identity}` : ''}${shards ? ` shards ${shards.join() || '-'}` : ''}\n`;
+      text += `${created ? ` created ${created}` : ''}${shards ? ` shards ${shards.join() || '-'}` : ''}\n`;
     }
     return text;
   }
 
-  /** Undefined if this node has nothing to offer, as after a restart without data. */
+  /**
+   * Undefined if this node has nothing to offer, as after a restart without data. A record counts only while it
+   * describes the content: after a restore from a backup, the content has no version, even if it was dropped since.
+   */
   entry(name: string): Entry | undefined {
     const record = this.records.get(name);
-    const digest = record?.digest === '' ? '' : this.store.digest(name);
+    const digest = this.store.digest(name);
     const idleMs = this.store.idleMs(name);
     if (record?.digest === digest) {
-      const { deletesKeys = false, identity, repeats = [], shards, version } = record;
-      const isOriginal = isNewcomers(record) && this.parts.view.myself.isVoter;
-      return { name, version, digest, identity, shards, isOriginal, deletesKeys, repeats, idleMs };
+      const { created, deletesKeys = false, repeats = [], shards, version } = record;
+      return { name, version, digest, created, shards, deletesKeys, repeats, idleMs };
     }
     if (digest === '') return undefined;
-    return {
-      name,
-      version: UNVERSIONED,
-      digest,
-      isOriginal: record === undefined && this.parts.view.myself.isVoter,
-      idleMs,
-    };
+    const isOriginal = record === undefined && this.parts.view.myself.isVoter;
+    return { name, version: UNVERSIONED, digest, isOriginal, idleMs };
   }
 
   /** In the order in which they must be applied. */
   entries(): Entry[] {
     const names = new Set([...this.tombstones(), ...this.store.names()]);
     return [...names].flatMap((name) => this.entry(name) ?? []);
-  }
-
-  /** The definitions that exist in spite of a tombstone, because older data was loaded. */
-  revived(): string[] {
-    return this.tombstones().filter((name) => this.store.digest(name) !== '');
   }
 
   /** Whether a client has created this definition for this shard. A shard that joins later only has a copy. */
@@ -120,9 +125,9 @@ export class Ledger {
 
   /** Records another node's version. */
   adopt({
+    created,
     deletesKeys = false,
     digest,
-    identity,
     name,
     repeats = [],
     shards,
@@ -130,10 +135,11 @@ export class Ledger {
   }: Entry): void {
     const old = this.records.get(name);
     const received = new Set(repeats.filter((command) => old?.received.has(command)));
+    this.fixedId = this.clusterId;
     this.records.set(name, {
       version: Math.max(version, AGREED),
       digest,
-      identity,
+      created,
       shards,
       deletesKeys,
       repeats,
@@ -147,22 +153,20 @@ export class Ledger {
   mirror(entry: Entry): void {
     const old = this.records.get(entry.name);
     if (entry.version === UNVERSIONED) return;
-    if (
-      old?.version !== entry.version ||
-      old.digest !== entry.digest ||
-      isNewcomers(old) !== isNewcomers(entry)
-    )
-      this.adopt(entry);
+    if (old?.version !== entry.version || old.digest !== entry.digest) this.adopt(entry);
   }
 
   /** Gives a new version to whatever `change` changes. */
   record(change: () => void, { command, ...cause }: Cause): Commit {
+    const { clock, view } = this.parts;
+    // A node that has forgotten all others is a cluster of its own, even without CLUSTER RESET.
+    if (view.nodes.size === 1) this.fixedId = view.facts.newId();
     const changed = this.changedBy(change);
-    const version = this.nextVersion();
+    const version = Math.max(this.lastVersion + 1, Math.floor(clock.unixMicros()));
     const entries = [...changed].map(([name, before], i) =>
       this.stamp(name, before, version, i === 0 ? { ...cause, command } : cause),
     );
-    return { entries, before: [...changed.values()] };
+    return { clusterId: this.clusterId, entries, before: [...changed.values()] };
   }
 
   /** Leaves whatever `change` changes without a version. */
@@ -186,29 +190,21 @@ export class Ledger {
     return false;
   }
 
-  /** For a node that knows no others. Nothing that remains can replace or drop a definition of a cluster. */
-  detach(): void {
-    const { isVoter } = this.parts.view.myself;
+  /** Moves to another cluster. What remains of this node's past replaces and drops nothing there, and deletes no keys. */
+  join(clusterId: string): void {
     this.forget(this.tombstones());
-    for (const name of new Set([...this.records.keys(), ...this.store.names()])) {
-      const old = this.records.get(name);
-      if (old?.version === AGREED && isNewcomers(old) !== isVoter) continue;
-      const own = old?.shards?.length ? old.shards : undefined;
-      const digest = old?.digest ?? this.store.digest(name);
-      this.adopt({ name, version: AGREED, digest, shards: isVoter ? own : [] });
+    for (const [name, { digest }] of this.records) {
+      const shards = this.store.idleMs(name) === undefined ? undefined : [];
+      this.adopt({ name, version: AGREED, digest, shards });
     }
+    this.fixedId = clusterId;
     this.lastVersion = AGREED;
+    this.prunedVersion = 0;
   }
 
   /** Makes the content of these definitions original. */
-  forget(names: Iterable<string> = this.records.keys()): void {
+  forget(names: Iterable<string>): void {
     for (const name of names) if (this.records.delete(name)) this.onChange();
-  }
-
-  /** After a promotion, a tombstone may be older than the replicated content. The other masters decide. */
-  invalidateTombstones(): void {
-    for (const name of this.revived())
-      this.adopt({ name, version: AGREED, digest: UNKNOWN_DIGEST });
   }
 
   /** Discards the oldest tombstones. Call it only if all nodes have them. */
@@ -226,13 +222,6 @@ export class Ledger {
     return [...this.records].flatMap(([name, { digest }]) => (digest === '' ? [name] : []));
   }
 
-  /** Nodes that know of no slots only count, so that their versions lose in the cluster that they join. */
-  private nextVersion(): number {
-    const { clock, layout } = this.parts;
-    const nowUs = layout.holders.length === 0 ? 0 : Math.floor(clock.unixMicros());
-    return Math.max(this.lastVersion + 1, nowUs);
-  }
-
   /** @param before the digest before the change */
   private stamp(name: string, before: string, version: number, cause: Cause): Entry {
     const { command, deletesKeys = false, replaces = false } = cause;
@@ -242,12 +231,10 @@ export class Ledger {
     const isContinued = !replaces && digest !== '' && old?.digest !== '';
     const repeats = isContinued ? (old?.repeats ?? []).slice(1 - MAX_REPEATS) : [];
     if (command !== undefined) repeats.push(command);
-    const identity = isCreated
-      ? ([old?.identity?.[0] ?? version, version] as const)
-      : old?.identity;
+    const created = isCreated ? version : old?.created;
     const shards =
       this.store.idleMs(name) === undefined ? undefined : this.shardsFor(isCreated, old);
-    const entry = { name, version, digest, identity, shards, deletesKeys, repeats };
+    const entry = { name, version, digest, created, shards, deletesKeys, repeats };
     this.adopt(entry);
     if (command !== undefined) this.records.get(name)!.received.add(command);
     return entry;
@@ -255,10 +242,9 @@ export class Ledger {
 
   private shardsFor(isCreated: boolean, old: VersionRecord | undefined): Entry['shards'] {
     const { all, myself } = this.parts.view;
-    if (this.parts.layout.holders.length === 0) return [];
     if (isCreated) return all.filter((node) => node.isMaster).map((node) => node.shardId);
     // Altering an index that was created on this node alone does not extend its reach.
-    return old?.shards ?? (old?.digest && old.version > AGREED ? undefined : [myself.shardId]);
+    return old?.shards ?? (old?.digest && isVersioned(old) ? undefined : [myself.shardId]);
   }
 
   /** @returns the names of the changed definitions, with their earlier digests */

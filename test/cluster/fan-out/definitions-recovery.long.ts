@@ -114,17 +114,29 @@ describe('after a restart from files', () => {
     return { dirs, masters, restart };
   }
 
-  test('a dropped index comes back neither from a master that missed the drop, nor from older files', async () => {
+  test('a dropped index comes back neither from a master that missed the drop, nor from one with older files', async () => {
     const { dirs, masters, restart } = await startWithFiles();
     await nodes.stop(masters[2]);
     expect(await masters[0].ask('FT.DROPINDEX idx')).toBe('+OK');
     expect(readFileSync(join(dirs[1], 'nodes.conf'), 'latin1')).toMatch(
-      /^vars definition \S+, identity/m,
+      /^vars definition \S+, created/m,
     );
+    await masters[0].ask('SAVE');
     for (const node of masters.slice(0, 2)) await nodes.stop(node);
     const restarted = [await restart(2), await restart(1), await restart(0)];
     await nodes.untilUp();
     await untilAll(restarted, { indexes: [], words: ['one', 'two'] });
+  });
+
+  test('a dropped index is back once all masters have loaded a backup that has it', async () => {
+    const { masters, restart } = await startWithFiles();
+    const expected = definitionsOf(masters[0].server);
+    expect(await masters[0].ask('FT.DROPINDEX idx DD')).toBe('+OK');
+    for (const node of masters) await nodes.stop(node);
+    const restarted = [await restart(0), await restart(1), await restart(2)];
+    await nodes.untilUp();
+    expect(await restarted[0].ask('FT.DICTADD words two')).toBe(':0');
+    await untilAll(restarted, expected);
   });
 
   test('nodes.conf keeps only the newest tombstones', async () => {
@@ -133,7 +145,7 @@ describe('after a restart from files', () => {
     for (let i = 0; i < 1100; i++)
       for (const command of ['FT.DICTADD', 'FT.DICTDEL']) server.call(command, `d${i}`, 'word');
     const count = (dir: string) =>
-      readFileSync(join(dir, 'nodes.conf'), 'latin1').match(/^vars definition \S+, identity/gm)
+      readFileSync(join(dir, 'nodes.conf'), 'latin1').match(/^vars definition \S+, created/gm)
         ?.length;
     const advanced = () => {
       for (const node of masters) node.server.advance(200);

@@ -12,6 +12,8 @@ const opened = new Opened();
 const nodes = new Nodes(opened);
 const OWN = 'FT.CREATE idx PREFIX 1 smoke: SCHEMA x TAG';
 const SERVE = 'CLUSTER ADDSLOTS 0';
+const ALL_SLOTS = 'CLUSTER ADDSLOTSRANGE 0 16383';
+const NO_SLOTS = 'CLUSTER FLUSHSLOTS';
 const keyCount = (all: TestNode[]) => all.flatMap(({ server }) => server.keys()).length;
 
 async function fill(masters: TestNode[]): Promise<TestNode[]> {
@@ -36,6 +38,11 @@ test.each([
   [[SERVE, OWN, 'FT.DROPINDEX idx DD']],
   [[SERVE, OWN]],
   [[SERVE, 'FT.CREATE all TEMPORARY 5 SCHEMA t TEXT']],
+  [[ALL_SLOTS, 'FT.CREATE scratch TEMPORARY 6 SCHEMA x TAG', NO_SLOTS]],
+  [[ALL_SLOTS, OWN, NO_SLOTS]],
+  [[ALL_SLOTS, OWN, 'FLUSHALL', NO_SLOTS]],
+  [[ALL_SLOTS, 'FT.CREATE alias SCHEMA t TEXT', NO_SLOTS]],
+  [['FT.CREATE other SCHEMA t TEXT']],
   [['FT.CREATE alias SCHEMA t TEXT']],
   [['FT.CREATE idx TEMPORARY 5 SCHEMA t TEXT']],
   [['FT.CREATE all TEMPORARY 5 SCHEMA t TEXT']],
@@ -50,6 +57,20 @@ test.each([
   await join(joiner, masters);
   await nodes.until(joiner, 'FT._LIST', /^\W*idx\W*$/);
   await untilAll([joiner, ...masters], expected);
+  expect(keyCount(masters)).toBe(DOCUMENTS);
+});
+
+test.each([1, 3])('two nodes with a common past change nothing among %i masters', async (count) => {
+  const masters = await fill(await nodes.masters(count));
+  const expected = definitionsOf(masters[0].server);
+  const pair = [await nodes.start(), await nodes.start()];
+  await pair[0].ask(`CLUSTER MEET 127.0.0.1 ${pair[1].server.port} ${pair[1].busPort}`);
+  for (const [i, node] of pair.entries()) await nodes.until(node, 'CLUSTER NODES', pair[1 - i].id);
+  await run(pair[0].client, OWN, 'FT.CREATE scratch TEMPORARY 600 SCHEMA x TAG');
+  await nodes.until(pair[1], 'FT._LIST', 'scratch');
+  await join(pair[0], masters);
+  for (const node of pair) await nodes.until(node, 'FT._LIST', /^\W*idx\W*$/);
+  await untilAll([...pair, ...masters], expected);
   expect(keyCount(masters)).toBe(DOCUMENTS);
 });
 

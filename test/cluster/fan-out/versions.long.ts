@@ -52,12 +52,14 @@ test('a tombstone in the nodes.conf of 0.3.0 drops its index, and no key', async
   let count = 0;
   const [first, second] = await nodes.masters(2, () => ({ dir: dirs[count++], save: '' }));
   await run(first.client, 'FT.CREATE idx SCHEMA t TEXT', 'FT.CREATE kept SCHEMA t TEXT');
-  await run(first.client, 'HSET b t word', 'SAVE', 'CLUSTER SAVECONFIG');
+  await run(first.client, 'HSET b t word', 'CONFIG SET cluster-query-scope node');
+  await run(first.client, 'FT.DROPINDEX idx', 'SAVE', 'CLUSTER SAVECONFIG');
   await run(second.client, 'HSET a t word');
   const ports = { port: first.server.port, 'cluster-port': first.busPort };
   await nodes.stop(first);
   const path = join(dirs[0], 'nodes.conf');
-  writeFileSync(path, readFileSync(path, 'latin1').replace(/ identity \S+/g, ''));
+  const additions = / created \S+|^vars definition cluster:.*\n/gm;
+  writeFileSync(path, readFileSync(path, 'latin1').replace(additions, ''));
   appendFileSync(path, `vars definition ${btoa('index idx')},4000000000000000,\n`);
   const restarted = await nodes.start({ dir: dirs[0], save: '', ...ports });
   await nodes.untilUp();

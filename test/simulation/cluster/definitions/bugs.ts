@@ -3,13 +3,10 @@ import type { Bug } from '../../scenario.js';
 import type { SearchNode } from './search-node.js';
 
 export const definitionBugs: Readonly<Record<string, Bug<SearchNode>>> = {
-  /** What a node does before it joins counts as a change for the whole cluster, to whatever has that name. */
+  /** All nodes take each other for members of one cluster, so what a node has done elsewhere counts here. */
   pastCounts({ cluster }) {
-    const { clock, ledger } = cluster.definitions['parts'];
-    const adopt = ledger.adopt.bind(ledger);
-    ledger.detach = () => {};
-    ledger['nextVersion'] = () => Math.max(ledger['lastVersion'] + 1, clock.unixMicros());
-    ledger.adopt = (entry) => adopt({ ...entry, identity: undefined });
+    const { ledger } = cluster.definitions['parts'];
+    Object.defineProperty(ledger, 'clusterId', { value: 'same' });
   },
 
   /** Background repair repeats a drop's DD, as on a node that has been restored from a backup. */

@@ -4,8 +4,8 @@
  *     D1  A master loses a key only to a running FT.DROPINDEX DD of the index that the client's node
  *         had under that name, or to the expiry of a TEMPORARY index that was created in the cluster
  *         after that master joined.
- *     D2  What a node did outside the cluster replaces or drops no index of the cluster, and its
- *         TEMPORARY indexes reach no other shard.
+ *     D2  What a node did outside the cluster replaces or drops no index of the cluster, and
+ *         reaches no master with slots.
  *     D3  A query that succeeds returns the keys of one index: each at most once, and all that were
  *         there while it ran.
  *     D4  In the end each index is as the last acknowledged change left it, or a concurrent or
@@ -29,8 +29,7 @@ export class DefinitionChecks {
   checkNode(node: SearchNode): void {
     if (!node.isReady) return;
     const { name, world } = node.host;
-    const isStable = (index: Definition) =>
-      markOf(index) === STABLE && index.fields.every((field) => field.name !== FOREIGN);
+    const isStable = (index: Definition) => markOf(index) === STABLE;
     const hadStable = node.isServing && node.indexes.some(isStable);
     for (const key of node.observe()) {
       const indexes = node.indexesSince(world.nowUs).filter((index) => covers(index, key));
@@ -43,13 +42,8 @@ export class DefinitionChecks {
       throw new Violation(
         `D2: ${name} has lost the index that nobody drops, and has ${node.summary}`,
       );
-    if (
-      node.indexes.some(
-        (index) =>
-          markOf(index) === FOREIGN && index.temporaryMs > 0 && !node.ownIndexes.has(index.name),
-      )
-    )
-      throw new Violation(`D2: ${name} has taken a newcomer's TEMPORARY index: ${node.summary}`);
+    if (node.indexes.some(({ fields }) => fields.some((field) => field.name === FOREIGN)))
+      throw new Violation(`D2: ${name} has an index from outside the cluster: ${node.summary}`);
   }
 
   private isBeingDropped(index: Definition, node: SearchNode): boolean {
@@ -113,10 +107,10 @@ export class DefinitionChecks {
         'create',
         name === STABLE ? 'alter' : 'drop',
       ]);
-      // A newcomer's index may take a name that is free.
-      const isFree = index === undefined || markOf(index) === FOREIGN;
       const explains = ({ deletesKeys, field, kind }: Request) =>
-        isFree ? kind === 'drop' || deletesKeys : index.fields.some((each) => each.name === field);
+        index === undefined
+          ? kind === 'drop' || deletesKeys
+          : index.fields.some((each) => each.name === field);
       if (changes.some(explains)) continue;
       const commands = changes.map(({ command }) => command).join(' or ');
       throw new Violation(`D4: ${host.name} ends with ${summary} after ${commands}`);

@@ -11,23 +11,43 @@ import type { SearchNode } from './search-node.js';
 
 /** The longest wait between adding a node and giving it a slot. */
 const JOIN_MS = 1500;
+const MEET_MS = 300;
+const RETRY_MS = 50;
+const ALL_SLOTS = `CLUSTER ADDSLOTSRANGE 0 ${SLOT_COUNT - 1}`;
 
 export class Operator {
-  readonly counts = { joins: 0, resets: 0, restores: 0, rollbacks: 0, reuses: 0 };
+  readonly counts = {
+    joins: 0,
+    resets: 0,
+    pastsWithSlots: 0,
+    pastsWithPeers: 0,
+    pastsInClusters: 0,
+    restores: 0,
+    rollbacks: 0,
+    reuses: 0,
+  };
   /** The time of the last step that has been scheduled. */
   busyUntilUs = 0;
   private readonly backups = new Map<SearchNode, Map<string, Buffer>>();
   private backupUs = 0;
-  /** The nodes that are being reset or used on their own. */
-  private readonly detached = new Set<SearchNode>();
+  private isSpareUnknown = true;
 
+  /** @param stranger a node outside the cluster, with which the spare node may have a past */
   constructor(
     private readonly world: World,
     private readonly nodes: readonly SearchNode[],
+    private readonly stranger: SearchNode,
     private readonly shards: readonly (readonly SearchNode[])[],
     private readonly history: History,
     private readonly newCaller: () => Caller,
-  ) {}
+  ) {
+    stranger.isDetached = true;
+  }
+
+  /** The nodes that are meant to be in the cluster. */
+  get members(): readonly SearchNode[] {
+    return this.stranger.isDetached ? this.nodes : [...this.nodes, this.stranger];
+  }
 
   act({ a, atMs, b, forMs, kind, size }: Fault): void {
     const { counts, nodes, shards, world } = this;
@@ -65,7 +85,8 @@ export class Operator {
 
   /** Introduces the nodes that do not know each other's address, as after a restore or a reset. */
   introduce(): void {
-    const ready = this.nodes.filter((node) => node.isReady && !this.detached.has(node));
+    this.isSpareUnknown = false;
+    const ready = this.members.filter((node) => node.isReady && !node.isDetached);
     for (const node of ready) {
       const knows = (one: SearchNode, { host, view }: SearchNode) =>
         one.view.nodes.get(view.myself.id)?.ip === host.address;
@@ -76,7 +97,7 @@ export class Operator {
 
   /** Lets the clients use a node while it knows the owners of all slots. */
   admit(node: SearchNode): void {
-    node.isOutside = this.detached.has(node) || node.view.slots.assigned < SLOT_COUNT;
+    node.isOutside = node.isDetached || node.view.slots.assigned < SLOT_COUNT;
   }
 
   private restore(shard: readonly SearchNode[], downMs: number): void {
@@ -111,11 +132,11 @@ export class Operator {
   }
 
   private join(node: SearchNode, draws: Draws): void {
-    const { counts, detached, history, nodes } = this;
+    const { counts, history, nodes } = this;
     const isInUse = history.requests.some(
       (each) => each.node === node && history.isRunning(each, node),
     );
-    if (!node.isReady || node.isServing || isInUse || detached.has(node)) return;
+    if (!node.isReady || node.isServing || isInUse || node.isDetached) return;
     // A replica whose master does not serve may have the shard's only data.
     const { master } = node.view.myself;
     if (
@@ -132,23 +153,63 @@ export class Operator {
     // A backup would bring back an ID that the others have banned.
     const isHard = !this.backups.has(node) && draws.chance(0.5);
     const reset = all.length > 1 ? [`CLUSTER RESET ${isHard ? 'HARD' : 'SOFT'}`] : [];
-    const others = nodes.filter((other) => other !== node);
-    detached.add(node);
+    const others = this.members.filter((other) => other !== node);
+    node.isDetached = true;
     this.admit(node);
     this.order(node, reset, () => {
       if (node.view.myself.id !== id)
         for (const other of others) this.order(other, [`CLUSTER FORGET ${id}`]);
-      if (node.view.all.length === 1) counts[reset.length > 0 ? 'resets' : 'joins']++;
-      this.order(node, drawPast(draws), () =>
-        this.after(draws.pick([0, 0, 700]), () => {
-          detached.delete(node);
-          this.order(node, [meetCommand(draws.pick(others))]);
-        }),
-      );
+      const meet = () => {
+        node.isDetached = false;
+        this.order(node, [meetCommand(draws.pick(nodes.filter((other) => other !== node)))]);
+      };
+      if (node.view.all.length > 1) return meet();
+      counts[reset.length > 0 ? 'resets' : 'joins']++;
+      this.useElsewhere(node, draws, () => this.after(draws.pick([0, 0, 700]), meet));
     });
   }
 
-  /** Sends commands one after the other. Search commands go only to a node that is on its own. */
+  /** Gives a node a past: on its own, with all slots, beside another fresh node, or in another cluster. */
+  private useElsewhere(node: SearchNode, draws: Draws, then: () => void): void {
+    const { counts, stranger } = this;
+    // A node that the cluster may still know would take the slots over, as in Redis.
+    const isUnknown = node === this.nodes.at(-1) && this.isSpareUnknown;
+    if (isUnknown) this.isSpareUnknown = false;
+    const hasSlots = isUnknown && draws.chance(0.5);
+    const hasPeer = isUnknown && stranger.isReady && draws.chance(0.5);
+    const past = [...drawPast(draws), ...(draws.chance(0.2) ? ['FLUSHALL'] : [])];
+    const setup = [...(hasSlots ? [ALL_SLOTS] : []), ...(hasPeer ? [meetCommand(stranger)] : [])];
+    if (hasSlots) counts[hasPeer ? 'pastsInClusters' : 'pastsWithSlots']++;
+    else if (hasPeer) counts.pastsWithPeers++;
+    const leave = () => {
+      if (hasSlots) return this.release(node, then);
+      // Two nodes that know each other join together.
+      if (hasPeer) stranger.isDetached = false;
+      then();
+    };
+    this.order(node, setup, () =>
+      this.after(hasPeer ? MEET_MS : 0, () => this.order(node, past, leave)),
+    );
+  }
+
+  /** Frees a node of its slots and of the stranger, without CLUSTER RESET. */
+  private release(node: SearchNode, then: () => void): void {
+    const { stranger } = this;
+    const { all, myself } = node.view;
+    const peers = all.filter((other) => other !== myself);
+    if (node.isReady && peers.length === 0 && myself.slotCount === 0) {
+      then();
+      return;
+    }
+    const forget = peers.map(({ id }) => `CLUSTER FORGET ${id}`);
+    this.order(stranger, ['CLUSTER RESET HARD'], () =>
+      this.order(node, [...forget, 'CLUSTER FLUSHSLOTS', 'CLUSTER SAVECONFIG'], () =>
+        this.after(RETRY_MS, () => this.release(node, then)),
+      ),
+    );
+  }
+
+  /** Sends commands one after the other. */
   private order(
     node: SearchNode,
     commands: readonly string[],
@@ -156,11 +217,7 @@ export class Operator {
     caller: Caller = this.newCaller(),
   ): void {
     const [command, ...rest] = commands;
-    if (
-      command === undefined ||
-      !node.isReady ||
-      (command.startsWith('FT.') && node.view.all.length > 1)
-    ) {
+    if (command === undefined || !node.isReady) {
       then();
       return;
     }
@@ -178,7 +235,7 @@ function meetCommand({ host }: SearchNode): string {
   return `CLUSTER MEET ${host.address} ${SERVER_PORT} ${BUS_PORT}`;
 }
 
-/** What a node does on its own, mostly with the names and prefixes that the cluster uses. */
+/** What a node does elsewhere, mostly with the names and prefixes that the cluster uses. */
 function drawPast(draws: Draws): string[] {
   return [STABLE, ...NAMES, 'own'].flatMap((name) => {
     const drop = `FT.DROPINDEX ${name} DD`;

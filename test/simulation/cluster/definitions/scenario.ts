@@ -100,14 +100,17 @@ class DefinitionsRun {
       (host) => new SearchNode(network, host, host === hosts.at(-1) ? undefined : layout),
     );
     const shards = TAGS.map((_, i) => nodes.slice(0, -1).filter((_, k) => k % TAGS.length === i));
+    const stranger = new SearchNode(network, world.host('x1'), undefined);
     this.nodes = nodes;
     this.history = new History(faults, BEGIN_US);
     this.checks = new DefinitionChecks(nodes, this.history);
     this.clients = new Clients(world, nodes, this.history, this.checks, newCaller);
-    this.operator = new Operator(world, nodes, shards, this.history, newCaller);
+    this.operator = new Operator(world, nodes, stranger, shards, this.history, newCaller);
     this.faults = new Faults(network, nodes, hosts);
     this.faults.schedule(faults, BEGIN_US);
-    for (const node of nodes) this.prepare(node, plant);
+    for (const node of [...nodes, stranger]) this.prepare(node, plant);
+    if (faults.some(({ kind }) => kind === 'join' || kind === 'reshard'))
+      stranger.startsAfter(FILL_US / 1000);
   }
 
   get counts(): Counts {
@@ -173,7 +176,8 @@ class DefinitionsRun {
   }
 
   private amiss(): string | undefined {
-    const { history, nodes } = this;
+    const { history } = this;
+    const nodes = this.operator.members;
     const down = nodes.find(({ isOutside, isReady, view }) => !isReady || isOutside || !view.isUp);
     if (down !== undefined) return `C9: the cluster is not up on ${down.host.name}`;
     if (history.requests.some(({ outcome }) => outcome === 'pending'))

@@ -10,21 +10,25 @@ const PLACES = KEYS.map((key) => [key, Buffer.from(key), slotOfName(key)] as con
 export class SearchNode extends ClusterServer {
   /** Whether it is out of the clients' use, because the operator has yet to add it. */
   isOutside = false;
+  /** Whether it is being reset, or used on its own or in another cluster. */
+  isDetached = false;
   /** Its keys, each with the time from which it has been there. */
   readonly keys = new Map<string, number>();
   /** Its indexes at the last `observe`. */
   indexes: readonly Definition[] = [];
   /** For each key whose slot it has owned: until when. */
   readonly ownedUntilUs = new Map<string, number>();
-  /** The names of the indexes that it had while it knew no other node. */
-  readonly ownIndexes = new Set<string>();
-  /** Whether it is a master with slots. */
+  /** Whether it is a master with slots of the cluster. */
   isServing = false;
   /** When its process became ready. */
   readyUs = 0;
-  /** When it first knew another node. */
+  /** When it first knew another node of the cluster. */
   joinedUs = Infinity;
   private readonly removedUs = new Map<Definition, number>();
+
+  override owns(slot: number): boolean {
+    return !this.isDetached && super.owns(slot);
+  }
 
   /** Updates the record. @returns the keys that have disappeared from slots that it owns */
   observe(): string[] {
@@ -38,9 +42,9 @@ export class SearchNode extends ClusterServer {
     for (const old of this.indexes)
       if (!indexes.includes(old)) this.removedUs.set(old, world.nowUs);
     this.indexes = indexes;
-    this.isServing = this.view.myself.isVoter;
-    if (this.view.all.length === 1) for (const { name } of indexes) this.ownIndexes.add(name);
-    else this.joinedUs = Math.min(this.joinedUs, world.nowUs);
+    this.isServing = !this.isDetached && this.view.myself.isVoter;
+    if (!this.isDetached && this.view.all.length > 1)
+      this.joinedUs = Math.min(this.joinedUs, world.nowUs);
     const db = server.keyspace.databases[0]!;
     const lost: string[] = [];
     for (const [key, bytes, slot] of PLACES) {
