@@ -24,7 +24,7 @@ const values = fc.anything({
   ],
 });
 
-const ENTRY = { name: 'index i', version: 5, digest: 'd', identity: [2, 3], shards: ['a'] };
+const ENTRY = { name: 'index i', version: 5, digest: 'd', created: 3, shards: ['a'] };
 const SUMMARY = { nodeId: 'a', isMaster: true, offset: 1, entries: [ENTRY] };
 const ORDER = { question: null, mode: 'steady', user: 'default', db: 0, resp: 2 };
 const ANSWER = [{ digest: '', holders: [['a', 1]], definitions: new Map([['index i', 'd']]) }, 1];
@@ -76,8 +76,8 @@ test('fuzzing: a damaged message is refused, or has the shape that its reader re
       if (changes.length === 0) expect(order ?? summary ?? answer).toBeDefined();
       if (order) expect(`${order.mode} ${order.db} ${order.resp}`).toMatch(/^steady \d+ [23]$/);
       if (answer) expect(answer.report.definitions).toBeInstanceOf(Map);
-      for (const { digest, identity = [0, 0], shards, version } of summary?.entries ?? [])
-        expect(`${version} ${digest} ${identity} ${shards}`).toMatch(/^\d+ \S* \d+,\d+ \S*$/);
+      for (const { digest, created = 0, shards, version } of summary?.entries ?? [])
+        expect(`${version} ${digest} ${created} ${shards}`).toMatch(/^\d+ \S* \d+ \S*$/);
     }),
     { numRuns: 5000 },
   );
