@@ -3,7 +3,7 @@ import {
   ALLOWANCE_BYTES,
   CollectorRelease,
 } from '../../src/datastructs/memory/collector-release.js';
-import { type BigArray, release } from '../../src/datastructs/memory/release.js';
+import { type BigArray, RELEASE_MIN, release } from '../../src/datastructs/memory/release.js';
 import { ReleaseThread } from '../../src/datastructs/memory/release-thread.js';
 import type { Database } from '../../src/keyspace/database.js';
 import { Keyspace } from '../../src/keyspace/keyspace.js';
@@ -127,7 +127,7 @@ describe('maintenance', () => {
     const db = keyspace.databases[0]!;
     fill(db, 0, 600_000);
     const { bytes } = db.arena;
-    const segments = [...bytes];
+    const segments = bytes.filter(({ length }) => length >= RELEASE_MIN);
     db.clear();
     expect(db.usedBytes).toBeLessThan(10_000);
     expect(segments.every((segment) => segment.length > 0)).toBe(true);
@@ -152,7 +152,7 @@ describe('maintenance', () => {
       const member = Buffer.from(`member:${i}`);
       set.add(member, 0, member.length, 0);
     }
-    const segment = set.ownArena!.bytes[0]!;
+    const segment = set.ownArena!.bytes.at(-1)!;
     db.addObjectKey(Buffer.from('set'), 0, 3, 0, Kind.SetDict, set);
     db.clear();
     expect(db.usedBytes).toBeLessThan(10_000);
@@ -187,8 +187,8 @@ describe('maintenance', () => {
     expect(thread.stops).toBe(0);
     removeAll(db, 0, 40);
     for (let i = 0; i < 50; i++) maintenance.run();
-    // Eight values share a segment.
-    expect(thread.released).toBe(5);
+    // Eight values share a segment, and the page of the keys takes the place of one.
+    expect(thread.released).toBe(6);
     expect(thread.stops).toBe(0);
     for (let i = 0; i < 100; i++) maintenance.run();
     expect(thread.stops).toBeGreaterThan(0);

@@ -15,6 +15,7 @@ import {
 } from '../../bench/lib/data-cases.mjs';
 import { DATA_SETS } from '../../bench/lib/data-sets.mjs';
 import { CollectorRelease } from '../../src/datastructs/memory/collector-release.js';
+import { RELEASE_MIN } from '../../src/datastructs/memory/release.js';
 import { clearScratch } from '../../src/datastructs/memory/scratch.js';
 import { Opened } from '../support/opened.js';
 
@@ -50,6 +51,8 @@ test.each(FAMILIES)('commands on %s retain no flushed memory', async (family) =>
   );
   let answered = 0;
   for (const size of SIZES) {
+    // The first segments are too small to be released.
+    call(['SET', 'filler', 'x'.repeat(RELEASE_MIN)]);
     for (const request of fillRequests(family, size)) call(request);
     for (const command of commands) {
       call(['DEL', 'to']);

@@ -12,6 +12,7 @@
 
 import { blockSize } from '../../src/datastructs/block-lengths.js';
 import type { Dict } from '../../src/datastructs/dict.js';
+import { PAGE_SHIFT } from '../../src/datastructs/memory/address.js';
 import {
   type Arena,
   blockBytes,
@@ -37,7 +38,6 @@ import { PENDING_BYTES } from '../../src/keyspace/stream/pending.js';
 import { Stream } from '../../src/keyspace/stream/stream.js';
 import { ZsetSkiplist } from '../../src/keyspace/zset/zset-skiplist.js';
 
-const PAGE_SHIFT = 13;
 const UNIT_BYTES = 8;
 const LONGEST_SMALL_BLOCK = 4096;
 /** Estimated sizes of objects on the JavaScript heap, excluding their tables. */
@@ -291,9 +291,10 @@ export class Recount {
     if (blocks.has(address)) this.fault(`block ${address} belongs to two`);
     const bytes = blockBytes(size);
     blocks.set(address, bytes);
-    const { pageClass } = arena as unknown as { pageClass: Uint8Array };
-    const cls = pageClass[address >>> PAGE_SHIFT]!;
-    const isRight = bytes > LONGEST_SMALL_BLOCK ? cls === 0 : CLASS_SIZES[cls] === bytes;
+    const cls = arena['pageClass'][address >>> PAGE_SHIFT] ?? 0;
+    const mayBeLoose = arena['memory']['first'].includes(address >>> SEGMENT_SHIFT);
+    const isRight =
+      cls === 0 ? bytes > LONGEST_SMALL_BLOCK || mayBeLoose : CLASS_SIZES[cls] === bytes;
     if (!isRight) this.fault(`block ${address} is not of ${bytes} bytes`);
   }
 

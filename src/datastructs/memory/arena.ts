@@ -11,6 +11,9 @@
  * through the first four bytes of its free blocks. Pages and larger blocks are extents (segments.ts), so the memory
  * that either frees can serve the other.
  *
+ * A page for each class would make a small arena mostly empty, and a server can have thousands of databases. The first
+ * 256 KiB therefore hold loose blocks: blocks of any class in a row, with one free list for each class.
+ *
  * Invariants:
  * - Every block has one owner, which knows its size and passes that size to `free`.
  * - `usedBytes` is exactly the sum of the rounded sizes of all live blocks.
@@ -118,6 +121,11 @@ export class Arena {
   private readonly listHead = new Int32Array(CLASS_BYTES.length).fill(-1);
   /** For each size class, the page that serves allocations, or -1. */
   private readonly current = new Int32Array(CLASS_BYTES.length).fill(-1);
+  /** For each size class, the first free loose block, or 0. */
+  private readonly looseFreeList = new Int32Array(CLASS_BYTES.length);
+  /** The addresses from which new loose blocks come. */
+  private looseAt = 0;
+  private looseEnd = 0;
   private readonly memory: Segments;
   /** 1 for each segment that is being emptied. Its pages are in no list. */
   private readonly leaving: Uint8Array;
@@ -128,8 +136,8 @@ export class Arena {
     this.usedBytes = 0;
     this.live = options.debug ? new Map() : undefined;
     this.discarded = options.discarded;
-    this.memory = new Segments(options.pool, (segment) => {
-      this.fitPages(segment);
+    this.memory = new Segments(options.pool, () => {
+      if (!this.memory.isSmall) this.fitPages();
       options.onGrown?.();
     });
     this.bytes = this.memory.bytes;
@@ -152,7 +160,7 @@ export class Arena {
     return this.memory.touchedBytes - this.usedBytes;
   }
 
-  /** The part of `wastedBytes` that is outside pages. */
+  /** The part of `wastedBytes` that is outside pages and loose blocks. */
   get gapBytes(): number {
     return this.memory.touchedBytes - this.memory.usedBytes;
   }
@@ -200,8 +208,14 @@ export class Arena {
         return address;
       }
     }
-    this.nextPage(cls);
-    return this.alloc(size);
+    address = this.takeLoose(cls);
+    if (address === 0) {
+      this.nextPage(cls);
+      return this.alloc(size);
+    }
+    this.account(cls, 1);
+    if (this.live !== undefined) this.noteAlloc(address, CLASS_SIZE[cls]!);
+    return address;
   }
 
   /** Frees a block. @param size the size that it was allocated with, or any of the same class */
@@ -213,12 +227,18 @@ export class Arena {
     const cls = CLASS_OF[(size + 7) >>> 3]!;
     const page = address >>> PAGE_SHIFT;
     if (this.live !== undefined) this.checkFree(address, CLASS_SIZE[cls]!);
+    this.account(cls, -1);
+    if (page >= this.pageClass.length || this.pageClass[page] === 0) {
+      this.words[address >>> SEGMENT_SHIFT]![(address & SEGMENT_MASK) << 1] =
+        this.looseFreeList[cls]!;
+      this.looseFreeList[cls] = address;
+      return;
+    }
     const head = this.pageFreeList[page]!;
     this.words[address >>> SEGMENT_SHIFT]![(address & SEGMENT_MASK) << 1] = head;
     this.pageFreeList[page] = address;
     const used = this.pageUsed[page]! - 1;
     this.pageUsed[page] = used;
-    this.account(cls, -1);
     if (this.current[cls] === page) return;
     const wasFull = head === 0 && this.pageBump[page]! + (CLASS_SIZE[cls]! >>> 3) > PAGE_UNITS;
     if (used === 0) {
@@ -270,7 +290,7 @@ export class Arena {
    * @returns whether there was one
    */
   trim(give: (array: BigArray) => void = release): boolean {
-    if (this.bytes.length < 2) return false;
+    if (this.memory.isSmall) return false;
     for (let cls = 1; cls < CLASS_BYTES.length; cls++) {
       const page = this.current[cls]!;
       if (page < 0 || this.pageUsed[page] !== 0) continue;
@@ -348,7 +368,7 @@ export class Arena {
 
   private allocLarge(size: number): number {
     const bytes = extentBytes(size);
-    this.reserveFirstPage();
+    this.reserveAddressZero();
     const address = this.memory.alloc(bytes, false);
     this.accountBytes(1, bytes);
     if (this.live !== undefined) this.noteAlloc(address, bytes);
@@ -363,9 +383,32 @@ export class Arena {
     if (segment !== undefined) this.discard(segment);
   }
 
-  /** Page 0 always stays a page, because no block may have the address 0. */
-  private reserveFirstPage(): void {
-    if (this.bytes.length === 0) this.memory.alloc(PAGE_BYTES, true);
+  /** No block may have the address 0. */
+  private reserveAddressZero(): void {
+    if (this.bytes.length > 0) return;
+    this.memory.alloc(GRAIN_BYTES, false);
+    this.looseAt = 1;
+    this.looseEnd = GRAIN_BYTES >>> 3;
+  }
+
+  /** @returns 0 if the block must come from a page */
+  private takeLoose(cls: number): number {
+    const freed = this.looseFreeList[cls]!;
+    if (freed !== 0) {
+      this.looseFreeList[cls] = this.words[freed >>> SEGMENT_SHIFT]![(freed & SEGMENT_MASK) << 1]!;
+      return freed;
+    }
+    if (!this.memory.isSmall) return 0;
+    this.reserveAddressZero();
+    const units = CLASS_SIZE[cls]! >>> 3;
+    if (this.looseAt + units > this.looseEnd) {
+      const bytes = extentBytes(Math.max(8 * units, GRAIN_BYTES));
+      const start = this.memory.alloc(bytes, false);
+      if (start !== this.looseEnd) this.looseAt = start;
+      this.looseEnd = start + (bytes >>> 3);
+    }
+    this.looseAt += units;
+    return this.looseAt - units;
   }
 
   private account(cls: number, blocks: number): void {
@@ -404,20 +447,18 @@ export class Arena {
     if (page >= 0) {
       this.unlink(page, cls);
     } else {
-      this.reserveFirstPage();
-      page = this.pageClass[0] === 0 ? 0 : this.memory.alloc(PAGE_BYTES, true) >>> PAGE_SHIFT;
+      page = this.memory.alloc(PAGE_BYTES, true) >>> PAGE_SHIFT;
       this.pageClass[page] = cls;
       this.pageUsed[page] = 0;
       this.pageFreeList[page] = 0;
-      // Address 0 must stay unused.
-      this.pageBump[page] = page === 0 ? CLASS_SIZE[cls]! >>> 3 : 0;
+      this.pageBump[page] = 0;
     }
     this.current[cls] = page;
   }
 
   private releasePage(page: number): void {
     this.pageClass[page] = 0;
-    if (page !== 0) this.memory.free(page << PAGE_SHIFT, PAGE_BYTES);
+    this.memory.free(page << PAGE_SHIFT, PAGE_BYTES);
   }
 
   private link(page: number, list: number): void {
@@ -440,9 +481,9 @@ export class Arena {
     this.pagePrev[page] = -1;
   }
 
-  /** Extends the page tables to a new segment. */
-  private fitPages(segment: number): void {
-    const needed = (segment + 1) * PAGES_PER_SEGMENT;
+  /** Extends the page tables to all segments. */
+  private fitPages(): void {
+    const needed = this.bytes.length * PAGES_PER_SEGMENT;
     if (needed <= this.pageClass.length) return;
     const pages = Math.max(needed, this.pageClass.length * 2);
     this.pageClass = enlarge(this.pageClass, new Uint8Array(pages));

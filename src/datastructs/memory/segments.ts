@@ -15,8 +15,10 @@ import type { BigArray } from './release.js';
 import type { SegmentPool } from './segment-pool.js';
 import { withView } from './views.js';
 
-/** The first segments are short, so that an idle server stays small. They are never released. */
-const FIRST_SEGMENTS_BYTES: readonly number[] = [256 * 1024, 768 * 1024, 3 * 1024 * 1024];
+/** The first segments are short, so that an arena's memory is in proportion to its data. They are never released. */
+const FIRST_SEGMENTS_KIB: readonly number[] = [4, 12, 48, 192, 768, 3072];
+/** An arena that has no more than these counts as small. */
+const SMALL_SEGMENTS = 4;
 /** A smaller arena takes no spare segment, most of which it would waste. In segments. */
 const POOLED_FROM = 2;
 const NO_BYTES = new Uint8Array(0);
@@ -47,10 +49,13 @@ export class Segments {
   private open = -1;
   /** The numbers of released segments, for reuse. */
   private readonly released: number[] = [];
+  /** The numbers of the first segments, and the index of the next one's size. */
+  private readonly first: number[] = [];
+  private nextFirst = 0;
 
   constructor(
     private readonly pool: SegmentPool | undefined,
-    private readonly onAdded: (segment: number) => void,
+    private readonly onAdded: () => void,
   ) {
     this.capacityBytes = 0;
     this.touchedBytes = 0;
@@ -60,6 +65,11 @@ export class Segments {
   /** The share of the segment numbers that are in use. */
   get load(): number {
     return (this.bytes.length - this.released.length) / (this.pool?.maxSegments ?? MAX_SEGMENTS);
+  }
+
+  /** While this holds, a short extent comes from a segment that is never released. */
+  get isSmall(): boolean {
+    return this.nextFirst <= SMALL_SEGMENTS;
   }
 
   private get gaps(): FreeExtents {
@@ -116,7 +126,7 @@ export class Segments {
 
   private isOrdinary(segment: number): boolean {
     const { length } = this.bytes[segment]!;
-    return length > 0 && length <= SEGMENT_BYTES && length !== FIRST_SEGMENTS_BYTES[segment];
+    return length > 0 && length <= SEGMENT_BYTES && !this.first.includes(segment);
   }
 
   private get usesPool(): boolean {
@@ -146,18 +156,21 @@ export class Segments {
   }
 
   private openSegment(neededBytes: number): void {
-    const spare = this.usesPool ? this.pool!.take(neededBytes) : undefined;
+    const spare = this.usesPool && !this.isSmall ? this.pool!.take(neededBytes) : undefined;
     if (spare !== undefined) {
       this.open = this.add(spare.bytes, spare.touchedBytes);
       this.gaps.add(this.open << SEGMENT_SHIFT, spare.touchedBytes >>> 3);
       return;
     }
-    const usual = FIRST_SEGMENTS_BYTES[this.bytes.length] ?? 0;
+    const sizes = FIRST_SEGMENTS_KIB;
+    const index = sizes.findIndex((kib, i) => i >= this.nextFirst && kib * 1024 >= neededBytes);
     const size =
-      usual >= neededBytes
-        ? usual
+      index >= 0
+        ? sizes[index]! * 1024
         : Math.min((this.pool?.segmentBytes ?? SEGMENT_BYTES) + neededBytes, SEGMENT_BYTES);
+    this.nextFirst = index >= 0 ? index + 1 : sizes.length;
     this.open = this.add(withView(new Uint8Array(size)), 0);
+    if (index >= 0) this.first.push(this.open);
   }
 
   private add(bytes: Uint8Array, touchedBytes: number): number {
@@ -169,7 +182,7 @@ export class Segments {
     this.touched[segment] = 0;
     this.capacityBytes += bytes.length;
     this.touch(segment, touchedBytes);
-    this.onAdded(segment);
+    this.onAdded();
     return segment;
   }
 

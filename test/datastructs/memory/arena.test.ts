@@ -120,13 +120,12 @@ describe('an arena', () => {
     }
   });
 
-  it('reuses the first page, which has one block less, after it is emptied', () => {
+  it('reuses a freed loose block once the current page is full', () => {
     const model = new Model();
-    for (let i = 0; i < 15 + 32; i++) model.alloc(4096);
-    const [first, second] = [model.live[0]!, model.live[15]!];
-    for (let i = 0; i < 16; i++) model.free(0);
-    expect(model.alloc(4096).address).toBe(second.address);
-    expect(model.alloc(4096).address).toBe(first.address);
+    for (let i = 0; i < 100; i++) model.alloc(4096);
+    const { address } = model.live[0]!;
+    model.free(0);
+    expect(Array.from({ length: 16 }, () => model.alloc(4096).address)).toContain(address);
     model.freeAll();
   });
 
@@ -167,15 +166,35 @@ describe('an arena', () => {
     );
   });
 
-  it('starts with 256 KiB, grows to 4 MiB, and then by whole segments', () => {
+  it('starts with 4 KiB, grows to 4 MiB, and then by whole segments', () => {
     const model = new Model();
     model.alloc(10);
-    expect(model.arena.capacityBytes).toBe(256 * 1024);
+    expect(model.arena.capacityBytes).toBe(4096);
     for (let i = 0; i < 800; i++) model.alloc(4000);
     expect(model.arena.capacityBytes).toBe(FIRST_SEGMENT);
     for (let i = 0; i < 800; i++) model.alloc(4000);
     expect(model.arena.capacityBytes).toBe(FIRST_SEGMENT + SEGMENT);
     model.check();
+  });
+
+  it.each([8, 100, 3000, 5000])(
+    'stays in proportion to few blocks of %i bytes and more',
+    (size) => {
+      const model = new Model();
+      for (let i = 0; model.arena.usedBytes < 200_000; i++) {
+        model.alloc(size + ((i * 8) % 400));
+        expect(model.arena.capacityBytes).toBeLessThanOrEqual(4096 + 6 * model.arena.usedBytes);
+      }
+      model.freeAll();
+    },
+  );
+
+  it('has small segments for loose blocks of every size', () => {
+    for (let size = 8; size <= 4096; size += 8) {
+      const arena = new Arena();
+      for (let i = 0; i < 40; i++) arena.alloc(size);
+      expect(arena.capacityBytes).toBeLessThanOrEqual(256 * 1024);
+    }
   });
 
   it('frees empty segments when it is trimmed, and reuses their numbers', () => {
@@ -213,7 +232,7 @@ describe('an arena', () => {
     model.free(1);
     model.check();
     while (model.arena.trim());
-    expect(model.arena.capacityBytes).toBe(256 * 1024);
+    expect(model.arena.capacityBytes).toBe(4096);
     model.alloc(3 * SEGMENT);
     model.freeAll();
   });

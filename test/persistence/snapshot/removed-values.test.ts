@@ -59,7 +59,7 @@ function setup() {
 }
 
 function firstSegment(db: Database, e: number): Uint8Array {
-  return (db.objectOf(e) as DictSet).ownArena!.bytes[0]!;
+  return (db.objectOf(e) as DictSet).ownArena!.bytes.at(-1)!;
 }
 
 /** Asserts that each member of the set was written exactly once. */
