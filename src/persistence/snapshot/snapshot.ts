@@ -19,8 +19,9 @@
  * (early-entries.ts).
  *
  * A large value that is deleted or replaced is not encoded at that moment. It moves to a private
- * database, which is walked last, so deleting it is as fast as without a snapshot. A flushed
- * database hands over all of its keys in the same way. A swapped database keeps the index that it
+ * database, so deleting it is as fast as without a snapshot. That database is walked next and then
+ * freed: its memory is outside `maxmemory`, and a full cache evicts all the time. A flushed
+ * database hands over all of its keys in a similar way. A swapped database keeps the index that it
  * had at the cut.
  *
  * The idea of versioning entries against an instant comes from Dragonfly's snapshots
@@ -98,6 +99,8 @@ export class Snapshot {
   private readonly spareEncoders: SideEncoder[] = [];
   /** The databases that have not been walked completely. */
   private readonly cuts: DatabaseCut[] = [];
+  /** Those of them that hold removed values. */
+  readonly cutsWithRemoved: DatabaseCut[] = [];
   /**
    * Partly encoded entries. The walk's own, if any, is first, because the walk starts no entry
    * while there are others.
@@ -217,21 +220,22 @@ export class Snapshot {
 
   /** Starts the next entry. @returns false if there is none left */
   private walkEntry(): boolean {
-    const { cuts, out, walker } = this;
+    const { cuts, cutsWithRemoved, out, walker } = this;
     for (;;) {
-      const cut = cuts[cuts.length - 1];
+      const hasRemoved = cutsWithRemoved.length > 0;
+      const cut = hasRemoved ? cutsWithRemoved.at(-1) : cuts[cuts.length - 1];
       if (cut === undefined) return false;
-      const e = cut.next();
+      const e = hasRemoved ? cut.nextRemoved() : cut.next();
       if (e === 0) {
-        cuts.pop();
-        cut.release();
+        if (hasRemoved) cutsWithRemoved.pop();
+        else cuts.pop()!.release();
         continue;
       }
       this.select(out, cut);
       walker.begin(cut.source, e);
       this.processed++;
       if (!walker.isDone) {
-        this.partials.push({ cut, e: cut.walksLeft ? 0 : e, side: undefined, pausedUntilUs: 0 });
+        this.partials.push({ cut, e: hasRemoved ? 0 : e, side: undefined, pausedUntilUs: 0 });
       }
       return true;
     }
@@ -277,6 +281,15 @@ export class Snapshot {
   }
 }
 
+/** Large values that were deleted or replaced since the cut, in a private database. */
+interface RemovedValues {
+  readonly db: Database;
+  /** The next entry to encode. */
+  at: number;
+  /** Entries whose encoding had already begun when they moved here. */
+  readonly halfWalked: Set<number>;
+}
+
 /** The snapshot's state for one database. */
 class DatabaseCut implements Cut<Database> {
   readonly index: number;
@@ -289,13 +302,9 @@ class DatabaseCut implements Cut<Database> {
   private readonly home: Database;
   private readonly marks: EntryMarks;
   private at = 1;
-  /** A private database with the large values that were deleted or replaced since the cut. */
-  private left: Database | undefined = undefined;
-  private leftAt = 1;
-  /** Entries of `left` whose encoding had already begun when they moved there. */
-  private readonly halfWalked = new Set<number>();
-  /** Whether the walk has finished `db` and is now in `left`. */
-  walksLeft = false;
+  /** The values that are being removed, and those that the walk has turned to. */
+  private removed: RemovedValues | undefined = undefined;
+  private walked: RemovedValues | undefined = undefined;
 
   constructor(
     private readonly snapshot: Snapshot,
@@ -319,14 +328,29 @@ class DatabaseCut implements Cut<Database> {
     let e = this.at;
     while (e < top && (marks.has(e) || !dict.isUsed(e))) e++;
     this.at = e + 1;
-    if (e >= top) return this.nextLeft();
+    if (e >= top) return 0;
     marks.add(e);
     return e;
   }
 
-  /** The database of the entry that `next` has returned. */
+  /** Like `next`, for the removed values. It frees those that have been encoded, so none may be partly encoded. */
+  nextRemoved(): number {
+    for (;;) {
+      const { walked } = this;
+      if (walked !== undefined) {
+        while (walked.halfWalked.has(walked.at)) walked.at++;
+        if (walked.at < walked.db.dict.entryTop) return walked.at++;
+        walked.db.discardContent(this.home);
+      }
+      this.walked = this.removed;
+      this.removed = undefined;
+      if (this.walked === undefined) return 0;
+    }
+  }
+
+  /** The database of the entry that `next` or `nextRemoved` has returned. */
   get source(): Database {
-    return this.walksLeft ? this.left! : this.db;
+    return this.walked?.db ?? this.db;
   }
 
   beforeLoss(e: number): Database | undefined {
@@ -344,9 +368,11 @@ class DatabaseCut implements Cut<Database> {
       partial.e = 0;
     }
     marks.add(e);
-    this.left ??= db.twin();
-    if (isWalked) this.halfWalked.add(this.left.dict.entryTop);
-    return this.left;
+    if (this.removed === undefined && this.walked === undefined)
+      snapshot.cutsWithRemoved.push(this);
+    const removed = (this.removed ??= { db: db.twin(), at: 1, halfWalked: new Set() });
+    if (isWalked) removed.halfWalked.add(removed.db.dict.entryTop);
+    return removed.db;
   }
 
   beforeChange(e: number): void {
@@ -387,7 +413,8 @@ class DatabaseCut implements Cut<Database> {
     db.cut = undefined;
     db.dict.endWalk();
     if (db !== home) db.discardContent(home);
-    this.left?.discardContent(home);
+    this.removed?.db.discardContent(home);
+    this.walked?.db.discardContent(home);
   }
 
   /** The encoding state of an entry that would stall a writer. Starts encoding it if necessary. */
@@ -396,13 +423,5 @@ class DatabaseCut implements Cut<Database> {
     if (marks.has(e)) return snapshot.partialOf(this, e)!;
     marks.add(e);
     return snapshot.beginEarly(this, e);
-  }
-
-  private nextLeft(): number {
-    const { left, halfWalked } = this;
-    if (left === undefined) return 0;
-    this.walksLeft = true;
-    while (halfWalked.has(this.leftAt)) this.leftAt++;
-    return this.leftAt < left.dict.entryTop ? this.leftAt++ : 0;
   }
 }

@@ -71,7 +71,7 @@ function expectAll(sink: Sink, name: string): void {
 }
 
 describe('a large value that is removed during a snapshot', () => {
-  it('is not serialized by the deletion, but after the other keys', () => {
+  it('is not serialized by the deletion, but before the other keys', () => {
     const { big, db, sink, snapshot } = setup();
     db.remove(big);
     expect(snapshot.copiedBytes).toBe(0);
@@ -80,7 +80,7 @@ describe('a large value that is removed during a snapshot', () => {
     while (snapshot.step(0) === 'more');
     expectAll(sink, 'big');
     expect(snapshot.processed).toBe(3);
-    expect(sink.bytes.toString('latin1')).toMatch(/first.*last.*big/s);
+    expect(sink.bytes.toString('latin1')).toMatch(/big.*first.*last/s);
   });
 
   it('is not serialized by an overwrite, and the new value is not in the snapshot', () => {
@@ -120,6 +120,15 @@ describe('a large value that is removed during a snapshot', () => {
     expect(db.discardedPieces).toBeGreaterThan(0);
     while (snapshot.step(0) === 'more');
     expect(snapshot.copiedBytes).toBe(0);
+  });
+
+  it('is freed as soon as it has been serialized', () => {
+    const { big, db, snapshot } = setup();
+    const segment = firstSegment(db, big);
+    db.remove(big);
+    while (snapshot.processed < 2) snapshot.step(0);
+    while (db.trim());
+    expect([segment.length, db.cut !== undefined]).toEqual([0, true]);
   });
 
   it('is freed when the snapshot ends or is aborted', () => {
