@@ -12,6 +12,7 @@ import { commandsOf } from '../app/mode.js';
 import { Server } from '../app/server.js';
 import type { ServerOptions } from '../app/server-options.js';
 import { onDemand } from '../platform/on-demand.js';
+import { describePortOwner } from '../platform/port-owner.js';
 import { mapUncaughtStacks } from '../platform/stack-trace.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import { AclStartError } from '../server/acl/acl.js';
@@ -351,8 +352,9 @@ function startFailure(error: unknown, { values }: Config, log: ServerLog): strin
     return `Failed opening Unix socket: ${error.reason} (${values.unixsocket})`;
   if (error.code === 'EADDRINUSE') {
     const option = error.kind === 'tcp' ? '--port' : `--${error.kind}-port`;
+    const owner = onDemand(describePortOwner)(error.port!) ?? 'another program';
     log.warning(
-      `Port ${error.port} is in use by another program. Stop it, or use another port: ${option} ${error.port! + 1}`,
+      `Port ${error.port} is in use by ${owner}. Stop it, or use another port: ${option} ${error.port! + 1}`,
     );
   }
   return `Failed listening on port ${error.port} (${error.kind}), aborting.`;

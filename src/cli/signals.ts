@@ -9,10 +9,14 @@
  * a Redis server unless its parent had set them to be ignored. Node.js resets that disposition at
  * startup, and no data should be lost because of it.
  *
+ * One exception: `npx respd` and `npm start` end with their terminal, like other development tools.
+ *
  * Windows has no SIGTERM. There, closing the console (SIGHUP) and Ctrl-Break (SIGBREAK) take its
  * place.
  */
 
+import { closeSync } from 'node:fs';
+import { isatty } from 'node:tty';
 import type { Server } from '../app/server.js';
 import { onDemand } from '../platform/on-demand.js';
 import { setInterval } from '../platform/timers.js';
@@ -70,9 +74,25 @@ export function handleSignals(server: Server, log: Log): void {
     );
   };
   for (const name of IGNORED) process.on(name, () => {});
+  if (!IS_WINDOWS) {
+    onTerminalClosed(() => {
+      if (process.env['npm_execpath']) shutDown('SIGHUP', config.values['shutdown-on-sigterm']);
+    });
+  }
   for (const name of REFUSED) {
     process.on(name, () =>
       log.notice(`Received ${name}, which is ignored. Send SIGTERM to stop the server.`),
     );
   }
+}
+
+/** A SIGHUP alone proves nothing: it may come from `kill`. Under `nohup` or as a daemon, there is no terminal to lose. */
+function onTerminalClosed(callback: () => void): void {
+  const terminals = [0, 1, 2].filter((fd) => isatty(fd));
+  const closed = (): number[] => terminals.filter((fd) => !isatty(fd));
+  process.on('SIGHUP', () => closed().length > 0 && callback());
+  // At exit, Node.js restores the mode of each terminal, and aborts if that fails.
+  process.once('exit', () => {
+    for (const fd of closed()) closeSync(fd);
+  });
 }

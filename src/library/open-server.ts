@@ -2,10 +2,13 @@
  * The first phase of starting a library server: builds it from the options and makes it listen. The caller
  * then loads the data and starts it.
  */
+
 import { existsSync, mkdirSync } from 'node:fs';
 import { commandsOf } from '../app/mode.js';
 import { Server } from '../app/server.js';
 import { NO_SHELL, ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
+import { onDemand } from '../platform/on-demand.js';
+import { describePortOwner } from '../platform/port-owner.js';
 import { AclStartError } from '../server/acl/acl.js';
 import type { CommandSpec } from '../server/api/command.js';
 import { ManualClock, RealClock } from '../server/clock/clock.js';
@@ -15,6 +18,7 @@ import { ConfigError } from '../server/config/config-error.js';
 import type { DirectiveName, DirectiveOptions } from '../server/config/directives/index.js';
 import { nodeFiles } from '../server/config/node-files.js';
 import { type Dial, socketDial } from '../server/network/dial.js';
+import { ListenError } from '../server/network/listeners.js';
 import { systemErrorText } from '../text/system-error.js';
 import { HttpPort } from '../web/http-port.js';
 import { logOfCaller } from './caller-log.js';
@@ -74,7 +78,7 @@ export async function openServer(
     hasFiles: own.hasFiles,
     keepsProcess: own.keepsProcess,
   });
-  await server.listen();
+  await server.listen().catch(rethrowWithPortOwner);
   try {
     server.acl.loadAtStart(own.users);
   } catch (error) {
@@ -90,7 +94,7 @@ export async function openServer(
   });
   const open = { server, web, manual, hasFiles: own.hasFiles };
   try {
-    await web.start();
+    await web.start().catch(rethrowWithPortOwner);
   } catch (error) {
     await abandon(open);
     throw error;
@@ -101,6 +105,19 @@ export async function openServer(
 /** Stops the server without saving. */
 export async function abandon({ server, web }: OpenServer): Promise<void> {
   await Promise.all([web.stop(), server.stop()]);
+}
+
+function rethrowWithPortOwner(error: unknown): never {
+  if (error instanceof ListenError && error.code === 'EADDRINUSE' && error.port) {
+    const owner = onDemand(describePortOwner)(error.port);
+    if (owner !== undefined) {
+      const message = `${error.message}. The port is used by ${owner}`;
+      // Node.js prints the stack of an uncaught error, which has its own copy of the message.
+      error.stack &&= error.stack.replace(error.message, () => message);
+      error.message = message;
+    }
+  }
+  throw error;
 }
 
 function configOf(directives: DirectiveOptions, own: OwnOptions): Config {

@@ -53,6 +53,10 @@ export class RunningServer implements RespdServer {
     return this.instance.inside;
   }
 
+  get isStopped(): boolean {
+    return this.server.isStopped;
+  }
+
   get direct(): DirectCommands {
     return this.instance.direct;
   }

@@ -2,9 +2,13 @@
  * `sharedServer`: one server per process and name, for dev servers that evaluate modules again after an edit.
  * The registry is a global, because a reload can also load a second copy of respd.
  */
+
+import { isTestProcess } from '../platform/test-process.js';
 import { createServer } from './create-server.js';
 import { setVariables, variablesOf } from './environment.js';
+import { holdProcess } from './hold-process.js';
 import { type CreateServerOptions, fingerprintOf } from './own-options.js';
+import type { RunningServer } from './running-server.js';
 import type { RespdServer } from './server-types.js';
 
 /** Options of `sharedServer` and of the Vite plugin: those of `createServer`, and `name`. */
@@ -54,10 +58,14 @@ export async function sharedServer(options: SharedServerOptions = {}): Promise<R
 /** @param unregister is called if the server fails to start, and when it is closed */
 async function start(options: CreateServerOptions, unregister: () => void): Promise<RespdServer> {
   try {
-    const server = await createServer(options);
+    const holdsProcess = options.keepsProcess === undefined && !isTestProcess();
+    const server = await createServer(holdsProcess ? { ...options, keepsProcess: false } : options);
+    warnIfNothingIsSaved(options);
+    const release = holdsProcess ? holdProcess(server as RunningServer) : undefined;
     const close = server.close.bind(server);
     server.close = () => {
       unregister();
+      release?.();
       return close();
     };
     return server;
@@ -65,4 +73,13 @@ async function start(options: CreateServerOptions, unregister: () => void): Prom
     unregister();
     throw error;
   }
+}
+
+function warnIfNothingIsSaved({ appendonly, dir, save }: CreateServerOptions): void {
+  if (dir === undefined || appendonly !== undefined || save !== undefined) return;
+  process.emitWarning(
+    `respd loads files from ${dir}, but saves nothing there. Add appendonly: true to keep the data across ` +
+      'restarts, or appendonly: false to turn off this warning.',
+    { code: 'RESPD_NOT_SAVED' },
+  );
 }

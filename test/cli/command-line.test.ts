@@ -128,6 +128,8 @@ test('a port in use is reported, and the server exits with 1', async () => {
   const second = run('--port', String(port), '--save', '');
   expect(second.status).toBe(1);
   expect(second.out).toContain(`Failed listening on port ${port}`);
+  if (process.platform === 'linux')
+    expect(second.out).toContain(`(pid ${first.child.pid}). Stop it`);
 });
 
 test('binding an unavailable address fails, unless the address is optional (-)', async () => {

@@ -57,6 +57,9 @@ describe('createServer', () => {
     await expect(taken).rejects.toMatchObject(told);
     const takenByHttp = createServer({ 'http-port': server.port });
     await expect(takenByHttp).rejects.toMatchObject({ ...told, kind: 'http' });
+    if (process.platform !== 'linux') return;
+    for (const start of [taken, takenByHttp])
+      await expect(start).rejects.toThrow(new RegExp(`is used by .+ \\(pid ${process.pid}\\)$`));
   });
 
   test('has no config file, so CONFIG REWRITE fails', async () => {

@@ -1,9 +1,11 @@
 /** `respd cli` and `respd cluster`, as they are installed. */
+
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { childrenOf, stateOf } from '../support/children.js';
 import { Opened } from '../support/opened.js';
 import { freePort, isPortFree } from '../support/ports.js';
 import { describeWithProgram } from '../support/programs.js';
@@ -90,6 +92,46 @@ describeWithProgram('tmux', 'respd cli in a terminal', () => {
     expect(readFileSync(join(home, '.respd_history'), 'utf8')).toBe(
       'hincrbyfloat h f 1\nmonitor\nhgetall h\n',
     );
+  });
+});
+
+describeWithProgram('tmux', 'a server in a terminal', () => {
+  async function startIn(program: string) {
+    const dir = opened.folder();
+    const tmux = (...args: string[]) =>
+      run('tmux', '-S', join(dir, 'socket'), '-f', '/dev/null', ...args);
+    const file = join(dir, 'addresses');
+    const command = `${program} --port any --dir ${dir} --addresses-file ${file}`;
+    tmux('new-session', '-d', '-c', folder, 'env -u npm_execpath bash --norc');
+    tmux('send-keys', `sh -c 'trap : HUP; ${command}; echo $? >${dir}/status'`, 'Enter');
+    await expect.poll(() => existsSync(file), PATIENCE).toBe(true);
+    const { pid, url } = JSON.parse(readFileSync(file, 'utf8'));
+    const redis = opened.redis({ url }).on('error', () => {});
+    const [shell] = childrenOf(Number(tmux('display', '-p', '#{pid}')));
+    const closeTerminal = async () => {
+      tmux('kill-server');
+      await hasEnded(shell);
+    };
+    return { closeTerminal, dir, file, pid, redis };
+  }
+  const hasEnded = (pid: number) => expect.poll(() => stateOf(pid) ?? 'Z', PATIENCE).toBe('Z');
+
+  test('under npx ignores a SIGHUP from kill, and saves and ends with the terminal', async () => {
+    const { closeTerminal, dir, file, pid, redis } = await startIn('npx respd');
+    process.kill(pid, 'SIGHUP');
+    for (const key of ['first', 'second']) await redis.set(key, 1);
+    await closeTerminal();
+    await hasEnded(pid);
+    expect(readFileSync(join(dir, 'dump.rdb'), 'latin1')).toContain('second');
+    expect(existsSync(file)).toBe(false);
+  });
+
+  test('otherwise outlives it, as Redis does, and later exits with 0', async () => {
+    const { closeTerminal, dir, pid, redis } = await startIn(RESPD);
+    await closeTerminal();
+    for (const key of ['first', 'second']) await redis.set(key, 1);
+    process.kill(pid, 'SIGTERM');
+    await expect.poll(() => readFileSync(join(dir, 'status'), 'utf8'), PATIENCE).toBe('0\n');
   });
 });
 
