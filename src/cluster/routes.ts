@@ -67,8 +67,8 @@ export class Routes implements SlotRoutes {
    */
   confirm(nowMs: number): void {
     const { myself, settings, size } = this.view;
-    const patienceMs = Math.max(settings.nodeTimeoutMs, MIN_STALL_MS);
-    this.validUntilMs = myself.isMaster && size > 1 ? nowMs + patienceMs : Number.POSITIVE_INFINITY;
+    const timeoutMs = Math.max(settings.nodeTimeoutMs, MIN_STALL_MS);
+    this.validUntilMs = myself.isMaster && size > 1 ? nowMs + timeoutMs : Number.POSITIVE_INFINITY;
   }
 
   /**

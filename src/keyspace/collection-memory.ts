@@ -48,14 +48,14 @@ export class CollectionMemory {
       const db = databases[this.database]!;
       const end = Math.min(this.next + left, db.objects.top);
       left -= Math.max(end - this.next, 0);
-      while (this.next < end) this.look(db, this.next++);
+      while (this.next < end) this.measure(db, this.next++);
       if (this.next < db.objects.top) return;
       this.database++;
       this.next = 0;
     }
   }
 
-  private look(db: Database, id: number): void {
+  private measure(db: Database, id: number): void {
     const arena = (db.objects.get(id) as OwnedObject | undefined)?.ownArena;
     if (arena === undefined) return;
     const give = (array: BigArray) => db.discard([array]);

@@ -34,7 +34,7 @@ import { until } from './until.js';
  * The default timeout of `waitFor`. It is below the usual test timeout, so that the more specific error is
  * reported.
  */
-const PATIENCE_MS = 4000;
+const DEFAULT_TIMEOUT_MS = 4000;
 
 export class RunningServer implements RespdServer {
   /** A `Connector` follows the server through its restarts. */
@@ -184,7 +184,7 @@ export class RunningServer implements RespdServer {
       const found = this.countClients();
       const kind = CLIENT_KINDS.find((name) => found[name] < (counts[name] ?? 0));
       return kind && `${found[kind]} of ${counts[kind]} clients are ${kind}`;
-    }, counts.timeoutMs ?? PATIENCE_MS);
+    }, counts.timeoutMs ?? DEFAULT_TIMEOUT_MS);
   }
 
   private countClients(): Required<ClientCounts> {

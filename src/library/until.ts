@@ -14,20 +14,24 @@ export function nextTurn(): Promise<void> {
 }
 
 /**
- * Resolves when `lack` returns undefined.
- * @param lack describes the unmet condition
+ * Resolves when `unmetCondition` returns undefined.
+ * @param unmetCondition describes the unmet condition
  * @param pass waits between two checks
  * @throws Error on timeout, with the last description
  */
 export async function until(
-  lack: () => string | undefined,
+  unmetCondition: () => string | undefined,
   timeoutMs: number,
   pass: () => Promise<void> = nap,
 ): Promise<void> {
   const endMs = performance.now() + timeoutMs;
-  for (let looks = 0, missing = lack(); missing !== undefined; looks++, missing = lack()) {
+  for (
+    let checks = 0, missing = unmetCondition();
+    missing !== undefined;
+    checks++, missing = unmetCondition()
+  ) {
     if (performance.now() > endMs) throw new Error(`Gave up after ${timeoutMs} ms: ${missing}`);
-    await (looks < EAGER_TURNS ? nextTurn() : pass());
+    await (checks < EAGER_TURNS ? nextTurn() : pass());
   }
 }
 

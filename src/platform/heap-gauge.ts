@@ -41,7 +41,7 @@ export class HeapGauge {
   readonly queries = new QueryBudget();
   /** The heap size after the last full collection without queries, or the smallest size seen since. */
   liveBytes = 0;
-  /** How much the heap may grow after the last `look` before a `look` triggers a collection. */
+  /** How much the heap may grow after the last `sample` before a `sample` triggers a collection. */
   headroomBytes = 0;
   /** Full collections so far. */
   measurements = 0;
@@ -71,7 +71,7 @@ export class HeapGauge {
     return this.totalBytes + bytes <= HeapMark.Exhausted * this.heap.limitBytes;
   }
 
-  /** Whether `look` may have to collect at this heap size. */
+  /** Whether `sample` may have to collect at this heap size. */
   isNearFull(usedBytes: number): boolean {
     return usedBytes > HeapMark.Full * this.heap.limitBytes;
   }
@@ -86,7 +86,7 @@ export class HeapGauge {
   }
 
   /** Updates `liveBytes`. Above HeapMark.Full it is then accurate to within one step. */
-  look(): void {
+  sample(): void {
     const { heap } = this;
     let used = heap.usedBytes();
     this.liveBytes = Math.min(this.liveBytes, used);
@@ -103,10 +103,10 @@ export class HeapGauge {
     if (heap.limitBytes >= INCREMENTAL_FROM_BYTES) this.collectAhead(stepBytes);
   }
 
-  /** Like `look`, for use during a command. */
+  /** Like `sample`, for use during a command. */
   lookInCommand(): void {
     const { measurements } = this;
-    this.look();
+    this.sample();
     if (this.measurements !== measurements) this.isTransient = true;
   }
 

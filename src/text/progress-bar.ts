@@ -16,7 +16,7 @@ export interface TerminalStream {
 }
 
 /** The delay before the first draw, and the minimum interval between draws. */
-const PATIENCE_MS = 500;
+const FIRST_DRAW_MS = 500;
 const PERIOD_MS = 100;
 const WIDTH_MAX = 50;
 /** Columns reserved for everything except the label and the bar. */
@@ -37,7 +37,7 @@ export class ProgressBar {
     private readonly now: () => number,
   ) {
     this.began = now();
-    this.drawn = this.began + PATIENCE_MS - PERIOD_MS;
+    this.drawn = this.began + FIRST_DRAW_MS - PERIOD_MS;
   }
 
   /** Updates the progress. @param fraction 0 to 1 */

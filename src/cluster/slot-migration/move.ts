@@ -119,10 +119,10 @@ export abstract class Move {
     return link;
   }
 
-  /** Fails the migration if `obstacle` reports a reason. @returns whether it is still running */
+  /** Fails the migration if `abortReason` reports a reason. @returns whether it is still running */
   protected canContinue(): boolean {
-    const obstacle = this.obstacle();
-    if (obstacle !== undefined) this.end('failed', obstacle);
+    const reason = this.abortReason();
+    if (reason !== undefined) this.end('failed', reason);
     return !this.isOver;
   }
 
@@ -131,7 +131,7 @@ export abstract class Move {
     return this.slots.every((slot) => owners[slot] === this.plan.source);
   }
 
-  protected obstacle(): string | undefined {
+  protected abortReason(): string | undefined {
     const { clock, cluster, config, keyspace } = this.parts;
     const { target } = this.plan;
     if (keyspace.databases.some(({ dict }, i) => dict !== this.dicts[i]))

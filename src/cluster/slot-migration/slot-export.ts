@@ -90,14 +90,14 @@ export class SlotExport extends Move {
     else if (!this.isGranted || !this.areSlotsAtSource) super.changed();
   }
 
-  protected override obstacle(): string | undefined {
+  protected override abortReason(): string | undefined {
     const { clock, config } = this.parts;
     const limit = config.values['client-output-buffer-limit'].replica.hardBytes;
     if (limit > 0 && this.stream.addedBytes > limit) {
       return 'Clients write faster than the target can import (client-output-buffer-limit replica)';
     }
     if (clock.monotonicNow() > this.deadlineMs) return 'The handover took too long';
-    return super.obstacle();
+    return super.abortReason();
   }
 
   protected release(): void {

@@ -58,13 +58,13 @@ export class SlotImport extends Move implements KeyspaceObserver {
     });
   }
 
-  protected override obstacle(): string | undefined {
+  protected override abortReason(): string | undefined {
     const { clients, config, memory } = this.parts;
     const { maxmemory } = config.values;
     if (clients.byId(this.client.id) === undefined) return 'The source has closed the connection';
     if (this.wasModified) return 'A command on the target has changed imported keys';
     if (maxmemory > 0 && memory.used() > maxmemory) return "The slots don't fit into maxmemory";
-    return super.obstacle();
+    return super.abortReason();
   }
 
   protected release(): void {
@@ -84,7 +84,7 @@ export class SlotImport extends Move implements KeyspaceObserver {
 
   keyEvent(): void {}
 
-  // `Move.obstacle` detects a flush, and a cluster node rejects SWAPDB.
+  // `Move.abortReason` detects a flush, and a cluster node rejects SWAPDB.
   flushed(): void {}
 
   swapped(): void {}

@@ -199,8 +199,8 @@ export class ClusterState {
   private input(nowMs: number, run: () => void): void {
     const { view } = this;
     view.nowMs = nowMs;
-    const patienceMs = Math.max(view.settings.nodeTimeoutMs, MIN_STALL_MS);
-    if (this.lastMs !== 0 && nowMs - this.lastMs > patienceMs) {
+    const timeoutMs = Math.max(view.settings.nodeTimeoutMs, MIN_STALL_MS);
+    if (this.lastMs !== 0 && nowMs - this.lastMs > timeoutMs) {
       this.pings.restartTimers();
       this.health.awaitMajority();
       this.health.update();

@@ -73,13 +73,13 @@ export class Pings {
     if (link === undefined) return;
     // The link may be broken while the node is fine, so reconnect.
     const ageMs = view.nowMs - link.createdMs;
-    const patienceMs = Math.max(nodeTimeoutMs / 2, MIN_CONNECT_MS);
+    const timeoutMs = Math.max(nodeTimeoutMs / 2, MIN_CONNECT_MS);
     const isStuck = link.isOpen
-      ? ageMs > 2 * patienceMs && node.silentMs(view.nowMs) > patienceMs
-      : ageMs > patienceMs;
+      ? ageMs > 2 * timeoutMs && node.silentMs(view.nowMs) > timeoutMs
+      : ageMs > timeoutMs;
     // Traffic on the inbound link proves nothing about the outbound link, which may have lost the
     // PING.
-    const isDeaf = Math.min(ageMs, view.nowMs - node.pingSentMs) > 4 * patienceMs;
+    const isDeaf = Math.min(ageMs, view.nowMs - node.pingSentMs) > 4 * timeoutMs;
     if (isStuck || isDeaf) view.dropLink(node);
   }
 

@@ -11,7 +11,7 @@ import type { ClusterView } from './view.js';
  * How long a master must be orphaned. After a failover, the other replicas need time to announce
  * their new master.
  */
-const PATIENCE_MS = 5000;
+const MIGRATION_DELAY_MS = 5000;
 
 export class ReplicaMigration {
   constructor(
@@ -28,7 +28,7 @@ export class ReplicaMigration {
     const most = Math.max(...view.all.map((node) => node.workingReplicas));
     const { workingReplicas } = myself.master;
     if (workingReplicas < most || most < 2 || workingReplicas <= settings.migrationBarrier) return;
-    const target = orphans.find(({ orphanedMs }) => view.nowMs - orphanedMs > PATIENCE_MS);
+    const target = orphans.find(({ orphanedMs }) => view.nowMs - orphanedMs > MIGRATION_DELAY_MS);
     if (target === undefined || !this.isFirst(most)) return;
     view.log('notice', `Migrating to orphaned master ${target.id}`);
     this.roles.follow(target);

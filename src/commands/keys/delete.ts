@@ -46,7 +46,7 @@ function removeKeys(call: Call, isLazy: boolean): void {
   const { args, db, keyspace, reply } = call;
   let removed = 0;
   for (let i = 1; i < args.count; i++) {
-    const e = call.peek(i);
+    const e = call.readNoStats(i);
     if (e === 0) continue;
     if (isLazy) keyspace.noteLazy(db, e);
     db.remove(e);

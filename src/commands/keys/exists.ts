@@ -21,7 +21,7 @@ export const exists: CommandSpec = {
   reply: 'integer',
   run(call: Call) {
     let found = 0;
-    for (let i = 1; i < call.args.count; i++) if (call.look(i) !== 0) found++;
+    for (let i = 1; i < call.args.count; i++) if (call.readNoTouch(i) !== 0) found++;
     call.reply.int(found);
   },
 };
@@ -41,7 +41,7 @@ export const touch: CommandSpec = {
   run(call: Call) {
     let found = 0;
     for (let i = 1; i < call.args.count; i++) {
-      const e = call.look(i);
+      const e = call.readNoTouch(i);
       if (e === 0) continue;
       call.touch(e);
       found++;
@@ -62,7 +62,7 @@ export const type: CommandSpec = {
   args: [{ name: 'key', type: 'key', keySpec: 0 }],
   reply: 'status',
   run(call: Call) {
-    const e = call.look(1);
+    const e = call.readNoTouch(1);
     call.reply.status(e === 0 ? 'none' : typeOf(call.db, e));
   },
 };

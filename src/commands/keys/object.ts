@@ -140,7 +140,7 @@ export const object: CommandSpec = {
 
 /** Looks up argument 2. It counts as a hit or miss, but a miss emits no keyspace event. */
 function lookUp(call: Call): number {
-  const e = call.peek(2);
+  const e = call.readNoStats(2);
   if (e === 0) call.keyspace.misses++;
   else call.keyspace.hits++;
   return e;

@@ -137,7 +137,7 @@ function readPayload({ args, client, db, server }: Call): void {
 
 /** Deletes the existing key. @returns its type, or undefined if it was missing or expired */
 function removeOld(call: Call): string | undefined {
-  const e = call.peek(1);
+  const e = call.readNoStats(1);
   if (e === 0) return undefined;
   const type = typeOf(call.db, e);
   call.keyspace.removeReplaced(call.db, e);

@@ -91,7 +91,7 @@ function replySeconds(call: Call, fromMs: number): void {
 
 /** Returns the entry of argument 1 if it has a TTL. Otherwise writes the reply and returns 0. */
 function lookUp(call: Call): number {
-  const e = call.look(1);
+  const e = call.readNoTouch(1);
   if (e !== 0 && call.db.isVolatile(e)) return e;
   call.reply.int(e === 0 ? NO_KEY : NO_EXPIRY);
   return 0;

@@ -37,7 +37,7 @@ export function quicklistFacts(db: Database, e: number): string {
 /** DEBUG LISTPACK key. */
 export function debugListpack(call: Call): void {
   const { args, db, server, reply } = call;
-  const e = call.peek(2);
+  const e = call.readNoStats(2);
   if (e === 0) throw NO_SUCH_KEY;
   if (!encodingName(db.kind(e)).startsWith('listpack')) throw NOT_A_LISTPACK;
   const skip = db.kind(e) === Kind.HashListpackEx ? FIELD_SLOT_BYTES : 0;
@@ -49,7 +49,7 @@ export function debugListpack(call: Call): void {
 /** DEBUG QUICKLIST key [0|1]. */
 export function debugQuicklist(call: Call): void {
   const { args, db, server, reply } = call;
-  const e = call.peek(2);
+  const e = call.readNoStats(2);
   if (e === 0) throw NO_SUCH_KEY;
   if (db.kind(e) !== Kind.ListQuicklist) throw NOT_A_QUICKLIST;
   const quicklist = db.objectOf(e) as Quicklist;

@@ -28,14 +28,14 @@ export function updateStream(call: Call, i: number): Stream | undefined {
 
 /** The stream at argument `i`, which was looked up before. @throws WRONGTYPE */
 export function foundStream(call: Call, i: number): Stream | undefined {
-  const e = call.peek(i);
+  const e = call.readNoStats(i);
   if (e !== 0 && call.db.kind(e) !== Kind.Stream) throw WRONG_TYPE;
   return e === 0 ? undefined : (call.db.objectOf(e) as Stream);
 }
 
 /** The stream at argument `i`, which is known to be one. */
 export function streamAt(call: Call, i: number): Stream {
-  return call.db.objectOf(call.peek(i)) as Stream;
+  return call.db.objectOf(call.readNoStats(i)) as Stream;
 }
 
 /** The stream's group that argument `i` names. */

@@ -60,7 +60,7 @@ export const delex: CommandSpec = {
   getKeys: (args) => [{ index: 1, flags: [args.count > 2 ? 'RW' : 'RM', 'delete'] }],
   comparesValue: (args) => args.count > 2,
   run(call: Call) {
-    deleteAndReply(call, call.args.count === 2 ? call.peek(1) : entryOnCondition(call));
+    deleteAndReply(call, call.args.count === 2 ? call.readNoStats(1) : entryOnCondition(call));
   },
 };
 

@@ -171,7 +171,7 @@ function checkPairs(call: Call): void {
 function storePairs(call: Call, uses: boolean): void {
   const { count } = call.args;
   for (let i = 1; i < count; i += 2) {
-    storeArgument(call, i, uses ? call.overwrite(i) : call.peek(i), i + 1, false);
+    storeArgument(call, i, uses ? call.overwrite(i) : call.readNoStats(i), i + 1, false);
     call.changed(i, EventClass.String, 'set');
   }
 }

@@ -203,7 +203,7 @@ function popMany(
   const { args, reply } = call;
   const key = firstThere(call, first, last);
   if (key === 0) return false;
-  const e = usesTwice ? call.write(key) : call.peek(key);
+  const e = usesTwice ? call.write(key) : call.readNoStats(key);
   const zset = writer.open(call.db, e);
   const n = Math.min(count, zset.size);
   reply.array(2);

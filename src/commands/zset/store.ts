@@ -43,7 +43,7 @@ export function storeZset(call: Call, i: number, built: ZsetWriter, event: strin
 export function propagateZset(call: Call, i: number): void {
   if (!call.propagating) return;
   call.propagateAs('DEL', call.args.view(i));
-  const e = call.peek(i);
+  const e = call.readNoStats(i);
   if (e === 0) return;
   const zset = reader.open(call.db, e);
   const pairs: (string | Buffer)[] = [];

@@ -84,7 +84,7 @@ class LocalCluster extends Deployment implements RespdCluster {
     return this.nodes.filter((node) => viewOf(node).myself.master?.id === id);
   }
 
-  protected lack(nodes: readonly Member[]): string | undefined {
+  protected unmetCondition(nodes: readonly Member[]): string | undefined {
     for (const node of nodes) {
       const { all, isUp, myself } = viewOf(node);
       const lost = all.find((one) => one.isVoter && !nodes.some((other) => idOf(other) === one.id));

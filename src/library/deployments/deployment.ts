@@ -20,7 +20,7 @@ import { STEP_MS, Timeline } from './timeline.js';
 import type { RespdDeployment, RespdNode } from './types.js';
 
 const MAX_NODES = 100;
-const PATIENCE_MS = 30_000;
+const DEFAULT_TIMEOUT_MS = 30_000;
 
 export abstract class Deployment implements RespdDeployment {
   readonly nodes: Member[] = [];
@@ -33,7 +33,7 @@ export abstract class Deployment implements RespdDeployment {
   private readonly timeline = new Timeline(
     this.nodes,
     this.network,
-    () => (this.lack(this.nodes) ?? this.lag()) === undefined,
+    () => (this.unmetCondition(this.nodes) ?? this.lag()) === undefined,
   );
 
   /** @throws ConfigError if there are too many nodes, or an option is only for a single server */
@@ -67,7 +67,7 @@ export abstract class Deployment implements RespdDeployment {
   }
 
   /** Describes why these nodes have not converged yet. Returns undefined if they have. */
-  protected abstract lack(nodes: readonly Member[]): string | undefined;
+  protected abstract unmetCondition(nodes: readonly Member[]): string | undefined;
   /** Creates and starts the nodes. */
   protected abstract build(): Promise<void>;
 
@@ -81,9 +81,9 @@ export abstract class Deployment implements RespdDeployment {
     try {
       await this.build();
       await this.connect();
-      await until(() => this.lackAtStart(), PATIENCE_MS);
+      await until(() => this.unmetConditionAtStart(), DEFAULT_TIMEOUT_MS);
       await seed(this.writers, commands);
-      await until(() => this.lag(), PATIENCE_MS);
+      await until(() => this.lag(), DEFAULT_TIMEOUT_MS);
       return this;
     } catch (error) {
       await this.close();
@@ -101,8 +101,8 @@ export abstract class Deployment implements RespdDeployment {
     for (const { inside } of this.nodes) inside.cron.paused = false;
   }
 
-  protected lackAtStart(): string | undefined {
-    return this.lack(this.nodes);
+  protected unmetConditionAtStart(): string | undefined {
+    return this.unmetCondition(this.nodes);
   }
 
   private lag(): string | undefined {
@@ -222,13 +222,16 @@ export abstract class Deployment implements RespdDeployment {
     return this.until(() => {
       const { mainSide } = this;
       if (mainSide.length === 0) throw new Error('No node is running.');
-      return this.lack(mainSide);
+      return this.unmetCondition(mainSide);
     }, timeoutMs);
   }
 
-  protected until(lack: () => string | undefined, timeoutMs = PATIENCE_MS): Promise<void> {
+  protected until(
+    unmetCondition: () => string | undefined,
+    timeoutMs = DEFAULT_TIMEOUT_MS,
+  ): Promise<void> {
     const pass = this.options.clock === 'manual' ? () => this.timeline.step(STEP_MS) : undefined;
-    return keepAwake(() => until(lack, timeoutMs, pass));
+    return keepAwake(() => until(unmetCondition, timeoutMs, pass));
   }
 
   async advance(ms: number): Promise<void> {

@@ -126,16 +126,16 @@ class LocalSentinels extends Deployment implements RespdSentinels {
   }
 
   /** Also runs the work that would otherwise wait for the next cron tick. */
-  protected override lackAtStart(): string | undefined {
+  protected override unmetConditionAtStart(): string | undefined {
     const { master, replicas, sentinels } = this;
     master.inside.replication.fullSyncs.startIfReady();
     if (replicas.every((node) => node.follows(master))) {
       for (const { inside } of sentinels) inside.sentinel!.state.tick();
     }
-    return super.lackAtStart();
+    return super.unmetConditionAtStart();
   }
 
-  protected lack(nodes: readonly Member[]): string | undefined {
+  protected unmetCondition(nodes: readonly Member[]): string | undefined {
     const { master } = this;
     if (!nodes.includes(master) || master.role !== 'master')
       return `no replica was promoted for ${master.name}`;
@@ -163,7 +163,7 @@ class LocalSentinels extends Deployment implements RespdSentinels {
       admin.failover(groupOf(leader), mainSide.includes(master) ? 'coordinated' : 'forced');
     };
     await this.until(() => {
-      if (this.master !== master) return this.lack(this.mainSide);
+      if (this.master !== master) return this.unmetCondition(this.mainSide);
       // On an overloaded machine, an attempt can time out, or find a node SDOWN for a moment.
       const isBusy = mainSide.some((node) => node.role === 'sentinel' && groupOf(node).failover);
       const refusal = isBusy ? undefined : refusalOf(begin);

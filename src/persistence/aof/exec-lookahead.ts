@@ -22,7 +22,7 @@ export class AofExecLookahead {
     private readonly size: number,
   ) {}
 
-  /** The verdict on the file, after `look` has returned 'missing'. */
+  /** The verdict on the file, after `find` has returned 'missing'. */
   get verdict(): AofVerdict {
     return this.reader!.verdict!;
   }
@@ -31,7 +31,7 @@ export class AofExecLookahead {
    * Scans one step for the EXEC of the transaction at `offset`.
    * @returns 'unknown' if it must be called again
    */
-  look(offset: number): 'there' | 'missing' | 'unknown' {
+  find(offset: number): 'there' | 'missing' | 'unknown' {
     this.reader ??= new AofReader(this.read, offset, this.size);
     const { reader } = this;
     for (let i = 0; i < STEP_COMMANDS; i++) {

@@ -127,7 +127,7 @@ export class AofFileReader {
   /** Returns the MULTI at this offset only once its EXEC has been found. */
   private lookAhead(multi: number): FileStep {
     this.lookahead ??= new AofExecLookahead(this.readAt, this.size);
-    const exec = this.lookahead.look(multi);
+    const exec = this.lookahead.find(multi);
     this.isLookingAhead = exec === 'unknown';
     if (exec === 'missing') return this.finish(this.lookahead.verdict);
     return exec === 'there' ? 'command' : 'ahead';

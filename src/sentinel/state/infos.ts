@@ -116,10 +116,10 @@ export class Infos {
     if (!isSane || failover !== undefined || replica.isSdown || this.follows(replica, master))
       return;
     const isMaster = replica.report.role === 'master';
-    const patienceMs = isMaster
+    const timeoutMs = isMaster
       ? HELLO_PERIODS * periods['publish-period']
       : options['failover-timeout'];
-    if (nowMs - Math.max(replica.followsMs, replica.sdownSinceMs) <= patienceMs) return;
+    if (nowMs - Math.max(replica.followsMs, replica.sdownSinceMs) <= timeoutMs) return;
     replica.followsMs = nowMs;
     this.links.sendSlaveOf(replica, master.address);
     view.event('notice', isMaster ? '+convert-to-slave' : '+fix-slave-config', replica);

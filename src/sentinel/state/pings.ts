@@ -108,7 +108,7 @@ export class Pings {
     const { options } = group;
     if (rebootMs !== 0 && nowMs - rebootMs > options['master-reboot-down-after-period'])
       return true;
-    const patienceMs = options['down-after-milliseconds'] + 2 * periods['info-period'];
-    return report.role === 'slave' && nowMs - roleMs > patienceMs;
+    const timeoutMs = options['down-after-milliseconds'] + 2 * periods['info-period'];
+    return report.role === 'slave' && nowMs - roleMs > timeoutMs;
   }
 }

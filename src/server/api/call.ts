@@ -116,8 +116,8 @@ export class Call {
   }
 
   /** Like `read`, but does not update the access clock (TTL, TYPE, EXISTS …). */
-  look(i: number): number {
-    return this.counted(i, this.peek(i, COUNTS));
+  readNoTouch(i: number): number {
+    return this.counted(i, this.readNoStats(i, COUNTS));
   }
 
   /**
@@ -142,8 +142,8 @@ export class Call {
     return e;
   }
 
-  /** Like `look`, without counting a hit or miss and without a `keymiss` event. */
-  peek(i: number, bits = 0): number {
+  /** Like `readNoTouch`, without counting a hit or miss and without a `keymiss` event. */
+  readNoStats(i: number, bits = 0): number {
     const { db } = this;
     const e = this.find(db, i, bits);
     return e !== 0 && db.isVolatile(e) && this.isExpired(db, e) ? 0 : e;

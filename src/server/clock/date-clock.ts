@@ -11,11 +11,11 @@ import { clearInterval, setInterval } from '../../platform/timers.js';
 import type { TimerHandle } from '../api/clock.js';
 import { ManualClock, type ServerClock } from './clock.js';
 
-const LOOK_MS = 5;
+const POLL_MS = 5;
 
 export class DateClock extends ManualClock {
   private seenMs = this.ms;
-  private looking: NodeJS.Timeout | undefined = undefined;
+  private pollTimer: NodeJS.Timeout | undefined = undefined;
 
   /** @param keepsProcess whether pending timers keep the process alive */
   constructor(
@@ -43,20 +43,20 @@ export class DateClock extends ManualClock {
   }
 
   override setTimer(callback: () => void, ms: number): TimerHandle {
-    this.looking ??= setInterval(() => this.look(), LOOK_MS);
-    if (!this.keepsProcess) this.looking.unref();
+    this.pollTimer ??= setInterval(() => this.poll(), POLL_MS);
+    if (!this.keepsProcess) this.pollTimer.unref();
     return super.setTimer(callback, ms);
   }
 
   override clearTimer(timer: TimerHandle | undefined): void {
     super.clearTimer(timer);
     if (this.hasTimers) return;
-    clearInterval(this.looking);
-    this.looking = undefined;
+    clearInterval(this.pollTimer);
+    this.pollTimer = undefined;
   }
 
   /** Advances by the change in the date. Setting the date back counts as no elapsed time. */
-  private look(): void {
+  private poll(): void {
     const ms = Date.now();
     const passed = Math.max(0, ms - this.seenMs);
     this.seenMs = ms;

@@ -211,7 +211,7 @@ export class HeapGuard implements HeapGate {
     if (this.weighShare()) {
       const beganUs = clock.micros();
       if (measures) this.dropFlushed();
-      else gauge.look();
+      else gauge.sample();
       if (measures || this.isOverestimated()) gauge.measure();
       if (gauge.measurements !== this.measurement) this.measured(beganUs);
     }

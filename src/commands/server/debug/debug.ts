@@ -316,7 +316,7 @@ function tablesOfDatabase({ args, keyspace, reply }: Call): void {
 /** Sets, hashes and sorted sets have a hash table once they outgrow their compact encoding. */
 function tablesOfKey(call: Call): void {
   const { args, db, reply } = call;
-  const e = call.peek(2);
+  const e = call.readNoStats(2);
   if (e === 0) throw NO_SUCH_KEY;
   const tables = keyTables(db, e, args.count > 3 && args.is(3, 'FULL'));
   if (tables === undefined) throw NO_HASH_TABLE;

@@ -25,7 +25,7 @@ import {
 import { type JsonReply, readInSlices } from './json-reply.js';
 
 /** How one such command replies. A case without an error replies with nil. */
-interface Question {
+interface Inspection {
   /** The only type that the command accepts, and the error of a legacy path for other types. */
   readonly only?: readonly [type: number, error: ReplyError];
   /** The error for a missing key, with a JSONPath. */
@@ -38,23 +38,25 @@ interface Question {
   answer(value: Json, out: JsonReply): number | string | Work;
 }
 
-function ask(
+function inspect(
   call: Call,
-  question: Question,
+  inspection: Inspection,
   path = pathAt(call.args, 2),
   document = documentAt(call, call.read(1)),
 ): void {
-  if (document === undefined && !path.isLegacy && question.noKey) throw question.noKey;
-  readInSlices(call, (out) => answerAll(document && detach(document.root), path, question, out));
+  if (document === undefined && !path.isLegacy && inspection.noKey) throw inspection.noKey;
+  readInSlices(call, (out) =>
+    replyForMatches(document && detach(document.root), path, inspection, out),
+  );
 }
 
-function* answerAll(
+function* replyForMatches(
   root: Json | undefined,
   path: JsonPath,
-  question: Question,
+  inspection: Inspection,
   out: JsonReply,
 ): Work {
-  const { isWrapped, noMatch, only } = question;
+  const { isWrapped, noMatch, only } = inspection;
   if (isWrapped && out.reply.resp3) out.reply.array(1);
   if (root === undefined) return out.reply.nil();
   const matches = yield* findMatches(root, path, out.budget);
@@ -65,7 +67,7 @@ function* answerAll(
   }
   for (const match of path.isLegacy ? matches.slice(0, 1) : matches) {
     if (only === undefined || match.type === only[0]) {
-      const answer = question.answer(match, out);
+      const answer = inspection.answer(match, out);
       if (typeof answer === 'number') out.reply.int(answer);
       else if (typeof answer === 'string') out.reply.bulkText(answer);
       else yield* answer;
@@ -75,31 +77,31 @@ function* answerAll(
   }
 }
 
-const asking = (question: Question) => (call: Call) => ask(call, question);
-const length: Question['answer'] = (value) => value.count();
+const handlerOf = (inspection: Inspection) => (call: Call) => inspect(call, inspection);
+const length: Inspection['answer'] = (value) => value.count();
 
-export const type = asking({
+export const type = handlerOf({
   isWrapped: true,
   answer: (value) => TYPE_NAMES[value.type]!,
 });
-export const strlen = asking({
+export const strlen = handlerOf({
   only: [STRING, wrongValue(STRING)],
   noKey: NO_KEY,
   noMatch: NO_PATH,
   answer: length,
 });
-export const arrlen = asking({
+export const arrlen = handlerOf({
   only: [ARRAY, NO_ARRAY],
   noKey: NO_KEY,
   noMatch: NO_PATH,
   answer: length,
 });
-export const objlen = asking({
+export const objlen = handlerOf({
   only: [OBJECT, wrongValue(OBJECT)],
   noKey: NO_OBJECT,
   answer: length,
 });
-export const objkeys = asking({
+export const objkeys = handlerOf({
   only: [OBJECT, NO_OBJECT],
   noKey: NO_KEY,
   *answer(object, out) {
@@ -109,7 +111,7 @@ export const objkeys = asking({
 });
 
 export function resp(call: Call): void {
-  ask(
+  inspect(
     call,
     { noMatch: NO_PATH, answer: (value, out) => out.value(value, 'RESP') },
     anyPathAt(call.args, 2),
@@ -125,7 +127,7 @@ export function arrindex(call: Call): void {
   const document = documentAt(call, call.read(1));
   if (document === undefined) throw NO_PATH;
   const answer = (array: Json, out: JsonReply) => indexIn(array, wanted, start, stop, out);
-  ask(
+  inspect(
     call,
     { only: [ARRAY, wrongValue(ARRAY)], noMatch: NO_PATH, answer },
     pathAt(args, 2),
@@ -142,7 +144,7 @@ function* indexIn(array: Json, wanted: Json, start: number, stop: number, out: J
   out.reply.int(-1);
 }
 
-const MEMORY: Question = {
+const MEMORY: Inspection = {
   noMatch: NO_PATH,
   answer: (value) => value.big?.memoryBytes ?? itemBytes(value),
 };
@@ -160,7 +162,7 @@ export function debug(call: Call): void {
   checkCount(call, 3);
   const path = pathAt(args, 3);
   const document = documentAt(call, call.read(2));
-  if (document !== undefined) ask(call, MEMORY, path, document);
+  if (document !== undefined) inspect(call, MEMORY, path, document);
   else if (path.isLegacy) reply.int(0);
   else reply.array(0);
 }

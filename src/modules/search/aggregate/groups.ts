@@ -4,7 +4,7 @@
  */
 import type { Work } from '../../../datastructs/work.js';
 import type { Budget } from '../budget.js';
-import { compareOrder, type Order } from '../indexing/doc.js';
+import { compareTieBreakers, type TieBreaker } from '../indexing/doc.js';
 import { topK } from '../top-k.js';
 import { bytesOf, revived, textOf, type Value } from '../value.js';
 import { type Accumulator, identity, type Reducer } from './reducers.js';
@@ -16,10 +16,10 @@ export interface Grouping {
 }
 
 /** A shard's share of a group. A large one is sent as several of these. */
-export type PartialGroup = readonly [first: Order, values: Value[], pieces: unknown[][]];
+export type PartialGroup = readonly [first: TieBreaker, values: Value[], pieces: unknown[][]];
 
 interface Group {
-  readonly first: Order;
+  readonly first: TieBreaker;
   readonly values: Value[];
   readonly accumulators: Accumulator[];
 }
@@ -89,7 +89,7 @@ export class Groups {
     const { budget } = this;
     // One row can be the first of several groups. Those stay in their shard's order.
     const byFirstRow = (a: number, b: number) =>
-      compareOrder(partials[a][0], partials[b][0]) || a - b;
+      compareTieBreakers(partials[a][0], partials[b][0]) || a - b;
     for (const at of yield* topK([...partials.keys()], Infinity, byFirstRow, budget)) {
       const [first, sent, pieces] = partials[at];
       const values = sent.map(revived);
@@ -118,7 +118,7 @@ export class Groups {
     }
   }
 
-  private groupAt(key: string, values: Value[], first: Order): Group {
+  private groupAt(key: string, values: Value[], first: TieBreaker): Group {
     let group = this.groups.get(key);
     if (group !== undefined) return group;
     const { grouping, budget } = this;

@@ -5,7 +5,7 @@
 
 import type { Work } from '../../../datastructs/work.js';
 import type { Budget } from '../budget.js';
-import { compareOrder, type Order } from '../indexing/doc.js';
+import { compareTieBreakers, type TieBreaker } from '../indexing/doc.js';
 import { topK } from '../top-k.js';
 import { bytesOf, JsonMatches, numberOf, revived, type Value } from '../value.js';
 import { Row, rowOrder, type SortKeys } from './rows.js';
@@ -25,7 +25,7 @@ export interface Accumulator<Piece = unknown> {
 
 export type Reducer = (budget: Budget) => Accumulator;
 
-type RowPiece = readonly [order: Order, properties: Map<string, Value>];
+type RowPiece = readonly [order: TieBreaker, properties: Map<string, Value>];
 
 const NUMBERS_IN_PIECE = 16;
 
@@ -143,7 +143,7 @@ class DistinctCount implements Accumulator<string> {
 }
 
 /** The first row with a value decides its place in the list. Of equal values, the last one is shown. */
-type Listed = [item: Value, first: Order, last: Order];
+type Listed = [item: Value, first: TieBreaker, last: TieBreaker];
 
 class DistinctList implements Accumulator<Listed> {
   private readonly entries = new Map<string, Listed>();
@@ -193,7 +193,7 @@ class DistinctList implements Accumulator<Listed> {
 
   *finish(): Work {
     const all = [...this.entries.values()];
-    const byFirstRow = (a: number, b: number) => compareOrder(all[a][1], all[b][1]) || a - b;
+    const byFirstRow = (a: number, b: number) => compareTieBreakers(all[a][1], all[b][1]) || a - b;
     this.list = this.isMerged
       ? (yield* topK([...all.keys()], Infinity, byFirstRow, this.budget)).map((at) => all[at][0])
       : all.map(([item]) => item);
@@ -348,7 +348,7 @@ export class FirstValue implements Accumulator<RowPiece> {
   }
 }
 
-type Drawn = readonly [order: Order, value: Value];
+type Drawn = readonly [order: TieBreaker, value: Value];
 type Sample = readonly [seen: number, drawn: Drawn[]];
 
 /** Reservoir sampling. */
@@ -390,7 +390,7 @@ export class RandomSample implements Accumulator<Sample> {
       side.left--;
       this.drawn.push(...side.pool.splice(Math.floor(random() * side.pool.length), 1));
     }
-    this.drawn.sort(([a], [b]) => compareOrder(a, b));
+    this.drawn.sort(([a], [b]) => compareTieBreakers(a, b));
   }
 
   result(): Value {

@@ -5,7 +5,7 @@
 
 import type { Work } from '../../../datastructs/work.js';
 import type { Budget } from '../budget.js';
-import { compareOrder, type Doc, type Order } from '../indexing/doc.js';
+import { compareTieBreakers, type Doc, type TieBreaker } from '../indexing/doc.js';
 import type { Plan } from '../query/plan.js';
 import { topK } from '../top-k.js';
 import { bytesOf, revived, sortOrder, type Value } from '../value.js';
@@ -22,7 +22,7 @@ const SORTED_AT_ONCE = 4096;
 export class Row extends Map<string, Value> {
   /** The row of a group has no document. @param order breaks ties in a sort */
   constructor(
-    readonly order: Order,
+    readonly order: TieBreaker,
     public doc?: Doc | DocumentCopy,
     private readonly plan?: Plan,
   ) {
@@ -67,7 +67,7 @@ export function rowOrder(
       const order = sortOrder(a.at(name), b.at(name), direction);
       if (order !== 0) return order;
     }
-    return compareOrder(a.order, b.order) * ties;
+    return compareTieBreakers(a.order, b.order) * ties;
   };
 }
 

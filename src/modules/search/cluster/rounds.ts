@@ -24,7 +24,7 @@ import {
 import type { ReplyTree } from '../execution/reply-tree.js';
 import { noSuchIndex, Request, type Settings, settingsOf } from '../execution/request.js';
 import { Tokens } from '../execution/tokens.js';
-import { compareOrder } from '../indexing/doc.js';
+import { compareTieBreakers } from '../indexing/doc.js';
 import type { Ranking } from '../query/collector.js';
 import { byScore } from '../query/find.js';
 import { Plan } from '../query/plan.js';
@@ -73,7 +73,7 @@ interface Near {
 }
 
 function nearestFirst(a: Near, b: Near): number {
-  return a.distance! - b.distance! || compareOrder(a.key, b.key);
+  return a.distance! - b.distance! || compareTieBreakers(a.key, b.key);
 }
 
 export class Rounds<Own> {

@@ -7,7 +7,7 @@ import type { Work } from '../../../datastructs/work.js';
 import type { ReplyTree } from '../execution/reply-tree.js';
 import type { Request } from '../execution/request.js';
 import { type Result, SearchCommand } from '../execution/search.js';
-import { compareOrder } from '../indexing/doc.js';
+import { compareTieBreakers } from '../indexing/doc.js';
 import type { Query } from '../query/tree.js';
 import { topK } from '../top-k.js';
 import { bytesOf, revived, sortOrder } from '../value.js';
@@ -106,13 +106,13 @@ export class ShardedSearch implements ShardedCommand<ShardRequest> {
     const direction = this.command.sortBy?.direction;
     if (direction !== undefined)
       return (a, b) =>
-        sortOrder(a.sortKey, b.sortKey, direction) || compareOrder(a.key, b.key) * direction;
+        sortOrder(a.sortKey, b.sortKey, direction) || compareTieBreakers(a.key, b.key) * direction;
     // A shard before 0.5.0 sends no distances.
     if (this.query.knn)
       return (a, b) =>
         (a.distance ?? Number.NaN) - (b.distance ?? Number.NaN) ||
         ranks.get(a.key)! - ranks.get(b.key)!;
-    return (a, b) => b.score - a.score || compareOrder(a.key, b.key);
+    return (a, b) => b.score - a.score || compareTieBreakers(a.key, b.key);
   }
 
   /** @returns the current versions of the results, or undefined if one has lost its place */

@@ -16,13 +16,13 @@ import { Tokens } from '../execution/tokens.js';
 import { explain } from '../query/explain.js';
 import { bytesOf, revived, type Value } from '../value.js';
 
-type Run = (request: Request) => Work<ReplyTree>;
+type Executor = (request: Request) => Work<ReplyTree>;
 
 export const QUERIES = {
   SEARCH: (request) => new SearchCommand(request).run(),
   AGGREGATE: (request) => new AggregateCommand(request).run(),
   HYBRID: (request) => new HybridCommand(request).run(),
-} satisfies Record<string, Run>;
+} satisfies Record<string, Executor>;
 
 export function* profile(request: Request): Work<ReplyTree> {
   const profiler = new Profiler(request);
@@ -30,7 +30,7 @@ export function* profile(request: Request): Work<ReplyTree> {
   return profiler.reply(results, [profiler.entryOf(profiler.timings())], {});
 }
 
-export function querying(run: Run, missing: Missing = noSuchIndex): Handler {
+export function querying(run: Executor, missing: Missing = noSuchIndex): Handler {
   return inSlices(function* (call) {
     const index = yield* currentIndex(call, missing);
     const request = new Request(call, index, Tokens.of(call.args, 2));

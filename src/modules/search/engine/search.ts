@@ -446,6 +446,6 @@ export class Search implements KeyspaceObserver {
  * have no command to refuse.
  */
 function heapHasRoom(): boolean {
-  processHeap.look();
+  processHeap.sample();
   return !processHeap.isAbove(HeapMark.Exhausted);
 }

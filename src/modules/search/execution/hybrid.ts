@@ -11,7 +11,7 @@ import type { Cursor } from '../aggregate/cursors.js';
 import { type Copied, copiedBytes, DocumentCopy } from '../aggregate/document-copy.js';
 import { Row, type Rows, takeRows, visited } from '../aggregate/rows.js';
 import { chained, copierFor, type Stage } from '../aggregate/stages.js';
-import { compareOrder } from '../indexing/doc.js';
+import { compareTieBreakers } from '../indexing/doc.js';
 import { VectorField } from '../indexing/vector-field.js';
 import { setVectorOption, vectorClause } from '../query/clauses.js';
 import type { Hit } from '../query/collector.js';
@@ -45,7 +45,7 @@ export interface Ranked {
 export type Rankings = Record<(typeof SIDES)[number], Ranked[]>;
 
 export function byRank(a: Ranked, b: Ranked): number {
-  return b.score - a.score || compareOrder(a.row.order, b.row.order);
+  return b.score - a.score || compareTieBreakers(a.row.order, b.row.order);
 }
 
 function hasWeight(node: Node): boolean {
@@ -339,7 +339,7 @@ export class HybridCommand {
       ? yield* topK(
           all,
           Infinity,
-          (a, b) => scoreOf(b) - scoreOf(a) || compareOrder(a.order, b.order),
+          (a, b) => scoreOf(b) - scoreOf(a) || compareTieBreakers(a.order, b.order),
           budget,
         )
       : all;

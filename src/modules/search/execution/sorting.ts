@@ -3,7 +3,7 @@
  * has one, and otherwise from the document. It is read once, and kept in the hit.
  */
 import type { Work } from '../../../datastructs/work.js';
-import { compareOrder, type Doc } from '../indexing/doc.js';
+import { compareTieBreakers, type Doc } from '../indexing/doc.js';
 import { type Field, NumericField } from '../indexing/fields.js';
 import type { Hit, Ranking } from '../query/collector.js';
 import { byDistance, byScore } from '../query/find.js';
@@ -41,7 +41,7 @@ export class Sorter {
     const { direction } = this.sortBy;
     return (a, b) =>
       sortOrder(a.sortKey, b.sortKey, direction) ||
-      compareOrder(a.doc.order, b.doc.order) * direction;
+      compareTieBreakers(a.doc.order, b.doc.order) * direction;
   }
 
   /** The first `count` hits, sorted. */

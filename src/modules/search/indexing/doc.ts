@@ -9,15 +9,15 @@ import type { Field } from './fields.js';
 import type { SearchIndex } from './search-index.js';
 
 /** Breaks ties: a sequence number that increases with each write, or in a cluster the key. */
-export type Order = number | string;
+export type TieBreaker = number | string;
 
-export function compareOrder(a: Order, b: Order): number {
+export function compareTieBreakers(a: TieBreaker, b: TieBreaker): number {
   return a < b ? -1 : Number(a > b);
 }
 
 export class Doc {
   readonly key: string;
-  readonly order: Order;
+  readonly order: TieBreaker;
   /** The index's version when the document was found. */
   private readonly version: number;
 

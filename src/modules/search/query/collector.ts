@@ -6,7 +6,7 @@
  */
 import type { Work } from '../../../datastructs/work.js';
 import { TIMED_OUT } from '../budget.js';
-import { compareOrder, Doc, type Order } from '../indexing/doc.js';
+import { compareTieBreakers, Doc, type TieBreaker } from '../indexing/doc.js';
 import type { NumericField } from '../indexing/fields.js';
 import { Fact } from '../storage/documents.js';
 import type { Records } from '../storage/records.js';
@@ -179,7 +179,7 @@ export class Collector {
     return this.compareOrder(id, last.doc.order) > 0;
   }
 
-  private compareOrder(id: number, order: Order): number {
+  private compareOrder(id: number, order: TieBreaker): number {
     if (typeof order === 'number') return this.docs.get(id, Fact.Order) - order;
     return this.plan.index.docs.compareKey(id, order);
   }
@@ -199,7 +199,7 @@ export class Collector {
         return yield* topK(
           hits,
           Infinity,
-          (a, b) => compareOrder(a.doc.order, b.doc.order),
+          (a, b) => compareTieBreakers(a.doc.order, b.doc.order),
           budget,
         );
       if (budget.spend(1 / 8)) yield;

@@ -8,7 +8,7 @@
 
 import type { Work } from '../../../datastructs/work.js';
 import { TIMED_OUT } from '../budget.js';
-import { compareOrder, type Doc } from '../indexing/doc.js';
+import { compareTieBreakers, type Doc } from '../indexing/doc.js';
 import { DEFAULT_EF_RUNTIME } from '../schema.js';
 import { NO_DOCUMENT } from '../storage/documents.js';
 import { topK } from '../top-k.js';
@@ -36,11 +36,11 @@ export interface Matches extends Found {
 }
 
 export function byDistance(a: Hit, b: Hit): number {
-  return a.distance! - b.distance! || compareOrder(a.doc.order, b.doc.order);
+  return a.distance! - b.distance! || compareTieBreakers(a.doc.order, b.doc.order);
 }
 
 export function byScore(a: Hit, b: Hit): number {
-  return b.score - a.score || compareOrder(a.doc.order, b.doc.order);
+  return b.score - a.score || compareTieBreakers(a.doc.order, b.doc.order);
 }
 
 /** @returns the hits: nearest first with KNN, otherwise in write order, or unordered with a ranking */

@@ -166,7 +166,7 @@ function insert(call: Call): void {
     else throw UNKNOWN_ARGUMENT;
   }
   const first = next();
-  if (!mayCreate && call.peek(1) === 0) throw NOT_FOUND;
+  if (!mayCreate && call.readNoStats(1) === 0) throw NOT_FOUND;
   addEach(call, first, settings);
 }
 
