@@ -47,7 +47,7 @@ function checkNodeVersion() {
   const [major, minor] = process.versions.node.split('.').map(Number);
   if (major > 22 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19)) return;
   const reason =
-    `Building respd needs Node.js 20.19, 22.12 or later, and this is ${process.versions.node}. ` +
+    `Building respd needs Node.js 22.12 or later (or 20.19 or a later 20), and this is ${process.versions.node}. ` +
     'The built package runs on every version from 20.0.';
   fail(installHelp(reason, 'npx --yes --package node@24 --call "npm ci && npm pack"'));
 }

@@ -9,6 +9,9 @@ import type { RunRequest } from '../server/config/command-line.js';
 import { valueText } from '../server/config/hints.js';
 import { reachableAt } from '../server/network/listeners.js';
 
+/** A package that npx or a script has started is usually not in the user's PATH. */
+export const CLIENT_COMMAND = process.env['npm_execpath'] ? 'npx respd cli' : 'respd cli';
+
 export function logStart({ config, log }: ServerApi, request: RunRequest): void {
   const pid = process.pid;
   const version = config.values['redis-version'];
@@ -51,7 +54,7 @@ export function logFirstSteps({ config: { values }, log, mode }: ServerApi): voi
   if (files.length > 0) log.notice(`Data is saved in ${files.join(' and ')}`);
   else if (mode !== 'sentinel')
     log.notice('Persistence is off. Set save or appendonly to keep data across restarts.');
-  log.notice(`To type commands: respd cli ${valueText(clientArguments(values))}`);
+  log.notice(`To type commands: ${CLIENT_COMMAND} ${valueText(clientArguments(values))}`);
 }
 
 function clientArguments(values: ServerApi['config']['values']): string[] {

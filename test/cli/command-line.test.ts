@@ -115,7 +115,7 @@ test('a Sentinel does not overwrite an RDB file in its directory', async () => {
   writeFileSync(join(dir, 'other.rdb'), 'of a server');
   writeFileSync(join(dir, 'sentinel.conf'), `port ${port}\ndir ${dir}\ndbfilename other.rdb\n`);
   await start([join(dir, 'sentinel.conf'), '--sentinel']).sees(
-    `To type commands: respd cli -p ${port}`,
+    `To type commands: ${process.env.npm_execpath ? 'npx ' : ''}respd cli -p ${port}`,
   );
   expect(run('cli', '-p', String(port), 'SHUTDOWN', 'SAVE').status).toBe(0);
   expect(readFileSync(join(dir, 'other.rdb'), 'utf8')).toBe('of a server');

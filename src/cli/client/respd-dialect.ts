@@ -80,10 +80,8 @@ export class RespdDialect implements Dialect {
     const { address } = this.session;
     const reason = message.slice(code.length + 1);
     if (reason.includes('ECONNREFUSED'))
-      return `No server listens at ${address}. -p names another port.`;
-    const hint = /verify|self.signed/.test(reason)
-      ? ' --cacert names the file of its authority.'
-      : '';
+      return `No server listens at ${address}. Start one, or choose another port with -p.`;
+    const hint = /verify|self.signed/.test(reason) ? ' Give the CA certificate with --cacert.' : '';
     return `${address}: ${reason.trim()}.${hint}`;
   }
 

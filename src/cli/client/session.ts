@@ -130,7 +130,7 @@ export class Session {
     if (this.isInTransaction) {
       // After a reconnect, the rest of the transaction would run as separate commands.
       this.close();
-      throw new CommandError('CLOSED the connection has ended, and the transaction with it');
+      throw new CommandError('CLOSED the connection was lost during a transaction');
     }
     // The link exists before the socket is connected, so that `close` can abort the attempt.
     const link = await dial(this.options, (socket) => {

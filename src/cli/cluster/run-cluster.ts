@@ -11,6 +11,7 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { newNodeUser } from '../../server/acl/node-user.js';
 import { reachableAt } from '../../server/network/listeners.js';
+import { CLIENT_COMMAND } from '../banner.js';
 import { Insistence } from '../insistence.js';
 import { LAUNCHED } from '../launched.js';
 import { UsageError } from '../usage-error.js';
@@ -139,7 +140,7 @@ class Nodes {
     const { dir, options, ports } = this;
     if (++this.ready < ports.length) return;
     say(
-      `The cluster is ready: ports ${ports.join(', ')}. To type commands: respd cli -p ${ports[0]}`,
+      `The cluster is ready: ports ${ports.join(', ')}. To type commands: ${CLIENT_COMMAND} -p ${ports[0]}`,
     );
     say(
       options.dir === undefined

@@ -33,6 +33,7 @@ export const clusterscan: CommandSpec = {
   complexity: 'O(1) per key, over a full iteration.',
   arity: -2,
   flags: ['readonly', 'touches_arbitrary_keys'],
+  traits: ['RoutedByCursor'],
   categories: ['keyspace'],
   keys: [oneKey(['not_key'])],
   args: [

@@ -12,7 +12,7 @@ export const ping: CommandSpec = {
   complexity: 'O(1)',
   arity: -1,
   flags: ['fast', 'sentinel'],
-  traits: ['WhileSubscribed'],
+  traits: ['WhileSubscribed', 'HealthCheck'],
   args: [{ name: 'message', type: 'string', optional: true }],
   tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
   reply: { oneOf: [{ const: 'PONG' }, 'bulk'] },

@@ -52,7 +52,7 @@ export const migrate: CommandSpec = {
     'Per key, a DUMP and a DEL on this server and a RESTORE on the target, plus O(N) to send N bytes.',
   arity: -6,
   flags: ['write'],
-  traits: ['UsesConnection'],
+  traits: ['UsesConnection', 'MovesKeys'],
   categories: ['dangerous'],
   keys: [
     oneKey(KEY_FLAGS, KEY),

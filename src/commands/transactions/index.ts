@@ -30,7 +30,7 @@ const exec: CommandSpec = {
   since: '1.2.0',
   complexity: "The sum of the queued commands' complexities.",
   flags: ['noscript', 'loading', 'stale', 'skip_slowlog'],
-  traits: ['NeverQueued', 'EndsTransaction', 'ChangesSession'],
+  traits: ['NeverQueued', 'EndsTransaction', 'RunsTransaction', 'ChangesSession'],
   reply: { oneOf: [{ arrayOf: 'any' }, 'null'] },
   run({ client, server }: Call) {
     server.transactions.execute(client);

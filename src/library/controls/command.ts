@@ -43,7 +43,8 @@ export function controlCommand(host: ControlHost, isControlPort: boolean): Comma
       traits: ['UsesConnection'],
       run(call: Call) {
         if (needsControlPort && !isControlPort) throw NEEDS_CONTROL_PORT;
-        if (!call.canBlock) throw new ReplyError('ERR RESPD needs a connection that can wait');
+        if (!call.canBlock)
+          throw new ReplyError('ERR RESPD is not allowed where a command cannot block');
         void runLater(host, control, call);
       },
     };

@@ -93,7 +93,7 @@ export class ReplyReader {
         for (let left = 2 * this.integer(); left > 0; left--) this.value();
         return this.value();
       default:
-        throw new Error(`no reply begins with byte ${buf[this.at - 1]}`);
+        throw new Error(`invalid reply type byte ${buf[this.at - 1]}`);
     }
   }
 

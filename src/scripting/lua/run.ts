@@ -210,7 +210,7 @@ export class LuaRun implements Run {
       thread.status = 'suspended';
       this.giveToResumer([true, ...request.values]);
     } else {
-      throw new Error('A generator of Lua yielded what the driver does not know.');
+      throw new Error('Compiled Lua code yielded an unknown value.');
     }
   }
 

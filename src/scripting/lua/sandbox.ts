@@ -66,7 +66,7 @@ export function openLibraries(lua: Lua, random: LuaRandom, options: LibraryOptio
 
 function functionOf(table: LuaTable, name: string): LuaFunction {
   const value = table.getString(name);
-  if (!(value instanceof LuaFunction)) throw new Error(`the language has no ${name}`);
+  if (!(value instanceof LuaFunction)) throw new Error(`missing Lua library function ${name}`);
   return value;
 }
 

@@ -40,6 +40,15 @@ export const Trait = {
   StopsServing: 1 << 13,
   /** Injected faults and recordings skip it. */
   TestControl: 1 << 14,
+
+  /** Runs the open transaction, so the checks of its queued commands apply to it. */
+  RunsTransaction: 1 << 15,
+  /** Moves keys to another node, so it runs on a migrating slot whichever keys are there. */
+  MovesKeys: 1 << 16,
+  /** Its slot comes from a cursor instead of a key. */
+  RoutedByCursor: 1 << 17,
+  /** Fails whenever writes are refused for a disk error, so that monitoring notices. */
+  HealthCheck: 1 << 18,
 } as const;
 
 export type TraitName = keyof typeof Trait;

@@ -258,7 +258,7 @@ export class CommandProcessor {
 
   /** Marks the open transaction as failed. A rejected EXEC discards it and unwatches all keys. */
   private refused(client: Client, command: RegisteredCommand | undefined): void {
-    if (command?.fullName === 'exec') {
+    if (command?.has(Trait.RunsTransaction)) {
       this.parts.listeners.onExecRefused(client);
       // Monitors have seen MULTI, so they must also see the end of the transaction.
       if (this.parts.gate.has(ServerGate.Monitored)) {
@@ -310,7 +310,7 @@ export class CommandProcessor {
     const mayChange =
       transaction === undefined
         ? (ownBitsOf(gateParts, command, call.args) & CommandBit.Write) !== 0
-        : command.fullName === 'exec';
+        : command.has(Trait.RunsTransaction);
     if (!mayChange) return false;
     listeners.reduceBacklog(SLICE_US.indexing);
     return gate.has(ServerGate.Backlogged);
@@ -322,7 +322,7 @@ export class CommandProcessor {
     const waits = listeners.waiting().waitsForSnapshot;
     if (transaction !== undefined) {
       return (
-        command.fullName === 'exec' &&
+        command.has(Trait.RunsTransaction) &&
         anyWaitsForSnapshot(call.keyspace, db, transaction.queue, waits)
       );
     }

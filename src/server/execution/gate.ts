@@ -177,7 +177,7 @@ export function unknownCommand(args: Args): string {
 
 /** The error for a rejected command. For EXEC it is wrapped in EXECABORT. */
 function refusal(command: Command, error: string): string {
-  if (command.fullName !== 'exec') return error;
+  if (!command.has(Trait.RunsTransaction)) return error;
   return `EXECABORT Transaction discarded because of: ${error.replace(/^ERR /, '')}`;
 }
 
@@ -364,7 +364,7 @@ function checkDisk(
 ): boolean {
   if (disk.refusal === undefined) return true;
   const isWrite = (bits & CommandBit.Write) !== 0;
-  if (!isWrite && command.fullName !== 'ping') return true;
+  if (!isWrite && !command.has(Trait.HealthCheck)) return true;
   reply.error(refusal(command, disk.refusal));
   return false;
 }
@@ -427,14 +427,14 @@ function hasThroughout(
   bit: number,
   bits: number,
 ): boolean {
-  const isExec = transaction !== undefined && command.fullName === 'exec';
+  const isExec = transaction !== undefined && command.has(Trait.RunsTransaction);
   return ((isExec ? command.bits & transaction.commonBits : bits) & bit) !== 0;
 }
 
 /** During async loading, only commands flagged `no_async_loading` are rejected. */
 function checkAsyncLoading(client: Client, command: Command, reply: ReplyWriter): boolean {
   let { bits } = command;
-  if (command.fullName === 'exec') bits |= client.transaction?.bits ?? 0;
+  if (command.has(Trait.RunsTransaction)) bits |= client.transaction?.bits ?? 0;
   if ((bits & CommandBit.NoAsyncLoading) === 0) return true;
   reply.error(refusal(command, LOADING));
   return false;
@@ -463,7 +463,7 @@ function checkNotReplica(
 
 /** A command's bits. For EXEC they include the bits of all queued commands. */
 function bitsOf(parts: GateParts, { transaction }: Client, command: Command, args: Args): number {
-  if (transaction === undefined || command.fullName !== 'exec') {
+  if (transaction === undefined || !command.has(Trait.RunsTransaction)) {
     return ownBitsOf(parts, command, args);
   }
   return command.bits | transaction.bits;

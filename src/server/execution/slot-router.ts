@@ -8,6 +8,7 @@
  * Source:
  * https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#redirection-and-resharding
  */
+
 import type { Database } from '../../keyspace/database.js';
 import { keySlot } from '../../keyspace/key-slot.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -19,6 +20,7 @@ import { type Command, CommandBit, MAY_CHANGE } from '../api/command-table.js';
 import type { Config } from '../api/config.js';
 import { databaseFor } from '../api/databases.js';
 import { slotArguments } from '../api/keys.js';
+import { Trait } from '../api/traits.js';
 import type { Client } from '../clients/client.js';
 
 /** The slot of a request without keys. */
@@ -74,14 +76,14 @@ export class SlotRouter {
    */
   route(client: Client, command: Command, args: Args, bits: number): string | undefined {
     if ((client.gate & ClientGate.SlotSource) !== 0) return undefined;
-    const queue = command.fullName === 'exec' ? client.transaction?.queue : undefined;
+    const queue = command.has(Trait.RunsTransaction) ? client.transaction?.queue : undefined;
     if (queue === undefined && this.isServed(client, command, args)) return undefined;
     const { routes } = this;
     const requests = queue ?? [{ command, args }];
     let slot = NO_SLOT;
     for (const request of requests) {
       // Any node can serve cursor 0.
-      if (hasCursor(request.command) && request.args.is(1, '0')) continue;
+      if (request.command.has(Trait.RoutedByCursor) && request.args.is(1, '0')) continue;
       for (const i of slotArguments(request.command, request.args)) {
         const next = slotAt(request.args, i);
         if (slot === NO_SLOT && !routes.hasOwner(next)) return NOT_SERVED;
@@ -124,7 +126,7 @@ export class SlotRouter {
     bits: number,
   ): string | undefined {
     const { routes } = this;
-    const movesKeys = command.fullName === 'migrate';
+    const movesKeys = command.has(Trait.MovesKeys);
     if (routes.isMine(slot)) {
       if (routes.holds(slot, bits)) return SLOT_HELD;
       if (!routes.isMigrating(slot) || movesKeys) return undefined;
@@ -151,7 +153,7 @@ export class SlotRouter {
   private countKeys(client: Client, current: Command, requests: readonly Request[]) {
     let { db } = client;
     // A request that is being queued will run in the database that its transaction has selected.
-    if (current.fullName !== 'exec' && this.keyspace.databases.length > 1) {
+    if (!current.has(Trait.RunsTransaction) && this.keyspace.databases.length > 1) {
       for (const queued of client.transaction?.queue ?? [])
         db = this.database('select', queued) ?? db;
     }
@@ -163,7 +165,7 @@ export class SlotRouter {
       const { args, command } = request;
       db = this.database('select', request) ?? db;
       spansDatabases ||= (this.database('destination', request) ?? db) !== db;
-      if (isOfChannels(command) || hasCursor(command)) continue;
+      if (isOfChannels(command) || command.has(Trait.RoutedByCursor)) continue;
       for (const i of slotArguments(command, args)) {
         const e = db.find(args.buf, args.off(i), args.len(i), 0);
         const name = `${db.index} ${args.text(i)}`;
@@ -201,7 +203,7 @@ function mayWriteAnySlot({ command, args }: Request): boolean {
 }
 
 function isMigrate({ command }: Request): boolean {
-  return command.fullName === 'migrate';
+  return command.has(Trait.MovesKeys);
 }
 
 function slotAt(args: Args, i: number): number {
@@ -210,11 +212,6 @@ function slotAt(args: Args, i: number): number {
 
 function readsAtReplica(client: Client, bits: number): boolean {
   return (client.flags & ClientFlag.Readonly) !== 0 && (bits & CommandBit.Write) === 0;
-}
-
-/** Whether the command's slot comes from a cursor instead of a key. */
-function hasCursor(command: Command): boolean {
-  return command.fullName === 'clusterscan';
 }
 
 function isOfChannels(command: Command): boolean {
