@@ -92,7 +92,7 @@ describeWithRedis('the AOF compared with redis-server', () => {
         version,
         forms,
         sends,
-        avoids: isLostByRedis,
+        avoids: (request) => isLostByRedis(request) || isPropagatedAsList(request),
       });
       const ours = commandsOf(dir);
       const theirs = commandsOf(redis.dir);
@@ -302,6 +302,12 @@ function isLostByRedis(request: Request): boolean {
   if (words[0] !== 'XREADGROUP') return false;
   const streams = words.slice(words.indexOf('STREAMS') + 1);
   return streams.slice(streams.length / 2).some((id) => id !== '>');
+}
+
+/** respd propagates the result, because servers order equal weights differently. test/commands/sort checks it. */
+function isPropagatedAsList(request: Request): boolean {
+  const words = request.map((word) => word.toString('latin1').toUpperCase());
+  return words[0] === 'SORT' && ['BY', 'ALPHA', 'STORE'].every((word) => words.includes(word));
 }
 
 function movesAgain(before: Command | undefined, [name, action, ...group]: Command): boolean {

@@ -226,7 +226,8 @@ export class Exchanges {
     this.partnerOf(sender).clusterId = clusterId;
     const idOf = (node: ClusterNode) =>
       node === view.myself ? ledger.clusterId : this.partnerOf(node).clusterId;
-    if (clusterId !== '' && mustJoin(this.parts, sender, idOf)) {
+    const both = { mine: ledger.entries(), theirs: entries };
+    if (clusterId !== '' && mustJoin(this.parts, sender, both, idOf)) {
       ledger.join(clusterId);
       this.broadcast('all');
     }

@@ -1,4 +1,5 @@
 /** What an operator does to one node deletes no keys on the others, and leaks no password. */
+import { createHash } from 'node:crypto';
 import { once as onceEvent } from 'node:events';
 import { cpSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -72,6 +73,18 @@ test.each([1, 3])('two nodes with a common past change nothing among %i masters'
   for (const node of pair) await nodes.until(node, 'FT._LIST', /^\W*idx\W*$/);
   await untilAll([...pair, ...masters], expected);
   expect(keyCount(masters)).toBe(DOCUMENTS);
+});
+
+test.each([0, 1])('of two new nodes, the one without definitions yields: node %i', async (i) => {
+  const pair = [await nodes.start(), await nodes.start()];
+  // So that each order of the two cluster IDs occurs.
+  const digest = ({ server }) =>
+    createHash('sha1').update(server.call('CLUSTER', 'MYSHARDID')).digest('hex');
+  pair.sort((a, b) => digest(a).localeCompare(digest(b)));
+  const [creator, other] = [pair[i], pair[1 - i]];
+  await creator.ask(`CLUSTER MEET 127.0.0.1 ${other.server.port} ${other.busPort}`);
+  await run(creator.client, 'FT.CREATE scratch TEMPORARY 600 SCHEMA x TAG');
+  await nodes.until(other, 'FT._LIST', 'scratch');
 });
 
 test('a TEMPORARY index deletes nothing on a shard that has joined after its creation', async () => {
