@@ -117,6 +117,8 @@ describe('bundlers and hosts:', () => {
       copyFileSync(join(HOME, name), join(project, name));
     }
     writeFileSync(join(project, 'package.json'), '{"private": true}');
+    // Otherwise Yarn takes a lock file in a parent directory for the project's.
+    writeFileSync(join(project, 'yarn.lock'), '');
     const registry = run('npm', 'config', 'get', 'registry').trim();
     const settings = [
       `YARN_NPM_REGISTRY_SERVER=${registry}`,
