@@ -39,6 +39,7 @@ export class Loader {
       if (value !== undefined) content.set(name, value);
       checkLimit('bytes in a result', (bytes += bytesOf(value)));
     }
+    if (whole !== undefined && content.size === 0 && !request.mayHideFields) return whole;
     for (const [name, value] of whole ?? [])
       if (!content.has(name) && !request.isHidden(name)) content.set(name, value);
     return content;

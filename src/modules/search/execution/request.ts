@@ -252,6 +252,12 @@ export class Request {
     return exists;
   }
 
+  /** False if `isHidden` is false for every field. */
+  get mayHideFields(): boolean {
+    const { payloadField, scoreField, languageField } = this.index.definition;
+    return (payloadField ?? scoreField ?? languageField) !== undefined;
+  }
+
   /** Whether a hash field only holds the document's payload, score or language. */
   isHidden(name: string): boolean {
     const { payloadField, scoreField, languageField } = this.index.definition;

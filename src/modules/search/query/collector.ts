@@ -145,14 +145,15 @@ export class Collector {
   private collectWindow(from: number, limit: number, most: number, by: Ranking['by']): number {
     const { hits, last, root } = this;
     const written = this.concurrentWrites.ids;
+    const byScore = by === 'score' ? last : undefined;
+    const byField = last && typeof by === 'object' ? by : undefined;
     let id = root.next(from, limit);
     for (; id < limit; id = root.next(id + 1, limit)) {
       if (!this.isVisible(id) || (written.size > 0 && written.has(id))) continue;
       this.total++;
-      if (last === null || (last && typeof by === 'object' && this.sortsAfter(id, last, by)))
-        continue;
+      if (last === null || (byField !== undefined && this.sortsAfter(id, last!, byField))) continue;
       const score = this.scoreOf(id, root);
-      if (last && by === 'score' && this.scoresBelow(id, score, last)) continue;
+      if (byScore && this.scoresBelow(id, score, byScore)) continue;
       this.plan.context.steps += 8;
       if (hits.push(this.hitOf(id, score)) >= most) return id + 1;
     }

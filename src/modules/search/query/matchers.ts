@@ -108,7 +108,9 @@ export function listed(ids: ArrayLike<number>, test: Test, score: Score): DocIte
     estimate: ids.length,
     seek(target, limit, isFresh) {
       if (isFresh) at = 0;
-      for (let high = ids.length; at < high; ) {
+      // Most calls ask for the next document, which needs no binary search.
+      if (at < ids.length && ids[at] < target) at++;
+      for (let high = ids.length; at < high && ids[at] < target; ) {
         const middle = (at + high) >> 1;
         if (ids[middle] < target) at = middle + 1;
         else high = middle;

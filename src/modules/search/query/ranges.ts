@@ -54,7 +54,7 @@ export function* rangeIterator(
       return { iterator: scan(records, context, test, noScore), cost };
   }
   const isMatch = (id: number) => records.has(id) && test(id);
-  return { iterator: listed(Int32Array.from(ids).sort(), isMatch, noScore), cost };
+  return { iterator: listed(new Int32Array(ids).sort(), isMatch, noScore), cost };
 }
 
 export function noScore(): number {
