@@ -51,6 +51,9 @@ export async function benchTestFiles() {
         '-',
         '--save',
         '',
+        // A dump.rdb in the working directory would be loaded, and slow the start down.
+        '--dbfilename',
+        'absent.rdb',
       ];
       const begin = performance.now();
       const server = spawn(node, args);
