@@ -31,7 +31,9 @@ async function startApp({ before = '', after = '', nodeOptions = [] }) {
     console.log(server.url);`,
   );
   const child = spawn(process.execPath, [...nodeOptions, file], { cwd: dir });
-  opened.keep({ close: () => child.kill() });
+  // The app saves as it ends, also as a child of `node --watch`. Its output closes after that.
+  const closed = once(child, 'close');
+  opened.keep({ close: () => Promise.all([child.kill(), closed]) });
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
   const connect = async () => {
     let url = '';
