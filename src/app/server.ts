@@ -41,6 +41,7 @@ import type { AcceptPolicy } from '../server/network/accept-policy.js';
 import { type Dial, socketDial } from '../server/network/dial.js';
 import type { Network } from '../server/network/network.js';
 import { SpareFiles } from '../server/network/open-files.js';
+import { ClusterCompatibility } from '../server/observability/cluster-compatibility.js';
 import type { HotKeys } from '../server/observability/hot-keys.js';
 import { LatencyMonitor } from '../server/observability/latency-monitor.js';
 import { Monitors } from '../server/observability/monitors.js';
@@ -116,6 +117,7 @@ export class Server implements ServerApi {
   readonly slowLog: SlowLog;
   readonly slowCommands: SlowCommands;
   readonly traffic: Traffic;
+  readonly clusterCompatibility: ClusterCompatibility;
   readonly latency: LatencyMonitor;
   readonly hotKeys: HotKeys;
   readonly propagation: Propagation;
@@ -189,6 +191,7 @@ export class Server implements ServerApi {
     this.acl = makeAcl(this, options);
     this.slowLog = makeSlowLog(this);
     this.traffic = new Traffic({ clock, config, gate, routes: this.routes });
+    this.clusterCompatibility = new ClusterCompatibility(gate, this.random);
     this.latency = new LatencyMonitor(clock);
     this.propagation = makePropagation(this);
     this.hotKeys = makeHotKeys(this);

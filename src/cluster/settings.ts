@@ -20,6 +20,9 @@ export function clusterSettings(
     get nodeTimeoutMs() {
       return values['cluster-node-timeout'];
     },
+    get manualFailoverTimeoutMs() {
+      return values['cluster-manual-failover-timeout'];
+    },
     get pingIntervalMs() {
       return values['cluster-ping-interval'];
     },

@@ -6,6 +6,7 @@ import type { Args } from '../resp/args.js';
 import { SYNTAX_ERROR } from '../resp/errors.js';
 import { ReplyError } from '../resp/reply-error.js';
 import type { ReplyWriter } from '../resp/reply-writer.js';
+import type { Call } from '../server/api/call.js';
 import type { ArgSpec } from '../server/api/command.js';
 import { untilNul } from '../text/c-string.js';
 import { globMatch } from '../text/glob.js';
@@ -38,13 +39,15 @@ export interface ScanOptions {
 
 /**
  * Parses argument `i` as a cursor, as C's strtoul does: 64 bits, with an optional sign. Dict
- * cursors have 32 bits, so only the lower half is returned.
+ * cursors have 32 bits, so only the lower half is returned. Redis 8 rejects an empty or negative one.
  * @throws ReplyError
  */
-export function parseCursor(args: Args, i: number): number {
+export function parseCursor(call: Call, i: number): number {
+  const { args } = call;
   const plain = parseInteger(args.buf, args.off(i), args.len(i));
-  if (Number.isSafeInteger(plain)) return plain >>> 0;
+  if (Number.isSafeInteger(plain) && plain >= 0) return plain >>> 0;
   const text = untilNul(args.text(i));
+  if ((plain < 0 || text === '') && call.followsRedis8) throw INVALID_CURSOR;
   if (text === '') return 0;
   const parts = /^([+-]?)([0-9]+)$/.exec(text);
   if (parts === null) throw INVALID_CURSOR;

@@ -71,6 +71,8 @@ export class Keyspace {
    * decides when keys expire. Lookups check it; see Call.removesExpired.
    */
   expiryHeld = false;
+  /** DEBUG SET-ALLOW-ACCESS-EXPIRED: commands see expired keys and hash fields. */
+  showsExpired = false;
   /**
    * Keys that are removed despite `expiryHeld`: those whose TTL was set by a client of this
    * writable replica.
@@ -89,6 +91,7 @@ export class Keyspace {
   expiredByCycle = DOUBLE_FIELD;
   /** Expired hash fields. */
   expiredFields = DOUBLE_FIELD;
+  expiredFieldsByCycle = DOUBLE_FIELD;
   /** Evicted keys. */
   evicted = DOUBLE_FIELD;
   /** Large values that count as lazily freed, plus keys flushed asynchronously. */
@@ -105,6 +108,7 @@ export class Keyspace {
     this.expired = 0;
     this.expiredByCycle = 0;
     this.expiredFields = 0;
+    this.expiredFieldsByCycle = 0;
     this.evicted = 0;
     this.lazyFreed = 0;
     const { random } = options;
@@ -170,6 +174,7 @@ export class Keyspace {
     this.expired = 0;
     this.expiredByCycle = 0;
     this.expiredFields = 0;
+    this.expiredFieldsByCycle = 0;
     this.evicted = 0;
     this.lazyFreed = 0;
   }

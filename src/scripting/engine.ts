@@ -102,8 +102,8 @@ export interface ScriptHost {
   resp: number;
   /** Selects where subsequent writes are propagated (redis.set_repl): a ReplicationTarget. */
   setReplication(targets: number): void;
-  /** Whether ACLs allow the command in `request`; undefined if the command is unknown. */
-  mayRun(): boolean | undefined;
+  /** Whether ACLs allow the command in `request`, or an error message if it is not valid. */
+  mayRun(): boolean | string;
   /** Writes to the server log. @param level a LogLevel */
   log(level: number, text: string): void;
   /** Whether the time slice is over, so that the script should pause. */

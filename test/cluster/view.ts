@@ -36,6 +36,7 @@ export function newView(announced: Partial<ClusterSettings['announced']> = {}): 
   };
   const settings: ClusterSettings = {
     nodeTimeoutMs: 15_000,
+    manualFailoverTimeoutMs: 5000,
     pingIntervalMs: 0,
     replicaPingPeriodMs: 10_000,
     validityFactor: 10,

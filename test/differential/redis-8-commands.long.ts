@@ -31,15 +31,27 @@ const FAMILIES = {
   hashes: 'hset hsetnx hdel hincrby hgetdel hpersist hexpireat hgetex hsetex',
 };
 
+/** Commands that follow Redis 8 only with `redis-version 8.x`. */
+const STRICTER = {
+  'field TTLs': 'hset hexpireat hpexpireat hgetex hsetex hget',
+  'expiry times in the past': 'set get',
+  'bit ranges': 'bitcount bitpos mset rpush',
+  coordinates: 'geoadd geopos',
+};
+
 describe.skipIf(lacksSuccessors(['REDIS_8_SERVER']))('respd compared with Redis 8.8', () => {
   const opened = new Opened();
   beforeAll(() => void vi.stubEnv('REDIS_SERVER', successorProgram('REDIS_8_SERVER')));
   afterAll(() => void vi.unstubAllEnvs());
 
-  describe.each(Object.entries(FAMILIES))('%s', (_, commands) => {
+  const cases = [
+    ...Object.entries(FAMILIES).map((family) => [...family, '7.2.6']),
+    ...Object.entries(STRICTER).map((family) => [...family, '8.8.0']),
+  ];
+  describe.each(cases)('%s: %s, as version %s', (_, commands, version) => {
     it.each(SEEDS)('gives the same replies and keyspace notifications (seed %i)', async (seed) => {
       const names = commands.split(' ');
-      const respd = await opened.server({ ...LIMITS, debugArena: true });
+      const respd = await opened.server({ ...LIMITS, 'redis-version': version, debugArena: true });
       const redis = await startRealRedis(Object.entries(LIMITS).flatMap(([k, v]) => [`--${k}`, v]));
       opened.keep({ close: () => redis.stop() });
       const tallies = await runStream({
@@ -52,7 +64,7 @@ describe.skipIf(lacksSuccessors(['REDIS_8_SERVER']))('respd compared with Redis 
         sends: ({ name }) => name === 'watch' || names.includes(name),
         config: seed % 2 === 0 ? LOW_THRESHOLDS : [],
         events: true,
-        avoids,
+        avoids: version === '8.8.0' ? avoidsAsRedis8 : avoids,
         excuses,
       });
       expect(names.filter((name) => !tallies.get(name)?.succeeded)).toEqual([]);
@@ -66,6 +78,14 @@ function avoids(request: Request): boolean {
   // respd also accepts Valkey's forms of these commands, and has Redis 7.4's errors. The test in
   // permutations/ compares the other forms.
   return /^H(EXPIREAT|GETEX|SETEX)$/.test(name!) && !isPlainFieldRequest(name!, args);
+}
+
+/** Valkey's forms, which respd accepts with any version. */
+function avoidsAsRedis8(request: Request): boolean {
+  const [name, ...args] = request.map((word) => word.toString('latin1', 0, 30).toUpperCase());
+  if (name === 'SET') return args.some((arg) => arg.startsWith('IFD'));
+  if (name === 'HSETEX') return args.includes('NX') || args.includes('XX');
+  return name === 'BITCOUNT' && args.length === 2;
 }
 
 function isOddSet(options: readonly string[]): boolean {

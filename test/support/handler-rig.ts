@@ -79,7 +79,14 @@ export class HandlerRig {
     const blocking = { block: (_: Call, wait: KeyWait) => void this.waits.push(wait) };
     const persistence = { flushed: () => {} };
     const clock = { monotonicMs: this.now };
-    const server = { clock, config, blocking, persistence } as unknown as ServerApi;
+    const clusterCompatibility = { isOn: false };
+    const server = {
+      clock,
+      clusterCompatibility,
+      config,
+      blocking,
+      persistence,
+    } as unknown as ServerApi;
     this.call = new Call(server, this.keyspace, this.reply);
     this.call.client = {
       flags: 0,

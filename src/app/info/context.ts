@@ -11,6 +11,7 @@ import type { Sentinel } from '../../sentinel/sentinel.js';
 import type { ClientRegistry } from '../../server/api/client.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { ClusterReports } from '../../server/api/cluster/cluster.js';
+import type { ClusterCompatibilityApi } from '../../server/api/cluster/compatibility.js';
 import type { CommandTableApi } from '../../server/api/command-table.js';
 import type { Config } from '../../server/api/config.js';
 import type { HotKeysApi } from '../../server/api/hot-keys.js';
@@ -38,6 +39,7 @@ export interface InfoContext {
   readonly commands: CommandTableApi;
   readonly config: Config;
   readonly hotKeys: HotKeysApi;
+  readonly clusterCompatibility: ClusterCompatibilityApi;
   readonly keyspace: Keyspace;
   readonly loading: LoadProgress;
   readonly migration: MigrationApi;

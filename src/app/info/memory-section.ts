@@ -2,7 +2,7 @@
 
 import os from 'node:os';
 import { v8Heap } from '../../platform/v8-heap.js';
-import { isAtLeast } from '../../platform/version.js';
+import { isRedis8 } from '../../platform/version.js';
 import { ALLOCATOR } from '../../server/api/server.js';
 import type { Compression } from '../../server/memory/compression.js';
 import { recent } from '../../server/recent.js';
@@ -87,8 +87,7 @@ export const memorySection: InfoSection = {
     yield ['lazyfree_pending_objects', keyspace.pendingPieces];
     yield ['lazyfreed_objects', keyspace.lazyFreed];
     yield ['mem_overhead_db_hashtable_rehashing', report.buckets.oldBytes];
-    if (isAtLeast(config.values['redis-version'], '8.0'))
-      for (const name of ABSENT) yield [name, 0];
+    if (isRedis8(config.values['redis-version'])) for (const name of ABSENT) yield [name, 0];
     yield* compressionLines(compression());
   },
 };

@@ -1,5 +1,5 @@
 /** INFO tls, threads and hotkeys, which are listed by default only where they apply. */
-import { isAtLeast } from '../../platform/version.js';
+import { isAtLeast, isRedis8 } from '../../platform/version.js';
 import type { InfoLine, InfoSection } from './context.js';
 
 export const tlsSection: InfoSection = {
@@ -22,7 +22,7 @@ export const tlsSection: InfoSection = {
 export const threadsSection: InfoSection = {
   name: 'threads',
   shown: 'default',
-  applies: ({ config }) => isAtLeast(config.values['redis-version'], '8.0'),
+  applies: ({ config }) => isRedis8(config.values['redis-version']),
   *lines({ clients, stats }): Generator<InfoLine> {
     const main = {
       reads: Math.max(stats.readsProcessed - stats.threaded('reads'), 0),

@@ -1,4 +1,5 @@
 /** INFO stats (counters since startup or CONFIG RESETSTAT) and INFO debug. */
+import { isRedis8 } from '../../platform/version.js';
 import type { InfoContext, InfoLine, InfoSection } from './context.js';
 
 export const statsSection: InfoSection = {
@@ -10,6 +11,8 @@ export const statsSection: InfoSection = {
     yield* otherLines(context);
     yield* pipelineLines(context);
     yield* slowLogLines(context);
+    const { incompatibleCount, isOn } = context.clusterCompatibility;
+    if (isOn) yield ['cluster_incompatible_ops', incompatibleCount];
     yield* hitRatioLines(context);
   },
 };
@@ -34,10 +37,12 @@ function* trafficLines({ replication, stats }: InfoContext): Generator<InfoLine>
 }
 
 function* keyspaceLines(context: InfoContext): Generator<InfoLine> {
-  const { clients, eviction, expireCycle, keyspace, scripting } = context;
+  const { clients, config, eviction, expireCycle, keyspace, scripting } = context;
   yield ['expired_keys', keyspace.expired];
-  // A field of later Redis versions, shown only when it is not zero.
-  if (keyspace.expiredFields > 0) yield ['expired_subkeys', keyspace.expiredFields];
+  const hasAll = isRedis8(config.values['redis-version']);
+  if (hasAll) yield ['expired_keys_active', keyspace.expiredByCycle];
+  if (hasAll || keyspace.expiredFields > 0) yield ['expired_subkeys', keyspace.expiredFields];
+  if (hasAll) yield ['expired_subkeys_active', keyspace.expiredFieldsByCycle];
   yield ['expired_stale_perc', (expireCycle.staleShare * 100).toFixed(2)];
   yield ['expired_time_cap_reached_count', expireCycle.timeLimitReached];
   yield ['expire_cycle_cpu_milliseconds', Math.floor(expireCycle.microsUsed / 1000)];

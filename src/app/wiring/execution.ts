@@ -3,7 +3,7 @@
  */
 
 import { processHeap } from '../../platform/heap-gauge.js';
-import { isAtLeast } from '../../platform/version.js';
+import { isRedis8 } from '../../platform/version.js';
 import { Acl } from '../../server/acl/acl.js';
 import { Blocking } from '../../server/blocking/blocking.js';
 import { LongReads } from '../../server/blocking/long-reads.js';
@@ -54,7 +54,7 @@ function makeGateParts(server: WiredServer): GateParts {
     acl: server.acl,
     router: server.routes?.router,
     pauses: server.pauses,
-    limitsSubscriptions: () => isAtLeast(server.config.values['redis-version'], '8.0'),
+    limitsSubscriptions: () => isRedis8(server.config.values['redis-version']),
     get memory() {
       return server.databasesCron.eviction;
     },
@@ -83,6 +83,8 @@ function makeListeners(server: WiredServer, crossProtocol: CrossProtocolGuard): 
     onExecRefused: (client) => server.transactions.reset(client),
     onMonitored: (client, command, args, isInScript) =>
       server.monitors.tell(client, command, args, isInScript),
+    onClusterChecked: (client, command, args, isInScript) =>
+      server.clusterCompatibility.check(client, command, args, isInScript),
     onTracked: (client, command, args) => server.tracking.remember(client, command, args),
     onTrackedDone: (client, command) => server.tracking.done(client, command),
     reduceBacklog: (micros) => server.modules.reduceBacklog(micros),

@@ -95,6 +95,7 @@ function listParts(server: WiredServer): ServerPart[] {
     server.latency,
     server.hotKeys,
     server.traffic,
+    server.clusterCompatibility,
     { schedule: (cron) => cron.every(SAMPLE_PERIOD_MS, () => stats.sample(clock.micros())) },
     server.clientPeaks,
     server.clients,

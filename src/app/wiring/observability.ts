@@ -40,6 +40,7 @@ export function makeInfo(server: WiredServer, options: ServerOptions): Info {
     blocking: server.blocking,
     clientPeaks: server.clientPeaks,
     cluster: server.cluster?.reports,
+    clusterCompatibility: server.clusterCompatibility,
     clients: server.clients,
     clock: server.clock,
     commands: server.commands,

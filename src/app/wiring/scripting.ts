@@ -42,6 +42,7 @@ export function makeScripting(
         : server.databasesCron.heap.writeRefusal,
     pauses: server.pauses,
     propagation: server.propagation,
+    clusterCompatibility: server.clusterCompatibility,
     slots: server.routes && new ScriptSlots(server.routes.router),
     refusals: new WriteRefusals({
       disk: () => server.persistence.diskErrors,

@@ -36,6 +36,7 @@ import type { AcceptPolicy } from '../../server/network/accept-policy.js';
 import type { Dial } from '../../server/network/dial.js';
 import type { Network } from '../../server/network/network.js';
 import type { SpareFiles } from '../../server/network/open-files.js';
+import type { ClusterCompatibility } from '../../server/observability/cluster-compatibility.js';
 import type { HotKeys } from '../../server/observability/hot-keys.js';
 import type { LatencyMonitor } from '../../server/observability/latency-monitor.js';
 import type { Monitors } from '../../server/observability/monitors.js';
@@ -111,6 +112,7 @@ export interface WiredServer {
   readonly tlsPort: number;
   readonly tracking: Tracking;
   readonly traffic: Traffic;
+  readonly clusterCompatibility: ClusterCompatibility;
   readonly transactions: Transactions;
   readonly turn: Turn;
   readonly watches: Watches;

@@ -10,11 +10,8 @@ import type { ClusterNode } from './cluster-node.js';
 import type { Messages } from './messages.js';
 import type { ClusterView } from './view.js';
 
-const LIMIT_MS = 5000;
-/**
- * The pause outlasts the timeout, so that the paused clients can be redirected to the new master.
- */
-const PAUSE_MS = 2 * LIMIT_MS;
+/** The pause outlasts the timeout, so that the paused clients can be redirected to the new master. */
+const PAUSE_IN_TIMEOUTS = 2;
 
 export class ManualFailover {
   /** When the failover times out; 0 if none is in progress. */
@@ -47,8 +44,8 @@ export class ManualFailover {
    */
   begin(isForced: boolean): void {
     this.end();
-    const { myself, nowMs } = this.view;
-    this.endMs = nowMs + LIMIT_MS;
+    const { myself, nowMs, settings } = this.view;
+    this.endMs = nowMs + settings.manualFailoverTimeoutMs;
     this.isReady = isForced;
     if (!isForced) this.messages.plain(myself.master!.link!, 'mfstart');
   }
@@ -56,12 +53,12 @@ export class ManualFailover {
   /** Handles MFSTART on the master. */
   requested(replica: ClusterNode): void {
     this.end();
-    const { nowMs, outputs } = this.view;
-    this.endMs = nowMs + LIMIT_MS;
+    const { nowMs, outputs, settings } = this.view;
+    this.endMs = nowMs + settings.manualFailoverTimeoutMs;
     this.successor = replica;
     this.messages.isPaused = true;
     this.areWritesPaused = true;
-    outputs.pauseWrites(nowMs + PAUSE_MS);
+    outputs.pauseWrites(nowMs + PAUSE_IN_TIMEOUTS * settings.manualFailoverTimeoutMs);
     this.view.log('warning', `Manual failover requested by replica ${replica}.`);
     this.tellOffset();
   }

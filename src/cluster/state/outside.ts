@@ -71,6 +71,7 @@ export interface ServerFacts {
 /** The cluster directives. Values are read on each use, so they may change at run time. */
 export interface ClusterSettings {
   readonly nodeTimeoutMs: number;
+  readonly manualFailoverTimeoutMs: number;
   readonly pingIntervalMs: number;
   readonly replicaPingPeriodMs: number;
   readonly validityFactor: number;

@@ -54,6 +54,7 @@ export const bitcount: CommandSpec = {
   reply: 'integer',
   run(call: Call) {
     const { args, db, reply } = call;
+    if (args.count > 2 && call.followsRedis8) checkRange(args, 2);
     const e = call.readString(1);
     if (e === 0) {
       reply.int(0);
@@ -109,6 +110,7 @@ export const bitpos: CommandSpec = {
     const { args, db, reply } = call;
     const bit = args.int(2);
     if (bit !== 0 && bit !== 1) throw BAD_BIT;
+    if (args.count > 3 && call.followsRedis8) checkRange(args, 3);
     const e = call.readString(1);
     if (e === 0) {
       reply.int(-bit);
@@ -131,6 +133,14 @@ export const bitpos: CommandSpec = {
     reply.int(found === -1 && bit === 0 && !hasEnd ? db.len * 8 : found);
   },
 };
+
+/** Validates `start [end [unit]]` from argument `i`. Redis 8 does so before it looks at the key. */
+function checkRange(args: Args, i: number): void {
+  if (args.count > i + 3) throw SYNTAX_ERROR;
+  args.int(i);
+  if (args.count > i + 1) args.int(i + 1);
+  if (args.count > i + 2) unitBits(args, i + 2);
+}
 
 /** Whether both bounds are negative and `start` is after `end`. */
 function isReversed(args: Args, start: number, end: number): boolean {

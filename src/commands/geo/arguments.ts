@@ -3,7 +3,7 @@
 import type { Zset } from '../../keyspace/zset/zset.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
-import type { ReplyWriter } from '../../resp/reply-writer.js';
+import type { Call } from '../../server/api/call.js';
 import { replyDecimal } from '../reply-decimal.js';
 import { coordinateText, errorText } from './format.js';
 import type { Place } from './geohash.js';
@@ -44,7 +44,8 @@ export function unitArgument(args: Args, i: number): number {
   throw UNKNOWN_UNIT;
 }
 
-/** Replies with a coordinate: a bulk string in RESP2, a double with the same digits in RESP3. */
-export function replyCoordinate(reply: ReplyWriter, degrees: number): void {
-  replyDecimal(reply, coordinateText(degrees));
+/** Replies with a coordinate. Redis 7.2 has 17 decimals, and Redis 8 the shortest exact form. */
+export function replyCoordinate({ followsRedis8, reply }: Call, degrees: number): void {
+  if (followsRedis8) reply.double(degrees);
+  else replyDecimal(reply, coordinateText(degrees));
 }

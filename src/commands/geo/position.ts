@@ -36,8 +36,8 @@ export const geopos: CommandSpec = {
         continue;
       }
       reply.array(2);
-      replyCoordinate(reply, geohash.longitude);
-      replyCoordinate(reply, geohash.latitude);
+      replyCoordinate(call, geohash.longitude);
+      replyCoordinate(call, geohash.latitude);
     }
   },
 };

@@ -133,8 +133,8 @@ function replyFound(
     if (!withCoordinates) continue;
     geohash.decode(score);
     reply.array(2);
-    replyCoordinate(reply, geohash.longitude);
-    replyCoordinate(reply, geohash.latitude);
+    replyCoordinate(call, geohash.longitude);
+    replyCoordinate(call, geohash.latitude);
   }
 }
 

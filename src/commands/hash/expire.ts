@@ -5,6 +5,7 @@
  * because the time is in the past). As with keys, a TTL is propagated as an absolute time
  * (HPEXPIREAT), and only for the fields that got it. A time in the past is propagated as HDEL.
  */
+
 import { EventClass } from '../../keyspace/events.js';
 import { notifyExpired } from '../../keyspace/hash/expire-fields.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -22,7 +23,8 @@ import {
   parseFieldList,
   SECOND,
 } from './field-list.js';
-import { FieldOption, type FieldSyntax, parseFieldRequest } from './field-options.js';
+import { FieldOption, type FieldSyntax, keywordsOf, parseFieldRequest } from './field-options.js';
+import { checkAsRedis8 } from './redis-8-syntax.js';
 
 /** Declaration fields shared by the commands. */
 const FORM = {
@@ -137,6 +139,7 @@ function expireFields(call: Call, unitMs: number, fromMs: number): void {
   const { reply } = call;
   const found = openForWrite(call);
   const atMs = parseFieldExpiry(call, 2, unitMs, fromMs);
+  if (call.followsRedis8) checkAsRedis8(call, 3, SYNTAX);
   const { bits, first, end } = parseFieldRequest(call, 3, SYNTAX);
   reply.array(end - first);
   if (!found) {
@@ -160,7 +163,7 @@ function expireFields(call: Call, unitMs: number, fromMs: number): void {
   } else {
     FIELDS.commitChanges();
     changedFields(call, changed, 'hexpire');
-    propagateFieldExpiries(call, atMs, changed);
+    propagateFieldExpiries(call, atMs, changed, call.followsRedis8 ? bits : 0);
   }
 }
 
@@ -212,11 +215,16 @@ export function changedFields(call: Call, fields: readonly number[], event: stri
   call.dirty += fields.length - 1;
 }
 
-/** Propagates the expiry time of the given fields as HPEXPIREAT. */
-export function propagateFieldExpiries(call: Call, atMs: number, fields: readonly number[]): void {
+/** Propagates the expiry time of the given fields as HPEXPIREAT. @param conditions bits of FieldOption */
+export function propagateFieldExpiries(
+  call: Call,
+  atMs: number,
+  fields: readonly number[],
+  conditions = 0,
+): void {
   if (!call.propagating) return;
   const { args } = call;
   const names = fields.map((i) => args.view(i));
-  const list = ['FIELDS', String(names.length), ...names];
+  const list = [...keywordsOf(conditions), 'FIELDS', String(names.length), ...names];
   call.propagateRequest(['HPEXPIREAT', args.view(1), String(atMs), ...list]);
 }

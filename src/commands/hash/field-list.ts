@@ -3,11 +3,14 @@
  *
  *     … FIELDS numfields field [field …]
  */
+
 import { MAX_FIELD_EXPIRY_MS } from '../../keyspace/hash/hash-fields.js';
+import type { Args } from '../../resp/args.js';
 import { invalidExpire, wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec } from '../../server/api/command.js';
+import { untilNul } from '../../text/c-string.js';
 import { INT64_MAX } from '../../text/int64.js';
 import { FIELD_LIST } from './access.js';
 
@@ -17,6 +20,14 @@ export const MISSING_FIELDS = new ReplyError(
 );
 const COUNT_MISMATCH = new ReplyError(
   'ERR The `numfields` parameter must match the number of arguments',
+);
+export const BAD_COUNT = new ReplyError('ERR invalid number of fields');
+export const NO_TIME = new ReplyError('ERR missing expire time');
+export const TWO_CONDITIONS = new ReplyError(
+  'ERR Only one of FXX or FNX arguments can be specified',
+);
+export const TIME_OR_KEEPTTL = new ReplyError(
+  'ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified',
 );
 const NEGATIVE_TIME = new ReplyError('ERR invalid expire time, must be >= 0');
 
@@ -39,6 +50,9 @@ export const TIME_ARGS: readonly ArgSpec[] = [
   { name: 'unix-time-milliseconds', type: 'unix-time', token: 'PXAT' },
 ];
 
+/** The latest expiry time that Redis 8 accepts, in Unix ms: in the year 4199. */
+const REDIS_MAX_EXPIRY_MS = 2 ** 46 - 1;
+
 export const SECOND = 1000;
 export const MILLISECOND = 1;
 
@@ -56,6 +70,10 @@ export function parseFieldList(call: Call, i: number): number {
   return i + 2;
 }
 
+export function unknownArgument(args: Args, i: number): ReplyError {
+  return new ReplyError(`ERR unknown argument: ${untilNul(args.text(i))}`);
+}
+
 /** The errors of HGETEX and the HEXPIRE commands for a malformed field list. */
 export function fieldListError(fault: FieldFault, call: Call): ReplyError {
   if (fault === 'no count' || fault === 'no time') return wrongArity(call.command.fullName);
@@ -63,7 +81,8 @@ export function fieldListError(fault: FieldFault, call: Call): ReplyError {
 }
 
 /**
- * Parses an expiry time for fields. Valkey accepts any time that fits into 64 bits.
+ * Parses an expiry time for fields. Valkey accepts any time that fits into 64 bits. Redis 8's limit
+ * catches milliseconds that are given for seconds.
  * @param i the argument that holds the time
  * @param unitMs its unit
  * @param fromMs its origin
@@ -74,6 +93,7 @@ export function parseFieldExpiry(call: Call, i: number, unitMs: number, fromMs: 
   const time = call.args.int(i);
   if (time < 0) throw NEGATIVE_TIME;
   const atMs = time * unitMs + fromMs;
+  if (atMs > REDIS_MAX_EXPIRY_MS && call.followsRedis8) throw invalidExpire(call.command.fullName);
   if (atMs <= MAX_FIELD_EXPIRY_MS) return Math.max(atMs, 1);
   if (call.args.int64(i) * BigInt(unitMs) + BigInt(fromMs) > INT64_MAX) {
     throw invalidExpire(call.command.fullName);

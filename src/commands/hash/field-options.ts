@@ -85,8 +85,13 @@ export function parseFieldRequest(call: Call, from: number, syntax: FieldSyntax)
   return { bits, atMs, first, end };
 }
 
+/** @param bits of FieldOption */
+export function keywordsOf(bits: number): string[] {
+  return KEYWORDS.filter(({ bit }) => (bits & bit) !== 0).map(({ word }) => word);
+}
+
 /** The bit of the keyword at index `i`, or 0 if it is not an accepted option. */
-function optionAt(args: Args, i: number, accepted: number): number {
+export function optionAt(args: Args, i: number, accepted: number): number {
   for (const { word, bit } of KEYWORDS) if ((bit & accepted) !== 0 && args.is(i, word)) return bit;
   return 0;
 }
@@ -108,7 +113,8 @@ function listEnd(call: Call, i: number, syntax: FieldSyntax): number {
   return end;
 }
 
-function expiryAt(call: Call, i: number, bits: number): number {
+/** Parses the time in argument `i`. @param bits include its option */
+export function expiryAt(call: Call, i: number, bits: number): number {
   const unitMs = (bits & (EX | EXAT)) !== 0 ? SECOND : MILLISECOND;
   return parseFieldExpiry(call, i, unitMs, (bits & (EX | PX)) !== 0 ? call.now : 0);
 }

@@ -4,6 +4,7 @@
  *
  * Their effects are propagated as HPEXPIREAT, HPERSIST or HDEL.
  */
+
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
@@ -19,6 +20,7 @@ import {
   TIME_ARGS,
 } from './field-list.js';
 import { FieldOption, type FieldSyntax, parseFieldRequest, TIMES } from './field-options.js';
+import { checkAsRedis8 } from './redis-8-syntax.js';
 
 /** The expiry time that removes a TTL. */
 const PERSIST = 0;
@@ -59,6 +61,7 @@ export const hgetex: CommandSpec = {
   reply: { arrayOf: { oneOf: ['bulk', 'null'] } },
   run(call: Call) {
     const found = openForWrite(call);
+    if (call.followsRedis8) checkAsRedis8(call, 2, SYNTAX);
     const { bits, atMs, first, end } = parseFieldRequest(call, 2, SYNTAX);
     if (!found) replyNone(call, end - first);
     else if (bits === 0) replyAll(call, first, end, keepField);

@@ -3,7 +3,7 @@
  *
  * HINCRBYFLOAT computes with long doubles, like INCRBYFLOAT (see string/increment-float.ts). It is
  * propagated as an HSET of the result, plus an HPEXPIREAT if the field has a TTL, which HSET
- * clears.
+ * clears. With `redis-version` 8 or later, such a field is propagated as HSETEX KEEPTTL.
  */
 import { EventClass } from '../../keyspace/events.js';
 import { NOT_A_FLOAT } from '../../resp/errors.js';
@@ -121,7 +121,12 @@ function store(call: Call, text: Uint8Array, length: number, event: string): voi
 function propagateResult(call: Call, text: Uint8Array): void {
   if (!call.propagating) return;
   const { args } = call;
-  call.propagateAs('HSET', args.view(1), args.view(2), text);
+  const [key, field] = [args.view(1), args.view(2)];
+  if (FIELDS.expiresAt !== 0 && call.followsRedis8) {
+    call.propagateAs('HSETEX', key, 'KEEPTTL', 'FIELDS', '1', field, text);
+    return;
+  }
+  call.propagateAs('HSET', key, field, text);
   if (FIELDS.expiresAt !== 0) propagateFieldExpiries(call, FIELDS.expiresAt, [2]);
 }
 

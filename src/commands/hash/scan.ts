@@ -36,7 +36,7 @@ export const hscan: CommandSpec = {
   reply: { tuple: ['bulk', { arrayOf: 'bulk' }] },
   run(call: Call) {
     const { args, db, reply } = call;
-    let cursor = parseCursor(args, 2);
+    let cursor = parseCursor(call, 2);
     const e = call.readKind(1, KindSet.Hash);
     if (e === 0) {
       replyNothingScanned(reply);

@@ -2,34 +2,37 @@
  * HSETEX: an HSET that also sets the fields' TTL, optionally only if none (FNX) or all (FXX) of the
  * fields exist. Valkey's NX and XX are conditions on the key.
  *
- * It is propagated as HSET, plus HPEXPIREAT (Redis 7.4 and later) for the fields that end up with a
- * TTL. With a time in the past, the fields are set and deleted again, which is propagated as HDEL.
+ * It is propagated as HSET, plus HPEXPIREAT for the fields that end up with a TTL, which Redis 7.4
+ * can apply too. With `redis-version` 8 or later, it is propagated as HSETEX with an absolute time.
+ * With a time in the past, the fields are set and deleted again, which is propagated as HDEL.
  */
+
 import { EventClass } from '../../keyspace/events.js';
 import { notifyExpired } from '../../keyspace/hash/expire-fields.js';
 import { SYNTAX_ERROR, wrongArity } from '../../resp/errors.js';
-import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import { untilNul } from '../../text/c-string.js';
 import { oneKey } from '../key-specs.js';
 import { DATA, FIELDS, find, KEY, keep, Met, meet, notePairs, openOrBegin } from './access.js';
 import { propagateFieldExpiries, removedFields } from './expire.js';
-import { NUM_FIELDS, TIME_ARGS } from './field-list.js';
+import {
+  BAD_COUNT,
+  NO_TIME,
+  NUM_FIELDS,
+  TIME_ARGS,
+  TIME_OR_KEEPTTL,
+  TWO_CONDITIONS,
+  unknownArgument,
+} from './field-list.js';
 import {
   FieldOption,
   type FieldRequest,
   type FieldSyntax,
+  keywordsOf,
   parseFieldRequest,
   TIMES,
 } from './field-options.js';
-
-const BAD_COUNT = new ReplyError('ERR invalid number of fields');
-const NO_TIME = new ReplyError('ERR missing expire time');
-const TWO_CONDITIONS = new ReplyError('ERR Only one of FXX or FNX arguments can be specified');
-const TWO_LIFETIMES = new ReplyError(
-  'ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified',
-);
+import { checkAsRedis8 } from './redis-8-syntax.js';
 
 const { NX, XX, FNX, FXX, KEEPTTL } = FieldOption;
 
@@ -38,14 +41,14 @@ const SYNTAX: FieldSyntax = {
   exclusive: [
     [NX | XX, SYNTAX_ERROR],
     [FNX | FXX, TWO_CONDITIONS],
-    [TIMES | KEEPTTL, TWO_LIFETIMES],
+    [TIMES | KEEPTTL, TIME_OR_KEEPTTL],
   ],
   width: 2,
   badCount: BAD_COUNT,
   errorFor(fault, { args, command }, i) {
     if (fault === 'no time') return NO_TIME;
     if (fault !== 'unknown option') return wrongArity(command.fullName);
-    return new ReplyError(`ERR unknown argument: ${untilNul(args.text(i))}`);
+    return unknownArgument(args, i);
   },
 };
 
@@ -89,6 +92,7 @@ export const hsetex: CommandSpec = {
   ],
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
+    if (call.followsRedis8) checkAsRedis8(call, 2, SYNTAX);
     const options = parseFieldRequest(call, 2, SYNTAX);
     openOrBegin(call);
     if ((options.bits & (FIELDS.entry === 0 ? XX : NX)) !== 0 || !isMet(call, options)) {
@@ -156,8 +160,23 @@ function expireAll(call: Call, options: FieldRequest): void {
   propagate(call, options);
 }
 
-function propagate(call: Call, { bits, atMs, first, end }: FieldRequest): void {
+function propagate(call: Call, options: FieldRequest): void {
   if (!call.propagating) return;
+  if (call.followsRedis8) propagateAsItself(call, options);
+  else propagateAsHset(call, options);
+}
+
+/** Leaves out NX and XX, which Redis does not have. */
+function propagateAsItself(call: Call, { bits, atMs, first, end }: FieldRequest): void {
+  const { args } = call;
+  const request = ['HSETEX', args.view(1), ...keywordsOf(bits & (FNX | FXX | KEEPTTL))];
+  if (atMs !== 0) request.push('PXAT', String(atMs));
+  request.push('FIELDS');
+  for (let i = first - 1; i < end; i++) request.push(args.view(i));
+  call.propagateRequest(request);
+}
+
+function propagateAsHset(call: Call, { bits, atMs, first, end }: FieldRequest): void {
   const { args } = call;
   const keepsTtl = (bits & KEEPTTL) !== 0;
   const pairs: Buffer[] = [];

@@ -58,6 +58,8 @@ export const pfmerge: CommandSpec = {
     { name: 'sourcekey', type: 'key', keySpec: 1, optional: true, multiple: true },
   ],
   reply: 'OK',
+  // The key specs do not match a request without sources.
+  getKeys: (args) => (args.count === 2 ? [{ index: 1, flags: ['RW', 'access', 'insert'] }] : []),
   run(call: Call) {
     const { args, db } = call;
     const registers = emptyRegisters();

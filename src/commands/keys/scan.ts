@@ -39,7 +39,7 @@ export const scan: CommandSpec = {
   reply: { tuple: ['bulk', { arrayOf: 'bulk' }] },
   run(call: Call) {
     const { args, db, reply } = call;
-    const from = parseCursor(args, 1);
+    const from = parseCursor(call, 1);
     const isRest = (call.client.flags & ClientFlag.Rest) !== 0;
     const options = parseScanOptions(args, 2, true, isRest ? 'WITHTYPE' : undefined);
     const found: number[] = [];
@@ -113,8 +113,8 @@ export const randomkey: CommandSpec = {
         reply.nil();
         return;
       }
-      // During CLIENT PAUSE expired keys are not deleted, and all keys may be expired.
-      if (!isExpired(call, db, e) || (keyspace.expiryHeld && tries === HELD_TRIES)) {
+      // If expired keys are not deleted, as during CLIENT PAUSE, all keys may be expired.
+      if (!isExpired(call, db, e) || (!call.removesExpired && tries === HELD_TRIES)) {
         replyKey(call, e);
         return;
       }

@@ -50,7 +50,7 @@ export const sscan: CommandSpec = {
   reply: { tuple: ['bulk', { arrayOf: 'bulk' }] },
   run(call: Call) {
     const { args, reply } = call;
-    const cursor = parseCursor(args, 2);
+    const cursor = parseCursor(call, 2);
     const set = readSet(call, 1);
     if (set === undefined) {
       // The options are not validated if the key is missing.

@@ -69,10 +69,14 @@ export function parseSortOptions(call: Call, mayStore: boolean): SortOptions {
   return { by, unsorted, gets, descending, alpha, limitStart, limitCount, destination };
 }
 
-/** Whether the pattern in argument `i` can name a key outside the sorted key's cluster slot. */
+/** Whether this is a cluster node, and the pattern in argument `i` can name a key outside the sorted key's slot. */
 function mayLeaveSlot({ args, server }: Call, i: number): boolean {
-  if (!server.config.values['cluster-enabled'] || namesElement(args.view(i))) return false;
-  return patternSlot(args.view(i)) !== keySlot(args.buf, args.off(1), args.len(1));
+  const { clusterCompatibility, config } = server;
+  const isCluster = config.values['cluster-enabled'];
+  if (!(isCluster || clusterCompatibility.isOn) || namesElement(args.view(i))) return false;
+  if (patternSlot(args.view(i)) === keySlot(args.buf, args.off(1), args.len(1))) return false;
+  clusterCompatibility.noteIncompatible();
+  return isCluster;
 }
 
 /** The keys that BY and GET read are unknown in advance, so the user needs access to all keys. */

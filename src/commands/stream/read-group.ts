@@ -232,7 +232,7 @@ function serve(call: Call, read: GroupRead, limit: ReadLimit): void {
   limit.end();
   read.stream.moveIfOutgrown();
   call.db.updateMemory(read.stream);
-  call.dirty++;
+  if (!(read.isHistory && call.followsRedis8)) call.dirty++;
 }
 
 /** Claims the entries that have been idle long enough. */

@@ -110,7 +110,7 @@ export function parseReadOptions(call: Call, isGroup: boolean): ReadOptions {
     } else if (args.is(i, 'COUNT') && more > 0) {
       count = Math.max(0, args.int(++i));
     } else if (args.is(i, 'STREAMS') && more > 0) {
-      if (more % 2 !== 0) throw unbalanced(isGroup);
+      if (more % 2 !== 0) throw unbalanced(call, isGroup);
       keysAt = i + 1;
     } else if (args.is(i, 'GROUP') && more >= 2) {
       if (!isGroup) throw GROUP_IN_XREAD;
@@ -182,9 +182,10 @@ export function withoutDollars(
   return hasDollar ? Args.from(request) : undefined;
 }
 
-function unbalanced(isGroup: boolean): ReplyError {
-  const [command, symbol] = isGroup ? ['xreadgroup', '>'] : ['xread', '$'];
+function unbalanced(call: Call, isGroup: boolean): ReplyError {
+  const last = call.followsRedis8 ? ", '+', or '$'" : " or '$'";
+  const [command, symbols] = isGroup ? ['xreadgroup', " or '>'"] : ['xread', last];
   return new ReplyError(
-    `ERR Unbalanced '${command}' list of streams: for each stream key an ID or '${symbol}' must be specified.`,
+    `ERR Unbalanced '${command}' list of streams: for each stream key an ID${symbols} must be specified.`,
   );
 }

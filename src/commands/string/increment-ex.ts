@@ -15,7 +15,7 @@ import type { LongDouble } from '../../text/longdouble.js';
 import { oneKey } from '../key-specs.js';
 import { type Arithmetic, FLOATS, INTEGERS } from './arithmetic.js';
 import { expirationArgument, expiresAt, GETEX_OPTIONS, optionAt, SetOption } from './options.js';
-import { deleteKey, expireKey, propagateSet } from './store.js';
+import { expireAtOnce, expireKey, propagateSet } from './store.js';
 
 const INFINITE_STEP = new ReplyError('ERR BYFLOAT increment cannot be Infinity');
 const INFINITE_VALUE = new ReplyError('ERR value cannot be Infinity');
@@ -122,7 +122,7 @@ function increment<T>(call: Call, numbers: Arithmetic<T>, step: T, options: Incr
   if (!numbers.fits(made)) throw numbers.overflow;
   replyPair(call, numbers, after, made);
   const atMs = keepsTtl && e !== 0 && db.isVolatile(e) ? 0 : wantedMs;
-  if (atMs !== 0 && call.isPast(atMs)) deleteKey(call, e);
+  if (atMs !== 0 && call.isPast(atMs)) expireAtOnce(call, e, 'lazyfree-lazy-expire');
   else store(call, e, numbers, after, atMs, lifetime);
 }
 

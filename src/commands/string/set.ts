@@ -4,7 +4,7 @@
  * SET replaces a value of any type, and clears the TTL unless KEEPTTL is given. A TTL is stored and
  * propagated as an absolute time (`PXAT`), so the key expires at the same instant on a replica or
  * after an AOF replay. A time in the past is not an error: the key is set, and expires on its next
- * lookup.
+ * lookup. Redis 8 deletes it at once.
  *
  * SET without options is the hottest write path and allocates nothing; guarded by `npm run bench`.
  */
@@ -26,7 +26,7 @@ import {
   timeArgument,
 } from './options.js';
 import {
-  deleteKey,
+  expireAtOnce,
   expireKey,
   propagateSet,
   replyString,
@@ -210,7 +210,9 @@ function setWithOptions(call: Call): void {
     if (!wantsOld) reply.nil();
     return;
   }
-  if (atMs !== 0) {
+  if (atMs !== 0 && call.isPast(atMs) && call.followsRedis8) {
+    expireAtOnce(call, e, 'lazyfree-lazy-server-del');
+  } else if (atMs !== 0) {
     storeUntil(call, e, 2, atMs);
     if (bits !== SetOption.PxAt) propagateUntil(call, 2, atMs);
   } else {
@@ -233,7 +235,7 @@ function setOnComparison(call: Call, bits: number, atMs: number | bigint): void 
   else reply.nil();
   if (!isMet) return;
   if (atMs !== 0 && call.isPast(atMs)) {
-    deleteKey(call, e);
+    expireAtOnce(call, e, 'lazyfree-lazy-server-del');
     return;
   }
   const keepsTtl = (bits & SetOption.KeepTtl) !== 0;

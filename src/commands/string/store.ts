@@ -79,12 +79,25 @@ export function expireKey(call: Call, key: number, e: number, atMs: number | big
   call.notify(key, EventClass.Generic, 'expire');
 }
 
-/** Removes the entry of argument 1, if it has one, and propagates that as DEL. */
-export function deleteKey(call: Call, e: number): void {
+/** Removes the entry of argument 1, if it has one. @param command which that is propagated as */
+export function deleteKey(call: Call, e: number, command: 'DEL' | 'UNLINK' = 'DEL'): void {
   if (e === 0) return;
   call.keyspace.removeReplaced(call.db, e);
   call.changed(1, EventClass.Generic, 'del');
-  if (call.propagating) call.propagateAs('DEL', call.args.view(1));
+  if (call.propagating) call.propagateAs(command, call.args.view(1));
+}
+
+/**
+ * `deleteKey` for a write whose expiry time has passed. Redis 8 counts it as an expired key.
+ * @param lazy the directive that decides whether this is propagated as UNLINK or DEL
+ */
+export function expireAtOnce(
+  call: Call,
+  e: number,
+  lazy: 'lazyfree-lazy-expire' | 'lazyfree-lazy-server-del',
+): void {
+  if (call.followsRedis8) call.keyspace.expired++;
+  deleteKey(call, e, call.server.config.values[lazy] ? 'UNLINK' : 'DEL');
 }
 
 /** Propagates an unconditional SET. @param atMs the expiry time; if it is 0, `keepTtl` applies */

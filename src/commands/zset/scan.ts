@@ -44,7 +44,7 @@ export const zscan: CommandSpec = {
   reply: { tuple: ['bulk', { arrayOf: 'bulk' }] },
   run(call: Call) {
     const { args, db, reply } = call;
-    const cursor = parseCursor(args, 2);
+    const cursor = parseCursor(call, 2);
     const e = call.readKind(1, KindSet.Zset);
     if (e === 0) {
       replyNothingScanned(reply);

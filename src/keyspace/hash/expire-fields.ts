@@ -43,11 +43,13 @@ function notifyFieldExpired({ fieldListener, removals }: Keyspace, fields: HashF
 /**
  * Notifies observers that fields have expired, and removes the hash if it is empty. In that case
  * `fields` is left as an empty hash without a key.
+ * @param hasEvent false to leave out `hexpired`
  */
-export function notifyExpired(keyspace: Keyspace, fields: HashFields): void {
+export function notifyExpired(keyspace: Keyspace, fields: HashFields, hasEvent = true): void {
   const { db, entry } = fields;
   const key = keyspace.observed ? db.keyName(entry) : undefined;
-  if (key !== undefined) keyspace.observers.keyEvent(db, EventClass.Hash, 'hexpired', key);
+  if (key !== undefined && hasEvent)
+    keyspace.observers.keyEvent(db, EventClass.Hash, 'hexpired', key);
   if (fields.count === 0) {
     db.remove(entry);
     fields.begin(db);
@@ -126,6 +128,7 @@ function collectHashes(db: Database, block: number, now: number): number {
 function expireSome(keyspace: Keyspace, db: Database, e: number, now: number): number {
   const fields = FIELDS.open(db, e);
   const removed = dropSome(keyspace, fields, now);
+  keyspace.expiredFieldsByCycle += removed;
   if (removed > 0) notifyExpired(keyspace, fields);
   // No expired field is left, so schedule the hash for its next field expiry.
   if (removed < EXPIRED.length && fields.entry !== 0) fields.reschedule();

@@ -69,13 +69,21 @@ export function finishHash({ db, hash }: LoadContext, value: DetachedValue): voi
   else value.setBytes(hash.kind, buf, off, len);
 }
 
-/** Turns a table with field TTLs into a value, which is a HashWideEx if it is small. */
-export function finishTimedHash({ db }: LoadContext, table: HashTable, value: DetachedValue): void {
+/**
+ * Turns a table with field TTLs into a value, which is a listpack if it is small.
+ * @param isCompact whether it is within the configured limits of the listpack encoding
+ */
+export function finishTimedHash(
+  { db }: LoadContext,
+  table: HashTable,
+  value: DetachedValue,
+  isCompact = false,
+): void {
   const earliest = table.hasFieldTtls ? table.earliestExpiry() : Number.POSITIVE_INFINITY;
-  if (table.size <= WIDE_MAX_TIMED_FIELDS && table.sharedBytes <= WIDE_MAX_BYTES) {
+  if (isCompact || (table.size <= WIDE_MAX_TIMED_FIELDS && table.sharedBytes <= WIDE_MAX_BYTES)) {
     const bytes = withFieldSlot(tripletsOf(table));
     db.discard(table.dispose());
-    value.setBytes(Kind.HashWideEx, bytes, 0, bytes.length);
+    value.setBytes(isCompact ? Kind.HashListpackEx : Kind.HashWideEx, bytes, 0, bytes.length);
   } else value.setObject(Kind.HashDictEx, table);
   value.fieldExpiryMs = earliest;
 }
@@ -103,6 +111,8 @@ export class TimedHashLoader implements ValueLoader {
   private table: HashTable | undefined = undefined;
   /** The base to which the stored expiry times are relative; 0 in the pre-GA format. */
   private base = 0;
+  /** The length of the longest field or value. */
+  private longest = 0;
 
   constructor(
     private readonly type: number,
@@ -121,6 +131,7 @@ export class TimedHashLoader implements ValueLoader {
       }
       const f = table.add(first.buf, first.off, first.len, second.buf, second.off, second.len);
       if (expiresAt !== 0) table.setFieldExpiry(f, expiresAt);
+      this.longest = Math.max(this.longest, first.len, second.len);
     }
   }
 
@@ -131,7 +142,9 @@ export class TimedHashLoader implements ValueLoader {
       value.setNothing();
       return;
     }
-    finishTimedHash(this.context, table, value);
+    const { hashMaxListpackEntries, hashMaxListpackValue } = this.context.db.limits;
+    const isCompact = table.size <= hashMaxListpackEntries && this.longest <= hashMaxListpackValue;
+    finishTimedHash(this.context, table, value, isCompact);
   }
 
   drop(): void {

@@ -186,9 +186,7 @@ export class RedisLibrary {
     const wrong = putArguments(this.host, args);
     if (wrong !== undefined) throw this.raised(newError(wrong));
     const may = this.host.mayRun();
-    if (may === undefined) {
-      throw this.raised(newError('Invalid command passed to redis.acl_check_cmd()'));
-    }
+    if (typeof may === 'string') throw this.raised(newError(may));
     return may;
   }
 

@@ -17,9 +17,6 @@ import { User } from './user.js';
 
 const NOTHING_CHANGED =
   'WARNING: ACL errors detected, no change to the previously active ACL rules was performed';
-const NO_COMMENTS =
-  'should start with user keyword followed by the username: there are no comments in an ACL file, ' +
-  'since ACL SAVE would lose them. ';
 const AROUND_LINE = /^[ \t\r\n]+|[ \t\r\n]+$/g;
 const AROUND_WORD = /^[\t\r\n]+|[\t\r\n]+$/g;
 
@@ -37,7 +34,7 @@ export function readAclFile(
   let errors = '';
   text.split('\n').forEach((line, i) => {
     const content = line.replace(AROUND_LINE, '');
-    if (content === '') return;
+    if (content === '' || content.startsWith('#')) return;
     const place = { name: `${file}:${i + 1}`, line: i + 1 };
     const read = readLine(content, place, users, context);
     if (typeof read === 'string') errors += read;
@@ -83,7 +80,6 @@ function readUser(
   context: RuleContext,
 ): User | string {
   const [keyword, name, ...words] = content.split(' ');
-  if (content.startsWith('#')) return `${place.name} ${NO_COMMENTS}`;
   if (keyword !== 'user' || name === undefined) {
     return `${place.name} should start with user keyword followed by the username. `;
   }

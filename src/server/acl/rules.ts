@@ -231,7 +231,8 @@ function setDatabases(selector: Selector, words: readonly string[]): RuleError |
 
 function addKeys(selector: Selector, rule: string): RuleError | undefined {
   if (selector.allKeys) return RuleError.KeysAfterAll;
-  const parts = /^(?:%(R|W|RW|WR))?~(.*)$/is.exec(rule);
+  // `%RW` without a pattern means `%RW~`, which matches only the empty key.
+  const parts = /^(?:%(R|W|RW|WR))?~(.*)$/is.exec(rule.includes('~') ? rule : `${rule}~`);
   if (parts === null) return RuleError.Syntax;
   const [, letters = 'RW', text] = parts as unknown as [string, string | undefined, string];
   if (hasBlanks(text)) return RuleError.Syntax;

@@ -26,7 +26,7 @@ import type { Keyspace } from '../../keyspace/keyspace.js';
 import { CLOCK_SHIFT, isString, META_REST, VOLATILE } from '../../keyspace/kinds.js';
 import type { OwnedObject } from '../../keyspace/object-table.js';
 import { typeOf } from '../../keyspace/type-of.js';
-import { isAtLeast } from '../../platform/version.js';
+import { isRedis8 } from '../../platform/version.js';
 import type { Args } from '../../resp/args.js';
 import { WRONG_TYPE } from '../../resp/errors.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -79,10 +79,10 @@ export class Call {
 
   /**
    * Whether to follow Redis 8 where it rejects or answers a request differently from Redis 7.2. A
-   * replayed command has been accepted already. Parses the version: test the rare condition first.
+   * replayed command has been accepted already.
    */
   get followsRedis8(): boolean {
-    return !this.isReplayed && isAtLeast(this.server.config.values['redis-version'], '8.0');
+    return !this.isReplayed && isRedis8(this.server.config.values['redis-version']);
   }
 
   /**
@@ -396,6 +396,7 @@ export class Call {
    * IMPORT-SOURCE), which sends its own deletions.
    */
   get expiryNow(): number {
+    if (this.keyspace.showsExpired) return 0;
     if ((this.client.flags & ClientFlag.ImportSource) === 0) return this.now;
     const { config, replication } = this.server;
     return config.values['import-mode'] && !replication.isReplica ? 0 : this.now;
@@ -423,7 +424,11 @@ export class Call {
    * it, because a new value may take its place.
    */
   get removesExpired(): boolean {
-    return !this.keyspace.expiryHeld || (this.command.bits & CommandBit.Write) !== 0;
+    const { bits } = this.command;
+    if ((bits & CommandBit.Write) !== 0) return true;
+    if (this.keyspace.expiryHeld) return false;
+    const isNestedScan = !this.canBlock && (bits & CommandBit.TouchesArbitraryKeys) !== 0;
+    return !isNestedScan || this.server.config.values['lazyexpire-nested-arbitrary-keys'];
   }
 
   private notifyNew(i: number): void {

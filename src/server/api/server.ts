@@ -11,6 +11,7 @@ import type { BlockingApi } from './blocking.js';
 import type { ClientApi, ClientRegistry } from './client.js';
 import type { Clock } from './clock.js';
 import type { ClusterApi } from './cluster/cluster.js';
+import type { ClusterCompatibilityApi } from './cluster/compatibility.js';
 import type { SlotRoutes } from './cluster/slot-routes.js';
 import type { CommandTableApi } from './command-table.js';
 import type { Config } from './config.js';
@@ -59,6 +60,7 @@ export interface ServerApi {
   readonly traffic: TrafficApi;
   readonly latency: LatencyApi;
   readonly hotKeys: HotKeysApi;
+  readonly clusterCompatibility: ClusterCompatibilityApi;
   readonly monitors: MonitorsApi;
   readonly pubsub: PubsubApi;
   readonly migration: MigrationApi;

@@ -60,6 +60,8 @@ export interface ClientsParts {
   queryBufferLimit(): number;
   /** `client-output-buffer-limit` */
   outputLimits(): OutputLimitValues;
+  /** See OutputControlParts. */
+  limitsUnauthenticated(): boolean;
   /** `repl-backlog-size`, bytes. */
   backlogBytes(): number;
   /** The heap guard, which needs to know how much input is about to run. */
@@ -119,6 +121,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
       backlogBytes,
       clock,
       limits: outputLimits,
+      limitsUnauthenticated: parts.limitsUnauthenticated,
       log,
       queryBufferLimit,
       stats,
@@ -508,7 +511,8 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     } else {
       client.keepInput(buf, start, end);
       const isHeld = client.blockedBy !== undefined || (client.flags & NOT_RUN) !== 0;
-      if (!isHeld && client.inputBytes >= client.inNeeded) this.runWaiting(client);
+      const isComplete = client.inputBytes >= client.inNeeded;
+      if (!isHeld && isComplete && !this.exceedsQueryBuffer(client)) this.runWaiting(client);
     }
     // A partial request or a replica's keepalive newline is activity too. Commands record their
     // own.
@@ -527,13 +531,16 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     client.consumeInput(runner.run(client, inBuf, inStart, inEnd));
   }
 
+  /** The master and the source of a slot migration enforce their own limits. */
+  private exceedsQueryBuffer(client: Client): boolean {
+    return client.inputBytes > this.parts.queryBufferLimit() && !isObeyed(client);
+  }
+
   private checkQueryBuffer(client: Client): void {
-    const { clock, queryBufferLimit, stats, log } = this.parts;
+    const { clock, stats, log } = this.parts;
     if ((client.flags & ClientFlag.SliceOver) !== 0 && !client.canReadAhead)
       client.transport.pauseReading();
-    if (client.inputBytes <= queryBufferLimit()) return;
-    // The master and the source of a slot migration enforce their own limits.
-    if (isObeyed(client)) return;
+    if (!this.exceedsQueryBuffer(client)) return;
     stats.queryBufferLimitDisconnections++;
     const input = client.inBuf.subarray(client.inStart, client.inEnd);
     log.warning(describeQueryBufferLimit(client, input, clock.monotonicNow()));

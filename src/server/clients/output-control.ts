@@ -17,7 +17,7 @@
  * replicas, whose classes have their own limits, and clients with CLIENT NO-EVICT. Without `maxmemory`,
  * it never applies.
  */
-import { ClientFlag } from '../api/client.js';
+import { ClientFlag, ClientGate } from '../api/client.js';
 import { clientInfo } from '../api/client-info.js';
 import type { Log } from '../api/log.js';
 import type { ServerClock } from '../clock/clock.js';
@@ -42,6 +42,8 @@ export interface OutputControlParts {
   all(): Iterable<Client>;
   /** `client-output-buffer-limit` */
   limits(): OutputLimitValues;
+  /** Whether a client that has not authenticated may have only UNLIMITED_BYTES of output, as in Redis 8. */
+  limitsUnauthenticated(): boolean;
   /** `repl-backlog-size`, bytes. */
   backlogBytes(): number;
   /** `client-query-buffer-limit`, bytes. */
@@ -175,7 +177,8 @@ export class OutputControl {
   }
 
   private exceedsLimit(client: Client, writing: number): boolean {
-    const { backlogBytes, clock, limits } = this.parts;
+    const { backlogBytes, clock, limits, limitsUnauthenticated } = this.parts;
+    if ((client.gate & ClientGate.NeedsAuth) !== 0 && limitsUnauthenticated()) return true;
     const limit = outputLimitOf(limits(), client.flags);
     if (limit.hardBytes === 0 && limit.softBytes === 0) return false;
     const bytes = client.outputBytes + writing;

@@ -16,7 +16,6 @@ const FOREIGN: Readonly<Record<string, string>> = {
   // Valkey 9
   'active-defrag-cycle-us': '500',
   'cluster-config-save-behavior': 'sync',
-  'cluster-manual-failover-timeout': '5000',
   'cluster-message-gossip-perc': '10',
   'cluster-slot-migration-log-max-len': '1000',
   'hash-seed': '',

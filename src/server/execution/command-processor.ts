@@ -87,6 +87,13 @@ export interface CommandListeners {
    * retry).
    */
   onMonitored(client: Client, command: RegisteredCommand, args: Args, isInScript: boolean): void;
+  /** Called before a command runs while ServerGate.ClusterChecked is set. */
+  onClusterChecked(
+    client: Client,
+    command: RegisteredCommand,
+    args: Args,
+    isInScript: boolean,
+  ): void;
   /** Called after a command of a client with ClientGate.Tracking has run. */
   onTracked(client: Client, command: RegisteredCommand, args: Args): void;
   /**
@@ -356,6 +363,8 @@ export class CommandProcessor {
     // A write of a script, a transaction or a master cannot be postponed.
     if (gate.has(ServerGate.Backlogged) && (command.bits & CommandBit.Write) !== 0)
       this.parts.listeners.reduceBacklog(Number.POSITIVE_INFINITY);
+    if (gate.has(ServerGate.ClusterChecked) && origin !== 'again')
+      this.parts.listeners.onClusterChecked(client, command, args, origin === 'script');
     if (gate.has(OBSERVING) && origin !== 'script') {
       this.invokeObserved(client, command, args, origin);
     } else runner.run(client, command, call, call.reply);

@@ -54,6 +54,8 @@ export const ServerGate = {
   HeapLimited: 1 << 15,
   /** Too many keys wait to be indexed; a write must first index some (api/module.ts). */
   Backlogged: 1 << 16,
+  /** Commands are checked for use in a cluster (observability/cluster-compatibility.ts). */
+  ClusterChecked: 1 << 17,
 } as const;
 
 /** The ServerGate bits that are currently set. */

@@ -93,7 +93,7 @@ export class Notifications implements KeyspaceObserver, FieldListener {
   keyEvent(db: Database, eventClass: number, event: string, key: Uint8Array): void {
     const { fields, sink } = this;
     const hasFields = eventClass === EventClass.Hash && fields.length > 0;
-    if (hasFields) this.fields = [];
+    if (hasFields || (event === 'del' && fields.length > 0)) this.fields = [];
     if ((this.classes & eventClass) === 0 || sink.hasNoSubscribers) return;
     if (this.byKey) {
       const channel = Buffer.concat([Buffer.from(`__keyspace@${db.index}__:`), key]);

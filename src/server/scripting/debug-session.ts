@@ -370,7 +370,7 @@ class WatchedHost implements ScriptHost {
     this.inner.setReplication(targets);
   }
 
-  mayRun(): boolean | undefined {
+  mayRun(): boolean | string {
     return this.inner.mayRun();
   }
 

@@ -35,6 +35,8 @@ import type { WriteRefusals } from './write-refusals.js';
 
 const NO_COMMAND = 'Unknown Redis command called from script';
 const WRONG_ARITY = 'Wrong number of args calling Redis command from script';
+const CHECK_OF_NO_COMMAND = 'Invalid command passed to redis.acl_check_cmd()';
+const CHECK_OF_WRONG_ARITY = 'Wrong number of args for redis.acl_check_cmd()';
 const NOT_IN_SCRIPTS = 'This Redis command is not allowed from script';
 const READ_ONLY = 'Write commands are not allowed from read-only scripts.';
 const STALE = 'Can not execute the command on a stale replica';
@@ -53,6 +55,8 @@ export interface ScriptCallsParts {
   readonly stats: Stats;
   readonly refusals: WriteRefusals;
   readonly slots: ScriptSlots | undefined;
+  /** Whether `mayRun` rejects a wrong number of arguments, as in Redis 8. */
+  checksArity(): boolean;
   /** Monotonic microseconds. */
   micros(): number;
   readonly propagation: PropagationApi;
@@ -154,10 +158,14 @@ export class ScriptCalls implements ScriptHost {
     return undefined;
   }
 
-  mayRun(): boolean | undefined {
+  mayRun(): boolean | string {
+    const { acl, checksArity } = this.parts;
+    const { args } = this.request;
     const command = this.find();
-    if (command === undefined) return undefined;
-    return this.parts.acl.mayRun(this.client, command, this.request.args);
+    if (command === undefined) return CHECK_OF_NO_COMMAND;
+    const hasWrongArity = args.count < command.minArgs || args.count > command.maxArgs;
+    if (hasWrongArity && !this.isObeyed && checksArity()) return CHECK_OF_WRONG_ARITY;
+    return acl.mayRun(this.client, command, args);
   }
 
   setReplication(targets: number): void {

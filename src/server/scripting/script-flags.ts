@@ -41,3 +41,8 @@ export function commandBitsOf(commandBits: number, flags: number): number {
   if ((flags & ScriptFlag.AllowStale) !== 0) bits |= CommandBit.Stale;
   return bits;
 }
+
+/** Whether the commands of a script with these flags may use different slots in a cluster. */
+export function allowsAnySlot(flags: number): boolean {
+  return (flags & (ScriptFlag.Undeclared | ScriptFlag.AllowCrossSlotKeys)) !== 0;
+}

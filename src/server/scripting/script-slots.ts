@@ -16,7 +16,7 @@ import {
   SLOT_HELD,
   type SlotRouter,
 } from '../execution/slot-router.js';
-import { ScriptFlag } from './script-flags.js';
+import { allowsAnySlot, ScriptFlag } from './script-flags.js';
 
 const NO_CLUSTER = new ReplyError("ERR Can not run script on cluster, 'no-cluster' flag is set.");
 const NOT_HERE = 'Script attempted to access a non local key in a cluster node';
@@ -38,7 +38,7 @@ export class ScriptSlots {
   /** Called when a script starts. @param flags bits of ScriptFlag @throws ReplyError */
   begin(command: Command, args: Args, flags: number): void {
     if ((flags & ScriptFlag.NoCluster) !== 0) throw NO_CLUSTER;
-    this.allowsAny = (flags & (ScriptFlag.Undeclared | ScriptFlag.AllowCrossSlotKeys)) !== 0;
+    this.allowsAny = allowsAnySlot(flags);
     this.slot = this.allowsAny ? NO_SLOT : firstSlot(command, args);
   }
 

@@ -19,6 +19,7 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { isRedis8 } from '../../platform/version.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -102,6 +103,7 @@ export interface ScriptingParts {
   readonly refusals: WriteRefusals;
   /** Undefined outside cluster mode. */
   readonly slots: ScriptSlots | undefined;
+  readonly clusterCompatibility: { checkScript(flags: number): void };
   readonly stats: Stats;
   /** Schedules a callback for a later turn of the event loop. */
   defer(go: () => void): void;
@@ -174,6 +176,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
       stats: parts.stats,
       refusals: parts.refusals,
       slots: parts.slots,
+      checksArity: () => isRedis8(config.values['redis-version']),
       propagation: parts.propagation,
       micros: () => clock.micros(),
     });
@@ -302,6 +305,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     // A script from a master or the AOF has passed these checks before.
     if ((client.flags & ClientFlag.Master) === 0) {
       this.parts.slots?.begin(call.command, call.args, flags);
+      this.parts.clusterCompatibility.checkScript(flags);
       if (isDeclared) this.checkDeclared(flags, isReadonly);
       else this.checkFresh();
     }

@@ -113,7 +113,6 @@ describeReplies(
     ...['FP32 abc', 'VALUES 9 1', 'VALUES 1 y', 'REDUCE 2 VALUES 1 1', 'FP64 abcd'].map((vector) =>
       fails(`VADD a ${vector} x`, 'invalid vector specification'),
     ),
-    fails('VADD new VALUES 2 1 0 x Q8 BIN', 'multiple quantization options specified'),
     [`VADD new REDUCE 2049 FP32 ${'aaaa'.repeat(2049)} x`, /projection is too big/],
     ['EXISTS new', ':0'],
     yes('VADD c VALUES 2 1 0 x CAS'),

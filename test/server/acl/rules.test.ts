@@ -202,6 +202,11 @@ describe('an ACL file', () => {
     expect(typeof users === 'string' ? users : [...users.keys()]).toEqual(['a', 'b']);
   });
 
+  it('may have comment lines', () => {
+    const users = read('# The app\nuser a on +get\n  #user b on\n');
+    expect(typeof users === 'string' ? users : [...users.keys()]).toEqual(['a']);
+  });
+
   it('has all its errors reported, with line numbers', () => {
     expect(
       read('user a on\nusr b\nuser\nuser a off\nuser c >pw nonsense +nosuch ~* ~x\nuser d (+get'),

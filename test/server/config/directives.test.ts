@@ -56,6 +56,9 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'cluster-announce-client-port': 'Valkey 9 has it',
   'cluster-announce-client-tls-port': 'Valkey 9 has it',
   'cluster-databases': 'Valkey 9 has it',
+  'cluster-manual-failover-timeout': 'Valkey 9 has it',
+  'cluster-compatibility-sample-ratio': 'Redis 8 has it',
+  'lazyexpire-nested-arbitrary-keys': 'Redis 8 has it',
   'cluster-one-host': 'a cluster on a laptop has clients that come by several addresses',
   'cluster-query-partial-results':
     'a query across shards fails by default if one of them is missing',

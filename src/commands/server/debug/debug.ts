@@ -62,6 +62,7 @@ const SUBCOMMANDS: ReadonlyMap<string, Subcommand> = new Map([
   ['help', exactly(2, ({ reply }) => reply.statuses(DEBUG_HELP))],
   ['sleep', exactly(3, sleep)],
   ['set-active-expire', exactly(3, setActiveExpire)],
+  ['set-allow-access-expired', exactly(3, showExpired)],
   ['pause-cron', exactly(3, pauseCron)],
   ['reload', atLeast(2, reload)],
   ['loadaof', atLeast(2, loadAof)],
@@ -154,6 +155,11 @@ function sleep({ args, server, reply }: Call): void {
 
 function setActiveExpire({ args, server, reply }: Call): void {
   server.debug.activeExpire = flag(args.text(2));
+  reply.ok();
+}
+
+function showExpired({ args, keyspace, reply }: Call): void {
+  keyspace.showsExpired = flag(args.text(2));
   reply.ok();
 }
 

@@ -61,6 +61,8 @@ export const DEBUG_HELP = helpLines('DEBUG', [
   '    Crash with a segmentation fault.',
   'SET-ACTIVE-EXPIRE <0|1>',
   '    Turn active expiry on (1) or off (0). When off, keys expire only on access.',
+  'SET-ALLOW-ACCESS-EXPIRED <0|1>',
+  '    With 1, commands see keys and hash fields that have expired but still exist.',
   'SET-SKIP-CHECKSUM-VALIDATION <0|1>',
   '    With 1, accept RDB files and RESTORE payloads whose checksum is wrong.',
   'SLEEP <seconds>',

@@ -30,7 +30,6 @@ const MATRIX_TOO_BIG = new ReplyError(
 );
 const INVALID_OPTION = new ReplyError('ERR invalid option after element');
 const INVALID_M = new ReplyError('ERR invalid M');
-const TWO_QUANTIZATIONS = new ReplyError('ERR multiple quantization options specified');
 const OTHER_QUANTIZATION = new ReplyError(
   'ERR asked quantization mismatch with existing vector set',
 );
@@ -105,8 +104,7 @@ function parseAddition(args: Args): Addition {
   while (cursor.hasNext) {
     const quantization = QUANTIZATIONS.find(({ option }) => cursor.take(option));
     if (quantization !== undefined) {
-      addition.quantization ??= quantization;
-      if (addition.quantization !== quantization) throw TWO_QUANTIZATIONS;
+      addition.quantization = quantization;
     } else if (cursor.take('CAS')) {
       // CAS lets Redis search for neighbours in a thread. It does not change the result.
       addition.casAt = (addition.casAt ?? new Set<number>()).add(cursor.at - 1);

@@ -21,6 +21,20 @@ export const clusterDirectives = {
     immutable: true,
     hidden: true,
   }),
+  'cluster-compatibility-sample-ratio': integer({ min: 0, max: 100 }, 0, {
+    about:
+      'Outside cluster mode, the percentage of commands that are checked for what a Redis Cluster would ' +
+      'reject: keys in several slots, other databases than 0, and no-cluster scripts. INFO stats counts them ' +
+      'in cluster_incompatible_ops.',
+    since: '8.0',
+  }),
+  'cluster-manual-failover-timeout': integer({ min: 1, max: INT_MAX }, 5000, {
+    unit: 'milliseconds',
+    about:
+      'How long CLUSTER FAILOVER may take. The master pauses writes for at most twice as long. Set it on ' +
+      'the master and the replica. Valkey has this directive.',
+    hidden: true,
+  }),
   'cluster-node-timeout': integer({ min: 0, max: LONG_MAX }, 15000, {
     unit: 'milliseconds',
     about:

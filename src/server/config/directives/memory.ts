@@ -107,6 +107,12 @@ export const lazyFreeDirectives = {
   'lazyfree-lazy-eviction': yesNo('no', {
     about: 'Frees evicted values in the background.',
   }),
+  'lazyexpire-nested-arbitrary-keys': yesNo('yes', {
+    about:
+      'With no, SCAN and RANDOMKEY inside a transaction or script skip expired keys without deleting them, ' +
+      'so the propagated transaction has no keys of other slots.',
+    hidden: true,
+  }),
   'lazyfree-lazy-expire': yesNo('no', {
     about: 'Frees expired values in the background.',
   }),

@@ -25,12 +25,6 @@ export const redis8Directives = {
     since: '8.8',
     inert: true,
   }),
-  'cluster-compatibility-sample-ratio': integer({ min: 0, max: 100 }, 0, {
-    about: 'In Redis, the percentage of commands that are checked for use in a cluster.',
-    since: '8.0',
-    inert: true,
-    unsupported: true,
-  }),
   'cluster-slot-migration-handoff-max-lag-bytes': memory(AMOUNT, 1024 ** 2, {
     about: 'In Redis, the lag below which a slot migration pauses writes for the handoff.',
     since: '8.4',
@@ -53,12 +47,6 @@ export const redis8Directives = {
     unit: 'milliseconds',
     about: 'In Redis, the longest time for which a slot migration pauses writes.',
     since: '8.4',
-    inert: true,
-    unsupported: true,
-  }),
-  'lazyexpire-nested-arbitrary-keys': yesNo('yes', {
-    about: 'In Redis, lets SCAN and RANDOMKEY delete expired keys inside a transaction or script.',
-    hidden: true,
     inert: true,
     unsupported: true,
   }),

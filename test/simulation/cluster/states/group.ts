@@ -91,6 +91,7 @@ export function speakAsRedis70(machine: Machine): void {
 function settingsOf(hostname: string): ClusterSettings {
   return {
     nodeTimeoutMs: TIMEOUT_MS,
+    manualFailoverTimeoutMs: 5000,
     pingIntervalMs: 0,
     replicaPingPeriodMs: 10_000,
     validityFactor: 10,
