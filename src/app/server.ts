@@ -47,7 +47,7 @@ import { LatencyMonitor } from '../server/observability/latency-monitor.js';
 import { Monitors } from '../server/observability/monitors.js';
 import { SlowCommands } from '../server/observability/slow-commands.js';
 import type { SlowLog } from '../server/observability/slowlog.js';
-import { Traffic } from '../server/observability/traffic.js';
+import type { Traffic } from '../server/observability/traffic.js';
 import type { ServerPart } from '../server/part.js';
 import { DataDirectory } from '../server/persistence/data-directory.js';
 import type { Persistence } from '../server/persistence/persistence.js';
@@ -90,6 +90,7 @@ import {
   makeHotKeys,
   makeInfo,
   makeSlowLog,
+  makeTraffic,
 } from './wiring/observability.js';
 import { makePersistence, makePropagation } from './wiring/persistence.js';
 import { makeCluster, makeReplication, makeRoutes, makeSentinel } from './wiring/replication.js';
@@ -190,10 +191,10 @@ export class Server implements ServerApi {
     this.slices = makeTimeSlices(this);
     this.acl = makeAcl(this, options);
     this.slowLog = makeSlowLog(this);
-    this.traffic = new Traffic({ clock, config, gate, routes: this.routes });
     this.clusterCompatibility = new ClusterCompatibility(gate, this.random);
     this.latency = new LatencyMonitor(clock);
     this.propagation = makePropagation(this);
+    this.traffic = makeTraffic(this);
     this.hotKeys = makeHotKeys(this);
     this.slowCommands = new SlowCommands(this.slowLog, this.latency, this.stats);
     this.execution = makeExecution(this);

@@ -1,6 +1,9 @@
 /** CLUSTERSCAN and CLUSTER SLOT-STATS. */
+
 import { expect, test } from 'vitest';
+import { createCluster } from '../../src/index.js';
 import { Opened } from '../support/opened.js';
+import { ask, run } from '../support/resp-client.js';
 import { Nodes } from './nodes.js';
 
 const opened = new Opened();
@@ -58,10 +61,36 @@ test('SLOT-STATS counts keys, and traffic once it is enabled', async () => {
   await redis.set('b', '1');
   await redis.multi().set('b', '1').exec();
   expect((await stats('SLOTSRANGE 3300 3300')).replace(/usec \d+/, 'usec')).toBe(
-    `3300 key-count 1 memory-bytes ${await redis.memory('USAGE', 'b')} cpu-usec network-bytes-in 54 network-bytes-out 10`,
+    `3300 key-count 1 memory-bytes ${await redis.memory('USAGE', 'b')} cpu-usec network-bytes-in 83 network-bytes-out 10`,
   );
   await a.ask('CONFIG RESETSTAT');
   expect(await stats('SLOTSRANGE 3300 3300')).toContain('network-bytes-in 0');
   await a.ask('CLUSTER DELSLOTS 7');
   expect(await stats('SLOTSRANGE 7 7')).toBe('');
+});
+
+async function shard() {
+  const cluster = opened.keep(
+    await createCluster({ masters: 1, replicas: 1, 'cluster-slot-stats-enabled': 'yes' }),
+  );
+  const clientOf = (role: string) =>
+    opened.client(cluster.nodes.find((node) => node.role === role)!);
+  return { clientOf, master: await clientOf('master'), replica: await clientOf('replica') };
+}
+
+test('SLOT-STATS counts what a slot sends to replicas and subscribers', async () => {
+  const { clientOf, master, replica } = await shard();
+  const stats = 'CLUSTER SLOT-STATS SLOTSRANGE 3300 3300';
+  await run(master, 'SET b 1', 'WAIT 1 0');
+  expect(await ask(master, stats)).toContain('"network-bytes-in" :27 "network-bytes-out" :32');
+  expect(await ask(replica, stats)).toContain('"network-bytes-in" :27 "network-bytes-out" :0');
+  await ask(await clientOf('replica'), 'SSUBSCRIBE b');
+  await run(replica, 'CONFIG RESETSTAT', 'SPUBLISH b hello');
+  expect(await ask(replica, stats)).toContain('"network-bytes-out" :40');
+});
+
+test('a replica runs a transaction that only publishes to shard channels', async () => {
+  const { replica } = await shard();
+  expect(await run(replica, 'MULTI', 'SPUBLISH b hello', 'PING', 'EXEC')).toBe('[:0 +PONG]');
+  expect(await run(replica, 'MULTI', 'SPUBLISH b hello', 'GET b', 'EXEC')).toMatch(/^-EXECABORT/);
 });

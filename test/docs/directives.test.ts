@@ -2,9 +2,10 @@
  * docs/hidden-directives.md is generated from the directive declarations.
  * `npx vitest run test/docs/directives.test.ts --update` regenerates it.
  */
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { DIRECTIVE_GROUPS } from '../../src/server/config/directives/index.js';
+import { DIRECTIVE_GROUPS, DIRECTIVES } from '../../src/server/config/directives/index.js';
 import { makeConfig } from '../server/config/memory-files.js';
 
 const PAGE = fileURLToPath(new URL('../../docs/hidden-directives.md', import.meta.url));
@@ -28,4 +29,12 @@ test('hidden-directives.md lists every hidden directive', async () => {
     return `| \`${name}\` | \`${value}\` | ${remarks.filter(Boolean).join(' ')} |\n`;
   });
   await expect(HEAD + rows.sort().join('')).toMatchFileSnapshot(PAGE);
+});
+
+test('compatibility.md lists exactly the directives that have no effect', () => {
+  const page = readFileSync(new URL('../../docs/compatibility.md', import.meta.url), 'utf8');
+  const [table] = /Directives without effect.*?\n\n/s.exec(page)!;
+  const listed = [...table.matchAll(/`(.+?)`/g)].map(([, name]) => name);
+  const inert = Object.keys(DIRECTIVES).filter((name) => DIRECTIVES[name].inert);
+  expect(listed.sort()).toEqual(inert.sort());
 });

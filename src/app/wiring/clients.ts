@@ -77,11 +77,13 @@ function releaseClient(server: WiredServer, client: Client): void {
   server.monitors.remove(client);
 }
 
-export function makePubsub({ execution }: WiredServer, messages: MessageBuffer): Pubsub {
+export function makePubsub({ execution, traffic }: WiredServer, messages: MessageBuffer): Pubsub {
   const { pushes } = execution;
   return new Pubsub({
     messages,
     push: (client, buf, start, end) => pushes.pushBytes(client, buf, start, end),
+    onShardMessage: (args, channel, message, receivers) =>
+      traffic.slots?.noteMessage(args, channel, message, receivers),
   });
 }
 

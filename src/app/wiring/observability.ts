@@ -1,9 +1,11 @@
 /**
  * Wires what reports on the server: the slow log, hot keys, INFO, DEBUG and the configuration warnings.
  */
+
 import { ServerGate } from '../../server/execution/gate.js';
 import { HotKeys } from '../../server/observability/hot-keys.js';
 import { SlowLog } from '../../server/observability/slowlog.js';
+import { Traffic } from '../../server/observability/traffic.js';
 import { ConfigAdvice } from '../config-advice.js';
 import { ServerDebug } from '../debug.js';
 import { Info } from '../info/info.js';
@@ -16,6 +18,12 @@ export function makeSlowLog({ clock, config }: WiredServer): SlowLog {
     () => config.values['slowlog-max-len'],
     config.values,
   );
+}
+
+export function makeTraffic(server: WiredServer): Traffic {
+  const { clock, commands, config, gate, propagation, routes } = server;
+  const replicaCount = () => server.replication.replicas.count;
+  return new Traffic({ clock, commands, config, gate, propagation, replicaCount, routes });
 }
 
 export function makeHotKeys(server: WiredServer): HotKeys {

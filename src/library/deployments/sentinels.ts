@@ -26,7 +26,8 @@ const PERIODS = {
 const FAILOVER_TIMEOUT = 3;
 const MIN_FAILOVER_TIMEOUT_MS = 3000;
 /** The options that also apply to the Sentinels. */
-const SHARED = /^(bind|clock|keepsProcess|log|loglevel|port|protected-mode|random|startMs|tls-.*)$/;
+const SHARED =
+  /^(bind|clock|redis-version|keepsProcess|log|loglevel|port|protected-mode|random|startMs|tls-.*)$/;
 
 /**
  * Starts a master, its replicas and Sentinels in this process. Resolves when the replicas are in sync and

@@ -9,7 +9,14 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { globMatchText } from '../../text/glob.js';
 import { isIn, parseCount, parseValue, showValue, type Value } from '../state/settings.js';
 import { CRASH_POINTS } from '../state/view.js';
-import { answerWhenSaved, COMMON, pairs, sentinelOf, wordsFrom } from './subcommand.js';
+import {
+  answerWhenSaved,
+  COMMON,
+  checkPrintable,
+  pairs,
+  sentinelOf,
+  wordsFrom,
+} from './subcommand.js';
 
 const GET_OR_SET = new ReplyError(
   'ERR Only SENTINEL CONFIG GET <param> [<param> <param> ...]/ SET <param> <value> [<param> <value> ...] are supported.',
@@ -75,6 +82,7 @@ function setSettings(call: Call): void {
       throw new ReplyError(`ERR Duplicate argument '${word}' to SENTINEL CONFIG SET`);
     if (i + 1 === args.count) throw new ReplyError(`ERR Missing argument '${word}' value`);
     const text = args.text(i + 1);
+    if (name === 'announce-ip') checkPrintable(call, `'${word}'`, text);
     const value = parseValue(name, present[name]!, text);
     if (value === undefined || (name === 'loglevel' && !server.config.accepts(name, [text]))) {
       throw new ReplyError(`ERR Invalid value '${text}' to SENTINEL CONFIG SET '${word}'`);

@@ -14,6 +14,7 @@ import {
   ADDRESS,
   answerWhenSaved,
   COMMON,
+  checkPrintable,
   groupOf,
   MASTER_NAME,
   pairs,
@@ -38,6 +39,7 @@ const monitor: CommandSpec = {
     const { args } = call;
     const { admin, view } = sentinelOf(call).state;
     const [name = '', host = ''] = wordsFrom(call, 2);
+    checkPrintable(call, 'Master name', name);
     const quorum = args.int(5, BAD_QUORUM);
     const address = parseAddress(host, String(args.int(4, BAD_PORT)));
     if (quorum <= 0) throw SMALL_QUORUM;
@@ -75,10 +77,12 @@ const set: CommandSpec = {
   run(call: Call) {
     const { admin, view } = sentinelOf(call).state;
     const group = groupOf(call);
+    const words = wordsFrom(call, 3);
+    checkNamesAndPaths(call, words);
     // The save starts after this command, so it includes the options set before an invalid one
     // throws.
     view.save();
-    admin.set(group, wordsFrom(call, 3));
+    admin.set(group, words);
     answerWhenSaved(call);
   },
 };
@@ -153,3 +157,14 @@ export const masterSubcommands: readonly CommandSpec[] = [
   reset,
   set,
 ];
+
+/** @param words the options of SENTINEL SET, with their values @throws ReplyError */
+function checkNamesAndPaths(call: Call, words: readonly string[]): void {
+  for (let i = 0; i < words.length; i += 2) {
+    const option = words[i]!.toLowerCase();
+    if (option.endsWith('-script')) checkPrintable(call, option, words[i + 1] ?? '');
+    if (option !== 'rename-command') continue;
+    checkPrintable(call, `${option} arguments`, words.slice(i + 1, i + 3).join(''));
+    i++;
+  }
+}

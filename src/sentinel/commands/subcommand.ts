@@ -53,6 +53,13 @@ export function groupOf(call: Call): Group {
   return group;
 }
 
+/** Redis 8 rejects control characters in names and paths. @param what begins the error @throws ReplyError */
+export function checkPrintable(call: Call, what: string, text: string): void {
+  const hasControl = [...text].some((char) => char < ' ' || char === '\x7f');
+  if (hasControl && call.followsRedis8)
+    throw new ReplyError(`ERR ${what} must not contain control characters`);
+}
+
 export function wordsFrom({ args }: Call, first: number): string[] {
   return Array.from({ length: args.count - first }, (_, i) => args.text(first + i));
 }

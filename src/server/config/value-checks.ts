@@ -3,12 +3,16 @@
  * error text, which is Redis's where Redis has the directive.
  */
 import { isIPv4, isIPv6 } from 'node:net';
+import { isRedis8 } from '../../platform/version.js';
 
 const HOST_NAME_LIMIT_BYTES = 256;
 const HOST_NAME = /^[A-Za-z0-9.-]*$/;
+const BAD_HOST_NAME = 'Hostnames may only contain alphanumeric characters, hyphens or dots';
 /** A locale name such as `C` or `de_DE`, with an optional encoding. */
 const LOCALE_NAME = /^(?:(C|POSIX)|([a-z]{2,3}(?:_[A-Z]{2})?))(?:\.[A-Za-z0-9-]+)?$/;
 const BAD_IN_NODE_NAME = /[!#$%&()*+:;<>?@[\]^{|}~]/;
+/** Earlier versions accept these, and respd replaces them in nodes.conf. */
+const BAD_IN_NODE_NAME_OF_REDIS_8 = /[\p{Cc},= "'\\]/u;
 
 /** Whether the name has no path separator, and so stays inside its directory. */
 function isBaseName(name: string): boolean {
@@ -36,7 +40,12 @@ export function checkHostName(name: string): string | undefined {
     return `Hostnames must be less than ${HOST_NAME_LIMIT_BYTES} characters`;
   }
   if (HOST_NAME.test(name)) return undefined;
-  return 'Hostnames may only contain alphanumeric characters, hyphens or dots';
+  return BAD_HOST_NAME;
+}
+
+/** Rejects the separators of nodes.conf and CLUSTER NODES, which would make those unreadable. */
+export function checkAnnouncedIp(address: string): string | undefined {
+  return /[\p{Cc}\s,@]/u.test(address) ? BAD_HOST_NAME : undefined;
 }
 
 export function checkIpv4(ip: string): string | undefined {
@@ -47,8 +56,10 @@ export function checkIpv6(ip: string): string | undefined {
   return ip === '' || isIPv6(ip) ? undefined : 'Invalid IPv6 address';
 }
 
-export function checkNodeName(name: string): string | undefined {
-  if (!BAD_IN_NODE_NAME.test(name)) return undefined;
+export function checkNodeName(name: string, lookup: (name: string) => unknown): string | undefined {
+  const isStrict = isRedis8(String(lookup('redis-version')));
+  if (!BAD_IN_NODE_NAME.test(name) && !(isStrict && BAD_IN_NODE_NAME_OF_REDIS_8.test(name)))
+    return undefined;
   return 'Announced human node name contained invalid character';
 }
 

@@ -94,7 +94,7 @@ export class SlotRouter {
     if (routes.isHolding && requests.some(mayWriteAnySlot)) return SLOT_HELD;
     if (slot === NO_SLOT) return undefined;
     if (requests.some(isMigrate) && routes.holdsMigration()) return SLOT_HELD;
-    return this.whileDown(command, bits) ?? this.routeSlot(client, command, requests, slot, bits);
+    return this.whileDown(requests, bits) ?? this.routeSlot(client, command, requests, slot, bits);
   }
 
   /** Like `route`, for a client blocked on keys. Keys of an importing slot may still arrive. */
@@ -108,10 +108,10 @@ export class SlotRouter {
     return this.moved(slot, client);
   }
 
-  private whileDown(command: Command, bits: number): string | undefined {
+  private whileDown(requests: readonly Request[], bits: number): string | undefined {
     const { clock, config, routes } = this;
     if (routes.isUp && clock.monotonicMs < routes.validUntilMs) return undefined;
-    if (isOfChannels(command)) {
+    if (usesOnlyChannels(requests)) {
       return config.values['cluster-allow-pubsubshard-when-down'] ? undefined : CLUSTER_DOWN;
     }
     if (!config.values['cluster-allow-reads-when-down']) return CLUSTER_DOWN;
@@ -142,7 +142,7 @@ export class SlotRouter {
         return spansDatabases || (all > 1 && missing > 0) ? TRY_AGAIN : undefined;
       }
     }
-    const suitsReplica = isOfChannels(command) || readsAtReplica(client, bits);
+    const suitsReplica = usesOnlyChannels(requests) || readsAtReplica(client, bits);
     return suitsReplica && routes.isMasters(slot) ? undefined : this.moved(slot, client);
   }
 
@@ -216,4 +216,13 @@ function readsAtReplica(client: Client, bits: number): boolean {
 
 function isOfChannels(command: Command): boolean {
   return (command.bits & CommandBit.Pubsub) !== 0;
+}
+
+/** Whether the requests name shard channels but no keys, and write nothing. */
+function usesOnlyChannels(requests: readonly Request[]): boolean {
+  return requests.every(
+    ({ args, command }) =>
+      isOfChannels(command) ||
+      ((command.bits & MAY_CHANGE) === 0 && firstSlot(command, args) === NO_SLOT),
+  );
 }

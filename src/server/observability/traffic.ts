@@ -2,25 +2,27 @@
  * Records request and reply sizes for COMMANDLOG (large requests and replies) and CLUSTER
  * SLOT-STATS. Commands are measured only while one of those is enabled (ServerGate.Measured).
  */
-import { SLOT_COUNT } from '../../keyspace/key-slot.js';
+
 import type { Args } from '../../resp/args.js';
-import { integerLength } from '../../text/int64.js';
 import type { ClientApi } from '../api/client.js';
 import type { Clock } from '../api/clock.js';
-import { isOfShard, type SlotRoutes } from '../api/cluster/slot-routes.js';
+import type { SlotRoutes } from '../api/cluster/slot-routes.js';
 import { type Command, CommandBit } from '../api/command-table.js';
 import type { Config } from '../api/config.js';
-import type { SlotCounters, TrafficApi } from '../api/traffic.js';
+import type { TrafficApi } from '../api/traffic.js';
 import type { Cron } from '../cron.js';
 import type { CommandMeter } from '../execution/command-processor.js';
 import { type Gate, ServerGate } from '../execution/gate.js';
-import { firstSlot, NO_SLOT } from '../execution/slot-router.js';
+import type { Propagation } from '../propagation/propagation.js';
+import { encodedBytes } from './encoded-size.js';
+import { SlotTraffic, type SlotTrafficParts } from './slot-traffic.js';
 import { SlowLog } from './slowlog.js';
 
-export interface TrafficParts {
+export interface TrafficParts extends SlotTrafficParts {
   readonly clock: Clock;
   readonly config: Config;
   readonly gate: Gate;
+  readonly propagation: Propagation;
   readonly routes: SlotRoutes | undefined;
 }
 
@@ -29,7 +31,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 export class Traffic implements TrafficApi, CommandMeter {
   readonly largeRequests: SlowLog;
   readonly largeReplies: SlowLog;
-  slots: SlotCounters | undefined = undefined;
+  slots: SlotTraffic | undefined = undefined;
   needsTime = false;
   private largeRequestBytes = NEVER;
   private largeReplyBytes = NEVER;
@@ -59,7 +61,7 @@ export class Traffic implements TrafficApi, CommandMeter {
         this.largeReplyBytes = reply < 0 ? NEVER : reply;
         this.needsTime = /yes|cpu/.test(ofSlots);
         const counts = this.needsTime || ofSlots.includes('net');
-        this.slots = counts ? (this.slots ?? newCounters()) : undefined;
+        this.countSlots(counts);
         gate.set(ServerGate.Measured, counts || request >= 0 || reply >= 0);
       },
     );
@@ -67,11 +69,11 @@ export class Traffic implements TrafficApi, CommandMeter {
 
   schedule(cron: Cron): void {
     const { routes } = this.parts;
-    if (routes !== undefined) cron.every(1000, () => this.forgetLostSlots(routes));
+    if (routes !== undefined) cron.every(1000, () => this.slots?.forgetLostSlots(routes));
   }
 
   resetStats(): void {
-    this.slots &&= newCounters();
+    this.slots?.reset();
   }
 
   note(
@@ -91,38 +93,13 @@ export class Traffic implements TrafficApi, CommandMeter {
         this.largeReplies.add(client, command, args, replyBytes);
       }
     }
-    const { slots } = this;
-    if (slots === undefined) return;
-    const slot = firstSlot(command, args);
-    if (slot === NO_SLOT) return;
-    slots.usec[slot]! += usec;
-    slots.bytesIn[slot]! += requestBytes;
-    slots.bytesOut[slot]! += replyBytes;
+    this.slots?.note(client, command, args, usec, requestBytes, replyBytes);
   }
 
-  private forgetLostSlots(routes: SlotRoutes): void {
-    if (this.slots === undefined) return;
-    const { bytesIn, bytesOut, usec } = this.slots;
-    for (let slot = 0; slot < SLOT_COUNT; slot++) {
-      if (bytesIn[slot] === 0 || isOfShard(routes, slot)) continue;
-      usec[slot] = bytesIn[slot] = bytesOut[slot] = 0;
-    }
+  private countSlots(isOn: boolean): void {
+    if (isOn === (this.slots !== undefined)) return;
+    const slots = this.slots ?? new SlotTraffic(this.parts);
+    this.parts.propagation.feed(slots, isOn);
+    this.slots = isOn ? slots : undefined;
   }
-}
-
-function newCounters(): SlotCounters {
-  const bySlot = () => new Float64Array(SLOT_COUNT);
-  return { usec: bySlot(), bytesIn: bySlot(), bytesOut: bySlot() };
-}
-
-/** The length of a request as an array of bulk strings. */
-function encodedBytes(args: Args): number {
-  let bytes = headerBytes(args.count);
-  for (let i = 0; i < args.count; i++) bytes += headerBytes(args.len(i)) + args.len(i) + 2;
-  return bytes;
-}
-
-/** The length of a header such as `$12\r\n`. */
-function headerBytes(count: number): number {
-  return integerLength(count) + 3;
 }

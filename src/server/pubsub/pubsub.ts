@@ -29,6 +29,8 @@ export interface PubsubParts {
   readonly messages: MessageBuffer;
   /** Sends a push message, after the reply to the client's running command if any; see Pushes. */
   push(client: Client, buf: Buffer, start: number, end: number): void;
+  /** Called when a shard channel's message has been sent. @param channel and `message` are argument indexes */
+  onShardMessage(args: Args, channel: number, message: number, receivers: number): void;
 }
 
 export class Pubsub implements PubsubApi {
@@ -102,7 +104,9 @@ export class Pubsub implements PubsubApi {
 
   publishShard(args: Args, channel: number, message: number): number {
     this.begin(args, channel, message);
-    return this.sendTo(this.shardChannels, SHARD_MESSAGE);
+    const receivers = this.sendTo(this.shardChannels, SHARD_MESSAGE);
+    this.parts.onShardMessage(args, channel, message, receivers);
+    return receivers;
   }
 
   /** Publishes a message from the server itself. @returns the same as `publish` */

@@ -1,5 +1,7 @@
 /** Where Redis 8 is stricter than Redis 7.2 or answers differently, `redis-version` decides. */
+
 import { describe, expect, test } from 'vitest';
+import { createSentinels } from '../../../src/index.js';
 import { infoField, infoNumber } from '../../support/info.js';
 import { Opened } from '../../support/opened.js';
 import { ask, run, text } from '../../support/resp-client.js';
@@ -38,6 +40,8 @@ test.each([
   ['HSCAN h -1', '"0"', 'invalid cursor'],
   ['GEOPOS g m', '"13.36138933897018433"', '"13.361389338970184"'],
   ['XREAD STREAMS a b c', "an ID or '$'", "an ID, '+', or '$'"],
+  ['CONFIG SET cluster-announce-human-nodename a,b', '+OK', 'invalid character'],
+  ['CONFIG SET cluster-announce-ip 10.0.0.1\nx', 'alphanumeric', 'alphanumeric'],
   ["EVAL return(redis.acl_check_cmd('get')) 0", ':1', 'Wrong number of args'],
 ])('%s', async (request, asRedis7, asRedis8) => {
   for (const [options, expected] of [
@@ -129,6 +133,22 @@ test('a replica gets the same fields and TTLs from the propagated forms of Redis
     expect(await ask(client, request)).toBe(await ask(master.client, request));
   expect(infoField(await text(client, 'INFO commandstats'), 'cmdstat_hsetex')).toMatch(/^calls=3,/);
   expect(infoField(await info(), 'replica_diverged')).toBe('0');
+});
+
+test.each([
+  'MONITOR a\nb 127.0.0.1 1 2',
+  'SET mymaster quorum 1 notification-script a\nb',
+  'SET mymaster rename-command CONFIG a\tb',
+  'CONFIG SET announce-ip a\nb',
+])('a Sentinel rejects the control character in %j', async (words) => {
+  await using group = await createSentinels({
+    ...REDIS_8,
+    clock: 'manual',
+    replicas: 0,
+    sentinels: 1,
+  });
+  const client = await opened.client(group.nodes.find(({ role }) => role === 'sentinel')!);
+  expect(await ask(client, `SENTINEL ${words}`)).toContain('must not contain control characters');
 });
 
 describe('with any version', () => {

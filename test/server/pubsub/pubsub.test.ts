@@ -15,6 +15,7 @@ function rig() {
   const sent: Sent[] = [];
   const messages = new MessageBuffer();
   const pubsub = new Pubsub({
+    onShardMessage() {},
     messages,
     push: (client, buf, start, end) => sent.push({ client, message: buf.subarray(start, end) }),
   });

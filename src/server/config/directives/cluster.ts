@@ -2,7 +2,13 @@
 import { INT_MAX, LONG_MAX } from '../c-numbers.js';
 import { someOf } from '../types/keywords.js';
 import { ANY_SIZE, integer, memory, oneOf, optionalText, text, yesNo } from '../types/scalar.js';
-import { checkHostName, checkIpv4, checkIpv6, checkNodeName } from '../value-checks.js';
+import {
+  checkAnnouncedIp,
+  checkHostName,
+  checkIpv4,
+  checkIpv6,
+  checkNodeName,
+} from '../value-checks.js';
 
 const COUNT = { min: 0, max: INT_MAX };
 const PORT = { min: 0, max: 65535 };
@@ -85,9 +91,12 @@ export const clusterDirectives = {
   'cluster-link-sendbuf-limit': memory(ANY_SIZE, 0, {
     about: 'Closes a cluster bus link whose send buffer exceeds this size. 0 means no limit.',
   }),
-  'cluster-announce-ip': optionalText({
-    about: 'The IP address to advertise to other nodes and clients, for example behind NAT.',
-  }),
+  'cluster-announce-ip': optionalText(
+    {
+      about: 'The IP address to advertise to other nodes and clients, for example behind NAT.',
+    },
+    { check: checkAnnouncedIp },
+  ),
   'cluster-announce-port': integer(PORT, 0, {
     about: 'The client port to advertise. 0 uses the real port.',
   }),
