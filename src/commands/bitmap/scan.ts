@@ -54,7 +54,12 @@ export const bitcount: CommandSpec = {
   reply: 'integer',
   run(call: Call) {
     const { args, db, reply } = call;
-    if (args.count > 2 && call.followsRedis8) checkRange(args, 2);
+    // Redis 8 checks the range before it looks at the key.
+    if (args.count > 2 && call.followsRedis8) {
+      if (args.count > 5) throw SYNTAX_ERROR;
+      for (let i = 2; i < Math.min(args.count, 4); i++) args.int(i);
+      if (args.count === 5) unitBits(args, 4);
+    }
     const e = call.readString(1);
     if (e === 0) {
       reply.int(0);
@@ -110,17 +115,15 @@ export const bitpos: CommandSpec = {
     const { args, db, reply } = call;
     const bit = args.int(2);
     if (bit !== 0 && bit !== 1) throw BAD_BIT;
-    if (args.count > 3 && call.followsRedis8) checkRange(args, 3);
+    // Redis 7.2 checks the range only if the key exists.
+    const early = call.followsRedis8 ? parsePositionRange(args) : undefined;
     const e = call.readString(1);
     if (e === 0) {
       reply.int(-bit);
       return;
     }
-    if (args.count > 6) throw SYNTAX_ERROR;
-    let start = args.count > 3 ? args.int(3) : 0;
-    const unit = args.count === 6 ? unitBits(args, 5) : 8;
+    let { end, start, unit } = early ?? parsePositionRange(args);
     const hasEnd = args.count > 4;
-    let end = hasEnd ? args.int(4) : -1;
     db.open(e);
     const size = (db.len * 8) / unit;
     start = fromStart(start, size);
@@ -134,12 +137,12 @@ export const bitpos: CommandSpec = {
   },
 };
 
-/** Validates `start [end [unit]]` from argument `i`. Redis 8 does so before it looks at the key. */
-function checkRange(args: Args, i: number): void {
-  if (args.count > i + 3) throw SYNTAX_ERROR;
-  args.int(i);
-  if (args.count > i + 1) args.int(i + 1);
-  if (args.count > i + 2) unitBits(args, i + 2);
+/** BITPOS's `[start [end [unit]]]`, with the unit in bits. */
+function parsePositionRange(args: Args): { start: number; end: number; unit: number } {
+  if (args.count > 6) throw SYNTAX_ERROR;
+  const start = args.count > 3 ? args.int(3) : 0;
+  const unit = args.count === 6 ? unitBits(args, 5) : 8;
+  return { start, end: args.count > 4 ? args.int(4) : -1, unit };
 }
 
 /** Whether both bounds are negative and `start` is after `end`. */

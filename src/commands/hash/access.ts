@@ -63,9 +63,10 @@ export const Met = { None: 0, Live: 1, Dropped: 2 } as const;
 /** Looks up the field of argument `i`, deleting it if it has expired. @returns whether it exists */
 export function findLive(call: Call, i: number): boolean {
   const met = meet(call, i);
-  // For the last field of a hash, Redis 8 sends only `del`.
-  if (met === Met.Dropped)
-    notifyExpired(call.keyspace, FIELDS, FIELDS.count > 0 || !call.followsRedis8);
+  if (met === Met.Dropped) {
+    const isLast = FIELDS.count === 0;
+    notifyExpired(call.keyspace, FIELDS, isLast && call.followsRedis8 ? 'hexpired' : undefined);
+  }
   return met === Met.Live;
 }
 

@@ -118,9 +118,11 @@ function isMet(call: Call, { bits, first, end }: FieldRequest): boolean {
     if (met === Met.Live) live++;
     else if (met === Met.Dropped) dropped++;
   }
-  if (dropped > 0) notifyExpired(call.keyspace, FIELDS);
-  if ((bits & FNX) !== 0) return live === 0;
-  return (bits & FXX) === 0 || live === (end - first) / 2;
+  const holds = (bits & FNX) !== 0 ? live === 0 : (bits & FXX) === 0 || live === (end - first) / 2;
+  // Redis 8 does not report the deletion of a hash that this command fills again.
+  if (dropped > 0)
+    notifyExpired(call.keyspace, FIELDS, holds && call.followsRedis8 ? 'del' : undefined);
+  return holds;
 }
 
 function setAll(call: Call, { bits, first, end }: FieldRequest): void {

@@ -43,17 +43,22 @@ function notifyFieldExpired({ fieldListener, removals }: Keyspace, fields: HashF
 /**
  * Notifies observers that fields have expired, and removes the hash if it is empty. In that case
  * `fields` is left as an empty hash without a key.
- * @param hasEvent false to leave out `hexpired`
+ * @param omitted the notification not to send
  */
-export function notifyExpired(keyspace: Keyspace, fields: HashFields, hasEvent = true): void {
+export function notifyExpired(
+  keyspace: Keyspace,
+  fields: HashFields,
+  omitted?: 'hexpired' | 'del',
+): void {
   const { db, entry } = fields;
   const key = keyspace.observed ? db.keyName(entry) : undefined;
-  if (key !== undefined && hasEvent)
+  if (key !== undefined && omitted !== 'hexpired')
     keyspace.observers.keyEvent(db, EventClass.Hash, 'hexpired', key);
   if (fields.count === 0) {
     db.remove(entry);
     fields.begin(db);
-    if (key !== undefined) keyspace.observers.keyEvent(db, EventClass.Generic, 'del', key);
+    if (key !== undefined && omitted !== 'del')
+      keyspace.observers.keyEvent(db, EventClass.Generic, 'del', key);
   } else {
     fields.commitChanges();
   }

@@ -69,7 +69,8 @@ export class SnapshotWalk {
   }
 
   private walk(): void {
-    if (this.isOver || this.timer !== undefined) return;
+    // Writes may have saved entries ahead of the walk, whose delay is still owed.
+    if (this.isOver || this.timer !== undefined || this.isDelayed()) return;
     const { clock, onSlice } = this.parts;
     const begin = clock.micros();
     const slice = Math.min(

@@ -36,6 +36,7 @@ test.each([
   ['BITCOUNT missing a b', ':0', 'not an integer'],
   ['BITCOUNT h a b', 'WRONGTYPE', 'not an integer'],
   ['BITPOS missing 0 0 1 WORD', ':0', 'syntax error'],
+  ['BITPOS missing 0 1 a WORD', ':0', 'syntax error'],
   ['SCAN -1', '"0"', 'invalid cursor'],
   ['HSCAN h -1', '"0"', 'invalid cursor'],
   ['GEOPOS g m', '"13.36138933897018433"', '"13.361389338970184"'],
@@ -88,6 +89,19 @@ test('the last field of a hash expires with only a del notification', async () =
   server.advance(10);
   await run(client, 'HGET h a', 'HSET h b 2');
   await expect.poll(() => events).toEqual(['del', 'hset', '1:h|1:b']);
+});
+
+test('HSETEX replaces the last, expired field without a del notification', async () => {
+  const { client, server } = await start({ ...REDIS_8, 'notify-keyspace-events': 'Khg' });
+  await run(client, 'DEBUG SET-ACTIVE-EXPIRE 0', 'HSETEX h PX 5 FIELDS 1 a 1');
+  const events: string[] = [];
+  await opened
+    .redis(server)
+    .on('pmessage', (_, __, event) => events.push(event))
+    .psubscribe('*');
+  server.advance(10);
+  await ask(client, 'HSETEX h FNX FIELDS 1 a 2');
+  await expect.poll(() => events).toEqual(['hexpired', 'hset']);
 });
 
 test('reading its history does not make a consumer a change to save', async () => {
