@@ -25,7 +25,7 @@ export const generalDirectives = {
     {
       about:
         'The Redis version that INFO, HELLO and scripts report. Some clients choose their ' +
-        'commands by it. CLIENT INFO, XINFO STREAM, CONFIG GET and the Lua libraries follow it.',
+        'commands by it. With 8.x, respd also follows Redis 8 where that is stricter or answers differently.',
       immutable: true,
       hidden: true,
     },
