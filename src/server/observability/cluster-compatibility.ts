@@ -14,7 +14,6 @@ import { Trait } from '../api/traits.js';
 import type { Client } from '../clients/client.js';
 import { type Gate, ServerGate } from '../execution/gate.js';
 import { NO_SLOT } from '../execution/slot-router.js';
-import { allowsAnySlot, ScriptFlag } from '../scripting/script-flags.js';
 
 export class ClusterCompatibility implements ClusterCompatibilityApi {
   incompatibleCount = 0;
@@ -58,10 +57,8 @@ export class ClusterCompatibility implements ClusterCompatibilityApi {
     if (namedDatabases(command, args).some(({ db }) => db !== 0)) this.noteIncompatible();
   }
 
-  /** Called when a script starts. @param flags bits of ScriptFlag */
-  checkScript(flags: number): void {
-    this.scriptMayChangeSlot = allowsAnySlot(flags);
-    if ((flags & ScriptFlag.NoCluster) !== 0) this.noteIncompatible();
+  beginScript(mayChangeSlot: boolean): void {
+    this.scriptMayChangeSlot = mayChangeSlot;
   }
 
   noteIncompatible(): void {

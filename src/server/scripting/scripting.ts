@@ -27,6 +27,7 @@ import type { Execution, ScriptEngine } from '../../scripting/engine.js';
 import type { Acl } from '../acl/acl.js';
 import type { Call } from '../api/call.js';
 import { type BlockReason, ClientFlag } from '../api/client.js';
+import type { ClusterCompatibilityApi } from '../api/cluster/compatibility.js';
 import type { Command } from '../api/command-table.js';
 import type { PausesApi } from '../api/pauses.js';
 import { PropagateTo, type PropagationApi } from '../api/propagation.js';
@@ -46,7 +47,7 @@ import type { Functions } from './functions.js';
 import { type Runnable, Runnables } from './runnables.js';
 import { type ScriptCache, SHA1_LENGTH } from './script-cache.js';
 import { FIRST_SLICE_US, ScriptCalls } from './script-calls.js';
-import { commandBitsOf, ScriptFlag } from './script-flags.js';
+import { allowsAnySlot, commandBitsOf, ScriptFlag } from './script-flags.js';
 import type { ScriptSlots } from './script-slots.js';
 import type { WriteRefusals } from './write-refusals.js';
 
@@ -103,7 +104,7 @@ export interface ScriptingParts {
   readonly refusals: WriteRefusals;
   /** Undefined outside cluster mode. */
   readonly slots: ScriptSlots | undefined;
-  readonly clusterCompatibility: { checkScript(flags: number): void };
+  readonly clusterCompatibility: ClusterCompatibilityApi;
   readonly stats: Stats;
   /** Schedules a callback for a later turn of the event loop. */
   defer(go: () => void): void;
@@ -305,7 +306,9 @@ export class Scripting implements ScriptingApi, ScriptGate {
     // A script from a master or the AOF has passed these checks before.
     if ((client.flags & ClientFlag.Master) === 0) {
       this.parts.slots?.begin(call.command, call.args, flags);
-      this.parts.clusterCompatibility.checkScript(flags);
+      const { clusterCompatibility } = this.parts;
+      clusterCompatibility.beginScript(allowsAnySlot(flags));
+      if ((flags & ScriptFlag.NoCluster) !== 0) clusterCompatibility.noteIncompatible();
       if (isDeclared) this.checkDeclared(flags, isReadonly);
       else this.checkFresh();
     }
