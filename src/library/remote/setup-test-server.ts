@@ -5,14 +5,13 @@ import { type CreateServerOptions, expectOptions } from '../own-options.js';
 import { createSibling } from './connection.js';
 import { currentDescriptor, type Hosted, type Plan, testVariables } from './descriptor.js';
 import { needsCallersThread } from './host-program.js';
+import { startThread } from './thread.js';
 
 /** The server does not keep the process alive. @throws the errors of `createServer` */
 export async function startForTests(options: CreateServerOptions = {}): Promise<Hosted> {
   expectOptions(options);
   const plan: Plan = { kind: 'server', options: { keepsProcess: false, ...options } };
   if (needsCallersThread(options)) return startHere(plan);
-  // `isolate` runs for each test file, and must not pay for loading node:worker_threads' Worker.
-  const { startThread } = await import('./thread.js');
   try {
     return await startThread(plan);
   } catch (error) {
