@@ -25,6 +25,7 @@ import { toSlots } from '../state/slot-map.js';
 import type { ClusterView } from '../state/view.js';
 import { ImportRequest } from './import-request.js';
 import type { Move, MoveParts } from './move.js';
+import { REDIS_TEXTS, type RefusalTexts, VALKEY_TEXTS } from './refusal-texts.js';
 import { SlotExport } from './slot-export.js';
 import { SlotImport } from './slot-import.js';
 import { parseSlots } from './slots-text.js';
@@ -45,6 +46,10 @@ export class SlotMoves implements SlotMovesApi {
     this.parts = { ...parts, cluster, onEnd: (move) => this.ended(move) };
     this.view = cluster.view;
     this.strays = new StrayKeys(parts, cluster.view);
+  }
+
+  get runningCount(): number {
+    return this.running.length;
   }
 
   get isRunning(): boolean {
@@ -91,11 +96,11 @@ export class SlotMoves implements SlotMovesApi {
     }
   }
 
-  private requireReadyFor(operation: Move['operation']): void {
+  private requireReadyFor(operation: Move['operation'], texts = VALKEY_TEXTS): void {
     const { myself, slots } = this.view;
-    if (!myself.isMaster) refuse('Slot migration can only be used on primary nodes.');
-    if (slots.importing.size > 0) refuse('Slots are being manually imported');
-    if (slots.migrating.size > 0) refuse('Slots are being manually migrated');
+    if (!myself.isMaster) refuse(texts.onReplica);
+    if (slots.importing.size > 0) refuse(texts.importing);
+    if (slots.migrating.size > 0) refuse(texts.migrating);
     // The new config epoch of an import would reclaim slots that an export has just handed over.
     if (this.running.some((move) => move.operation !== operation)) this.requireNone();
   }
@@ -142,18 +147,19 @@ export class SlotMoves implements SlotMovesApi {
     for (const move of exports) if (!move.isGranted) move.end('cancelled');
   }
 
-  private ownerOf(slots: readonly number[]): ClusterNode {
+  private ownerOf(slots: readonly number[], texts: RefusalTexts): ClusterNode {
     const { owners } = this.view.slots;
     const owner = owners[slots[0]!];
     for (const slot of slots) {
-      if (owners[slot] === undefined) refuse(`Slot ${slot} has no node served.`);
-      if (owners[slot] !== owner) refuse('Requested slots span multiple shards');
+      if (owners[slot] === undefined) refuse(texts.unassigned(slot));
+      if (owners[slot] !== owner) refuse(texts.severalOwners);
     }
     return owner!;
   }
 
   private requireOwn(slots: readonly number[]): void {
-    if (this.ownerOf(slots) !== this.view.myself) refuse('Slots are not served by this node.');
+    if (this.ownerOf(slots, VALKEY_TEXTS) !== this.view.myself)
+      refuse('Slots are not served by this node.');
     const moving = this.firstMoving(slots);
     if (moving !== undefined) refuse(`I am already migrating slot ${moving}.`);
   }
@@ -173,8 +179,8 @@ export class SlotMoves implements SlotMovesApi {
 
   requestImport(slots: readonly number[]): string {
     const { facts, myself } = this.view;
-    this.requireReadyFor('IMPORT');
-    const source = this.ownerOf(slots);
+    this.requireReadyFor('IMPORT', REDIS_TEXTS);
+    const source = this.ownerOf(slots, REDIS_TEXTS);
     if (source === myself) refuse('this node is already the owner of the slot range');
     if (!source.isRespd)
       refuse('Source node is not known to be respd. Use CLUSTER SETSLOT and MIGRATE instead.');

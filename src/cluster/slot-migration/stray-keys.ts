@@ -11,6 +11,7 @@
 
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import { Args } from '../../resp/args.js';
+import type { StraySlots, TrimFacts } from '../../server/api/cluster/slot-moves.js';
 import type { ClusterParts } from '../parts.js';
 import type { ClusterView } from '../state/view.js';
 import { parseSlots, slotsText } from './slots-text.js';
@@ -21,7 +22,7 @@ const STEP_KEYS = 64;
 /** The PUBLISH is repeated at this interval, for replicas that have connected since. */
 const REPEAT_MS = 1000;
 
-export class StrayKeys {
+export class StrayKeys implements StraySlots {
   /** Slots whose keys are to be deleted. */
   private readonly dropped = new Set<number>();
   /** Slots that are being imported. */
@@ -30,14 +31,15 @@ export class StrayKeys {
    * Stray slots read from nodes.conf or sent by the master. As a master, this node empties those
    * that it does not serve.
    */
-  private inherited: readonly number[] = [];
+  private inherited: ReadonlySet<number> = new Set();
   /**
    * On a replica: slots that its master has lost and not yet emptied. The master may fail before it
    * reports them.
    */
   private readonly mastersLost = new Set<number>();
   /** The slots of the unfinished imports of a Redis or Valkey master, by the name of the import. */
-  private readonly mastersImports = new Map<string, readonly number[]>();
+  private readonly mastersImports = new Map<string, ReadonlySet<number>>();
+  private readonly trims = { trimmed: 0, started: 0, cancelled: 0 };
   private told = '';
   private toldMs = 0;
   private isScheduled = false;
@@ -56,17 +58,37 @@ export class StrayKeys {
     return this.dropped.has(slot) || this.expected.has(slot);
   }
 
+  get mayExist(): boolean {
+    const { inherited, mastersImports, mastersLost } = this;
+    return !this.isEmpty || inherited.size + mastersImports.size + mastersLost.size > 0;
+  }
+
+  isStray(slot: number): boolean {
+    const { shardMaster, slots } = this.view;
+    if (slots.owners[slot] === shardMaster) return false;
+    if (this.has(slot) || this.inherited.has(slot) || this.mastersLost.has(slot)) return true;
+    for (const imported of this.mastersImports.values()) if (imported.has(slot)) return true;
+    return false;
+  }
+
+  trimFacts(): TrimFacts {
+    let keys = this.trims.trimmed;
+    for (const slot of this.dropped) keys += this.view.facts.keysIn(slot);
+    return { ...this.trims, isRunning: this.dropped.size > 0, keys };
+  }
+
   toString(): string {
     return slotsText([...this.dropped, ...this.expected, ...this.fromMaster()]);
   }
 
   /** The slots that this node empties when it becomes a master, unless it serves them. */
   private fromMaster(): number[] {
-    return [...this.inherited, ...this.mastersLost, ...[...this.mastersImports.values()].flat()];
+    const sets = [this.inherited, this.mastersLost, ...this.mastersImports.values()];
+    return sets.flatMap((slots) => [...slots]);
   }
 
   masterImports(name: string, slots: readonly number[]): void {
-    this.mastersImports.set(name, slots);
+    this.mastersImports.set(name, new Set(slots));
     this.view.outputs.save(false);
   }
 
@@ -80,7 +102,7 @@ export class StrayKeys {
 
   /** @param text the result of `toString`, from before a restart or from the master */
   restore(text: string): void {
-    this.inherited = parseSlots(text);
+    this.inherited = new Set(parseSlots(text));
   }
 
   /** Starts an import, after emptying the slots. */
@@ -100,10 +122,15 @@ export class StrayKeys {
 
   drop(slots: readonly number[]): void {
     const before = this.toString();
+    const wasTrimming = this.dropped.size > 0;
     const stray = this.view.myself.isMaster ? this.dropped : this.mastersLost;
     for (const slot of slots) {
       this.expected.delete(slot);
       if (this.view.facts.keysIn(slot) > 0) stray.add(slot);
+    }
+    if (!wasTrimming && this.dropped.size > 0) {
+      this.trims.started++;
+      this.trims.trimmed = 0;
     }
     if (this.toString() !== before) this.noteChange();
     this.removeSoon();
@@ -114,7 +141,9 @@ export class StrayKeys {
     const { view } = this;
     if (!view.myself.isMaster) {
       // A replica deletes nothing itself: its master propagates the deletions.
-      this.inherited = [...this.inherited, ...this.dropped];
+      if (this.dropped.size === 0) return;
+      this.trims.cancelled++;
+      this.inherited = new Set([...this.inherited, ...this.dropped]);
       this.dropped.clear();
       return;
     }
@@ -126,7 +155,7 @@ export class StrayKeys {
     const inherited = this.fromMaster();
     this.mastersImports.clear();
     this.mastersLost.clear();
-    this.inherited = [];
+    this.inherited = new Set();
     if (inherited.length === 0) return;
     this.drop(inherited.filter((slot) => !view.serves(slot)));
     this.noteChange();
@@ -175,10 +204,12 @@ export class StrayKeys {
   /** Deletes the keys of a slot. @returns false if time ran out first */
   private empty(slot: number, untilUs: number): boolean {
     const { clock, keyspace } = this.parts;
+    const isTrim = this.dropped.has(slot);
     for (const db of keyspace.databases) {
       for (let i = 0; db.slotIndex.count(slot) > 0; i++) {
         if (i % STEP_KEYS === 0 && clock.micros() > untilUs) return false;
         keyspace.disown(db, db.slotIndex.first(slot));
+        if (isTrim) this.trims.trimmed++;
       }
     }
     this.dropped.delete(slot);

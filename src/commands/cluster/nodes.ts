@@ -10,7 +10,7 @@ import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { badSubcommand } from '../bad-subcommand.js';
 import { replyFields } from '../reply-fields.js';
 import { changing, clusterOf } from './cluster-of.js';
-import { infoText } from './replies.js';
+import { infoText, migrationInfoText } from './replies.js';
 import { CHANGES_CLUSTER, MAX_GIVEN_EPOCH } from './specs.js';
 
 const MAX_PORT = 65535;
@@ -122,7 +122,9 @@ const info: CommandSpec = {
   tips: ['nondeterministic_output'],
   reply: 'bulk',
   run(call: Call) {
-    call.reply.verbatim(infoText(clusterOf(call).reports.summary()));
+    const { moves, reports } = clusterOf(call);
+    const migrations = call.followsRedis8 ? migrationInfoText(moves) : '';
+    call.reply.verbatim(infoText(reports.summary()) + migrations);
   },
 };
 

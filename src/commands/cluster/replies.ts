@@ -2,6 +2,7 @@
 
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { ClusterSummary, ServedRange, Shard } from '../../server/api/cluster/cluster.js';
+import type { SlotMovesApi } from '../../server/api/cluster/slot-moves.js';
 import { replyFields } from '../reply-fields.js';
 
 export function infoText(summary: ClusterSummary): string {
@@ -26,6 +27,23 @@ export function infoText(summary: ClusterSummary): string {
   }
   lines.push(`total_cluster_links_buffer_limit_exceeded:${summary.linksOverLimit}`, '');
   return lines.join('\r\n');
+}
+
+/** The fields that Redis 8 adds at the end of CLUSTER INFO. */
+export function migrationInfoText({ runningCount, strays }: SlotMovesApi): string {
+  const { cancelled, isRunning, keys, started, trimmed } = strays.trimFacts();
+  const fields = {
+    active_tasks: runningCount,
+    active_trim_running: Number(isRunning),
+    active_trim_current_job_keys: keys,
+    active_trim_current_job_trimmed: trimmed,
+    stats_active_trim_started: started,
+    stats_active_trim_completed: started - cancelled - Number(isRunning),
+    stats_active_trim_cancelled: cancelled,
+  };
+  return Object.entries(fields)
+    .map(([name, value]) => `cluster_slot_migration_${name}:${value}\r\n`)
+    .join('');
 }
 
 /**

@@ -1,8 +1,10 @@
 /** CLUSTER subcommands for hash slots: their owners and their keys. */
+
 import { keySlot, SLOT_COUNT } from '../../keyspace/key-slot.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import { visibleKeysIn } from '../keys/hidden-keys.js';
 import { changing, clusterOf, takingSlots } from './cluster-of.js';
 import { replaySetslot, unlessFromMaster } from './from-master.js';
 import { replyRange, replyShard } from './replies.js';
@@ -56,9 +58,9 @@ const countkeysinslot: CommandSpec = {
   args: [SLOT],
   reply: 'integer',
   run(call: Call) {
-    const { args, db, reply } = call;
+    const { args, reply } = call;
     clusterOf(call);
-    reply.int(db.slotIndex.count(args.intWithin(2, 0, SLOT_COUNT - 1, BAD_SLOT)));
+    reply.int(visibleKeysIn(call, args.intWithin(2, 0, SLOT_COUNT - 1, BAD_SLOT)));
   },
 };
 
@@ -122,7 +124,7 @@ const getkeysinslot: CommandSpec = {
     const wanted = args.int(3);
     if (slot < 0 || slot >= SLOT_COUNT || wanted < 0) throw BAD_SLOT_OR_COUNT;
     const { dict, slotIndex } = db;
-    const count = Math.min(wanted, slotIndex.count(slot));
+    const count = Math.min(wanted, visibleKeysIn(call, slot));
     reply.array(count);
     for (let i = 0, e = slotIndex.first(slot); i < count; i++, e = slotIndex.next(e)) {
       dict.locate(e);

@@ -4,12 +4,14 @@
  * With SYNC and ASYNC alike, a flush discards a database's memory as a whole, so it takes well
  * under a millisecond for any number of keys. The cron releases the memory incrementally.
  */
+
 import type { Database } from '../../keyspace/database.js';
 import { DB_INDEX_OUT_OF_RANGE, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { asSent } from '../as-sent.js';
+import { visibleKeyCount } from './hidden-keys.js';
 
 const FLUSH_TYPE: ArgSpec = {
   name: 'flush-type',
@@ -41,8 +43,8 @@ export const dbsize: CommandSpec = {
   categories: ['keyspace'],
   tips: ['request_policy:all_shards', 'response_policy:agg_sum'],
   reply: 'integer',
-  run({ db, reply }: Call) {
-    reply.int(db.size);
+  run(call: Call) {
+    call.reply.int(visibleKeyCount(call));
   },
 };
 

@@ -4,6 +4,7 @@
  * SCAN returns every key that exists throughout the iteration at least once; the dict's scan
  * guarantees this. SCAN deletes the expired keys that it finds, whereas KEYS only skips them.
  */
+
 import type { Database } from '../../keyspace/database.js';
 import { typeOf } from '../../keyspace/type-of.js';
 import type { Call } from '../../server/api/call.js';
@@ -18,6 +19,7 @@ import {
   type ScanOptions,
   scanDict,
 } from '../scan-options.js';
+import { hiddenSlots, isHidden, randomVisibleEntry } from './hidden-keys.js';
 
 const STAR = 42;
 
@@ -43,7 +45,8 @@ export const scan: CommandSpec = {
     const isRest = (call.client.flags & ClientFlag.Rest) !== 0;
     const options = parseScanOptions(args, 2, true, isRest ? 'WITHTYPE' : undefined);
     const found: number[] = [];
-    const wanted = (e: number) => isWanted(call, e, options);
+    const hidden = hiddenSlots(call);
+    const wanted = (e: number) => !isHidden(call, hidden, e) && isWanted(call, e, options);
     const cursor = scanDict(db.dict, from, options.count, wanted, found);
 
     reply.array(2);
@@ -78,13 +81,14 @@ export const keys: CommandSpec = {
     const { dict } = db;
     // The glob `*` does not match the empty string, but KEYS * returns every key.
     const matchesAll = args.len(1) === 1 && pattern[0] === STAR;
+    const hidden = hiddenSlots(call);
     const begun = reply.beginDeferred();
     let count = 0;
     for (let e = 1; e < dict.entryTop; e++) {
       if (!dict.isUsed(e)) continue;
       dict.locate(e);
       if (!matchesAll && !globMatch(pattern, dict.buf, dict.keyOff, dict.keyLen)) continue;
-      if (isExpired(call, db, e)) continue;
+      if (isExpired(call, db, e) || isHidden(call, hidden, e)) continue;
       replyKey(call, e);
       count++;
     }
@@ -108,7 +112,7 @@ export const randomkey: CommandSpec = {
   run(call: Call) {
     const { db, keyspace, reply } = call;
     for (let tries = 1; ; tries++) {
-      const e = db.dict.randomEntry(keyspace.random);
+      const e = randomVisibleEntry(call);
       if (e === 0) {
         reply.nil();
         return;
@@ -142,9 +146,9 @@ function isExpired(call: Call, db: Database, e: number): boolean {
   return db.isVolatile(e) && db.expiry(e) < call.expiryNow;
 }
 
-/** Replies with an array that holds this key, or an empty one if it is missing or expired. */
+/** Replies with an array that holds this key, or an empty one if it is missing, expired or hidden. */
 function replyOnly(call: Call, e: number): void {
-  if (e === 0 || isExpired(call, call.db, e)) {
+  if (e === 0 || isExpired(call, call.db, e) || isHidden(call, hiddenSlots(call), e)) {
     call.reply.array(0);
     return;
   }

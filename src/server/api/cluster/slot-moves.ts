@@ -55,8 +55,29 @@ export interface MoveFacts extends SlotOrder {
   readonly queuedBytes: number;
 }
 
+/** The deletion of the keys that migrations leave behind. A job lasts until no such key is left. */
+export interface TrimFacts {
+  readonly isRunning: boolean;
+  /** The keys of the running or the last job, and how many of them it has deleted. */
+  readonly keys: number;
+  readonly trimmed: number;
+  /** Counts of jobs. One is cancelled when the node becomes a replica. */
+  readonly started: number;
+  readonly cancelled: number;
+}
+
+/** Slots whose keys this node has but does not serve: an import is unfinished, or they are being deleted. */
+export interface StraySlots {
+  /** False if `isStray` is false for every slot. */
+  readonly mayExist: boolean;
+  isStray(slot: number): boolean;
+  trimFacts(): TrimFacts;
+}
+
 /** Methods throw a ReplyError if the operation is not possible. */
 export interface SlotMovesApi {
+  readonly strays: StraySlots;
+  readonly runningCount: number;
   /** Starts exporting slots: all of these orders or none. */
   start(orders: readonly SlotOrder[]): void;
   cancel(): void;
