@@ -53,8 +53,12 @@ const stats: CommandSpec = {
   reply: { mapOf: 'any' },
   run({ followsRedis8, server, reply }: Call) {
     const report = server.memory.report();
-    const before = fieldsBeforeDatabases(report, server.cluster?.reports.linkBytes ?? 0);
-    const after = [...(followsRedis8 ? bucketFields(report) : []), ...fieldsAfterDatabases(report)];
+    const isShown = ([name]: Field) => followsRedis8 || !FIELDS_OF_REDIS_8.has(name);
+    const linkBytes = server.cluster?.reports.linkBytes ?? 0;
+    const before = fieldsBeforeDatabases(report, linkBytes, server.scripting.vmBytes).filter(
+      isShown,
+    );
+    const after = fieldsAfterDatabases(report).filter(isShown);
     reply.map(before.length + report.databases.length + after.length);
     replyFields(reply, before);
     for (const db of report.databases) replyDatabase(reply, db);
@@ -157,33 +161,44 @@ export const memory: CommandSpec = {
 /** A field of MEMORY STATS: an integer unless it is marked as a double. */
 type Field = readonly [name: string, value: number, isDouble?: 'double'];
 
-function fieldsBeforeDatabases(report: MemoryReport, linkBytes: number): Field[] {
+/** Shown with `redis-version 8.x`. Those that are always 0 are kinds of memory that respd does not have. */
+const FIELDS_OF_REDIS_8 = new Set([
+  'replica.fullsync.buffer',
+  'clients.normal.shared',
+  'clients.normal.unshared',
+  'script.VMs',
+  'overhead.db.hashtable.lut',
+  'overhead.db.hashtable.rehashing',
+  'db.dict.rehashing.count',
+  'allocator.muzzy',
+]);
+
+function fieldsBeforeDatabases(report: MemoryReport, linkBytes: number, vmBytes: number): Field[] {
   return [
     ['peak.allocated', report.peakBytes],
     ['total.allocated', report.usedBytes],
     ['startup.allocated', report.startupBytes],
     ['replication.backlog', report.backlogBytes],
+    ['replica.fullsync.buffer', 0],
     ['clients.slaves', report.replicaBytes],
     ['clients.normal', report.clientBytes],
+    ['clients.normal.shared', 0],
+    ['clients.normal.unshared', 0],
     ['cluster.links', linkBytes],
     ['aof.buffer', report.aofBufferBytes],
     ['lua.caches', report.scriptBytes],
     ['functions.caches', report.functionBytes],
-  ];
-}
-
-function bucketFields({ buckets }: MemoryReport): Field[] {
-  return [
-    ['overhead.db.hashtable.lut', buckets.bytes],
-    ['overhead.db.hashtable.rehashing', buckets.oldBytes],
-    ['db.dict.rehashing.count', buckets.oldTables],
+    ['script.VMs', vmBytes],
   ];
 }
 
 function fieldsAfterDatabases(report: MemoryReport): Field[] {
-  const { allocatedBytes, activeBytes, residentBytes, usedBytes } = report;
+  const { allocatedBytes, activeBytes, buckets, residentBytes, usedBytes } = report;
   return [
+    ['overhead.db.hashtable.lut', buckets.bytes],
+    ['overhead.db.hashtable.rehashing', buckets.oldBytes],
     ['overhead.total', report.overheadBytes],
+    ['db.dict.rehashing.count', buckets.oldTables],
     ['keys.count', report.keys],
     ['keys.bytes-per-key', report.bytesPerKey],
     ['dataset.bytes', report.datasetBytes],
@@ -192,6 +207,7 @@ function fieldsAfterDatabases(report: MemoryReport): Field[] {
     ['allocator.allocated', allocatedBytes],
     ['allocator.active', activeBytes],
     ['allocator.resident', activeBytes],
+    ['allocator.muzzy', 0],
     ['allocator-fragmentation.ratio', activeBytes / Math.max(allocatedBytes, 1), 'double'],
     ['allocator-fragmentation.bytes', activeBytes - allocatedBytes],
     ['allocator-rss.ratio', 1, 'double'],

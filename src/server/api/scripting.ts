@@ -8,6 +8,8 @@
  */
 export interface ScriptingApi {
   readonly functions: FunctionsApi;
+  /** The memory of the interpreters that run scripts and functions. */
+  readonly vmBytes: number;
 
   /** Runs the current EVAL command; argument 1 is the source. @throws ReplyError */
   runSource(isReadonly: boolean): void;

@@ -601,6 +601,11 @@ export class Scripting implements ScriptingApi, ScriptGate {
     return this.runnables.counts;
   }
 
+  get vmBytes(): number {
+    const { functionVmBytes, scriptVmBytes } = this.counts;
+    return functionVmBytes + scriptVmBytes;
+  }
+
   private get elapsedMs(): number {
     return (this.parts.clock.micros() - this.beganUs) / 1000;
   }

@@ -86,3 +86,14 @@ test('total_disconnect_time_sec includes an outage that ended in a promotion', a
   await follow();
   expect(await field('total_disconnect_time_sec')).toBe(3);
 });
+
+test("MEMORY STATS has Redis 8's fields, with the memory of the Lua interpreters", async () => {
+  const { client, field, server } = await start();
+  await ask(client, 'EVAL return(1) 0');
+  const stats = server.call('MEMORY', 'STATS') as unknown[];
+  const stat = (name: string) => stats[stats.indexOf(name) + 1];
+  expect(stats).toHaveLength(2 * 35);
+  expect(stat('script.VMs')).toBeGreaterThan(0);
+  expect(stat('script.VMs')).toBe(await field('used_memory_vm_total'));
+  expect(stat('allocator.muzzy')).toBe(0);
+});
