@@ -145,7 +145,9 @@ describeWithRedis('Sentinels', () => {
     expect(readFileSync(first.file, 'utf8')).not.toContain('parallel-syncs');
     const began = performance.now();
     await servers[0].close();
-    await first.process.logs(/\+sdown master/);
+    // Two Sentinels are a quorum, and can finish the failover before the third sees the master down.
+    const outputs = () => sentinels.map(({ process }) => process.output).join('');
+    await expect.poll(outputs, PATIENCE).toContain('+sdown master');
     expect(performance.now() - began).toBeGreaterThan(4900);
     for (const { process } of sentinels) await process.logs(/\+switch-master/);
     const steps = sentinels.flatMap(
