@@ -52,6 +52,16 @@ const GETKEYS_OF_WITHSCORE: Omit<VersionDifference, 'command'> = {
     /^z(rev)?rank$/i.test(String(request[2])) && /^ERR Invalid number/.test(errorText(theirs)),
 };
 
+const GETKEYS_OF_PFMERGE: Omit<VersionDifference, 'command'> = {
+  since: '8.8',
+  what: 'The key of a PFMERGE without sources is found.',
+  explains: ({ request, ours, theirs }) =>
+    request.length === 4 &&
+    /^pfmerge$/i.test(String(request[2])) &&
+    !isError(ours) &&
+    /^ERR Invalid arguments specified/.test(errorText(theirs)),
+};
+
 const WITHSCORE: Omit<VersionDifference, 'command'> = {
   since: '7.2',
   what: 'It takes WITHSCORE.',
@@ -78,6 +88,8 @@ export const VERSION_DIFFERENCES: readonly VersionDifference[] = [
   },
   { command: 'command|getkeys', ...GETKEYS_OF_WITHSCORE },
   { command: 'command|getkeysandflags', ...GETKEYS_OF_WITHSCORE },
+  { command: 'command|getkeys', ...GETKEYS_OF_PFMERGE },
+  { command: 'command|getkeysandflags', ...GETKEYS_OF_PFMERGE },
   { command: 'zrank', ...WITHSCORE },
   { command: 'zrevrank', ...WITHSCORE },
   {

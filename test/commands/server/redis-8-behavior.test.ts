@@ -176,6 +176,7 @@ describe('with any version', () => {
 
   test.each([
     [['COMMAND GETKEYS PFMERGE d'], '["d"]'],
+    [['COMMAND GETKEYS PFMERGE d s'], '["d" "s"]'],
     [['ACL SETUSER u %RW %R +@all', 'ACL DRYRUN u GET k'], 'no permissions to access'],
     [['ACL SETUSER u %'], 'Syntax error'],
     [['VADD v VALUES 2 1 0 x BIN Q8', 'VINFO v'], 'int8'],
