@@ -45,7 +45,7 @@ const ENTRY_SHIFT = 18;
 const ENTRY_MASK = (1 << ENTRY_SHIFT) - 1;
 /** The initial entry capacity. It is low because there may be many small collections. */
 const FIRST_ENTRIES = 8;
-/** A smaller entry table is not worth shortening. */
+/** A smaller entry table is not worth shortening, nor a smaller bucket table a faster rehash. */
 const SHRUNK_FROM_BYTES = 4096;
 const MIN_BUCKETS = 4;
 const MAX_BUCKETS = 1 << 29;
@@ -398,7 +398,8 @@ export class Dict {
     if (last !== e) this.renumber(last, e);
     this.entries[last >>> ENTRY_SHIFT]![(last & ENTRY_MASK) * this.stride + BLOCK] = 0;
     this.size--;
-    for (let i = 0; i < DENSE_REHASH_STEPS && this.rehashAt >= 0; i++) this.rehashStep();
+    const steps = this.table.byteLength < SHRUNK_FROM_BYTES ? 1 : DENSE_REHASH_STEPS;
+    for (let i = 0; i < steps && this.rehashAt >= 0; i++) this.rehashStep();
     // Wait for half a segment, so that a fluctuating size does not allocate and free one repeatedly.
     if (
       this.entries.length - 1 > (last + (ENTRY_MASK >>> 1)) >>> ENTRY_SHIFT ||

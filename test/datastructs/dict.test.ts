@@ -527,6 +527,18 @@ describe('a dict', () => {
     expect(slabs()).toHaveLength(1);
   });
 
+  it.each([
+    [512, 10],
+    [4096, 40],
+  ])('of %i buckets shrinks by %i empty buckets with each dense removal', (buckets, visited) => {
+    const dict = new Dict(new Arena());
+    dict.expand(buckets);
+    for (let i = 0; i < 10; i++) dict.insert(Buffer.of(i), 0, 1, buckets - 1, 0, 0);
+    dict.shrinkIfSparse();
+    dict.removeDense(1);
+    expect(dict.rehashAt).toBe(visited);
+  });
+
   it('keeps entries without meta in 12 bytes, through growth, copying and removal', () => {
     const dict = new Dict(new Arena(), undefined, undefined, EntryWords.WithoutMeta);
     const count = 300_000;
