@@ -180,3 +180,20 @@ test('failover() of Sentinels tries again after an attempt has been aborted', as
   master.server.fail({ command: 'failover', times: 2 });
   expect(await deployment.failover()).not.toBe(master);
 });
+
+test('failover() of Sentinels has longer timeouts for its retries, and restores them', async () => {
+  const log = { warning: (line: string) => line.includes('+selected-slave') && delayReplicas() };
+  const deployment = opened.keep(await createSentinels({ clock: 'manual', log }));
+  const { master, replicas, sentinels } = deployment;
+  // Each attempt finds that the replicas need 3 s to catch up, which is twice the limit of the first.
+  const delayReplicas = () => {
+    for (const { server } of replicas) server.call('CLIENT', 'PAUSE', 3000, 'WRITE');
+    master.server.call('INCR', 'n');
+  };
+  const promoted = await deployment.failover();
+  expect(promoted.server.call('GET', 'n')).toBe('2');
+  for (const sentinel of sentinels) {
+    const settings = await ask(sentinel, 'SENTINEL MASTER mymaster');
+    expect(settings).toMatch(/down-after-milliseconds 1000 .*failover-timeout 3000 /);
+  }
+});

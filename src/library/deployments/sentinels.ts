@@ -25,6 +25,8 @@ const PERIODS = {
 /** `failover-timeout`, as a multiple of `down-after-milliseconds`. */
 const FAILOVER_TIMEOUT = 3;
 const MIN_FAILOVER_TIMEOUT_MS = 3000;
+/** The least timeouts while `failover()` retries. They bound the election and the handover. */
+const RETRY_TIMEOUTS_MS = { 'down-after-milliseconds': 10_000, 'failover-timeout': 30_000 };
 /** The options that also apply to the Sentinels. */
 const SHARED =
   /^(bind|clock|redis-version|keepsProcess|log|loglevel|port|protected-mode|random|startMs|tls-.*)$/;
@@ -159,23 +161,42 @@ class LocalSentinels extends Deployment implements RespdSentinels {
     if (!this.replicas.some(mayBePromoted))
       throw new Error('NOGOODSLAVE No suitable replica to promote');
     const { admin, view } = leader.inside.sentinel!.state;
+    let attempts = 0;
+    let restores: (() => void)[] = [];
     const begin = () => {
+      const isCoordinated = mainSide.includes(master);
       view.wake();
-      admin.failover(groupOf(leader), mainSide.includes(master) ? 'coordinated' : 'forced');
+      admin.failover(groupOf(leader), isCoordinated ? 'coordinated' : 'forced');
+      // A machine that was too slow for the first attempt is too slow for another with the same timeouts.
+      if (isCoordinated && ++attempts === 2)
+        restores = mainSide.filter(({ role }) => role === 'sentinel').map(extendTimeouts);
     };
-    await this.until(() => {
-      if (this.master !== master) return this.unmetCondition(this.mainSide);
-      // On an overloaded machine, an attempt can time out, or find a node SDOWN for a moment.
-      const isBusy = mainSide.some((node) => node.role === 'sentinel' && groupOf(node).failover);
-      const refusal = isBusy ? undefined : refusalOf(begin);
-      return `${name} still has the same master${refusal ? `: ${refusal}` : ''}`;
-    });
+    try {
+      await this.until(() => {
+        if (this.master !== master) return this.unmetCondition(this.mainSide);
+        // On an overloaded machine, an attempt can time out, or find a node SDOWN for a moment.
+        const isBusy = mainSide.some((node) => node.role === 'sentinel' && groupOf(node).failover);
+        const refusal = isBusy ? undefined : refusalOf(begin);
+        return `${name} still has the same master${refusal ? `: ${refusal}` : ''}`;
+      });
+    } finally {
+      for (const restore of restores) restore();
+    }
     return this.master;
   }
 }
 
 function groupOf({ inside }: Member): Group {
   return [...inside.sentinel!.state.view.groups.values()][0]!;
+}
+
+/** Raises a Sentinel's timeouts to RETRY_TIMEOUTS_MS. @returns a function that restores them */
+function extendTimeouts(sentinel: Member): () => void {
+  const { options } = groupOf(sentinel);
+  const names = Object.keys(RETRY_TIMEOUTS_MS) as (keyof typeof RETRY_TIMEOUTS_MS)[];
+  const before = Object.fromEntries(names.map((name) => [name, options[name]]));
+  for (const name of names) options[name] = Math.max(options[name], RETRY_TIMEOUTS_MS[name]);
+  return () => Object.assign(options, before);
 }
 
 /** Whether a Sentinel can reach the node and knows its current role. */
