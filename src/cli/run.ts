@@ -14,6 +14,7 @@ import type { ServerOptions } from '../app/server-options.js';
 import { onDemand } from '../platform/on-demand.js';
 import { describePortOwner } from '../platform/port-owner.js';
 import { mapUncaughtStacks } from '../platform/stack-trace.js';
+import { clearInterval, setInterval } from '../platform/timers.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import { AclStartError } from '../server/acl/acl.js';
 import { userLineRules } from '../server/acl/user-lines.js';
@@ -42,6 +43,7 @@ import { endBySignal, Failures } from './crash.js';
 import { daemonize, filesOfParent, isDaemonChild, notifyParent } from './daemon.js';
 import { checkDebugger, keepDebuggerClosed } from './debugger.js';
 import { keepChosenPorts } from './free-ports.js';
+import { HEAP_GROWTH_PERIOD_MS, limitHeapGrowth } from './heap-growth.js';
 import { enlargeHeap } from './heap-size.js';
 import { isLaunched, joinLauncher } from './launched.js';
 import { OomScore } from './oom-score.js';
@@ -59,7 +61,6 @@ import { exitWithParent, handleSignals } from './signals.js';
 import { runSubprogram } from './subprograms.js';
 import { Supervisor } from './supervisor.js';
 import { warmUp } from './warm-up.js';
-import { limitYoungGeneration } from './young-generation.js';
 
 /** The first line has redis-server's format, because programs parse it. */
 const VERSION_TEXT =
@@ -211,11 +212,15 @@ async function serve(server: Server, request: RunRequest, parts: ProcessParts): 
   if (request.addressesFile === undefined) notifyParent({ output: '' });
   log.notice('Server initialized');
   failures.isServing = true;
-  if (!request.isSentinel && !(await loadData(server, log, failures))) return;
-  server.cron.every(
-    100,
-    limitYoungGeneration(() => server.config.values.maxmemory),
+  const limitHeap = limitHeapGrowth(
+    () => config.values.maxmemory,
+    () => server.keyspace.meter.usedBytes,
   );
+  // The cron starts only after the load.
+  const whileLoading = setInterval(limitHeap, HEAP_GROWTH_PERIOD_MS).unref();
+  if (!request.isSentinel && !(await loadData(server, log, failures))) return;
+  clearInterval(whileLoading);
+  server.cron.every(HEAP_GROWTH_PERIOD_MS, limitHeap);
   server.begin();
   slowCronWhenIdle(server);
   announce(server, request, parts);
