@@ -9,10 +9,8 @@
  *     ExpireCycle        active expiry of keys that no client accesses
  *     Maintenance        incremental rehashing, and returning memory to the OS
  *     Defragmenter       active defragmentation of the arenas
- *     CollectionMemory   the private arenas of big collections
  */
 
-import { CollectionMemory } from '../keyspace/collection-memory.js';
 import { Compactor } from '../keyspace/defrag/compactor.js';
 import { Defragmenter, type DefragSettings } from '../keyspace/defrag/defragmenter.js';
 import { ExpireCycle } from '../keyspace/expire-cycle.js';
@@ -47,7 +45,7 @@ export interface DatabasesCronParts {
   readonly keyspace: Keyspace;
   readonly latency: LatencyMonitor;
   /** Memory that is neither data nor clients. */
-  readonly overheads: Omit<MemoryOverheads, 'collections'>;
+  readonly overheads: MemoryOverheads;
   readonly pauses: PausesApi;
   readonly propagation: Propagation;
   readonly turn: Turn;
@@ -66,31 +64,28 @@ export class DatabasesCron {
   readonly defragmenter: Defragmenter;
   readonly expireCycle: ExpireCycle;
   private readonly compactor: Compactor;
-  private readonly collectionMemory: CollectionMemory;
   readonly maintenance: Maintenance;
 
   constructor(private readonly parts: DatabasesCronParts) {
     const { clients, clock, config, keyspace, overheads } = parts;
-    const collections = new CollectionMemory(keyspace);
-    this.collectionMemory = collections;
     this.memory = new MemoryTracker(
       keyspace,
       () => clients.memoryBytes,
       () => clients.count,
       {
         ...overheads,
-        collections,
         tableBytes: () => overheads.tableBytes() + this.cacheTableBytes,
       },
       () => clock.now(),
     );
-    this.defragmenter = this.makeDefragmenter(collections);
+    this.defragmenter = this.makeDefragmenter();
     this.compactor = this.makeCompactor();
     this.eviction = this.makeEviction();
     this.heap = this.makeHeapGuard();
     this.maintenance = new Maintenance(keyspace, {
       micros: () => clock.micros(),
       rehashes: () => config.values.activerehashing,
+      defer: (go) => clock.defer(go),
     });
     this.expireCycle = this.makeExpireCycle();
   }
@@ -111,7 +106,6 @@ export class DatabasesCron {
     cron.every(0, () => this.expireOwn(() => this.parts.clock.micros()));
     cron.every(0, () => this.maintenance.run());
     cron.every(100, () => this.maintenance.collectorCron());
-    cron.every(0, () => this.collectionMemory.run());
     cron.every(0, () => this.heap.cron());
     cron.every(100, () => this.compactor.cron());
     cron.every(100, () => {
@@ -212,7 +206,6 @@ export class DatabasesCron {
     const { clock, config, keyspace, latency, pauses } = this.parts;
     return new Compactor({
       keyspace,
-      collections: this.collectionMemory,
       limitBytes: () => config.values.maxmemory,
       micros: () => clock.micros(),
       isHeld: () => pauses.isPaused('eviction'),
@@ -237,11 +230,10 @@ export class DatabasesCron {
     });
   }
 
-  private makeDefragmenter(collections: CollectionMemory): Defragmenter {
+  private makeDefragmenter(): Defragmenter {
     const { clock, config, keyspace, latency, pauses } = this.parts;
     return new Defragmenter({
       keyspace,
-      collections,
       settings: () => defragSettings(config),
       micros: () => clock.micros(),
       maxMovedBytes: () => this.compactor.maxMovedBytes,

@@ -38,8 +38,8 @@ const BIG_VALUE = 'x'.repeat(2000);
 const KEYS = 1000;
 /**
  * V8 treats a field as constant until it first changes, and then deoptimizes all code that uses it.
- * So a database is flushed early, and a set grows by this many members per pipeline until it gets
- * its own arena.
+ * So a database is flushed early, and a set grows by this many members per pipeline, which replaces its
+ * tables several times.
  */
 const NEW_MEMBERS = 32;
 /** A snapshot starts once in this many pipelines. */

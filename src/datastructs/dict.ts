@@ -34,14 +34,17 @@ import { DOUBLE_FIELD } from './double-field.js';
 import type { EntryMarks } from './entry-marks.js';
 import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT, sameClass } from './memory/arena.js';
 import type { ArenaGroup } from './memory/arena-group.js';
+import { bytesOutsideArena } from './memory/arena-tables.js';
+import { FREED_AT_ONCE } from './memory/lazy-free.js';
 import type { MemoryMeter } from './memory/memory-meter.js';
 import { copyBytes, sameBytes } from './memory/move-bytes.js';
-import { type BigArray, release } from './memory/release.js';
-import { beginsSlab, lengthened, segmentAfter, zeroWords } from './memory/slab.js';
+import { SlabTables } from './memory/slab.js';
+import { mapSegments, type TableMap, type TableMemory } from './memory/table-memory.js';
 import { nextCursor } from './scan-cursor.js';
+import type { Work } from './work.js';
 
-/** log2 of the entries per segment: 2^18 entries of 16 bytes are 4 MiB. */
-const ENTRY_SHIFT = 18;
+/** log2 of the entries per segment: 2^16 entries of 16 bytes are 1 MiB. */
+const ENTRY_SHIFT = 16;
 const ENTRY_MASK = (1 << ENTRY_SHIFT) - 1;
 /** The initial entry capacity. It is low because there may be many small collections. */
 const FIRST_ENTRIES = 8;
@@ -106,6 +109,8 @@ export interface EntryIndex {
 export class Dict {
   /** Entries in use. */
   size = 0;
+  /** Bytes of all blocks, each rounded up to its size class. */
+  blockBytes = DOUBLE_FIELD;
   /** Next bucket of `table` to be moved to `table1`; -1 when not rehashing. */
   rehashAt = -1;
   /** Pauses shrinking, and growth up to PAUSED_MAX_LOAD_FACTOR. Set during a snapshot, as in Redis. */
@@ -135,7 +140,7 @@ export class Dict {
   owner: TableOwner | undefined = undefined;
 
   private table: Int32Array;
-  private table1 = NO_TABLE;
+  private table1: Int32Array = NO_TABLE;
   private mask: number;
   private mask1 = 0;
   /** During rehashing, the buckets of `table` below this index have been prefetched. */
@@ -158,12 +163,23 @@ export class Dict {
     readonly index: EntryIndex | undefined = undefined,
     /** Words per entry: one of EntryWords. */
     private readonly stride: number = EntryWords.WithMeta,
+    private tables: TableMemory = new SlabTables((array) => arena.discard(array)),
+    firstEntries = FIRST_ENTRIES,
   ) {
-    this.table = new Int32Array(minBuckets);
+    this.table = tables.zeroed(minBuckets);
     this.mask = minBuckets - 1;
-    this.entries = [new Int32Array(FIRST_ENTRIES * stride)];
+    this.entries = [tables.zeroed(firstEntries * stride)];
     this.entryBytes = this.entries[0]!.byteLength;
+    this.blockBytes = 0;
     this.meteredBytes = 0;
+  }
+
+  /** Creates a dict whose tables are in the arena too. @param count the expected size */
+  static ofCollection(arena: Arena, count: number, stride: number = EntryWords.WithMeta): Dict {
+    const entries = Math.min(Math.max(count + 1, FIRST_ENTRIES), 1 << ENTRY_SHIFT);
+    const dict = new Dict(arena, MIN_BUCKETS, undefined, stride, arena.tables, entries);
+    dict.expand(count);
+    return dict;
   }
 
   /** Returns the key's entry number, or 0. Allocates nothing; guarded by `npm run bench`. */
@@ -361,7 +377,7 @@ export class Dict {
     this.group?.setArena(e, arena);
     const { buf, keyOff } = this;
     copyBytes(oldBuf, oldKey, keyLen + keep, buf, keyOff);
-    from.free(oldBlock, oldSize);
+    this.freeBlock(from, oldBlock, oldSize);
   }
 
   remove(e: number): void {
@@ -371,7 +387,7 @@ export class Dict {
     this.locate(e);
     this.unlink(e, words[at + HASH]!);
     if (this.index !== undefined) this.index.remove(e, this.buf, this.keyOff, this.keyLen);
-    this.arenaOf(e).free(words[at + BLOCK]!, blockSize(this.keyLen, this.valLen));
+    this.freeBlock(this.arenaOf(e), words[at + BLOCK]!, blockSize(this.keyLen, this.valLen));
     words[at + BLOCK] = 0;
     if (this.stride > META) words[at + META] = 0;
     if (e < this.reusedBelow) {
@@ -393,7 +409,7 @@ export class Dict {
     const at = (e & ENTRY_MASK) * this.stride;
     this.locate(e);
     this.unlink(e, words[at + HASH]!);
-    this.arena.free(words[at + BLOCK]!, blockSize(this.keyLen, this.valLen));
+    this.freeBlock(this.arena, words[at + BLOCK]!, blockSize(this.keyLen, this.valLen));
     const last = --this.top;
     if (last !== e) this.renumber(last, e);
     this.entries[last >>> ENTRY_SHIFT]![(last & ENTRY_MASK) * this.stride + BLOCK] = 0;
@@ -405,7 +421,7 @@ export class Dict {
       this.entries.length - 1 > (last + (ENTRY_MASK >>> 1)) >>> ENTRY_SHIFT ||
       this.hasSparseSegment
     ) {
-      this.trim((array) => this.arena.discard(array));
+      this.trim();
     }
   }
 
@@ -441,6 +457,11 @@ export class Dict {
   get tableBytes(): number {
     const buckets = (this.table.length + this.table1.length) * BUCKET_BYTES;
     return this.entryBytes + buckets + (this.index === undefined ? 0 : this.index.bytes);
+  }
+
+  /** The part of a collection's `tableBytes` that is not in the arena. */
+  get bytesOutsideArena(): number {
+    return bytesOutsideArena(this.table) + bytesOutsideArena(this.table1);
   }
 
   /** Moves the accounting of the tables to `meter`; undefined stops the accounting. */
@@ -578,41 +599,41 @@ export class Dict {
     }
   }
 
-  /** Hands over the tables to a caller that discards the dict, which is unusable afterwards. */
+  /** Visits each table, and may replace it. */
+  mapTables(map: TableMap): void {
+    this.table = map(this.table);
+    if (this.table1 !== NO_TABLE) this.table1 = map(this.table1);
+    mapSegments(this.entries, map);
+  }
+
+  /** Makes the dict unusable. @returns its tables that have a buffer of their own */
   takeMemory(): Int32Array[] {
-    const memory = [this.table, this.table1, ...this.entries.splice(0).filter(beginsSlab)];
+    const memory = [this.table, this.table1, ...this.entries.splice(0)];
     // A remaining reference to the dict must not keep the tables from being garbage collected.
     this.table = NO_TABLE;
     this.table1 = NO_TABLE;
     this.buf = NO_BYTES;
-    return memory;
+    return memory.filter((table) => this.tables.hasOwnBuffer(table));
   }
 
-  /** Moves all blocks to another arena and frees them in the old one. */
+  /** Moves a collection's blocks to another arena, to which the caller has moved the tables. */
   rehome(arena: Arena): void {
-    const from = this.arena;
+    for (let e = 1; e < this.top; e++) if (this.blockOf(e) !== 0) this.moveBlockTo(e, arena);
     this.arena = arena;
-    for (let e = 1; e < this.top; e++) {
-      if (this.blockOf(e) === 0) continue;
-      const block = this.blockOf(e);
-      this.adoptBlock(e, from);
-      from.free(block, blockSize(this.keyLen, this.valLen));
-    }
+    this.tables = arena.tables;
   }
 
-  /** Returns a deep copy with the same entry numbers, with its blocks in `arena`. */
+  /** Returns a deep copy of a collection's dict in `arena`, with the same entry numbers. */
   copy(arena: Arena): Dict {
     // Finish the rehash, because one table is simpler to copy than two.
     while (this.rehashAt >= 0) this.rehashStep();
-    const copy = new Dict(arena, this.minBuckets, undefined, this.stride);
-    copy.table = this.table.slice();
+    const { tables } = arena;
+    const copy = Dict.ofCollection(arena, 0, this.stride);
+    tables.free(copy.table);
+    tables.free(copy.entries[0]!);
+    copy.table = tables.copyOf(this.table);
     copy.mask = this.mask;
-    copy.entries[0] = this.entries[0]!.slice();
-    for (let i = 1; i < this.entries.length; i++) {
-      const segment = segmentAfter(copy.entries[i - 1]!, this.stride << ENTRY_SHIFT);
-      segment.set(this.entries[i]!);
-      copy.entries.push(segment);
-    }
+    for (const [i, segment] of this.entries.entries()) copy.entries[i] = tables.copyOf(segment);
     copy.entryBytes = this.entryBytes;
     copy.size = this.size;
     copy.top = this.top;
@@ -621,39 +642,22 @@ export class Dict {
     return copy;
   }
 
-  /** Frees all blocks, one by one. The dict is unusable afterwards. */
-  freeBlocks(): void {
-    for (let e = 1; e < this.top; e++) {
-      const block = this.blockOf(e);
-      if (block === 0) continue;
-      this.locate(e);
-      this.arena.free(block, blockSize(this.keyLen, this.valLen));
-    }
+  /** The work of freeing all blocks. It may run after `takeMemory`, but it reads the entry table. */
+  freeBlocks(): Work {
+    return freeBlocks(this.arena, [...this.entries], this.stride, this.top);
   }
 
-  /** Bytes of all blocks, each rounded up to its size class. */
-  get blockBytes(): number {
-    let total = 0;
-    for (let e = 1; e < this.top; e++) if (this.blockOf(e) !== 0) total += this.blockBytesOf(e);
-    return total;
-  }
-
-  /**
-   * Releases one unused segment of entries, which takes 1 or 2 ms, or shortens a sparse one.
-   * @param give receives the segment; by default it is released immediately
-   * @returns whether there was one
-   */
-  trim(give: (array: BigArray) => void = release): boolean {
-    const last = this.entries.length - 1;
-    const isSparse = this.hasSparseSegment;
-    if (!isSparse && (last < 1 || this.top > last << ENTRY_SHIFT)) return false;
-    const segment = this.entries.pop()!;
-    this.entryBytes -= segment.byteLength;
-    if (isSparse) {
-      this.entries.push(segment.slice(0, this.stride << (32 - Math.clz32(this.top))));
-      this.entryBytes = this.entries[0]!.byteLength;
-    }
-    if (beginsSlab(segment)) give(segment);
+  /** Frees one unused segment of entries, or shortens a sparse one. @returns whether there was one */
+  trim(): boolean {
+    const { entries, tables } = this;
+    const last = entries.length - 1;
+    if (this.hasSparseSegment) {
+      entries[0] = tables.resized(entries[0]!, this.stride << (32 - Math.clz32(this.top)));
+      this.entryBytes = entries[0].byteLength;
+    } else if (last > 0 && this.top <= last << ENTRY_SHIFT) {
+      this.entryBytes -= entries[last]!.byteLength;
+      tables.free(entries.pop()!);
+    } else return false;
     this.index?.fit(this.top);
     this.updateMeter();
     return true;
@@ -681,7 +685,7 @@ export class Dict {
     const block = this.blockOf(e);
     this.adoptBlock(e, from, to);
     this.group?.setArena(e, to);
-    from.free(block, blockSize(this.keyLen, this.valLen));
+    this.freeBlock(from, block, blockSize(this.keyLen, this.valLen));
   }
 
   /** Starts compacting the entry table: the highest entries are renumbered into the gaps. */
@@ -823,7 +827,7 @@ export class Dict {
   }
 
   private finishRehash(): void {
-    this.arena.discard(this.table);
+    this.tables.free(this.table);
     this.table = this.table1;
     this.mask = this.mask1;
     this.table1 = NO_TABLE;
@@ -856,7 +860,7 @@ export class Dict {
     let buckets = this.minBuckets;
     while (buckets < count && buckets < MAX_BUCKETS) buckets *= 2;
     if (buckets === this.table.length) return;
-    this.table1 = zeroWords(buckets);
+    this.table1 = this.tables.zeroed(buckets);
     this.mask1 = buckets - 1;
     this.prefetchedTo = 0;
     this.rehashAt = 0;
@@ -885,13 +889,7 @@ export class Dict {
 
   /** Separate from `takeEntry`, because V8 deoptimizes a function when a branch is first taken. */
   private addEntries(): void {
-    const { entries } = this;
-    const last = entries.at(-1)!;
-    const fullWords = this.stride << ENTRY_SHIFT;
-    // Only the first segment can be short. Either branch adds as many entries as the last one has.
-    if (last.length < fullWords) entries[0] = lengthened(last, last.length * 2, fullWords);
-    else entries.push(segmentAfter(last, fullWords));
-    this.entryBytes += last.byteLength;
+    this.entryBytes += this.tables.extend(this.entries, this.stride << ENTRY_SHIFT, this.stride);
     this.updateMeter();
   }
 
@@ -951,9 +949,16 @@ export class Dict {
 
   /** Allocates a block, writes its header, and locates its key and value. */
   private makeBlock(arena: Arena, keyLen: number, valLen: number): number {
-    const block = arena.alloc(blockSize(keyLen, valLen));
+    const size = blockSize(keyLen, valLen);
+    const block = arena.alloc(size);
+    this.blockBytes += blockBytes(size);
     this.writeHeader(arena, block, keyLen, valLen);
     return block;
+  }
+
+  private freeBlock(arena: Arena, block: number, size: number): void {
+    this.blockBytes -= blockBytes(size);
+    arena.free(block, size);
   }
 
   private writeHeader(arena: Arena, block: number, keyLen: number, valLen: number): void {
@@ -972,6 +977,18 @@ export class Dict {
     this.keyLen = keyLen;
     this.valOff = at + keyLen;
     this.valLen = valLen;
+  }
+}
+
+function* freeBlocks(arena: Arena, entries: Int32Array[], stride: number, top: number): Work {
+  for (let e = 1; e < top; e++) {
+    if (e % FREED_AT_ONCE === 0) yield;
+    const block = entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * stride + BLOCK]!;
+    if (block === 0) continue;
+    const bytes = arena.bytes[block >>> SEGMENT_SHIFT]!;
+    const at = (block & SEGMENT_MASK) << 3;
+    const keyLen = readLength(bytes, at);
+    arena.free(block, blockSize(keyLen, readLength(bytes, at + lengthBytes(keyLen))));
   }
 }
 

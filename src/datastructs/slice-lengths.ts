@@ -12,6 +12,8 @@ export const SLICE_US = {
   rehash: 1000,
   /** Active defragmentation. It is short because it can share a turn with the cron. */
   defrag: 300,
+  /** Freeing the blocks of deleted collections. */
+  lazyFree: 200,
   /** Compaction under `maxmemory`, before one command. */
   compaction: 1000,
   /** Compressing strings in the background. */

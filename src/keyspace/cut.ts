@@ -16,8 +16,8 @@ export interface Cut<D> {
   beforeChange(e: number): void;
   /**
    * Called before an entry loses its object, because the key is removed or overwritten.
-   * @returns the database to move the object to, under the same key; undefined if the snapshot does
-   *   not take it over, in which case `beforeChange` must be called
+   * @returns the database to add the object to, under the same key and without moving its blocks;
+   *   undefined if the snapshot does not take it over, in which case `beforeChange` must be called
    */
   beforeLoss(e: number): D | undefined;
   /** Whether the entry is partly encoded, so that its blocks must not move. */

@@ -27,6 +27,7 @@ import { MemoryMeter } from '../datastructs/memory/memory-meter.js';
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
 import { type BigArray, RELEASE_MIN, release } from '../datastructs/memory/release.js';
 import type { SegmentPool } from '../datastructs/memory/segment-pool.js';
+import { SlabTables } from '../datastructs/memory/slab.js';
 import { readUint32, writeUint32 } from '../datastructs/memory/uint32.js';
 import { isInt64 } from '../text/int64.js';
 import { CompressedStrings, plainLength } from './compression/compressed-strings.js';
@@ -129,9 +130,9 @@ export class Database {
     this.avgTtlMs = 0;
     this.arenas = this.makeArenas();
     this.dict = this.makeDict();
-    const discard = (array: BigArray) => this.discard([array]);
-    this.expires = new ExpiryTable(discard);
-    this.fieldExpires = new ExpiryTable(discard);
+    const tables = new SlabTables((array) => this.discard([array]));
+    this.expires = new ExpiryTable(tables);
+    this.fieldExpires = new ExpiryTable(tables);
     this.countContent(meter);
   }
 
@@ -787,7 +788,6 @@ export class Database {
     const fieldExpiryMs = hasFields ? this.fieldExpiry(e) : Number.POSITIVE_INFINITY;
     if (hasFields) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
     const object = this.takeObject(e);
-    object.moveTo(successor.arena);
     const left = successor.addObjectKey(key, 0, key.length, 0, kind, object);
     successor.setClock(left, this.clockOf(e));
     if (hasFields) successor.setFieldExpiry(left, fieldExpiryMs);
@@ -818,7 +818,7 @@ export class Database {
       give(piece);
       return true;
     }
-    if (this.disposeFlushed() || this.dict.trim(give)) return true;
+    if (this.disposeFlushed() || this.dict.trim()) return true;
     for (const arena of this.arenas.all) if (arena.trim(give)) return true;
     return false;
   }
@@ -833,10 +833,8 @@ export class Database {
     for (let i = Math.min(table.top, DISPOSED_AT_ONCE); i > 0; i--) {
       const object = table.pop() as OwnedObject | undefined;
       if (object === undefined) continue;
-      // Blocks in the shared arena were discarded with it, so small objects need no call.
-      const isApart =
-        object.ownArena !== undefined || (object instanceof LargeString && !object.arena);
-      if (isApart) this.discard(object.dispose());
+      const arrays = object.abandon?.() ?? [];
+      if (arrays.length > 0) this.discard(arrays);
       else leaveToCollector(object.memoryBytes);
       if (this.discarded.length > 0) return true;
     }
@@ -844,9 +842,12 @@ export class Database {
     return true;
   }
 
-  /** The number of pieces that `trim` has yet to release. */
+  /** The number of values that have yet to be freed, and of pieces that `trim` has yet to release. */
   get discardedPieces(): number {
-    return this.discarded.length;
+    return this.arenas.all.reduce(
+      (sum, { lazyFree }) => sum + lazyFree.length,
+      this.discarded.length,
+    );
   }
 
   /** Queues unused memory for `trim` to release. */

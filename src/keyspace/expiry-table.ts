@@ -16,19 +16,25 @@
  * whole range and PEXPIRETIME must return the exact value.
  */
 import type { MemoryMeter } from '../datastructs/memory/memory-meter.js';
-import { type BigArray, release } from '../datastructs/memory/release.js';
-import { beginsSlab, segmentAfter } from '../datastructs/memory/slab.js';
+import { release } from '../datastructs/memory/release.js';
+import { SlabTables } from '../datastructs/memory/slab.js';
+import {
+  mapSegments,
+  type TableMap,
+  type TableMemory,
+} from '../datastructs/memory/table-memory.js';
 
 const SLOT_SHIFT = 16;
 const SLOT_MASK = (1 << SLOT_SHIFT) - 1;
 const WORDS = 3;
 const SEGMENT_WORDS = (SLOT_MASK + 1) * WORDS;
-const FIRST_SLOTS = 64;
+const FIRST_SLOTS = 16;
 /** log2 of the number of slots per block. */
 const BLOCK_SHIFT = 10;
 export const BLOCK_SLOTS = 1 << BLOCK_SHIFT;
 const BLOCK_MASK = BLOCK_SLOTS - 1;
-const FIRST_BLOCKS = 64;
+/** V8 keeps a typed array of this length on its heap, which costs less than a buffer. */
+const FIRST_BLOCKS = 8;
 const BOUND_BYTES = 8;
 
 export class ExpiryTable {
@@ -36,13 +42,12 @@ export class ExpiryTable {
   size = 0;
   /** Memory used by the table. */
   bytes = FIRST_BLOCKS * BOUND_BYTES;
-  private readonly segments: Int32Array[] = [];
+  private segments: Int32Array[] = [];
   private bounds = new Float64Array(FIRST_BLOCKS);
   /** The meter that includes `bytes` in its total. */
   private meter: MemoryMeter | undefined = undefined;
 
-  /** @param discard receives memory that is no longer needed */
-  constructor(private readonly discard: (array: BigArray) => void = release) {}
+  constructor(public tables: TableMemory = new SlabTables(release)) {}
 
   /** Moves the accounting of `bytes` to `meter`; undefined stops the accounting. */
   setMeter(meter: MemoryMeter | undefined): void {
@@ -56,19 +61,7 @@ export class ExpiryTable {
     const slot = this.size++;
     const segment = slot >>> SLOT_SHIFT;
     const words = this.segments[segment];
-    if (words === undefined) {
-      const added =
-        segment === 0
-          ? new Int32Array(FIRST_SLOTS * WORDS)
-          : segmentAfter(this.segments[segment - 1]!, SEGMENT_WORDS);
-      this.segments.push(added);
-      this.account(added.byteLength);
-    } else if ((slot & SLOT_MASK) * WORDS >= words.length) {
-      const bigger = new Int32Array(words.length * 2);
-      bigger.set(words);
-      this.segments[segment] = bigger;
-      this.account(words.byteLength);
-    }
+    if (words === undefined || (slot & SLOT_MASK) * WORDS >= words.length) this.grow();
     this.segments[segment]![(slot & SLOT_MASK) * WORDS + 2] = entry;
     if ((slot & BLOCK_MASK) === 0) this.beginBlock(slot >>> BLOCK_SHIFT);
     this.set(slot, atMs);
@@ -133,13 +126,14 @@ export class ExpiryTable {
     if (this.segments.length > spare) {
       const unused = this.segments.pop()!;
       this.account(-unused.byteLength);
-      if (beginsSlab(unused)) this.discard(unused);
+      this.tables.free(unused);
     } else if (
       this.segments.length === 1 &&
       from.length > Math.max(4 * last, FIRST_SLOTS) * WORDS
     ) {
-      this.segments[0] = from.slice(0, from.length / 2);
-      this.account(-from.byteLength / 2);
+      const { byteLength, length } = from;
+      this.segments[0] = this.tables.resized(from, ((length / WORDS) >>> 1) * WORDS);
+      this.account(this.segments[0].byteLength - byteLength);
     }
     return slot === last ? 0 : moved;
   }
@@ -177,7 +171,21 @@ export class ExpiryTable {
     this.size = 0;
     this.bounds = new Float64Array(FIRST_BLOCKS);
     this.account(FIRST_BLOCKS * BOUND_BYTES - this.bytes);
-    return this.segments.splice(0).filter(beginsSlab);
+    return this.segments.splice(0).filter((segment) => this.tables.hasOwnBuffer(segment));
+  }
+
+  /** Visits each segment, and may replace it. */
+  mapTables(map: TableMap): void {
+    mapSegments(this.segments, map);
+  }
+
+  private grow(): void {
+    if (this.segments.length > 0) {
+      this.account(this.tables.extend(this.segments, SEGMENT_WORDS, WORDS));
+      return;
+    }
+    this.segments = [this.tables.zeroed(FIRST_SLOTS * WORDS)];
+    this.account(this.segments[0]!.byteLength);
   }
 
   private lower(slot: number, atMs: number): void {

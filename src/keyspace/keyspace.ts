@@ -7,6 +7,7 @@ import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import { SipHasher } from '../datastructs/hashing/siphash.js';
 import { MemoryMeter } from '../datastructs/memory/memory-meter.js';
 import { SegmentPool } from '../datastructs/memory/segment-pool.js';
+import type { Work } from '../datastructs/work.js';
 import { Database } from './database.js';
 import { EncodingLimits } from './encoding-limits.js';
 import {
@@ -240,6 +241,12 @@ export class Keyspace {
     let pieces = 0;
     for (const db of this.databases) pieces += db.discardedPieces;
     return pieces;
+  }
+
+  /** Frees the blocks of the collections that have been deleted so far. */
+  *freeDeleted(): Work {
+    for (const { arenas } of this.databases)
+      for (const { lazyFree } of arenas.all) if (lazyFree.length > 0) yield* lazyFree.catchUp();
   }
 
   /** Evicts a key, propagates the removal and notifies observers. */

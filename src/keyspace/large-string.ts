@@ -25,7 +25,6 @@ const OBJECT_BYTES = 184;
 const EMPTY = new Uint8Array(0);
 
 export class LargeString implements OwnedObject {
-  readonly ownArena = undefined;
   accountedBytes = 0;
   /** Undefined for a buffer of its own, whose bytes after `length` are always zero. */
   arena: Arena | undefined = undefined;
@@ -93,6 +92,10 @@ export class LargeString implements OwnedObject {
 
   dispose(): readonly BigArray[] {
     this.arena?.free(this.address, this.buf.length);
+    return this.abandon();
+  }
+
+  abandon(): readonly BigArray[] {
     return this.arena === undefined ? [this.buf] : [];
   }
 

@@ -4,6 +4,7 @@
  * - Dicts with a low load factor start to shrink.
  * - Incremental rehashing advances, so that an idle database does not keep two bucket tables
  *   (`activerehashing`; in Redis 1 ms of every 100).
+ * - The blocks of deleted collections are freed, in a slice after each turn until none is left.
  * - Memory freed by flushing, deletion or expiry is released to the operating system. The garbage
  *   collector does this where it can; otherwise a thread is started on demand.
  *
@@ -13,6 +14,7 @@ import { CollectorRelease } from '../datastructs/memory/collector-release.js';
 import type { BigArray } from '../datastructs/memory/release.js';
 import { ReleaseThread } from '../datastructs/memory/release-thread.js';
 import { SLICE_US } from '../datastructs/slice-lengths.js';
+import { runFor, type Work } from '../datastructs/work.js';
 import type { Keyspace } from './keyspace.js';
 
 /**
@@ -31,6 +33,8 @@ export interface MaintenanceOptions {
   micros: () => number;
   /** `activerehashing`. */
   rehashes: () => boolean;
+  /** Runs `go` after this turn. */
+  defer: (go: () => void) => void;
 }
 
 export class Maintenance {
@@ -44,6 +48,12 @@ export class Maintenance {
   };
   /** Calls since the dataset was last large or memory was last released. */
   private idleCalls = 0;
+  private freeing: Work | undefined = undefined;
+  private readonly freeSome = () => {
+    if (this.freeing === undefined) return;
+    if (runFor(this.freeing, this.options, SLICE_US.lazyFree)) this.freeing = undefined;
+    else this.options.defer(this.freeSome);
+  };
 
   constructor(
     private readonly keyspace: Keyspace,
@@ -57,10 +67,14 @@ export class Maintenance {
     const { databases } = this.keyspace;
     const count = Math.min(DATABASES_PER_CALL, databases.length);
     this.releaseThreadCron();
+    if (this.freeing === undefined) {
+      this.freeing = this.keyspace.freeDeleted();
+      this.freeSome();
+    }
     const start = this.options.micros();
     const end = start + TRIM_MICROS;
     let isLate = false;
-    this.isReleasing = this.thread.hasQueued;
+    this.isReleasing = this.thread.hasQueued || this.freeing !== undefined;
     for (let i = 0; i < count; i++) {
       const db = databases[this.at++ % databases.length]!;
       db.dict.shrinkIfSparse();
@@ -80,6 +94,7 @@ export class Maintenance {
 
   /** Stops the release thread, if any. A later `run` may start another. */
   stop(): void {
+    this.freeing = undefined;
     this.thread.stop();
   }
 

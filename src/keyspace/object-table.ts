@@ -58,14 +58,11 @@ export class ObjectTable {
 }
 
 /**
- * The interface of every object in the table.
- *
- * A small object allocates its blocks in its database's shared arena, so that many medium-sized
- * objects waste no memory. A large object has its own arena, which can be discarded whole. See
- * collection.ts.
+ * The interface of every object in the table. Whatever its size, an object allocates its blocks in
+ * the arena of its database.
  */
 export interface OwnedObject {
-  /** Bytes of its tables and its own arena: everything that the database's arena does not count. */
+  /** Bytes on the V8 heap and in buffers of its own: everything that the arena does not count. */
   readonly memoryBytes: number;
   /** Bytes of its blocks in the database's arena. */
   readonly sharedBytes: number;
@@ -81,19 +78,22 @@ export interface OwnedObject {
   readonly isStream?: boolean;
   /** Returns a deep copy. @param arena the arena of the database that the copy will belong to */
   copy(arena: Arena): OwnedObject;
-  /** Moves its shared blocks to the arena of another database. */
+  /** Moves its blocks to the arena of another database. */
   moveTo(arena: Arena): void;
-  /** The arena that has its blocks, shared or not. */
+  /** The arena that has its blocks. */
   readonly arena?: Arena | undefined;
-  /** Its own arena, if it has one. */
-  readonly ownArena: Arena | undefined;
   /**
    * Relocates its blocks out of segments that are being emptied (see Arena.beginEmptying),
-   * examining `count` entries per step. Between steps the object may be modified, but not freed.
+   * moving at most `count` per step. Between steps the object may be modified, but not freed.
    */
   evacuate(count: number): Iterator<void>;
-  /** Frees its blocks in the database's arena. @returns the large arrays that it owned */
+  /** Frees its blocks, or leaves that to `Arena.lazyFree`. @returns its own large arrays */
   dispose(): readonly BigArray[];
+  /**
+   * Replaces `dispose` when the arena has been discarded whole. It drops the views of that arena,
+   * because a scratch object may still refer to this one.
+   */
+  abandon?(): readonly BigArray[];
 }
 
 /** Accounts for the memory of objects. Implemented by Database. */

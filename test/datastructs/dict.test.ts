@@ -459,7 +459,8 @@ describe('a dict', () => {
   });
 
   it('restarts entry numbers once it is empty, and frees their memory when trimmed', () => {
-    const dict = new Dict(new Arena());
+    const discarded: BigArray[] = [];
+    const dict = new Dict(new Arena({ discarded }));
     const key = Buffer.alloc(4);
     const fill = (n: number) => {
       for (let i = 0; i < n; i++) {
@@ -474,11 +475,10 @@ describe('a dict', () => {
     for (let e = 1; e <= n; e++) dict.remove(e);
     expect(dict.size).toBe(0);
     expect(dict.entryTop).toBe(1);
-    const given: BigArray[] = [];
-    const give = (array: BigArray) => given.push(array);
-    while (dict.trim(give));
-    // Both segments after the first share one buffer, which is freed when neither is needed.
-    expect(given.map((array) => array.buffer.byteLength)).toEqual([SEGMENT_BYTES, 4 << 20]);
+    discarded.length = 0;
+    while (dict.trim());
+    // All segments after the first share one buffer, which is freed when none is needed.
+    expect(discarded.map((array) => array.buffer.byteLength)).toEqual([SEGMENT_BYTES, 1 << 20]);
     dict.shrinkIfSparse();
     expect(dict.tableBytes).toBeLessThan(full / 2);
     fill(n);
@@ -521,7 +521,7 @@ describe('a dict', () => {
     discarded.length = 0;
     const slabs = () => discarded.filter((array) => array.buffer.byteLength === SEGMENT_BYTES);
     // The second segment of entries, and with it the slab, stays until the first is half empty.
-    while (dict.size > (1 << 17) + 1) dict.removeDense(1);
+    while (dict.size > (1 << 15) + 1) dict.removeDense(1);
     expect(slabs()).toEqual([]);
     while (dict.size > 0) dict.removeDense(1);
     expect(slabs()).toHaveLength(1);
@@ -546,10 +546,10 @@ describe('a dict', () => {
     const hashOf = (i: number) => hasher.hash(key, 0, key.writeInt32LE(i));
     for (let i = 0; i < count; i++) dict.insert(key, 0, 4, hashOf(i), 0, -1);
     const copy = dict.copy(new Arena());
-    expect(copy.tableBytes).toBe((12 + 4) << 19);
+    expect(copy.tableBytes).toBe(5 * (12 << 16) + (4 << 19));
     for (let i = 0; i < count; i++) copy.removeDense(copy.find(key, 0, 4, hashOf(i)));
     copy.trim();
-    expect(copy.arena.usedBytes).toBe(0);
+    expect([copy.blockBytes, copy.arena.usedBytes]).toEqual([0, 12 << 8]);
     expect(copy.tableBytes).toBe((12 << 8) + (4 << 19));
   });
 

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { SlabTables } from '../../src/datastructs/memory/slab.js';
 import { BLOCK_SLOTS, ExpiryTable } from '../../src/keyspace/expiry-table.js';
 
 const times = fc.oneof(
@@ -98,7 +99,9 @@ describe('the expiry table', () => {
 
   it('leaves freeing its unused memory to the caller', () => {
     const discarded: number[] = [];
-    const table = new ExpiryTable((array) => discarded.push(array.buffer.byteLength));
+    const table = new ExpiryTable(
+      new SlabTables((array) => discarded.push(array.buffer.byteLength)),
+    );
     const n = 300_000;
     for (let i = 0; i < n; i++) table.add(i + 1, i);
     while (table.size > 0) table.remove(table.size - 1);

@@ -54,10 +54,20 @@ function setup(databases = 2, rehashes = true) {
   const keyspace = new Keyspace({ databases, random: Math.random });
   let micros = 0;
   const thread = new NotingThread();
-  const options = { micros: () => (micros += 10), rehashes: () => rehashes };
+  const deferred = [];
+  const options = {
+    micros: () => (micros += 10),
+    rehashes: () => rehashes,
+    defer: (go) => deferred.push(go),
+  };
   const collector = new CollectorRelease();
   collector.takes(new Uint8Array(ALLOWANCE_BYTES + 1));
-  return { keyspace, maintenance: new Maintenance(keyspace, options, thread, collector), thread };
+  return {
+    keyspace,
+    maintenance: new Maintenance(keyspace, options, thread, collector),
+    thread,
+    deferred,
+  };
 }
 
 describe('maintenance', () => {
@@ -152,7 +162,7 @@ describe('maintenance', () => {
       const member = Buffer.from(`member:${i}`);
       set.add(member, 0, member.length, 0);
     }
-    const segment = set.ownArena!.bytes.at(-1)!;
+    const segment = set.arena.bytes.at(-1)!;
     db.addObjectKey(Buffer.from('set'), 0, 3, 0, Kind.SetDict, set);
     db.clear();
     expect(db.usedBytes).toBeLessThan(10_000);
@@ -161,6 +171,19 @@ describe('maintenance', () => {
     expect(arrays.map((array) => array.length)).toEqual([0, 0, 0]);
     expect(segment.length).toBe(0);
     expect(db.trim()).toBe(false);
+  });
+
+  it('frees a deleted collection in a slice after each turn', () => {
+    const { deferred, keyspace, maintenance } = setup();
+    const db = keyspace.databases[1]!;
+    const set = DictSet.create(db.arena, db.hasher, 0);
+    for (let i = 100_000; i < 200_000; i++) set.add(Buffer.from(`${i}`), 0, 6, 0);
+    set.dispose();
+    maintenance.run();
+    expect([keyspace.pendingPieces, maintenance.isReleasing]).toEqual([1, true]);
+    for (const go of deferred) go();
+    expect(deferred.length).toBeGreaterThan(2);
+    expect([keyspace.pendingPieces, db.arena.blocks]).toEqual([0, 0]);
   });
 
   it('frees nothing more while the release thread is starting', () => {

@@ -1,6 +1,5 @@
 /** A database's accounting of the memory of its collections. */
 import { describe, expect, it } from 'vitest';
-import { Dict } from '../../src/datastructs/dict.js';
 import { Keyspace } from '../../src/keyspace/keyspace.js';
 import { Kind } from '../../src/keyspace/kinds.js';
 import { DictSet } from '../../src/keyspace/set/dict-set.js';
@@ -10,7 +9,7 @@ describe('used memory', () => {
   it('drops when lookups alone finish a rehash', () => {
     const keyspace = new Keyspace({ databases: 1, random: () => 0.5, debugArena: true });
     const db = keyspace.databases[0]!;
-    const set = new DictSet(new Dict(db.arena), db.hasher);
+    const set = DictSet.create(db.arena, db.hasher, 0);
     const member = (i: number) => Buffer.from(`member:${i}`);
     const add = (i: number) => set.add(member(i), 0, member(i).length, 0);
     const key = Buffer.from('set');

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { heapFlags } from '../../src/cli/heap-size.js';
-import { WIDE_MAX_SET_MEMBERS } from '../../src/keyspace/wide-limits.js';
+import { WIDE_MAX_MEMBERS } from '../../src/keyspace/wide-limits.js';
 import { v8Heap } from '../../src/platform/v8-heap.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
@@ -46,7 +46,7 @@ describe('a full heap', () => {
   test('leaves reads, deletes and subscriptions working, and takes writes again after a flush', async () => {
     const [client, server] = await start(SMALL_MB);
     await addUntilRefused(async () => client, SETS);
-    expect(await text(client, 'SCARD k1')).toBe(`:${WIDE_MAX_SET_MEMBERS + 1}`);
+    expect(await text(client, 'SCARD k1')).toBe(`:${WIDE_MAX_MEMBERS + 1}`);
     expect(await text(client, 'DEL k1')).toBe(':1');
     expect(await ask(opened.keep(await server.connect()), 'SUBSCRIBE c')).not.toMatch(/OOM/);
     expect(await client.send('EVAL', FILL_SCRIPT, 0, 1)).toMatchObject({

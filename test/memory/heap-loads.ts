@@ -2,7 +2,7 @@
  * Every way in which clients can make a server keep objects on V8's heap: each type of key, and each
  * table beside the keys. A load is an endless series of requests, of which each adds one more item.
  */
-import { WIDE_MAX_SET_MEMBERS } from '../../src/keyspace/wide-limits.js';
+import { WIDE_MAX_MEMBERS } from '../../src/keyspace/wide-limits.js';
 
 export interface HeapLoad {
   readonly name: string;
@@ -19,7 +19,7 @@ export interface HeapLoad {
 /** Too long for a listpack. */
 const LONG = 'v'.repeat(100);
 /** With one more member, too many for a set or sorted set to stay in its key's block. */
-const MANY = Array.from({ length: WIDE_MAX_SET_MEMBERS }, (_, i) => i);
+const MANY = Array.from({ length: WIDE_MAX_MEMBERS }, (_, i) => i);
 const STATEMENT = 'if~redis.call("exists",KEYS[1])==1~then~n=n+tonumber(ARGV[1])~end~';
 const INDEX = 'FT.CREATE ix PREFIX 1 doc: SCHEMA t TEXT SORTABLE g TAG n NUMERIC';
 

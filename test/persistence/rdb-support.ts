@@ -4,11 +4,7 @@ import { datasetDigest, valueDigest } from '../../src/commands/server/debug/dige
 import type { Database } from '../../src/keyspace/database.js';
 import { Keyspace } from '../../src/keyspace/keyspace.js';
 import { encodingName } from '../../src/keyspace/kinds.js';
-import {
-  WIDE_MAX_SET_MEMBERS,
-  WIDE_MAX_TIMED_FIELDS,
-  WIDE_MAX_ZSET_MEMBERS,
-} from '../../src/keyspace/wide-limits.js';
+import { WIDE_MAX_MEMBERS } from '../../src/keyspace/wide-limits.js';
 import { everything } from '../interchange/data.js';
 import { HandlerRig } from '../support/handler-rig.js';
 
@@ -44,18 +40,18 @@ export function smallRig(): HandlerRig {
     'SADD set:intset 1 2 70000',
     'SADD set:listpack a b 12',
     `SADD set:wide a ${long}`,
-    `SADD set:table ${long} ${Array.from({ length: WIDE_MAX_SET_MEMBERS }, (_, i) => i).join(' ')}`,
+    `SADD set:table ${long} ${Array.from({ length: WIDE_MAX_MEMBERS }, (_, i) => i).join(' ')}`,
     'HSET hash:listpack a 1 b 2',
     `HSET hash:table a ${long} b c`,
     'HSET hash:timed a 1 b 2 c 3',
     'HPEXPIREAT hash:timed 1800000000000 FIELDS 2 a b',
     `HSET hash:timed:wide a ${long} b c`,
     'HPEXPIREAT hash:timed:wide 1800000000000 FIELDS 1 b',
-    `HSET hash:timed:table a ${long} ${Array.from({ length: WIDE_MAX_TIMED_FIELDS }, (_, i) => `${i} c`).join(' ')}`,
+    `HSET hash:timed:table a ${long} ${Array.from({ length: WIDE_MAX_MEMBERS }, (_, i) => `${i} c`).join(' ')}`,
     'HPEXPIREAT hash:timed:table 1800000000000 FIELDS 1 a',
     'ZADD zset:listpack 1 a 1.5 b',
     `ZADD zset:wide 1 a 2.5 ${long}`,
-    `ZADD zset:skiplist 2.5 ${long} ${Array.from({ length: WIDE_MAX_ZSET_MEMBERS }, (_, i) => `1 ${i}`).join(' ')}`,
+    `ZADD zset:skiplist 2.5 ${long} ${Array.from({ length: WIDE_MAX_MEMBERS }, (_, i) => `1 ${i}`).join(' ')}`,
     'XADD stream 1-1 a b c d',
     'XADD stream 1-2 a b c d',
     'XADD stream 2-1 x y',

@@ -43,11 +43,11 @@ const LONGEST_SMALL_BLOCK = 4096;
 /** Estimated sizes of objects on the JavaScript heap, excluding their tables. */
 const STRING_BYTES = 184;
 const STREAM_BYTES = 820;
-const LIST_BYTES = 520;
-const SET_BYTES = 720;
-const HASH_BYTES = 770;
-const FIELD_TTLS_BYTES = 800;
-const ZSET_BYTES = 2050;
+const LIST_BYTES = 340;
+const SET_BYTES = 540;
+const HASH_BYTES = 600;
+const FIELD_TTLS_BYTES = 520;
+const ZSET_BYTES = 1280;
 /** A quicklist node is eight words. */
 const NODE_WORDS = 8;
 const NODE_BLOCK = 2;
@@ -139,8 +139,8 @@ export class Recount {
     let bytes = 0;
     for (const size of found.values()) bytes += size;
     this.expectEqual("the arena's bytes", arena.usedBytes, bytes);
-    this.expectEqual("the arena's blocks", arena.blocks, found.size);
     const lost = arena.leaks().filter(({ address }) => !found.has(address));
+    this.expectEqual("the arena's blocks", arena.blocks, found.size);
     if (lost.length > 0)
       this.fault(`${lost.length} blocks are lost, the first at ${lost[0]!.address}`);
     return bytes;
@@ -194,27 +194,39 @@ export class Recount {
     if (object instanceof DictSet) return SET_BYTES + this.hashed(object.dict, shared);
     if (object instanceof HashTable) {
       const { expiries: table } = object as unknown as { expiries: ExpiryTable | undefined };
-      const ttls = table === undefined ? 0 : FIELD_TTLS_BYTES + deadlines(table);
+      const ttls =
+        table === undefined ? 0 : FIELD_TTLS_BYTES + this.tables(table['segments'], shared);
       return HASH_BYTES + this.hashed(object.dict, shared) + ttls;
     }
     if (object instanceof ZsetSkiplist) {
       const { pages } = object.list as unknown as { pages: Pages };
-      return ZSET_BYTES + this.hashed(object.dict, shared) + sum(pages.doubles);
+      return ZSET_BYTES + this.hashed(object.dict, shared) + this.tables(pages.words, shared);
     }
     if (object instanceof Quicklist) return this.list(object, shared);
-    if (object instanceof Stream) return this.stream(object, shared);
+    if (object instanceof Stream) return this.stream(object);
     // It lives in the JavaScript heap, and estimates its size.
     if (object instanceof ModuleValue) return object.memoryBytes;
     this.fault(`an object that nobody knows: ${object.constructor.name}`);
     return 0;
   }
 
-  /** A dict of members or fields, in the database's arena or one of its own. */
+  /** A dict of members or fields. */
   private hashed(dict: Dict, shared: Arena): number {
+    const { entries, table, table1 } = dict as unknown as DictInside;
     this.blocksOf(dict);
-    const own = dict.arena === shared ? 0 : this.arena(dict.arena);
     this.expectEqual("the dict's tables", dict.tableBytes, this.tablesOf(dict));
-    return this.tablesOf(dict) + own;
+    return this.tables([...entries, table, table1], shared);
+  }
+
+  /** Records the tables that are in the arena. @returns the bytes of the others */
+  private tables(tables: readonly Int32Array[], arena: Arena): number {
+    let outside = 0;
+    for (const { buffer, byteLength, byteOffset } of tables) {
+      const segment = arena.bytes.findIndex((bytes) => bytes.buffer === buffer);
+      if (segment < 0) outside += byteLength;
+      else this.block(arena, (segment << SEGMENT_SHIFT) + byteOffset / UNIT_BYTES, byteLength);
+    }
+    return outside;
   }
 
   private list({ nodes }: Quicklist, shared: Arena): number {
@@ -225,10 +237,10 @@ export class Recount {
       length++;
     }
     this.expectEqual("the list's nodes", nodes.length, length);
-    return LIST_BYTES + table.byteLength + (arena === shared ? 0 : this.arena(arena));
+    return LIST_BYTES + this.tables([table], shared);
   }
 
-  private stream(stream: Stream, shared: Arena): number {
+  private stream(stream: Stream): number {
     const { groups, home, nodes, tail, tailCapacity } = stream;
     const { arena } = home;
     let nodesBytes = 0;
@@ -263,8 +275,7 @@ export class Recount {
       }
     }
     this.expectEqual('pending entries', home.pending, pending);
-    if (home.owned !== (arena !== shared)) this.fault('it does not know whose its arena is');
-    return bytes + (arena === shared ? 0 : this.arena(arena));
+    return bytes;
   }
 
   /** Records the blocks of a dict's entries. */

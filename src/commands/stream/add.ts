@@ -160,8 +160,6 @@ export const xadd: CommandSpec = {
     if (isTrimmed) call.notify(1, EventClass.Stream, 'xtrim');
     if (isTrimmed && isFirst && !trim?.heedsGroups)
       call.propagateAs('XTRIM', args.bytes(1), 'MAXLEN', String(stream.length));
-    // Otherwise its blocks are in the database's arena, which accounts for them.
-    if (stream.home.owned) db.updateMemory(stream);
     if (!trimsApart && (source !== GIVEN || idAt > 2))
       propagate(call, idAt, isTrimmed ? stream.length : NOT_TRIMMED, message);
   },

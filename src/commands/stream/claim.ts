@@ -97,7 +97,6 @@ export const xclaim: CommandSpec = {
     // A client blocked in XREADGROUP … CLAIM may now have a shorter wait.
     if (group.queue !== undefined) call.signalReady(1);
     reply.endDeferred(begun, 'array', claimed);
-    stream.moveIfOutgrown();
     call.db.updateMemory(stream);
   },
 };

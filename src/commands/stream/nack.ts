@@ -78,7 +78,6 @@ export const xnack: CommandSpec = {
     if (released === 0) return;
     call.dirty += released;
     call.db.hasNeededRedis8 = true;
-    stream.moveIfOutgrown();
     call.db.updateMemory(stream);
     call.signalReady(1);
   },

@@ -230,7 +230,6 @@ function serve(call: Call, read: GroupRead, limit: ReadLimit): void {
   // The propagated claims already carry the consumer's times.
   else consumer.propagatedSeenTime = call.now;
   limit.end();
-  read.stream.moveIfOutgrown();
   call.db.updateMemory(read.stream);
   if (!(read.isHistory && call.followsRedis8)) call.dirty++;
 }

@@ -34,6 +34,11 @@ export class ArenaGroup {
     return total;
   }
 
+  /** An arena that can take a value. @param load the share of an arena that the value fills */
+  withRoomFor(load: number): Arena {
+    return [this.current, ...this.all].find((arena) => arena.load + load < CROWDED) ?? this.add();
+  }
+
   arenaOf(e: number): Arena {
     return this.all[this.chunks[e >>> CHUNK_SHIFT]?.[e & CHUNK_MASK] ?? 0]!;
   }

@@ -16,11 +16,13 @@
  *
  * Invariants:
  * - Every block has one owner, which knows its size and passes that size to `free`.
- * - `usedBytes` is exactly the sum of the rounded sizes of all live blocks.
+ * - The rounded sizes of all blocks add up to `usedBytes + heldBytes + lazyFree.bytes`.
  *
  * With `debug`, every `free` is checked for a wrong size class and a double free, and `leaks()`
  * lists the live blocks.
  */
+
+import { invariant } from '../../platform/invariant.js';
 import { DOUBLE_FIELD } from '../double-field.js';
 import {
   GRAIN_BYTES,
@@ -31,61 +33,28 @@ import {
   SEGMENT_MASK,
   SEGMENT_SHIFT,
 } from './address.js';
-import { SIZES_SHIFT } from './free-extents.js';
+import { ArenaTables } from './arena-tables.js';
+import { LazyFree } from './lazy-free.js';
 import type { MemoryMeter } from './memory-meter.js';
 import { type BigArray, RELEASE_MIN, release } from './release.js';
 import type { SegmentPool } from './segment-pool.js';
 import { Segments } from './segments.js';
+import {
+  blockBytes,
+  CLASS_BYTES,
+  CLASS_OF,
+  CLASS_SIZE,
+  extentBytes,
+  MAX_SMALL,
+  sameClass,
+} from './size-classes.js';
 
-export { SEGMENT_BYTES, SEGMENT_MASK, SEGMENT_SHIFT };
+export { blockBytes, SEGMENT_BYTES, SEGMENT_MASK, SEGMENT_SHIFT, sameClass };
 
 const PAGES_PER_SEGMENT = SEGMENT_BYTES / PAGE_BYTES;
 const SEGMENT_PAGES_SHIFT = SEGMENT_SHIFT - PAGE_SHIFT;
-/** The largest block in a page, in bytes. */
-const MAX_SMALL = 4096;
 /** Longer blocks are copied by a native call, whose fixed cost equals copying this many words. */
 const NATIVE_COPY_WORDS = 128;
-
-/** The size classes in bytes: multiples of 8 up to 128, then eight classes per doubling. */
-const CLASS_BYTES: readonly number[] = (() => {
-  const sizes: number[] = [0];
-  for (let size = 8; size <= 128; size += 8) sizes.push(size);
-  for (let base = 128; base < MAX_SMALL; base *= 2) {
-    for (let i = 1; i <= 8; i++) sizes.push(base + (base / 8) * i);
-  }
-  return sizes;
-})();
-
-const CLASS_SIZE = Int32Array.from(CLASS_BYTES);
-/** The size class, indexed by (size + 7) >> 3. */
-const CLASS_OF = (() => {
-  const table = new Uint8Array(MAX_SMALL / 8 + 1);
-  let cls = 1;
-  for (let units = 1; units < table.length; units++) {
-    while (CLASS_BYTES[cls]! < units * 8) cls++;
-    table[units] = cls;
-  }
-  return table;
-})();
-
-/** The actual size of a block for `size` bytes. */
-export function blockBytes(size: number): number {
-  return size > MAX_SMALL ? extentBytes(size) : CLASS_SIZE[CLASS_OF[(size + 7) >>> 3]!]!;
-}
-
-/** Whether two sizes round up to the same block size, so that a block can be resized in place. */
-export function sameClass(a: number, b: number): boolean {
-  if (a > MAX_SMALL || b > MAX_SMALL) return blockBytes(a) === blockBytes(b);
-  return CLASS_OF[(a + 7) >>> 3] === CLASS_OF[(b + 7) >>> 3];
-}
-
-function extentBytes(size: number): number {
-  const step =
-    size > SEGMENT_BYTES
-      ? PAGE_BYTES
-      : Math.max(1 << (31 - Math.clz32(size) - SIZES_SHIFT), GRAIN_BYTES);
-  return Math.ceil(size / step) * step;
-}
 
 export interface ArenaOptions {
   /** Validates every `free`. Slow; for tests. */
@@ -104,8 +73,12 @@ export class Arena {
   readonly words: Int32Array[];
   /** Bytes of all blocks in use. */
   usedBytes = DOUBLE_FIELD;
-  /** Blocks in use. */
+  /** Bytes of values without a key: those that a snapshot still needs, or that RESTORE is building. */
+  heldBytes = 0;
+  /** Blocks that have not been freed. */
   blocks = 0;
+  readonly tables: ArenaTables = new ArenaTables(this);
+  readonly lazyFree: LazyFree = new LazyFree(this);
   private readonly discarded: BigArray[] | undefined;
   /** The meter that includes `usedBytes` in its total. */
   private meter: MemoryMeter | undefined = undefined;
@@ -155,9 +128,9 @@ export class Arena {
     return this.memory.touchedBytes;
   }
 
-  /** Resident bytes that no block uses. */
+  /** Resident bytes that no value needs. */
   get wastedBytes(): number {
-    return this.memory.touchedBytes - this.usedBytes;
+    return this.memory.touchedBytes - this.usedBytes - this.heldBytes;
   }
 
   /** The part of `wastedBytes` that is outside pages and loose blocks. */
@@ -175,6 +148,18 @@ export class Arena {
     this.meter?.add(-this.usedBytes);
     this.meter = meter;
     meter?.add(this.usedBytes);
+  }
+
+  /** Changes `usedBytes` and the meter. */
+  count(bytes: number): void {
+    this.usedBytes += bytes;
+    if (this.meter !== undefined) this.meter.add(bytes);
+  }
+
+  /** Moves bytes from `usedBytes` to `heldBytes`, or back if negative. */
+  hold(bytes: number): void {
+    this.heldBytes += bytes;
+    this.count(-bytes);
   }
 
   /**
@@ -235,6 +220,10 @@ export class Arena {
       return;
     }
     const head = this.pageFreeList[page]!;
+    invariant(
+      this.pageClass[page] === cls && head !== address,
+      'a block is freed once, with its size',
+    );
     this.words[address >>> SEGMENT_SHIFT]![(address & SEGMENT_MASK) << 1] = head;
     this.pageFreeList[page] = address;
     const used = this.pageUsed[page]! - 1;
@@ -264,11 +253,6 @@ export class Arena {
     for (let i = 0; i < words; i++) toWords[toAt + i] = fromWords[fromAt + i]!;
   }
 
-  /** Creates a separate arena for a single owner, with the same discard queue. */
-  sibling(): Arena {
-    return new Arena({ discarded: this.discarded });
-  }
-
   /**
    * Discards a large array that is no longer used, such as an outgrown table. Releasing it can take
    * milliseconds, so that is left to the owner of the `discarded` queue.
@@ -280,6 +264,7 @@ export class Arena {
 
   /** The addresses and sizes of all live blocks (debug only). */
   leaks(): { address: number; bytes: number }[] {
+    while (this.lazyFree.length > 0) this.lazyFree.step();
     return [...(this.live ?? [])].map(([address, bytes]) => ({ address, bytes }));
   }
 
@@ -361,6 +346,7 @@ export class Arena {
 
   /** Hands over all segments to a caller that discards the arena, which is unusable afterwards. */
   takeMemory(): Uint8Array[] {
+    this.lazyFree.clear();
     this.words.length = 0;
     this.leaving.fill(0);
     return this.bytes.splice(0);
@@ -369,6 +355,7 @@ export class Arena {
   private allocLarge(size: number): number {
     const bytes = extentBytes(size);
     this.reserveAddressZero();
+    this.lazyFree.beforeGrowth(bytes);
     const address = this.memory.alloc(bytes, false);
     this.accountBytes(1, bytes);
     if (this.live !== undefined) this.noteAlloc(address, bytes);
@@ -417,8 +404,7 @@ export class Arena {
 
   private accountBytes(blocks: number, bytes: number): void {
     this.blocks += blocks;
-    this.usedBytes += bytes;
-    if (this.meter !== undefined) this.meter.add(bytes);
+    this.count(bytes);
   }
 
   private noteAlloc(address: number, bytes: number): void {
@@ -443,6 +429,10 @@ export class Arena {
    * Makes a page with free space the class's current page. The previous, full page is in no list.
    */
   private nextPage(cls: number): void {
+    if (this.listHead[cls]! < 0) {
+      this.lazyFree.beforeGrowth(PAGE_BYTES);
+      if (this.current[cls]! >= 0 && this.hasRoom(this.current[cls]!, cls)) return;
+    }
     let page = this.listHead[cls]!;
     if (page >= 0) {
       this.unlink(page, cls);
@@ -457,6 +447,7 @@ export class Arena {
   }
 
   private releasePage(page: number): void {
+    invariant(this.pageUsed[page] === 0, 'only an empty page is released');
     this.pageClass[page] = 0;
     this.memory.free(page << PAGE_SHIFT, PAGE_BYTES);
   }

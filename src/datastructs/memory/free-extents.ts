@@ -10,6 +10,7 @@
  *
  * Sizes and offsets are in units of 8 bytes. Invariant: no two free extents are adjacent.
  */
+import { invariant } from '../../platform/invariant.js';
 import { GRAIN_SHIFT, PAGE_UNITS, pageAligned, SEGMENT_MASK, SEGMENT_SHIFT } from './address.js';
 
 /** log2 of the number of sizes per doubling. */
@@ -57,6 +58,7 @@ export class FreeExtents {
   add(address: number, units: number): void {
     const segment = address >>> SEGMENT_SHIFT;
     const offset = address & SEGMENT_MASK;
+    invariant(!this.isEdge(segment, offset), 'an extent is freed once');
     const after = this.isEdge(segment, offset + units) ? this.remove(address + units) : 0;
     const before = this.sizeBefore(segment, offset);
     if (before > 0) this.remove(address - before);

@@ -8,6 +8,7 @@
  *
  * A block of a segment's size or more gets one of its own.
  */
+import { invariant } from '../../platform/invariant.js';
 import { DOUBLE_FIELD } from '../double-field.js';
 import { MAX_SEGMENTS, pageAligned, SEGMENT_BYTES, SEGMENT_SHIFT } from './address.js';
 import { FreeExtents } from './free-extents.js';
@@ -83,6 +84,7 @@ export class Segments {
       bytes >= SEGMENT_BYTES
         ? this.add(withView(new Uint8Array(bytes)), bytes) << SEGMENT_SHIFT
         : this.freeExtents?.take(bytes >>> 3, isPage) || this.fromTop(bytes, isPage);
+    invariant(this.closed[address >>> SEGMENT_SHIFT] === 0, 'a closed segment gets no extent');
     this.used[address >>> SEGMENT_SHIFT]! += bytes;
     this.usedBytes += bytes;
     return address;
@@ -90,6 +92,7 @@ export class Segments {
 
   /** @returns the segment if it has served only this block, and must be released */
   free(address: number, bytes: number): BigArray | undefined {
+    invariant(this.used[address >>> SEGMENT_SHIFT]! >= bytes, 'a freed extent was in use');
     this.used[address >>> SEGMENT_SHIFT]! -= bytes;
     this.usedBytes -= bytes;
     if (bytes >= SEGMENT_BYTES) return this.remove(address >>> SEGMENT_SHIFT);
@@ -116,7 +119,8 @@ export class Segments {
     for (let segment = 1; segment < this.bytes.length; segment++) {
       if (this.used[segment] !== 0 || !this.isOrdinary(segment)) continue;
       const touchedBytes = this.touched[segment]!;
-      this.gaps.remove(segment << SEGMENT_SHIFT);
+      const freeBytes = 8 * this.gaps.remove(segment << SEGMENT_SHIFT);
+      invariant(freeBytes === touchedBytes, 'an empty segment is one free extent');
       const bytes = this.remove(segment);
       if (!this.pool?.offer({ bytes, touchedBytes })) give(bytes);
       return true;

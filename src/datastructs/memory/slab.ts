@@ -1,6 +1,6 @@
 /**
- * Allocates the segments of a large table from slabs: large ArrayBuffers that hold several segments
- * each.
+ * The tables of a database (table-memory.ts). Their segments come from slabs: large ArrayBuffers
+ * that hold several segments each.
  *
  *     segments   [ 0 ]   [ 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 ]   [ 9 | 10 |        ]
  *     buffers     own     a slab                              a slab, partly in use
@@ -13,7 +13,8 @@
  *
  * The untouched part of a slab uses only address space. A reused segment is not zeroed.
  */
-import { SEGMENT_BYTES } from './arena.js';
+import { SEGMENT_BYTES } from './address.js';
+import type { TableMemory } from './table-memory.js';
 
 /** A first segment that grows beyond this size is copied for the last time. */
 const COPIED_MAX_BYTES = 512 * 1024;
@@ -38,11 +39,7 @@ function newSlab(words: number): Int32Array<ArrayBuffer> {
  * copied. A larger one gets a buffer of its final size and grows within it, so no copy takes long
  * and no large old buffer is left behind.
  */
-export function lengthened(
-  first: Int32Array,
-  words: number,
-  fullWords: number,
-): Int32Array<ArrayBuffer> {
+function lengthened(first: Int32Array, words: number, fullWords: number): Int32Array<ArrayBuffer> {
   const buffer = first.buffer as ArrayBuffer;
   if (words * 4 <= buffer.byteLength) return new Int32Array(buffer, 0, words);
   const capacity = words * 4 > COPIED_MAX_BYTES ? fullWords : words;
@@ -52,17 +49,42 @@ export function lengthened(
 }
 
 /** Allocates the segment that follows `previous`, in the same slab if it fits. */
-export function segmentAfter(previous: Int32Array, words: number): Int32Array<ArrayBuffer> {
+function segmentAfter(previous: Int32Array, words: number): Int32Array<ArrayBuffer> {
   const buffer = previous.buffer as ArrayBuffer;
   const end = previous.byteOffset + previous.byteLength;
   if (end + words * 4 <= buffer.byteLength) return new Int32Array(buffer, end, words);
   return newSlab(words);
 }
 
-/**
- * Whether a segment is the first of its buffer. Segments are removed from the end, so the buffer is
- * released together with this one.
- */
-export function beginsSlab(segment: Int32Array): boolean {
-  return segment.byteOffset === 0;
+export class SlabTables implements TableMemory {
+  /** @param discard receives the buffers that are no longer needed */
+  constructor(private readonly discard: (array: Int32Array) => void) {}
+
+  zeroed(words: number): Int32Array {
+    return zeroWords(words);
+  }
+
+  resized(table: Int32Array, words: number): Int32Array {
+    const resized = new Int32Array(words);
+    resized.set(table.subarray(0, words));
+    this.free(table);
+    return resized;
+  }
+
+  /** Only the first segment can be short, and it doubles. */
+  extend(segments: Int32Array[], segmentWords: number): number {
+    const last = segments.at(-1)!;
+    if (last.length < segmentWords) segments[0] = lengthened(last, last.length * 2, segmentWords);
+    else segments.push(segmentAfter(last, segmentWords));
+    return last.byteLength;
+  }
+
+  free(table: Int32Array): void {
+    if (this.hasOwnBuffer(table)) this.discard(table);
+  }
+
+  /** A slab is released together with its first segment. */
+  hasOwnBuffer(table: Int32Array): boolean {
+    return table.byteOffset === 0;
+  }
 }

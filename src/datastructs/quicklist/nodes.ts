@@ -12,28 +12,17 @@
  * Pushing and popping at either end therefore moves no elements; a push to the front rewrites the
  * header a few bytes earlier. Only the first and last nodes have spare capacity.
  *
- * Blocks are allocated in the database's arena at first. Beyond SHARED_NODES or SHARED_BYTES they
- * move permanently to the list's own arena, so that deleting a list of any length only discards
- * that arena.
- *
  * Elements and size limits are handled by quicklist.ts.
  */
 
 import { DOUBLE_FIELD } from '../double-field.js';
 import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT, sameClass } from '../memory/arena.js';
+import { bytesInArena, bytesOutsideArena } from '../memory/arena-tables.js';
 import { ByteRange, type ByteStore } from '../memory/byte-store.js';
+import { FREED_AT_ONCE } from '../memory/lazy-free.js';
 import { copyBytes, moveBytes } from '../memory/move-bytes.js';
 import type { Work } from '../work.js';
 import { pack, packed, unpack } from './lz4.js';
-
-/** The node limit in a shared arena: this many can be freed one by one in a few microseconds. */
-const SHARED_NODES = 256;
-/** The byte limit in a shared arena: this many can be copied out in less than a millisecond. */
-const SHARED_BYTES = 2 * 1024 * 1024;
-/** The list tries to release a segment of its own arena after freeing this many bytes … */
-const TRIM_AFTER_BYTES = 16 * 1024 * 1024;
-/** … provided that the arena has more than this many unused bytes. */
-const TRIM_SPARE_BYTES = 64 * 1024 * 1024;
 
 /** log2 of the words per node. */
 const NODE_SHIFT = 3;
@@ -56,7 +45,7 @@ const COMPRESSED = 2;
 
 const FIRST_NODES = 4;
 /** The approximate V8 heap size of one list's objects. */
-const OBJECT_BYTES = 520;
+const OBJECT_BYTES = 340;
 
 /** An end of a list, and the direction towards it. */
 export const ListEnd = { Head: 0, Tail: 1 } as const;
@@ -76,42 +65,37 @@ export class QuicklistNodes {
   buf: Uint8Array = EMPTY;
   off = 0;
 
-  private table = new Int32Array(FIRST_NODES << NODE_SHIFT);
+  private table: Int32Array;
   /** The lowest node number never used. */
   private top = 1;
   /** Head of the free list of nodes, linked by NEXT. */
   private freed = 0;
-  private ownsArena = false;
   /** Bytes of all blocks. */
   private blockSum = DOUBLE_FIELD;
-  private freedBytes = DOUBLE_FIELD;
 
   constructor(
     public arena: Arena,
     /** The size in bytes up to which an end node's block is over-allocated. */
     private readonly headroomMaxBytes: number,
   ) {
+    this.table = arena.tables.zeroed(FIRST_NODES << NODE_SHIFT);
     this.blockSum = 0;
-    this.freedBytes = 0;
   }
 
   // ---- memory management: see OwnedObject
 
   get memoryBytes(): number {
-    return OBJECT_BYTES + this.table.byteLength + (this.ownsArena ? this.blockSum : 0);
+    return OBJECT_BYTES + bytesOutsideArena(this.table);
   }
 
   get sharedBytes(): number {
-    return this.ownsArena ? 0 : this.blockSum;
+    return this.blockSum + bytesInArena(this.table);
   }
 
   copy(arena: Arena): QuicklistNodes {
-    const copy = new QuicklistNodes(
-      this.ownsArena ? arena.sibling() : arena,
-      this.headroomMaxBytes,
-    );
-    copy.ownsArena = this.ownsArena;
-    copy.table = this.table.slice();
+    const copy = new QuicklistNodes(arena, this.headroomMaxBytes);
+    arena.tables.free(copy.table);
+    copy.table = arena.tables.copyOf(this.table);
     copy.top = this.top;
     copy.freed = this.freed;
     copy.head = this.head;
@@ -122,17 +106,23 @@ export class QuicklistNodes {
     return copy;
   }
 
-  /** Moves the blocks to another arena, unless the list has its own. */
   moveTo(arena: Arena): void {
-    if (!this.ownsArena) this.rehome(arena);
-  }
-
-  get ownArena(): Arena | undefined {
-    return this.ownsArena ? this.arena : undefined;
+    const from = this.arena;
+    this.arena = arena;
+    this.table = arena.tables.adopt(this.table, from.tables);
+    this.buf = EMPTY;
+    const { table } = this;
+    for (let n = this.head; n !== 0; n = this.next(n)) {
+      const block = table[(n << NODE_SHIFT) + BLOCK]!;
+      this.adoptBlock(n, from);
+      from.free(block, table[(n << NODE_SHIFT) + CAPACITY]!);
+    }
   }
 
   /** Relocates blocks out of segments that are being emptied, examining `count` nodes per step. */
   *evacuate(count: number): Work {
+    const { tables } = this.arena;
+    if (tables.isLeaving(this.table)) this.table = tables.adopt(this.table, tables);
     for (let n = 1; n < this.top; n++) {
       const at = n << NODE_SHIFT;
       const block = this.table[at + BLOCK]!;
@@ -142,17 +132,11 @@ export class QuicklistNodes {
       }
       if (n % count === 0) yield;
     }
+    this.buf = EMPTY; // it would keep an emptied segment alive
   }
 
-  /** Frees all blocks. @returns the large arrays that this list owned */
-  dispose(): (Uint8Array | Int32Array)[] {
-    const { table, arena } = this;
-    if (this.ownsArena) return [...arena.takeMemory(), table];
-    for (let n = this.head; n !== 0; n = this.next(n)) {
-      const at = n << NODE_SHIFT;
-      arena.free(table[at + BLOCK]!, table[at + CAPACITY]!);
-    }
-    return [];
+  dispose(): void {
+    this.arena.lazyFree.add(freeNodes(this.arena, this.table, this.head), this.sharedBytes);
   }
 
   // ---- node accessors
@@ -202,7 +186,7 @@ export class QuicklistNodes {
     unpack(this.buf, this.off, this.table[(n << NODE_SHIFT) + CAPACITY]!, to, 0);
   }
 
-  // ---- creation and linking: a node must be linked before anything else is allocated
+  // ---- creation and linking
 
   /**
    * Creates an unlinked, uninitialized node of `bytes` bytes, with an element count of 0.
@@ -308,7 +292,6 @@ export class QuicklistNodes {
       return;
     }
     const target = this.allocBlock(size);
-    // Read the address only now, because the allocation may have moved the block.
     const block = table[at + BLOCK]!;
     const capacity = table[at + CAPACITY]!;
     table[at + BLOCK] = target;
@@ -327,7 +310,6 @@ export class QuicklistNodes {
     const size = table[at + CAPACITY]!;
     const capacity = blockBytes(table[at + BYTES]!);
     const target = this.allocBlock(capacity);
-    // Read the address only now, because the allocation may have moved the block.
     this.locate(n);
     const { buf, off } = this;
     const source = table[at + BLOCK]!;
@@ -372,11 +354,8 @@ export class QuicklistNodes {
   }
 
   private growTable(): void {
-    const bigger = new Int32Array(this.table.length * 2);
+    this.table = this.arena.tables.resized(this.table, this.table.length * 2);
     this.hasResized = true;
-    bigger.set(this.table);
-    this.arena.discard(this.table);
-    this.table = bigger;
   }
 
   /** The size to allocate when `bytes` are needed and more are expected. */
@@ -430,40 +409,14 @@ export class QuicklistNodes {
   }
 
   private allocBlock(size: number): number {
-    const bytes = blockBytes(size);
-    if (!this.ownsArena) {
-      if (this.length >= SHARED_NODES || this.blockSum + bytes > SHARED_BYTES) {
-        this.rehome(this.arena.sibling());
-        this.ownsArena = true;
-      }
-    }
-    this.blockSum += bytes;
-    this.hasResized = true;
-    return this.arena.alloc(size);
+    const block = this.arena.alloc(size);
+    this.blockSum += blockBytes(size);
+    return block;
   }
 
   private freeBlock(block: number, size: number): void {
-    const bytes = blockBytes(size);
-    this.blockSum -= bytes;
-    this.hasResized = true;
+    this.blockSum -= blockBytes(size);
     this.arena.free(block, size);
-    if (!this.ownsArena) return;
-    this.freedBytes += bytes;
-    if (this.freedBytes < TRIM_AFTER_BYTES) return;
-    this.freedBytes = 0;
-    if (this.arena.capacityBytes - this.blockSum <= TRIM_SPARE_BYTES) return;
-    this.arena.trim((array) => this.arena.discard(array));
-  }
-
-  private rehome(arena: Arena): void {
-    const from = this.arena;
-    this.arena = arena;
-    const { table } = this;
-    for (let n = this.head; n !== 0; n = this.next(n)) {
-      const block = table[(n << NODE_SHIFT) + BLOCK]!;
-      this.adoptBlock(n, from);
-      from.free(block, table[(n << NODE_SHIFT) + CAPACITY]!);
-    }
   }
 
   /** Copies a node's block, including its spare capacity, from the arena `from`. */
@@ -487,6 +440,16 @@ export class QuicklistNodes {
 }
 
 const EMPTY = new Uint8Array(0);
+
+function* freeNodes(arena: Arena, table: Int32Array, head: number): Work {
+  for (let n = head, freed = 1; n !== 0; freed++) {
+    const at = n << NODE_SHIFT;
+    arena.free(table[at + BLOCK]!, table[at + CAPACITY]!);
+    n = table[at + NEXT]!;
+    if (freed % FREED_AT_ONCE === 0) yield;
+  }
+  arena.tables.free(table);
+}
 
 /**
  * A ByteStore over a node's listpack. A compressed node is decompressed into the view's own buffer,

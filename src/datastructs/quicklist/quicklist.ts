@@ -104,10 +104,6 @@ export class Quicklist {
     return this.nodes.arena;
   }
 
-  get ownArena(): Arena | undefined {
-    return this.nodes.ownArena;
-  }
-
   evacuate(count: number): Iterator<void> {
     return this.nodes.evacuate(count);
   }
@@ -123,8 +119,9 @@ export class Quicklist {
     this.nodes.moveTo(arena);
   }
 
-  dispose(): (Uint8Array | Int32Array)[] {
-    return this.nodes.dispose();
+  dispose(): [] {
+    this.nodes.dispose();
+    return [];
   }
 
   // ---- operations at the ends

@@ -29,8 +29,10 @@
 
 import { DOUBLE_FIELD } from '../double-field.js';
 import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT, sameClass } from '../memory/arena.js';
+import { FREED_AT_ONCE } from '../memory/lazy-free.js';
 import { copyBytes, moveBytes } from '../memory/move-bytes.js';
 import { scratch } from '../memory/scratch.js';
+import { atOnce, type Work } from '../work.js';
 import { COUNT_SHIFT, KEY, lowerBound, NodeView, nodeBytes, RUN, slotCount } from './node.js';
 
 /** The result of a lookup for a missing key. */
@@ -143,7 +145,14 @@ export class Rax {
    * @param drop called with every value, in no particular order
    */
   clear(drop: (value: number) => void): void {
+    atOnce(this.clearInSteps(drop));
+  }
+
+  /** Like `clear`, for `Arena.lazyFree`. The tree is unusable in the meantime. */
+  *clearInSteps(drop: (value: number) => void): Work {
     const { arena, root } = this;
+    const view = new NodeView();
+    let left = FREED_AT_ONCE;
     if (root < 0) drop(~root);
     const pending = root > 0 ? [root] : [];
     for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
@@ -156,6 +165,10 @@ export class Rax {
         else pending.push(slot);
       }
       arena.free(node, nodeBytes(header));
+      left -= end - slots;
+      if (left > 0) continue;
+      left = FREED_AT_ONCE;
+      yield;
     }
     this.root = 0;
     this.size = 0;

@@ -1,17 +1,17 @@
 /**
- * The page allocator of a skip list: pages of 512 bytes, in segments that the list owns.
+ * The page allocator of a skip list: pages of 512 bytes, in a table in the arena of its dict.
  *
- * An address counts units of 8 bytes, and a unit is accessed as one double or two 32-bit words. All
- * segments have the same size, except that the first starts small and grows (see memory/slab.ts).
+ * An address counts units of 8 bytes, and a unit is accessed as one double or two 32-bit words.
  *
  * Freed pages join a free list. Page 0 is never freed, so address 0 can mean "none".
  */
 import { DOUBLE_FIELD } from '../double-field.js';
-import { beginsSlab, lengthened, segmentAfter } from '../memory/slab.js';
+import type { Arena } from '../memory/arena.js';
+import type { TableMap } from '../memory/table-memory.js';
 
 export const PAGE_UNITS = 64;
-/** log2 of the units per segment: 2^18 units are 2 MiB. */
-export const SEGMENT_SHIFT = 18;
+/** log2 of the units per segment: 2^17 units are 1 MiB. */
+export const SEGMENT_SHIFT = 17;
 const SEGMENT_UNITS = 1 << SEGMENT_SHIFT;
 export const SEGMENT_MASK = SEGMENT_UNITS - 1;
 const SEGMENT_WORDS = 2 * SEGMENT_UNITS;
@@ -23,18 +23,23 @@ export function pageOf(address: number): number {
 export class Pages {
   /** Bytes of all segments. */
   bytes = DOUBLE_FIELD;
-  readonly doubles: Float64Array[] = [];
+  readonly doubles: Float64Array[];
   /** The same memory as 32-bit words. */
-  readonly words: Int32Array[] = [];
+  readonly words: Int32Array[];
 
   /** The first unit never allocated. */
   private top = 0;
   private freed = 0;
 
   /** @param pages the initial capacity */
-  constructor(pages: number) {
-    this.bytes = 0;
-    this.setSegment(0, new Int32Array(2 * Math.min(pages * PAGE_UNITS, SEGMENT_UNITS)));
+  constructor(
+    private readonly dict: { readonly arena: Arena },
+    pages: number,
+  ) {
+    const first = dict.arena.tables.zeroed(2 * Math.min(pages * PAGE_UNITS, SEGMENT_UNITS));
+    this.bytes = first.byteLength;
+    this.words = [first];
+    this.doubles = [asDoubles(first)];
   }
 
   double(address: number): number {
@@ -73,47 +78,41 @@ export class Pages {
     // The pages must be in one segment, so a few at the end of a segment may be skipped.
     const isSplit = (this.top & SEGMENT_MASK) + units > SEGMENT_UNITS;
     const page = isSplit ? (this.top | SEGMENT_MASK) + 1 : this.top;
-    const segment = page >>> SEGMENT_SHIFT;
-    if (segment === this.words.length) this.addSegment(segment);
-    else if ((page & SEGMENT_MASK) + units > this.doubles[segment]!.length) {
-      this.growFirst(page + units);
-    }
+    while (8 * (page + units) > this.bytes) this.grow();
     this.top = page + units;
     return page;
   }
 
-  /** Copies all pages from `other`. */
+  /** Makes new pages a copy of `other`. */
   copyFrom(other: Pages): void {
-    this.setSegment(0, other.words[0]!.slice());
-    for (let i = 1; i < other.words.length; i++) {
-      this.addSegment(i);
-      this.words[i]!.set(other.words[i]!);
-    }
+    const { tables } = this.dict.arena;
+    tables.free(this.words[0]!);
+    for (const [i, words] of other.words.entries()) this.setSegment(i, tables.copyOf(words));
+    this.bytes = other.bytes;
     this.top = other.top;
     this.freed = other.freed;
   }
 
-  /** Hands over the buffers to a caller that discards them. The pages are unusable afterwards. */
-  takeMemory(): Int32Array[] {
-    this.doubles.length = 0;
-    return this.words.splice(0).filter(beginsSlab);
+  /** Visits each segment, and may replace it. */
+  mapTables(map: TableMap): void {
+    for (let i = 0; i < this.words.length; i++) {
+      const words = map(this.words[i]!);
+      if (words !== this.words[i]) this.setSegment(i, words);
+    }
   }
 
-  /** Grows the first segment by half, or to `units` if that is more. */
-  private growFirst(units: number): void {
-    const pages = this.doubles[0]!.length / PAGE_UNITS;
-    const wanted = Math.max(units, (pages + (pages >>> 1)) * PAGE_UNITS);
-    const words = 2 * Math.min(wanted, SEGMENT_UNITS);
-    this.setSegment(0, lengthened(this.words[0]!, words, SEGMENT_WORDS));
+  private grow(): void {
+    const { dict, words } = this;
+    this.bytes += dict.arena.tables.extend(words, SEGMENT_WORDS, 2 * PAGE_UNITS);
+    this.setSegment(words.length - 1, words.at(-1)!);
   }
 
-  private addSegment(i: number): void {
-    this.setSegment(i, segmentAfter(this.words[i - 1]!, SEGMENT_WORDS));
-  }
-
-  private setSegment(i: number, words: Int32Array<ArrayBuffer>): void {
-    this.bytes += words.byteLength - (this.words[i]?.byteLength ?? 0);
+  private setSegment(i: number, words: Int32Array): void {
     this.words[i] = words;
-    this.doubles[i] = new Float64Array(words.buffer, words.byteOffset, words.length / 2);
+    this.doubles[i] = asDoubles(words);
   }
+}
+
+function asDoubles({ buffer, byteOffset, length }: Int32Array): Float64Array {
+  return new Float64Array(buffer, byteOffset, length / 2);
 }

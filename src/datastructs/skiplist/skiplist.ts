@@ -24,6 +24,7 @@
  * Search, insertion and removal allocate nothing; guarded by `npm run bench` (zadd, zpopmin).
  */
 import { type Dict, PREFETCH_MAX } from '../dict.js';
+import type { TableMap } from '../memory/table-memory.js';
 import { Pages, pageOf } from './pages.js';
 import { FIRST_RUN, RUN_MEMBERS, Runs } from './runs.js';
 import { Tie, Towers } from './towers.js';
@@ -72,7 +73,7 @@ export class SkipList {
     seed: number,
     members = 0,
   ) {
-    this.pages = new Pages(FIRST_PAGES + Math.floor(members / MEMBERS_PER_PAGE));
+    this.pages = new Pages(dict, FIRST_PAGES + Math.floor(members / MEMBERS_PER_PAGE));
     this.runs = new Runs(this.pages, dict);
     this.towers = new Towers(this.pages, this.runs, seed);
     this.towers.init();
@@ -218,9 +219,9 @@ export class SkipList {
     return copy;
   }
 
-  /** Hands over the memory to a caller that discards the list, which is unusable afterwards. */
-  takeMemory(): Int32Array[] {
-    return this.pages.takeMemory();
+  /** Visits each table, and may replace it. */
+  mapTables(map: TableMap): void {
+    this.pages.mapTables(map);
   }
 
   /**

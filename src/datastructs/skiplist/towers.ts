@@ -72,7 +72,8 @@ export class Towers {
   /** The range of free units from which new towers are allocated. */
   private spare = linkOf(HEAD, MAX_HEIGHT);
   private spareEnd = PAGE_UNITS;
-  private readonly freed = new Int32Array(MAX_HEIGHT + 1);
+  /** By height. Created when the first tower is freed. */
+  private freed: Int32Array | undefined = undefined;
   /** State of the random number generator for heights. */
   private random: number;
 
@@ -95,7 +96,7 @@ export class Towers {
     this.levels = other.levels;
     this.spare = other.spare;
     this.spareEnd = other.spareEnd;
-    this.freed.set(other.freed);
+    this.freed = other.freed?.slice();
     this.random = other.random;
   }
 
@@ -280,6 +281,7 @@ export class Towers {
       if (level + 1 < height) this.setUpPointers(tower, level, ABOVE[level + 1]!);
     }
     while (this.levels > 1 && this.forward(HEAD, this.levels - 1) === 0) this.levels--;
+    this.freed ??= new Int32Array(MAX_HEIGHT + 1);
     pages.setWord(tower, UP, this.freed[height]!);
     this.freed[height] = tower;
   }
@@ -357,9 +359,9 @@ export class Towers {
   }
 
   private take(height: number, size: number): number {
-    const freed = this.freed[height]!;
+    const freed = this.freed?.[height] ?? 0;
     if (freed !== 0) {
-      this.freed[height] = this.pages.word(freed, UP);
+      this.freed![height] = this.pages.word(freed, UP);
       return freed;
     }
     const units = linkOf(0, height);

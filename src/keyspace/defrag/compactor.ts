@@ -39,8 +39,6 @@ const SPARE_CALLS = 30;
 
 export interface CompactorParts {
   readonly keyspace: Keyspace;
-  /** The free space in collections that have their own arena. */
-  readonly collections: { readonly wastedBytes: number };
   /** Only one of the two may have a pass. */
   readonly defragmenter: Pick<Defragmenter, 'effort' | 'end'>;
   /** `maxmemory`, or 0. */
@@ -134,10 +132,10 @@ export class Compactor {
   /** Sizes the pool, and starts a pass if one is needed. */
   private check(): void {
     if (this.isRunning) return;
-    const { collections, defragmenter, isHeld, keyspace } = this.parts;
+    const { defragmenter, isHeld, keyspace } = this.parts;
     const { databases, meter, pool } = keyspace;
     const budget = this.budgetBytes;
-    let waste = budget && collections.wastedBytes;
+    let waste = 0;
     let isUrgent = false;
     let hasGaps = false;
     for (const { arenas, cut, dict } of databases) {

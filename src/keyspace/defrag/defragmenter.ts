@@ -32,8 +32,6 @@ export interface DefragmenterParts {
   micros(): number;
   /** What one pass may move in each arena. */
   maxMovedBytes?(): number;
-  /** The memory of collections that have their own arena. */
-  readonly collections?: { readonly wastedBytes: number; readonly usedBytes: number };
   /** Whether relocation is unsafe now: during a snapshot, while loading, or in a busy script. */
   isHeld(): boolean;
   /** Schedules `go` after `ms` milliseconds; 0 means after this turn. */
@@ -111,8 +109,8 @@ export class Defragmenter {
   private effortNeeded(): number {
     const { keyspace, settings } = this.parts;
     const { ignoreBytes, lowerPercent, upperPercent, minEffort, maxEffort } = settings();
-    let wasted = this.parts.collections?.wastedBytes ?? 0;
-    let used = this.parts.collections?.usedBytes ?? 0;
+    let wasted = 0;
+    let used = 0;
     for (const { arenas, dict } of keyspace.databases) {
       wasted += arenas.sum('wastedBytes') + dict.unusedEntryBytes;
       used += arenas.sum('usedBytes');

@@ -8,8 +8,8 @@
  *     measure     keep  keep  empty keep  empty
  *     relocate   |## # |#### |     |#### |      |
  *
- * It then does the same for each collection that has its own arena (../collection.ts). Finally it compacts the
- * dict's entry table. Anything may be changed, deleted or flushed between two steps, and a snapshot may be running.
+ * Finally it compacts the dict's entry table. Anything may be changed, deleted or flushed between
+ * two steps, and a snapshot may be running.
  */
 import type { Dict } from '../../datastructs/dict.js';
 import type { Arena } from '../../datastructs/memory/arena.js';
@@ -17,19 +17,22 @@ import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../database.js';
 import { isObject } from '../kinds.js';
 import type { OwnedObject } from '../object-table.js';
-import { chooseSegmentsOf, GAIN_MIN } from './sparse-segments.js';
+import { chooseSegmentsOf } from './sparse-segments.js';
 
 /** Per step: keys or objects that are only examined, and members of a collection. */
 const EXAMINED_AT_ONCE = 256;
 const MEMBERS_AT_ONCE = 32;
-/** More members than any collection in a shared arena has. */
-const ALL_MEMBERS = 0x7fffffff;
 /** A dict is compacted if this many entry numbers are unused, and they are this share of all. */
 const GAPS_MIN = 4096;
 const GAPS_SHARE = 0.5;
 /** Above this `load`, keys move out of an arena until it is this dense. */
 const OVERFULL_LOAD = 0.85;
 const TARGET_DENSITY = 0.75;
+/** A value moves to another arena in one step, so larger ones move only if the others are too few. */
+const QUICK_MOVE_BYTES = 1024 * 1024;
+
+/** The `load` at which a pass has left an arena overfull, because one collection fills it. */
+const acceptedLoads = new WeakMap<Arena, number>();
 
 export interface PassCounts {
   /** The number of keys that had blocks relocated, and of keys that had none. */
@@ -42,11 +45,13 @@ export function hasEntryGaps({ entryTop, size }: Dict): boolean {
 }
 
 /** Whether the growth of its collections is about to exhaust an arena's addresses. */
-export function isOverfull({ load, touchedBytes, usedBytes }: Arena): boolean {
-  return load > OVERFULL_LOAD && usedBytes > TARGET_DENSITY * touchedBytes;
+export function isOverfull(arena: Arena): boolean {
+  const { load, touchedBytes, usedBytes } = arena;
+  if (load <= OVERFULL_LOAD || load === acceptedLoads.get(arena)) return false;
+  return usedBytes > TARGET_DENSITY * touchedBytes;
 }
 
-/** @param maxMovedBytes per database or collection; 0 compacts only the entry tables */
+/** @param maxMovedBytes per database; 0 compacts only the entry tables */
 export function* defragment(
   databases: readonly Database[],
   maxMovedBytes: number,
@@ -59,11 +64,11 @@ export function* defragment(
   }
 }
 
-function* asLongAs(isValid: () => boolean, work: Work): Work {
+function* asLongAs(isValid: () => boolean, work: Iterator<void>): Work {
   try {
     while (isValid() && !work.next().done) yield;
   } finally {
-    work.return();
+    work.return?.();
   }
 }
 
@@ -77,25 +82,46 @@ class DatabasePass {
   *run(): Work {
     const { db } = this;
     if (this.maxMovedBytes > 0) {
-      yield* this.empty(db.arenas.all, this.moveKeys(), db.arenas.all.some(isOverfull));
-      // A snapshot holds entry numbers, and positions in large collections.
-      yield* asLongAs(() => db.cut === undefined, this.moveCollections());
+      for (const arena of db.arenas.all.filter(isOverfull)) yield* this.relieve(arena);
+      yield* this.emptySegments();
     }
+    // A snapshot holds entry numbers.
     if (hasEntryGaps(db.dict)) yield* asLongAs(() => db.cut === undefined, this.compactEntries());
   }
 
-  /** Closes the sparsest segments, lets `move` empty them, and releases them. */
-  private *empty(arenas: readonly Arena[], move: Iterator<unknown>, mustMove = false): Work {
+  /** Moves keys from an overfull arena to the database's current one. */
+  private *relieve(arena: Arena): Work {
+    const { db } = this;
+    const { dict } = db;
+    for (const maxBytes of [QUICK_MOVE_BYTES, arena.usedBytes / 2]) {
+      for (let e = 1; e < dict.entryTop && isOverfull(arena); e++) {
+        if (e % MEMBERS_AT_ONCE === 0) yield;
+        if (!dict.isUsed(e)) continue;
+        if (dict.arenaOf(e) === arena) dict.moveBlockTo(e, db.arena);
+        const object = this.movableObject(e);
+        if (object?.arena !== arena || object.sharedBytes > maxBytes) continue;
+        object.moveTo(db.arenas.withRoomFor(object.sharedBytes / arena.touchedBytes));
+        yield;
+      }
+    }
+    if (isOverfull(arena)) acceptedLoads.set(arena, arena.load);
+  }
+
+  /** Closes the sparsest segments, moves their blocks, and releases them. */
+  private *emptySegments(): Work {
+    const arenas = this.db.arenas.all;
     const closed: [Arena, number][] = [];
     try {
       for (const arena of arenas) {
+        yield* arena.lazyFree.catchUp();
         for (const segment of yield* chooseSegmentsOf(arena, this.maxMovedBytes / arenas.length)) {
           arena.beginEmptying(segment);
           closed.push([arena, segment]);
           yield;
         }
       }
-      if (closed.length > 0 || mustMove) while (!move.next().done) yield;
+      if (closed.length > 0) yield* this.moveKeys();
+      for (const arena of arenas) yield* arena.lazyFree.catchUp();
       for (let last = closed.pop(); last !== undefined; last = closed.pop()) {
         last[0].endEmptying(last[1]);
         yield;
@@ -107,51 +133,37 @@ class DatabasePass {
   }
 
   private *moveKeys(): Work {
-    for (let e = 1; e < this.db.dict.entryTop; e = this.moveSomeKeys(e)) yield;
+    for (let e = 1; e < this.db.dict.entryTop; e++) {
+      e = this.moveSomeKeys(e);
+      const object = this.movableObject(e);
+      if (object?.arena !== undefined)
+        yield* asLongAs(() => this.movableObject(e) === object, object.evacuate(MEMBERS_AT_ONCE));
+      yield;
+    }
   }
 
-  /** @returns the next entry number */
+  /** Moves the blocks of some keys, up to the first that has an object. @returns the last entry number */
   private moveSomeKeys(first: number): number {
     const { counts, db } = this;
     const { dict } = db;
     let e = first;
     for (let cost = 0; cost < EXAMINED_AT_ONCE && e < dict.entryTop; e++, cost++) {
       if (!dict.isUsed(e)) continue;
-      const mustLeave = dict.group !== undefined && isOverfull(dict.arenaOf(e));
-      if (mustLeave) dict.moveBlockTo(e, db.arena);
-      const hasMoved = mustLeave || dict.moveBlock(e);
+      const hasMoved = dict.moveBlock(e);
       const hasObject = isObject(db.kind(e));
       if (hasMoved) cost += 8 + (dict.valLen >>> 9);
       if (hasMoved || hasObject) counts.hits++;
       else counts.misses++;
-      if (!hasObject) continue;
-      this.moveObject(e);
-      cost = EXAMINED_AT_ONCE;
+      if (hasObject) return e;
     }
-    return e;
+    return e - 1;
   }
 
-  private moveObject(e: number): void {
+  /** An entry's object, unless a snapshot holds positions in it. */
+  private movableObject(e: number): OwnedObject | undefined {
     const { db } = this;
-    const object = db.objectOf(e) as OwnedObject;
-    const { arena, ownArena } = object;
-    if (arena === undefined || ownArena !== undefined || db.cut?.isEncoding(e)) return;
-    if (isOverfull(arena)) object.moveTo(db.arena);
-    else object.evacuate(ALL_MEMBERS).next();
-  }
-
-  private *moveCollections(): Work {
-    const { objects } = this.db;
-    for (let id = 0; id < objects.top; id++) {
-      const object = objects.get(id) as OwnedObject | undefined;
-      const arena = object?.ownArena;
-      if (arena !== undefined && arena.wastedBytes >= GAIN_MIN) {
-        const isThere = () => objects.get(id) === object && object!.ownArena === arena;
-        yield* asLongAs(isThere, this.empty([arena], object!.evacuate(MEMBERS_AT_ONCE)));
-        this.counts.hits++;
-      }
-      if (id % EXAMINED_AT_ONCE === 0) yield;
-    }
+    if (!db.dict.isUsed(e) || !isObject(db.kind(e)) || db.cut?.isEncoding(e)) return undefined;
+    return db.objectOf(e) as OwnedObject;
   }
 
   private *compactEntries(): Work {
@@ -164,7 +176,7 @@ class DatabasePass {
       dict.endCompaction();
     }
     dict.shrinkIfSparse();
-    while (dict.trim((array) => db.discard([array]))) yield;
+    while (dict.trim()) yield;
     for (let steps = 1; dict.rehashAt >= 0; steps++) {
       dict.rehashStep();
       if (steps % EXAMINED_AT_ONCE === 0) yield;

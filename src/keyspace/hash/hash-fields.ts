@@ -37,7 +37,7 @@ import { writeInteger } from '../../text/int64.js';
 import type { Database } from '../database.js';
 import { InlineValue } from '../inline-value.js';
 import { isWide, Kind } from '../kinds.js';
-import { WIDE_MAX_BYTES, WIDE_MAX_FIELDS, WIDE_MAX_TIMED_FIELDS } from '../wide-limits.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../wide-limits.js';
 import { HashTable } from './hash-table.js';
 
 /** Listpack elements per field, without and with an expiry time. */
@@ -238,7 +238,7 @@ export class HashFields {
     const wide = isWide(this.kind);
     if (!wide && fields <= this.db.limits.hashMaxListpackEntries) return;
     if (this.table !== undefined) return;
-    if (fields + this.count > this.maxWideFields()) this.becomeTable(fields);
+    if (fields + this.count > WIDE_MAX_MEMBERS) this.becomeTable(fields);
     else if (!wide) this.outgrow(0);
   }
 
@@ -307,7 +307,7 @@ export class HashFields {
     this.hasChanged = false;
     const { db, table } = this;
     if (table === undefined || this.entry === 0) return;
-    if (table.isSparse) db.discard(table.moveBack(db.arena));
+    if (table.isSparse) db.discard(table.rebuild());
     db.updateMemory(table);
   }
 
@@ -317,7 +317,6 @@ export class HashFields {
   allowFieldTtls(): void {
     if (this.kind >= Kind.HashListpackEx) return;
     const { db, entry } = this;
-    if (this.kind === Kind.HashWide && this.count > WIDE_MAX_TIMED_FIELDS) this.becomeTable(0);
     if (this.table !== undefined) {
       db.setKind(entry, Kind.HashDictEx);
       this.kind = Kind.HashDictEx;
@@ -437,11 +436,7 @@ export class HashFields {
 
   /** The maximum number of fields in the listpack. */
   private maxFields(): number {
-    return isWide(this.kind) ? this.maxWideFields() : this.db.limits.hashMaxListpackEntries;
-  }
-
-  private maxWideFields(): number {
-    return this.hasFieldTtls ? WIDE_MAX_TIMED_FIELDS : WIDE_MAX_FIELDS;
+    return isWide(this.kind) ? WIDE_MAX_MEMBERS : this.db.limits.hashMaxListpackEntries;
   }
 
   /**
@@ -451,7 +446,7 @@ export class HashFields {
   private outgrow(more: number): void {
     const { db, entry, kind, pack } = this;
     const bytes = pack.byteLength + more + PAIR_OVERHEAD;
-    if (isWide(kind) || bytes > WIDE_MAX_BYTES || this.count > this.maxWideFields()) {
+    if (isWide(kind) || bytes > WIDE_MAX_BYTES || this.count > WIDE_MAX_MEMBERS) {
       this.becomeTable(0);
       return;
     }

@@ -8,69 +8,45 @@
  * a lower bound for every 1024 slots, so expired fields are found without scanning the others. A
  * hash without field TTLs has no such table.
  *
- * Blocks are allocated in the database's arena at first, and in the hash's own arena beyond
- * OWN_ARENA_MEMBERS fields (see collection.ts). A hash that loses nearly all its fields moves back;
- * otherwise iterating over the few that remain would scan every entry number that it ever used.
+ * A hash that loses nearly all its fields is rebuilt. Otherwise iterating over the few that remain
+ * would scan every entry number that it ever used.
  */
 
-import { Dict, type TableOwner } from '../../datastructs/dict.js';
-import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { Dict } from '../../datastructs/dict.js';
 import type { SipHasher } from '../../datastructs/hashing/siphash.js';
 import type { Arena } from '../../datastructs/memory/arena.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
-import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
+import type { TableMap } from '../../datastructs/memory/table-memory.js';
+import { DictCollection } from '../dict-collection.js';
 import { BLOCK_SLOTS, ExpiryTable } from '../expiry-table.js';
-import { type BigArray, type FieldOwner, type Ledger, NO_LEDGER } from '../object-table.js';
-import { isWorthRebuilding } from '../sparse-tables.js';
+import type { BigArray, FieldOwner } from '../object-table.js';
 
 /** Measured V8 heap size of this object with its dict, and of a table of field TTLs. */
-const OBJECT_BYTES = 770;
-const DEADLINES_BYTES = 800;
+const OBJECT_BYTES = 600;
+const DEADLINES_BYTES = 520;
 
-/** The field count at which a hash gives up its own arena. */
-const MOVE_BACK_FIELDS = OWN_ARENA_MEMBERS / 2;
-
-export class HashTable implements FieldOwner, TableOwner {
-  accountedBytes = DOUBLE_FIELD;
-  ledger: Ledger = NO_LEDGER;
+export class HashTable extends DictCollection implements FieldOwner {
   expirySlot = -1;
   /** The hash code of the field last passed to `find`. */
   private hash = 0;
-  ownArena: Arena | undefined = undefined;
   private expiries: ExpiryTable | undefined = undefined;
 
   /** @param dict an empty dict, or a copy whose `meta` has the same meaning */
   private constructor(
-    public dict: Dict,
+    dict: Dict,
     private readonly hasher: SipHasher,
   ) {
-    this.accountedBytes = 0;
-    dict.owner = this;
+    super(dict);
   }
 
   /** Creates an empty hash. @param arena the database's arena @param fields the initial capacity */
   static empty(hasher: SipHasher, arena: Arena, fields: number): HashTable {
-    const table = new HashTable(new Dict(arena), hasher);
-    table.dict.expand(fields);
-    return table;
+    return new HashTable(Dict.ofCollection(arena, fields), hasher);
   }
 
   get memoryBytes(): number {
-    const blocks = this.ownArena === undefined ? 0 : this.ownArena.usedBytes;
-    const expiries = this.expiries === undefined ? 0 : DEADLINES_BYTES + this.expiries.bytes;
-    return OBJECT_BYTES + this.dict.tableBytes + blocks + expiries;
-  }
-
-  tablesChanged(): void {
-    this.ledger.updateMemory(this);
-  }
-
-  get sharedBytes(): number {
-    return this.ownArena === undefined ? this.dict.blockBytes : 0;
-  }
-
-  get arena(): Arena {
-    return this.dict.arena;
+    const expiries = this.expiries === undefined ? 0 : DEADLINES_BYTES;
+    return OBJECT_BYTES + this.dict.bytesOutsideArena + expiries;
   }
 
   /** The number of fields, including expired ones. */
@@ -94,7 +70,6 @@ export class HashTable implements FieldOwner, TableOwner {
     len: number,
   ): number {
     const { dict } = this;
-    if (dict.size === OWN_ARENA_MEMBERS && this.ownArena === undefined) this.moveOut();
     const f = dict.insert(field, fieldOff, fieldLen, this.hash, len, 0);
     copyBytes(value, off, len, dict.buf, dict.valOff);
     return f;
@@ -126,7 +101,7 @@ export class HashTable implements FieldOwner, TableOwner {
 
   setFieldExpiry(f: number, atMs: number): void {
     const slot = this.dict.meta(f) - 1;
-    this.expiries ??= this.newExpiries();
+    this.expiries ??= new ExpiryTable(this.arena.tables);
     if (slot >= 0) this.expiries.set(slot, atMs);
     else this.dict.setMeta(f, this.expiries.add(f, atMs) + 1);
   }
@@ -191,20 +166,13 @@ export class HashTable implements FieldOwner, TableOwner {
 
   // ---- OwnedObject
 
-  /** Whether the hash has shrunk enough for `moveBack`. */
-  get isSparse(): boolean {
-    if (this.ownArena === undefined) return isWorthRebuilding(this, this.dict);
-    return this.dict.size <= MOVE_BACK_FIELDS;
-  }
-
-  /** Rebuilds the dict, without holes, in the database's arena. @returns the old memory */
-  moveBack(arena: Arena): readonly BigArray[] {
-    const { dict: from, expiries, ownArena } = this;
-    const dict = new Dict(arena);
-    dict.expand(from.size);
-    dict.owner = this;
-    this.dict = dict;
-    this.ownArena = undefined;
+  /** Rebuilds the dict without holes. @returns as `dispose`, for the old dict */
+  rebuild(): readonly BigArray[] {
+    const { dict: from, expiries } = this;
+    const old = new HashTable(from, this.hasher);
+    old.expiries = expiries;
+    this.dict = Dict.ofCollection(from.arena, from.size);
+    this.dict.owner = this;
     this.expiries = undefined;
     const move = (f: number) => {
       from.locate(f);
@@ -218,48 +186,28 @@ export class HashTable implements FieldOwner, TableOwner {
     let cursor = 0;
     do cursor = from.scan(cursor, move);
     while (cursor !== 0);
-    if (ownArena === undefined) from.freeBlocks();
-    const memory: BigArray[] = [...from.takeMemory(), ...(ownArena?.takeMemory() ?? [])];
-    if (expiries !== undefined) memory.push(...expiries.clear());
-    return memory;
+    return old.dispose();
   }
 
   copy(arena: Arena): HashTable {
-    const own = this.ownArena === undefined ? undefined : arena.sibling();
-    const copy = new HashTable(this.dict.copy(own ?? arena), this.hasher);
-    copy.ownArena = own;
+    const copy = new HashTable(this.dict.copy(arena), this.hasher);
     const { expiries } = this;
     if (expiries === undefined) return copy;
     // In the same order, so that every slot keeps its number.
-    copy.expiries = copy.newExpiries();
+    copy.expiries = new ExpiryTable(arena.tables);
     for (let slot = 0; slot < expiries.size; slot++) {
       copy.expiries.add(expiries.entryOf(slot), expiries.get(slot));
     }
     return copy;
   }
 
-  moveTo(arena: Arena): void {
-    if (this.ownArena === undefined) this.dict.rehome(arena);
+  override moveTo(arena: Arena): void {
+    super.moveTo(arena);
+    if (this.expiries !== undefined) this.expiries.tables = arena.tables;
   }
 
-  evacuate(count: number): Iterator<void> {
-    return evacuateDict(this.dict, count);
-  }
-
-  dispose(): readonly BigArray[] {
-    if (this.ownArena === undefined) this.dict.freeBlocks();
-    const tables: BigArray[] = this.dict.takeMemory();
-    if (this.expiries !== undefined) tables.push(...this.expiries.clear());
-    if (this.ownArena !== undefined) tables.push(...this.ownArena.takeMemory());
-    return tables;
-  }
-
-  private newExpiries(): ExpiryTable {
-    return new ExpiryTable((array) => this.dict.arena.discard(array));
-  }
-
-  private moveOut(): void {
-    this.ownArena = this.dict.arena.sibling();
-    this.dict.rehome(this.ownArena);
+  protected override mapTables(map: TableMap): void {
+    super.mapTables(map);
+    this.expiries?.mapTables(map);
   }
 }

@@ -85,7 +85,7 @@ export class List {
     const { quicklist } = this;
     if (quicklist !== undefined) {
       quicklist.push(end, bytes, off, len);
-      this.convertIfSmall(quicklist);
+      this.updateMemory(quicklist);
     } else if (end === ListEnd.Head) {
       this.listpack.prepend(bytes, off, len);
     } else {
@@ -123,7 +123,7 @@ export class List {
     const { quicklist, listpack } = this;
     if (quicklist !== undefined) {
       quicklist.drop(end);
-      this.convertIfSmall(quicklist);
+      this.updateMemory(quicklist);
     } else {
       listpack.remove(end === ListEnd.Head ? listpack.first() : listpack.last());
     }
@@ -134,7 +134,7 @@ export class List {
     const { quicklist, listpack } = this;
     if (quicklist !== undefined) {
       quicklist.replace(index, bytes, off, len);
-      this.convertIfSmall(quicklist);
+      this.updateMemory(quicklist);
     } else {
       listpack.replace(listpack.seek(index), bytes, off, len);
     }
@@ -145,13 +145,13 @@ export class List {
     const { quicklist } = this;
     if (quicklist !== undefined) {
       quicklist.removeRange(index, n);
-      this.convertIfSmall(quicklist);
+      this.updateMemory(quicklist);
     } else {
       this.listpack.removeRange(index, n);
     }
   }
 
-  private convertIfSmall(quicklist: Quicklist): void {
+  private updateMemory(quicklist: Quicklist): void {
     if (!quicklist.nodes.hasResized) return;
     quicklist.nodes.hasResized = false;
     this.db.updateMemory(quicklist);

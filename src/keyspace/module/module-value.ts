@@ -107,10 +107,6 @@ export abstract class ModuleValue implements PlacedValue<Database> {
     return 0;
   }
 
-  get ownArena(): Arena | undefined {
-    return undefined;
-  }
-
   moveTo(_arena: Arena): void {}
 
   *evacuate(_count: number): Work {}

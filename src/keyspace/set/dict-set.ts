@@ -5,46 +5,31 @@
  * random member is picking a random number, and the choice is exactly uniform.
  */
 
-import {
-  Dict,
-  EntryWords,
-  POPS_AHEAD,
-  PREFETCH_SIZE,
-  type TableOwner,
-} from '../../datastructs/dict.js';
+import { Dict, EntryWords, POPS_AHEAD, PREFETCH_SIZE } from '../../datastructs/dict.js';
 import type { SipHasher } from '../../datastructs/hashing/siphash.js';
 import type { Arena } from '../../datastructs/memory/arena.js';
-import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
-import { type BigArray, type Ledger, NO_LEDGER, type OwnedObject } from '../object-table.js';
+import { DictCollection } from '../dict-collection.js';
 
 /** Measured V8 heap size of this object, its dict and their typed arrays. */
-const OBJECT_BYTES = 720;
+const OBJECT_BYTES = 540;
 
 /** As in Redis, the table shrinks when its load factor falls below 1 / MIN_FILL. */
 const MIN_FILL = 10;
 
-export class DictSet implements OwnedObject, TableOwner {
-  accountedBytes = 0;
-  ledger: Ledger = NO_LEDGER;
-  /** Whether the set has its own arena. */
-  private ownsArena = false;
+export class DictSet extends DictCollection {
   /** Created by the first pop from a large set. */
   private draws: Draws | undefined = undefined;
 
   constructor(
-    readonly dict: Dict,
+    dict: Dict,
     private readonly hasher: SipHasher,
   ) {
-    dict.owner = this;
+    super(dict);
   }
 
   /** Creates an empty set. @param arena the database's arena @param count the expected size */
   static create(arena: Arena, hasher: SipHasher, count: number): DictSet {
-    const dict = new Dict(arena, undefined, undefined, EntryWords.WithoutMeta);
-    const set = new DictSet(dict, hasher);
-    if (count > OWN_ARENA_MEMBERS) set.takeArena();
-    dict.expand(count);
-    return set;
+    return new DictSet(Dict.ofCollection(arena, count, EntryWords.WithoutMeta), hasher);
   }
 
   get size(): number {
@@ -52,24 +37,7 @@ export class DictSet implements OwnedObject, TableOwner {
   }
 
   get memoryBytes(): number {
-    const { dict } = this;
-    return OBJECT_BYTES + dict.tableBytes + (this.ownsArena ? dict.arena.usedBytes : 0);
-  }
-
-  tablesChanged(): void {
-    this.ledger.updateMemory(this);
-  }
-
-  get ownArena(): Arena | undefined {
-    return this.ownsArena ? this.dict.arena : undefined;
-  }
-
-  get sharedBytes(): number {
-    return this.ownsArena ? 0 : this.dict.blockBytes;
-  }
-
-  get arena(): Arena {
-    return this.dict.arena;
+    return OBJECT_BYTES + this.dict.bytesOutsideArena;
   }
 
   /** @param hash the member's hash, or 0 if it is not known */
@@ -84,7 +52,6 @@ export class DictSet implements OwnedObject, TableOwner {
     const { dict } = this;
     if (dict.find(bytes, off, len, h) !== 0) return false;
     dict.insert(bytes, off, len, h, 0, 0);
-    if (dict.size > OWN_ARENA_MEMBERS && !this.ownsArena) this.takeArena();
     return true;
   }
 
@@ -111,29 +78,7 @@ export class DictSet implements OwnedObject, TableOwner {
   }
 
   copy(arena: Arena): DictSet {
-    const own = this.size > OWN_ARENA_MEMBERS;
-    const copy = new DictSet(this.dict.copy(own ? arena.sibling() : arena), this.hasher);
-    copy.ownsArena = own;
-    return copy;
-  }
-
-  moveTo(arena: Arena): void {
-    if (!this.ownsArena) this.dict.rehome(arena);
-  }
-
-  evacuate(count: number): Iterator<void> {
-    return evacuateDict(this.dict, count);
-  }
-
-  dispose(): readonly BigArray[] {
-    if (this.ownsArena) return [...this.dict.arena.takeMemory(), ...this.dict.takeMemory()];
-    this.dict.freeBlocks();
-    return this.dict.takeMemory();
-  }
-
-  private takeArena(): void {
-    this.dict.rehome(this.dict.arena.sibling());
-    this.ownsArena = true;
+    return new DictSet(this.dict.copy(arena), this.hasher);
   }
 }
 

@@ -21,7 +21,7 @@ import { EMPTY_LISTPACK_BYTES, LISTPACK_MAX_BYTES, Listpack } from '../../datast
 import { type ByteStore, HeapBytes } from '../../datastructs/memory/byte-store.js';
 import type { Database } from '../database.js';
 import { Kind } from '../kinds.js';
-import { WIDE_MAX_BYTES, WIDE_MAX_SET_MEMBERS } from '../wide-limits.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../wide-limits.js';
 import { DictSet } from './dict-set.js';
 
 /** The maximum size of an integer in a listpack. */
@@ -247,7 +247,7 @@ export abstract class SetValue {
     const members = Math.max(count, size, this.expected);
     const bytes =
       kind === Kind.SetIntset ? size * LISTPACK_INTEGER_BYTES : this.listpack.byteLength;
-    if (members > WIDE_MAX_SET_MEMBERS || bytes + more > WIDE_MAX_BYTES) this.toDict(members);
+    if (members > WIDE_MAX_MEMBERS || bytes + more > WIDE_MAX_BYTES) this.toDict(members);
     else if (kind === Kind.SetIntset) this.toListpack(Kind.SetWide);
     else if (kind === Kind.SetListpack) {
       if (this.hasDuplicates()) this.toDict(members);

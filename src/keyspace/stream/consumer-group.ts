@@ -16,6 +16,7 @@
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { Arena } from '../../datastructs/memory/arena.js';
+import { FREED_AT_ONCE } from '../../datastructs/memory/lazy-free.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import { NOT_FOUND, Rax } from '../../datastructs/rax/rax.js';
 import type { Work } from '../../datastructs/work.js';
@@ -42,8 +43,8 @@ export const ENTRIES_READ_UNKNOWN = -1;
 export const NEVER_ACTIVE = -1;
 
 /** Approximate sizes on the JavaScript heap, for used_memory. */
-export const CONSUMER_BYTES = 430;
-export const GROUP_BYTES = 960;
+export const CONSUMER_BYTES = 600;
+export const GROUP_BYTES = 1250;
 
 export class Consumer implements Named {
   index = 0;
@@ -86,13 +87,14 @@ export class ConsumerGroup implements Named {
   /** Bytes of its blocks. */
   get blockBytes(): number {
     let bytes = this.pel.bytes + this.consumers.rax.bytes + (this.queue?.rax.bytes ?? 0);
-    for (const consumer of this.consumers) bytes += consumer.pel.bytes;
+    for (const consumer of this.consumers.inAnyOrder()) bytes += consumer.pel.bytes;
     return bytes;
   }
 
   /** Adds a consumer. The name must not exist yet. */
   addConsumer(name: Uint8Array, nowMs: number): Consumer {
-    const consumer = new Consumer(name, new Rax(this.home.arena), nowMs);
+    // A copy, because a short Buffer keeps 8 KiB of Node's pool alive.
+    const consumer = new Consumer(new Uint8Array(name), new Rax(this.home.arena), nowMs);
     this.consumers.add(consumer);
     this.home.consumers++;
     return consumer;
@@ -105,7 +107,7 @@ export class ConsumerGroup implements Named {
       this.queue?.remove(it.key, it.value);
       this.pel.remove(it.key, 0, it.len);
     }
-    this.freeList(consumer.pel);
+    consumer.pel.clear((address) => this.freeBlock(address));
     this.consumers.remove(consumer);
     this.home.consumers--;
   }
@@ -208,18 +210,20 @@ export class ConsumerGroup implements Named {
     if (address === NOT_FOUND) return false;
     this.queue?.remove(key, address);
     this.ownerOf(address)?.pel.remove(key, 0, ID_KEY_BYTES);
-    freePending(this.home.arena, address);
-    this.home.pending--;
+    this.freeBlock(address);
     return true;
   }
 
   /** Frees all blocks. */
-  clear(): void {
-    this.queue?.rax.clear(ignore);
-    for (const consumer of this.consumers) consumer.pel.clear(ignore);
+  *clear(): Work {
+    if (this.queue !== undefined) yield* this.queue.rax.clearInSteps(ignore);
+    for (const { pel } of this.consumers.inAnyOrder()) {
+      yield* pel.clearInSteps(ignore);
+      if (this.home.pending > FREED_AT_ONCE) yield;
+    }
     this.home.consumers -= this.consumers.size;
-    this.consumers.rax.clear(ignore);
-    this.freeList(this.pel);
+    yield* this.consumers.rax.clearInSteps(ignore);
+    yield* this.pel.clearInSteps((address) => this.freeBlock(address));
   }
 
   /** Returns a deep copy, allocated in `home`. */
@@ -284,13 +288,9 @@ export class ConsumerGroup implements Named {
     this.ownerOf(moved)?.pel.set(key, 0, ID_KEY_BYTES, moved);
   }
 
-  /** Frees a PEL and its blocks. */
-  private freeList(pel: Rax): void {
-    const { home } = this;
-    pel.clear((address) => {
-      freePending(home.arena, address);
-      home.pending--;
-    });
+  private freeBlock(address: number): void {
+    freePending(this.home.arena, address);
+    this.home.pending--;
   }
 }
 

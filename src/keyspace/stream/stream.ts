@@ -31,7 +31,7 @@ import { scratch } from '../../datastructs/memory/scratch.js';
 import { readUint32 } from '../../datastructs/memory/uint32.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import { NOT_FOUND, Rax } from '../../datastructs/rax/rax.js';
-import type { Work } from '../../datastructs/work.js';
+import { atOnce, type Work } from '../../datastructs/work.js';
 import type { EncodingLimits } from '../encoding-limits.js';
 import type { BigArray, OwnedObject } from '../object-table.js';
 import { CONSUMER_BYTES, ConsumerGroup, GROUP_BYTES } from './consumer-group.js';
@@ -132,7 +132,6 @@ export class Stream implements OwnedObject, NodeOwner {
     this.lastId.copyFrom(id);
     this.lastIdIsThere = true;
     if (this.length === 1) this.firstId.copyFrom(id);
-    if (this.home.needsOwnArena) this.moveOut();
   }
 
   /**
@@ -155,7 +154,7 @@ export class Stream implements OwnedObject, NodeOwner {
   /** Removes a node with all its entries. The caller updates `length`. */
   removeNode(address: number, key: Uint8Array): void {
     const isTail = address === this.tail;
-    const capacity = isTail ? this.tailCapacity : blockBytes(this.nodeLength(address));
+    const capacity = this.capacityOf(address);
     this.nodes.remove(key, 0, ID_KEY_BYTES);
     this.deletedPrefixBytes = 0;
     this.home.arena.free(address, capacity);
@@ -188,7 +187,6 @@ export class Stream implements OwnedObject, NodeOwner {
     home.nodeBytes += capacity;
     this.nodes.set(key, 0, ID_KEY_BYTES, address);
     this.length += live;
-    this.moveIfOutgrown();
     return true;
   }
 
@@ -202,10 +200,10 @@ export class Stream implements OwnedObject, NodeOwner {
     return this.groups?.find(name, off, len);
   }
 
-  /** Adds a group. @param name must not exist yet, and must not be modified afterwards */
+  /** Adds a group. @param name must not exist yet; it is copied, like a consumer's */
   addGroup(name: Uint8Array, lastId: StreamId, entriesRead: Counter): ConsumerGroup {
     this.groups ??= new NameIndex(this.home.arena);
-    const group = new ConsumerGroup(name, this.home);
+    const group = new ConsumerGroup(new Uint8Array(name), this.home);
     group.lastId.copyFrom(lastId);
     group.entriesRead = entriesRead;
     this.groups.add(group);
@@ -213,7 +211,7 @@ export class Stream implements OwnedObject, NodeOwner {
   }
 
   removeGroup(group: ConsumerGroup): void {
-    group.clear();
+    atOnce(group.clear());
     this.groups!.remove(group);
   }
 
@@ -237,11 +235,6 @@ export class Stream implements OwnedObject, NodeOwner {
     return !this.isReadByAll(id);
   }
 
-  /** Moves the stream to its own arena if it has become too large. Call after adding to a PEL. */
-  moveIfOutgrown(): void {
-    if (this.home.needsOwnArena) this.moveOut();
-  }
-
   // ---- OwnedObject
 
   get isStream(): boolean {
@@ -256,15 +249,14 @@ export class Stream implements OwnedObject, NodeOwner {
     let bytes = STREAM_BYTES + this.home.consumers * CONSUMER_BYTES;
     if (this.groups !== undefined) bytes += this.groups.size * GROUP_BYTES;
     if (this.idempotency !== undefined) bytes += this.idempotency.memoryBytes;
-    return this.home.owned ? bytes + this.home.arena.usedBytes : bytes;
+    return bytes;
   }
 
   get sharedBytes(): number {
-    if (this.home.owned) return 0;
     let bytes = this.home.nodeBytes + this.nodes.bytes + this.home.pending * PENDING_BYTES;
     if (this.groups !== undefined) {
       bytes += this.groups.rax.bytes;
-      for (const group of this.groups) bytes += group.blockBytes;
+      for (const group of this.groups.inAnyOrder()) bytes += group.blockBytes;
     }
     return bytes;
   }
@@ -273,9 +265,8 @@ export class Stream implements OwnedObject, NodeOwner {
     return this.home.arena;
   }
 
-  copy(shared: Arena): Stream {
-    const home = new StreamHome(this.home.owned ? shared.sibling() : shared);
-    home.owned = this.home.owned;
+  copy(arena: Arena): Stream {
+    const home = new StreamHome(arena);
     const nodes = this.nodes.copy(home.arena, (address) => this.copyNode(address, home));
     const copy = new Stream(home.arena, nodes, home);
     copy.length = this.length;
@@ -290,12 +281,23 @@ export class Stream implements OwnedObject, NodeOwner {
     return copy;
   }
 
-  moveTo(shared: Arena): void {
-    if (!this.home.owned) this.rehome(shared);
-  }
-
-  get ownArena(): Arena | undefined {
-    return this.home.owned ? this.home.arena : undefined;
+  moveTo(arena: Arena): void {
+    const { home } = this;
+    const from = home.arena;
+    const target = new StreamHome(arena);
+    const move = (address: number): number => {
+      const copy = this.copyNode(address, target);
+      from.free(address, this.capacityOf(address));
+      return copy;
+    };
+    this.nodes.rehome(arena, move);
+    if (this.groups !== undefined) {
+      for (const group of this.groups) group.rehome(arena);
+      this.groups.rax.rehome(arena, (value) => value);
+    }
+    home.arena = arena;
+    home.nodeBytes = target.nodeBytes;
+    this.findTail();
   }
 
   *evacuate(count: number): Work {
@@ -307,18 +309,16 @@ export class Stream implements OwnedObject, NodeOwner {
   }
 
   dispose(): readonly BigArray[] {
-    if (this.home.owned) return this.home.arena.takeMemory();
-    const { arena } = this.home;
-    this.nodes.clear((address) => {
-      const capacity =
-        address === this.tail ? this.tailCapacity : blockBytes(this.nodeLength(address));
-      arena.free(address, capacity);
-    });
-    if (this.groups !== undefined) {
-      for (const group of this.groups) group.clear();
-      this.groups.rax.clear(() => {});
-    }
+    this.arena.lazyFree.add(this.freeBlocks(), this.sharedBytes);
     return [];
+  }
+
+  private *freeBlocks(): Work {
+    const { arena, groups } = this;
+    yield* this.nodes.clearInSteps((address) => arena.free(address, this.capacityOf(address)));
+    if (groups === undefined) return;
+    for (const group of groups.inAnyOrder()) yield* group.clear();
+    yield* groups.rax.clearInSteps(() => {});
   }
 
   // ---- nodes
@@ -365,6 +365,10 @@ export class Stream implements OwnedObject, NodeOwner {
     this.tailCapacity = blockBytes(this.nodeLength(it.value));
   }
 
+  private capacityOf(address: number): number {
+    return address === this.tail ? this.tailCapacity : blockBytes(this.nodeLength(address));
+  }
+
   private nodeLength(address: number): number {
     const bytes = this.home.arena.bytes[address >>> SEGMENT_SHIFT]!;
     return readUint32(bytes, (address & SEGMENT_MASK) << 3);
@@ -375,7 +379,7 @@ export class Stream implements OwnedObject, NodeOwner {
     const { arena } = this.home;
     if (!arena.isLeaving(address)) return;
     const isTail = address === this.tail;
-    const capacity = isTail ? this.tailCapacity : blockBytes(this.nodeLength(address));
+    const capacity = this.capacityOf(address);
     const moved = arena.alloc(capacity);
     const from = arena.bytes[address >>> SEGMENT_SHIFT]!;
     const to = arena.bytes[moved >>> SEGMENT_SHIFT]!;
@@ -397,33 +401,6 @@ export class Stream implements OwnedObject, NodeOwner {
     copyBytes(from, off, length, to, (copy & SEGMENT_MASK) << 3);
     home.nodeBytes += capacity;
     return copy;
-  }
-
-  /** Moves the stream to its own arena. */
-  private moveOut(): void {
-    this.rehome(this.home.arena.sibling());
-    this.home.owned = true;
-  }
-
-  private rehome(arena: Arena): void {
-    const { home } = this;
-    const from = home.arena;
-    const target = new StreamHome(arena);
-    const move = (address: number): number => {
-      const copy = this.copyNode(address, target);
-      const capacity =
-        address === this.tail ? this.tailCapacity : blockBytes(this.nodeLength(address));
-      from.free(address, capacity);
-      return copy;
-    };
-    this.nodes.rehome(arena, move);
-    if (this.groups !== undefined) {
-      for (const group of this.groups) group.rehome(arena);
-      this.groups.rax.rehome(arena, (value) => value);
-    }
-    home.arena = arena;
-    home.nodeBytes = target.nodeBytes;
-    this.findTail();
   }
 }
 

@@ -12,8 +12,7 @@ import type { Database } from '../database.js';
 import type { DetachedValue } from '../detached-value.js';
 import { InlineValue } from '../inline-value.js';
 import { Kind } from '../kinds.js';
-import { isWorthRebuilding } from '../sparse-tables.js';
-import { WIDE_MAX_BYTES, WIDE_MAX_ZSET_MEMBERS } from '../wide-limits.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../wide-limits.js';
 import type { Zset } from './zset.js';
 import { ZsetListpack } from './zset-listpack.js';
 import { ZsetSkiplist } from './zset-skiplist.js';
@@ -94,7 +93,7 @@ export class ZsetWriter {
     const { zsetMaxListpackEntries, zsetMaxListpackValue } = db.limits;
     const { size } = zset;
     const isCompact = size <= zsetMaxListpackEntries && longest <= zsetMaxListpackValue;
-    if (!isCompact && (size > WIDE_MAX_ZSET_MEMBERS || zset.sharedBytes > WIDE_MAX_BYTES)) return;
+    if (!isCompact && !fitsWide(size, zset.dict.blockBytes)) return;
     this.beginListpack(!isCompact);
     for (let p = zset.first(); p !== 0; p = zset.next(p)) {
       zset.read(p);
@@ -124,7 +123,7 @@ export class ZsetWriter {
     const { db, entry, object } = this;
     if (entry === 0 || object === undefined) return;
     db.updateMemory(object);
-    if (!isWorthRebuilding(object, object.dict)) return;
+    if (!object.isSparse) return;
     const rebuilt = toSkiplist(object, db, object.size);
     this.zset = rebuilt;
     db.setObject(entry, Kind.ZsetSkiplist, rebuilt, true);
@@ -188,7 +187,7 @@ export class ZsetWriter {
 }
 
 function fitsWide(members: number, bytes: number): boolean {
-  return members <= WIDE_MAX_ZSET_MEMBERS && bytes <= WIDE_MAX_BYTES;
+  return members <= WIDE_MAX_MEMBERS && bytes <= WIDE_MAX_BYTES;
 }
 
 /** @param members the initial capacity */

@@ -5,7 +5,6 @@
  *     dict entry  { …, meta } -> index of the score in `scores`
  */
 import { Dict } from '../../datastructs/dict.js';
-import { OWN_ARENA_MEMBERS } from '../collection.js';
 import type { Database } from '../database.js';
 import { ZsetSkiplist } from './zset-skiplist.js';
 
@@ -15,10 +14,9 @@ export class ScoreTable {
 
   private readonly dict: Dict;
   private readonly scores: number[] = [];
-  private ownsArena = false;
 
   constructor(private readonly db: Database) {
-    this.dict = new Dict(db.arena);
+    this.dict = Dict.ofCollection(db.arena, 0);
   }
 
   get size(): number {
@@ -56,14 +54,10 @@ export class ScoreTable {
     dict.insert(buf, off, len, hash, 0, scores.length);
     scores.push(score);
     if (len > this.longest) this.longest = len;
-    if (dict.size > OWN_ARENA_MEMBERS && !this.ownsArena) {
-      this.ownsArena = true;
-      dict.rehome(dict.arena.sibling());
-    }
   }
 
   /** Converts the table to a sorted set. The table is unusable afterwards. */
   toZset(): ZsetSkiplist {
-    return ZsetSkiplist.ofScores(this.dict, this.ownsArena, this.scores, this.db.hasher);
+    return ZsetSkiplist.ofScores(this.dict, this.scores, this.db.hasher);
   }
 }

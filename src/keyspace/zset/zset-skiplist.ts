@@ -6,26 +6,23 @@
  *                               |      ^                          |
  *                 arena   [ member ]   +----------entry-----------+
  *
- * Positions are those of the skip list. Members are stored in blocks of the database's arena or,
- * beyond OWN_ARENA_MEMBERS, of the set's own arena (see collection.ts), so that a set of any size
- * is deleted quickly.
+ * Positions are those of the skip list.
  */
 
 import { TextEncoder } from 'node:util';
-import { Dict, POPS_AHEAD, PREFETCH_SIZE, type TableOwner } from '../../datastructs/dict.js';
+import { Dict, POPS_AHEAD, PREFETCH_SIZE } from '../../datastructs/dict.js';
 import type { SipHasher } from '../../datastructs/hashing/siphash.js';
 import type { Arena } from '../../datastructs/memory/arena.js';
+import type { TableMap } from '../../datastructs/memory/table-memory.js';
 import { SkipList } from '../../datastructs/skiplist/skiplist.js';
-import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
-import { type BigArray, type Ledger, NO_LEDGER, type OwnedObject } from '../object-table.js';
+import type { Work } from '../../datastructs/work.js';
+import { DictCollection } from '../dict-collection.js';
 import type { MemberBound, MemberRange, ScoreRange, Zset } from './zset.js';
 
 /** Measured V8 heap size of this object, its dict, its skip list and their typed arrays. */
-const OBJECT_BYTES = 2050;
+const OBJECT_BYTES = 1280;
 
-export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
-  accountedBytes = 0;
-  ledger: Ledger = NO_LEDGER;
+export class ZsetSkiplist extends DictCollection implements Zset {
   buf: Uint8Array = EMPTY;
   off = 0;
   len = 0;
@@ -35,12 +32,11 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
   private prefetchAtEnd = 0;
 
   private constructor(
-    readonly dict: Dict,
+    dict: Dict,
     readonly list: SkipList,
     private readonly hasher: SipHasher,
-    private ownsArena: boolean,
   ) {
-    dict.owner = this;
+    super(dict);
   }
 
   /**
@@ -49,27 +45,20 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
    * @param members the expected number of members
    */
   static create(arena: Arena, hasher: SipHasher, members: number): ZsetSkiplist {
-    const dict = new Dict(arena);
-    dict.expand(members);
-    return new ZsetSkiplist(dict, newList(dict, hasher, members), hasher, false);
+    const dict = Dict.ofCollection(arena, members);
+    return new ZsetSkiplist(dict, newList(dict, hasher, members), hasher);
   }
 
   /**
    * Creates a set from the members of an existing dict.
    * @param dict its `meta` is the index of each member's score in `scores`
-   * @param ownsArena whether the dict has its own arena
    */
-  static ofScores(
-    dict: Dict,
-    ownsArena: boolean,
-    scores: readonly number[],
-    hasher: SipHasher,
-  ): ZsetSkiplist {
+  static ofScores(dict: Dict, scores: readonly number[], hasher: SipHasher): ZsetSkiplist {
     const list = newList(dict, hasher, dict.size);
     for (let e = 1; e < dict.entryTop; e++) {
       if (dict.isUsed(e)) list.insert(scores[dict.meta(e)]!, e);
     }
-    return new ZsetSkiplist(dict, list, hasher, ownsArena);
+    return new ZsetSkiplist(dict, list, hasher);
   }
 
   get size(): number {
@@ -147,7 +136,6 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
     const h = hash !== 0 ? hash : this.hasher.hash(buf, off, len);
     const e = dict.insert(buf, off, len, h, 0, 0);
     list.insert(score, e);
-    if (list.size > OWN_ARENA_MEMBERS && !this.ownsArena) this.own();
   }
 
   setScore(p: number, _buf: Uint8Array, _off: number, _len: number, score: number): void {
@@ -188,49 +176,22 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
   // ---- OwnedObject
 
   get memoryBytes(): number {
-    const own = this.ownsArena ? this.dict.arena.usedBytes : 0;
-    return OBJECT_BYTES + this.dict.tableBytes + this.list.bytes + own;
-  }
-
-  tablesChanged(): void {
-    this.ledger.updateMemory(this);
-  }
-
-  get ownArena(): Arena | undefined {
-    return this.ownsArena ? this.dict.arena : undefined;
-  }
-
-  get sharedBytes(): number {
-    return this.ownsArena ? 0 : this.dict.blockBytes;
-  }
-
-  get arena(): Arena {
-    return this.dict.arena;
+    return OBJECT_BYTES + this.dict.bytesOutsideArena;
   }
 
   copy(arena: Arena): ZsetSkiplist {
-    const own = this.size > OWN_ARENA_MEMBERS;
-    const dict = this.dict.copy(own ? arena.sibling() : arena);
-    return new ZsetSkiplist(dict, this.list.copy(dict), this.hasher, own);
+    const dict = this.dict.copy(arena);
+    return new ZsetSkiplist(dict, this.list.copy(dict), this.hasher);
   }
 
-  moveTo(arena: Arena): void {
-    if (!this.ownsArena) this.dict.rehome(arena);
+  override *evacuate(count: number): Work {
+    yield* super.evacuate(count);
+    this.buf = EMPTY; // it would keep an emptied segment alive
   }
 
-  evacuate(count: number): Iterator<void> {
-    return evacuateDict(this.dict, count);
-  }
-
-  dispose(): readonly BigArray[] {
-    const blocks = this.ownsArena ? this.dict.arena.takeMemory() : [];
-    if (!this.ownsArena) this.dict.freeBlocks();
-    return [...this.dict.takeMemory(), ...this.list.takeMemory(), ...blocks];
-  }
-
-  private own(): void {
-    this.ownsArena = true;
-    this.dict.rehome(this.dict.arena.sibling());
+  protected override mapTables(map: TableMap): void {
+    super.mapTables(map);
+    this.list.mapTables(map);
   }
 
   /** Selects the ranks [first, end). */

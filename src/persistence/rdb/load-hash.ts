@@ -6,7 +6,7 @@ import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { MAX_FIELD_EXPIRY_MS, withFieldSlot } from '../../keyspace/hash/hash-fields.js';
 import { HashTable } from '../../keyspace/hash/hash-table.js';
 import { Kind } from '../../keyspace/kinds.js';
-import { WIDE_MAX_BYTES, WIDE_MAX_TIMED_FIELDS } from '../../keyspace/wide-limits.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../../keyspace/wide-limits.js';
 import { NO_EXPIRY, RdbType } from './format.js';
 import type { RdbInput } from './input.js';
 import { type LoadContext, PREALLOCATE_MAX } from './load-context.js';
@@ -80,7 +80,7 @@ export function finishTimedHash(
   isCompact = false,
 ): void {
   const earliest = table.hasFieldTtls ? table.earliestExpiry() : Number.POSITIVE_INFINITY;
-  if (isCompact || (table.size <= WIDE_MAX_TIMED_FIELDS && table.sharedBytes <= WIDE_MAX_BYTES)) {
+  if (isCompact || (table.size <= WIDE_MAX_MEMBERS && table.dict.blockBytes <= WIDE_MAX_BYTES)) {
     const bytes = withFieldSlot(tripletsOf(table));
     db.discard(table.dispose());
     value.setBytes(isCompact ? Kind.HashListpackEx : Kind.HashWideEx, bytes, 0, bytes.length);

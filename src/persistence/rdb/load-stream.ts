@@ -78,7 +78,6 @@ export class StreamLoader implements ValueLoader {
   }
 
   finish(value: DetachedValue): void {
-    this.stream.moveIfOutgrown();
     value.setObject(Kind.Stream, this.stream);
   }
 
@@ -201,7 +200,7 @@ export class StreamLoader implements ValueLoader {
       throw input.fault('Duplicated consumer group name');
     }
     const read = hasCounter ? clampEntriesRead(stream, told) : entriesUpTo(stream, this.id);
-    this.group = stream.addGroup(copyOf(first.view()), this.id, read);
+    this.group = stream.addGroup(first.view(), this.id, read);
     this.pending = pending;
     this.owned = 0;
     this.isTorn = false;
@@ -231,7 +230,7 @@ export class StreamLoader implements ValueLoader {
     if (group.consumers.find(first.buf, first.off, first.len) !== undefined) {
       throw input.fault('Duplicate stream consumer detected.');
     }
-    this.consumer = group.addConsumer(copyOf(first.view()), seen);
+    this.consumer = group.addConsumer(first.view(), seen);
     this.consumer.activeTime = active;
     this.pending = pending;
   }
@@ -360,7 +359,7 @@ export class StreamLoader implements ValueLoader {
 
   private readName(input: RdbInput): string {
     input.string(this.context.first);
-    return copyOf(this.context.first.view()).toString('latin1');
+    return Buffer.from(this.context.first.view()).toString('latin1');
   }
 
   private readKey(input: RdbInput): void {
@@ -379,8 +378,4 @@ function readId(input: RdbInput, id: StreamId): void {
   input.words();
   id.seqHigh = input.high;
   id.seqLow = input.low;
-}
-
-function copyOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes);
 }

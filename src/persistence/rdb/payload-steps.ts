@@ -3,11 +3,12 @@
  *
  *     checksum ──> value, item by item ──> take
  *
- * The value is built in a private database. Changes to the keyspace therefore cannot affect it, and
- * it can be abandoned to the garbage collector at any step. An item (a member, a node, a compressed
- * string) is always read in one step, however long it is.
+ * The value is built in its database's arena, where it counts as used only from `take` on. If a
+ * flush discards that arena, parsing starts again in a private one. An item (a member, a node, a
+ * compressed string) is always read in one step, however long it is.
  */
 
+import type { Arena } from '../../datastructs/memory/arena.js';
 import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
 import { DetachedValue } from '../../keyspace/detached-value.js';
@@ -22,6 +23,7 @@ import { isBlob } from './load-blob.js';
 import { LoadContext } from './load-context.js';
 import { isValueType, loaderOf, readBlob } from './load-value.js';
 import { FOOTER_BYTES, isPayload, lacksChecksum, payloadVersion } from './payload.js';
+import type { ValueLoader } from './value-loader.js';
 
 /** Bytes per step: when parsing items, and when only checksumming or copying. */
 const ITEM_STEP_BYTES = 1024;
@@ -35,17 +37,20 @@ export class PayloadSteps {
   flaw: PayloadFlaw = undefined;
   private payload: Uint8Array = new Uint8Array(0);
   private readonly context: LoadContext;
-  private readonly value = new DetachedValue();
-  private readonly steps: Iterator<void>;
+  private value = new DetachedValue();
+  private steps: Work;
+  private arena: Arena;
+  private heldBytes = 0;
 
   constructor(
     db: Database,
     moduleLoaders: ModuleLoaders,
-    checks: { readonly isDeep: boolean; readonly checksSum: boolean },
+    private readonly checks: { readonly isDeep: boolean; readonly checksSum: boolean },
   ) {
     this.context = new LoadContext(moduleLoaders);
     this.context.isAlone = true;
-    this.context.db = db.twin();
+    this.context.db = db;
+    this.arena = db.arena;
     this.context.isDeep = checks.isDeep;
     this.steps = this.read(checks.checksSum);
   }
@@ -56,7 +61,12 @@ export class PayloadSteps {
    */
   step(payload: Uint8Array): boolean {
     this.payload = payload;
-    return this.steps.next().done === true;
+    if (this.isFlushed) this.restart();
+    const { arena } = this;
+    const before = arena.usedBytes;
+    const { done } = this.steps.next();
+    this.hold(arena.usedBytes - before);
+    return done === true;
   }
 
   /**
@@ -64,8 +74,36 @@ export class PayloadSteps {
    * payload.
    */
   take(db: Database): DetachedValue {
-    this.value.object?.moveTo(db.arena);
-    return this.value;
+    const { value } = this;
+    this.hold(-this.heldBytes);
+    if (db !== this.context.db) value.object?.moveTo(db.arena);
+    this.value = new DetachedValue();
+    return value;
+  }
+
+  /** Frees what has been built and not taken. */
+  drop(): void {
+    if (this.isFlushed) return;
+    this.hold(-this.heldBytes);
+    this.steps.return();
+    this.value.drop(this.context.db);
+  }
+
+  private get isFlushed(): boolean {
+    return !this.context.db.arenas.all.includes(this.arena);
+  }
+
+  private hold(bytes: number): void {
+    this.heldBytes += bytes;
+    this.arena.hold(bytes);
+  }
+
+  private restart(): void {
+    this.context.db = this.context.db.twin();
+    this.arena = this.context.db.arena;
+    this.heldBytes = 0;
+    this.value.setNothing();
+    this.steps = this.read(this.checks.checksSum);
   }
 
   private *read(checksSum: boolean): Work {
@@ -104,20 +142,26 @@ export class PayloadSteps {
   private *readItems(type: number, input: RdbInput): Work {
     const loader = loaderOf(type, input, this.context);
     input.mark();
-    for (;;) {
-      input.reveal(this.payload, input.wanted + ITEM_STEP_BYTES);
-      try {
-        loader.read(input);
-        break;
-      } catch (error) {
-        if (error !== SHORT) {
-          loader.drop();
-          throw error;
-        }
-      }
-      yield;
+    let isComplete = false;
+    try {
+      while (!this.readStep(loader, input)) yield;
+      isComplete = true;
+    } finally {
+      if (!isComplete) loader.drop();
     }
     loader.finish(this.value);
+  }
+
+  /** @returns whether the value is complete */
+  private readStep(loader: ValueLoader, input: RdbInput): boolean {
+    input.reveal(this.payload, input.wanted + ITEM_STEP_BYTES);
+    try {
+      loader.read(input);
+      return true;
+    } catch (error) {
+      if (error === SHORT) return false;
+      throw error;
+    }
   }
 
   private *copyString(input: RdbInput): Work {

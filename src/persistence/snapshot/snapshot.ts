@@ -38,6 +38,7 @@ import type { OwnedObject } from '../../keyspace/object-table.js';
 import { ChunkWriter, type Compression } from '../rdb/chunk-writer.js';
 import { EarlyEntries, SideEncoder } from './early-entries.js';
 import type { EntryWriter, SnapshotFormat } from './format.js';
+import { RemovedValues } from './removed-values.js';
 import type { SnapshotSink } from './sink.js';
 
 /** Output is passed to the sink in chunks of about this size. */
@@ -281,15 +282,6 @@ export class Snapshot {
   }
 }
 
-/** Large values that were deleted or replaced since the cut, in a private database. */
-interface RemovedValues {
-  readonly db: Database;
-  /** The next entry to encode. */
-  at: number;
-  /** Entries whose encoding had already begun when they moved here. */
-  readonly halfWalked: Set<number>;
-}
-
 /** The snapshot's state for one database. */
 class DatabaseCut implements Cut<Database> {
   readonly index: number;
@@ -336,12 +328,9 @@ class DatabaseCut implements Cut<Database> {
   /** Like `next`, for the removed values. It frees those that have been encoded, so none may be partly encoded. */
   nextRemoved(): number {
     for (;;) {
-      const { walked } = this;
-      if (walked !== undefined) {
-        while (walked.halfWalked.has(walked.at)) walked.at++;
-        if (walked.at < walked.db.dict.entryTop) return walked.at++;
-        walked.db.discardContent(this.home);
-      }
+      const e = this.walked?.next() ?? 0;
+      if (e !== 0) return e;
+      this.walked?.release(this.home);
       this.walked = this.removed;
       this.removed = undefined;
       if (this.walked === undefined) return 0;
@@ -357,22 +346,20 @@ class DatabaseCut implements Cut<Database> {
     const { db, marks, snapshot } = this;
     if (e >= marks.top) return undefined;
     const object = db.objectOf(e) as OwnedObject;
-    // Taking over a string in the arena would copy it. So does encoding it, which frees its memory sooner.
+    // Encoding a string in the arena is one short copy, and frees its block at once.
     if (db.kind(e) === Kind.StringLarge && object.arena !== undefined) return undefined;
     const isWalked = marks.has(e);
     if (isWalked) {
       const partial = snapshot.partialOf(this, e);
-      // A partly encoded value can move only if its blocks stay in place. One with blocks in the
-      // shared arena is small.
-      if (partial === undefined || object.sharedBytes > 0) return undefined;
+      if (partial === undefined) return undefined;
       partial.e = 0;
     }
     marks.add(e);
     if (this.removed === undefined && this.walked === undefined)
       snapshot.cutsWithRemoved.push(this);
-    const removed = (this.removed ??= { db: db.twin(), at: 1, halfWalked: new Set() });
-    if (isWalked) removed.halfWalked.add(removed.db.dict.entryTop);
-    return removed.db;
+    this.removed ??= new RemovedValues(db.twin());
+    this.removed.expect(object, isWalked);
+    return this.removed.db;
   }
 
   beforeChange(e: number): void {
@@ -412,9 +399,9 @@ class DatabaseCut implements Cut<Database> {
     const { db, home } = this;
     db.cut = undefined;
     db.dict.endWalk();
+    this.removed?.release(home);
+    this.walked?.release(home);
     if (db !== home) db.discardContent(home);
-    this.removed?.db.discardContent(home);
-    this.walked?.db.discardContent(home);
   }
 
   /** The encoding state of an entry that would stall a writer. Starts encoding it if necessary. */

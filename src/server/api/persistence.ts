@@ -17,6 +17,8 @@ export interface PayloadReading {
   readSome(payload: Uint8Array): boolean;
   /** Call right after `readSome` returns true. The result is as for `deserialize`. */
   finish(db: Database, value: DetachedValue): PayloadOutcome;
+  /** Must be called last. It frees the value, unless `finish` has handed it over. */
+  drop(): void;
 }
 
 /** The outcome of BGSAVE. */

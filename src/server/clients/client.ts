@@ -673,9 +673,14 @@ export class Client implements ClientApi {
   /** Called once the connection is closed; drops the unsent output. */
   disconnected(): void {
     this.closed = true;
-    this.prepared = undefined;
+    this.dropPrepared();
     this.dropOutput();
     this.stopWaiting();
+  }
+
+  dropPrepared(): void {
+    this.prepared?.drop();
+    this.prepared = undefined;
   }
 
   /** Cancels the block without a reply, because the connection is closing. */

@@ -190,7 +190,7 @@ export class CommandProcessor {
         else this.parts.listeners.onPaused(client);
         return false;
       }
-      client.prepared = undefined;
+      client.dropPrepared();
       if (verdict === 'rejected') this.refused(client, command);
     }
     this.end(client, command, mark);
@@ -304,7 +304,7 @@ export class CommandProcessor {
       if (prepare(call)) return true;
     } catch {
       // Out of memory, for example. The handler repeats the work and replies with any error.
-      client.prepared = undefined;
+      client.dropPrepared();
       return true;
     }
     command.usec += clock.micros() - begin;

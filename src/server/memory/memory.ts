@@ -10,6 +10,7 @@
 import { BUCKET_BYTES } from '../../datastructs/dict.js';
 import { release } from '../../datastructs/memory/release.js';
 import { clearScratch } from '../../datastructs/memory/scratch.js';
+import { atOnce } from '../../datastructs/work.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { DatabaseMemory, MemoryApi, MemoryReport } from '../api/server.js';
 import { machineMemory } from '../config/machine-memory.js';
@@ -20,8 +21,6 @@ const CLIENTS_PER_MS = 100;
 
 /** The server's memory other than data and clients, in bytes. */
 export interface MemoryOverheads {
-  /** Unused space in the private arenas of collections. */
-  readonly collections: { readonly wastedBytes: number };
   /** How many scripts are cached. */
   scripts(): number;
   /** The source and compiled code of cached scripts. `functionBytes` is the same for libraries. */
@@ -140,6 +139,7 @@ export class MemoryTracker implements MemoryApi {
    * Releases unused segments and tables, and runs the garbage collector if `--expose-gc` allows.
    */
   purge(): void {
+    atOnce(this.keyspace.freeDeleted());
     this.keyspace.pool.setLimit(0, release);
     for (const db of this.keyspace.databases) while (db.trim());
     clearScratch();
@@ -226,7 +226,7 @@ export class MemoryTracker implements MemoryApi {
 
   /** Arena bytes that were used once and are now free. */
   private unusedArenaBytes(): number {
-    let total = this.overheads.collections.wastedBytes + this.keyspace.pool.bytes;
+    let total = this.keyspace.pool.bytes;
     for (const { arenas } of this.keyspace.databases) total += arenas.sum('wastedBytes');
     return total;
   }

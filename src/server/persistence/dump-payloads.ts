@@ -104,6 +104,7 @@ export class DumpPayloads implements DumpPayloadsApi {
         Object.assign(value, steps.take(target));
         return this.outcomeOf(steps.flaw);
       },
+      drop: () => steps.drop(),
     };
   }
 

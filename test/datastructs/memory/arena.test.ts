@@ -273,15 +273,28 @@ describe('an arena in debug mode', () => {
   });
 });
 
+describe('the invariants of an arena without `debug`', () => {
+  it.each([
+    ['a small block twice', 40, [40, 40]],
+    ['a small block with another size', 40, [400]],
+    ['a large block twice', 9000, [9000, 9000]],
+  ])('catch freeing %s', (_, size, freed) => {
+    const arena = new Arena();
+    const blocks = Array.from({ length: Math.ceil(600_000 / size) }, () => arena.alloc(size));
+    expect(() => {
+      for (const bytes of freed) arena.free(blocks.at(-2), bytes);
+    }).toThrow(/Invariant violated/);
+  });
+});
+
 describe('discarded big arrays', () => {
-  it('are queued for later release, by an arena and by its siblings', () => {
+  it('are queued for later release', () => {
     const discarded: BigArray[] = [];
     const arena = new Arena({ discarded });
     const table = new Int32Array(RELEASE_MIN / 4);
     arena.discard(table);
-    arena.sibling().discard(table);
     arena.discard(new Int32Array(8)); // too small to be worth it
-    expect(discarded).toEqual([table, table]);
+    expect(discarded).toEqual([table]);
   });
 
   it('are freed at once by an arena without a discard queue', () => {

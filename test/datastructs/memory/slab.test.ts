@@ -1,8 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { beginsSlab, segmentAfter } from '../../../src/datastructs/memory/slab.js';
+import { SlabTables } from '../../../src/datastructs/memory/slab.js';
 
 const MIB = 1024 * 1024;
 const SEGMENT_WORDS = MIB;
+
+const tables = new SlabTables(() => {});
+
+function segmentAfter(previous: Int32Array, words: number): Int32Array {
+  const segments = [previous];
+  tables.extend(segments, words);
+  return segments[1];
+}
 
 describe('a slab', () => {
   it('holds as many segments as fit into 32 MiB, from the second segment of a table on', () => {
@@ -12,7 +20,7 @@ describe('a slab', () => {
     const sizes = segments.map((segment) => segment.buffer.byteLength / MIB);
     expect(sizes).toEqual([4, ...Array(17).fill(32)]);
     expect(segments.map((segment) => segment.length)).toEqual(Array(18).fill(SEGMENT_WORDS));
-    const first = segments.flatMap((segment, i) => (beginsSlab(segment) ? [i] : []));
+    const first = segments.flatMap((segment, i) => (tables.hasOwnBuffer(segment) ? [i] : []));
     expect(first).toEqual([0, 1, 9, 17]);
   });
 
@@ -32,7 +40,7 @@ describe('a slab', () => {
   });
 
   it('is as long as one segment if that is longer', () => {
-    const long = segmentAfter(new Int32Array(8), 10 * MIB);
+    const long = segmentAfter(new Int32Array(10 * MIB), 10 * MIB);
     expect(long.buffer.byteLength).toBe(40 * MIB);
   });
 });

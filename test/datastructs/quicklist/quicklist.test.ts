@@ -218,20 +218,20 @@ describe.each(SETTINGS)('a quicklist of %s', (_, settings) => {
 });
 
 describe('a long quicklist', () => {
-  it('moves to an arena of its own, so that deleting it frees no block of the shared one', () => {
-    const model = new Model({ fill: 2 });
+  it('is freed in steps', () => {
+    const model = new Model({ fill: 1 });
     for (let i = 0; i < 2000; i++) model.push(ListEnd.Tail, `element ${i}`);
-    expect(model.arena.leaks()).toEqual([]);
-    expect(model.list.sharedBytes).toBe(0);
-    expect(model.list.memoryBytes).toBeGreaterThan(2000 * 10);
+    expect(model.list.sharedBytes).toBe(model.arena.usedBytes);
     model.check();
-    expect(model.list.dispose().length).toBeGreaterThan(0);
+    model.list.dispose();
+    expect([model.arena.usedBytes, model.arena.lazyFree.length]).toEqual([0, 1]);
+    expect(model.arena.leaks()).toEqual([]);
   });
 
-  it('puts a huge element in an arena of its own without copying it', () => {
+  it('allocates a huge element only once', () => {
     const model = new Model();
     model.push(ListEnd.Tail, 'x'.repeat(3 * 1024 * 1024));
-    expect(model.arena.usedBytes).toBe(0);
+    expect(model.arena.touchedBytes).toBeLessThan(3.1 * 1024 * 1024);
     model.push(ListEnd.Tail, 'y');
     model.check();
   });

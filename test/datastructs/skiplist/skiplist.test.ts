@@ -274,14 +274,14 @@ describe('a skip list', () => {
     expect(copy.size).toBe(299);
   });
 
-  it('copies itself, and hands over few buffers, when it has several segments', () => {
+  it('copies itself when it has several segments', () => {
     const dict = new Dict(new Arena());
     const list = new SkipList(dict, 1);
     fill(list, 200_000, (i) => i);
     const other = dict.copy(new Arena());
     const copy = list.copy(other);
     expect(copy.bytes).toBe(list.bytes);
-    expect(list.takeMemory()).toHaveLength(2);
+    list.mapTables((table) => table.fill(0));
     for (let rank = 0; rank < 200_000; rank += 997) {
       expect(copy.score(copy.at(rank))).toBe(rank);
     }

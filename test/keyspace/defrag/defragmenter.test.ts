@@ -1,7 +1,6 @@
 import { equal, notEqual } from 'node:assert/strict';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { SEGMENT_BYTES } from '../../../src/datastructs/memory/arena.js';
-import { CollectionMemory } from '../../../src/keyspace/collection-memory.js';
 import type { Database } from '../../../src/keyspace/database.js';
 import { Defragmenter } from '../../../src/keyspace/defrag/defragmenter.js';
 import { chooseSegments } from '../../../src/keyspace/defrag/sparse-segments.js';
@@ -38,9 +37,8 @@ beforeEach(() => {
   settings = SETTINGS;
 });
 
-function make(collections?: CollectionMemory): Defragmenter {
+function make(): Defragmenter {
   return new Defragmenter({
-    collections,
     keyspace,
     settings: () => settings,
     micros: () => (micros += 10),
@@ -259,8 +257,8 @@ describe('choosing segments to empty', () => {
   });
 });
 
-describe('active defragmentation of collections that have an arena of their own', () => {
-  /** Builds a set large enough for its own arena, then removes 19 members in 20. */
+describe('active defragmentation of large collections', () => {
+  /** Builds a large set, then removes 19 members in 20. */
   function thinSet(): number[] {
     const set = new KeySet();
     const key = Buffer.from('big');
@@ -283,23 +281,15 @@ describe('active defragmentation of collections that have an arena of their own'
     return new KeySet().attach(db, db.find(key, 0, key.length, 0));
   }
 
-  function settle(memory: CollectionMemory): void {
-    while (db.trim(() => {}));
-    for (let i = 0; i < 4; i++) memory.run();
-  }
-
   it('reclaims the memory of a set that has lost most of its members', () => {
     const left = thinSet();
-    const memory = new CollectionMemory(keyspace);
-    settle(memory);
-    const wasted = memory.wastedBytes;
-    expect(wasted).toBeGreaterThan(memory.usedBytes * 4);
-    const defragmenter = make(memory);
+    const wasted = db.arena.wastedBytes;
+    expect(wasted).toBeGreaterThan(db.arena.usedBytes * 4);
+    const defragmenter = make();
     defragmenter.check();
     expect(defragmenter.effort).toBe(25);
     runAll();
-    settle(memory);
-    expect(memory.wastedBytes).toBeLessThan(wasted / 4);
+    expect(db.arena.wastedBytes).toBeLessThan(wasted / 4);
     expect(recount(keyspace).faults).toEqual([]);
     const set = bigSet();
     expect(set.size).toBe(left.length);
@@ -316,9 +306,7 @@ describe('active defragmentation of collections that have an arena of their own'
   it('abandons a set that is deleted or flushed meanwhile', () => {
     for (const goes of ['deleted', 'flushed']) {
       thinSet();
-      const memory = new CollectionMemory(keyspace);
-      settle(memory);
-      const defragmenter = make(memory);
+      const defragmenter = make();
       defragmenter.check();
       for (let i = 0; i < 40; i++) pending.shift()?.();
       const key = Buffer.from('big');
@@ -326,8 +314,7 @@ describe('active defragmentation of collections that have an arena of their own'
       else db.clear();
       runAll();
       expect(defragmenter.effort).toBe(0);
-      settle(memory);
-      expect(memory.wastedBytes).toBe(0);
+      expect(db.arena.usedBytes).toBe(0);
       expect(recount(keyspace).faults).toEqual([]);
     }
   });

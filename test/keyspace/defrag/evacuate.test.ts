@@ -13,7 +13,6 @@ import { recount } from '../../support/recount.js';
 import { seeded } from '../../support/seeded.js';
 
 const FEW = 600;
-/** Enough for an arena of their own. */
 const MANY = 6000;
 
 let rig: HandlerRig;
@@ -89,7 +88,6 @@ describe.each([FEW, MANY])('collections of %i members', (count) => {
     fill(count);
     const before = contents();
     for (const object of objects()) {
-      expect(object.ownArena !== undefined).toBe(count === MANY);
       expect(evacuate(object, () => {})).toBeGreaterThan(count / 100);
       expect(recount(rig.keyspace).faults).toEqual([]);
     }

@@ -2,13 +2,12 @@
 import { equal } from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { OWN_ARENA_MEMBERS } from '../../../src/keyspace/collection.js';
 import type { Database } from '../../../src/keyspace/database.js';
 import { expireFieldsIn } from '../../../src/keyspace/hash/expire-fields.js';
 import { HashFields } from '../../../src/keyspace/hash/hash-fields.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import { encodingName, Kind } from '../../../src/keyspace/kinds.js';
-import { WIDE_MAX_TIMED_FIELDS } from '../../../src/keyspace/wide-limits.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../../../src/keyspace/wide-limits.js';
 
 const NOW = 1_700_000_000_000;
 
@@ -299,26 +298,25 @@ describe('a hash', () => {
     for (let i = 0; i < 20_000; i++) if (i % 1000 !== 0) model.remove('a', `f${i}`);
     for (let i = 0; i < 5; i++) model.setFieldExpiry('a', `f${i * 1000}`, NOW + i);
     const { dict } = model.open('a').table!;
-    expect(dict.entryTop).toBeLessThan(OWN_ARENA_MEMBERS);
+    expect(dict.entryTop).toBeLessThan(4096);
     model.check();
     model.clear();
   });
 
-  it('of many fields has an arena of its own, also as a copy or in another database', () => {
+  it('of many fields keeps them and their TTLs as a copy or in another database', () => {
     const model = new Model(16, 64);
-    for (let i = 0; i < OWN_ARENA_MEMBERS + 10; i++) model.set('a', `f${i}`, `v${i}`);
+    for (let i = 0; i < 4106; i++) model.set('a', `f${i}`, `v${i}`);
     for (let i = 0; i < 3000; i++) model.setFieldExpiry('a', `f${i}`, NOW - 1500 + i);
-    expect(model.db('a').arena.usedBytes).toBeLessThan(100);
     model.copy('a', 'b');
     model.move('a', 'A');
-    for (let i = 0; i < OWN_ARENA_MEMBERS; i++) model.remove('b', `f${i}`);
+    for (let i = 0; i < 4096; i++) model.remove('b', `f${i}`);
     expect(model.db('b').arena.usedBytes).toBeGreaterThan(0);
     model.check();
     model.clear();
   });
 
   it('picks each field with equal probability', () => {
-    for (const first of ['v', 'v'.repeat(5000)]) {
+    for (const first of ['v', 'v'.repeat(WIDE_MAX_BYTES)]) {
       const model = new Model(100, 64, first);
       for (let i = 0; i < 19; i++) model.set('a', `f${i}`, 'v');
       const fields = model.open('a');
@@ -336,7 +334,7 @@ describe('a hash', () => {
 describe('expired hash fields', () => {
   it.each([
     ['listpacks', 1000, 'v'],
-    ['tables', 0, 'v'.repeat(5000)],
+    ['tables', 0, 'v'.repeat(WIDE_MAX_BYTES)],
   ])('in %s are removed by the expire cycle, and other fields are not', (_name, entries, first) => {
     const model = new Model(entries, 64, first);
     for (let k = 0; k < 200; k++) {
@@ -383,24 +381,24 @@ describe('a hash that Redis would encode as hashtable', () => {
     for (let i = 0; i < 30; i++) model.set('a', `f${i}`, big);
     expect(model.db('a').kind(model.entry('a'))).toBe(Kind.HashWide);
     expect(encodingName(Kind.HashWide)).toBe('hashtable');
-    for (let i = 30; i < 60; i++) model.set('a', `f${i}`, big);
+    for (let i = 30; i <= WIDE_MAX_MEMBERS; i++) model.set('a', `f${i}`, big);
     expect(model.db('a').kind(model.entry('a'))).toBe(Kind.HashDict);
     model.check();
     model.clear();
   });
 
-  it('stays a listpack with field TTLs, up to a lower limit', () => {
+  it('stays a listpack with field TTLs, up to the same limit', () => {
     const model = new Model(512, 64);
     model.set('a', 'f', big);
     model.setFieldExpiry('a', 'f', NOW + 1);
-    for (let i = 1; i <= WIDE_MAX_TIMED_FIELDS; i++) {
+    for (let i = 1; i <= WIDE_MAX_MEMBERS; i++) {
       expect(model.db('a').kind(model.entry('a'))).toBe(Kind.HashWideEx);
       model.check();
       model.set('a', `f${i}`, big);
       if (i % 2 === 0) model.setFieldExpiry('a', `f${i}`, NOW + 100 - i);
     }
     expect(model.db('a').kind(model.entry('a'))).toBe(Kind.HashDictEx);
-    for (let i = 0; i <= WIDE_MAX_TIMED_FIELDS; i++) model.set('b', `f${i}`, big);
+    for (let i = 0; i <= WIDE_MAX_MEMBERS; i++) model.set('b', `f${i}`, big);
     model.setFieldExpiry('b', 'f0', NOW + 1);
     expect(model.db('b').kind(model.entry('b'))).toBe(Kind.HashDictEx);
     model.check();
@@ -408,7 +406,7 @@ describe('a hash that Redis would encode as hashtable', () => {
   });
 
   it('takes less memory than a real hash table', () => {
-    const used = ['', 'x'.repeat(4096)].map((first) => {
+    const used = ['', 'x'.repeat(WIDE_MAX_BYTES)].map((first) => {
       const model = new Model(512, 64, first);
       for (let i = 0; i < 5; i++) model.set('a', `f${i}`, big);
       const db = model.db('a');

@@ -3,7 +3,6 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SipHasher } from '../../../src/datastructs/hashing/siphash.js';
 import { EMPTY_INTSET } from '../../../src/datastructs/intset.js';
-import { OWN_ARENA_MEMBERS } from '../../../src/keyspace/collection.js';
 import { Database } from '../../../src/keyspace/database.js';
 import { EncodingLimits } from '../../../src/keyspace/encoding-limits.js';
 import { Kind } from '../../../src/keyspace/kinds.js';
@@ -11,7 +10,7 @@ import { DictSet } from '../../../src/keyspace/set/dict-set.js';
 import { FreeSet } from '../../../src/keyspace/set/free-set.js';
 import { KeySet } from '../../../src/keyspace/set/key-set.js';
 import { EMPTY_LISTPACK, type SetValue } from '../../../src/keyspace/set/set-value.js';
-import { WIDE_MAX_BYTES, WIDE_MAX_SET_MEMBERS } from '../../../src/keyspace/wide-limits.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../../../src/keyspace/wide-limits.js';
 
 const hasher = new SipHasher(5, 6);
 const KEY = Buffer.from('key');
@@ -170,7 +169,7 @@ describe('A set that expects many members', () => {
       expect([set.kind, members(set)]).toEqual([Kind.SetWide, ['1']]);
       const large = keySet(database(), kind);
       add(large, '1');
-      large.expect(WIDE_MAX_SET_MEMBERS + 1);
+      large.expect(WIDE_MAX_MEMBERS + 1);
       expect([large.kind, members(large)]).toEqual([Kind.SetDict, ['1']]);
     }
   });
@@ -179,7 +178,7 @@ describe('A set that expects many members', () => {
 describe('A small set that reports hashtable', () => {
   it('becomes a table with a member or a byte too many, and stays one', () => {
     const lengths = fc.constantFrom(11, 100, 300, WIDE_MAX_BYTES);
-    const changes = fc.array(fc.tuple(fc.nat(99), fc.nat(5)), { maxLength: 100, size: 'max' });
+    const changes = fc.array(fc.tuple(fc.nat(399), fc.nat(5)), { maxLength: 200, size: 'max' });
     const causes = new Set<string>();
     fc.assert(
       fc.property(lengths, changes, (length, list) => {
@@ -194,7 +193,7 @@ describe('A small set that reports hashtable', () => {
           if (action === 0) expect(remove(set, text)).toBe(model.delete(text));
           else {
             const isNew = !model.has(text);
-            if (isNew && model.size === WIDE_MAX_SET_MEMBERS) cause ||= 'members';
+            if (isNew && model.size === WIDE_MAX_MEMBERS) cause ||= 'members';
             if (isNew && db.rawValue(set.entry).length + text.length > WIDE_MAX_BYTES)
               cause ||= 'bytes';
             expect(add(set, text)).toBe(isNew);
@@ -227,7 +226,7 @@ describe('A small set that reports hashtable', () => {
 });
 
 describe('A big set', () => {
-  const count = OWN_ARENA_MEMBERS + 1000;
+  const count = 5000;
 
   function fill(db: Database, n: number): KeySet {
     const set = keySet(db, Kind.SetDict);
@@ -236,16 +235,11 @@ describe('A big set', () => {
     return set;
   }
 
-  it('moves to an arena of its own, which is freed as a whole', () => {
+  it('stops being counted when it is deleted, and is freed in steps', () => {
     const db = database();
-    const blocks = db.arena.blocks;
-    const small = fill(db, OWN_ARENA_MEMBERS);
-    expect(db.arena.blocks).toBe(blocks + 1 + OWN_ARENA_MEMBERS);
-    const bytes = db.memoryBytes(small.entry);
-    add(small, 'one more');
-    expect(db.arena.blocks).toBe(blocks + 1);
-    expect(db.memoryBytes(small.entry)).toBeGreaterThanOrEqual(bytes);
-    db.remove(small.entry);
+    db.remove(fill(db, count).entry);
+    expect(db.arena.usedBytes).toBe(0);
+    expect(db.arena.blocks).toBeGreaterThan(count / 2);
     expect([db.arena.leaks(), db.objectBytes]).toEqual([[], 0]);
   });
 

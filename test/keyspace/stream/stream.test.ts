@@ -166,7 +166,7 @@ describe('a stream', () => {
     );
   });
 
-  it('moves to an arena of its own when it has grown, which is freed with it', () => {
+  it('is copied, and freed in steps, when it has grown', () => {
     const arena = new Arena({ debug: true });
     const stream = new Stream(arena);
     const limits = new EncodingLimits();
@@ -174,15 +174,20 @@ describe('a stream', () => {
     const consumer = group.addConsumer(Buffer.from('c'), 1);
     for (let i = 1; i <= 3000; i++) {
       stream.append(StreamId.of(i, 0), source(['field', 'v'.repeat(500)]), limits);
-      if (i <= 10) group.deliver(keyOf(BigInt(i) << 64n), consumer, 77);
+      group.deliver(keyOf(BigInt(i) << 64n), consumer, 77);
     }
-    expect([stream.home.owned, stream.sharedBytes, arena.leaks()]).toEqual([true, 0, []]);
-    expect(stream.memoryBytes).toBeGreaterThan(1_500_000);
+    expect(stream.sharedBytes).toBe(arena.usedBytes);
     expect(read(new EntryCursor().attach(stream).begin(idOf(0n), idOf(MAX))).length).toBe(3000);
-    expect([group.pel.size, consumer.pel.size]).toEqual([10, 10]);
+    expect([group.pel.size, consumer.pel.size]).toEqual([3000, 3000]);
     const copy = stream.copy(arena);
-    expect([copy.home.owned, copy.length, arena.leaks()]).toEqual([true, 3000, []]);
-    expect(stream.dispose().length).toBeGreaterThan(0);
+    stream.dispose();
+    expect([copy.length, arena.usedBytes, arena.lazyFree.length]).toEqual([
+      3000,
+      copy.sharedBytes,
+      1,
+    ]);
+    copy.dispose();
+    expect(arena.leaks()).toEqual([]);
   });
 });
 

@@ -4,11 +4,10 @@ import { describe, expect, it } from 'vitest';
 import { SipHasher } from '../../../src/datastructs/hashing/siphash.js';
 import { Listpack } from '../../../src/datastructs/listpack.js';
 import { HeapBytes } from '../../../src/datastructs/memory/byte-store.js';
-import { OWN_ARENA_MEMBERS } from '../../../src/keyspace/collection.js';
 import { Database } from '../../../src/keyspace/database.js';
 import { EncodingLimits } from '../../../src/keyspace/encoding-limits.js';
 import { Kind } from '../../../src/keyspace/kinds.js';
-import { WIDE_MAX_BYTES, WIDE_MAX_ZSET_MEMBERS } from '../../../src/keyspace/wide-limits.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../../../src/keyspace/wide-limits.js';
 import { ZsetReader, ZsetWriter } from '../../../src/keyspace/zset/open.js';
 import { ScoreTable } from '../../../src/keyspace/zset/score-table.js';
 import {
@@ -43,11 +42,7 @@ class Model {
 
   constructor(db: Database) {
     this.db = db;
-    this.writer.begin(
-      db,
-      db.limits.zsetMaxListpackEntries === 0 ? WIDE_MAX_ZSET_MEMBERS + 1 : 0,
-      0,
-    );
+    this.writer.begin(db, db.limits.zsetMaxListpackEntries === 0 ? WIDE_MAX_MEMBERS + 1 : 0, 0);
     const { object } = this.writer;
     const { buf, off, len } = this.writer.bytes.range;
     this.entry =
@@ -286,11 +281,11 @@ describe('the encoding of a sorted set', () => {
     expect(model.db.kind(model.entry)).toBe(Kind.ZsetWide);
     model.removeRange(0, 4);
     expect(model.db.kind(model.entry)).toBe(Kind.ZsetWide);
-    for (let i = 1; i < WIDE_MAX_ZSET_MEMBERS; i++) model.set(`n${i}`, i);
+    for (let i = 1; i < WIDE_MAX_MEMBERS; i++) model.set(`n${i}`, i);
     expect(model.db.kind(model.entry)).toBe(Kind.ZsetWide);
     model.set('last', 0);
     expect(model.db.kind(model.entry)).toBe(Kind.ZsetSkiplist);
-    model.removeRange(0, WIDE_MAX_ZSET_MEMBERS);
+    model.removeRange(0, WIDE_MAX_MEMBERS);
     expect(model.db.kind(model.entry)).toBe(Kind.ZsetSkiplist);
     model.check();
 
@@ -305,7 +300,7 @@ describe('the encoding of a sorted set', () => {
   });
 
   it('preserves long members and the sign of zero while it is packed, and beyond', () => {
-    const member = fc.tuple(fc.nat(11), fc.constantFrom(65, 130, 1500));
+    const member = fc.tuple(fc.nat(11), fc.constantFrom(65, 130, 12_000));
     const score = fc.oneof(scores, fc.constant(-0));
     const changes = fc.array(fc.tuple(member, score, fc.nat(4)), { maxLength: 25 });
     const kinds = new Set<number>();
@@ -332,7 +327,7 @@ describe('the encoding of a sorted set', () => {
     const model = new Model(database(2));
     model.set('a', 1);
     model.db.setExpiry(model.entry, 5000);
-    for (let i = 0; i < WIDE_MAX_ZSET_MEMBERS; i++) model.set(`m${i}`, i);
+    for (let i = 0; i < WIDE_MAX_MEMBERS; i++) model.set(`m${i}`, i);
     expect(model.db.kind(model.entry)).toBe(Kind.ZsetSkiplist);
     expect(model.db.expiry(model.entry)).toBe(5000);
     model.check();
@@ -340,14 +335,11 @@ describe('the encoding of a sorted set', () => {
 });
 
 describe('the memory of a big sorted set', () => {
-  it('moves to an arena of its own, which is freed with it', () => {
+  it('is in the arena with its tables, and is freed with it', () => {
     const model = new Model(database());
-    const zset = fill(model, OWN_ARENA_MEMBERS);
-    expect(zset.sharedBytes).toBeGreaterThan(0);
-    const shared = model.db.arena.usedBytes;
-    fill(model, OWN_ARENA_MEMBERS + 1);
-    expect(zset.sharedBytes).toBe(0);
-    expect(model.db.arena.usedBytes).toBeLessThan(shared / 10);
+    const zset = fill(model, 5000);
+    expect(zset.memoryBytes).toBeLessThan(2000);
+    expect(model.db.arena.usedBytes - zset.sharedBytes).toBe(model.db.dict.blockBytes);
     expect(model.db.objectBytes).toBe(zset.memoryBytes);
     model.db.remove(model.entry);
     expect(model.db.arena.usedBytes).toBe(0);
@@ -396,16 +388,15 @@ describe('a score table', () => {
     expect(db.arena.usedBytes).toBe(0);
   });
 
-  it('has an arena of its own when it is big', () => {
+  it('hands all its blocks to the sorted set', () => {
     const db = database();
     const table = new ScoreTable(db);
-    for (let i = 0; i <= OWN_ARENA_MEMBERS; i++) {
+    for (let i = 0; i <= 5000; i++) {
       const bytes = Buffer.from(`m${i}`);
       table.add(bytes, 0, bytes.length, -i);
     }
-    expect(db.arena.usedBytes).toBe(0);
     const zset = table.toZset();
-    expect(pairAt(zset, zset.first()).score).toBe(-OWN_ARENA_MEMBERS);
-    expect(zset.sharedBytes).toBe(0);
+    expect(pairAt(zset, zset.first()).score).toBe(-5000);
+    expect(zset.sharedBytes).toBe(db.arena.usedBytes);
   });
 });

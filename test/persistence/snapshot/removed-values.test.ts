@@ -41,7 +41,7 @@ function addSet(db: Database, name: string): number {
 }
 
 function setup() {
-  const keyspace = new Keyspace({ databases: 1, random: () => 0.5 });
+  const keyspace = new Keyspace({ databases: 1, random: () => 0.5, debugArena: true });
   const db = keyspace.databases[0]!;
   addString(db, 'first');
   const big = addSet(db, 'big');
@@ -58,8 +58,9 @@ function setup() {
   return { big, db, sink, snapshot };
 }
 
-function firstSegment(db: Database, e: number): Uint8Array {
-  return (db.objectOf(e) as DictSet).ownArena!.bytes.at(-1)!;
+/** The blocks that remain once all deleted values have been freed. */
+function blocksLeft(db: Database): number {
+  return db.arena.leaks().length;
 }
 
 /** Asserts that each member of the set was written exactly once. */
@@ -76,7 +77,7 @@ describe('a large value that is removed during a snapshot', () => {
     db.remove(big);
     expect(snapshot.copiedBytes).toBe(0);
     expect(db.size).toBe(2);
-    expect(db.objectBytes).toBe(0);
+    expect([db.objectBytes, db.arena.usedBytes]).toEqual([0, db.dict.blockBytes]);
     while (snapshot.step(0) === 'more');
     expectAll(sink, 'big');
     expect(snapshot.processed).toBe(3);
@@ -112,42 +113,43 @@ describe('a large value that is removed during a snapshot', () => {
   it('is freed at once if it was already saved, or was created after the cut', () => {
     const { big, db, snapshot } = setup();
     while (snapshot.processed < 3) snapshot.step(0);
-    const { memoryBytes } = db.objectOf(big) as DictSet;
-    expect(memoryBytes).toBeGreaterThan(MEMBERS * 16);
     const added = addSet(db, 'added');
     db.remove(big);
     db.remove(added);
-    expect(db.discardedPieces).toBeGreaterThan(0);
+    expect(blocksLeft(db)).toBe(2);
     while (snapshot.step(0) === 'more');
     expect(snapshot.copiedBytes).toBe(0);
   });
 
   it('is freed as soon as it has been serialized', () => {
     const { big, db, snapshot } = setup();
-    const segment = firstSegment(db, big);
     db.remove(big);
     while (snapshot.processed < 2) snapshot.step(0);
-    while (db.trim());
-    expect([segment.length, db.cut !== undefined]).toEqual([0, true]);
+    expect([blocksLeft(db), db.cut !== undefined]).toEqual([2, true]);
   });
 
   it('is freed when the snapshot ends or is aborted', () => {
     const whole = setup();
-    const segment = firstSegment(whole.db, whole.big);
     whole.db.remove(whole.big);
-    while (whole.db.trim());
-    expect(segment.length).toBeGreaterThan(0);
+    expect(blocksLeft(whole.db)).toBeGreaterThan(MEMBERS);
     while (whole.snapshot.step(0) === 'more');
-    while (whole.db.trim());
-    expect(segment.length).toBe(0);
+    expect([blocksLeft(whole.db), whole.db.arena.heldBytes]).toEqual([2, 0]);
 
     const broken = setup();
-    const other = firstSegment(broken.db, broken.big);
     broken.snapshot.step(0);
     broken.snapshot.step(0);
     broken.db.remove(broken.big);
     broken.snapshot.abort();
-    while (broken.db.trim());
-    expect(other.length).toBe(0);
+    expect([blocksLeft(broken.db), broken.db.arena.heldBytes]).toEqual([2, 0]);
+  });
+
+  it.each([0, 2])('survives a flush of its database after %i steps', (steps) => {
+    const { big, db, sink, snapshot } = setup();
+    for (let i = 0; i < steps; i++) snapshot.step(0);
+    db.remove(big);
+    db.clear();
+    do while (db.trim());
+    while (snapshot.step(0) === 'more');
+    expectAll(sink, 'big');
   });
 });

@@ -93,17 +93,17 @@ describe('the heap guard', () => {
     'under %s evicts only keys that have a TTL and use the JavaScript heap',
     async (policy) => {
       start(policy);
-      await addSets(300);
-      await addSets(300, true);
+      await addSets(480);
+      await addSets(480, true);
       await ask('SET string v EX 1000');
       heap.live = 73;
       await rig.advance(1000);
       expect(await ask('SET k v')).toBe('+OK\r\n');
       expect(await ask('EXISTS string')).toBe(':1\r\n');
       const [, keys, expires] = /keys=(\d+),expires=(\d+)/.exec(await ask('INFO keyspace'))!;
-      expect(Number(keys) - Number(expires)).toBe(301);
-      expect(Number(expires)).toBeGreaterThan(100);
-      expect(Number(expires)).toBeLessThan(250);
+      expect(Number(keys) - Number(expires)).toBe(481);
+      expect(Number(expires)).toBeGreaterThan(160);
+      expect(Number(expires)).toBeLessThan(400);
     },
   );
 

@@ -302,8 +302,8 @@ function pretend(): void {
 /** Records what the storms covered, to show that the counters were exercised. */
 class Seen {
   readonly encodings = new Set<string>();
-  /** Encodings of collections that had an arena of their own. */
-  readonly apart = new Set<string>();
+  /** Encodings of collections of more than 128 KB. */
+  readonly large = new Set<string>();
   expired = 0;
   expiredFields = 0;
   evicted = 0;
@@ -318,7 +318,7 @@ class Seen {
         this.encodings.add(encoding);
         if (!isObject(db.kind(e))) continue;
         const object = db.objectOf(e) as OwnedObject;
-        if (object.sharedBytes === 0 && encoding !== 'raw') this.apart.add(encoding);
+        if (object.sharedBytes > 128 * 1024 && encoding !== 'raw') this.large.add(encoding);
         if (object instanceof Stream) this.pending = Math.max(this.pending, object.home.pending);
       }
     }
@@ -350,7 +350,7 @@ describe('memory accounting', () => {
       begin(seed);
       const clients = Array.from({ length: CLIENTS }, () => connect());
       const storm = new Storm();
-      // A stream that is large enough for an arena of its own seldom arises by chance.
+      // A stream that is large enough to be freed in steps seldom arises by chance.
       if (seed === SEEDS[0]) shareOut(clients[0]!, 12_000);
       await settle();
       seen.look();
@@ -388,9 +388,9 @@ describe('memory accounting', () => {
   it.runIf(SEEDS.length > 1)(
     'has been exercised by every encoding, expiry, eviction, RESTORE and pending entries',
     () => {
-      const { apart, encodings, ...counts } = seen;
+      const { large, encodings, ...counts } = seen;
       expect([...encodings].sort()).toEqual(ENCODINGS);
-      expect([...apart].sort()).toEqual(['hashtable', 'quicklist', 'skiplist', 'stream']);
+      expect([...large].sort()).toEqual(['hashtable', 'quicklist', 'skiplist', 'stream']);
       for (const [what, count] of Object.entries(counts))
         expect({ what, count }).not.toEqual({ what, count: 0 });
     },

@@ -1,0 +1,53 @@
+/**
+ * Values that were deleted or replaced after a snapshot's cut, in a private database, until the
+ * snapshot has encoded them. A large value's blocks stay in their arena, where they no longer count
+ * as used. A small one is copied, so that it does not keep a segment from being emptied.
+ */
+import type { Database } from '../../keyspace/database.js';
+import type { OwnedObject } from '../../keyspace/object-table.js';
+
+const COPIED_MAX_BYTES = 64 * 1024;
+
+export class RemovedValues {
+  /** The entry that `next` has last returned. */
+  private at = 0;
+  /** Entries whose encoding had already begun when they came here. */
+  private readonly begun = new Set<number>();
+  /** The bytes that each large value holds in its arena, by entry. */
+  private readonly held = new Map<number, number>();
+
+  constructor(readonly db: Database) {}
+
+  /** Takes over the blocks of the object that is added to `db` next. */
+  expect(object: OwnedObject, hasBegun: boolean): void {
+    const e = this.db.dict.entryTop;
+    const { arena, sharedBytes } = object;
+    if (hasBegun) this.begun.add(e);
+    if (arena !== undefined && (hasBegun || sharedBytes > COPIED_MAX_BYTES)) {
+      arena.hold(sharedBytes);
+      this.held.set(e, sharedBytes);
+    } else object.moveTo(this.db.arena);
+  }
+
+  /** Frees the values before the next, so none may be partly encoded. @returns its entry, or 0 */
+  next(): number {
+    do this.free(this.at++);
+    while (this.begun.has(this.at));
+    return this.at < this.db.dict.entryTop ? this.at : 0;
+  }
+
+  /** Must be called before the values' arena is discarded. @param home releases the memory */
+  release(home: Database): void {
+    for (const e of this.held.keys()) this.free(e);
+    this.db.discardContent(home);
+  }
+
+  private free(e: number): void {
+    const bytes = this.held.get(e);
+    if (bytes === undefined) return;
+    this.held.delete(e);
+    const object = this.db.objectOf(e) as OwnedObject;
+    object.arena!.hold(-bytes);
+    this.db.discard(object.dispose());
+  }
+}
