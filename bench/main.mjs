@@ -39,6 +39,7 @@ import { profile } from './profile.mjs';
 import { benchReplay } from './replay.mjs';
 import { benchSearch } from './search.mjs';
 import { benchSeries } from './series.mjs';
+import { benchShapes } from './shapes.mjs';
 import { benchSmallKeys } from './small-keys.mjs';
 import { benchSoak } from './soak.mjs';
 import { benchSpeed } from './speed.mjs';
@@ -63,6 +64,7 @@ import { benchWeb } from './web.mjs';
  * @property {number} scale multiplies `maxmemory` and the data of full-cache and traces
  * @property {number} minutes the duration of soak
  * @property {number} maxmemoryMb
+ * @property {number} seed for shapes
  * @property {number} rateMb what soak writes per second
  * @property {string[]} rivals the programs to compare with
  */
@@ -110,6 +112,7 @@ const MODES = {
   'test-files': benchTestFiles,
   web: ({ keys = 1_000_000 }) => benchWeb({ keys }),
   'full-cache': benchFullCache,
+  shapes: benchShapes,
   soak: benchSoak,
   traces: benchTraces,
 };
@@ -147,7 +150,8 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
                        members for members and first-write [1000000] and lazy-free [10000000],
                        accesses for hit-rates [1000000], vectors for knn [100000],
                        documents for fulltext [200000] and cluster-search [300000]
-  --maxmemory 512      in MB, for full-cache and soak
+  --maxmemory 512      in MB, for full-cache, shapes and soak
+  --seed 1             chooses the shapes
   --scale 1            multiplies maxmemory and the data written in full-cache and traces
   --minutes 20         the duration of soak
   --rate 5             MB that soak writes per second
@@ -157,7 +161,7 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --max-ratio          exit 1 when a goal of bench/lib/goals.mjs is missed
 
 REDIS_SERVER or REDIS_8_SERVER: the default for --against. REDIS_BENCHMARK: overrides the one in PATH.
-ROWS: a pattern that selects rows of jobs, small-keys, large-values, full-cache, such as '^GET,' or usual.
+ROWS: a pattern that selects rows of jobs, small-keys, large-values, full-cache, shapes, such as '^GET,' or usual.
 SERVERS: a pattern that selects servers of full-cache, such as respd.
 TRACES: a directory of files with lines of "key size", for traces.
 RESPD: overrides the command line node dist/main.js.
@@ -176,6 +180,7 @@ function parseCommandLine() {
       requests: { type: 'string' },
       keys: { type: 'string' },
       maxmemory: { type: 'string', default: '512' },
+      seed: { type: 'string', default: '1' },
       scale: { type: 'string', default: '1' },
       minutes: { type: 'string', default: '20' },
       rate: { type: 'string', default: '5' },
@@ -242,6 +247,7 @@ async function main() {
     patience: positive('patience', values.patience ?? (quick ? '2' : '10')),
     requests: values.requests === undefined ? undefined : positive('requests', values.requests),
     keys: values.keys === undefined ? undefined : positive('keys', values.keys),
+    seed: positive('seed', values.seed),
     scale: positive('scale', values.scale),
     minutes: positive('minutes', values.minutes),
     maxmemoryMb: positive('maxmemory', values.maxmemory),

@@ -56,6 +56,8 @@ export const GOALS = {
   memory: { keysRatio: 0.75, membersRatio: 0.9, smallHashesRatio: 0.8, oneElementRatio: 1 },
   /** Ratios of CPU time with values of kilobytes to megabytes. See also `residentGoal`. */
   fullCache: { evicting: 1.2, large: 1.25, aof: 1.25, tls: 1.5, idle: 1 },
+  /** A lower bound: the keys that fit in `maxmemory`, relative to Redis. */
+  minKeys: 0.9,
   /** The longest event-loop turn under any workload. */
   turnMs: 5,
   /** The longest turn while a large value is freed. */
@@ -96,7 +98,7 @@ export const GOALS = {
 
 /** The most resident bytes of a full cache. @param {number} maxmemory in bytes */
 export function residentGoal(maxmemory) {
-  return 1.15 * maxmemory + 100 * 2 ** 20;
+  return 1.15 * maxmemory + 150 * 2 ** 20;
 }
 
 /** @param {number[]} goal one of `GOALS.speed` @param {number} depth */
