@@ -18,8 +18,6 @@ import type { BigArray, OwnedObject } from './object-table.js';
 
 /** Moving a block of this size takes about 2 ms. */
 export const ARENA_STRING_MAX = 8 * 1024 * 1024;
-/** A growing string doubles its capacity, but adds at most this many bytes or an eighth of its length. */
-const MAX_DOUBLING = 1024 * 1024;
 /** The heap size of this object and its view. */
 const OBJECT_BYTES = 184;
 const EMPTY = new Uint8Array(0);
@@ -118,8 +116,7 @@ export class LargeString implements OwnedObject {
   }
 }
 
-/** Geometric growth makes appends amortized O(1) per byte. */
+/** Geometric growth makes appends amortized O(1) per byte. An eighth keeps the spare part small. */
 function grownCapacity(length: number): number {
-  const spare = Math.min(length, Math.max(MAX_DOUBLING, length >>> 3));
-  return Math.min(length + spare, MAX_BUFFER_BYTES);
+  return Math.min(length + (length >>> 3), MAX_BUFFER_BYTES);
 }

@@ -266,7 +266,7 @@ describe('a database', () => {
     model.set(0, 'a', 'x'.repeat(131_072), false);
     expect(db.arena.usedBytes).toBe(8 + 131_072);
     db.resizeString(model.find(0, 'a'), 140_000);
-    expect(db.arena.usedBytes).toBe(8 + 262_144);
+    expect(db.arena.usedBytes).toBe(8 + 147_456);
     model.set(0, 'a', 'y'.repeat(9_000_000), false);
     expect(db.objectBytes).toBe(9_000_000);
     model.set(0, 'a', 'small', false);

@@ -44,6 +44,8 @@ const PLAIN = 1;
 const COMPRESSED = 2;
 
 const FIRST_NODES = 4;
+/** An end node doubles, but by at most this share of the whole list. */
+const HEADROOM_SHARE = 1 / 16;
 /** The approximate V8 heap size of one list's objects. */
 const OBJECT_BYTES = 340;
 
@@ -360,7 +362,9 @@ export class QuicklistNodes {
 
   /** The size to allocate when `bytes` are needed and more are expected. */
   private withHeadroom(bytes: number): number {
-    return bytes < this.headroomMaxBytes ? Math.min(bytes * 2, this.headroomMaxBytes) : bytes;
+    if (bytes >= this.headroomMaxBytes) return bytes;
+    const headroom = Math.min(bytes, Math.floor(this.blockSum * HEADROOM_SHARE));
+    return Math.min(bytes + headroom, this.headroomMaxBytes);
   }
 
   /**
