@@ -192,7 +192,7 @@ function sampleText() {
  * @param {Shape} shape @param {number} batchBytes
  * @returns {Generator<string[][], never>}
  */
-export function* shapeBatches(shape, batchBytes) {
+export function* shapeBatches(shape, batchBytes, prefix = 'key') {
   const { count, length, together } = shape;
   const random = seeded(count + length);
   const pool = sampleText();
@@ -216,7 +216,7 @@ export function* shapeBatches(shape, batchBytes) {
     for (let from = 0; from < count; from += step) {
       const ids = Array.from({ length: Math.min(step, count - from) }, (_, i) => from + i);
       for (let i = 0; i < together; i++) {
-        const key = `key:${1e8 + round * together + i}`;
+        const key = `${prefix}:${1e8 + round * together + i}`;
         batch.push(...TYPES[shape.type].add(key, ids, elements));
         if (shape.hasTtl && from === 0) batch.push(['EXPIRE', key, TTL_SECONDS]);
         bytes += ids.length * length + key.length;
