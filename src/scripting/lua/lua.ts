@@ -120,6 +120,8 @@ export class Lua implements Interpreter {
   untilFlat = 0;
   /** Step and depth counter of plain forms: see LEAVE in call.ts. */
   plainCount = 0;
+  /** A position that the script has reached in this time slice, if one is known. */
+  private reached: Place | undefined = undefined;
   private refills = 0;
   private callsWithoutPlain = 0;
   /** The current run. */
@@ -170,6 +172,7 @@ export class Lua implements Interpreter {
   begin(): void {
     this.memory.reset();
     this.pace.begin();
+    this.reached = undefined;
     this.budget = FIRST_STEPS;
     this.charged = 0;
     this.depth = 0;
@@ -365,6 +368,7 @@ export class Lua implements Interpreter {
 
   resume(): void {
     this.pace.resume();
+    this.reached = undefined;
   }
 
   /** Whether a plain form that has run a command must bail out, so that the script can pause. */
@@ -508,12 +512,18 @@ export class Lua implements Interpreter {
     if (isExceeded) throw new LuaError('not enough memory');
   }
 
+  /** Like `spend`, for generated code. Its site saves the stack trace that a pause would need. */
+  spendAt(steps: number, site: Site): boolean {
+    this.reached = site;
+    return this.spend(steps);
+  }
+
   spend(steps: number): boolean {
     if (this.charged > CHECK_BYTES) this.checkMemory(0);
     this.budget -= steps;
     if (this.budget >= 0) return false;
     const { run } = this;
-    if (run?.isTime() === true) run.pausedAt = this.place();
+    if (run?.isTime() === true) run.pausedAt = this.reached ??= this.place();
     // Plain forms cannot pause, so make them check the clock.
     this.plainCount |= STEPS_FULL;
     return true;

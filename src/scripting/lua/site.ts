@@ -61,6 +61,9 @@ export class Site implements Place {
   }
 }
 
+/** Marks a line that calls a part of the same Lua function: see generate/block-parts.ts. */
+export const PART_CALL = new Site(new Chunk('', '', ''), 0, '', '', '', '', false);
+
 /** luaO_chunkid: the name for '=name' and '@name', otherwise '[string "the first line"]'. */
 export function chunkTitle(name: string): string {
   const MAX = 60;

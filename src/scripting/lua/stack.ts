@@ -12,7 +12,7 @@
  * Lua would have replaced it with the callee's frame.
  */
 import { runInNewContext } from 'node:vm';
-import type { Chunk, Site } from './site.js';
+import { type Chunk, PART_CALL, type Site } from './site.js';
 
 /** The prefix of the script names of generated code. */
 export const SCRIPT_PREFIX = 'respd-lua:';
@@ -54,6 +54,7 @@ function levelsOf(
     const script = frame.getScriptNameOrSourceURL();
     if (script?.startsWith(SCRIPT_PREFIX)) {
       const site = chunks(script)?.sites[(frame.getLineNumber() ?? 0) - LINES_BEFORE - 1];
+      if (site === PART_CALL) continue;
       const isLost = site === undefined || (site.isTail && isAfterLua);
       levels.push(isLost ? undefined : { site });
       isAfterLua = true;

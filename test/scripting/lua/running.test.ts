@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { LuaError } from '../../../src/scripting/lua/value.js';
 import { LuaRig } from './lua-rig.js';
 
@@ -114,15 +114,71 @@ describe('A script that allocates memory', () => {
     expect(rig.run("return #string.rep('x', 1e6)")).toBe('1000000');
   });
 
-  it('is not stopped for garbage', () => {
-    let collected = 0;
-    const heap = {
-      used: () => 1000 + (collected > 0 ? 0 : 2 ** 30),
-      collect: () => void collected++,
-      hasRoomFor: () => true,
+  it.each([
+    ['is not stopped for garbage', true, '1'],
+    ['is stopped if a collection frees nothing', false, 'error: not enough memory'],
+  ])('%s', (_title, isGarbage, result) => {
+    let used = 0;
+    const collect = vi.fn(() => {
+      if (isGarbage) used = 0;
+    });
+    const heap = { used: () => (used += 20 * 2 ** 20), collect, hasRoomFor: () => true };
+    const rig = new LuaRig({ memoryLimit: 64 * 2 ** 20, heap });
+    expect(rig.run('for i = 1, 1e6 do local t = {i} end return 1')).toBe(result);
+    expect(collect).toHaveBeenCalled();
+  });
+});
+
+describe('A long script without loops', () => {
+  const times = (count: number, line: string) => `${line}\n`.repeat(count);
+
+  it.each([
+    ['statements', times(600, 'work()')],
+    ['branches', times(600, 'if work() == 0 then return end')],
+    ['clauses', `if false then ${times(600, 'elseif work() == 0 then')} end`],
+    ['items', `return {${times(600, 'work(),')}}`],
+    ['fields', `return {${times(600, 'x = work(),')}}`],
+    ['a sum', `return ${times(600, 'work() +')} 0`],
+    ['conditions', `return ${times(600, 'work() and')} 0`],
+  ])('pauses within %s, with at most one stack trace for each pause', (_what, source) => {
+    const rig = new LuaRig();
+    const { lua } = rig;
+    let calls = 0;
+    const work = () => {
+      lua.spend(1e6);
+      return ++calls;
     };
-    const rig = new LuaRig({ memoryLimit: 2 ** 20 * 64, heap });
-    expect(rig.run('for i = 1, 400000 do local t = {i} end return 1')).toBe('1');
+    lua.globals.set('work', lua.plain('work', work));
+    const traces = vi.spyOn(lua, 'place');
+    const run = rig.start(source);
+    for (let i = 0; i < 10; i++) expect(run.resume(() => true)).toBe(false);
+    expect(calls).toBeLessThan(200);
+    expect(run.pausedAt?.line).toBe(calls);
+    expect(traces.mock.calls.length).toBeLessThanOrEqual(10);
+    run.resume();
+    expect([calls, run.error]).toEqual([600, undefined]);
+  });
+
+  const count = times(300, 'n = n + 1');
+  it.each([
+    ['locals', `${count} local m = n ${count} return m, n`, '300 600'],
+    ['a return', `${count} if n > 0 then return nil end ${count} return n`, 'nil'],
+    ['a break', `while true do ${count} if n > 600 then do break end end end return n`, '900'],
+    ['varargs', `local function f(...) ${count} return n, ... end return f(1, 2)`, '300 1 2'],
+    [
+      'tail calls',
+      `local function f() ${count} if n == 9e4 then return n end return f() end return f()`,
+      '90000',
+    ],
+    ['a yield', `return coroutine.wrap(function() ${count} coroutine.yield(n) end)()`, '300'],
+    ['the line of an error', `${count} error('x')`, 'error: user_script:301: x'],
+    [
+      'the levels of the stack',
+      `local function f() ${count} error('x', 2) end ${count} f()`,
+      'error: user_script:601: x',
+    ],
+  ])('keeps the meaning of %s', (_what, source, result) => {
+    expect(new LuaRig().run(`local n = 0 ${source}`)).toBe(result);
   });
 });
 

@@ -48,6 +48,9 @@ const COMPARISONS = new Set(['==', '~=', '<', '<=', '>', '>=']);
 const ARITHMETIC = '+-*/%^';
 /** Constructor items stored per batch: PUC Lua's LFIELDS_PER_FLUSH. */
 const ITEMS_PER_FLUSH = 50;
+/** The generated lines between two budget checks in straight-line code, and their cost in steps. */
+const CHECKPOINT_LINES = 100;
+const CHECKPOINT_STEPS = 20;
 
 /** Options of code generation for a chunk. */
 export interface ChunkOptions {
@@ -90,6 +93,21 @@ export abstract class ExpressionWriter {
     const before = this.temps;
     write();
     this.temps = before;
+  }
+
+  /**
+   * Lets a script pause within a sequence of any length, such as the statements of a block.
+   * @returns a function to call before each element, which emits a budget check when one is due
+   */
+  protected checkpoints(): () => void {
+    const { out } = this;
+    let checkedAt = out.lineCount;
+    return () => {
+      if (this.plain !== undefined || out.lineCount - checkedAt < CHECKPOINT_LINES) return;
+      const site = out.sites.length - 1;
+      out.line(`if ($rt.spendAt(${CHECKPOINT_STEPS}, $S[${site}])) yield $P;`, site);
+      checkedAt = out.lineCount;
+    };
   }
 
   /**
@@ -262,7 +280,9 @@ export abstract class ExpressionWriter {
     write(left);
     const label = `$b${this.out.unique()}`;
     this.out.line(`${label}: {`);
+    const checkpoint = this.checkpoints();
     for (let i = parts.length - 1; i >= 0; i--) {
+      checkpoint();
       this.out.line(`if (!(${test()})) break ${label};`);
       this.scoped(() => write(parts[i]));
     }
@@ -324,10 +344,16 @@ export abstract class ExpressionWriter {
       left = left.left;
     }
     let value = this.operand(left);
-    for (let i = spine.length - 1; i >= 0; i--) {
-      value = this.arithmetic(spine[i], value, i === 0 ? target : undefined);
+    const checkpoint = this.checkpoints();
+    // All partial results share a temporary, because each `yield` saves every temporary.
+    const partial = spine.length > 1 ? this.temp() : undefined;
+    for (let i = spine.length - 1; i > 0; i--) {
+      this.scoped(() => {
+        value = this.arithmetic(spine[i], value, partial);
+      });
+      checkpoint();
     }
-    return value;
+    return this.arithmetic(spine[0], value, target);
   }
 
   private arithmetic(e: Binary, left: string, target: string | undefined): string {
@@ -654,7 +680,9 @@ export abstract class ExpressionWriter {
       pending = [];
     };
     const temps = this.temps;
+    const checkpoint = this.checkpoints();
     for (const { key, value, line } of items) {
+      checkpoint();
       if (value === tail) break;
       if (key === undefined) {
         if (pending.length === ITEMS_PER_FLUSH) {
@@ -665,9 +693,11 @@ export abstract class ExpressionWriter {
         pending.push(this.copy(value));
       } else {
         const site = this.out.site(line);
-        const name = this.operand(key);
-        const item = this.operand(value);
-        this.out.line(`$setItem($rt, ${result}, ${name}, ${item}, $S[${site}]);`, site);
+        this.scoped(() => {
+          const name = this.operand(key);
+          const item = this.operand(value);
+          this.out.line(`$setItem($rt, ${result}, ${name}, ${item}, $S[${site}]);`, site);
+        });
       }
     }
     if (tail === undefined) flush();

@@ -6,7 +6,7 @@
  * `number`. Their literals cannot be terminated early, because every byte except letters, digits,
  * space and underscore is escaped. Lua variables are renamed to L plus a number.
  */
-import { type Chunk, type NameKind, Site } from '../site.js';
+import { type Chunk, type NameKind, PART_CALL, Site } from '../site.js';
 
 /** The details of a site other than its line: see Site. */
 type SiteParts = [
@@ -45,6 +45,16 @@ export class Output {
 
   fill(at: number, code: string): void {
     this.lines[at] = code;
+  }
+
+  /** Emits the call of a part of a long block, which is no level of Lua's stack. */
+  partCall(code: string): void {
+    this.chunk.sites[this.lines.length] = PART_CALL;
+    this.lines.push(code);
+  }
+
+  get lineCount(): number {
+    return this.lines.length;
   }
 
   get code(): string {

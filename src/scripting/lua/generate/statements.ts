@@ -4,8 +4,8 @@
  *
  * A Lua block becomes a JavaScript block, and a local becomes a `let`. Upvalues are therefore
  * ordinary JavaScript closure variables, and each loop iteration has fresh ones, as Lua requires.
- * Generators check the step budget on function entry and at loop back edges, and yield PAUSE when
- * it is used up.
+ * Generators check the step budget on function entry, at loop back edges and at intervals in
+ * straight-line code, and yield PAUSE when it is used up.
  */
 
 import type {
@@ -18,6 +18,7 @@ import type {
   Variable,
 } from '../syntax/tree.js';
 import { isLoaded } from '../syntax/tree.js';
+import { inParts } from './block-parts.js';
 import { type ChunkOptions, ExpressionWriter } from './expressions.js';
 import { title } from './names.js';
 import { isNumber } from './numbers.js';
@@ -149,9 +150,14 @@ class StatementWriter extends ExpressionWriter {
     if (this.options.isTraced) writer.tracedBody();
     else writer.body();
     this.out.onLine = onLine;
+    this.out.fill(variables, writer.declaration);
+  }
+
+  /** Declares the temporaries of the code emitted so far. */
+  private get declaration(): string {
     let names = 'let $r, $n = 0';
-    for (let i = 1; i <= writer.maxTemps; i++) names += `, $${i}`;
-    this.out.fill(variables, `${names};`);
+    for (let i = 1; i <= this.maxTemps; i++) names += `, $${i}`;
+    return `${names};`;
   }
 
   /** Emits a function body with debugger hooks. */
@@ -212,12 +218,31 @@ class StatementWriter extends ExpressionWriter {
   private block(body: readonly Statement[]): void {
     const before = this.visible.length;
     const { loops } = this;
-    for (const statement of body) {
-      if (LOOPS.includes(statement.kind)) this.loops++;
-      this.scoped(() => this.statement(statement));
-      this.loops = loops;
+    const checkpoint = this.checkpoints();
+    const mayDivide = this.plain === undefined && !this.options.isTraced;
+    for (const item of mayDivide ? inParts(body) : body) {
+      checkpoint();
+      if (Array.isArray(item)) this.part(item);
+      else {
+        if (LOOPS.includes(item.kind)) this.loops++;
+        this.scoped(() => this.statement(item));
+        this.loops = loops;
+      }
     }
     this.visible.length = before;
+  }
+
+  /** Emits a part of a long block. It returns PAUSE unless the Lua function returns within it. */
+  private part(body: readonly Statement[]): void {
+    const { out } = this;
+    const writer = new StatementWriter(out, this.node, undefined, this.options);
+    writer.loops = this.loops;
+    out.line('$r = function* () {');
+    const variables = out.reserve();
+    writer.block(body);
+    out.fill(variables, writer.declaration);
+    out.line('return $P; };');
+    out.partCall('if (($r = yield* $r()) !== $P) return $r;');
   }
 
   private statement(statement: Statement): void {
@@ -449,7 +474,9 @@ class StatementWriter extends ExpressionWriter {
     const label = `$b${this.out.unique()}`;
     const isSingle = clauses.length === 1;
     if (!isSingle) this.out.line(`${label}: {`);
+    const checkpoint = this.checkpoints();
     for (const { condition, body } of clauses) {
+      checkpoint();
       this.scoped(() => this.out.line(`if (${this.condition(condition)}) {`));
       this.block(body);
       if (!isSingle && !isLeft(body)) this.out.line(`break ${label};`);
