@@ -13,6 +13,7 @@
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
 import { BUS_PORT_OFFSET } from '../server/api/cluster/cluster.js';
 import type { SlotRange } from '../server/api/cluster/slot-moves.js';
+import { ownString } from '../text/own-string.js';
 import { type ClientAddress, ID_LENGTH, NodeFlag, printableName } from './bus/packet.js';
 import { FLAG_NAMES, nodeFacts, nodeLine } from './node-line.js';
 import { ClusterNode } from './state/cluster-node.js';
@@ -92,7 +93,10 @@ export function readNodes(text: string, view: ClusterView): void {
   const records = new Map<string, NodeRecord>();
   const epochs = { currentEpoch: 0, lastVoteEpoch: 0 };
   text.split('\n').forEach((line, i) => {
-    const words = line.split(/[ \t\r]+/).filter((word) => word !== '');
+    const words = line
+      .split(/[ \t\r]+/)
+      .filter((word) => word !== '')
+      .map(ownString);
     if (words.length === 0) return;
     try {
       if (words[0] === 'vars') readEpochs(words, epochs);

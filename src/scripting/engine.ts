@@ -36,6 +36,10 @@ export interface ScriptEngine {
   compileForDebugging(source: string, probe: Probe): Script;
   /** Discards all state of EVAL scripts (SCRIPT FLUSH). */
   reset(): void;
+  /** Releases the arguments and result of the last script. None may be running. */
+  forgetLastRun?(): void;
+  /** Releases what the engine can rebuild. @returns whether there was anything */
+  dropCaches?(): boolean;
   /**
    * Starts the top-level code of a library, which registers its functions.
    * @throws ScriptSyntaxError

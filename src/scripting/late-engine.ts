@@ -30,6 +30,14 @@ export class LateEngine implements ScriptEngine {
     this.made?.reset();
   }
 
+  forgetLastRun(): void {
+    this.made?.forgetLastRun?.();
+  }
+
+  dropCaches(): boolean {
+    return this.made?.dropCaches?.() ?? false;
+  }
+
   loadLibrary(source: string, host: LibraryHost): Execution {
     return this.engine.loadLibrary(source, host);
   }

@@ -43,6 +43,12 @@ export class RequestBuffer {
     }
   }
 
+  /** Releases a large buffer, and the string that the last name may have been cut from. */
+  forget(): void {
+    this.begin();
+    this.name = '';
+  }
+
   /** The bytes added so far. */
   get size(): number {
     return this.end;

@@ -2,8 +2,10 @@
  * The counters behind INFO, since startup or the last CONFIG RESETSTAT. Hot paths increment the
  * fields directly; derived values are computed on demand.
  */
+
 import { performance } from 'node:perf_hooks';
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
+import { ownString } from '../text/own-string.js';
 import type { ServerStats } from './api/server.js';
 import { RateSampler } from './rate-sampler.js';
 
@@ -90,7 +92,7 @@ export class Stats implements ServerStats {
     this.errorReplies++;
     const before = this.errorsByCode.get(code);
     if (before === undefined && this.errorsByCode.size >= ERROR_CODES_MAX) return;
-    this.errorsByCode.set(code, (before ?? 0) + 1);
+    this.errorsByCode.set(before === undefined ? ownString(code) : code, (before ?? 0) + 1);
     if (before === undefined && this.errorsByCode.size === ERROR_CODES_MAX) this.onErrorCodesFull();
   }
 

@@ -97,8 +97,11 @@ export const HEAP_LOADS: readonly HeapLoad[] = [
     ['HSET doc:# s POLYGON((0~0,0~1,#~1,0~0))'],
     ['FT.CREATE ix SCHEMA s GEOSHAPE FLAT'],
   ),
-  table('scripts', ['SCRIPT LOAD return~redis.call("get",KEYS[1])..#']),
-  table('long scripts', [`SCRIPT LOAD local~n=#~${STATEMENT.repeat(20)}return~n`]),
+  // Only sources stay. The comments fill the heap without much compiling.
+  table('scripts', [`SCRIPT LOAD return~redis.call("get",KEYS[1])..#~${'-'.repeat(2000)}`]),
+  table('long scripts', [
+    `SCRIPT LOAD local~n=#~${STATEMENT.repeat(20)}return~n~${'-'.repeat(20_000)}`,
+  ]),
   table('functions', [
     'FUNCTION LOAD #!lua~name=l#\nredis.register_function("f#",function(keys)~return~keys[1]~end)',
   ]),

@@ -89,6 +89,10 @@ export class FakeLua implements LuaRuntime {
     return typeof value === 'number' ? numberToString(value) : String(value);
   }
 
+  storable(text: string): string {
+    return text;
+  }
+
   charge(bytes: number): void {
     this.charged += bytes;
     if (this.charged > this.memory) throw new LuaError('not enough memory');

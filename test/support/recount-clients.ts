@@ -27,7 +27,7 @@ const NAME_BYTES = 200;
 const OWNERS_BYTES = 8;
 const OWNER_BYTES = 32;
 const OWNER_SET_BYTES = 128;
-const SCRIPT_BYTES = 200;
+const SCRIPT_BYTES = 180;
 const LIBRARY_BYTES = 200;
 const FUNCTION_BYTES = 150;
 
@@ -139,8 +139,8 @@ function scriptBytes(server: Server, check: Recount): number {
     cache: { bySha: Map<string, CachedScript>; bytes: number };
   };
   let cached = 0;
-  for (const { name, script, source } of cache.bySha.values()) {
-    cached += SCRIPT_BYTES + name.length + source.length + (script.bytes ?? 0);
+  for (const { name, source } of cache.bySha.values()) {
+    cached += SCRIPT_BYTES + name.length + source.length;
   }
   check.expectEqual('cached scripts', cache.bytes, cached);
   let libraries = 0;

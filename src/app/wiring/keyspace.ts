@@ -30,6 +30,7 @@ export function makeDatabasesCron(server: WiredServer, options: ServerOptions): 
       gauge: options.heapGauge ?? processHeap,
       isShared: options.ownsHeap !== true,
       log: server.log,
+      scripting,
       isReplica: () => server.replication.role.isReplica,
       isScriptRunning: () => scripting.isSuspended,
       onCritical: (isCritical) => server.tracking.followHeap(isCritical),

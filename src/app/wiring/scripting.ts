@@ -36,6 +36,7 @@ export function makeScripting(
     nested: server.execution.nested,
     resumed: server.execution.resumed,
     log: server.log,
+    heapRefusal: (bytes) => server.databasesCron.heap.allocationRefusal(bytes),
     memoryRefusal: () =>
       server.databasesCron.eviction.isOutOfMemory
         ? OUT_OF_MEMORY

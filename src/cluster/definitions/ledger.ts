@@ -8,7 +8,9 @@
  *     vars definition <name in base64url>,<version>,<digest, or nothing for a tombstone>
  *         [created <version>] [shards <shard IDs with commas, or ->]
  */
+
 import type { DefinitionStore } from '../../server/api/cluster/definitions.js';
+import { ownString } from '../../text/own-string.js';
 import type { FanOutParts } from '../fan-out/parts.js';
 import { AGREED, type Entry, isVersioned, UNVERSIONED, wins } from './entry.js';
 import { deriveClusterId } from './membership.js';
@@ -134,15 +136,17 @@ export class Ledger {
     version,
   }: Entry): void {
     const old = this.records.get(name);
-    const received = new Set(repeats.filter((command) => old?.received.has(command)));
+    // The entry's strings are cut from a message that may list every definition.
+    const commands = repeats.map(ownString);
+    const received = new Set(commands.filter((command) => old?.received.has(command)));
     this.fixedId = this.clusterId;
-    this.records.set(name, {
+    this.records.set(ownString(name), {
       version: Math.max(version, AGREED),
-      digest,
+      digest: ownString(digest),
       created,
-      shards,
+      shards: shards?.map(ownString),
       deletesKeys,
-      repeats,
+      repeats: commands,
       received,
     });
     this.lastVersion = Math.max(this.lastVersion, version);

@@ -4,13 +4,12 @@
  */
 import type { Compiled } from './compile.js';
 
-/** The limit on cached source in characters, both in total and for one chunk. */
-const MAX_SOURCE = 256 * 1024;
-const MAX_CHUNKS = 200;
+const MAX_BYTES = 4 * 1024 * 1024;
+const MAX_SOURCE_LENGTH = 256 * 1024;
 
 export class CompiledCache {
   private readonly bySource = new Map<string, Compiled>();
-  private size = 0;
+  bytes = 0;
 
   find(source: string, name: string, isFramed: boolean): Compiled | undefined {
     const found = this.bySource.get(source);
@@ -18,12 +17,16 @@ export class CompiledCache {
   }
 
   add(source: string, compiled: Compiled): void {
-    if (source.length > MAX_SOURCE) return;
-    if (this.size + source.length > MAX_SOURCE || this.bySource.size >= MAX_CHUNKS) {
-      this.bySource.clear();
-      this.size = 0;
-    }
-    if (!this.bySource.has(source)) this.size += source.length;
+    if (source.length > MAX_SOURCE_LENGTH) return;
+    const bytes = source.length + compiled.name.length + compiled.bytes;
+    // A chunk above the limit stays until the next one is added.
+    if (this.bytes + bytes > MAX_BYTES) this.clear();
+    this.bytes += bytes;
     this.bySource.set(source, compiled);
+  }
+
+  clear(): void {
+    this.bySource.clear();
+    this.bytes = 0;
   }
 }

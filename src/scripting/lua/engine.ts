@@ -29,6 +29,7 @@ import {
   type ServerVersion,
 } from './redis-lib.js';
 import { forbidUnknown, type LibraryOptions, openLibraries, protect } from './sandbox.js';
+import { Shape } from './shape.js';
 import { grownSize, nilArray } from './table.js';
 import { ReplyMaker } from './to-reply.js';
 import { LuaError, type LuaFunction, LuaTable, type LuaValue } from './value.js';
@@ -54,8 +55,8 @@ class State implements HostHolder, ExecutionHome {
   readonly isResp3 = () => this.host!.resp === 3;
   readonly toText: Lua['rawToString'] = (value) => this.lua.rawToString(value);
 
-  constructor(options: LuaEngineOptions, random: LuaRandom) {
-    const lua = new Lua({ dataBytes: options.dataBytes });
+  constructor(options: LuaEngineOptions, random: LuaRandom, keepsValues: boolean) {
+    const lua = new Lua({ dataBytes: options.dataBytes, keepsValues });
     this.lua = lua;
     this.globals = lua.globals;
     this.execution = new LuaExecution(lua, this);
@@ -63,6 +64,16 @@ class State implements HostHolder, ExecutionHome {
     this.redis = new RedisLibrary(lua, this, options.version);
     for (const name of API_NAMES) lua.globals.setString(name, this.redis.table);
     if (lua.stringMetatable !== undefined) protect(lua.stringMetatable);
+  }
+
+  get bytes(): number {
+    return INTERPRETER_BYTES + this.lua.compiled.bytes;
+  }
+
+  forgetLastRun(): void {
+    this.execution.forget();
+    this.lua.begin();
+    this.lua.globals = this.globals;
   }
 
   writePassed(reply: ReplyWriter): void {
@@ -105,11 +116,11 @@ export class LuaEngine implements ScriptEngine {
   constructor(private readonly options: LuaEngineOptions) {}
 
   get evalBytes(): number {
-    return this.scripts === undefined ? 0 : INTERPRETER_BYTES;
+    return this.scripts?.bytes ?? 0;
   }
 
   get functionBytes(): number {
-    return this.functions === undefined ? 0 : INTERPRETER_BYTES;
+    return this.functions?.bytes ?? 0;
   }
 
   compile(source: string): Script {
@@ -127,6 +138,18 @@ export class LuaEngine implements ScriptEngine {
     this.scripts = undefined;
   }
 
+  forgetLastRun(): void {
+    this.scripts?.forgetLastRun();
+    this.functions?.forgetLastRun();
+  }
+
+  dropCaches(): boolean {
+    const before = this.evalBytes + this.functionBytes;
+    this.scripts?.lua.compiled.clear();
+    this.functions?.lua.compiled.clear();
+    return Shape.discardTree() || this.evalBytes + this.functionBytes < before;
+  }
+
   loadLibrary(source: string, host: LibraryHost): Execution {
     this.functions ??= new FunctionState(this.options, this.random);
     return this.functions.load(source, host);
@@ -140,7 +163,7 @@ class ScriptState extends State {
   private readonly argvSlot: number;
 
   constructor(options: LuaEngineOptions, random: LuaRandom) {
-    super(options, random);
+    super(options, random, false);
     const { globals } = this;
     this.redis.addEvalOnly();
     globals.setString('KEYS', new LuaTable());
@@ -159,13 +182,18 @@ class ScriptState extends State {
     return new TracedScript(new LuaScript(this, fn), this.redis, tracer);
   }
 
+  override forgetLastRun(): void {
+    super.forgetLastRun();
+    this.setArguments(NO_ARGUMENTS, 0, 0);
+  }
+
   /** Sets KEYS to the `keyCount` arguments from `firstKey` on, and ARGV to the rest. */
   setArguments(args: Args, firstKey: number, keyCount: number): void {
     const { slots } = this.globals;
     const { argvSlot, keysSlot } = this;
     const firstArg = firstKey + keyCount;
-    slots[keysSlot] = texts(slots[keysSlot], args, firstKey, keyCount);
-    slots[argvSlot] = texts(slots[argvSlot], args, firstArg, args.count - firstArg);
+    slots[keysSlot] = texts(slots[keysSlot], args, firstKey, keyCount, true);
+    slots[argvSlot] = texts(slots[argvSlot], args, firstArg, args.count - firstArg, true);
   }
 }
 
@@ -214,7 +242,7 @@ class FunctionState extends State {
   private libraryBytes = 0;
 
   constructor(options: LuaEngineOptions, random: LuaRandom) {
-    super(options, random);
+    super(options, random, true);
     const { api, lua, metatable } = this;
     const { globals } = lua;
     for (let at = globals.seek(0); at >= 0; at = globals.seek(at + 1)) {
@@ -294,8 +322,8 @@ class LuaLibraryFunction implements Script {
 
   start(host: ScriptHost, args: Args, firstKey: number, keyCount: number): Execution {
     const firstArg = firstKey + keyCount;
-    const keys = texts(undefined, args, firstKey, keyCount);
-    const rest = texts(undefined, args, firstArg, args.count - firstArg);
+    const keys = texts(undefined, args, firstKey, keyCount, false);
+    const rest = texts(undefined, args, firstArg, args.count - firstArg, false);
     return this.state.begin(host, this.fn, [keys, rest]);
   }
 }
@@ -312,8 +340,15 @@ const SLICED_MIN_COUNT = 4;
 /**
  * Builds an array of strings from request arguments.
  * @param old the previous script's table, which is reused if its size and structure still fit
+ * @param maySlice false if a string may outlive the run, and would keep the others alive
  */
-function texts(old: LuaValue, args: Args, first: number, count: number): LuaTable {
+function texts(
+  old: LuaValue,
+  args: Args,
+  first: number,
+  count: number,
+  maySlice: boolean,
+): LuaTable {
   let table = old;
   if (!(table instanceof LuaTable && isAsMade(table, count))) {
     table = new LuaTable();
@@ -321,7 +356,7 @@ function texts(old: LuaValue, args: Args, first: number, count: number): LuaTabl
   }
   const { array } = table;
   const { buf } = args;
-  if (count >= SLICED_MIN_COUNT) {
+  if (maySlice && count >= SLICED_MIN_COUNT) {
     const start = args.off(first);
     const end = args.off(first + count - 1) + args.len(first + count - 1);
     if (end - start <= SLICED_MAX_BYTES) {

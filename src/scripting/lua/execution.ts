@@ -2,7 +2,7 @@
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { untilNul } from '../../text/c-string.js';
 import type { Execution, ScriptFailure } from '../engine.js';
-import { BAIL, first, PASSED } from './call.js';
+import { BAIL, first, NO_VALUES, PASSED } from './call.js';
 import { newError } from './from-reply.js';
 import type { Run } from './interpreter.js';
 import type { Lua } from './lua.js';
@@ -49,6 +49,12 @@ export class LuaExecution implements Execution, Run {
     this.fn = fn;
     this.args = args;
     return this;
+  }
+
+  /** Releases the function, arguments and result of the last run. */
+  forget(): void {
+    this.begin(undefined!, NO_VALUES);
+    this.pausedAt = undefined;
   }
 
   resume(): boolean {

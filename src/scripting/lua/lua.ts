@@ -27,6 +27,7 @@ import { performance } from 'node:perf_hooks';
 import { stackOf } from '../../platform/stack-trace.js';
 import { totalHeapLimit } from '../../platform/v8-heap.js';
 import { isStringTooLong } from '../../text/latin1.js';
+import { ownString } from '../../text/own-string.js';
 import {
   BAIL,
   DEPTH_FULL,
@@ -71,6 +72,8 @@ export interface LuaOptions {
   /** The most memory that a script may hold at one time, in bytes. */
   memoryLimit?: number;
   heap?: Heap;
+  /** Whether values outlive a run, as in the upvalues of a function library. */
+  keepsValues?: boolean;
   /** The size of the keyspace. Its growth is not charged to a script. */
   dataBytes?: (() => number) | undefined;
   /** Monotonic microseconds. */
@@ -80,6 +83,8 @@ export interface LuaOptions {
 /** The cost in steps of capturing V8's stack trace, and of compiling one character. */
 const LEVELS_STEPS = 300;
 const COMPILE_STEPS = 20;
+/** The characters that are copied in one step. */
+const COPIED_PER_STEP = 64;
 /** The default memory limit of a script in bytes; lower if V8's heap is small. */
 const DEFAULT_MEMORY_LIMIT = Math.min(1024 ** 3, totalHeapLimit() * 0.4);
 
@@ -133,12 +138,13 @@ export class Lua implements Interpreter {
   /** See frames.ts. */
   frame: CallFrame | undefined = undefined;
   lostCallers = 0;
+  private readonly keepsValues: boolean;
   private readonly heap: Heap;
   private readonly memory: MemoryLimit;
   private readonly pace: Pace;
   private readonly chunks = new Map<string, WeakRef<Chunk>>();
   private readonly forgotten = new FinalizationRegistry<string>((name) => this.chunks.delete(name));
-  private readonly compiled = new CompiledCache();
+  readonly compiled = new CompiledCache();
   /** Estimated memory of the most recently compiled chunk. */
   compiledBytes = 0;
   private chunkCount = 0;
@@ -147,6 +153,7 @@ export class Lua implements Interpreter {
   private addressCount = 0;
 
   constructor(options: LuaOptions = {}) {
+    this.keepsValues = options.keepsValues ?? false;
     this.heap = options.heap ?? scriptHeap;
     this.pace = new Pace(options.micros ?? (() => performance.now() * 1000));
     this.memory = new MemoryLimit(
@@ -496,6 +503,13 @@ export class Lua implements Interpreter {
 
   // --- limits --------------------------------------------------------------------------------------
 
+  storable(text: string): string {
+    if (!this.keepsValues) return text;
+    this.charge(text.length);
+    this.budget -= (text.length / COPIED_PER_STEP) | 0;
+    return ownString(text);
+  }
+
   charge(bytes: number): void {
     this.charged += bytes;
     if (this.charged > CHECK_BYTES) this.checkMemory(bytes);
@@ -536,19 +550,21 @@ export class Lua implements Interpreter {
     isReply = false,
     tracer?: object,
   ): LuaFunction {
-    // EVAL scripts are cached by the server, and debugged ones run only once.
-    const isKept = !isReply && tracer === undefined;
+    // Only what a running script loads is cached here. The server keeps scripts and libraries.
+    const isKept = this.run !== undefined;
     const isFramed = this.frame !== undefined || namesEnvironments(source);
     let compiled = isKept ? this.compiled.find(source, chunkName, isFramed) : undefined;
     if (compiled === undefined) {
       this.spend(source.length * COMPILE_STEPS);
       const newChunk = (title: string, name: string) => this.newChunk(title, name);
-      compiled = compile(newChunk, source, chunkName, {
+      // The code keeps names that are cut from the source.
+      const text = isKept ? ownString(source) : source;
+      compiled = compile(newChunk, text, ownString(chunkName), {
         isFramed,
         isReply,
         isTraced: tracer !== undefined,
       });
-      if (isKept) this.compiled.add(source, compiled);
+      if (isKept) this.compiled.add(text, compiled);
     }
     this.spend(compiled.sites.length);
     this.compiledBytes = compiled.bytes;

@@ -42,6 +42,8 @@ export interface LuaRuntime {
   /** luaL_typerror: "string expected, got nil", or "got no value" if n > count. */
   typeError(n: number, expected: string, value: LuaValue, count: number): LuaError;
 
+  /** Call it on a result that was cut from another string. Copies it if it may outlive the run. */
+  storable(text: string): string;
   /**
    * Charges an allocation to the script's memory limit. Call it before creating a string or table
    * whose size the script controls.

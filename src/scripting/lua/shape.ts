@@ -9,6 +9,7 @@
  * Shapes are immutable, and the tree of transitions (Step) between them is only a cache. It is
  * discarded when it grows too large, so that scripts that generate key names cannot exhaust memory.
  */
+import { ownString } from '../../text/own-string.js';
 import { hashOfString } from './key-hash.js';
 import { ceilLog2, NO_NODES, Nodes } from './nodes.js';
 
@@ -16,7 +17,13 @@ import { ceilLog2, NO_NODES, Nodes } from './nodes.js';
 const MAX_NAMES = 64;
 /** The most transitions from one shape. More suggest that the keys are data. */
 const MAX_STEPS = 64;
-const MAX_SHAPES = 20_000;
+/** A longer key is data too. */
+const MAX_KEY_LENGTH = 128;
+const MAX_TREE_BYTES = 4 * 1024 * 1024;
+/** The memory of a shape with its transition and its new key, of each key, and of each node. */
+const SHAPE_BYTES = 1000;
+const KEY_BYTES = 64;
+const NODE_BYTES = 16;
 
 /** The most keys for which a bit mask of the nil slots fits in a small integer. */
 const MAX_NIL_NAMES = 30;
@@ -38,11 +45,8 @@ export interface Step {
 
 type Layout = Pick<Shape, 'keys' | 'hashes' | 'nodes'>;
 
-/** The transition tree's roots and its size. It is discarded as a whole. */
-class Tree {
-  count = 0;
-  readonly roots: Shape[] = [];
-}
+/** The process-wide transition tree. It is only a cache, so sharing it is unobservable. */
+const tree = { bytes: 0, roots: [] as Shape[], parents: [] as Shape[] };
 
 export class Shape {
   private steps: Map<string, Step> | undefined = undefined;
@@ -51,8 +55,6 @@ export class Shape {
   private index: Map<string, number> | undefined = undefined;
 
   constructor(
-    private readonly forest: { tree: Tree },
-    private tree: Tree,
     readonly keys: readonly string[],
     /** The hash of each slot's key. */
     readonly hashes: readonly number[],
@@ -60,6 +62,19 @@ export class Shape {
     /** The number of transitions over nil slots on the path to this shape. */
     private readonly nilSteps = 0,
   ) {}
+
+  /**
+   * Cuts every transition, so that a shape that is still in use keeps no others alive.
+   * @returns whether there was a tree
+   */
+  static discardTree(): boolean {
+    if (tree.bytes === 0) return false;
+    for (const shape of tree.parents) shape.steps = shape.lastStep = undefined;
+    tree.parents = [];
+    tree.roots = [];
+    tree.bytes = 0;
+    return true;
+  }
 
   slotOf(key: string): number | undefined {
     if (this.keys.length === 0) return undefined;
@@ -77,30 +92,23 @@ export class Shape {
 
   /** The shape of an empty table whose hash part has a capacity of 2^log keys. */
   root(log: number): Shape {
-    const { roots } = this.forest.tree;
-    return (roots[log] ??= new Shape(this.forest, this.forest.tree, [], [], new Nodes(2 ** log)));
+    return (tree.roots[log] ??= this.make({ keys: [], hashes: [], nodes: new Nodes(2 ** log) }, 0));
   }
 
   /** The transition for adding a new key; undefined if the table must switch to a dict. */
   step(key: string): Step | undefined {
-    if (this.tree !== this.forest.tree) {
-      this.tree = this.forest.tree;
-      this.steps = undefined;
-      this.lastStep = undefined;
-    }
     if (!this.expects(key)) this.lastStep = this.findStep(key);
     return this.lastStep;
   }
 
   private findStep(key: string): Step | undefined {
-    const steps = (this.steps ??= new Map());
-    const known = steps.get(key);
+    const known = this.steps?.get(key);
     if (known !== undefined) return known;
-    if (this === NO_SHAPE || steps.size >= MAX_STEPS || this.keys.length >= MAX_NAMES) {
-      return undefined;
-    }
-    const step = this.makeStep(key);
-    steps.set(key, step);
+    const isFull = this.steps?.size === MAX_STEPS || this.keys.length >= MAX_NAMES;
+    if (this === NO_SHAPE || isFull || key.length > MAX_KEY_LENGTH) return undefined;
+    const step = this.makeStep(ownString(key));
+    if (this.steps === undefined) tree.parents.push(this);
+    (this.steps ??= new Map()).set(step.key, step);
     return step;
   }
 
@@ -164,19 +172,17 @@ export class Shape {
   }
 
   private make({ keys, hashes, nodes }: Layout, nilSteps: number): Shape {
-    if (++this.forest.tree.count > MAX_SHAPES) this.forest.tree = new Tree();
-    return new Shape(this.forest, this.forest.tree, keys, hashes, nodes, nilSteps);
+    if (tree.bytes > MAX_TREE_BYTES) Shape.discardTree();
+    tree.bytes += SHAPE_BYTES + KEY_BYTES * keys.length + NODE_BYTES * nodes.size;
+    return new Shape(keys, hashes, nodes, nilSteps);
   }
 }
 
-/** The process-wide transition tree. It is only a cache, so sharing it is unobservable. */
-const forest = { tree: new Tree() };
-
 /** The shape of a table without a hash part. */
-export const EMPTY_SHAPE = new Shape(forest, forest.tree, [], [], NO_NODES);
+export const EMPTY_SHAPE = new Shape([], [], NO_NODES);
 
 /** Marks a table in dictionary mode. */
-export const NO_SHAPE = new Shape(forest, forest.tree, [], [], NO_NODES);
+export const NO_SHAPE = new Shape([], [], NO_NODES);
 
 /** The initial shape of an inline cache. No table has it, so the first access misses. */
-export const UNKNOWN_SHAPE = new Shape(forest, forest.tree, [], [], NO_NODES);
+export const UNKNOWN_SHAPE = new Shape([], [], NO_NODES);

@@ -6,6 +6,7 @@
  *
  *     ip,port,id,current epoch,master name,master ip,master port,config epoch
  */
+import { ownString } from '../../text/own-string.js';
 import { type Address, parseAddress } from './addresses.js';
 import type { Group, Instance, Peer } from './group.js';
 import { HELLO_CHANNEL, type Links } from './links.js';
@@ -133,7 +134,7 @@ export class Hellos {
 }
 
 function parseHello(text: string): Hello | undefined {
-  const fields = text.split(',', FIELDS + 1);
+  const fields = text.split(',', FIELDS + 1).map(ownString);
   const [ip, port, id = '', current, name = '', masterIp, masterPort, config] = fields;
   const address = parseAddress(ip, port);
   const master = parseAddress(masterIp, masterPort);

@@ -1,4 +1,5 @@
 /** Parses the INFO fields that a Sentinel uses. */
+import { ownString } from '../../text/own-string.js';
 import { type Address, parseAddress } from './addresses.js';
 import { parseCount } from './settings.js';
 
@@ -39,7 +40,7 @@ export function parseReport(info: string, before: Report): Report | undefined {
   const runId = field(info, 'run_id') ?? before.runId;
   if (role === 'master') {
     const replicas = [...info.matchAll(REPLICA_LINE)].flatMap(
-      ([, ip, port]) => parseAddress(ip, port) ?? [],
+      ([, ip, port]) => parseAddress(ownString(ip!), port) ?? [],
     );
     const offset = runId === before.runId ? before.offset : 0;
     return { ...before, runId, role, replicas, offset, linkDownMs: 0 };
@@ -59,5 +60,5 @@ export function parseReport(info: string, before: Report): Report | undefined {
 
 function field(info: string, name: string): string | undefined {
   const at = info.indexOf(`\n${name}:`);
-  return at < 0 ? undefined : info.slice(at + name.length + 2, info.indexOf('\r', at));
+  return at < 0 ? undefined : ownString(info.slice(at + name.length + 2, info.indexOf('\r', at)));
 }

@@ -9,7 +9,9 @@
  *
  * Source of the error messages: ACLLoadFromFile in acl.c of Redis 7.2.
  */
+
 import { isDoubtful, lookalikeAdvice, withPlainBlanks } from '../../text/lookalikes.js';
+import { ownString } from '../../text/own-string.js';
 import { fromLatin1, toLatin1 } from '../config/config-text.js';
 import type { RuleContext } from './rules.js';
 import { applyRule, hasBlanks, joinSelectors, newSelector, RuleError } from './rules.js';
@@ -79,7 +81,7 @@ function readUser(
   users: Users,
   context: RuleContext,
 ): User | string {
-  const [keyword, name, ...words] = content.split(' ');
+  const [keyword, name, ...words] = content.split(' ').map(ownString);
   if (keyword !== 'user' || name === undefined) {
     return `${place.name} should start with user keyword followed by the username. `;
   }

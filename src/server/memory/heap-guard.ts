@@ -10,6 +10,7 @@
  *     Exhausted         both kinds are also rejected inside a running script or EXEC; a load fails;
  *                       a replica stops
  *
+ * What can be rebuilt, such as the compiled code of scripts, is dropped before any of these.
  * The memory of queries does not count here: platform/query-budget.ts makes them fail instead.
  *
  * The heap is checked (platform/heap-gauge.ts) by the cron, and whenever enough input has arrived,
@@ -17,12 +18,14 @@
  * only when the headroom is small or a threshold is exceeded. Until then the cost is one
  * subtraction per read.
  */
+
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { clearScratch } from '../../datastructs/memory/scratch.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { type HeapGauge, HeapMark } from '../../platform/heap-gauge.js';
 import type { Args } from '../../resp/args.js';
 import { humanBytes } from '../../text/memory-units.js';
+import { forgetLastMatch } from '../../text/own-string.js';
 import { type Command, CommandBit } from '../api/command-table.js';
 import type { Log } from '../api/log.js';
 import { Trait } from '../api/traits.js';
@@ -39,6 +42,7 @@ export interface HeapGuardParts {
   readonly gauge: HeapGauge;
   readonly keyspace: Keyspace;
   readonly log: Log;
+  readonly scripting: { forgetLastRun(): void; dropCaches(): boolean };
   /** Whether the heap is shared with a host program. */
   readonly isShared: boolean;
   /** `used_memory` */
@@ -132,6 +136,7 @@ export class HeapGuard implements HeapGate {
 
   /** The periodic check. */
   cron(): void {
+    this.forgetInputs();
     this.check();
     this.stopExhaustedReplica();
     this.evictIfNeeded();
@@ -146,6 +151,11 @@ export class HeapGuard implements HeapGate {
     this.parts.log.warning(reason);
     this.stopExhaustedReplica();
     return reason;
+  }
+
+  /** The OOM error if a command cannot allocate this many bytes. */
+  allocationRefusal(bytes: number): string | undefined {
+    return this.fits(bytes) ? undefined : this.refuse();
   }
 
   // ---- HeapGate
@@ -179,13 +189,18 @@ export class HeapGuard implements HeapGate {
   }
 
   private argumentsFit(args: Args): boolean {
-    const { gauge } = this.parts;
     let bytes = 0;
     for (let i = 1; i < args.count; i++) bytes += ARGUMENT_BYTES + args.len(i);
+    return this.fits(bytes);
+  }
+
+  private fits(bytes: number): boolean {
+    const { gauge } = this.parts;
     // The thresholds already cover small requests.
     if (bytes < NEGLIGIBLE_SHARE * gauge.limitBytes) return true;
     if (gauge.usedBytes + bytes <= HeapMark.Exhausted * gauge.limitBytes) return true;
     gauge.measure();
+    if (!gauge.hasRoomFor(bytes) && this.parts.scripting.dropCaches()) gauge.measure();
     return gauge.hasRoomFor(bytes);
   }
 
@@ -210,7 +225,7 @@ export class HeapGuard implements HeapGate {
     }
     if (this.weighShare()) {
       const beganUs = clock.micros();
-      if (measures) this.dropFlushed();
+      if (measures) this.dropSpare();
       else gauge.sample();
       if (measures || this.isOverestimated()) gauge.measure();
       if (gauge.measurements !== this.measurement) this.measured(beganUs);
@@ -253,17 +268,23 @@ export class HeapGuard implements HeapGate {
   private isOverestimated(): boolean {
     const { gauge } = this.parts;
     if (gauge.measurements === this.measurement || !gauge.isAbove(HeapMark.Full)) return false;
-    return this.dropFlushed() || gauge.isTransient;
+    return this.dropSpare() || gauge.isTransient;
   }
 
   private isAbove(mark: number): boolean {
     return !this.isNegligible && this.parts.gauge.isAbove(mark);
   }
 
-  /** Releases the objects left by an asynchronous flush. @returns whether there were any */
-  private dropFlushed(): boolean {
+  private forgetInputs(): void {
+    forgetLastMatch();
+    this.parts.scripting.forgetLastRun();
+  }
+
+  /** Releases caches and what an asynchronous flush has left. @returns whether there was any */
+  private dropSpare(): boolean {
     clearScratch();
-    let hasDropped = false;
+    this.forgetInputs();
+    let hasDropped = this.parts.scripting.dropCaches();
     for (const db of this.parts.keyspace.databases) while (db.disposeFlushed()) hasDropped = true;
     return hasDropped;
   }

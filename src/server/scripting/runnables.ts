@@ -2,6 +2,8 @@
  * Resolves what a request wants to run: a script by its source or SHA-1, or a function by its name.
  *
  *     EVAL source ──> cached? ──no──> parse the shebang (engine, flags) ──> compile ──> cache
+ *
+ * A cached script whose code was dropped is compiled again when it next runs.
  */
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -14,6 +16,9 @@ import { Functions } from './functions.js';
 import { CachedScript, ScriptCache, sha1 } from './script-cache.js';
 import { ScriptFlag } from './script-flags.js';
 import { parseScriptHeader, type ScriptHeader } from './shebang.js';
+
+/** The heap that compiling takes at its peak, as a multiple of the resulting code. */
+const COMPILING_FACTOR = 3;
 
 export interface Runnable {
   readonly script: Script;
@@ -31,6 +36,8 @@ export interface RunnablesParts {
   micros(): number;
   /** `rdbcompression` */
   compresses(): boolean;
+  /** The OOM error if this many more bytes do not fit into V8's heap. */
+  heapRefusal(bytes: number): string | undefined;
 }
 
 export class Runnables {
@@ -39,7 +46,7 @@ export class Runnables {
   private readonly engines: Engines;
   private readonly hasEngine = (name: string) => this.engines.byExactName(name) !== undefined;
 
-  constructor(parts: RunnablesParts) {
+  constructor(private readonly parts: RunnablesParts) {
     this.engines = new Engines(parts.engines);
     this.functions = new Functions({ ...parts, engines: this.engines });
   }
@@ -49,15 +56,16 @@ export class Runnables {
    * @param isRest whether the source came through the REST API
    * @throws ReplyError
    */
-  ofSource(source: string, isRest = false): CachedScript {
-    return this.compiled(source, false, isRest);
+  ofSource(source: string, isRest = false): Runnable {
+    return this.withCode(this.cached(source, false, isRest));
   }
 
-  /** Looks up a cached script by the 40 hex digits of its SHA-1 at buf[at]. */
-  ofSha(buf: Buffer, at: number): CachedScript | undefined {
+  /** Looks up a cached script by the 40 hex digits of its SHA-1 at buf[at]. @throws ReplyError */
+  ofSha(buf: Buffer, at: number): Runnable | undefined {
     const script = this.cache.at(buf, at);
-    if (script !== undefined) this.cache.use(script);
-    return script;
+    if (script === undefined) return undefined;
+    this.cache.use(script);
+    return this.withCode(script);
   }
 
   /** Compiles a script with debugger hooks. The result can be started only once. */
@@ -68,7 +76,7 @@ export class Runnables {
 
   /** SCRIPT LOAD: compiles a script and pins it. @returns its SHA-1 @throws ReplyError */
   load(source: string, isRest: boolean): string {
-    return this.compiled(source, true, isRest).name;
+    return this.cached(source, true, isRest).name;
   }
 
   /** @param sha case-insensitive */
@@ -113,13 +121,13 @@ export class Runnables {
       functions: functions.functionCount,
       libraries: functions.libraryCount,
       functionBytes: functions.bytes,
-      scriptVmBytes: engines.evalBytes,
+      scriptVmBytes: engines.evalBytes + cache.compiled.bytes,
       functionVmBytes: engines.functionBytes,
     };
   }
 
   /** @param pins whether to keep the script until SCRIPT FLUSH @throws ReplyError */
-  private compiled(source: string, pins: boolean, isRest: boolean): CachedScript {
+  private cached(source: string, pins: boolean, isRest: boolean): CachedScript {
     const { cache } = this;
     const known = cache.find(source);
     // A source with Upstash's flag is refused over RESP, whether or not it is cached.
@@ -128,12 +136,28 @@ export class Runnables {
       cache.use(known);
       return known;
     }
-    const { body, engine, flags } = this.header(source, isRest);
+    const header = this.header(source, isRest);
+    const script = this.compile(header);
+    const added = new CachedScript(sha1(source), source, header.flags, script.bytes ?? 0, pins);
+    cache.add(added);
+    cache.compiled.add(added, script);
+    return added;
+  }
+
+  /** @throws ReplyError */
+  private withCode(cached: CachedScript): Runnable {
+    if (cached.script === undefined) {
+      const refusal = this.parts.heapRefusal(COMPILING_FACTOR * cached.codeBytes);
+      if (refusal !== undefined) throw new ReplyError(refusal);
+      this.cache.compiled.add(cached, this.compile(this.header(cached.source, true)));
+    }
+    return cached as Runnable;
+  }
+
+  /** @throws ReplyError */
+  private compile({ body, engine }: ScriptHeader): Script {
     try {
-      const script = this.engine(engine).compile(body);
-      const added = new CachedScript(sha1(source), source, flags, script, pins);
-      cache.add(added);
-      return added;
+      return this.engine(engine).compile(body);
     } catch (error) {
       if (!(error instanceof ScriptSyntaxError)) throw error;
       throw new ReplyError(`ERR Error compiling script (new function): ${error.message}`);

@@ -1,29 +1,29 @@
 /**
- * The script cache: compiled scripts by the SHA-1 of their source, for EVALSHA.
+ * The script cache: sources by their SHA-1, for EVALSHA. compiled-scripts.ts keeps their code.
  *
- * Each script is compiled once. Scripts added by SCRIPT LOAD are pinned until SCRIPT FLUSH, because
- * clients rely on them. Scripts added only by EVAL form an LRU of EVAL_SCRIPTS_MAX entries, as in
- * Redis 7.4 and later: otherwise a client that embeds its arguments in the source would exhaust
- * memory.
+ * Scripts added by SCRIPT LOAD are pinned until SCRIPT FLUSH, because clients rely on them. Scripts
+ * added only by EVAL form an LRU of EVAL_SCRIPTS_MAX entries, as in Redis 7.4 and later: otherwise
+ * a client that embeds its arguments in the source would exhaust memory.
  *
  * A second map, keyed by source, saves EVAL from computing the SHA-1 on every call.
  */
+
 import { createHash } from 'node:crypto';
 import type { Script } from '../../scripting/engine.js';
+import { type CodeHolder, CompiledScripts } from './compiled-scripts.js';
 
 export const EVAL_SCRIPTS_MAX = 500;
 export const SHA1_LENGTH = 40;
 const NAME_WORDS = SHA1_LENGTH / 4;
 /** The largest request buffer to which the cache keeps a reference, in bytes. */
 const VIEWED_MAX = 1024 * 1024;
-/** Rough overhead of a cached script beyond its source, name and code, in bytes. */
-const OVERHEAD_BYTES = 200;
+/** Rough overhead of a cached script beyond its source and name, in bytes. */
+const OVERHEAD_BYTES = 180;
 
-export class CachedScript {
+export class CachedScript implements CodeHolder {
   /** The value of the cache's use counter at the last use, for LRU eviction. */
   lastUse = 0;
-  /** The name as 32-bit words, for fast comparison. */
-  private readonly nameWords: Int32Array;
+  script: Script | undefined = undefined;
 
   constructor(
     /** The SHA-1, in lowercase hex. */
@@ -31,39 +31,30 @@ export class CachedScript {
     readonly source: string,
     /** Bits of ScriptFlag. */
     readonly flags: number,
-    readonly script: Script,
+    readonly codeBytes: number,
     /** Whether SCRIPT LOAD has pinned it. */
     public isPinned: boolean,
-  ) {
-    const bytes = Buffer.from(name, 'latin1');
-    this.nameWords = Int32Array.from({ length: NAME_WORDS }, (_, i) => bytes.readInt32LE(4 * i));
-  }
-
-  /** Whether the bytes at `at` equal the script's lowercase SHA-1. */
-  isNamed(view: DataView, at: number): boolean {
-    const { nameWords } = this;
-    for (let i = 0; i < NAME_WORDS; i++) {
-      if (view.getInt32(at + 4 * i, true) !== nameWords[i]) return false;
-    }
-    return true;
-  }
+  ) {}
 
   get bytes(): number {
-    return this.source.length + this.name.length + OVERHEAD_BYTES + (this.script.bytes ?? 0);
+    return this.source.length + this.name.length + OVERHEAD_BYTES;
   }
 }
 
 export class ScriptCache {
+  readonly compiled = new CompiledScripts();
   private bySha = new Map<string, CachedScript>();
   private bySource = new Map<string, CachedScript>();
   /** The number of scripts that are not pinned. */
   private evictable = 0;
   private uses = 0;
   private last: CachedScript | undefined = undefined;
+  /** The SHA-1 by which `last` was found, as 32-bit words for fast comparison. */
+  private readonly lastWords = new Int32Array(NAME_WORDS);
   /** The buffer of the last lookup, and a view of it. Requests nearly always share one buffer. */
   private viewed: Buffer | undefined = undefined;
   private view: DataView = new DataView(new ArrayBuffer(0));
-  /** Estimated memory of all cached scripts. */
+  /** Estimated memory of all cached scripts, without their code. */
   bytes = 0;
   /** The number of scripts evicted. */
   evicted = 0;
@@ -81,9 +72,18 @@ export class ScriptCache {
   at(buf: Buffer, off: number): CachedScript | undefined {
     const { last } = this;
     if (buf !== this.viewed && !this.look(buf)) return this.get(nameAt(buf, off));
-    if (last?.isNamed(this.view, off)) return last;
+    if (last !== undefined && this.isLastAt(off)) return last;
+    for (let i = 0; i < NAME_WORDS; i++) this.lastWords[i] = this.view.getInt32(off + 4 * i, true);
     this.last = this.get(nameAt(buf, off));
     return this.last;
+  }
+
+  private isLastAt(off: number): boolean {
+    const { lastWords, view } = this;
+    for (let i = 0; i < NAME_WORDS; i++) {
+      if (view.getInt32(off + 4 * i, true) !== lastWords[i]) return false;
+    }
+    return true;
   }
 
   /** Points `view` at `buf`. @returns false if the buffer is too large to retain */
@@ -121,6 +121,7 @@ export class ScriptCache {
   }
 
   clear(): void {
+    this.compiled.clear();
     this.bySha = new Map();
     this.bySource = new Map();
     this.last = undefined;
@@ -135,6 +136,7 @@ export class ScriptCache {
       if (oldest === undefined || script.lastUse < oldest.lastUse) oldest = script;
     }
     if (oldest === undefined) return;
+    this.compiled.drop(oldest);
     this.bySha.delete(oldest.name);
     this.bySource.delete(oldest.source);
     if (this.last === oldest) this.last = undefined;

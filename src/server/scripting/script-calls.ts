@@ -20,6 +20,7 @@ import { errorCode } from '../../resp/reply-error.js';
 import { ReplyWriter } from '../../resp/reply-writer.js';
 import { LogLevel, type ScriptHost } from '../../scripting/engine.js';
 import { RequestBuffer } from '../../scripting/request-buffer.js';
+import { ownString } from '../../text/own-string.js';
 import type { Acl } from '../acl/acl.js';
 import type { Call } from '../api/call.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
@@ -195,7 +196,7 @@ export class ScriptCalls implements ScriptHost {
       command = commands.find(args.buf, args.offs[0]!, args.lens[0]!);
       if (command === undefined) return undefined;
       if (this.known.size >= KNOWN_NAMES) this.known.clear();
-      this.known.set(name, command);
+      this.known.set(ownString(name), command);
     }
     if (command.subcommands === undefined || args.count < 2) return command;
     return commands.findSubcommand(command, args.buf, args.offs[1]!, args.lens[1]!);

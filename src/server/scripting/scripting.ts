@@ -44,7 +44,7 @@ import type { Stats } from '../stats.js';
 import type { DebugForks } from './debug-forks.js';
 import { Debugging } from './debugging.js';
 import type { Functions } from './functions.js';
-import { type Runnable, Runnables } from './runnables.js';
+import { type Runnable, Runnables, type RunnablesParts } from './runnables.js';
 import { type ScriptCache, SHA1_LENGTH } from './script-cache.js';
 import { FIRST_SLICE_US, ScriptCalls } from './script-calls.js';
 import { allowsAnySlot, commandBitsOf, ScriptFlag } from './script-flags.js';
@@ -99,6 +99,7 @@ export interface ScriptingParts {
   readonly log: ServerLog;
   /** The OOM error for `denyoom` commands, if the server is out of memory. */
   memoryRefusal(): string | undefined;
+  heapRefusal: RunnablesParts['heapRefusal'];
   readonly pauses: PausesApi;
   readonly propagation: PropagationApi;
   readonly refusals: WriteRefusals;
@@ -186,6 +187,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
       log: (level, text) => this.calls.log(level, text),
       micros: () => clock.micros(),
       compresses: () => config.values.rdbcompression,
+      heapRefusal: parts.heapRefusal,
     });
     this.debugging = new Debugging({
       calls: this.calls,
@@ -198,6 +200,24 @@ export class Scripting implements ScriptingApi, ScriptGate {
     });
     this.functions = this.runnables.functions;
     this.cache = this.runnables.cache;
+    config.follow(['maxmemory'], ({ maxmemory }) => this.cache.compiled.fit(Number(maxmemory)));
+  }
+
+  // ---- memory
+
+  /** Releases the last script's inputs. Doing so after each run would slow down short scripts. */
+  forgetLastRun(): void {
+    if (this.execution !== undefined) return;
+    this.calls.request.forget();
+    for (const engine of this.parts.engines) engine.forgetLastRun?.();
+  }
+
+  /** Releases compiled code and the engines' caches. @returns whether there was any */
+  dropCaches(): boolean {
+    let hasDropped = this.cache.compiled.bytes > 0;
+    this.cache.compiled.clear();
+    for (const engine of this.parts.engines) if (engine.dropCaches?.()) hasDropped = true;
+    return hasDropped;
   }
 
   // ---- EVAL, EVALSHA, FCALL

@@ -80,6 +80,28 @@ describe('the heap guard', () => {
     expect(rig.logged.filter((line) => line.includes('--max-old-space-size=2'))).toHaveLength(1);
   });
 
+  test('drops compiled scripts before it evicts or refuses', async () => {
+    start('allkeys-lru');
+    await addSets(300);
+    await ask('EVAL "return 1" 0');
+    const { compiled } = rig.server.scripting.cache;
+    heap.usedBytes = () => (compiled.bytes > 0 ? 0.73 : 0.6) * MB;
+    await rig.advance(100);
+    expect(compiled.bytes).toBe(0);
+    expect(await ask('SET k v')).toBe('+OK\r\n');
+    expect(await ask('DBSIZE')).toBe(':301\r\n');
+  });
+
+  test('on a full heap recompiles a small script, and refuses one that does not fit', async () => {
+    start();
+    const [small, large] = [1, 200].map((lines) => `EVAL "${'type(1) '.repeat(lines)}return 1" 0`);
+    for (const request of [small, large]) expect(await ask(request)).toBe(':1\r\n');
+    heap.live = 73;
+    await rig.advance(100);
+    expect(await ask(small)).toBe(':1\r\n');
+    expect(await ask(large)).toMatch(OOM);
+  });
+
   test('accepts writes again once objects have become garbage', async () => {
     start();
     heap.live = 73;

@@ -12,11 +12,13 @@
  * is left out and FT.INFO counts an indexing failure, as in RediSearch. The index holds no copy of
  * the content: replies load it from the keyspace.
  */
+
 import { Arena } from '../../../datastructs/memory/arena.js';
 import type { Work } from '../../../datastructs/work.js';
 import type { Database } from '../../../keyspace/database.js';
 import { BLOCK_SLOTS } from '../../../keyspace/expiry-table.js';
 import { ReplyError } from '../../../resp/reply-error.js';
+import { ownString } from '../../../text/own-string.js';
 import { Expression } from '../expression/expression.js';
 import { isTrue } from '../expression/functions.js';
 import { checkLimit } from '../limits.js';
@@ -245,7 +247,7 @@ export class SearchIndex {
       if (!(error instanceof ReplyError)) throw error;
       for (const each of [this, ...this.fields.slice(parsed.length, parsed.length + 1)]) {
         each.failures++;
-        each.lastFailure = { reason: error.text, key };
+        each.lastFailure = { reason: ownString(error.text), key };
       }
       return undefined;
     }

@@ -2,10 +2,12 @@
  * Reads field values from hashes or JSON documents behind one interface. A source is a reusable
  * view that is open on one key at a time.
  */
+
 import type { Database } from '../../../keyspace/database.js';
 import { HashFields } from '../../../keyspace/hash/hash-fields.js';
 import { Kind, KindSet } from '../../../keyspace/kinds.js';
 import { ReplyError } from '../../../resp/reply-error.js';
+import { ownString } from '../../../text/own-string.js';
 import { JsonDocument } from '../../json/document.js';
 import { compileJsonPath, type JsonPath, selectJson } from '../../json/select.js';
 import { bytesOfText, textAt } from '../storage/blobs.js';
@@ -24,6 +26,7 @@ export interface Source {
 }
 
 const PATHS_KEPT = 2048;
+const KEPT_PATH_LENGTH = 1024;
 
 export function entryOf(db: Database, key: string): number {
   return db.find(bytesOfText(key), 0, key.length, 0);
@@ -40,7 +43,11 @@ function remembered<T>(make: (path: string) => T): (path: string) => T {
   const known = new Map<string, T>();
   return (path) => {
     if (known.size > PATHS_KEPT) known.clear();
-    if (!known.has(path)) known.set(path, make(path));
+    if (path.length > KEPT_PATH_LENGTH) return make(path);
+    if (!known.has(path)) {
+      const own = ownString(path);
+      known.set(own, make(own));
+    }
     return known.get(path)!;
   };
 }

@@ -120,7 +120,7 @@ export class JsonDecoder {
   }
 
   /** Drops references, including any left by a failed call, so that they can be collected. */
-  private forget(): void {
+  forget(): void {
     this.frame = undefined;
     this.result = undefined;
     this.tokens.end();
@@ -158,13 +158,13 @@ export class JsonDecoder {
 
   private beginPair(token: number): void {
     if (token !== Token.String) throw this.unexpected(token);
-    this.frame!.key = this.tokens.string;
+    this.frame!.key = this.lua.storable(this.tokens.string);
     this.state = COLON;
   }
 
   private value(token: number): void {
     const { tokens } = this;
-    if (token === Token.String) this.put(tokens.string);
+    if (token === Token.String) this.put(this.lua.storable(tokens.string));
     else if (token === Token.Number) this.put(tokens.number);
     else if (token === Token.ObjectBegin) this.open(3, -1, KEY_OR_END);
     else if (token === Token.ArrayBegin) this.open(2, 0, ELEMENT_OR_END);

@@ -115,7 +115,7 @@ export class JsonEncoder {
   }
 
   /** Drops references, including any left by a failed call, so that they can be collected. */
-  private forget(): void {
+  forget(): void {
     this.frame = undefined;
     this.text = undefined;
   }

@@ -101,7 +101,7 @@ export class MsgpackDecoder {
   }
 
   /** Drops references, including any left by a failed call, so that they can be collected. */
-  private forget(): void {
+  forget(): void {
     this.frame = undefined;
     this.results = [];
     this.text = '';
@@ -211,7 +211,7 @@ export class MsgpackDecoder {
     this.need(length);
     const { at } = this;
     this.at = at + length;
-    this.put(this.text.slice(at, at + length));
+    this.put(this.lua.storable(this.text.slice(at, at + length)));
   }
 
   /** @param index 0 for an array, -1 for a map */

@@ -90,7 +90,7 @@ export class MsgpackEncoder {
   }
 
   /** Drops references, including any left by a failed call, so that they can be collected. */
-  private forget(): void {
+  forget(): void {
     this.frame = undefined;
     this.args = NO_ARGS;
   }

@@ -8,19 +8,30 @@ export interface Resumable<T extends Results> {
   run(): boolean;
   /** Returns the result, once the work is done. */
   finish(): T;
+  /** Releases the input. */
+  forget?(): void;
   /** Steps not yet charged to the budget. */
   readonly steps: number;
 }
 
 /** Runs started work to completion. A generator is created only if the work has to pause. */
 export function inSteps<T extends Results>(lua: LuaRuntime, work: Resumable<T>): Steps<T> {
-  if (!work.run()) return resumed(work);
+  if (!advance(work)) return resumed(work);
   const result = work.finish();
   return lua.spend(work.steps) ? finishedAfterPause(result) : finished(result);
 }
 
+function advance(work: Resumable<Results>): boolean {
+  try {
+    return work.run();
+  } catch (error) {
+    work.forget?.();
+    throw error;
+  }
+}
+
 function* resumed<T extends Results>(work: Resumable<T>): Steps<T> {
   do yield PAUSE;
-  while (!work.run());
+  while (!advance(work));
   return work.finish();
 }

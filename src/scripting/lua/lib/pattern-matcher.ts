@@ -246,7 +246,7 @@ export class Matcher {
 
   /** The matched text. */
   whole(): string {
-    return this.source.substring(this.start, this.matchEnd);
+    return this.lua.storable(this.source.substring(this.start, this.matchEnd));
   }
 
   /**
@@ -261,7 +261,9 @@ export class Matcher {
     const length = this.captureLength[index]!;
     if (length === UNFINISHED) throw this.lua.error('unfinished capture');
     const start = this.captureStart[index]!;
-    return length === POSITION ? start + 1 : this.source.substring(start, start + length);
+    return length === POSITION
+      ? start + 1
+      : this.lua.storable(this.source.substring(start, start + length));
   }
 
   /** The captures as string.match returns them: the whole match if there are none. */

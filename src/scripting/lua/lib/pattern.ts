@@ -16,6 +16,7 @@
  * The behaviour follows section 5.4.1 of the Lua 5.1 reference manual, and lua5.1 itself where the
  * manual is silent.
  */
+import { ownString } from '../../../text/own-string.js';
 import { ANY_BYTE, addClass, byteSet } from './pattern-class.js';
 
 /** The opcodes. Each is followed by one operand cell, which is unused unless described here. */
@@ -295,10 +296,11 @@ export class PatternCache {
   }
 
   private compile(text: string): Pattern {
-    const pattern = new Pattern(text);
-    if (text.length > CACHED_LENGTH_LIMIT) return pattern;
+    if (text.length > CACHED_LENGTH_LIMIT) return new Pattern(text);
+    const own = ownString(text);
+    const pattern = new Pattern(own);
     if (this.patterns.size >= CACHE_LIMIT) this.patterns.clear();
-    this.patterns.set(text, pattern);
+    this.patterns.set(own, pattern);
     return pattern;
   }
 }

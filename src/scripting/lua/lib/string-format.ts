@@ -4,6 +4,7 @@
  * PUC Lua validates a conversion specification only when it reaches it and has found its argument.
  * A parse error is therefore stored in its item and raised at that point.
  */
+import { ownString } from '../../../text/own-string.js';
 import type { LuaRuntime } from '../runtime.js';
 import type { LuaFunction, LuaValue } from '../value.js';
 import { checkNumber, checkString } from './arguments.js';
@@ -45,10 +46,11 @@ const CACHED_LENGTH_LIMIT = 200;
 export function formatFunction(lua: LuaRuntime): LuaFunction {
   const formats = new Map<string, Format>();
   const compiled = (text: string): Format => {
-    const format = parseFormat(text);
-    if (text.length > CACHED_LENGTH_LIMIT) return format;
+    if (text.length > CACHED_LENGTH_LIMIT) return parseFormat(text);
+    const own = ownString(text);
+    const format = parseFormat(own);
     if (formats.size >= CACHE_LIMIT) formats.clear();
-    formats.set(text, format);
+    formats.set(own, format);
     return format;
   };
   return lua.plain('format', (...args: LuaValue[]) => {
@@ -62,7 +64,7 @@ export function formatFunction(lua: LuaRuntime): LuaFunction {
     }
     out += after;
     lua.charge(out.length);
-    return out;
+    return lua.storable(out);
   });
 }
 

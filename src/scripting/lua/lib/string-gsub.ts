@@ -212,6 +212,6 @@ class Substitution {
     if (count === 0) return [source, 0];
     this.uncharged += source.length - copied;
     this.charge();
-    return [copied === source.length ? this.out : this.out + source.substring(copied), count];
+    return [this.lua.storable(this.out + source.substring(copied)), count];
   }
 }

@@ -70,7 +70,7 @@ function subFunction(lua: LuaRuntime): LuaFunction {
     const end = args[2] === undefined ? -1 : checkInteger(lua, args[2], 3, args.length);
     const from = start > 0 ? start - 1 : start < 0 ? Math.max(start + text.length, 0) : 0;
     const to = end < 0 ? end + text.length + 1 : Math.min(end, text.length);
-    return from < to ? text.substring(from, to) : '';
+    return from < to ? lua.storable(text.substring(from, to)) : '';
   });
 }
 

@@ -37,8 +37,13 @@ export class StructPacker {
   }
 
   finish(): string {
-    this.args = [];
+    this.forget();
     return this.sink.finish();
+  }
+
+  forget(): void {
+    this.args = [];
+    this.format.begin('');
   }
 
   get steps(): number {
@@ -132,7 +137,7 @@ export class StructPacker {
     const length = size === 0 ? text.length : size;
     // lua_struct.c reports the following argument's number here.
     if (text.length < length) throw this.lua.argError(n + 1, 'string too short');
-    this.sink.string(length === text.length ? text : text.slice(0, length));
+    this.sink.string(length === text.length ? text : this.lua.storable(text.slice(0, length)));
     this.work += (length / CHARS_PER_OPTION) | 0;
     if (this.format.option === 'c') return length;
     this.sink.byte(0);

@@ -40,11 +40,16 @@ export class StructUnpacker {
   /** Returns the values, followed by the 1-based position of the next byte. */
   finish(): LuaValue | LuaValue[] {
     const { results } = this;
-    this.results = [];
-    this.data = '';
+    this.forget();
     if (results.length === 0) return this.position + 1;
     results.push(this.position + 1);
     return results;
+  }
+
+  forget(): void {
+    this.results = [];
+    this.data = '';
+    this.format.begin('');
   }
 
   get steps(): number {
@@ -146,7 +151,7 @@ export class StructUnpacker {
       length = this.previousSize();
       this.need(length);
     }
-    this.results.push(this.data.slice(this.position, this.position + length));
+    this.results.push(this.lua.storable(this.data.slice(this.position, this.position + length)));
     return length;
   }
 
@@ -169,7 +174,7 @@ export class StructUnpacker {
   private stringToNul(): number {
     const end = this.data.indexOf('\0', this.position);
     if (end < 0) throw this.lua.error('unfinished string in data');
-    this.results.push(this.data.slice(this.position, end));
+    this.results.push(this.lua.storable(this.data.slice(this.position, end)));
     return end - this.position + 1;
   }
 }

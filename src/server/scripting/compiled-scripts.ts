@@ -1,0 +1,76 @@
+/**
+ * The compiled code of recently used scripts. Code takes about 70 times the memory of its source
+ * and can be rebuilt, so it has a cap of its own and does not count against `maxmemory`.
+ *
+ * The least recently used code goes first. One script of more than half the cap may exceed it:
+ * otherwise that script and the others would displace each other at every call.
+ */
+import { beginIncrementalCollection } from '../../platform/heap-gauge.js';
+import { v8Heap } from '../../platform/v8-heap.js';
+import type { Script } from '../../scripting/engine.js';
+
+const MIN_BYTES = 4 * 1024 * 1024;
+const MAX_BYTES = 64 * 1024 * 1024;
+/** The cap as a share of `maxmemory`, and its largest share of V8's heap. */
+const SHARE = 1 / 32;
+/** A full cache frees this share of its cap at once, because that needs a sort. */
+const TRIMMED_SHARE = 1 / 16;
+/** Dropped code is collected at this share of the heap. V8 would let the heap grow fourfold. */
+const GARBAGE_SHARE = 1 / 4;
+
+/** A cached script, as far as its code is concerned. */
+export interface CodeHolder {
+  script: Script | undefined;
+  /** The size of its code, even while that is dropped. */
+  readonly codeBytes: number;
+  readonly lastUse: number;
+}
+
+export class CompiledScripts {
+  bytes = 0;
+  private droppedBytes = 0;
+  private capBytes = MIN_BYTES;
+  private readonly holders = new Set<CodeHolder>();
+  private oversized: CodeHolder | undefined = undefined;
+
+  /** @param maxmemory 0 if there is no limit */
+  fit(maxmemory: number): void {
+    const wanted = maxmemory === 0 ? MAX_BYTES : Math.max(MIN_BYTES, SHARE * maxmemory);
+    this.capBytes = Math.min(wanted, MAX_BYTES, SHARE * v8Heap.limitBytes);
+    this.trim();
+  }
+
+  add(holder: CodeHolder, script: Script): void {
+    if (holder.codeBytes > this.capBytes / 2) this.oversized = holder;
+    this.bytes += holder.codeBytes;
+    this.trim();
+    holder.script = script;
+    this.holders.add(holder);
+    if (this.droppedBytes < MIN_BYTES || this.droppedBytes < GARBAGE_SHARE * v8Heap.usedBytes())
+      return;
+    this.droppedBytes = 0;
+    beginIncrementalCollection();
+  }
+
+  drop(holder: CodeHolder): void {
+    if (!this.holders.delete(holder)) return;
+    if (holder === this.oversized) this.oversized = undefined;
+    holder.script = undefined;
+    this.bytes -= holder.codeBytes;
+    this.droppedBytes += holder.codeBytes;
+  }
+
+  clear(): void {
+    for (const holder of this.holders) this.drop(holder);
+  }
+
+  private trim(): void {
+    const { holders, oversized } = this;
+    const maxBytes = this.capBytes + (oversized?.codeBytes ?? 0);
+    if (this.bytes <= maxBytes) return;
+    for (const holder of [...holders].sort((a, b) => a.lastUse - b.lastUse)) {
+      if (this.bytes <= maxBytes - TRIMMED_SHARE * this.capBytes) return;
+      if (holder !== oversized) this.drop(holder);
+    }
+  }
+}
