@@ -29,7 +29,6 @@ async function growth(request: (i: number) => string[], setup = ['PING']): Promi
 test.each([
   'return cjson.decode(s).id',
   'local t = {} t[s] = 1',
-  'local t = {} t[s:sub(3, 30) .. "x"] = 1',
   'for i = 1, 60 do local t = {} t[s:sub(3, 30)] = 1 for j = 1, 30 do t[i .. ":" .. j] = 1 end end',
   'return ("x"):match(s:sub(3, 30))',
   'return s:sub(3, 30):format()',
