@@ -22,7 +22,7 @@ export class ByteTable {
 
   /** @returns the new string's index */
   add(bytes: Uint8Array, off: number, len: number): number {
-    this.makeRoom(len);
+    this.growBy(len);
     const { buf, end } = this;
     copyBytes(bytes, off, len, buf, end);
     this.offs.push(end);
@@ -41,7 +41,7 @@ export class ByteTable {
     });
   }
 
-  private makeRoom(len: number): void {
+  private growBy(len: number): void {
     if (this.end + len > this.buf.length) {
       const bigger = Buffer.allocUnsafe(Math.max(this.end + len, this.buf.length * 2));
       bigger.set(this.buf.subarray(0, this.end));

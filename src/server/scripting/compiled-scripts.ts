@@ -9,7 +9,8 @@ import { beginIncrementalCollection } from '../../platform/heap-gauge.js';
 import { v8Heap } from '../../platform/v8-heap.js';
 import type { Script } from '../../scripting/engine.js';
 
-const MIN_BYTES = 4 * 1024 * 1024;
+/** Enough for all scripts of a large library such as BullMQ. */
+const MIN_BYTES = 8 * 1024 * 1024;
 const MAX_BYTES = 64 * 1024 * 1024;
 /** The cap as a share of `maxmemory`, and its largest share of V8's heap. */
 const SHARE = 1 / 32;
@@ -19,7 +20,7 @@ const TRIMMED_SHARE = 1 / 16;
 const GARBAGE_SHARE = 1 / 4;
 
 /** A cached script, as far as its code is concerned. */
-export interface CodeHolder {
+export interface CodeOwner {
   script: Script | undefined;
   /** The size of its code, even while that is dropped. */
   readonly codeBytes: number;
@@ -30,8 +31,8 @@ export class CompiledScripts {
   bytes = 0;
   private droppedBytes = 0;
   private capBytes = MIN_BYTES;
-  private readonly holders = new Set<CodeHolder>();
-  private oversized: CodeHolder | undefined = undefined;
+  private readonly owners = new Set<CodeOwner>();
+  private oversized: CodeOwner | undefined = undefined;
 
   /** @param maxmemory 0 if there is no limit */
   fit(maxmemory: number): void {
@@ -40,37 +41,37 @@ export class CompiledScripts {
     this.trim();
   }
 
-  add(holder: CodeHolder, script: Script): void {
-    if (holder.codeBytes > this.capBytes / 2) this.oversized = holder;
-    this.bytes += holder.codeBytes;
+  add(owner: CodeOwner, script: Script): void {
+    if (owner.codeBytes > this.capBytes / 2) this.oversized = owner;
+    this.bytes += owner.codeBytes;
     this.trim();
-    holder.script = script;
-    this.holders.add(holder);
+    owner.script = script;
+    this.owners.add(owner);
     if (this.droppedBytes < MIN_BYTES || this.droppedBytes < GARBAGE_SHARE * v8Heap.usedBytes())
       return;
     this.droppedBytes = 0;
     beginIncrementalCollection();
   }
 
-  drop(holder: CodeHolder): void {
-    if (!this.holders.delete(holder)) return;
-    if (holder === this.oversized) this.oversized = undefined;
-    holder.script = undefined;
-    this.bytes -= holder.codeBytes;
-    this.droppedBytes += holder.codeBytes;
+  drop(owner: CodeOwner): void {
+    if (!this.owners.delete(owner)) return;
+    if (owner === this.oversized) this.oversized = undefined;
+    owner.script = undefined;
+    this.bytes -= owner.codeBytes;
+    this.droppedBytes += owner.codeBytes;
   }
 
   clear(): void {
-    for (const holder of this.holders) this.drop(holder);
+    for (const owner of this.owners) this.drop(owner);
   }
 
   private trim(): void {
-    const { holders, oversized } = this;
+    const { owners, oversized } = this;
     const maxBytes = this.capBytes + (oversized?.codeBytes ?? 0);
     if (this.bytes <= maxBytes) return;
-    for (const holder of [...holders].sort((a, b) => a.lastUse - b.lastUse)) {
+    for (const owner of [...owners].sort((a, b) => a.lastUse - b.lastUse)) {
       if (this.bytes <= maxBytes - TRIMMED_SHARE * this.capBytes) return;
-      if (holder !== oversized) this.drop(holder);
+      if (owner !== oversized) this.drop(owner);
     }
   }
 }

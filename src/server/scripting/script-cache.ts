@@ -10,7 +10,7 @@
 
 import { createHash } from 'node:crypto';
 import type { Script } from '../../scripting/engine.js';
-import { type CodeHolder, CompiledScripts } from './compiled-scripts.js';
+import { type CodeOwner, CompiledScripts } from './compiled-scripts.js';
 
 export const EVAL_SCRIPTS_MAX = 500;
 export const SHA1_LENGTH = 40;
@@ -20,7 +20,7 @@ const VIEWED_MAX = 1024 * 1024;
 /** Rough overhead of a cached script beyond its source and name, in bytes. */
 const OVERHEAD_BYTES = 180;
 
-export class CachedScript implements CodeHolder {
+export class CachedScript implements CodeOwner {
   /** The value of the cache's use counter at the last use, for LRU eviction. */
   lastUse = 0;
   script: Script | undefined = undefined;

@@ -16,7 +16,7 @@ async function start(maxmemory: number) {
     compile,
     info: (field: string) => infoNumber(String(server.call('INFO')), field),
     /** Each dash is escaped in the generated code, which is so made large at little cost. */
-    load: (n: number, length = 4000) =>
+    load: (n: number, length = 8000) =>
       String(server.call('SCRIPT', 'LOAD', `local s = '${'-'.repeat(length)}' return ${n}`)),
     run: (sha: string) => server.call('EVALSHA', sha, 0),
   };
@@ -28,31 +28,31 @@ test('many scripts evict no key, and all of them still run', async () => {
   const names = Array.from({ length: 150 }, (_, i) => load(i));
   expect(names.map(run)).toEqual([...names.keys()]);
   expect(server.call('DBSIZE')).toBe(1);
-  expect(info('used_memory_scripts_eval')).toBeLessThan(150 * 4300);
-  expect(info('used_memory_vm_eval') / MIB).toBeCloseTo(4, 0);
+  expect(info('used_memory_scripts_eval')).toBeLessThan(150 * 8300);
+  expect(info('used_memory_vm_eval') / MIB).toBeCloseTo(7.8, 0);
   server.call('SCRIPT', 'FLUSH');
   expect(info('used_memory_vm_eval')).toBe(0);
 });
 
 test('a hot script and one above the cap are compiled once while others come and go', async () => {
   const { compile, load, run } = await start(8 * MIB);
-  const hot = [load(-1), load(-2, 400_000)];
+  const hot = [load(-1), load(-2, 800_000)];
   for (let i = 0; i < 100; i++) expect([...hot, load(i)].map(run)).toEqual([-1, -2, i]);
   expect(compile).toHaveBeenCalledTimes(102);
 });
 
 test('only one script may exceed the cap', async () => {
   const { info, load } = await start(8 * MIB);
-  load(1, 400_000);
+  load(1, 800_000);
   const one = info('used_memory_vm_eval');
-  load(2, 400_000);
+  load(2, 800_000);
   expect(info('used_memory_vm_eval')).toBe(one);
 });
 
 test('the cap follows maxmemory', async () => {
   const { server, info, load } = await start(0);
   for (let i = 0; i < 100; i++) load(i);
-  expect(info('used_memory_vm_eval')).toBeGreaterThan(8 * MIB);
+  expect(info('used_memory_vm_eval')).toBeGreaterThan(16 * MIB);
   server.call('CONFIG', 'SET', 'maxmemory', '8mb');
-  expect(info('used_memory_vm_eval') / MIB).toBeCloseTo(4, 0);
+  expect(info('used_memory_vm_eval') / MIB).toBeCloseTo(7.8, 0);
 });

@@ -35,10 +35,10 @@ export class ByteSink {
 
   /** Ensures capacity for this many more bytes, at most MAX_RESERVED. */
   reserve(bytes: number): void {
-    if (this.n + bytes > this.buffer.length) this.makeRoom(bytes);
+    if (this.n + bytes > this.buffer.length) this.growBy(bytes);
   }
 
-  private makeRoom(bytes: number): void {
+  private growBy(bytes: number): void {
     let size = this.buffer.length;
     while (size < this.n + bytes && size < MAX_BYTES) size *= 2;
     if (size > this.buffer.length) {
