@@ -3,7 +3,7 @@
  * and eviction.
  *
  *     MemoryTracker      used_memory and its breakdown
- *     Eviction           enforces maxmemory before a command
+ *     MemoryLimit        enforces maxmemory, with Compression, Eviction and the Compactor
  *     Compression        compresses strings that are not in use
  *     HeapGuard          refuses writes or evicts near V8's heap limit
  *     ExpireCycle        active expiry of keys that no client accesses
@@ -28,10 +28,14 @@ import { Eviction } from '../server/memory/eviction.js';
 import { HeapGuard, type HeapGuardParts } from '../server/memory/heap-guard.js';
 import { HitRatioEstimator } from '../server/memory/hit-ratio/estimator.js';
 import { type MemoryOverheads, MemoryTracker } from '../server/memory/memory.js';
+import { MemoryLimit } from '../server/memory/memory-limit.js';
 import type { LatencyMonitor } from '../server/observability/latency-monitor.js';
 import type { Propagation } from '../server/propagation/propagation.js';
 import { SAMPLE_PERIOD_MS } from '../server/rate-sampler.js';
 import { applyKeyspaceConfig } from './keyspace-config.js';
+
+/** During a load, unused memory is released this often. */
+const LOAD_RELEASE_US = 5000;
 
 export interface DatabasesCronParts {
   readonly clients: { readonly memoryBytes: number; readonly count: number };
@@ -57,7 +61,7 @@ export interface DatabasesCronParts {
 
 export class DatabasesCron {
   readonly memory: MemoryTracker;
-  readonly eviction: Eviction;
+  readonly memoryLimit: MemoryLimit;
   /** Exists while `value-compression` is on, or compressed strings are left. */
   compression: Compression | undefined = undefined;
   readonly heap: HeapGuard;
@@ -65,6 +69,7 @@ export class DatabasesCron {
   readonly expireCycle: ExpireCycle;
   private readonly compactor: Compactor;
   readonly maintenance: Maintenance;
+  private releasedAtUs = 0;
 
   constructor(private readonly parts: DatabasesCronParts) {
     const { clients, clock, config, keyspace, overheads } = parts;
@@ -80,7 +85,7 @@ export class DatabasesCron {
     );
     this.defragmenter = this.makeDefragmenter();
     this.compactor = this.makeCompactor();
-    this.eviction = this.makeEviction();
+    this.memoryLimit = this.makeMemoryLimit();
     this.heap = this.makeHeapGuard();
     this.maintenance = new Maintenance(keyspace, {
       micros: () => clock.micros(),
@@ -109,15 +114,23 @@ export class DatabasesCron {
     cron.every(0, () => this.heap.cron());
     cron.every(100, () => this.compactor.cron());
     cron.every(100, () => {
-      if (this.compression?.cron() === false)
-        this.eviction.compression = this.compression = undefined;
+      if (this.compression?.cron() === false) this.compression = undefined;
     });
     cron.every(100, () => this.parts.keyspace.hitRatio?.cron());
     cron.every(1000, () => this.defragmenter.check());
     cron.every(SAMPLE_PERIOD_MS, () => {
       this.memory.sample();
-      this.eviction.follow();
+      this.memoryLimit.follow();
     });
+  }
+
+  /** Must be called after each piece of a load, which cannot rely on the cron. */
+  afterLoadStep(): void {
+    this.memoryLimit.makeRoom();
+    const nowUs = this.parts.clock.micros();
+    if (nowUs - this.releasedAtUs < LOAD_RELEASE_US) return;
+    this.releasedAtUs = nowUs;
+    this.maintenance.releaseForLoad();
   }
 
   /** Active expiry without a time limit, for a manual clock. @returns as `ExpireCycle.complete` */
@@ -143,7 +156,6 @@ export class DatabasesCron {
     config.follow(['value-compression', 'value-compression-dictionary'], (values) => {
       if (values['value-compression'] || values['value-compression-force'])
         this.compression ??= this.makeCompression();
-      this.eviction.compression = this.compression;
       this.compression?.configure();
     });
     config.follow(['import-mode'], (values) => {
@@ -164,7 +176,7 @@ export class DatabasesCron {
     this.parts.keyspace.resetCounters();
     this.parts.keyspace.hitRatio?.resetCounters();
     this.expireCycle.resetCounters();
-    this.eviction.resetCounters();
+    this.memoryLimit.resetCounters();
     if (this.compression !== undefined) this.compression.converter.reads = 0;
     this.defragmenter.resetCounters();
   }
@@ -176,39 +188,41 @@ export class DatabasesCron {
     this.compactor.end();
   }
 
-  private makeEviction(): Eviction {
-    const { clock, config, gate, keyspace, latency, pauses, propagation, turn } = this.parts;
-    const { memory } = this;
-    return new Eviction({
-      clock,
-      config,
-      gate,
-      keyspace,
-      compactor: this.compactor,
-      clientBytes: () => memory.recentClientBytes(),
-      sample: () => memory.sample(),
-      refresh: (now, minPauseMs) => memory.refresh(now, minPauseMs),
-      isHeld: () => pauses.isPaused('eviction') || this.parts.ignoresMemoryLimit(),
-      propagatePending: () => propagation.propagatePending(),
-      latency,
-      defer: (go) => clock.defer(go),
-      sendPending: () => turn.end(),
+  private makeMemoryLimit(): MemoryLimit {
+    const { compactor, memory, parts } = this;
+    const propagatePending = () => parts.propagation.propagatePending();
+    return new MemoryLimit({
+      ...parts,
+      compactor,
+      compression: () => this.compression,
+      eviction: new Eviction({ ...parts, compactor, propagatePending }),
+      memory,
+      sendPending: () => parts.turn.end(),
     });
+  }
+
+  /**
+   * MIGRATE and a half-copied slot keep entry numbers and positions in values from turn to turn,
+   * without a snapshot's cut. A load does not: a value that has no key yet is simply not moved.
+   */
+  private get mustKeepBlocks(): boolean {
+    const { pauses } = this.parts;
+    return pauses.has('migration') || pauses.has('slot export');
   }
 
   private makeCompression(): Compression {
     const { clock, config, ignoresMemoryLimit, keyspace, pauses } = this.parts;
-    const isHeld = () => pauses.has('loading') || pauses.has('migration') || pauses.has('script');
+    const isHeld = () => pauses.has('migration');
     return new (onDemand(Compression))({ clock, config, ignoresMemoryLimit, isHeld, keyspace });
   }
 
   private makeCompactor(): Compactor {
-    const { clock, config, keyspace, latency, pauses } = this.parts;
+    const { clock, config, keyspace, latency } = this.parts;
     return new Compactor({
       keyspace,
       limitBytes: () => config.values.maxmemory,
       micros: () => clock.micros(),
-      isHeld: () => pauses.isPaused('eviction'),
+      isHeld: () => this.mustKeepBlocks,
       defer: (go) => clock.defer(go),
       onDue: () => keyspace.meter.onFull(),
       defragmenter: this.defragmenter,

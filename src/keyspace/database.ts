@@ -31,6 +31,7 @@ import { SlabTables } from '../datastructs/memory/slab.js';
 import { readUint32, writeUint32 } from '../datastructs/memory/uint32.js';
 import { isInt64 } from '../text/int64.js';
 import { CompressedStrings, plainLength } from './compression/compressed-strings.js';
+import type { PlainStrings } from './compression/plain-strings.js';
 import type { Cut } from './cut.js';
 import { EncodingLimits } from './encoding-limits.js';
 import { ExpiryTable } from './expiry-table.js';
@@ -94,6 +95,8 @@ export class Database {
 
   /** Undefined until a string is compressed. */
   compressed: CompressedStrings<Database> | undefined = undefined;
+  /** Set by compression/sweep.ts. */
+  plain: PlainStrings | undefined = undefined;
   /** The clients blocked on keys of this database; undefined while there are none. */
   waiters: KeyWaiters<Database> | undefined = undefined;
   /** Called before an entry's object is replaced. */
@@ -278,6 +281,7 @@ export class Database {
     else writeUint32(this.buf, this.off, this.addObject(large));
     this.setKind(e, large === undefined ? Kind.StringRaw : Kind.StringLarge);
     this.compressed!.count(form, 0, form.length, -1);
+    this.plain?.count(e, 1);
   }
 
   private countCompressed(e: number, sign: 1 | -1): void {
@@ -316,6 +320,7 @@ export class Database {
     }
     const e = dict.insert(key, keyOff, keyLen, h, len, this.freshMeta(kind, h));
     copyBytes(value, off, len, dict.buf, dict.valOff);
+    this.plain?.count(e, 1);
     return e;
   }
 
@@ -336,8 +341,7 @@ export class Database {
     if (len > INLINE_MAX) {
       // In place, unless a snapshot may need the old value.
       const isOwn = this.kind(e) === Kind.StringLarge && this.cut === undefined;
-      if (isOwn && (this.objectOf(e) as LargeString).overwrite(value, off, len)) {
-        dict.setMeta(e, dict.meta(e) & ~INCOMPRESSIBLE);
+      if (isOwn && this.overwriteLarge(e, value, off, len)) {
         if (!keepTtl) this.persist(e);
       } else
         this.setObject(
@@ -353,7 +357,16 @@ export class Database {
     dict.resizeValue(e, skip + len, skip);
     copyBytes(value, off, len, dict.buf, dict.valOff + skip);
     dict.setMeta(e, (meta & ~KIND_MASK) | kind);
+    this.plain?.count(e, 1);
     if (this.waiters !== undefined) this.notifyReplaced(e);
+  }
+
+  private overwriteLarge(e: number, value: Uint8Array, off: number, len: number): boolean {
+    this.plain?.count(e, -1);
+    const fits = (this.objectOf(e) as LargeString).overwrite(value, off, len);
+    this.dict.setMeta(e, this.dict.meta(e) & ~INCOMPRESSIBLE);
+    this.plain?.count(e, 1);
+    return fits;
   }
 
   /**
@@ -363,6 +376,7 @@ export class Database {
   resizeString(e: number, length: number): void {
     const { dict } = this;
     if (this.kind(e) === Kind.StringCompressed) this.expandString(e);
+    this.plain?.count(e, -1);
     const meta = dict.meta(e) & ~INCOMPRESSIBLE;
     const skip = (meta & VOLATILE) !== 0 ? SLOT_BYTES : 0;
     if ((meta & KIND_MASK) === Kind.StringLarge) {
@@ -370,6 +384,7 @@ export class Database {
       const large = this.objects.get(readUint32(dict.buf, dict.valOff + skip)) as LargeString;
       large.resize(this.arena, length);
       this.updateMemory(large);
+      this.plain?.count(e, 1);
       this.open(e);
       return;
     }
@@ -390,6 +405,7 @@ export class Database {
       if (length > before) dict.buf.fill(0, at + before, at + length);
       dict.setMeta(e, (meta & ~KIND_MASK) | Kind.StringRaw);
     }
+    this.plain?.count(e, 1);
     this.open(e);
   }
 
@@ -418,6 +434,7 @@ export class Database {
     const h = hash !== 0 ? hash : this.hasher.hash(key, keyOff, keyLen);
     const e = dict.insert(key, keyOff, keyLen, h, len, this.freshMeta(kind, h));
     copyBytes(value, off, len, dict.buf, dict.valOff);
+    this.plain?.count(e, 1);
     if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
     return e;
   }
@@ -441,6 +458,7 @@ export class Database {
     copyBytes(value, off, len, dict.buf, dict.valOff + SLOT_BYTES);
     writeUint32(dict.buf, dict.valOff, this.expires.add(e, atMs));
     if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
+    this.plain?.count(e, 1);
     return e;
   }
 
@@ -459,6 +477,7 @@ export class Database {
     dict.resizeValue(e, skip + len, skip);
     copyBytes(value, off, len, dict.buf, dict.valOff + skip);
     dict.setMeta(e, (meta & ~KIND_MASK) | kind);
+    this.plain?.count(e, 1);
     if (this.waiters !== undefined) this.notifyReplaced(e);
   }
 
@@ -484,6 +503,7 @@ export class Database {
     dict.resizeValue(e, skip + REFERENCE_BYTES);
     writeUint32(dict.buf, dict.valOff + skip, id);
     dict.setMeta(e, (meta & ~KIND_MASK) | kind);
+    this.plain?.count(e, 1);
     if (kind === Kind.Module) this.notifyStored(e);
     if (this.waiters !== undefined) this.notifyReplaced(e);
   }
@@ -511,6 +531,7 @@ export class Database {
     const id = this.addObject(object);
     const e = dict.insert(key, keyOff, keyLen, h, REFERENCE_BYTES, this.freshMeta(kind, h));
     writeUint32(dict.buf, dict.valOff, id);
+    this.plain?.count(e, 1);
     if (kind === Kind.Module) this.notifyStored(e);
     if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
     return e;
@@ -579,6 +600,7 @@ export class Database {
   /** Removes a key and frees its value. */
   remove(e: number): void {
     if (this.cut !== undefined) this.beforeLoss(this.cut, e);
+    this.plain?.count(e, -1);
     const meta = this.dict.meta(e);
     if (this.waiters !== undefined) this.notifyRemoved(e);
     if ((meta & KIND_MASK) >= Kind.HashListpackEx) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
@@ -703,6 +725,7 @@ export class Database {
     this.dict.resizePaused = resizePaused;
     this.objects = new ObjectTable();
     this.compressed = undefined;
+    this.plain = undefined;
     this.objectBytes = 0;
     this.countContent(this.meter);
     this.avgTtlMs = 0;
@@ -757,6 +780,7 @@ export class Database {
     twin.objects = objects;
     twin.compressed = this.compressed;
     this.compressed = undefined;
+    this.plain = undefined;
     twin.objectBytes = objectBytes;
     this.countContent(this.meter);
     twin.countContent(twin.meter);
@@ -799,7 +823,8 @@ export class Database {
     return this.dict.compactEntries(count, this.renumbered);
   }
 
-  private readonly renumbered = (_from: number, e: number): void => {
+  private readonly renumbered = (from: number, e: number): void => {
+    this.plain?.renumbered(from, e);
     if (this.isVolatile(e)) this.expires.setEntry(this.slot(e), e);
     if (this.kind(e) < Kind.HashListpackEx) return;
     const slot = this.fieldSlot(e);
@@ -940,6 +965,7 @@ export class Database {
 
   /** Detaches the object from an entry that is about to be removed. */
   private takeObject(e: number): OwnedObject {
+    this.plain?.count(e, -1);
     const id = this.objectId(e);
     const object = this.objects.get(id) as OwnedObject;
     this.accountObjects(-object.accountedBytes);
@@ -956,6 +982,7 @@ export class Database {
   private vacate(e: number, keepTtl: boolean): number {
     if (this.onReplaced !== undefined && isObject(this.kind(e))) this.onReplaced(this, e);
     if (this.cut !== undefined) this.beforeLoss(this.cut, e);
+    this.plain?.count(e, -1);
     let meta = this.dict.meta(e) & ~(UNUSED | INCOMPRESSIBLE);
     if ((meta & KIND_MASK) >= Kind.HashListpackEx) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
     if (isObject(meta & KIND_MASK)) this.freeObject(e);

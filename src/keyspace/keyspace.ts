@@ -146,6 +146,11 @@ export class Keyspace {
     return this.spares;
   }
 
+  /** The databases, followed by the spare ones while those exist. */
+  get withSpares(): readonly Database[] {
+    return this.spares.length === 0 ? this.databases : [...this.databases, ...this.spares];
+  }
+
   /** The number of keys in a hash slot, in all databases. Only for cluster mode. */
   keysInSlot(slot: number): number {
     let count = 0;

@@ -10,7 +10,7 @@
  *
  * No call runs much longer than its time limit. Databases are served round robin.
  */
-import { CollectorRelease } from '../datastructs/memory/collector-release.js';
+import { ALLOWANCE_BYTES, CollectorRelease } from '../datastructs/memory/collector-release.js';
 import type { BigArray } from '../datastructs/memory/release.js';
 import { ReleaseThread } from '../datastructs/memory/release-thread.js';
 import { SLICE_US } from '../datastructs/slice-lengths.js';
@@ -85,6 +85,18 @@ export class Maintenance {
       }
     }
     if (this.options.rehashes()) this.rehash(start + SLICE_US.rehash);
+  }
+
+  /** Releases unused memory for one slice. A load frees it faster than `run` releases it. */
+  releaseForLoad(): void {
+    const { keyspace, options } = this;
+    const end = options.micros() + SLICE_US.loading;
+    const arrays: BigArray[] = [];
+    for (const db of keyspace.withSpares)
+      while (db.trim((array) => arrays.push(array)) && options.micros() < end);
+    // If the collector cannot take them all, waiting for it saves nothing.
+    const bytes = arrays.reduce((sum, { byteLength }) => sum + byteLength, 0);
+    arrays.forEach(bytes > ALLOWANCE_BYTES ? this.release : this.give);
   }
 
   /** Must be called ten times a second, regardless of `hz`, unless the server is idle. */

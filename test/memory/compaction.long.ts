@@ -3,11 +3,13 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Arena } from '../../src/datastructs/memory/arena.js';
 import type { CreateServerOptions } from '../../src/index.js';
+import { defragment } from '../../src/keyspace/defrag/pass.js';
 import { Keyspace } from '../../src/keyspace/keyspace.js';
 import { Snapshot } from '../../src/persistence/snapshot/snapshot.js';
 import { Opened } from '../support/opened.js';
 import { recount } from '../support/recount.js';
 import { seeded } from '../support/seeded.js';
+import { until } from '../support/wait.js';
 
 const MIB = 1024 * 1024;
 const LIMIT = 48 * MIB;
@@ -84,6 +86,62 @@ test('resident memory stays near maxmemory as sizes and databases change', async
     expect(keyspace.meter.usedBytes).toBeGreaterThan(0.95 * LIMIT);
   }
   await expectIntact();
+});
+
+test('loading an AOF compacts as the running server did', async () => {
+  const options = { appendonly: true, 'auto-aof-rewrite-percentage': 0, dir: opened.folder() };
+  const { redis, server, write } = await start(options);
+  for (const size of [1200, 200_000]) await write(size, 1.2 * LIMIT);
+  await redis.config('SET', 'maxmemory-policy', 'noeviction');
+  const digest = await redis.call('DEBUG', 'DIGEST');
+  await server.close();
+  const loaded = await start({ ...options, 'maxmemory-policy': 'noeviction', clock: 'manual' });
+  expect(loaded.resident()).toBeLessThan(1.15 * LIMIT + 12 * MIB);
+  expect(await loaded.redis.call('DEBUG', 'DIGEST')).toBe(digest);
+  await loaded.expectIntact();
+});
+
+test('a load is compacted around collections that have no key yet', async () => {
+  const { expectIntact, redis, server } = await start({
+    dir: opened.folder(),
+    maxmemory: 0,
+    save: '',
+  });
+  const members = Array.from({ length: 400 }, (_, i) => [i, contentOf(`${i}:300`)]).flat();
+  for (let i = 0; i < 60; i++)
+    for (const name of ['HSET', 'SADD', 'ZADD', 'RPUSH']) server.call(name, name + i, ...members);
+  const digest = await redis.call('DEBUG', 'DIGEST');
+  const { databasesCron, keyspace } = server.direct.server;
+  vi.spyOn(Arena.prototype, 'wastedBytes', 'get').mockReturnValue(LIMIT);
+  vi.spyOn(Arena.prototype, 'touchedIn').mockReturnValue(LIMIT);
+  const counts = { hits: 0, misses: 0 };
+  let steps = 0;
+  vi.spyOn(databasesCron, 'afterLoadStep').mockImplementation(() => {
+    if (++steps % 37 === 0) Array.from(defragment(keyspace.databases, LIMIT, counts));
+  });
+  await redis.call('DEBUG', 'RELOAD');
+  expect(counts.hits).toBeGreaterThan(0);
+  expect(await redis.call('DEBUG', 'DIGEST')).toBe(digest);
+  await expectIntact();
+});
+
+test.each([
+  ['client', true],
+  ['script', true],
+  ['slot import', true],
+  ['slot export', false],
+  ['migration', false],
+] as const)('during the pause for a %s, blocks move: %s', async (purpose, moves) => {
+  const { keyspace, redis, server, write } = await start({ clock: 'manual' });
+  await write(8000, 0.8 * LIMIT);
+  await redis.del((await redis.keys('*')).filter((_, i) => i % 4 > 0));
+  const { databasesCron, pauses } = server.direct.server;
+  pauses.set(purpose, { waits: 'eviction' });
+  server.call('CONFIG', 'SET', 'maxmemory', LIMIT / 3);
+  const before = keyspace.capacityBytes;
+  databasesCron.compactor.cron();
+  await until(() => !databasesCron.compactor.isRunning);
+  expect(keyspace.capacityBytes < before).toBe(moves);
 });
 
 test('a slow snapshot sees no moved or reused block', async () => {

@@ -21,7 +21,7 @@ import type { PubsubApi } from '../../server/api/pubsub.js';
 import type { MemoryApi, ServerMode } from '../../server/api/server.js';
 import type { TrackingCounts } from '../../server/api/tracking.js';
 import type { Compression } from '../../server/memory/compression.js';
-import type { Eviction } from '../../server/memory/eviction.js';
+import type { MemoryLimit } from '../../server/memory/memory-limit.js';
 import type { ListenerFacts } from '../../server/network/listeners.js';
 import type { CertificateExpiries } from '../../server/network/tls/certificate-expiry.js';
 import type { AppendOnly } from '../../server/persistence/aof/append-only.js';
@@ -58,7 +58,7 @@ export interface InfoContext {
   scripting(): ScriptCounts;
   readonly stats: Stats;
   readonly expireCycle: ExpireCycle;
-  readonly eviction: Eviction;
+  readonly memoryLimit: MemoryLimit;
   compression(): Compression | undefined;
   readonly defragmenter: Defragmenter;
   readonly identity: ServerIdentity;

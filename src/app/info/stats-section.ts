@@ -37,7 +37,7 @@ function* trafficLines({ replication, stats }: InfoContext): Generator<InfoLine>
 }
 
 function* keyspaceLines(context: InfoContext): Generator<InfoLine> {
-  const { clients, config, eviction, expireCycle, keyspace, scripting } = context;
+  const { clients, config, expireCycle, keyspace, memoryLimit, scripting } = context;
   yield ['expired_keys', keyspace.expired];
   const hasAll = isRedis8(config.values['redis-version']);
   if (hasAll) yield ['expired_keys_active', keyspace.expiredByCycle];
@@ -49,8 +49,8 @@ function* keyspaceLines(context: InfoContext): Generator<InfoLine> {
   yield ['evicted_keys', keyspace.evicted];
   yield ['evicted_clients', clients.evictedCount];
   yield ['evicted_scripts', scripting().evictedScripts];
-  yield ['total_eviction_exceeded_time', Math.floor(eviction.totalExceededMicros / 1000)];
-  yield ['current_eviction_exceeded_time', Math.floor(eviction.currentExceededMicros / 1000)];
+  yield ['total_eviction_exceeded_time', Math.floor(memoryLimit.totalExceededMicros / 1000)];
+  yield ['current_eviction_exceeded_time', Math.floor(memoryLimit.currentExceededMicros / 1000)];
   yield ['keyspace_hits', keyspace.hits];
   yield ['keyspace_misses', keyspace.misses];
 }

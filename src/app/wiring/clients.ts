@@ -62,7 +62,7 @@ export function makeClients(server: WiredServer, { outputBudgetBytes }: ServerOp
     outputLimits: () => config.values['client-output-buffer-limit'],
     backlogBytes: () => config.values['repl-backlog-size'],
     heap: () => server.databasesCron.heap,
-    onInputGrew: (bytes) => server.databasesCron.eviction.noteInput(bytes),
+    onInputGrew: (bytes) => server.databasesCron.memoryLimit.noteInput(bytes),
     watchedKeys: (client) => server.watches.countOf(client),
     stateBytes: (client) => server.watches.bytesOf(client),
   });

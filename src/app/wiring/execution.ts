@@ -56,7 +56,7 @@ function makeGateParts(server: WiredServer): GateParts {
     pauses: server.pauses,
     limitsSubscriptions: () => isRedis8(server.config.values['redis-version']),
     get memory() {
-      return server.databasesCron.eviction;
+      return server.databasesCron.memoryLimit;
     },
     get heap() {
       return server.databasesCron.heap;

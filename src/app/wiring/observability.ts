@@ -71,7 +71,7 @@ export function makeInfo(server: WiredServer, options: ServerOptions): Info {
     scripting: () => server.scripting.counts,
     stats: server.stats,
     expireCycle: server.databasesCron.expireCycle,
-    eviction: server.databasesCron.eviction,
+    memoryLimit: server.databasesCron.memoryLimit,
     compression: () => server.databasesCron.compression,
     defragmenter: server.databasesCron.defragmenter,
     identity: {

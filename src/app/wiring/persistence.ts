@@ -54,7 +54,7 @@ export function makePersistence(server: WiredServer, options: ServerOptions): Pe
     usedBytes: () => server.memory.used(),
     sampleMemory: () => server.memory.sample(),
     heapFailure: () => server.databasesCron.heap.loadFailure(),
-    onLoadStep: () => server.databasesCron.compression?.afterLoadStep(),
+    onLoadStep: () => server.databasesCron.afterLoadStep(),
     makeClient: () => clients.makeInternal(),
     dropTransaction: (client) => server.transactions.reset(client),
     onUnexpectedError: (command) => panicOnError(server, command),

@@ -33,7 +33,7 @@ export function makeReplication(server: WiredServer, options: ServerOptions): Re
     turn: server.turn,
     randomHex: (bytes) => server.randomHex(bytes),
     listeningPort: (isTls) => (isTls && server.tlsPort) || server.port,
-    memory: () => server.databasesCron.eviction,
+    memory: () => server.databasesCron.memoryLimit,
     scripts: () => server.scripting,
     panic: (message) => server.debug.crash({ kind: 'panic', message }),
     onRole: () => {
@@ -63,7 +63,7 @@ export function makeCluster(server: WiredServer, options: ServerOptions): Cluste
     dial: server.dial,
     keyspace: server.keyspace,
     log: server.log,
-    memory: server.memory,
+    memoryLimit: server.databasesCron.memoryLimit,
     network: server.network,
     pauses: server.pauses,
     propagation: server.propagation,

@@ -38,7 +38,7 @@ export function makeScripting(
     log: server.log,
     heapRefusal: (bytes) => server.databasesCron.heap.allocationRefusal(bytes),
     memoryRefusal: () =>
-      server.databasesCron.eviction.isOutOfMemory
+      server.databasesCron.memoryLimit.isOutOfMemory
         ? OUT_OF_MEMORY
         : server.databasesCron.heap.writeRefusal,
     pauses: server.pauses,

@@ -59,11 +59,10 @@ export class SlotImport extends Move implements KeyspaceObserver {
   }
 
   protected override abortReason(): string | undefined {
-    const { clients, config, memory } = this.parts;
-    const { maxmemory } = config.values;
+    const { clients, memoryLimit } = this.parts;
     if (clients.byId(this.client.id) === undefined) return 'The source has closed the connection';
     if (this.wasModified) return 'A command on the target has changed imported keys';
-    if (maxmemory > 0 && memory.used() > maxmemory) return "The slots don't fit into maxmemory";
+    if (memoryLimit.isFull) return "The slots don't fit into maxmemory";
     return super.abortReason();
   }
 

@@ -91,16 +91,20 @@ export class Codec {
     });
   }
 
-  /** @param isBrief whether the next call may overwrite the result @returns a buffer that starts with the string */
+  /**
+   * @param usesScratch whether the next call may overwrite the result
+   * @returns a buffer that starts with the string
+   */
   decompress(
     inflaters: Inflaters,
     buf: Uint8Array,
     off: number,
     len: number,
-    isBrief: boolean,
+    usesScratch: boolean,
   ): Buffer {
     const length = plainLength(buf, off);
-    const out = isBrief && length < SCRATCH_BYTES ? this.inflated : Buffer.allocUnsafe(length + 1);
+    const out =
+      usesScratch && length < SCRATCH_BYTES ? this.inflated : Buffer.allocUnsafe(length + 1);
     const inflater = inflaters.get(buf[off + DICTIONARY_AT]!)!;
     const size = inflater.run(buf, off + HEADER_BYTES, len - HEADER_BYTES, out, 0, length + 1);
     if (size !== length)

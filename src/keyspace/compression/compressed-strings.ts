@@ -36,7 +36,7 @@ export class CompressedStrings<D> {
    * @param inflaters a flushed database that a snapshot still needs keeps those that it had
    */
   constructor(
-    readonly inflate: (db: D, e: number, isBrief: boolean) => Uint8Array,
+    readonly inflate: (db: D, e: number, usesScratch: boolean) => Uint8Array,
     public inflaters: Inflaters,
   ) {}
 

@@ -8,11 +8,9 @@ import { INCOMPRESSIBLE, KIND_MASK, Kind, UNUSED } from '../kinds.js';
 import { Codec } from './codec.js';
 import { CompressedStrings, READS_AT } from './compressed-strings.js';
 import { looksRandom } from './looks-random.js';
+import { isWorthTrying, MAX_BYTES } from './plain-strings.js';
 
-const MIN_BYTES = 128;
-/** Reading a string of this size takes about 2 ms. */
-const MAX_BYTES = 1024 * 1024;
-/** Compressing a string of this size takes about as long. */
+/** Compressing a string of this size takes about 2 ms. */
 const SYNC_MAX_BYTES = 256 * 1024;
 /** A string stays plain unless it shrinks to this share. That leaves out random data in base64. */
 const KEPT_SHARE = 0.75;
@@ -36,14 +34,13 @@ export class Converter {
     private readonly onHot: () => void,
   ) {}
 
-  /** @returns the length of a plain string that is worth an attempt, and otherwise 0 */
-  candidateBytes(db: Database, e: number): number {
-    if ((db.dict.meta(e) & INCOMPRESSIBLE) !== 0 || !mayConvert(db, e)) return 0;
+  /** Whether a string is worth an attempt now. One that never will be is marked. */
+  isCandidate(db: Database, e: number): boolean {
+    if ((db.dict.meta(e) & INCOMPRESSIBLE) !== 0 || !mayConvert(db, e)) return false;
     db.open(e);
-    const { buf, len, off } = db;
-    if (len >= MIN_BYTES && len <= MAX_BYTES && !looksRandom(buf, off, len)) return len;
+    if (isWorthTrying(db.len) && !looksRandom(db.buf, db.off, db.len)) return true;
     this.store(db, e, undefined);
-    return 0;
+    return false;
   }
 
   /** @param onLater if given, a large string goes to the thread pool, and this is called with the step that stores it */
@@ -78,8 +75,7 @@ export class Converter {
 
   /** Frees the dictionaries that are no longer needed. */
   prune(): void {
-    const { databases, spares } = this.keyspace;
-    const all = [...databases, ...spares].flatMap(({ compressed }) => compressed ?? []);
+    const all = this.keyspace.withSpares.flatMap(({ compressed }) => compressed ?? []);
     this.codec.prune((id) => all.some(({ counts }) => counts[id]! > 0));
     for (const compressed of all) compressed.inflaters = this.codec.inflaters;
   }
@@ -89,6 +85,7 @@ export class Converter {
   }
 
   private store(db: Database, e: number, form: Buffer | undefined): void {
+    db.plain?.count(e, -1);
     if (form === undefined) db.dict.setMeta(e, db.dict.meta(e) | INCOMPRESSIBLE);
     else {
       db.compressed ??= new CompressedStrings(this.inflate, this.codec.inflaters);
@@ -96,7 +93,7 @@ export class Converter {
     }
   }
 
-  private readonly inflate = (db: Database, e: number, isBrief: boolean): Uint8Array => {
+  private readonly inflate = (db: Database, e: number, usesScratch: boolean): Uint8Array => {
     const { buf, len, off } = db;
     // Snapshots and CLIENT NO-TOUCH leave the mark, so their reads do not count as use.
     const isUse = (db.dict.meta(e) & UNUSED) === 0 && buf[off + READS_AT]! < HOT_READS;
@@ -105,7 +102,7 @@ export class Converter {
       this.onHot();
     }
     this.reads++;
-    return this.codec.decompress(db.compressed!.inflaters, buf, off, len, isBrief);
+    return this.codec.decompress(db.compressed!.inflaters, buf, off, len, usesScratch);
   };
 }
 

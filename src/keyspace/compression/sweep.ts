@@ -8,6 +8,7 @@ import type { Keyspace } from '../keyspace.js';
 import { KIND_MASK, Kind, UNUSED } from '../kinds.js';
 import { DICTIONARY_AT, READS_AT } from './compressed-strings.js';
 import type { Converter } from './converter.js';
+import { PlainStrings } from './plain-strings.js';
 
 const ENTRIES_AT_ONCE = 512;
 
@@ -23,20 +24,32 @@ export interface SweepRules {
 }
 
 export class Sweep {
-  /** An estimate of the plain bytes that could be compressed. Each round corrects it; the owner adds new data. */
-  plainBytes = 0;
   rounds = 0;
-  /** The number of rounds in a row that have compressed nothing. */
-  barrenRounds = 0;
+  /** The last round that found an unused string. */
+  private foundInRound = 0;
   private index = 0;
   private entry = 1;
-  /** The bytes that this round has left plain. */
-  private keptBytes = 0;
 
   constructor(
     private readonly keyspace: Keyspace,
     private readonly converter: Converter,
   ) {}
+
+  /** Whether a whole round has found all plain strings in use. */
+  get areAllInUse(): boolean {
+    return this.rounds > this.foundInRound + 2;
+  }
+
+  /** The length of the strings left to try. It is infinite until `step` has counted them all. */
+  plainBytes(): number {
+    let bytes = 0;
+    for (const db of this.keyspace.withSpares) {
+      if (db.size === 0) continue;
+      db.plain ??= new PlainStrings(db);
+      bytes += db.plain.isComplete ? db.plain.bytes : Number.POSITIVE_INFINITY;
+    }
+    return bytes;
+  }
 
   /** Moves the hand over some entries, and stops after the first conversion. */
   step(rules: SweepRules): void {
@@ -44,6 +57,10 @@ export class Sweep {
     const db = databases[this.index] ?? spares[this.index - databases.length];
     if (db === undefined) {
       this.endRound();
+      return;
+    }
+    if (db.plain?.isComplete === false) {
+      db.plain.countMore();
       return;
     }
     const { dict } = db;
@@ -68,12 +85,9 @@ export class Sweep {
   }
 
   private endRound(): void {
-    this.plainBytes = this.keptBytes;
-    this.keptBytes = 0;
     this.index = 0;
     this.entry = 1;
     this.rounds++;
-    this.barrenRounds++;
   }
 
   private visitPlain(
@@ -87,14 +101,9 @@ export class Sweep {
       this.converter.force(db, e);
       return true;
     }
-    const bytes = this.converter.candidateBytes(db, e);
-    if (bytes === 0 || !(isUnused || compresses === 'any')) {
-      this.keptBytes += bytes;
-      return false;
-    }
+    if (!this.converter.isCandidate(db, e) || !(isUnused || compresses === 'any')) return false;
     this.converter.compress(db, e, onLater);
-    this.plainBytes -= bytes;
-    if (isUnused) this.barrenRounds = -1;
+    if (isUnused) this.foundInRound = this.rounds;
     return true;
   }
 

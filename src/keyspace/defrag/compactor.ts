@@ -4,7 +4,8 @@
  *
  * When data and gaps together exceed the limit by WASTE_SHARE, a pass (pass.ts) turns gaps into empty segments,
  * which wait in the pool for any database. The pass runs between turns. Writers also pay for it, in proportion to
- * the bytes that they displace, so it keeps up with any load.
+ * the bytes that they displace. If the gaps still grow beyond SPARE_SHARE, the writer or load that
+ * takes new memory pays much more, and without a time limit, so none can outrun the passes.
  *
  * Without `maxmemory`, a pass only returns what deleted keys have left in the entry table, and the gaps of large
  * values, as a C library would. The fragmentation of small ones is then left to `activedefrag`.
@@ -34,6 +35,7 @@ const GAPS_MIN = 64 * 1024 * 1024;
 /** Writers pay each time they have displaced this many bytes, with one microsecond for each BYTES_PER_US. */
 const PAID_FROM_BYTES = 128 * 1024;
 const BYTES_PER_US = 256;
+const OVERDUE_BYTES_PER_US = 8;
 /** Spare segments are released after this many calls of `cron` without a write that needed room. */
 const SPARE_CALLS = 30;
 
@@ -44,7 +46,7 @@ export interface CompactorParts {
   /** `maxmemory`, or 0. */
   limitBytes(): number;
   micros(): number;
-  /** Whether relocation is unsafe now: while loading, during a migration, or in a busy script. */
+  /** Whether blocks and entries must stay where they are. A running pass then waits. */
   isHeld(): boolean;
   defer(go: () => void): void;
   /** Must make the next command call `charge`. */
@@ -57,7 +59,11 @@ export class Compactor {
   private isDeferred = false;
   /** Whether eviction is slowed down for the running pass. */
   private isAwaited = false;
-  private unpaidBytes = 0;
+  /** What the arenas have taken, and what has been freed to make room, since the last payment. */
+  private grownBytes = 0;
+  private freedBytes = 0;
+  /** The most by which the gaps have exceeded SPARE_SHARE, since they were last within it. */
+  private overdueBytes = 0;
   private quietCalls = SPARE_CALLS;
   /** The waste at the start of the last pass, and the bytes displaced since then. */
   private lastWaste = Number.POSITIVE_INFINITY;
@@ -72,8 +78,8 @@ export class Compactor {
   constructor(private readonly parts: CompactorParts) {
     parts.keyspace.pool.onGrowth = (bytes) => {
       if (parts.limitBytes() === 0) return;
-      this.unpaidBytes += bytes;
-      if (this.unpaidBytes >= PAID_FROM_BYTES) parts.onDue();
+      this.grownBytes += bytes;
+      if (this.grownBytes >= PAID_FROM_BYTES) parts.onDue();
     };
   }
 
@@ -86,19 +92,21 @@ export class Compactor {
     return MOVED_SHARE * this.budgetBytes || Number.POSITIVE_INFINITY;
   }
 
-  /** Called before a command. @param evictedBytes what has been evicted for it */
-  charge(evictedBytes: number): void {
-    const bytes = (this.unpaidBytes += evictedBytes);
+  /** The last step of making room. @param freedBytes what the other steps have freed */
+  charge(freedBytes: number): void {
+    this.freedBytes += freedBytes;
+    const bytes = this.grownBytes + this.freedBytes;
     if (bytes < PAID_FROM_BYTES) return;
     this.displacedBytes += bytes;
     this.quietCalls = 0;
     this.check();
-    this.work(Math.min(bytes / BYTES_PER_US, SLICE_US.compaction));
-    this.unpaidBytes = 0;
+    this.work(Math.min(bytes / BYTES_PER_US, SLICE_US.compaction) + this.overdueMicros());
+    this.grownBytes = 0;
+    this.freedBytes = 0;
   }
 
   /** Whether compacting a database's entry table may make evicting more keys needless. If so, that is under way. */
-  makesRoom({ cut, dict }: Database): boolean {
+  shrinksTables({ cut, dict }: Database): boolean {
     // The gaps close before the tables shrink, so a pass is awaited to its end.
     if (!this.isAwaited) {
       if (cut !== undefined || !hasEntryGaps(dict)) return false;
@@ -129,18 +137,36 @@ export class Compactor {
     return limit && Math.max(limit, this.parts.keyspace.meter.usedBytes);
   }
 
+  private get wastedBytes(): number {
+    const { keyspace } = this.parts;
+    const budget = this.budgetBytes;
+    let waste = 0;
+    for (const { arenas, size } of keyspace.withSpares)
+      if (size > 0) waste += arenas.sum(budget > 0 ? 'wastedBytes' : 'gapBytes');
+    return waste;
+  }
+
+  /** The extra payment. Only a new peak costs, so gaps that no pass can close slow nobody. */
+  private overdueMicros(): number {
+    const { meter, pool } = this.parts.keyspace;
+    const allowed = (1 + SPARE_SHARE) * this.budgetBytes + pool.segmentBytes;
+    const overdue = meter.usedBytes + this.wastedBytes - allowed;
+    const rise = Math.max(overdue - this.overdueBytes, 0);
+    this.overdueBytes = overdue > 0 ? this.overdueBytes + rise : 0;
+    return Math.min(rise, this.grownBytes) / OVERDUE_BYTES_PER_US;
+  }
+
   /** Sizes the pool, and starts a pass if one is needed. */
   private check(): void {
     if (this.isRunning) return;
     const { defragmenter, isHeld, keyspace } = this.parts;
-    const { databases, meter, pool } = keyspace;
+    const { meter, pool, withSpares: databases } = keyspace;
     const budget = this.budgetBytes;
-    let waste = 0;
+    const waste = this.wastedBytes;
     let isUrgent = false;
     let hasGaps = false;
     for (const { arenas, cut, dict } of databases) {
       if (dict.size === 0) continue;
-      waste += arenas.sum(budget > 0 ? 'wastedBytes' : 'gapBytes');
       isUrgent ||= arenas.all.some(isOverfull);
       hasGaps ||= cut === undefined && hasEntryGaps(dict);
     }
@@ -168,8 +194,7 @@ export class Compactor {
 
   private work(forMicros: number): void {
     const { defer, isHeld, micros, onSlice } = this.parts;
-    if (this.pass !== undefined && isHeld()) this.end();
-    if (this.pass === undefined) return;
+    if (this.pass === undefined || isHeld()) return;
     const start = micros();
     while (this.pass !== undefined && micros() - start < forMicros)
       if (this.pass.next().done) this.end();

@@ -239,7 +239,7 @@ export class StreamCommands {
     const { execution, gate } = this.parts;
     if (gate.has(ServerGate.MemoryLimited)) {
       const memory = this.parts.memory();
-      memory.evictIfNeeded();
+      memory.makeRoom();
       if (memory.isOutOfMemory && (command.bits & CommandBit.DenyOom) !== 0) {
         this.reply.error(OUT_OF_MEMORY);
         execution.commandStats.rejected(command);

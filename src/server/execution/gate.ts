@@ -134,8 +134,8 @@ export interface DiskGate {
 
 /** Consulted before each command while ServerGate.MemoryLimited is set. */
 export interface MemoryGate {
-  /** Evicts keys to get below the limit, if possible. */
-  evictIfNeeded(): void;
+  /** Gets below the limit, if possible (memory/memory-limit.ts). */
+  makeRoom(): void;
   readonly isOutOfMemory: boolean;
 }
 
@@ -320,7 +320,7 @@ function checkRedirect(
   return 'rejected';
 }
 
-/** Evicts if needed; if still over `maxmemory`, rejects commands that may allocate. */
+/** Makes room; if still over `maxmemory`, rejects commands that may allocate. */
 function checkMemory(
   parts: GateParts,
   client: Client,
@@ -329,7 +329,7 @@ function checkMemory(
   reply: ReplyWriter,
 ): boolean {
   const { memory } = parts;
-  memory.evictIfNeeded();
+  memory.makeRoom();
   if (!memory.isOutOfMemory) return true;
   const isLimited = command.spec.channels?.use === 'subscribe' && parts.limitsSubscriptions();
   if (!isLimited && !needsMemory(client, command, bits)) return true;

@@ -6,7 +6,7 @@
  *     over `maxmemory`, before eviction        7% of the memory is plain strings             applies
  *     over `maxmemory`, with nothing to evict  1% is: otherwise writes would fail            does not apply
  *
- * Loading is like the last case, because the data may fit only in compressed form. After the directive is turned off,
+ * The last two are steps of making room (memory-limit.ts). After the directive is turned off,
  * the sweep decompresses as far as `maxmemory` allows.
  */
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
@@ -16,14 +16,15 @@ import type { Database } from '../../keyspace/database.js';
 import type { KeyspaceObserver } from '../../keyspace/events.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { Kind } from '../../keyspace/kinds.js';
+import { cpuStopwatch } from '../../platform/cpu-stopwatch.js';
 import type { Clock } from '../api/clock.js';
 import type { Config } from '../config/config.js';
 import { effectivePolicy } from './eviction.js';
 
 const PLAIN_SHARE = 0.07;
 const LAST_RESORT_PLAIN_SHARE = 0.01;
-/** Eviction stops waiting for compression when the memory has grown by this factor. */
-const OVERSHOOT = 1.01;
+/** These rounds reach every unused string: a partial one, one that marks, and one more. */
+const ROUNDS_MAX = 3;
 /** Decompression leaves this share of `maxmemory` to writers. */
 const HEADROOM_SHARE = 0.05;
 /** Unused CPU time is saved up to this amount. */
@@ -33,7 +34,7 @@ export interface CompressionParts {
   readonly clock: Clock;
   readonly config: Config;
   readonly keyspace: Keyspace;
-  /** Whether values must stay where they are: while loading, during MIGRATE, or in a busy script. */
+  /** Whether strings must keep their form, because MIGRATE is serializing them. */
   isHeld(): boolean;
   /** True on a replica whose master does the evicting. */
   ignoresMemoryLimit(): boolean;
@@ -50,10 +51,6 @@ export class Compression {
   private readonly sweep: Sweep;
   private creditUs = CREDIT_MAX_US;
   private creditedAtUs: number;
-  /** The memory in use when the sweep last learned of new data. */
-  private knownBytes = 0;
-  /** The least memory in use since it has been over the limit. */
-  private lowestBytes = Number.POSITIVE_INFINITY;
   /** The background work continues until the sweep has made this many rounds. */
   private dueRounds = 0;
   private lastRoundMs: number;
@@ -83,7 +80,7 @@ export class Compression {
 
   get totals(): CompressionTotals {
     const totals = { keys: 0, plainBytes: 0, storedBytes: 0 };
-    for (const { compressed } of this.parts.keyspace.databases) {
+    for (const { compressed } of this.parts.keyspace.withSpares) {
       if (compressed === undefined) continue;
       totals.keys += compressed.counts.reduce((sum, count) => sum + count);
       totals.plainBytes += compressed.plainBytes;
@@ -100,7 +97,7 @@ export class Compression {
   /** Must be called at first, and when `value-compression` or its dictionary is turned on or off. */
   configure(): void {
     this.converter.codec.restart(this.parts.config.values['value-compression-dictionary']);
-    this.knownBytes = 0;
+    if (!this.isOn) for (const db of this.parts.keyspace.withSpares) db.plain = undefined;
     // Strings may have to be converted back. The hand may be halfway, so that takes two rounds.
     if (this.totals.keys > 0) this.dueRounds = this.sweep.rounds + 2;
   }
@@ -122,7 +119,7 @@ export class Compression {
     this.hadKeys = hasKeys;
     this.converter.prune();
     if (hasKeys || this.isOn) return true;
-    for (const db of keyspace.databases) db.compressed = undefined;
+    for (const db of keyspace.withSpares) db.compressed = undefined;
     this.stop();
     return false;
   }
@@ -131,52 +128,42 @@ export class Compression {
     this.isStopped = true;
   }
 
-  /**
-   * Compresses for up to one time slice while memory is over the limit.
-   * @param isLastResort whether no key can be evicted
-   * @returns whether it has more to do, so that no key should be evicted and no write refused yet
-   */
-  makeRoom(isLastResort: boolean): boolean {
+  /** The step before eviction: compresses unused strings while the CPU budget lasts. */
+  compressUnused(ceilingBytes: number): boolean {
     const { converter, parts, sweep } = this;
-    if (!this.isOn || parts.isHeld()) return false;
-    if (this.written.length > 0) this.compressWritten();
-    this.noteGrowth();
-    const isNeeded = () =>
-      isLastResort
-        ? this.isNeeded(LAST_RESORT_PLAIN_SHARE)
-        : this.isNeeded(PLAIN_SHARE) && this.hasCredit();
-    if (!isNeeded()) return false;
-    // Strings that are in use give way only to writes that would fail.
-    const rules = this.rules(
-      isLastResort && sweep.barrenRounds > 1 ? 'any' : 'unused',
-      !isLastResort,
-    );
-    this.slice(
-      rules,
-      SLICE_US.compressionForWriter,
-      () => isNeeded() && (isLastResort || !converter.isWaiting),
-    );
-    // Writers that are faster than this must not take the memory far past the limit.
-    this.lowestBytes = Math.min(this.lowestBytes, this.knownBytes);
-    return (isLastResort || this.knownBytes < OVERSHOOT * this.lowestBytes) && isNeeded();
+    const { meter } = parts.keyspace;
+    const endRound = sweep.rounds + ROUNDS_MAX;
+    const hasMore = () => this.hasCredit() && this.isNeeded(PLAIN_SHARE, endRound);
+    while (hasMore()) {
+      const mayWait = meter.usedBytes <= ceilingBytes;
+      const continues = () => hasMore() && !(mayWait && converter.isWaiting);
+      this.chargedSlice(SLICE_US.compressionForWriter, mayWait, continues);
+      if (meter.usedBytes <= ceilingBytes) return hasMore();
+    }
+    return false;
   }
 
-  /** Must be called after eviction, so that the memory that it has freed does not hide new data. */
-  noteGrowth(): void {
-    const { usedBytes } = this.parts.keyspace.meter;
-    this.sweep.plainBytes += Math.max(0, usedBytes - this.knownBytes);
-    this.knownBytes = usedBytes;
-    if (!this.parts.keyspace.meter.isExceeded) this.lowestBytes = Number.POSITIVE_INFINITY;
+  /** The step after eviction: has no budget, and takes strings in use if no others are left. */
+  compressRest(ceilingBytes: number): boolean {
+    const { parts, sweep } = this;
+    const endRound = sweep.rounds + ROUNDS_MAX;
+    const hasMore = () => this.isNeeded(LAST_RESORT_PLAIN_SHARE, endRound);
+    while (hasMore()) {
+      const rules = this.rules(sweep.areAllInUse ? 'any' : 'unused');
+      this.slice(rules, SLICE_US.compressionForWriter, hasMore);
+      if (parts.keyspace.meter.usedBytes <= ceilingBytes) return hasMore();
+    }
+    return false;
   }
 
-  /** Must be called after each piece of an RDB file or AOF has been loaded. */
-  afterLoadStep(): void {
-    if (!this.isOn) return;
-    this.noteGrowth();
-    const rules = this.rules('any', false);
-    while (this.isNeeded(LAST_RESORT_PLAIN_SHARE)) this.sweep.step(rules);
-    this.noteGrowth();
-    if (this.isForced) this.dueRounds = this.sweep.rounds + 2;
+  /** With `value-compression-force`, compresses what has been written or loaded. */
+  compressIfForced(isLoading: boolean): void {
+    if (!this.isForced || this.parts.isHeld()) return;
+    if (isLoading) this.dueRounds = this.sweep.rounds + 2;
+    for (const [db, key] of this.written.splice(0)) {
+      const e = db.find(key, 0, key.length, 0);
+      if (e !== 0) this.converter.force(db, e);
+    }
   }
 
   private get isForced(): boolean {
@@ -187,9 +174,12 @@ export class Compression {
     return this.parts.config.values['value-compression'] || this.isForced;
   }
 
-  private isNeeded(plainShare: number): boolean {
-    const { meter } = this.parts.keyspace;
-    return meter.isExceeded && this.sweep.plainBytes > plainShare * meter.usedBytes;
+  /** @param endRound gives up on a string that cannot be converted, as a snapshot is writing it */
+  private isNeeded(plainShare: number, endRound: number): boolean {
+    const { parts, sweep } = this;
+    const { meter } = parts.keyspace;
+    if (!meter.isExceeded || !this.isOn || parts.isHeld() || sweep.rounds >= endRound) return false;
+    return sweep.plainBytes() > plainShare * meter.usedBytes;
   }
 
   private hasCredit(): boolean {
@@ -201,21 +191,13 @@ export class Compression {
     return this.creditUs > 0;
   }
 
-  private rules(compresses: 'unused' | 'any', usesThreadPool: boolean): SweepRules {
+  private rules(compresses: 'unused' | 'any', onLater?: SweepRules['onLater']): SweepRules {
     const { isOn, parts } = this;
-    const beginUs = parts.clock.micros();
-    const onLater = (finish: () => void) =>
-      parts.clock.defer(() => {
-        if (this.isStopped || !this.isOn || parts.isHeld()) return;
-        this.charge(beginUs);
-        finish();
-        this.work();
-      });
     return {
       compresses: this.isForced ? 'forced' : isOn ? compresses : 'none',
       allowsDictionary: parts.config.values['value-compression-dictionary'] || !this.isBusy,
       expands: isOn ? undefined : (bytes) => this.hasRoomFor(bytes),
-      onLater: usesThreadPool ? onLater : undefined,
+      onLater,
     };
   }
 
@@ -228,12 +210,24 @@ export class Compression {
     const { clock } = this.parts;
     const beginUs = clock.micros();
     while (continues() && clock.micros() - beginUs < forUs) this.sweep.step(rules);
-    this.charge(beginUs);
-    this.noteGrowth();
   }
 
-  private charge(beginUs: number): void {
-    this.creditUs = Math.max(this.creditUs - (this.parts.clock.micros() - beginUs), -CREDIT_MAX_US);
+  /** A slice that takes unused strings, and is paid from the CPU budget. */
+  private chargedSlice(forUs: number, usesThreadPool: boolean, continues: () => boolean): void {
+    const { clock, isHeld } = this.parts;
+    const lapUs = cpuStopwatch(clock);
+    const charge = () => {
+      this.creditUs = Math.max(this.creditUs - lapUs(), -CREDIT_MAX_US);
+    };
+    const onLater = (finish: () => void) =>
+      clock.defer(() => {
+        if (this.isStopped || !this.isOn || isHeld()) return;
+        charge();
+        finish();
+        this.work();
+      });
+    this.slice(this.rules('unused', usesThreadPool ? onLater : undefined), forUs, continues);
+    charge();
   }
 
   /** One slice of background work, which schedules the next. */
@@ -241,11 +235,9 @@ export class Compression {
     const { converter, parts } = this;
     if (this.isStopped || parts.isHeld()) return;
     this.expandHot();
-    this.noteGrowth();
     const hasMore = () => this.isBusy && !converter.isWaiting && this.hasCredit();
-    const isFull = parts.ignoresMemoryLimit() && this.makeRoom(true);
-    if (!isFull && hasMore()) this.slice(this.rules('unused', true), SLICE_US.compression, hasMore);
-    if (isFull || hasMore() || converter.hot.length > 0) this.defer();
+    if (hasMore()) this.chargedSlice(SLICE_US.compression, true, hasMore);
+    if (hasMore() || converter.hot.length > 0) this.defer();
   }
 
   private defer(): void {
@@ -269,16 +261,9 @@ export class Compression {
       const [db, e] = converter.hot.pop()!;
       if (this.isForced || !converter.exists(db, e) || db.kind(e) !== Kind.StringCompressed)
         continue;
-      this.noteGrowth();
-      const mayDisplace = isCache && this.sweep.plainBytes < 2 * PLAIN_SHARE * this.knownBytes;
+      const mayDisplace =
+        isCache && this.sweep.plainBytes() < 2 * PLAIN_SHARE * parts.keyspace.meter.usedBytes;
       if (mayDisplace || this.hasRoomFor(db.stringLength(e))) db.expandString(e);
-    }
-  }
-
-  private compressWritten(): void {
-    for (const [db, key] of this.written.splice(0)) {
-      const e = db.find(key, 0, key.length, 0);
-      if (e !== 0) this.converter.force(db, e);
     }
   }
 }

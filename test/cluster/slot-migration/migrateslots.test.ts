@@ -61,6 +61,20 @@ test('during CLUSTER MIGRATESLOTS every write either reaches the target or gets 
   await nodes.until(replica, 'DEBUG DIGEST', await b.ask('DEBUG DIGEST'));
 });
 
+test.each([
+  [true, /state success/],
+  [false, /state failed .*don't fit into maxmemory/],
+])('an import of five times maxmemory, with value-compression %s', async (isOn, outcome) => {
+  const [a, b] = await nodes.masters(2, () => ({ 'value-compression': isOn }));
+  await b.ask('CONFIG SET maxmemory 4mb');
+  await a.client.pipeline(
+    Array.from({ length: 1000 }, (_, i) => ['SETRANGE', `{bar}${i}`, 20_000, 'x']),
+  );
+  await a.ask(`CLUSTER MIGRATESLOTS SLOTSRANGE 5061 5061 NODE ${b.id}`);
+  await expect.poll(() => b.text('CLUSTER GETSLOTMIGRATIONS')).toMatch(outcome);
+  expect(await (isOn ? b : a).ask('DBSIZE')).toBe(':1000');
+});
+
 test('every kind of write reaches the target while it catches up', async () => {
   const [a, b] = await nodes.masters(2, () => ({ 'proto-max-bulk-len': '1mb' }));
   const replica = await nodes.replicaOf(b);

@@ -30,7 +30,7 @@ function makeScene() {
   const client = { flags: 0, gate: 0, resp: 2, transaction: undefined as Transaction | undefined };
   const parts = {
     acl: { refusal: () => 'NOPERM no' },
-    memory: { evictIfNeeded() {}, isOutOfMemory: true },
+    memory: { makeRoom() {}, isOutOfMemory: true },
     heap: { refusal: () => 'OOM heap', nestedRefusal: () => undefined, writeRefusal: undefined },
     disk: { refusal: 'MISCONF full' },
     scripts: { isSuspended: true, isAnswering: true, busyError: 'BUSY script', bitsOf: () => 0 },

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { ZlibStream } from '../../../src/keyspace/compression/deflate.js';
 import { infoField, infoNumber } from '../../support/info.js';
 import { Opened } from '../../support/opened.js';
@@ -162,6 +162,63 @@ test('once everything is compressed, the policy applies', async () => {
   expect(info('compressed_keys')).toBeGreaterThan(1000);
   await fill(500, 2);
   expect(info('evicted_keys')).toBeGreaterThan(0);
+});
+
+test('a restart from an AOF with overwrites leaves room for writes', async () => {
+  const options = { maxmemory: MAXMEMORY / 2, appendonly: true, dir: opened.folder() };
+  const { server } = await start(options);
+  const write = async (from: number, to: number) => {
+    const redis = opened.redis(server);
+    for (let i = from; i < to; i++) await redis.set(`${i}`, documentOf(i).repeat(5));
+  };
+  await write(0, 400);
+  await write(0, 200);
+  await server.restart();
+  await write(400, 500);
+  expect(server.call('DBSIZE')).toBe(500);
+});
+
+test('a replica that has loaded beside its old data has room for writes once promoted', async () => {
+  const master = await start({ 'value-compression': false, 'repl-diskless-sync-delay': 0 });
+  const replica = await start({ maxmemory: MAXMEMORY, 'repl-diskless-load': 'swapdb' });
+  await Promise.all([master.fill(2000), replica.fill(200)]);
+  master.server.call('CONFIG', 'SET', 'repl-timeout', 1_000_000);
+  await replica.redis.replicaof('127.0.0.1', master.server.port);
+  await master.advanceUntil(() => replica.field('master_link_status') === 'up');
+  await replica.redis.replicaof('NO', 'ONE');
+  await replica.fill(600, 2);
+  expect(await replica.redis.dbsize()).toBe(2600);
+});
+
+test('under noeviction a bulk writer waits for compression, and is then refused', async () => {
+  const maxmemory = MAXMEMORY / 2;
+  const { info, redis, server } = await start({ maxmemory, 'value-compression-dictionary': false });
+  const values = Array.from({ length: 200 }, (_, i) => documentOf(i));
+  await expect(async () => {
+    for (let i = 0; i < 30; i++) await redis.mset(values.flatMap((v, j) => [`${i}:${j}`, v]));
+  }).rejects.toThrow('OOM');
+  expect(server.direct.server.keyspace.usedBytes).toBeLessThan(
+    maxmemory + 2 * values.join().length,
+  );
+  expect(info('compressed_keys')).toBeGreaterThan(0.98 * Number(server.call('DBSIZE')));
+});
+
+test.each([
+  ['is not charged for time without the core', 0, false],
+  ['ends compression once it is spent', 1e6, true],
+])('the CPU budget %s', async (_, cpuUsPerRead, evicts) => {
+  const { fill, info, server } = await start({
+    maxmemory: MAXMEMORY / 2,
+    'maxmemory-policy': 'allkeys-lru',
+    'value-compression-cpu': 1,
+  });
+  let [nowUs, user] = [server.direct.server.clock.micros(), 0];
+  server.direct.server.clock.micros = () => (nowUs += 500);
+  const usage = vi.spyOn(process, 'cpuUsage');
+  usage.mockImplementation(() => ({ system: 0, user: (user += cpuUsPerRead) }));
+  onTestFinished(() => usage.mockRestore());
+  await fill(1500);
+  expect(info('evicted_keys') > 0).toBe(evicts);
 });
 
 test('a restart and a replica stay within maxmemory, and so does turning it off', async () => {

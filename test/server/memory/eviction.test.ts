@@ -81,7 +81,7 @@ describe('maxmemory', () => {
     await rig.ask(client, 'DEL b');
     expect(await rig.ask(client, 'SET c 1')).toBe('+OK');
     expect(asks()).toBe(false);
-    expect(rig.server.databasesCron.eviction.isOutOfMemory).toBe(false);
+    expect(rig.server.databasesCron.memoryLimit.isOutOfMemory).toBe(false);
   });
 
   it('applies as soon as it is set, and no longer once it is 0', async () => {
