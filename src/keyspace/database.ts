@@ -219,12 +219,12 @@ export class Database {
   /**
    * Sets `buf`, `off`, `len` to the string's bytes. Those of a compressed string are a copy, so call `resizeString`
    * before changing them.
-   * @param isBrief whether the caller is done with them before the next `open`, which saves allocating that copy
+   * @param usesScratch whether the caller is done with them before the next `open`, which saves allocating that copy
    */
-  open(e: number, isBrief = false): void {
+  open(e: number, usesScratch = false): void {
     const kind = this.openStored(e);
     if (kind === Kind.StringLarge || kind === Kind.StringCompressed)
-      this.openIndirect(e, kind, isBrief);
+      this.openIndirect(e, kind, usesScratch);
   }
 
   /** Like `open`, for the value as it is in the key's block. @returns its kind */
@@ -239,14 +239,14 @@ export class Database {
     return meta & KIND_MASK;
   }
 
-  private openIndirect(e: number, kind: number, isBrief: boolean): void {
+  private openIndirect(e: number, kind: number, usesScratch: boolean): void {
     const { buf, off } = this;
     if (kind === Kind.StringLarge) {
       const large = this.objects.get(readUint32(buf, off)) as LargeString;
       this.buf = large.buf;
       this.len = large.length;
     } else {
-      this.buf = this.compressed!.inflate(this, e, isBrief);
+      this.buf = this.compressed!.inflate(this, e, usesScratch);
       this.len = plainLength(buf, off);
     }
     this.off = 0;

@@ -82,7 +82,7 @@ class DatabasePass {
   *run(): Work {
     const { db } = this;
     if (this.maxMovedBytes > 0) {
-      for (const arena of db.arenas.all.filter(isOverfull)) yield* this.relieve(arena);
+      for (const arena of db.arenas.all.filter(isOverfull)) yield* this.moveKeysOut(arena);
       yield* this.emptySegments();
     }
     // A snapshot holds entry numbers.
@@ -90,7 +90,7 @@ class DatabasePass {
   }
 
   /** Moves keys from an overfull arena to the database's current one. */
-  private *relieve(arena: Arena): Work {
+  private *moveKeysOut(arena: Arena): Work {
     const { db } = this;
     const { dict } = db;
     for (const maxBytes of [QUICK_MOVE_BYTES, arena.usedBytes / 2]) {
