@@ -11,8 +11,8 @@ import {
   SEGMENT_SHIFT,
 } from '../datastructs/memory/arena.js';
 import { MAX_BUFFER_BYTES } from '../datastructs/memory/buffer-limit.js';
+import { fitsWell } from '../datastructs/memory/buffer-pool.js';
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
-import { fitsWell } from '../datastructs/memory/spare-buffers.js';
 import type { Work } from '../datastructs/work.js';
 import type { BigArray, OwnedObject } from './object-table.js';
 

@@ -15,6 +15,7 @@
  * Source: https://redis.io/docs/latest/develop/reference/protocol-spec/
  */
 
+import { bufferPool } from '../datastructs/memory/buffer-pool.js';
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
 import { scratch } from '../datastructs/memory/scratch.js';
 import { copyWords, LastView } from '../datastructs/memory/views.js';
@@ -128,7 +129,7 @@ export class ReplyWriter {
     this.start = 0;
     if (this.buf.length > REPLY_BLOCK_BYTES) this.renew();
     if (this.left === undefined) return;
-    this.blocks.giveBack(this.left);
+    bufferPool.give(this.left);
     this.left = undefined;
   }
 

@@ -1,6 +1,7 @@
 /** INFO memory: `used_memory`, its breakdown, and the overhead of the process. */
 
 import os from 'node:os';
+import { bufferPool } from '../../datastructs/memory/buffer-pool.js';
 import { v8Heap } from '../../platform/v8-heap.js';
 import { isRedis8 } from '../../platform/version.js';
 import { ALLOCATOR } from '../../server/api/server.js';
@@ -80,6 +81,8 @@ export const memorySection: InfoSection = {
     yield ['mem_clients_normal', report.clientBytes];
     yield ['mem_cluster_links', cluster?.linkBytes ?? 0];
     yield ['mem_aof_buffer', report.aofBufferBytes];
+    yield ['mem_buffer_pool', bufferPool.spareBytes];
+    yield ['mem_buffer_pool_limit', bufferPool.limitBytes];
     yield ['js_heap_used', v8Heap.usedBytes()];
     yield ['js_heap_limit', Number.isFinite(v8Heap.limitBytes) ? v8Heap.limitBytes : 0];
     yield ['mem_allocator', ALLOCATOR];

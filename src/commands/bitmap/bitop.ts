@@ -8,7 +8,7 @@
  * Older servers lack these four operations, so they are propagated as a SET of the result.
  */
 
-import { fitsWell } from '../../datastructs/memory/spare-buffers.js';
+import { borrowTemporary, fitsWell, returnBuffer } from '../../datastructs/memory/buffer-pool.js';
 import { type Database, INLINE_MAX } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
@@ -72,12 +72,13 @@ export const bitop: CommandSpec = {
       entries.push(e);
       if (e !== 0) length = Math.max(length, db.stringLength(e));
     }
-    const result = length > 0 ? store(call, operation, entries, length) : EMPTY;
-    if (length === 0) deleteDestination(call, DESTINATION);
+    if (length > 0) store(call, operation, entries, length);
+    else {
+      deleteDestination(call, DESTINATION);
+      if (call.dirty !== dirty && isRewritten(call, operation))
+        call.propagateAs('DEL', args.view(DESTINATION));
+    }
     call.reply.int(length);
-    if (!call.propagating || call.dirty === dirty || isAmong(OLD_OPERATIONS, operation)) return;
-    if (length > 0) call.propagateAs('SET', args.view(DESTINATION), new Uint8Array(result));
-    else call.propagateAs('DEL', args.view(DESTINATION));
   },
 };
 
@@ -91,23 +92,25 @@ function operationOf(args: Args): Operation {
   return operation;
 }
 
-/** Computes the result and stores it. @returns the result, valid until the next command */
-function store(
-  call: Call,
-  operation: Operation,
-  entries: readonly number[],
-  length: number,
-): Uint8Array {
+function isRewritten(call: Call, operation: Operation): boolean {
+  return call.propagating && !isAmong(OLD_OPERATIONS, operation);
+}
+
+/** Computes the result and stores it. */
+function store(call: Call, operation: Operation, entries: readonly number[], length: number): void {
   const { db } = call;
   const e = call.overwrite(DESTINATION);
   const sources = entries.map((source) => (source === 0 ? EMPTY : stringOf(db, source)));
-  const result = reusableString(db, e, length) ?? bufferFor(length);
+  const reused = reusableString(db, e, length);
+  const result = reused ?? borrowTemporary(length);
   combineInto(result, operation, sources);
   if (e !== 0) call.replaced(db, DESTINATION, typeOf(db, e), 'string');
   if (e === 0) call.addString(DESTINATION, result, 0, length, Kind.StringRaw);
   else db.setString(e, result, 0, length, false, Kind.StringRaw);
   call.changed(DESTINATION, EventClass.String, 'set');
-  return result;
+  if (isRewritten(call, operation))
+    call.propagateAs('SET', call.args.view(DESTINATION), new Uint8Array(result));
+  if (reused === undefined) returnBuffer(result);
 }
 
 function stringOf(db: Database, e: number): Uint8Array {
@@ -125,19 +128,4 @@ function reusableString(db: Database, e: number, length: number): Uint8Array | u
   return length > INLINE_MAX && old.length === length && fitsWell(length, db.buf) ? old : undefined;
 }
 
-/**
- * Reuses the previous result's buffer if it is still alive: allocating costs more than the
- * operation.
- */
-function bufferFor(length: number): Uint8Array {
-  const last = lastBuffer?.deref();
-  if (last !== undefined && last.length >= length) return last.subarray(0, length);
-  const buffer = new Uint8Array(length);
-  if (length <= KEPT_BUFFER_BYTES) lastBuffer = new WeakRef(buffer);
-  return buffer;
-}
-
 const EMPTY = new Uint8Array(0);
-const KEPT_BUFFER_BYTES = 4 * 1024 * 1024;
-
-let lastBuffer: WeakRef<Uint8Array> | undefined;

@@ -238,6 +238,6 @@ function propagate(
     );
   if (maxLength !== NOT_TRIMMED) request.push('MAXLEN', String(maxLength));
   request.push(newId.toString());
-  for (let i = idAt + 1; i < args.count; i++) request.push(args.bytes(i));
+  for (let i = idAt + 1; i < args.count; i++) request.push(args.view(i));
   call.propagateRequest(request);
 }

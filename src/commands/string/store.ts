@@ -3,7 +3,7 @@
  *
  * SET, GET, MSET and MGET depend on this code, which allocates nothing; guarded by `npm run bench`.
  */
-import { fitsWell, SPARE_MAX_BYTES } from '../../datastructs/memory/spare-buffers.js';
+import { fitsWell, SPARE_MAX_BYTES } from '../../datastructs/memory/buffer-pool.js';
 import { INLINE_MAX, stringKind } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';

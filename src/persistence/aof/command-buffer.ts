@@ -8,17 +8,16 @@
  * Commands accumulate until the end of the turn, and are then flushed with one write. MULTI and
  * EXEC need no SELECT; the commands between them do.
  *
- * `append` allocates nothing while the buffer is large enough. An empty buffer above KEPT_BYTES is
- * held weakly: the next large turn reuses it, unless it has been collected.
+ * `append` allocates nothing while the buffer is large enough. An empty buffer above KEPT_BYTES
+ * goes back to the buffer pool.
  */
+import { bufferPool, pooledSize } from '../../datastructs/memory/buffer-pool.js';
 import type { Args } from '../../resp/args.js';
 import { encodedBytesMax, writeArgs } from '../../resp/encode-args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 
 /** A larger buffer is given up once it is empty. */
 const KEPT_BYTES = 1024 * 1024;
-/** A larger buffer is not reused, because steady use would keep it from being collected. */
-const REUSED_BYTES = 32 * 1024 * 1024;
 const FIRST_BYTES = 16 * 1024;
 /** Upper bound for a timestamp annotation plus a SELECT. */
 const COMMAND_OVERHEAD = 128;
@@ -27,7 +26,8 @@ export const NO_DATABASE = -1;
 
 export class CommandBuffer {
   private readonly first = Buffer.allocUnsafeSlow(FIRST_BYTES);
-  private spare: WeakRef<Buffer> | undefined = undefined;
+  /** The size to grow to at once, because the last large turn needed it. */
+  private expectedBytes = 0;
   /** The first `length` bytes are pending. */
   bytes: Buffer = this.first;
   length = 0;
@@ -98,7 +98,9 @@ export class CommandBuffer {
     this.length = 0;
     this.selectedBefore = this.selected;
     if (this.bytes.length <= KEPT_BYTES) return;
-    this.spare = this.bytes.length <= REUSED_BYTES ? new WeakRef(this.bytes) : undefined;
+    const size = this.bytes.length;
+    this.expectedBytes = n > size / 4 && size <= bufferPool.limitBytes ? size : 0;
+    bufferPool.give(this.bytes);
     this.bytes = this.first;
   }
 
@@ -122,11 +124,10 @@ export class CommandBuffer {
   private grow(size: number): void {
     const needed = this.length + size;
     if (needed <= this.bytes.length) return;
-    let bigger = this.spare?.deref() ?? this.bytes;
-    this.spare = undefined;
-    if (bigger.length < needed)
-      bigger = Buffer.allocUnsafeSlow(Math.max(needed, bigger.length * 2));
-    this.bytes.copy(bigger, 0, 0, this.length);
+    const { bytes, expectedBytes } = this;
+    const bigger = bufferPool.take(pooledSize(Math.max(needed, 2 * bytes.length, expectedBytes)));
+    bytes.copy(bigger, 0, 0, this.length);
+    if (bytes !== this.first) bufferPool.give(bytes);
     this.bytes = bigger;
   }
 }

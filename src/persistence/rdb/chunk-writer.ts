@@ -11,6 +11,7 @@
  */
 
 import { MAX_BUFFER_BYTES } from '../../datastructs/memory/buffer-limit.js';
+import { borrowBuffer, returnBuffer } from '../../datastructs/memory/buffer-pool.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { parseInteger } from '../../text/int64.js';
 import { lzfCompress } from '../lzf.js';
@@ -34,7 +35,8 @@ const WORD = 0x100000000;
 export type Compression = boolean | 'later';
 
 export class ChunkWriter {
-  buf = Buffer.allocUnsafeSlow(FIRST_BYTES);
+  /** Borrowed. A view of it is valid until the next write or `clear`. */
+  buf = borrowBuffer(FIRST_BYTES);
   /** Bytes written and not yet taken. */
   length = 0;
   /**
@@ -71,7 +73,9 @@ export class ChunkWriter {
   clear(): void {
     this.length = 0;
     this.placeCount = 0;
-    if (this.buf.length > KEPT_BYTES) this.buf = Buffer.allocUnsafeSlow(FIRST_BYTES);
+    if (this.buf.length <= KEPT_BYTES) return;
+    returnBuffer(this.buf);
+    this.buf = borrowBuffer(FIRST_BYTES);
   }
 
   byte(value: number): void {
@@ -166,10 +170,9 @@ export class ChunkWriter {
   reserve(more: number): void {
     const needed = this.length + more;
     if (needed <= this.buf.length) return;
-    const bigger = Buffer.allocUnsafeSlow(
-      Math.max(needed, Math.min(this.buf.length * 2, MAX_BUFFER_BYTES)),
-    );
+    const bigger = borrowBuffer(Math.max(needed, Math.min(this.buf.length * 2, MAX_BUFFER_BYTES)));
     bigger.set(this.buf.subarray(0, this.length));
+    returnBuffer(this.buf);
     this.buf = bigger;
   }
 

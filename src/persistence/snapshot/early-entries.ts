@@ -8,7 +8,9 @@
  * The queue holds only complete entries, in the order of their completion. Chunks are never
  * concatenated, so no step copies more than one of them.
  */
+
 import Denque from 'denque';
+import { returnBuffer } from '../../datastructs/memory/buffer-pool.js';
 import { ChunkWriter, type Compression } from '../rdb/chunk-writer.js';
 import type { EntryWriter, SnapshotFormat } from './format.js';
 import type { SnapshotSink } from './sink.js';
@@ -73,5 +75,6 @@ export class EarlyEntries {
   drainChunk(sink: SnapshotSink): void {
     const chunk = this.queue.shift() ?? this.tail;
     if (chunk.length > 0) sink.write(chunk);
+    if (chunk !== this.tail) returnBuffer(chunk.buf);
   }
 }

@@ -1,11 +1,8 @@
 /**
  * Sends a snapshot to a worker process: splits it into frames, and applies backpressure when the
  * pipe is full.
- *
- * Frame buffers are pooled, also across snapshots, because each new buffer brings the next garbage
- * collection closer. Extra buffers are allocated only for entries that must be written although the
- * sink is full, because they are about to change.
  */
+import { bufferPool } from '../../datastructs/memory/buffer-pool.js';
 import type { ChunkWriter } from '../rdb/chunk-writer.js';
 import {
   FRAME_HEAD_BYTES,
@@ -20,30 +17,12 @@ import { STRING_HEAD_MAX_BYTES } from './string-head.js';
 /** The snapshot pauses when more than FULL_BYTES are unsent, and resumes at LOW_BYTES. */
 const FULL_BYTES = 512 * 1024;
 const LOW_BYTES = FULL_BYTES / 2;
-/**
- * Enough frames for FULL_BYTES, and three times as many for entries that are about to change: 2.5
- * MB.
- */
-const KEPT_FRAMES = 4 * (FULL_BYTES / FRAME_MAX_BYTES);
 const FRAME_BYTES = FRAME_HEAD_BYTES + FRAME_MAX_PLACES * 4 + FRAME_MAX_BYTES;
 
 /** A worker's input. */
 export interface FrameInput {
   /** @param done called when the buffer, which holds one whole frame, can be reused */
   write(frame: Buffer, done: () => void): void;
-}
-
-/** A pool of frame buffers. */
-export class FramePool {
-  private readonly free: Buffer[] = [];
-
-  take(): Buffer {
-    return this.free.pop() ?? Buffer.allocUnsafeSlow(FRAME_BYTES);
-  }
-
-  give(frame: Buffer): void {
-    if (this.free.length < KEPT_FRAMES) this.free.push(frame);
-  }
 }
 
 export class FrameSink implements SnapshotSink {
@@ -55,7 +34,6 @@ export class FrameSink implements SnapshotSink {
   /** @param onDrain called when the sink has drained after `isFull` returned true */
   constructor(
     private readonly pipe: FrameInput,
-    private readonly pool: FramePool,
     private readonly onDrain: () => void,
   ) {}
 
@@ -101,7 +79,7 @@ export class FrameSink implements SnapshotSink {
     first = 0,
     placeCount = 0,
   ): void {
-    const frame = this.pool.take();
+    const frame = bufferPool.take(FRAME_BYTES);
     const words = new Int32Array(frame.buffer, 0, FRAME_HEAD_BYTES / 4 + placeCount);
     words[0] = kind;
     words[1] = placeCount;
@@ -116,7 +94,7 @@ export class FrameSink implements SnapshotSink {
   }
 
   private sent(frame: Buffer, bytes: number): void {
-    this.pool.give(frame);
+    bufferPool.give(frame);
     this.waitingBytes -= bytes;
     if (!this.isWaitedFor || this.waitingBytes > LOW_BYTES) return;
     this.isWaitedFor = false;

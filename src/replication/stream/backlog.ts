@@ -13,12 +13,14 @@
  * Offsets number the stream's bytes from 1. `firstOffset` is the first byte held and `endOffset`
  * the next to be appended, so they are equal in an empty backlog.
  *
- * Dropped blocks are reused, so appending normally allocates nothing. A replica may fall behind
+ * Dropped blocks are pooled, so appending normally allocates nothing. A replica may fall behind
  * briefly many times a second, and allocating buffers at that rate would trigger full garbage
  * collections.
  * Source: the comment on replication buffers in Redis 7.2's server.h, and redis/redis#9166.
  */
+
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { bufferPool } from '../../datastructs/memory/buffer-pool.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 
 /** The block size is the limit / LIMIT_SHARE, within these bounds. */
@@ -30,8 +32,6 @@ const BLOCK_MAX_BYTES = 1024 * 1024;
  * PIECE_SHARE.
  */
 const PIECE_SHARE = 8;
-/** Maximum total size of the dropped blocks that are kept for reuse. */
-const SPARE_BYTES = 8 * 1024 * 1024;
 
 /** The part of Transport that a reader writes to. */
 export interface ByteSink {
@@ -43,8 +43,6 @@ export interface ByteSink {
 export class Backlog {
   private firstBlock: Block;
   private tail: Block;
-  /** Dropped blocks kept for reuse, up to SPARE_BYTES. */
-  private spares: Buffer[] = [];
   private end = DOUBLE_FIELD;
   private limit = 0;
   /** Size of new blocks, in bytes. */
@@ -96,7 +94,6 @@ export class Backlog {
     const share = Math.floor(bytes / LIMIT_SHARE);
     this.blockSize = Math.max(BLOCK_MIN_BYTES, Math.min(share, BLOCK_MAX_BYTES));
     this.trim();
-    this.spares = [];
   }
 
   /** The maximum size for `reserve`. */
@@ -108,7 +105,6 @@ export class Backlog {
   reset(offset: number): void {
     this.end = offset;
     this.memory = 0;
-    this.spares = [];
     this.tail = new Block(NO_BYTES, offset);
     this.firstBlock = this.tail;
   }
@@ -152,14 +148,8 @@ export class Backlog {
       if (firstBlock.readers > 0 || this.length - firstBlock.used < this.limit) return;
       this.firstBlock = firstBlock.next!;
       this.memory -= firstBlock.bytes.length;
-      this.keepSpare(firstBlock.bytes);
+      bufferPool.give(firstBlock.bytes);
     }
-  }
-
-  private keepSpare(bytes: Buffer): void {
-    const { blockSize, spares } = this;
-    if (bytes.length !== blockSize || (spares.length + 1) * blockSize > SPARE_BYTES) return;
-    spares.push(bytes);
   }
 
   /** Whether a reader can start at `offset`. That includes `endOffset`. */
@@ -184,7 +174,7 @@ export class Backlog {
   }
 
   private makeBlock(): Block {
-    const bytes = this.spares.pop() ?? Buffer.allocUnsafeSlow(this.blockSize);
+    const bytes = bufferPool.take(this.blockSize);
     this.memory += bytes.length;
     return new Block(bytes, this.end);
   }

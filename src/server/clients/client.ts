@@ -13,12 +13,12 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import {
   borrowBuffer,
   returnBuffer,
   SPARE_MAX_BYTES,
-} from '../../datastructs/memory/spare-buffers.js';
+} from '../../datastructs/memory/buffer-pool.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';

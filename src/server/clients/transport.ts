@@ -20,11 +20,7 @@
 import { readSync, writeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import {
-  borrowCopy,
-  returnBuffer,
-  SPARE_MIN_BYTES,
-} from '../../datastructs/memory/spare-buffers.js';
+import { borrowCopy, returnBuffer, SPARE_MIN_BYTES } from '../../datastructs/memory/buffer-pool.js';
 import { IS_NODE } from '../../platform/runtime.js';
 import { nextTick } from '../../platform/timers.js';
 import { wouldBlock } from '../../text/system-error.js';

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Disk } from '../../persistence/disk.js';
 import type { SnapshotFormat } from '../../persistence/snapshot/format.js';
-import { FramePool, FrameSink } from '../../persistence/snapshot/frame-sink.js';
+import { FrameSink } from '../../persistence/snapshot/frame-sink.js';
 import type { SaveStep } from '../../persistence/snapshot/frames.js';
 import { removeFile } from '../../persistence/snapshot/save-worker.js';
 import type { SnapshotSink } from '../../persistence/snapshot/sink.js';
@@ -122,7 +122,6 @@ export class Snapshots {
   started = 0;
   lastStartUsec = 0;
   private running: Running | Copy | undefined = undefined;
-  private readonly frames = new FramePool();
 
   constructor(private readonly parts: SnapshotsParts) {}
 
@@ -185,7 +184,7 @@ export class Snapshots {
       },
     });
     if (worker === undefined) return false;
-    const running = new Running(request, worker, this.frames, this.parts);
+    const running = new Running(request, worker, this.parts);
     this.begun(running, begin);
     if (worker.pid !== process.pid) this.parts.onWorker(worker.pid);
     return true;
@@ -260,14 +259,13 @@ class Running {
   constructor(
     readonly request: SnapshotRequest,
     private readonly worker: WorkerProcess,
-    frames: FramePool,
     private readonly parts: SnapshotsParts,
   ) {
     const { clock, config, disk, keyspace } = parts;
     const { compresses, directory, format, kind, like, name, syncs, temporary } = request;
     this.startedMs = clock.monotonicNow();
     const delay = saveDelay(config);
-    const sink = new FrameSink(worker.input, frames, () => this.walk.resume());
+    const sink = new FrameSink(worker.input, () => this.walk.resume());
     sink.job({
       directory: disk.locate?.(directory) ?? directory,
       temporary,

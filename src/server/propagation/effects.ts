@@ -9,8 +9,9 @@
  * `at` returns one command as Args, without a copy; the result is valid until the next call. Memory
  * beyond KEPT_BYTES is released when the queue is cleared.
  */
+
+import { borrowBuffer, returnBuffer } from '../../datastructs/memory/buffer-pool.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
-import { borrowBuffer, returnBuffer } from '../../datastructs/memory/spare-buffers.js';
 import { Args } from '../../resp/args.js';
 
 const FIRST_BYTES = 4096;

@@ -22,7 +22,8 @@ export const INFO_FIELDS: Readonly<Record<string, string>> = {
     'allocator_rss_ratio allocator_rss_bytes rss_overhead_ratio rss_overhead_bytes ' +
     'mem_fragmentation_ratio mem_fragmentation_bytes mem_not_counted_for_evict ' +
     'mem_replication_backlog mem_total_replication_buffers mem_clients_slaves ' +
-    'mem_clients_normal mem_cluster_links mem_aof_buffer js_heap_used js_heap_limit ' +
+    'mem_clients_normal mem_cluster_links mem_aof_buffer mem_buffer_pool ' +
+    'mem_buffer_pool_limit js_heap_used js_heap_limit ' +
     'mem_allocator active_defrag_running lazyfree_pending_objects lazyfreed_objects mem_overhead_db_hashtable_rehashing',
   Persistence:
     'loading async_loading current_cow_peak current_cow_size current_cow_size_age ' +

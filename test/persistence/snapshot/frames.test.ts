@@ -5,7 +5,7 @@ import { Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ChunkWriter } from '../../../src/persistence/rdb/chunk-writer.js';
-import { FramePool, FrameSink } from '../../../src/persistence/snapshot/frame-sink.js';
+import { FrameSink } from '../../../src/persistence/snapshot/frame-sink.js';
 import { InProcessLauncher } from '../../support/in-process-worker.js';
 import { seeded } from '../../support/seeded.js';
 
@@ -45,7 +45,7 @@ describe('Snapshot frames', () => {
             done();
           },
         })!;
-        const sink = new FrameSink(input, new FramePool(), () => {});
+        const sink = new FrameSink(input, () => {});
         sink.job({
           directory,
           temporary: ['temp-', '.rdb'],
@@ -73,7 +73,6 @@ describe('Snapshot frames', () => {
 
   it('reuse the same buffers across snapshots', async () => {
     const buffers = new Set<ArrayBufferLike>();
-    const pool = new FramePool();
     for (let snapshot = 0; snapshot < 10; snapshot++) {
       const input = new Writable({
         write({ buffer }: Buffer, _encoding, done) {
@@ -81,7 +80,7 @@ describe('Snapshot frames', () => {
           done();
         },
       });
-      const sink = new FrameSink(input, pool, () => {});
+      const sink = new FrameSink(input, () => {});
       const out = new ChunkWriter(false);
       out.bytes(Buffer.alloc(200_000), 0, 200_000);
       sink.write(out);

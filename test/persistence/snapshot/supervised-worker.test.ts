@@ -3,7 +3,7 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { nodeDisk } from '../../../src/persistence/disk.js';
-import { FramePool, FrameSink } from '../../../src/persistence/snapshot/frame-sink.js';
+import { FrameSink } from '../../../src/persistence/snapshot/frame-sink.js';
 import { ProcessLauncher } from '../../../src/persistence/snapshot/process-launcher.js';
 import type { WorkerEnd } from '../../../src/persistence/snapshot/worker-process.js';
 import { Opened } from '../../support/opened.js';
@@ -39,7 +39,7 @@ it.skipIf(process.platform === 'win32').each([
       onReady: () => sink.end(Buffer.from('REDIS')),
       onEnd,
     });
-    const sink = new FrameSink(worker.input, new FramePool(), () => {});
+    const sink = new FrameSink(worker.input, () => {});
     const options = { compresses: false, sums: false, syncs: false, hasChecksum: false, title: '' };
     sink.job({
       directory,
