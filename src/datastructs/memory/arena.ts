@@ -79,6 +79,9 @@ export class Arena {
   blocks = 0;
   readonly tables: ArenaTables = new ArenaTables(this);
   readonly lazyFree: LazyFree = new LazyFree(this);
+  /** Long reads that hold views of blocks, which must outlast a flush. */
+  readers = 0;
+  private isLeftToReaders = false;
   private readonly discarded: BigArray[] | undefined;
   /** The meter that includes `usedBytes` in its total. */
   private meter: MemoryMeter | undefined = undefined;
@@ -201,6 +204,12 @@ export class Arena {
     this.account(cls, 1);
     if (this.live !== undefined) this.noteAlloc(address, CLASS_SIZE[cls]!);
     return address;
+  }
+
+  /** The first `length` bytes of a block. */
+  view(address: number, length: number): Uint8Array {
+    const at = (address & SEGMENT_MASK) << 3;
+    return this.bytes[address >>> SEGMENT_SHIFT]!.subarray(at, at + length);
   }
 
   /** Frees a block. @param size the size that it was allocated with, or any of the same class */
@@ -347,9 +356,17 @@ export class Arena {
   /** Hands over all segments to a caller that discards the arena, which is unusable afterwards. */
   takeMemory(): Uint8Array[] {
     this.lazyFree.clear();
+    this.isLeftToReaders = this.readers > 0;
+    if (this.isLeftToReaders) return [];
     this.words.length = 0;
     this.leaving.fill(0);
     return this.bytes.splice(0);
+  }
+
+  /** Changes `readers`. The last one discards the segments that `takeMemory` has left to them. */
+  addReaders(count: number): void {
+    this.readers += count;
+    if (this.isLeftToReaders) for (const segment of this.takeMemory()) this.discard(segment);
   }
 
   private allocLarge(size: number): number {

@@ -8,10 +8,12 @@
  * While `elements` is being iterated, the list and its slices are copied on write.
  */
 
+import type { Arena } from '../../datastructs/memory/arena.js';
 import type { Work } from '../../datastructs/work.js';
 import { UINT64_MAX } from '../../text/uint64.js';
 import type { ModuleWriter } from '../module/module-value.js';
-import { ModuleValue } from '../module/module-value.js';
+import { PiecedValue } from '../module/pieced-value.js';
+import { PieceStore } from '../module/pieces.js';
 import { ARRAY_TYPE } from '../type-of.js';
 import { Slice } from './slice.js';
 
@@ -21,19 +23,28 @@ export type ArrayElement = readonly [index: bigint, value: Buffer];
 
 const ARRAY_BYTES = 380;
 
-export class SparseArray extends ModuleValue {
+export class SparseArray extends PiecedValue {
   readonly typeName = ARRAY_TYPE;
   readonly version = 0;
   readonly needsRedis8 = true;
-  memoryBytes = ARRAY_BYTES;
+  totalBytes = ARRAY_BYTES;
   count = 0;
   /** The index at which ARINSERT and ARRING write next; at most INDEX_MAX + 1. */
   next = 0n;
   slices: Slice[] = [];
-  /** The number of unfinished iterations. */
-  private readers = 0;
   /** The slices that no reader has. Undefined until the list itself has been copied. */
   private unshared: WeakSet<Slice> | undefined = undefined;
+  readonly store: PieceStore;
+
+  /** @param arena only for an array that is sure to be stored */
+  constructor(arena?: Arena) {
+    super();
+    this.store = new PieceStore(arena);
+  }
+
+  protected get pieces(): readonly Slice[] {
+    return this.slices;
+  }
 
   /** The highest index plus one. */
   get length(): bigint {
@@ -53,7 +64,7 @@ export class SparseArray extends ModuleValue {
     let place = this.placeOf(index);
     if (place === slices.length) {
       if (slices.at(-1)?.hasRoom(1, value.length)) place--;
-      else this.insert(place, new Slice());
+      else this.insert(place, new Slice(this.store));
     }
     this.tally(slices[place]!, -1);
     const slice = this.writableAt(place);
@@ -70,7 +81,10 @@ export class SparseArray extends ModuleValue {
     const kept: Slice[] = [];
     touched.forEach((old, i) => {
       this.tally(old, -1);
-      if (old.indexes[0]! >= low && old.last <= high) return;
+      if (old.indexes[0]! >= low && old.last <= high) {
+        this.store.drop(old);
+        return;
+      }
       const slice = this.writableAt(first + i);
       slice.remove(slice.rank(low), slice.rank(high + 1n));
       this.tally(slice, 1);
@@ -91,7 +105,7 @@ export class SparseArray extends ModuleValue {
     const [low, high] = isUp ? [from, to] : [to, from];
     let place = this.placeOf(from);
     if (!isUp && (slices[place]?.indexes[0] ?? UINT64_MAX) > high) place--;
-    this.readers++;
+    this.store.addReaders(1);
     this.unshared = undefined;
     try {
       for (; ; place += isUp ? 1 : -1) {
@@ -105,7 +119,8 @@ export class SparseArray extends ModuleValue {
         }
       }
     } finally {
-      if (--this.readers === 0) this.unshared = undefined;
+      this.store.addReaders(-1);
+      if (this.store.readers === 0) this.unshared = undefined;
     }
   }
 
@@ -130,9 +145,9 @@ export class SparseArray extends ModuleValue {
     for (const value of values.reverse()) this.set(this.next++, value);
   }
 
-  copy(): SparseArray {
-    const copy = new SparseArray();
-    for (const slice of this.slices) copy.insert(copy.slices.length, slice.copy());
+  copy(arena: Arena): SparseArray {
+    const copy = new SparseArray(arena);
+    for (const slice of this.slices) copy.insert(copy.slices.length, slice.copy(copy.store));
     copy.next = this.next;
     return copy;
   }
@@ -158,7 +173,7 @@ export class SparseArray extends ModuleValue {
   }
 
   private writableSlices(): Slice[] {
-    if (this.readers > 0 && this.unshared === undefined) {
+    if (this.store.readers > 0 && this.unshared === undefined) {
       this.slices = this.slices.slice();
       this.unshared = new WeakSet();
     }
@@ -169,6 +184,7 @@ export class SparseArray extends ModuleValue {
   private writableAt(place: number): Slice {
     const { slices, unshared } = this;
     if (unshared?.has(slices[place]!) === false) {
+      this.store.drop(slices[place]!);
       slices[place] = slices[place]!.copy();
       unshared.add(slices[place]);
     }
@@ -185,6 +201,7 @@ export class SparseArray extends ModuleValue {
     const slice = this.writableAt(place);
     for (const [rank, value] of next.allValues().entries()) slice.set(next.indexes[rank]!, value);
     slices.splice(place + 1, 1);
+    this.store.drop(next);
     this.tally(slice, 1);
   }
 
@@ -195,6 +212,6 @@ export class SparseArray extends ModuleValue {
 
   private tally(slice: Slice, sign: 1 | -1): void {
     this.count += sign * slice.count;
-    this.memoryBytes += sign * slice.memoryBytes;
+    this.totalBytes += sign * slice.memoryBytes;
   }
 }

@@ -42,6 +42,8 @@ export interface ModuleReader {
   double(): number;
   /** A copy, with an ArrayBuffer of its own. */
   string(): Buffer;
+  /** Like `string`, without the copy. It is valid until the next part is read. */
+  view(): Buffer;
   /** Creates the error to throw for malformed data. */
   fault(reason: string): Error;
 }

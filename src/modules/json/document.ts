@@ -1,7 +1,10 @@
 /**
  * The value of a JSON key. A document of up to 16 KB is one packed item (value/item.ts) in an arena
- * block. A larger one is a tree of immutable parts (value/json.ts).
+ * block. A larger one is a tree of immutable parts (value/json.ts), each in a block
+ * (stored-parts.ts). Blocks are copied and freed in one step, so a document that exceeds
+ * ARENA_STRING_MAX keeps its new parts outside the arena.
  */
+
 import {
   type Arena,
   blockBytes,
@@ -11,8 +14,10 @@ import {
 } from '../../datastructs/memory/arena.js';
 import { moveBytes } from '../../datastructs/memory/move-bytes.js';
 import type { Work } from '../../datastructs/work.js';
+import { ARENA_STRING_MAX } from '../../keyspace/large-string.js';
 import { ModuleValue, type ModuleWriter } from '../../keyspace/module/module-value.js';
 import type { BigArray } from '../../keyspace/object-table.js';
+import { placed, release, relocated, retain } from './stored-parts.js';
 import { writeHead } from './value/item.js';
 import { type Big, Json, PART_BYTES } from './value/json.js';
 import { Budget } from './value/limits.js';
@@ -24,17 +29,23 @@ export const TEXT_VERSION = 3;
 /** The heap size of this object. */
 const OBJECT_BYTES = 72;
 
+export interface PinnedVersion {
+  readonly root: Json;
+  release(): void;
+}
+
 export class JsonDocument extends ModuleValue {
   private address = 0;
   private length = 0;
   private big: Big | undefined = undefined;
 
+  /** @param root undefined only for `copy` */
   constructor(
     public arena: Arena,
-    root: Json,
+    root: Json | undefined,
   ) {
     super();
-    this.store(root);
+    if (root !== undefined) this.store(root);
   }
 
   get typeName(): string {
@@ -46,27 +57,46 @@ export class JsonDocument extends ModuleValue {
   }
 
   get memoryBytes(): number {
-    return OBJECT_BYTES + (this.big?.memoryBytes ?? 0);
+    return (
+      OBJECT_BYTES + (this.big === undefined ? 0 : this.big.memoryBytes - this.big.placedBytes)
+    );
   }
 
   override get sharedBytes(): number {
-    return this.address === 0 ? 0 : blockBytes(this.length);
+    return this.address === 0 ? (this.big?.blockBytes ?? 0) : blockBytes(this.length);
   }
 
   /**
-   * A view that is valid until the document changes or the command ends. Use `detach` to keep it
+   * A view that is valid until the document changes or the command ends. Use `pin` to keep it
    * longer.
    */
   get root(): Json {
     return this.big === undefined ? Json.at(this.bytes, this.offset) : Json.of(this.big);
   }
 
-  /** Replaces the content with a copy of `root`. */
+  /** The current version, which stays valid until it is released, whatever happens to the key. */
+  pin(): PinnedVersion {
+    const { arena, big } = this;
+    const root = detach(this.root);
+    if (big === undefined || big.blockBytes === 0) return { root, release() {} };
+    retain(big);
+    arena.addReaders(1);
+    return {
+      root,
+      release() {
+        release(big, arena);
+        arena.addReaders(-1);
+      },
+    };
+  }
+
+  /** Replaces the content with a copy of `root`, which is unusable afterwards if it is big. */
   store(root: Json): void {
     const { address, length } = this;
-    this.big = root.size > PART_BYTES ? detach(root).big : root.big;
-    if (this.big === undefined) this.pack(root);
+    const big = root.size > PART_BYTES ? detach(root).big : root.big;
+    if (big === undefined) this.pack(root);
     else this.address = 0;
+    this.setBig(big && big.memoryBytes <= ARENA_STRING_MAX ? placed(big, this.arena) : big);
     if (address !== 0) this.arena.free(address, length);
   }
 
@@ -91,31 +121,44 @@ export class JsonDocument extends ModuleValue {
   }
 
   copy(arena: Arena): JsonDocument {
-    return new JsonDocument(arena, this.root);
+    if (this.big === undefined) return new JsonDocument(arena, this.root);
+    const copy = new JsonDocument(arena, undefined);
+    copy.setBig(relocated(this.big, arena, () => true));
+    return copy;
   }
 
   *save(out: ModuleWriter): Work {
-    yield* out.longString(yield* new Printer(new Budget()).text(this.root));
+    const printer = new Printer(new Budget());
+    yield* out.longString(yield* printer.text(this.root));
+    printer.release();
   }
 
   override moveTo(target: Arena): void {
-    const { address, arena, root } = this;
+    const { address, arena, big, root } = this;
+    this.setBig(big && relocated(big, target, () => true));
     this.arena = target;
     if (address === 0) return;
     this.pack(root);
     arena.free(address, this.length);
   }
 
-  // biome-ignore lint/correctness/useYield: one block is one step
   override *evacuate(): Work {
-    if (this.arena.isLeaving(this.address)) this.moveTo(this.arena);
+    const { address, arena, big } = this;
+    if (big !== undefined) this.setBig(relocated(big, arena, (block) => arena.isLeaving(block)));
+    else if (arena.isLeaving(address)) this.moveTo(arena);
   }
 
-  /** Parts are left to the garbage collector, because a copy or a long read may share them. */
   override dispose(): readonly BigArray[] {
     if (this.address !== 0) this.arena.free(this.address, this.length);
     this.address = 0;
+    this.setBig(undefined);
     return [];
+  }
+
+  private setBig(big: Big | undefined): void {
+    if (big !== undefined) retain(big);
+    if (this.big !== undefined) release(this.big, this.arena);
+    this.big = big;
   }
 
   private pack(root: Json): void {

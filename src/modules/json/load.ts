@@ -38,7 +38,7 @@ export const loadJson: ModuleLoad = (input, version, db) => {
 };
 
 function readText(input: ModuleReader): Json {
-  return new JsonParser(input.string()).parse();
+  return new JsonParser(input.view()).parse();
 }
 
 /** Version 2 may add two names for an early kind of index, which no Redis uses any more. */

@@ -22,7 +22,9 @@ const MAX_STEPS = 50_000;
 export function selectJson({ root }: JsonDocument, path: JsonPath): string[] {
   const budget = new Budget(MAX_STEPS + (root.size >> 2), 'the limit of search');
   const printer = new Printer(budget);
-  return atOnce(findMatches(root, path, budget)).map((match) =>
+  const texts = atOnce(findMatches(root, path, budget)).map((match) =>
     atOnce(printer.text(match)).toString(),
   );
+  printer.release();
+  return texts;
 }

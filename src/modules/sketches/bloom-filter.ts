@@ -12,7 +12,7 @@ import { HASH_64, murmur64 } from '../../datastructs/hashing/murmur64.js';
 import type { Work } from '../../datastructs/work.js';
 import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-value.js';
 import { LayeredFilter, Outcome } from './layered-filter.js';
-import { allocate, isCount, MAX_ARRAY_BYTES, sumOf } from './sizes.js';
+import { allocate, copyOf, isCount, MAX_ARRAY_BYTES, sumOf } from './sizes.js';
 
 /** The bits of `options`. Filters from RedisBloom's first releases have none of them set. */
 export const BloomOption = { ExactSize: 1, WideHash: 4, NonScaling: 8 } as const;
@@ -135,7 +135,7 @@ export class BloomFilter extends LayeredFilter {
     const copy = new BloomFilter(this.options, this.expansion);
     copy.items = this.items;
     for (const shape of this.shapes) copy.shapes.push({ ...shape });
-    for (const layer of this.layers) copy.addLayer(layer.slice());
+    for (const layer of this.layers) copy.addLayer(copyOf(layer));
     return copy;
   }
 
@@ -231,7 +231,7 @@ export const loadBloomFilter: ModuleLoad = (input, version) => {
       items: 0,
     };
     filter.shapes.push(shape);
-    filter.addLayer(new Uint8Array(input.string().buffer));
+    filter.addLayer(copyOf(input.view()));
     shape.items = input.unsigned();
   }
   if (!filter.isSound) throw input.fault('inconsistent filter sizes');

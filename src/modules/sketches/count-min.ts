@@ -3,14 +3,12 @@
  * which it shares with other items. The smallest of its counters is the estimate, which is never
  * too low.
  */
+
 import { murmur32 } from '../../datastructs/hashing/murmur32.js';
 import type { Work } from '../../datastructs/work.js';
-import {
-  type ModuleLoad,
-  ModuleValue,
-  type ModuleWriter,
-} from '../../keyspace/module/module-value.js';
-import { OBJECT_BYTES } from './sizes.js';
+import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-value.js';
+import { ArraySketch } from './array-sketch.js';
+import { copyOf, OBJECT_BYTES, wordsOf } from './sizes.js';
 
 /** Counters saturate at this value. */
 export const MAX_COUNTER = 0xffffffff;
@@ -20,8 +18,8 @@ export interface Weighted {
   readonly weight: bigint;
 }
 
-export class CountMin extends ModuleValue {
-  private readonly counters: Uint32Array;
+export class CountMin extends ArraySketch {
+  private counters: Uint32Array;
 
   /**
    * @param bytes four for each counter
@@ -30,11 +28,12 @@ export class CountMin extends ModuleValue {
   constructor(
     readonly width: number,
     readonly depth: number,
-    private readonly bytes: Uint8Array,
+    bytes: Uint8Array,
     public total = 0n,
   ) {
     super();
-    this.counters = new Uint32Array(bytes.buffer);
+    this.counters = wordsOf(bytes);
+    this.pushArray(bytes);
   }
 
   get typeName(): string {
@@ -46,7 +45,7 @@ export class CountMin extends ModuleValue {
   }
 
   get memoryBytes(): number {
-    return OBJECT_BYTES + this.bytes.length;
+    return 1.5 * OBJECT_BYTES + this.outsideBytes;
   }
 
   /**
@@ -89,16 +88,16 @@ export class CountMin extends ModuleValue {
   }
 
   copy(): CountMin {
-    return new CountMin(this.width, this.depth, new Uint8Array(this.bytes), this.total);
+    return new CountMin(this.width, this.depth, copyOf(this.arrays[0]!), this.total);
   }
 
   *save(out: ModuleWriter): Work {
     for (const n of [this.width, this.depth, BigInt.asIntN(64, this.total)]) out.unsigned(n);
-    yield* out.longString(this.bytes);
+    yield* out.longString(this.arrays[0]!);
   }
 
-  override dispose(): readonly Uint8Array[] {
-    return [this.bytes];
+  protected override moved(): void {
+    this.counters = wordsOf(this.arrays[0]!);
   }
 }
 
@@ -107,7 +106,7 @@ export const loadCountMin: ModuleLoad = (input, version) => {
   const width = input.unsigned();
   const depth = input.unsigned();
   const total = input.unsignedExact();
-  const bytes = input.string();
+  const bytes = copyOf(input.view());
   if (bytes.length === 0 || bytes.length !== 4 * width * depth)
     throw input.fault('the number of counters does not match the width and depth');
   return new CountMin(width, depth, bytes, total);

@@ -12,7 +12,7 @@ import { HASH_64, murmur64 } from '../../datastructs/hashing/murmur64.js';
 import type { Work } from '../../datastructs/work.js';
 import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-value.js';
 import { LayeredFilter, Outcome } from './layered-filter.js';
-import { allocate, isCount, MAX_ARRAY_BYTES } from './sizes.js';
+import { allocate, copyOf, isCount, MAX_ARRAY_BYTES } from './sizes.js';
 
 export const MAX_CUCKOO_LAYERS = 65536;
 const FREE = 0;
@@ -113,7 +113,7 @@ export class CuckooFilter extends LayeredFilter {
   compact(reach: 'all' | 'while-emptied'): void {
     const { layers } = this;
     for (let i = layers.length - 1; i > 0; i--) {
-      if (this.drain(i) && i === layers.length - 1) this.layerBytes -= layers.pop()!.length;
+      if (this.drain(i) && i === layers.length - 1) this.layerBytes -= this.popArray();
       else if (reach === 'while-emptied') break;
     }
     this.deletions = 0;
@@ -123,7 +123,7 @@ export class CuckooFilter extends LayeredFilter {
     const copy = new CuckooFilter(this.shape);
     copy.items = this.items;
     copy.deletions = this.deletions;
-    for (const layer of this.layers) copy.addLayer(layer.slice());
+    for (const layer of this.layers) copy.addLayer(copyOf(layer));
     return copy;
   }
 
@@ -246,7 +246,7 @@ export const loadCuckooFilter: ModuleLoad = (input, version) => {
   filter.deletions = deletions;
   for (let i = 0; i < layers; i++) {
     const bytes = input.unsigned() * bucketSize;
-    const layer = new Uint8Array(input.string().buffer);
+    const layer = copyOf(input.view());
     if (layer.length !== bytes) throw input.fault('a sub-filter does not have its declared size');
     filter.addLayer(layer);
   }

@@ -2,15 +2,13 @@
  * The base of Bloom and cuckoo filters: a filter that grows by adding layers (sub-filters), each a
  * byte array.
  */
-import { ModuleValue } from '../../keyspace/module/module-value.js';
+import { ArraySketch } from './array-sketch.js';
 import { OBJECT_BYTES } from './sizes.js';
 
 export const Outcome = { Added: 0, Seen: 1, Full: 2, TooBig: 3 } as const;
 export type Outcome = (typeof Outcome)[keyof typeof Outcome];
 
-export abstract class LayeredFilter extends ModuleValue {
-  /** The oldest first. */
-  readonly layers: Uint8Array[] = [];
+export abstract class LayeredFilter extends ArraySketch {
   layerBytes = 0;
   items = 0;
 
@@ -20,16 +18,21 @@ export abstract class LayeredFilter extends ModuleValue {
   /** Changes nothing if it returns TooBig. @param limitBytes the limit of a new layer */
   abstract add(src: Uint8Array, off: number, len: number, limitBytes: number): Outcome;
 
+  /** The oldest first. */
+  get layers(): readonly Uint8Array[] {
+    return this.arrays;
+  }
+
   get version(): number {
     return 4;
   }
 
   get memoryBytes(): number {
-    return this.layerBytes + OBJECT_BYTES * (this.layers.length + 1);
+    return this.outsideBytes + OBJECT_BYTES * (this.layers.length + 1);
   }
 
   addLayer(layer: Uint8Array): void {
-    this.layers.push(layer);
+    this.pushArray(layer);
     this.layerBytes += layer.length;
   }
 
@@ -42,9 +45,5 @@ export abstract class LayeredFilter extends ModuleValue {
       left -= layer.length;
     }
     return undefined;
-  }
-
-  override dispose(): readonly Uint8Array[] {
-    return this.layers;
   }
 }

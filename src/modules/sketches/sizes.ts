@@ -1,4 +1,5 @@
 /** Size limits, allocation and validation helpers that all sketches share. */
+import { borrowTemporary, SPARE_MAX_BYTES } from '../../datastructs/memory/buffer-pool.js';
 
 /** The approximate heap overhead of an object with a typed array. */
 export const OBJECT_BYTES = 300;
@@ -9,14 +10,28 @@ export const MAX_ARRAY_BYTES = 2 ** 31 - 1;
 /** The limit of all arrays of a filter, because a value is loaded through one Buffer. */
 export const MAX_FILTER_BYTES = 2 ** 32 - 2 ** 24;
 
-/** @returns undefined if the size exceeds the limit, or the allocation fails */
+/** A larger array has a buffer of its own, which the system zeroes page by page. */
+export const MAX_BLOCK_BYTES = SPARE_MAX_BYTES;
+
+/** A zeroed array. @returns undefined if the size exceeds the limit, or the allocation fails */
 export function allocate(bytes: number, limitBytes: number): Uint8Array | undefined {
   if (!(bytes <= Math.min(limitBytes, MAX_ARRAY_BYTES))) return undefined;
   try {
-    return new Uint8Array(bytes);
+    return bytes > MAX_BLOCK_BYTES ? new Uint8Array(bytes) : borrowTemporary(bytes).fill(0);
   } catch {
     return undefined;
   }
+}
+
+export function copyOf(bytes: Uint8Array): Uint8Array {
+  if (bytes.length > MAX_BLOCK_BYTES) return new Uint8Array(bytes);
+  const copy = borrowTemporary(bytes.length);
+  copy.set(bytes);
+  return copy;
+}
+
+export function wordsOf({ buffer, byteOffset, length }: Uint8Array): Uint32Array {
+  return new Uint32Array(buffer, byteOffset, length >>> 2);
 }
 
 export function isCount(n: number, min = 0, max = Number.MAX_SAFE_INTEGER): boolean {

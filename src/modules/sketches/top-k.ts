@@ -8,17 +8,14 @@
  * Random numbers come from a counter that is saved with the value, in bytes that Redis's layout
  * leaves unused. So a replica and an AOF replay draw the same numbers.
  */
+
 import { murmur32 } from '../../datastructs/hashing/murmur32.js';
 import { readUint32, writeUint32 } from '../../datastructs/memory/uint32.js';
 import type { Work } from '../../datastructs/work.js';
-import {
-  type ModuleLoad,
-  type ModuleReader,
-  ModuleValue,
-  type ModuleWriter,
-} from '../../keyspace/module/module-value.js';
+import type { ModuleLoad, ModuleReader, ModuleWriter } from '../../keyspace/module/module-value.js';
+import { ArraySketch } from './array-sketch.js';
 import { MAX_COUNTER } from './count-min.js';
-import { isCount, OBJECT_BYTES } from './sizes.js';
+import { copyOf, isCount, OBJECT_BYTES, wordsOf } from './sizes.js';
 
 export const CELL_BYTES = 8;
 const PRINT_SEED = 1919;
@@ -35,8 +32,8 @@ export interface TopKShape {
   readonly decay: number;
 }
 
-export class TopK extends ModuleValue {
-  private readonly cells: Uint32Array;
+export class TopK extends ArraySketch {
+  private cells: Uint32Array;
   /** The heap. Items are latin1. */
   private readonly prints: Int32Array;
   private readonly counts: Uint32Array;
@@ -47,10 +44,11 @@ export class TopK extends ModuleValue {
 
   constructor(
     readonly shape: TopKShape,
-    private readonly bytes: Uint8Array,
+    bytes: Uint8Array,
   ) {
     super();
-    this.cells = new Uint32Array(bytes.buffer);
+    this.cells = wordsOf(bytes);
+    this.pushArray(bytes);
     this.prints = new Int32Array(shape.k);
     this.counts = new Uint32Array(shape.k);
     this.items = new Array(shape.k).fill(undefined);
@@ -65,7 +63,7 @@ export class TopK extends ModuleValue {
   }
 
   get memoryBytes(): number {
-    return 4 * OBJECT_BYTES + this.bytes.length + Place.Bytes * this.shape.k + this.itemBytes;
+    return 4 * OBJECT_BYTES + this.outsideBytes + Place.Bytes * this.shape.k + this.itemBytes;
   }
 
   /** An estimate of the most random draws that `add` makes for one row. */
@@ -124,7 +122,7 @@ export class TopK extends ModuleValue {
   }
 
   copy(): TopK {
-    const copy = new TopK(this.shape, new Uint8Array(this.bytes));
+    const copy = new TopK(this.shape, copyOf(this.arrays[0]!));
     copy.prints.set(this.prints);
     copy.counts.set(this.counts);
     copy.draws.set(this.draws);
@@ -137,7 +135,7 @@ export class TopK extends ModuleValue {
     const { decay, depth, k, width } = this.shape;
     for (const n of [k, width, depth]) out.unsigned(n);
     out.double(decay);
-    yield* out.longString(this.bytes);
+    yield* out.longString(this.arrays[0]!);
     const heap = new Uint8Array(k * Place.Bytes);
     for (let place = 0, at = 0; place < k; place++, at += Place.Bytes) {
       writeUint32(heap, at, this.prints[place]!);
@@ -164,8 +162,8 @@ export class TopK extends ModuleValue {
     }
   }
 
-  override dispose(): readonly Uint8Array[] {
-    return [this.bytes];
+  protected override moved(): void {
+    this.cells = wordsOf(this.arrays[0]!);
   }
 
   private cellAt(src: Uint8Array, off: number, len: number, row: number): number {
@@ -236,7 +234,7 @@ export const loadTopK: ModuleLoad = (input, version) => {
   const width = input.unsigned();
   const depth = input.unsigned();
   const decay = input.double();
-  const cells = input.string();
+  const cells = copyOf(input.view());
   const heap = input.string();
   if (!(decay > 0 && decay <= 1)) throw input.fault('its decay is not between 0 and 1');
   if (cells.length === 0 || cells.length !== CELL_BYTES * width * depth)

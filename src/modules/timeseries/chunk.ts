@@ -5,9 +5,12 @@
  * Only the end of a chunk is changed in place. For any other change a new chunk replaces it, so a
  * long read can keep using the old one.
  */
+
 import { firstReached } from '../../datastructs/binary-search.js';
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { borrowTemporary, returnBuffer } from '../../datastructs/memory/buffer-pool.js';
 import type { ModuleWriter } from '../../keyspace/module/module-value.js';
+import { NO_STORE, type Piece, type PieceStore } from '../../keyspace/module/pieces.js';
 import { Aggregate, Need } from './aggregate.js';
 import { type Time, timeOf } from './time.js';
 
@@ -18,12 +21,13 @@ export type Samples = Float64Array;
 export const MAX_CHUNK_SAMPLES = 32_768;
 export const SAMPLE_BYTES = 16;
 /** The heap overhead of a chunk's objects. */
-export const CHUNK_OVERHEAD_BYTES = 400;
+const CHUNK_OVERHEAD_BYTES = 400;
 
 /** 2^53 / 2^32: the weight of an epoch in the high word of a 64-bit timestamp. */
 const HIGH_WORDS_PER_EPOCH = 2 ** 21;
 
-export abstract class Chunk {
+export abstract class Chunk implements Piece {
+  address = 0;
   count = 0;
   /** The number of samples whose value is NaN. */
   nans = 0;
@@ -36,6 +40,7 @@ export abstract class Chunk {
   constructor(
     public sizeBytes: number,
     readonly epoch: number,
+    protected readonly store: PieceStore = NO_STORE,
   ) {}
 
   get firstTime(): Time {
@@ -46,15 +51,26 @@ export abstract class Chunk {
     return timeOf(this.epoch, this.lastOffset);
   }
 
-  abstract get memoryBytes(): number;
+  get memoryBytes(): number {
+    return CHUNK_OVERHEAD_BYTES + this.capacityBytes;
+  }
+
+  abstract get capacityBytes(): number;
+  abstract moveInto(block: Uint8Array | undefined, capacityBytes: number): void;
   /** @returns false if the chunk is full */
   abstract append(offset: number, value: number): boolean;
   abstract replaceLast(value: number): void;
   /** The result must not be changed, and is valid only until any chunk is read again. */
   abstract read(): Samples;
-  abstract copy(): Chunk;
   abstract save(out: ModuleWriter): void;
   protected abstract enlarge(): void;
+
+  copy(store = NO_STORE): Chunk {
+    const blank = new (this.constructor as new (sizeBytes: number, epoch: number) => Chunk)(0, 0);
+    const copy: Chunk = Object.assign(blank, this, { address: 0, store } as object);
+    store.reallocate(copy);
+    return copy;
+  }
 
   /** Appends, and enlarges the chunk if it is full. */
   force(offset: number, value: number): void {
@@ -80,20 +96,16 @@ export abstract class Chunk {
 }
 
 export class PlainChunk extends Chunk {
-  private samples = new Float64Array(8);
+  private samples: Samples = new Float64Array(8);
 
-  get memoryBytes(): number {
-    return CHUNK_OVERHEAD_BYTES + 8 * this.samples.length;
+  get capacityBytes(): number {
+    return 8 * this.samples.length;
   }
 
   append(offset: number, value: number): boolean {
     if ((this.count + 1) * SAMPLE_BYTES > this.sizeBytes) return false;
     const at = 2 * this.count;
-    if (at === this.samples.length) {
-      const longer = new Float64Array(2 * at);
-      longer.set(this.samples);
-      this.samples = longer;
-    }
+    if (at === this.samples.length) this.store.reallocate(this, 2 * this.capacityBytes);
     this.samples[at] = offset;
     this.samples[at + 1] = value;
     this.appended(offset, value);
@@ -111,13 +123,18 @@ export class PlainChunk extends Chunk {
     return samples.length === 2 * count ? samples : samples.subarray(0, 2 * count);
   }
 
-  copy(): Chunk {
-    return Object.assign(new PlainChunk(0, 0), this, { samples: this.samples.slice() });
+  moveInto(block: Uint8Array | undefined, capacityBytes: number): void {
+    const { samples } = this;
+    const length = capacityBytes / 8;
+    this.samples = block
+      ? new Float64Array(block.buffer, block.byteOffset, length)
+      : new Float64Array(length);
+    this.samples.set(samples);
   }
 
   save(out: ModuleWriter): void {
     const { count, samples, sizeBytes } = this;
-    const bytes = Buffer.alloc(sizeBytes);
+    const bytes = borrowTemporary(sizeBytes).fill(0);
     for (let i = 0; i < 2 * count; i += 2) {
       bytes.writeUInt32LE(samples[i]! >>> 0, 8 * i);
       bytes.writeUInt32LE(
@@ -128,6 +145,7 @@ export class PlainChunk extends Chunk {
     }
     for (const n of [count === 0 ? 0 : this.firstTime, count, sizeBytes]) out.unsigned(n);
     out.string(bytes);
+    returnBuffer(bytes);
   }
 
   protected enlarge(): void {

@@ -13,11 +13,14 @@
  *
  * Hot: `append` and `decode` allocate nothing per sample; guarded by `npm run bench -- series`.
  */
+
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { borrowTemporary, returnBuffer } from '../../datastructs/memory/buffer-pool.js';
+import { writeUint32 } from '../../datastructs/memory/uint32.js';
 import { LazyKernels } from '../../datastructs/simd/lazy-kernels.js';
 import { startSampleDecoder } from '../../datastructs/simd/samples.js';
 import type { ModuleWriter } from '../../keyspace/module/module-value.js';
-import { CHUNK_OVERHEAD_BYTES, Chunk, MAX_CHUNK_SAMPLES, type Samples } from './chunk.js';
+import { Chunk, MAX_CHUNK_SAMPLES, type Samples } from './chunk.js';
 
 const STEP_BITS = Uint8Array.of(0, 5, 8, 11, 15, 32, 64);
 const WIDEST = 6;
@@ -37,7 +40,7 @@ const HALVES = new Int32Array(DOUBLES.buffer);
 const DECODED = new Float64Array(2 * MAX_CHUNK_SAMPLES);
 
 export class CompressedChunk extends Chunk {
-  private words = new Int32Array(16);
+  private words: Int32Array = new Int32Array(16);
   private bits = 0;
   private firstValue = DOUBLE_FIELD;
   private step = DOUBLE_FIELD;
@@ -51,8 +54,8 @@ export class CompressedChunk extends Chunk {
   private formerTrail = 32;
   private formerValue = DOUBLE_FIELD;
 
-  get memoryBytes(): number {
-    return CHUNK_OVERHEAD_BYTES + 4 * this.words.length;
+  get capacityBytes(): number {
+    return 4 * this.words.length;
   }
 
   append(offset: number, value: number): boolean {
@@ -125,11 +128,8 @@ export class CompressedChunk extends Chunk {
     const end = at + length;
     if (end > 8 * this.sizeBytes) return false;
     const needed = (end >>> 5) + SPARE_WORDS;
-    if (needed > this.words.length) {
-      const longer = new Int32Array(Math.min(2 * needed, this.sizeBytes / 4 + SPARE_WORDS));
-      longer.set(this.words);
-      this.words = longer;
-    }
+    if (needed > this.words.length)
+      this.store.reallocate(this, 4 * Math.min(2 * needed, (this.sizeBytes >>> 2) + SPARE_WORDS));
     this.bits = end;
     this.formerBits = at;
     this.formerLead = this.lead;
@@ -149,8 +149,13 @@ export class CompressedChunk extends Chunk {
     return samples;
   }
 
-  copy(): Chunk {
-    return Object.assign(new CompressedChunk(0, 0), this, { words: this.words.slice() });
+  moveInto(block: Uint8Array | undefined, capacityBytes: number): void {
+    const { words } = this;
+    const length = capacityBytes / 4;
+    this.words = block
+      ? new Int32Array(block.buffer, block.byteOffset, length)
+      : new Int32Array(length);
+    this.words.fill(0, words.length).set(words);
   }
 
   save(out: ModuleWriter): void {
@@ -163,9 +168,11 @@ export class CompressedChunk extends Chunk {
     const ends =
       count === 0 ? [0, 0, 0, 0, 0] : [first!, this.firstTime, this.lastTime, this.step, last!];
     for (const n of [sizeBytes, count, bits, ...ends, this.lead, this.trail]) out.unsigned(n);
-    const bytes = new Uint8Array(sizeBytes);
-    bytes.set(new Uint8Array(this.words.buffer, 0, (bits + 7) >>> 3));
+    const bytes = borrowTemporary(sizeBytes).fill(0);
+    // Reading `words.buffer` would move a tiny array off the heap, where it takes more memory.
+    for (let i = 0; 32 * i < bits; i++) writeUint32(bytes, 4 * i, this.words[i]!);
     out.string(bytes);
+    returnBuffer(bytes);
   }
 
   protected enlarge(): void {

@@ -6,10 +6,13 @@
  * expires or is not loaded yet.
  */
 
+import type { Arena } from '../../datastructs/memory/arena.js';
 import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
 import { Kind } from '../../keyspace/kinds.js';
-import { ModuleValue, type ModuleWriter } from '../../keyspace/module/module-value.js';
+import type { ModuleWriter } from '../../keyspace/module/module-value.js';
+import { PiecedValue } from '../../keyspace/module/pieced-value.js';
+import type { Piece, PieceStore } from '../../keyspace/module/pieces.js';
 import { DUPLICATE_POLICIES, ENCODINGS } from '../../server/config/types/timeseries.js';
 import { type Label, LabelIndex } from './label-index.js';
 import { type Rule, VERSION_WITH_NAN, VERSION_WITHOUT_RESET_FLAGS } from './rule.js';
@@ -22,7 +25,7 @@ const SERIES_BYTES = 760;
 const LABEL_BYTES = 200;
 const RULE_BYTES = 400;
 
-export class Series extends ModuleValue {
+export class Series extends PiecedValue {
   /** The name of its key, in latin1. */
   name = '';
   source: string | undefined = undefined;
@@ -50,14 +53,22 @@ export class Series extends ModuleValue {
     return ignores ? VERSION_WITH_IGNORE : VERSION_WITHOUT_RESET_FLAGS;
   }
 
-  get memoryBytes(): number {
+  get store(): PieceStore {
+    return this.timeline.store;
+  }
+
+  protected get pieces(): readonly Piece[] {
+    return this.timeline.chunks;
+  }
+
+  get totalBytes(): number {
     return (
       SERIES_BYTES + this.labelBytes + RULE_BYTES * this.rules.length + this.timeline.memoryBytes
     );
   }
 
-  copy(): Series {
-    return new Series(this.timeline.copy(), this.labels);
+  copy(arena: Arena): Series {
+    return new Series(this.timeline.copy(arena), this.labels);
   }
 
   relabel(db: Database, labels: readonly Label[]): void {
@@ -84,6 +95,7 @@ export class Series extends ModuleValue {
   }
 
   override stored(db: Database, e: number): void {
+    super.stored(db, e);
     this.name = db.keyName(e).toString('latin1');
     labelIndexOf(db).add(this);
   }

@@ -17,8 +17,11 @@
  * chunk.ts and compressed-chunk.ts have the two encodings. Chunk sizes follow RedisTimeSeries,
  * since TS.INFO and RDB files show them.
  */
+
 import { firstReached } from '../../datastructs/binary-search.js';
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import type { Arena } from '../../datastructs/memory/arena.js';
+import { PieceStore } from '../../keyspace/module/pieces.js';
 import type { DuplicatePolicy, Encoding } from '../../server/config/types/timeseries.js';
 import type { Sample } from './aggregate.js';
 import { type Chunk, MAX_CHUNK_SAMPLES, PlainChunk, placeOf, type Samples } from './chunk.js';
@@ -47,7 +50,10 @@ export class Timeline {
   /** Whether a read may still hold the last chunk. */
   private isEndShared = false;
 
-  constructor(readonly settings: Settings) {
+  constructor(
+    readonly settings: Settings,
+    readonly store = new PieceStore(),
+  ) {
     this.lastTime = -1;
   }
 
@@ -74,7 +80,7 @@ export class Timeline {
 
   private copyEnd(): void {
     const { chunks } = this;
-    if (chunks.length > 0) this.splice(chunks.length - 1, 1, [chunks.at(-1)!.copy()]);
+    if (chunks.length > 0) this.splice(chunks.length - 1, 1, [chunks.at(-1)!.copy(this.store)]);
     this.isEndShared = false;
   }
 
@@ -174,9 +180,9 @@ export class Timeline {
     return this.chunks.length > 0 ? this.chunks : [this.makeChunk(this.settings.chunkBytes, 0)];
   }
 
-  copy(): Timeline {
-    const copy = new Timeline({ ...this.settings });
-    for (const chunk of this.chunks) copy.splice(copy.chunks.length, 0, [chunk.copy()]);
+  copy(arena: Arena): Timeline {
+    const copy = new Timeline({ ...this.settings }, new PieceStore(arena));
+    for (const chunk of this.chunks) copy.splice(copy.chunks.length, 0, [chunk.copy(copy.store)]);
     return copy;
   }
 
@@ -188,6 +194,7 @@ export class Timeline {
     return new (this.settings.encoding === 'compressed' ? CompressedChunk : PlainChunk)(
       sizeBytes,
       epoch,
+      this.store,
     );
   }
 
@@ -201,8 +208,10 @@ export class Timeline {
   }
 
   private splice(at: number, count: number, added: readonly Chunk[]): void {
-    for (const gone of this.chunks.splice(at, count, ...added))
+    for (const gone of this.chunks.splice(at, count, ...added)) {
       this.memoryBytes -= gone.memoryBytes;
+      this.store.drop(gone);
+    }
     for (const chunk of added) this.memoryBytes += chunk.memoryBytes;
     this.lastTime = this.chunks.at(-1)?.lastTime ?? -1;
   }

@@ -111,10 +111,16 @@ export class PartReader implements ModuleReader {
   }
 
   string(): Buffer {
-    this.behind(ModuleOpcode.String).string(this.slot);
-    const copy = Buffer.allocUnsafeSlow(this.slot.len);
-    copy.set(this.slot.view());
+    const view = this.view();
+    const copy = Buffer.allocUnsafeSlow(view.length);
+    copy.set(view);
     return copy;
+  }
+
+  view(): Buffer {
+    this.behind(ModuleOpcode.String).string(this.slot);
+    const { buffer, byteOffset, length } = this.slot.view();
+    return Buffer.from(buffer, byteOffset, length);
   }
 
   private behind(tag: number): RdbInput {

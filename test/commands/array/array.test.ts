@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { arrayCommands } from '../../../src/commands/array/index.js';
+import { Arena } from '../../../src/datastructs/memory/arena.js';
 import { SparseArray } from '../../../src/keyspace/array/sparse-array.js';
 import { describeModuleType, describeReplies } from '../../support/module-type.js';
 
@@ -92,7 +93,8 @@ test('SparseArray matches a Map model under random writes and deletions', () => 
   );
   fc.assert(
     fc.property(fc.array(step), (steps) => {
-      const array = new SparseArray();
+      const arena = new Arena({ debug: true });
+      const array = new SparseArray(arena);
       const model = new Map<bigint, string>();
       const unfinished: [rest: Iterable<unknown>, expected: string][] = [];
       for (const [first, count, text, from, to, deletes] of steps) {
@@ -119,6 +121,7 @@ test('SparseArray matches a Map model under random writes and deletions', () => 
       // An iteration sees none of the later writes.
       for (const [rest, expected] of unfinished) expect([...rest].join()).toBe(expected);
       expect(array.memoryBytes).toBe(new SparseArray().memoryBytes);
+      expect(arena.leaks()).toEqual([]);
     }),
     { seed: 1, numRuns: 30 },
   );

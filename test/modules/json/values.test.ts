@@ -67,7 +67,8 @@ describe('the JSON and JSONPath parsers', () => {
 
 describe('a JSON document', () => {
   test('matches a model while it grows and shrinks', async () => {
-    const redis = opened.redis(await opened.server());
+    const server = await opened.server();
+    const redis = opened.redis(server);
     const below = seeded(2);
     const text = () => 'é\n\u0001x'.repeat(below([3, 3, 40, 500, 2000][below(5)]));
     const value = () => [below(1000), text(), [text()], { in: text() }][below(4)];
@@ -111,6 +112,8 @@ describe('a JSON document', () => {
       if (round % 20 === 0) expect(await get('.')).toEqual(model);
       if (round % 70 === 0) await send('SET', '$', model);
     }
+    await redis.del('k');
+    expect(server.server.keyspace.databases[0].arena.leaks()).toEqual([]);
   });
 
   test('copies only one part on a small change', () => {

@@ -1,8 +1,10 @@
 /** JSON.ARRAPPEND, ARRINSERT, ARRTRIM and ARRPOP. */
+
 import { atOnce } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
 import { isInt64 } from '../../../text/int64.js';
 import { clampIndex } from '../path/evaluate.js';
+import { copyOut } from '../stored-parts.js';
 import { ARRAY } from '../value/item.js';
 import type { Json } from '../value/json.js';
 import { Budget, MAX_DEPTH } from '../value/limits.js';
@@ -69,7 +71,7 @@ export function arrpop(call: Call): void {
       const count = array.count();
       if (count === 0) return [array, null];
       const index = Math.min(clampIndex(wanted, count), count - 1);
-      return [withChild(array, index, undefined, budget), detach(array.child(index, budget)!)];
+      return [withChild(array, index, undefined, budget), copyOut(array.child(index, budget)!)];
     },
   });
   const out = new JsonReply(call.reply, new Budget());

@@ -14,7 +14,6 @@ import { checkMatches } from '../path/values.js';
 import { type Json, NO_BYTES } from '../value/json.js';
 import { Budget } from '../value/limits.js';
 import type { Layout, Printable } from '../value/print.js';
-import { detach } from '../value/rewriter.js';
 import { jsonString } from '../value/scalars.js';
 import { anyPathAt, checkCount, documentAt, type Format, formatAt } from './arguments.js';
 import { NO_PATH } from './errors.js';
@@ -33,10 +32,10 @@ export function get(call: Call): void {
   const { args, reply } = call;
   const isPlain = args.count === 2 || (args.count === 3 && optionAt(args, 2) === undefined);
   const options = isPlain ? undefined : parseOptions(call);
-  const root = documentAt(call, call.read(1))?.root;
-  if (root === undefined) reply.nil();
-  else if (!isPlain || !replySmall(call, root, anyPathAt(args, 2)))
-    getSlowly(call, detach(root), options ?? parseOptions(call));
+  const document = documentAt(call, call.read(1));
+  if (document === undefined) reply.nil();
+  else if (!isPlain || !replySmall(call, document.root, anyPathAt(args, 2)))
+    getSlowly(call, document, options ?? parseOptions(call));
 }
 
 /** The fast path, without generators (bench: json). @returns whether it applied */
@@ -73,10 +72,10 @@ function parseOptions(call: Call): GetOptions {
   return options;
 }
 
-function getSlowly(call: Call, root: Json, options: GetOptions): void {
-  readInSlices(call, (out) => {
+function getSlowly(call: Call, document: JsonDocument, options: GetOptions): void {
+  readInSlices(call, [document], (out, [root]) => {
     out.printer.layout = options.layout;
-    return (options.format === 'STRING' ? getText : getExpanded)(call, root, options, out);
+    return (options.format === 'STRING' ? getText : getExpanded)(call, root!, options, out);
   });
 }
 
@@ -134,15 +133,12 @@ function* getExpanded(call: Call, root: Json, { format, paths }: GetOptions, out
 export function mget(call: Call): void {
   const { args, db } = call;
   const path = anyPathAt(args, args.count - 1);
-  const copies = new Map<JsonDocument, Json>();
-  const roots = Array.from({ length: args.count - 2 }, (_, i) => {
+  const documents = Array.from({ length: args.count - 2 }, (_, i) => {
     const e = call.read(i + 1);
     const value = e !== 0 && db.kind(e) === Kind.Module ? db.objectOf(e) : undefined;
-    if (!(value instanceof JsonDocument)) return undefined;
-    if (!copies.has(value)) copies.set(value, detach(value.root));
-    return copies.get(value);
+    return value instanceof JsonDocument ? value : undefined;
   });
-  readInSlices(call, (out) => getEach(roots, path, out));
+  readInSlices(call, documents, (out, roots) => getEach(roots, path, out));
 }
 
 function* getEach(roots: (Json | undefined)[], path: JsonPath, out: JsonReply): Work {

@@ -45,9 +45,7 @@ function inspect(
   document = documentAt(call, call.read(1)),
 ): void {
   if (document === undefined && !path.isLegacy && inspection.noKey) throw inspection.noKey;
-  readInSlices(call, (out) =>
-    replyForMatches(document && detach(document.root), path, inspection, out),
-  );
+  readInSlices(call, [document], (out, [root]) => replyForMatches(root, path, inspection, out));
 }
 
 function* replyForMatches(

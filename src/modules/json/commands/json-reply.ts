@@ -1,7 +1,9 @@
 /** Writes JSON values as replies, in steps: as JSON text, or as the RESP types that correspond to them. */
+import { SPARE_MIN_BYTES } from '../../../datastructs/memory/buffer-pool.js';
 import type { Work } from '../../../datastructs/work.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
+import type { JsonDocument, PinnedVersion } from '../document.js';
 import { ARRAY, BOOLEAN, NULL, OBJECT, STRING } from '../value/item.js';
 import { Cursor, type Json, PART_BYTES } from '../value/json.js';
 import { Budget, checkReplyBytes } from '../value/limits.js';
@@ -47,6 +49,7 @@ export class JsonReply {
     for (let at = 0; at < text.length; at += PIECE_BYTES) {
       if (this.append(text.subarray(at, at + PIECE_BYTES))) yield;
     }
+    if (text.length >= SPARE_MIN_BYTES) this.printer.release();
     this.reply.endBulk();
   }
 
@@ -101,19 +104,33 @@ export class JsonReply {
   }
 }
 
-/** Runs a read in time slices. The values that it works on must be detached from their documents. */
-export function readInSlices(call: Call, read: (out: JsonReply) => Work): void {
+/** @param roots of the documents, as they were when the read began */
+type Read = (out: JsonReply, roots: (Json | undefined)[]) => Work;
+type Documents = readonly (JsonDocument | undefined)[];
+
+/** Runs a read in time slices. */
+export function readInSlices(call: Call, documents: Documents, read: Read): void {
   const { config, longReads } = call.server;
   const maxBytes = config.values['proto-max-bulk-len'];
-  longReads.run(longReads.reply((reply) => replying(reply, maxBytes, read)));
+  longReads.run(longReads.reply((reply) => replying(reply, maxBytes, documents, read)));
 }
 
-function* replying(reply: ReplyWriter, maxBytes: number, read: (out: JsonReply) => Work): Work {
+function* replying(reply: ReplyWriter, maxBytes: number, documents: Documents, read: Read): Work {
   const budget = new Budget(MAX_READ_STEPS, `the limit of a read is ${MAX_READ_STEPS}`);
+  const out = new JsonReply(reply, budget, maxBytes);
+  const pinned = new Map<JsonDocument | undefined, PinnedVersion>();
   try {
-    yield* read(new JsonReply(reply, budget, maxBytes));
+    for (const document of documents)
+      if (document !== undefined && !pinned.has(document)) pinned.set(document, document.pin());
+    yield* read(
+      out,
+      documents.map((document) => pinned.get(document)?.root),
+    );
     checkReplyBytes(reply.size, maxBytes);
   } catch (error) {
     throw asReplyError(error);
+  } finally {
+    out.printer.release();
+    for (const version of pinned.values()) version.release();
   }
 }

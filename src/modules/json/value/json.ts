@@ -8,6 +8,7 @@
  * shares all parts but one at each level (rewriter.ts). So a small change is cheap, a failed write
  * has changed nothing, and a long read keeps the version that it began with.
  */
+import { blockBytes } from '../../../datastructs/memory/arena.js';
 import {
   ARRAY,
   bodyAt,
@@ -34,6 +35,9 @@ const PART_OVERHEAD = 280;
 export class Part implements Span {
   /** Its memory usage. 0 marks a view of other bytes, which a big value must not keep. */
   memoryBytes = 0;
+  /** See ../stored-parts.ts. The address is 0 outside the arena. */
+  references = 0;
+  address = 0;
 
   /**
    * @param count the number of children, or of bytes of the string
@@ -57,6 +61,10 @@ export class Part implements Span {
 export class Big {
   readonly count: number = 0;
   readonly memoryBytes: number = 0;
+  references = 0;
+  /** How many of its bytes are in the arena, and the size of their blocks. */
+  readonly placedBytes: number = 0;
+  readonly blockBytes: number = 0;
 
   constructor(
     readonly type: number,
@@ -65,6 +73,9 @@ export class Big {
     for (const part of parts) {
       this.count += part.count;
       this.memoryBytes += part.memoryBytes;
+      const placed = part.address === 0 ? 0 : part.bytes.length;
+      this.placedBytes += placed + (part.big?.placedBytes ?? 0);
+      this.blockBytes += blockBytes(placed) + (part.big?.blockBytes ?? 0);
     }
   }
 }

@@ -2,7 +2,9 @@
  * Parses JSON text (RFC 8259) into packed values. JSON.parse would lose 64-bit integers, the
  * difference between `1` and `1.0`, and the order of members.
  */
+
 import { isUtf8 } from 'node:buffer';
+import { borrowBuffer, returnBuffer } from '../../../datastructs/memory/buffer-pool.js';
 import { INT64_MIN } from '../../../text/int64.js';
 import { latin1Text } from '../../../text/latin1.js';
 import { UINT64_MAX } from '../../../text/uint64.js';
@@ -40,6 +42,20 @@ const UTF8_MARK = 'efbbbf';
 const UTF16_MARKS = ['fffe', 'feff'];
 /** The output buffer for short texts. The next parse overwrites it. */
 const SCRATCH = Buffer.allocUnsafeSlow(32 * 1024);
+/** The one for a long text. It is returned by the next such parse, or when the current task ends. */
+let borrowed: Buffer | undefined;
+
+function longScratch(bytes: number): Buffer {
+  if (borrowed === undefined) void Promise.resolve().then(returnScratch);
+  returnScratch();
+  borrowed = borrowBuffer(bytes);
+  return borrowed;
+}
+
+function returnScratch(): void {
+  if (borrowed !== undefined) returnBuffer(borrowed);
+  borrowed = undefined;
+}
 
 export class JsonParser {
   /** The deepest nesting seen so far. */
@@ -53,9 +69,7 @@ export class JsonParser {
     private readonly end = text.length,
   ) {
     this.at = start;
-    this.out = new Packer(
-      end - start > SCRATCH.length ? Buffer.allocUnsafe(end - start + 64) : SCRATCH,
-    );
+    this.out = new Packer(end - start > SCRATCH.length ? longScratch(end - start + 64) : SCRATCH);
   }
 
   /**

@@ -1,4 +1,5 @@
 /** Serializes values as JSON text: compact, or with JSON.GET's INDENT, NEWLINE and SPACE. */
+import { borrowTemporary, returnBuffer } from '../../../datastructs/memory/buffer-pool.js';
 import { copyBytes } from '../../../datastructs/memory/move-bytes.js';
 import type { Work } from '../../../datastructs/work.js';
 import { ARRAY, bodyAt, endAt, OBJECT, type Span, STRING, typeAt } from './item.js';
@@ -78,6 +79,7 @@ class Output {
   protected bytes: Buffer = NO_BYTES;
   protected at = 0;
   private chunks: Buffer[] = [];
+  private readonly borrowed: Buffer[] = [];
   private total = 0;
 
   /** @param maxBytes the limit on all that is ever written to it */
@@ -93,14 +95,14 @@ class Output {
     this.budget.spend(0, bytes.length);
   }
 
-  /** The bytes written since the last call. */
+  /** The bytes written since the last call. They are valid until `release`. */
   *take(): Work<Buffer> {
     const last = this.closeChunk();
     const { chunks } = this;
     this.chunks = [];
     this.bytes = this.bytes.subarray(last.length);
     if (chunks.length <= 1) return chunks[0] ?? last;
-    const whole = Buffer.allocUnsafe(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
+    const whole = this.borrow(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
     let at = 0;
     for (const chunk of chunks) {
       whole.set(chunk, at);
@@ -110,10 +112,22 @@ class Output {
     return whole;
   }
 
+  /** Returns its buffers to the pool. All that was written must have been taken and used. */
+  release(): void {
+    this.bytes = NO_BYTES;
+    while (this.borrowed.length > 0) returnBuffer(this.borrowed.pop()!);
+  }
+
   protected reserve(more: number): void {
     if (this.at + more <= this.bytes.length) return;
     this.closeChunk();
-    this.bytes = Buffer.allocUnsafe(more + Math.min(CHUNK_BYTES, 128 + this.total));
+    this.bytes = this.borrow(more + Math.min(CHUNK_BYTES, 128 + this.total));
+  }
+
+  private borrow(length: number): Buffer {
+    const buffer = borrowTemporary(length);
+    this.borrowed.push(buffer);
+    return buffer;
   }
 
   private closeChunk(): Buffer {

@@ -3,6 +3,7 @@
  * add one. Parts that are kept whole are shared with the old value. Neighbours that fit into one
  * part are merged, so parts are at least half full on average.
  */
+import { borrowBuffer } from '../../../datastructs/memory/buffer-pool.js';
 import { copyBytes } from '../../../datastructs/memory/move-bytes.js';
 import {
   ARRAY,
@@ -150,7 +151,7 @@ export class Rewriter {
       return;
     }
     const count = pieces.reduce((sum, piece) => sum + piece.count, 0);
-    const bytes = Buffer.allocUnsafeSlow(length + (type === OBJECT ? filterBytes(count) : 0));
+    const bytes = borrowBuffer(length + (type === OBJECT ? filterBytes(count) : 0));
     this.join(bytes, 0);
     if (type === OBJECT) writeFilter(bytes, length);
     this.done.push(new Part(bytes, 0, length, count, pieces[0]!.big).own());

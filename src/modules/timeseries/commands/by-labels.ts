@@ -10,6 +10,7 @@ import type { Work } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
 import type { Sample } from '../aggregate.js';
 import type { Labelled } from '../label-index.js';
+import { entryNamed, seriesAt } from '../series.js';
 import { reduceRows } from './combine.js';
 import { findSeries, type Match } from './filters.js';
 import {
@@ -23,9 +24,8 @@ import {
   type RangesQuery,
 } from './label-options.js';
 import { openSample } from './lookup.js';
-import { queryRows } from './query.js';
 import type { RangeQuery } from './range-options.js';
-import { lastSample, scanOf } from './read.js';
+import { lastSample, rowsOf } from './read.js';
 import {
   beginEntry,
   beginNamed,
@@ -170,10 +170,11 @@ export function* queryEach(
   const results: Result[] = [];
   for (const name of yield* sorted(found.keys())) {
     yield;
-    const series = found.get(name)!.current();
+    const stored = seriesAt(call.db, entryNamed(call.db, name));
+    const series = stored && found.get(name)!.current(stored);
     if (series === undefined) continue;
     const { labels } = series;
-    const rows = yield* queryRows(scanOf(call, series, query), query, budget);
+    const rows = yield* rowsOf(call, series, query, budget);
     results.push({ name, labels, rows });
   }
   return results;

@@ -70,9 +70,12 @@ export class Match implements Labelled {
     private readonly filters: readonly LabelFilter[],
   ) {}
 
-  /** The series, if it still matches. Read it before the next yield. */
-  current(): Series | undefined {
-    const { filters, labels, name, series } = this;
+  /**
+   * The series, if it still matches. Read it before the next yield.
+   * @param series what the key holds now. The default may have been deleted, and its chunks freed.
+   */
+  current(series = this.series): Series | undefined {
+    const { filters, labels, name } = this;
     const isMatch = series.labels === labels || filters.every((filter) => passes(series, filter));
     return isMatch && series.name === name ? series : undefined;
   }

@@ -22,7 +22,7 @@ export function info(call: Call): void {
   };
   replyFacts(reply, {
     totalSamples: timeline.count(retainedFrom, lastTime),
-    memoryUsage: series.memoryBytes,
+    memoryUsage: series.totalBytes,
     firstTimestamp: timeline.sampleFrom(retainedFrom)?.time ?? 0,
     lastTimestamp: later(lastTime, 0),
     retentionTime: settings.retentionMs,

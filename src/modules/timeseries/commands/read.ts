@@ -31,8 +31,23 @@ export function lastSample({ timeline }: Series): Sample | undefined {
   return timeline.lastTime < 0 ? undefined : { time: timeline.lastTime, value: timeline.lastValue };
 }
 
-export function scanOf(call: Call, series: Series, query: RangeQuery): Scan {
+function scanOf(call: Call, series: Series, query: RangeQuery): Scan {
   return new Scan(series.timeline, query, query.withLatest ? openSample(call, series) : undefined);
+}
+
+/** Runs a query on the series as it is now. */
+export function rowsOf(call: Call, series: Series, query: RangeQuery, budget: Budget): Work<Rows> {
+  return reading([series], queryRows(scanOf(call, series, query), query, budget));
+}
+
+/** Keeps the chunks of the series readable while `work` runs, even if they are deleted. */
+function* reading<Result>(all: readonly Series[], work: Work<Result>): Work<Result> {
+  for (const { store } of all) store.addReaders(1);
+  try {
+    return yield* work;
+  } finally {
+    for (const { store } of all) store.addReaders(-1);
+  }
 }
 
 export function get(call: Call): void {
@@ -50,7 +65,7 @@ export function range(call: Call, direction: Direction): void {
 }
 
 function* answer(call: Call, series: Series, query: RangeQuery): Work {
-  const rows = yield* queryRows(scanOf(call, series, query), query, new Budget());
+  const rows = yield* rowsOf(call, series, query, new Budget());
   yield* replyInSteps(call, rows.budget.used, (reply) => replyRows(reply, rows));
 }
 
@@ -59,17 +74,21 @@ export function* rangeOfKeys(call: Call, direction: Direction): Work {
   const keys = Number(wholeAt(args, 1, 1, 'numkeys must be a positive integer'));
   if (keys + 4 > args.count) throw arityError(args);
   const query = parseRange(args, 2 + keys, direction, keys);
-  const scans = Array.from({ length: keys }, (_, k) =>
-    scanOf(call, existing(call, call.read(2 + k)), query),
-  );
+  const all = Array.from({ length: keys }, (_, k) => existing(call, call.read(2 + k)));
+  const scans = all.map((series) => scanOf(call, series, query));
   const budget = new Budget();
+  const parts = yield* reading(all, rowsOfEach(scans, query, budget));
+  const rows = yield* joinRows(parts, query);
+  yield* replyInSteps(call, budget.used, (reply) => replyRows(reply, rows, 'nested'));
+}
+
+function* rowsOfEach(scans: readonly Scan[], query: RangeQuery, budget: Budget): Work<Rows[]> {
   const parts: Rows[] = [];
   for (const [k, scan] of scans.entries()) {
     parts.push(yield* queryRows(scan, query, budget, k));
     yield;
   }
-  const rows = yield* joinRows(parts, query);
-  yield* replyInSteps(call, budget.used, (reply) => replyRows(reply, rows, 'nested'));
+  return parts;
 }
 
 /** TS.READ. */

@@ -1,0 +1,95 @@
+/**
+ * Arena blocks for a value that is a list of resizable pieces: the chunks of a time series, or the
+ * slices of an array.
+ *
+ * - A value gets its arena when it is stored, so one that never is needs no cleanup.
+ * - Its blocks move and are freed in one step. Beyond ARENA_STRING_MAX, new pieces therefore have
+ *   buffers of their own.
+ * - A long read keeps pieces, but no views of them, so blocks can move at any pause. A piece that
+ *   is dropped during a read gets a buffer of its own.
+ */
+import { type Arena, blockBytes } from '../../datastructs/memory/arena.js';
+import { ARENA_STRING_MAX } from '../large-string.js';
+
+/** V8 keeps the arrays of such a piece on its heap, which is cheaper than a block and a view. */
+const TINY_BYTES = 80;
+
+export interface Piece {
+  /** 0 outside the arena. Written only by its PieceStore. */
+  address: number;
+  readonly capacityBytes: number;
+  /** Copies its content to an uninitialized block, or else to new arrays, and uses that copy. */
+  moveInto(block: Uint8Array | undefined, capacityBytes: number): void;
+}
+
+export class PieceStore {
+  /** The capacity of the pieces in the arena, and the size of their blocks. */
+  placedBytes = 0;
+  blockBytes = 0;
+  readers = 0;
+
+  constructor(public arena: Arena | undefined = undefined) {}
+
+  /** Call it with 1 before a read that pauses, and with -1 when that ends. */
+  addReaders(count: number): void {
+    this.readers += count;
+    this.arena?.addReaders(count);
+  }
+
+  /** Gives a piece new memory. @param target the arena, if the value is moving to another */
+  reallocate(piece: Piece, bytes = piece.capacityBytes, target = this.arena): void {
+    const { address, capacityBytes } = piece;
+    if (target !== undefined && this.suits(piece, bytes)) {
+      piece.address = target.alloc(bytes);
+      piece.moveInto(target.view(piece.address, bytes), bytes);
+      this.placedBytes += bytes;
+      this.blockBytes += blockBytes(bytes);
+    } else {
+      piece.moveInto(undefined, bytes);
+      piece.address = 0;
+    }
+    this.free(address, capacityBytes);
+  }
+
+  /** Frees the block of a piece that has left the value. */
+  drop(piece: Piece): void {
+    if (piece.address === 0) return;
+    if (this.readers > 0) piece.moveInto(undefined, piece.capacityBytes);
+    this.free(piece.address, piece.capacityBytes);
+    piece.address = 0;
+  }
+
+  dropAll(pieces: readonly Piece[]): void {
+    for (let i = 0; this.blockBytes > 0; i++) this.drop(pieces[i]!);
+  }
+
+  moveTo(pieces: readonly Piece[], target: Arena): void {
+    const { arena, readers } = this;
+    for (const piece of pieces)
+      if (arena === undefined ? this.suits(piece, piece.capacityBytes) : piece.address !== 0)
+        this.reallocate(piece, piece.capacityBytes, target);
+    this.addReaders(-readers);
+    this.arena = target;
+    this.addReaders(readers);
+  }
+
+  evacuate(pieces: readonly Piece[]): void {
+    for (const piece of pieces)
+      if (piece.address !== 0 && this.arena!.isLeaving(piece.address)) this.reallocate(piece);
+  }
+
+  private suits(piece: Piece, bytes: number): boolean {
+    const others = this.placedBytes - (piece.address === 0 ? 0 : piece.capacityBytes);
+    return bytes > TINY_BYTES && others + bytes <= ARENA_STRING_MAX;
+  }
+
+  private free(address: number, bytes: number): void {
+    if (address === 0) return;
+    this.arena!.free(address, bytes);
+    this.placedBytes -= bytes;
+    this.blockBytes -= blockBytes(bytes);
+  }
+}
+
+/** For pieces that belong to no value. */
+export const NO_STORE = new PieceStore();
