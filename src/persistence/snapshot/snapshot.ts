@@ -348,6 +348,8 @@ class DatabaseCut implements Cut<Database> {
     const object = db.objectOf(e) as OwnedObject;
     // Encoding a string in the arena is one short copy, and frees its block at once.
     if (db.kind(e) === Kind.StringLarge && object.arena !== undefined) return undefined;
+    // So is encoding a small value, and its output goes to pooled buffers.
+    if (!this.wouldStall(e)) return undefined;
     const isWalked = marks.has(e);
     if (isWalked) {
       const partial = snapshot.partialOf(this, e);
