@@ -87,8 +87,7 @@ export function fitsWell(bytes: number, { length }: Uint8Array): boolean {
 }
 
 /** Rounds up, so that mixed sizes find a match: large ones to four sizes per power of two. */
-export function pooledSize(bytes: number): number {
-  if (bytes > LIMIT_BYTES) return bytes;
+function pooledSize(bytes: number): number {
   const step = bytes <= FINE_MAX_BYTES ? FINE_STEP_BYTES : 1 << (29 - Math.clz32(bytes));
   return Math.ceil(bytes / step) * step;
 }

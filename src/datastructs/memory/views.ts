@@ -12,6 +12,7 @@ const MIN_BYTES = 64 * 1024;
 
 /** Creates and registers a view of the buffer. @returns the buffer */
 export function withView<Bytes extends Uint8Array>(bytes: Bytes): Bytes {
+  if (VIEWS.has(bytes)) return bytes;
   VIEWS.set(bytes, new DataView(bytes.buffer, bytes.byteOffset, bytes.length));
   return bytes;
 }

@@ -11,7 +11,7 @@
  * `append` allocates nothing while the buffer is large enough. An empty buffer above KEPT_BYTES
  * goes back to the buffer pool.
  */
-import { bufferPool, pooledSize } from '../../datastructs/memory/buffer-pool.js';
+import { bufferPool } from '../../datastructs/memory/buffer-pool.js';
 import type { Args } from '../../resp/args.js';
 import { encodedBytesMax, writeArgs } from '../../resp/encode-args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
@@ -125,7 +125,9 @@ export class CommandBuffer {
     const needed = this.length + size;
     if (needed <= this.bytes.length) return;
     const { bytes, expectedBytes } = this;
-    const bigger = bufferPool.take(pooledSize(Math.max(needed, 2 * bytes.length, expectedBytes)));
+    // Powers of two, so that the pool has few sizes to keep.
+    const rounded = Math.min(2 ** Math.ceil(Math.log2(needed)), bufferPool.limitBytes);
+    const bigger = bufferPool.take(Math.max(needed, rounded, 2 * bytes.length, expectedBytes));
     bytes.copy(bigger, 0, 0, this.length);
     if (bytes !== this.first) bufferPool.give(bytes);
     this.bytes = bigger;

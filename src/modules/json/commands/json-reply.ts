@@ -1,5 +1,4 @@
 /** Writes JSON values as replies, in steps: as JSON text, or as the RESP types that correspond to them. */
-import { SPARE_MIN_BYTES } from '../../../datastructs/memory/buffer-pool.js';
 import type { Work } from '../../../datastructs/work.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
@@ -49,7 +48,7 @@ export class JsonReply {
     for (let at = 0; at < text.length; at += PIECE_BYTES) {
       if (this.append(text.subarray(at, at + PIECE_BYTES))) yield;
     }
-    if (text.length >= SPARE_MIN_BYTES) this.printer.release();
+    this.printer.release();
     this.reply.endBulk();
   }
 

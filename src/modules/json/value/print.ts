@@ -1,5 +1,5 @@
 /** Serializes values as JSON text: compact, or with JSON.GET's INDENT, NEWLINE and SPACE. */
-import { borrowTemporary, returnBuffer } from '../../../datastructs/memory/buffer-pool.js';
+import { borrowBuffer, returnBuffer } from '../../../datastructs/memory/buffer-pool.js';
 import { copyBytes } from '../../../datastructs/memory/move-bytes.js';
 import type { Work } from '../../../datastructs/work.js';
 import { ARRAY, bodyAt, endAt, OBJECT, type Span, STRING, typeAt } from './item.js';
@@ -121,11 +121,11 @@ class Output {
   protected reserve(more: number): void {
     if (this.at + more <= this.bytes.length) return;
     this.closeChunk();
-    this.bytes = this.borrow(more + Math.min(CHUNK_BYTES, 128 + this.total));
+    this.bytes = this.borrow(Math.max(more, CHUNK_BYTES));
   }
 
   private borrow(length: number): Buffer {
-    const buffer = borrowTemporary(length);
+    const buffer = borrowBuffer(length);
     this.borrowed.push(buffer);
     return buffer;
   }
