@@ -1,19 +1,16 @@
 /**
- * Values that were deleted or replaced after a snapshot's cut, in a private database, until the
- * snapshot has encoded them. A large value's blocks stay in their arena, where they no longer count
- * as used. A small one is copied, so that it does not keep a segment from being emptied.
+ * Large values that were deleted or replaced after a snapshot's cut, in a private database, until
+ * the snapshot has encoded them. Their blocks stay in their arena, but no longer count as used.
  */
 import type { Database } from '../../keyspace/database.js';
 import type { OwnedObject } from '../../keyspace/object-table.js';
-
-const COPIED_MAX_BYTES = 64 * 1024;
 
 export class RemovedValues {
   /** The entry that `next` has last returned. */
   private at = 0;
   /** Entries whose encoding had already begun when they came here. */
   private readonly begun = new Set<number>();
-  /** The bytes that each large value holds in its arena, by entry. */
+  /** The bytes that each value holds in its arena, by entry. */
   private readonly held = new Map<number, number>();
 
   constructor(readonly db: Database) {}
@@ -23,10 +20,9 @@ export class RemovedValues {
     const e = this.db.dict.entryTop;
     const { arena, sharedBytes } = object;
     if (hasBegun) this.begun.add(e);
-    if (arena !== undefined && (hasBegun || sharedBytes > COPIED_MAX_BYTES)) {
-      arena.hold(sharedBytes);
-      this.held.set(e, sharedBytes);
-    } else object.moveTo(this.db.arena);
+    if (arena === undefined) return;
+    arena.hold(sharedBytes);
+    this.held.set(e, sharedBytes);
   }
 
   /** Frees the values before the next, so none may be partly encoded. @returns its entry, or 0 */

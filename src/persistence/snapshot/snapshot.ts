@@ -351,11 +351,7 @@ class DatabaseCut implements Cut<Database> {
     // So is encoding a small value, and its output goes to pooled buffers.
     if (!this.wouldStall(e)) return undefined;
     const isWalked = marks.has(e);
-    if (isWalked) {
-      const partial = snapshot.partialOf(this, e);
-      if (partial === undefined) return undefined;
-      partial.e = 0;
-    }
+    if (isWalked) snapshot.partialOf(this, e)!.e = 0;
     marks.add(e);
     if (this.removed === undefined && this.walked === undefined)
       snapshot.cutsWithRemoved.push(this);
