@@ -83,15 +83,15 @@ export class DatabasesCron {
       },
       () => clock.now(),
     );
-    this.defragmenter = this.makeDefragmenter();
-    this.compactor = this.makeCompactor();
-    this.memoryLimit = this.makeMemoryLimit();
-    this.heap = this.makeHeapGuard();
     this.maintenance = new Maintenance(keyspace, {
       micros: () => clock.micros(),
       rehashes: () => config.values.activerehashing,
       defer: (go) => clock.defer(go),
     });
+    this.defragmenter = this.makeDefragmenter();
+    this.compactor = this.makeCompactor();
+    this.memoryLimit = this.makeMemoryLimit();
+    this.heap = this.makeHeapGuard();
     this.expireCycle = this.makeExpireCycle();
   }
 
@@ -226,6 +226,7 @@ export class DatabasesCron {
       defer: (go) => clock.defer(go),
       onDue: () => keyspace.meter.onFull(),
       defragmenter: this.defragmenter,
+      maintenance: this.maintenance,
       onSlice: (micros) => latency.add('active-defrag-cycle', micros / 1000),
     });
   }

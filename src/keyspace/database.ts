@@ -875,6 +875,10 @@ export class Database {
     );
   }
 
+  get hasDiscarded(): boolean {
+    return this.discarded.length > 0;
+  }
+
   /** Queues unused memory for `trim` to release. */
   discard(arrays: readonly BigArray[]): void {
     for (const array of arrays) if (array.byteLength >= RELEASE_MIN) this.discarded.push(array);
@@ -898,6 +902,7 @@ export class Database {
   private accountObjects(bytes: number): void {
     this.objectBytes += bytes;
     this.counting?.add(bytes);
+    if (bytes >= RELEASE_MIN) this.pool?.onGrowth(bytes);
   }
 
   private slot(e: number): number {

@@ -10,11 +10,14 @@
  *
  * No call runs much longer than its time limit. Databases are served round robin.
  */
+import { SEGMENT_BYTES } from '../datastructs/memory/address.js';
 import { ALLOWANCE_BYTES, CollectorRelease } from '../datastructs/memory/collector-release.js';
-import type { BigArray } from '../datastructs/memory/release.js';
+import { type BigArray, release } from '../datastructs/memory/release.js';
 import { ReleaseThread } from '../datastructs/memory/release-thread.js';
 import { SLICE_US } from '../datastructs/slice-lengths.js';
 import { runFor, type Work } from '../datastructs/work.js';
+import { IS_NODE } from '../platform/runtime.js';
+import { v8Heap } from '../platform/v8-heap.js';
 import type { Keyspace } from './keyspace.js';
 
 /**
@@ -25,6 +28,7 @@ const TRIM_MICROS = 250;
 /** The release thread stops after THREAD_IDLE_CALLS idle calls with less data than this. */
 const THREAD_UNTIL_BYTES = 64 * 1024 * 1024;
 const THREAD_IDLE_CALLS = 100;
+const LOAD_GARBAGE_BYTES = 32 * 1024 * 1024;
 /** Databases checked per call for shrinking and trimming (Redis: CRON_DBS_PER_CALL). */
 const DATABASES_PER_CALL = 16;
 
@@ -45,6 +49,14 @@ export class Maintenance {
   private readonly release = (array: BigArray) => this.thread.release(array);
   private readonly give = (array: BigArray) => {
     if (!this.collector.takes(array)) this.release(array);
+  };
+  /** What `giveNow` has left to the collector since the last cron or collection. */
+  private garbageBytes = 0;
+  /** For a load or a writer, which could outrun the thread. A segment takes 1 or 2 ms. */
+  private readonly giveNow = (array: BigArray) => {
+    if (array.byteLength > SEGMENT_BYTES) this.give(array);
+    else if (this.collector.takes(array)) this.garbageBytes += array.byteLength;
+    else release(array);
   };
   /** Calls since the dataset was last large or memory was last released. */
   private idleCalls = 0;
@@ -96,11 +108,32 @@ export class Maintenance {
       while (db.trim((array) => arrays.push(array)) && options.micros() < end);
     // If the collector cannot take them all, waiting for it saves nothing.
     const bytes = arrays.reduce((sum, { byteLength }) => sum + byteLength, 0);
-    arrays.forEach(bytes > ALLOWANCE_BYTES ? this.release : this.give);
+    arrays.forEach(bytes > ALLOWANCE_BYTES ? this.release : this.giveNow);
+    // An incremental collection takes dozens of turns, and each loads more data.
+    if (this.garbageBytes < LOAD_GARBAGE_BYTES || this.garbageBytes < v8Heap.usedBytes()) return;
+    this.garbageBytes = 0;
+    arrays.length = 0;
+    if (IS_NODE) v8Heap.collect('major');
+  }
+
+  /**
+   * Releases discarded memory on behalf of a writer under `maxmemory`, who could outrun `run`.
+   * @param bytes about how much @param garbageBytes how much may wait for the collector
+   */
+  releaseForWriter(bytes: number, garbageBytes: number): void {
+    const { collector, keyspace } = this;
+    let left = bytes;
+    const give = (array: BigArray) => {
+      left -= array.byteLength;
+      this.giveNow(array);
+    };
+    for (const db of keyspace.withSpares) while (left > 0 && db.hasDiscarded) db.trim(give);
+    collector.collectAbove(garbageBytes);
   }
 
   /** Must be called ten times a second, regardless of `hz`, unless the server is idle. */
   collectorCron(): void {
+    this.garbageBytes = 0;
     this.collector.tick(this.release);
   }
 

@@ -186,6 +186,14 @@ describe('maintenance', () => {
     expect([keyspace.pendingPieces, db.arena.blocks]).toEqual([0, 0]);
   });
 
+  it('lets a writer release discarded memory in proportion to what it writes', () => {
+    const { keyspace, maintenance } = setup();
+    const arrays = Array.from({ length: 4 }, () => new Uint8Array(MIB));
+    keyspace.databases[1]!.discard(arrays);
+    maintenance.releaseForWriter(2 * MIB, MIB);
+    expect(arrays.map(({ length }) => length)).toEqual([MIB, MIB, 0, 0]);
+  });
+
   it('frees nothing more while the release thread is starting', () => {
     const { keyspace, maintenance, thread } = setup();
     const db = keyspace.databases[0]!;

@@ -75,6 +75,13 @@ export class CollectorRelease {
     return true;
   }
 
+  /** Starts a collection if at least this much waits for one. */
+  collectAbove(bytes: number): void {
+    if (this.uncollectedBytes < bytes) return;
+    this.uncollectedBytes = 0;
+    this.collect();
+  }
+
   /** Must be called ten times a second. @param release receives what the collector did not free */
   tick(release: (array: BigArray) => void): void {
     if (this.allowance >= 0) {
@@ -86,10 +93,8 @@ export class CollectorRelease {
       leftBytes = 0;
     }
     const ticks = ++this.quietTicks;
-    if (ticks === QUIET_TICKS && this.uncollectedBytes >= COLLECTED_MIN_BYTES) {
-      this.uncollectedBytes = 0;
-      this.collect();
-    } else if (ticks === SECOND_TRY_TICKS && this.watched.size > 0) this.collect();
+    if (ticks === QUIET_TICKS) this.collectAbove(COLLECTED_MIN_BYTES);
+    else if (ticks === SECOND_TRY_TICKS && this.watched.size > 0) this.collect();
     else if (ticks === LAST_TICKS) this.releaseSurvivors(release);
   }
 

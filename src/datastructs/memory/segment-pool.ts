@@ -15,12 +15,12 @@ interface Spare {
 export class SegmentPool {
   /** Per arena. Tests lower it. */
   readonly maxSegments: number = MAX_SEGMENTS;
-  /** The size of new segments, apart from their first extent. Less makes compaction finer. */
+  /** The size of new segments, rounded up to a multiple of their first extent. Less makes compaction finer. */
   segmentBytes = SEGMENT_BYTES;
   /** The resident bytes of the spare segments, and their limit. */
   bytes = 0;
   limitBytes = 0;
-  /** Called when an arena takes memory that it did not have. */
+  /** Called when an arena or a large value takes memory that it did not have. */
   onGrowth: (bytes: number) => void = () => {};
   private readonly spares: Spare[] = [];
 
@@ -33,8 +33,8 @@ export class SegmentPool {
   }
 
   take(minBytes = 0): Spare | undefined {
-    if ((this.spares.at(-1)?.bytes.length ?? 0) < minBytes) return undefined;
-    const spare = this.spares.pop();
+    const i = this.spares.findLastIndex(({ bytes }) => bytes.length >= minBytes);
+    const [spare] = i < 0 ? [] : this.spares.splice(i, 1);
     this.bytes -= spare?.touchedBytes ?? 0;
     return spare;
   }

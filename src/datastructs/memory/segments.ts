@@ -22,6 +22,8 @@ const FIRST_SEGMENTS_KIB: readonly number[] = [4, 12, 48, 192, 768, 3072];
 const SMALL_SEGMENTS = 4;
 /** A smaller arena takes no spare segment, most of which it would waste. In segments. */
 const POOLED_FROM = 2;
+/** Of the arena. Otherwise one command that goes far beyond `maxmemory` could use up the addresses. */
+const SEGMENT_MIN_SHARE = 1 / 96;
 const NO_BYTES = new Uint8Array(0);
 const NO_WORDS = new Int32Array(0);
 
@@ -142,13 +144,15 @@ export class Segments {
   /** Allocates at the end of the open segment, together with the free extent there. */
   private fromTop(bytes: number, isPage: boolean): number {
     if (this.open < 0) this.openSegment(bytes);
-    const { open, pool } = this;
+    const { open } = this;
     const top = this.touched[open]! >>> 3;
     const from = top - (this.freeExtents?.sizeBefore(open, top) ?? 0);
     const start = isPage ? pageAligned(from) : from;
     const end = start + (bytes >>> 3);
-    if (8 * end > this.bytes[open]!.length || (pool && 8 * start >= pool.segmentBytes)) {
-      this.open = -1;
+    const { length } = this.bytes[open]!;
+    // A segment of the full size may date from before `maxmemory` was set.
+    if (8 * end > length || (length === SEGMENT_BYTES && 8 * start >= this.segmentBytes)) {
+      this.leaveOpenSegment();
       return this.fromTop(bytes, isPage);
     }
     const base = open << SEGMENT_SHIFT;
@@ -157,6 +161,21 @@ export class Segments {
     if (end < top) this.gaps.add(base + end, top - end);
     else this.touch(open, 8 * (end - top));
     return base + start;
+  }
+
+  /** The rest of a short segment becomes a gap: the C library may have made it resident already. */
+  private leaveOpenSegment(): void {
+    const { open } = this;
+    const { length } = this.bytes[open]!;
+    const top = this.touched[open]!;
+    this.open = -1;
+    if (top === length || length === SEGMENT_BYTES || !this.isOrdinary(open)) return;
+    this.gaps.add((open << SEGMENT_SHIFT) + (top >>> 3), (length - top) >>> 3);
+    this.touch(open, length - top);
+  }
+
+  private get segmentBytes(): number {
+    return Math.max(this.pool?.segmentBytes ?? SEGMENT_BYTES, SEGMENT_MIN_SHARE * this.usedBytes);
   }
 
   private openSegment(neededBytes: number): void {
@@ -171,7 +190,7 @@ export class Segments {
     const size =
       index >= 0
         ? sizes[index]! * 1024
-        : Math.min((this.pool?.segmentBytes ?? SEGMENT_BYTES) + neededBytes, SEGMENT_BYTES);
+        : Math.min(Math.ceil(this.segmentBytes / neededBytes) * neededBytes, SEGMENT_BYTES);
     this.nextFirst = index >= 0 ? index + 1 : sizes.length;
     this.open = this.add(withView(new Uint8Array(size)), 0);
     if (index >= 0) this.first.push(this.open);

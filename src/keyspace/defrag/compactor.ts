@@ -16,6 +16,7 @@ import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../database.js';
 import type { Keyspace } from '../keyspace.js';
+import type { Maintenance } from '../maintenance.js';
 import type { Defragmenter } from './defragmenter.js';
 import { defragment, hasEntryGaps, isOverfull } from './pass.js';
 import { GAIN_MIN } from './sparse-segments.js';
@@ -28,8 +29,14 @@ const MOVED_SHARE = 0.03;
 const SPARE_SHARE = 0.07;
 /** After a pass that has gained nothing, the next waits until this much has changed. */
 const RETRY_SHARE = 0.01;
+/** Released memory that waits for the collector, in addition to GARBAGE_MIN. */
+const GARBAGE_SHARE = 0.02;
 
+const GARBAGE_MIN = 8 * 1024 * 1024;
 const SEGMENT_MIN = 2 * 1024 * 1024;
+const SHARED_DIVISOR = 4;
+/** The free part of one page for each size class, which each further database adds for good. */
+const OPEN_PAGES_BYTES = 2 * 1024 * 1024;
 /** Without `maxmemory`, gaps are compacted if they exceed this and the data. */
 const GAPS_MIN = 64 * 1024 * 1024;
 /** Writers pay each time they have displaced this many bytes, with one microsecond for each BYTES_PER_US. */
@@ -43,6 +50,7 @@ export interface CompactorParts {
   readonly keyspace: Keyspace;
   /** Only one of the two may have a pass. */
   readonly defragmenter: Pick<Defragmenter, 'effort' | 'end'>;
+  readonly maintenance: Pick<Maintenance, 'releaseForWriter'>;
   /** `maxmemory`, or 0. */
   limitBytes(): number;
   micros(): number;
@@ -101,6 +109,10 @@ export class Compactor {
     this.quietCalls = 0;
     this.check();
     this.work(Math.min(bytes / BYTES_PER_US, SLICE_US.compaction) + this.overdueMicros());
+    this.parts.maintenance.releaseForWriter(
+      2 * bytes,
+      GARBAGE_MIN + GARBAGE_SHARE * this.budgetBytes,
+    );
     this.grownBytes = 0;
     this.freedBytes = 0;
   }
@@ -137,13 +149,31 @@ export class Compactor {
     return limit && Math.max(limit, this.parts.keyspace.meter.usedBytes);
   }
 
+  /** The gaps that a pass may close. */
   private get wastedBytes(): number {
-    const { keyspace } = this.parts;
-    const budget = this.budgetBytes;
+    const hasLimit = this.parts.limitBytes() > 0;
     let waste = 0;
-    for (const { arenas, size } of keyspace.withSpares)
-      if (size > 0) waste += arenas.sum(budget > 0 ? 'wastedBytes' : 'gapBytes');
+    let ignoredBytes = 0;
+    for (const { arenas, size } of this.parts.keyspace.withSpares) {
+      if (size === 0) continue;
+      const gaps = arenas.sum('gapBytes');
+      waste += hasLimit ? Math.max(arenas.sum('wastedBytes') - ignoredBytes, gaps) : gaps;
+      ignoredBytes = OPEN_PAGES_BYTES;
+    }
     return waste;
+  }
+
+  /** Each database has a partly filled segment, so they are smaller if several share the memory. */
+  private get segmentBytes(): number {
+    const { databases, meter } = this.parts.keyspace;
+    let largestBytes = SEGMENT_MIN;
+    for (const db of databases)
+      if (db.size > 0) largestBytes = Math.max(largestBytes, db.usedBytes);
+    const divisor = meter.usedBytes > SHARED_DIVISOR * largestBytes ? SHARED_DIVISOR : 1;
+    return Math.min(
+      Math.max(SEGMENT_SHARE * this.budgetBytes, SEGMENT_MIN) / divisor,
+      SEGMENT_BYTES,
+    );
   }
 
   /** The extra payment. Only a new peak costs, so gaps that no pass can close slow nobody. */
@@ -171,9 +201,9 @@ export class Compactor {
       hasGaps ||= cut === undefined && hasEntryGaps(dict);
     }
     const excess = meter.usedBytes + waste - budget;
-    const segment = Math.min(Math.max(SEGMENT_SHARE * budget, SEGMENT_MIN), SEGMENT_BYTES);
+    const segment = this.segmentBytes;
     pool.segmentBytes = budget > 0 ? segment - (segment % PAGE_BYTES) : SEGMENT_BYTES;
-    const spare = SPARE_SHARE * budget + 2 * segment - Math.max(excess, 0);
+    const spare = 2 * segment + Math.max(SPARE_SHARE * budget - Math.max(excess, 0), 0);
     const usesPool = budget > 0 && this.quietCalls < SPARE_CALLS;
     pool.setLimit(usesPool ? spare : 0, this.discard);
     const isWasteful =

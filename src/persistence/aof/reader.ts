@@ -44,6 +44,8 @@ export type AofVerdict =
   | { readonly kind: 'unreadable'; readonly offset: number; readonly error: unknown };
 
 const BLOCK_BYTES = 1024 * 1024;
+/** Up to this size the buffer only doubles, so that large commands leave little garbage. */
+const KEPT_BYTES = 32 * 1024 * 1024;
 /** Limits of a batch: commands, and approximate number of arguments. */
 const BATCH_COMMANDS = 256;
 const BATCH_ARGS = 4096;
@@ -186,10 +188,11 @@ export class AofReader {
   private readMore(): boolean {
     const left = this.end - this.at;
     let capacity = Math.max(BLOCK_BYTES, this.needed, left * 2);
+    if (capacity < KEPT_BYTES) capacity = 2 ** Math.ceil(Math.log2(capacity));
     const rest = Math.max(BLOCK_BYTES, this.size - this.base - this.at);
     capacity = Math.min(capacity, rest, COMMAND_MAX_BYTES);
     let to = this.buf;
-    if (capacity > to.length || (to.length > BLOCK_BYTES && capacity === BLOCK_BYTES)) {
+    if (capacity > to.length || (to.length > KEPT_BYTES && capacity === BLOCK_BYTES)) {
       to = Buffer.allocUnsafeSlow(capacity);
     }
     this.buf.copy(to, 0, this.at, this.end);

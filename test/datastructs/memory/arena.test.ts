@@ -12,6 +12,7 @@ import {
   sameClass,
 } from '../../../src/datastructs/memory/arena.js';
 import { type BigArray, RELEASE_MIN } from '../../../src/datastructs/memory/release.js';
+import { SegmentPool } from '../../../src/datastructs/memory/segment-pool.js';
 
 const PAGE = 64 * 1024;
 const SEGMENT = 32 * 1024 * 1024;
@@ -271,6 +272,13 @@ describe('an arena in debug mode', () => {
     arena.free(arena.alloc(24), 24);
     expect(arena.leaks().map((b) => b.address)).toEqual([kept]);
   });
+});
+
+it('counts all of its short segments as resident, but for the open one', () => {
+  const pool = Object.assign(new SegmentPool(), { segmentBytes: 4 << 20 });
+  const arena = new Arena({ pool });
+  for (let i = 0; i < 60; i++) arena.alloc(1_000_000 + ((i * 700_000) % 3_000_000));
+  expect(arena.capacityBytes - arena.touchedBytes).toBeLessThan(8 << 20);
 });
 
 describe('the invariants of an arena without `debug`', () => {
