@@ -2,8 +2,8 @@
  * Checks that `maxmemory` bounds the resident memory for generated shapes of data (lib/shapes.mjs),
  * and that about as many keys fit as in Redis.
  *
- * A master with an AOF and a replica gets three times the keys that fit. Two more servers then
- * start from its AOF and from its RDB file.
+ * A master with an AOF and a replica gets three times the keys that fit, and rewrites the AOF before
+ * the last third. Two more servers then start from its AOF and from its RDB file.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -83,9 +83,19 @@ async function measure(shape, maxmemory) {
 async function runRespd(shape, command, dir) {
   const start = (/** @type {string[]} */ ...args) => startServer('respd', [...command, ...args]);
   const aof = ['--dir', dir, '--appendonly', 'yes', '--rdbcompression', 'no'];
-  const master = await start(...aof, '--repl-diskless-sync-delay', '0');
+  const master = await start(
+    ...aof,
+    '--repl-diskless-sync-delay',
+    '0',
+    '--auto-aof-rewrite-percentage',
+    '0',
+  );
   const replica = await start('--replicaof', '127.0.0.1', `${master.port}`);
   while (!(await ask(replica.port, ['ROLE'])).includes('connected')) await sleep(POLL_MS);
+  await fill(master.port, shape, EVICTED.respd / 2, 1, 'old');
+  await ask(master.port, ['BGREWRITEAOF']);
+  while (field(await ask(master.port, ['INFO', 'persistence']), 'aof_rewrite_in_progress'))
+    await sleep(POLL_MS);
   await fill(master.port, shape, EVICTED.respd, 1);
   // From here on, all must have the same keys.
   await ask(master.port, ['CONFIG', 'SET', 'maxmemory-policy', 'noeviction']);
@@ -121,9 +131,9 @@ async function keysInRedis(shape, args) {
  * @param {number} port @param {Shape} shape @param {number} evictedShare @param {number} replicas
  * @returns the number of keys
  */
-export async function fill(port, shape, evictedShare, replicas) {
+export async function fill(port, shape, evictedShare, replicas, prefix = 'key') {
   const connection = new Connection(port);
-  const batches = shapeBatches(shape, BATCH_BYTES);
+  const batches = shapeBatches(shape, BATCH_BYTES, prefix);
   try {
     for (let batch = batches.next().value, sent = 1; ; sent++) {
       const replies = connection.send(batch);

@@ -189,10 +189,10 @@ function sampleText() {
 
 /**
  * Writes new keys without end, in batches of about `batchBytes`.
- * @param {Shape} shape @param {number} batchBytes
+ * @param {Shape} shape @param {number} batchBytes @param {string} prefix of the keys
  * @returns {Generator<string[][], never>}
  */
-export function* shapeBatches(shape, batchBytes, prefix = 'key') {
+export function* shapeBatches(shape, batchBytes, prefix) {
   const { count, length, together } = shape;
   const random = seeded(count + length);
   const pool = sampleText();
