@@ -31,6 +31,7 @@ import type { Keyspace } from '../../src/keyspace/keyspace.js';
 import { isObject } from '../../src/keyspace/kinds.js';
 import { LargeString } from '../../src/keyspace/large-string.js';
 import { ModuleValue } from '../../src/keyspace/module/module-value.js';
+import { PiecedValue } from '../../src/keyspace/module/pieced-value.js';
 import type { OwnedObject } from '../../src/keyspace/object-table.js';
 import { DictSet } from '../../src/keyspace/set/dict-set.js';
 import { CONSUMER_BYTES, GROUP_BYTES } from '../../src/keyspace/stream/consumer-group.js';
@@ -204,6 +205,11 @@ export class Recount {
     }
     if (object instanceof Quicklist) return this.list(object, shared);
     if (object instanceof Stream) return this.stream(object);
+    if (object instanceof PiecedValue) {
+      const placed = object['pieces'].filter(({ address }) => address !== 0);
+      for (const { address, capacityBytes } of placed) this.block(shared, address, capacityBytes);
+      return placed.reduce((rest, piece) => rest - piece.capacityBytes, object.totalBytes);
+    }
     // It lives in the JavaScript heap, and estimates its size.
     if (object instanceof ModuleValue) return object.memoryBytes;
     this.fault(`an object that nobody knows: ${object.constructor.name}`);
