@@ -20,7 +20,8 @@ const FINE_STEP_BYTES = 512;
 const LOOSE_FROM_BYTES = 512 * 1024;
 
 interface Spares {
-  /** No list is empty. The size that was given back last comes last. */
+  /** Oldest first, here and in each list. No list is empty. */
+  readonly all: Set<Buffer>;
   readonly bySize: Map<number, Buffer[]>;
   bytes: number;
 }
@@ -38,12 +39,13 @@ export class BufferPool {
   take(size: number, maxSize = size): Buffer {
     const spares = this.spares?.deref();
     return (
-      (spares && remove(spares, bestSize(spares, size, maxSize))) ?? Buffer.allocUnsafeSlow(size)
+      (spares && remove(spares, bestSize(spares, size, maxSize), 'newest')) ??
+      Buffer.allocUnsafeSlow(size)
     );
   }
 
   /**
-   * Keeps a buffer, if necessary in place of those whose size was used least recently.
+   * Keeps a buffer, if necessary in place of those that have been spare longest.
    * @param buffer from `take`, and no longer in use
    */
   give(buffer: Buffer): void {
@@ -51,16 +53,15 @@ export class BufferPool {
     if (size < SPARE_MIN_BYTES || size > this.limitBytes) return;
     let spares = this.spares?.deref();
     if (spares === undefined) {
-      spares = { bySize: new Map(), bytes: 0 };
+      spares = { all: new Set(), bySize: new Map(), bytes: 0 };
       this.spares = new WeakRef(spares);
     }
-    const { bySize } = spares;
-    const list = bySize.get(size) ?? [];
-    list.push(buffer);
-    bySize.delete(size);
-    bySize.set(size, list);
+    const { all, bySize } = spares;
+    all.add(buffer);
+    if (!bySize.get(size)?.push(buffer)) bySize.set(size, [buffer]);
     spares.bytes += size;
-    while (spares.bytes > this.limitBytes) remove(spares, bySize.keys().next().value!);
+    while (spares.bytes > this.limitBytes)
+      remove(spares, all.values().next().value!.length, 'oldest');
   }
 }
 
@@ -71,12 +72,14 @@ function bestSize({ bySize }: Spares, size: number, maxSize: number): number {
   return best;
 }
 
-function remove(spares: Spares, size: number): Buffer | undefined {
+function remove(spares: Spares, size: number, which: 'oldest' | 'newest'): Buffer | undefined {
   const list = spares.bySize.get(size);
   if (list === undefined) return undefined;
   if (list.length === 1) spares.bySize.delete(size);
   spares.bytes -= size;
-  return list.pop();
+  const buffer = which === 'oldest' ? list.shift()! : list.pop()!;
+  spares.all.delete(buffer);
+  return buffer;
 }
 
 export const bufferPool = new BufferPool(LIMIT_BYTES);

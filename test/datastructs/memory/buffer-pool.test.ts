@@ -17,12 +17,12 @@ test('a spare buffer is handed out once, and only for its own size', () => {
   expect(pool.spareBytes).toBe(0);
 });
 
-test('all sizes share one limit, and the least recently used size goes first', () => {
+test('all sizes share one limit, and the oldest spare goes first, even if its size is in use', () => {
   const pool = new BufferPool(8 * MIB);
   const all = [2, 1, 2, 4, 9].map((mib) => pool.take(mib * MIB));
   for (const buffer of all) pool.give(buffer);
-  expect(pool.spareBytes).toBe(8 * MIB);
-  expect(all.map(({ length }) => all.indexOf(pool.take(length)))).toEqual([2, -1, 0, 3, -1]);
+  expect(pool.spareBytes).toBe(7 * MIB);
+  expect(all.map(({ length }) => all.indexOf(pool.take(length)))).toEqual([2, 1, -1, 3, -1]);
 });
 
 test('a returned buffer serves a similar size, unless a value may have taken it over', () => {
