@@ -12,7 +12,8 @@
 export const SPARE_MIN_BYTES = 4 * 1024;
 /** The largest buffer that `returnBuffer` accepts. */
 export const SPARE_MAX_BYTES = 8 * 1024 * 1024;
-const LIMIT_BYTES = 32 * 1024 * 1024;
+/** Enough for an AOF buffer of 32 MiB beside the buffers that fill it. */
+const LIMIT_BYTES = 40 * 1024 * 1024;
 /** Up to this size, borrowed buffers are rounded up to FINE_STEP_BYTES. */
 const FINE_MAX_BYTES = 32 * 1024;
 const FINE_STEP_BYTES = 512;

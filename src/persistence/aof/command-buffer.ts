@@ -18,6 +18,7 @@ import { encodeRequest } from '../../resp/encode-request.js';
 
 /** A larger buffer is given up once it is empty. */
 const KEPT_BYTES = 1024 * 1024;
+const EXPECTED_MAX_BYTES = 64 * 1024 * 1024;
 const FIRST_BYTES = 16 * 1024;
 /** Upper bound for a timestamp annotation plus a SELECT. */
 const COMMAND_OVERHEAD = 128;
@@ -99,7 +100,7 @@ export class CommandBuffer {
     this.selectedBefore = this.selected;
     if (this.bytes.length <= KEPT_BYTES) return;
     const size = this.bytes.length;
-    this.expectedBytes = n > size / 4 && size <= bufferPool.limitBytes ? size : 0;
+    this.expectedBytes = Math.min(n > size / 4 ? size : 0, EXPECTED_MAX_BYTES);
     bufferPool.give(this.bytes);
     this.bytes = this.first;
   }
@@ -126,7 +127,7 @@ export class CommandBuffer {
     if (needed <= this.bytes.length) return;
     const { bytes, expectedBytes } = this;
     // Powers of two, so that the pool has few sizes to keep.
-    const rounded = Math.min(2 ** Math.ceil(Math.log2(needed)), bufferPool.limitBytes);
+    const rounded = Math.min(2 ** Math.ceil(Math.log2(needed)), EXPECTED_MAX_BYTES);
     const bigger = bufferPool.take(Math.max(needed, rounded, 2 * bytes.length, expectedBytes));
     bytes.copy(bigger, 0, 0, this.length);
     if (bytes !== this.first) bufferPool.give(bytes);
