@@ -965,7 +965,11 @@ export class Database {
     this.accountObjects(-object.accountedBytes);
     this.objects.remove(id);
     if (this.kind(e) === Kind.Module) (object as PlacedValue<Database>).removed(this);
-    this.discard(object.dispose());
+    const arrays = object.dispose();
+    this.discard(arrays);
+    // The many small buffers of a large module value.
+    if (arrays.length === 0 && object.accountedBytes >= RELEASE_MIN)
+      leaveToCollector(object.accountedBytes);
   }
 
   /** Detaches the object from an entry that is about to be removed. */

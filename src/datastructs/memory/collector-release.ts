@@ -77,6 +77,7 @@ export class CollectorRelease {
 
   /** Starts a collection if at least this much waits for one. */
   collectAbove(bytes: number): void {
+    this.takeLeft();
     if (this.uncollectedBytes < bytes) return;
     this.uncollectedBytes = 0;
     this.collect();
@@ -87,15 +88,18 @@ export class CollectorRelease {
     if (this.allowance >= 0) {
       this.allowance = Math.min(this.allowance + BYTES_PER_TICK, ALLOWANCE_BYTES);
     }
-    if (leftBytes >= LEFT_MIN_BYTES) {
-      this.uncollectedBytes += leftBytes;
-      this.quietTicks = 0;
-      leftBytes = 0;
-    }
+    this.takeLeft();
     const ticks = ++this.quietTicks;
     if (ticks === QUIET_TICKS) this.collectAbove(COLLECTED_MIN_BYTES);
     else if (ticks === SECOND_TRY_TICKS && this.watched.size > 0) this.collect();
     else if (ticks === LAST_TICKS) this.releaseSurvivors(release);
+  }
+
+  private takeLeft(): void {
+    if (leftBytes < LEFT_MIN_BYTES) return;
+    this.uncollectedBytes += leftBytes;
+    this.quietTicks = 0;
+    leftBytes = 0;
   }
 
   private releaseSurvivors(release: (array: BigArray) => void): void {

@@ -127,7 +127,10 @@ export class Slice implements Piece, ByteStore {
   resize(len: number): void {
     const { length } = this.range.buf;
     if (len > length)
-      this.reserve(this.indexCapacity, Math.max(len, Math.min(2 * length, SLICE_BYTES)));
+      this.reserve(
+        this.indexCapacity,
+        Math.max(len, Math.min(length + (length >>> 2), SLICE_BYTES)),
+      );
     this.range.len = len;
   }
 

@@ -1,8 +1,12 @@
 /** Defragments a radix tree of a stream (see OwnedObject.evacuate). */
 
+import { scratch } from '../../datastructs/memory/scratch.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { Rax } from '../../datastructs/rax/rax.js';
 import type { Work } from '../../datastructs/work.js';
+
+/** For trees that take one step. A new iterator costs more than moving a small stream. */
+const SHARED = scratch(new RaxIterator());
 
 /**
  * Relocates a tree's nodes, `count` keys per step. The tree may change between steps.
@@ -14,7 +18,7 @@ export function* evacuateTree(
   count: number,
   move: (key: Uint8Array, value: number) => void,
 ): Work {
-  const it = new RaxIterator().attach(rax);
+  const it = (rax.size < count ? SHARED : new RaxIterator()).attach(rax);
   let left = count;
   for (let ok = it.first(); ok; ok = it.next()) {
     move(it.key, it.value);

@@ -335,6 +335,12 @@ class Seen {
   }
 }
 
+/** A large RESTORE takes many turns, and no key refers to its blocks meanwhile. */
+async function settleRestores(): Promise<void> {
+  do await settle();
+  while (server.keyspace.databases.some(({ arena }) => arena.heldBytes > 0));
+}
+
 function faults(): readonly string[] {
   const data = recount(server.keyspace);
   const clients = recountClients(server);
@@ -352,7 +358,7 @@ describe('memory accounting', () => {
       const storm = new Storm();
       // A stream that is large enough to be freed in steps seldom arises by chance.
       if (seed === SEEDS[0]) shareOut(clients[0]!, 12_000);
-      await settle();
+      await settleRestores();
       seen.look();
       expect(faults()).toEqual([]);
       for (let sent = 0; sent < COUNT; ) {
@@ -368,13 +374,13 @@ describe('memory accounting', () => {
           );
           send(client, ...words);
         }
-        await settle();
+        await settleRestores();
         seen.look();
         expect({ sent, faults: faults(), log }).toEqual({ sent, faults: [], log });
         if (!random.chance(INCIDENT)) continue;
         const incident = random.pick(INCIDENTS);
         incident(client);
-        await settle();
+        await settleRestores();
         expect({ incident: `${incident}`, faults: faults() }).toEqual({
           incident: `${incident}`,
           faults: [],
