@@ -27,7 +27,7 @@
  */
 import { INT64_MAX_LENGTH, parseInt64, parseInteger, writeInteger } from '../text/int64.js';
 import type { ByteRange, ByteStore } from './memory/byte-store.js';
-import { copyBytes, moveBytes, sameBytes } from './memory/move-bytes.js';
+import { copyBytes, lastDifference, moveBytes, sameBytes } from './memory/move-bytes.js';
 import { readUint32, writeUint32 } from './memory/uint32.js';
 
 /** The header size, which is also the position of the first element. */
@@ -250,6 +250,8 @@ export class Listpack {
       return at < 0 ? 0 : at - range.off;
     }
     let skipping = 0;
+    // Long elements of one length tend to differ at the same offset, so that is compared first.
+    let differsAt = len - 1;
     for (;;) {
       const b = buf[at]!;
       if (b === END) return 0;
@@ -276,7 +278,10 @@ export class Listpack {
       } else if (!wantsNumber) {
         const from = b === STRING32 ? 5 : 2;
         const n = b === STRING32 ? readUint32(buf, at + 1) : ((b & 15) << 8) | buf[at + 1]!;
-        if (n === len && sameBytes(buf, at + from, bytes, off, len)) return at - range.off;
+        if (n === len && (len === 0 || buf[at + from + differsAt] === bytes[off + differsAt])) {
+          differsAt = lastDifference(buf, at + from, bytes, off, len);
+          if (differsAt < 0) return at - range.off;
+        }
       }
       at += elementBytes(buf, at);
     }

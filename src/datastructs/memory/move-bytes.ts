@@ -6,6 +6,7 @@
 const NATIVE_COPY = 40;
 /** The threshold for a native call within one array, where no view has to be created. */
 const NATIVE_MOVE = 16;
+const COMPARED_AT_ONCE = 16;
 
 /** Copies `len` bytes. The ranges must not overlap (memcpy). */
 export function copyBytes(
@@ -63,6 +64,24 @@ export function sameBytes(
   }
   while (i > aOff) if (a[--i] !== b[--k]) return false;
   return true;
+}
+
+/** The highest offset at which two ranges differ, or -1 if they are equal. */
+export function lastDifference(
+  a: Uint8Array,
+  aOff: number,
+  b: Uint8Array,
+  bOff: number,
+  len: number,
+): number {
+  let end = len;
+  while (
+    end >= COMPARED_AT_ONCE &&
+    sameBytes(a, aOff + end - COMPARED_AT_ONCE, b, bOff + end - COMPARED_AT_ONCE, COMPARED_AT_ONCE)
+  )
+    end -= COMPARED_AT_ONCE;
+  while (end > 0 && a[aOff + end - 1] === b[bOff + end - 1]) end--;
+  return end - 1;
 }
 
 /** Compares two byte strings like memcmp, then by length: negative, 0 or positive. */

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import {
   compareBytes,
   copyBytes,
+  lastDifference,
   moveBytes,
   sameBytes,
 } from '../../../src/datastructs/memory/move-bytes.js';
@@ -52,4 +53,13 @@ describe('bytes', () => {
     expect(sameBytes(a, 0, Uint8Array.from([0, 1, 2, 9]), 1, 2)).toBe(true);
     expect(sameBytes(a, 0, Uint8Array.from([0, 1, 2, 9]), 1, 3)).toBe(false);
   });
+});
+
+it('finds the last difference at every offset', () => {
+  for (let len = 0; len < 50; len++) {
+    for (let at = -1; at < len; at++) {
+      const other = Buffer.alloc(len + 4, 1).fill(0, 4 + at, 3 + len);
+      expect(lastDifference(Buffer.alloc(len + 2), 1, other, 3, len)).toBe(at);
+    }
+  }
 });
