@@ -4,12 +4,7 @@
  *
  * A block can move between two commands, so `buf` must be read again after a pause.
  */
-import {
-  type Arena,
-  blockBytes,
-  SEGMENT_MASK,
-  SEGMENT_SHIFT,
-} from '../datastructs/memory/arena.js';
+import { type Arena, blockBytes } from '../datastructs/memory/arena.js';
 import { MAX_BUFFER_BYTES } from '../datastructs/memory/buffer-limit.js';
 import { fitsWell } from '../datastructs/memory/buffer-pool.js';
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
@@ -104,11 +99,7 @@ export class LargeString implements OwnedObject {
       this.arena = undefined;
     } else {
       this.address = target.alloc(capacity);
-      const at = (this.address & SEGMENT_MASK) << 3;
-      this.buf = target.bytes[this.address >>> SEGMENT_SHIFT]!.subarray(
-        at,
-        at + blockBytes(capacity),
-      );
+      this.buf = target.view(this.address, blockBytes(capacity));
       this.arena = target;
     }
     copyBytes(buf, 0, length, this.buf, 0);

@@ -44,7 +44,7 @@ import { compile, makeMain } from './compile.js';
 import { CompiledCache } from './compiled-cache.js';
 import { namesEnvironments } from './frames.js';
 import type { Interpreter, Iterators, Passing, Run } from './interpreter.js';
-import { CHECK_BYTES, type Heap, MemoryLimit, scriptHeap } from './memory.js';
+import { CHECK_BYTES, type Heap, ScriptMemory, scriptHeap } from './memory.js';
 import { indexMeta, lessMeta } from './metamethods.js';
 import { numberToString } from './number-text.js';
 import { callError, index, less, metamethod } from './operators.js';
@@ -140,7 +140,7 @@ export class Lua implements Interpreter {
   lostCallers = 0;
   private readonly keepsValues: boolean;
   private readonly heap: Heap;
-  private readonly memory: MemoryLimit;
+  private readonly memory: ScriptMemory;
   private readonly pace: Pace;
   private readonly chunks = new Map<string, WeakRef<Chunk>>();
   private readonly forgotten = new FinalizationRegistry<string>((name) => this.chunks.delete(name));
@@ -156,7 +156,7 @@ export class Lua implements Interpreter {
     this.keepsValues = options.keepsValues ?? false;
     this.heap = options.heap ?? scriptHeap;
     this.pace = new Pace(options.micros ?? (() => performance.now() * 1000));
-    this.memory = new MemoryLimit(
+    this.memory = new ScriptMemory(
       options.memoryLimit ?? DEFAULT_MEMORY_LIMIT,
       this.heap,
       options.dataBytes,

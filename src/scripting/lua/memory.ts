@@ -18,7 +18,7 @@ export interface Heap {
 /** The bytes counted between two heap checks. */
 export const CHECK_BYTES = Math.min(16 * 1024 * 1024, v8Heap.limitBytes / 64);
 
-export class MemoryLimit {
+export class ScriptMemory {
   /** Bytes in use when the script started; negative until the first check. */
   private before = -1;
   private dataBefore = 0;
