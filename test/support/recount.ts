@@ -24,6 +24,7 @@ import { Quicklist } from '../../src/datastructs/quicklist/quicklist.js';
 import { KEY, NodeView, nodeBytes, slotCount } from '../../src/datastructs/rax/node.js';
 import type { Rax } from '../../src/datastructs/rax/rax.js';
 import type { Pages } from '../../src/datastructs/skiplist/pages.js';
+import { SparseArray } from '../../src/keyspace/array/sparse-array.js';
 import type { Database } from '../../src/keyspace/database.js';
 import type { ExpiryTable } from '../../src/keyspace/expiry-table.js';
 import { HashTable } from '../../src/keyspace/hash/hash-table.js';
@@ -48,6 +49,7 @@ const LIST_BYTES = 340;
 const SET_BYTES = 540;
 const HASH_BYTES = 600;
 const FIELD_TTLS_BYTES = 520;
+const SLICE_BUFFER_BYTES = 200;
 const ZSET_BYTES = 1280;
 /** A quicklist node is eight words. */
 const NODE_WORDS = 8;
@@ -208,7 +210,8 @@ export class Recount {
     if (object instanceof PiecedValue) {
       const placed = object['pieces'].filter(({ address }) => address !== 0);
       for (const { address, capacityBytes } of placed) this.block(shared, address, capacityBytes);
-      return placed.reduce((rest, piece) => rest - piece.capacityBytes, object.totalBytes);
+      const buffer = object instanceof SparseArray ? SLICE_BUFFER_BYTES : 0;
+      return placed.reduce((rest, piece) => rest - piece.capacityBytes - buffer, object.totalBytes);
     }
     // It lives in the JavaScript heap, and estimates its size.
     if (object instanceof ModuleValue) return object.memoryBytes;

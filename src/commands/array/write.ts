@@ -86,8 +86,13 @@ export const arrayWrites: Record<string, Handler> = {
 /** Runs `put` on the array, creating it if needed. @param values how many values `put` writes */
 function fill(call: Call, values: number, put: (array: SparseArray) => void): void {
   const found = valueAt(call, call.write(1), SparseArray);
-  const array = found ?? new SparseArray();
-  put(array);
+  const array = found ?? new SparseArray(call.db.arena);
+  try {
+    put(array);
+  } catch (error) {
+    if (found === undefined) array.dispose();
+    throw error;
+  }
   if (found === undefined) call.addObject(1, Kind.Module, array);
   changed(call, array, values);
 }

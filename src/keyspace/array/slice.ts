@@ -1,45 +1,77 @@
 /**
  * A slice of a sparse array: consecutive elements, stored as a sorted array of their indexes and a
- * listpack of their values. Both share one block (../module/pieces.ts).
+ * listpack of their values. Both share one block (../module/pieces.ts):
+ *
+ *     | indexes | spare | listpack | spare |
+ *
+ * It keeps no typed array of the block, because that would take more memory than a small slice.
  */
-
 import { Listpack } from '../../datastructs/listpack.js';
+import { blockBytes } from '../../datastructs/memory/arena.js';
 import { ByteRange, type ByteStore, HeapBytes } from '../../datastructs/memory/byte-store.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { scratch } from '../../datastructs/memory/scratch.js';
-import type { Piece, PieceStore } from '../module/pieces.js';
+import { readUint32, writeUint32 } from '../../datastructs/memory/uint32.js';
+import { type Piece, type PieceStore, TINY_BYTES } from '../module/pieces.js';
 
 export const SLICE_ELEMENTS = 128;
 const SLICE_BYTES = 8192;
-/** Approximate size on the JavaScript heap. */
-const OBJECT_BYTES = 480;
+/** Measured heap sizes: of a slice, and of the buffer of one that is outside the arena. */
+const OBJECT_BYTES = 128;
+export const BUFFER_BYTES = 200;
+const INDEX_BYTES = 8;
 const FIRST_INDEXES = 2;
-const FIRST_VALUE_BYTES = 64;
+/** A listpack may have this much spare capacity beyond its own length. */
+const SPARE_BYTES = 256;
+
+/** Converts an index to and from two words. */
+const INDEX = new BigUint64Array(1);
+const INDEX_WORDS = new Uint32Array(INDEX.buffer);
 
 export class Slice implements Piece, ByteStore {
   address = 0;
+  capacityBytes = 0;
   count = 0;
-  /** May have spare capacity beyond `count`. */
-  indexes: BigUint64Array = new BigUint64Array(FIRST_INDEXES);
   /** The listpack. */
   readonly range = new ByteRange();
-  /** The length of `indexes` after the next move. */
+  /** Where the block starts in `range.buf`. */
+  private start = 0;
   private indexCapacity = FIRST_INDEXES;
 
-  constructor(private readonly store: PieceStore) {
-    this.range.buf = new Uint8Array(FIRST_VALUE_BYTES);
-    Listpack.init(this);
+  /** @param original the slice to copy */
+  constructor(
+    private readonly store: PieceStore,
+    original?: Slice,
+  ) {
+    if (original === undefined) {
+      this.reserve(FIRST_INDEXES, 0);
+      Listpack.init(this);
+      return;
+    }
+    this.count = original.count;
+    this.start = original.start;
+    Object.assign(this.range, original.range);
+    this.reserve(original.indexCapacity, this.range.len);
   }
 
-  get capacityBytes(): number {
-    return 8 * this.indexes.length + this.range.buf.length;
-  }
-
+  /** As if it were outside the arena. */
   get memoryBytes(): number {
-    return OBJECT_BYTES + this.capacityBytes;
+    return OBJECT_BYTES + BUFFER_BYTES + this.capacityBytes;
+  }
+
+  get first(): bigint {
+    return this.indexAt(0);
   }
 
   get last(): bigint {
-    return this.indexes[this.count - 1]!;
+    return this.indexAt(this.count - 1);
+  }
+
+  indexAt(rank: number): bigint {
+    const at = this.start + INDEX_BYTES * rank;
+    INDEX_WORDS[0] = readUint32(this.range.buf, at);
+    INDEX_WORDS[1] = readUint32(this.range.buf, at + 4);
+    return INDEX[0]!;
   }
 
   hasRoom(elements: number, bytes: number): boolean {
@@ -56,7 +88,7 @@ export class Slice implements Piece, ByteStore {
     let low = 0;
     for (let high = this.count; low < high; ) {
       const middle = (low + high) >>> 1;
-      if (this.indexes[middle]! < index) low = middle + 1;
+      if (this.indexAt(middle) < index) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -77,7 +109,7 @@ export class Slice implements Piece, ByteStore {
     let rank = 0;
     for (let p = lp.attach(this).first(); p !== 0; p = lp.next(p)) {
       lp.read(p);
-      visit(this.indexes[rank++]!, lp.buf, lp.off, lp.len);
+      visit(this.indexAt(rank++), lp.buf, lp.off, lp.len);
     }
   }
 
@@ -85,15 +117,19 @@ export class Slice implements Piece, ByteStore {
     const { count } = this;
     const rank = this.rank(index);
     lp.attach(this);
-    if (rank < count && this.indexes[rank] === index) {
+    if (rank < count && this.indexAt(rank) === index) {
       lp.replace(lp.seek(rank), value, 0, value.length);
       this.shrinkToFit();
       return;
     }
     if (rank === count) lp.append(value, 0, value.length);
     else lp.insertBefore(lp.seek(rank), value, 0, value.length);
-    if (count === this.indexes.length) this.reserve(2 * count, this.range.buf.length);
-    this.indexes.copyWithin(rank + 1, rank, count)[rank] = index;
+    if (count === this.indexCapacity) this.reserve(moreIndexes(count), this.valueCapacity);
+    this.shiftIndexes(rank, rank + 1);
+    const at = this.start + INDEX_BYTES * rank;
+    INDEX[0] = index;
+    writeUint32(this.range.buf, at, INDEX_WORDS[0]!);
+    writeUint32(this.range.buf, at + 4, INDEX_WORDS[1]!);
     this.count++;
   }
 
@@ -101,7 +137,7 @@ export class Slice implements Piece, ByteStore {
   remove(from: number, to: number): void {
     if (from === to) return;
     lp.attach(this).removeRange(from, to - from);
-    this.indexes.copyWithin(from, to, this.count);
+    this.shiftIndexes(to, from);
     this.count -= to - from;
     this.shrinkToFit();
   }
@@ -116,46 +152,54 @@ export class Slice implements Piece, ByteStore {
   }
 
   copy(store = this.store): Slice {
-    const copy = new Slice(store);
-    copy.count = this.count;
-    copy.indexes = this.indexes;
-    Object.assign(copy.range, this.range);
-    copy.reserve(this.indexCapacity, this.range.len);
-    return copy;
+    return new Slice(store, this);
   }
 
   resize(len: number): void {
-    const { length } = this.range.buf;
-    if (len > length)
-      this.reserve(
-        this.indexCapacity,
-        Math.max(len, Math.min(length + (length >>> 2), SLICE_BYTES)),
-      );
+    const { indexCapacity, valueCapacity } = this;
+    const grown = Math.min(valueCapacity + (valueCapacity >>> 3), SLICE_BYTES);
+    if (len > valueCapacity) this.reserve(indexCapacity, Math.max(len, grown));
     this.range.len = len;
   }
 
-  moveInto(block: Uint8Array | undefined, capacityBytes: number): void {
-    const { indexCapacity, indexes, range } = this;
-    const { buf } = range;
-    this.indexes = block
-      ? new BigUint64Array(block.buffer, block.byteOffset, indexCapacity)
-      : new BigUint64Array(indexCapacity);
-    this.indexes.set(indexes.length > indexCapacity ? indexes.subarray(0, indexCapacity) : indexes);
-    range.buf =
-      block?.subarray(8 * indexCapacity) ?? new Uint8Array(capacityBytes - 8 * indexCapacity);
-    range.buf.set(buf.length > range.buf.length ? buf.subarray(0, range.len) : buf);
+  moveInto(capacityBytes: number, buf: Uint8Array = new Uint8Array(capacityBytes), at = 0): void {
+    const { range } = this;
+    const off = at + INDEX_BYTES * this.indexCapacity;
+    copyBytes(range.buf, this.start, INDEX_BYTES * this.count, buf, at);
+    copyBytes(range.buf, range.off, range.len, buf, off);
+    this.capacityBytes = capacityBytes;
+    this.start = at;
+    range.buf = buf;
+    range.off = off;
+  }
+
+  private get valueCapacity(): number {
+    return this.capacityBytes - INDEX_BYTES * this.indexCapacity;
+  }
+
+  /** Moves the indexes that start at one rank to another. */
+  private shiftIndexes(from: number, to: number): void {
+    const { count, range, start } = this;
+    const at = (rank: number) => start + INDEX_BYTES * rank;
+    range.buf.copyWithin(at(to), at(from), at(count));
   }
 
   private reserve(indexes: number, valueBytes: number): void {
     this.indexCapacity = indexes;
-    this.store.reallocate(this, 8 * indexes + valueBytes);
+    const bytes = Math.max(INDEX_BYTES * indexes + valueBytes, TINY_BYTES + 1);
+    this.store.reallocate(this, blockBytes(bytes));
   }
 
   private shrinkToFit(): void {
     const { count, indexCapacity, range } = this;
-    if (range.buf.length > 2 * range.len + OBJECT_BYTES || indexCapacity > 3 * count)
+    if (this.valueCapacity > 2 * range.len + SPARE_BYTES || indexCapacity > 3 * count)
       this.reserve(Math.min(count + 1, indexCapacity), range.len);
   }
+}
+
+/** A slice exceeds SLICE_ELEMENTS by one just before it is split. */
+function moreIndexes(count: number): number {
+  return Math.max(Math.min(count + (count >>> 1) + 1, SLICE_ELEMENTS), count + 1);
 }
 
 // Scratch listpack, shared by all slices.

@@ -15,18 +15,16 @@ import type { ModuleWriter } from '../module/module-value.js';
 import { PiecedValue } from '../module/pieced-value.js';
 import { PieceStore } from '../module/pieces.js';
 import { ARRAY_TYPE } from '../type-of.js';
-import { Slice } from './slice.js';
+import { BUFFER_BYTES, Slice } from './slice.js';
 
 export const INDEX_MAX = UINT64_MAX - 1n;
 
 export type ArrayElement = readonly [index: bigint, value: Buffer];
 
-const ARRAY_BYTES = 380;
+/** Measured heap size of an array without its slices. */
+const ARRAY_BYTES = 256;
 
 export class SparseArray extends PiecedValue {
-  readonly typeName = ARRAY_TYPE;
-  readonly version = 0;
-  readonly needsRedis8 = true;
   totalBytes = ARRAY_BYTES;
   count = 0;
   /** The index at which ARINSERT and ARRING write next; at most INDEX_MAX + 1. */
@@ -36,10 +34,26 @@ export class SparseArray extends PiecedValue {
   private unshared: WeakSet<Slice> | undefined = undefined;
   readonly store: PieceStore;
 
-  /** @param arena only for an array that is sure to be stored */
+  /** @param arena if given, the array must be stored or disposed of */
   constructor(arena?: Arena) {
     super();
     this.store = new PieceStore(arena);
+  }
+
+  get typeName(): string {
+    return ARRAY_TYPE;
+  }
+
+  get version(): number {
+    return 0;
+  }
+
+  get needsRedis8(): boolean {
+    return true;
+  }
+
+  override get memoryBytes(): number {
+    return super.memoryBytes - BUFFER_BYTES * this.store.placedCount;
   }
 
   protected get pieces(): readonly Slice[] {
@@ -56,7 +70,7 @@ export class SparseArray extends PiecedValue {
     const slice = this.slices[this.placeOf(index)];
     if (slice === undefined) return undefined;
     const rank = slice.rank(index);
-    return slice.indexes[rank] === index ? slice.valueAt(rank) : undefined;
+    return slice.indexAt(rank) === index ? slice.valueAt(rank) : undefined;
   }
 
   set(index: bigint, value: Uint8Array): void {
@@ -66,7 +80,7 @@ export class SparseArray extends PiecedValue {
       if (slices.at(-1)?.hasRoom(1, value.length)) place--;
       else this.insert(place, new Slice(this.store));
     }
-    this.tally(slices[place]!, -1);
+    this.tally(this.slices[place]!, -1);
     const slice = this.writableAt(place);
     slice.set(index, value);
     if (slice.count > 1 && !slice.hasRoom(0, 0)) this.insert(place + 1, slice.split());
@@ -81,7 +95,7 @@ export class SparseArray extends PiecedValue {
     const kept: Slice[] = [];
     touched.forEach((old, i) => {
       this.tally(old, -1);
-      if (old.indexes[0]! >= low && old.last <= high) {
+      if (old.first >= low && old.last <= high) {
         this.store.drop(old);
         return;
       }
@@ -104,18 +118,18 @@ export class SparseArray extends PiecedValue {
     const isUp = from <= to;
     const [low, high] = isUp ? [from, to] : [to, from];
     let place = this.placeOf(from);
-    if (!isUp && (slices[place]?.indexes[0] ?? UINT64_MAX) > high) place--;
+    if (!isUp && (slices[place]?.first ?? UINT64_MAX) > high) place--;
     this.store.addReaders(1);
     this.unshared = undefined;
     try {
       for (; ; place += isUp ? 1 : -1) {
         const slice = slices[place];
-        if (slice === undefined || slice.indexes[0]! > high || slice.last < low) return;
+        if (slice === undefined || slice.first > high || slice.last < low) return;
         const values = slice.allValues();
         const [start, end] = [slice.rank(low), slice.rank(high + 1n)];
         for (let i = start; i < end; i++) {
           const rank = isUp ? i : start + end - 1 - i;
-          yield [slice.indexes[rank]!, values[rank]!];
+          yield [slice.indexAt(rank), values[rank]!];
         }
       }
     } finally {
@@ -199,14 +213,16 @@ export class SparseArray extends PiecedValue {
     this.tally(slices[place]!, -1);
     this.tally(next, -1);
     const slice = this.writableAt(place);
-    for (const [rank, value] of next.allValues().entries()) slice.set(next.indexes[rank]!, value);
+    for (const [rank, value] of next.allValues().entries()) slice.set(next.indexAt(rank), value);
     slices.splice(place + 1, 1);
     this.store.drop(next);
     this.tally(slice, 1);
   }
 
   private insert(place: number, slice: Slice): void {
-    this.slices.splice(place, 0, slice);
+    // The first `splice` would reserve space for 17 elements.
+    if (this.slices.length === 0) this.slices = [slice];
+    else this.slices.splice(place, 0, slice);
     this.tally(slice, 1);
   }
 

@@ -2,28 +2,34 @@
  * Arena blocks for a value that is a list of resizable pieces: the chunks of a time series, or the
  * slices of an array.
  *
- * - A value gets its arena when it is stored, so one that never is needs no cleanup.
+ * - A value that has no arena gets one when it is stored. Until then it needs no cleanup.
  * - Its blocks move and are freed in one step. Beyond ARENA_STRING_MAX, new pieces therefore have
  *   buffers of their own.
  * - A long read keeps pieces, but no views of them, so blocks can move at any pause. A piece that
  *   is dropped during a read gets a buffer of its own.
  */
-import { type Arena, blockBytes } from '../../datastructs/memory/arena.js';
+import {
+  type Arena,
+  blockBytes,
+  SEGMENT_MASK,
+  SEGMENT_SHIFT,
+} from '../../datastructs/memory/arena.js';
 import { ARENA_STRING_MAX } from '../large-string.js';
 
 /** V8 keeps the arrays of such a piece on its heap, which is cheaper than a block and a view. */
-const TINY_BYTES = 80;
+export const TINY_BYTES = 80;
 
 export interface Piece {
   /** 0 outside the arena. Written only by its PieceStore. */
   address: number;
   readonly capacityBytes: number;
   /** Copies its content to an uninitialized block, or else to new arrays, and uses that copy. */
-  moveInto(block: Uint8Array | undefined, capacityBytes: number): void;
+  moveInto(capacityBytes: number, segment?: Uint8Array, at?: number): void;
 }
 
 export class PieceStore {
-  /** The capacity of the pieces in the arena, and the size of their blocks. */
+  /** The pieces in the arena: their number, their capacity, and the size of their blocks. */
+  placedCount = 0;
   placedBytes = 0;
   blockBytes = 0;
   readers = 0;
@@ -41,11 +47,13 @@ export class PieceStore {
     const { address, capacityBytes } = piece;
     if (target !== undefined && this.suits(piece, bytes)) {
       piece.address = target.alloc(bytes);
-      piece.moveInto(target.view(piece.address, bytes), bytes);
+      const segment = target.bytes[piece.address >>> SEGMENT_SHIFT];
+      piece.moveInto(bytes, segment, (piece.address & SEGMENT_MASK) << 3);
+      this.placedCount++;
       this.placedBytes += bytes;
       this.blockBytes += blockBytes(bytes);
     } else {
-      piece.moveInto(undefined, bytes);
+      piece.moveInto(bytes);
       piece.address = 0;
     }
     this.free(address, capacityBytes);
@@ -54,7 +62,7 @@ export class PieceStore {
   /** Frees the block of a piece that has left the value. */
   drop(piece: Piece): void {
     if (piece.address === 0) return;
-    if (this.readers > 0) piece.moveInto(undefined, piece.capacityBytes);
+    if (this.readers > 0) piece.moveInto(piece.capacityBytes);
     this.free(piece.address, piece.capacityBytes);
     piece.address = 0;
   }
@@ -86,6 +94,7 @@ export class PieceStore {
   private free(address: number, bytes: number): void {
     if (address === 0) return;
     this.arena!.free(address, bytes);
+    this.placedCount--;
     this.placedBytes -= bytes;
     this.blockBytes -= blockBytes(bytes);
   }

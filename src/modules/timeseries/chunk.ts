@@ -56,7 +56,7 @@ export abstract class Chunk implements Piece {
   }
 
   abstract get capacityBytes(): number;
-  abstract moveInto(block: Uint8Array | undefined, capacityBytes: number): void;
+  abstract moveInto(capacityBytes: number, segment?: Uint8Array, at?: number): void;
   /** @returns false if the chunk is full */
   abstract append(offset: number, value: number): boolean;
   abstract replaceLast(value: number): void;
@@ -123,11 +123,11 @@ export class PlainChunk extends Chunk {
     return samples.length === 2 * count ? samples : samples.subarray(0, 2 * count);
   }
 
-  moveInto(block: Uint8Array | undefined, capacityBytes: number): void {
+  moveInto(capacityBytes: number, segment?: Uint8Array, at?: number): void {
     const { samples } = this;
     const length = capacityBytes / 8;
-    this.samples = block
-      ? new Float64Array(block.buffer, block.byteOffset, length)
+    this.samples = segment
+      ? new Float64Array(segment.buffer, at, length)
       : new Float64Array(length);
     this.samples.set(samples);
   }

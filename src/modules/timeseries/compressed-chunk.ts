@@ -149,12 +149,10 @@ export class CompressedChunk extends Chunk {
     return samples;
   }
 
-  moveInto(block: Uint8Array | undefined, capacityBytes: number): void {
+  moveInto(capacityBytes: number, segment?: Uint8Array, at?: number): void {
     const { words } = this;
     const length = capacityBytes / 4;
-    this.words = block
-      ? new Int32Array(block.buffer, block.byteOffset, length)
-      : new Int32Array(length);
+    this.words = segment ? new Int32Array(segment.buffer, at, length) : new Int32Array(length);
     this.words.fill(0, words.length).set(words);
   }
 

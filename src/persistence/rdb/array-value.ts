@@ -34,11 +34,13 @@ export function* writeArray(out: ChunkWriter, limit: StepLimit, array: SparseArr
 }
 
 export class ArrayLoader implements ValueLoader {
-  private readonly array = new SparseArray();
+  private readonly array: SparseArray;
   /** Elements left to read; -1 until the count has been read. */
   private left = -1;
 
-  constructor(private readonly context: LoadContext) {}
+  constructor(private readonly context: LoadContext) {
+    this.array = new SparseArray(context.db.arena);
+  }
 
   read(input: RdbInput): void {
     const { array } = this;
@@ -62,8 +64,9 @@ export class ArrayLoader implements ValueLoader {
     else value.setObject(Kind.Module, this.array);
   }
 
-  /** Nothing to free: an array has no arena blocks. */
-  drop(): void {}
+  drop(): void {
+    this.array.dispose();
+  }
 
   private readValue(input: RdbInput): Uint8Array {
     const tag = input.count();

@@ -13,6 +13,7 @@ describe.each([
   ['HSET', [WORDS]],
   ['ZADD', [WORDS]],
   ['RPUSH', [WORDS]],
+  ['ARINSERT', [WORDS]],
   ['XADD', WORDS.map((word) => ['*', 'field', word])],
 ])('a payload from %s that is half parsed', (command, calls) => {
   function setup() {
