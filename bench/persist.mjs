@@ -16,7 +16,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { GOALS } from './lib/goals.mjs';
 import { insideSummary, startObserved } from './lib/observed.mjs';
 import { startProbe } from './lib/probe.mjs';
-import { childrenOf, proportionalBytes } from './lib/process-stats.mjs';
+import { descendantsOf, proportionalBytes } from './lib/process-stats.mjs';
 import { machine, machineLine, table, thousands } from './lib/report.mjs';
 import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
 import { ask, drive, Template } from './lib/wire.mjs';
@@ -159,7 +159,7 @@ async function peakDuring({ pid, port }, what, done) {
   await ask(port, [what]);
   const end = Date.now() + PATIENCE_MS;
   do {
-    const helpers = childrenOf(pid).map(proportionalBytes);
+    const helpers = descendantsOf(pid).map(proportionalBytes);
     peak = Math.max(
       peak,
       helpers.reduce((sum, bytes) => sum + bytes, proportionalBytes(pid)),

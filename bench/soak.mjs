@@ -12,7 +12,7 @@ import { Redis } from 'ioredis';
 import { until } from './lib/cluster-nodes.mjs';
 import { residentGoal } from './lib/goals.mjs';
 import {
-  childrenOf,
+  descendantsOf,
   lifetimeCpuNs,
   proportionalBytes,
   takePeakResidentBytes,
@@ -165,7 +165,7 @@ async function runPhase(run, phase, durationMs, rateMb, maxmemory) {
       sample.excluded = Math.max(sample.excluded, field(sample.info, 'mem_not_counted_for_evict'));
       sample.worker = Math.max(
         sample.worker,
-        ...childrenOf(sample.node.pid).map(proportionalBytes),
+        ...descendantsOf(sample.node.pid).map(proportionalBytes),
       );
     }
     await pause;

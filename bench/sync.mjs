@@ -15,7 +15,7 @@ import { chooseTests } from './lib/command-cases.mjs';
 import { GOALS } from './lib/goals.mjs';
 import { insideSummary, startObserved } from './lib/observed.mjs';
 import { startProbe } from './lib/probe.mjs';
-import { childrenOf, proportionalBytes } from './lib/process-stats.mjs';
+import { descendantsOf, proportionalBytes } from './lib/process-stats.mjs';
 import { machine, machineLine, median, table, thousands } from './lib/report.mjs';
 import { runOnce } from './lib/run.mjs';
 import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
@@ -219,7 +219,7 @@ async function peakUntil(done, { pid, port }) {
   let peak = before;
   while (!isDone) {
     const stream = field(await ask(port, ['INFO', 'memory']), 'mem_total_replication_buffers');
-    const all = [pid, ...childrenOf(pid)].map(proportionalBytes);
+    const all = [pid, ...descendantsOf(pid)].map(proportionalBytes);
     peak = Math.max(peak, all.reduce((sum, bytes) => sum + bytes) - stream);
     await sleep(MEMORY_POLL_MS);
   }

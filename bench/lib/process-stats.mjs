@@ -121,14 +121,15 @@ export function proportionalBytes(pid) {
 }
 
 /**
- * The PIDs of a process's children. Empty outside Linux.
+ * The PIDs of all processes below one: a snapshot worker is a child of its launcher. Empty outside Linux.
  * @param {number} pid
  * @returns {number[]}
  */
-export function childrenOf(pid) {
+export function descendantsOf(pid) {
   try {
     const text = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
-    return text.trim().split(' ').filter(Boolean).map(Number);
+    const children = text.trim().split(' ').filter(Boolean).map(Number);
+    return children.flatMap((child) => [child, ...descendantsOf(child)]);
   } catch {
     return [];
   }
