@@ -115,7 +115,7 @@ export class Slice implements Piece, ByteStore {
 
   set(index: bigint, value: Uint8Array): void {
     const { count } = this;
-    const rank = this.rank(index);
+    const rank = count > 0 && this.last < index ? count : this.rank(index);
     lp.attach(this);
     if (rank < count && this.indexAt(rank) === index) {
       lp.replace(lp.seek(rank), value, 0, value.length);
@@ -125,7 +125,7 @@ export class Slice implements Piece, ByteStore {
     if (rank === count) lp.append(value, 0, value.length);
     else lp.insertBefore(lp.seek(rank), value, 0, value.length);
     if (count === this.indexCapacity) this.reserve(moreIndexes(count), this.valueCapacity);
-    this.shiftIndexes(rank, rank + 1);
+    if (rank < count) this.shiftIndexes(rank, rank + 1);
     const at = this.start + INDEX_BYTES * rank;
     INDEX[0] = index;
     writeUint32(this.range.buf, at, INDEX_WORDS[0]!);
@@ -180,12 +180,13 @@ export class Slice implements Piece, ByteStore {
   /** Moves the indexes that start at one rank to another. */
   private shiftIndexes(from: number, to: number): void {
     const { count, range, start } = this;
-    const at = (rank: number) => start + INDEX_BYTES * rank;
-    range.buf.copyWithin(at(to), at(from), at(count));
+    const end = start + INDEX_BYTES * count;
+    range.buf.copyWithin(start + INDEX_BYTES * to, start + INDEX_BYTES * from, end);
   }
 
   private reserve(indexes: number, valueBytes: number): void {
     this.indexCapacity = indexes;
+    // A block needs no view here, so it is cheaper than an array even for a tiny slice.
     const bytes = Math.max(INDEX_BYTES * indexes + valueBytes, TINY_BYTES + 1);
     this.store.reallocate(this, blockBytes(bytes));
   }

@@ -75,7 +75,7 @@ export class SparseArray extends PiecedValue {
 
   set(index: bigint, value: Uint8Array): void {
     const slices = this.writableSlices();
-    let place = this.placeOf(index);
+    let place = index < this.length ? this.placeOf(index) : slices.length;
     if (place === slices.length) {
       if (slices.at(-1)?.hasRoom(1, value.length)) place--;
       else this.insert(place, new Slice(this.store));
