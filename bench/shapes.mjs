@@ -131,7 +131,7 @@ async function keysInRedis(shape, args) {
  * @param {number} port @param {Shape} shape @param {number} evictedShare @param {number} replicas
  * @returns the number of keys
  */
-export async function fill(port, shape, evictedShare, replicas, prefix = 'key') {
+async function fill(port, shape, evictedShare, replicas, prefix = 'key') {
   const connection = new Connection(port);
   const batches = shapeBatches(shape, BATCH_BYTES, prefix);
   try {

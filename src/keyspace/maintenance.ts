@@ -99,9 +99,10 @@ export class Maintenance {
     if (this.options.rehashes()) this.rehash(start + SLICE_US.rehash);
   }
 
-  /** Releases unused memory for one slice. A load frees it faster than `run` releases it. */
+  /** Frees deleted collections and releases unused memory. A load outruns `run`, or precedes it. */
   releaseForLoad(): void {
     const { keyspace, options } = this;
+    runFor(keyspace.freeDeleted(), options, SLICE_US.loading);
     const end = options.micros() + SLICE_US.loading;
     const arrays: BigArray[] = [];
     for (const db of keyspace.withSpares)

@@ -186,6 +186,16 @@ describe('maintenance', () => {
     expect([keyspace.pendingPieces, db.arena.blocks]).toEqual([0, 0]);
   });
 
+  it('frees a deleted collection during a load, in a database that gets no further writes', () => {
+    const { keyspace, maintenance } = setup();
+    const db = keyspace.databases[1]!;
+    const set = DictSet.create(db.arena, db.hasher, 0);
+    for (let i = 100_000; i < 200_000; i++) set.add(Buffer.from(`${i}`), 0, 6, 0);
+    set.dispose();
+    for (let i = 0; i < 10; i++) maintenance.releaseForLoad();
+    expect([keyspace.pendingPieces, db.arena.blocks]).toEqual([0, 0]);
+  });
+
   it('lets a writer release discarded memory in proportion to what it writes', () => {
     const { keyspace, maintenance } = setup();
     const arrays = Array.from({ length: 4 }, () => new Uint8Array(MIB));

@@ -1,5 +1,6 @@
 /** The size and CRC-32 of an AOF file, by which a change to it is detected (position-annotations.ts). */
 import { crc32 } from 'node:zlib';
+import { bufferPool } from '../../datastructs/memory/buffer-pool.js';
 import { onDemand } from '../../platform/on-demand.js';
 import type { Disk } from '../disk.js';
 
@@ -65,7 +66,7 @@ export class FileDigest {
 
   /** Extends the digest to the file's first `end` bytes. @returns whether it covers exactly those */
   readUpTo(disk: Disk, fd: number, end: number): boolean {
-    const chunk = Buffer.allocUnsafeSlow(Math.max(0, Math.min(READ_BYTES, end - this.size)));
+    const chunk = bufferPool.take(READ_BYTES);
     try {
       while (this.size < end) {
         const got = disk.read(fd, chunk, 0, Math.min(chunk.length, end - this.size), this.size);
@@ -75,6 +76,7 @@ export class FileDigest {
     } catch {
       // The caller treats the digest as unknown.
     }
+    bufferPool.give(chunk);
     return this.size === end;
   }
 }
