@@ -36,6 +36,9 @@ export const THROUGHPUT_FLAGS = [
   '--single-threaded-gc',
 ];
 
+/** Hidden files include the `._a.test.ts` of macOS and the `.#a.test.ts` of Emacs. */
+export const NOT_TESTS = ['**/node_modules/**', '**/.*'];
+
 export const SETUP = ['test/support/background-errors.ts', 'test/support/seed.ts'];
 
 export default defineConfig({
@@ -61,7 +64,7 @@ export default defineConfig({
         test: {
           name: 'shared',
           include: ['test/**/*.test.ts'],
-          exclude: ['**/node_modules/**', ...ALONE, ...LONG],
+          exclude: [...NOT_TESTS, ...ALONE, ...LONG],
           isolate: false,
           execArgv: THROUGHPUT_FLAGS,
         },

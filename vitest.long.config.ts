@@ -6,7 +6,7 @@
 import { defineConfig } from 'vitest/config';
 import { builtSources } from './test/support/built-sources.js';
 import { skipReporter } from './test/support/skip-reporter.js';
-import { LONG, SETUP, THROUGHPUT_FLAGS } from './vitest.config.js';
+import { LONG, NOT_TESTS, SETUP, THROUGHPUT_FLAGS } from './vitest.config.js';
 
 /** CPU-bound and independent of real time. */
 const DETERMINISTIC = [
@@ -49,7 +49,7 @@ const project = (name: string, include: string[], others: string[][], settings =
   test: {
     name,
     include,
-    exclude: ['**/node_modules/**', ...others.flat()],
+    exclude: [...NOT_TESTS, ...others.flat()],
     isolate: false,
     execArgv: THROUGHPUT_FLAGS,
     ...settings,

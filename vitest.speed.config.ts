@@ -5,12 +5,13 @@
 import { defineConfig } from 'vitest/config';
 import { builtSources } from './test/support/built-sources.js';
 import { skipReporter } from './test/support/skip-reporter.js';
-import { SETUP } from './vitest.config.js';
+import { NOT_TESTS, SETUP } from './vitest.config.js';
 
 export default defineConfig({
   plugins: [builtSources()],
   test: {
     include: ['test/**/*.speed.ts'],
+    exclude: NOT_TESTS,
     reporters: ['default', skipReporter],
     setupFiles: SETUP,
     testTimeout: 600_000,

@@ -10,9 +10,10 @@
  * other servers run under `faketime` and the replay is paced by their clock. The column "exact LRU" is
  * computed, without any overhead per key, and shows whether a handicap remains.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { listFolder } from '../scripts/project-files.mjs';
 import { Connection } from './lib/connection.mjs';
 import { GOALS } from './lib/goals.mjs';
 import { takePeakResidentBytes } from './lib/process-stats.mjs';
@@ -238,7 +239,7 @@ const bytesOf = (requests) => requests.reduce((sum, [, value]) => sum + value.le
 /** @param {string[]} rivals @param {string} directory */
 async function replayFiles(rivals, directory) {
   const rows = [];
-  for (const file of readdirSync(directory).sort()) {
+  for (const file of listFolder(directory).sort()) {
     const trace = readTrace(join(directory, file));
     const sizes = new Set(trace.map(([, value]) => value.length)).size === 1 ? 'equal' : 'varying';
     for (const share of SHARES) {

@@ -1,7 +1,8 @@
 /** Records the inputs and outputs of the last successful build, and tells from them whether it is current. */
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { listFolder } from './project-files.mjs';
 
 const INPUT_FOLDERS = ['src', 'scripts'];
 const INPUT_FILES = [
@@ -61,7 +62,7 @@ function digestOfInputs(root) {
 function contentsOf(root, folders) {
   return folders
     .flatMap((folder) =>
-      readdirSync(join(root, folder), { recursive: true }).map((name) => join(folder, name)),
+      listFolder(join(root, folder), { recursive: true }).map((name) => join(folder, name)),
     )
     .sort();
 }

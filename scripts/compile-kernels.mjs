@@ -2,7 +2,8 @@
  * Compiles each AssemblyScript file in src/datastructs/simd/assembly to build/kernels/NAME.txt, as base64 for
  * `embeddedFile`. Files that are up to date are skipped, because loading the compiler takes seconds.
  */
-import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { listFolder } from './project-files.mjs';
 
 const SOURCES = 'src/datastructs/simd/assembly';
 const OPTIONS = '-O3 --enable simd --runtime stub --importMemory --noExportMemory --noAssert';
@@ -10,7 +11,7 @@ const OPTIONS = '-O3 --enable simd --runtime stub --importMemory --noExportMemor
 const modifiedMs = (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 
 mkdirSync('build/kernels', { recursive: true });
-for (const name of readdirSync(SOURCES)) {
+for (const name of listFolder(SOURCES)) {
   const source = `${SOURCES}/${name}`;
   const target = `build/kernels/${name.replace(/\.ts$/, '.txt')}`;
   if (modifiedMs(target) > Math.max(modifiedMs(source), modifiedMs(new URL(import.meta.url))))

@@ -5,9 +5,10 @@
  * The web UI goes to build/page instead, with its HTML and CSS and without source maps. The server embeds
  * that folder, and the browser loads each file as an ES module.
  */
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative, resolve, sep } from 'node:path';
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { TsconfigCache, transformSync } from 'rolldown/utils';
+import { isStray, listFolder } from './project-files.mjs';
 
 /** AssemblyScript: see compile-kernels.mjs. */
 const KERNELS = join('datastructs', 'simd', 'assembly');
@@ -22,11 +23,11 @@ const PAGE_OPTIONS = { tsconfig: false };
 rmSync(PAGE_OUTPUT, { recursive: true, force: true });
 cpSync(join('src', PAGE), PAGE_OUTPUT, {
   recursive: true,
-  filter: (path) => !path.endsWith('.ts'),
+  filter: (path) => !path.endsWith('.ts') && !isStray(basename(path)),
 });
 
 const tsconfigs = new TsconfigCache();
-for (const name of readdirSync('src', { recursive: true })) {
+for (const name of listFolder('src', { recursive: true })) {
   if (!name.endsWith('.ts') || name.endsWith('.d.ts') || name.startsWith(KERNELS)) continue;
   const source = resolve('src', name);
   const text = readFileSync(source, 'utf8');

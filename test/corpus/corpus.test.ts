@@ -3,10 +3,11 @@
  * files, as AOFs and with RESTORE. respd must report the same data as their writer did, also after
  * saving and reloading it. write.ts describes the files and how to regenerate them.
  */
-import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { listFolder } from '../../scripts/project-files.mjs';
 import type { CreateServerOptions } from '../../src/index.js';
 import { checkAof, checkRdb } from '../support/check-tools.js';
 import { Opened } from '../support/opened.js';
@@ -40,7 +41,7 @@ async function serve(policy: string, options: CreateServerOptions): Promise<Resp
   return opened.client(await opened.server({ ...all, ...options } as CreateServerOptions));
 }
 
-const sets = readdirSync(FILES).flatMap((writer) => [
+const sets = listFolder(FILES).flatMap((writer) => [
   { writer, set: 'compressed', policy: 'allkeys-lru' },
   { writer, set: 'plain', policy: 'allkeys-lfu' },
 ]);
@@ -80,7 +81,7 @@ describe.each(sets)('files written by $writer ($set)', ({ writer, set, policy })
   });
 
   it.each(logs)('load as an AOF: %s', async (log) => {
-    const files = readdirSync(join(dir, log)).map((name) => join(dir, log, name));
+    const files = listFolder(join(dir, log)).map((name) => join(dir, log, name));
     const client = await serve(policy, { dir: copyOf(...files), appendonly: true });
     compare(await factsOf(client), told, log !== 'preamble');
   });

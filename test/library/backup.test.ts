@@ -1,5 +1,5 @@
 /** BACKUP. */
-import { readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
@@ -47,4 +47,12 @@ test('BACKUP ABORT leaves no files, and START and CLEANUP do not touch unrelated
   expect(await ask(client, 'BACKUP START')).toContain('not empty');
   expect(await ask(client, 'BACKUP CLEANUP')).toBe('+OK');
   expect(readdirSync(folder)).toEqual(['appendonly.aof.manifest']);
+});
+
+test('a directory with only the files of Finder and Explorer counts as empty', async () => {
+  const { client, folder } = await start();
+  mkdirSync(folder);
+  for (const name of ['.DS_Store', '._.DS_Store', 'Thumbs.db'])
+    writeFileSync(join(folder, name), '');
+  expect(await ask(client, 'BACKUP START')).toBe('+OK');
 });

@@ -38,3 +38,14 @@ test.each([
   change();
   expect(isBuilt(root)).toBe(false);
 });
+
+test.each(['.DS_Store', '._main.ts', '.#main.ts', 'main.ts~', 'Thumbs.db', '.idea/main.ts'])(
+  '%s is neither an input nor an output',
+  (name) => {
+    write(`build/${name}`);
+    stamped(build, root);
+    rmSync(join(root, 'build', name));
+    write(`src/${name}`);
+    expect(isBuilt(root)).toBe(true);
+  },
+);

@@ -3,13 +3,14 @@
  * be the result. A comment before an example makes it a file, says that test/docs runs it, or
  * explains why it cannot run.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { listFolder } from '../../scripts/project-files.mjs';
 import { freePort } from '../support/ports.js';
 import { folder, PORT_GUARD, ROOT, run, write } from './project.js';
 
-const DOCS = readdirSync(join(ROOT, 'docs')).filter((name) => name.endsWith('.md'));
+const DOCS = listFolder(join(ROOT, 'docs')).filter((name) => name.endsWith('.md'));
 const PAGES = ['README.md', ...DOCS.map((name) => `docs/${name}`)];
 const EXAMPLE = /(?:<!-- (.*) -->\n)?```(\w*)\n([\s\S]*?)```/g;
 /** Ports in the examples, each replaced by a free one. */

@@ -28,6 +28,9 @@ import type { Propagation, PropagationSink } from '../propagation/propagation.js
 import { writerClock } from './aof/aof.js';
 import type { BaseJob, BaseOutcome, BaseWriter } from './aof/rewriter.js';
 
+/** What Finder and Explorer leave in a directory that looks empty in them. */
+const FILE_BROWSER_FILE = /^(\.DS_Store|\._.*|Thumbs\.db|desktop\.ini)$/;
+
 export interface BackupParts {
   readonly base: BaseWriter;
   readonly clock: Clock;
@@ -80,7 +83,7 @@ export class Backup implements BackupApi {
     let found: string[];
     try {
       disk.makeFolder(this.store.folder);
-      found = disk.list(this.store.folder);
+      found = disk.list(this.store.folder).filter((name) => !FILE_BROWSER_FILE.test(name));
     } catch (error) {
       throw new ReplyError(`ERR Can't use the backup directory: ${systemErrorText(error)}`);
     }

@@ -1,7 +1,8 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { listFolder } from '../../../scripts/project-files.mjs';
 import type { AnyDirective } from '../../../src/server/config/directive.js';
 import {
   DIRECTIVE_GROUPS,
@@ -127,7 +128,7 @@ function namesWith(has: (directive: AnyDirective) => unknown): string[] {
 
 /** The text of all files in a folder that may read directives. */
 function readersIn(folder: string): string {
-  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+  return listFolder(folder, { recursive: true })
     .filter((path) => path.endsWith('.ts') && !/directives-|hints|config-advice/.test(path))
     .map((path) => readFileSync(join(folder, path), 'utf8'))
     .join('\n');
