@@ -37,7 +37,9 @@ export function openLock(path: string): OpenedLock | 'busy' {
   const flags = IS_NODE ? EXCLUSIVE_FLAGS[process.platform] : undefined;
   if (flags !== undefined) {
     try {
-      return { ...open(path, flags), isLocked: true };
+      const file = open(path, flags);
+      if (refusesSecondOpen(path, flags)) return { ...file, isLocked: true };
+      closeSync(file.fd);
     } catch (error) {
       if (BUSY.has(codeOf(error))) return 'busy';
       // The file system may lack locks. Any other error happens again below.
@@ -48,6 +50,16 @@ export function openLock(path: string): OpenedLock | 'busy' {
   if (result !== 'busy') return { ...file, isLocked: result === 'locked' };
   closeSync(file.fd);
   return 'busy';
+}
+
+/** A file system may accept the flag and lock nothing. A rival would then take a holder for dead. */
+function refusesSecondOpen(path: string, flags: number): boolean {
+  try {
+    closeSync(openSync(path, constants.O_RDONLY | flags));
+    return false;
+  } catch (error) {
+    return BUSY.has(codeOf(error));
+  }
 }
 
 function open(path: string, flags: number): Omit<OpenedLock, 'isLocked'> {
