@@ -19,6 +19,9 @@ export interface SyslogOptions {
 type Level = keyof Log;
 
 const LINUX_SOCKET = '/dev/log';
+/** systemd signals all processes of a unit at once. An ignored signal stays ignored after exec. */
+const LOGGER = `trap '' HUP INT TERM; exec logger "$@"`;
+const NOT_FOUND_STATUS = 127;
 
 export class Syslog {
   /** Undefined for a process that could not be started. */
@@ -51,13 +54,17 @@ export class Syslog {
     const failed = (error: unknown) => this.report(`cannot run logger: ${systemErrorText(error)}`);
     this.pipes.set(level, undefined);
     try {
-      // Detached, so that Ctrl-C does not end it before the server's last lines.
-      const child = spawn('logger', ['-t', `${ident}[${process.pid}]`, '-p', priority], {
+      const args = ['-t', `${ident}[${process.pid}]`, '-p', priority];
+      // Detached, so that the terminal's signals do not reach it.
+      const child = spawn('/bin/sh', ['-c', LOGGER, 'sh', ...args], {
         detached: true,
         stdio: ['pipe', 'ignore', 'ignore'],
       });
       child.on('error', failed);
-      child.on('exit', (code, signal) => this.report(`logger has exited with ${signal ?? code}`));
+      child.on('exit', (code, signal) => {
+        if (code === NOT_FOUND_STATUS) this.report('cannot run logger: No such file or directory');
+        else this.report(`logger has exited with ${signal ?? code}`);
+      });
       child.unref();
       if (child.pid === undefined) return;
       // A broken pipe is reported as the exit.
