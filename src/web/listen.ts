@@ -9,8 +9,6 @@ import { limitConnections } from './connection-limit.js';
 const HEADERS_TIMEOUT_MS = 10_000;
 /** Concurrent connections per listening address without the REST API: enough for a dozen browsers. */
 const MAX_CONNECTIONS = 100;
-/** REST clients connect in bursts, and a connection beyond the backlog waits a second to retry. */
-const BACKLOG = 4096;
 
 interface ListenOptions {
   readonly port: number;
@@ -41,7 +39,7 @@ export async function listen(
   });
   try {
     const host = await addressOf(isOptional ? entry.slice(1) : entry);
-    await listenTcp(listener, log, { host, backlog: BACKLOG, ...options });
+    await listenTcp(listener, log, { host, ...options });
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (isOptional && (code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT')) return undefined;

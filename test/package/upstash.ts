@@ -1,5 +1,6 @@
 /** Upstash's libraries against the REST API of the installed package. */
 import { expect, test } from 'vitest';
+import { bursts } from '../support/bursts.js';
 import { run, write } from './project.js';
 
 const PROGRAM = `
@@ -65,7 +66,7 @@ equal([data, (await channel.history()).length], ['hello', 1]);
 unsubscribe();
 
 const single = new Redis({ url, token: 't', retry: false, enableAutoPipelining: false });
-await Promise.all(Array.from({ length: 300 }, () => single.incr('n')));
+for (const length of [${bursts(300)}]) await Promise.all(Array.from({ length }, () => single.incr('n')));
 console.log(String(await redis.get('n')));
 await server.close();
 // @upstash/realtime keeps a timer after unsubscribe.

@@ -1,10 +1,17 @@
 /** Upstash's additions to the REST API, its event streams, and many requests at once. */
 import { once } from 'node:events';
-import { Agent, type IncomingMessage, type RequestOptions, request } from 'node:http';
+import {
+  Agent,
+  type ClientRequest,
+  type IncomingMessage,
+  type RequestOptions,
+  request,
+} from 'node:http';
 import { text } from 'node:stream/consumers';
 import { Redis as Upstash } from '@upstash/redis';
 import { describe, expect, test } from 'vitest';
 import type { CreateServerOptions } from '../../src/index.js';
+import { bursts } from '../support/bursts.js';
 import { Opened } from '../support/opened.js';
 import { showReply } from '../support/resp-client.js';
 
@@ -25,7 +32,7 @@ async function start(options: CreateServerOptions = {}) {
   const post = async (...args: Parameters<typeof open>) => text(await open(...args));
   const client = await opened.client(server);
   const resp = async (...args: string[]) => showReply(await client.send(...args));
-  return { server, open, post, resp, redis: new Upstash({ url, token, retry: false }) };
+  return { server, url, open, post, resp, redis: new Upstash({ url, token, retry: false }) };
 }
 
 describe('the flag allow-key-locking', () => {
@@ -104,8 +111,19 @@ test.each(['x', '1234567890123456', '\\"1.10\\\\'])('numbers are kept beside %s'
 
 describe('connections', () => {
   test('300 parallel requests are answered without a retry', async () => {
-    const { post, server } = await start();
-    await Promise.all(Array.from({ length: 300 }, () => post('/incr/n')));
+    const { server, url } = await start();
+    const headers = { authorization: `Bearer ${token}`, expect: '100-continue' };
+    const sent: ClientRequest[] = [];
+    for (const length of bursts(300)) {
+      const burst = Array.from({ length }, () =>
+        request(url, { method: 'POST', headers, agent: false }),
+      );
+      await Promise.all(burst.map((each) => once(each, 'continue')));
+      sent.push(...burst);
+    }
+    await Promise.all(
+      sent.map(async (each) => text((await once(each.end('["INCR","n"]'), 'response'))[0])),
+    );
     expect(server.call('GET', 'n')).toBe('300');
   });
 

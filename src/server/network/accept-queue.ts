@@ -12,8 +12,11 @@ import type { DirectiveValues } from '../config/directives/index.js';
 import { LogThrottle } from '../log/log-throttle.js';
 
 export const SOMAXCONN = '/proc/sys/net/core/somaxconn';
-/** Each system clamps this to its own limit. */
-export const LONGEST_BACKLOG = 0x7fffffff;
+
+/** Each system clamps this to its own limit, but macOS can first cut it to a signed 16-bit number. */
+export function longestBacklog(platform = process.platform): number {
+  return platform === 'darwin' ? 0x7fff : 0x7fffffff;
+}
 
 /** The system's limit on the backlog. */
 export function waitingConnections(read = readSystemFile): number {

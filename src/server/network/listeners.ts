@@ -12,7 +12,7 @@ import { setImmediate } from '../../platform/timers.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Log } from '../api/log.js';
 import { LogThrottle } from '../log/log-throttle.js';
-import { LONGEST_BACKLOG } from './accept-queue.js';
+import { longestBacklog } from './accept-queue.js';
 import { changeGroup } from './file-group.js';
 import { assertNoConflict, type TcpAddress } from './port-conflict.js';
 import { type TcpHandle, takeHandles } from './tcp-handles.js';
@@ -226,11 +226,7 @@ function newServer({ keepsProcess, kind, onSocket }: AcceptOptions): Server {
 }
 
 /** Listens on a TCP address. On every system, it fails if another listener's address overlaps. */
-export async function listenTcp(
-  server: Server,
-  log: Log,
-  options: TcpAddress & { readonly backlog?: number },
-): Promise<void> {
+export async function listenTcp(server: Server, log: Log, options: TcpAddress): Promise<void> {
   if (process.platform !== 'linux' && options.port !== 0) await onDemand(assertNoConflict)(options);
   await listen(server, log, options);
 }
@@ -239,7 +235,7 @@ export async function listenTcp(
 function listen(server: Server, log: Log, options: object): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject);
-    server.listen({ backlog: LONGEST_BACKLOG, ...options }, () => {
+    server.listen({ backlog: longestBacklog(), ...options }, () => {
       server.off('error', reject);
       logAcceptErrors(server, log);
       resolve();

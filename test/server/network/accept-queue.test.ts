@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest';
 import { silentLog } from '../../../src/server/log/silent-log.js';
-import { AcceptQueueWatch, SOMAXCONN } from '../../../src/server/network/accept-queue.js';
+import {
+  AcceptQueueWatch,
+  longestBacklog,
+  SOMAXCONN,
+} from '../../../src/server/network/accept-queue.js';
 import { Opened } from '../../support/opened.js';
 import { execFileSync } from '../../support/run-sync.js';
 
@@ -13,6 +17,11 @@ test('more clients than tcp-backlog can connect while the server is too busy to 
   expect(
     execFileSync(process.execPath, ['-e', program], { encoding: 'utf8', timeout: 50_000 }),
   ).toBe('100');
+});
+
+test('the backlog fits 16 bits on macOS, and is not limited to them on Linux', () => {
+  expect(Int16Array.of(longestBacklog('darwin'))[0]).toBe(32_767);
+  expect(longestBacklog('linux')).toBeGreaterThan(65_535);
 });
 
 test('a somaxconn overflow is logged once, and overflows of other programs are ignored', () => {
