@@ -269,7 +269,7 @@ module.exports = {
         'The page and the contract are compiled for the browser. Packages give only their types.',
       severity: 'error',
       from: { path: '^src/web/(page|contract)/' },
-      to: { pathNot: ['^src/web/(page|contract)/', 'node_modules/(msgpackr|uplot)/'] },
+      to: { pathNot: ['^src/web/(page|contract)/', 'node_modules/(msgpackr|pickleparser|uplot)/'] },
     },
     {
       name: 'web-page-is-not-imported',
@@ -332,8 +332,8 @@ module.exports = {
       to: {
         dependencyTypes: ['npm-dev'],
         // @types packages are needed to compile only; import type is all they can give.
-        // The build copies the stemmers, msgpackr, re2js and uPlot into dist.
-        pathNot: '^node_modules/(@types|@orama/stemmers|msgpackr|re2js|uplot)/',
+        // The build copies the stemmers, msgpackr, pickleparser, re2js and uPlot into dist.
+        pathNot: '^node_modules/(@types|@orama/stemmers|msgpackr|pickleparser|re2js|uplot)/',
       },
     },
     {

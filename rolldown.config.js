@@ -31,10 +31,11 @@ const BUNDLED = [STEMMERS, 're2js'];
 const isPackage = (id) =>
   !/^[.\0]/.test(id) && !isAbsolute(id) && !BUNDLED.some((name) => id.startsWith(name));
 
-/** The licenses of the packages that are copied into dist. msgpackr and uPlot are for the web UI. */
+/** The licenses of the packages that are copied into dist. */
 const LICENSES = {
   'msgpackr.LICENSE.md': 'node_modules/msgpackr/LICENSE',
   'orama-stemmers.LICENSE.md': `node_modules/${STEMMERS}/LICENSE.md`,
+  'pickleparser.LICENSE.md': 'node_modules/pickleparser/LICENSE',
   're2js.LICENSE.md': 'node_modules/re2js/LICENSE',
   'uplot.LICENSE.md': 'node_modules/uplot/LICENSE',
 };

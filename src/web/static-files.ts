@@ -17,6 +17,12 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 
 const LIBRARY_FILES = new Map([
   ['values/msgpackr.js', () => embeddedFile('node_modules/msgpackr/unpack.js')],
+  // The package has only a UMD build, which sets a global.
+  [
+    'values/pickleparser.js',
+    () =>
+      `${embeddedFile('node_modules/pickleparser/dist/index.js')}\nexport const { BufferReader, Parser } = pickleparser;`,
+  ],
   ['uplot/uplot.js', () => embeddedFile('node_modules/uplot/dist/uPlot.esm.js')],
   ['uplot/uplot.css', () => embeddedFile('node_modules/uplot/dist/uPlot.min.css')],
 ]);
@@ -25,7 +31,7 @@ const LIBRARY_FILES = new Map([
 export function sendStaticFile(response: ServerResponse, pathname: string): void {
   const name = pathname.slice(1) || 'index.html';
   const page = embeddedFolder('build/page');
-  const text = Object.hasOwn(page, name) ? page[name] : LIBRARY_FILES.get(name)?.();
+  const text = LIBRARY_FILES.get(name)?.() ?? (Object.hasOwn(page, name) ? page[name] : undefined);
   if (text === undefined) throw new HttpError(404, 'There is no such page.');
   const content = Buffer.from(text);
   const tag = `"${xxhash.h32(content, 0).toString(16)}"`;

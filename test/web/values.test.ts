@@ -1,5 +1,5 @@
 /** The API of the web UI's value panel, on a cluster, so that keys are on several nodes. */
-import { gzipSync } from 'node:zlib';
+import { deflateSync, gzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { createCluster, type RespdCluster } from '../../src/index.js';
 import { Link } from '../../src/server/network/link.js';
@@ -107,6 +107,21 @@ describe('reading', () => {
       part: { hex: member.toString('hex', 0, 20) },
       note: expect.stringContaining('corrupt or truncated'),
     });
+  });
+
+  it('decompresses zlib of any level within the limit, and leaves a text that starts like it', async () => {
+    const content = (value: Word) => {
+      call('SET', 'a', value);
+      return get('content', { ref: STRING });
+    };
+    for (const level of [0, 1, 3, 6, 9]) {
+      const { compression, note, part } = await content(deflateSync('hello', { level }));
+      expect([compression, note, part]).toEqual(['zlib', undefined, 'hello']);
+    }
+    expect((await content(deflateSync(Buffer.alloc(9 * MIB)))).size).toBe(8 * MIB);
+    expect((await content(Buffer.concat([deflateSync('a'), BINARY]))).note).toContain('not shown');
+    const { compression, note, part } = await content('x^2 + 1');
+    expect([compression, note, part]).toEqual([undefined, undefined, 'x^2 + 1']);
   });
 
   it('reads huge elements only on request', async () => {

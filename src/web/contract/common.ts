@@ -9,11 +9,14 @@ export interface Named {
   name: Shown;
 }
 
+export type Compression = 'gzip' | 'zlib';
+
 /** The start of a value in a table. `start` is missing if the value was too large to be read. */
 export interface Preview {
   size: number;
   start?: Shown;
   isCut: boolean;
+  compression?: Compression;
 }
 
 /** A query parameter that counts only by its presence. */

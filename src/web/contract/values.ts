@@ -1,5 +1,5 @@
 /** The requests and replies that read and edit one key of a core type, or a JSON document. */
-import type { KeyRequest, Named, Paged, Preview, Shown } from './common.js';
+import type { Compression, KeyRequest, Named, Paged, Preview, Shown } from './common.js';
 
 /** A fact that the user may not read is null. */
 export interface KeyMetadata extends Named {
@@ -174,7 +174,7 @@ export interface ContentPart extends Paged {
 export interface ContentReply extends ContentPart {
   storedSize: number;
   canDownload: boolean;
-  isCompressed: boolean;
+  compression?: Compression;
   isDecompressed?: boolean;
   note?: string;
   /** Only if the stored bytes are shown whole. */

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { gzipSync } from 'node:zlib';
+import { deflateSync, gzipSync } from 'node:zlib';
 import { Packr, pack } from 'msgpackr';
 import { expect, it } from 'vitest';
 import { describeUi, MARKUP } from './harness.js';
@@ -113,6 +113,27 @@ describeUi('the value panel', (ui) => {
     await press(/^Open/, row('ambiguous'));
     await expanded().getByLabel('Decode msgpack').click();
     await see('[ 1, 2, 3 ]');
+  });
+
+  it('decodes pickle, also inside zlib, and dates a score with an exponent', async () => {
+    await start();
+    await show('ZADD', '1.7985907692257135e+9', 'job');
+    expect(await row('job').locator('[data-date]').getAttribute('data-date')).toBe(
+      '2026-12-30 00:32:49.225 UTC',
+    );
+    const loaded = "performance.getEntriesByType('resource').map(({ name }) => name).join()";
+    expect(await ui.page.evaluate(loaded)).not.toContain('pickleparser');
+    const length = String.fromCharCode(MARKUP.length);
+    const pickle = Buffer.from(`\x80\x04cshop\nUser\n\x8c${length}${MARKUP}\x85R.`, 'latin1');
+    await show('HSET', 'data', deflateSync(pickle), 'meta', pickle);
+    await row('meta').getByText(`shop.User("${MARKUP}")`).waitFor();
+    await press(/^Open zlib/);
+    await expanded().getByText(`shop.User("${MARKUP}")`).waitFor();
+    await ui.look('value-pickle');
+    await expanded().getByLabel('Decode pickle').click();
+    await see('00000000  80 04');
+    await show('SET', pickle.subarray(0, -1));
+    await see('starts like a pickle, but is not decoded');
   });
 
   it('searches a hash, and refreshes it without losing the search, the position or an edit', async () => {

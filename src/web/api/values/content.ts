@@ -1,6 +1,6 @@
 /**
  * `/api/content` and `/api/download`: the value that a reference names (reference.ts), in parts for
- * display or whole. A gzip value is decompressed unless the request has `raw`.
+ * display or whole. A gzip or zlib value is decompressed unless the request has `raw`.
  */
 import { count, isHyperLogLog } from '../../../datastructs/hyperloglog/hyperloglog.js';
 import type { ReplyOf } from '../../contract/routes.js';
@@ -8,7 +8,7 @@ import type { ContentPart, Ref } from '../../contract/values.js';
 import { HttpError } from '../../http.js';
 import { shown } from '../../shown.js';
 import { type ApiRequest, cursorOf, type KeyApiRequest, keyOf } from '../endpoint.js';
-import { GZIP_INPUT_MAX_BYTES, GZIP_OUTPUT_MAX_BYTES, gunzip, isGzip } from './gunzip.js';
+import { compressionOf, decompress } from './decompress.js';
 import { fieldsOf, indexOf, jsonParameter } from './input.js';
 import { resolve, type Value } from './reference.js';
 import { digest } from './version.js';
@@ -31,21 +31,23 @@ export async function content(request: ApiRequest<'content'>): Promise<ReplyOf<'
     whole?.subarray(start, end) ?? value.readRange!(start, end);
   const facts = { storedSize: size, canDownload: size <= WHOLE_MAX_BYTES };
   let note: string | undefined;
-  const isCompressed = isGzip(await read(0, 3));
-  if (isCompressed && !query.has('raw')) {
-    const result = await decompress(size, read);
+  const compression = compressionOf(await read(0, 3));
+  if (compression !== undefined && !query.has('raw')) {
+    const result = await decompress(compression, size, () => read(0, size));
     if (result.bytes !== undefined) {
       const part = partOf(result.bytes.subarray(from), from, result.bytes.length);
-      return { ...facts, ...part, isCompressed, isDecompressed: true, note: result.note };
+      return { ...facts, ...part, compression, isDecompressed: true, note: result.note };
     }
     note = result.note;
   }
   const isWhole = whole !== undefined && from === 0 && size <= PART_BYTES;
+  const stored = partOf(await read(from, from + PART_BYTES + CHARACTER_REST), from, size);
   return {
     ...facts,
-    ...partOf(await read(from, from + PART_BYTES + CHARACTER_REST), from, size),
-    isCompressed: isCompressed && note === undefined,
-    note,
+    ...stored,
+    compression: note === undefined ? compression : undefined,
+    // A text has the header only by chance.
+    note: typeof stored.part === 'string' ? undefined : note,
     version: isWhole ? digest(whole) : undefined,
     cardinality: isWhole ? cardinalityOf(whole) : undefined,
   };
@@ -74,22 +76,6 @@ function partOf(rest: Buffer, from: number, size: number): ContentPart {
   while (length < PART_BYTES + CHARACTER_REST && isContinuation()) length++;
   const to = from + length;
   return { size, from, to, part: shown(rest.subarray(0, length)), next: to < size ? `${to}` : '' };
-}
-
-async function decompress(
-  size: number,
-  read: (start: number, end: number) => Promise<Buffer>,
-): Promise<{ bytes?: Buffer; note?: string }> {
-  if (size > GZIP_INPUT_MAX_BYTES)
-    return { note: `A gzip value over ${GZIP_INPUT_MAX_BYTES / MIB} MiB is not decompressed.` };
-  const input = await read(0, size);
-  try {
-    const { bytes, isCut } = await gunzip(input);
-    const note = `Only the first ${GZIP_OUTPUT_MAX_BYTES / MIB} MiB are decompressed.`;
-    return isCut ? { bytes, note } : { bytes };
-  } catch (error) {
-    return { note: `This gzip value is corrupt or truncated: ${(error as Error).message}.` };
-  }
 }
 
 /** Counts from a copy of the bytes, because PFCOUNT would write its cache into the key. */

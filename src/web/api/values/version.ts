@@ -7,6 +7,7 @@ import type { Preview } from '../../contract/common.js';
 import type { Version } from '../../contract/values.js';
 import { HttpError } from '../../http.js';
 import { MEMBER_SHOWN, shown } from '../../shown.js';
+import { compressionOf } from './decompress.js';
 
 export function digest(...values: readonly Buffer[]): string {
   const hash = createHash('sha256');
@@ -23,7 +24,9 @@ export function versionOf(value: Buffer | number): Version {
 export function preview(value: Buffer | number): Preview {
   if (typeof value === 'number') return { size: value, isCut: true };
   const isCut = value.length > MEMBER_SHOWN;
-  return { size: value.length, start: shown(value.subarray(0, MEMBER_SHOWN), isCut), isCut };
+  const start = shown(value.subarray(0, MEMBER_SHOWN), isCut);
+  const compression = typeof start === 'string' ? undefined : compressionOf(value);
+  return { size: value.length, start, isCut, compression };
 }
 
 export function changed(): HttpError {

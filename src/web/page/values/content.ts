@@ -9,6 +9,7 @@ import { button, checkbox, type Editing, errorLine, focusFirstField } from './fo
 import { bytesOf, hexDump } from './hex.js';
 import { decodeMsgpack } from './msgpack.js';
 import { pages } from './pages.js';
+import { decodePickle, isPickle } from './pickle.js';
 
 /** How long the browser has to start a download. */
 const DOWNLOAD_URL_MS = 60_000;
@@ -33,21 +34,25 @@ export async function contentView(editing: Editing, ref: Ref, isEditable: boolea
     const { cardinality, part, version } = value;
     const canEdit = isEditable && editing.mayWrite && version !== undefined;
     const isText = typeof part === 'string';
-    const packed = value.to - value.from === value.size ? decodeMsgpack(part) : undefined;
-    const readable = isText ? (format.json(part) ?? part) : packed?.text;
+    const isWhole = value.to - value.from === value.size;
+    const packed = isWhole ? decodeMsgpack(part) : undefined;
+    const pickled = isWhole && isPickle(part) ? await decodePickle(part) : undefined;
+    const decoded = (pickled ?? packed)?.text;
+    const readable = isText ? (format.json(part) ?? part) : decoded;
     const isHex = readable === undefined || (wantsHex ?? packed?.isLikely === false);
     const tools = el(
       'div',
       { class: 'bar' },
       canEdit && cardinality === undefined && button('Edit', () => attempt(edit)),
       value.canDownload && button('Download', () => attempt(() => download(query, value))),
-      value.isCompressed &&
+      value.compression &&
         checkbox('Decompress', !isRaw, (checked) => {
           isRaw = !checked;
           view.showFirst();
         }),
       isText && ref.type !== 'json' && checkbox('Hex view', isHex, setHex),
-      packed && checkbox('Decode msgpack', !isHex, (checked) => setHex(!checked)),
+      decoded !== undefined &&
+        checkbox(`Decode ${pickled ? 'pickle' : 'msgpack'}`, !isHex, (checked) => setHex(!checked)),
     );
     const lines = isHex ? [hexDump(bytesOf(part), value.from)] : withDates(readable);
     const text =
@@ -61,25 +66,24 @@ export async function contentView(editing: Editing, ref: Ref, isEditable: boolea
             facts(['HyperLogLog count (estimate)', integer(cardinality)]),
             el('details', {}, el('summary', {}, 'Stored bytes'), text),
           ];
-    return { content: [...notesOn(value), ...shown, tools, error], next: value.next };
+    return {
+      content: [...notesOn(value, pickled?.note), ...shown, tools, error],
+      next: value.next,
+    };
   });
   await view.showFirst();
   return view.element;
 }
 
-function notesOn({
-  canDownload,
-  from,
-  isDecompressed,
-  size,
-  storedSize,
-  to,
-  ...value
-}: ContentReply) {
+function notesOn(
+  { canDownload, from, isDecompressed, size, storedSize, to, ...value }: ContentReply,
+  decoderNote: string | undefined,
+) {
   const texts = [
     isDecompressed &&
-      `Decompressed from gzip: ${format.bytes(storedSize)} stored, ${format.bytes(size)} decompressed.`,
+      `Decompressed from ${value.compression}: ${format.bytes(storedSize)} stored, ${format.bytes(size)} decompressed.`,
     value.note,
+    decoderNote,
     to - from < size && `Bytes ${integer(from + 1)} to ${integer(to)} of ${integer(size)}.`,
     !canDownload && 'A value over 16 MiB cannot be downloaded here.',
   ].filter(Boolean);
@@ -87,8 +91,8 @@ function notesOn({
 }
 
 /** Saves the stored bytes as a file. */
-async function download(query: ContentRequest, { isCompressed }: ContentReply) {
+async function download(query: ContentRequest, { compression }: ContentReply) {
   const href = URL.createObjectURL(await ask('download', query));
-  el('a', { href, download: isCompressed ? 'value.gz' : 'value' }).click();
+  el('a', { href, download: compression === 'gzip' ? 'value.gz' : 'value' }).click();
   setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_URL_MS);
 }

@@ -6,48 +6,32 @@
 import type { Shown } from '../../contract/common.js';
 import { bytesOf, hexOf } from './hex.js';
 import { addExtension, Unpackr } from './msgpackr.js';
+import { Literal, listBlock, mapBlock, print } from './notation.js';
 
-const MAX_DEPTH = 64;
-/** Records repeat their field names, so a small value can stand for a huge text. */
-const MAX_CHARACTERS = 4_000_000;
 /** The extension types below this one are the application's. msgpackr uses 0 and some from here on. */
 const FIRST_LIBRARY_TYPE = 0x42;
 /** A control character, or the replacement for invalid UTF-8. */
 const UNREADABLE = /(?![\t\n\r])[\p{Cc}\ufffd]/u;
 
-class Extension {
-  constructor(readonly text: string) {}
-}
-
 for (let type = 1; type < FIRST_LIBRARY_TYPE; type++)
-  addExtension({ type, unpack: (bytes) => new Extension(`ext(${type}, 0x${hexOf(bytes)})`) });
+  addExtension({ type, unpack: (bytes) => new Literal(`ext(${type}, 0x${hexOf(bytes)})`) });
 
 /** @returns undefined unless the bytes are exactly one msgpack value. UTF-8 text is never one. */
 export function decodeMsgpack(stored: Shown): { text: string; isLikely: boolean } | undefined {
   if (typeof stored === 'string') return undefined;
   const options = { mapsAsObjects: false, int64AsType: 'bigint', structuredClone: false } as const;
-  let characters = 0;
   /** The characters of readable strings, minus those of the others. */
   let evidence = 0;
-  const print = (value: unknown, depth: number): string => {
-    const scalar = scalarText(value);
-    characters += 2 * depth + (scalar?.length ?? 0);
-    if (depth > MAX_DEPTH || characters > MAX_CHARACTERS) throw new RangeError('Too large.');
-    if (typeof value === 'string' && depth > 0)
+  const describe = (value: unknown) => {
+    if (typeof value === 'string')
       evidence += UNREADABLE.test(value) ? -value.length : value.length;
-    if (scalar !== undefined) return scalar;
-    const child = (item: unknown) => print(item, depth + 1);
-    const isList = Array.isArray(value) || value instanceof Set;
-    const items = isList
-      ? Array.from(value, child)
-      : entriesOf(value as object).map((entry) => entry.map(child).join(': '));
-    const line = `\n${'  '.repeat(depth)}`;
-    const body = items.length === 0 ? '' : `${line}  ${items.join(`,${line}  `)}${line}`;
-    return isList ? `[${body}]` : `{${body}}`;
+    if (Array.isArray(value) || value instanceof Set) return listBlock(value);
+    return scalarText(value) ?? mapBlock(entriesOf(value as object));
   };
   try {
-    const text = print(new Unpackr(options).unpack(bytesOf(stored)), 0);
-    return { text, isLikely: evidence > 0 };
+    const root: unknown = new Unpackr(options).unpack(bytesOf(stored));
+    const text = print(root, describe);
+    return { text, isLikely: evidence > 0 && typeof root === 'object' };
   } catch {
     return undefined;
   }
@@ -57,7 +41,6 @@ function scalarText(value: unknown): string | undefined {
   if (typeof value === 'string') return JSON.stringify(value);
   if (value instanceof Uint8Array) return `0x${hexOf(value)}`;
   if (value instanceof Date) return value.toISOString();
-  if (value instanceof Extension) return value.text;
   return typeof value === 'object' && value !== null ? undefined : String(value);
 }
 

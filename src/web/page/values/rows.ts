@@ -9,12 +9,17 @@ import { withDates } from './dates.js';
 import { editor } from './editor.js';
 import { button, type Editing, errorLine, focusFirstField, ttlForm } from './forms.js';
 import { decodeMsgpack } from './msgpack.js';
+import { decodePickle, isPickle } from './pickle.js';
 
-const GZIP_HEX = '1f8b08';
+/** A pickle with a longer text is decoded only when it is opened. */
+const CELL_MAX_CHARACTERS = 10_000;
 
 /** The start of a value, with a button that opens it if there is more to see. */
-export function previewCell(editing: Editing, ref: Ref, { isCut, size, start }: Preview) {
-  const isGzip = typeof start === 'object' && start.hex.startsWith(GZIP_HEX);
+export function previewCell(
+  editing: Editing,
+  ref: Ref,
+  { compression, isCut, size, start }: Preview,
+) {
   const packed = isCut ? undefined : decodeMsgpack(start ?? '');
   const indented = packed?.isLikely ? packed.text : format.json(start);
   const text = indented === undefined ? bytesElement(start ?? '') : el('pre', {}, indented);
@@ -23,8 +28,13 @@ export function previewCell(editing: Editing, ref: Ref, { isCut, size, start }: 
   if (start === '') text.append(el('span', { class: 'note' }, '(empty)'));
   if (!isCut && typeof start === 'string') return text;
   if (!packed?.isLikely) text.classList.add('cut');
-  const kind = isGzip ? 'gzip ' : packed?.isLikely ? 'msgpack ' : '';
-  const open = linkButton(`Open ${kind}(${format.bytes(size)})`, () =>
+  if (!isCut && isPickle(start)) {
+    decodePickle(start, CELL_MAX_CHARACTERS).then((pickled) => {
+      if (pickled.text !== undefined) text.replaceWith(el('pre', {}, ...withDates(pickled.text)));
+    });
+  }
+  const kind = compression ?? (isPickle(start) ? 'pickle' : packed?.isLikely && 'msgpack');
+  const open = linkButton(`Open ${kind ? `${kind} ` : ''}(${format.bytes(size)})`, () =>
     expand(editing, open, async (close) => [
       await contentView(editing, ref, false),
       button('Close', close),
