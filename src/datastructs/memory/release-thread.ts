@@ -75,6 +75,9 @@ export class ReleaseThread {
         env: {},
         resourceLimits: LIMITS,
         trackUnmanagedFds: false,
+        // Otherwise Node.js opens the host's streams, which makes shared pipes non-blocking.
+        stdout: true,
+        stderr: true,
       });
       worker.unref();
       worker.once('online', () => this.setUp(worker));
