@@ -28,9 +28,12 @@ export function variablesOf(url: string): Variables {
 }
 
 /** Also deletes the undefined variables, whose old values would describe another server. */
-export function setVariables(variables: Variables): void {
+export function setVariables(
+  variables: Variables,
+  env: Record<string, unknown> = process.env,
+): void {
   for (const [name, value] of Object.entries(variables)) {
-    if (value === undefined) delete process.env[name];
-    else process.env[name] = value;
+    if (value === undefined) delete env[name];
+    else env[name] = value;
   }
 }

@@ -3,24 +3,21 @@
  * `respd run`. Jest reuses the process, so the connections that the file has left open are removed after it.
  */
 import { Socket } from 'node:net';
-import { setVariables } from '../library/environment.js';
 import { createSibling } from '../library/remote/connection.js';
 import { currentDescriptor, type Descriptor, testVariables } from '../library/remote/descriptor.js';
 import { clearInterval, setInterval } from '../platform/timers.js';
-
-declare const jest: { isEnvironmentTornDown?(): boolean };
+import { isTornDown, setFileVariables } from './jest-sandbox.js';
 
 const POLL_MS = 50;
 
 export default async function setup(): Promise<void> {
-  if (jest.isEnvironmentTornDown === undefined)
-    throw new Error('respd/jest/isolate needs Jest 29.5 or later.');
+  if (isTornDown === undefined) throw new Error('respd/jest/isolate needs Jest 29.5 or later.');
   const { close, descriptor } = await createSibling(currentDescriptor());
-  setVariables(testVariables(descriptor));
+  setFileVariables(testVariables(descriptor));
   // An `afterAll` of a setup file would run before those of the test file, which may still use their clients.
   const { _getActiveHandles: handles } = process as unknown as { _getActiveHandles(): unknown[] };
   const timer = setInterval(() => {
-    if (!jest.isEnvironmentTornDown!()) return;
+    if (!isTornDown!()) return;
     const sockets = handles().filter((handle) => handle instanceof Socket);
     for (const socket of sockets) if (isConnectedTo(descriptor, socket)) abandon(socket);
     if (sockets.some(({ connecting }) => connecting)) return;
@@ -36,8 +33,7 @@ function isConnectedTo(descriptor: Descriptor, socket: Socket): boolean {
 
 /** Closes a socket without telling its client, which would reconnect, or reject promises that nobody awaits. */
 function abandon(socket: Socket): void {
-  socket
-    .removeAllListeners()
-    .on('error', () => {})
-    .destroy();
+  // A client that has ended the socket awaits its 'close', ioredis with a timer that delays the exit.
+  if (!socket.writableEnded) socket.removeAllListeners().on('error', () => {});
+  socket.destroy();
 }

@@ -64,6 +64,22 @@ test('starts clean', async () => {
   await server.fail({ command: 'incr' });
 }, 60_000);`;
 
+/** Its child process must reach the same server. */
+const SEEDED = `
+test('a seed script', async () => {
+  execFileSync('sh', ['-c', 'redis-cli -u "$REDIS_URL" INCR seeded']);
+  deepStrictEqual(await server.call('GETDEL', 'seeded'), '1');
+}, 60_000);`;
+
+/** The client is still waiting for the end of its connection when the file ends. */
+const DISCONNECTING = `
+test('disconnects', async () => {
+  const redis = new Redis(server.url, { disconnectTimeout: 600_000 });
+  await redis.ping();
+  await server.pause();
+  redis.disconnect();
+}, 60_000);`;
+
 /** Writes a test file with the imports that its code uses. */
 function writeTest(path: string, code: string): void {
   const imports = Object.entries(IMPORTS)
@@ -125,6 +141,26 @@ describe('the runner setups', () => {
       expect(runTests(runner, 'isolate', settings, UNTIDY)).toContain('3 passed');
     },
   );
+
+  test.each([
+    ['jest', 'isolate', "setupFiles: ['respd/jest/isolate'], maxWorkers: 1"],
+    ['jest', 'worker', "setupFiles: ['respd/jest/worker'], maxWorkers: 2, cache: false"],
+    ['vitest', 'forks', "setupFiles: ['respd/isolate']"],
+  ] as const)("%s (%s) gives a child process its test's server", (runner, name, setting) => {
+    writeTest(`${runner}-seed-${name}/b.test.${runner === 'jest' ? 'cjs' : 'mjs'}`, SEEDED);
+    const settings = `globalSetup: 'respd/${runner}', ${setting}`;
+    expect(runTests(runner, `seed-${name}`, settings, SEEDED)).toContain('2 passed');
+  });
+
+  test('respd/jest/isolate needs no globals, lets a client disconnect, and restores the variables', () => {
+    write(
+      'runners/jest-tidy/end.cjs',
+      "module.exports = () => require('node:assert').equal(process.env.RESPD_TEST_SERVER, process.env.RESPD_WORKER_1);",
+    );
+    const settings = `globalSetup: 'respd/jest', setupFiles: ['respd/jest/isolate'], injectGlobals: false, globalTeardown: './end.cjs'`;
+    const code = `const { test } = require('@jest/globals');${DISCONNECTING}`;
+    expect(runTests('jest', 'tidy', settings, code)).toContain('1 passed');
+  });
 
   test('node:test under respd run starts each file clean', () => {
     for (const name of ['a', 'b'])
