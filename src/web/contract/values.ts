@@ -174,6 +174,7 @@ export interface ContentPart extends Paged {
 export interface ContentReply extends ContentPart {
   storedSize: number;
   canDownload: boolean;
+  isCompressed: boolean;
   compression?: Compression;
   isDecompressed?: boolean;
   note?: string;

@@ -36,16 +36,25 @@ export async function content(request: ApiRequest<'content'>): Promise<ReplyOf<'
     const result = await decompress(compression, size, () => read(0, size));
     if (result.bytes !== undefined) {
       const part = partOf(result.bytes.subarray(from), from, result.bytes.length);
-      return { ...facts, ...part, compression, isDecompressed: true, note: result.note };
+      return {
+        ...facts,
+        ...part,
+        compression,
+        isCompressed: true,
+        isDecompressed: true,
+        note: result.note,
+      };
     }
     note = result.note;
   }
+  const isCompressed = compression !== undefined && note === undefined;
   const isWhole = whole !== undefined && from === 0 && size <= PART_BYTES;
   const stored = partOf(await read(from, from + PART_BYTES + CHARACTER_REST), from, size);
   return {
     ...facts,
     ...stored,
-    compression: note === undefined ? compression : undefined,
+    isCompressed,
+    compression: isCompressed ? compression : undefined,
     // A text has the header only by chance.
     note: typeof stored.part === 'string' ? undefined : note,
     version: isWhole ? digest(whole) : undefined,

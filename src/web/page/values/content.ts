@@ -45,7 +45,7 @@ export async function contentView(editing: Editing, ref: Ref, isEditable: boolea
       { class: 'bar' },
       canEdit && cardinality === undefined && button('Edit', () => attempt(edit)),
       value.canDownload && button('Download', () => attempt(() => download(query, value))),
-      value.compression &&
+      value.isCompressed &&
         checkbox('Decompress', !isRaw, (checked) => {
           isRaw = !checked;
           view.showFirst();
