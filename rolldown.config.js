@@ -85,9 +85,9 @@ const executable = {
 /** The CommonJS entry points, which share the server's chunks. */
 const INPUTS = {
   index: 'build/index.js',
-  cli: 'build/cli/run.js',
+  cli: 'build/cli/program.js',
   'command-help': 'build/cli/client/command-help.js',
-  'start-host': 'build/library/controls/host.js',
+  'start-host': 'build/library/controls/controlled-server.js',
   'thread-host': 'build/library/controls/thread-host.js',
   'directory-host': 'build/library/controls/directory-host.js',
   vite: 'build/runners/vite.js',
@@ -155,7 +155,7 @@ const client = apart(
 
 const MAIN_IMPORTS = {
   './cli/preload.js': 'preload.cjs',
-  './cli/run.js': 'cli.cjs',
+  './cli/program.js': 'cli.cjs',
   './cli/client/run-client.js': 'client.cjs',
 };
 
@@ -226,7 +226,7 @@ export default defineConfig([
         jest: 'build/runners/jest.js',
         runners: 'build/runners/start.js',
       },
-      [fromServer('../controls/host.js', 'start-host')],
+      [fromServer('../controls/controlled-server.js', 'start-host')],
     ),
   ),
   tools('check', {

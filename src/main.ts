@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * The command line: `respd [FILE] [--directive value …] [-]`. See cli/run.ts.
+ * The command line: `respd [FILE] [--directive value …] [-]`. See cli/program.ts.
  *
  * Helm charts and scripts call Redis's programs by name. When this file is called as redis-cli,
  * valkey-cli, redis-check-aof or redis-check-rdb (through a link), it runs that program without
@@ -24,6 +24,6 @@ if (tool === 'check-rdb' && /^(?:-v|--version)$/.test(args.join(' '))) {
   await runClientProcess(client === undefined ? args.slice(1) : args, client ?? 'respd cli');
 } else {
   await import('./cli/preload.js');
-  const { runCommandLine } = await import('./cli/run.js');
+  const { runCommandLine } = await import('./cli/program.js');
   await runCommandLine(args, programName);
 }

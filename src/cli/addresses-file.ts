@@ -2,15 +2,17 @@
 import { randomUUID } from 'node:crypto';
 import { lstatSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Addresses } from '../library/addresses.js';
+import type { Server } from '../app/server.js';
+import { type Addresses, addressesOf } from '../library/addresses.js';
 import { addressOf } from '../library/environment.js';
+import type { HttpPort } from '../web/http-port.js';
 
 /** The URL may contain the password. */
 const FILE_MODE = 0o600;
 
 type AllAddresses = Addresses & { readonly unixsocket?: string; readonly controlUrl?: string };
 
-export function addressesLine(addresses: AllAddresses): string {
+function addressesLine(addresses: AllAddresses): string {
   const { url, port, tlsPort, httpPort, controlUrl } = addresses;
   const address = addressOf(url);
   const host = 'host' in address ? address.host : null;
@@ -49,4 +51,20 @@ export function writeAddresses(path: string, addresses: AllAddresses): void {
       // It has already been removed.
     }
   });
+}
+
+/** @returns what was written to standard output @throws Error if the file cannot be written */
+export function reportAddresses(
+  path: string,
+  server: Server,
+  web: HttpPort,
+  wantsTls: boolean,
+): string {
+  const { unixsocket: given } = server.config.values;
+  // The reader does not know `dir`, to which the socket's path may be relative.
+  const unixsocket = given ? resolve(given) : undefined;
+  const addresses = { ...addressesOf(server, web, wantsTls), unixsocket };
+  addresses.url = addresses.url.replace(`unix://${given}`, () => `unix://${unixsocket}`);
+  writeAddresses(path, addresses);
+  return path === '-' ? addressesLine(addresses) : '';
 }

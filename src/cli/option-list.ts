@@ -1,17 +1,17 @@
 /** The options of `respd cluster` and `respd run`: each is `--name=value`, or `--name` and any number of values. */
+import { type Option, splitOptions } from '../server/config/command-line.js';
 import { UsageError, wholeNumber } from './usage-error.js';
 
 export class OptionList {
-  readonly all: [name: string, ...values: string[]][] = [];
+  readonly all: Option[];
 
   /** @throws UsageError */
   constructor(args: readonly string[], program: string) {
-    const { all } = this;
-    for (const arg of args) {
-      if (arg.startsWith('--')) all.push(arg.slice(2).split(/=(.*)/s, 2) as [string]);
-      else if (all.length > 0) all.at(-1)!.push(arg);
-      else throw new UsageError(`${arg} is not an option. See ${program} --help.`);
-    }
+    if (args[0]?.startsWith('--') === false)
+      throw new UsageError(`${args[0]} is not an option. See ${program} --help.`);
+    this.all = splitOptions(args, /^/).map(
+      ([name, ...values]) => [...name.split(/=(.*)/s, 2), ...values] as Option,
+    );
   }
 
   /** The values of the option's last occurrence. */

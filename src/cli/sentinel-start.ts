@@ -3,14 +3,6 @@ import { accessSync, constants } from 'node:fs';
 import type { Config } from '../server/config/config.js';
 import { systemErrorText } from '../text/system-error.js';
 
-const SENTINEL_PORT = 26379;
-
-/** Call it before the configuration file is read. */
-export function applySentinelDefaults(config: Config): void {
-  config.force('port', SENTINEL_PORT);
-  config.force('protected-mode', false);
-}
-
 /**
  * Resets the directives that a Sentinel must not use. It has no data, and must not overwrite the
  * files of a server in the same directory. It has no I/O threads either, because its scripts would

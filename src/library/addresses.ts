@@ -2,16 +2,13 @@
 import { isIPv6 } from 'node:net';
 import type { Server } from '../app/server.js';
 import { reachableAt } from '../server/network/listeners.js';
-import type { OpenServer } from './open-server.js';
+import type { HttpPort } from '../web/http-port.js';
 import type { RespdServer } from './server-types.js';
 
 export type Addresses = Pick<RespdServer, 'port' | 'tlsPort' | 'httpPort' | 'url'>;
 
 /** @param hasTlsOption `tls: true`, under which `port` is the TLS port unless there is a plain one */
-export function addressesOf(
-  { server, web }: Pick<OpenServer, 'server' | 'web'>,
-  hasTlsOption: boolean,
-): Addresses {
+export function addressesOf(server: Server, web: HttpPort, hasTlsOption: boolean): Addresses {
   const { tlsPort } = server;
   const port = server.port || (hasTlsOption ? tlsPort : 0);
   return { port, tlsPort, httpPort: web.port, url: urlOf(server) };
@@ -24,7 +21,13 @@ function urlOf(server: Server): string {
   if (network === undefined && unixsocket) {
     return `unix://${unixsocket}${password && `?password=${password}`}`;
   }
-  const host = reachableAt(network?.addresses ?? []);
   const scheme = network?.kind === 'tls' ? 'rediss' : 'redis';
-  return `${scheme}://${password && `:${password}@`}${isIPv6(host) ? `[${host}]` : host}:${network?.port ?? 0}`;
+  // redis-cli sends an empty user name as it is.
+  const login = password && `default:${password}@`;
+  return `${scheme}://${login}${urlHost(network?.addresses ?? [])}:${network?.port ?? 0}`;
+}
+
+export function urlHost(bind: readonly string[]): string {
+  const host = reachableAt(bind);
+  return isIPv6(host) ? `[${host}]` : host;
 }

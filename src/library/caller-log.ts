@@ -4,7 +4,7 @@
  */
 import type { Log } from '../server/api/log.js';
 import { ConfigError } from '../server/config/config-error.js';
-import type { ServerLog } from '../server/log/log.js';
+import type { LogLevel, ServerLog } from '../server/log/log.js';
 import { silentLog } from '../server/log/silent-log.js';
 
 /** A logger with any of Redis's levels (`debug`, `verbose`, `notice`, `warning`), or one like `console`. */
@@ -25,41 +25,31 @@ const METHODS: Readonly<Record<Level, readonly string[]>> = {
   notice: ['notice', 'info', 'log'],
   warning: ['warning', 'warn', 'error'],
 };
-/** The levels that each value of `loglevel` enables. */
-const SHOWN: Readonly<Record<string, readonly Level[]>> = {
-  debug: ['debug', 'verbose', 'notice', 'warning'],
-  verbose: ['verbose', 'notice', 'warning'],
-  notice: ['notice', 'warning'],
-  warning: ['warning'],
-  nothing: [],
-};
+export const LEVELS = Object.keys(METHODS) as Level[];
 
 /**
  * Builds the server's logger from the `log` option.
- * @param loglevel the minimum level; undefined enables all levels
- * @param sender a prefix for each line, such as a node's name
  * @throws ConfigError if `log` has no usable method
  */
-export function logOfCaller(
-  log: unknown,
-  loglevel: string | undefined,
-  sender?: string,
-): ServerLog {
+export function logOfCaller(log: unknown, loglevel: LogLevel = 'debug'): ServerLog {
   if (log === undefined) return silentLog;
-  const prefix = sender === undefined ? '' : `${sender} | `;
   const known = [...new Set(Object.values(METHODS).flat())];
   const methods = new Map<string, (message: string) => void>();
   for (const name of typeof log === 'object' && log !== null ? known : []) {
     const method = (log as Record<string, unknown>)[name];
-    if (typeof method === 'function')
-      methods.set(name, (message) => method.call(log, prefix + message));
+    if (typeof method === 'function') methods.set(name, (message) => method.call(log, message));
     else if (method !== undefined) throw notALog(`its ${name} is not a function`);
   }
   if (methods.size === 0) throw notALog(`expected an object with ${known.join(', ')}`);
-  const result = { ...silentLog };
-  for (const level of SHOWN[loglevel ?? 'debug'] ?? []) {
-    const name = METHODS[level].find((one) => methods.has(one));
-    if (name !== undefined) result[level] = methods.get(name)!;
+  let shown: Level[];
+  const setLevel = (least: LogLevel) => {
+    shown = least === 'nothing' ? [] : LEVELS.slice(LEVELS.indexOf(least));
+  };
+  setLevel(loglevel);
+  const result = { ...silentLog, setLevel };
+  for (const level of LEVELS) {
+    const write = methods.get(METHODS[level].find((name) => methods.has(name)) ?? '');
+    if (write !== undefined) result[level] = (message) => shown.includes(level) && write(message);
   }
   return result;
 }

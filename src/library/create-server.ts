@@ -1,9 +1,9 @@
 /** `createServer`: validates the options, starts a server in this process, and loads its data. */
-import { Instance } from './instance.js';
+import type { ServerContext } from './embedded-boot.js';
+import { EmbeddedServer } from './embedded-server.js';
 import { keepAwake } from './keep-awake.js';
 import type { CreateServerOptions } from './own-options.js';
 import { prepare } from './preparation.js';
-import { RunningServer } from './running-server.js';
 import type { RespdServer } from './server-types.js';
 import { seed } from './testing/seeding.js';
 
@@ -19,18 +19,37 @@ import { seed } from './testing/seeding.js';
  * @throws LoadError if an RDB file or AOF exists but cannot be loaded, or another server is using the AOF
  */
 export function createServer(options: CreateServerOptions = {}): Promise<RespdServer> {
-  return keepAwake(async () => {
-    const { commands, start } = await prepare('createServer', options);
-    const instance = new Instance(start);
-    await instance.listen();
-    try {
-      await instance.load();
-      instance.begin();
-      await seed([instance], commands);
-    } catch (error) {
-      await instance.close();
-      throw error;
-    }
-    return new RunningServer(instance);
-  });
+  return keepAwake(() => startServer(options));
+}
+
+/** @param only selects commands of the initial data by their names */
+export async function startServer(
+  options: CreateServerOptions,
+  context?: ServerContext,
+  only?: RegExp,
+): Promise<EmbeddedServer> {
+  const { commands, start } = await prepare('createServer', options);
+  const server = new EmbeddedServer(start, context);
+  await server.boot();
+  try {
+    server.begin();
+    await seed(
+      [server],
+      commands.filter(({ words }) => only?.test(String(words[0])) ?? true),
+    );
+  } catch (error) {
+    await server.destroy();
+    throw error;
+  }
+  warnIfNothingIsSaved(options);
+  return server;
+}
+
+function warnIfNothingIsSaved({ appendonly, dir, files, save }: CreateServerOptions): void {
+  if (dir === undefined || (appendonly ?? save ?? files) !== undefined) return;
+  process.emitWarning(
+    `respd loads files from ${dir}, but saves nothing there. Add appendonly: true to keep the data across ` +
+      'restarts, or appendonly: false to turn off this warning.',
+    { code: 'RESPD_NOT_SAVED' },
+  );
 }

@@ -18,7 +18,7 @@ export function addressOf(url: string): Address {
 export function variablesOf(url: string): Variables {
   const address = addressOf(url);
   const isTcp = 'host' in address;
-  const password = (isTcp ? /\/\/:(.*)@/ : /\?password=(.*)/).exec(url)?.[1];
+  const password = (isTcp ? /\/\/\w*:(.*)@/ : /\?password=(.*)/).exec(url)?.[1];
   return {
     REDIS_URL: url,
     REDIS_HOST: isTcp ? address.host : undefined,

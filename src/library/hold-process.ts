@@ -6,7 +6,7 @@
  * runs first and removes itself, because packages such as signal-exit count the listeners.
  */
 import { clearInterval, setInterval } from '../platform/timers.js';
-import type { RunningServer } from './running-server.js';
+import type { EmbeddedServer } from './embedded-server.js';
 
 const SIGNALS = ['SIGINT', 'SIGTERM'];
 /** How soon the process ends after a client's SHUTDOWN. */
@@ -18,9 +18,9 @@ const OBSERVER = Symbol.for('respd.signalObserver');
  * If the application has handled a signal and has nothing left to do, this closes the server, which saves its data.
  * @returns a function that releases the process
  */
-export function holdProcess(server: RunningServer): () => void {
+export function holdProcess(server: EmbeddedServer): () => void {
   const events: NodeJS.EventEmitter = process;
-  const timer = setInterval(() => (server.isStopped ? timer.unref() : timer.ref()), CHECK_MS);
+  const timer = setInterval(() => (server.core.isStopped ? timer.unref() : timer.ref()), CHECK_MS);
   const onIdle = (): void => void server.close();
   const release = (): void => {
     clearInterval(timer);

@@ -3,8 +3,6 @@
  * callers need.
  */
 import { inspect } from 'node:util';
-import { isTestProcess } from '../platform/test-process.js';
-import type { UserLine } from '../server/acl/acl.js';
 import { ConfigError } from '../server/config/config-error.js';
 import type { DirectiveOptions } from '../server/config/directives/index.js';
 import type { CallerLog } from './caller-log.js';
@@ -42,7 +40,9 @@ export interface CreateServerOptions extends DirectiveOptions {
    */
   log?: CallerLog;
   /** One or more ACL users, written as in redis.conf: `'ann on >secret ~* +@all'`. */
-  user?: string | readonly string[];
+  user?: Lines;
+  /** One or more commands and their new names, written as in redis.conf: `'FLUSHALL ""'`. */
+  'rename-command'?: Lines;
   /**
    * Whether the server loads an RDB file or AOF at startup. Default: true if `dir`, `dbfilename`, `save` or
    * `appendonly` is given.
@@ -69,6 +69,9 @@ export interface CreateServerOptions extends DirectiveOptions {
   debugArena?: boolean;
 }
 
+/** One line or several. A line can also be an array of its words. */
+type Lines = string | readonly (string | readonly string[])[];
+
 export type DataValue =
   | Word
   | readonly Word[]
@@ -79,28 +82,17 @@ export type DataValue =
 export const PORTS = ['port', 'tls-port', 'http-port'] as const;
 
 /** Giving any of these directives turns on loading from files. */
-export const OF_FILES = ['dir', 'dbfilename', 'save', 'appendonly'] as const;
+export const FILE_DIRECTIVES = ['dir', 'dbfilename', 'save', 'appendonly'] as const;
 /** Directives that only apply to a standalone process. */
-const OF_A_PROCESS = [
+export const PROCESS_DIRECTIVES = [
   'daemonize',
-  'logfile',
   'pidfile',
   'supervised',
   'syslog-enabled',
   'oom-score-adj',
 ] as const;
 
-export interface OwnOptions {
-  readonly clock: 'real' | 'manual' | 'date';
-  readonly startMs: number | undefined;
-  readonly random: (() => number) | undefined;
-  readonly log: unknown;
-  readonly users: UserLine[];
-  readonly hasFiles: boolean;
-  readonly freePorts: ReadonlySet<(typeof PORTS)[number]>;
-  readonly keepsProcess: boolean;
-  readonly debugArena: boolean | undefined;
-}
+export const MAX_NODES = 100;
 
 /**
  * The options for starting one server. The initial data is loaded later, and `tls` has been expanded to
@@ -108,60 +100,32 @@ export interface OwnOptions {
  */
 export type StartOptions = Omit<CreateServerOptions, 'data' | 'dataFile' | 'tls'>;
 
-/**
- * Validates the options and separates the directives from the library's own options.
- * @throws ConfigError for an invalid value
- */
-export function readOptions(options: StartOptions): {
-  own: OwnOptions;
-  directives: DirectiveOptions;
-} {
-  const { clock = 'real', startMs, random, log, user, files, ...others } = options;
-  const { keepsProcess = !isTestProcess(), debugArena, ...directives } = others;
+/** @throws ConfigError for an invalid value of an option that is not a directive */
+export function checkOwnOptions(options: StartOptions): void {
+  const { clock = 'real', debugArena, files, keepsProcess, random, startMs } = options;
   expect('clock', ['real', 'manual', 'date'].includes(clock), "'real', 'manual' or 'date'");
   expect('startMs', startMs === undefined || Number.isFinite(startMs), 'Unix ms');
   expect('random', random === undefined || typeof random === 'function', 'a function');
   for (const [name, value] of Object.entries({ files, keepsProcess, debugArena })) {
     expect(name, value === undefined || typeof value === 'boolean', 'true or false');
   }
-  const writes = (['appendonly', 'save'] as const).find((name) => isOn(directives[name]));
-  if (files === false && writes !== undefined) {
-    throw new ConfigError('CONFLICT', `${writes} needs them`, { directive: 'files' });
-  }
-  const hasFiles = files ?? OF_FILES.some((name) => directives[name] !== undefined);
-  const users = usersOf(user);
-  const freePorts = takeFreePorts(directives);
-  const own = { clock, startMs, random, log, users, hasFiles, freePorts, keepsProcess, debugArena };
-  return { own, directives };
+  const writer = writerOf(options);
+  if (files === false && writer !== undefined)
+    throw new ConfigError('CONFLICT', `${writer} needs them`, { directive: 'files' });
 }
 
-/** Returns the ports that the system should choose, and replaces `'any'` with 0 in `directives`. */
-function takeFreePorts(directives: DirectiveOptions): OwnOptions['freePorts'] {
-  const { port, unixsocket, 'tls-port': tlsPort } = directives;
-  const free = new Set(PORTS.filter((name) => directives[name] === 'any'));
-  for (const name of free) directives[name] = 0;
-  if (port !== undefined || !(unixsocket || tlsPort)) free.add('port');
-  return free;
+/** A directive that makes the server write its data to disk, if there is one. */
+export function writerOf(options: DirectiveOptions): string | undefined {
+  return (['appendonly', 'save'] as const).find((name) => isOn(options[name]));
 }
 
-/** The directives that are set but have no effect in the library. */
-export function idleDirectives(directives: DirectiveOptions): string[] {
-  return OF_A_PROCESS.filter((name) => isOn(directives[name]));
+export function hasFiles(options: StartOptions): boolean {
+  return options.files ?? FILE_DIRECTIVES.some((name) => options[name] !== undefined);
 }
 
 export function isOn(value: unknown): boolean {
   const isOff = value === undefined || value === false || value === '' || value === 'no';
   return !isOff && !(Array.isArray(value) && value.length === 0);
-}
-
-function usersOf(user: string | readonly string[] | undefined): UserLine[] {
-  const lines = user === undefined ? [] : Array.isArray(user) ? user : [user];
-  return lines.map((line: unknown) => {
-    expect('user', typeof line === 'string', "a name and rules: 'ann on >secret ~* +@all'");
-    const [name = '', ...rules] = (line as string).trim().split(/\s+/);
-    expect('user', name !== '', "a name and rules: 'ann on >secret ~* +@all'");
-    return { name, rules };
-  });
 }
 
 export function expect(directive: string, isRight: boolean, wanted: string): void {

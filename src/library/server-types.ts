@@ -87,6 +87,7 @@ export interface RespdServer extends AsyncDisposable {
   restore(snapshot: Snapshot): void;
   /**
    * Starts recording the commands that clients send, except handshake commands such as AUTH, HELLO and INFO.
+   * An argument that is not valid UTF-8 is a Buffer.
    * @returns an array that grows with each command, until `record` is called again
    */
   record(): string[][];

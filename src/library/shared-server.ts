@@ -5,10 +5,10 @@
 
 import { isTestProcess } from '../platform/test-process.js';
 import { createServer } from './create-server.js';
+import type { EmbeddedServer } from './embedded-server.js';
 import { setVariables, variablesOf } from './environment.js';
 import { holdProcess } from './hold-process.js';
 import { type CreateServerOptions, fingerprintOf } from './own-options.js';
-import type { RunningServer } from './running-server.js';
 import type { RespdServer } from './server-types.js';
 
 /** Options of `sharedServer` and of the Vite plugin: those of `createServer`, and `name`. */
@@ -60,8 +60,7 @@ async function start(options: CreateServerOptions, unregister: () => void): Prom
   try {
     const holdsProcess = options.keepsProcess === undefined && !isTestProcess();
     const server = await createServer(holdsProcess ? { ...options, keepsProcess: false } : options);
-    warnIfNothingIsSaved(options);
-    const release = holdsProcess ? holdProcess(server as RunningServer) : undefined;
+    const release = holdsProcess ? holdProcess(server as EmbeddedServer) : undefined;
     const close = server.close.bind(server);
     server.close = () => {
       unregister();
@@ -73,13 +72,4 @@ async function start(options: CreateServerOptions, unregister: () => void): Prom
     unregister();
     throw error;
   }
-}
-
-function warnIfNothingIsSaved({ appendonly, dir, save }: CreateServerOptions): void {
-  if (dir === undefined || appendonly !== undefined || save !== undefined) return;
-  process.emitWarning(
-    `respd loads files from ${dir}, but saves nothing there. Add appendonly: true to keep the data across ` +
-      'restarts, or appendonly: false to turn off this warning.',
-    { code: 'RESPD_NOT_SAVED' },
-  );
 }

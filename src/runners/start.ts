@@ -3,7 +3,7 @@
  * in their arrangement of processes. The ES module entry points get all their imports from this file, which is
  * part of the CommonJS bundle.
  */
-import { type CreateServerOptions, expect, isOn } from '../library/own-options.js';
+import { type CreateServerOptions, expect, writerOf } from '../library/own-options.js';
 import type { Hosted } from '../library/remote/descriptor.js';
 import { startForTests } from '../library/remote/setup-test-server.js';
 
@@ -28,13 +28,12 @@ export async function startForRunner(
     isBesideTests || options?.clock !== 'date',
     "'real' or 'manual', because the fake timers of a test do not reach the server of a global setup",
   );
-  for (const name of ['appendonly', 'save'] as const) {
-    const isShared = isPerWorker && isOn(options?.[name]);
+  const writer = isPerWorker && writerOf(options ?? {});
+  if (writer)
     expect(
-      name,
-      !isShared,
+      writer,
+      false,
       'no persistence, because the servers of all workers would write the same files',
     );
-  }
   return startForTests(options);
 }

@@ -2,7 +2,7 @@
  * `respd/vite`: a plugin that runs a shared server for as long as Vite's dev server. On a restart, Vite creates
  * the new dev server before it closes the old one, so a reference count keeps respd open in between.
  */
-import type { RunningServer } from '../library/running-server.js';
+import type { EmbeddedServer } from '../library/embedded-server.js';
 import type { RespdServer } from '../library/server-types.js';
 import { type SharedServerOptions, sharedServer } from '../library/shared-server.js';
 
@@ -45,7 +45,7 @@ export function respd(options: SharedServerOptions = {}): RespdPlugin {
       const url = server.url.replace(/(?<=\/\/):.*@|\?password=.*/, '');
       if (count > 0) return;
       config.logger.info(`  respd is listening on ${url}`);
-      const { webUrl } = server as RunningServer;
+      const { webUrl } = server as EmbeddedServer;
       if (webUrl) config.logger.info(`  respd's web UI is at ${webUrl}`);
     },
     async closeBundle(this: { readonly environment?: { readonly name: string } }) {

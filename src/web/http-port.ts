@@ -6,19 +6,12 @@ import type { Server } from '../app/server.js';
 import { ListenError, retryFreePort } from '../server/network/listeners.js';
 import type { WebServer } from './web-server.js';
 
-export interface HttpPortOptions {
-  /** Whether port 0 means "any free port" instead of "HTTP disabled". */
-  readonly zeroIsAny: boolean;
-  /** Whether the listener keeps the process alive. */
-  readonly keepsProcess: boolean;
-}
-
 export class HttpPort {
   private web: WebServer | undefined = undefined;
 
   constructor(
     private readonly server: Server,
-    private options: HttpPortOptions = { zeroIsAny: false, keepsProcess: true },
+    private readonly keepsProcess: boolean,
   ) {
     server.config.onChange(['http-port', 'http-bind'], () => this.restart(), true);
   }
@@ -28,24 +21,23 @@ export class HttpPort {
     return this.web?.port ?? 0;
   }
 
-  /** Listens if a port is configured. @throws ListenError if it cannot be bound */
-  async start(): Promise<void> {
+  /**
+   * Listens if a port is configured.
+   * @param zeroIsAny whether to take a free port otherwise, which becomes the configured one
+   * @throws ListenError if it cannot be bound
+   */
+  async start(zeroIsAny = false): Promise<void> {
     const port = this.server.config.values['http-port'];
-    if (port === 0 && !this.options.zeroIsAny) return;
+    if (port === 0 && !zeroIsAny) return;
     const { WebServer } = await import('./web-server.js');
-    this.web ??= new WebServer(this.server, this.options);
+    this.web ??= new WebServer(this.server, { keepsProcess: this.keepsProcess });
     try {
       await retryFreePort(port, () => this.web!.start());
     } catch (error) {
       const { address, message } = error as Error & { address?: string };
       throw new ListenError(`port ${port}`, message, 'http', { cause: error, host: address, port });
     }
-  }
-
-  /** Makes the port in use the configured one. From then on, port 0 disables HTTP. */
-  keepPort(): void {
     this.server.config.force('http-port', this.port);
-    this.options = { ...this.options, zeroIsAny: false };
   }
 
   async stop(): Promise<void> {

@@ -1,7 +1,11 @@
 /** The options of `respd run`. test/package/respd-run.ts runs the program. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parseRunOptions } from '../../src/cli/with-server/options.js';
+import { parseRunOptions } from '../../src/cli/run/options.js';
+import { Opened } from '../support/opened.js';
 
+const opened = new Opened();
 const parse = (line: string) => parseRunOptions(line.split(' ')).plan;
 
 test('options become those of the library', () => {
@@ -15,7 +19,10 @@ test('options become those of the library', () => {
       replicas: 1,
       'http-port': 'any',
       bind: '127.0.0.1 ::1',
-      user: ['a on', 'b off'],
+      user: [
+        ['a', 'on'],
+        ['b', 'off'],
+      ],
     },
   });
 });
@@ -32,7 +39,28 @@ test.each([
   ['--appendonly yes', 'needs --dir'],
   ['--cluster --dir a', 'respd cluster --dir'],
   ['--daemonize yes', 'applies only'],
-  ['redis.conf', 'not an option'],
+  ['missing.conf', "can't open config file"],
+  ['a.conf b.conf', 'not an option'],
+  ['--maxmemory 1.5gb', 'Write: --maxmemory 1536mb'],
+  ['--env URL', 'NAME=VALUE'],
 ])('%s is rejected', (line, message) => {
   expect(() => parse(line)).toThrow(message);
+});
+
+test('repeated options add up, as in a file', () => {
+  expect(parse('--dir d --save 60 1 --save 10 5').options.save).toBe('60 1 10 5');
+});
+
+test('a file for production gives what can apply, and a warning for the rest', () => {
+  const file = join(opened.folder(), 'redis.conf');
+  const text = 'dir ./\nport 0\nlogfile ""\npidfile /run/a\ndbfilename a.rdb\nappendonly yes\nhz 5';
+  writeFileSync(file, `\ufeff${text.replaceAll('\n', '\r\n')}`);
+  const { plan, warnings } = parseRunOptions([file]);
+  expect(plan.options).toEqual({ hz: '5' });
+  expect(warnings.join()).toMatch(/Ignoring pidfile.*Ignoring appendonly, which needs --dir/);
+  writeFileSync(file, 'dir /no/such/volume\nappendonly no');
+  expect(parseRunOptions([file, '--dir', 'd'])).toMatchObject({
+    plan: { options: { dir: 'd' } },
+    warnings: [expect.stringContaining('Nothing is saved in d')],
+  });
 });

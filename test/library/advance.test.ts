@@ -114,11 +114,11 @@ describe.each([
     const { keys, received } = await expiredEvents(master.server);
     master.server.call('SET', 'k', 1, 'PX', YEAR - 1);
     const connections = () => stat(master.server, 'total_connections_received');
-    const before = { connections: connections(), runs: master.inside.cron.runs };
+    const before = { connections: connections(), runs: master.core.cron.runs };
     warnings.length = 0;
 
     await deployment.advance(YEAR);
-    expect(master.inside.cron.runs - before.runs).toBeLessThan(20);
+    expect(master.core.cron.runs - before.runs).toBeLessThan(20);
     const dataNodes = deployment.nodes.filter(({ role }) => role !== 'sentinel');
     expect(dataNodes.filter(({ server }) => server.call('DBSIZE') > 0)).toEqual([]);
     await received();

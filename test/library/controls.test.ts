@@ -2,17 +2,17 @@
 import { Cluster } from 'ioredis';
 import { createClient } from 'redis';
 import { expect, test } from 'vitest';
-import { startHost } from '../../src/library/controls/host.js';
+import { startControlled } from '../../src/library/controls/controlled-server.js';
 import { createSibling } from '../../src/library/remote/connection.js';
 import { controlUrl, type Plan } from '../../src/library/remote/descriptor.js';
 import { Opened } from '../support/opened.js';
-import { isPortFree } from '../support/ports.js';
+import { freePort, isPortFree } from '../support/ports.js';
 
 const opened = new Opened();
 
 async function start(options = {}, kind: Plan['kind'] = 'server') {
   const plan = { kind, options: { clock: 'manual', ...options }, hasCommand: true } as const;
-  const { descriptor } = opened.keep(await startHost(plan));
+  const { descriptor } = opened.keep(await startControlled(plan));
   const redis = opened.redis(descriptor);
   const port = opened.redis({ url: controlUrl(descriptor) });
   const via = (client) => (line: string) => client.call('RESPD', ...line.split(' '));
@@ -148,5 +148,36 @@ test('a cluster restores keys and indexes after a migration, a failover and outa
     await control('RESTORE indexed');
     for (const node of cluster.nodes('master'))
       expect(await node.call('FT.SEARCH', 'i', '@t:{x}', 'LIMIT', 0, 0)).toEqual([2]);
+  }
+});
+
+test('CREATE works beside a fixed port', async () => {
+  const { descriptor } = await start({ port: await freePort() });
+  const sibling = opened.keep(await createSibling(descriptor));
+  expect(await opened.redis(sibling.descriptor).ping()).toBe('PONG');
+});
+
+test('RECORDED keeps binary arguments', async () => {
+  const { own, redis } = await start();
+  await own('RECORD');
+  await redis.set('é', Buffer.of(0x80));
+  const words = ['SET', 'é', [0x80]].map((word) => Buffer.from(word));
+  expect(await redis.callBuffer('RESPD', 'RECORDED', 1)).toEqual([words]);
+});
+
+test('RESET deletes function libraries, also if its commands are renamed', async () => {
+  const { own, redis } = await start({ 'rename-command': ['FLUSHDB ""', 'FUNCTION F'] });
+  await redis.set('a', 1);
+  await redis.call('F', 'LOAD', "#!lua name=a\nredis.register_function('f', function() end)");
+  await own('RESET');
+  expect([await redis.call('F', 'LIST'), await redis.dbsize()]).toEqual([[], 0]);
+});
+
+test('RESET returns to the first master of the Sentinels', async () => {
+  const { control, descriptor } = await start({ data: { n: 1 } }, 'sentinels');
+  for (let round = 0; round < 2; round++) {
+    expect(await control('FAILOVER')).not.toBe(descriptor.port);
+    await control('RESET');
+    expect(await opened.redis(descriptor).incr('n')).toBe(2);
   }
 });

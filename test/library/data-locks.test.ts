@@ -109,5 +109,5 @@ it('a deleted lock file is replaced, unless another server has been quicker', as
   rmSync(lock);
   await start();
   twoSeconds();
-  expect(first.server.isStopped).toBe(true);
+  expect(first.core.isStopped).toBe(true);
 });

@@ -106,7 +106,7 @@ test("a writable replica keeps its clients' writes", async () => {
 
 test('a writable replica diverges on a command whose syntax it rejects', async () => {
   const { master, replica } = await pair({ 'replica-read-only': false });
-  master.server.server.replication.tellReplicas(Args.from(['SET', 'k', 'v', 'NEW-OPTION']));
+  master.server.core.replication.tellReplicas(Args.from(['SET', 'k', 'v', 'NEW-OPTION']));
   await run(master, 'SET other v');
   await expect.poll(() => replica.info('replica_divergences')).toBe('1');
 });

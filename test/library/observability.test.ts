@@ -27,7 +27,7 @@ afterEach(async () => {
 
 /** From now on DEBUG SLEEP takes exactly its duration, and other commands take no time. */
 function useExactDurations(): void {
-  vi.spyOn(server.server.debug, 'sleep').mockImplementation(manualStopwatch());
+  vi.spyOn(server.core.debug, 'sleep').mockImplementation(manualStopwatch());
 }
 
 /** The requests in the slow log, oldest first. */

@@ -5,7 +5,7 @@ import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { CreateServerOptions } from '../../src/index.js';
-import { startHost } from '../../src/library/controls/host.js';
+import { startControlled } from '../../src/library/controls/controlled-server.js';
 import { setVariables, variablesOf } from '../../src/library/environment.js';
 import { testVariables } from '../../src/library/remote/descriptor.js';
 import { redirectDefaultAddress } from '../../src/library/remote/redirect.js';
@@ -24,7 +24,7 @@ afterEach(() => {
 });
 
 async function setup(options: CreateServerOptions = {}) {
-  const controlled = opened.keep(await startHost({ kind: 'server', options }));
+  const controlled = opened.keep(await startControlled({ kind: 'server', options }));
   setVariables(testVariables(controlled.descriptor));
   return controlled;
 }

@@ -42,7 +42,7 @@ test('every write command has a case that changes something, and announces each 
     const { server, client } = await start();
     const workload = new Workload({ seed: 1, cases: [line], samples, randomSteps: 0 });
     await workload.prepare(client);
-    const guard = new MutationGuard(server.server);
+    const guard = new MutationGuard(server.core);
     for (const step of workload.steps) await runStep(client, step);
     server.advance(200);
     await client.send('PING');
@@ -57,7 +57,7 @@ test('every write command has a case that changes something, and announces each 
     await succeed(client, 'CLUSTER ADDSLOTSRANGE 0 16383');
     server.advance(5000);
     await succeed(client, 'SET {b} v');
-    const guard = new MutationGuard(server.server);
+    const guard = new MutationGuard(server.core);
     for (const request of line.split('; ')) await succeed(client, request);
     for (const name of guard.propagated) propagated.add(name);
     violations.push(...guard.violations);
@@ -69,7 +69,7 @@ test('every write command has a case that changes something, and announces each 
 
 test.each([1, 2])('generated reads and writes announce each change: seed %i', async (seed) => {
   const { server, client } = await start();
-  const guard = new MutationGuard(server.server);
+  const guard = new MutationGuard(server.core);
   const writes = new RandomWrites({ seed, keysPerGroup: 2, withAllReads: true });
   for (let i = 0; i < 3000; i++) {
     await client.pipeline(writes.next());
@@ -88,8 +88,8 @@ describe('the guard itself', () => {
   ])('reports a handler that changed a value, %s', async (fault, lookup, announces) => {
     const { server, client } = await start();
     await client.send('SET', 'k', 'v');
-    const guard = new MutationGuard(server.server);
-    server.server.commands.byName('append').run = (call) => {
+    const guard = new MutationGuard(server.core);
+    server.core.commands.byName('append').run = (call) => {
       call.db.resizeString(call[lookup](1), 5);
       if (announces) call.changed(1, 0, 'append');
       call.reply.ok();

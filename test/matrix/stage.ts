@@ -104,7 +104,7 @@ export class Stage {
   /** Starts all steps that have keys of their own, each on its own connection. */
   startAtOnce({ server }: Node): Promise<void>[] {
     return this.workload.ownSteps.map((step) =>
-      runStep(this.opened.keep(new RespClient(connectInside(server.server).near)), step),
+      runStep(this.opened.keep(new RespClient(connectInside(server.core).near)), step),
     );
   }
 

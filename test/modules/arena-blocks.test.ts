@@ -97,7 +97,7 @@ test.each([
 
 /** Starts a long read, and pauses it after its first step. @returns the function that resumes it */
 async function pausedRead({ handle }: Awaited<ReturnType<typeof start>>, line: string) {
-  const { longReads } = handle.server;
+  const { longReads } = handle.core;
   const run = longReads.run.bind(longReads);
   let resume: (() => void) | undefined;
   function* paused(work: Work): Work {

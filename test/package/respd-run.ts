@@ -101,7 +101,7 @@ describe('respd run', () => {
     const copy = newFolder();
     cpSync(dir, copy, { recursive: true });
     expect([increment(copy), cli(port, 'GET', 'n')]).toEqual(['2\n', '1']);
-    expect(readdirSync(copy)).toEqual(['appendonlydir']);
+    expect(readdirSync(copy)).toEqual(['appendonlydir', 'respd.log']);
     worker.child.kill('SIGKILL');
     await ends(port);
 

@@ -11,6 +11,7 @@ import { FileFailure } from '../../src/server/config/host.js';
 import type { ServerLog } from '../../src/server/log/log.js';
 import { silentLog } from '../../src/server/log/silent-log.js';
 import { InProcessLauncher } from '../support/in-process-worker.js';
+import { setDirective } from '../support/set-directive.js';
 import { SimulatedClock } from './clock.js';
 import { SimulatedDisk } from './disk.js';
 import type { Network } from './network.js';
@@ -155,11 +156,11 @@ export class WholeServer {
     const draws = world.draws(`server ${life}`);
     const config = new Config({ workingDirectory: '/', directories: noFiles });
     for (const [name, value] of Object.entries({ save: [], ...directives })) {
-      config.initialize(name as 'databases', value as number);
+      setDirective(config, name, value);
     }
     const { master } = this;
     if (master !== undefined) {
-      config.initialize('replicaof', { host: master.address, port: SERVER_PORT });
+      setDirective(config, 'replicaof', { host: master.address, port: SERVER_PORT });
     }
     return new Server({
       config,

@@ -27,6 +27,7 @@ import { CommandTable } from '../../src/server/command-table/command-table.js';
 import { Config } from '../../src/server/config/config.js';
 import type { DirectiveOptions } from '../../src/server/config/directives/index.js';
 import { nodeFiles } from '../../src/server/config/node-files.js';
+import { setDirective } from './set-directive.js';
 
 /** The initial time, Unix ms. */
 export const RIG_START_MS = 1_700_000_000_000;
@@ -73,7 +74,7 @@ export class HandlerRig {
     };
     const config = new Config({ workingDirectory: tmpdir(), directories: nodeFiles() });
     for (const [name, value] of Object.entries(options)) {
-      config.initialize(name as 'databases', value as number);
+      setDirective(config, name, value);
     }
     applyEncodings(config, this.keyspace.limits);
     const blocking = { block: (_: Call, wait: KeyWait) => void this.waits.push(wait) };

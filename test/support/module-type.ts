@@ -33,7 +33,7 @@ export function describeReplies(
     test.each([2, 3])('in RESP%i', async (resp) => {
       const server = await opened.server(OPTIONS);
       const client = await opened.client(server);
-      const guard = new MutationGuard(server.server);
+      const guard = new MutationGuard(server.core);
       await client.send('HELLO', resp);
       const unseen = new Set(commands.map(({ name }) => name));
       for (const row of rows) {

@@ -41,7 +41,9 @@ export class Opened {
 
   /** A server in this process. */
   async server(options: CreateServerOptions = {}): Promise<RespdServer> {
-    return this.keep(await createServer({ debugArena: true, ...THREADS, ...options }));
+    // Without `files`, a folder alone causes a warning.
+    const files = options.dir === undefined ? undefined : true;
+    return this.keep(await createServer({ debugArena: true, files, ...THREADS, ...options }));
   }
 
   /** A raw RESP client. */

@@ -12,6 +12,7 @@ import type { DirectiveOptions } from '../../src/server/config/directives/index.
 import { nodeFiles } from '../../src/server/config/node-files.js';
 import { silentLog } from '../../src/server/log/silent-log.js';
 import { InProcessLauncher } from './in-process-worker.js';
+import { setDirective } from './set-directive.js';
 import { turns } from './wait.js';
 
 /** Event-loop turns needed for an in-memory round trip. */
@@ -89,7 +90,7 @@ export class SlowRig {
   ) {
     const config = new Config({ workingDirectory: tmpdir(), directories: nodeFiles() });
     for (const [name, value] of Object.entries(directives)) {
-      config.initialize(name as 'databases', value as number);
+      setDirective(config, name, value);
     }
     const say = (line: string) => void this.logged.push(line);
     const log = { ...silentLog, notice: say, warning: say };

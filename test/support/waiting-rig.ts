@@ -27,6 +27,7 @@ import { nodeFiles } from '../../src/server/config/node-files.js';
 import { silentLog } from '../../src/server/log/silent-log.js';
 import { pair } from './connection.js';
 import { infoField } from './info.js';
+import { setDirective } from './set-directive.js';
 import { turns, until } from './wait.js';
 
 /** Event-loop turns needed for an in-memory round trip. */
@@ -41,9 +42,9 @@ export class WaitingRig {
 
   constructor(directives: DirectiveOptions = {}, options: Partial<ServerOptions> = {}) {
     const config = new Config({ workingDirectory: tmpdir(), directories: nodeFiles() });
-    config.initialize('port', 0);
+    setDirective(config, 'port', 0);
     for (const [name, value] of Object.entries(directives)) {
-      config.initialize(name as 'databases', value as number);
+      setDirective(config, name, value);
     }
     const { clock } = this;
     const commands = [...coreCommands, ...waitingCommands];

@@ -232,6 +232,8 @@ const UNSUPPORTED =
 export function parseClientOptions(
   args: readonly string[],
   program: Program = 'respd cli',
+  /** The server of `respd run`, which `respd cli` uses unless it is given an address. */
+  server?: { readonly url: string; readonly caFile: string },
 ): ClientOptions {
   const isRedisCli = program !== 'respd cli';
   const rest = originalBytes(args);
@@ -264,6 +266,12 @@ export function parseClientOptions(
       throw new UsageError(`Options ${pair.replace(' ', ' and ')} are mutually exclusive.`);
   }
   if (seen.has('--cluster')) options.mode = 'cluster';
+  else if (!isRedisCli && server && !['-h', '-p', '-s', '-u'].some((name) => seen.has(name))) {
+    const { password, user, ...address } = optionsOfUrl(Buffer.from(server.url), false);
+    Object.assign(options, address);
+    options.password ??= password;
+    options.caFile ||= server.caFile;
+  }
   if (!isRedisCli) {
     options.followsRedirections = true;
     options.usesTls ||= ['--cacert', '--cacertdir', '--cert', '--key'].some((name) =>

@@ -2,6 +2,8 @@
  * The command-line client: `respd cli`, and respd under the name redis-cli. It is bundled apart from
  * the server, and loads each tool only when it runs, because health checks start it every few seconds.
  */
+
+import { DESCRIPTOR_VARIABLE } from '../../library/remote/descriptor.js';
 import { CommandError } from '../../server/network/link.js';
 import { UsageError } from '../usage-error.js';
 import { type ClientOptions, type Program, parseClientOptions } from './client-options.js';
@@ -29,7 +31,8 @@ export async function runClient(
   stdio: Stdio,
 ): Promise<number> {
   try {
-    const options = parseClientOptions(args, program);
+    const server = stdio.env[DESCRIPTOR_VARIABLE];
+    const options = parseClientOptions(args, program, server && JSON.parse(server));
     if (options.wantsHelp || options.wantsVersion) {
       stdio.stdout.write(options.wantsHelp ? usageText(program) : versionText(program));
       return 0;

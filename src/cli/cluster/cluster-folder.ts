@@ -4,11 +4,12 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { firstNodesFiles } from '../../cluster/bootstrap.js';
 import { ID_LENGTH } from '../../cluster/bus/packet.js';
+import { MAX_NODES } from '../../library/own-options.js';
 import { nodeDisk } from '../../persistence/disk.js';
 import { hasFile } from '../../persistence/small-file.js';
 import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
 import { UsageError } from '../usage-error.js';
-import { type ClusterShape, MAX_NODES } from './cluster-options.js';
+import type { ClusterShape } from './cluster-options.js';
 
 const FILE = 'nodes.conf';
 

@@ -1,7 +1,9 @@
 /** Parses the arguments of `respd cluster`. */
+
+import { type CreateServerOptions, MAX_NODES } from '../../library/own-options.js';
 import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
-import { findDirective } from '../../server/config/directives/index.js';
-import { nearest } from '../../server/config/guesses.js';
+import type { Option } from '../../server/config/command-line.js';
+import { givenDirectives } from '../given-directives.js';
 import { OptionList } from '../option-list.js';
 import { UsageError } from '../usage-error.js';
 
@@ -21,7 +23,9 @@ export interface ClusterOptions {
   /** The HTTP port of the first node; 0 for none. */
   readonly httpPort: number;
   /** All other options with their values. They are passed to each node. */
-  readonly directives: readonly (readonly [name: string, ...values: string[]])[];
+  readonly directives: readonly Option[];
+  /** The values that they set, also through included files. */
+  readonly given: CreateServerOptions;
 }
 
 export const DEFAULT_PORT = 7000;
@@ -40,7 +44,6 @@ Any other option is a directive and applies to every node. Nodes listen on 127.0
 --bind is given. Redirections name the host that the client connected to.
 `;
 
-export const MAX_NODES = 100;
 const MAX_PORT = 65535 - MAX_NODES;
 const OWN = ['masters', 'replicas', 'port', 'dir', 'http-port'];
 /**
@@ -56,8 +59,6 @@ export function parseClusterOptions(args: readonly string[]): ClusterOptions {
   for (const [name] of directives) {
     if (REFUSED.test(name))
       throw new UsageError(`--${name} applies only to nodes that are started individually.`);
-    const meant = findDirective(name) === undefined && nearest(name.replace(/^cluster-/, ''), OWN);
-    if (meant) throw new UsageError(`There is no option --${name}. Write: --${meant}`);
   }
   if (list.text('dir') === '') throw new UsageError('--dir requires a directory.');
   const shape = {
@@ -70,5 +71,6 @@ export function parseClusterOptions(args: readonly string[]): ClusterOptions {
     dir: list.text('dir'),
     httpPort: list.number('http-port', 0, MAX_PORT) ?? 0,
     directives,
+    given: givenDirectives(undefined, directives, OWN).options,
   };
 }

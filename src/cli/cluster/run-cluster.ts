@@ -9,7 +9,9 @@ import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
+import { FORM_DEFAULTS } from '../../library/form-defaults.js';
 import { newNodeUser } from '../../server/acl/node-user.js';
+import { optionLines } from '../../server/config/option-lines.js';
 import { reachableAt } from '../../server/network/listeners.js';
 import { CLIENT_COMMAND } from '../banner.js';
 import { Insistence } from '../insistence.js';
@@ -36,9 +38,7 @@ export async function runCluster(args: readonly string[]): Promise<number> {
   const dir = resolve(options.dir ?? mkdtempSync(join(tmpdir(), 'respd-cluster-')));
   const remove = (path: string) => rmSync(path, { recursive: true, force: true });
   try {
-    const bind = valuesOf(options, 'bind')?.flatMap((value) => value.trim().split(/\s+/)) ?? [
-      LOOPBACK,
-    ];
+    const bind = String(options.given.bind ?? LOOPBACK).split(' ');
     const bound = reachableAt(bind);
     const { isNew, ports } = await prepareFolder(
       dir,
@@ -112,14 +112,10 @@ class Nodes {
 
   private argumentsOf(port: number): string[] {
     const { dir, directives, httpPort } = this.options;
+    const { cluster, local, node, storedCluster } = FORM_DEFAULTS;
     const all = [
-      ['bind', LOOPBACK],
-      ['cluster-one-host', 'yes'],
-      ['cluster-node-timeout', 5000],
-      ['repl-diskless-sync-delay', 0],
-      ['repl-ping-replica-period', 1],
+      ...optionLines({ ...local, ...node, ...cluster, ...(dir !== undefined && storedCluster) }),
       ...this.credentials,
-      dir === undefined ? ['save', ''] : ['appendonly', 'yes'],
       ...directives,
       ['cluster-enabled', 'yes'],
       ['databases', 1],
@@ -178,22 +174,16 @@ class Nodes {
 }
 
 /** The directives with which a replica authenticates to its master. The user's own directives override them. */
-function credentialsOf(options: ClusterOptions): string[][] {
-  const changesDefault = options.directives.some(
-    ([name, user]) => name === 'user' && user?.split(' ')[0] === 'default',
-  );
-  if (!changesDefault || (valuesOf(options, 'masterauth') ?? valuesOf(options, 'masteruser')))
-    return [['masterauth', ...(valuesOf(options, 'requirepass') ?? [''])]];
+function credentialsOf({ given }: ClusterOptions): string[][] {
+  const changesDefault = [given.user ?? []].flat().some(([name]) => name === 'default');
+  if (!changesDefault || (given.masterauth ?? given.masteruser) !== undefined)
+    return [['masterauth', given.requirepass ?? '']];
   const { name, password, rules } = newNodeUser();
   return [
     ['user', name, ...rules],
     ['masteruser', name],
     ['masterauth', password],
   ];
-}
-
-function valuesOf({ directives }: ClusterOptions, directive: string): string[] | undefined {
-  return directives.findLast(([name]) => name === directive)?.slice(1);
 }
 
 function say(line: string): void {

@@ -15,7 +15,7 @@ import type { Client } from '../../server/clients/client.js';
 import { toLatin1 } from '../../server/config/config-text.js';
 import { errorText } from '../remote/errors.js';
 import { nextTurn } from '../until.js';
-import { type Control, type ControlHost, NODE, Request } from './control.js';
+import { type Control, type ControlOwner, NODE, Request } from './control.js';
 import { DEPLOYMENT_CONTROLS } from './deployment-controls.js';
 import { SERVER_CONTROLS } from './server-controls.js';
 
@@ -30,7 +30,7 @@ const COMMON = {
   reply: 'any',
 } as const satisfies Partial<CommandSpec>;
 
-export function controlCommand(host: ControlHost, isControlPort: boolean): CommandSpec {
+export function controlCommand(owner: ControlOwner, isControlPort: boolean): CommandSpec {
   const subcommands = [...SERVER_CONTROLS, ...DEPLOYMENT_CONTROLS].map((control): CommandSpec => {
     const { needsControlPort, summary, syntax } = control;
     const name = syntax.split(' ', 1)[0]!;
@@ -45,7 +45,7 @@ export function controlCommand(host: ControlHost, isControlPort: boolean): Comma
         if (needsControlPort && !isControlPort) throw NEEDS_CONTROL_PORT;
         if (!call.canBlock)
           throw new ReplyError('ERR RESPD is not allowed where a command cannot block');
-        void runLater(host, control, call);
+        void runLater(owner, control, call);
       },
     };
   });
@@ -60,13 +60,13 @@ export function controlCommand(host: ControlHost, isControlPort: boolean): Comma
   };
 }
 
-async function runLater(host: ControlHost, control: Control, call: Call): Promise<void> {
+async function runLater(owner: ControlOwner, control: Control, call: Call): Promise<void> {
   const client = call.client as Client;
   const cursor = new ArgCursor(call.args.copy(), 2);
   client.block({ kind: 'async', isAnsweredFirst: true });
   await nextTurn();
   try {
-    const act = control.parse(new Request(host, client, cursor, control.syntax.includes(NODE)));
+    const act = control.parse(new Request(owner, client, cursor, control.syntax.includes(NODE)));
     if (cursor.hasNext) throw SYNTAX_ERROR;
     const result = await act();
     client.unblock((reply) => write(reply, result));

@@ -1,6 +1,6 @@
 /**
  * The control port: a second, small server on 127.0.0.1 with a random password. It has RESPD and the commands
- * that client libraries send when they connect. Faults and outages of the subject do not affect it.
+ * that client libraries send when they connect. Faults and outages of the server do not affect it.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -10,12 +10,12 @@ import { coreCommands } from '../../commands/index.js';
 import { nodeDisk } from '../../persistence/disk.js';
 import { NO_SHELL, ProcessLauncher } from '../../persistence/snapshot/process-launcher.js';
 import { RealClock } from '../../server/clock/clock.js';
-import { Config } from '../../server/config/config.js';
 import { nodeFiles } from '../../server/config/node-files.js';
 import { silentLog } from '../../server/log/silent-log.js';
+import { readSettings } from '../boot.js';
 import { CONTROL_HOST } from '../remote/descriptor.js';
 import { controlCommand } from './command.js';
-import type { ControlHost } from './control.js';
+import type { ControlOwner } from './control.js';
 
 const SECRET_BYTES = 16;
 
@@ -27,7 +27,7 @@ export class ControlPort {
   /** Created for the first connection, because many tests use no control. */
   private server: Server | undefined = undefined;
 
-  constructor(private readonly host: ControlHost) {}
+  constructor(private readonly owner: ControlOwner) {}
 
   /** Does not keep the process alive. @returns the port */
   async listen(): Promise<number> {
@@ -46,10 +46,8 @@ export class ControlPort {
   }
 
   private makeServer(): Server {
-    const config = new Config({ workingDirectory: process.cwd(), directories: nodeFiles() });
-    config.initialize('requirepass', this.secret);
-    config.initialize('save', []);
-    config.initialize('databases', 1);
+    const options = { requirepass: this.secret, save: '', databases: 1 };
+    const { config } = readSettings({ options }, nodeFiles());
     const handshake = coreCommands.filter(
       ({ group, name }) => group === 'connection' || name === 'info' || name === 'command',
     );
@@ -57,7 +55,7 @@ export class ControlPort {
       config,
       clock: new RealClock(false),
       log: silentLog,
-      commands: [...handshake, controlCommand(this.host, true)],
+      commands: [...handshake, controlCommand(this.owner, true)],
       workers: new ProcessLauncher({ disk: nodeDisk, log: silentLog }, NO_SHELL),
       keepsProcess: false,
     });

@@ -2,22 +2,23 @@
 import type { ArgCursor } from '../../resp/arg-cursor.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import type { RespdNode } from '../deployments/types.js';
+import type { EmbeddedServer } from '../embedded-server.js';
 import type { Descriptor } from '../remote/descriptor.js';
-import type { RunningServer } from '../running-server.js';
 import type { Controller } from './controller.js';
 
-/** A client that keeps a server running. */
-export interface Holder {
+/** Keeps a server running until it is closed. It is usually a connection to the control port. */
+export interface Lease {
   readonly closed: boolean;
 }
 
-/** The owner of a subject, as the subcommands see it (host.ts). */
-export interface ControlHost {
+/** controlled-server.ts, as the subcommands see it. */
+export interface ControlOwner {
   readonly controller: Controller;
-  hold(holder: Holder): void;
-  release(holder: Holder): Promise<void>;
-  /** Starts another subject with the same options. */
-  create(holder: Holder): Promise<Descriptor>;
+  connections(): Promise<number>;
+  hold(lease: Lease): Promise<void>;
+  drain(lease: Lease): Promise<void>;
+  release(lease: Lease): Promise<void>;
+  create(lease: Lease): Promise<Descriptor>;
 }
 
 export interface Control {
@@ -38,29 +39,29 @@ export class Request {
   readonly node: RespdNode | undefined;
 
   constructor(
-    readonly host: ControlHost,
-    readonly client: Holder,
+    readonly owner: ControlOwner,
+    readonly client: Lease,
     readonly cursor: ArgCursor,
     takesNode: boolean,
   ) {
-    this.controller = host.controller;
+    this.controller = owner.controller;
     this.node = takesNode && cursor.take('NODE', 1) ? this.nextNode() : undefined;
   }
 
-  get deployment(): NonNullable<Controller['subject']['deployment']> {
-    const { deployment } = this.controller.subject;
+  get deployment(): NonNullable<Controller['deployment']> {
+    const { deployment } = this.controller;
     if (deployment === undefined) throw new Error('This needs a cluster or Sentinels.');
     return deployment;
   }
 
   /** The named node, or else all data nodes. */
-  get servers(): RunningServer[] {
-    return this.node ? [this.node.server as RunningServer] : this.controller.subject.dataServers;
+  get servers(): EmbeddedServer[] {
+    return this.node ? [this.node.server as EmbeddedServer] : this.controller.dataServers;
   }
 
   /** The named node, or else the only master. */
-  get server(): RunningServer {
-    const [server, other] = this.node ? this.servers : this.controller.subject.masters;
+  get server(): EmbeddedServer {
+    const [server, other] = this.node ? this.servers : this.controller.masters;
     if (other !== undefined) throw new Error('In a cluster, name one node with NODE <port>.');
     return server!;
   }

@@ -1,9 +1,14 @@
-/** The state of the test controls: the faults, snapshots, recordings and slot migrations that clients refer to. */
+/**
+ * What the test controls act on: one server, a cluster or a Sentinel deployment, with the faults,
+ * snapshots, recordings and slot migrations that clients refer to.
+ */
+import type { LocalCluster } from '../deployments/cluster.js';
+import type { LocalSentinels } from '../deployments/sentinels.js';
 import type { SlotMove } from '../deployments/types.js';
-import type { RunningServer } from '../running-server.js';
+import type { EmbeddedServer } from '../embedded-server.js';
 import type { Fault } from '../server-types.js';
-import type { DataCopy } from '../testing/data-copy.js';
-import type { Subject } from './subject.js';
+import { DataCopy } from '../testing/data-copy.js';
+import { nextTurn } from '../until.js';
 
 /** Values under increasing IDs. */
 class Registry<Value> extends Map<number, Value> {
@@ -27,14 +32,49 @@ export class Controller {
   readonly slotMoves = new Registry<SlotMove>();
   private readonly faults = new Registry<Fault[]>();
 
-  /** @param initial the data that `reset` restores; undefined for none */
-  constructor(
-    readonly subject: Subject,
-    private readonly initial: DataCopy | undefined,
-  ) {}
+  /** Returns the data that `reset` restores, if there is any. */
+  initial: (() => Promise<DataCopy>) | undefined = undefined;
+
+  constructor(readonly target: EmbeddedServer | LocalCluster | LocalSentinels) {}
+
+  get deployment(): LocalCluster | LocalSentinels | undefined {
+    return 'nodes' in this.target ? this.target : undefined;
+  }
+
+  /** All nodes. The first starts as a master. */
+  get servers(): EmbeddedServer[] {
+    return 'nodes' in this.target ? this.target.nodes.map(({ server }) => server) : [this.target];
+  }
+
+  /** All servers other than Sentinels. */
+  get dataServers(): EmbeddedServer[] {
+    return this.servers.filter((_, i) => this.deployment?.nodes[i]?.role !== 'sentinel');
+  }
+
+  get masters(): readonly EmbeddedServer[] {
+    const { deployment } = this;
+    if (deployment === undefined) return this.servers;
+    const nodes = 'masters' in deployment ? deployment.masters : [deployment.master];
+    return nodes.map(({ server }) => server);
+  }
+
+  snapshot(): DataCopy {
+    const [first, ...others] = this.masters.map(({ direct }) => direct.idleServer);
+    return new DataCopy(first!, others);
+  }
+
+  restore(copy: DataCopy): void {
+    const { masters } = this;
+    if (masters.length === 1) {
+      masters[0]!.restore(copy);
+      return;
+    }
+    const shards = masters.map(({ direct }) => direct);
+    copy.distribute(shards, Math.floor(shards[0]!.server.clock.now()) - copy.takenMs);
+  }
 
   /** @returns the ID of the fault */
-  inject(servers: readonly RunningServer[], add: (server: RunningServer) => Fault): number {
+  inject(servers: readonly EmbeddedServer[], add: (server: EmbeddedServer) => Fault): number {
     return this.faults.add(servers.map(add));
   }
 
@@ -54,11 +94,35 @@ export class Controller {
   }
 
   async reset(): Promise<void> {
-    const { initial, subject } = this;
+    const { deployment } = this;
+    const initial = await this.initial?.();
     this.endFaults();
-    await subject.recover();
+    await deployment?.heal();
+    for (const server of this.servers) await revive(server);
+    await deployment?.settled();
+    // REDIS_URL names the first master.
+    if (deployment && 'failBack' in deployment) await deployment.failBack();
+    // Commands that were held must run now.
+    await nextTurn();
+    await nextTurn();
     for (const id of this.slotMoves.keys()) await this.finishSlotMove(id);
-    if (initial === undefined) subject.whole.flush();
-    else subject.restore(initial);
+    if (initial !== undefined) return this.restore(initial);
+    this.target.flush();
+    for (const { direct } of this.masters)
+      if ((direct.run(['FUNCTION', 'LIST']) as unknown[]).length > 0)
+        direct.run(['FUNCTION', 'FLUSH']);
+  }
+}
+
+async function revive(server: EmbeddedServer): Promise<void> {
+  await server.resume();
+  try {
+    server.call('PING');
+  } catch {
+    // The server was killed or shut down, or is stuck in a script. Its data need not survive a script
+    // that has written half of it.
+    await server
+      .restart()
+      .catch((error) => server.restart({ data: false }).catch(() => Promise.reject(error)));
   }
 }

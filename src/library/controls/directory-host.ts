@@ -5,11 +5,14 @@
 
 import { randomBytes } from 'node:crypto';
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeDisk } from '../../persistence/disk.js';
 import { LockClaim, unusableLockText } from '../../persistence/lock-claim.js';
 import { LockFile } from '../../persistence/lock-file.js';
+import { stackOf } from '../../platform/stack-trace.js';
 import { silentLog } from '../../server/log/silent-log.js';
+import { FORM_DEFAULTS } from '../form-defaults.js';
 import { keepAwake } from '../keep-awake.js';
 import { CONTROL_HOST } from '../remote/descriptor.js';
 import {
@@ -19,9 +22,11 @@ import {
   type DirectoryData,
 } from '../remote/directory.js';
 import { describeError } from '../remote/errors.js';
-import { startHost } from './host.js';
+import { startControlled } from './controlled-server.js';
 
 const RETRY_MS = 100;
+/** A longer log is set aside at the next start. */
+const LOG_MAX_BYTES = 1024 * 1024;
 /** Without a kernel lock, two processes may write the lock file at once. After this time, the loser can tell. */
 const RACE_MS = 20;
 
@@ -40,35 +45,51 @@ async function serve({ dir, fingerprint, plan }: DirectoryData): Promise<void> {
     lock = await tryLock(`${path}.lock`);
   }
   process.on('exit', () => lock.release());
-  const host = await startHost({ ...plan, options: { ...plan.options, keepsProcess: true } });
+  const options = { ...plan.options, keepsProcess: true };
+  rotate(join(dir, FORM_DEFAULTS.shared.logfile));
+  let warnings: string[] | undefined = [];
+  const onWarning = (message: string) => warnings?.push(message);
+  const server = await startControlled({ ...plan, options }, { writesLog: true, onWarning });
+  const { log } = server.controller.servers[0]!.core;
+  process.on('uncaughtExceptionMonitor', (error) => log.warning(`Crashed: ${stackOf(error)}`));
+  log.notice(`Ready to accept connections on port ${server.descriptor.port}`);
   // While the server is killed, nothing else keeps the process alive.
   void keepAwake(
     () =>
-      new Promise<void>((resolve) => {
-        host.onClosed = () => {
+      new Promise<void>((done) => {
+        server.onClosed = () => {
           rmSync(path, { force: true });
           lock.release();
-          resolve();
+          done();
         };
       }),
   );
-  const { descriptor } = host;
+  const { descriptor } = server;
   const file: AddressFile = {
     version: ADDRESS_FILE_VERSION,
     dir,
     pid: process.pid,
     fingerprint,
+    dirId: nodeDisk.fileId!(dir),
     descriptor,
+    warnings,
   };
+  warnings = undefined;
   rmSync(`${path}.tmp`, { force: true });
   writeFileSync(`${path}.tmp`, JSON.stringify(file), { mode: 0o600, flag: 'wx' });
   renameSync(`${path}.tmp`, path);
-  for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => host.close());
-  host.closeAfter({
-    get closed() {
-      return !process.connected;
-    },
-  });
+  // A service manager signals all processes at once, so the users may still be shutting down.
+  for (const signal of ['SIGTERM', 'SIGINT'])
+    process.on(signal, () => server.drain().then(() => server.close()));
+  // The IPC channel holds the server until the parent has joined.
+  const lease = { closed: !process.connected };
+  server.closeAfter(lease);
+  process.on('disconnect', () => server.release(lease));
+}
+
+function rotate(logfile: string): void {
+  if (nodeDisk.isFile(logfile) && nodeDisk.sizeOf(logfile) > LOG_MAX_BYTES)
+    renameSync(logfile, `${logfile}.old`);
 }
 
 async function tryLock(path: string): Promise<LockFile | undefined> {

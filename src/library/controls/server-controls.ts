@@ -1,6 +1,7 @@
 /** The subcommands of RESPD for the clock, data, faults, outages and the lifetime of a server. */
+
+import type { EmbeddedServer } from '../embedded-server.js';
 import { testVariables } from '../remote/descriptor.js';
-import type { RunningServer } from '../running-server.js';
 import { callFromHost } from '../testing/host-calls.js';
 import { type Control, NODE } from './control.js';
 
@@ -12,7 +13,7 @@ const DATA: readonly Control[] = [
     summary: 'Moves a manual clock forward.',
     parse({ controller, cursor }) {
       const ms = cursor.double();
-      return () => controller.subject.whole.advance(ms);
+      return () => controller.target.advance(ms);
     },
   },
   {
@@ -23,7 +24,7 @@ const DATA: readonly Control[] = [
   {
     syntax: 'FLUSH',
     summary: 'Deletes the keys of all databases, and all search indexes.',
-    parse: (request) => () => request.controller.subject.whole.flush(),
+    parse: (request) => () => request.controller.target.flush(),
   },
   {
     syntax: 'SNAPSHOT name',
@@ -31,7 +32,7 @@ const DATA: readonly Control[] = [
     parse({ controller, cursor }) {
       const name = cursor.text();
       return () => {
-        const copy = controller.subject.snapshot();
+        const copy = controller.snapshot();
         controller.snapshots.set(name, copy);
         return copy.takenMs;
       };
@@ -43,7 +44,7 @@ const DATA: readonly Control[] = [
     parse({ controller, cursor }) {
       const copy = controller.snapshots.get(cursor.text());
       if (copy === undefined) throw new TypeError('There is no such snapshot.');
-      return () => controller.subject.restore(copy);
+      return () => controller.restore(copy);
     },
   },
   {
@@ -123,7 +124,7 @@ const FAULTS: readonly Control[] = [
 function outage(
   name: string,
   summary: string,
-  act: (server: RunningServer, hasFlag: boolean) => Promise<void>,
+  act: (server: EmbeddedServer, hasFlag: boolean) => Promise<void>,
   flag?: string,
 ): Control {
   return {
@@ -156,7 +157,7 @@ const LIFETIME: readonly Control[] = [
     summary: 'Starts and holds another server with the same options. Returns its variables.',
     needsControlPort: true,
     parse: (request) => async () => {
-      const variables = Object.entries(testVariables(await request.host.create(request.client)));
+      const variables = Object.entries(testVariables(await request.owner.create(request.client)));
       return new Map(variables.filter(([, value]) => value !== undefined));
     },
   },
@@ -164,13 +165,35 @@ const LIFETIME: readonly Control[] = [
     syntax: 'HOLD',
     summary: 'Keeps a shared server running until this connection closes.',
     needsControlPort: true,
-    parse: (request) => () => request.host.hold(request.client),
+    parse: (request) => () => request.owner.hold(request.client),
+  },
+  {
+    syntax: 'DRAIN',
+    summary:
+      'Waits up to 30 seconds for all clients to leave, unless another user holds the server.',
+    needsControlPort: true,
+    parse: (request) => () => request.owner.drain(request.client),
+  },
+  {
+    syntax: 'CONNECTIONS',
+    summary: 'Returns the number of connections accepted so far.',
+    needsControlPort: true,
+    parse: (request) => () => request.owner.connections(),
+  },
+  {
+    syntax: `UI ${NODE}`,
+    summary: 'Opens the web UI, unless it is open. Returns its URL.',
+    needsControlPort: true,
+    parse:
+      ({ server }) =>
+      () =>
+        server.openWebUi().then(() => server.webUrl),
   },
   {
     syntax: 'RELEASE',
     summary: 'Ends a HOLD. If it was the last, replies once the shared server has shut down.',
     needsControlPort: true,
-    parse: (request) => () => request.host.release(request.client),
+    parse: (request) => () => request.owner.release(request.client),
   },
 ];
 

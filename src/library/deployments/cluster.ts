@@ -6,6 +6,8 @@ import { firstNodesFiles } from '../../cluster/bootstrap.js';
 import type { ClusterNode } from '../../cluster/state/cluster-node.js';
 import type { ClusterView } from '../../cluster/state/view.js';
 import { keySlot } from '../../keyspace/key-slot.js';
+import type { ServerContext } from '../embedded-boot.js';
+import { FORM_DEFAULTS } from '../form-defaults.js';
 import { keepAwake } from '../keep-awake.js';
 import type { StartOptions } from '../own-options.js';
 import { prepare } from '../preparation.js';
@@ -13,30 +15,38 @@ import { addressesOf, Deployment, expectCount, refusalOf } from './deployment.js
 import type { Member } from './member.js';
 import type { CreateClusterOptions, RespdCluster, RespdNode, SlotMove } from './types.js';
 
-const DEFAULTS = { 'cluster-node-timeout': 2000, 'cluster-one-host': true };
-
 /**
  * Starts a cluster in this process. Resolves when every node reports `cluster_state:ok`, and every replica is
  * in sync and known to the other nodes.
  * @throws the errors of `createServer`, or Error if the cluster is not ready after 30 seconds
  */
 export function createCluster(options: CreateClusterOptions = {}): Promise<RespdCluster> {
-  return keepAwake(async () => {
-    const { commands, start } = await prepare('createCluster', options);
-    const { masters = 3, replicas = masters === 1 ? 0 : 1, ...common } = start;
-    expectCount('masters', masters, 1);
-    expectCount('replicas', replicas, 0);
-    return new LocalCluster(common, masters, masters * (1 + replicas)).start(commands);
-  });
+  return keepAwake(() => startCluster(options, {}));
 }
 
-class LocalCluster extends Deployment implements RespdCluster {
+export async function startCluster(
+  options: CreateClusterOptions,
+  context: ServerContext,
+): Promise<LocalCluster> {
+  const { commands, start } = await prepare('createCluster', options);
+  const { masters = 3, replicas = masters === 1 ? 0 : 1, ...common } = start;
+  expectCount('masters', masters, 1);
+  expectCount('replicas', replicas, 0);
+  return new LocalCluster(common, context, masters, masters * (1 + replicas)).start(commands);
+}
+
+export class LocalCluster extends Deployment implements RespdCluster {
   constructor(
     options: StartOptions,
+    context: ServerContext,
     private readonly masterCount: number,
     private readonly nodeCount: number,
   ) {
-    super({ ...DEFAULTS, ...options, 'cluster-enabled': true }, nodeCount);
+    super(
+      { ...FORM_DEFAULTS.embeddedCluster, ...options, 'cluster-enabled': true },
+      context,
+      nodeCount,
+    );
   }
 
   protected async build(): Promise<void> {
@@ -45,8 +55,8 @@ class LocalCluster extends Deployment implements RespdCluster {
     const planned = this.nodes.map((node) => ({ id: idOf(node), ip: node.host, ...node.ports }));
     const files = firstNodesFiles(planned, this.masterCount);
     for (const [i, node] of this.nodes.entries()) {
-      node.inside.cluster!.restore(files[i]);
-      node.begin();
+      node.core.cluster!.restore(files[i]);
+      node.server.begin();
     }
   }
 
@@ -109,7 +119,7 @@ class LocalCluster extends Deployment implements RespdCluster {
     await this.until(() => {
       if (successor.role === 'master') return undefined;
       // On an overloaded machine, an attempt can time out, or find the bus link down.
-      const { state } = successor.inside.cluster!;
+      const { state } = successor.core.cluster!;
       const refusal = state.isFailingOver ? undefined : refusalOf(begin);
       return `${successor.name} was not elected${refusal ? `: ${refusal}` : ''}`;
     });
@@ -125,7 +135,7 @@ class LocalCluster extends Deployment implements RespdCluster {
     if (target === source) throw new Error('Moving a slot requires at least two masters.');
     const setSlot = (at: Member, how: string, whom: Member) =>
       at.server.direct.run(['CLUSTER', 'SETSLOT', slot, how, idOf(whom)]);
-    const { databases } = source.inside.keyspace;
+    const { databases } = source.core.keyspace;
     setSlot(target, 'IMPORTING', source);
     setSlot(source, 'MIGRATING', target);
     return {
@@ -166,8 +176,8 @@ function knows(node: Member, truth: ClusterNode): boolean {
   return truth.isMaster ? Buffer.compare(known.slots, truth.slots) === 0 : known.offset > 0;
 }
 
-function viewOf({ inside }: Member): ClusterView {
-  return inside.cluster!.state.view;
+function viewOf({ core }: Member): ClusterView {
+  return core.cluster!.state.view;
 }
 
 function idOf(node: Member): string {

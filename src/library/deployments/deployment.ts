@@ -8,8 +8,18 @@ import { ReplyError } from '../../resp/reply-error.js';
 import { ConfigError } from '../../server/config/config-error.js';
 import { CommandError } from '../../server/network/link.js';
 import { expectPeriod } from '../advance.js';
+import type { ServerContext } from '../embedded-boot.js';
+import { EmbeddedServer } from '../embedded-server.js';
+import { FORM_DEFAULTS } from '../form-defaults.js';
 import { keepAwake } from '../keep-awake.js';
-import { expect, isOn, OF_FILES, PORTS, type StartOptions } from '../own-options.js';
+import {
+  expect,
+  FILE_DIRECTIVES,
+  isOn,
+  MAX_NODES,
+  PORTS,
+  type StartOptions,
+} from '../own-options.js';
 import type { FirstCommand } from '../testing/first-data.js';
 import { seed } from '../testing/seeding.js';
 import { until } from '../until.js';
@@ -19,7 +29,6 @@ import { Network } from './network.js';
 import { STEP_MS, Timeline } from './timeline.js';
 import type { RespdDeployment, RespdNode } from './types.js';
 
-const MAX_NODES = 100;
 const DEFAULT_TIMEOUT_MS = 30_000;
 
 export abstract class Deployment implements RespdDeployment {
@@ -39,13 +48,14 @@ export abstract class Deployment implements RespdDeployment {
   /** @throws ConfigError if there are too many nodes, or an option is only for a single server */
   constructor(
     private readonly given: StartOptions,
+    private readonly context: ServerContext,
     nodes: number,
   ) {
     if (nodes > MAX_NODES)
       throw new ConfigError('BAD_VALUE', `at most ${MAX_NODES} nodes fit into one process`);
     expect('clock', given.clock !== 'date', "'real' or 'manual'");
-    const directive = ([...OF_FILES, 'files', 'unixsocket', 'replicaof'] as const).find((name) =>
-      isOn(given[name]),
+    const directive = ([...FILE_DIRECTIVES, 'files', 'unixsocket', 'replicaof'] as const).find(
+      (name) => isOn(given[name]),
     );
     if (directive !== undefined) {
       throw new ConfigError(
@@ -56,7 +66,7 @@ export abstract class Deployment implements RespdDeployment {
     }
     const usesTls = Boolean(given['tls-port']) && given.port === undefined;
     this.options = {
-      'repl-ping-replica-period': 1,
+      ...FORM_DEFAULTS.node,
       'tls-replication': usesTls,
       'tls-cluster': usesTls,
       masterauth: given.requirepass,
@@ -82,7 +92,10 @@ export abstract class Deployment implements RespdDeployment {
       await this.build();
       await this.connect();
       await until(() => this.unmetConditionAtStart(), DEFAULT_TIMEOUT_MS);
-      await seed(this.writers, commands);
+      await seed(
+        this.writers.map(({ server }) => server),
+        commands,
+      );
       await until(() => this.lag(), DEFAULT_TIMEOUT_MS);
       return this;
     } catch (error) {
@@ -96,9 +109,9 @@ export abstract class Deployment implements RespdDeployment {
    * each would time out and start again.
    */
   private async connect(): Promise<void> {
-    for (const { inside } of this.nodes) inside.cron.paused = true;
+    for (const { core } of this.nodes) core.cron.paused = true;
     await this.network.drain();
-    for (const { inside } of this.nodes) inside.cron.paused = false;
+    for (const { core } of this.nodes) core.cron.paused = false;
   }
 
   protected unmetConditionAtStart(): string | undefined {
@@ -106,7 +119,7 @@ export abstract class Deployment implements RespdDeployment {
   }
 
   private lag(): string | undefined {
-    const offsetOf = ({ inside }: Member) => inside.replication.position?.offset;
+    const offsetOf = ({ core }: Member) => core.replication.position?.offset;
     const late = this.nodes.find((node) =>
       this.writers.some((master) => node.follows(master) && offsetOf(node) !== offsetOf(master)),
     );
@@ -119,10 +132,10 @@ export abstract class Deployment implements RespdDeployment {
    */
   protected async addFirst(peers: 'none' | 'replicas' | 'sentinels'): Promise<Member> {
     const first = await this.add('node 0', this.options);
-    const problem = peers !== 'none' && credentialsProblem(first.inside, peers === 'sentinels');
+    const problem = peers !== 'none' && credentialsProblem(first.core, peers === 'sentinels');
     if (!problem) return first;
     Object.assign(this.options, nodeUserOptions(this.given, problem));
-    await this.nodes.pop()!.close();
+    await this.nodes.pop()!.server.destroy();
     return this.add('node 0', this.options);
   }
 
@@ -132,24 +145,25 @@ export abstract class Deployment implements RespdDeployment {
     for (const port of [...PORTS, 'cluster-port'] as const) {
       if (Number(own[port]) > 0) own[port] = Number(own[port]) + this.nodes.length;
     }
-    const node: Member = new Member(
-      own,
-      {
+    const server = new EmbeddedServer(own, {
+      ...this.context,
+      node: {
         name,
         isSentinel,
-        dialBy: (sockets) => this.network.dialOf(node, sockets),
+        wrapDial: (sockets) => this.network.dialOf(node, sockets),
+        onListening: () => node.onListening(),
         onStateChanged: () => this.network.unblock(),
       },
-      this.nodes,
-    );
-    await node.listen();
+    });
+    const node: Member = new Member(name, server, this.nodes);
+    await server.boot();
     this.nodes.push(node);
     return node;
   }
 
   async close(): Promise<void> {
     this.network.close();
-    await Promise.all(this.nodes.map((node) => node.close()));
+    await Promise.all(this.nodes.map(({ server }) => server.destroy()));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -184,19 +198,19 @@ export abstract class Deployment implements RespdDeployment {
   }
 
   async kill(node: RespdNode): Promise<void> {
-    await this.member(node).kill();
+    await this.member(node).server.kill();
   }
 
   async restart(node: RespdNode): Promise<void> {
-    await this.member(node).restart();
+    await this.member(node).server.restart();
   }
 
   async pause(node: RespdNode): Promise<void> {
-    await this.member(node).pause();
+    await this.member(node).server.pause();
   }
 
   async resume(node: RespdNode): Promise<void> {
-    await this.member(node).resume();
+    await this.member(node).server.resume();
   }
 
   async cut(some: readonly RespdNode[], others: readonly RespdNode[] = this.nodes): Promise<void> {
@@ -235,7 +249,7 @@ export abstract class Deployment implements RespdDeployment {
   }
 
   async advance(ms: number): Promise<void> {
-    expectPeriod(this.nodes[0]!.manualClock, ms);
+    expectPeriod(this.nodes[0]!.server.manualClock, ms);
     await keepAwake(() => this.timeline.advance(ms, this.timeoutMs));
   }
 }

@@ -1,5 +1,6 @@
 /** `createSentinels`: a master, its replicas and the Sentinels that monitor them, in this process. */
 import type { Group } from '../../sentinel/state/group.js';
+import type { ServerContext } from '../embedded-boot.js';
 import { keepAwake } from '../keep-awake.js';
 import { expect, type StartOptions } from '../own-options.js';
 import { prepare } from '../preparation.js';
@@ -29,7 +30,7 @@ const MIN_FAILOVER_TIMEOUT_MS = 3000;
 const RETRY_TIMEOUTS_MS = { 'down-after-milliseconds': 10_000, 'failover-timeout': 30_000 };
 /** The options that also apply to the Sentinels. */
 const SHARED =
-  /^(bind|clock|redis-version|keepsProcess|log|loglevel|port|protected-mode|random|startMs|tls-.*)$/;
+  /^(bind|clock|redis-version|keepsProcess|log.*|port|protected-mode|random|startMs|tls-.*)$/;
 
 /**
  * Starts a master, its replicas and Sentinels in this process. Resolves when the replicas are in sync and
@@ -37,35 +38,45 @@ const SHARED =
  * @throws the errors of `createServer`, or Error if the nodes are not ready after 30 seconds
  */
 export function createSentinels(options: CreateSentinelsOptions = {}): Promise<RespdSentinels> {
-  return keepAwake(async () => {
-    const { commands, start } = await prepare('createSentinels', options);
-    const { name = 'mymaster', sentinels = 3, replicas = 2, ...others } = start;
-    const {
-      quorum = (sentinels >> 1) + 1,
-      'down-after-milliseconds': downAfterMs = 1000,
-      ...common
-    } = others;
-    expectCount('sentinels', sentinels, 1);
-    expectCount('replicas', replicas, 0);
-    expectCount('quorum', quorum, 1);
-    expectCount('down-after-milliseconds', downAfterMs, 1);
-    expect('name', typeof name === 'string', 'a string');
-    return new LocalSentinels(common, { name, sentinels, replicas, quorum, downAfterMs }).start(
-      commands,
-    );
-  });
+  return keepAwake(() => startSentinels(options, {}));
 }
 
-class LocalSentinels extends Deployment implements RespdSentinels {
+export async function startSentinels(
+  options: CreateSentinelsOptions,
+  context: ServerContext,
+): Promise<LocalSentinels> {
+  const { commands, start } = await prepare('createSentinels', options);
+  const { name = 'mymaster', sentinels = 3, replicas = 2, ...others } = start;
+  const {
+    quorum = (sentinels >> 1) + 1,
+    'down-after-milliseconds': downAfterMs = 1000,
+    ...common
+  } = others;
+  expectCount('sentinels', sentinels, 1);
+  expectCount('replicas', replicas, 0);
+  expectCount('quorum', quorum, 1);
+  expectCount('down-after-milliseconds', downAfterMs, 1);
+  expect('name', typeof name === 'string', 'a string');
+  return new LocalSentinels(common, context, {
+    name,
+    sentinels,
+    replicas,
+    quorum,
+    downAfterMs,
+  }).start(commands);
+}
+
+export class LocalSentinels extends Deployment implements RespdSentinels {
   readonly name: string;
   readonly sentinels: Member[] = [];
   protected readonly timeoutMs: number;
 
   constructor(
     options: StartOptions,
+    context: ServerContext,
     private readonly plan: Plan,
   ) {
-    super(options, 1 + plan.replicas + plan.sentinels);
+    super(options, context, 1 + plan.replicas + plan.sentinels);
     this.name = plan.name;
     this.timeoutMs = plan.downAfterMs;
   }
@@ -85,22 +96,22 @@ class LocalSentinels extends Deployment implements RespdSentinels {
       line: i + 1,
       text: `sentinel ${words[0]}`,
     }));
-    for (const { inside } of sentinels) {
-      Object.assign(inside.sentinel!.state.view.periods, PERIODS);
-      inside.sentinel!.configure(lines);
+    for (const { core } of sentinels) {
+      Object.assign(core.sentinel!.state.view.periods, PERIODS);
+      core.sentinel!.configure(lines);
     }
-    for (const node of this.nodes) node.begin();
+    for (const node of this.nodes) node.server.begin();
   }
 
   /** The Sentinels' configuration. It lists every node, so that no discovery is needed. */
   private directives(master: Member): string[][] {
     const { downAfterMs, name, quorum, replicas } = this.plan;
-    const { masterauth, masteruser } = master.inside.config.values;
+    const { masterauth, masteruser } = master.core.config.values;
     const others = this.nodes
       .slice(1)
-      .map(({ host, inside, port, role }) =>
+      .map(({ host, core, port, role }) =>
         role === 'sentinel'
-          ? ['known-sentinel', host, port, inside.runId]
+          ? ['known-sentinel', host, port, core.runId]
           : ['known-replica', host, port],
       );
     return [
@@ -131,9 +142,9 @@ class LocalSentinels extends Deployment implements RespdSentinels {
   /** Also runs the work that would otherwise wait for the next cron tick. */
   protected override unmetConditionAtStart(): string | undefined {
     const { master, replicas, sentinels } = this;
-    master.inside.replication.fullSyncs.startIfReady();
+    master.core.replication.fullSyncs.startIfReady();
     if (replicas.every((node) => node.follows(master))) {
-      for (const { inside } of sentinels) inside.sentinel!.state.tick();
+      for (const { core } of sentinels) core.sentinel!.state.tick();
     }
     return super.unmetConditionAtStart();
   }
@@ -152,15 +163,42 @@ class LocalSentinels extends Deployment implements RespdSentinels {
     return undefined;
   }
 
+  /** Makes the first node the master again, by letting the Sentinels choose no other. */
+  async failBack(): Promise<void> {
+    const [first] = this.nodes;
+    if (this.master === first) return;
+    const others = this.replicas.filter((node) => node !== first);
+    const priorities = others.map(({ core }) => core.config.values['replica-priority']);
+    const announce = (wanted: readonly number[]) => {
+      for (const [i, { core }] of others.entries())
+        core.config.force('replica-priority', wanted[i]!);
+      return this.until(() => {
+        const known = this.sentinels.flatMap((sentinel) => [...groupOf(sentinel).servers]);
+        const stale = others.find(({ port }, i) =>
+          known.some(
+            ({ address, report }) => address.port === port && report.priority !== wanted[i],
+          ),
+        );
+        return stale && `a Sentinel has a stale priority of ${stale.name}`;
+      });
+    };
+    try {
+      await announce(priorities.map(() => 0));
+      await this.failover();
+    } finally {
+      await announce(priorities);
+    }
+  }
+
   async failover(): Promise<RespdNode> {
     const { mainSide, master, name } = this;
     const leader = mainSide.find(({ role }) => role === 'sentinel');
     if (leader === undefined) throw new Error('No Sentinel is running.');
     const mayBePromoted = (node: Member) =>
-      mainSide.includes(node) && node.inside.config.values['replica-priority'] !== 0;
+      mainSide.includes(node) && node.core.config.values['replica-priority'] !== 0;
     if (!this.replicas.some(mayBePromoted))
       throw new Error('NOGOODSLAVE No suitable replica to promote');
-    const { admin, view } = leader.inside.sentinel!.state;
+    const { admin, view } = leader.core.sentinel!.state;
     let attempts = 0;
     let restores: (() => void)[] = [];
     const begin = () => {
@@ -186,8 +224,8 @@ class LocalSentinels extends Deployment implements RespdSentinels {
   }
 }
 
-function groupOf({ inside }: Member): Group {
-  return [...inside.sentinel!.state.view.groups.values()][0]!;
+function groupOf({ core }: Member): Group {
+  return [...core.sentinel!.state.view.groups.values()][0]!;
 }
 
 /** Raises a Sentinel's timeouts to RETRY_TIMEOUTS_MS. @returns a function that restores them */

@@ -8,7 +8,7 @@
  */
 
 import { expireAndFlush, skip } from '../advance.js';
-import { isPeer } from '../peer-clients.js';
+import { isPeer } from '../client-counts.js';
 import type { Member } from './member.js';
 import type { Network } from './network.js';
 
@@ -41,7 +41,7 @@ export class Timeline {
         for (const node of this.nodes) excuseSilence(node);
         passedMs = ms;
       } else if (maySkip) {
-        for (const { inside } of this.nodes) inside.sentinel?.state.pingAtNextTick();
+        for (const { core } of this.nodes) core.sentinel?.state.pingAtNextTick();
       } else if (passedMs >= conclusionMs && leftMs > conclusionMs) {
         this.skip(leftMs - conclusionMs);
         passedMs = ms - conclusionMs;
@@ -51,17 +51,17 @@ export class Timeline {
       await this.step(stepMs);
       passedMs += stepMs;
     }
-    for (const { inside } of this.nodes) expireAndFlush(inside);
+    for (const { core } of this.nodes) expireAndFlush(core);
     await this.network.drain();
   }
 
   async step(ms: number): Promise<void> {
-    for (const { manualClock } of this.nodes) manualClock!.advance(ms);
+    for (const { server } of this.nodes) server.manualClock!.advance(ms);
     await this.network.drain();
   }
 
   private skip(ms: number): void {
-    for (const { inside, manualClock } of this.nodes) skip(inside, manualClock!, ms);
+    for (const { core, server } of this.nodes) skip(core, server.manualClock!, ms);
   }
 
   private get isAtRest(): boolean {
@@ -70,19 +70,19 @@ export class Timeline {
 }
 
 /** Whether a node is healthy, and waits for nothing from another node. */
-function isAtRest({ inside, state, unreachable }: Member): boolean {
+function isAtRest({ core, state, unreachable }: Member): boolean {
   if (state !== 'running' || unreachable.size > 0) return false;
-  const { cluster, cron, pauses, scripting, sentinel } = inside;
+  const { cluster, cron, pauses, scripting, sentinel } = core;
   if (cron.paused || pauses.isPaused('writes') || scripting.isSuspended) return false;
   return (cluster ?? sentinel?.state)?.isAtRest ?? true;
 }
 
 /** Keeps a node from taking skipped time for a stall, or for the silence of its peers. */
-function excuseSilence({ inside }: Member): void {
-  const nowMs = inside.clock.monotonicNow();
-  for (const client of inside.clients.all()) {
+function excuseSilence({ core }: Member): void {
+  const nowMs = core.clock.monotonicNow();
+  for (const client of core.clients.all()) {
     if (isPeer(client)) client.lastInteractionMs = nowMs;
   }
-  inside.cluster?.state.skipTo(nowMs);
-  inside.sentinel?.state.skipTo(nowMs);
+  core.cluster?.state.skipTo(nowMs);
+  core.sentinel?.state.skipTo(nowMs);
 }

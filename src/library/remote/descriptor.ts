@@ -1,5 +1,5 @@
 /**
- * What a host (controls/host.ts) is told to start, and how it describes the result. Processes find the
+ * What controls/controlled-server.ts is told to start, and how it describes the result. Processes find the
  * description in their environment. The files of this folder load no server code.
  */
 import type { CreateClusterOptions, CreateSentinelsOptions } from '../deployments/types.js';
@@ -8,6 +8,8 @@ import type { RespdServer } from '../server-types.js';
 
 export const CONTROL_HOST = '127.0.0.1';
 export const DESCRIPTOR_VARIABLE = 'RESPD_TEST_SERVER';
+/** Above the 25 seconds that Sidekiq gives its jobs, and as long as Kubernetes waits. */
+export const DRAIN_MS = 30_000;
 
 const NO_SETUP = `No respd setup has run for this test. Add one to the runner's configuration:
   vitest:    globalSetup: 'respd/vitest'
@@ -20,6 +22,8 @@ export interface Plan {
   readonly options: CreateClusterOptions & CreateSentinelsOptions;
   /** Whether the servers have the RESPD command on their own ports too. */
   readonly hasCommand?: boolean;
+  /** Whether it is the server of a shared folder, which gets its initial data only once. */
+  readonly isShared?: boolean;
 }
 
 export type ServerAddresses = Pick<RespdServer, 'url' | 'port' | 'tlsPort' | 'httpPort' | 'caFile'>;
@@ -37,10 +41,18 @@ export interface Descriptor extends ServerAddresses {
   readonly masterName?: string;
 }
 
-/** A host in any thread or process, as its owner or one of its holders sees it. */
+/** A controlled server in any thread or process, as its owner or one of its users sees it. */
 export interface Hosted {
   readonly descriptor: Descriptor;
   close(): Promise<void>;
+}
+
+/** What `respd run` needs besides. */
+export interface RunServer extends Hosted {
+  /** The number of connections accepted so far. */
+  connections(): Promise<number>;
+  /** Waits up to DRAIN_MS for all clients to leave, unless another user holds the server. */
+  drain(): Promise<void>;
 }
 
 export function controlUrl({ controlPort, secret }: Descriptor): string {

@@ -8,11 +8,14 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
+import { URL } from 'node:url';
+import { nodeDisk } from '../../persistence/disk.js';
 import { processExists } from '../../platform/processes.js';
 import { clearTimeout, setTimeout } from '../../platform/timers.js';
+import { FORM_DEFAULTS, withDefaults } from '../form-defaults.js';
 import { expect, fingerprintOf } from '../own-options.js';
 import { ControlConnection } from './connection.js';
-import type { Descriptor, Hosted, Plan } from './descriptor.js';
+import type { Descriptor, Plan, RunServer } from './descriptor.js';
 import { type ErrorFields, reviveError } from './errors.js';
 import { expectPortable, hostEnvironment, hostProgram } from './host-program.js';
 
@@ -24,7 +27,7 @@ const SLOW_JOIN_MS = 10_000;
 
 export interface DirectoryData {
   readonly plan: Plan;
-  /** The real path. A copy of the directory has another one. */
+  /** The real path. */
   readonly dir: string;
   /** A digest of the options. */
   readonly fingerprint: string;
@@ -33,7 +36,11 @@ export interface DirectoryData {
 export interface AddressFile extends Omit<DirectoryData, 'plan'> {
   readonly version: number;
   readonly pid: number;
+  /** The same under every path to the directory, and another in a copy. 0.5.0 has none. */
+  readonly dirId?: string;
   readonly descriptor: Descriptor;
+  /** What the server has logged as warnings while it started. */
+  readonly warnings?: readonly string[];
 }
 
 export function addressPath(dir: string): string {
@@ -41,28 +48,45 @@ export function addressPath(dir: string): string {
 }
 
 /** Joins the server of `dir`, after starting it if there is none. */
-export async function joinDirectory(plan: Plan, warn: (message: string) => void): Promise<Hosted> {
+export async function joinDirectory(
+  plan: Plan,
+  warn: (message: string) => void,
+): Promise<RunServer> {
   expectPortable(plan.options);
   const { dir: path, ...given } = plan.options;
   expect('dir', typeof path === 'string' && path !== '', 'the path of a directory');
   expect('log', given.log === undefined, 'no logger, because the server runs in another process');
   mkdirSync(path!, { recursive: true });
   const dir = realpathSync(path!);
+  const options = withDefaults(FORM_DEFAULTS.shared, { ...given, dir });
+  // Any user can open the web UI.
+  const wantsUi = given['http-port'] === 'any';
+  if (wantsUi) delete given['http-port'];
   const fingerprint = createHash('sha256').update(fingerprintOf(given)).digest('hex');
-  const options = { appendonly: true, ...given, dir };
   const { connection, file } = await holdOrStart(
-    { plan: { ...plan, options }, dir, fingerprint },
+    { plan: { ...plan, options, isShared: true }, dir, fingerprint },
     warn,
   );
   if (Object.keys(given).length > 0 && file.fingerprint !== fingerprint)
     warn(
       `The server of ${dir} is already running with other options. End all of its users to apply these.`,
     );
+  for (const warning of file.warnings ?? []) warn(warning);
   const { link } = connection;
+  let { descriptor } = file;
+  // A server that has ended, or is of 0.5.0, does not answer these.
+  const ask = (name: string) => connection.request([name]).catch(() => undefined);
+  if (wantsUi && !descriptor.webUrl) {
+    const webUrl = String((await ask('UI')) ?? '');
+    if (webUrl) descriptor = { ...descriptor, webUrl, httpPort: Number(new URL(webUrl).port) };
+    else warn(`The server of ${dir} could not open its web UI.`);
+  }
   link.onClose = () => warn(`The server of ${dir} (process ${file.pid}) has ended unexpectedly.`);
   let closing: Promise<unknown> | undefined;
   return {
-    descriptor: file.descriptor,
+    descriptor,
+    connections: () => ask('CONNECTIONS').then(Number),
+    drain: async () => void (await ask('DRAIN')),
     async close() {
       link.onClose = () => {};
       if (link.isOpen) closing ??= connection.request(['RELEASE']).finally(() => link.close());
@@ -136,7 +160,8 @@ function readAddressFile(dir: string): AddressFile | undefined {
     if (code === undefined || code === 'ENOENT') return undefined;
     throw error;
   }
-  if (file?.dir !== dir || !processExists(file.pid)) return undefined;
+  if (!file || (file.dir !== dir && file.dirId !== nodeDisk.fileId!(dir))) return undefined;
+  if (!processExists(file.pid)) return undefined;
   if (file.version === ADDRESS_FILE_VERSION) return file;
   throw new Error(`Another version of respd is serving ${dir} (process ${file.pid}).`);
 }

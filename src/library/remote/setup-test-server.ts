@@ -26,9 +26,9 @@ export async function startForTests(options: CreateServerOptions = {}): Promise<
 }
 
 async function startHere(plan: Plan): Promise<Hosted> {
-  const { startHost } = await import('../controls/host.js');
-  const host = await startHost(plan);
-  return { descriptor: host.descriptor, close: () => host.close() };
+  const { startControlled } = await import('../controls/controlled-server.js');
+  const server = await startControlled(plan);
+  return { descriptor: server.descriptor, close: () => server.close() };
 }
 
 /**

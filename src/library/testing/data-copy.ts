@@ -70,13 +70,13 @@ export class DataCopy {
    * Replaces the server's data with this copy.
    * @param shiftMs is added to the expiry times of keys and hash fields
    */
-  putBack(direct: DirectCommands, shiftMs: number): void {
+  restoreInto(direct: DirectCommands, shiftMs: number): void {
     flush(direct);
     for (const request of this.moduleRequests) direct.runRaw(request, 0);
     this.fill(direct, shiftMs, () => true);
   }
 
-  /** Like `putBack`, for all masters of a cluster. Each key goes to the one that owns its slot now. */
+  /** Like `restoreInto`, for all masters of a cluster. Each key goes to the one that owns its slot now. */
   distribute(shards: readonly DirectCommands[], shiftMs: number): void {
     for (const shard of shards) flush(shard);
     for (const request of this.moduleRequests) shards[0]!.runRaw(request, 0);

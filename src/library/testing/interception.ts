@@ -3,6 +3,7 @@
  * command processor. The interceptor is installed only while one of them is active, so it costs nothing
  * otherwise. The recording and the faults outlive a restart: `attach` moves them to the new server.
  */
+import { isUtf8 } from 'node:buffer';
 import type { Server } from '../../app/server.js';
 import type { Args } from '../../resp/args.js';
 import type { ReplyError } from '../../resp/reply-error.js';
@@ -86,7 +87,7 @@ export class Interception implements Interceptor {
     if (command.has(Trait.TestControl)) return pass();
     const isRecorded = this.recorded !== undefined && !command.has(Trait.Handshake);
     const words = isRecorded
-      ? Array.from({ length: args.count }, (_, i) => args.utf8(i))
+      ? Array.from({ length: args.count }, (_, i) => recordedWord(args, i))
       : undefined;
     const rules = [...this.rules];
     if (rules.some(({ hanging }) => hanging.has(client))) return 'postponed';
@@ -96,7 +97,7 @@ export class Interception implements Interceptor {
     const outcome = fault === undefined ? pass() : this.refuse(client, fault);
     // A postponed request passes through here again, and is recorded and delayed then.
     if (outcome === 'postponed' || outcome === 'preparing') return outcome;
-    if (words !== undefined) this.recorded!.push(words.with(0, words[0]!.toUpperCase()));
+    if (words !== undefined) this.recorded!.push(words.with(0, String(words[0]).toUpperCase()));
     for (const rule of met) if (rule.kind === 'delay') this.holdReply(client, unsentBytes, rule);
     return outcome;
   }
@@ -134,6 +135,12 @@ export class Interception implements Interceptor {
     this.rules.delete(rule);
     this.update();
   }
+}
+
+/** As in the replies of `call`, a string that is not valid UTF-8 is a Buffer. */
+function recordedWord(args: Args, i: number): string {
+  const bytes = args.view(i);
+  return (isUtf8(bytes) ? String(bytes) : Buffer.from(bytes)) as string;
 }
 
 /** Replication links are exempt, and so are the server's internal clients, whose ID is 0. */

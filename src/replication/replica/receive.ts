@@ -156,6 +156,7 @@ export class FullSync {
 
   private toFile(): Destination {
     const { config, disk, now, takeover } = this.parts;
+    config.fileGuard?.beforeWrite('dbfilename');
     const file: ReceivedFile = receiveFile(disk, config.values, now());
     return {
       take: (bytes) => file.write(bytes),

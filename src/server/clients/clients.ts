@@ -91,7 +91,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   /** The number of blocked clients, for any reason. */
   blockedCount = 0;
   private readonly clients = new Map<number, Client>();
-  private nextId = 1;
+  nextId = 1;
   private isStopped = false;
   /** The cron's position in the client list. */
   private cronCursor: Iterator<Client> = this.clients.values();

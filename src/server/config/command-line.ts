@@ -37,8 +37,6 @@ export interface RunRequest {
   readonly isSentinel: boolean;
   /** `--tls`: serve TLS with a generated certificate. */
   readonly wantsTls?: true;
-  /** The port directives that were given as `any`. They are 0 in `optionsText`. */
-  readonly freePorts?: readonly string[];
   /** `--addresses-file`: an absolute path, or `-` for standard output. */
   readonly addressesFile?: string;
   /** `--exit-with-parent` */
@@ -56,7 +54,11 @@ export interface CommandLineContext {
 }
 
 const NEEDS_PATH = '--addresses-file requires a path, or - for standard output.\n';
-const PORT_LINE = /^((?:tls-|http-)?port) +"?(\w+)"? *$/gim;
+/** The options that need no value, so that an argument with dashes after them is another option. */
+const BARE = /^(save|sentinel|tls|exit-with-parent|addresses-file)$/i;
+
+/** The name is without dashes. It is empty for arguments that precede the first option. */
+export type Option = [name: string, ...values: string[]];
 
 /** @param args the arguments after the program name */
 export function parseCommandLine(
@@ -71,47 +73,63 @@ export function parseCommandLine(
   if (special !== undefined) return special;
 
   const hasFile = !first.startsWith('-');
-  const lines = new OptionLines();
-  let readsStdin = false;
-  let addressesFile: string | undefined;
-  for (let i = hasFile ? 1 : 0; i < args.length; i++) {
-    const isEnd = i === 0 || i === args.length - 1;
-    if (args[i] === '-' && isEnd) readsStdin = true;
-    else if (args[i] === '--addresses-file' && lines.hasValue) {
-      const path = args[++i];
-      if (!path || path.startsWith('--')) return { mode: 'say', text: NEEDS_PATH, status: 1 };
-      addressesFile = path === '-' ? path : resolve(workingDirectory, path);
-    } else lines.add(args[i] as string, args[i + 1]);
+  const isStdin = (i: number) =>
+    args[i] === '-' && (i === 0 || i === args.length - 1) && args[i - 1] !== '--addresses-file';
+  const all = splitOptions(args.filter((_, i) => !isStdin(i)).slice(hasFile ? 1 : 0), BARE);
+  const own: Record<string, string[]> = {};
+  const options: Option[] = [];
+  for (const [name, ...values] of all) {
+    const isFlag = (name === 'tls' || name === 'exit-with-parent') && values.length === 0;
+    if (isFlag || name === 'addresses-file') own[name] = values;
+    else options.push([name, ...values]);
   }
+  const [path, extra] = own['addresses-file'] ?? [];
+  if (own['addresses-file'] && (!path || extra !== undefined))
+    return { mode: 'say', text: NEEDS_PATH, status: 1 };
   return {
     mode: 'run',
     configFile: hasFile ? resolve(workingDirectory, first) : undefined,
-    readsStdin,
-    ...takeFreePorts(lines),
+    readsStdin: isStdin(0) || isStdin(args.length - 1),
+    optionsText: optionsText(own['tls'] ? withFreeTlsPort(options) : options),
     isSentinel,
-    wantsTls: lines.wantsTls,
-    addressesFile,
-    exitsWithParent: lines.exitsWithParent,
+    wantsTls: own['tls'] && true,
+    addressesFile: path && (path === '-' ? path : resolve(workingDirectory, path)),
+    exitsWithParent: own['exit-with-parent'] && true,
   };
 }
 
-/** Replaces the port `any` with 0. As for every directive, the last option wins. */
-function takeFreePorts({
-  text,
-  wantsTls,
-}: OptionLines): Pick<RunRequest, 'optionsText' | 'freePorts'> {
-  const ports = new Map<string, string>();
-  let optionsText = text.replace(PORT_LINE, (line: string, name: string, value: string) => {
-    ports.set(name.toLowerCase(), value);
-    return value === 'any' ? `${name} 0` : line;
-  });
-  if (wantsTls && ports.get('port') === 'any' && (ports.get('tls-port') ?? '0') === '0') {
-    // This overrides a tls-port that CONFIG REWRITE has saved, which would leave `port` unencrypted.
-    optionsText += '\ntls-port 0';
-    ports.set('tls-port', 'any').delete('port');
+/** Groups arguments into options. @param bare matches the names that need no value */
+export function splitOptions(args: readonly string[], bare: RegExp): Option[] {
+  const options: Option[] = [];
+  let needsValue = false;
+  for (const arg of args) {
+    const isName: boolean = arg.startsWith('--') && !needsValue;
+    if (isName) options.push([arg.slice(2)]);
+    else if (options.length > 0) options.at(-1)!.push(arg);
+    else options.push(['', arg]);
+    needsValue = isName && !bare.test(arg.slice(2)) && lineWords(arg)?.length === 1;
   }
-  const freePorts = [...ports.keys()].filter((name) => ports.get(name) === 'any');
-  return freePorts.length > 0 ? { optionsText, freePorts } : { optionsText };
+  return options;
+}
+
+/** Formats options as config lines. */
+export function optionsText(options: readonly Option[]): string {
+  const lines = options.map(([name, ...values]) => {
+    const words = values.length === 0 && name.toLowerCase() === 'save' ? [''] : values;
+    return `${name} ${words.map((word) => `${quoteBytes(bytesFromText(word))} `).join('')}`;
+  });
+  return lines.join('\n');
+}
+
+/**
+ * With `--tls`, `--port any` stands for the TLS port. It overrides a tls-port that CONFIG REWRITE
+ * has saved, which would leave `port` unencrypted.
+ */
+function withFreeTlsPort(options: Option[]): Option[] {
+  const lines = options.map((option) => lineWords(optionsText([option]).toLowerCase()));
+  const last = (name: string) => lines.findLast((words) => words?.[0] === name)?.[1] ?? '0';
+  if (last('port') !== 'any' || last('tls-port') !== '0') return options;
+  return [...options, ['port', '0'], ['tls-port', 'any']];
 }
 
 function specialOption(first: string, count: number): CommandLine | undefined {
@@ -143,47 +161,6 @@ function testMemory(count: number): CommandLine {
       : 'Please specify the amount of memory to test in megabytes.\n' +
         'Example: respd --test-memory 4096\n\n';
   return { mode: 'say', text, status: 1 };
-}
-
-/** Collects arguments into config lines. */
-class OptionLines {
-  text = '';
-  wantsTls: true | undefined = undefined;
-  exitsWithParent: true | undefined = undefined;
-  /** Whether the current option has a value, so that `--` starts the next option. */
-  hasValue = true;
-
-  /** @param next the following argument */
-  add(argument: string, next: string | undefined): void {
-    const isLastWord = next === undefined || next.startsWith('-');
-    if (this.hasValue && argument === '--tls' && isLastWord) this.wantsTls = true;
-    else if (this.hasValue && argument === '--exit-with-parent' && isLastWord)
-      this.exitsWithParent = true;
-    else if (this.hasValue && argument.startsWith('--')) this.addName(argument, next);
-    else this.addValue(argument);
-  }
-
-  private addValue(argument: string): void {
-    this.text += `${quoteBytes(bytesFromText(argument))} `;
-    this.hasValue = true;
-  }
-
-  private addName(argument: string, next: string | undefined): void {
-    if (this.text !== '') this.text += '\n';
-    this.text += `${argument.slice(2)} `;
-    const isAlone = lineWords(argument)?.length === 1;
-    this.hasValue = !isAlone;
-    if (isAlone && (next === undefined || next.startsWith('--'))) {
-      this.endWithoutValue(argument.toLowerCase(), next);
-    }
-  }
-
-  /** Handles `--save` and `--sentinel`, which need no value: the next argument starts a new option. */
-  private endWithoutValue(name: string, next: string | undefined): void {
-    if (name !== '--save' && name !== '--sentinel') return;
-    if (name === '--save') this.text += '""';
-    if (next !== undefined) this.hasValue = true;
-  }
 }
 
 /** The output of `--help`. */

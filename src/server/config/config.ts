@@ -15,20 +15,17 @@ import { isAtLeast } from '../../platform/version.js';
 import { LOADING } from '../../resp/errors.js';
 import { untilNul } from '../../text/c-string.js';
 import { globMatchText } from '../../text/glob.js';
-import { ConfigError } from './config-error.js';
 import { fromLatin1, toLatin1 } from './config-text.js';
 import { type AnyDirective, type ParseContext, Refusal } from './directive.js';
 import {
   DIRECTIVES,
   type DirectiveName,
-  type DirectiveOptions,
   type DirectiveValues,
   findDirective,
   type RegisteredName,
   registeredNames,
 } from './directives/index.js';
-import { hintFor, valueText } from './hints.js';
-import type { ConfigHost, ConfigRewriter } from './host.js';
+import type { ConfigHost, ConfigRewriter, FileGuard } from './host.js';
 
 /** The properties of the client that affect a CONFIG SET. */
 export interface SetOrigin {
@@ -81,6 +78,8 @@ export class Config {
   readonly values: Readonly<DirectiveValues>;
   /** Performs CONFIG REWRITE. Undefined if the server has no config file. */
   rewriter: ConfigRewriter | undefined = undefined;
+  /** Set if the server has not loaded the files in `dir`, and so must not replace them. */
+  fileGuard: FileGuard | undefined = undefined;
   /**
    * Declarations in included files that add to those of the main file. CONFIG REWRITE must take them into
    * account.
@@ -152,28 +151,9 @@ export class Config {
     return kind.parse(args, this.contextOf(primary, 'startup'));
   }
 
-  /**
-   * Sets a directive from an option of createServer. An undefined value is ignored.
-   * @throws ConfigError
-   */
-  initialize<Name extends DirectiveName>(name: Name, value: DirectiveOptions[Name]): void {
-    if (value === undefined) return;
-    const directive = findDirective(name)?.directive;
-    const args = directive === undefined ? [String(value)] : argumentsOf(directive, value);
-    if (args === undefined) {
-      const reason = `expected ${directive!.kind.title}`;
-      throw new ConfigError('BAD_VALUE', reason, { directive: name });
-    }
-    const reason = directive === undefined ? 'unknown directive' : this.load(name, args);
-    if (reason === undefined) return;
-    throw new ConfigError(directive === undefined ? 'UNKNOWN_DIRECTIVE' : 'BAD_VALUE', reason, {
-      directive: name,
-      hint: hintFor({
-        text: valueText([name, ...args]),
-        isOption: false,
-        accepts: (other, words) => this.accepts(other, words),
-      }),
-    });
+  /** The directives that a line has set at startup, directly or by implying a default. */
+  get given(): DirectiveName[] {
+    return [...new Set([...this.mentioned, ...this.otherDefaults])];
   }
 
   /** Sets a value without validation or hooks. It is for values that are derived from others. */
@@ -494,16 +474,6 @@ export class Config {
 
 function directiveOf(name: DirectiveName): AnyDirective {
   return DIRECTIVES[name] as AnyDirective;
-}
-
-/** Converts an option of createServer to config arguments. Returns undefined if its type is wrong. */
-function argumentsOf(directive: AnyDirective, value: unknown): string[] | undefined {
-  try {
-    const args: unknown[] = directive.kind.argumentsOf(value);
-    return args.every((arg) => typeof arg === 'string') ? (args as string[]) : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 /** Redis splits a CONFIG SET value at single spaces, and ignores quotes. */

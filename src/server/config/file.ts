@@ -1,7 +1,8 @@
 /**
- * Reads the configuration from the config file, standard input and the command line, in that order.
+ * Reads the configuration of every kind of server: from the config file, standard input, the
+ * command line and an options object, in that order.
  *
- * Redis concatenates the three and reads the result line by line. A later line therefore overrides an earlier
+ * Redis concatenates the first three and reads the result line by line. A later line therefore overrides an earlier
  * one, and command-line options are numbered after the file's lines. respd does the same, but also records
  * the source of each line.
  *
@@ -25,13 +26,14 @@ import {
   type Origin,
 } from './declarations.js';
 import { Refusal } from './directive.js';
-import { findDirective } from './directives/index.js';
+import { type DirectiveName, type DirectiveOptions, findDirective } from './directives/index.js';
 import { asksForMore, isForeign } from './foreign-directives.js';
-import { hintFor, hintForFile } from './hints.js';
+import { hintFor, hintForFile, valueText } from './hints.js';
 import { type ConfigFiles, FileFailure } from './host.js';
 import { isPathPattern, matchingPaths } from './include-glob.js';
 import { readingsOf } from './line-readings.js';
 import { loadModule } from './modules.js';
+import { type DirectiveLine, optionLines, REPEATED } from './option-lines.js';
 import { wordsOf } from './types/list.js';
 
 /** The sources to read. Paths are absolute. */
@@ -41,6 +43,10 @@ export interface ConfigSources {
   readonly stdin?: Uint8Array;
   /** The command-line options as config lines. */
   readonly optionsText?: string;
+  /** Directives by name, as `createServer` takes them. */
+  readonly options?: object;
+  /** Replaces Redis's defaults of directives that take one argument. */
+  readonly defaults?: DirectiveOptions;
 }
 
 /** Checks that need knowledge from the rest of the server. */
@@ -66,11 +72,14 @@ export interface FileExtras {
     readonly line: number;
     readonly text: string;
   }[];
+  /** The port directives that were given as `any`. Their value is 0. */
+  readonly freePorts: Set<string>;
   /** Warnings for the server log. */
   readonly warnings: string[];
 }
 
 const INCLUDE_DEPTH_LIMIT = 32;
+const PORT = /^(tls-|http-)?port$/;
 const BAD_DIRECTIVE = 'Bad directive or wrong number of arguments';
 const UNBALANCED = 'Unbalanced quotes in configuration line';
 /** Obsolete directives, which are accepted with one argument and ignored. */
@@ -111,6 +120,7 @@ class ConfigReader {
     renames: [],
     users: [],
     sentinel: [],
+    freePorts: new Set(),
     warnings: [],
   };
   /** The number of the last line read, counted across the concatenated sources. */
@@ -126,7 +136,9 @@ class ConfigReader {
     private readonly rules: FileRules,
   ) {}
 
-  readAll({ configFile, stdin, optionsText }: ConfigSources): FileExtras {
+  readAll({ configFile, defaults, options, optionsText, stdin }: ConfigSources): FileExtras {
+    for (const [name, text] of optionLines(defaults ?? {}))
+      this.config.loadDefault(name as DirectiveName, text!);
     const parts = configFile === undefined ? [] : this.open(configFile);
     this.isRewritten = parts.some(({ text }) => linesOf(text).includes(SIGNATURE));
     if (stdin !== undefined) parts.push({ file: '-', text: fileText(stdin) });
@@ -137,6 +149,7 @@ class ConfigReader {
       if (!isOpenLine) this.line++;
       this.readText(optionsText, undefined, 0);
     }
+    for (const line of optionLines(options ?? {})) this.readOption(line);
     this.applyDeclarations();
     this.checkWhole();
     return this.extras;
@@ -168,12 +181,24 @@ class ConfigReader {
     throw new ConfigError(code, reason, {
       ...place,
       directive: lineWords(place.text)?.[0],
-      hint: hintFor({
-        text: readings.at(-1)!.text,
-        isOption: place.file === undefined,
-        accepts: (name, args) => this.config.accepts(name, args),
-      }),
+      hint: this.hint(readings.at(-1)!.text, place.file === undefined),
     });
+  }
+
+  /** A line of an options object has one reading, and its name is its place. */
+  private readOption(words: DirectiveLine): void {
+    const [directive] = words;
+    const complaint: Complaint | undefined =
+      findDirective(directive) || REPEATED.has(directive)
+        ? this.tryWords(words, { line: 0, text: directive }, 0)
+        : { code: 'UNKNOWN_DIRECTIVE', reason: 'unknown directive' };
+    if (complaint === undefined) return;
+    const hint = this.hint(valueText(words), false);
+    throw new ConfigError(complaint.code, complaint.reason, { directive, hint });
+  }
+
+  private hint(text: string, isOption: boolean): string | undefined {
+    return hintFor({ text, isOption, accepts: (name, args) => this.config.accepts(name, args) });
   }
 
   /** Warns if an accepted line contains a Unicode character that only looks like ASCII. */
@@ -191,6 +216,10 @@ class ConfigReader {
   private tryLine(text: string, place: Place, depth: number): Complaint | undefined {
     const words = lineWords(text);
     if (words === undefined) return { code: 'BAD_LINE', reason: UNBALANCED };
+    return this.tryWords(words, place, depth);
+  }
+
+  private tryWords(words: readonly string[], place: Place, depth: number): Complaint | undefined {
     const [first, ...args] = words;
     if (first === undefined) return undefined;
     const name = first.toLowerCase();
@@ -199,6 +228,11 @@ class ConfigReader {
     const origin = originOf(place, depth);
     if (name === 'save' && origin === 'include') this.config.included.hasSave = true;
     if (name === 'dir' && origin === 'options' && this.isSavedDir(args)) return undefined;
+    this.extras.freePorts.delete(name);
+    if (PORT.test(name) && args[0] === 'any') {
+      this.extras.freePorts.add(name);
+      args[0] = '0';
+    }
     const isOneText = registered.directive.kind.takesMany && args.length === 1 && args[0] !== '';
     return badValue(this.config.load(name, isOneText ? wordsOf(args[0] as string) : args));
   }

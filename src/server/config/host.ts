@@ -39,3 +39,10 @@ export interface ConfigHost {
 
 /** Writes the current values to the config file, including defaults if `forceAll` is set. Returns any failure. */
 export type ConfigRewriter = (forceAll: boolean) => FileFailure | undefined;
+
+export interface FileGuard {
+  /** Must be called before writing to the path that a directive names. It may change the directive. */
+  beforeWrite(directive: 'dbfilename' | 'appenddirname'): void;
+  /** Must be called after the RDB file has been replaced. */
+  afterSave(): void;
+}

@@ -134,7 +134,10 @@ export class Persistence implements PersistenceApi {
     const { config, gate, log } = parts;
     this.snapshots = this.makeSnapshots();
     this.moduleKeep = new ModuleKeep(log, parts.modules);
-    const onSaved = () => this.appendOnly.touch();
+    const onSaved = () => {
+      this.appendOnly.touch();
+      config.fileGuard?.afterSave();
+    };
     this.rdbSaves = new RdbSaves({
       ...this.rdbParts(),
       dirty: () => parts.call.dirty,

@@ -23,7 +23,7 @@ afterEach(async () => {
   await until(() => registry().count === 0);
 });
 
-const registry = () => (server as unknown as { server: Server }).server.clients;
+const registry = () => (server as unknown as { core: Server }).core.clients;
 
 /** Sends space-separated commands in one write, and returns their formatted replies. */
 async function ask(by: RespClient, ...commands: string[]): Promise<string[]> {

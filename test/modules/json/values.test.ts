@@ -113,7 +113,7 @@ describe('a JSON document', () => {
       if (round % 70 === 0) await send('SET', '$', model);
     }
     await redis.del('k');
-    expect(server.server.keyspace.databases[0].arena.leaks()).toEqual([]);
+    expect(server.core.keyspace.databases[0].arena.leaks()).toEqual([]);
   });
 
   test('copies only one part on a small change', () => {

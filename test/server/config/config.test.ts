@@ -2,8 +2,9 @@ import { describe, expect, it } from 'vitest';
 import type { Config, SetResult } from '../../../src/server/config/config.js';
 import { ConfigError } from '../../../src/server/config/config-error.js';
 import { fromLatin1, toLatin1 } from '../../../src/server/config/config-text.js';
+import { loadConfig } from '../../../src/server/config/file.js';
 import { SETS } from './facts-7.2.6.js';
-import { HOME, makeConfig } from './memory-files.js';
+import { HOME, MemoryFiles, makeConfig } from './memory-files.js';
 
 const LOCAL = { isLocal: true };
 const REMOTE = { isLocal: false };
@@ -20,6 +21,9 @@ function setNow(config: Config, ...words: string[]): SetResult {
 
 const failed = (name: string, reason: string): string =>
   `ERR CONFIG SET failed (possibly related to argument '${name}') - ${reason}`;
+
+const setDirective = (config, name, value) =>
+  loadConfig(config, new MemoryFiles(), { options: { [name]: value } });
 
 describe('CONFIG GET', () => {
   it('returns each name once, however many patterns match it', () => {
@@ -84,7 +88,7 @@ describe('CONFIG SET', () => {
     const pair: [string, string][] = [['dbfilename', 'x.rdb']];
     const allowed = (who: 'no' | 'yes' | 'local', origin: { isLocal: boolean }): unknown => {
       const config = makeConfig();
-      config.initialize('enable-protected-configs', who);
+      setDirective(config, 'enable-protected-configs', who);
       return (config.set(pair, origin) as SetResult).error;
     };
     const refused = failed('dbfilename', "can't set protected config");
@@ -107,7 +111,7 @@ describe('CONFIG SET', () => {
 
   it('resolves dir against the present one', () => {
     const config = makeConfig();
-    config.initialize('enable-protected-configs', 'yes');
+    setDirective(config, 'enable-protected-configs', 'yes');
     setNow(config, 'dir', 'a');
     setNow(config, 'dir', 'b');
     expect(config.values.dir).toBe(`${HOME}/a/b`);
@@ -152,7 +156,7 @@ describe('config change hooks', () => {
     const config = makeConfig();
     let calls = 0;
     const remove = config.onChange(['timeout'], () => void calls++);
-    config.initialize('timeout', 5);
+    setDirective(config, 'timeout', 5);
     remove();
     setNow(config, 'timeout', '7');
     expect(calls).toBe(0);
@@ -221,23 +225,23 @@ describe('config change hooks', () => {
   });
 });
 
-describe('initialize', () => {
+describe('an options object', () => {
   it('accepts JavaScript values', () => {
     const config = makeConfig();
-    config.initialize('maxmemory', '100mb');
-    config.initialize('repl-backlog-size', 2 ** 21);
-    config.initialize('appendonly', true);
-    config.initialize('rdbcompression', 'no');
-    config.initialize('save', [{ seconds: 5, changes: 6 }]);
-    config.initialize('bind', ['127.0.0.1', '::1']);
-    config.initialize('unixsocketperm', 0o700);
-    config.initialize('client-output-buffer-limit', {
+    setDirective(config, 'maxmemory', '100mb');
+    setDirective(config, 'repl-backlog-size', 2 ** 21);
+    setDirective(config, 'appendonly', true);
+    setDirective(config, 'rdbcompression', 'no');
+    setDirective(config, 'save', [{ seconds: 5, changes: 6 }]);
+    setDirective(config, 'bind', ['127.0.0.1', '::1']);
+    setDirective(config, 'unixsocketperm', 0o700);
+    setDirective(config, 'client-output-buffer-limit', {
       pubsub: { hardBytes: 1, softBytes: 2, softSeconds: 3 },
     });
-    config.initialize('shutdown-on-sigterm', ['now', 'force']);
-    config.initialize('replicaof', { host: 'a', port: 1 });
-    config.initialize('oom-score-adj-values', [1, 2, 3]);
-    config.initialize('latency-tracking-info-percentiles', [99.95]);
+    setDirective(config, 'shutdown-on-sigterm', ['now', 'force']);
+    setDirective(config, 'replicaof', { host: 'a', port: 1 });
+    setDirective(config, 'oom-score-adj-values', [1, 2, 3]);
+    setDirective(config, 'latency-tracking-info-percentiles', [99.95]);
     const { values } = config;
     expect(values.maxmemory).toBe(104857600);
     expect(values['repl-backlog-size']).toBe(2097152);
@@ -256,15 +260,15 @@ describe('initialize', () => {
 
   it('accepts empty values', () => {
     const config = makeConfig();
-    config.initialize('save', '');
-    config.initialize('bind', []);
-    config.initialize('shutdown-on-sigint', []);
-    config.initialize('replicaof', null);
-    config.initialize('latency-tracking-info-percentiles', []);
+    setDirective(config, 'save', '');
+    setDirective(config, 'bind', []);
+    setDirective(config, 'shutdown-on-sigint', []);
+    setDirective(config, 'replicaof', null);
+    setDirective(config, 'latency-tracking-info-percentiles', []);
     expect(config.get(['save', 'bind', 'shutdown-on-sigint', 'replicaof']).flat()).toEqual([
       ...['save', '', 'bind', '', 'shutdown-on-sigint', 'default', 'replicaof', ''],
     ]);
-    config.initialize('save', []);
+    setDirective(config, 'save', []);
     expect(config.values.save).toEqual([]);
   });
 
@@ -278,19 +282,19 @@ describe('initialize', () => {
       }
       return undefined;
     };
-    const bad = thrown(() => config.initialize('port', 70000));
+    const bad = thrown(() => setDirective(config, 'port', 70000));
     expect(bad).toBeInstanceOf(ConfigError);
     expect(bad).toMatchObject({
       code: 'BAD_VALUE',
       directive: 'port',
       message: 'port: argument must be between 0 and 65535 inclusive',
     });
-    expect(thrown(() => config.initialize('prot' as 'port', 1))).toMatchObject({
+    expect(thrown(() => setDirective(config, 'prot' as 'port', 1))).toMatchObject({
       code: 'UNKNOWN_DIRECTIVE',
       directive: 'prot',
     });
-    expect(thrown(() => config.initialize('port', 1.5))).toMatchObject({ code: 'BAD_VALUE' });
-    expect(thrown(() => config.initialize('save', 5 as never))).toMatchObject({
+    expect(thrown(() => setDirective(config, 'port', 1.5))).toMatchObject({ code: 'BAD_VALUE' });
+    expect(thrown(() => setDirective(config, 'save', 5 as never))).toMatchObject({
       code: 'BAD_VALUE',
     });
     for (const [name, value] of [
@@ -303,9 +307,9 @@ describe('initialize', () => {
       ['client-output-buffer-limit', { normal: {} }],
       ['notify-keyspace-events', null],
     ] as const) {
-      const error = thrown(() => config.initialize(name, value as never));
+      const error = thrown(() => setDirective(config, name, value as never));
       expect(error).toMatchObject({ code: 'BAD_VALUE', directive: name });
     }
-    expect(thrown(() => config.initialize('bind', undefined))).toBeUndefined();
+    expect(thrown(() => setDirective(config, 'bind', undefined))).toBeUndefined();
   });
 });

@@ -123,7 +123,7 @@ describe('redis.conf.example', () => {
     const files = new MemoryFiles({ '/example': readFileSync(PATH, 'utf8') });
     const extras = loadConfig(config, files, { configFile: '/example' });
     expect(config.values).toEqual(makeConfig().values);
-    expect(Object.values(extras).flat()).toEqual([]);
+    expect(Object.values(extras).flatMap((items) => [...items])).toEqual([]);
   });
 
   it('keeps to 100 columns', () => {

@@ -5,6 +5,7 @@ import {
   type RewriteOptions,
   rewriteConfigText,
 } from '../../../src/server/config/rewrite.js';
+import { setDirective } from '../../support/set-directive.js';
 import { HIDDEN, SHOWN } from './facts-7.2.6.js';
 import { HOME, MemoryFiles, makeConfig } from './memory-files.js';
 
@@ -150,8 +151,8 @@ describe('CONFIG REWRITE', () => {
     const save = parts(rewritten('save 5 5\n', [], { isSentinel: true }));
     expect(save.kept).toBe('\n');
     const config = makeConfig();
-    config.initialize('cluster-enabled', true);
-    config.initialize('replicaof', 'a 1');
+    setDirective(config, 'cluster-enabled', true);
+    setDirective(config, 'replicaof', 'a 1');
     expect(rewriteConfigText('', config)).not.toContain('replicaof');
   });
 

@@ -30,6 +30,7 @@ import { pair } from '../../support/connection.js';
 import { InProcessLauncher } from '../../support/in-process-worker.js';
 import { recount } from '../../support/recount.js';
 import { recountClients } from '../../support/recount-clients.js';
+import { setDirective } from '../../support/set-directive.js';
 import { turns } from '../../support/wait.js';
 
 const SEEDS = process.env.MEMORY_SEED ? [Number(process.env.MEMORY_SEED)] : [1, 2, 3, 4];
@@ -75,7 +76,7 @@ function begin(seed: number): void {
     dbfilename: `m${seed}.rdb`,
   };
   for (const [name, value] of Object.entries(directives)) {
-    config.initialize(name as 'databases', value as number);
+    setDirective(config, name, value);
   }
   clock = new ManualClock(START_MS);
   workers = new InProcessLauncher();

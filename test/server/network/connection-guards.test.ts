@@ -19,6 +19,7 @@ import {
 import { Opened } from '../../support/opened.js';
 import { lacks } from '../../support/requirements.js';
 import { type RespClient, showReply } from '../../support/resp-client.js';
+import { setDirective } from '../../support/set-directive.js';
 
 const opened = new Opened();
 let log: string[] = [];
@@ -57,7 +58,7 @@ describe('protected mode', () => {
   };
   function acceptPolicy(isOpen: boolean, mode: 'yes' | 'no' = 'yes'): AcceptPolicy {
     const config = new Config({ workingDirectory: '/', directories: nodeFiles() });
-    config.initialize('protected-mode', mode);
+    setDirective(config, 'protected-mode', mode);
     const { values } = config;
     const files = new SpareFiles(silentLog);
     return new AcceptPolicy({

@@ -9,6 +9,7 @@ import { Config } from '../../../src/server/config/config.js';
 import { nodeFiles } from '../../../src/server/config/node-files.js';
 import { silentLog } from '../../../src/server/log/silent-log.js';
 import { pair } from '../../support/connection.js';
+import { setDirective } from '../../support/set-directive.js';
 import { turns } from '../../support/wait.js';
 import { RigClient } from '../../support/waiting-rig.js';
 import { manualStopwatch } from '../../support/work-time.js';
@@ -40,7 +41,7 @@ afterEach(() => server.stop());
 /** Sends requests in one write. @returns those in the slow log, oldest first */
 async function slowOf(thresholdUsec: number, ...requests: string[]): Promise<string[]> {
   const config = new Config({ workingDirectory: tmpdir(), directories: nodeFiles() });
-  config.initialize('slowlog-log-slower-than', thresholdUsec);
+  setDirective(config, 'slowlog-log-slower-than', thresholdUsec);
   const commands = [...coreCommands, nap];
   server = new Server({ config, clock: new RealClock(), log: silentLog, commands });
   const [mine, its] = pair();

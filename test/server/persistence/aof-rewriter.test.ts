@@ -11,6 +11,7 @@ import { AppendOnly } from '../../../src/server/persistence/aof/append-only.js';
 import type { BaseOutcome, BaseWriter } from '../../../src/server/persistence/aof/rewriter.js';
 import type { Propagation } from '../../../src/server/propagation/propagation.js';
 import { FakeDisk, failure } from '../../persistence/aof/fake-disk.js';
+import { setDirective } from '../../support/set-directive.js';
 
 const DIR = process.cwd();
 const FOLDER = `${DIR}/appendonlydir`;
@@ -65,7 +66,7 @@ function make(directives: DirectiveOptions = {}): void {
   unit = { isInUnit: false, offset: 0, isFed: false };
   config = new Config({ workingDirectory: DIR, directories: nodeFiles() });
   for (const [name, value] of Object.entries(directives)) {
-    config.initialize(name as 'databases', value as number);
+    setDirective(config, name, value);
   }
   const line = (message: string) => void log.push(message);
   appendOnly = new AppendOnly({

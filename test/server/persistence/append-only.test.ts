@@ -8,6 +8,7 @@ import { nodeFiles } from '../../../src/server/config/node-files.js';
 import { silentLog } from '../../../src/server/log/silent-log.js';
 import { FakeDisk } from '../../persistence/aof/fake-disk.js';
 import { pair } from '../../support/connection.js';
+import { setDirective } from '../../support/set-directive.js';
 import { turns } from '../../support/wait.js';
 import { RigClient } from '../../support/waiting-rig.js';
 
@@ -32,7 +33,7 @@ async function begin(directives: DirectiveOptions): Promise<void> {
   disk.put(INCR, BEGINNING);
   const config = new Config({ workingDirectory: DIR, directories: nodeFiles() });
   for (const [name, value] of Object.entries({ save: [], appendonly: true, ...directives })) {
-    config.initialize(name as 'databases', value as number);
+    setDirective(config, name, value);
   }
   server = new Server({
     config,

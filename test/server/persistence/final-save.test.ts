@@ -11,6 +11,7 @@ import { nodeFiles } from '../../../src/server/config/node-files.js';
 import { silentLog } from '../../../src/server/log/silent-log.js';
 import { FinalSave } from '../../../src/server/persistence/rdb/final-save.js';
 import { readRdb } from '../../support/rdb-file.js';
+import { setDirective } from '../../support/set-directive.js';
 
 const KEYS = 100;
 const clock = new ManualClock(1_700_000_000_000);
@@ -30,7 +31,7 @@ function newSave(delayUs = 0): FinalSave {
     keyspace.databases[0]!.addString(key, 0, key.length, 0, key, 0, key.length);
   }
   const config = new Config({ workingDirectory: dir, directories: nodeFiles() });
-  config.initialize('rdb-key-save-delay', delayUs);
+  setDirective(config, 'rdb-key-save-delay', delayUs);
   const note = (line: string) => void lines.push(line);
   const log = { ...silentLog, notice: note, warning: note };
   return new FinalSave({

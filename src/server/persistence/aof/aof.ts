@@ -177,8 +177,9 @@ export class AppendOnlyFile implements PropagationSink {
 
   /** A ManifestStore for the currently configured directory and file name. */
   get store(): ManifestStore {
-    const { values } = this.parts.config;
+    const { fileGuard, values } = this.parts.config;
     const { files } = this.parts;
+    fileGuard?.beforeWrite('appenddirname');
     return new ManifestStore(files, values.dir, values.appenddirname, values.appendfilename);
   }
 

@@ -14,20 +14,22 @@ export interface FoundData {
   readonly aofMs: number;
 }
 
-/** Tolerance for the timestamp granularity of file systems and copy tools. */
-const SAME_TIME_MS = 2000;
+/** Tolerances for files that were copied together, and for timestamps in whole seconds. */
+const SAME_TIME_MS = 100;
+const COARSE_TIME_MS = 2000;
 
 /** @param appendonly whether the AOF was loaded @returns undefined if no warning is needed */
 export function leftOutText(appendonly: boolean, found: FoundData): string | undefined {
   const { rdbFile, rdbMs, aof, aofMs } = found;
+  const toleranceMs = aofMs % 1000 === 0 && rdbMs % 1000 === 0 ? COARSE_TIME_MS : SAME_TIME_MS;
   if (appendonly) {
-    if (rdbMs <= aofMs + SAME_TIME_MS) return undefined;
+    if (rdbMs <= aofMs + toleranceMs) return undefined;
     return (
       `${rdbFile} is newer than the append only file (${aof}), which was loaded, and will be overwritten by ` +
       `the next save. To load ${rdbFile} instead: SHUTDOWN NOSAVE, move ${aof} away, and start again.`
     );
   }
-  if (aofMs <= rdbMs + SAME_TIME_MS) return undefined;
+  if (aofMs <= rdbMs + toleranceMs) return undefined;
   const loaded = rdbMs === 0 ? 'nothing was loaded' : `${rdbFile} was loaded, which is older`;
   return (
     `There is an append only file (${aof}), but appendonly is off: ${loaded}. To load the append only file ` +

@@ -38,6 +38,7 @@ export class FinalSave {
   /** @returns whether the save succeeded. A failure is logged. */
   async run(): Promise<boolean> {
     const { config, log } = this.parts;
+    config.fileGuard?.beforeWrite('dbfilename');
     const { dbfilename, dir } = config.values;
     const worker = this.open();
     this.worker = worker;

@@ -86,6 +86,7 @@ export class RdbSaves {
     const { config, disk, keyspace, log } = this.parts;
     const { values } = config;
     this.saves++;
+    config.fileGuard?.beforeWrite('dbfilename');
     const path = join(values.dir, values.dbfilename);
     try {
       saveRdbFile(disk, path, keyspace, rdbSettings(this.parts, false));
@@ -192,6 +193,7 @@ export class RdbSaves {
     const dirty = this.parts.dirty();
     this.saves++;
     this.lastTry = this.seconds();
+    if (isRdbFile) config.fileGuard?.beforeWrite('dbfilename');
     const hasBegun = snapshots.start(
       {
         kind: 'rdb',

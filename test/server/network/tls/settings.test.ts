@@ -12,6 +12,7 @@ import { nodeFiles } from '../../../../src/server/config/node-files.js';
 import { openSslWords, TlsConfigError } from '../../../../src/server/network/tls/pem-files.js';
 import { clientOptions } from '../../../../src/server/network/tls/settings.js';
 import { type Certificates, makeCertificates } from '../../../support/certificates.js';
+import { setDirective } from '../../../support/set-directive.js';
 
 let files: Certificates;
 beforeAll(async () => {
@@ -22,7 +23,7 @@ afterAll(() => files.remove());
 function configured(options: DirectiveOptions) {
   const config = new Config({ workingDirectory: files.dir, directories: nodeFiles() });
   for (const [name, value] of Object.entries(options)) {
-    config.initialize(name as keyof DirectiveOptions, value as never);
+    setDirective(config, name, value);
   }
   return config.values;
 }

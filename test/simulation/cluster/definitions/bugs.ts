@@ -1,4 +1,6 @@
 /** Planted bugs that the simulation must detect. */
+
+import { setDirective } from '../../../support/set-directive.js';
 import type { Bug } from '../../scenario.js';
 import type { SearchNode } from './search-node.js';
 
@@ -21,6 +23,6 @@ export const definitionBugs: Readonly<Record<string, Bug<SearchNode>>> = {
 
   /** A query leaves out the shards that do not answer. */
   skipsShards({ server }) {
-    server.config.initialize('cluster-query-partial-results', true);
+    setDirective(server.config, 'cluster-query-partial-results', true);
   },
 };

@@ -14,8 +14,9 @@ import { stackOf } from '../platform/stack-trace.js';
 import type { ServerLog } from '../server/log/log.js';
 import { LogThrottle } from '../server/log/log-throttle.js';
 import type { Dial } from '../server/network/dial.js';
+import { LEVELS } from './caller-log.js';
 
-export class HostGuard {
+export class ErrorGuard {
   /** The host's logger, wrapped so that its exceptions do not reach the server. */
   readonly log: ServerLog;
   private readonly throttle = new LogThrottle();
@@ -23,8 +24,7 @@ export class HostGuard {
   constructor(log: ServerLog) {
     const logFailed = (error: unknown) => void this.warn("respd's logger threw an error", error);
     this.log = { ...log };
-    for (const level of ['debug', 'verbose', 'notice', 'warning'] as const)
-      this.log[level] = guarded(log[level], logFailed);
+    for (const level of LEVELS) this.log[level] = guarded(log[level], logFailed);
   }
 
   readonly onError = (error: unknown): void => {

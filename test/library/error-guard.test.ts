@@ -2,7 +2,6 @@
 import { once } from 'node:events';
 import { afterEach, beforeEach, expect, type MockInstance, test, vi } from 'vitest';
 import type { Server } from '../../src/app/server.js';
-import { abandon, openServer } from '../../src/library/open-server.js';
 import type { StartOptions } from '../../src/library/own-options.js';
 import { Opened } from '../support/opened.js';
 
@@ -18,10 +17,7 @@ function fail(): never {
 }
 
 async function begin(options: StartOptions): Promise<Server> {
-  const open = await openServer(options);
-  opened.keep({ close: () => abandon(open) });
-  open.server.begin();
-  return open.server;
+  return (await opened.server(options)).core;
 }
 
 const WORK: Record<string, (server: Server) => void> = {

@@ -1,0 +1,161 @@
+/** Parses the arguments of `respd run`, and of a server with `--test-controls`. */
+import { resolve } from 'node:path';
+import {
+  type CreateServerOptions,
+  isOn,
+  MAX_NODES,
+  PROCESS_DIRECTIVES,
+  writerOf,
+} from '../../library/own-options.js';
+import type { Plan } from '../../library/remote/descriptor.js';
+import type { Option } from '../../server/config/command-line.js';
+import { findDirective } from '../../server/config/directives/index.js';
+import { givenDirectives } from '../given-directives.js';
+import { OptionList } from '../option-list.js';
+import { UsageError } from '../usage-error.js';
+
+export const RUN_HELP = `Usage: respd run [FILE] [OPTION ...] -- COMMAND [ARGUMENT ...]
+       respd [FILE] --test-controls [OPTION ...]
+
+Starts a server on a free port of 127.0.0.1, runs COMMAND with REDIS_URL, REDIS_HOST and
+REDIS_PORT set, and exits with its status. The second form listens on port 6379 until Ctrl-C.
+Both have the command RESPD, for the clock, faults and resets: send RESPD HELP.
+
+  --port N                 a fixed port, such as 6379; further nodes count up from it
+  --env NAME=VALUE         set another variable; {url}, {host}, {port} and {password}
+                           stand for those of the server
+  --dir DIRECTORY          keep the data in DIRECTORY, and share the server with all other
+                           commands that name it; without it, nothing is persisted
+  --data-file FILE         run the commands in FILE first, unless DIRECTORY has data;
+                           RESPD RESET returns to the data of FILE
+  --clock manual           time stands still until RESPD ADVANCE
+  --start-ms N             the Unix time in milliseconds at which a manual clock starts
+  --ui                     serve the web UI on a free port, and print its address
+  --cluster                a cluster (--masters 3, --replicas 1); sets REDIS_CLUSTER_NODES
+  --sentinels [3]          Sentinels with a master (--replicas 2, --name mymaster);
+                           sets REDIS_SENTINELS and REDIS_SENTINEL_NAME
+  --tls                    serve TLS with a temporary certificate; sets RESPD_CA_FILE
+  --loglevel LEVEL         print the server log on standard error; with --dir, it is
+                           in DIRECTORY/respd.log
+  --addresses-file FILE    write the addresses as JSON; - is standard output
+  --exit-with-parent       act as on SIGTERM when the program that started respd ends
+
+FILE is a redis.conf. Any other option is one of its directives, such as --maxmemory 100mb.
+
+Examples:
+       respd run --port 6379 --dir .respd --ui -- npm run dev
+       respd run --env 'CELERY_BROKER_URL={url}/1' -- celery -A tasks worker
+       respd run --clock manual -- pytest
+       respd run --cluster -- go test ./...
+`;
+
+const FLAGS = ['ui', 'cluster', 'tls', 'exit-with-parent', 'test-controls'];
+const DEPLOYMENT_OPTIONS: Readonly<Record<string, readonly Plan['kind'][]>> = {
+  masters: ['cluster'],
+  replicas: ['cluster', 'sentinels'],
+  name: ['sentinels'],
+};
+const OWN = [
+  ...FLAGS,
+  ...Object.keys(DEPLOYMENT_OPTIONS),
+  ...['sentinels', 'data-file', 'clock', 'start-ms', 'addresses-file', 'env', 'dir'],
+];
+
+export interface RunOptions {
+  readonly plan: Plan;
+  readonly addressesFile: string | undefined;
+  readonly exitsWithParent: boolean;
+  /** The names and templates of `--env`. */
+  readonly variables: readonly (readonly string[])[];
+  readonly warnings: readonly string[];
+}
+
+/** @param args the arguments before `--` @throws UsageError */
+export function parseRunOptions(args: readonly string[]): RunOptions {
+  const file = args[0]?.startsWith('-') === false ? resolve(args[0]) : undefined;
+  const list = new OptionList(args.slice(file ? 1 : 0), 'respd run');
+  const has = (name: string) => list.text(name) !== undefined;
+  const { directives, warnings } = readDirectives(file, list, has('cluster') || has('sentinels'));
+  for (const option of list.all) checkOption(option);
+  if (has('cluster') && has('sentinels')) throw new UsageError('Choose --cluster or --sentinels.');
+  const kind = (['cluster', 'sentinels'] as const).find(has) ?? 'server';
+  for (const [name, kinds] of Object.entries(DEPLOYMENT_OPTIONS)) {
+    if (has(name) && !kinds.includes(kind))
+      throw new UsageError(`--${name} needs --${kinds.join(' or --')}.`);
+  }
+  const clock = list.text('clock');
+  if (clock !== undefined && clock !== 'real' && clock !== 'manual')
+    throw new UsageError('--clock takes real or manual.');
+  if (has('start-ms') && clock !== 'manual')
+    throw new UsageError('--start-ms needs --clock manual.');
+  if (has('dir') && kind !== 'server')
+    throw new UsageError(
+      '--dir applies only to a single server; respd cluster --dir keeps the data of a cluster.',
+    );
+
+  const options = Object.entries({
+    'http-port': has('ui') ? 'any' : undefined,
+    ...directives,
+    clock,
+    startMs: list.number('start-ms', 0, Number.MAX_SAFE_INTEGER),
+    dataFile: list.text('data-file'),
+    tls: has('tls') || undefined,
+    masters: list.number('masters', 1, MAX_NODES),
+    replicas: list.number('replicas', 0, MAX_NODES),
+    sentinels: list.text('sentinels') ? list.number('sentinels', 1, MAX_NODES) : undefined,
+    name: list.text('name'),
+  }).filter(([, value]) => value !== undefined);
+  return {
+    plan: { kind, options: Object.fromEntries(options), hasCommand: true },
+    addressesFile: list.text('addresses-file'),
+    exitsWithParent: has('exit-with-parent'),
+    variables: list.all
+      .filter(([name]) => name === 'env')
+      .flatMap(([, ...values]) => values.map((value) => value.split(/=(.*)/s, 2))),
+    warnings,
+  };
+}
+
+/** A directive that cannot apply is an error as an option. In a file, which has other uses, it is skipped. */
+function readDirectives(
+  file: string | undefined,
+  list: OptionList,
+  isDeployment: boolean,
+): { directives: CreateServerOptions; warnings: string[] } {
+  const lines = list.all.filter(([name]) => !OWN.includes(name)).map(regroup);
+  const { options, warnings } = givenDirectives(file, lines, OWN);
+  const isOption = (name: string) => list.text(name) !== undefined;
+  // A stock redis.conf has `dir ./`, which is no choice of a folder.
+  if (isDeployment || options.dir === process.cwd()) options.dir = undefined;
+  options.dir = list.text('dir') ?? options.dir;
+  if (options.port === '0' && !isOption('port')) options.port = undefined;
+  const drop = (name: keyof CreateServerOptions, reason: string) => {
+    if (isOn(options[name]) && isOption(name)) throw new UsageError(`--${name} ${reason}.`);
+    if (isOn(options[name])) warnings.push(`Ignoring ${name}, which ${reason}.`);
+    options[name] = undefined;
+  };
+  for (const name of PROCESS_DIRECTIVES)
+    drop(name, 'applies only to a server without test controls');
+  if (options.dir === undefined) {
+    for (const name of ['appendonly', 'save'] as const) drop(name, 'needs --dir');
+    if (!isOption('dbfilename')) options.dbfilename = undefined;
+  } else if (options.appendonly === 'no' && writerOf(options) === undefined)
+    warnings.push(`Nothing is saved in ${options.dir}. To keep the data, add --appendonly yes.`);
+  options.logfile ||= undefined;
+  return { directives: options, warnings };
+}
+
+/** A value may be one argument or several. */
+function regroup([name, ...values]: Option): Option {
+  if (name === 'user') return [name, ...(values.join(' ').match(/\S+/g) ?? [])];
+  return findDirective(name) && values.length > 1 ? [name, values.join(' ')] : [name, ...values];
+}
+
+function checkOption([name, ...values]: Option): void {
+  if (FLAGS.includes(name)) {
+    if (values.length > 0) throw new UsageError(`--${name} takes no value.`);
+  } else if (values.length === 0 && OWN.includes(name) && name !== 'sentinels')
+    throw new UsageError(`--${name} needs a value.`);
+  if (name === 'env' && !values.every((value) => /^[^=]+=/.test(value)))
+    throw new UsageError("--env takes NAME=VALUE, as in: --env 'CACHE_URL={url}/1'");
+}

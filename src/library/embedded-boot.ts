@@ -1,0 +1,150 @@
+/** Boots a server inside another program: with the library's defaults, clock, log and errors. */
+import { existsSync, mkdirSync } from 'node:fs';
+import { commandsOf } from '../app/mode.js';
+import { NO_SHELL, ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
+import { onDemand } from '../platform/on-demand.js';
+import { describePortOwner } from '../platform/port-owner.js';
+import { isTestProcess } from '../platform/test-process.js';
+import { AclStartError } from '../server/acl/acl.js';
+import type { CommandSpec } from '../server/api/command.js';
+import { ManualClock, RealClock } from '../server/clock/clock.js';
+import { DateClock } from '../server/clock/date-clock.js';
+import type { Config } from '../server/config/config.js';
+import { ConfigError } from '../server/config/config-error.js';
+import { nodeFiles } from '../server/config/node-files.js';
+import { logOptionsOf, openLog, type ServerLog } from '../server/log/log.js';
+import { type Dial, socketDial } from '../server/network/dial.js';
+import { ListenError } from '../server/network/listeners.js';
+import { LoadError } from '../server/persistence/loading/data-loader.js';
+import { systemErrorText } from '../text/system-error.js';
+import { type BootHooks, boot, readSettings, type Settings } from './boot.js';
+import { LEVELS, logOfCaller } from './caller-log.js';
+import { ErrorGuard } from './error-guard.js';
+import { ForeignFiles } from './foreign-files.js';
+import { FORM_DEFAULTS, withDefaults } from './form-defaults.js';
+import {
+  checkOwnOptions,
+  hasFiles,
+  isOn,
+  PROCESS_DIRECTIVES,
+  type StartOptions,
+} from './own-options.js';
+
+const STOPPED = 'a client shut the server down while it was loading';
+
+/** What respd's own code can set besides the options. */
+export interface ServerContext {
+  /** Commands that the server has besides the usual ones. */
+  readonly commands?: readonly CommandSpec[];
+  /** Whether the server log goes to `logfile` or standard error, instead of the `log` option. */
+  readonly writesLog?: boolean;
+  readonly onWarning?: (message: string) => void;
+  /** Set for a node of a cluster or Sentinel deployment. */
+  readonly node?: {
+    /** The prefix of its log lines. */
+    readonly name: string;
+    readonly isSentinel: boolean;
+    /** Wraps the function that opens outgoing connections, so that tests can block them. */
+    wrapDial(sockets: Dial): Dial;
+    onListening(): void;
+    /** Called when it has been killed or resumed, so that the traffic held for it is delivered. */
+    onStateChanged(): void;
+  };
+}
+
+/** @throws the errors of `createServer` */
+export async function bootEmbedded(
+  options: StartOptions,
+  context: ServerContext,
+  hooks: BootHooks,
+): Promise<void> {
+  checkOwnOptions(options);
+  const { clock, keepsProcess = !isTestProcess() } = options;
+  const { commands = [], node } = context;
+  const settings = settingsOf(options);
+  const { config } = settings;
+  const guard = new ErrorGuard(logOf(config, options, context));
+  const { log, onError } = guard;
+  for (const name of [...PROCESS_DIRECTIVES, ...(context.writesLog ? [] : ['logfile' as const])])
+    if (isOn(options[name]))
+      log.warning(`${name} has no effect on a server inside another process.`);
+  const loadsFiles = hasFiles(options);
+  const isGuarded = !loadsFiles && options.dir === undefined;
+  const foreignFiles = isGuarded ? new ForeignFiles(config, log) : undefined;
+  config.fileGuard = foreignFiles;
+  const sockets = socketDial(config, keepsProcess);
+  const disk = guard.disk();
+  const parts = {
+    clock:
+      clock === 'manual'
+        ? new ManualClock(options.startMs, onError)
+        : new (clock === 'date' ? DateClock : RealClock)(keepsProcess, onError),
+    log,
+    isSentinel: node?.isSentinel,
+    commands: [...commandsOf(node ?? {}), ...commands],
+    dial: guard.dial(node?.wrapDial(sockets) ?? sockets),
+    disk,
+    // A server without persistence does not prepare for snapshots, so it starts no child process.
+    workers: guard.workers(new ProcessLauncher({ disk, log }, loadsFiles ? undefined : NO_SHELL)),
+    random: options.random,
+    debugArena: options.debugArena,
+    hasFiles: loadsFiles,
+    keepsProcess,
+    onStopped: () => foreignFiles?.removeSubstitutes(),
+  };
+  if (!(await boot(settings, parts, hooks).catch((error) => rethrow(error, settings))))
+    throw new LoadError(STOPPED, undefined);
+}
+
+function settingsOf(options: StartOptions): Settings {
+  const { clock, debugArena, files, keepsProcess, log, random, startMs, ...given } = options;
+  if (typeof given.dir === 'string') createDirectory(given.dir);
+  if (given.port === undefined && (given.unixsocket || given['tls-port'])) given.port = 0;
+  else if (String(given.port) === '0') given.port = 'any';
+  const defaults = { ...FORM_DEFAULTS.local, ...(!hasFiles(options) && FORM_DEFAULTS.diskless) };
+  // A `logfile` that has no effect must not be created.
+  const disk = { ...nodeFiles(), tryAppend: () => undefined };
+  return readSettings({ options: withDefaults(defaults, given) }, disk);
+}
+
+function logOf({ values }: Config, options: StartOptions, context: ServerContext): ServerLog {
+  const { node, onWarning, writesLog } = context;
+  const log = writesLog
+    ? openLog({ ...logOptionsOf(values, node?.isSentinel), usesStderr: true })
+    : logOfCaller(options.log, options.loglevel && values.loglevel);
+  const prefix = node ? `${node.name} | ` : '';
+  const result = { ...log };
+  for (const level of LEVELS) {
+    result[level] = (message) => {
+      log[level](prefix + message);
+      if (level === 'warning') onWarning?.(message);
+    };
+  }
+  return result;
+}
+
+function rethrow(error: unknown, { users }: Settings): never {
+  if (error instanceof AclStartError) {
+    const directive = users.length > 0 ? 'user' : 'aclfile';
+    throw new ConfigError('BAD_VALUE', error.reason, { directive });
+  }
+  if (error instanceof ListenError && error.code === 'EADDRINUSE' && error.port) {
+    const owner = onDemand(describePortOwner)(error.port);
+    if (owner !== undefined) {
+      const message = `${error.message}. The port is used by ${owner}`;
+      // Node.js prints the stack of an uncaught error, which has its own copy of the message.
+      error.stack &&= error.stack.replace(error.message, () => message);
+      error.message = message;
+    }
+  }
+  throw error;
+}
+
+/** Unlike Redis and the `respd` command, the library creates a missing `dir`. */
+function createDirectory(path: string): void {
+  try {
+    if (!existsSync(path)) mkdirSync(path, { recursive: true });
+  } catch (error) {
+    throw new ConfigError('BAD_VALUE', systemErrorText(error), { directive: 'dir' });
+  }
+}

@@ -1,0 +1,412 @@
+/**
+ * The implementation of `RespdServer`, whose members server-types.ts documents. Each restart boots a new
+ * `Server` on the ports of the first. A server with files loads them. Without files, the state that they
+ * would hold (data, nodes.conf, sentinel.conf) is taken from the killed server, which stays in memory.
+ *
+ * Outages and shutdowns run one after another, in the order of their calls.
+ */
+
+import { resolve } from 'node:path';
+import { performance } from 'node:perf_hooks';
+import type { Duplex } from 'node:stream';
+import { connectInside } from '../app/own-connection.js';
+import type { Server } from '../app/server.js';
+import { readDirectives, writeDirectives } from '../sentinel/directives.js';
+import { ClientGate } from '../server/api/client.js';
+import { ManualClock } from '../server/clock/clock.js';
+import type { HttpPort } from '../web/http-port.js';
+import { type Addresses, addressesOf, urlHost } from './addresses.js';
+import { advance, expectPeriod } from './advance.js';
+import { countClients, isPeer } from './client-counts.js';
+import { bootEmbedded, type ServerContext } from './embedded-boot.js';
+import { keepAwake } from './keep-awake.js';
+import { hasFiles, PORTS, type StartOptions } from './own-options.js';
+import { temporaryCertificateOf } from './preparation.js';
+import type {
+  CallOptions,
+  CallReply,
+  ClientCounts,
+  DuplexStream,
+  ExactReply,
+  Fault,
+  FaultOptions,
+  RespdServer,
+  Snapshot,
+  Word,
+} from './server-types.js';
+import type { TemporaryCertificate } from './temporary-certificate.js';
+import { connectorTo } from './testing/connector.js';
+import { DataCopy, flush } from './testing/data-copy.js';
+import { DirectCommands } from './testing/direct-commands.js';
+import { CLIENT_KINDS, expectCounts, keepsData } from './testing/helper-arguments.js';
+import { callFromHost } from './testing/host-calls.js';
+import { Interception } from './testing/interception.js';
+import { nextTurn, until } from './until.js';
+
+const SCRIPT_GRACE_MS = 5000;
+/** It is below the usual test timeout, so that the more specific error is reported. */
+const WAIT_TIMEOUT_MS = 4000;
+const NOT_SAVED = 'The server has stopped, but its data could not be saved. Check server logs.';
+const HALF_DONE =
+  'The server was killed during a script that had already written, and has no files to recover from. ' +
+  'Use restart({ data: false }).';
+const HAS_FILES =
+  'A server with files loads them when it restarts. For an empty one, delete them after kill().';
+
+export class EmbeddedServer implements RespdServer {
+  core: Server = undefined!;
+  /** A `Connector` follows the server through its restarts. */
+  readonly Connector = connectorTo(() => {
+    if (this.awaitsRestart) return 'refused';
+    return this.core.isStopped ? 'closed' : connectInside(this.core).near;
+  }) as new () => never;
+  private web: HttpPort = undefined!;
+  private isKilled = false;
+  private earlierConnections = 0;
+  private readonly interception = new Interception();
+  /** Set with `tls: true`. */
+  private readonly certificate: TemporaryCertificate | undefined;
+  private isClosed = false;
+  /** Whether the stopped server still stands for the files of a killed master. A replica syncs instead. */
+  private holdsData = false;
+  private ownDirect: DirectCommands | undefined = undefined;
+  private lastAddresses: Addresses = undefined!;
+  /** The end of the last operation, while any is running. */
+  private pending: Promise<unknown> | undefined = undefined;
+
+  constructor(
+    private options: StartOptions,
+    private readonly context: ServerContext = {},
+  ) {
+    this.certificate = temporaryCertificateOf(options);
+  }
+
+  get state(): 'running' | 'paused' | 'killed' {
+    if (this.core.isStopped) return 'killed';
+    return this.interception.isPaused ? 'paused' : 'running';
+  }
+
+  /** Whether the server is down, but can be restarted. */
+  private get awaitsRestart(): boolean {
+    return this.core.isStopped && !this.isClosed;
+  }
+
+  /** While the server is down, these are the addresses that it will come back on. */
+  private get addresses(): Addresses {
+    if (this.core.isStopped) return this.lastAddresses;
+    return addressesOf(this.core, this.web, this.certificate !== undefined);
+  }
+
+  get port(): number {
+    return this.addresses.port;
+  }
+
+  get tlsPort(): number {
+    return this.addresses.tlsPort;
+  }
+
+  get httpPort(): number {
+    return this.addresses.httpPort;
+  }
+
+  get url(): string {
+    return this.addresses.url;
+  }
+
+  /** The URL of the web UI, or ''. */
+  get webUrl(): string {
+    const { core, httpPort } = this;
+    return httpPort === 0 ? '' : `http://${urlHost(core.config.values['http-bind'])}:${httpPort}/`;
+  }
+
+  get caFile(): string {
+    const { dir, 'tls-ca-cert-file': file } = this.core.config.values;
+    return file ? resolve(dir, file) : '';
+  }
+
+  get manualClock(): ManualClock | undefined {
+    return this.core.clock instanceof ManualClock ? this.core.clock : undefined;
+  }
+
+  /** Whether any connection is from neither another node nor the web UI. */
+  get hasClients(): boolean {
+    const all = [...this.core.clients.all()];
+    return all.some((client) => !isPeer(client) && (client.gate & ClientGate.Uncounted) === 0);
+  }
+
+  /** The connections accepted so far. Neither a restart nor CONFIG RESETSTAT lowers it. */
+  get connections(): number {
+    return this.earlierConnections + this.core.clients.nextId - 1;
+  }
+
+  get direct(): DirectCommands {
+    if (this.awaitsRestart) throw new Error('The server is closed until restart() is called.');
+    this.expectOpen();
+    if (this.ownDirect?.server !== this.core) this.ownDirect = new DirectCommands(this.core);
+    return this.ownDirect;
+  }
+
+  private expectOpen(): void {
+    if (this.isClosed) throw new Error('The server is closed.');
+  }
+
+  // ---- startup
+
+  /** Listens and loads the data. @throws the errors of `createServer`, leaving nothing open */
+  async boot(): Promise<void> {
+    this.certificate?.retain(this);
+    const isFirst = this.core === undefined;
+    try {
+      await bootEmbedded(this.options, this.context, {
+        onCreated: (core, web) => {
+          this.core = core;
+          this.web = web;
+          this.interception.attach(core);
+        },
+        onListening: () => {
+          this.keepAddresses();
+          this.context.node?.onListening();
+        },
+      });
+    } catch (error) {
+      this.isClosed = isFirst;
+      await this.stop();
+      throw error;
+    }
+  }
+
+  private keepAddresses(): void {
+    const { values } = this.core.config;
+    this.lastAddresses = this.addresses;
+    this.options = { ...this.options };
+    for (const name of [...PORTS, 'cluster-port'] as const)
+      this.options[name] = values[name] || undefined;
+  }
+
+  begin(): void {
+    this.core.begin();
+    // Connect to the master now: with a manual clock, the cron does not run until time is advanced.
+    this.core.replication.link.cron();
+  }
+
+  /** Opens the web UI on a free port, unless it has one. */
+  openWebUi(): Promise<void> {
+    return this.inOrder(async () => {
+      if (this.httpPort !== 0 || this.core.isStopped) return;
+      await this.web.start(true);
+      this.keepAddresses();
+    });
+  }
+
+  // ---- test helpers
+
+  advance(ms: number): void {
+    expectPeriod(this.manualClock, ms);
+    advance(this.core, this.manualClock!, ms);
+  }
+
+  attach(stream: DuplexStream): void {
+    if (this.core.isStopped) stream.destroy();
+    else this.core.attach(stream as Duplex);
+  }
+
+  flush(): void {
+    flush(this.direct);
+  }
+
+  keys(pattern = '*', db = 0): string[] {
+    const names = callFromHost(this.direct, { db }, ['KEYS', pattern]) as string[];
+    return names.sort();
+  }
+
+  call(command: string, ...args: Word[]): CallReply {
+    return callFromHost(this.direct, {}, [command, ...args]) as CallReply;
+  }
+
+  callWith(options: CallOptions, command: string, ...args: Word[]): ExactReply {
+    return callFromHost(this.direct, options, [command, ...args]);
+  }
+
+  snapshot(): DataCopy {
+    return new DataCopy(this.direct.idleServer);
+  }
+
+  restore(snapshot: Snapshot): void {
+    if (!(snapshot instanceof DataCopy))
+      throw new TypeError('restore() requires a value returned by snapshot().');
+    snapshot.expectOwnKeys(this.direct);
+    snapshot.restoreInto(this.direct, Math.floor(this.core.clock.now()) - snapshot.takenMs);
+  }
+
+  record(): string[][] {
+    return this.interception.record();
+  }
+
+  fail(options: FaultOptions & { error?: string } = {}): Fault {
+    return this.interception.add('fail', options);
+  }
+
+  hang(options: FaultOptions = {}): Fault {
+    return this.interception.add('hang', options);
+  }
+
+  delay(options: FaultOptions & { ms: number }): Fault {
+    return this.interception.add('delay', options);
+  }
+
+  async waitFor(counts: ClientCounts & { timeoutMs?: number }): Promise<void> {
+    expectCounts(counts);
+    await until(() => {
+      const found = countClients(this.core, this.interception.held);
+      const kind = CLIENT_KINDS.find((name) => found[name] < (counts[name] ?? 0));
+      return kind && `${found[kind]} of ${counts[kind]} clients are ${kind}`;
+    }, counts.timeoutMs ?? WAIT_TIMEOUT_MS);
+  }
+
+  // ---- outages
+
+  kill(): Promise<void> {
+    return this.inOrder(() => this.crash());
+  }
+
+  async restart(options: { data?: boolean } = {}): Promise<void> {
+    const isKept = keepsData(options);
+    await this.inOrder(() => this.reboot(isKept));
+  }
+
+  /** Restarts the server if a client has shut it down. */
+  undoShutdown(): Promise<void> {
+    return this.inOrder(async () => {
+      if (this.awaitsRestart && !this.isKilled) await this.reboot(true);
+    });
+  }
+
+  private async reboot(isKept: boolean): Promise<void> {
+    this.expectOpen();
+    if (!isKept && hasFiles(this.options)) throw new Error(HAS_FILES);
+    await this.crash();
+    const killed = this.core;
+    const { clock, cluster, config } = killed;
+    const carriesData = isKept && this.holdsData;
+    if (carriesData && isHalfDone(killed)) throw new Error(HALF_DONE);
+    const replicaof = cluster === undefined ? config.values.replicaof : null;
+    this.options = { ...this.options, replicaof, startMs: clock.now() };
+    try {
+      await this.boot();
+      if (!hasFiles(this.options)) carryConfiguration(killed, this.core);
+      if (carriesData) new DataCopy(killed).restoreInto(this.direct, 0);
+    } catch (error) {
+      await this.stop();
+      this.core = killed;
+      throw error;
+    }
+    this.holdsData = false;
+    this.isKilled = false;
+    this.earlierConnections += killed.clients.nextId - 1;
+    this.begin();
+  }
+
+  pause(): Promise<void> {
+    return this.inOrder(async () => {
+      if (this.state !== 'running') return;
+      this.interception.pause();
+      this.core.cron.paused = true;
+    });
+  }
+
+  resume(): Promise<void> {
+    return this.inOrder(async () => {
+      if (this.state !== 'paused') return;
+      const { clock, cluster, cron } = this.core;
+      cron.paused = false;
+      // A cluster node must notice how much time has passed before it serves clients again.
+      cluster?.state.tick(clock.monotonicNow());
+      this.interception.resume();
+      this.web.serveHeld();
+      this.context.node?.onStateChanged();
+    });
+  }
+
+  dropConnections(): Promise<void> {
+    return this.inOrder(async () => {
+      this.web.dropConnections();
+      for (const client of [...this.core.clients.all()]) client.close(false);
+      await nextTurn();
+    });
+  }
+
+  /**
+   * Stops the server as SHUTDOWN does. A node can be restarted until its deployment closes.
+   * @throws Error if saving fails
+   */
+  close(): Promise<void> {
+    return this.inOrder(async () => {
+      this.isClosed ||= this.context.node === undefined;
+      const { core } = this;
+      await this.web.stop();
+      const isSafe = core.isStopped || (await core.lifecycle.end({ now: true, force: false }));
+      await this.stop();
+      if (!isSafe) throw new Error(NOT_SAVED);
+    });
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Stops the server for good, without saving. */
+  destroy(): Promise<void> {
+    return this.inOrder(() => {
+      this.isClosed = true;
+      return this.stop();
+    });
+  }
+
+  private async crash(): Promise<void> {
+    const { config, isStopped, scripting, sentinel } = this.core;
+    const isMaster = sentinel === undefined && config.values.replicaof === null;
+    if (!isStopped) this.holdsData = isMaster && !hasFiles(this.options);
+    this.isKilled = true;
+    // Without files, a script's writes cannot be undone, so it gets some time to finish.
+    const endMs = performance.now() + SCRIPT_GRACE_MS;
+    const waits = () => !isStopped && this.holdsData && !scripting.isAnswering;
+    while (waits() && isHalfDone(this.core) && performance.now() < endMs) await nextTurn();
+    await this.stop();
+    this.context.node?.onStateChanged();
+  }
+
+  private async stop(): Promise<void> {
+    if (this.isClosed) this.certificate?.release(this);
+    if (this.core === undefined) return;
+    this.interception.held.stop();
+    await Promise.all([this.web.stop(), this.core.stop()]);
+  }
+
+  /** Runs `work` after the operations before it; at once if there are none. */
+  private inOrder(work: () => Promise<void>): Promise<void> {
+    const result = keepAwake(() => this.pending?.then(work) ?? work());
+    const forget = () => {
+      if (this.pending === ended) this.pending = undefined;
+    };
+    const ended = result.then(forget, forget);
+    this.pending = ended;
+    return result;
+  }
+}
+
+/** Whether the data holds some, but not all, of a script's writes. */
+function isHalfDone({ scripting }: Server): boolean {
+  return scripting.isSuspended && scripting.calls.hasWritten;
+}
+
+/** Gives a restarted server what it would read from nodes.conf or sentinel.conf. */
+function carryConfiguration({ cluster, sentinel }: Server, to: Server): void {
+  if (cluster !== undefined) to.cluster!.restore(cluster.configuration);
+  if (sentinel === undefined) return;
+  const { state } = to.sentinel!;
+  Object.assign(state.view.periods, sentinel.state.view.periods);
+  readDirectives(
+    state,
+    writeDirectives(sentinel.state.view).map(({ words }) => words),
+  );
+}

@@ -1,0 +1,103 @@
+/** What `respd run` does for a project: its folder, its variables, its workers and its warnings. */
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { likelyCauses } from '../../src/cli/run/missed-server.js';
+import { Opened } from '../support/opened.js';
+import { launch, RESPD } from './launch.js';
+
+const opened = new Opened();
+
+/** Sends commands through `respd cli` under `respd run`. @returns all output */
+function cli(cwd: string, options: string, ...commands: string[]) {
+  const { child, ended } = launch(cwd, ['run', ...options.split(' '), '--', ...RESPD, 'cli']);
+  child.stdin.end(commands.join('\n'));
+  return ended;
+}
+
+/** A command that waits for its input. */
+async function startApp(cwd: string, ...options: string[]) {
+  const app = launch(cwd, ['run', ...options, '--', 'sh', '-c', 'echo "at $REDIS_URL"; exec cat']);
+  return { ...app, url: await app.awaitOutput(/^at (\S+)\n/m) };
+}
+
+test('only a new folder is seeded, and RESET returns to the file', async () => {
+  const cwd = opened.folder();
+  const send = (...commands) => cli(cwd, '--dir d --data-file seed', ...commands);
+  const seed = 'SET plan free\nRPUSH jobs a\nXGROUP CREATE s g $ MKSTREAM\nCONFIG SET hz 7\n';
+  writeFileSync(join(cwd, 'seed'), `${seed}INCR plan`);
+  expect(await send()).toContain('seed:5');
+  writeFileSync(join(cwd, 'seed'), seed);
+  expect(await send('SET plan paid GET')).toBe('free\n');
+  expect(await send('GET plan', 'LLEN jobs', 'CONFIG GET hz', 'RESPD RESET', 'GET plan')).toBe(
+    'paid\n1\nhz\n7\nOK\nfree\n',
+  );
+});
+
+test.each([[[]], [['--dir', 'd']]])('a worker is served after Ctrl-C: %j', async (options) => {
+  const { awaitOutput, child, ended, url } = await startApp(opened.folder(), ...options);
+  const worker = opened.redis({ url });
+  await worker.ping();
+  process.kill(-child.pid!, 'SIGINT');
+  await awaitOutput(/Serving the open connections/);
+  expect([await worker.rpush('jobs', 'unfinished'), await worker.quit()]).toEqual([1, 'OK']);
+  await ended;
+  expect(child.signalCode).toBe('SIGINT');
+});
+
+test('a shared server has a log, opens its UI later, and comes back after SHUTDOWN', async () => {
+  const cwd = opened.folder();
+  const first = await startApp(cwd, '--dir', 'd');
+  await cli(cwd, '--dir d', 'SET a 1', 'SHUTDOWN');
+  const [, webUrl] = /^respd: The web UI is at (\S+)\n1\n$/.exec(
+    await cli(cwd, '--dir d --ui', 'GET a'),
+  )!;
+  expect((await fetch(`${webUrl}health`)).status).toBe(200);
+  expect(readFileSync(join(cwd, 'd/respd.log'), 'utf8')).toContain('User requested shutdown');
+  // The same folder under another name, as on a disk that ignores case.
+  renameSync(join(cwd, 'd'), join(cwd, 'D'));
+  expect(await cli(cwd, '--dir D', 'GET a')).toBe('1\n');
+  await first.stop();
+});
+
+test("a plain server and respd run warn of the other one's data in a folder", async () => {
+  const cwd = opened.folder();
+  await cli(cwd, '--dir d', 'SET a 1');
+  const plain = launch(cwd, ['--dir', 'd', '--port', 'any', '--rdb-key-save-delay', '200000']);
+  const port = await plain.awaitOutput(/port=(\d+).*Ready to accept/s);
+  await opened.redis({ url: `redis://127.0.0.1:${port}` }).set('b', 1);
+  expect(await plain.stop()).toContain('There is an append only file');
+  expect(await cli(cwd, '--dir d', 'GET a')).toMatch(/^respd: dump.rdb is newer.*\n1\n$/);
+});
+
+test('respd cli finds a server with TLS and a password, from a redis.conf', async () => {
+  const cwd = opened.folder();
+  writeFileSync(join(cwd, 'redis.conf'), 'requirepass "a@b/ c"');
+  expect(await cli(cwd, 'redis.conf --tls', 'PING')).toBe('PONG\n');
+});
+
+test('--log-format applies, and so does CONFIG SET loglevel', async () => {
+  const output = await cli(
+    opened.folder(),
+    '--log-format json --loglevel warning',
+    'CONFIG SET loglevel notice',
+    'SAVE',
+  );
+  expect(output).toContain('"msg":"DB saved on disk"');
+});
+
+test('--env sets variables, and a command that never connects gets a warning', async () => {
+  const cwd = opened.folder();
+  writeFileSync(join(cwd, '.env'), '# REDIS_HOST=a\r\nexport BROKER="redis://:hidden@db"\r\n');
+  const options = ['--requirepass', 'pw', '--env', 'A={url}/1?a=b', '--env', 'B={port}{x}'];
+  const output = await launch(cwd, ['run', ...options, '--', 'sh', '-c', 'echo $A $B']).ended;
+  expect(output).toMatch(/^redis:\/\/default:pw@127.0.0.1:(\d+)\/1\?a=b \1\{x\}$/m);
+  expect(output).toMatch(/No client has connected.* \.env sets BROKER, which/);
+});
+
+test('another server on the usual port is named as a cause', async () => {
+  const other = await opened.server();
+  const causes = async (port: number) => (await likelyCauses(port, other.port)).join();
+  expect(await causes(1)).toContain(`Another server listens on port ${other.port}`);
+  expect(await causes(other.port)).not.toContain('Another server');
+});
