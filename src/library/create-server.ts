@@ -33,10 +33,7 @@ export async function startServer(
   await server.boot();
   try {
     server.begin();
-    await seed(
-      [server],
-      commands.filter(({ words }) => only?.test(String(words[0])) ?? true),
-    );
+    await seed([server], commands, only);
   } catch (error) {
     await server.destroy();
     throw error;

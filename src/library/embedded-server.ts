@@ -156,21 +156,24 @@ export class EmbeddedServer implements RespdServer {
   async boot(): Promise<void> {
     this.certificate?.retain(this);
     const isFirst = this.core === undefined;
+    let created: [Server, HttpPort] | undefined;
     try {
       await bootEmbedded(this.options, this.context, {
-        onCreated: (core, web) => {
-          this.core = core;
-          this.web = web;
-          this.interception.attach(core);
+        onCreated: (...parts) => {
+          created = parts;
         },
+        // Until now, the killed server has stood for this one.
         onListening: () => {
+          [this.core, this.web] = created!;
+          this.interception.attach(this.core);
           this.keepAddresses();
           this.context.node?.onListening();
         },
       });
     } catch (error) {
-      this.isClosed = isFirst;
-      await this.stop();
+      await Promise.all(created?.map((part) => part.stop()) ?? []);
+      // After a failed first start, nobody calls `close`.
+      if (isFirst) this.certificate?.release(this);
       throw error;
     }
   }
@@ -377,7 +380,6 @@ export class EmbeddedServer implements RespdServer {
 
   private async stop(): Promise<void> {
     if (this.isClosed) this.certificate?.release(this);
-    if (this.core === undefined) return;
     this.interception.held.stop();
     await Promise.all([this.web.stop(), this.core.stop()]);
   }

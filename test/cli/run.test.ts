@@ -25,10 +25,12 @@ test('only a new folder is seeded, and RESET returns to the file', async () => {
   const cwd = opened.folder();
   const send = (...commands) => cli(cwd, '--dir d --data-file seed', ...commands);
   const seed = 'SET plan free\nRPUSH jobs a\nXGROUP CREATE s g $ MKSTREAM\nCONFIG SET hz 7\n';
-  writeFileSync(join(cwd, 'seed'), `${seed}INCR plan`);
-  expect(await send()).toContain('seed:5');
+  for (const mistake of ['INCR plan', 'CONFIG SET']) {
+    writeFileSync(join(cwd, 'seed'), `SET old 1\n${seed}${mistake}`);
+    expect(await send()).toContain('seed:6');
+  }
   writeFileSync(join(cwd, 'seed'), seed);
-  expect(await send('SET plan paid GET')).toBe('free\n');
+  expect(await send('EXISTS old', 'SET plan paid GET')).toBe('0\nfree\n');
   expect(await send('GET plan', 'LLEN jobs', 'CONFIG GET hz', 'RESPD RESET', 'GET plan')).toBe(
     'paid\n1\nhz\n7\nOK\nfree\n',
   );

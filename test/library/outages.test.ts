@@ -296,3 +296,14 @@ test.each([
   const server = await opened.server();
   await expect(async () => server[method](options)).rejects.toThrow(error);
 });
+
+test('the addresses stay the same throughout a restart', async () => {
+  const server = await opened.server({ 'http-port': 'any' });
+  const seen = new Set();
+  await server.kill();
+  const restarted = server.restart();
+  // Listening needs more than microtasks.
+  for (let i = 0; i < 100; i++) seen.add(await `${server.url} ${server.httpPort}`);
+  await restarted;
+  expect([...seen]).toEqual([`${server.url} ${server.httpPort}`]);
+});

@@ -17,9 +17,9 @@ const START = { server: startServer, cluster: startCluster, sentinels: startSent
 const EXCLUSIVE =
   /port$|^tls|^(aclfile|appendonly|bind|dbfilename|dir|files|logfile|replicaof|save|unixsocket)$/;
 /** The commands whose effect is not saved with the data, so that each start needs them. */
-const UNSAVED = /^(acl|config|ft\.config|script)$/i;
+const UNSAVED = /^(acl|config|ft\.config|script)\b/i;
 /** All commands but those that could make a temporary server use files or ports. */
-const NO_SETTINGS = /^(?!(acl|config)$)/i;
+const NO_SETTINGS = /^(?!(acl|config)\b)/i;
 
 /** @throws the errors of `createServer` */
 export async function startTarget(plan: Plan, context: ServerContext): Promise<Controller> {

@@ -16,8 +16,8 @@ type Remote<Name extends keyof RespdServer, Result> = RespdServer[Name] extends 
 export interface TestServer
   extends Pick<RespdServer, 'url' | 'port' | 'tlsPort' | 'httpPort' | 'caFile'> {
   /**
-   * Ends all faults and outages, and deletes all keys. If the setup has `data` or `dataFile`, it restores the
-   * data that the server started with.
+   * Ends all faults and outages, and deletes all keys and functions. If the setup has `data` or
+   * `dataFile`, it restores the initial data.
    */
   reset(): Promise<void>;
   /** Deletes the keys of all databases, and all search indexes. */

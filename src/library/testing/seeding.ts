@@ -35,15 +35,20 @@ interface Step extends FirstCommand {
   readonly endsTransaction: boolean;
 }
 
-/** @throws ConfigError for the first command that cannot run or fails */
+/**
+ * @param only the names of the commands to run; the others are only checked
+ * @throws ConfigError for the first command that cannot run or fails
+ */
 export async function seed(
   masters: readonly Master[],
   commands: readonly FirstCommand[],
+  only = /^/,
 ): Promise<void> {
   if (commands.length === 0) return;
   const servers = masters.map(({ direct }) => direct.server);
   const shares = new Map(servers.map((server) => [server, [] as Step[]]));
-  for (const unit of unitsOf(commands.map((command) => stepOf(masters[0]!.direct, command)))) {
+  const all = commands.map((command) => stepOf(masters[0]!.direct, command));
+  for (const unit of unitsOf(all.filter(({ name }) => only.test(name)))) {
     for (const server of receiversOf(unit, servers)) {
       for (const step of unit) shares.get(server)!.push(step);
     }
