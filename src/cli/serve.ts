@@ -13,6 +13,7 @@ import {
   type BootHooks,
   type BootOptions,
   boot,
+  logOptionsOf,
   readSettings,
   type Settings,
 } from '../library/boot.js';
@@ -27,7 +28,7 @@ import type { Config } from '../server/config/config.js';
 import { nodeFiles } from '../server/config/node-files.js';
 import { configRewriter } from '../server/config/rewrite.js';
 import type { OpenLog, ServerLog } from '../server/log/log.js';
-import { logOptionsOf, openLog } from '../server/log/log.js';
+import { openLog } from '../server/log/log.js';
 import { ListenError } from '../server/network/listeners.js';
 import { openFileLimit, RESERVED_FILES } from '../server/network/open-files.js';
 import { TlsConfigError } from '../server/network/tls/pem-files.js';

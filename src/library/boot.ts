@@ -2,6 +2,8 @@
  * The two steps that start every server: `readSettings`, and `boot`. The program adds signals, a pid
  * file and V8 flags (cli/serve.ts); the library adds restarts and test helpers (embedded-server.ts).
  */
+
+import { resolve } from 'node:path';
 import { commandsOf } from '../app/mode.js';
 import { Server } from '../app/server.js';
 import type { ServerOptions } from '../app/server-options.js';
@@ -10,6 +12,7 @@ import { Config } from '../server/config/config.js';
 import { toLatin1 } from '../server/config/config-text.js';
 import { type ConfigSources, type FileExtras, loadConfig } from '../server/config/file.js';
 import type { ConfigFiles } from '../server/config/host.js';
+import type { LogOptions } from '../server/log/log.js';
 import { lowerAscii } from '../text/ascii-case.js';
 import { HttpPort } from '../web/http-port.js';
 
@@ -40,6 +43,16 @@ export function readSettings(
     ...userLineRules(commands, config),
   });
   return { config, ...extras };
+}
+
+/** The options of the server log that a configuration describes, without syslog. */
+export function logOptionsOf(values: Config['values'], isSentinel = false): LogOptions {
+  return {
+    level: values.loglevel,
+    file: values.logfile && resolve(values.dir, values.logfile),
+    format: values['log-format'],
+    role: isSentinel ? () => 'X' : () => (values.replicaof === null ? 'M' : 'S'),
+  };
 }
 
 /**

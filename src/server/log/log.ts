@@ -8,11 +8,9 @@
  * The fields are pid, role (M master, S replica, C child, X sentinel), time, level (. debug, -
  * verbose, * notice, # warning) and message. log-output.ts writes the lines.
  */
-import { resolve } from 'node:path';
 import { pino } from 'pino';
 import { onDemand } from '../../platform/on-demand.js';
 import type { Log } from '../api/log.js';
-import type { DirectiveValues } from '../config/directives/index.js';
 import { LogOutput } from './log-output.js';
 import { Syslog, type SyslogOptions } from './syslog.js';
 
@@ -55,16 +53,6 @@ export interface ServerLog extends Log {
 export interface OpenLog extends ServerLog {
   /** Makes a last attempt to write buffered lines. Called at process exit. */
   finish(): void;
-}
-
-/** The options of the server log that a configuration describes, without syslog. */
-export function logOptionsOf(values: Readonly<DirectiveValues>, isSentinel = false): LogOptions {
-  return {
-    level: values.loglevel,
-    file: values.logfile && resolve(values.dir, values.logfile),
-    format: values['log-format'],
-    role: isSentinel ? () => 'X' : () => (values.replicaof === null ? 'M' : 'S'),
-  };
 }
 
 /** Opens the server log. @throws Error if the file cannot be opened for writing */
