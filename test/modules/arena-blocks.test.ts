@@ -35,7 +35,7 @@ async function start(lines: readonly string[]) {
     for (const line of all) expect(await say(client, line)).not.toMatch(/^-/);
   };
   await run(...lines);
-  const { databases } = handle.server.keyspace;
+  const { databases } = handle.core.keyspace;
   const [db] = databases;
   const value = () => db.objectOf(db.find(Buffer.from('k'), 0, 1, 0)) as ModuleValue;
   const leaks = () => databases.flatMap(({ arena }) => arena.leaks());

@@ -34,6 +34,8 @@ export class Controller {
 
   /** Returns the data that `reset` restores, if there is any. */
   initial: (() => Promise<DataCopy>) | undefined = undefined;
+  /** Whether `reset` makes the first node the Sentinels' master again, because REDIS_URL names it. */
+  failsBack = false;
 
   constructor(readonly target: EmbeddedServer | LocalCluster | LocalSentinels) {}
 
@@ -100,8 +102,7 @@ export class Controller {
     await deployment?.heal();
     for (const server of this.servers) await revive(server);
     await deployment?.settled();
-    // REDIS_URL names the first master.
-    if (deployment && 'failBack' in deployment) await deployment.failBack();
+    if (this.failsBack && deployment && 'failBack' in deployment) await deployment.failBack();
     // Commands that were held must run now.
     await nextTurn();
     await nextTurn();

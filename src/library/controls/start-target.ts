@@ -35,6 +35,7 @@ export async function startTarget(plan: Plan, context: ServerContext): Promise<C
   // A mistake in the data must not leave a folder that counts as seeded.
   if (seedsOnce) await initialData(options);
   const controller = new Controller(await START[kind](options, context));
+  controller.failsBack = plan.hasCommand === true;
   const initial = hasData ? controller.snapshot() : undefined;
   controller.initial = initial && (async () => initial);
   return controller;
