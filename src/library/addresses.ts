@@ -1,5 +1,4 @@
 /** The ports and the URL of a listening server, as `RespdServer` reports them. */
-import { isIPv6 } from 'node:net';
 import type { Server } from '../app/server.js';
 import { reachableAt } from '../server/network/listeners.js';
 import type { HttpPort } from '../web/http-port.js';
@@ -29,5 +28,6 @@ function urlOf(server: Server): string {
 
 export function urlHost(bind: readonly string[]): string {
   const host = reachableAt(bind);
-  return isIPv6(host) ? `[${host}]` : host;
+  // The pattern of `isIPv6` takes milliseconds to compile.
+  return host.includes(':') ? `[${host}]` : host;
 }

@@ -11,6 +11,7 @@ import { performance } from 'node:perf_hooks';
 import type { Duplex } from 'node:stream';
 import { connectInside } from '../app/own-connection.js';
 import type { Server } from '../app/server.js';
+import { onDemand } from '../platform/on-demand.js';
 import { readDirectives, writeDirectives } from '../sentinel/directives.js';
 import { ClientGate } from '../server/api/client.js';
 import { ManualClock } from '../server/clock/clock.js';
@@ -407,8 +408,8 @@ function carryConfiguration({ cluster, sentinel }: Server, to: Server): void {
   if (sentinel === undefined) return;
   const { state } = to.sentinel!;
   Object.assign(state.view.periods, sentinel.state.view.periods);
-  readDirectives(
+  onDemand(readDirectives)(
     state,
-    writeDirectives(sentinel.state.view).map(({ words }) => words),
+    onDemand(writeDirectives)(sentinel.state.view).map(({ words }) => words),
   );
 }

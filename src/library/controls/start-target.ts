@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { manifestName } from '../../persistence/aof/manifest.js';
+import { onDemand } from '../../platform/on-demand.js';
 import { DIRECTIVES } from '../../server/config/directives/index.js';
 import { startServer } from '../create-server.js';
 import { startCluster } from '../deployments/cluster.js';
@@ -12,7 +13,11 @@ import type { Plan } from '../remote/descriptor.js';
 import type { DataCopy } from '../testing/data-copy.js';
 import { Controller } from './controller.js';
 
-const START = { server: startServer, cluster: startCluster, sentinels: startSentinels };
+const START = {
+  server: () => startServer,
+  cluster: () => onDemand(startCluster),
+  sentinels: () => onDemand(startSentinels),
+};
 /** The options that name a server's addresses and files. */
 const EXCLUSIVE =
   /port$|^tls|^(aclfile|appendonly|bind|dbfilename|dir|files|logfile|replicaof|save|unixsocket)$/;
@@ -34,7 +39,7 @@ export async function startTarget(plan: Plan, context: ServerContext): Promise<C
   }
   // A mistake in the data must not leave a folder that counts as seeded.
   if (seedsOnce) await initialData(options);
-  const controller = new Controller(await START[kind](options, context));
+  const controller = new Controller(await START[kind]()(options, context));
   controller.failsBack = plan.hasCommand === true;
   const initial = hasData ? controller.snapshot() : undefined;
   controller.initial = initial && (async () => initial);
