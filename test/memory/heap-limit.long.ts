@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { heapFlags } from '../../src/cli/heap-size.js';
-import { WIDE_MAX_MEMBERS } from '../../src/keyspace/wide-limits.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../../src/keyspace/wide-limits.js';
 import { v8Heap } from '../../src/platform/v8-heap.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
@@ -15,7 +15,7 @@ import { addAll, addUntilRefused, info, REFUSAL, REMEDY, withHeap } from './smal
 
 const SMALL_MB = 32;
 const SETS = HEAP_LOADS.find(({ name }) => name === 'sets')!;
-const FILL_SCRIPT = `for i = 1, ARGV[1] do redis.call('SADD', 'k' .. i, string.rep('v', 4200)) end`;
+const FILL_SCRIPT = `for i = 1, ARGV[1] do redis.call('SADD', 'k' .. i, string.rep('v', ${WIDE_MAX_BYTES})) end`;
 const ENTRYPOINT = fileURLToPath(new URL('../../deploy/entrypoint.sh', import.meta.url));
 const opened = new Opened();
 
@@ -57,12 +57,12 @@ describe('a full heap', () => {
   });
 
   test.each([
-    { what: 'keys', script: FILL_SCRIPT },
-    { what: 'tables', script: 'local t = {} for i = 1, ARGV[1] do t[i] = {i} end' },
-  ])('aborts a script that keeps creating $what', async ({ script }) => {
+    { what: 'keys', script: FILL_SCRIPT, count: 1e5 },
+    { what: 'tables', script: 'local t = {} for i = 1, ARGV[1] do t[i] = {i} end', count: 1e8 },
+  ])('aborts a script that keeps creating $what', async ({ count, script }) => {
     const [client] = await start(SMALL_MB);
     await addAll(client, SETS, 0, 4000);
-    expect(await client.send('EVAL', script, 0, 1e8)).toMatchObject({
+    expect(await client.send('EVAL', script, 0, count)).toMatchObject({
       text: expect.stringMatching(/OOM|not enough memory/),
     });
     expect(await text(client, 'PING')).toBe('+PONG');

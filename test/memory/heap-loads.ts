@@ -2,7 +2,7 @@
  * Every way in which clients can make a server keep objects on V8's heap: each type of key, and each
  * table beside the keys. A load is an endless series of requests, of which each adds one more item.
  */
-import { WIDE_MAX_MEMBERS } from '../../src/keyspace/wide-limits.js';
+import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../../src/keyspace/wide-limits.js';
 
 export interface HeapLoad {
   readonly name: string;
@@ -41,8 +41,8 @@ const table = (name: string, requests: string[], setup?: string[]) =>
 
 export const HEAP_LOADS: readonly HeapLoad[] = [
   keys('sets', [`SADD k# ${LONG} ${MANY.join(' ')}`]),
-  keys('hashes', [`HSET k# f ${'v'.repeat(4200)}`]),
-  keys('hashes with field TTLs', [`HSETEX k# EX 9999 FIELDS 1 f ${'v'.repeat(4200)}`]),
+  keys('hashes', [`HSET k# f ${'v'.repeat(WIDE_MAX_BYTES)}`]),
+  keys('hashes with field TTLs', [`HSETEX k# EX 9999 FIELDS 1 f ${'v'.repeat(WIDE_MAX_BYTES)}`]),
   keys('sorted sets', [`ZADD k# 1 ${LONG} 1 ${MANY.join(' 1 ')}`]),
   keys('lists', ['RPUSH k# a b'], ['CONFIG SET list-max-listpack-size 1']),
   keys('streams', ['XADD k# * f v']),

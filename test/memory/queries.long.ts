@@ -1,5 +1,6 @@
 /** Queries, cursors, scripts and queued indexing stay within their limits, and nothing else pays for them. */
 import { describe, expect, test } from 'vitest';
+import { WIDE_MAX_BYTES } from '../../src/keyspace/wide-limits.js';
 import { Opened } from '../support/opened.js';
 import { freePort } from '../support/ports.js';
 import { ask, type RespClient, run, text } from '../support/resp-client.js';
@@ -12,7 +13,7 @@ const GROUPS = 'FT.AGGREGATE i * TIMEOUT 0 GROUPBY 1 @u REDUCE SUM 1 @n';
 const HUGE = `${GROUPS}${[1, 2, 3, 4, 5].map((i) => ` REDUCE TOLIST 1 @n AS l${i}`).join('')}`;
 const DOCUMENT = "redis.call('HSET', 'd:' .. i, 'u', 'user' .. i, 'n', i)";
 /** A key with objects on the heap, which the heap guard would evict. */
-const HEAP_KEY = "redis.call('SADD', 's:' .. i, string.rep('v', 4200))";
+const HEAP_KEY = `redis.call('SADD', 's:' .. i, string.rep('v', ${WIDE_MAX_BYTES}))`;
 const opened = new Opened();
 
 const start = (heapMb: number, ...args: string[]) =>

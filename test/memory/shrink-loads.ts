@@ -2,6 +2,7 @@
  * Data of every type, encoding and kind of index, for shrinking.long.ts. In a request, `#` is the number of the
  * item, `%n` is a vector of n dimensions, `~` is a space, and `{n:words}` repeats the words with `^` counting up.
  */
+import { WIDE_MAX_BYTES } from '../../src/keyspace/wide-limits.js';
 import type { Arg } from '../support/resp-client.js';
 import { seeded } from '../support/seeded.js';
 
@@ -35,6 +36,8 @@ export function requestsOf(template: string, items: readonly number[]): Arg[][] 
 
 const LONG = 'v'.repeat(100);
 const HUGE = 'v'.repeat(4200);
+/** Too long for its hash to stay in the key's block. */
+const TABLE_VALUE = 'v'.repeat(WIDE_MAX_BYTES);
 const keys = (name: string, add: string, count = 600): ShrinkLoad => ({ name, add, count });
 const indexed = (field: string, value: string, count = 1000): ShrinkLoad => ({
   ...keys(`hashes indexed as ${field}`, `HSET k# f ${value}`, count),
@@ -54,9 +57,9 @@ export const KEY_LOADS: readonly ShrinkLoad[] = [
   keys('listpack sets', 'SADD k# {20:member-^}'),
   keys('hashtable sets', `SADD k# {20:${LONG}^}`, 200),
   keys('listpack hashes', 'HSET k# {10:field-^ value-^}'),
-  keys('hashtable hashes', `HSET k# f ${HUGE}`, 200),
+  keys('hashtable hashes', `HSET k# f ${TABLE_VALUE}`, 200),
   keys('listpack hashes with field TTLs', 'HSETEX k# EX 9999 FIELDS 9 {9:field-^ value-^}'),
-  keys('hashtable hashes with field TTLs', `HSETEX k# EX 9999 FIELDS 1 f ${HUGE}`, 200),
+  keys('hashtable hashes with field TTLs', `HSETEX k# EX 9999 FIELDS 1 f ${TABLE_VALUE}`, 200),
   keys('listpack sorted sets', 'ZADD k# {10:^ a-long-member-^}'),
   keys('skiplists', `ZADD k# {10:^ ${LONG}^}`, 200),
   keys('streams', 'XADD k# * f v;XGROUP CREATE k# g 0;XREADGROUP GROUP g c STREAMS k# >'),

@@ -9,6 +9,8 @@ import type { HeapLoad } from './heap-loads.js';
 export const REFUSAL = /OOM .*--max-old-space-size/;
 export const REMEDY = /NODE_OPTIONS=--max-old-space-size=\d+/;
 export const BATCH_ITEMS = 200;
+/** A load that keeps nothing on the heap must fail before it fills the machine. */
+const LOAD_MAX_BYTES = 2e9;
 
 /** With `--expose-gc`, so that MEMORY PURGE collects. */
 export function withHeap(heapMb: number, dir: string, ...args: string[]): ServerProcess {
@@ -41,7 +43,9 @@ export async function addUntilRefused(
 ): Promise<number> {
   let client = await connect();
   await client.pipeline(load.setup);
+  const itemBytes = load.item(0).join().length;
   for (let items = 0; ; items += BATCH_ITEMS) {
+    expect(items * itemBytes).toBeLessThan(LOAD_MAX_BYTES);
     if (load.needsManyConnections) client = await connect();
     const [error] = await add(client, load, items);
     if (error === undefined) continue;
