@@ -3,8 +3,9 @@
  *
  *     src/x.ts ── Oxc ──> build/x.js + map ── rolldown ──> dist/chunk.cjs + map ── replaceInChunk
  *
- * The maps resolve files and lines, not columns, and do not embed the sources. That keeps the package
- * small. src/platform/stack-trace.ts reads them when a stack trace is printed.
+ * The maps resolve files and lines, not columns, and neither embed the sources nor cover bundled
+ * packages. That keeps the package small. src/platform/stack-trace.ts reads them when
+ * a stack trace is printed.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { decode, encode } from '@jridgewell/sourcemap-codec';
@@ -20,7 +21,12 @@ export const sourceMaps = {
     return { code: readFileSync(id, 'utf8'), map: readFileSync(`${id}.map`, 'utf8') };
   },
   generateBundle(_options, bundle) {
-    for (const chunk of chunksOf(bundle)) editMap(bundle, chunk, (lines) => lines.map(dropColumns));
+    for (const chunk of chunksOf(bundle)) {
+      editMap(bundle, chunk, (lines, sources) => {
+        const isOwn = ([, source]) => !sources[source]?.includes('node_modules');
+        return lines.map((segments) => dropColumns(segments.filter(isOwn)));
+      });
+    }
   },
 };
 
@@ -72,6 +78,6 @@ function editMap(bundle, chunk, edit) {
   // A chunk that only re-exports has no map.
   if (asset === undefined) return;
   const map = JSON.parse(asset.source);
-  const mappings = encode(edit(decode(map.mappings)));
+  const mappings = encode(edit(decode(map.mappings), map.sources));
   asset.source = JSON.stringify({ ...map, names: [], mappings });
 }
