@@ -46,6 +46,7 @@ import {
   VOLATILE,
 } from './kinds.js';
 import { LargeString } from './large-string.js';
+import { beginLoan, endLoan, LENT_MIN_BYTES, type Loan } from './loans.js';
 import type { PlacedValue } from './module/placed-value.js';
 import { type FieldOwner, ObjectTable, type OwnedObject } from './object-table.js';
 import { SlotIndex } from './slot-index.js';
@@ -75,8 +76,9 @@ export class Database {
   hasNeededRedis8 = false;
   /** Whether a key has ever been a stream. */
   hasHadStreams = false;
-  /** They hold only this database's blocks, so that a flush can discard them whole. */
+  /** But for `loans`, they hold only this database's blocks, so that a flush can discard them whole. */
   arenas: ArenaGroup;
+  readonly loans = new Map<OwnedObject, Loan<Database>>();
   dict: Dict;
   expires: ExpiryTable;
   /** The hashes that have field TTLs, each with its earliest expiry time. */
@@ -169,6 +171,11 @@ export class Database {
 
   get size(): number {
     return this.dict.size;
+  }
+
+  /** Whether its arenas may have blocks of live values. */
+  get hasBlocks(): boolean {
+    return this.size > 0 || this.loans.size > 0;
   }
 
   /** Bytes of all keys and values, their tables included. */
@@ -631,13 +638,37 @@ export class Database {
     let added: number;
     if (isObject(kind)) {
       const object = this.takeObject(e);
-      if (target !== this) object.moveTo(target.arena);
+      const lender = endLoan<Database>(object, this);
+      if (target !== lender)
+        lender.lendOrMove(object, kind, target, key.subarray(keyOff, keyOff + keyLen));
       added = target.addObjectKey(key, keyOff, keyLen, 0, kind, object);
     } else added = this.copyInline(e, target, key, keyOff, keyLen);
     if (fieldExpiryMs !== Number.POSITIVE_INFINITY) target.setFieldExpiry(added, fieldExpiryMs);
     if (this.isVolatile(e)) target.setExpiry(added, this.expiryExact(e));
     this.remove(e);
     return added;
+  }
+
+  private lendOrMove(object: OwnedObject, kind: number, holder: Database, key: Uint8Array): void {
+    const isCollection = kind !== Kind.Module && kind !== Kind.StringLarge;
+    // A slot export holds positions in values, which a flush of the lender would move.
+    if (isCollection && object.sharedBytes >= LENT_MIN_BYTES && !this.indexesSlots)
+      beginLoan<Database>(object, { lender: this, holder, key: new Uint8Array(key) });
+    else object.moveTo(holder.arena);
+  }
+
+  /** Before a flush: copies out what this database has lent, and frees what it holds. */
+  private endLoans(): void {
+    for (const [object, { holder, key }] of this.loans) {
+      const e = holder.find(key, 0, key.length, 0);
+      if (holder === this) this.remove(e);
+      else {
+        holder.beforeChange(e);
+        object.moveTo(holder.arena);
+        endLoan(object, holder);
+        holder.updateMemory(object);
+      }
+    }
   }
 
   /** Like `moveTo`, but the entry stays and `target` gets a copy of the value. */
@@ -713,6 +744,7 @@ export class Database {
    * the keys are handed over to the snapshot, which releases them.
    */
   clear(): void {
+    this.endLoans();
     this.waiters?.cleared();
     if (this.cut !== undefined) {
       this.detach(this.cut);
@@ -802,7 +834,9 @@ export class Database {
   /** Lets the running snapshot save or take over a value that is about to be freed. */
   private beforeLoss(cut: Cut<Database>, e: number): void {
     const kind = this.kind(e);
-    const successor = isObject(kind) ? cut.beforeLoss(e) : undefined;
+    // The snapshot cannot keep blocks that a flush of their lender would discard.
+    const isOwn = isObject(kind) && !this.loans.has(this.objectOf(e) as OwnedObject);
+    const successor = isOwn ? cut.beforeLoss(e) : undefined;
     if (successor === undefined) {
       cut.beforeChange(e);
       return;
@@ -965,6 +999,7 @@ export class Database {
     this.accountObjects(-object.accountedBytes);
     this.objects.remove(id);
     if (this.kind(e) === Kind.Module) (object as PlacedValue<Database>).removed(this);
+    endLoan<Database>(object, this);
     const arrays = object.dispose();
     this.discard(arrays);
     // The many small buffers of a large module value.

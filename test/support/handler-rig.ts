@@ -115,7 +115,7 @@ export class HandlerRig {
     this.changedKeys = [];
     this.expiredFields = [];
     call.args = args;
-    call.db = this.keyspace.databases[0]!;
+    call.db = this.keyspace.databases[call.client.db.index]!;
     call.command = command;
     call.now = this.now;
     call.rewritten = undefined;

@@ -82,7 +82,9 @@ export interface Recounted {
 export function recount(keyspace: Keyspace): Recounted {
   const walk = new Recount();
   let bytes = 0;
-  for (const db of keyspace.databases) bytes += walk.database(db);
+  // An arena may have blocks of another database's values.
+  const own = keyspace.databases.map((db) => walk.values(db));
+  for (const [i, db] of keyspace.databases.entries()) bytes += walk.database(db, own[i]);
   walk.expectEqual('the keyspace', keyspace.usedBytes, bytes);
   return { bytes, faults: walk.faults };
 }
@@ -94,10 +96,18 @@ export class Recount {
   private where = '';
 
   /** @returns the database's total bytes */
-  database(db: Database): number {
+  database(db: Database, bytes = this.values(db)): number {
+    this.where = `db${db.index}`;
+    for (const arena of db.arenas.all) bytes += this.arena(arena);
+    this.expectEqual('all of it', db.usedBytes, bytes);
+    return bytes;
+  }
+
+  /** Records the blocks of all keys and values. @returns the bytes outside arenas */
+  values(db: Database): number {
     const name = `db${db.index}`;
     this.where = name;
-    let tables = this.tablesOf(db.dict) + deadlines(db.expires) + deadlines(db.fieldExpires);
+    const tables = this.tablesOf(db.dict) + deadlines(db.expires) + deadlines(db.fieldExpires);
     this.expectEqual('tables', db.dict.tableBytes, this.tablesOf(db.dict));
     let objects = 0;
     const seen = new Set<unknown>();
@@ -113,7 +123,8 @@ export class Recount {
       seen.add(object);
       const own = this.object(
         object,
-        db.arenas.all.find((each) => each === object.arena) ?? db.arena,
+        (db.loans.get(object)?.lender ?? db).arenas.all.find((each) => each === object.arena) ??
+          db.arena,
       );
       this.expectEqual('the object', object.memoryBytes, own);
       this.expectEqual('what the database has counted of it', object.accountedBytes, own);
@@ -125,10 +136,7 @@ export class Recount {
     this.expectEqual("all objects' bytes", db.objectBytes, objects);
     this.expectEqual('deadlines', db.expires.bytes, deadlines(db.expires));
     this.expectEqual("fields' deadlines", db.fieldExpires.bytes, deadlines(db.fieldExpires));
-    tables += objects;
-    for (const arena of db.arenas.all) tables += this.arena(arena);
-    this.expectEqual('all of it', db.usedBytes, tables);
-    return tables;
+    return tables + objects;
   }
 
   /** Records a fault if the numbers differ. */

@@ -154,8 +154,8 @@ export class Compactor {
     const hasLimit = this.parts.limitBytes() > 0;
     let waste = 0;
     let ignoredBytes = 0;
-    for (const { arenas, size } of this.parts.keyspace.withSpares) {
-      if (size === 0) continue;
+    for (const { arenas, hasBlocks } of this.parts.keyspace.withSpares) {
+      if (!hasBlocks) continue;
       const gaps = arenas.sum('gapBytes');
       waste += hasLimit ? Math.max(arenas.sum('wastedBytes') - ignoredBytes, gaps) : gaps;
       ignoredBytes = OPEN_PAGES_BYTES;
@@ -168,7 +168,7 @@ export class Compactor {
     const { databases, meter } = this.parts.keyspace;
     let largestBytes = SEGMENT_MIN;
     for (const db of databases)
-      if (db.size > 0) largestBytes = Math.max(largestBytes, db.usedBytes);
+      if (db.hasBlocks) largestBytes = Math.max(largestBytes, db.usedBytes);
     const divisor = meter.usedBytes > SHARED_DIVISOR * largestBytes ? SHARED_DIVISOR : 1;
     return Math.min(
       Math.max(SEGMENT_SHARE * this.budgetBytes, SEGMENT_MIN) / divisor,

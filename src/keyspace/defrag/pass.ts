@@ -57,7 +57,7 @@ export function* defragment(
   maxMovedBytes: number,
   counts: PassCounts,
 ): Work {
-  for (const db of databases.filter(({ size }) => size > 0)) {
+  for (const db of databases.filter(({ hasBlocks }) => hasBlocks)) {
     const { dict } = db;
     // A flush replaces the dict.
     yield* asLongAs(() => db.dict === dict, new DatabasePass(db, maxMovedBytes, counts).run());
@@ -136,8 +136,20 @@ class DatabasePass {
     for (let e = 1; e < this.db.dict.entryTop; e++) {
       e = this.moveSomeKeys(e);
       const object = this.movableObject(e);
-      if (object?.arena !== undefined)
+      if (object?.arena !== undefined && !this.db.loans.has(object))
         yield* asLongAs(() => this.movableObject(e) === object, object.evacuate(MEMBERS_AT_ONCE));
+      yield;
+    }
+    yield* this.moveLentValues();
+  }
+
+  private *moveLentValues(): Work {
+    for (const [object, { holder, key }] of [...this.db.loans]) {
+      const isMovable = () => {
+        const e = holder.find(key, 0, key.length, 0);
+        return e !== 0 && this.movableObject(e, holder) === object;
+      };
+      if (holder !== this.db) yield* asLongAs(isMovable, object.evacuate(MEMBERS_AT_ONCE));
       yield;
     }
   }
@@ -160,8 +172,7 @@ class DatabasePass {
   }
 
   /** An entry's object, unless a snapshot holds positions in it. */
-  private movableObject(e: number): OwnedObject | undefined {
-    const { db } = this;
+  private movableObject(e: number, db = this.db): OwnedObject | undefined {
     if (!db.dict.isUsed(e) || !isObject(db.kind(e)) || db.cut?.isEncoding(e)) return undefined;
     return db.objectOf(e) as OwnedObject;
   }

@@ -5,6 +5,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
 import { Arena } from '../../../src/datastructs/memory/arena.js';
+import { atOnce } from '../../../src/datastructs/work.js';
+import { defragment } from '../../../src/keyspace/defrag/pass.js';
 import { isObject } from '../../../src/keyspace/kinds.js';
 import type { OwnedObject } from '../../../src/keyspace/object-table.js';
 import { PayloadWriter } from '../../../src/persistence/rdb/payload.js';
@@ -56,8 +58,7 @@ function objects(): OwnedObject[] {
 }
 
 /** The DUMP payloads of all values in the database. */
-function contents(): string[] {
-  const db = rig.keyspace.databases[0]!;
+function contents(db = rig.keyspace.databases[0]!): string[] {
   const found: string[] = [];
   for (let e = 1; e < db.dict.entryTop; e++) {
     if (db.dict.isUsed(e))
@@ -126,5 +127,56 @@ describe.each([FEW, MANY])('collections of %i members', (count) => {
       evacuate(object, change);
       expect(recount(rig.keyspace).faults).toEqual([]);
     }
+  });
+});
+
+describe('a large collection after MOVE', () => {
+  const KEYS = ['set', 'hash', 'zset', 'list', 'stream'];
+  const loans = () => rig.keyspace.databases.slice(0, 3).map((db) => db.loans.size);
+  const move = (to: number) => KEYS.map((key) => `MOVE ${key} ${to}`);
+
+  function runChecked(lines: string[]): void {
+    for (const line of lines) rig.run(line);
+    atOnce(rig.keyspace.freeDeleted());
+    for (const db of rig.keyspace.databases) while (db.trim());
+    expect(recount(rig.keyspace).faults).toEqual([]);
+  }
+
+  it.each([
+    ['stays in its arena', [], [5, 5, 0]],
+    ['survives a flush of its old database', ['FLUSHDB'], [0, 0, 0]],
+    [
+      'survives that under a new name',
+      ['SELECT 1', 'RENAME set s', 'SELECT 0', 'FLUSHDB'],
+      [0, 0, 0],
+    ],
+    ['can return', ['SELECT 1', ...move(0), 'FLUSHDB'], [0, 0, 0]],
+    ['can move on', ['SELECT 1', ...move(2), 'FLUSHDB'], [5, 0, 5]],
+  ])('%s', (_title, lines, expected) => {
+    fill(3 * FEW);
+    const before = contents().sort();
+    runChecked([...move(1), ...lines]);
+    expect(loans()).toEqual(expected);
+    expect(rig.keyspace.databases.flatMap((db) => contents(db)).sort()).toEqual(before);
+  });
+
+  it.each([`DEL ${KEYS.join(' ')}`, 'FLUSHDB', 'FLUSHALL'])('is freed by %s', (line) => {
+    fill(3 * FEW);
+    runChecked([...move(1), 'SELECT 1', line]);
+    expect(loans()).toEqual([0, 0, 0]);
+    expect(rig.keyspace.databases[0]!.arena.usedBytes).toBe(0);
+  });
+
+  it('is compacted with its old database', () => {
+    const value = 'v'.repeat(4000);
+    const names = numbered(16_000, 'f');
+    for (const [i, name] of names.entries())
+      rig.run(['HSET', i % 10 ? 'gaps' : 'hash', name, value]);
+    runChecked(['DEL gaps', 'MOVE hash 1']);
+    const { arena } = rig.keyspace.databases[0]!;
+    const before = arena.wastedBytes;
+    atOnce(defragment(rig.keyspace.databases, 2 ** 30, { hits: 0, misses: 0 }));
+    expect(arena.wastedBytes).toBeLessThan(before / 2);
+    runChecked([]);
   });
 });
