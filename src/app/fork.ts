@@ -8,7 +8,7 @@ import { ClientFlag, ClientGate } from '../server/api/client.js';
 import type { Client } from '../server/clients/client.js';
 import type { Clients } from '../server/clients/clients.js';
 import { IN_PROCESS } from '../server/clients/peers.js';
-import { StreamTransport } from '../server/clients/transport.js';
+import { StreamTransport } from '../server/clients/stream-transport.js';
 import type { ForkedServer } from '../server/scripting/debug-forks.js';
 
 export interface ForkParts {
@@ -25,7 +25,7 @@ export class Fork implements ForkedServer {
   }
 
   join(stream: Duplex, { db, flags, gate, resp, user }: Client): void {
-    const client = this.server.clients.add(StreamTransport.over(stream), IN_PROCESS)!;
+    const client = this.server.clients.add(new StreamTransport(stream), IN_PROCESS)!;
     client.flags |= flags & ClientFlag.ScriptDebug;
     client.gate = gate & ClientGate.Restricted;
     client.authenticated = true;

@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import type { User } from '../server/acl/user.js';
 import type { Client } from '../server/clients/client.js';
 import { IN_PROCESS, type Peer } from '../server/clients/peers.js';
-import { StreamTransport } from '../server/clients/transport.js';
+import { StreamTransport } from '../server/clients/stream-transport.js';
 import { streamPair } from '../server/stream-pair.js';
 import type { Server } from './server.js';
 
@@ -25,7 +25,7 @@ export function connectInside(
   user?: User,
 ): OwnConnection {
   const [near, far] = streamPair();
-  const client = clients.add(StreamTransport.over(far), peer);
+  const client = clients.add(new StreamTransport(far), peer);
   if (client !== undefined && user !== undefined) acl.become(client, user, true);
   return { near, far, client };
 }

@@ -24,8 +24,8 @@ import type { Client } from '../server/clients/client.js';
 import type { Clients } from '../server/clients/clients.js';
 import { MessageBuffer } from '../server/clients/message-buffer.js';
 import { IN_PROCESS, type Peer } from '../server/clients/peers.js';
+import { StreamTransport } from '../server/clients/stream-transport.js';
 import type { TimeSlices } from '../server/clients/time-slices.js';
-import { StreamTransport } from '../server/clients/transport.js';
 import type { Turn } from '../server/clients/turn.js';
 import type { ServerClock } from '../server/clock/clock.js';
 import { CommandTable } from '../server/command-table/command-table.js';
@@ -329,7 +329,7 @@ export class Server implements ServerApi {
 
   /** Accepts a connection over any stream: for tests, embedding and the HTTP port. */
   attach(stream: Duplex, peer: Peer = IN_PROCESS): void {
-    this.clients.add(StreamTransport.over(stream), peer);
+    this.clients.add(new StreamTransport(stream), peer);
   }
 
   /** Stops listening, closes all connections and releases all resources. */

@@ -19,7 +19,8 @@ import { ReplyError } from '../resp/reply-error.js';
 import type { TimerHandle } from '../server/api/clock.js';
 import type { ClusterAdmin, ClusterApi, LinkDirection } from '../server/api/cluster/cluster.js';
 import type { Peer } from '../server/clients/peers.js';
-import { StreamTransport, type Transport } from '../server/clients/transport.js';
+import { StreamTransport } from '../server/clients/stream-transport.js';
+import type { Transport } from '../server/clients/transport.js';
 import type { ServerPart } from '../server/part.js';
 import { FirstSync } from './bootstrap.js';
 import { Bus } from './bus/bus.js';
@@ -190,7 +191,7 @@ export class Cluster implements ClusterApi, ServerPart {
 
   /** Accepts a bus connection over a stream that did not come through the listener. */
   attach(stream: Duplex, peer: Peer): void {
-    this.accept(StreamTransport.over(stream), peer);
+    this.accept(new StreamTransport(stream), peer);
   }
 
   // ---- inputs of the state machine

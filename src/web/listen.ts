@@ -1,7 +1,7 @@
 /** Opens the HTTP listener for one entry of `http-bind`, with its connection limit. */
 import { createServer, type Server as HttpListener, type RequestListener } from 'node:http';
 import type { Server } from '../app/server.js';
-import { descriptorOf } from '../server/clients/transport.js';
+import { descriptorOf } from '../platform/socket-handles.js';
 import { LogThrottle } from '../server/log/log-throttle.js';
 import { addressOf, listenTcp } from '../server/network/listeners.js';
 import { limitConnections } from './connection-limit.js';

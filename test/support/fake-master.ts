@@ -5,7 +5,8 @@
  */
 import type { Duplex } from 'node:stream';
 import { encodeRequest } from '../../src/resp/encode-request.js';
-import { StreamTransport, type Transport } from '../../src/server/clients/transport.js';
+import { StreamTransport } from '../../src/server/clients/stream-transport.js';
+import type { Transport } from '../../src/server/clients/transport.js';
 import type { Dial } from '../../src/server/network/dial.js';
 import { streamPair } from '../../src/server/stream-pair.js';
 import { pair } from './connection.js';
@@ -118,6 +119,6 @@ export class FakeMaster {
   private connect(): Transport {
     const [mine, its] = pair();
     this.connections.push(new FakeConnection(mine));
-    return StreamTransport.over(its);
+    return new StreamTransport(its);
   }
 }

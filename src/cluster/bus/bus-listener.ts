@@ -2,7 +2,8 @@
 import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
 import type { Log } from '../../server/api/log.js';
 import { networkPeer, type Peer } from '../../server/clients/peers.js';
-import { StreamTransport, type Transport } from '../../server/clients/transport.js';
+import { StreamTransport } from '../../server/clients/stream-transport.js';
+import type { Transport } from '../../server/clients/transport.js';
 import type { ServerClock } from '../../server/clock/clock.js';
 import type { Config } from '../../server/config/config.js';
 import { ListenError, PortListener, reachableAt } from '../../server/network/listeners.js';
@@ -41,7 +42,7 @@ export class BusListener {
       onSocket: (socket) => {
         const peer = networkPeer(socket);
         if (config.values['tls-cluster']) this.acceptor.accept(socket, peer);
-        else onConnection(StreamTransport.over(socket), peer);
+        else onConnection(new StreamTransport(socket), peer);
       },
     });
   }

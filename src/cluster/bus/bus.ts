@@ -10,7 +10,8 @@ import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Log } from '../../server/api/log.js';
 import { IN_PROCESS, networkPeer, type Peer } from '../../server/clients/peers.js';
-import { StreamTransport, type Transport } from '../../server/clients/transport.js';
+import { StreamTransport } from '../../server/clients/stream-transport.js';
+import type { Transport } from '../../server/clients/transport.js';
 import type { ServerClock } from '../../server/clock/clock.js';
 import type { Config } from '../../server/config/config.js';
 import { LogThrottle } from '../../server/log/log-throttle.js';
@@ -78,7 +79,7 @@ export class Bus implements ConnectionEvents {
     try {
       const stream = dial(target, () => {
         if (!this.connections.has(connection)) return;
-        connection.open(StreamTransport.over(stream), peerOf(stream, host));
+        connection.open(new StreamTransport(stream), peerOf(stream, host));
         onOpen(connection);
       });
       connection.dialled = stream;

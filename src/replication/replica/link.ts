@@ -13,10 +13,12 @@
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { descriptorOf } from '../../platform/socket-handles.js';
 import type { Config } from '../../server/api/config.js';
 import type { LinkState, MasterAddress, StreamPosition } from '../../server/api/replication.js';
 import { IN_PROCESS, networkPeer, type Peer } from '../../server/clients/peers.js';
-import { descriptorOf, StreamTransport, type Transport } from '../../server/clients/transport.js';
+import { StreamTransport } from '../../server/clients/stream-transport.js';
+import type { Transport } from '../../server/clients/transport.js';
 import type { MasterIdentity } from './handshake.js';
 import { type ConnectionEnd, type ConnectionParts, MasterConnection } from './link-connection.js';
 
@@ -227,7 +229,7 @@ export class MasterLink {
     this.upSinceMs = this.parts.clock.monotonicNow();
     this.pastDownMs += this.upSinceMs - (this.downSinceMs ?? this.leftAtMs ?? this.upSinceMs);
     const descriptor = stream instanceof Socket ? descriptorOf(stream) : -1;
-    begin(StreamTransport.over(stream, descriptor), this.peerOf(stream));
+    begin(new StreamTransport(stream, descriptor), this.peerOf(stream));
     // The socket may have closed during loading, and no further close event will come.
     if (stream.destroyed) {
       this.parts.commands.leave();

@@ -36,7 +36,8 @@ import type { OutputLimitValues } from './output-limits.js';
 import { NO_PEER, type Peer } from './peers.js';
 import { describeQueryBufferLimit } from './protocol-error.js';
 import type { TimeSlices } from './time-slices.js';
-import { StreamTransport, type Transport, type TransportEvents } from './transport.js';
+import { StreamTransport } from './stream-transport.js';
+import type { Transport, TransportEvents } from './transport.js';
 import type { Turn } from './turn.js';
 
 export interface ClientsParts {
@@ -219,7 +220,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   makeInternal(peer = NO_PEER): Client {
     const { clock, executor, firstDatabase } = this.parts;
     const nowhere = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
-    return new Client(StreamTransport.over(nowhere), this, {
+    return new Client(new StreamTransport(nowhere), this, {
       peer,
       id: 0,
       createdMs: clock.monotonicNow(),

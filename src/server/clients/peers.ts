@@ -3,7 +3,8 @@
  * `local` setting of `enable-debug-command` and similar directives depend on that. An unknown peer
  * is not local.
  */
-import { isIP, type Socket } from 'node:net';
+import { type AddressInfo, isIP, type Socket } from 'node:net';
+import type { TcpHandle } from '../../platform/socket-handles.js';
 
 export interface Peer {
   readonly addr: string;
@@ -53,6 +54,19 @@ export function networkPeer(socket: SocketEnds, isTls = false): Peer {
     isUnixSocket: false,
     isTls,
   };
+}
+
+export function peerOfHandle(handle: TcpHandle): Peer {
+  const local: Partial<AddressInfo> = {};
+  const remote: Partial<AddressInfo> = {};
+  handle.getsockname(local);
+  handle.getpeername(remote);
+  return networkPeer({
+    localAddress: local.address,
+    localPort: local.port,
+    remoteAddress: remote.address,
+    remotePort: remote.port,
+  });
 }
 
 /** Formats an address as Redis does, including `?:0` for an unknown one. */

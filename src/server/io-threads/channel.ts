@@ -9,7 +9,8 @@
  */
 import type { Socket } from 'node:net';
 import { setImmediate } from '../../platform/timers.js';
-import { StreamTransport, type Transport } from '../clients/transport.js';
+import { socketTransport } from '../clients/handle-transport.js';
+import type { Transport } from '../clients/transport.js';
 import { type OnRecord, Ring } from './ring.js';
 
 export const NO_BYTES = Buffer.alloc(0);
@@ -42,7 +43,7 @@ export class Channel {
 
   /** Uses this socket for wake-ups from now on. */
   wakeBy(socket: Socket): void {
-    const transport = StreamTransport.accept(socket, Buffer.alloc(64));
+    const transport = socketTransport(socket, Buffer.alloc(64));
     transport.listen({
       onData: () => this.receive(),
       onEnd: () => transport.destroy(),

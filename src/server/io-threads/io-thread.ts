@@ -4,10 +4,10 @@
 import type { Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { embeddedFile } from '../../platform/embedded.js';
+import { descriptorOf } from '../../platform/socket-handles.js';
 import { stackOf } from '../../platform/stack-trace.js';
 import { clearTimeout, setTimeout } from '../../platform/timers.js';
 import type { Peer } from '../clients/peers.js';
-import { descriptorOf } from '../clients/transport.js';
 import type { SocketThreadsParts } from '../network/socket-threads.js';
 import type { TlsSettings } from '../network/tls/acceptor.js';
 import type { ThreadCounters } from '../stats.js';

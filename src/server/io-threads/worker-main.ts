@@ -10,9 +10,10 @@ import {
   workerData,
 } from 'node:worker_threads';
 import { setImmediate } from '../../platform/timers.js';
+import { socketTransport } from '../clients/handle-transport.js';
 import { OutputBudget } from '../clients/output-budget.js';
 import type { Peer } from '../clients/peers.js';
-import { newReadBuffer, StreamTransport, type Transport } from '../clients/transport.js';
+import { newReadBuffer, type Transport } from '../clients/transport.js';
 import { RealClock } from '../clock/clock.js';
 import { TlsAcceptor } from '../network/tls/acceptor.js';
 import { Channel } from './channel.js';
@@ -68,7 +69,7 @@ class SocketWorker implements ConnectionHost {
     if (message.kind === 'wake') this.channel.receive();
     else if (message.kind === 'tls') this.acceptor.use(message.settings);
     else if (message.tlsPeer === undefined) {
-      this.open(message.id, StreamTransport.accept(message.socket, this.readBuffer));
+      this.open(message.id, socketTransport(message.socket, this.readBuffer));
     } else {
       this.ids.set(message.tlsPeer, message.id);
       this.acceptor.accept(message.socket, message.tlsPeer);

@@ -8,6 +8,7 @@ import { lookup } from 'node:dns/promises';
 import { chmodSync, unlinkSync } from 'node:fs';
 import { type AddressInfo, createServer, isIPv4, type Server, type Socket } from 'node:net';
 import { onDemand } from '../../platform/on-demand.js';
+import { type TcpHandle, takeHandles } from '../../platform/socket-handles.js';
 import { setImmediate } from '../../platform/timers.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Log } from '../api/log.js';
@@ -15,7 +16,6 @@ import { LogThrottle } from '../log/log-throttle.js';
 import { longestBacklog } from './accept-queue.js';
 import { changeGroup } from './file-group.js';
 import { assertNoConflict, type TcpAddress } from './port-conflict.js';
-import { type TcpHandle, takeHandles } from './tcp-handles.js';
 
 /** The listener names used in INFO and the server log. */
 export type ListenerKind = 'tcp' | 'tls' | 'unix' | 'cluster';

@@ -13,14 +13,12 @@
 import type { Socket } from 'node:net';
 import type { TlsOptions } from 'node:tls';
 import { onDemand } from '../../platform/on-demand.js';
+import type { TcpHandle } from '../../platform/socket-handles.js';
+import { descriptorOf } from '../../platform/socket-handles.js';
 import type { Log } from '../api/log.js';
-import { networkPeer, type Peer, unixPeer } from '../clients/peers.js';
-import {
-  descriptorOf,
-  newReadBuffer,
-  StreamTransport,
-  type Transport,
-} from '../clients/transport.js';
+import { HandleTransport, socketTransport } from '../clients/handle-transport.js';
+import { networkPeer, type Peer, peerOfHandle, unixPeer } from '../clients/peers.js';
+import { newReadBuffer, type Transport } from '../clients/transport.js';
 import type { ServerClock } from '../clock/clock.js';
 import type { ChangeHook, Config } from '../config/config.js';
 import type { DirectiveName } from '../config/directives/index.js';
@@ -38,7 +36,6 @@ import {
 } from './listeners.js';
 import { maxClientsRefusal, type SpareFiles } from './open-files.js';
 import type { SocketThreads, SocketThreadsParts } from './socket-threads.js';
-import { peerOfHandle, type TcpHandle } from './tcp-handles.js';
 import { handshakeFailure, TlsAcceptor } from './tls/acceptor.js';
 import { type CertificateExpiries, certificateExpiries } from './tls/certificate-expiry.js';
 import { CertificateFiles } from './tls/certificate-files.js';
@@ -232,7 +229,7 @@ export class Network {
   private accepted(socket: Socket, peer: Peer): void {
     this.keepAlive(socket);
     if (!peer.isUnixSocket && this.threads?.adopt(socket, peer)) return;
-    this.parts.onConnection(StreamTransport.accept(socket, this.readBuffer), peer);
+    this.parts.onConnection(socketTransport(socket, this.readBuffer), peer);
   }
 
   private acceptedHandle(handle: TcpHandle): void {
@@ -248,10 +245,7 @@ export class Network {
     handle.setNoDelay(true);
     if (seconds > 0) handle.setKeepAlive(true, seconds);
     if (!keepsProcess) handle.unref();
-    onConnection(
-      StreamTransport.ofHandle(handle, handle.fd, this.readBuffer),
-      peerOfHandle(handle),
-    );
+    onConnection(new HandleTransport(handle, this.readBuffer), peerOfHandle(handle));
   }
 
   /**

@@ -6,16 +6,14 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import {
-  newReadBuffer,
-  StreamTransport,
-  type Transport,
-} from '../../../src/server/clients/transport.js';
+import { socketTransport } from '../../../src/server/clients/handle-transport.js';
+import { StreamTransport } from '../../../src/server/clients/stream-transport.js';
+import { newReadBuffer, type Transport } from '../../../src/server/clients/transport.js';
 import { turns } from '../../support/wait.js';
 
 const WAYS: [name: string, make: (socket: Socket) => Transport][] = [
-  ['the descriptor', (socket) => StreamTransport.accept(socket, newReadBuffer())],
-  ['public events', (socket) => StreamTransport.over(socket)],
+  ['the descriptor', (socket) => socketTransport(socket, newReadBuffer())],
+  ['public events', (socket) => new StreamTransport(socket)],
 ];
 const open: { destroy(): void }[] = [];
 let server: Server | undefined;
@@ -158,6 +156,33 @@ describe.each(WAYS)('a transport over %s', (_name, make) => {
     transport.resumeReading();
     expect(transport.isReading).toBe(true);
     await told;
+  });
+
+  test('sends all of a last message before it closes, and reads meanwhile', async () => {
+    const [transport, peer] = await pair(make);
+    const message = Buffer.alloc(16 * 1024 * 1024, 'x');
+    await new Promise<void>((resolve) => {
+      transport.listen({ onData: () => resolve(), onEnd() {}, onDrain() {}, onClose() {} });
+      transport.writeOwned(message);
+      transport.end();
+      peer.write('a');
+    });
+    expect(Buffer.concat(await peer.toArray()).equals(message)).toBe(true);
+  });
+
+  test.each([0, 16 * 1024 * 1024])('reports a reset once, with %i bytes to send', async (bytes) => {
+    const [transport, peer] = await pair(make);
+    const onClose = vi.fn();
+    transport.listen({ onData() {}, onEnd: () => transport.destroy(), onDrain() {}, onClose });
+    transport.writeOwned(Buffer.alloc(bytes));
+    peer.resetAndDestroy();
+    await expect.poll(() => onClose.mock.calls.length, { interval: 1 }).toBe(1);
+    transport.pauseReading();
+    transport.resumeReading();
+    transport.end();
+    transport.destroy();
+    await turns(3);
+    expect(onClose).toHaveBeenCalledOnce();
   });
 
   test('writes nothing once it is destroyed', async () => {

@@ -14,10 +14,12 @@
  */
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket, type TlsOptions } from 'node:tls';
+import { descriptorOf } from '../../../platform/socket-handles.js';
 import { setImmediate } from '../../../platform/timers.js';
 import type { Clock, TimerHandle } from '../../api/clock.js';
 import type { Peer } from '../../clients/peers.js';
-import { descriptorOf, StreamTransport, type Transport } from '../../clients/transport.js';
+import { StreamTransport } from '../../clients/stream-transport.js';
+import type { Transport } from '../../clients/transport.js';
 import { certificateUsers, type UserField } from './certificate-users.js';
 import { openSslError, TlsConfigError } from './pem-files.js';
 import { SessionCache } from './session-cache.js';
@@ -140,7 +142,7 @@ export class TlsAcceptor {
     // A half-close ends a handshake, but an established client may still read after one.
     socket.allowHalfOpen = true;
     const userNames = certificateUsers(socket, userField);
-    this.parts.onConnection(StreamTransport.over(socket, handshake.fd), handshake.peer, userNames);
+    this.parts.onConnection(new StreamTransport(socket, handshake.fd), handshake.peer, userNames);
   }
 
   private failed(socket: TLSSocket, error: Error | undefined): void {

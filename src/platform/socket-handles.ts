@@ -1,0 +1,98 @@
+/**
+ * The handles beneath Node's sockets. A net.Socket costs as much to create and destroy as the system
+ * calls of a short connection, and each read visits several of its objects.
+ *
+ * All of this is private to Node.js. Unless it is found as expected, no handle is given
+ * out, and callers use the public events of sockets.
+ */
+import { type AddressInfo, type Server, Socket } from 'node:net';
+import { IS_NODE } from './runtime.js';
+
+/** A method that returns a number returns 0, or a negative error code. */
+export interface SocketHandle {
+  readonly fd: number;
+  /** Must return nothing. It gets the result of the read from `lastRead`. */
+  onread: () => void;
+  useUserBuffer(buffer: Buffer): void;
+  readStart(): number;
+  readStop(): number;
+  close(onClosed: () => void): void;
+  /** A Unix socket has none. */
+  setNoDelay?(isOn: boolean): void;
+}
+
+export interface TcpHandle extends SocketHandle {
+  getpeername(out: Partial<AddressInfo>): void;
+  getsockname(out: Partial<AddressInfo>): void;
+  setKeepAlive(isOn: boolean, seconds: number): void;
+  setNoDelay(isOn: boolean): void;
+  unref(): void;
+}
+
+interface ListeningHandle {
+  onconnection?(error: number, accepted?: TcpHandle): void;
+}
+
+/** libuv's result of a read after the peer has half-closed the connection. */
+export const END_OF_INPUT = -4095;
+
+const READ_MEMBERS = ['onread', 'useUserBuffer', 'readStart', 'readStop'];
+
+/** A view of the number in which Node.js leaves the result of each read. */
+const readResult: Int32Array | undefined = findReadResult();
+
+/** A length, 0 if nothing has arrived, or an error code. */
+export function lastRead(): number {
+  return readResult![0]!;
+}
+
+function findReadResult(): Int32Array | undefined {
+  const { binding } = process as { binding?: (name: string) => Record<string, unknown> };
+  // Where its use would print a warning, as with --pending-deprecation, it has another name.
+  if (!IS_NODE || binding?.name !== 'binding') return undefined;
+  try {
+    const { kReadBytesOrError: at, streamBaseState } = binding('stream_wrap');
+    const { prototype } = binding('tcp_wrap')['TCP'] as { prototype: object };
+    if (typeof at !== 'number' || !READ_MEMBERS.every((name) => name in prototype))
+      return undefined;
+    return (streamBaseState as Int32Array).subarray(at, at + 1);
+  } catch {
+    // It has changed, or the permission model forbids it.
+    return undefined;
+  }
+}
+
+/** A socket's file descriptor, or -1 if it has none. */
+export function descriptorOf(socket: Socket): number {
+  return (socket as { _handle?: SocketHandle | null })._handle?.fd ?? -1;
+}
+
+/** Removes the handle from a socket that has not read anything. The socket must then be dropped. */
+export function takeHandle(socket: Socket): SocketHandle | undefined {
+  if (readResult === undefined || descriptorOf(socket) < 0) return undefined;
+  const owner = socket as { _handle?: SocketHandle | null };
+  const handle = owner._handle!;
+  owner._handle = null;
+  handle.readStop();
+  return handle;
+}
+
+/** Wraps a handle in a socket that only writes. From then on, only the socket may close the handle. */
+export function writerOfHandle(handle: SocketHandle): Socket {
+  const { onread } = handle;
+  const options = { handle, readable: false, writable: true };
+  const socket = new Socket(options);
+  handle.onread = onread;
+  return socket;
+}
+
+/** Delivers a listening server's connections to `onHandle` instead of its 'connection' event. */
+export function takeHandles(server: Server, onHandle: (handle: TcpHandle) => void): void {
+  const listening = (server as { _handle?: ListeningHandle })._handle;
+  const usual = listening?.onconnection;
+  if (readResult === undefined || usual === undefined) return;
+  listening!.onconnection = (error, accepted) => {
+    if (error === 0 && accepted !== undefined && accepted.fd >= 0) onHandle(accepted);
+    else usual.call(listening, error, accepted);
+  };
+}
