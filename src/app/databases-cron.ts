@@ -27,7 +27,11 @@ import { Compression } from '../server/memory/compression.js';
 import { Eviction } from '../server/memory/eviction.js';
 import { HeapGuard, type HeapGuardParts } from '../server/memory/heap-guard.js';
 import { HitRatioEstimator } from '../server/memory/hit-ratio/estimator.js';
-import { type MemoryOverheads, MemoryTracker } from '../server/memory/memory.js';
+import {
+  type CountedClients,
+  type MemoryOverheads,
+  MemoryTracker,
+} from '../server/memory/memory.js';
 import { MemoryLimit } from '../server/memory/memory-limit.js';
 import type { LatencyMonitor } from '../server/observability/latency-monitor.js';
 import type { Propagation } from '../server/propagation/propagation.js';
@@ -38,7 +42,7 @@ import { applyKeyspaceConfig } from './keyspace-config.js';
 const LOAD_RELEASE_US = 5000;
 
 export interface DatabasesCronParts {
-  readonly clients: { readonly memoryBytes: number; readonly count: number };
+  readonly clients: CountedClients;
   readonly clock: ServerClock;
   readonly config: Config;
   readonly gate: Gate;
@@ -75,8 +79,7 @@ export class DatabasesCron {
     const { clients, clock, config, keyspace, overheads } = parts;
     this.memory = new MemoryTracker(
       keyspace,
-      () => clients.memoryBytes,
-      () => clients.count,
+      clients,
       {
         ...overheads,
         tableBytes: () => overheads.tableBytes() + this.cacheTableBytes,

@@ -1,15 +1,14 @@
 /** INFO commandstats, errorstats and latencystats. */
 import { isAtLeast } from '../../platform/version.js';
-import type { Command, CommandTableApi } from '../../server/api/command-table.js';
-import type { InfoLine, InfoSection } from './context.js';
+import type { InfoSection } from './context.js';
 
 export const commandStatsSection: InfoSection = {
   name: 'commandstats',
   shown: 'all',
-  *lines({ commands, config, stats }): Generator<InfoLine> {
+  write(out, { commands, config, stats }): void {
     // Some exporters expect a fixed number of values in these lines.
     const showsSlow = isAtLeast(config.values['redis-version'], '8.8');
-    for (const command of everyCommand(commands)) {
+    for (const command of commands.everything) {
       const { calls, rejected, failed } = command;
       if (calls === 0 && rejected === 0 && failed === 0) continue;
       const usec = Math.floor(command.usec);
@@ -19,11 +18,11 @@ export const commandStatsSection: InfoSection = {
         ? `,slowlog_count=${slow.count},slowlog_time_ms_sum=${slow.sumMs.toFixed(2)}` +
           `,slowlog_time_ms_max=${slow.maxMs.toFixed(2)}`
         : '';
-      yield [
+      out.add(
         `cmdstat_${safe(command.fullName)}`,
         `calls=${calls},usec=${usec},usec_per_call=${perCall.toFixed(2)},` +
           `rejected_calls=${rejected},failed_calls=${failed}${slowFields}`,
-      ];
+      );
     }
   },
 };
@@ -31,9 +30,9 @@ export const commandStatsSection: InfoSection = {
 export const errorStatsSection: InfoSection = {
   name: 'errorstats',
   shown: 'default',
-  *lines({ stats }): Generator<InfoLine> {
+  write(out, { stats }): void {
     for (const code of [...stats.errorsByCode.keys()].sort()) {
-      yield [`errorstat_${safe(code)}`, `count=${stats.errorsByCode.get(code)}`];
+      out.add(`errorstat_${safe(code)}`, `count=${stats.errorsByCode.get(code)}`);
     }
   },
 };
@@ -41,24 +40,18 @@ export const errorStatsSection: InfoSection = {
 export const latencyStatsSection: InfoSection = {
   name: 'latencystats',
   shown: 'all',
-  *lines({ commands, config }): Generator<InfoLine> {
+  write(out, { commands, config }): void {
     if (!config.values['latency-tracking']) return;
     const percentiles = config.values['latency-tracking-info-percentiles'];
-    for (const command of everyCommand(commands)) {
+    const labels = percentiles.map((p) => `p${trimmed(p)}=`);
+    for (const command of commands.everything) {
       const { latency } = command;
       if (latency === undefined) continue;
-      const values = percentiles.map((p) => `p${trimmed(p)}=${latency.percentile(p).toFixed(3)}`);
-      yield [`latency_percentiles_usec_${safe(command.fullName)}`, values.join(',')];
+      const values = percentiles.map((p, i) => labels[i] + latency.percentile(p).toFixed(3));
+      out.add(`latency_percentiles_usec_${safe(command.fullName)}`, values.join(','));
     }
   },
 };
-
-function* everyCommand(commands: CommandTableApi): Generator<Command> {
-  for (const command of commands.all) {
-    yield command;
-    if (command.subcommands !== undefined) yield* command.subcommands.values();
-  }
-}
 
 /** A number with at most six decimals. */
 function trimmed(n: number): string {

@@ -20,6 +20,7 @@ import type { ModulesApi } from '../../server/api/module.js';
 import type { PubsubApi } from '../../server/api/pubsub.js';
 import type { MemoryApi, ServerMode } from '../../server/api/server.js';
 import type { TrackingCounts } from '../../server/api/tracking.js';
+import type { ClientTotals } from '../../server/clients/client-totals.js';
 import type { Compression } from '../../server/memory/compression.js';
 import type { MemoryLimit } from '../../server/memory/memory-limit.js';
 import type { ListenerFacts } from '../../server/network/listeners.js';
@@ -32,7 +33,7 @@ import type { ClientPeaks } from './client-peaks.js';
 
 export interface InfoContext {
   readonly blocking: AwaitedKeys;
-  readonly clients: ClientRegistry;
+  readonly clients: ClientRegistry & { readonly totals: ClientTotals };
   readonly clientPeaks: ClientPeaks;
   readonly clock: Clock;
   readonly cluster: ClusterReports | undefined;
@@ -48,7 +49,7 @@ export interface InfoContext {
   readonly appendOnly: AppendOnly;
   readonly memory: MemoryApi;
   readonly modules: ModulesApi;
-  readonly pubsub: Pick<PubsubApi, 'topics'>;
+  readonly pubsub: Pick<PubsubApi, 'topics'> & { readonly clientCount: number };
   readonly replication: Replication;
   readonly mode: ServerMode;
   readonly sentinel: Sentinel | undefined;
@@ -122,8 +123,14 @@ export interface ServerIdentity {
   readonly supervised: string;
 }
 
-/** One `name:value` line. */
-export type InfoLine = readonly [name: string, value: string | number];
+export interface InfoLines {
+  /** Adds one `name:value` line. @param format is called only if the value has changed */
+  add<Value extends string | number>(
+    name: string,
+    value: Value,
+    format?: (value: Value) => string,
+  ): void;
+}
 
 export interface InfoSection {
   /** As in INFO's arguments. */
@@ -136,5 +143,5 @@ export interface InfoSection {
   readonly shown: 'default' | 'all' | 'asked';
   /** If this returns false, the section is shown only when named. */
   applies?(context: InfoContext): boolean;
-  lines(context: InfoContext): Iterable<InfoLine>;
+  write(out: InfoLines, context: InfoContext): void;
 }

@@ -2,7 +2,7 @@
 
 import { statFields } from '../../platform/processes.js';
 import { recent } from '../../server/recent.js';
-import type { InfoLine, InfoSection } from './context.js';
+import type { InfoSection } from './context.js';
 
 /** Ticks per second in /proc. */
 const PROC_TICKS = 100;
@@ -22,16 +22,16 @@ export const cpuSection: InfoSection = {
   name: 'cpu',
   title: 'CPU',
   shown: 'default',
-  *lines(): Generator<InfoLine> {
+  write(out): void {
     const { user, system } = process.cpuUsage();
     const own = [seconds(system), seconds(user)];
     const { main = own, children = [seconds(0), seconds(0)] } = recentTimes();
-    yield ['used_cpu_sys', own[0]!];
-    yield ['used_cpu_user', own[1]!];
-    yield ['used_cpu_sys_children', children[0]!];
-    yield ['used_cpu_user_children', children[1]!];
-    yield ['used_cpu_sys_main_thread', main[0]!];
-    yield ['used_cpu_user_main_thread', main[1]!];
+    out.add('used_cpu_sys', own[0]!);
+    out.add('used_cpu_user', own[1]!);
+    out.add('used_cpu_sys_children', children[0]!);
+    out.add('used_cpu_user_children', children[1]!);
+    out.add('used_cpu_sys_main_thread', main[0]!);
+    out.add('used_cpu_user_main_thread', main[1]!);
   },
 };
 

@@ -1,17 +1,17 @@
 /** INFO keyspace (keys, keys with a TTL, and their average TTL, per database) and INFO modules. */
-import type { InfoLine, InfoSection } from './context.js';
+import type { InfoSection } from './context.js';
 
 export const keyspaceSection: InfoSection = {
   name: 'keyspace',
   shown: 'default',
-  *lines({ keyspace }): Generator<InfoLine> {
+  write(out, { keyspace }): void {
     for (const db of keyspace.databases) {
       if (db.size === 0) continue;
       const averageTtl = Math.floor(db.avgTtlMs);
       const counts = `keys=${db.size},expires=${db.expires.size},avg_ttl=${averageTtl}`;
       // A field of later Redis versions, shown only when it is not zero.
       const hashes = db.fieldExpires.size > 0 ? `,subexpiry=${db.fieldExpires.size}` : '';
-      yield [`db${db.index}`, counts + hashes];
+      out.add(`db${db.index}`, counts + hashes);
     }
   },
 };
@@ -20,10 +20,12 @@ export const modulesSection: InfoSection = {
   name: 'modules',
   aliases: ['module_list'],
   shown: 'default',
-  *lines({ commands, modules }): Generator<InfoLine> {
-    for (const { name, version } of commands.modules) {
-      yield ['module', `name=${name},ver=${version},api=1,filters=0,usedby=[],using=[],options=[]`];
-    }
-    yield* modules.infoLines();
+  write(out, { commands, modules }): void {
+    for (const module of commands.modules) out.add('module', module.name, () => describe(module));
+    for (const [name, value] of modules.infoLines()) out.add(name, value);
   },
 };
+
+function describe({ name, version }: { name: string; version: number }): string {
+  return `name=${name},ver=${version},api=1,filters=0,usedby=[],using=[],options=[]`;
+}

@@ -8,7 +8,8 @@ import { ALLOCATOR } from '../../server/api/server.js';
 import type { Compression } from '../../server/memory/compression.js';
 import { recent } from '../../server/recent.js';
 import { humanBytes } from '../../text/memory-units.js';
-import type { InfoLine, InfoSection } from './context.js';
+import type { InfoLines, InfoSection } from './context.js';
+import { fixed2 } from './section-text.js';
 
 const totalMemory = recent(os.totalmem);
 
@@ -29,88 +30,96 @@ const ABSENT = [
 export const memorySection: InfoSection = {
   name: 'memory',
   shown: 'default',
-  *lines({
-    cluster,
-    compression,
-    config,
-    defragmenter,
-    keyspace,
-    memory,
-    scripting,
-  }): Generator<InfoLine> {
+  write(out, { cluster, compression, config, defragmenter, keyspace, memory, scripting }): void {
     const report = memory.report();
     const { usedBytes, residentBytes, allocatedBytes, activeBytes } = report;
     const { maxmemory } = config.values;
-    yield* withHuman('used_memory', usedBytes);
-    yield* withHuman('used_memory_rss', residentBytes);
-    yield* withHuman('used_memory_peak', report.peakBytes);
-    yield ['used_memory_peak_time', Math.floor(report.peakMs / 1000)];
-    yield ['used_memory_peak_perc', `${report.peakPercent.toFixed(2)}%`];
-    yield ['used_memory_overhead', report.overheadBytes];
-    yield ['used_memory_startup', report.startupBytes];
-    yield ['used_memory_dataset', report.datasetBytes];
-    yield ['used_memory_dataset_perc', `${report.datasetPercent.toFixed(2)}%`];
-    yield ['allocator_allocated', allocatedBytes];
-    yield ['allocator_active', activeBytes];
-    yield ['allocator_resident', activeBytes];
-    yield* withHuman('total_system_memory', totalMemory());
+    out.add('used_memory', usedBytes);
+    out.add('used_memory_human', usedBytes, humanBytes);
+    out.add('used_memory_rss', residentBytes);
+    out.add('used_memory_rss_human', residentBytes, humanBytes);
+    out.add('used_memory_peak', report.peakBytes);
+    out.add('used_memory_peak_human', report.peakBytes, humanBytes);
+    out.add('used_memory_peak_time', Math.floor(report.peakMs / 1000));
+    out.add('used_memory_peak_perc', report.peakPercent, percent);
+    out.add('used_memory_overhead', report.overheadBytes);
+    out.add('used_memory_startup', report.startupBytes);
+    out.add('used_memory_dataset', report.datasetBytes);
+    out.add('used_memory_dataset_perc', report.datasetPercent, percent);
+    out.add('allocator_allocated', allocatedBytes);
+    out.add('allocator_active', activeBytes);
+    out.add('allocator_resident', activeBytes);
+    out.add('total_system_memory', totalMemory());
+    out.add('total_system_memory_human', totalMemory(), humanBytes);
     const scripts = scripting();
     const { scriptVmBytes, functionVmBytes } = scripts;
-    yield ['used_memory_lua', scriptVmBytes];
-    yield ['used_memory_vm_eval', scriptVmBytes];
-    yield ['used_memory_lua_human', humanBytes(scriptVmBytes)];
-    yield ['used_memory_scripts_eval', scripts.cachedScriptBytes];
-    yield ['number_of_cached_scripts', scripts.cachedScripts];
-    yield ['number_of_functions', scripts.functions];
-    yield ['number_of_libraries', scripts.libraries];
-    yield ['used_memory_vm_functions', functionVmBytes];
-    yield* withHuman('used_memory_vm_total', scriptVmBytes + functionVmBytes);
-    yield ['used_memory_functions', scripts.functionBytes];
-    yield* withHuman('used_memory_scripts', scripts.cachedScriptBytes + scripts.functionBytes);
-    yield* withHuman('maxmemory', maxmemory);
-    yield ['maxmemory_policy', config.values['maxmemory-policy']];
-    yield* overhead('allocator_frag', activeBytes, allocatedBytes);
-    yield* overhead('allocator_rss', activeBytes, activeBytes);
-    yield* overhead('rss_overhead', residentBytes, activeBytes);
+    out.add('used_memory_lua', scriptVmBytes);
+    out.add('used_memory_vm_eval', scriptVmBytes);
+    out.add('used_memory_lua_human', scriptVmBytes, humanBytes);
+    out.add('used_memory_scripts_eval', scripts.cachedScriptBytes);
+    out.add('number_of_cached_scripts', scripts.cachedScripts);
+    out.add('number_of_functions', scripts.functions);
+    out.add('number_of_libraries', scripts.libraries);
+    out.add('used_memory_vm_functions', functionVmBytes);
+    out.add('used_memory_vm_total', scriptVmBytes + functionVmBytes);
+    out.add('used_memory_vm_total_human', scriptVmBytes + functionVmBytes, humanBytes);
+    out.add('used_memory_functions', scripts.functionBytes);
+    out.add('used_memory_scripts', scripts.cachedScriptBytes + scripts.functionBytes);
+    out.add(
+      'used_memory_scripts_human',
+      scripts.cachedScriptBytes + scripts.functionBytes,
+      humanBytes,
+    );
+    out.add('maxmemory', maxmemory);
+    out.add('maxmemory_human', maxmemory, humanBytes);
+    out.add('maxmemory_policy', config.values['maxmemory-policy']);
+    overhead(out, 'allocator_frag_ratio', 'allocator_frag_bytes', activeBytes, allocatedBytes);
+    overhead(out, 'allocator_rss_ratio', 'allocator_rss_bytes', activeBytes, activeBytes);
+    overhead(out, 'rss_overhead_ratio', 'rss_overhead_bytes', residentBytes, activeBytes);
     // The memory of Node.js itself is not fragmentation; it is reported as rss_overhead.
-    yield* overhead('mem_fragmentation', activeBytes, usedBytes);
-    yield ['mem_not_counted_for_evict', report.aofBufferBytes + report.replicaBytes];
-    yield ['mem_replication_backlog', report.backlogBytes];
-    yield ['mem_total_replication_buffers', report.backlogBytes + report.replicaBytes];
-    yield ['mem_clients_slaves', report.replicaBytes];
-    yield ['mem_clients_normal', report.clientBytes];
-    yield ['mem_cluster_links', cluster?.linkBytes ?? 0];
-    yield ['mem_aof_buffer', report.aofBufferBytes];
-    yield ['mem_buffer_pool', bufferPool.spareBytes];
-    yield ['mem_buffer_pool_limit', bufferPool.limitBytes];
-    yield ['js_heap_used', v8Heap.usedBytes()];
-    yield ['js_heap_limit', Number.isFinite(v8Heap.limitBytes) ? v8Heap.limitBytes : 0];
-    yield ['mem_allocator', ALLOCATOR];
-    yield ['active_defrag_running', defragmenter.effort];
-    yield ['lazyfree_pending_objects', keyspace.pendingPieces];
-    yield ['lazyfreed_objects', keyspace.lazyFreed];
-    yield ['mem_overhead_db_hashtable_rehashing', report.buckets.oldBytes];
-    if (isRedis8(config.values['redis-version'])) for (const name of ABSENT) yield [name, 0];
-    yield* compressionLines(compression());
+    overhead(out, 'mem_fragmentation_ratio', 'mem_fragmentation_bytes', activeBytes, usedBytes);
+    out.add('mem_not_counted_for_evict', report.aofBufferBytes + report.replicaBytes);
+    out.add('mem_replication_backlog', report.backlogBytes);
+    out.add('mem_total_replication_buffers', report.backlogBytes + report.replicaBytes);
+    out.add('mem_clients_slaves', report.replicaBytes);
+    out.add('mem_clients_normal', report.clientBytes);
+    out.add('mem_cluster_links', cluster?.linkBytes ?? 0);
+    out.add('mem_aof_buffer', report.aofBufferBytes);
+    out.add('mem_buffer_pool', bufferPool.spareBytes);
+    out.add('mem_buffer_pool_limit', bufferPool.limitBytes);
+    out.add('js_heap_used', v8Heap.usedBytes());
+    out.add('js_heap_limit', Number.isFinite(v8Heap.limitBytes) ? v8Heap.limitBytes : 0);
+    out.add('mem_allocator', ALLOCATOR);
+    out.add('active_defrag_running', defragmenter.effort);
+    out.add('lazyfree_pending_objects', keyspace.pendingPieces);
+    out.add('lazyfreed_objects', keyspace.lazyFreed);
+    out.add('mem_overhead_db_hashtable_rehashing', report.buckets.oldBytes);
+    if (isRedis8(config.values['redis-version'])) for (const name of ABSENT) out.add(name, 0);
+    compressionLines(out, compression());
   },
 };
 
-function* compressionLines(compression: Compression | undefined): Generator<InfoLine> {
+function compressionLines(out: InfoLines, compression: Compression | undefined): void {
   if (compression === undefined) return;
   const { keys, plainBytes, storedBytes } = compression.totals;
-  yield ['compressed_keys', keys];
-  yield ['compressed_bytes', storedBytes];
-  yield ['compression_saved_bytes', plainBytes - storedBytes];
-  yield ['decompressions', compression.converter.reads];
+  out.add('compressed_keys', keys);
+  out.add('compressed_bytes', storedBytes);
+  out.add('compression_saved_bytes', plainBytes - storedBytes);
+  out.add('decompressions', compression.converter.reads);
 }
 
-function* withHuman(name: string, bytes: number): Generator<InfoLine> {
-  yield [name, bytes];
-  yield [`${name}_human`, humanBytes(bytes)];
+function percent(n: number): string {
+  return `${fixed2(n)}%`;
 }
 
 /** The overhead of `outer` over `inner`, as a ratio and in bytes. */
-function* overhead(name: string, outer: number, inner: number): Generator<InfoLine> {
-  yield [`${name}_ratio`, (outer / Math.max(inner, 1)).toFixed(2)];
-  yield [`${name}_bytes`, outer - inner];
+function overhead(
+  out: InfoLines,
+  ratioName: string,
+  bytesName: string,
+  outer: number,
+  inner: number,
+): void {
+  out.add(ratioName, outer / Math.max(inner, 1), fixed2);
+  out.add(bytesName, outer - inner);
 }

@@ -1,20 +1,20 @@
 /** INFO tls, threads and hotkeys, which are listed by default only where they apply. */
 import { isAtLeast, isRedis8 } from '../../platform/version.js';
-import type { InfoLine, InfoSection } from './context.js';
+import type { InfoSection } from './context.js';
 
 export const tlsSection: InfoSection = {
   name: 'tls',
   title: 'TLS',
   shown: 'default',
   applies: ({ certificates }) => certificates() !== undefined,
-  *lines({ certificates, clock }): Generator<InfoLine> {
+  write(out, { certificates, clock }): void {
     for (const role of ['server', 'client', 'ca'] as const) {
       const { serial = 'none', atMs = 0 } = certificates()?.[role] ?? {};
-      yield [`tls_${role}_cert_serial`, serial];
-      yield [
+      out.add(`tls_${role}_cert_serial`, serial);
+      out.add(
         `tls_${role}_cert_expires_in_seconds`,
         Math.max(Math.floor((atMs - clock.now()) / 1000), 0),
-      ];
+      );
     }
   },
 };
@@ -23,16 +23,15 @@ export const threadsSection: InfoSection = {
   name: 'threads',
   shown: 'default',
   applies: ({ config }) => isRedis8(config.values['redis-version']),
-  *lines({ clients, stats }): Generator<InfoLine> {
+  write(out, { clients, stats }): void {
     const main = {
       reads: Math.max(stats.readsProcessed - stats.threaded('reads'), 0),
       writes: Math.max(stats.writesProcessed - stats.threaded('writes'), 0),
     };
     const threads = [main, ...stats.threads];
-    const counts = threads.map(() => 0);
-    for (const { ioThread } of clients.all()) counts[ioThread]!++;
+    const { byThread } = clients.totals.recent();
     for (const [i, { reads, writes }] of threads.entries())
-      yield [`io_thread_${i}`, `clients=${counts[i]},reads=${reads},writes=${writes}`];
+      out.add(`io_thread_${i}`, `clients=${byThread[i] ?? 0},reads=${reads},writes=${writes}`);
   },
 };
 
@@ -40,7 +39,8 @@ export const hotKeysSection: InfoSection = {
   name: 'hotkeys',
   shown: 'default',
   applies: ({ config }) => isAtLeast(config.values['redis-version'], '8.6'),
-  *lines({ hotKeys }): Generator<InfoLine> {
-    if (hotKeys.report() !== undefined) yield ['hotkeys-tracking-active', Number(hotKeys.isActive)];
+  write(out, { hotKeys }): void {
+    if (hotKeys.report() !== undefined)
+      out.add('hotkeys-tracking-active', Number(hotKeys.isActive));
   },
 };

@@ -78,6 +78,8 @@ export const MAY_CHANGE = CommandBit.Write | CommandBit.MayReplicate;
 export interface CommandTableApi {
   /** Top-level commands in order of registration. */
   readonly all: readonly Command[];
+  /** All commands and subcommands by ID, including those removed by `rename-command`. */
+  readonly everything: readonly Command[];
   /** The modules that the commands belong to. */
   readonly modules: readonly ModuleName[];
   /** Looks up `get` or `client|list`, case-insensitively. */

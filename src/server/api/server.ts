@@ -140,7 +140,6 @@ export interface MemoryApi {
   used(): number;
   /** The memory of the machine or container, less `used`. */
   free(): number;
-  peak(): number;
   resident(): number;
   /** Bytes in use right after startup. */
   startup(): number;

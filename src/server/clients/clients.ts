@@ -28,6 +28,7 @@ import type { Cron } from '../cron.js';
 import type { Stats } from '../stats.js';
 import { Client, type ClientHost, HELD, type RequestRunner } from './client.js';
 import { ClientEviction, clientMemoryLimit } from './client-eviction.js';
+import { ClientTotals } from './client-totals.js';
 import { type Deadline, Deadlines } from './deadlines.js';
 import { GATHERED_READ_MAX, GatheredReads, type GatheredReadsHost } from './gathered-reads.js';
 import type { OutputBudget } from './output-budget.js';
@@ -35,9 +36,9 @@ import { OutputControl, READ_BYTES } from './output-control.js';
 import type { OutputLimitValues } from './output-limits.js';
 import { NO_PEER, type Peer } from './peers.js';
 import { describeQueryBufferLimit } from './protocol-error.js';
-import type { TimeSlices } from './time-slices.js';
 import { StreamTransport } from './stream-transport.js';
-import type { Transport, TransportEvents } from './transport.js';
+import type { TimeSlices } from './time-slices.js';
+import type { Transport } from './transport.js';
 import type { Turn } from './turn.js';
 
 export interface ClientsParts {
@@ -88,6 +89,8 @@ const SMALL_READ = 1024;
 /** The minimum number of clients that one cron run visits. */
 const CRON_MIN_CLIENTS = 5;
 
+type OnData = (this: { readonly client: Client }, buf: Buffer, length: number) => void;
+
 export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Client> {
   /** The number of blocked clients, for any reason. */
   blockedCount = 0;
@@ -103,14 +106,22 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   /** Small reads deferred to the end of this turn. */
   private smallReads = new Map<Client, Buffer>();
   private readonly gathered = new GatheredReads<Client>(this);
+  /** Shared by all clients: a closure for each would cost two more cache misses per read. */
+  private readonly onClientData: OnData;
   private readonly deadlines: Deadlines;
   readonly eviction: ClientEviction;
   readonly output: OutputControl;
+  readonly totals: ClientTotals;
 
   constructor(private readonly parts: ClientsParts) {
     const { backlogBytes, budget, clock, log, outputLimits, queryBufferLimit, stats } = parts;
     const all = () => this.all();
     parts.turn.afterReads = () => this.gathered.run();
+    const receive = this.receiveOrGather.bind(this);
+    this.onClientData = function (buf, length) {
+      receive(this.client, buf, length);
+    };
+    this.totals = new ClientTotals(this.clients, clock);
     this.deadlines = new Deadlines(clock);
     this.eviction = new ClientEviction({
       log,
@@ -150,13 +161,6 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     return this.clients.values();
   }
 
-  /** The memory of all clients, in bytes. */
-  get memoryBytes(): number {
-    let total = 0;
-    for (const client of this.clients.values()) total += client.memoryBytes;
-    return total;
-  }
-
   /** Accepts or rejects a connection. @returns undefined if it was rejected */
   add(transport: Transport, peer: Peer): Client | undefined {
     const { clock, executor, stats, log } = this.parts;
@@ -180,7 +184,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.parts.acl.resetClient(client);
     if (peer.userNames?.length) this.parts.acl.authenticateByCertificate(client, peer.userNames);
     log.verbose(`Accepted ${client.addr}`);
-    this.register(client, (buf, length) => this.receiveOrGather(client, buf, length));
+    this.register(client, this.onClientData);
     return client;
   }
 
@@ -206,14 +210,16 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.received(client, buf, length);
   }
 
-  private register(client: Client, onData: TransportEvents['onData']): void {
+  private register(client: Client, onData: OnData): void {
     this.clients.set(client.id, client);
-    client.transport.listen({
+    const events = {
+      client,
       onData,
       onEnd: () => this.ended(client),
       onDrain: () => client.drained(),
       onClose: () => this.connectionClosed(client),
-    });
+    };
+    client.transport.listen(events);
   }
 
   /** Creates a client without a connection, for commands that the server runs itself. */

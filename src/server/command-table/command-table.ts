@@ -33,7 +33,6 @@ const CATEGORIES_OF = new WeakMap<CommandSpec, readonly string[]>();
 
 export class CommandTable implements CommandTableApi {
   private commands: RegisteredCommand[];
-  /** All commands and subcommands by ID, including those removed by `rename-command`. */
   readonly everything: readonly RegisteredCommand[];
   readonly modules: readonly ModuleName[];
   private readonly originals: ReadonlyMap<string, RegisteredCommand>;
@@ -199,7 +198,7 @@ export class RegisteredCommand implements Command {
   }
 
   get latency(): LatencyHistogram | undefined {
-    this.setSample(this.sampleUsec);
+    if (this.unrecorded > 0) this.setSample(this.sampleUsec);
     return this.histogram;
   }
 

@@ -29,6 +29,8 @@ export class LatencyHistogram implements LatencyHistogramApi {
   private readonly groups: (Float64Array | undefined)[] = new Array<undefined>(GROUPS).fill(
     undefined,
   );
+  /** The sum of each group's counters. */
+  private readonly totals = new Float64Array(GROUPS);
 
   /** Adds `times` calls that took `usec` microseconds each. Allocates at most once per group. */
   record(usec: number, times: number): void {
@@ -40,19 +42,21 @@ export class LatencyHistogram implements LatencyHistogramApi {
       this.groups[group] = counters;
     }
     counters[indexIn(group, nanos)]! += times;
+    this.totals[group]! += times;
     this.count += times;
   }
 
   /** @returns the upper bound, in microseconds, of the bucket that contains the percentile */
   percentile(percentile: number): number {
     const share = Math.min(percentile, 100) / 100;
-    const wanted = Math.max(Math.floor(share * this.count + 0.5), 1);
-    let seen = 0;
-    for (const bucket of this.buckets()) {
-      seen += bucket.count;
-      if (seen >= wanted) return (percentile === 0 ? bucket.lowest : bucket.highest) / 1000;
-    }
-    return 0;
+    if (this.count === 0) return 0;
+    let left = Math.max(Math.floor(share * this.count + 0.5), 1);
+    let group = 0;
+    while (left > this.totals[group]!) left -= this.totals[group++]!;
+    const counters = this.groups[group]!;
+    let i = 0;
+    while (left > counters[i]!) left -= counters[i++]!;
+    return (percentile === 0 ? lowestOf(group, i) : lowestOf(group, i + 1) - 1) / 1000;
   }
 
   /**
@@ -80,17 +84,12 @@ export class LatencyHistogram implements LatencyHistogramApi {
   }
 
   /** The non-empty buckets, in ascending order. */
-  *buckets(): Generator<{ lowest: number; highest: number; count: number }> {
+  private *buckets(): Generator<{ lowest: number; count: number }> {
     for (let group = 0; group < GROUPS; group++) {
       const counters = this.groups[group];
       if (counters === undefined) continue;
-      const width = 2 ** group;
-      const first = group === 0 ? 0 : HALF;
-      for (let i = 0; i < counters.length; i++) {
-        if (counters[i] === 0) continue;
-        const lowest = (first + i) * width;
-        yield { lowest, highest: lowest + width - 1, count: counters[i]! };
-      }
+      for (const [i, count] of counters.entries())
+        if (count > 0) yield { lowest: lowestOf(group, i), count };
     }
   }
 }
@@ -102,4 +101,9 @@ function groupOf(nanos: number): number {
 
 function indexIn(group: number, nanos: number): number {
   return group === 0 ? nanos : (nanos >>> group) - HALF;
+}
+
+/** The lowest value of a bucket, in nanoseconds. */
+function lowestOf(group: number, index: number): number {
+  return group === 0 ? index : (HALF + index) << group;
 }

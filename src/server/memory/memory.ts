@@ -13,6 +13,7 @@ import { clearScratch } from '../../datastructs/memory/scratch.js';
 import { atOnce } from '../../datastructs/work.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { DatabaseMemory, MemoryApi, MemoryReport } from '../api/server.js';
+import type { ClientTotals } from '../clients/client-totals.js';
 import { machineMemory } from '../config/machine-memory.js';
 import { recent } from '../recent.js';
 
@@ -37,6 +38,11 @@ export interface MemoryOverheads {
   readonly backlog: { readonly memoryBytes: number; readonly excessBytes: number };
 }
 
+export interface CountedClients {
+  readonly count: number;
+  readonly totals: ClientTotals;
+}
+
 export class MemoryTracker implements MemoryApi {
   private peakBytes = 0;
   private peakMs = 0;
@@ -53,19 +59,18 @@ export class MemoryTracker implements MemoryApi {
 
   constructor(
     private readonly keyspace: Keyspace,
-    private readonly clientBytes: () => number,
-    private readonly clientCount: () => number,
+    private readonly registry: CountedClients,
     private readonly overheads: MemoryOverheads,
     private readonly now: () => number,
   ) {
     this.startupBytes = this.used();
   }
 
-  used(): number {
+  used(clientBytes = this.clients()): number {
     const { backlog, functionBytes, aofBufferBytes, scriptBytes, tableBytes } = this.overheads;
     const others =
       scriptBytes() + functionBytes() + tableBytes() + aofBufferBytes() + backlog.memoryBytes;
-    return this.keyspace.meter.usedBytes + this.clientBytes() + others;
+    return this.keyspace.meter.usedBytes + clientBytes + others;
   }
 
   /**
@@ -82,10 +87,10 @@ export class MemoryTracker implements MemoryApi {
    * @param minPauseMs the shortest time between recounts; it is longer with many clients
    */
   refresh(now: number, minPauseMs = 1): void {
-    const pauseMs = Math.max(minPauseMs, this.clientCount() / CLIENTS_PER_MS);
+    const pauseMs = Math.max(minPauseMs, this.registry.count / CLIENTS_PER_MS);
     if (Math.abs(now - this.sampledAtMs) < pauseMs) return;
     this.sampledAtMs = now;
-    this.sampledBytes = this.bytesToSample();
+    this.sampledBytes = this.bytesToSample(this.clients());
   }
 
   /** An approximation of `used` that is cheap enough for every command. @param now in ms */
@@ -94,14 +99,9 @@ export class MemoryTracker implements MemoryApi {
     return this.keyspace.meter.usedBytes + this.sampledBytes;
   }
 
-  peak(): number {
-    this.sample();
-    return this.peakBytes;
-  }
-
   /** Recounts and updates the peak. Called by the cron. */
-  sample(): void {
-    this.sampledBytes = this.bytesToSample();
+  sample(clientBytes = this.clients()): void {
+    this.sampledBytes = this.bytesToSample(clientBytes);
     const { backlog, aofBufferBytes } = this.overheads;
     const waiting = aofBufferBytes() + backlog.excessBytes;
     const used = this.keyspace.meter.usedBytes + this.sampledBytes + waiting;
@@ -112,7 +112,7 @@ export class MemoryTracker implements MemoryApi {
 
   free(): number {
     this.usableBytes ||= machineMemory().usableBytes;
-    return this.usableBytes - this.used();
+    return this.usableBytes - this.used(this.registry.totals.recent().memoryBytes);
   }
 
   /**
@@ -132,7 +132,7 @@ export class MemoryTracker implements MemoryApi {
   }
 
   clients(): number {
-    return this.clientBytes();
+    return this.registry.totals.recount().memoryBytes;
   }
 
   /**
@@ -148,8 +148,8 @@ export class MemoryTracker implements MemoryApi {
 
   report(): MemoryReport {
     const { startupBytes } = this;
-    const usedBytes = this.used();
-    const clientBytes = this.clientBytes();
+    const clientBytes = this.registry.totals.recent().memoryBytes;
+    const usedBytes = this.used(clientBytes);
     const databases = this.databases();
     const { backlog, functionBytes, aofBufferBytes, scriptBytes } = this.overheads;
     const waiting = aofBufferBytes();
@@ -166,7 +166,8 @@ export class MemoryTracker implements MemoryApi {
     }
     const addedBytes = Math.max(usedBytes - startupBytes, 1);
     const datasetBytes = Math.max(usedBytes - overheadBytes, 0);
-    const peakBytes = this.peak();
+    this.sample(clientBytes);
+    const { peakBytes } = this;
     return {
       usedBytes,
       peakBytes,
@@ -193,10 +194,10 @@ export class MemoryTracker implements MemoryApi {
     };
   }
 
-  private bytesToSample(): number {
+  private bytesToSample(clientBytes: number): number {
     const { backlog, functionBytes, scriptBytes, tableBytes } = this.overheads;
     const backlogBytes = backlog.memoryBytes - backlog.excessBytes;
-    return this.clientBytes() + scriptBytes() + functionBytes() + tableBytes() + backlogBytes;
+    return clientBytes + scriptBytes() + functionBytes() + tableBytes() + backlogBytes;
   }
 
   /** The table overhead of each non-empty database. */

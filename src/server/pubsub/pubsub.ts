@@ -34,6 +34,8 @@ export interface PubsubParts {
 }
 
 export class Pubsub implements PubsubApi {
+  /** The number of clients in subscriber mode. */
+  clientCount = 0;
   private readonly channels = new TopicTable('channel');
   private readonly patterns = new TopicTable('pattern');
   private readonly shardChannels = new TopicTable('shard');
@@ -59,6 +61,7 @@ export class Pubsub implements PubsubApi {
     const fullClient = client as Client;
     const topic = this.tableOf(kind).open(name);
     topic.subscribers.add(client);
+    if (fullClient.subscriptions === undefined) this.clientCount++;
     fullClient.subscriptions ??= new ClientSubscriptions();
     fullClient.subscriptions.add(topic);
     client.flags |= ClientFlag.Pubsub;
@@ -72,7 +75,7 @@ export class Pubsub implements PubsubApi {
     const topic = table.find(name, 0, name.length);
     if (subscriptions !== undefined && topic !== undefined && subscriptions.remove(topic)) {
       table.leave(topic, client);
-      if (subscriptions.size === 0) leaveMode(client);
+      if (subscriptions.size === 0) this.leaveMode(client);
     }
     return this.countOf(client, kind);
   }
@@ -87,7 +90,7 @@ export class Pubsub implements PubsubApi {
     const { subscriptions } = client as Client;
     if (subscriptions === undefined) return;
     for (const topic of subscriptions.all()) this.tableOf(topic.kind).leave(topic, client);
-    leaveMode(client);
+    this.leaveMode(client);
   }
 
   // ---- publishing
@@ -167,11 +170,12 @@ export class Pubsub implements PubsubApi {
     if (kind === 'channel') return this.channels;
     return kind === 'pattern' ? this.patterns : this.shardChannels;
   }
-}
 
-/** Takes the client out of subscriber mode. */
-function leaveMode(client: ClientApi): void {
-  client.subscriptions = undefined;
-  client.flags &= ~ClientFlag.Pubsub;
-  client.gate &= ~ClientGate.Subscribed;
+  /** Takes the client out of subscriber mode. */
+  private leaveMode(client: ClientApi): void {
+    this.clientCount--;
+    client.subscriptions = undefined;
+    client.flags &= ~ClientFlag.Pubsub;
+    client.gate &= ~ClientGate.Subscribed;
+  }
 }
