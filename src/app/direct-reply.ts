@@ -16,27 +16,21 @@ import type { WiredServer } from './wiring/wired-server.js';
 const OBSERVED = ServerGate.Measured | ServerGate.HotKeys | ServerGate.Intercepted;
 
 /** Implements `ReplyWriter.sendBulk`. */
-export function sendDirectly(server: WiredServer, value: Buffer): number | undefined {
+export function sendDirectly(server: WiredServer, parts: readonly Uint8Array[]): number {
   const client = server.clients.byId(server.call.client.id);
-  if (client === undefined || !isPlainSocket(client) || !mayReplyNow(server, client))
-    return undefined;
-  const header = Buffer.from(`$${value.length}\r\n`);
-  client.transport.writeOwned(header);
-  const sent = client.transport.write(value, 0, value.length);
-  client.totalBytesOut += header.length + sent;
-  server.stats.netOutputBytes += header.length + sent;
+  if (client?.transport.writeParts === undefined || !mayReplyNow(server, client)) return 0;
+  const sent = client.transport.writeParts(parts);
+  client.totalBytesOut += sent;
+  server.stats.netOutputBytes += sent;
+  server.stats.writesProcessed++;
   return sent;
-}
-
-function isPlainSocket({ fd, ioThread, isTls, outlet, transport }: Client): boolean {
-  return fd >= 0 && !isTls && ioThread === 0 && outlet === transport;
 }
 
 function mayReplyNow(server: WiredServer, client: Client): boolean {
   const { appendOnly, call, cluster, config, gate } = server;
   if (call.command.fullName !== 'get' || gate.has(OBSERVED) || cluster !== undefined) return false;
   if ((client.flags & ~ClientFlag.UnixSocket) !== 0 || client.tracking !== undefined) return false;
-  if (client.outputBytes > 0) return false;
+  if (client.outputBytes > 0 || client.outlet !== client.transport) return false;
   if (appendOnly.isFed && appendOnly.file.writer.pendingBytes > 0) return false;
   const limit = outputLimitOf(config.values['client-output-buffer-limit'], client.flags);
   return limit.hardBytes === 0 && limit.softBytes === 0 && !server.clients.eviction.isOn;

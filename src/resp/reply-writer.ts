@@ -33,6 +33,8 @@ const LONG_BYTES = 16 * 1024;
  * no further command.
  */
 const LIMIT_CHECK_BYTES = 64 * 1024;
+/** Copying a shorter string costs less than a system call of its own. */
+const OFFERED_MIN_BYTES = 48 * 1024;
 /** A smaller chunk is copied out, so that it does not occupy a whole block while it is queued. */
 const LENT_MIN_BYTES = REPLY_BLOCK_BYTES / 2;
 /**
@@ -73,9 +75,9 @@ export class ReplyWriter {
   onGrown: (bytes: number) => boolean = () => true;
   /**
    * Offers a long bulk string that starts the current output for sending at once.
-   * @returns how many of its bytes were sent after its header; undefined if not even that was sent
+   * @returns how many bytes of its header, value and line end were sent
    */
-  sendBulk: ((value: Buffer) => number | undefined) | undefined = undefined;
+  sendBulk: ((parts: readonly Uint8Array[]) => number) | undefined = undefined;
   private deferred = 0;
   /** A block that filled up in this turn and still holds the ranges of other clients. */
   private left: Buffer | undefined = undefined;
@@ -433,14 +435,19 @@ export class ReplyWriter {
   }
 
   private bulkLarge(src: Uint8Array, off: number, len: number): void {
-    const isOffered = len > REPLY_BLOCK_BYTES && this.size === 0 && this.deferred === 0;
-    const sent = isOffered
-      ? this.sendBulk?.(Buffer.from(src.buffer, src.byteOffset + off, len))
-      : undefined;
-    if (sent === undefined) this.beginBulk(len);
-    const from = sent ?? 0;
-    this.raw(src, off + from, len - from);
-    this.endBulk();
+    if (len < OFFERED_MIN_BYTES || this.size > 0 || this.deferred > 0 || !this.sendBulk) {
+      this.beginBulk(len);
+      this.raw(src, off, len);
+      this.endBulk();
+      return;
+    }
+    const value = new Uint8Array(src.buffer, src.byteOffset + off, len);
+    const parts = [Buffer.from(`$${len}\r\n`), value, CRLF];
+    let sent = this.sendBulk(parts);
+    for (const part of parts) {
+      if (sent < part.length) this.raw(part, sent, part.length - sent);
+      sent = Math.max(sent - part.length, 0);
+    }
   }
 
   private line(type: number, text: string): void {
@@ -530,6 +537,7 @@ export class ReplyWriter {
 
 /** Scratch buffer for formatting a double. */
 const DIGITS = new Uint8Array(DOUBLE_TEXT_BYTES);
+const CRLF = Uint8Array.of(13, 10);
 const NO_BYTES = Buffer.alloc(0);
 
 /** Sanitizes an error text as Redis does: trims line breaks, and replaces inner ones by spaces. */

@@ -19,7 +19,7 @@ export function makeReplyWriter(server: WiredServer): ReplyWriter {
   const { stats } = server;
   const writer = new ReplyWriter((code) => stats.countError(code));
   writer.onGrown = (bytes) => server.clients.replyGrows(server.call.client, bytes);
-  writer.sendBulk = (value) => sendDirectly(server, value);
+  writer.sendBulk = (parts) => sendDirectly(server, parts);
   return writer;
 }
 
