@@ -17,7 +17,7 @@ import { ask, drive, Template } from './wire.mjs';
 const START_TIMEOUT_MS = 180_000;
 const STOP_TIMEOUT_MS = 20_000;
 /** Time for a server to finish the background work that follows its startup or first requests. */
-export const SETTLE_MS = 1500;
+export const SETTLE_MS = 2000;
 /** Enough requests to trigger respd's JIT warm-up. */
 const FIRST_REQUESTS = 2000;
 const POLL_MS = 5;

@@ -9,7 +9,8 @@
  * millisecond meanwhile.
  *
  * This costs a second of CPU time and 20 MiB that stay allocated, so a server with little traffic
- * skips it.
+ * skips it. So does one that is busy from the start: V8 is already optimizing its code for the real
+ * requests, and would have to discard that.
  */
 import { performance } from 'node:perf_hooks';
 import { Duplex, Writable } from 'node:stream';
@@ -30,6 +31,9 @@ const DEPTH = 64;
 /** The warm-up starts when the server has run this many commands, or holds this much data. */
 export const USED_COMMANDS = 1000;
 const USED_BYTES = 1024 * 1024;
+/** It first watches the server for this many cron runs, and is skipped above this share of busy time. */
+const WATCHED_RUNS = 5;
+const BUSY_SHARE = 0.25;
 /** The time limit of the warm-up. */
 const LIMIT_MS = 800;
 /** Values of this size make the arena open its second segment, which has its own code path. */
@@ -64,8 +68,10 @@ const NOWHERE: WorkerLauncher = {
 };
 
 /** Starts when the server is in real use, and resolves when the warm-up is over. */
-export function warmUp({ commands, config, cron, keyspace, stats }: Server): Promise<void> {
-  let isBegun = false;
+export function warmUp({ clock, commands, config, cron, keyspace, stats }: Server): Promise<void> {
+  let runs = 0;
+  let fromUs = 0;
+  let busyFromUs = 0;
   // A resharding sends thousands of CLUSTER commands, which the warm-up does not speed up.
   const clusterCalls = () => {
     let calls = 0;
@@ -73,13 +79,18 @@ export function warmUp({ commands, config, cron, keyspace, stats }: Server): Pro
       calls += command.calls;
     return calls;
   };
+  const isUsed = () =>
+    stats.commandsProcessed - clusterCalls() >= USED_COMMANDS || keyspace.usedBytes >= USED_BYTES;
   return new Promise((done) => {
     cron.every(0, () => {
-      if (isBegun) return;
-      isBegun =
-        stats.commandsProcessed - clusterCalls() >= USED_COMMANDS ||
-        keyspace.usedBytes >= USED_BYTES;
-      if (isBegun) setImmediate(() => run(config.values.dir, done));
+      if (runs === 0) {
+        if (!isUsed()) return;
+        fromUs = clock.micros();
+        busyFromUs = stats.turnMicros;
+      }
+      if (runs++ !== WATCHED_RUNS) return;
+      if (stats.turnMicros - busyFromUs > BUSY_SHARE * (clock.micros() - fromUs)) done();
+      else setImmediate(() => run(config.values.dir, done));
     });
   });
 }

@@ -10,18 +10,32 @@ import { Opened } from '../support/opened.js';
 
 const opened = new Opened();
 
-test('the JIT warm-up starts only after real traffic, and writes nothing to the data directory', async () => {
+function start(busyShare: number) {
   const folder = opened.folder();
   const config = new Config({ workingDirectory: folder, directories: nodeFiles() });
   const server = new Server({ config, clock: new RealClock(), log: silentLog });
   // The warm-up's own server gets a connection.
   const attach = vi.spyOn(Server.prototype, 'attach');
   opened.keep({ close: () => server.stop().then(() => attach.mockRestore()) });
+  vi.spyOn(server.stats, 'turnMicros', 'get').mockImplementation(
+    () => busyShare * server.clock.micros(),
+  );
+  config.force('hz', 100);
   server.begin();
-  const warmed = warmUp(server);
+  return { attach, folder, server, warmed: warmUp(server) };
+}
 
+test('a busy server skips the JIT warm-up', async () => {
+  const { attach, server, warmed } = start(1);
+  server.stats.commandsProcessed = USED_COMMANDS;
+  await warmed;
+  expect(attach).not.toHaveBeenCalled();
+});
+
+test('the JIT warm-up starts only after real traffic, and writes nothing to the data directory', async () => {
+  const { attach, folder, server, warmed } = start(0);
   server.stats.commandsProcessed = USED_COMMANDS - 1;
-  await expect.poll(() => server.cron.runs).toBeGreaterThan(1);
+  await expect.poll(() => server.cron.runs).toBeGreaterThan(10);
   expect(attach).not.toHaveBeenCalled();
 
   server.stats.commandsProcessed++;
