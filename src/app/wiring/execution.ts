@@ -2,6 +2,7 @@
  * Wires command execution: ACL, the gate and its listeners, blocking commands, transactions and long reads.
  */
 
+import { withFastProperties } from '../../platform/fast-properties.js';
 import { processHeap } from '../../platform/heap-gauge.js';
 import { isRedis8 } from '../../platform/version.js';
 import { Acl } from '../../server/acl/acl.js';
@@ -50,7 +51,7 @@ export function makeExecution(server: WiredServer): Execution {
 
 /** The parts that can reject a command. Most of them run commands themselves, so they are created later. */
 function makeGateParts(server: WiredServer): GateParts {
-  return {
+  return withFastProperties({
     acl: server.acl,
     router: server.routes?.router,
     pauses: server.pauses,
@@ -70,7 +71,7 @@ function makeGateParts(server: WiredServer): GateParts {
     get scripts() {
       return server.scripting;
     },
-  };
+  });
 }
 
 function makeListeners(server: WiredServer, crossProtocol: CrossProtocolGuard): CommandListeners {

@@ -179,7 +179,7 @@ export const getset: CommandSpec = {
     const e = call.readString(1);
     replyString(call, e);
     storePlain(call, call.overwrite(1), 2);
-    call.propagateAs('SET', args.view(1), args.view(2));
+    if (call.propagating) call.propagateAs('SET', args.view(1), args.view(2));
   },
 };
 

@@ -15,6 +15,7 @@ import type { Database } from '../database.js';
 import type { Keyspace } from '../keyspace.js';
 import { isObject, Kind } from '../kinds.js';
 import { EvictionPool } from './candidates.js';
+import { EntrySampler } from './entry-sampler.js';
 
 export type EvictionOrder = 'none' | 'lru' | 'lrm' | 'lfu' | 'ttl' | 'random' | 'adaptive';
 
@@ -27,8 +28,6 @@ export interface EvictorSettings {
   readonly takesObjectsOnly?: boolean;
 }
 
-/** Samples drawn per batch. */
-const DRAWS_AT_ONCE = 16;
 /** Maximum number of samples spent on finding one key with heap objects. */
 const OBJECT_DRAWS_MAX = 4096;
 /** Multiplies `maxmemory-samples` under an adaptive policy, whose best victims are few large keys. */
@@ -41,7 +40,8 @@ export class Evictor {
   private order: EvictionOrder = 'none';
   private isVolatileOnly = false;
   private readonly candidates = new EvictionPool((db, e) => this.isEligible(db, e));
-  private readonly drawn = new Int32Array(DRAWS_AT_ONCE);
+  /** By database number. */
+  private readonly samplers: (EntrySampler | undefined)[] = [];
   /** `lfu-decay-time`, cached for the current `choose` call. */
   private decayMinutes = 0;
   /** The next database to evict from under a random policy (round robin). */
@@ -169,13 +169,9 @@ export class Evictor {
     }
     const { dict } = db;
     if (count > samples) {
-      const { drawn } = this;
-      for (let left = samples; left > 0; left -= DRAWS_AT_ONCE) {
-        // Draw the whole batch first, so that the cache misses overlap.
-        const draws = Math.min(left, DRAWS_AT_ONCE);
-        for (let i = 0; i < draws; i++) drawn[i] = dict.randomEntry(random);
-        for (let i = 0; i < draws; i++) this.offer(db, drawn[i]!);
-      }
+      this.samplers[db.index] ??= new EntrySampler();
+      const sampler = this.samplers[db.index]!;
+      for (let i = 0; i < samples; i++) this.offer(db, sampler.next(dict, random));
       return;
     }
     for (let e = 1; e < dict.entryTop; e++) if (dict.isUsed(e)) this.offer(db, e);
