@@ -78,7 +78,7 @@ export class Intset {
     const width = buf[off]!;
     const at = off + HEADER_BYTES + index * width;
     const { found } = this;
-    if (width === WIDTH16) found.low = ((buf[at]! | (buf[at + 1]! << 8)) << 16) >> 16;
+    if (width === WIDTH16) found.low = readInt16(buf, at);
     else found.low = readUint32(buf, at);
     found.high = width === WIDTH64 ? readUint32(buf, at + 4) : found.low >> 31;
     this.len = found.write(this.buf, 0);
@@ -142,16 +142,15 @@ export class Intset {
 
   /** Searches for the loaded number, and sets `index` to its position or insertion point. */
   private search(): boolean {
+    const { buf, off } = this.range;
+    const { low, high } = this.value;
+    const width = buf[off]!;
     let from = 0;
     let to = this.count;
-    // Fast path for appending: members often arrive in ascending order.
-    if (to > 0 && this.compare(to - 1) < 0) {
-      this.index = to;
-      return false;
-    }
-    while (from < to) {
-      const middle = (from + to) >>> 1;
-      const order = this.compare(middle);
+    // Start with the last member, because members often arrive in ascending order.
+    for (let middle = to - 1; from < to; middle = (from + to) >> 1) {
+      const at = off + HEADER_BYTES + middle * width;
+      const order = compare(buf, at, width, low, high);
       if (order === 0) {
         this.index = middle;
         return true;
@@ -161,19 +160,6 @@ export class Intset {
     }
     this.index = from;
     return false;
-  }
-
-  /** Compares the member at `index` with the loaded number: negative, 0 or positive. */
-  private compare(index: number): number {
-    const { buf, off } = this.range;
-    const { value } = this;
-    const width = buf[off]!;
-    const at = off + HEADER_BYTES + index * width;
-    // The loaded number fits the width, so for widths up to 4 the lower words suffice.
-    if (width === WIDTH16) return (((buf[at]! | (buf[at + 1]! << 8)) << 16) >> 16) - value.low;
-    if (width === WIDTH32) return readUint32(buf, at) - value.low;
-    const high = readUint32(buf, at + 4) - value.high;
-    return high !== 0 ? high : (readUint32(buf, at) >>> 0) - (value.low >>> 0);
   }
 
   /** Upgrades all members to `width`, then prepends or appends the loaded number. */
@@ -186,8 +172,7 @@ export class Intset {
     // From the last to the first, so that none is overwritten before it is read.
     for (let i = count - 1; i >= 0; i--) {
       const at = off + HEADER_BYTES + i * before;
-      const low =
-        before === WIDTH16 ? ((buf[at]! | (buf[at + 1]! << 8)) << 16) >> 16 : readUint32(buf, at);
+      const low = before === WIDTH16 ? readInt16(buf, at) : readUint32(buf, at);
       this.write(i + shift, width, low, low >> 31);
     }
     this.write(shift === 1 ? 0 : count, width, value.low, value.high);
@@ -205,4 +190,15 @@ export class Intset {
     buf[at + 3] = low >>> 24;
     if (width === WIDTH64) writeUint32(buf, at + 4, high);
   }
+}
+
+/** Compares the member at `at` with a number that fits its width: negative, 0 or positive. */
+function compare(buf: Uint8Array, at: number, width: number, low: number, high: number): number {
+  if (width === WIDTH16) return readInt16(buf, at) - low;
+  if (width === WIDTH32) return readUint32(buf, at) - low;
+  return readUint32(buf, at + 4) - high || (readUint32(buf, at) >>> 0) - (low >>> 0);
+}
+
+function readInt16(buf: Uint8Array, at: number): number {
+  return ((buf[at]! | (buf[at + 1]! << 8)) << 16) >> 16;
 }

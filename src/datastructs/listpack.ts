@@ -25,7 +25,8 @@
  *
  * Source: "Listpack specification", https://github.com/antirez/listpack
  */
-import { INT64_MAX_LENGTH, parseInt64, parseInteger, writeInteger } from '../text/int64.js';
+import { INT64_MAX_LENGTH, parseInteger, writeInteger } from '../text/int64.js';
+import { Int64Words, lowerWord } from './intset-value.js';
 import type { ByteRange, ByteStore } from './memory/byte-store.js';
 import { copyBytes, lastDifference, moveBytes, sameBytes } from './memory/move-bytes.js';
 import { readUint32, writeUint32 } from './memory/uint32.js';
@@ -40,6 +41,8 @@ const END = 0xff;
 const UNCOUNTED = 0xffff;
 /** The maximum size of a listpack in bytes (Redis's limit). */
 export const LISTPACK_MAX_BYTES = 1 << 30;
+/** The maximum size of an integer element. */
+export const LISTPACK_INTEGER_BYTES = 10;
 
 const STRING12 = 0xe0;
 const STRING32 = 0xf0;
@@ -48,6 +51,7 @@ const INT16 = 0xf1;
 const INT24 = 0xf2;
 const INT32 = 0xf3;
 const INT64 = 0xf4;
+const NINE = 57;
 
 export class Listpack {
   /** The listpack's bytes, which belong to `store`. */
@@ -91,8 +95,7 @@ export class Listpack {
   static init(store: ByteStore): void {
     store.resize(EMPTY_LISTPACK_BYTES);
     const { buf, off } = store.range;
-    buf.fill(0, off, off + HEADER_BYTES);
-    buf[off] = EMPTY_LISTPACK_BYTES;
+    writeHeader(buf, off, EMPTY_LISTPACK_BYTES, 0);
     buf[off + HEADER_BYTES] = END;
   }
 
@@ -187,10 +190,10 @@ export class Listpack {
       this.buf = buf;
       this.off = at + 5;
       this.len = readUint32(buf, at + 1);
-    } else if (b === INT64 && !Number.isSafeInteger(integerAt(buf, at))) {
-      const text = this.integer64(p).toString();
-      for (let i = 0; i < text.length; i++) this.digits[i] = text.charCodeAt(i);
-      this.readFromDigits(text.length);
+    } else if (b === INT64) {
+      WORDS.low = readUint32(buf, at + 1);
+      WORDS.high = readUint32(buf, at + 5);
+      this.readFromDigits(WORDS.write(this.digits, 0));
     } else {
       this.readDigits(integerAt(buf, at));
     }
@@ -231,6 +234,18 @@ export class Listpack {
     return this.len === len && sameBytes(this.buf, this.off, bytes, off, len);
   }
 
+  /** Like `is`, but formats no integer. @param n the result of `parseInteger` for the bytes */
+  matches(p: number, n: number, bytes: Uint8Array, off: number, len: number): boolean {
+    const { buf } = this.range;
+    const at = this.range.off + p;
+    const b = buf[at]!;
+    if (b >> 6 === 2 && (b - 0x80 !== len || (len > 0 && buf[at + len] !== bytes[off + len - 1]))) {
+      return false; // a short string with another length or last byte
+    }
+    if (isIntegerCode(b)) return sameInteger(buf, at, n, bytes, off, len);
+    return Number.isNaN(n) && this.is(p, bytes, off, len);
+  }
+
   /**
    * Finds the first element equal to these bytes, starting at position `p`. Allocates nothing;
    * guarded by `npm run bench -- hashes`.
@@ -242,10 +257,10 @@ export class Listpack {
     const { range } = this;
     const { buf } = range;
     // The integer that the bytes would be stored as; NaN if they would be a string.
-    const wanted = len <= INT64_MAX_LENGTH && len > 0 ? parseInteger(bytes, off, len) : Number.NaN;
+    const wanted = mayBeInteger(bytes, off, len) ? parseInteger(bytes, off, len) : Number.NaN;
     const wantsNumber = !Number.isNaN(wanted);
     let at = range.off + p;
-    if (!wantsNumber && len > 0 && len < 64 && skip < 2) {
+    if (!wantsNumber && len > 0 && len < 64) {
       at = findShort(buf, at, bytes, off, len, skip);
       return at < 0 ? 0 : at - range.off;
     }
@@ -270,11 +285,7 @@ export class Listpack {
         continue;
       }
       if (isIntegerCode(b)) {
-        if (wantsNumber && integerAt(buf, at) === wanted) {
-          if (Number.isSafeInteger(wanted) || this.is(at - range.off, bytes, off, len)) {
-            return at - range.off;
-          }
-        }
+        if (wantsNumber && sameInteger(buf, at, wanted, bytes, off, len)) return at - range.off;
       } else if (!wantsNumber) {
         const from = b === STRING32 ? 5 : 2;
         const n = b === STRING32 ? readUint32(buf, at + 1) : ((b & 15) << 8) | buf[at + 1]!;
@@ -327,7 +338,7 @@ export class Listpack {
   /**
    * Starts a batch of `put` and `putInteger` calls, which must end with `endAppend` before any
    * other call. The header is written once, at the end.
-   * @param capacity an upper bound on their total size, allowing 10 bytes of overhead per element
+   * @param capacity an upper bound on their total size, see `elementOverhead`
    */
   beginAppend(capacity: number): void {
     const { range, store } = this;
@@ -356,6 +367,13 @@ export class Listpack {
     }
     this.measureNumber(n);
     this.putMeasured(EMPTY, 0);
+  }
+
+  /** Like `put`, for `count` elements of another listpack. */
+  putEncoded(bytes: Uint8Array, off: number, len: number, count: number): void {
+    copyBytes(bytes, off, len, this.buf, this.appendAt);
+    this.appendAt += len;
+    this.appended += count;
   }
 
   /** Ends the batch started by `beginAppend`. */
@@ -473,13 +491,9 @@ export class Listpack {
 
   /** Chooses the encoding for these bytes and computes its size. */
   private measure(bytes: Uint8Array, off: number, len: number): void {
-    if (len > 0 && len <= INT64_MAX_LENGTH) {
-      const n = parseInteger(bytes, off, len);
-      if (!Number.isNaN(n)) {
-        if (Number.isSafeInteger(n)) this.measureNumber(n);
-        else this.measure64(parseInt64(bytes, off, len)!);
-        return;
-      }
+    if (mayBeInteger(bytes, off, len) && WORDS.parse(bytes, off, len)) {
+      this.measureWords(WORDS.low, WORDS.high);
+      return;
     }
     this.isNumber = false;
     this.low = len;
@@ -488,22 +502,19 @@ export class Listpack {
   }
 
   private measureNumber(n: number): void {
-    this.isNumber = true;
-    this.low = n | 0;
-    this.high = Math.floor(n / 0x100000000);
-    if (n >= 0 && n <= 127) this.setCode(0, 1);
-    else if (n >= -4096 && n <= 4095) this.setCode(INT13, 2);
-    else if (n >= -0x8000 && n <= 0x7fff) this.setCode(INT16, 3);
-    else if (n >= -0x800000 && n <= 0x7fffff) this.setCode(INT24, 4);
-    else if (n >= -0x80000000 && n <= 0x7fffffff) this.setCode(INT32, 5);
-    else this.setCode(INT64, 9);
+    this.measureWords(n | 0, Math.floor(n / 0x100000000) | 0);
   }
 
-  private measure64(n: bigint): void {
+  private measureWords(low: number, high: number): void {
     this.isNumber = true;
-    this.low = Number(BigInt.asIntN(32, n));
-    this.high = Number(n >> 32n);
-    this.setCode(INT64, 9);
+    this.low = low;
+    this.high = high;
+    if (high !== low >> 31) this.setCode(INT64, 9);
+    else if (low >= 0 && low <= 127) this.setCode(0, 1);
+    else if (low >= -4096 && low <= 4095) this.setCode(INT13, 2);
+    else if (low >= -0x8000 && low <= 0x7fff) this.setCode(INT16, 3);
+    else if (low >= -0x800000 && low <= 0x7fffff) this.setCode(INT24, 4);
+    else this.setCode(INT32, 5);
   }
 
   private setCode(code: number, body: number): void {
@@ -598,10 +609,11 @@ export class Listpack {
 }
 
 const EMPTY = new Uint8Array(0);
+/** Scratch state; its content is meaningless between calls. */
+const WORDS = new Int64Words();
 
 /**
  * The fast path of `find`, for a string of 1 to 63 bytes.
- * @param skip 0 or 1
  * @returns its offset in `buf`, or -1
  */
 function findShort(
@@ -623,9 +635,10 @@ function findShort(
     else if (b === END) return -1;
     else if (isPaddedString(buf, at, bytes, off, len)) return at;
     else at += elementBytes(buf, at);
-    if (skip === 0) continue;
-    if (buf[at] === END) return -1;
-    at += elementBytes(buf, at);
+    for (let i = 0; i < skip; i++) {
+      if (buf[at] === END) return -1;
+      at += elementBytes(buf, at);
+    }
   }
 }
 
@@ -659,6 +672,11 @@ export function elementBytes(buf: Uint8Array, at: number): number {
   return body + backlenBytes(body);
 }
 
+/** The maximum overhead of an element of this length. */
+export function elementOverhead(length: number): number {
+  return length < 64 ? 2 : length < 4096 ? 4 : 10;
+}
+
 /** Writes the header of a listpack at buf[off .. off + len). */
 export function writeHeader(buf: Uint8Array, off: number, len: number, count: number): void {
   const stored = Math.min(count, UNCOUNTED);
@@ -682,8 +700,26 @@ export function elementBytesBefore(buf: Uint8Array, end: number): number {
   return body + backlenBytes(body);
 }
 
+/** A quick test that most strings fail: digits and the minus sign come before the letters. */
+function mayBeInteger(bytes: Uint8Array, off: number, len: number): boolean {
+  return len > 0 && len <= INT64_MAX_LENGTH && bytes[off]! <= NINE;
+}
+
 function isIntegerCode(b: number): boolean {
   return b < 0x80 || (b >= INT13 && b < STRING12) || (b >= INT16 && b <= INT64);
+}
+
+/** Whether the integer element at `at` has these digits. @param n their nearest double */
+function sameInteger(
+  buf: Uint8Array,
+  at: number,
+  n: number,
+  bytes: Uint8Array,
+  off: number,
+  len: number,
+): boolean {
+  if (integerAt(buf, at) !== n) return false;
+  return Number.isSafeInteger(n) || readUint32(buf, at + 1) === lowerWord(bytes, off, off + len);
 }
 
 function integerAt(buf: Uint8Array, at: number): number {

@@ -89,7 +89,7 @@ function parseLong(buf: Uint8Array, start: number, end: number, negative: boolea
   }
   // head * 10^9 may need 64 bits. Split head at 16 bits, so that each product and the scaling by
   // 2^16 are exact and only the last addition rounds.
-  const low = head % 65536;
+  const low = head & 0xffff;
   const high = (head - low) / 65536;
   const value = high * TAIL_UNIT * 65536 + (low * TAIL_UNIT + tail);
   return negative ? -value : value;

@@ -27,11 +27,6 @@ const FIXED_ELEMENTS = 3;
 /** Maximum bytes of an entry excluding fields and values. The two ID deltas take up to 10 each. */
 export const FIXED_OVERHEAD = 2 + 10 + 10 + 6 + 6;
 
-/** The maximum listpack overhead of a field or value of this length. */
-export function elementOverhead(length: number): number {
-  return length < 64 ? 2 : length < 4096 ? 4 : 10;
-}
-
 /** The fields and values of a new entry, as request arguments: field, value, field, … */
 export interface EntrySource {
   readonly buf: Uint8Array;

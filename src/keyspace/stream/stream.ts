@@ -19,7 +19,7 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import { EMPTY_LISTPACK_BYTES, Listpack } from '../../datastructs/listpack.js';
+import { EMPTY_LISTPACK_BYTES, elementOverhead, Listpack } from '../../datastructs/listpack.js';
 import {
   type Arena,
   blockBytes,
@@ -44,7 +44,6 @@ import {
   countIn,
   DELETED,
   type EntrySource,
-  elementOverhead,
   FIXED_OVERHEAD,
   FULL,
   liveCount,
