@@ -32,6 +32,7 @@ export const sadd: CommandSpec = {
     let set = writeSet(call, 1);
     if (set === undefined) set = createSet(call, 1, 2, count);
     else set.expect(count);
+    set.expectLookups(count);
     let added = 0;
     for (let i = 2; i < args.count; i++) {
       if (set.add(args.buf, args.off(i), args.len(i), args.hash(i))) added++;
@@ -72,6 +73,7 @@ export const srem: CommandSpec = {
 };
 
 function removeMembers({ args }: Call, set: KeySet): number {
+  set.expectLookups(args.count - 2);
   let removed = 0;
   for (let i = 2; i < args.count; i++) {
     if (!set.remove(args.buf, args.off(i), args.len(i), args.hash(i))) continue;
@@ -113,6 +115,7 @@ export const smismember: CommandSpec = {
   run(call: Call) {
     const { args, reply } = call;
     const set = readSet(call, 1);
+    set?.expectLookups(args.count - 2);
     reply.array(args.count - 2);
     for (let i = 2; i < args.count; i++) reply.int(holds(call, set, i));
   },

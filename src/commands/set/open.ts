@@ -12,6 +12,7 @@ import { KeySet } from '../../keyspace/set/key-set.js';
 import { EMPTY_LISTPACK } from '../../keyspace/set/set-value.js';
 import type { Call } from '../../server/api/call.js';
 import { isInt64 } from '../../text/int64.js';
+import { replyElements } from '../reply-listpack.js';
 
 /** Size of the pool, for commands on many keys. */
 const VIEWS_MAX = 64;
@@ -61,5 +62,6 @@ export function createSet(call: Call, i: number, member: number, count: number):
 export function replyMembers(call: Call, set: KeySet): void {
   const { reply } = call;
   reply.set(set.size);
-  for (set.rewind(); set.next(); ) reply.bulk(set.buf, set.off, set.len);
+  if (set.isListpack) replyElements(reply, set.listpack, set.listpack.first(), set.size, 1);
+  else for (set.rewind(); set.next(); ) reply.bulk(set.buf, set.off, set.len);
 }

@@ -39,8 +39,14 @@ export class KeySet extends SetValue {
     } else {
       this.table = undefined;
       this.inline.attach(db, e);
+      this.finder.reset();
     }
     return this;
+  }
+
+  /** Makes this many lookups faster, until the next `attach`. */
+  expectLookups(count: number): void {
+    if (this.table === undefined) this.finder.expect(count);
   }
 
   /** Updates the memory accounting. Must be called after every change. */

@@ -17,15 +17,18 @@
  */
 
 import { INTSET_MAX_MEMBERS, Intset } from '../../datastructs/intset.js';
-import { EMPTY_LISTPACK_BYTES, LISTPACK_MAX_BYTES, Listpack } from '../../datastructs/listpack.js';
+import {
+  EMPTY_LISTPACK_BYTES,
+  LISTPACK_INTEGER_BYTES,
+  LISTPACK_MAX_BYTES,
+  Listpack,
+} from '../../datastructs/listpack.js';
+import { ListpackFinder } from '../../datastructs/listpack-finder.js';
 import { type ByteStore, HeapBytes } from '../../datastructs/memory/byte-store.js';
 import type { Database } from '../database.js';
 import { Kind } from '../kinds.js';
 import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../wide-limits.js';
 import { DictSet } from './dict-set.js';
-
-/** The maximum size of an integer in a listpack. */
-const LISTPACK_INTEGER_BYTES = 10;
 
 export abstract class SetValue {
   /** Kind.SetIntset, SetListpack, SetWide or SetDict. */
@@ -44,7 +47,9 @@ export abstract class SetValue {
   /** The argument of the last `expect`. */
   protected expected = 0;
   protected readonly intset: Intset;
-  protected readonly listpack: Listpack;
+  /** The members, while `isListpack`. */
+  readonly listpack: Listpack;
+  protected readonly finder: ListpackFinder;
   /**
    * Index, position or entry of the current member. Before the first it is 0 (-1 for an intset).
    */
@@ -55,6 +60,7 @@ export abstract class SetValue {
   constructor(protected store: ByteStore) {
     this.intset = new Intset(store);
     this.listpack = new Listpack(store);
+    this.finder = new ListpackFinder(this.listpack);
   }
 
   /** Number of members. */
@@ -74,7 +80,7 @@ export abstract class SetValue {
     if (this.kind === Kind.SetIntset) {
       return this.intset.load(bytes, off, len) && this.intset.has();
     }
-    return this.listpack.find(this.listpack.first(), bytes, off, len, 0) !== 0;
+    return this.finder.find(bytes, off, len, 1) !== 0;
   }
 
   // ---- iteration
@@ -150,10 +156,9 @@ export abstract class SetValue {
     if (this.kind === Kind.SetIntset) {
       return this.intset.load(bytes, off, len) && this.intset.remove();
     }
-    const { listpack } = this;
-    const p = listpack.find(listpack.first(), bytes, off, len, 0);
+    const p = this.finder.find(bytes, off, len, 1);
     if (p === 0) return false;
-    listpack.remove(p);
+    this.removeFromListpack(p);
     return true;
   }
 
@@ -162,9 +167,8 @@ export abstract class SetValue {
     if (this.kind === Kind.SetDict) this.table!.removeEntry(this.place--);
     else if (this.kind === Kind.SetIntset) this.intset.removeAt(this.place--);
     else {
-      const { listpack } = this;
-      const before = listpack.prev(this.place);
-      listpack.remove(this.place);
+      const before = this.listpack.prev(this.place);
+      this.removeFromListpack(this.place);
       this.place = before;
       this.atStart = before === 0;
     }
@@ -216,7 +220,7 @@ export abstract class SetValue {
 
   private addToListpack(bytes: Uint8Array, off: number, len: number, hash: number): boolean {
     const { listpack } = this;
-    if (listpack.find(listpack.first(), bytes, off, len, 0) !== 0) return false;
+    if (this.finder.find(bytes, off, len, 1) !== 0) return false;
     const { limits } = this.db;
     const { count } = listpack;
     if (
@@ -229,6 +233,13 @@ export abstract class SetValue {
     }
     this.append(bytes, off, len, hash);
     return true;
+  }
+
+  private removeFromListpack(p: number): void {
+    const { listpack } = this;
+    const before = listpack.byteLength;
+    listpack.remove(p);
+    this.finder.removed(p, before - listpack.byteLength);
   }
 
   /** Adds a new member to a listpack that has the capacity for it, or to a table. */
