@@ -29,13 +29,13 @@ const SHORT_MAX_BYTES = 70;
 const SOURCE = scratch(new LastView());
 const TARGET = scratch(new LastView());
 
-/** `n` elements from position `p` on. @param step 1: each, 2: every second one */
+/** `n` elements from position `p` on. @param step 1: each, 2: every second one, and so on */
 export function replyElements(
   reply: ReplyWriter,
   listpack: Listpack,
   p: number,
   n: number,
-  step: 1 | 2,
+  step: number,
 ): void {
   const { buf, off } = listpack.range;
   let at = off + p;
@@ -45,7 +45,7 @@ export function replyElements(
   const from = SOURCE.view;
   let to = TARGET.view;
   for (let i = 0; i < n; i++) {
-    if (step === 2 && i > 0) at += elementBytes(buf, at);
+    if (i > 0) for (let k = 1; k < step; k++) at += elementBytes(buf, at);
     const b = buf[at]!;
     if (b >= STRING6 && b < STRING6_END && pos < lastPos && at < lastAt) {
       const len = b - STRING6;

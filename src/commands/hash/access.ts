@@ -109,6 +109,7 @@ export function noteField(call: Call, i: number): void {
 
 /** Calls `noteField` for each field-value pair from argument `first` up to `end`. */
 export function notePairs(call: Call, first: number, end = call.args.count): void {
+  if (call.keyspace.fieldListener === undefined) return;
   for (let i = first; i < end; i += 2) noteField(call, i);
 }
 

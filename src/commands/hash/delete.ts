@@ -32,6 +32,7 @@ export const hdel: CommandSpec = {
       reply.int(0);
       return;
     }
+    FIELDS.expectLookups(args.count - 2);
     let removed = 0;
     for (let i = 2; i < args.count && FIELDS.count > 0; i++) {
       // An expired field is removed and counted like any other.

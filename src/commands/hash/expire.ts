@@ -113,6 +113,7 @@ export const hpersist: CommandSpec = {
     const found = openForWrite(call);
     const first = parseFieldList(call, 2);
     reply.array(args.count - first);
+    FIELDS.expectLookups(args.count - first);
     let changes = 0;
     for (let i = first; i < args.count; i++) {
       const result = found ? persistField(call, i) : NO_FIELD;
@@ -147,6 +148,7 @@ function expireFields(call: Call, unitMs: number, fromMs: number): void {
     return;
   }
   FIELDS.allowFieldTtls();
+  FIELDS.expectLookups(end - first);
   const changed: number[] = [];
   let dropped = 0;
   for (let i = first; i < end; i++) {
@@ -193,6 +195,7 @@ export function notifyDropped(call: Call, changed: readonly number[]): void {
   const { args, db, keyspace } = call;
   if (changed.length === 0) notifyExpired(keyspace, FIELDS);
   else {
+    FIELDS.commitChanges();
     call.notify(1, EventClass.Hash, 'hexpired');
     if (keyspace.observed) keyspace.observers.keyChanged(db, args.view(1), 'server');
   }

@@ -22,6 +22,10 @@ const FORM = {
   tips: ['nondeterministic_output_order'],
 } as const;
 
+/** The indexes of a field and of its value among their listpack elements. */
+const FIELD_COLUMN = 0;
+const VALUE_COLUMN = 1;
+
 export const hgetall: CommandSpec = {
   ...FORM,
   name: 'hgetall',
@@ -53,11 +57,7 @@ export const hkeys: CommandSpec = {
   summary: 'Returns all fields of a hash.',
   reply: { arrayOf: 'bulk' },
   run(call: Call) {
-    const { expiryNow } = call;
-    if (!beginArray(call)) return;
-    const { pairs } = FIELDS;
-    if (pairs !== undefined) replyElements(call.reply, pairs, pairs.first(), FIELDS.count, 2);
-    else for (FIELDS.rewind(); FIELDS.next(); ) if (!FIELDS.isExpired(expiryNow)) replyField(call);
+    replyColumn(call, FIELD_COLUMN);
   },
 };
 
@@ -67,20 +67,28 @@ export const hvals: CommandSpec = {
   summary: 'Returns all values of a hash.',
   reply: { arrayOf: 'bulk' },
   run(call: Call) {
-    const { expiryNow } = call;
-    if (!beginArray(call)) return;
-    const { pairs } = FIELDS;
-    if (pairs !== undefined) replyElements(call.reply, pairs, pairs.seek(1), FIELDS.count, 2);
-    else for (FIELDS.rewind(); FIELDS.next(); ) if (!FIELDS.isExpired(expiryNow)) replyValue(call);
+    replyColumn(call, VALUE_COLUMN);
   },
 };
 
-/**
- * Opens the hash and writes an array header for its live fields.
- * @returns whether the hash exists
- */
-function beginArray(call: Call): boolean {
-  const found = openForRead(call);
-  call.reply.array(found ? FIELDS.count - FIELDS.countExpired(call.expiryNow) : 0);
-  return found;
+/** Replies with the names or the values of the live fields. */
+function replyColumn(call: Call, column: number): void {
+  const { expiryNow, reply } = call;
+  if (!openForRead(call)) {
+    reply.array(0);
+    return;
+  }
+  const { packed, stride } = FIELDS;
+  const expired = FIELDS.countExpired(expiryNow);
+  const live = FIELDS.count - expired;
+  reply.array(live);
+  if (packed !== undefined) {
+    replyElements(reply, packed, packed.seek(expired * stride + column), live, stride);
+    return;
+  }
+  for (FIELDS.rewind(); FIELDS.next(); ) {
+    if (FIELDS.isExpired(expiryNow)) continue;
+    if (column === FIELD_COLUMN) replyField(call);
+    else replyValue(call);
+  }
 }

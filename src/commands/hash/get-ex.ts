@@ -93,6 +93,7 @@ export const hgetdel: CommandSpec = {
     if (removed.length === 0) return;
     for (const i of removed) noteField(call, i);
     notifyRemoved(call, removed.length);
+    if (!call.propagating) return;
     call.propagateRequest(['HDEL', args.view(1), ...removed.map((i) => args.view(i))]);
   },
 };
@@ -112,6 +113,7 @@ function replyAll(call: Call, first: number, end: number, change: () => boolean)
   const changed: number[] = [];
   let dropped = 0;
   reply.array(end - first);
+  FIELDS.expectLookups(end - first);
   for (let i = first; i < end; i++) {
     const met = meet(call, i);
     if (met === Met.Live) {
@@ -147,6 +149,7 @@ function persistAll(call: Call, first: number, end: number): void {
   const { args } = call;
   FIELDS.commitChanges();
   changedFields(call, changed, 'hpersist');
+  if (!call.propagating) return;
   const names = changed.map((i) => args.view(i));
   call.propagateRequest(['HPERSIST', args.view(1), 'FIELDS', String(names.length), ...names]);
 }

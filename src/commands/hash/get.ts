@@ -51,6 +51,7 @@ export const hmget: CommandSpec = {
     const { args, reply } = call;
     if (!openForRead(call)) FIELDS.begin(call.db);
     reply.array(args.count - 2);
+    FIELDS.expectLookups(args.count - 2);
     let dropped = 0;
     for (let i = 2; i < args.count; i++) {
       const met = meet(call, i);

@@ -168,6 +168,7 @@ function sortedFields(args: Args): Fieldset['fields'] {
 function storeHash(call: Call, fields: Fieldset['fields']): void {
   const { args, db, keyspace } = call;
   FIELDS.begin(db).expect(fields.length);
+  FIELDS.expectLookups(fields.length);
   for (const { name, place } of fields) {
     const i = FIRST_VALUE + place;
     FIELDS.set(name, 0, name.length, args.buf, args.off(i), args.len(i));

@@ -111,6 +111,8 @@ export const hsetex: CommandSpec = {
 
 /** Deletes those of the given fields that have expired. @returns whether FNX or FXX is satisfied */
 function isMet(call: Call, { bits, first, end }: FieldRequest): boolean {
+  if ((bits & (FNX | FXX)) === 0 && !FIELDS.mayHaveExpired(call.expiryNow)) return true;
+  FIELDS.expectLookups((end - first) / 2);
   let live = 0;
   let dropped = 0;
   for (let i = first; i < end; i += 2) {
@@ -129,6 +131,7 @@ function setAll(call: Call, { bits, first, end }: FieldRequest): void {
   const { args } = call;
   const { buf } = args;
   FIELDS.expect((end - first) / 2);
+  FIELDS.expectLookups((end - first) / 2);
   // A TTL that is about to be replaced need not be removed first.
   const leavesTtl = (bits & (KEEPTTL | TIMES)) !== 0;
   for (let i = first; i < end; i += 2) {
@@ -145,6 +148,7 @@ function expireAll(call: Call, options: FieldRequest): void {
   const expired = call.isPast(atMs);
   FIELDS.open(call.db, FIELDS.entry);
   if (!expired) FIELDS.allowFieldTtls();
+  FIELDS.expectLookups((end - first) / 2);
   const removed: number[] = [];
   for (let i = first; i < end; i += 2) {
     if (expired) removed.push(i);

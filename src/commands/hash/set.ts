@@ -96,10 +96,11 @@ function setAll(call: Call): number {
   if (count % 2 === 1) throw wrongArity(call.command.fullName);
   openOrBegin(call);
   FIELDS.expect((count - 2) / 2);
+  FIELDS.expectLookups((count - 2) / 2);
   let added = 0;
   for (let i = 2; i < count; i += 2) if (setField(call, i)) added++;
   keep(call);
-  if (call.keyspace.fieldListener !== undefined) notePairs(call, 2);
+  notePairs(call, 2);
   call.changed(1, EventClass.Hash, 'hset');
   call.dirty += (count - 2) / 2 - 1;
   return added;

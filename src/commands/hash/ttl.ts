@@ -65,6 +65,7 @@ function replyTimes(call: Call, unitMs: number, fromMs: number): void {
   const found = openForRead(call);
   const first = parseFieldList(call, 2);
   reply.array(args.count - first);
+  FIELDS.expectLookups(args.count - first);
   for (let i = first; i < args.count; i++) {
     if (!found || !find(call, i) || FIELDS.isExpired(call.expiryNow)) reply.int(NO_FIELD);
     else if (FIELDS.expiresAt === 0) reply.int(NO_DEADLINE);

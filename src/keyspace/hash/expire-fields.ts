@@ -19,20 +19,18 @@ const HASHES_PER_BATCH = 64;
 
 /** Removes the current field, which has expired. The caller must then call `notifyExpired`. */
 export function dropExpiredField(keyspace: Keyspace, fields: HashFields): void {
-  keyspace.expiredFields++;
-  if (fields.db.cut !== undefined) {
-    fields.db.beforeChange(fields.entry);
-    fields.go(fields.place);
-  }
-  if (keyspace.removals !== undefined || keyspace.fieldListener !== undefined) {
-    notifyFieldExpired(keyspace, fields);
-  }
+  beforeDrop(keyspace, fields, fields.place);
   fields.remove();
 }
 
-function notifyFieldExpired({ fieldListener, removals }: Keyspace, fields: HashFields): void {
+/** Counts and propagates the expiry of the field at `place`. */
+function beforeDrop(keyspace: Keyspace, fields: HashFields, place: number): void {
+  const { fieldListener, removals } = keyspace;
   const { db } = fields;
-  fields.go(fields.place);
+  keyspace.expiredFields++;
+  db.beforeChange(fields.entry);
+  if (removals === undefined && fieldListener === undefined) return;
+  fields.go(place);
   const { fieldOff } = fields;
   const key = db.keyName(fields.entry);
   const field = Buffer.from(fields.field.subarray(fieldOff, fieldOff + fields.fieldLen));
@@ -96,6 +94,7 @@ export function expireFieldsIn(
   let block = fieldExpires.expiredBlockBelow(fieldExpires.blocks, now);
   while (block >= 0) {
     const count = collectHashes(db, block, now);
+    db.dict.prefetchEntries(HASHES, count);
     for (let i = 0; i < count; i++) {
       if (db.cut?.encodeAhead(HASHES[i]!) === false) return false;
       removals += 1 + expireSome(keyspace, db, HASHES[i]!, now);
@@ -142,11 +141,8 @@ function expireSome(keyspace: Keyspace, db: Database, e: number, now: number): n
 
 function dropSome(keyspace: Keyspace, fields: HashFields, now: number): number {
   const count = fields.collectExpired(now, EXPIRED);
-  // Go backwards, because removing a field shifts the later ones.
-  for (let i = count - 1; i >= 0; i--) {
-    fields.go(EXPIRED[i]!);
-    dropExpiredField(keyspace, fields);
-  }
+  for (let i = count - 1; i >= 0; i--) beforeDrop(keyspace, fields, EXPIRED[i]!);
+  if (count > 0) fields.removeCollected(EXPIRED, count);
   return count;
 }
 

@@ -16,7 +16,8 @@
  * The first command that could set a field TTL converts the hash to one of the Ex kinds, so
  * other hashes pay nothing for field TTLs. A HashListpackEx is sorted by expiry time, with the
  * fields that have none (0) last; its first triplet is the next to expire. The database's
- * `fieldExpires` tracks all hashes with field TTLs.
+ * `fieldExpires` tracks all hashes with field TTLs. Fields whose time changes move to their new
+ * places together, in `commitChanges` (expiry-changes.ts).
  *
  *     const fields = new HashFields().open(db, e);
  *     if (fields.find(name, 0, name.length)) use(fields.value, fields.valueOff, fields.valueLen);
@@ -30,14 +31,21 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import { LISTPACK_MAX_BYTES, Listpack } from '../../datastructs/listpack.js';
+import {
+  LISTPACK_HEADER_BYTES,
+  LISTPACK_INTEGER_BYTES,
+  LISTPACK_MAX_BYTES,
+  Listpack,
+} from '../../datastructs/listpack.js';
+import { ListpackFinder } from '../../datastructs/listpack-finder.js';
 import { HeapBytes } from '../../datastructs/memory/byte-store.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { writeUint32 } from '../../datastructs/memory/uint32.js';
-import { writeInteger } from '../../text/int64.js';
 import type { Database } from '../database.js';
 import { InlineValue } from '../inline-value.js';
 import { isWide, Kind } from '../kinds.js';
 import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../wide-limits.js';
+import { ExpiryChanges, pairBytes } from './expiry-changes.js';
 import { HashTable } from './hash-table.js';
 
 /** Listpack elements per field, without and with an expiry time. */
@@ -48,8 +56,6 @@ export const FIELD_SLOT_BYTES = 4;
 const NO_SLOT = -1;
 /** The latest expiry time of a field, in Unix ms. It is the limit of Redis's RDB format. */
 export const MAX_FIELD_EXPIRY_MS = 2 ** 48 - 2;
-/** Maximum length of an expiry time in decimal. */
-const TIME_DIGITS = 20;
 const NEVER = Number.POSITIVE_INFINITY;
 /** Maximum listpack overhead of one field and its value, in bytes. */
 const PAIR_OVERHEAD = 20;
@@ -72,10 +78,10 @@ export class HashFields {
   entry = 0;
   kind: number = Kind.None;
   /** Listpack elements per field. */
-  private stride = PAIR;
+  stride = PAIR;
   /** The current field's listpack position or dict entry. */
   private at = 0;
-  /** Whether the table's size may have changed. */
+  /** Whether `commitChanges` may have something to do. */
   private hasChanged = false;
   /** The position at which `next` continues. */
   private upcoming = 0;
@@ -86,7 +92,8 @@ export class HashFields {
   private readonly pack = new Listpack(this.inline);
   /** A second view of the listpack, for the field name. */
   private readonly names = new Listpack(this.inline);
-  private readonly digits = new Uint8Array(TIME_DIGITS);
+  private readonly finder = new ListpackFinder(this.pack);
+  private readonly expiryChanges = new ExpiryChanges(this.pack);
 
   constructor() {
     this.expiresAt = 0;
@@ -97,6 +104,7 @@ export class HashFields {
     this.db = db;
     this.entry = e;
     this.kind = db.kind(e);
+    this.expiryChanges.clear();
     if (this.kind === Kind.HashDict || this.kind === Kind.HashDictEx) {
       this.table = db.objectOf(e) as HashTable;
     } else {
@@ -116,6 +124,8 @@ export class HashFields {
     Listpack.init(this.heap);
     this.pack.attach(this.heap);
     this.names.attach(this.heap);
+    this.finder.reset();
+    this.expiryChanges.clear();
     return this;
   }
 
@@ -124,9 +134,14 @@ export class HashFields {
     return this.heap;
   }
 
+  /** The hash, while it is a listpack. */
+  get packed(): Listpack | undefined {
+    return this.table === undefined ? this.pack : undefined;
+  }
+
   /** The listpack, if the hash is encoded as plain field-value pairs. */
   get pairs(): Listpack | undefined {
-    return this.table === undefined && this.stride === PAIR ? this.pack : undefined;
+    return this.stride === PAIR ? this.packed : undefined;
   }
 
   /** The number of fields, including expired ones. */
@@ -148,6 +163,11 @@ export class HashFields {
     return count;
   }
 
+  /** False if it is certain that no field has expired. */
+  mayHaveExpired(now: number): boolean {
+    return this.hasFieldTtls && this.db.fieldExpiry(this.entry) < now;
+  }
+
   /** Whether the current field has expired. */
   isExpired(now: number): boolean {
     return this.expiresAt !== 0 && this.expiresAt < now;
@@ -155,15 +175,20 @@ export class HashFields {
 
   // ---- lookup and iteration
 
+  /** Makes this many lookups faster, until the hash is reopened or converted. */
+  expectLookups(count: number): void {
+    if (this.table === undefined) this.finder.expect(count);
+  }
+
   /**
    * Looks up a field and makes it the current one.
    * @param hash from the database's hasher, or 0 to have it computed if needed
    * @returns whether the field exists, even if it has expired
    */
   find(field: Uint8Array, off: number, len: number, hash = 0): boolean {
-    const { table, pack } = this;
+    const { table } = this;
     if (table === undefined) {
-      this.at = pack.find(pack.first(), field, off, len, this.stride - 1);
+      this.at = this.finder.find(field, off, len, this.stride);
       if (this.at === 0) return false;
       this.readValue();
       return true;
@@ -293,7 +318,11 @@ export class HashFields {
   remove(): void {
     const { table } = this;
     if (table === undefined) {
-      this.pack.remove(this.at, this.stride);
+      const { at, pack } = this;
+      const before = pack.byteLength;
+      pack.remove(at, this.stride);
+      this.finder.removed(at, before - pack.byteLength);
+      this.expiryChanges.shift(at, pack.byteLength - before);
     } else {
       table.remove(this.at);
       this.hasChanged = true;
@@ -301,10 +330,11 @@ export class HashFields {
     if (this.expiresAt !== 0) this.fieldExpiryRemoved();
   }
 
-  /** Updates the memory accounting and invalidates positions. Must be called after changes. */
+  /** Completes the changes, updates the memory accounting and invalidates positions. */
   commitChanges(): void {
     if (!this.hasChanged) return;
     this.hasChanged = false;
+    this.applyExpiryChanges();
     const { db, table } = this;
     if (table === undefined || this.entry === 0) return;
     if (table.isSparse) db.discard(table.rebuild());
@@ -322,24 +352,25 @@ export class HashFields {
       this.kind = Kind.HashDictEx;
       return;
     }
-    const bytes = this.withTimes();
-    this.kind = this.kind === Kind.HashWide ? Kind.HashWideEx : Kind.HashListpackEx;
-    db.setRaw(entry, this.kind, bytes, 0, bytes.length, true);
+    this.addTimes();
     this.openListpack();
   }
 
   /**
    * Sets the current field's expiry time (Unix ms; 0 clears the TTL). Requires `allowFieldTtls`,
-   * and invalidates the current field.
+   * and the same time for all fields until `commitChanges`.
    */
   setFieldExpiry(atMs: number): void {
     const { db, entry, table } = this;
-    if (table === undefined) this.moveTriplet(atMs);
-    else if (atMs === 0) table.clearFieldExpiry(this.at);
-    else table.setFieldExpiry(this.at, atMs);
     this.hasChanged = true;
-    if (atMs === 0 || table === undefined) this.fieldExpiryRemoved();
-    else if (atMs < db.fieldExpiry(entry)) db.setFieldExpiry(entry, atMs);
+    if (table === undefined) this.expiryChanges.add(this.at, atMs);
+    else if (atMs === 0) {
+      table.clearFieldExpiry(this.at);
+      this.fieldExpiryRemoved();
+    } else {
+      table.setFieldExpiry(this.at, atMs);
+      if (atMs < db.fieldExpiry(entry)) db.setFieldExpiry(entry, atMs);
+    }
   }
 
   /** Records the earliest field expiry time in the database's `fieldExpires`. */
@@ -361,6 +392,16 @@ export class HashFields {
     return count;
   }
 
+  /** Removes the `count` fields that `collectExpired` has found, at least one. */
+  removeCollected(expired: Int32Array, count: number): void {
+    const { pack, table } = this;
+    if (table === undefined) pack.remove(pack.first(), count * TRIPLET);
+    else for (let i = count - 1; i >= 0; i--) table.remove(expired[i]!);
+    this.finder.reset();
+    this.hasChanged = true;
+    this.fieldExpiryRemoved();
+  }
+
   private updateListpack(
     field: Uint8Array,
     fieldOff: number,
@@ -371,18 +412,25 @@ export class HashFields {
   ): boolean {
     const { pack } = this;
     const isTimed = this.stride === TRIPLET;
-    const p = pack.find(pack.first(), field, fieldOff, fieldLen, this.stride - 1);
+    const p = this.finder.find(field, fieldOff, fieldLen, this.stride);
     if (p !== 0) {
       const v = pack.next(p);
+      const before = pack.byteLength;
       pack.replace(v, value, off, len);
+      if (pack.byteLength !== before) {
+        this.finder.shift(p, pack.byteLength - before);
+        this.expiryChanges.shift(p, pack.byteLength - before);
+      }
       this.at = p;
-      this.expiresAt = isTimed ? pack.integer(pack.next(v)) : 0;
+      this.expiresAt = isTimed ? this.expiryChanges.timeOf(p, pack.next(v)) : 0;
       return false;
     }
     this.at = pack.byteLength - 1;
     this.expiresAt = 0;
     pack.appendPair(field, fieldOff, fieldLen, value, off, len);
     if (isTimed) pack.appendInteger(0);
+    // It must stay behind the fields that `set` has sent to the end.
+    if (!this.expiryChanges.isEmpty) this.expiryChanges.add(this.at, 0);
     return true;
   }
 
@@ -392,6 +440,7 @@ export class HashFields {
     this.inline.attach(this.db, this.entry, isEx ? FIELD_SLOT_BYTES : 0);
     this.pack.attach(this.inline);
     this.names.attach(this.inline);
+    this.finder.reset();
   }
 
   /** Reads the value and expiry time that follow the field at `at`. */
@@ -405,7 +454,7 @@ export class HashFields {
     let last = v;
     if (this.stride === TRIPLET) {
       last = pack.next(v);
-      this.expiresAt = pack.integer(last);
+      this.expiresAt = this.expiryChanges.timeOf(this.at, last);
     } else {
       this.expiresAt = 0;
     }
@@ -457,6 +506,7 @@ export class HashFields {
   /** Converts the listpack to a HashTable. @param fields the minimum capacity */
   private becomeTable(fields: number): void {
     const { db, entry } = this;
+    this.applyExpiryChanges();
     const table = HashTable.empty(db.hasher, db.arena, Math.max(fields, this.count));
     for (this.rewind(); this.next(); ) {
       const { field, fieldOff, fieldLen, value, valueOff, valueLen } = this;
@@ -472,49 +522,31 @@ export class HashFields {
     if (hadFieldTtls) this.reschedule();
   }
 
-  /** Re-encodes this listpack as the value bytes of a HashListpackEx. */
-  private withTimes(): Uint8Array {
-    const { heap } = this;
+  /** Converts a listpack of pairs to one of triplets, which must then be opened. */
+  private addTimes(): void {
+    const { db, entry, heap, pack, count } = this;
+    const { buf, off, len } = pack.range;
     Listpack.init(heap);
-    const timed = new Listpack(heap);
-    for (this.rewind(); this.next(); ) {
-      timed.append(this.field, this.fieldOff, this.fieldLen);
-      timed.append(this.value, this.valueOff, this.valueLen);
-      timed.appendInteger(0);
+    pack.attach(heap).beginAppend(len + count * LISTPACK_INTEGER_BYTES);
+    for (let i = 0, at = off + LISTPACK_HEADER_BYTES; i < count; i++) {
+      const size = pairBytes(buf, at);
+      pack.putEncoded(buf, at, size, PAIR);
+      pack.putInteger(0);
+      at += size;
     }
-    return withFieldSlot(heap.view());
+    pack.endAppend();
+    db.resizeRaw(entry, FIELD_SLOT_BYTES + pack.byteLength);
+    writeUint32(db.buf, db.off, NO_SLOT);
+    copyBytes(heap.range.buf, 0, pack.byteLength, db.buf, db.off + FIELD_SLOT_BYTES);
+    this.kind = this.kind === Kind.HashWide ? Kind.HashWideEx : Kind.HashListpackEx;
+    db.setKind(entry, this.kind);
   }
 
-  /** Changes the expiry time of the field at `at` and moves it to its sorted position. */
-  private moveTriplet(atMs: number): void {
-    const { pack, heap, digits } = this;
-    this.go(this.at);
-    const { fieldLen, valueLen } = this;
-    heap.resize(fieldLen + valueLen);
-    const { buf } = heap.range;
-    buf.set(this.field.subarray(this.fieldOff, this.fieldOff + fieldLen));
-    buf.set(this.value.subarray(this.valueOff, this.valueOff + valueLen), fieldLen);
-    pack.remove(this.at, TRIPLET);
-    const p = this.placeForTime(atMs);
-    // Insert in reverse order, because each element goes in at the same position.
-    pack.insertBefore(p, digits, 0, writeInteger(digits, 0, atMs));
-    pack.insertBefore(p, buf, fieldLen, valueLen);
-    pack.insertBefore(p, buf, 0, fieldLen);
-    this.at = p;
-  }
-
-  /** Position of the first triplet that expires at or after `atMs`, or else of the terminator. */
-  private placeForTime(atMs: number): number {
-    const { pack } = this;
-    const end = pack.byteLength - 1;
-    if (atMs === 0) return end;
-    for (let p = pack.first(); p !== 0; ) {
-      const t = pack.next(pack.next(p));
-      const time = pack.integer(t);
-      if (time === 0 || time >= atMs) return p;
-      p = pack.next(t);
-    }
-    return end;
+  private applyExpiryChanges(): void {
+    if (this.expiryChanges.isEmpty) return;
+    this.expiryChanges.apply(this.inline);
+    this.finder.reset();
+    this.reschedule();
   }
 
   /** The earliest expiry time in the listpack. */
