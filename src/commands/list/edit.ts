@@ -135,21 +135,16 @@ function parseSide(args: Args, i: number): ListEnd {
 /** Moves the cursor to the first element of `list` that equals argument `i`. */
 function findPivot(args: Args, i: number): boolean {
   needle.set(args.buf, args.off(i), args.len(i));
-  let found = cursor.seek(list, 0);
-  while (found && !cursor.is(needle)) found = cursor.next();
-  return found;
+  return cursor.seek(list, 0) && cursor.find(needle);
 }
 
 /** Removes up to `max` (0: all) elements equal to the needle. @returns how many */
 function removeFromHead(max: number): number {
   let removed = 0;
   let more = cursor.seek(list, 0);
-  while (more) {
-    if (!cursor.is(needle)) more = cursor.next();
-    else {
-      more = cursor.removeForwards();
-      if (++removed === max) break;
-    }
+  while (more && cursor.find(needle)) {
+    more = cursor.removeForwards();
+    if (++removed === max) break;
   }
   cursor.finish();
   return removed;

@@ -1,9 +1,7 @@
 /** LPUSH and RPUSH push elements onto a list; LPUSHX and RPUSHX do so only if it exists. */
-import type { Listpack } from '../../datastructs/listpack.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind, KindSet } from '../../keyspace/kinds.js';
 import { EMPTY_LIST, ListEnd } from '../../keyspace/list/list.js';
-import type { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
@@ -81,32 +79,10 @@ export function pushEvent(end: ListEnd): string {
 /** Adds the arguments from the second on to the list of entry `e`. */
 function push(call: Call, end: ListEnd, e: number): void {
   const { args, db } = call;
-  const { buf, count } = args;
-  list.open(db, e);
-  let bytes = 0;
-  for (let i = 2; i < count; i++) bytes += args.len(i);
-  list.reserve(bytes, count - 2);
-  const packed = count - 2 >= MANY ? list.packed : undefined;
-  if (packed !== undefined) pushAll(packed, end, args, bytes);
-  else for (let i = 2; i < count; i++) list.push(end, buf, args.off(i), args.len(i));
+  const { buf, offs, lens, base, count } = args;
+  list.open(db, e).pushAll(end, buf, offs, lens, base + 2, base + count);
   call.signalReady(1);
   call.changed(1, EventClass.List, pushEvent(end));
   call.dirty += count - 3;
   call.reply.int(list.length);
-}
-
-/** A push of at least this many elements grows the listpack once for all of them. */
-const MANY = 4;
-/** The most bytes that a listpack adds to an element. */
-const ELEMENT_OVERHEAD = 10;
-
-function pushAll(listpack: Listpack, end: ListEnd, args: Args, bytes: number): void {
-  const first = listpack.byteLength - 1;
-  listpack.beginAppend(bytes + ELEMENT_OVERHEAD * (args.count - 2));
-  for (let n = 2; n < args.count; n++) {
-    const i = end === ListEnd.Tail ? n : args.count + 1 - n;
-    listpack.put(args.buf, args.off(i), args.len(i));
-  }
-  listpack.endAppend();
-  if (end === ListEnd.Head) listpack.moveToFront(first);
 }

@@ -132,6 +132,20 @@ export class Quicklist {
     else this.pushTail(bytes, off, len);
   }
 
+  /** Whether `push` would add `count` elements, encoded in `bytes`, all to the last node. */
+  tailHasRoom(bytes: number, count: number): boolean {
+    const { nodes } = this;
+    if (this.isLarge(bytes) || !this.hasRoom(nodes.tail, bytes)) return false;
+    return nodes.count(nodes.tail) + count <= this.maxCount;
+  }
+
+  /** Counts elements that the caller has appended to the last node's listpack. */
+  countAppended(count: number): void {
+    const { nodes } = this;
+    nodes.setCount(nodes.tail, nodes.count(nodes.tail) + count);
+    this.count += count;
+  }
+
   /** Removes the element at one end. */
   drop(end: ListEnd): void {
     const { nodes } = this;

@@ -12,7 +12,7 @@ import { Listpack } from '../../datastructs/listpack.js';
 import { sameBytes } from '../../datastructs/memory/move-bytes.js';
 import { NodeView } from '../../datastructs/quicklist/nodes.js';
 import { ListEnd, type Quicklist } from '../../datastructs/quicklist/quicklist.js';
-import { INT64_MAX_LENGTH, parseInteger } from '../../text/int64.js';
+import { parseInteger } from '../../text/int64.js';
 import type { Database } from '../database.js';
 import { InlineValue } from '../inline-value.js';
 import type { List } from './list.js';
@@ -22,17 +22,14 @@ export class Needle {
   buf: Uint8Array = EMPTY;
   off = 0;
   len = 0;
-  isInteger = false;
-  /** The integer value; beyond ±2^53, the nearest double. */
+  /** The integer value, or NaN; beyond ±2^53, the nearest double. */
   integer = DOUBLE;
 
   set(buf: Uint8Array, off: number, len: number): this {
     this.buf = buf;
     this.off = off;
     this.len = len;
-    const n = len <= INT64_MAX_LENGTH ? parseInteger(buf, off, len) : Number.NaN;
-    this.isInteger = !Number.isNaN(n);
-    this.integer = n;
+    this.integer = parseInteger(buf, off, len);
     return this;
   }
 }
@@ -138,10 +135,18 @@ export class ListCursor {
       const { range } = this.view;
       return range.len === len && sameBytes(range.buf, range.off, buf, off, len);
     }
-    if (!listpack.isInteger(position))
-      return !needle.isInteger && listpack.is(position, buf, off, len);
-    if (!needle.isInteger || listpack.integer(position) !== needle.integer) return false;
-    return Number.isSafeInteger(needle.integer) || listpack.is(position, buf, off, len);
+    return listpack.matches(position, needle.integer, buf, off, len);
+  }
+
+  /** Moves forwards until the current element equals `needle`. @returns false if none does */
+  find(needle: Needle): boolean {
+    do {
+      if (!this.isPlain) {
+        this.position = this.listpack.find(this.position, needle.buf, needle.off, needle.len, 0);
+        if (this.position !== 0) return true;
+      } else if (this.is(needle)) return true;
+    } while (this.nextNode());
+    return false;
   }
 
   /** Removes the current element and moves to the next. @returns false if there is none */

@@ -11,7 +11,7 @@
  * the next call.
  */
 
-import { EMPTY_LISTPACK_BYTES, Listpack } from '../../datastructs/listpack.js';
+import { EMPTY_LISTPACK_BYTES, elementOverhead, Listpack } from '../../datastructs/listpack.js';
 import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import { exceedsNode, maxNodeBytes, maxNodeCount } from '../../datastructs/quicklist/limits.js';
 import { NodeView } from '../../datastructs/quicklist/nodes.js';
@@ -21,6 +21,9 @@ import { InlineValue } from '../inline-value.js';
 import { Kind } from '../kinds.js';
 
 export { ListEnd } from '../../datastructs/quicklist/quicklist.js';
+
+/** A push of at least this many elements grows a listpack once for all of them. */
+const MANY = 4;
 
 export class List {
   /** Set while the list is a quicklist. */
@@ -93,9 +96,37 @@ export class List {
     }
   }
 
-  /** The list, while it is a listpack. */
-  get packed(): Listpack | undefined {
-    return this.quicklist === undefined ? this.listpack : undefined;
+  /** Does `reserve` and `push` for the elements that `offs` and `lens` locate in [from, to). */
+  pushAll(
+    end: ListEnd,
+    buf: Uint8Array,
+    offs: Int32Array,
+    lens: Int32Array,
+    from: number,
+    to: number,
+  ): void {
+    const count = to - from;
+    let bytes = 0;
+    let overhead = 0;
+    for (let i = from; i < to; i++) {
+      bytes += lens[i]!;
+      overhead += elementOverhead(lens[i]!);
+    }
+    this.reserve(bytes, count);
+    const listpack = count < MANY ? undefined : this.listpackFor(end, bytes + overhead, count);
+    if (listpack === undefined) {
+      for (let i = from; i < to; i++) this.push(end, buf, offs[i]!, lens[i]!);
+      return;
+    }
+    const first = listpack.byteLength - 1;
+    listpack.beginAppend(bytes + overhead);
+    for (let n = 0; n < count; n++) {
+      const i = end === ListEnd.Tail ? from + n : to - 1 - n;
+      listpack.put(buf, offs[i]!, lens[i]!);
+    }
+    listpack.endAppend();
+    if (end === ListEnd.Head) listpack.moveToFront(first);
+    else this.quicklist?.countAppended(count);
   }
 
   /** Reads the element at an end of a list that is not empty. */
@@ -149,6 +180,15 @@ export class List {
     } else {
       this.listpack.removeRange(index, n);
     }
+  }
+
+  /** The listpack that can take all these elements at once, if there is one. */
+  private listpackFor(end: ListEnd, bytes: number, count: number): Listpack | undefined {
+    const { quicklist } = this;
+    if (quicklist === undefined) return this.listpack;
+    if (end === ListEnd.Head || !quicklist.tailHasRoom(bytes, count)) return undefined;
+    this.view.attach(quicklist.nodes, quicklist.nodes.tail);
+    return this.node;
   }
 
   private updateMemory(quicklist: Quicklist): void {

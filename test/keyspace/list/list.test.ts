@@ -8,6 +8,7 @@ import { EncodingLimits } from '../../../src/keyspace/encoding-limits.js';
 import { encodingName, Kind } from '../../../src/keyspace/kinds.js';
 import { ListCursor, Needle } from '../../../src/keyspace/list/cursor.js';
 import { EMPTY_LIST, List, ListEnd } from '../../../src/keyspace/list/list.js';
+import { Args } from '../../../src/resp/args.js';
 
 interface Settings {
   listMaxListpackSize?: number;
@@ -46,6 +47,14 @@ class Model {
       found.push(Buffer.from(cursor.buf.subarray(cursor.off, cursor.off + cursor.len)).toString());
     } while (cursor.next());
     return found;
+  }
+
+  nodeCounts(): number[] {
+    const { cursor } = this;
+    const counts: number[] = [];
+    for (let more = cursor.seek(this.open(), 0); more; more = cursor.nextNode())
+      counts.push(cursor.run);
+    return counts;
   }
 
   /** Deletes the key and asserts that no memory is leaked. */
@@ -118,6 +127,44 @@ describe.each(SETTINGS)('a list kept as %s', (_, settings) => {
       );
     },
   );
+
+  it('finds each occurrence of an element', () => {
+    fc.assert(
+      fc.property(fc.array(ELEMENT, { minLength: 20 }), ELEMENT, (some, wanted) => {
+        const elements = ['9007199254740992', ...some];
+        const model = new Model(settings, elements);
+        const { cursor } = model;
+        let more = cursor.seek(model.open(), 0);
+        while (more && cursor.find(needle(wanted))) more = cursor.removeForwards();
+        cursor.finish();
+        expect(model.elements()).toEqual(elements.filter((element) => element !== wanted));
+      }),
+      { numRuns: 30, seed: 4 },
+    );
+  });
+
+  it('gets the same nodes from a push of many elements as from single pushes', () => {
+    const element = fc.oneof(
+      ELEMENT,
+      fc.nat(900).map((n) => 'x'.repeat(n)),
+    );
+    const push = fc.tuple(fc.constantFrom(ListEnd.Head, ListEnd.Tail), fc.array(element));
+    fc.assert(
+      fc.property(fc.array(push, { minLength: 30 }), (pushes) => {
+        const [whole, single] = [new Model(settings, []), new Model(settings, [])];
+        for (const [end, elements] of pushes) {
+          const { buf, offs, lens, count } = Args.from(elements);
+          whole.open().pushAll(end, buf, offs, lens, 0, count);
+          single.open().reserve(buf.length, count);
+          for (let i = 0; i < count; i++) single.list.push(end, buf, offs[i]!, lens[i]!);
+        }
+        expect(whole.elements()).toEqual(single.elements());
+        expect(whole.nodeCounts()).toEqual(single.nodeCounts());
+        whole.checkMemory();
+      }),
+      { numRuns: 10, seed: 7 },
+    );
+  });
 
   it('inserts an element on either side of the cursor', () => {
     fc.assert(
