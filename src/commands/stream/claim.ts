@@ -6,6 +6,7 @@
  * pending entries list (PEL).
  */
 
+import { scratch } from '../../datastructs/memory/scratch.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import { NOT_FOUND } from '../../datastructs/rax/rax.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
@@ -215,7 +216,6 @@ class Claim {
   /** Whether this command has created the consumer. */
   private readonly isNew: boolean;
   private readonly consumer: Consumer;
-  private readonly cursor: EntryCursor;
 
   constructor(
     private readonly call: Call,
@@ -226,7 +226,7 @@ class Claim {
     const known = consumerOf(call, group, 3);
     this.isNew = known === undefined;
     this.consumer = known ?? createConsumer(call, 1, group, 3);
-    this.cursor = new EntryCursor().attach(stream);
+    entries.attach(stream);
   }
 
   /** Tries to claim an entry. @returns whether it was claimed */
@@ -234,7 +234,7 @@ class Claim {
     const { call, group, options } = this;
     id.writeKey(idKey, 0);
     let address = group.pending(idKey);
-    this.exists = this.cursor.begin(id, id).next();
+    this.exists = entries.find(id);
     if (!this.exists) {
       if (address !== NOT_FOUND) {
         this.tell(id, address);
@@ -273,7 +273,7 @@ class Claim {
   reply(id: StreamId): void {
     const { reply } = this.call;
     if (this.options.justId) replyId(reply, id);
-    else if (this.cursor.begin(id, id).next()) replyEntry(reply, this.cursor);
+    else if (entries.find(id)) replyEntry(reply, entries);
   }
 
   private replayTimes(): void {
@@ -312,4 +312,5 @@ class Claim {
 }
 
 // Scratch.
+const entries = scratch(new EntryCursor());
 const idKey = new Uint8Array(ID_KEY_BYTES);

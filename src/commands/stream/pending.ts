@@ -1,4 +1,5 @@
 /** XPENDING: a group's pending entries, as a summary or one by one. */
+import { scratch } from '../../datastructs/memory/scratch.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { deliveries, deliveryTime } from '../../keyspace/stream/pending.js';
@@ -91,20 +92,20 @@ function parseFilter(args: Args): Filter {
 function replySummary(reply: ReplyWriter, group: ConsumerGroup): void {
   reply.array(4);
   reply.int(group.pel.size);
-  const it = new RaxIterator().attach(group.pel);
+  it.attach(group.pel);
   if (!it.first()) {
     reply.nil();
     reply.nil();
     reply.nilArray();
     return;
   }
-  const id = new StreamId();
   replyId(reply, id.readKey(it.key, 0));
   it.last();
   replyId(reply, id.readKey(it.key, 0));
   const begun = reply.beginDeferred();
   let n = 0;
-  for (const { name, pel } of group.consumers) {
+  for (let ok = it.attach(group.consumers.rax).first(); ok; ok = it.next()) {
+    const { name, pel } = group.consumers.at(it.value);
     if (pel.size === 0) continue;
     reply.array(2);
     reply.bulk(name, 0, name.length);
@@ -122,10 +123,8 @@ function replyPending(
   { minIdleMs, start, end, count }: Filter,
 ): void {
   const begun = reply.beginDeferred();
-  const it = new RaxIterator().attach((consumer ?? group).pel);
-  const key = new Uint8Array(ID_KEY_BYTES);
+  it.attach((consumer ?? group).pel);
   start.writeKey(key, 0);
-  const id = new StreamId();
   let n = 0;
   for (let ok = it.seekGe(key, 0, ID_KEY_BYTES); ok && n < count; ok = it.next()) {
     if (id.readKey(it.key, 0).compare(end) > 0) break;
@@ -141,3 +140,8 @@ function replyPending(
   }
   reply.endDeferred(begun, 'array', n);
 }
+
+// Scratch state; its content is meaningless between calls.
+const it = scratch(new RaxIterator());
+const id = new StreamId();
+const key = new Uint8Array(ID_KEY_BYTES);

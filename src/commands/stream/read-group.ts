@@ -11,9 +11,11 @@
 
 import { scratch } from '../../datastructs/memory/scratch.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
+import { NOT_FOUND } from '../../datastructs/rax/rax.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
-import { hasEntry, hasEntryAfter } from '../../keyspace/stream/edges.js';
+import { hasEntryAfter } from '../../keyspace/stream/edges.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
+import { ID_AT } from '../../keyspace/stream/idle-queue.js';
 import { passEntry } from '../../keyspace/stream/lag.js';
 import { countDelivery, deliveries, deliveryTime } from '../../keyspace/stream/pending.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
@@ -184,26 +186,35 @@ function prepare(
   return { key, options, stream, group, consumer, start, isHistory: behind !== undefined };
 }
 
-/** The pending entries that are still in the stream, the longest idle first. */
-function* idleEntries(call: Call, stream: Stream, group: ConsumerGroup) {
-  const queue = group.byIdleTime();
+/**
+ * Moves `cursor` to the pending entry that has been idle longest, of those still in the stream.
+ * @returns its block address, or NOT_FOUND
+ */
+function firstIdle(call: Call, stream: Stream, group: ConsumerGroup): number {
+  it.attach(group.byIdleTime().rax).first();
   call.db.updateMemory(stream);
-  for (const key of queue) {
-    const id = new StreamId().readKey(key, 0);
-    if (!hasEntry(stream, id)) continue;
-    const address = group.pending(key);
-    yield {
-      id,
-      key,
-      address,
-      idleMs: Math.max(0, call.now - deliveryTime(stream.home.arena, address)),
-    };
+  cursor.attach(stream);
+  return nextIdle(group);
+}
+
+/** Continues after `firstIdle`. */
+function nextIdle(group: ConsumerGroup): number {
+  while (it.valid) {
+    pendingId.readKey(it.key, ID_AT).writeKey(idKey, 0);
+    it.next();
+    if (cursor.find(pendingId)) return group.pending(idKey);
   }
+  return NOT_FOUND;
+}
+
+/** The idle time of a pending entry; negative for NOT_FOUND. */
+function idleMsOf(call: Call, { home }: Stream, address: number): number {
+  return address === NOT_FOUND ? -1 : Math.max(0, call.now - deliveryTime(home.arena, address));
 }
 
 /** Negative if there is nothing to claim. */
 function longestIdleMs(call: Call, stream: Stream, group: ConsumerGroup): number {
-  return idleEntries(call, stream, group).next().value?.idleMs ?? -1;
+  return idleMsOf(call, stream, firstIdle(call, stream, group));
 }
 
 /** Milliseconds until a pending entry is idle long enough for a blocked CLAIM reader. */
@@ -240,19 +251,20 @@ function serveIdle(call: Call, read: GroupRead, limit: ReadLimit): void {
   const { arena } = stream.home;
   const { reply } = call;
   const claimed = [];
-  for (const entry of idleEntries(call, stream, group)) {
-    if (!limit.isOpen || entry.idleMs < options.minIdleMs!) break;
-    cursor.attach(stream).begin(entry.id, entry.id).next();
+  for (let address = firstIdle(call, stream, group); limit.isOpen; address = nextIdle(group)) {
+    const idleMs = idleMsOf(call, stream, address);
+    if (idleMs < options.minIdleMs!) break;
     replyEntry(reply, cursor, 2);
-    reply.int(entry.idleMs);
-    replyCounter(reply, deliveries(arena, entry.address));
+    reply.int(idleMs);
+    replyCounter(reply, deliveries(arena, address));
     limit.take();
-    claimed.push(entry);
+    claimed.push({ id: new StreamId().copyFrom(cursor.id), address });
   }
   // Transfer them only now: each moves to the end of the queue, where the loop would see it again.
-  for (const { id, key, address } of claimed) {
-    group.give(key, address, consumer);
-    group.stamp(key, address, call.now);
+  for (const { id, address } of claimed) {
+    id.writeKey(idKey, 0);
+    group.give(idKey, address, consumer);
+    group.stamp(idKey, address, call.now);
     countDelivery(arena, address);
     consumer.activeTime = call.now;
     propagateClaim(call, read.key, options.groupAt, stream, group, id, address);
@@ -293,12 +305,12 @@ function serveHistory(call: Call, read: GroupRead, limit: ReadLimit): void {
   const { arena } = stream.home;
   const { reply } = call;
   cursor.attach(stream);
-  const it = new RaxIterator().attach(consumer.pel);
+  it.attach(consumer.pel);
   read.start.writeKey(idKey, 0);
   let ok = it.seekGe(idKey, 0, ID_KEY_BYTES);
   for (; ok && limit.isOpen; ok = it.next(), limit.take()) {
-    const id = new StreamId().readKey(it.key, 0);
-    if (cursor.begin(id, id).next()) {
+    const id = pendingId.readKey(it.key, 0);
+    if (cursor.find(id)) {
       replyEntry(reply, cursor);
       group.stamp(it.key, it.value, call.now);
       countDelivery(arena, it.value);
@@ -315,3 +327,5 @@ function serveHistory(call: Call, read: GroupRead, limit: ReadLimit): void {
 // Scratch objects; their state does not carry over between calls.
 const cursor = scratch(new EntryCursor());
 const idKey = new Uint8Array(ID_KEY_BYTES);
+const it = scratch(new RaxIterator());
+const pendingId = new StreamId();

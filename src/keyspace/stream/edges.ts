@@ -39,7 +39,7 @@ export function hasEntryAfter(stream: Stream, id: StreamId): boolean {
 
 /** Whether an entry with this ID is in the stream. */
 export function hasEntry(stream: Stream, id: StreamId): boolean {
-  return cursor.attach(stream).begin(id, id).next();
+  return cursor.attach(stream).find(id);
 }
 
 /**
@@ -47,8 +47,7 @@ export function hasEntry(stream: Stream, id: StreamId): boolean {
  * @returns whether the entry existed
  */
 export function deleteEntry(stream: Stream, id: StreamId): boolean {
-  cursor.attach(stream).begin(id, id);
-  if (!cursor.next()) return false;
+  if (!hasEntry(stream, id)) return false;
   if (id.compare(stream.lastId) === 0) stream.lastIdIsThere = false;
   stream.markDeleted(cursor.address, cursor.key, cursor.flagsAt);
   if (id.compare(stream.maxDeletedId) > 0) stream.maxDeletedId.copyFrom(id);

@@ -63,9 +63,10 @@ export class EntryCursor implements HoldsValue {
     this.stream = undefined!;
   }
 
-  /** Attaches to a stream. `begin` or `beginReverse` must follow. */
+  /** Attaches to a stream. `begin`, `beginReverse` or `find` must follow. */
   attach(stream: Stream): this {
     this.stream = stream;
+    this.inNode = false;
     return this;
   }
 
@@ -111,6 +112,20 @@ export class EntryCursor implements HoldsValue {
     end.writeKey(scratch, 0);
     this.isFresh = this.it.seekLe(scratch, 0, ID_KEY_BYTES);
     return this;
+  }
+
+  /**
+   * Moves to an entry, outside of an iteration. The entry that was found last and its successor
+   * need no search.
+   * @returns whether it exists
+   */
+  find(id: StreamId): boolean {
+    if (this.inNode) {
+      if (this.id.compare(id) === 0) this.readHead(this.flagsAt);
+      else this.step();
+      if (this.id.compare(id) === 0) return (this.flags & DELETED) === 0;
+    }
+    return this.begin(id, id).next();
   }
 
   /** Moves to the next entry. @returns whether there is one */

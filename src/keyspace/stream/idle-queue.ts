@@ -22,7 +22,8 @@ import {
 import { ID_KEY_BYTES } from './stream-id.js';
 
 const SEQUENCE_AT = 8;
-const ID_AT = 12;
+/** The offset of the ID in a key. */
+export const ID_AT = 12;
 const KEY_BYTES = ID_AT + ID_KEY_BYTES;
 
 export class IdleQueue {

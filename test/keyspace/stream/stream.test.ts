@@ -12,6 +12,7 @@ import { deliveries, setDeliveries } from '../../../src/keyspace/stream/pending.
 import { Stream } from '../../../src/keyspace/stream/stream.js';
 import { ID_KEY_BYTES, ID_TEXT, StreamId } from '../../../src/keyspace/stream/stream-id.js';
 import { trimStream } from '../../../src/keyspace/stream/trim.js';
+import { seeded } from '../../support/seeded.js';
 
 interface Entry {
   id: bigint;
@@ -164,6 +165,26 @@ describe('a stream', () => {
       ),
       { numRuns: 150, seed: 5 },
     );
+  });
+
+  it('finds entries in any order, across nodes, gaps and deleted entries', () => {
+    const stream = new Stream(new Arena({ debug: true }));
+    const limits = Object.assign(new EncodingLimits(), { streamNodeMaxEntries: 4 });
+    for (let id = 1n; id <= 20n; id++) {
+      if (id % 7n !== 0n) stream.append(idOf(id), source([`f${id % 2n}`, `${id}`]), limits);
+      if (id % 5n === 0n) deleteEntry(stream, idOf(id));
+    }
+    const cursor = new EntryCursor().attach(stream);
+    const random = seeded(1);
+    for (let i = 0, id = 0; i < 500; i++, id = Math.abs(id + random(4) - 1) % 22) {
+      const exists = id % 7 !== 0 && id % 5 !== 0;
+      expect(cursor.find(idOf(BigInt(id)))).toBe(exists);
+      if (!exists || random(2) === 0) continue;
+      cursor.readField();
+      cursor.readValue();
+      const { buf, off, len } = cursor.lp;
+      expect(Buffer.from(buf.subarray(off, off + len)).toString()).toBe(`${id}`);
+    }
   });
 
   it('is copied, and freed in steps, when it has grown', () => {
