@@ -9,6 +9,7 @@
  */
 
 import { borrowTemporary, fitsWell, returnBuffer } from '../../datastructs/memory/buffer-pool.js';
+import type { ByteRange } from '../../datastructs/memory/byte-store.js';
 import { type Database, INLINE_MAX } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
@@ -113,9 +114,9 @@ function store(call: Call, operation: Operation, entries: readonly number[], len
   if (reused === undefined) returnBuffer(result);
 }
 
-function stringOf(db: Database, e: number): Uint8Array {
+function stringOf(db: Database, e: number): ByteRange {
   db.open(e);
-  return db.buf.subarray(db.off, db.off + db.len);
+  return { buf: db.buf, off: db.off, len: db.len };
 }
 
 /**
@@ -124,8 +125,9 @@ function stringOf(db: Database, e: number): Uint8Array {
  */
 function reusableString(db: Database, e: number, length: number): Uint8Array | undefined {
   if (e === 0 || db.cut !== undefined || db.kind(e) !== Kind.StringLarge) return undefined;
-  const old = stringOf(db, e);
+  db.open(e);
+  const old = db.buf.subarray(db.off, db.off + db.len);
   return length > INLINE_MAX && old.length === length && fitsWell(length, db.buf) ? old : undefined;
 }
 
-const EMPTY = new Uint8Array(0);
+const EMPTY: ByteRange = { buf: new Uint8Array(0), off: 0, len: 0 };

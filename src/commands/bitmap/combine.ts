@@ -2,6 +2,7 @@
  * The operations of BITOP. The sources are copied in cache-sized pieces to the buffers of a `Combiner`: the memory
  * of the SIMD kernels for long strings, and otherwise that of their scalar twins, which are here.
  */
+import type { ByteRange } from '../../datastructs/memory/byte-store.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import type { Combiner } from '../../datastructs/simd/bitmaps.js';
 import { kernelsFor } from './kernels.js';
@@ -20,7 +21,7 @@ export function isAmong(some: readonly Operation[], operation: Operation): boole
 export function combineInto(
   result: Uint8Array,
   operation: Operation,
-  sources: readonly Uint8Array[],
+  sources: readonly ByteRange[],
 ): void {
   const combiner = kernelsFor(result.length) ?? SCALAR;
   const { left } = combiner;
@@ -28,7 +29,7 @@ export function combineInto(
   for (let at = 0; at < result.length; at += left.length) {
     const size = Math.min(left.length, result.length - at);
     combinePiece(combiner, simplest, sources, at, size);
-    result.set(size === left.length ? left : left.subarray(0, size), at);
+    copyBytes(left, 0, size, result, at);
   }
 }
 
@@ -36,7 +37,7 @@ export function combineInto(
 function combinePiece(
   combiner: Combiner,
   operation: Operation,
-  sources: readonly Uint8Array[],
+  sources: readonly ByteRange[],
   at: number,
   size: number,
 ): void {
@@ -56,9 +57,9 @@ function combinePiece(
 }
 
 /** Copies a piece of a source, padded with zeros. */
-function load(piece: Uint8Array, source: Uint8Array, at: number, size: number): void {
-  const present = Math.max(0, Math.min(size, source.length - at));
-  copyBytes(source, at, present, piece, 0);
+function load(piece: Uint8Array, source: ByteRange, at: number, size: number): void {
+  const present = Math.max(0, Math.min(size, source.len - at));
+  copyBytes(source.buf, source.off + at, present, piece, 0);
   if (present < size) piece.fill(0, present, size);
 }
 

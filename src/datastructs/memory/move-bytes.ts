@@ -7,6 +7,10 @@ const NATIVE_COPY = 40;
 /** The threshold for a native call within one array, where no view has to be created. */
 const NATIVE_MOVE = 16;
 const COMPARED_AT_ONCE = 16;
+/** From this length on, ranges that begin alike are compared natively. */
+const NATIVE_COMPARE = 96;
+/** It takes any Uint8Array, and needs no views. */
+const nativeCompare: Buffer['compare'] = Buffer.prototype.compare;
 
 /** Copies `len` bytes. The ranges must not overlap (memcpy). */
 export function copyBytes(
@@ -97,6 +101,9 @@ export function compareBytes(
   for (let i = 0; i < n; i++) {
     const difference = a[aOff + i]! - b[bOff + i]!;
     if (difference !== 0) return difference;
+    if (i === COMPARED_AT_ONCE && n >= NATIVE_COMPARE) {
+      return nativeCompare.call(a, b, bOff, bOff + bLen, aOff, aOff + aLen);
+    }
   }
   return aLen - bLen;
 }

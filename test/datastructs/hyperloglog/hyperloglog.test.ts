@@ -79,8 +79,10 @@ function hashModel(bytes: Uint8Array): bigint {
 
 describe('the hash of an element', () => {
   it('is MurmurHash64A, of which 14 bits name a register and the rest counts zeros', () => {
+    const long = [200, 9000].map((maxLength) => fc.uint8Array({ maxLength, size: 'max' }));
+    const element = fc.oneof({ arbitrary: fc.uint8Array({ maxLength: 40 }), weight: 8 }, ...long);
     fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 40 }), fc.nat(7), (bytes, shift) => {
+      fc.property(element, fc.nat(7), (bytes, shift) => {
         const framed = Uint8Array.from([...new Uint8Array(shift).fill(0xff), ...bytes, 0xff]);
         hashElement(framed, shift, bytes.length);
         const hash = hashModel(bytes);

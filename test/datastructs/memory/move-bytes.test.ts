@@ -15,6 +15,17 @@ const length = fc.nat(130);
 const short = fc.uint8Array({ maxLength: 4, max: 3 });
 
 describe('bytes', () => {
+  it('compare like memcmp after a common prefix of any length', () => {
+    fc.assert(
+      fc.property(bytes, length, short, short, (common, len, x, y) => {
+        const a = Uint8Array.of(9, ...common.subarray(0, len), ...x, 9);
+        const b = Uint8Array.of(1, 1, ...common.subarray(0, len), ...y, 1);
+        const order = compareBytes(a, 1, len + x.length, b, 2, len + y.length);
+        expect(Math.sign(order)).toBe(Buffer.compare(x, y));
+      }),
+    );
+  });
+
   it('move within a buffer like memmove, even if the ranges overlap', () => {
     fc.assert(
       fc.property(bytes, place, place, length, (buf, to, from, len) => {

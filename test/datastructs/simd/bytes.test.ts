@@ -74,15 +74,16 @@ describe('bitmaps', () => {
 
   test.each(OPERATIONS)('%s of long strings equals that of their short parts', (operation) => {
     forSeeds(4, (random) => {
+      const whole = (buf: Uint8Array) => ({ buf, off: 0, len: buf.length });
       const sourceCount = operation === 'NOT' ? 1 : 3 + random(2);
       const sources = Array.from({ length: sourceCount }, () => noise(random));
       const expected = new Uint8Array(Math.max(...sources.map(({ length }) => length)));
       for (let at = 0; at < expected.length; at += SHORT) {
         const part = (bytes: Uint8Array) => bytes.subarray(at, at + SHORT);
-        combineInto(part(expected), operation, sources.map(part));
+        combineInto(part(expected), operation, sources.map(part).map(whole));
       }
       const result = sources.find(({ length }) => length === expected.length)!;
-      combineInto(result, operation, sources);
+      combineInto(result, operation, sources.map(whole));
       expectSame(result, expected);
     });
   });
