@@ -97,7 +97,8 @@ function select(found: Found[], { order, count, any }: Query): Found[] {
     if (isCut) partialSort(found, compare, 0, count - 1);
     else {
       const weights = found.map(({ metres }) => (order === 'desc' ? -metres : metres));
-      return sortByWeight(weights, () => 0).map((i) => found[i]!);
+      const sorted = sortByWeight(weights, found.length, () => 0);
+      return found.map((_, i) => found[sorted[i]!]!);
     }
   }
   if (isCut) found.length = count;

@@ -14,19 +14,25 @@ const FIRST_BYTES = 2048;
 
 export class ByteTable {
   buf = Buffer.allocUnsafe(FIRST_BYTES);
-  readonly offs: number[] = [];
-  readonly lens: number[] = [];
+  readonly offs: number[];
+  readonly lens: number[];
   count = 0;
   /** Bytes in use. */
   private end = 0;
+
+  /** @param count how many strings will be added, if that is known */
+  constructor(count = 0) {
+    this.offs = new Array<number>(count);
+    this.lens = new Array<number>(count);
+  }
 
   /** @returns the new string's index */
   add(bytes: Uint8Array, off: number, len: number): number {
     this.growBy(len);
     const { buf, end } = this;
     copyBytes(bytes, off, len, buf, end);
-    this.offs.push(end);
-    this.lens.push(len);
+    this.offs[this.count] = end;
+    this.lens[this.count] = len;
     this.end = end + len;
     return this.count++;
   }

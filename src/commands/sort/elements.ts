@@ -65,7 +65,7 @@ function setElements(db: Database, e: number): ByteTable {
 
 function listElements(db: Database, e: number, range: ElementRange): ByteTable {
   const { start, count, reversed } = range;
-  const elements = new ByteTable();
+  const elements = new ByteTable(count);
   list.open(db, e);
   if (!cursor.seek(list, reversed ? list.length - 1 - start : start)) return elements;
   do {
@@ -77,7 +77,7 @@ function listElements(db: Database, e: number, range: ElementRange): ByteTable {
 
 function zsetElements(db: Database, e: number, range: ElementRange): ByteTable {
   const { start, count, reversed } = range;
-  const elements = new ByteTable();
+  const elements = new ByteTable(count);
   const zset = reader.open(db, e);
   let p = zset.at(reversed ? zset.size - 1 - start : start);
   for (; p !== 0 && elements.count < count; p = reversed ? zset.prev(p) : zset.next(p)) {

@@ -42,7 +42,7 @@ export function sortedOrder(
   order: SortOrder,
   first: number,
   last: number,
-): number[] {
+): ArrayLike<number> {
   const weight = order.alpha ? undefined : weights(call, elements, order.by);
   const ascending =
     weight === undefined ? compareTexts(call, elements, order) : compareNumbers(elements, weight);
@@ -50,8 +50,8 @@ export function sortedOrder(
   const isWhole = first === 0 && last === elements.count - 1;
   if (weight !== undefined && isWhole) {
     // Elements that compare as equal are the same bytes.
-    const rising = sortByWeight(weight, ascending);
-    return order.descending ? rising.reverse() : rising;
+    const rising = sortByWeight(weight, elements.count, ascending);
+    return order.descending ? rising.subarray(0, elements.count).reverse() : rising;
   }
   const numbers: number[] = [];
   for (let i = 0; i < elements.count; i++) numbers.push(i);
@@ -108,7 +108,7 @@ function namedTexts(call: Call, elements: ByteTable, by: number, texts: ByteTabl
 /** The numeric sort key of each element. */
 function weights(call: Call, elements: ByteTable, by: number): number[] {
   const { buf, offs, lens, count } = elements;
-  const numbers: number[] = [];
+  const numbers = new Array<number>(count);
   const pattern = by === 0 ? undefined : new Pattern(call.args.view(by));
   for (let i = 0; i < count; i++) {
     if (pattern === undefined) numbers[i] = weight(buf, offs[i]!, lens[i]!);

@@ -138,7 +138,7 @@ function sortKeys(args: Args): readonly KeyPosition[] {
 interface Selection {
   readonly elements: ByteTable;
   /** Indexes into `elements`; undefined for the input order. */
-  readonly numbers: readonly number[] | undefined;
+  readonly numbers: ArrayLike<number> | undefined;
   readonly start: number;
   readonly count: number;
 }

@@ -17,9 +17,8 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec, KeySpec } from '../../server/api/command.js';
 import { countedKeys, oneKey } from '../key-specs.js';
-import { replyMembers } from './reply.js';
+import { beginMembers } from './reply.js';
 import { writer } from './scratch.js';
-import { SMALL_MAX_MEMBERS, SmallScores } from './small-scores.js';
 import { Source } from './source.js';
 import { KEYS, MEMBERS_REPLY, NUMKEYS, WITHSCORES } from './specs.js';
 import { propagateZset, storeZset } from './store.js';
@@ -213,13 +212,16 @@ function replyResult(call: Call, operation: Operation): void {
     takesWeights: operation !== 'diff',
     takesLimit: false,
   });
-  if (combineSmall(operation, request)) {
-    small.reply(reply, request.withScores);
-    return;
-  }
-  const zset = combineLarge(db, operation, request).toZset();
-  replyMembers(reply, zset, zset.first(), zset.size, false, request.withScores);
-  db.discard(zset.dispose());
+  const { withScores } = request;
+  combine(db, operation, request, (order) => {
+    beginMembers(reply, result.size, withScores);
+    for (let i = 0; i < result.size; i++) {
+      const n = order[i]!;
+      if (withScores && reply.resp3) reply.array(2);
+      reply.bulk(result.buf(n), result.off(n), result.len(n));
+      if (withScores) reply.double(result.scores[n]!);
+    }
+  });
 }
 
 function storeResult(call: Call, operation: Operation): void {
@@ -231,11 +233,13 @@ function storeResult(call: Call, operation: Operation): void {
     takesWeights: operation !== 'diff',
     takesLimit: false,
   });
-  if (combineSmall(operation, request)) small.build(db, writer);
-  else {
-    const result = combineLarge(db, operation, request);
-    writer.adopt(db, result.toZset(), result.longest);
-  }
+  combine(db, operation, request, (order) => {
+    writer.begin(db, result.size, result.longest);
+    for (let i = 0; i < result.size; i++) {
+      const n = order[i]!;
+      writer.add(result.buf(n), result.off(n), result.len(n), result.scores[n]!, result.hash(n));
+    }
+  });
   const { size } = writer.zset;
   storeZset(call, 1, writer, `z${operation}store`);
   if (request.aggregate === 'count' && call.dirty !== dirty) propagateZset(call, 1);
@@ -297,60 +301,57 @@ function noKeys(command: string): ReplyError {
 
 // ---- combining
 
-/** Where members and their scores are collected. */
-type Scores = ScoreTable | SmallScores;
+const result = new ScoreTable();
+/** The union of what ZDIFF subtracts. */
+const excluded = new ScoreTable();
+/** Adding a member to a union costs about this many lookups. */
+const UNITING_COST = 4;
 
-const small = new SmallScores();
-
-/** Computes the result in `small`. @returns false if it might not fit, or did not */
-function combineSmall(operation: Operation, request: CombineRequest): boolean {
-  if (maxResultSize(operation, request.sources) > SMALL_MAX_MEMBERS) return false;
-  small.clear();
-  combine(operation, request, small);
-  return !small.hasOverflowed;
-}
-
-function combineLarge(db: Database, operation: Operation, request: CombineRequest): ScoreTable {
-  const result = new ScoreTable(db);
-  combine(operation, request, result);
-  return result;
-}
-
-function maxResultSize(operation: Operation, sources: readonly Source[]): number {
-  if (operation === 'diff') return sources[0]!.size;
-  if (operation === 'union') return sources.reduce((sum, { size }) => sum + size, 0);
-  return sources.reduce((least, { size }) => Math.min(least, size), Infinity);
-}
-
-function combine(operation: Operation, request: CombineRequest, result: Scores): void {
-  const { sources, aggregate } = request;
-  if (operation === 'diff') {
-    subtract(sources, result);
-    return;
+/** @param use reads `result`, given the numbers of its members in ascending order */
+function combine(
+  db: Database,
+  operation: Operation,
+  { sources, aggregate }: CombineRequest,
+  use: (order: Int32Array) => void,
+): void {
+  try {
+    if (operation === 'diff') subtract(db, sources);
+    else {
+      sortBySize(sources);
+      if (operation === 'union') unite(db, sources, aggregate, result);
+      else intersect(sources, aggregate);
+    }
+    use(result.sorted());
+  } finally {
+    result.clear();
+    excluded.clear();
   }
-  sortBySize(sources);
-  if (operation === 'union') unite(sources, aggregate, result);
-  else intersect(sources, aggregate, result);
 }
 
 function sortBySize(sources: Source[]): void {
   sources.sort((a, b) => a.size - b.size);
 }
 
-function unite(sources: readonly Source[], aggregate: Aggregate, result: Scores): void {
+function unite(
+  { hasher }: Database,
+  sources: readonly Source[],
+  aggregate: Aggregate,
+  into: ScoreTable,
+): void {
+  into.reserve(sources.at(-1)!.size + (sources.at(-2)?.size ?? 0));
   for (const source of sources) {
     for (source.rewind(); source.next(); ) {
       const { buf, off, len } = source;
       const score = orZero(weighted(source, aggregate));
-      const hash = result.hash(buf, off, len, source.hash);
-      const number = result.find(buf, off, len, hash);
-      if (number < 0) result.add(buf, off, len, score, hash);
-      else result.setScore(number, aggregated(result.score(number), score, aggregate));
+      const hash = source.hash || hasher.hash(buf, off, len);
+      const number = into.find(buf, off, len, hash);
+      if (number < 0) into.add(buf, off, len, score, hash);
+      else into.scores[number] = aggregated(into.scores[number]!, score, aggregate);
     }
   }
 }
 
-function intersect(sources: readonly Source[], aggregate: Aggregate, result: Scores): void {
+function intersect(sources: readonly Source[], aggregate: Aggregate): void {
   const smallest = sources[0]!;
   for (smallest.rewind(); smallest.next(); ) {
     let score = orZero(weighted(smallest, aggregate));
@@ -360,23 +361,36 @@ function intersect(sources: readonly Source[], aggregate: Aggregate, result: Sco
       if (!source.find(smallest)) break;
       score = aggregated(score, weighted(source, aggregate), aggregate);
     }
-    if (i === sources.length) addCurrent(result, smallest, score);
+    if (i === sources.length) addCurrent(smallest, score);
   }
 }
 
-function subtract(sources: readonly Source[], result: Scores): void {
+function subtract(db: Database, sources: readonly Source[]): void {
   const [first, ...others] = sources as [Source, ...Source[]];
+  // Many small sets are united, so that each member of the first needs only one lookup.
+  if (
+    first.size * (others.length - 1) >
+    UNITING_COST * others.reduce((sum, { size }) => sum + size, 0)
+  ) {
+    unite(db, others, 'count', excluded);
+    for (first.rewind(); first.next(); ) {
+      const { buf, off, len } = first;
+      first.hash ||= db.hasher.hash(buf, off, len);
+      if (excluded.find(buf, off, len, first.hash) < 0) addCurrent(first, first.score);
+    }
+    return;
+  }
   // Largest first, since a member is most likely to be found there.
   others.sort((a, b) => b.size - a.size);
   for (first.rewind(); first.next(); ) {
     let i = 0;
     while (i < others.length && !others[i]!.has(first)) i++;
-    if (i === others.length) addCurrent(result, first, first.score);
+    if (i === others.length) addCurrent(first, first.score);
   }
 }
 
-function addCurrent(result: Scores, { buf, off, len, hash }: Source, score: number): void {
-  result.add(buf, off, len, score, result.hash(buf, off, len, hash));
+function addCurrent({ buf, off, len, hash }: Source, score: number): void {
+  result.add(buf, off, len, score, hash);
 }
 
 /** How many members are in all sources, up to the limit. */

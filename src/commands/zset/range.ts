@@ -273,12 +273,14 @@ function propagateByRank(
 
 /** Adds the members found to the set in `writer`. */
 function copyMembers(zset: Zset, { from, count }: FoundRange, reversed: boolean): void {
-  let p = from;
+  // A skip list is built fastest in ascending order.
+  const isTurned = reversed && writer.object !== undefined;
+  let p = isTurned ? zset.at(zset.rank(from) - count + 1) : from;
   for (let left = count; left > 0; left--) {
     const score = zset.score(p);
     zset.read(p);
     writer.add(zset.buf, zset.off, zset.len, score, zset.hash(p));
-    p = reversed ? zset.prev(p) : zset.next(p);
+    p = reversed && !isTurned ? zset.prev(p) : zset.next(p);
   }
 }
 

@@ -43,10 +43,10 @@ export class Source {
 
   rewind(): void {
     this.set?.rewind();
-    this.place = this.zset?.last() ?? 0;
+    this.place = this.zset?.first() ?? 0;
   }
 
-  /** Goes to the next member; sorted sets are walked from their end. @returns false at the end */
+  /** Goes to the next member. @returns false at the end */
   next(): boolean {
     const { set, zset } = this;
     if (set !== undefined) {
@@ -66,7 +66,7 @@ export class Source {
     this.off = zset.off;
     this.len = zset.len;
     this.hash = zset.hash(p);
-    this.place = zset.prev(p);
+    this.place = zset.next(p);
     return true;
   }
 

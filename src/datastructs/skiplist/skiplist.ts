@@ -150,11 +150,16 @@ export class SkipList {
     const { dict, runs, towers } = this;
     dict.locate(entry);
     const { buf, keyOff, keyLen } = dict;
-    const run = this.knownRun(score) || towers.toScore(score, Tie.ByMember, buf, keyOff, keyLen);
-    let position = runs.passScores(run, score, false);
-    if (position < runs.end(run) && this.score(position) === score) {
-      const end = runs.passScores(run, score, true);
-      position = runs.passMembers(position, end, buf, keyOff, keyLen, false);
+    let run = runs.last;
+    let position = runs.end(run);
+    // Members often arrive in order, by time or from another set, and then need no search.
+    if (this.size > 0 && !this.isBelow(position - 1, score, buf, keyOff, keyLen)) {
+      run = this.knownRun(score) || towers.toScore(score, Tie.ByMember, buf, keyOff, keyLen);
+      position = runs.passScores(run, score, false);
+      if (position < runs.end(run) && this.score(position) === score) {
+        const end = runs.passScores(run, score, true);
+        position = runs.passMembers(position, end, buf, keyOff, keyLen, false);
+      }
     }
     if (runs.count(run) === RUN_MEMBERS) {
       this.split(run, position);
@@ -259,13 +264,21 @@ export class SkipList {
     dict.prefetchKeys(PREFETCH_ENTRIES, ties);
   }
 
-  /**
-   * The run for a score if it is known without a search: the last run, or one that `prefetch`
-   * found. Otherwise 0.
-   */
+  /** Whether the member at `position` sorts before this one. */
+  private isBelow(
+    position: number,
+    score: number,
+    buf: Uint8Array,
+    off: number,
+    len: number,
+  ): boolean {
+    const other = this.score(position);
+    return other < score || (other === score && this.runs.order(position, buf, off, len) < 0);
+  }
+
+  /** The run for a score if `prefetch` has found it, otherwise 0. */
   private knownRun(score: number): number {
     const { runs } = this;
-    if (this.size > 0 && score > this.score(runs.end(runs.last) - 1)) return runs.last;
     if (this.prefetching !== prefetches) return 0;
     const end = Math.min(this.foundEnd, this.foundFrom + SKIPPED_MAX);
     for (let i = this.foundFrom; i < end; i++) {

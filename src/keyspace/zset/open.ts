@@ -82,26 +82,6 @@ export class ZsetWriter {
     return this.zset;
   }
 
-  /**
-   * Takes over a set without a key, converting it to a listpack if it fits.
-   * @param longest the length of its longest member
-   */
-  adopt(db: Database, zset: ZsetSkiplist, longest: number): void {
-    this.db = db;
-    this.entry = 0;
-    this.zset = zset;
-    const { zsetMaxListpackEntries, zsetMaxListpackValue } = db.limits;
-    const { size } = zset;
-    const isCompact = size <= zsetMaxListpackEntries && longest <= zsetMaxListpackValue;
-    if (!isCompact && !fitsWide(size, zset.dict.blockBytes)) return;
-    this.beginListpack(!isCompact);
-    for (let p = zset.first(); p !== 0; p = zset.next(p)) {
-      zset.read(p);
-      this.listpack.append(zset.buf, zset.off, zset.len, zset.score(p));
-    }
-    db.discard(zset.dispose());
-  }
-
   /** Converts to `skiplist` in advance if `members` new members exceed the listpack limit. */
   expect(members: number): void {
     this.expected = members;

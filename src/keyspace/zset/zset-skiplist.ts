@@ -46,19 +46,9 @@ export class ZsetSkiplist extends DictCollection implements Zset {
    */
   static create(arena: Arena, hasher: SipHasher, members: number): ZsetSkiplist {
     const dict = Dict.ofCollection(arena, members);
-    return new ZsetSkiplist(dict, newList(dict, hasher, members), hasher);
-  }
-
-  /**
-   * Creates a set from the members of an existing dict.
-   * @param dict its `meta` is the index of each member's score in `scores`
-   */
-  static ofScores(dict: Dict, scores: readonly number[], hasher: SipHasher): ZsetSkiplist {
-    const list = newList(dict, hasher, dict.size);
-    for (let e = 1; e < dict.entryTop; e++) {
-      if (dict.isUsed(e)) list.insert(scores[dict.meta(e)]!, e);
-    }
-    return new ZsetSkiplist(dict, list, hasher);
+    // A keyed hash makes the seed unpredictable. It is harmless that all sets share it.
+    const seed = hasher.hash(SEED_TEXT, 0, SEED_TEXT.length);
+    return new ZsetSkiplist(dict, new SkipList(dict, seed, members), hasher);
   }
 
   get size(): number {
@@ -207,11 +197,6 @@ export class ZsetSkiplist extends DictCollection implements Zset {
 }
 
 const ENTRIES = new Int32Array(POPS_AHEAD);
-
-function newList(dict: Dict, hasher: SipHasher, members: number): SkipList {
-  // A keyed hash makes the seed unpredictable. It is harmless that all sets share it.
-  return new SkipList(dict, hasher.hash(SEED_TEXT, 0, SEED_TEXT.length), members);
-}
 
 const EMPTY = new Uint8Array(0);
 const SEED_TEXT = new TextEncoder().encode('skip list');

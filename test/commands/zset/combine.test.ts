@@ -59,6 +59,16 @@ describe.each([
     expect(texts('ZDIFF 2 x x')).toBe('');
   });
 
+  it('ZDIFF subtracts many small sets from a large one', () => {
+    const members = Array.from({ length: 100 }, (_, i) => (i % 2 ? `${i}` : `m${i}`));
+    members.forEach((member, i) => {
+      run(`ZADD large ${i} ${member}`);
+      if (i > 2) run(i % 3 ? `ZADD ${member} 0 ${member} 0 other` : `SADD ${member} ${member}`);
+    });
+    expect(texts(`ZDIFF 101 large ${members.join(' ')} WITHSCORES`)).toBe('m0 0 1 1 m2 2');
+    expect(run('ZDIFFSTORE rest 3 large i none')).toBe(':98\r\n');
+  });
+
   it('the same set may be given twice', () => {
     expect(texts('ZUNION 2 x x WITHSCORES')).toBe('a 2 b 4 c 6');
     expect(texts('ZINTER 2 x x WEIGHTS 1 10 WITHSCORES')).toBe('a 11 b 22 c 33');

@@ -369,34 +369,30 @@ function fill(model: Model, size: number): ZsetSkiplist {
 }
 
 describe('a score table', () => {
-  it('gathers scores and becomes a sorted set', () => {
-    const db = database();
-    const table = new ScoreTable(db);
-    for (const [member, score] of [
-      ['b', 5],
-      ['a', 1],
-      ['long member', 3],
-    ] as const) {
-      table.add(Buffer.from(member), 0, member.length, score);
+  it('finds and sorts its members as it grows, and again after it was cleared', () => {
+    const { hasher } = database();
+    const table = new ScoreTable();
+    // Like a listpack, this formats all integers in one buffer.
+    const digits = Buffer.alloc(20);
+    for (const count of [5000, 300, 3]) {
+      const members = Array.from({ length: count }, (_, i) => (i % 3 ? `${i}` : `m${i}`));
+      for (const isNew of [true, false]) {
+        const numbers = members.map((member, i) => {
+          const buf = i % 3 ? digits : Buffer.alloc(20);
+          const len = buf.write(member);
+          const n = table.find(buf, 0, len, hasher.hash(buf, 0, len));
+          if (n < 0) table.add(buf, 0, len, i % 7, hasher.hash(buf, 0, len));
+          return n;
+        });
+        expect(numbers).toEqual(members.map((_, i) => (isNew ? -1 : i)));
+      }
+      expect(table.longest).toBe(`m${count - 1}`.length);
+      expect([...table.sorted().subarray(0, table.size)]).toEqual(
+        [...members.keys()].sort(
+          (a, b) => (a % 7) - (b % 7) || (members[a]! < members[b]! ? -1 : 1),
+        ),
+      );
+      table.clear();
     }
-    table.setScore(table.find(Buffer.from('b'), 0, 1), 0);
-    expect(table.score(table.find(Buffer.from('b'), 0, 1))).toBe(0);
-    expect([table.size, table.longest, table.find(Buffer.from('x'), 0, 1)]).toEqual([3, 11, -1]);
-    const zset = table.toZset();
-    expect(content(zset).map(({ member }) => member)).toEqual(['b', 'a', 'long member']);
-    db.discard(zset.dispose());
-    expect(db.arena.usedBytes).toBe(0);
-  });
-
-  it('hands all its blocks to the sorted set', () => {
-    const db = database();
-    const table = new ScoreTable(db);
-    for (let i = 0; i <= 5000; i++) {
-      const bytes = Buffer.from(`m${i}`);
-      table.add(bytes, 0, bytes.length, -i);
-    }
-    const zset = table.toZset();
-    expect(pairAt(zset, zset.first()).score).toBe(-5000);
-    expect(zset.sharedBytes).toBe(db.arena.usedBytes);
   });
 });
