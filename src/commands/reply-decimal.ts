@@ -6,10 +6,17 @@ import type { ReplyWriter } from '../resp/reply-writer.js';
  * RESP3.
  */
 export function replyDecimal(reply: ReplyWriter, text: string): void {
+  replyDecimalBytes(reply, Buffer.from(text, 'latin1'), text.length);
+}
+
+export function replyDecimalBytes(reply: ReplyWriter, text: Uint8Array, length: number): void {
   if (!reply.resp3) {
-    reply.bulkText(text);
+    reply.bulk(text, 0, length);
     return;
   }
-  const line = Buffer.from(`,${text}\r\n`, 'latin1');
-  reply.raw(line, 0, line.length);
+  reply.raw(DOUBLE_TYPE, 0, 1);
+  reply.raw(text, 0, length);
+  reply.endBulk();
 }
+
+const DOUBLE_TYPE = Buffer.from(',');

@@ -19,7 +19,7 @@ import { bufferPool } from '../datastructs/memory/buffer-pool.js';
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
 import { scratch } from '../datastructs/memory/scratch.js';
 import { copyWords, LastView } from '../datastructs/memory/views.js';
-import { DOUBLE_TEXT_BYTES, writeDouble } from '../text/double.js';
+import { DOUBLE_TEXT, DOUBLE_VIEW, printDouble } from '../text/double.js';
 import { integerLength, writeInteger } from '../text/int64.js';
 import { writeLatin1 } from '../text/latin1.js';
 import { WRONG_TYPE } from './errors.js';
@@ -308,13 +308,19 @@ export class ReplyWriter {
 
   /** A double: `,3.5` in RESP3, a bulk string in RESP2. */
   double(n: number): void {
-    if (!this.resp3) {
-      this.bulk(DIGITS, 0, writeDouble(DIGITS, 0, n));
+    if (!this.resp3 && Number.isSafeInteger(n) && !Object.is(n, -0)) {
+      this.bulkInt(n);
       return;
     }
-    this.ensure(DOUBLE_TEXT_BYTES + 3);
-    this.buf[this.pos] = 44;
-    this.pos = writeDouble(this.buf, this.pos + 1, n);
+    const length = printDouble(n);
+    if (this.resp3) {
+      this.ensure(length + WORDS_MIN);
+      this.buf[this.pos++] = 44;
+    } else this.header(36, length, length);
+    const { buf, pos } = this;
+    if (TARGET.finds(buf)) copyWords(DOUBLE_VIEW, 0, Math.max(length, WORDS_MIN), TARGET.view, pos);
+    else copyBytes(DOUBLE_TEXT, 0, length, buf, pos);
+    this.pos = pos + length;
     this.crlf();
   }
 
@@ -535,8 +541,6 @@ export class ReplyWriter {
   }
 }
 
-/** Scratch buffer for formatting a double. */
-const DIGITS = new Uint8Array(DOUBLE_TEXT_BYTES);
 const CRLF = Uint8Array.of(13, 10);
 const NO_BYTES = Buffer.alloc(0);
 

@@ -87,3 +87,17 @@ function upperHalf(value: number): number {
   const scaled = value * SPLITTER;
   return scaled - (scaled - value);
 }
+
+/** The largest power of two that is at most |value| (Rump's "unit in the first place"). */
+export function firstBit(value: number): number {
+  const scaled = value * (2 ** 52 + 1);
+  return Math.abs(scaled - scaled * (1 - 2 ** -53));
+}
+
+const POWER_BITS = new DataView(new ArrayBuffer(8));
+
+/** Like `2 ** n`, which is a slow library call. @param n from -1022 to 1023 */
+export function powerOfTwo(n: number): number {
+  POWER_BITS.setInt32(0, (n + 1023) << 20);
+  return POWER_BITS.getFloat64(0);
+}

@@ -10,7 +10,7 @@
  *
  * Guarded by `npm run bench -- incrbyfloat`.
  */
-import { POWERS_OF_TEN, productError, quotientError } from './decimal-quotient.js';
+import { firstBit, POWERS_OF_TEN, productError, quotientError } from './decimal-quotient.js';
 import { writeDigits, writeInteger } from './int64.js';
 
 const WHOLE_DIGITS_MAX = 15;
@@ -57,6 +57,18 @@ export class DecimalSum {
     this.high += high;
     this.low = lows + lost;
     this.round();
+    return this.print();
+  }
+
+  /** Whether the bytes are an operand for `add`, and therefore a finite number. */
+  takes(buf: Uint8Array, off: number, len: number): boolean {
+    return this.read(buf, off, off + len);
+  }
+
+  /** Formats a double below 10^15 like a sum, with 17 decimals. @returns the same as `add` */
+  format(value: number): number {
+    this.high = value;
+    this.low = 0;
     return this.print();
   }
 
@@ -165,10 +177,4 @@ function sumError(a: number, b: number): number {
   const sum = a + b;
   const ofB = sum - a;
   return a - (sum - ofB) + (b - ofB);
-}
-
-/** The largest power of two that is at most |value| (Rump's "unit in the first place"). */
-function firstBit(value: number): number {
-  const scaled = value * (2 ** 52 + 1);
-  return Math.abs(scaled - scaled * (1 - 2 ** -53));
 }

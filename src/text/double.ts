@@ -6,26 +6,29 @@
  * infinity is accepted. (Redis: string2d in util.c.)
  *
  * There are two output formats. Since 7.2, replies and stored scores use a short form that
- * round-trips (formatDouble, with digits from grisu2.ts). Older versions and some messages use C's
+ * round-trips (formatDouble, see decimal-digits.ts). Older versions and some messages use C's
  * `%.17g` (formatDouble17g). For example, 0.1 is `0.1` in the first format and
  * `0.10000000000000001` in the second.
  *
- * parseDouble allocates nothing for ordinary decimals (up to 19 digits, no exponent); guarded by
+ * Numbers of ordinary size are parsed and written without allocating; guarded by
  * `npm run bench -- replay`.
  */
 
 import { type BinaryFormat, roundToFormat } from './binary-rounding.js';
+import { DecimalDigits } from './decimal-digits.js';
 import {
   decimalQuotient,
   HIGH_DIGITS,
   LOW_DIGITS_MAX,
   POWERS_OF_TEN,
+  powerOfTwo,
   SCALE_MAX,
 } from './decimal-quotient.js';
 import { formatG } from './format-g.js';
-import { grisu2 } from './grisu2.js';
+import { MAX_DIGITS } from './grisu2.js';
 import { writeInteger } from './int64.js';
-import { spellNumber } from './number-syntax.js';
+import { latin1Text, writeLatin1 } from './latin1.js';
+import { EXPONENT_LIMIT, spellNumber } from './number-syntax.js';
 
 /**
  * The maximum input length in bytes. C has no limit, but no realistic input comes near this one.
@@ -38,6 +41,11 @@ const MINUS = 45;
 const PLUS = 43;
 const POINT = 46;
 const ZERO = 48;
+const LETTER_E = 101;
+const LETTER_P = 112;
+const LETTER_X = 120;
+/** The bit that makes a letter lower case. */
+const LOWER = 0x20;
 
 /**
  * Parses a double as Redis does.
@@ -46,53 +54,151 @@ const ZERO = 48;
  * @returns the double, possibly infinite; NaN if Redis would not accept the string as a float
  */
 export function parseDouble(buf: Uint8Array, off: number, len: number): number {
+  if (len === 0 || len > MAX_DOUBLE_TEXT_LENGTH) return Number.NaN;
   const end = off + len;
-  let at = off;
-  const negative = len > 0 && buf[at] === MINUS;
-  if (negative || (len > 0 && buf[at] === PLUS)) at++;
-  const from = at;
-  let high = 0;
+  const first = buf[off]!;
+  const from = first === MINUS || first === PLUS ? off + 1 : off;
+  const size =
+    end - from <= SHORT_LENGTH ? parseShort(buf, from, end) : parseUnsigned(buf, from, end);
+  return first === MINUS ? -size : size;
+}
+
+/** This many digits fit an int32. */
+const SHORT_LENGTH = 9;
+
+/** The fast path of `parseUnsigned`, which is small enough to be inlined. */
+function parseShort(buf: Uint8Array, from: number, end: number): number {
+  let n = 0;
+  let scale = 0;
+  for (let at = from; at < end; at++) {
+    const digit = buf[at]! - ZERO;
+    if (digit >= 0 && digit <= 9) n = (Math.imul(n, 10) + digit) | 0;
+    else if (digit === POINT - ZERO && scale === 0 && at + 1 < end) scale = end - at - 1;
+    else return parseUnsigned(buf, from, end);
+  }
+  return from === end ? Number.NaN : scale === 0 ? n : n / POWERS_OF_TEN[scale]!;
+}
+
+function parseUnsigned(buf: Uint8Array, from: number, end: number): number {
+  // The leading digits, in groups that fit an int32.
+  let first = 0;
+  let second = 0;
   let low = 0;
   // Significant digits: leading zeros are not counted.
   let digits = 0;
   let pointAt = -1;
+  let at = from;
   for (; at < end; at++) {
     const digit = buf[at]! - ZERO;
     if (digit >= 0 && digit <= 9) {
-      if (digits < HIGH_DIGITS) high = high * 10 + digit;
-      else low = low * 10 + digit;
-      if (high !== 0) digits++;
+      if (digits < SHORT_LENGTH) first = (Math.imul(first, 10) + digit) | 0;
+      else if (digits < HIGH_DIGITS) second = (Math.imul(second, 10) + digit) | 0;
+      else if (digits < HIGH_DIGITS + LOW_DIGITS_MAX) low = (Math.imul(low, 10) + digit) | 0;
+      if ((digits | digit) !== 0) digits++;
     } else if (digit === POINT - ZERO && pointAt < 0) pointAt = at;
-    else return parseAnyDouble(buf, off, len);
+    else break;
   }
-  const scale = pointAt < 0 ? 0 : end - pointAt - 1;
-  if (end - from === (pointAt < 0 ? 0 : 1)) return Number.NaN;
-  if (scale > SCALE_MAX) return parseAnyDouble(buf, off, len);
-  let value: number;
-  if (digits <= HIGH_DIGITS) {
-    // Clinger's fast path: both operands are exact, so the division is correctly rounded.
-    value = scale === 0 ? high : high / POWERS_OF_TEN[scale]!;
-  } else {
-    const lowDigits = digits - HIGH_DIGITS;
-    if (lowDigits > LOW_DIGITS_MAX) return parseAnyDouble(buf, off, len);
-    value = decimalQuotient(high, low, lowDigits, scale);
-    if (Number.isNaN(value)) return parseAnyDouble(buf, off, len);
+  if (at - from === (pointAt < 0 ? 0 : 1)) return parseInfinity(buf, from, end);
+  let scale = pointAt < 0 ? 0 : at - pointAt - 1;
+  if (at < end) {
+    const isHex = at === from + 1 && digits === 0 && (buf[at]! | LOWER) === LETTER_X;
+    if (isHex) return parseHex(buf, from, end);
+    scale -= parseExponent(buf, at, end, LETTER_E);
+    if (Number.isNaN(scale)) return Number.NaN;
   }
-  return negative ? -value : value;
+  if (digits === 0) return 0;
+  const secondDigits = Math.max(Math.min(digits, HIGH_DIGITS) - SHORT_LENGTH, 0);
+  const high = first * POWERS_OF_TEN[secondDigits]! + second;
+  const value = nearestDouble(high, low, digits, scale | 0);
+  return Number.isNaN(value) ? inRange(Number(textOf(buf, from, end))) : value;
 }
 
-/** The slow path of parseDouble: exponents, many digits, hexadecimal, infinity, invalid input. */
-function parseAnyDouble(buf: Uint8Array, off: number, len: number): number {
-  if (len > MAX_DOUBLE_TEXT_LENGTH) return Number.NaN;
-  const text = Buffer.from(buf.buffer, buf.byteOffset + off, len).toString('latin1');
-  const spelled = spellNumber(text);
-  if (spelled === undefined) return Number.NaN;
-  const { negative, kind, digits, exponent } = spelled;
-  if (kind === 'infinite') return negative ? -Infinity : Infinity;
-  if (digits === '') return negative ? -0 : 0;
-  const value = kind === 'decimal' ? Math.abs(Number(text)) : hexToDouble(digits, exponent);
-  if (value === 0 || value === Infinity) return Number.NaN;
-  return negative ? -value : value;
+/**
+ * Divides an integer of `digits` digits, which begins with those of `high` and `low`, by 10^scale.
+ * @returns NaN if double arithmetic cannot decide the result
+ */
+function nearestDouble(high: number, low: number, digits: number, scale: number): number {
+  if (digits <= HIGH_DIGITS) {
+    if (Math.abs(scale) > SCALE_MAX) return Number.NaN;
+    // Clinger's fast path: both operands are exact, so the result is correctly rounded.
+    return scale > 0 ? high / POWERS_OF_TEN[scale]! : high * POWERS_OF_TEN[Math.abs(scale)]!;
+  }
+  const lowDigits = Math.min(digits - HIGH_DIGITS, LOW_DIGITS_MAX);
+  const dropped = digits - HIGH_DIGITS - lowDigits;
+  const places = scale - dropped;
+  if (places < 0 || places > SCALE_MAX) return Number.NaN;
+  const value = decimalQuotient(high, low, lowDigits, places);
+  const isSure = dropped === 0 || value === decimalQuotient(high, low + 1, lowDigits, places);
+  return isSure ? value : Number.NaN;
+}
+
+/** The value of each byte as a hexadecimal digit, or -1. */
+const HEX_VALUES = new Int8Array(256).fill(-1);
+for (const digit of '0123456789abcdefABCDEF')
+  HEX_VALUES[digit.charCodeAt(0)] = Number(`0x${digit}`);
+/** A double holds this many hexadecimal digits exactly. Two more include the bit that rounds. */
+const HIGH_HEX_DIGITS = 13;
+/** Scaling those digits by up to this power of two neither overflows nor loses bits. */
+const EXACT_HEX_EXPONENT = 960;
+
+/** @param from the offset of `0x` */
+function parseHex(buf: Uint8Array, from: number, end: number): number {
+  let high = 0;
+  // The next two digits, and a third that is zero only if all others are.
+  let low = 0;
+  let digits = 0;
+  let pointAt = -1;
+  let at = from + 2;
+  for (; at < end; at++) {
+    const digit = HEX_VALUES[buf[at]!]!;
+    if (digit >= 0) {
+      if (digits >= HIGH_HEX_DIGITS + 2) low |= digit;
+      else if (digits < HIGH_HEX_DIGITS) high = high * 16 + digit;
+      else low |= digit << (digits === HIGH_HEX_DIGITS ? 8 : 4);
+      if ((digits | digit) !== 0) digits++;
+    } else if (buf[at] === POINT && pointAt < 0) pointAt = at;
+    else break;
+  }
+  const written = at < end ? parseExponent(buf, at, end, LETTER_P) : 0;
+  if (at - from === (pointAt < 0 ? 2 : 3) || Number.isNaN(written)) return Number.NaN;
+  if (digits === 0) return 0;
+  const places = pointAt < 0 ? 0 : at - pointAt - 1;
+  const exponent = written + 4 * (Math.max(digits - HIGH_HEX_DIGITS, 0) - places);
+  if (Math.abs(exponent) <= EXACT_HEX_EXPONENT) return (high + low / 0x1000) * powerOfTwo(exponent);
+  const spelled = spellNumber(textOf(buf, from, end))!;
+  return inRange(hexToDouble(spelled.digits, spelled.exponent));
+}
+
+/** Parses a letter, an optional sign and digits. @returns NaN if the bytes are anything else */
+function parseExponent(buf: Uint8Array, from: number, end: number, letter: number): number {
+  const sign = from + 1 < end ? buf[from + 1]! : 0;
+  let at = sign === MINUS || sign === PLUS ? from + 2 : from + 1;
+  if (at === end || (buf[from]! | LOWER) !== letter) return Number.NaN;
+  let n = 0;
+  for (; at < end; at++) {
+    const digit = buf[at]! - ZERO;
+    if (digit < 0 || digit > 9) return Number.NaN;
+    n = Math.min(n * 10 + digit, EXPONENT_LIMIT);
+  }
+  return sign === MINUS ? -n : n;
+}
+
+function parseInfinity(buf: Uint8Array, from: number, end: number): number {
+  if (end - from !== 'inf'.length && end - from !== 'infinity'.length) return Number.NaN;
+  for (let at = from; at < end; at++) {
+    if ((buf[at]! | LOWER) !== 'infinity'.charCodeAt(at - from)) return Number.NaN;
+  }
+  return Infinity;
+}
+
+/** NaN for a number that has overflowed or underflowed. */
+function inRange(size: number): number {
+  return size === 0 || size === Infinity ? Number.NaN : size;
+}
+
+function textOf(buf: Uint8Array, from: number, end: number): string {
+  const bytes = Buffer.isBuffer(buf) ? buf : Buffer.from(buf.buffer, buf.byteOffset, end);
+  return latin1Text(bytes, from, end - from);
 }
 
 /** The double nearest to the hexadecimal digits × 2^exponent; 0 or Infinity if out of range. */
@@ -107,99 +213,78 @@ export function hexToDouble(digits: string, exponent: number): number {
 /** Integers up to this limit are printed in full (Redis: double2ll, LLONG_MAX / 2). */
 const MAX_PLAIN_INTEGER = 2 ** 62;
 
-/**
- * For every n / 10^4 up to this n, Grisu2 produces the shortest digits. All were compared with
- * Redis's output; the first that differs is 65536.0553, which prints as 65536.05530000001.
- */
-const VERIFIED_TEN_THOUSANDTHS = 655_360_000;
+/** An upper bound on the length of a formatted double, in bytes. */
+export const DOUBLE_TEXT_BYTES = 32;
+
+const DIGITS = new DecimalDigits();
+/** The text of the double that was printed or formatted last. */
+export const DOUBLE_TEXT = Buffer.alloc(DOUBLE_TEXT_BYTES);
+export const DOUBLE_VIEW = new DataView(DOUBLE_TEXT.buffer);
 
 /**
  * Formats a double as Redis 7.2 does in replies and stored scores: `3`, `-0`, `0.1`, `1e+20`,
  * `inf`, `nan`. Parsing the result gives the same double.
  */
 export function formatDouble(n: number): string {
-  if (Number.isInteger(n)) {
-    if (Number.isSafeInteger(n)) return Object.is(n, -0) ? '-0' : String(n);
-    if (n >= -MAX_PLAIN_INTEGER && n <= MAX_PLAIN_INTEGER) return String(BigInt(n));
-  } else {
-    // With at most four decimal places, and within the verified range, JavaScript matches Redis.
-    const scaled = Math.round(n * 1e4);
-    if (Math.abs(scaled) <= VERIFIED_TEN_THOUSANDTHS && scaled / 1e4 === n) return String(n);
-    if (Number.isNaN(n)) return 'nan';
-    if (n === Infinity) return 'inf';
-    if (n === -Infinity) return '-inf';
-  }
-  const { digits, exponent } = grisu2(Math.abs(n));
-  return layOut(n < 0, digits, exponent);
+  return latin1Text(DOUBLE_TEXT, 0, printDouble(n));
 }
 
-/** An upper bound on the length of `formatDouble`'s result, in bytes. */
-export const DOUBLE_TEXT_BYTES = 32;
-
-/**
- * Like formatDouble, but writes into `dst`. Integers and short decimals allocate no string.
- * @returns the offset after the number
- */
-export function writeDouble(dst: Uint8Array, at: number, n: number): number {
-  if (Number.isSafeInteger(n) && !Object.is(n, -0)) return writeInteger(dst, at, n);
-  const size = Math.abs(n);
-  const scaled = Math.round(size * 1e4);
-  let pos = at;
-  if (scaled > 0 && scaled <= VERIFIED_TEN_THOUSANDTHS && scaled / 1e4 === size) {
-    if (n < 0) dst[pos++] = MINUS;
-    pos = writeInteger(dst, pos, size | 0);
-    // A leading 1 preserves the zeros of the four decimals, and is then overwritten by the point.
-    let end = writeInteger(dst, pos, 10_000 + ((scaled | 0) % 10_000));
-    dst[pos] = POINT;
-    while (dst[end - 1] === ZERO) end--;
-    return end;
-  }
-  const text = formatDouble(n);
-  for (let i = 0; i < text.length; i++) dst[pos++] = text.charCodeAt(i);
-  return pos;
+/** Like formatDouble, but into DOUBLE_TEXT. @returns the length */
+export function printDouble(n: number): number {
+  if (Number.isSafeInteger(n) && !Object.is(n, -0)) return writeInteger(DOUBLE_TEXT, 0, n);
+  if (n === 0 || !Number.isFinite(n)) return printText(formatDouble17g(n));
+  const isPlain = Number.isInteger(n) && Math.abs(n) <= MAX_PLAIN_INTEGER;
+  return isPlain ? printText(String(BigInt(n))) : printShortest(n);
 }
 
 /** Like formatDouble, but integers use the shortest form too: `1e+8`. */
 export function formatShortestDouble(n: number): string {
   if (n === 0 || !Number.isFinite(n)) return formatDouble(n);
-  const { digits, exponent } = grisu2(Math.abs(n));
-  return layOut(n < 0, digits, exponent);
+  return latin1Text(DOUBLE_TEXT, 0, printShortest(n));
 }
 
-/** In scientific notation, Redis keeps at most this many bytes of sign and digits. */
-const MAX_SCIENTIFIC_LENGTH = 18;
-
 /**
- * Formats digits × 10^exponent as Redis's fpconv does:
+ * Writes a finite number other than zero as Redis's fpconv does:
  *
  * - An integer is printed in full if its digits are followed by at most 7 zeros.
  * - A fraction has no exponent if it has at most 6 decimals or is between 0.001 and 10^4. So
  *   12345.678901234567 is `1.2345678901234567e+4`.
  * - Everything else is `d.ddde±x`, with an unpadded exponent.
  */
-function layOut(negative: boolean, digits: string, exponent: number): string {
-  const sign = negative ? '-' : '';
-  const magnitude = exponent + digits.length - 1;
-  if (exponent >= 0 && magnitude < digits.length + 7) {
-    return sign + digits + '0'.repeat(exponent);
-  }
-  if (exponent < 0 && (exponent > -7 || Math.abs(magnitude) < 4)) {
-    const whole = digits.length + exponent;
-    if (whole <= 0) return `${sign}0.${'0'.repeat(-whole)}${digits}`;
-    return `${sign}${digits.slice(0, whole)}.${digits.slice(whole)}`;
-  }
-  const fraction = digits.slice(1, MAX_SCIENTIFIC_LENGTH - sign.length);
-  const power = `${magnitude < 0 ? '-' : '+'}${Math.abs(magnitude)}`;
-  return `${sign}${digits[0]}${fraction === '' ? '' : '.'}${fraction}e${power}`;
+function printShortest(n: number): number {
+  DIGITS.findShort(Math.abs(n));
+  const { exponent, magnitude } = DIGITS;
+  const isPlain = exponent >= 0 ? exponent <= 7 : exponent > -7 || Math.abs(magnitude) < 4;
+  const end = DIGITS.write(DOUBLE_VIEW, printSign(n), isPlain ? magnitude + 1 : 1);
+  if (isPlain) return end;
+  DOUBLE_TEXT[end] = LETTER_E;
+  DOUBLE_TEXT[end + 1] = magnitude < 0 ? MINUS : PLUS;
+  return writeInteger(DOUBLE_TEXT, end + 2, Math.abs(magnitude));
 }
-
-/** The number of significant digits that identifies every double. */
-const DIGITS_17 = 17;
 
 /**
  * C's `%.17g`, the style of Redis up to 7.0: `0.10000000000000001`, `1e+20`,
  * `1.0000000000000001e-05`.
  */
 export function formatDouble17g(n: number): string {
-  return formatG(n, DIGITS_17);
+  return formatG(n, MAX_DIGITS);
+}
+
+/** Like formatDouble17g, but into DOUBLE_TEXT. @returns the length */
+export function printDouble17g(n: number): number {
+  if (Number.isSafeInteger(n)) return printDouble(n);
+  const isPlain = DIGITS.findAll(Math.abs(n)) && DIGITS.magnitude >= -4;
+  if (!isPlain) return printText(formatDouble17g(n));
+  return DIGITS.write(DOUBLE_VIEW, printSign(n), DIGITS.magnitude + 1);
+}
+
+function printSign(n: number): number {
+  if (n > 0) return 0;
+  DOUBLE_TEXT[0] = MINUS;
+  return 1;
+}
+
+function printText(text: string): number {
+  writeLatin1(DOUBLE_TEXT, 0, text);
+  return text.length;
 }

@@ -22,11 +22,21 @@
  * reply may have thousands of scores.
  */
 
-/** The double is digits × 10^exponent. */
-export interface DecimalDigits {
-  readonly digits: string;
-  readonly exponent: number;
+import { POWERS_OF_TEN, powerOfTwo } from './decimal-quotient.js';
+
+/** A decimal of `count` digits, padded with zeros to MAX_DIGITS and split into small integers. */
+export interface Digits {
+  /** The first HEAD_DIGITS digits. */
+  head: number;
+  tail: number;
+  count: number;
+  /** The power of ten of the last digit. */
+  exponent: number;
 }
+
+/** The number of significant digits that identifies every double. */
+export const MAX_DIGITS = 17;
+export const HEAD_DIGITS = 9;
 
 const FIRST_POWER = -348;
 const POWER_STEP = 8;
@@ -36,7 +46,7 @@ const POWER_COUNT = 87;
 const MIN_SCALED_EXPONENT = -60;
 const MAX_SCALED_EXPONENT = -32;
 
-const LOG10_OF_2 = 0.30102999566398114;
+export const LOG10_OF_2 = 0.30102999566398114;
 
 const TWO_16 = 2 ** 16;
 const TWO_31 = 2 ** 31;
@@ -108,16 +118,16 @@ function scale(high: number, low: number, power: number, to: number): void {
   const upper = Math.floor(sum / TWO_16) + h * p3;
   const top = Math.floor(upper / TWO_16);
   SCALED[to] = top;
-  SCALED[to + 1] = (upper - top * TWO_16) * TWO_16 + (sum % TWO_16);
+  SCALED[to + 1] = (upper - top * TWO_16) * TWO_16 + (sum & 0xffff);
 }
 
 /**
  * The digits that Redis 7.2 prints for a double.
  *
  * @param value positive and finite
- * @returns at most 18 digits, without leading zeros; trailing zeros are possible
+ * @param into receives them, without leading zeros; trailing zeros are possible
  */
-export function grisu2(value: number): DecimalDigits {
+export function grisu2(value: number, into: Digits): void {
   BITS.setFloat64(0, value);
   const top = BITS.getUint32(0);
   const biased = top >>> 20;
@@ -128,10 +138,10 @@ export function grisu2(value: number): DecimalDigits {
   // Below a power of two, the neighbour is only half as far away.
   const shift = high !== 0 ? Math.clz32(high) : 32 + Math.clz32(low);
   const exponent = Math.max(biased, 1) - 1075 - shift;
-  const shifted = (high * TWO_32 + low) * 2 ** (shift - 32);
+  const shifted = (high + low / TWO_32) * powerOfTwo(shift);
   const h = Math.floor(shifted);
   const l = (shifted - h) * TWO_32;
-  const half = 2 ** (shift - 1);
+  const half = powerOfTwo(shift - 1);
   const isPowerOfTwo = high === 0x100000 && low === 0;
 
   const index = powerIndex(exponent);
@@ -139,18 +149,15 @@ export function grisu2(value: number): DecimalDigits {
   scale(h, l + half, index, UPPER);
   scale(h, l - (isPowerOfTwo ? half / 2 : half), index, LOWER);
   const fractionBits = -(exponent + POWER_EXPONENTS[index]! + 64);
-  return takeDigits(2 ** (fractionBits - 32), -(FIRST_POWER + index * POWER_STEP));
+  takeDigits(1 << (fractionBits - 32), -(FIRST_POWER + index * POWER_STEP), into);
 }
-
-/** Digits accumulate in two small integers, which are fast to print. The first holds this many. */
-const HEAD_DIGITS = 9;
 
 /**
  * Generates digits of the upper midpoint until the remainder fits between the two midpoints.
  * @param one the high half of 1 as a scaled number; its low half is 0
  * @param exponent the power of ten that undoes the scaling
  */
-function takeDigits(one: number, exponent: number): DecimalDigits {
+function takeDigits(one: number, exponent: number, into: Digits): void {
   // Narrow the interval by one unit at each end: rest = upper - 1, slack = upper - lower - 2.
   let restLow = SCALED[UPPER + 1]! - 1;
   let restHigh = SCALED[UPPER]!;
@@ -222,7 +229,9 @@ function takeDigits(one: number, exponent: number): DecimalDigits {
     restHigh += unit;
     steps++;
   }
-  if (count <= HEAD_DIGITS) return { digits: String((head - steps) | 0), exponent: place };
-  const rest = String((tail - steps) | 0).padStart(count - HEAD_DIGITS, '0');
-  return { digits: String(head | 0) + rest, exponent: place };
+  into.head =
+    (count > HEAD_DIGITS ? head : (head - steps) * POWERS_OF_TEN[HEAD_DIGITS - count]!) | 0;
+  into.tail = (count > HEAD_DIGITS ? (tail - steps) * POWERS_OF_TEN[MAX_DIGITS - count]! : 0) | 0;
+  into.count = count;
+  into.exponent = place | 0;
 }

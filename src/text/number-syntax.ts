@@ -17,7 +17,7 @@ const HEXADECIMAL = /^([+-]?)0x([\da-f]+(?:\.[\da-f]*)?|\.[\da-f]+)(?:p([+-]?\d+
 const INFINITE = /^([+-]?)inf(?:inity)?$/i;
 
 /** Exponents are clamped to this. It is far outside the range of any float, and still exact. */
-const EXPONENT_LIMIT = 1e9;
+export const EXPONENT_LIMIT = 1e9;
 
 /** A parsed number: ±digits × radix^exponent. */
 export interface SpelledNumber {

@@ -1,6 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { formatDouble, formatDouble17g, parseDouble } from '../../src/text/double.js';
+import {
+  DOUBLE_TEXT,
+  formatDouble,
+  formatDouble17g,
+  parseDouble,
+  printDouble17g,
+} from '../../src/text/double.js';
+import { sampleDoubles } from '../support/doubles.js';
 
 function parse(text: string): number {
   return parseDouble(Buffer.from(`7${text}7`, 'latin1'), 1, text.length);
@@ -199,6 +206,12 @@ describe('formatDouble', () => {
 });
 
 describe('formatDouble17g', () => {
+  it('has the same text as printDouble17g', () => {
+    const doubles = sampleDoubles(10_000);
+    const written = doubles.map((n) => DOUBLE_TEXT.toString('latin1', 0, printDouble17g(n)));
+    expect(written).toEqual(doubles.map(formatDouble17g));
+  });
+
   // Recorded from printf("%.17g").
   it.each([
     [0, '0'],

@@ -1,11 +1,28 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type DecimalDigits, grisu2 } from '../../src/text/grisu2.js';
+import { DecimalDigits } from '../../src/text/decimal-digits.js';
+import { grisu2 as runGrisu2 } from '../../src/text/grisu2.js';
+import { sampleDoubles } from '../support/doubles.js';
+
+interface Decimal {
+  readonly digits: string;
+  readonly exponent: number;
+}
+
+function found(find: (into: DecimalDigits) => void): Decimal {
+  const into = new DecimalDigits();
+  find(into);
+  const text = Buffer.alloc(32);
+  const end = into.write(new DataView(text.buffer), 0, into.count);
+  return { digits: text.toString('latin1', 0, end), exponent: into.exponent };
+}
+
+const grisu2 = (n: number) => found((into) => runGrisu2(n, into));
 
 const ONE = 1n << 64n;
 
 /** Grisu2 as its paper has it, with big integers. */
-function plainGrisu2(value: number): DecimalDigits {
+function plainGrisu2(value: number): Decimal {
   const view = new DataView(new ArrayBuffer(8));
   view.setFloat64(0, value);
   const bits = view.getBigUint64(0);
@@ -73,6 +90,11 @@ describe('grisu2', () => {
         expect(grisu2(n)).toEqual(plainGrisu2(n));
       }
     }
+  });
+
+  it('is only skipped where the shortcut finds the same digits', () => {
+    const sizes = sampleDoubles(30_000).filter((n) => n > 0 && n < Infinity);
+    expect(sizes.map((n) => found((into) => into.findShort(n)))).toEqual(sizes.map(grisu2));
   });
 
   it('reads back as the same double', () => {

@@ -1,15 +1,18 @@
-import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { formatDouble, writeDouble } from '../../src/text/double.js';
+import { ReplyWriter } from '../../src/resp/reply-writer.js';
+import { formatDouble } from '../../src/text/double.js';
+import { sampleDoubles } from '../support/doubles.js';
 
-test('writeDouble writes the same characters as formatDouble', () => {
-  const decimal = fc.tuple(fc.integer(), fc.nat(6)).map(([n, places]) => n / 10 ** places);
-  const buf = Buffer.alloc(40);
-  const property = fc.property(
-    fc.oneof(decimal, fc.double(), fc.constantFrom(0, -0, -0.05)),
-    (n) => {
-      expect(buf.toString('latin1', 3, writeDouble(buf, 3, n))).toBe(formatDouble(n));
-    },
-  );
-  fc.assert(property, { seed: 28, numRuns: 2000 });
+test.each([false, true])('replies have the characters of formatDouble (RESP3: %s)', (resp3) => {
+  const doubles = sampleDoubles(2000);
+  const reply = new ReplyWriter();
+  reply.open(resp3);
+  // A deferred array outgrows the reply block, and continues in a buffer without a view.
+  reply.beginDeferred();
+  const rounds = Math.ceil(reply.buf.length / (4 * doubles.length));
+  for (let i = 0; i < rounds; i++) for (const n of doubles) reply.double(n);
+  const lines = doubles
+    .map(formatDouble)
+    .map((text) => (resp3 ? `,${text}\r\n` : `$${text.length}\r\n${text}\r\n`));
+  expect(Buffer.concat(reply.take()).toString()).toBe(lines.join('').repeat(rounds));
 });

@@ -4,7 +4,8 @@ import type { Zset } from '../../keyspace/zset/zset.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { replyDecimal } from '../reply-decimal.js';
+import { DecimalSum } from '../../text/decimal-sum.js';
+import { replyDecimal, replyDecimalBytes } from '../reply-decimal.js';
 import { coordinateText, errorText } from './format.js';
 import type { Place } from './geohash.js';
 import * as geohash from './geohash.js';
@@ -46,6 +47,13 @@ export function unitArgument(args: Args, i: number): number {
 
 /** Replies with a coordinate. Redis 7.2 has 17 decimals, and Redis 8 the shortest exact form. */
 export function replyCoordinate({ followsRedis8, reply }: Call, degrees: number): void {
-  if (followsRedis8) reply.double(degrees);
+  if (followsRedis8) {
+    reply.double(degrees);
+    return;
+  }
+  const length = DECIMALS.format(degrees);
+  if (length > 0) replyDecimalBytes(reply, DECIMALS.text, length);
   else replyDecimal(reply, coordinateText(degrees));
 }
+
+const DECIMALS = new DecimalSum();

@@ -10,6 +10,7 @@ import { NOT_A_FLOAT } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
+import { DecimalSum } from '../../text/decimal-sum.js';
 import {
   INT64_MAX,
   INT64_MAX_LENGTH,
@@ -37,6 +38,8 @@ const SUM_NOT_FINITE = new ReplyError('ERR increment would produce NaN or Infini
 
 /** Scratch buffer for the digits of the sum. */
 const DIGITS = new Uint8Array(INT64_MAX_LENGTH);
+const SUM = new DecimalSum();
+const ZERO = Buffer.from('0');
 
 export const hincrby: CommandSpec = {
   name: 'hincrby',
@@ -82,21 +85,35 @@ export const hincrbyfloat: CommandSpec = {
   reply: 'bulk',
   run(call: Call) {
     const { args } = call;
-    const increment = read(args.buf, args.off(3), args.len(3), NOT_A_FLOAT);
-    if (!isFiniteLongDouble(increment)) throw INCREMENT_NOT_FINITE;
+    // An invalid increment is reported before a wrong type.
+    if (!SUM.takes(args.buf, args.off(3), args.len(3))) readIncrement(call);
     openOrBegin(call);
-    let sum = increment;
-    if (findLive(call, 2)) {
-      const { value, valueOff, valueLen } = FIELDS;
-      sum = addLongDouble(read(value, valueOff, valueLen, VALUE_NOT_A_FLOAT), increment);
-    }
-    if (!isFiniteLongDouble(sum)) throw SUM_NOT_FINITE;
-    const text = Buffer.from(formatLongDouble(sum), 'latin1');
-    store(call, text, text.length, 'hincrbyfloat');
-    call.reply.bulk(text, 0, text.length);
-    propagateResult(call, text);
+    if (findLive(call, 2)) addFloat(call, FIELDS.value, FIELDS.valueOff, FIELDS.valueLen);
+    else addFloat(call, ZERO, 0, ZERO.length);
   },
 };
+
+function readIncrement({ args }: Call): LongDouble {
+  const increment = read(args.buf, args.off(3), args.len(3), NOT_A_FLOAT);
+  if (!isFiniteLongDouble(increment)) throw INCREMENT_NOT_FINITE;
+  return increment;
+}
+
+/** Adds HINCRBYFLOAT's increment to the number in `buf[off..off + len)`. */
+function addFloat(call: Call, buf: Uint8Array, off: number, len: number): void {
+  const { args } = call;
+  let { text } = SUM;
+  let length = SUM.add(buf, off, len, args.buf, args.off(3), args.len(3));
+  if (length === 0) {
+    const sum = addLongDouble(read(buf, off, len, VALUE_NOT_A_FLOAT), readIncrement(call));
+    if (!isFiniteLongDouble(sum)) throw SUM_NOT_FINITE;
+    text = Buffer.from(formatLongDouble(sum), 'latin1');
+    length = text.length;
+  }
+  store(call, text, length, 'hincrbyfloat');
+  call.reply.bulk(text, 0, length);
+  if (call.propagating) propagateResult(call, text.toString('latin1', 0, length));
+}
 
 /** HINCRBY for numbers beyond 2^53. @param fromZero whether the field is missing or 0 */
 function addExact(call: Call, fromZero: boolean): void {
@@ -118,8 +135,7 @@ function store(call: Call, text: Uint8Array, length: number, event: string): voi
   call.changed(1, EventClass.Hash, event);
 }
 
-function propagateResult(call: Call, text: Uint8Array): void {
-  if (!call.propagating) return;
+function propagateResult(call: Call, text: string): void {
   const { args } = call;
   const [key, field] = [args.view(1), args.view(2)];
   if (FIELDS.expiresAt !== 0 && call.followsRedis8) {

@@ -16,7 +16,6 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { replyScore } from './reply.js';
 import { writer } from './scratch.js';
 import { KEY, MEMBER, PAIRS, THIRD_MEMBER } from './specs.js';
 import { addZset } from './store.js';
@@ -34,6 +33,8 @@ const Option = { None: 0, Nx: 1, Xx: 2, Ch: 4, Incr: 8, Gt: 16, Lt: 32 } as cons
 const Outcome = { Unchanged: 0, Updated: 1, Added: 2 } as const;
 
 const LETTER_A = 65;
+/** Holds the scores of a request, unless it has more. */
+const SCORES = new Float64Array(256);
 
 export const zadd: CommandSpec = {
   name: 'zadd',
@@ -110,33 +111,41 @@ function add(call: Call, given: number): void {
   const options = given | optionsBefore(args, from);
   checkOptions(args, from, options);
   const pairs = (args.count - from) / 2;
-  const first = args.double(from);
-  for (let i = from + 2; i < args.count; i += 2) args.double(i);
-
+  const scores = pairs <= SCORES.length ? SCORES : new Float64Array(pairs);
+  for (let k = 0; k < pairs; k++) scores[k] = args.double(from + 2 * k);
+  if ((options & Option.Incr) === 0) {
+    addWithScores(call, from, 2, scores);
+    return;
+  }
   const e = call.writeKind(1, KindSet.Zset);
-  if (!open(call, e, pairs, from + 1, options)) return;
-  if ((options & Option.Incr) !== 0) increment(call, e, from + 1, first, options);
-  else addPairs(call, e, from, first, options);
+  if (open(call, e, 1, from + 1, options)) increment(call, e, from + 1, scores[0]!, options);
 }
 
 /**
- * ZADD with precomputed scores, for GEOADD. The options NX, XX and CH follow the key.
+ * Adds the members of a ZADD or GEOADD, given their scores. The options follow the key.
  * @param from index of the first argument after the options
  * @param step arguments per member, of which the last is its name
  */
-export function addWithScores(call: Call, from: number, step: number, scores: number[]): void {
+export function addWithScores(
+  call: Call,
+  from: number,
+  step: number,
+  scores: ArrayLike<number>,
+): void {
   const { args } = call;
   const options = optionsBefore(args, from);
   const e = call.writeKind(1, KindSet.Zset);
-  if (!open(call, e, scores.length, from + step - 1, options)) return;
+  if (!open(call, e, (args.count - from) / step, from + step - 1, options)) return;
   let added = 0;
   let updated = 0;
-  for (let k = 0, i = from + step - 1; k < scores.length; k++, i += step) {
+  for (let k = 0, i = from + step - 1; i < args.count; k++, i += step) {
     const outcome = addOne(args, i, scores[k]!, options);
     if (outcome === Outcome.Added) added++;
     else if (outcome === Outcome.Updated) updated++;
   }
-  finishCounted(call, e, options, added, updated);
+  finish(call, e);
+  replyCounts(call, options, added, updated);
+  if (added + updated > 0) tell(call, 'zadd', added + updated);
 }
 
 /**
@@ -154,32 +163,6 @@ function open(call: Call, e: number, members: number, member: number, options: n
     return false;
   }
   return true;
-}
-
-/** @param first the first pair's score, argument `from` @param e 0: the key is new */
-function addPairs(call: Call, e: number, from: number, first: number, options: number): void {
-  const { args } = call;
-  let added = 0;
-  let updated = 0;
-  for (let i = from; i < args.count; i += 2) {
-    const score = i === from ? first : args.double(i);
-    const outcome = addOne(args, i + 1, score, options);
-    if (outcome === Outcome.Added) added++;
-    else if (outcome === Outcome.Updated) updated++;
-  }
-  finishCounted(call, e, options, added, updated);
-}
-
-function finishCounted(
-  call: Call,
-  e: number,
-  options: number,
-  added: number,
-  updated: number,
-): void {
-  finish(call, e);
-  replyCounts(call, options, added, updated);
-  if (added + updated > 0) tell(call, 'zadd', added + updated);
 }
 
 /** Adds argument `i` or changes its score. */
@@ -222,7 +205,7 @@ function increment(call: Call, e: number, i: number, by: number, options: number
   if (p === 0) writer.add(args.buf, off, len, score, hash);
   else if (score !== current) zset.setScore(p, args.buf, off, len, score);
   finish(call, e);
-  replyScore(reply, score);
+  reply.double(score);
   if (p === 0 || score !== current) tell(call, 'zincr', 1);
 }
 

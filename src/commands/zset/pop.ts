@@ -22,7 +22,6 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec, KeySpec, ReplySchema } from '../../server/api/command.js';
 import { parseTimeout } from '../block-timeout.js';
 import { countedKeys, oneKey } from '../key-specs.js';
-import { replyScore } from './reply.js';
 import { writer } from './scratch.js';
 import { COUNT, KEY, KEYS, NUMKEYS, WHERE } from './specs.js';
 
@@ -273,7 +272,7 @@ function take(
     if (nested) reply.array(2);
     zset.read(p);
     reply.bulk(zset.buf, zset.off, zset.len);
-    replyScore(reply, zset.score(p));
+    reply.double(zset.score(p));
     if (left > 1) p = max ? zset.prev(p) : zset.next(p);
   }
   const remaining = zset.size - n;

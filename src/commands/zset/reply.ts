@@ -15,7 +15,7 @@ export function replyMember(reply: ReplyWriter, zset: Zset, p: number, withScore
   if (withScores && reply.resp3) reply.array(2);
   zset.read(p);
   reply.bulk(zset.buf, zset.off, zset.len);
-  if (withScores) replyScore(reply, zset.score(p));
+  if (withScores) reply.double(zset.score(p));
 }
 
 /** A list of the `count` members from position `from` on, which must be there. */
@@ -33,10 +33,4 @@ export function replyMembers(
     replyMember(reply, zset, p, withScores);
     p = reversed ? zset.prev(p) : zset.next(p);
   }
-}
-
-/** Like `reply.double`, with a fast path for integer scores in RESP2. */
-export function replyScore(reply: ReplyWriter, score: number): void {
-  if (Number.isSafeInteger(score) && !reply.resp3 && !Object.is(score, -0)) reply.bulkInt(score);
-  else reply.double(score);
 }

@@ -3,7 +3,6 @@ import { KindSet } from '../../keyspace/kinds.js';
 import { SYNTAX_ERROR, wrongArity } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
-import { replyScore } from './reply.js';
 import { reader } from './scratch.js';
 import { KEY, MEMBER, MEMBERS, ONE_MEMBER, READ_KEY } from './specs.js';
 
@@ -92,7 +91,7 @@ function replyScoreOf(call: Call, e: number, i: number): void {
   const zset = e === 0 ? undefined : reader.open(call.db, e);
   const p = zset === undefined ? 0 : zset.find(args.buf, args.off(i), args.len(i), args.hash(i));
   if (p === 0) reply.nil();
-  else replyScore(reply, zset!.score(p));
+  else reply.double(zset!.score(p));
 }
 
 function replyRank(call: Call, reversed: boolean): void {
@@ -111,5 +110,5 @@ function replyRank(call: Call, reversed: boolean): void {
   const rank = zset.rank(p);
   if (withScore) reply.array(2);
   reply.int(reversed ? zset.size - 1 - rank : rank);
-  if (withScore) replyScore(reply, zset.score(p));
+  if (withScore) reply.double(zset.score(p));
 }

@@ -12,9 +12,12 @@
 import { LISTPACK_MAX_BYTES, Listpack } from '../../datastructs/listpack.js';
 import type { ByteStore } from '../../datastructs/memory/byte-store.js';
 import { compareBytes } from '../../datastructs/memory/move-bytes.js';
-import { DOUBLE_TEXT_BYTES, parseDouble, writeDouble } from '../../text/double.js';
+import { DOUBLE_TEXT, parseDouble, printDouble } from '../../text/double.js';
 import type { EncodingLimits } from '../encoding-limits.js';
 import type { MemberRange, ScoreRange, Zset } from './zset.js';
+
+/** A search parses only one score in this many, because skipping a member costs much less. */
+const STRIDE = 8;
 
 export class ZsetListpack implements Zset {
   buf: Uint8Array = EMPTY;
@@ -25,9 +28,7 @@ export class ZsetListpack implements Zset {
   /** Whether it stands in for a skip list (Kind.ZsetWide). */
   isWide = false;
 
-  private readonly lp: Listpack;
-  /** Buffer for the formatted score. */
-  private readonly text = new Uint8Array(DOUBLE_TEXT_BYTES);
+  readonly lp: Listpack;
 
   constructor(store: ByteStore) {
     this.lp = new Listpack(store);
@@ -118,7 +119,10 @@ export class ZsetListpack implements Zset {
     this.count = 0;
     this.from = range.isEmpty ? 0 : reversed ? this.lastUpTo(range) : this.firstFrom(range);
     let p = this.from;
-    while (p !== 0 && this.isInScores(p, range, reversed)) {
+    // If the range includes the far end of the set, no score on the way has to be parsed.
+    const isOpen =
+      p !== 0 && this.isInScores(reversed ? this.first() : this.last(), range, reversed);
+    while (p !== 0 && (isOpen || this.isInScores(p, range, reversed))) {
       this.count++;
       p = reversed ? this.prev(p) : this.next(p);
     }
@@ -146,24 +150,14 @@ export class ZsetListpack implements Zset {
     const textLength = this.writeScore(score);
     const last = this.last();
     // Fast path for appending: members often arrive sorted, by time or from another set.
-    let p = last !== 0 && this.score(last) < score ? 0 : lp.first();
-    while (p !== 0) {
-      const other = this.score(p);
-      if (other > score || (other === score && this.isAbove(p, buf, off, len))) break;
-      p = this.next(p);
-    }
-    if (p === 0) {
-      lp.appendPair(buf, off, len, this.text, 0, textLength);
+    if (last === 0 || !this.isAbove(last, buf, off, len, score)) {
+      lp.appendPair(buf, off, len, DOUBLE_TEXT, 0, textLength);
       return;
     }
-    lp.insertBefore(p, this.text, 0, textLength);
+    let p = this.nearScore(score);
+    while (!this.isAbove(p, buf, off, len, score)) p = this.next(p);
+    lp.insertBefore(p, DOUBLE_TEXT, 0, textLength);
     lp.insertBefore(p, buf, off, len);
-  }
-
-  /** Adds a member that is greater than all others. */
-  append(buf: Uint8Array, off: number, len: number, score: number): void {
-    const textLength = this.writeScore(score);
-    this.lp.appendPair(buf, off, len, this.text, 0, textLength);
   }
 
   setScore(p: number, buf: Uint8Array, off: number, len: number, score: number): void {
@@ -173,7 +167,7 @@ export class ZsetListpack implements Zset {
       (prev === 0 || this.score(prev) < score) && (next === 0 || this.score(next) > score);
     if (stays) {
       const textLength = this.writeScore(score);
-      this.lp.replace(this.lp.next(p), this.text, 0, textLength);
+      this.lp.replace(this.lp.next(p), DOUBLE_TEXT, 0, textLength);
       return;
     }
     this.lp.remove(p, 2);
@@ -188,10 +182,21 @@ export class ZsetListpack implements Zset {
     this.lp.removeRange(2 * rank, 2 * count);
   }
 
+  /** Skips all but the last few members with a lower score. */
+  private nearScore(score: number): number {
+    let p = this.first();
+    for (let left = this.size; left > STRIDE; left -= STRIDE) {
+      const ahead = this.lp.skip(p, 2 * STRIDE);
+      if (!(this.score(ahead) < score)) break;
+      p = ahead;
+    }
+    return p;
+  }
+
   private firstFrom(range: ScoreRange): number {
     const last = this.last();
     if (last === 0 || !range.isAboveMin(this.score(last))) return 0;
-    let p = this.first();
+    let p = this.nearScore(range.min);
     while (p !== 0 && !range.isAboveMin(this.score(p))) p = this.next(p);
     return p;
   }
@@ -224,16 +229,19 @@ export class ZsetListpack implements Zset {
     );
   }
 
-  private isAbove(p: number, buf: Uint8Array, off: number, len: number): boolean {
+  /** Whether the member at `p` sorts after this one. */
+  private isAbove(p: number, buf: Uint8Array, off: number, len: number, score: number): boolean {
+    const other = this.score(p);
+    if (other !== score) return other > score;
     const { lp } = this;
     lp.read(p);
     return compareBytes(lp.buf, lp.off, lp.len, buf, off, len) > 0;
   }
 
-  /** Formats the score into `text`. @returns its length */
+  /** Formats the score into DOUBLE_TEXT. @returns its length */
   private writeScore(score: number): number {
     // Redis's listpack stores -0 as the integer 0, but its skip list keeps the sign.
-    return writeDouble(this.text, 0, score === 0 && !this.isWide ? 0 : score);
+    return printDouble(score === 0 && !this.isWide ? 0 : score);
   }
 }
 

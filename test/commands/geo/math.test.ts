@@ -6,7 +6,9 @@ import * as geohash from '../../../src/commands/geo/geohash.js';
 import { box, circle, distanceWithin, OUTSIDE } from '../../../src/commands/geo/shape.js';
 import { distance, latitudeDistance } from '../../../src/datastructs/geo/distance.js';
 import { asin, cos, sin } from '../../../src/datastructs/geo/trigonometry.js';
+import { DecimalSum } from '../../../src/text/decimal-sum.js';
 import { formatLongDouble, parseLongDouble } from '../../../src/text/longdouble.js';
+import { sampleDoubles } from '../../support/doubles.js';
 
 const PALERMO = { longitude: 13.361389, latitude: 38.115556 };
 const CATANIA = { longitude: 15.087269, latitude: 37.502669 };
@@ -286,3 +288,13 @@ function rounded(value: bigint): number {
   // Number() rounds a bigint once, to nearest.
   return Number(value) / 2 ** Number(BITS);
 }
+
+it('DecimalSum formats nearly all coordinates, and as coordinateText does', () => {
+  const sum = new DecimalSum();
+  const all = sampleDoubles(10_000).filter((n) => Math.abs(n) <= 180);
+  const taken = all.filter((n) => sum.format(n) > 0);
+  expect(taken.length).toBeGreaterThan(0.95 * all.length);
+  expect(taken.map((n) => sum.text.toString('latin1', 0, sum.format(n)))).toEqual(
+    taken.map(coordinateText),
+  );
+});

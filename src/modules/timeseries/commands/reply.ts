@@ -4,7 +4,7 @@ import type { Work } from '../../../datastructs/work.js';
 import { atOnce } from '../../../datastructs/work.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
-import { DOUBLE_TEXT_BYTES, writeDouble } from '../../../text/double.js';
+import { DOUBLE_TEXT, DOUBLE_TEXT_BYTES, printDouble } from '../../../text/double.js';
 import type { Sample } from '../aggregate.js';
 import type { Time } from '../time.js';
 import type { Rows } from './rows.js';
@@ -14,7 +14,7 @@ export type ShownLabel = readonly [name: string, value: string | undefined];
 
 /** Scratch space for a simple string. Only its leading `+` is kept between calls. */
 const STATUS = Buffer.alloc(DOUBLE_TEXT_BYTES + 3, '+');
-/** Below this, `writeDouble` formats numbers of up to four decimals as these replies need. */
+/** Below this, `printDouble` formats numbers of up to four decimals as these replies need. */
 const SHORT_BELOW = 65_536;
 
 /** RedisTimeSeries has its own number format in RESP2: 0.25 is `2.5E-1`. */
@@ -34,7 +34,8 @@ function replyValue(reply: ReplyWriter, value: number): void {
     Number.isInteger(size) ||
     (size < SHORT_BELOW && Math.round(size * 1e4) / 1e4 === size)
   ) {
-    const end = writeDouble(STATUS, 1, value);
+    const end = 1 + printDouble(value);
+    for (let i = 1; i < end; i++) STATUS[i] = DOUBLE_TEXT[i - 1]!;
     STATUS[end] = 13;
     STATUS[end + 1] = 10;
     reply.raw(STATUS, 0, end + 2);
