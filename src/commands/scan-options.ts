@@ -1,6 +1,7 @@
 /** The cursor and options shared by SCAN, SSCAN, HSCAN and ZSCAN. */
 
 import type { Dict } from '../datastructs/dict.js';
+import type { Listpack } from '../datastructs/listpack.js';
 import { ArgCursor } from '../resp/arg-cursor.js';
 import type { Args } from '../resp/args.js';
 import { SYNTAX_ERROR } from '../resp/errors.js';
@@ -11,12 +12,16 @@ import type { ArgSpec } from '../server/api/command.js';
 import { untilNul } from '../text/c-string.js';
 import { globMatch } from '../text/glob.js';
 import { parseInteger } from '../text/int64.js';
+import { latin1Text } from '../text/latin1.js';
 import { UINT64_MAX } from '../text/uint64.js';
+import { replyElements } from './reply-listpack.js';
 
 const INVALID_CURSOR = new ReplyError('ERR invalid cursor');
 const DEFAULT_COUNT = 10;
 /** One call visits at most this many buckets per unit of COUNT. */
 const BUCKETS_PER_COUNT = 10;
+/** The most buckets that are read together. */
+const BUCKETS_AT_ONCE = 256;
 const STAR = 42;
 
 /** The options that all of them take. */
@@ -85,7 +90,8 @@ export function parseScanOptions(
       const pattern = cursor.view();
       options.pattern = pattern.length === 1 && pattern[0] === STAR ? undefined : pattern;
     } else if (takesType && cursor.take('TYPE')) {
-      options.type = untilNul(cursor.text()).toLowerCase();
+      const i = cursor.next();
+      options.type = untilNul(latin1Text(args.buf, args.off(i), args.len(i))).toLowerCase();
     } else throw SYNTAX_ERROR;
   }
   return options;
@@ -98,32 +104,55 @@ export function matches(options: ScanOptions, buf: Uint8Array, off: number, len:
 
 /**
  * Scans a dict for one call: until COUNT entries were seen or the bucket limit is reached.
- * @param isWanted whether to return an entry; it may delete that entry
- * @param found receives the entries to return
+ * @param found an empty array, which receives the entries
  * @returns the next cursor
  */
-export function scanDict(
-  dict: Dict,
-  from: number,
-  count: number,
-  isWanted: (e: number) => boolean,
-  found: number[],
-): number {
-  let seen = 0;
-  const visit = (e: number) => {
-    seen++;
-    if (isWanted(e)) found.push(e);
-  };
+export function scanDict(dict: Dict, from: number, count: number, found: number[]): number {
+  const { entriesPerStep } = dict;
   let cursor = from;
-  let buckets = count * BUCKETS_PER_COUNT;
-  do cursor = dict.scan(cursor, visit);
-  while (cursor !== 0 && buckets-- > 0 && seen < count);
+  let buckets = count * BUCKETS_PER_COUNT + 1;
+  do {
+    // Aim at half of the missing entries, so that COUNT is rarely exceeded by more than a bucket.
+    const wanted = Math.ceil((count - found.length) / (2 * entriesPerStep));
+    const steps = Math.min(wanted, buckets, BUCKETS_AT_ONCE) | 0;
+    cursor = dict.scan(cursor, found, steps);
+    buckets -= steps;
+  } while (cursor !== 0 && buckets > 0 && found.length < count);
   return cursor;
+}
+
+/** The entries whose keys match MATCH's pattern. */
+export function matching(options: ScanOptions, dict: Dict, entries: number[]): number[] {
+  if (options.pattern === undefined) return entries;
+  return entries.filter((e) => keyMatches(options, dict, e));
+}
+
+export function keyMatches({ pattern }: ScanOptions, dict: Dict, e: number): boolean {
+  if (pattern === undefined) return true;
+  dict.locate(e);
+  return globMatch(pattern, dict.buf, dict.keyOff, dict.keyLen);
+}
+
+/** Begins a reply. @param elements how many will follow */
+export function beginScanned(reply: ReplyWriter, cursor: number, elements: number): void {
+  reply.array(2);
+  reply.bulkInt(cursor);
+  reply.array(elements);
 }
 
 /** The reply for a key that isn't there. */
 export function replyNothingScanned(reply: ReplyWriter): void {
-  reply.array(2);
-  reply.bulkInt(0);
-  reply.array(0);
+  beginScanned(reply, 0, 0);
+}
+
+/** The reply for a listpack of fields and values, or members and scores, if there is no MATCH. */
+export function replyWholeListpack(
+  reply: ReplyWriter,
+  pairs: Listpack,
+  options: ScanOptions,
+): void {
+  const step = options.noValues ? 2 : 1;
+  const count = pairs.count / step;
+  beginScanned(reply, 0, count);
+  replyElements(reply, pairs, pairs.first(), count, step);
 }

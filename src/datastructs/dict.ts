@@ -37,7 +37,7 @@ import type { ArenaGroup } from './memory/arena-group.js';
 import { bytesOutsideArena } from './memory/arena-tables.js';
 import { FREED_AT_ONCE } from './memory/lazy-free.js';
 import type { MemoryMeter } from './memory/memory-meter.js';
-import { copyBytes, sameBytes } from './memory/move-bytes.js';
+import { compareBytes, copyBytes, sameBytes } from './memory/move-bytes.js';
 import { SlabTables } from './memory/slab.js';
 import { mapSegments, type TableMap, type TableMemory } from './memory/table-memory.js';
 import { nextCursor } from './scan-cursor.js';
@@ -523,34 +523,34 @@ export class Dict {
   }
 
   /**
-   * One step of SCAN. Visits the entries of the cursor's bucket (while rehashing, of the
-   * corresponding buckets in both tables) and returns the next cursor, or 0 at the end. `visit` may
-   * remove the entry that it is given, but no other.
+   * Advances a SCAN. Each step adds the entries of the cursor's bucket to `found` (while rehashing,
+   * those of the corresponding buckets in both tables).
+   * @param steps from 1 to PREFETCH_MAX
+   * @returns the next cursor, or 0 at the end
    */
-  scan(cursor: number, visit: (e: number) => void): number {
+  scan(cursor: number, found: number[], steps = 1): number {
     if (this.size === 0) return 0;
-    let v = cursor >>> 0;
-    // Collect before visiting: a visit that removes its entry also advances the rehash.
-    const found: number[] = [];
-    if (this.rehashAt < 0) {
-      this.collect(this.table[v & this.mask]!, found);
-      v = nextCursor(v, this.mask);
-    } else {
-      // The smaller table's bucket first, then its expansion in the larger one.
-      const [small, large] =
-        this.table.length < this.table1.length
-          ? [this.table, this.table1]
-          : [this.table1, this.table];
-      const smallMask = small.length - 1;
-      const largeMask = large.length - 1;
-      this.collect(small[v & smallMask]!, found);
-      do {
-        this.collect(large[v & largeMask]!, found);
-        v = nextCursor(v, largeMask);
-      } while ((v & (smallMask ^ largeMask)) !== 0);
-    }
-    for (const e of found) visit(e);
+    const { table, table1 } = this;
+    const isShrinking = this.rehashAt >= 0 && table1.length < table.length;
+    const small = isShrinking ? table1 : table;
+    const large = isShrinking ? table : table1;
+    const mask = small.length - 1;
+    let v = cursor | 0;
+    let chains = 0;
+    let left = steps;
+    do {
+      const head = small[v & mask]!;
+      CHAINS[chains] = head;
+      chains += oneIfEntry(head);
+      v = large === NO_TABLE ? nextCursor(v, mask) : this.scanExpansion(large, v, mask, found);
+    } while (v !== 0 && --left > 0);
+    this.collect(chains, found);
     return v;
+  }
+
+  /** The average number of entries that a step of `scan` finds. */
+  get entriesPerStep(): number {
+    return this.size / (1 + (this.rehashAt < 0 ? this.mask : this.mask & this.mask1));
   }
 
   /** Rehashes for about `micros` microseconds. @returns whether the rehash is still incomplete */
@@ -774,8 +774,36 @@ export class Dict {
     return head;
   }
 
-  private collect(head: number, into: number[]): void {
-    for (let e = head; e !== 0; e = this.nextOf(e)) into.push(e);
+  /** Scans the buckets of the larger table that share the cursor's bits within `smallMask`. */
+  private scanExpansion(
+    large: Int32Array,
+    cursor: number,
+    smallMask: number,
+    found: number[],
+  ): number {
+    const mask = large.length - 1;
+    let v = cursor;
+    do {
+      for (let e = large[v & mask]!; e !== 0; e = this.nextOf(e)) found.push(e);
+      v = nextCursor(v, mask);
+    } while (v > smallMask);
+    return v;
+  }
+
+  /** Follows the first `count` CHAINS one entry per round, so that their cache misses overlap. */
+  private collect(count: number, found: number[]): void {
+    for (let left = count; left > 0; ) {
+      if (this.size >= PREFETCH_SIZE) this.prefetchKeys(CHAINS, left);
+      let kept = 0;
+      for (let i = 0; i < left; i++) {
+        const e = CHAINS[i]!;
+        const next = this.nextOf(e);
+        found.push(e);
+        CHAINS[kept] = next;
+        kept += oneIfEntry(next);
+      }
+      left = kept;
+    }
   }
 
   private nextOf(e: number): number {
@@ -939,12 +967,12 @@ export class Dict {
     if (keyLen < 128) {
       if (keyLen !== len) return false;
       at += bytes[at + 1]! < 128 ? 2 : 1 + lengthBytes(readLength(bytes, at + 1));
-    } else {
-      if (readLength(bytes, at) !== len) return false;
-      at += lengthBytes(len);
-      at += lengthBytes(readLength(bytes, at));
+      return sameBytes(bytes, at, key, off, len);
     }
-    return sameBytes(bytes, at, key, off, len);
+    if (readLength(bytes, at) !== len) return false;
+    at += lengthBytes(len);
+    at += lengthBytes(readLength(bytes, at));
+    return compareBytes(bytes, at, len, key, off, len) === 0;
   }
 
   /** Allocates a block, writes its header, and locates its key and value. */
@@ -980,6 +1008,11 @@ export class Dict {
   }
 }
 
+/** 1 for an entry and 0 for none, without a branch that the processor would often mispredict. */
+function oneIfEntry(e: number): number {
+  return (0 - e) >>> 31;
+}
+
 function* freeBlocks(arena: Arena, entries: Int32Array[], stride: number, top: number): Work {
   for (let e = 1; e < top; e++) {
     if (e % FREED_AT_ONCE === 0) yield;
@@ -994,6 +1027,8 @@ function* freeBlocks(arena: Arena, entries: Int32Array[], stride: number, top: n
 
 /** Receives the loads of `prefetchBuckets`, so that they are not optimized away. */
 const AHEAD = new Int32Array(REHASH_AHEAD);
+/** The next entry of each chain that `scan` is following. */
+const CHAINS = new Int32Array(PREFETCH_MAX);
 /** Scratch arrays for `prefetch`; their content is meaningless between calls. */
 const PREFETCH_SCRATCH = new Int32Array(3 * PREFETCH_MAX + 1);
 const PREFETCH_HASHES = new Int32Array(PREFETCH_MAX);

@@ -96,7 +96,9 @@ class Model {
     let cursor = 0;
     let steps = 0;
     do {
-      cursor = this.dict.scan(cursor, (e) => seen.push(this.keyOf(e)));
+      const found: number[] = [];
+      cursor = this.dict.scan(cursor, found);
+      for (const e of found) seen.push(this.keyOf(e));
       if (++steps > 1_000_000) expect.fail('SCAN does not end');
       between();
     } while (cursor !== 0);
@@ -382,7 +384,7 @@ describe('a dict', () => {
     let visits = 0;
     let cursor = 0;
     do {
-      cursor = model.dict.scan(cursor, () => {});
+      cursor = model.dict.scan(cursor, []);
       visits++;
     } while (cursor !== 0);
     expect(visits).toBe(1024);
@@ -400,15 +402,43 @@ describe('a dict', () => {
     model.check();
   });
 
-  it('lets a SCAN visit remove the entry it is given', () => {
+  it('finds the same entries in many SCAN steps at once as one by one, also while resizing', () => {
+    const model = new Model();
+    const { dict } = model;
+    const states = new Set<number>();
+    const compare = (from: number) => {
+      const [size, target] = dict.buckets;
+      states.add(target === 0 ? 0 : Math.sign(target - size));
+      const single: number[] = [];
+      const together: number[] = [];
+      let cursor = dict.scan(from, single);
+      for (let i = 1; i < 20 && cursor !== 0; i++) cursor = dict.scan(cursor, single);
+      expect(dict.scan(from, together, 20)).toBe(cursor);
+      expect(together.sort()).toEqual(single.sort());
+    };
+    for (let i = 0; i < 600; i++) {
+      model.set(`k${i}`, '', 0);
+      compare(i);
+    }
+    for (let e = 1; e <= 600; e++) {
+      dict.remove(e);
+      dict.shrinkIfSparse();
+      compare(e);
+    }
+    expect(states.size).toBe(3);
+  });
+
+  it('lets a SCAN remove the entries that it has found', () => {
     const model = new Model();
     for (let i = 0; i < 3000; i++) model.set(`k${i}`, `${i}`, 0);
     let cursor = 0;
     do {
-      cursor = model.dict.scan(cursor, (e) => {
+      const found: number[] = [];
+      cursor = model.dict.scan(cursor, found);
+      for (const e of found) {
         model.expected.delete(model.keyOf(e));
         model.dict.remove(e);
-      });
+      }
     } while (cursor !== 0);
     model.check();
     expect(model.dict.size).toBe(0);
@@ -420,7 +450,7 @@ describe('a dict', () => {
     for (const start of [1, 77, 0x7fffffff, 0x80000000, 0xffffffff]) {
       let cursor = start;
       let steps = 0;
-      do cursor = model.dict.scan(cursor, () => {});
+      do cursor = model.dict.scan(cursor, []);
       while (cursor !== 0 && ++steps < 1000);
       expect(steps).toBeLessThan(1000);
     }

@@ -108,7 +108,9 @@ class SlotScan {
       return slot >= from && slot <= to && isWanted(call, e, options);
     };
     const count = Math.max(options.count, STEP_KEYS);
-    const next = scanDict(dict, given === fingerprint ? position : 0, count, isFound, found);
+    const seen: number[] = [];
+    const next = scanDict(dict, given === fingerprint ? position : 0, count, seen);
+    for (const e of seen) if (isFound(e)) found.push(e);
     return next === 0 ? this.cursorAt(to + 1) : `${fingerprint}-{${tagOf(from)}}-${next}`;
   }
 

@@ -7,10 +7,12 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import {
+  beginScanned,
   matches,
   parseCursor,
   parseScanOptions,
   replyNothingScanned,
+  replyWholeListpack,
   SCAN_ARGS,
   type ScanOptions,
   scanDict,
@@ -44,14 +46,20 @@ export const hscan: CommandSpec = {
     }
     const options = parseScanOptions(args, 3, false, 'NOVALUES');
     FIELDS.open(db, e);
-    const { table } = FIELDS;
-    const found: number[] = [];
+    const { pairs, table } = FIELDS;
+    if (pairs !== undefined && options.pattern === undefined) {
+      replyWholeListpack(reply, pairs, options);
+      return;
+    }
+    let found: number[] = [];
     if (table !== undefined) {
-      const wanted = (place: number) => {
-        FIELDS.go(place);
-        return isWanted(call, options);
-      };
-      cursor = scanDict(table.dict, cursor, options.count, wanted, found);
+      cursor = scanDict(table.dict, cursor, options.count, found);
+      if (FIELDS.hasFieldTtls || options.pattern !== undefined) {
+        found = found.filter((place) => {
+          FIELDS.go(place);
+          return isWanted(call, options);
+        });
+      }
     } else {
       cursor = 0;
       for (FIELDS.rewind(); FIELDS.next(); ) if (isWanted(call, options)) found.push(FIELDS.place);
@@ -66,10 +74,7 @@ function isWanted(call: Call, options: ScanOptions): boolean {
 }
 
 function replyFound(call: Call, cursor: number, found: number[], options: ScanOptions): void {
-  const { reply } = call;
-  reply.array(2);
-  reply.bulkInt(cursor);
-  reply.array(options.noValues ? found.length : found.length * 2);
+  beginScanned(call.reply, cursor, options.noValues ? found.length : found.length * 2);
   for (const place of found) {
     FIELDS.go(place);
     replyField(call);

@@ -6,13 +6,15 @@
  */
 
 import type { Database } from '../../keyspace/database.js';
+import { Kind } from '../../keyspace/kinds.js';
 import { typeOf } from '../../keyspace/type-of.js';
 import type { Call } from '../../server/api/call.js';
 import { ClientFlag } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { globMatch, isPlainPattern } from '../../text/glob.js';
 import {
-  matches,
+  beginScanned,
+  keyMatches,
   parseCursor,
   parseScanOptions,
   SCAN_ARGS,
@@ -46,13 +48,14 @@ export const scan: CommandSpec = {
     const options = parseScanOptions(args, 2, true, isRest ? 'WITHTYPE' : undefined);
     const found: number[] = [];
     const hidden = hiddenSlots(call);
-    const wanted = (e: number) => !isHidden(call, hidden, e) && isWanted(call, e, options);
-    const cursor = scanDict(db.dict, from, options.count, wanted, found);
-
-    reply.array(2);
-    reply.bulkInt(cursor);
-    reply.array(found.length * (options.withType ? 2 : 1));
+    const cursor = scanDict(db.dict, from, options.count, found);
+    let count = 0;
     for (const e of found) {
+      if (!isHidden(call, hidden, e) && isWanted(call, e, options)) found[count++] = e;
+    }
+    beginScanned(reply, cursor, count * (options.withType ? 2 : 1));
+    for (let i = 0; i < count; i++) {
+      const e = found[i]!;
       replyKey(call, e);
       if (options.withType) reply.bulkText(typeOf(db, e));
     }
@@ -130,16 +133,16 @@ export const randomkey: CommandSpec = {
 /** Whether SCAN returns this key. Deletes the key if it has expired. */
 export function isWanted(call: Call, e: number, options: ScanOptions): boolean {
   const { db, keyspace } = call;
-  const { dict } = db;
-  dict.locate(e);
-  if (!matches(options, dict.buf, dict.keyOff, dict.keyLen)) return false;
+  if (!keyMatches(options, db.dict, e)) return false;
   const expired = isExpired(call, db, e);
   if (expired && call.removesExpired) keyspace.expire(db, e);
   if (options.type === undefined) return !expired;
   // Redis looks the key up to learn its type, and counts that.
   if (expired) keyspace.misses++;
   else keyspace.hits++;
-  return !expired && typeOf(db, e).toLowerCase() === options.type;
+  if (expired) return false;
+  const type = typeOf(db, e);
+  return (db.kind(e) === Kind.Module ? type.toLowerCase() : type) === options.type;
 }
 
 function isExpired(call: Call, db: Database, e: number): boolean {

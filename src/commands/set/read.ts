@@ -5,7 +5,9 @@ import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import {
+  beginScanned,
   matches,
+  matching,
   parseCursor,
   parseScanOptions,
   replyNothingScanned,
@@ -67,15 +69,10 @@ export const sscan: CommandSpec = {
 function replySome(call: Call, set: KeySet, from: number, options: ScanOptions): void {
   const { reply } = call;
   const { dict } = set.table!;
-  const found: number[] = [];
-  const isWanted = (e: number) => {
-    dict.locate(e);
-    return matches(options, dict.buf, dict.keyOff, dict.keyLen);
-  };
-  const cursor = scanDict(dict, from, options.count, isWanted, found);
-  reply.array(2);
-  reply.bulkInt(cursor);
-  reply.array(found.length);
+  const seen: number[] = [];
+  const cursor = scanDict(dict, from, options.count, seen);
+  const found = matching(options, dict, seen);
+  beginScanned(reply, cursor, found.length);
   for (const e of found) {
     dict.locate(e);
     reply.bulk(dict.buf, dict.keyOff, dict.keyLen);

@@ -3,20 +3,25 @@
  *
  * A listpack is returned in one call. A skip list's members are visited through its dict, whose
  * cursor stays valid while the set changes (see dict.ts). The scores of a set that reports
- * `skiplist` are formatted with 17 significant digits, which Redis does only here.
+ * `skiplist` are formatted with 17 significant digits, which Redis does only here. Those of a
+ * `listpack` are returned as they are stored.
  */
-import { Kind, KindSet } from '../../keyspace/kinds.js';
-import type { Zset } from '../../keyspace/zset/zset.js';
+import { KindSet } from '../../keyspace/kinds.js';
+import type { ZsetListpack } from '../../keyspace/zset/zset-listpack.js';
 import { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import { formatDouble, formatDouble17g } from '../../text/double.js';
+import { DOUBLE_TEXT, printDouble17g } from '../../text/double.js';
+import { replyElements } from '../reply-listpack.js';
 import {
+  beginScanned,
   matches,
+  matching,
   parseCursor,
   parseScanOptions,
   replyNothingScanned,
+  replyWholeListpack,
   SCAN_ARGS,
   type ScanOptions,
   scanDict,
@@ -53,16 +58,16 @@ export const zscan: CommandSpec = {
     const options = parseScanOptions(args, 3, false, 'NOSCORES');
     const zset = reader.open(db, e);
     if (zset instanceof ZsetSkiplist) scanSome(reply, zset, cursor, options);
-    else replyAll(reply, zset, options, db.kind(e) === Kind.ZsetWide ? scoreText : formatDouble);
+    else replyAll(reply, zset as ZsetListpack, options);
   },
 };
 
-function replyAll(
-  reply: ReplyWriter,
-  zset: Zset,
-  options: ScanOptions,
-  format: (score: number) => string,
-): void {
+function replyAll(reply: ReplyWriter, zset: ZsetListpack, options: ScanOptions): void {
+  const { isWide, lp } = zset;
+  if (!isWide && options.pattern === undefined) {
+    replyWholeListpack(reply, lp, options);
+    return;
+  }
   reply.array(2);
   reply.bulkInt(0);
   const begun = reply.beginDeferred();
@@ -71,8 +76,10 @@ function replyAll(
     zset.read(p);
     if (!matches(options, zset.buf, zset.off, zset.len)) continue;
     reply.bulk(zset.buf, zset.off, zset.len);
-    if (!options.noValues) reply.bulkText(format(zset.score(p)));
     elements += options.noValues ? 1 : 2;
+    if (options.noValues) continue;
+    if (isWide) replyScore17g(reply, zset.score(p));
+    else replyElements(reply, lp, lp.next(p), 1, 1);
   }
   reply.endDeferred(begun, 'array', elements);
 }
@@ -84,24 +91,17 @@ function scanSome(
   options: ScanOptions,
 ): void {
   const { dict } = zset;
-  const found: number[] = [];
-  const isWanted = (e: number) => {
-    zset.readEntry(e);
-    return matches(options, zset.buf, zset.off, zset.len);
-  };
-  const cursor = scanDict(dict, from, options.count, isWanted, found);
-
-  reply.array(2);
-  reply.bulkInt(cursor);
-  reply.array((options.noValues ? 1 : 2) * found.length);
+  const seen: number[] = [];
+  const cursor = scanDict(dict, from, options.count, seen);
+  const found = matching(options, dict, seen);
+  beginScanned(reply, cursor, (options.noValues ? 1 : 2) * found.length);
   for (const e of found) {
     zset.readEntry(e);
     reply.bulk(zset.buf, zset.off, zset.len);
-    if (!options.noValues) reply.bulkText(scoreText(zset.score(zset.list.positionOf(e))));
+    if (!options.noValues) replyScore17g(reply, zset.score(zset.list.positionOf(e)));
   }
 }
 
-function scoreText(score: number): string {
-  // An integer's digits are the same in every style.
-  return Number.isSafeInteger(score) ? formatDouble(score) : formatDouble17g(score);
+function replyScore17g(reply: ReplyWriter, score: number): void {
+  reply.bulk(DOUBLE_TEXT, 0, printDouble17g(score));
 }

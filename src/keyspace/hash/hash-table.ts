@@ -184,8 +184,10 @@ export class HashTable extends DictCollection implements FieldOwner {
     };
     // Scan by bucket: there may be a thousand unused entry numbers for each used one.
     let cursor = 0;
-    do cursor = from.scan(cursor, move);
+    const fields: number[] = [];
+    do cursor = from.scan(cursor, fields);
     while (cursor !== 0);
+    for (const f of fields) move(f);
     return old.dispose();
   }
 

@@ -281,11 +281,13 @@ describe('A big set', () => {
     let cursor = 0;
     let step = 0;
     do {
-      cursor = dict.scan(cursor, (e) => {
+      const found: number[] = [];
+      cursor = dict.scan(cursor, found);
+      for (const e of found) {
         dict.locate(e);
         const { buf, keyOff, keyLen } = dict;
         seen.add(Buffer.from(buf.subarray(keyOff, keyOff + keyLen)).toString());
-      });
+      }
       step++;
       // Members from 500 on are removed and others added, so the table resizes under the cursor.
       if (step < 400) for (let i = 0; i < 5; i++) add(set, `guest ${step * 5 + i}`);

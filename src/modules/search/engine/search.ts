@@ -394,11 +394,12 @@ export class Search implements KeyspaceObserver {
     if (scan === undefined) return false;
     const keys = scan.keys?.slice(scan.seen, scan.seen + 1) ?? [];
     const { dict } = this.db;
-    if (scan.keys === undefined)
-      scan.cursor = dict.scan(scan.cursor, (e) => {
-        dict.locate(e);
-        keys.push(textAt(dict.buf, dict.keyOff, dict.keyLen));
-      });
+    const found: number[] = [];
+    if (scan.keys === undefined) scan.cursor = dict.scan(scan.cursor, found);
+    for (const e of found) {
+      dict.locate(e);
+      keys.push(textAt(dict.buf, dict.keyOff, dict.keyLen));
+    }
     scan.seen += keys.length;
     for (const key of keys) this.update(key, ++this.lastOrder, [index]);
     if (scan.keys ? scan.seen === scan.keys.length : scan.cursor === 0) index.scan = undefined;
