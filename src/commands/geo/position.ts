@@ -1,13 +1,12 @@
 /** GEOPOS, GEOHASH and GEODIST: the positions of members and the distances between them. */
 
 import { distance } from '../../datastructs/geo/distance.js';
-import { KindSet } from '../../keyspace/kinds.js';
 import type { Zset } from '../../keyspace/zset/zset.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { reader } from '../zset/scratch.js';
+import { readZset } from '../zset/scratch.js';
 import { replyCoordinate, unitArgument } from './arguments.js';
 import { distanceText } from './format.js';
 import * as geohash from './geohash.js';
@@ -28,7 +27,7 @@ export const geopos: CommandSpec = {
   reply: { arrayOf: { oneOf: ['null', COORDINATES] } },
   run(call: Call) {
     const { args, reply } = call;
-    const zset = openIndex(call);
+    const zset = readZset(call);
     reply.array(args.count - 2);
     for (let i = 2; i < args.count; i++) {
       if (!locate(call, zset, i)) {
@@ -55,7 +54,7 @@ export const geohashCommand: CommandSpec = {
   reply: { arrayOf: { oneOf: ['bulk', 'null'] } },
   run(call: Call) {
     const { args, reply } = call;
-    const zset = openIndex(call);
+    const zset = readZset(call);
     reply.array(args.count - 2);
     for (let i = 2; i < args.count; i++) {
       if (!locate(call, zset, i)) reply.nil();
@@ -87,7 +86,7 @@ export const geodist: CommandSpec = {
     const { args, reply } = call;
     if (args.count > 5) throw SYNTAX_ERROR;
     const unitMetres = args.count === 5 ? unitArgument(args, 4) : 1;
-    const zset = openIndex(call);
+    const zset = readZset(call);
     if (!locate(call, zset, 2)) {
       reply.nil();
       return;
@@ -101,12 +100,6 @@ export const geodist: CommandSpec = {
     reply.bulkText(distanceText(metres / unitMetres));
   },
 };
-
-/** Opens the sorted set of argument 1; undefined if the key is missing. */
-function openIndex(call: Call): Zset | undefined {
-  const e = call.readKind(1, KindSet.Zset);
-  return e === 0 ? undefined : reader.open(call.db, e);
-}
 
 /** Decodes the position of the member in argument `i`. @returns whether the member exists */
 function locate({ args }: Call, zset: Zset | undefined, i: number): boolean {

@@ -162,6 +162,7 @@ function open(call: Call, e: number, members: number, member: number, options: n
     replyCounts(call, options, 0, 0);
     return false;
   }
+  writer.zset.expectLookups?.(members);
   return true;
 }
 

@@ -1,9 +1,10 @@
 /** ZSCORE, ZMSCORE, ZRANK and ZREVRANK: the score and rank of individual members. */
-import { KindSet } from '../../keyspace/kinds.js';
+
+import type { Zset } from '../../keyspace/zset/zset.js';
 import { SYNTAX_ERROR, wrongArity } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
-import { reader } from './scratch.js';
+import { readZset } from './scratch.js';
 import { KEY, MEMBER, MEMBERS, ONE_MEMBER, READ_KEY } from './specs.js';
 
 const WITHSCORE: ArgSpec = {
@@ -26,7 +27,7 @@ export const zscore: CommandSpec = {
   args: [KEY, MEMBER],
   reply: { oneOf: ['double', 'null'] },
   run(call: Call) {
-    replyScoreOf(call, call.readKind(1, KindSet.Zset), 2);
+    replyScoreOf(call, readZset(call), 2);
   },
 };
 
@@ -43,9 +44,10 @@ export const zmscore: CommandSpec = {
   args: [KEY, { ...MEMBER, multiple: true }],
   reply: { arrayOf: { oneOf: ['double', 'null'] } },
   run(call: Call) {
-    const e = call.readKind(1, KindSet.Zset);
+    const zset = readZset(call);
+    zset?.expectLookups?.(call.args.count - 2);
     call.reply.array(call.args.count - 2);
-    for (let i = 2; i < call.args.count; i++) replyScoreOf(call, e, i);
+    for (let i = 2; i < call.args.count; i++) replyScoreOf(call, zset, i);
   },
 };
 
@@ -85,10 +87,9 @@ export const zrevrank: CommandSpec = {
   },
 };
 
-/** Replies with the score of the member in argument `i`. @param e the key's entry, or 0 */
-function replyScoreOf(call: Call, e: number, i: number): void {
+/** Replies with the score of the member in argument `i`. */
+function replyScoreOf(call: Call, zset: Zset | undefined, i: number): void {
   const { args, reply } = call;
-  const zset = e === 0 ? undefined : reader.open(call.db, e);
   const p = zset === undefined ? 0 : zset.find(args.buf, args.off(i), args.len(i), args.hash(i));
   if (p === 0) reply.nil();
   else reply.double(zset!.score(p));
@@ -99,8 +100,7 @@ function replyRank(call: Call, reversed: boolean): void {
   if (args.count > 4) throw wrongArity(call.command.fullName);
   const withScore = args.count > 3;
   if (withScore && !args.is(3, 'WITHSCORE')) throw SYNTAX_ERROR;
-  const e = call.readKind(1, KindSet.Zset);
-  const zset = e === 0 ? undefined : reader.open(call.db, e);
+  const zset = readZset(call);
   const p = zset === undefined ? 0 : zset.find(args.buf, args.off(2), args.len(2), args.hash(2));
   if (zset === undefined || p === 0) {
     if (withScore) reply.nilArray();

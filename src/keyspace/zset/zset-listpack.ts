@@ -6,10 +6,11 @@
  *
  * An integer score is stored as a listpack integer, and any other as a decimal string. This is
  * Redis's format, and RDB files contain it verbatim. Everything except the two ends is found by
- * linear scan, which for a hundred members is cheaper than any index.
+ * linear scan, which for a hundred members is cheaper than a stored index.
  */
 
 import { LISTPACK_MAX_BYTES, Listpack } from '../../datastructs/listpack.js';
+import { ListpackFinder } from '../../datastructs/listpack-finder.js';
 import type { ByteStore } from '../../datastructs/memory/byte-store.js';
 import { compareBytes } from '../../datastructs/memory/move-bytes.js';
 import { DOUBLE_TEXT, parseDouble, printDouble } from '../../text/double.js';
@@ -29,15 +30,18 @@ export class ZsetListpack implements Zset {
   isWide = false;
 
   readonly lp: Listpack;
+  private readonly finder: ListpackFinder;
 
   constructor(store: ByteStore) {
     this.lp = new Listpack(store);
+    this.finder = new ListpackFinder(this.lp);
   }
 
   /** Attaches to another set. */
   attach(store: ByteStore, isWide: boolean): this {
     this.isWide = isWide;
     this.lp.attach(store);
+    this.finder.reset();
     return this;
   }
 
@@ -88,7 +92,11 @@ export class ZsetListpack implements Zset {
   }
 
   find(buf: Uint8Array, off: number, len: number): number {
-    return this.lp.find(this.lp.first(), buf, off, len, 1);
+    return this.finder.find(buf, off, len, 2);
+  }
+
+  expectLookups(count: number): void {
+    this.finder.expect(count);
   }
 
   has(buf: Uint8Array, off: number, len: number): boolean {
@@ -158,6 +166,7 @@ export class ZsetListpack implements Zset {
     while (!this.isAbove(p, buf, off, len, score)) p = this.next(p);
     lp.insertBefore(p, DOUBLE_TEXT, 0, textLength);
     lp.insertBefore(p, buf, off, len);
+    this.finder.reset();
   }
 
   setScore(p: number, buf: Uint8Array, off: number, len: number, score: number): void {
@@ -167,19 +176,23 @@ export class ZsetListpack implements Zset {
       (prev === 0 || this.score(prev) < score) && (next === 0 || this.score(next) > score);
     if (stays) {
       const textLength = this.writeScore(score);
+      const before = this.byteLength;
       this.lp.replace(this.lp.next(p), DOUBLE_TEXT, 0, textLength);
+      this.finder.shift(p, this.byteLength - before);
       return;
     }
-    this.lp.remove(p, 2);
+    this.remove(p);
     this.add(buf, off, len, score);
   }
 
   remove(p: number): void {
     this.lp.remove(p, 2);
+    this.finder.reset();
   }
 
   removeRange(rank: number, count: number): void {
     this.lp.removeRange(2 * rank, 2 * count);
+    this.finder.reset();
   }
 
   /** Skips all but the last few members with a lower score. */

@@ -35,6 +35,8 @@ export interface Zset {
   rank(p: number): number;
   /** The position of a member; 0 if it does not exist. @param hash the member's hash, if known */
   find(buf: Uint8Array, off: number, len: number, hash?: number): number;
+  /** Announces this many calls of `find` or `has`, which may make them faster. */
+  expectLookups?(count: number): void;
   /** Tests membership. Cheaper than `find`. */
   has(buf: Uint8Array, off: number, len: number, hash: number): boolean;
 
