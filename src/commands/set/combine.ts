@@ -12,7 +12,7 @@ import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { allKeys, oneKey } from '../key-specs.js';
 import { replyMembers } from './open.js';
-import { openSources, type Sources, storeResult } from './sources.js';
+import { openSources, type Source, type Sources, storeResult } from './sources.js';
 
 const COMPLEXITY = 'O(N) for N members in all sets together.';
 const KEYS: readonly ArgSpec[] = [{ name: 'key', type: 'key', keySpec: 0, multiple: true }];
@@ -36,7 +36,7 @@ export const sunion: CommandSpec = {
   reply: { setOf: 'bulk' },
   run(call: Call) {
     const { sets } = openSources(call, 1, call.args.count);
-    if (sets.length === 1 && isWithoutRepeats(sets[0]!)) replyMembers(call, sets[0]!);
+    if (sets.length === 1 && isWithoutRepeats(sets[0]!)) replyMembers(call, sets[0]!.open());
     else replyAndDispose(call, union(call, sets));
   },
 };
@@ -74,7 +74,7 @@ export const sdiff: CommandSpec = {
     const sources = openSources(call, 1, call.args.count);
     const { sets } = sources;
     const isAlone = sets.length === 1 && sources.hasFirst && !sources.firstTwice;
-    if (isAlone && isWithoutRepeats(sets[0]!)) replyMembers(call, sets[0]!);
+    if (isAlone && isWithoutRepeats(sets[0]!)) replyMembers(call, sets[0]!.open());
     else replyAndDispose(call, difference(call, sources));
   },
 };
@@ -95,9 +95,9 @@ export const sdiffstore: CommandSpec = {
   },
 };
 
-function union(call: Call, sets: readonly KeySet[]): FreeSet {
+function union(call: Call, sets: readonly Source[]): FreeSet {
   const result = new FreeSet(call.db, Kind.SetIntset);
-  for (const set of sets) addAll(result, set);
+  for (const set of sets) addAll(result, set.open());
   return result;
 }
 
@@ -105,7 +105,7 @@ function difference(call: Call, sources: Sources): FreeSet {
   const { sets } = sources;
   const result = new FreeSet(call.db, Kind.SetIntset);
   if (!sources.hasFirst || sources.firstTwice) return result;
-  const first = sets[0]!;
+  const first = sets[0]!.open();
   if (Math.floor((first.size * sources.named) / 2) <= sources.members) {
     const others = sets.slice(1).sort((a, b) => b.size - a.size);
     for (first.rewind(); first.next(); ) {
@@ -114,7 +114,7 @@ function difference(call: Call, sources: Sources): FreeSet {
     return result;
   }
   addAll(result, first);
-  for (let i = 1; i < sets.length && result.size > 0; i++) removeAll(result, sets[i]!);
+  for (let i = 1; i < sets.length && result.size > 0; i++) removeAll(result, sets[i]!.open());
   return result;
 }
 
@@ -123,8 +123,8 @@ function difference(call: Call, sources: Sources): FreeSet {
  * validation (`sanitize-dump-payload no`) may hold a member twice, but a union or difference must
  * not.
  */
-function isWithoutRepeats(set: KeySet): boolean {
-  return set.kind !== Kind.SetListpack;
+function isWithoutRepeats(set: Source): boolean {
+  return set.open().kind !== Kind.SetListpack;
 }
 
 function addAll(result: FreeSet, set: KeySet): void {
@@ -136,9 +136,8 @@ function removeAll(result: FreeSet, set: KeySet): void {
 }
 
 /** Whether the current member of `of` is in any of the sets. */
-export function isInAny(sets: readonly KeySet[], of: KeySet): boolean {
-  const { buf, off, len, hash } = of;
-  for (const set of sets) if (set.has(buf, off, len, hash)) return true;
+export function isInAny(sets: readonly Source[], of: KeySet): boolean {
+  for (const set of sets) if (set.hasCurrent(of)) return true;
   return false;
 }
 

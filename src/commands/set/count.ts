@@ -9,7 +9,7 @@ import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { countedKeys } from '../key-specs.js';
 import { isInAny } from './combine.js';
 import { INTERSECTION_COMPLEXITY, isInOthers, smallestFirst } from './intersect.js';
-import { openSources } from './sources.js';
+import { openSources, type Source } from './sources.js';
 
 const NO_KEYS = new ReplyError('ERR numkeys should be greater than 0');
 const TOO_MANY_KEYS = new ReplyError("ERR Number of keys can't be greater than number of args");
@@ -69,7 +69,7 @@ export const sdiffcard: CommandSpec = {
     const end = endOfKeys(call);
     const limit = parseLimit(call, end);
     const { firstTwice, hasFirst, sets } = openSources(call, 2, end);
-    call.reply.int(hasFirst && !firstTwice ? countOwn(sets[0]!, sets.slice(1), limit) : 0);
+    call.reply.int(hasFirst && !firstTwice ? countOwn(sets[0]!.open(), sets.slice(1), limit) : 0);
   },
 };
 
@@ -94,28 +94,29 @@ function parseLimit({ args }: Call, from: number, flag?: string): number {
   return limit === 0 ? Number.POSITIVE_INFINITY : limit;
 }
 
-function countCommon(sets: readonly KeySet[], limit: number): number {
-  const smallest = sets[0]!;
+function countCommon(sets: readonly Source[], limit: number): number {
+  const smallest = sets[0]!.open();
   let count = 0;
-  for (smallest.rewind(); count < limit && smallest.next(); ) if (isInOthers(sets)) count++;
+  for (smallest.rewind(); count < limit && smallest.next(); )
+    if (isInOthers(sets, smallest)) count++;
   return count;
 }
 
-function countOwn(set: KeySet, others: readonly KeySet[], limit: number): number {
+function countOwn(set: KeySet, others: readonly Source[], limit: number): number {
   let count = 0;
   for (set.rewind(); count < limit && set.next(); ) if (!isInAny(others, set)) count++;
   return count;
 }
 
 /** Avoids traversing the largest set: only the members that it lacks are collected. */
-function countUnion({ db }: Call, sets: KeySet[], limit: number): number {
+function countUnion({ db }: Call, sets: Source[], limit: number): number {
   const biggest = sets.sort((a, b) => a.size - b.size).pop();
   if (biggest === undefined) return 0;
   const added = new FreeSet(db, Kind.SetIntset);
-  for (const set of sets) {
+  for (const source of sets) {
+    const set = source.open();
     for (set.rewind(); biggest.size + added.size < limit && set.next(); ) {
-      const { buf, off, len, hash } = set;
-      if (!biggest.has(buf, off, len, hash)) added.add(buf, off, len, hash);
+      if (!biggest.hasCurrent(set)) added.add(set.buf, set.off, set.len, set.hash);
     }
   }
   const count = biggest.size + added.size;

@@ -11,7 +11,7 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { isInt64 } from '../../text/int64.js';
 import { allKeys, oneKey } from '../key-specs.js';
-import { openSources, storeNothing, storeResult } from './sources.js';
+import { openSources, type Source, storeNothing, storeResult } from './sources.js';
 
 export const INTERSECTION_COMPLEXITY =
   'O(N*M) at worst, for N members in the smallest set and M sets.';
@@ -35,11 +35,11 @@ export const sinter: CommandSpec = {
       reply.set(0);
       return;
     }
-    const smallest = sets[0]!;
+    const smallest = sets[0]!.open();
     const begun = reply.beginDeferred();
     let count = 0;
     for (smallest.rewind(); smallest.next(); ) {
-      if (!isInOthers(sets)) continue;
+      if (!isInOthers(sets, smallest)) continue;
       reply.bulk(smallest.buf, smallest.off, smallest.len);
       count++;
     }
@@ -69,16 +69,15 @@ export const sinterstore: CommandSpec = {
 };
 
 /** The distinct sets, smallest first; undefined if any key is missing. */
-export function smallestFirst(call: Call, from: number, end: number): KeySet[] | undefined {
+export function smallestFirst(call: Call, from: number, end: number): Source[] | undefined {
   const { sets, someMissing } = openSources(call, from, end);
   if (someMissing) return undefined;
   return sets.sort((a, b) => a.size - b.size);
 }
 
 /** Whether the current member of the first set is in all others. */
-export function isInOthers(sets: readonly KeySet[]): boolean {
-  const { buf, off, len, hash } = sets[0]!;
-  for (let i = 1; i < sets.length; i++) if (!sets[i]!.has(buf, off, len, hash)) return false;
+export function isInOthers(sets: readonly Source[], first: KeySet): boolean {
+  for (let i = 1; i < sets.length; i++) if (!sets[i]!.hasCurrent(first)) return false;
   return true;
 }
 
@@ -86,13 +85,13 @@ export function isInOthers(sets: readonly KeySet[]): boolean {
  * The result starts as an intset if the smallest set is one, otherwise as a listpack. It ends as an
  * intset if possible.
  */
-function intersection(call: Call, sets: readonly KeySet[]): FreeSet {
-  const smallest = sets[0]!;
+function intersection(call: Call, sets: readonly Source[]): FreeSet {
+  const smallest = sets[0]!.open();
   const kind = smallest.kind === Kind.SetIntset ? Kind.SetIntset : Kind.SetListpack;
   const result = new FreeSet(call.db, kind);
   let onlyIntegers = true;
   for (smallest.rewind(); smallest.next(); ) {
-    if (!isInOthers(sets)) continue;
+    if (!isInOthers(sets, smallest)) continue;
     const { buf, off, len, hash } = smallest;
     onlyIntegers &&= isInt64(buf, off, len);
     result.add(buf, off, len, hash);

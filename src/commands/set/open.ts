@@ -19,13 +19,9 @@ const VIEWS_MAX = 64;
 /** The pool. A view's state does not carry over between commands. */
 const views: KeySet[] = [];
 
-/** The pooled view with this index. The caller must attach it to a set. */
+/** A pooled view, which the caller must attach to a set. Numbers beyond the pool share the last. */
 export function view(number: number): KeySet {
-  const kept = views[number];
-  if (kept !== undefined) return kept;
-  const fresh = new KeySet();
-  if (number < VIEWS_MAX) views[number] = scratch(fresh);
-  return fresh;
+  return (views[Math.min(number, VIEWS_MAX - 1)] ??= scratch(new KeySet()));
 }
 
 /** The set at argument `i`, for reading; undefined if there is none. @throws WRONGTYPE */

@@ -1,4 +1,6 @@
 /** Input and output shared by SINTER, SUNION, SDIFF and their STORE variants. */
+
+import type { Database } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind, KindSet } from '../../keyspace/kinds.js';
 import type { FreeSet } from '../../keyspace/set/free-set.js';
@@ -7,9 +9,34 @@ import type { Call } from '../../server/api/call.js';
 import { deleteDestination } from '../delete-destination.js';
 import { view } from './open.js';
 
+/** One of a command's sets. A view is costly to create, so many sets take turns with one. */
+export class Source {
+  readonly size: number;
+
+  constructor(
+    private readonly db: Database,
+    private readonly entry: number,
+    private readonly probe: KeySet,
+  ) {
+    this.size = probe.attach(db, entry).size;
+  }
+
+  /** A view for traversal, which is valid until any source is opened again. */
+  open(): KeySet {
+    return view(0).attach(this.db, this.entry);
+  }
+
+  /** Whether it has the current member of another set. */
+  hasCurrent({ buf, off, len, hash }: KeySet): boolean {
+    const { entry, probe } = this;
+    if (probe.entry !== entry) probe.attach(this.db, entry);
+    return probe.has(buf, off, len, hash);
+  }
+}
+
 export interface Sources {
   /** The existing sets in argument order, without duplicates. */
-  readonly sets: KeySet[];
+  readonly sets: Source[];
   /** Whether any key is missing, which counts as an empty set. */
   readonly someMissing: boolean;
   /** Whether the first key exists. */
@@ -27,14 +54,16 @@ export function openSources(call: Call, from: number, end: number): Sources {
   // Do all lookups first, because a lookup may delete an expired key.
   for (let i = from; i < end; i++) entries.push(call.readKind(i, KindSet.Set));
   const first = entries[0]!;
-  const sets: KeySet[] = [];
+  const sets: Source[] = [];
+  const byEntry = new Map<number, Source>();
   let named = 0;
   let members = 0;
   for (const e of entries) {
     if (e === 0) continue;
-    let set = sets.find((known) => known.entry === e);
+    let set = byEntry.get(e);
     if (set === undefined) {
-      set = view(sets.length).attach(call.db, e);
+      set = new Source(call.db, e, view(1 + sets.length));
+      byEntry.set(e, set);
       sets.push(set);
     }
     named++;
