@@ -24,7 +24,7 @@ import { integerLength, writeInteger } from '../text/int64.js';
 import { writeLatin1 } from '../text/latin1.js';
 import { WRONG_TYPE } from './errors.js';
 import { REPLY_BLOCK_BYTES, ReplyBlocks } from './reply-blocks.js';
-import { errorCode, type ReplyError } from './reply-error.js';
+import { onOneLine, ReplyError } from './reply-error.js';
 
 /** A longer string may be split across buffers. */
 const LONG_BYTES = 16 * 1024;
@@ -45,7 +45,6 @@ const WORDS_MAX = 128;
 
 const SOURCE = scratch(new LastView());
 const TARGET = scratch(new LastView());
-const LINE_BREAK = /[\r\n]/;
 
 /** Called for every error reply, for INFO errorstats. */
 export type ErrorListener = (code: string) => void;
@@ -186,10 +185,10 @@ export class ReplyWriter {
 
   /** An error reply. @param error a text beginning with its code, or a ReplyError */
   error(error: string | ReplyError): void {
-    const text = typeof error === 'string' ? error : error.text;
+    const { code, line } = typeof error === 'string' ? new ReplyError(error) : error;
     this.errors++;
-    this.onError(errorCode(text));
-    this.line(45, LINE_BREAK.test(text) ? onOneLine(text) : text);
+    this.onError(code);
+    this.line(45, line);
   }
 
   /**
@@ -203,7 +202,7 @@ export class ReplyWriter {
   /** An error that errorstats has already counted, as when a script returns a command's error. */
   repeatedError(text: string): void {
     this.errors++;
-    this.line(45, LINE_BREAK.test(text) ? onOneLine(text) : text);
+    this.line(45, onOneLine(text));
   }
 
   /** The WRONGTYPE error. */
@@ -543,8 +542,3 @@ export class ReplyWriter {
 
 const CRLF = Uint8Array.of(13, 10);
 const NO_BYTES = Buffer.alloc(0);
-
-/** Sanitizes an error text as Redis does: trims line breaks, and replaces inner ones by spaces. */
-function onOneLine(text: string): string {
-  return text.replace(/^[\r\n]+|[\r\n]+$/g, '').replace(/[\r\n]/g, ' ');
-}

@@ -29,6 +29,7 @@ import { typeOf } from '../../keyspace/type-of.js';
 import { isRedis8 } from '../../platform/version.js';
 import type { Args } from '../../resp/args.js';
 import { WRONG_TYPE } from '../../resp/errors.js';
+import { raise } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { KeyWait } from './blocking.js';
 import type { ClientApi } from './client.js';
@@ -168,14 +169,14 @@ export class Call {
   /** Like `read`; throws WRONGTYPE if the key is not a string. */
   readString(i: number): number {
     const e = this.read(i);
-    if (e !== 0 && !isString(this.db.kind(e))) throw WRONG_TYPE;
+    if (e !== 0 && !isString(this.db.kind(e))) raise(WRONG_TYPE);
     return e;
   }
 
   /** Like `write`; throws WRONGTYPE if the key is not a string. */
   writeString(i: number): number {
     const e = this.lookup(i);
-    if (e !== 0 && !isString(this.db.kind(e))) throw WRONG_TYPE;
+    if (e !== 0 && !isString(this.db.kind(e))) raise(WRONG_TYPE);
     return this.forChange(e);
   }
 
@@ -339,7 +340,7 @@ export class Call {
   }
 
   private ofKind(e: number, kinds: number): number {
-    if (e !== 0 && ((kinds >>> this.db.kind(e)) & 1) === 0) throw WRONG_TYPE;
+    if (e !== 0 && ((kinds >>> this.db.kind(e)) & 1) === 0) raise(WRONG_TYPE);
     return e;
   }
 
