@@ -2,6 +2,8 @@
  * SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE and their UNSUBSCRIBE counterparts. They have no ordinary
  * reply: the client gets one message per name (see confirm.ts), even if nothing changed.
  */
+
+import type { ReadonlySteadyMap } from '../../datastructs/steady-map.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
@@ -121,7 +123,7 @@ function end(
   call: Call,
   kind: TopicKind,
   word: string,
-  topicsOf: (all: Subscriptions) => ReadonlyMap<string, Named>,
+  topicsOf: (all: Subscriptions) => ReadonlySteadyMap<string, Named>,
 ): void {
   const { args, client, server } = call;
   const { pubsub } = server;

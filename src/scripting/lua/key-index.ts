@@ -3,6 +3,7 @@
  * 100 ms with a few million keys. Above WHOLE_MAX keys, strings and numbers are therefore sharded
  * over PARTS maps that grow independently.
  */
+import { isLongKey, LongKeys } from '../../datastructs/long-keys.js';
 
 const WHOLE_MAX = 1 << 13;
 const PARTS = 64;
@@ -10,21 +11,25 @@ const PARTS = 64;
 const LOOKED_AT = 6;
 
 export class KeyIndex {
-  /** All keys; after sharding, only those that are neither strings nor numbers. */
+  /** All keys; after sharding, only those that are neither short strings nor numbers. */
   private whole = new Map<unknown, number>();
   private parts: Map<unknown, number>[] | undefined = undefined;
+  private long: LongKeys | undefined = undefined;
 
   get(key: unknown): number | undefined {
+    if (isLongKey(key)) return this.whole.get(this.long?.find(key));
     return this.parts === undefined ? this.whole.get(key) : this.mapOf(key).get(key);
   }
 
   set(key: unknown, slot: number): void {
-    this.mapOf(key).set(key, slot);
+    if (isLongKey(key)) this.whole.set((this.long ??= new LongKeys()).add(key), slot);
+    else this.mapOf(key).set(key, slot);
     if (this.parts === undefined && this.whole.size > WHOLE_MAX) this.split();
   }
 
   delete(key: unknown): void {
-    this.mapOf(key).delete(key);
+    if (isLongKey(key)) this.whole.delete(this.long?.remove(key));
+    else this.mapOf(key).delete(key);
   }
 
   private mapOf(key: unknown): Map<unknown, number> {

@@ -12,6 +12,7 @@
  * Its password is `requirepass`, unless later rules change it.
  */
 import { resolve } from 'node:path';
+import { SteadyMap } from '../../datastructs/steady-map.js';
 import { versionNumber } from '../../platform/version.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -115,7 +116,7 @@ export class Acl implements AclApi {
   readonly superuser: User;
   /** Memory of all users but the default one. */
   bytes = 0;
-  private users = new Map<string, User>();
+  private users = new SteadyMap<string, User>();
   private readonly commands: CommandIndex;
   private readonly context: RuleContext;
   private readonly permissions = new Permissions();
@@ -451,11 +452,13 @@ export class Acl implements AclApi {
 
   /** Installs a draft. An existing user is updated in place, so references to it stay valid. */
   private replace(name: string, draft: User): void {
-    const user = this.users.get(name) ?? new User(name, draft.root);
-    if (name !== DEFAULT_USER) this.bytes += draft.bytes - (this.users.get(name)?.bytes ?? 0);
+    const old = this.users.get(name);
+    const user = old ?? new User(name, draft.root);
+    const wasUnlimited = user.isUnlimited;
+    if (name !== DEFAULT_USER) this.bytes += draft.bytes - (old?.bytes ?? 0);
     user.become(draft);
     this.users.set(name, user);
-    this.updateGates();
+    if (name === DEFAULT_USER || (old && user.isUnlimited !== wasUnlimited)) this.updateGates();
   }
 
   /** Authenticates another cluster node, which lifts the limits on request sizes. It gets no permissions. */
@@ -537,19 +540,20 @@ export class Acl implements AclApi {
     const users = readAclFile(plainFile(content).toString('latin1'), name, this.context);
     if (typeof users === 'string') return users;
     if (!users.has(DEFAULT_USER)) users.set(DEFAULT_USER, this.makeUser(DEFAULT_USER));
-    for (const [userName, user] of this.users) {
-      const loaded = users.get(userName);
+    for (const user of this.users.values()) {
+      const loaded = users.get(user.name);
       if (loaded === undefined) this.endClientsOf(user, by);
       else {
         // The existing object is kept, because its clients refer to it.
         this.endForbiddenSubscribers(user, loaded, by);
         user.become(loaded);
-        users.set(userName, user);
+        users.set(user.name, user);
       }
     }
-    this.users = users;
+    this.users = new SteadyMap();
     this.bytes = -this.defaultUser.bytes;
     for (const user of users.values()) {
+      this.users.set(user.name, user);
       user.derivePermissions();
       this.bytes += user.bytes;
     }

@@ -6,6 +6,8 @@
  *
  * Source: https://redis.io/docs/latest/develop/interact/pubsub/
  */
+
+import type { ReadonlySteadyMap } from '../../datastructs/steady-map.js';
 import type { Args } from '../../resp/args.js';
 import type { ClientApi } from './client.js';
 import type { Named } from './subscriptions.js';
@@ -17,7 +19,7 @@ export type TopicKind = 'channel' | 'pattern' | 'shard';
 export interface TopicApi extends Named {
   readonly kind: TopicKind;
   /** In subscription order. */
-  readonly subscribers: ReadonlySet<ClientApi>;
+  readonly subscribers: ReadonlySteadyMap<ClientApi, ClientApi>;
 }
 
 export interface PubsubApi {
@@ -40,5 +42,5 @@ export interface PubsubApi {
   /** Sends the client a push message, after the reply to its running command. */
   tell(client: ClientApi, message: Buffer): void;
   /** All topics of this kind that have subscribers, by name (latin1). */
-  topics(kind: TopicKind): ReadonlyMap<string, TopicApi>;
+  topics(kind: TopicKind): ReadonlySteadyMap<string, TopicApi>;
 }

@@ -1,8 +1,9 @@
 /** One client's subscriptions by name (latin1), in subscription order. See pubsub.ts. */
+import type { ReadonlySteadyMap } from '../../datastructs/steady-map.js';
 export interface Subscriptions {
-  readonly channels: ReadonlyMap<string, Named>;
-  readonly patterns: ReadonlyMap<string, Named>;
-  readonly shardChannels: ReadonlyMap<string, Named>;
+  readonly channels: ReadonlySteadyMap<string, Named>;
+  readonly patterns: ReadonlySteadyMap<string, Named>;
+  readonly shardChannels: ReadonlySteadyMap<string, Named>;
   /** Their memory, in bytes. */
   readonly bytes: number;
 }

@@ -11,6 +11,7 @@
  * The queues belong to the database index: after SWAPDB they refer to the swapped-in keys.
  */
 import { sameBytes } from '../../datastructs/memory/move-bytes.js';
+import { SteadyMap } from '../../datastructs/steady-map.js';
 import type { Database } from '../../keyspace/database.js';
 import type { KeyWaiters } from '../../keyspace/key-waiters.js';
 
@@ -54,7 +55,7 @@ export class KeyQueue<W extends Waiting> {
 export class KeyQueues<W extends Waiting> implements KeyWaiters<Database> {
   /** The number of keys that clients are blocked on. */
   size = 0;
-  private readonly byHash = new Map<number, KeyQueue<W>>();
+  private readonly byHash = new SteadyMap<number, KeyQueue<W>>();
 
   /** @param onReady called once when a queue becomes ready */
   constructor(

@@ -6,23 +6,24 @@
  *     client.subscriptions:  name ──> the same topic objects
  *
  * A topic exists as long as it has a subscriber. Both sides share the topic's copy of the name, so
- * each further subscriber costs one set entry and one map entry. Subscribing and unsubscribing are
+ * each further subscriber costs two map entries. Subscribing and unsubscribing are
  * O(1), even for the 10,000th subscriber of a channel.
  */
 import { sameBytes } from '../../datastructs/memory/move-bytes.js';
+import { type ReadonlySteadyMap, SteadyMap } from '../../datastructs/steady-map.js';
 import type { ClientApi } from '../api/client.js';
 import type { TopicApi, TopicKind } from '../api/pubsub.js';
 import type { Subscriptions } from '../api/subscriptions.js';
 
 /** The memory of a client's tables, and of one subscription on both sides, in bytes (measured). */
-const TABLES_BYTES = 208;
+const TABLES_BYTES = 256;
 const ENTRY_BYTES = 72;
-/** The memory of a topic, its set and its table entry, excluding the name, in bytes (measured). */
-const TOPIC_BYTES = 300;
-const NONE: ReadonlyMap<string, Topic> = new Map();
+/** The memory of a topic, its map and its table entry, excluding the name, in bytes (measured). */
+const TOPIC_BYTES = 380;
+const NONE: ReadonlySteadyMap<string, Topic> = new SteadyMap();
 
 export class Topic implements TopicApi {
-  readonly subscribers = new Set<ClientApi>();
+  readonly subscribers = new SteadyMap<ClientApi, ClientApi>();
 
   constructor(
     readonly kind: TopicKind,
@@ -41,13 +42,13 @@ const RECENT = 256;
 export class TopicTable {
   /** The memory of the topics, excluding what is charged to their subscribers. */
   bytes = 0;
-  private readonly topics = new Map<string, Topic>();
+  private readonly topics = new SteadyMap<string, Topic>();
   /** A lookup cache that avoids converting a frequently published name to a string. */
   private readonly recent = new Array<Topic | undefined>(RECENT).fill(undefined);
 
   constructor(private readonly kind: TopicKind) {}
 
-  get all(): ReadonlyMap<string, Topic> {
+  get all(): ReadonlySteadyMap<string, Topic> {
     return this.topics;
   }
 
@@ -93,19 +94,19 @@ export class TopicTable {
 /** One client's subscriptions. Most clients use only one kind, so each map is created lazily. */
 export class ClientSubscriptions implements Subscriptions {
   bytes = TABLES_BYTES;
-  private ofChannels: Map<string, Topic> | undefined = undefined;
-  private ofPatterns: Map<string, Topic> | undefined = undefined;
-  private ofShard: Map<string, Topic> | undefined = undefined;
+  private ofChannels: SteadyMap<string, Topic> | undefined = undefined;
+  private ofPatterns: SteadyMap<string, Topic> | undefined = undefined;
+  private ofShard: SteadyMap<string, Topic> | undefined = undefined;
 
-  get channels(): ReadonlyMap<string, Topic> {
+  get channels(): ReadonlySteadyMap<string, Topic> {
     return this.ofChannels ?? NONE;
   }
 
-  get patterns(): ReadonlyMap<string, Topic> {
+  get patterns(): ReadonlySteadyMap<string, Topic> {
     return this.ofPatterns ?? NONE;
   }
 
-  get shardChannels(): ReadonlyMap<string, Topic> {
+  get shardChannels(): ReadonlySteadyMap<string, Topic> {
     return this.ofShard ?? NONE;
   }
 
@@ -133,16 +134,16 @@ export class ClientSubscriptions implements Subscriptions {
     return true;
   }
 
-  private mapOf(kind: TopicKind): Map<string, Topic> {
+  private mapOf(kind: TopicKind): SteadyMap<string, Topic> {
     switch (kind) {
       case 'channel':
-        this.ofChannels ??= new Map();
+        this.ofChannels ??= new SteadyMap();
         return this.ofChannels;
       case 'pattern':
-        this.ofPatterns ??= new Map();
+        this.ofPatterns ??= new SteadyMap();
         return this.ofPatterns;
       case 'shard':
-        this.ofShard ??= new Map();
+        this.ofShard ??= new SteadyMap();
         return this.ofShard;
     }
   }

@@ -12,6 +12,8 @@
  * A subscriber has ClientFlag.Pubsub and a gate bit set, because RESP2 restricts its commands, and
  * because a message that it publishes to itself must follow the reply.
  */
+
+import type { ReadonlySteadyMap } from '../../datastructs/steady-map.js';
 import type { Args } from '../../resp/args.js';
 import { globMatch } from '../../text/glob.js';
 import { type ClientApi, ClientFlag, ClientGate } from '../api/client.js';
@@ -51,7 +53,7 @@ export class Pubsub implements PubsubApi {
     return this.channels.bytes + this.patterns.bytes + this.shardChannels.bytes;
   }
 
-  topics(kind: TopicKind): ReadonlyMap<string, Topic> {
+  topics(kind: TopicKind): ReadonlySteadyMap<string, Topic> {
     return this.tableOf(kind).all;
   }
 
@@ -60,8 +62,8 @@ export class Pubsub implements PubsubApi {
   subscribe(client: ClientApi, kind: TopicKind, name: Buffer): number {
     const fullClient = client as Client;
     const topic = this.tableOf(kind).open(name);
-    topic.subscribers.add(client);
     if (fullClient.subscriptions === undefined) this.clientCount++;
+    topic.subscribers.set(client, client);
     fullClient.subscriptions ??= new ClientSubscriptions();
     fullClient.subscriptions.add(topic);
     client.flags |= ClientFlag.Pubsub;
@@ -158,7 +160,7 @@ export class Pubsub implements PubsubApi {
   private send({ subscribers }: Topic, word: Buffer, pattern: Buffer | undefined): number {
     const { message, parts } = this;
     message.as(word, pattern);
-    for (const client of subscribers) {
+    for (const client of subscribers.values()) {
       if ((client.flags & ClientFlag.CloseAfterReply) !== 0) continue;
       const { buf, start, end } = message.in(client.resp);
       parts.push(client as Client, buf, start, end);

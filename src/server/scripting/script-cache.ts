@@ -9,6 +9,7 @@
  */
 
 import { createHash } from 'node:crypto';
+import { SteadyMap } from '../../datastructs/steady-map.js';
 import type { Script } from '../../scripting/engine.js';
 import { type CodeOwner, CompiledScripts } from './compiled-scripts.js';
 
@@ -44,9 +45,9 @@ export class CachedScript implements CodeOwner {
 export class ScriptCache {
   readonly compiled = new CompiledScripts();
   private bySha = new Map<string, CachedScript>();
-  private bySource = new Map<string, CachedScript>();
-  /** The number of scripts that are not pinned. */
-  private evictable = 0;
+  private bySource = new SteadyMap<string, CachedScript>();
+  /** The scripts that are not pinned. */
+  private readonly evictable = new Set<CachedScript>();
   private uses = 0;
   private last: CachedScript | undefined = undefined;
   /** The SHA-1 by which `last` was found, as 32-bit words for fast comparison. */
@@ -110,29 +111,28 @@ export class ScriptCache {
     this.bytes += script.bytes;
     this.use(script);
     if (script.isPinned) return;
-    if (++this.evictable > EVAL_SCRIPTS_MAX) this.evictOldest();
+    if (this.evictable.add(script).size > EVAL_SCRIPTS_MAX) this.evictOldest();
   }
 
   /** Pins a script, so that it is never evicted. */
   pin(script: CachedScript): void {
     if (script.isPinned) return;
     script.isPinned = true;
-    this.evictable--;
+    this.evictable.delete(script);
   }
 
   clear(): void {
     this.compiled.clear();
     this.bySha = new Map();
-    this.bySource = new Map();
+    this.bySource = new SteadyMap();
     this.last = undefined;
-    this.evictable = 0;
+    this.evictable.clear();
     this.bytes = 0;
   }
 
   private evictOldest(): void {
     let oldest: CachedScript | undefined;
-    for (const script of this.bySha.values()) {
-      if (script.isPinned) continue;
+    for (const script of this.evictable) {
       if (oldest === undefined || script.lastUse < oldest.lastUse) oldest = script;
     }
     if (oldest === undefined) return;
@@ -141,7 +141,7 @@ export class ScriptCache {
     this.bySource.delete(oldest.source);
     if (this.last === oldest) this.last = undefined;
     this.bytes -= oldest.bytes;
-    this.evictable--;
+    this.evictable.delete(oldest);
     this.evicted++;
   }
 }

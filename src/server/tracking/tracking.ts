@@ -17,6 +17,7 @@
  */
 
 import { PrefixTable } from '../../datastructs/prefix-table.js';
+import { SteadyMap } from '../../datastructs/steady-map.js';
 import type { Database } from '../../keyspace/database.js';
 import type { KeyspaceObserver } from '../../keyspace/events.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -59,7 +60,7 @@ export interface TrackingParts {
 export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
   private readonly table: TrackingTable;
   private readonly prefixes = new PrefixTable<Tracked, Client>();
-  private readonly tracked = new Set<Tracked>();
+  private readonly tracked = new SteadyMap<Tracked, Tracked>();
   /** By client ID, the number of clients that redirect to it. */
   private readonly redirections = new Map<number, number>();
   /** Invalidations for the client whose command is running, sent after its reply. */
@@ -113,7 +114,7 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
       const prefixes = options.prefixes.length > 0 ? options.prefixes : [NO_BYTES];
       for (const bytes of prefixes) state.joinedTo(this.prefixes.join(bytes, state));
     }
-    this.tracked.add(state);
+    this.tracked.set(state, state);
     this.updateGate(fullClient);
     this.checkSize();
     this.listen();
@@ -201,7 +202,7 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
   flushed(): void {
     const { current } = this.parts.pushes;
     const message = Invalidation.ofAll();
-    for (const state of this.tracked) {
+    for (const state of this.tracked.values()) {
       if (state.client === current) this.pending.push({ to: state, message });
       else this.send(state, message);
     }

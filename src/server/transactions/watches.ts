@@ -9,6 +9,8 @@
  *
  * The keyspace is observed only while at least one key is watched.
  */
+
+import { SteadyMap } from '../../datastructs/steady-map.js';
 import type { Database } from '../../keyspace/database.js';
 import type { KeyspaceObserver } from '../../keyspace/events.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -21,15 +23,16 @@ interface Watch {
   readonly client: ClientApi;
   readonly database: number;
   readonly key: Buffer;
+  readonly name: string;
   /** Whether the key had expired when it was watched and has not been deleted yet. */
   wasExpired: boolean;
 }
 
 export class Watches implements KeyspaceObserver {
-  private readonly byKey = new Map<string, Set<Watch>>();
-  private readonly byClient = new Map<ClientApi, Map<string, Watch>>();
-  private readonly keyBytes = new Map<ClientApi, number>();
-  private readonly broken = new Set<ClientApi>();
+  private readonly byKey = new SteadyMap<string, Set<Watch>>();
+  private readonly byClient = new SteadyMap<ClientApi, SteadyMap<string, Watch>>();
+  private readonly keyBytes = new SteadyMap<ClientApi, number>();
+  private readonly broken = new SteadyMap<ClientApi, true>();
 
   constructor(
     private readonly keyspace: Keyspace,
@@ -41,11 +44,11 @@ export class Watches implements KeyspaceObserver {
     const name = nameOf(db, bytes);
     let mine = this.byClient.get(client);
     if (mine === undefined) {
-      mine = new Map();
+      mine = new SteadyMap();
       this.byClient.set(client, mine);
     }
     if (mine.has(name)) return;
-    const watch: Watch = { client, database: db.index, key: bytes, wasExpired };
+    const watch: Watch = { client, database: db.index, key: bytes, name, wasExpired };
     mine.set(name, watch);
     this.keyBytes.set(client, (this.keyBytes.get(client) ?? 0) + bytes.length + name.length);
     const others = this.byKey.get(name);
@@ -75,10 +78,10 @@ export class Watches implements KeyspaceObserver {
   remove(client: ClientApi): void {
     const mine = this.byClient.get(client);
     if (mine === undefined) return;
-    for (const [name, watch] of mine) {
-      const watches = this.byKey.get(name)!;
+    for (const watch of mine.values()) {
+      const watches = this.byKey.get(watch.name)!;
       watches.delete(watch);
-      if (watches.size === 0) this.byKey.delete(name);
+      if (watches.size === 0) this.byKey.delete(watch.name);
     }
     this.byClient.delete(client);
     this.keyBytes.delete(client);
@@ -148,7 +151,7 @@ export class Watches implements KeyspaceObserver {
   }
 
   private break({ client }: Watch): void {
-    this.broken.add(client);
+    this.broken.set(client, true);
     client.flags |= ClientFlag.WatchBroken;
   }
 

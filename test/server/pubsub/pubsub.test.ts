@@ -154,8 +154,8 @@ describe('the subscription tables', () => {
           expect(count).toBe([...mine].filter((n) => n.startsWith('shard') === isShard).length);
         }
         for (const kind of kinds) {
-          const found = [...pubsub.topics(kind)].flatMap(([name, { subscribers }]) =>
-            [...subscribers].map((client) => `${clients.indexOf(client)} ${name}`),
+          const found = [...pubsub.topics(kind).values()].flatMap(({ name, subscribers }) =>
+            [...subscribers.values()].map((client) => `${clients.indexOf(client)} ${name}`),
           );
           const expected = model.flatMap((mine, who) =>
             [...mine]

@@ -3,6 +3,7 @@
  * characters, so a prefix lookup skips most of them.
  */
 
+import { SteadyMap } from '../../../datastructs/steady-map.js';
 import type { Work } from '../../../datastructs/work.js';
 import {
   type ModuleLoad,
@@ -38,7 +39,7 @@ export class Suggestions extends ModuleValue {
   readonly version = Since.Payloads;
   memoryBytes = DICTIONARY_BYTES;
   size = 0;
-  private readonly byHead = new Map<string, Map<string, Suggestion>>();
+  private readonly byHead = new Map<string, SteadyMap<string, Suggestion>>();
 
   get(text: string): Suggestion | undefined {
     return this.byHead.get(lettersOf(text).slice(0, HEAD))?.get(text);
@@ -48,7 +49,10 @@ export class Suggestions extends ModuleValue {
     this.delete(text);
     const entry = { text, letters: lettersOf(text), score: Math.fround(score), payload };
     const head = entry.letters.slice(0, HEAD);
-    this.byHead.set(head, (this.byHead.get(head) ?? new Map()).set(text, entry));
+    this.byHead.set(
+      head,
+      (this.byHead.get(head) ?? new SteadyMap<string, Suggestion>()).set(text, entry),
+    );
     this.memoryBytes += bytesOf(entry);
     this.size++;
   }
