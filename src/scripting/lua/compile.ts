@@ -9,6 +9,7 @@ import { enterFrame, leaveByTail } from './frames.js';
 import type { ChunkOptions } from './generate/expressions.js';
 import { findNumbers } from './generate/numbers.js';
 import { Output } from './generate/output.js';
+import { findPlainForm } from './generate/plain-forms.js';
 import { writeChunk } from './generate/statements.js';
 import {
   argTable,
@@ -30,32 +31,40 @@ import { FieldCache } from './operators.js';
 import { PAUSE } from './runtime.js';
 import { type Chunk, chunkTitle, type Site } from './site.js';
 import { parse } from './syntax/parser.js';
-import { type EnvCell, LuaError, LuaFunction, LuaTable } from './value.js';
+import type { Templates } from './templates.js';
+import { type EnvCell, LuaError, LuaFunction, LuaTable, type SteppedBody } from './value.js';
 
 /** The first byte of a bytecode chunk. It is rejected with the error of PUC Lua's parser. */
 const SIGNATURE = '\x1b';
 
 /** Measured memory of a chunk: a fixed part, and bytes per character of its JavaScript. */
-const CHUNK_BYTES = 1000;
+const CHUNK_BYTES = 2000;
 const CODE_FACTOR = 3;
 
-/** A compiled chunk. Its main function can be instantiated any number of times. */
-export interface Compiled {
-  readonly name: string;
-  /** See frames.ts. */
-  readonly isFramed: boolean;
+export interface Code {
   /** Keeps the chunk alive: the interpreter, which needs it for errors, holds it only weakly. */
   readonly chunk: Chunk;
   readonly make: (helpers: object, own: ChunkParts) => LuaFunction;
+}
+
+/** A compiled chunk. Its main function can be instantiated any number of times. */
+export interface Compiled extends Code {
+  readonly name: string;
+  /** See frames.ts. */
+  readonly isFramed: boolean;
+  /** For a template: compiles the whole chunk. */
+  readonly whole: (() => Compiled) | undefined;
+  readonly literals: (string | number)[];
   readonly caches: FieldCache[];
   readonly records: Record[];
   readonly sites: Site[];
-  /** Approximate size on V8's heap. */
+  /** Approximate size on V8's heap. That of a template allows for its generator. */
   readonly bytes: number;
 }
 
 /**
  * @param newChunk registers a chunk, given its title in error messages and its raw name
+ * @param templates given if the chunk may become a template
  * @throws LuaError with the parser's message
  */
 export function compile(
@@ -63,6 +72,7 @@ export function compile(
   source: string,
   name: string,
   options: ChunkOptions,
+  templates?: Templates<Code>,
 ): Compiled {
   const chunk = newChunk(chunkTitle(name), name);
   if (source[0] === SIGNATURE) {
@@ -71,24 +81,38 @@ export function compile(
   try {
     const main = parse(source, chunk.name);
     findNumbers(main);
-    const out = new Output(chunk);
-    const constants = out.reserve();
+    const isTemplate =
+      templates !== undefined && findPlainForm(main, options.isReply) !== undefined;
+    const out = new Output(chunk, isTemplate);
+    // The first line is for the declarations.
+    out.reserve();
     writeChunk(out, main, options);
-    out.fill(constants, declarations(out));
-    const code = `${out.code}\n//# sourceURL=${chunk.scriptName}`;
+    const { code } = out;
+    const build = () => codeOf(chunk, declarations(out, code) + code);
+    const built = isTemplate ? templates.share(code, out.sites, build) : build();
     return {
       name,
       isFramed: options.isFramed,
-      chunk,
-      make: new Function('$h', '$k', code) as Compiled['make'],
+      chunk: built.chunk,
+      make: built.make,
+      // A closure would keep this scope alive, and the generated text with it.
+      whole: isTemplate ? compile.bind(undefined, newChunk, source, name, options) : undefined,
+      literals: out.literals,
       caches: out.fieldNames.map((field) => new FieldCache(field)),
       records: out.records.map((keys) => new Record(keys)),
       sites: out.sites,
-      bytes: CHUNK_BYTES + CODE_FACTOR * code.length,
+      bytes:
+        CHUNK_BYTES +
+        (isTemplate ? 2 : 1) * CODE_FACTOR * (code.length + out.literals.join('').length),
     };
   } catch (error) {
     throw asLuaError(error, chunk);
   }
+}
+
+function codeOf(chunk: Chunk, text: string): Code {
+  const make = new Function('$h', '$k', `${text}\n//# sourceURL=${chunk.scriptName}`);
+  return { chunk, make: make as Code['make'] };
 }
 
 /**
@@ -102,7 +126,8 @@ export function makeMain(
   env: LuaTable,
   tracer?: object,
 ): LuaFunction {
-  const { caches, chunk, make, records, sites } = compiled;
+  const { caches, chunk, literals, make, records, sites, whole } = compiled;
+  let main: LuaFunction | undefined;
   try {
     return make(HELPERS, {
       $rt: rt,
@@ -111,6 +136,10 @@ export function makeMain(
       $ipairs: rt.iterators.ipairs,
       $E: { env, chunk },
       $S: sites,
+      $L: literals,
+      $body:
+        whole &&
+        ((...args) => ((main ??= makeMain(rt, whole(), env)).body as SteppedBody)(...args)),
       $caches: caches,
       $records: records,
     });
@@ -172,7 +201,7 @@ const HELPERS = {
   $equalMeta: meta.equalMeta,
 };
 
-const HELPER_NAMES = Object.keys(HELPERS).join(', ');
+const NAME = /\$[A-Za-z]+/g;
 
 /** The per-chunk values that are passed to generated code. */
 interface ChunkParts {
@@ -182,13 +211,16 @@ interface ChunkParts {
   readonly $ipairs: LuaFunction | undefined;
   readonly $E: EnvCell;
   readonly $S: Site[];
+  readonly $L: (string | number)[];
+  readonly $body: SteppedBody | undefined;
   readonly $caches: FieldCache[];
   readonly $records: Record[];
 }
 
-/** The line of generated code that declares the helpers, inline caches and records. */
-function declarations(out: Output): string {
-  let line = `const { ${HELPER_NAMES} } = $h, { $rt, $D, $next, $ipairs, $E, $S } = $k`;
+/** The line of generated code that declares the used helpers, inline caches and records. */
+function declarations(out: Output, code: string): string {
+  const helpers = [...new Set(code.match(NAME))].filter((name) => name in HELPERS);
+  let line = `const { ${helpers} } = $h, { $rt, $D, $next, $ipairs, $E, $S, $L } = $k`;
   out.fieldNames.forEach((_, i) => {
     line += `, $C${i} = $k.$caches[${i}]`;
   });

@@ -16,8 +16,9 @@
  * yields PAUSE and the driver checks the clock (pace.ts). Allocations are counted in `charged` and
  * checked against a memory limit (memory.ts).
  *
- * No Lua call stack is maintained. An error message that needs a position reads it from V8's stack
- * trace (stack.ts, site.ts). Values are described in value.ts, tables in table.ts.
+ * No Lua call stack is maintained. Each call records its site, and an error message that needs an
+ * outer level reads V8's stack trace (stack.ts, site.ts). Values are described in value.ts, tables
+ * in table.ts.
  *
  * An interpreter runs one script at a time. A finished script leaves nothing behind except what it
  * stored in globals.
@@ -40,7 +41,7 @@ import {
   STEPS_FULL,
   TailCall,
 } from './call.js';
-import { compile, makeMain } from './compile.js';
+import { type Code, compile, makeMain } from './compile.js';
 import { CompiledCache } from './compiled-cache.js';
 import { namesEnvironments } from './frames.js';
 import type { Interpreter, Iterators, Passing, Run } from './interpreter.js';
@@ -54,6 +55,7 @@ import { Replay } from './replay.js';
 import { LuaRun } from './run.js';
 import { Chunk, type Place, Site } from './site.js';
 import { type Level, SCRIPT_PREFIX, stackLevels } from './stack.js';
+import { Templates } from './templates.js';
 import {
   CallFrame,
   LuaError,
@@ -114,6 +116,7 @@ class LibrarySite extends Site {
 export class Lua implements Interpreter {
   globals = new LuaTable();
   stringMetatable: LuaTable | undefined = undefined;
+  callSite: Site | undefined = undefined;
 
   /** Steps left until the next clock check. */
   budget = FIRST_STEPS;
@@ -145,6 +148,7 @@ export class Lua implements Interpreter {
   private readonly chunks = new Map<string, WeakRef<Chunk>>();
   private readonly forgotten = new FinalizationRegistry<string>((name) => this.chunks.delete(name));
   readonly compiled = new CompiledCache();
+  private readonly templates = new Templates<Code>();
   /** Estimated memory of the most recently compiled chunk. */
   compiledBytes = 0;
   private chunkCount = 0;
@@ -180,6 +184,7 @@ export class Lua implements Interpreter {
     this.memory.reset();
     this.pace.begin();
     this.reached = undefined;
+    this.callSite = undefined;
     this.budget = FIRST_STEPS;
     this.charged = 0;
     this.depth = 0;
@@ -213,20 +218,27 @@ export class Lua implements Interpreter {
     if (++this.libraryDepth >= MAX_LIBRARY_DEPTH) {
       throw new LuaError('C stack overflow', false, this.libraryPlace());
     }
-    const results =
-      this.frame === undefined
-        ? yield* this.enter(callee, args, undefined)
-        : yield* this.withinLibrary(this.enter(callee, args, undefined));
+    const { callSite } = this;
+    let results: Results;
+    if (this.frame !== undefined)
+      results = yield* this.withinLibrary(this.enter(callee, args, undefined));
+    else {
+      // This is `enter`, because each generator that an error passes costs a microsecond.
+      results = yield* this.enterOnce(callee, args, undefined);
+      if (results instanceof TailCall) results = yield* this.finishTail(results);
+    }
     this.libraryDepth--;
+    this.callSite = callSite;
     return results;
   }
 
   /** Runs a callee of a library function, with a frame for that function as a stack level. */
   private *withinLibrary<T>(steps: Steps<T>): Steps<T> {
-    const { frame } = this;
+    const { callSite, frame } = this;
     if (frame !== undefined) this.frame = new CallFrame(frame, undefined, 0);
     const results = yield* steps;
     this.frame = frame;
+    this.callSite = callSite;
     return results;
   }
 
@@ -244,6 +256,7 @@ export class Lua implements Interpreter {
     if (!(callee instanceof LuaFunction)) {
       return yield* this.enterOnce(this.callHandler(callee, site), [callee, ...args], site);
     }
+    if (site !== this.librarySite) this.callSite = site;
     if (!callee.isStepped) return (callee.body as PlainBody)(...args);
     let results = this.tryPlain(callee, args);
     if (results !== BAIL) return results;
@@ -448,12 +461,12 @@ export class Lua implements Interpreter {
   }
 
   error(message: string): LuaError {
-    const site = this.levels(1)[0]?.site;
+    const site = this.callSite;
     return new LuaError((site?.position ?? '') + message, false, site);
   }
 
   argError(n: number, message: string): LuaError {
-    const site = this.levels(1)[0]?.site;
+    const site = this.callSite;
     const name = site === undefined || site.callName === '' ? '?' : site.callName;
     let position = n;
     if (site?.kind === 'method') {
@@ -476,6 +489,7 @@ export class Lua implements Interpreter {
     return this.levels(level)[level - 1]?.site.position ?? '';
   }
 
+  /** The position that the script has reached. */
   place(): Place | undefined {
     return this.levels(1)[0]?.site;
   }
@@ -559,11 +573,9 @@ export class Lua implements Interpreter {
       const newChunk = (title: string, name: string) => this.newChunk(title, name);
       // The code keeps names that are cut from the source.
       const text = isKept ? ownString(source) : source;
-      compiled = compile(newChunk, text, ownString(chunkName), {
-        isFramed,
-        isReply,
-        isTraced: tracer !== undefined,
-      });
+      const options = { isFramed, isReply, isTraced: tracer !== undefined };
+      const templates = isReply && !isFramed && !options.isTraced ? this.templates : undefined;
+      compiled = compile(newChunk, text, ownString(chunkName), options, templates);
       if (isKept) this.compiled.add(text, compiled);
     }
     this.spend(compiled.sites.length);

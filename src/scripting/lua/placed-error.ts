@@ -10,8 +10,8 @@ import type { Site } from './site.js';
 import { LuaError, type LuaValue } from './value.js';
 
 /** An error raised by the running library function. The value gets no position prefix. */
-export function placedError(lua: Pick<LuaRuntime, 'place'>, value: LuaValue): LuaError {
-  return new LuaError(value, false, lua.place());
+export function placedError(lua: Pick<LuaRuntime, 'callSite'>, value: LuaValue): LuaError {
+  return new LuaError(value, false, lua.callSite);
 }
 
 /** An operator's error, whose message starts with the position. */

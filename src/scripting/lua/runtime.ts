@@ -1,5 +1,5 @@
 /** The interpreter's API for libraries, comparable to lua.h and lauxlib.h. lua.ts implements it. */
-import type { Place } from './site.js';
+import type { Site } from './site.js';
 import type {
   LuaError,
   LuaFunction,
@@ -15,6 +15,11 @@ export interface LuaRuntime {
   readonly globals: LuaTable;
   /** The metatable of all strings. */
   stringMetatable: LuaTable | undefined;
+  /**
+   * The call site of the running library function; undefined if another one has called it. Later
+   * calls change it, so a library function restores it after it has run other code.
+   */
+  callSite: Site | undefined;
 
   /** Creates a library function (PUC Lua's "C function"): `plain` cannot pause, `stepped` can. */
   plain(name: string, body: PlainBody): LuaFunction;
@@ -37,8 +42,6 @@ export interface LuaRuntime {
   error(message: string): LuaError;
   /** luaL_argerror: "bad argument #n to 'function' (message)", named as at the call site. */
   argError(n: number, message: string): LuaError;
-  /** The call site of the running library function; undefined if unknown. */
-  place(): Place | undefined;
   /** luaL_typerror: "string expected, got nil", or "got no value" if n > count. */
   typeError(n: number, expected: string, value: LuaValue, count: number): LuaError;
 

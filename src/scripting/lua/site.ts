@@ -2,9 +2,9 @@
  * Debug information. A site is a point in a script that can fail or make a call (a call site),
  * together with what error messages say about it.
  *
- * Sites cost nothing until an error occurs. The slow paths of operators receive their site as an
- * argument. Call sites are recovered from V8's stack trace (stack.ts), whose line numbers in the
- * generated code map to sites.
+ * The slow paths of operators receive their site as an argument, and a call stores its site in the
+ * interpreter. Those of outer calls are recovered from V8's stack trace (stack.ts), whose line
+ * numbers in the generated code map to sites.
  */
 import { untilNul } from '../../text/c-string.js';
 

@@ -30,6 +30,8 @@ export interface CodeOwner {
 export class CompiledScripts {
   bytes = 0;
   private droppedBytes = 0;
+  /** The lowest heap size that has been seen since the last collection began. */
+  private lowestBytes = Number.POSITIVE_INFINITY;
   private capBytes = MIN_BYTES;
   private readonly owners = new Set<CodeOwner>();
   private oversized: CodeOwner | undefined = undefined;
@@ -47,9 +49,13 @@ export class CompiledScripts {
     this.trim();
     owner.script = script;
     this.owners.add(owner);
-    if (this.droppedBytes < MIN_BYTES || this.droppedBytes < GARBAGE_SHARE * v8Heap.usedBytes())
-      return;
+    const usedBytes = v8Heap.usedBytes();
+    this.lowestBytes = Math.min(this.lowestBytes, usedBytes);
+    // Scripts that share their code leave much less garbage than their sizes say.
+    const garbageBytes = Math.min(this.droppedBytes, usedBytes - this.lowestBytes);
+    if (garbageBytes < Math.max(MIN_BYTES, GARBAGE_SHARE * usedBytes)) return;
     this.droppedBytes = 0;
+    this.lowestBytes = usedBytes;
     beginIncrementalCollection();
   }
 

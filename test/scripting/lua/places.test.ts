@@ -2,7 +2,7 @@
  * Source positions: where an error was raised, as reported to the client, and where a suspended
  * script stopped.
  */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { LuaRig } from './lua-rig.js';
 
 /** Returns the position of the error that ends a script, such as "@user_script:1". */
@@ -70,4 +70,30 @@ describe('load', () => {
   it('gives nil and the message if its reader fails', () => {
     expect(new LuaRig().run("return load(function() error('x') end)")).toBe('nil user_script:1: x');
   });
+});
+
+it.each([
+  ['return pcall(string.rep)', "false bad argument #1 to '?' (string expected, got no value)"],
+  ["return pcall(function()\nerror('x') end)", 'false user_script:2: x'],
+  [
+    "table.sort({ 'a', 1 }, math.max)",
+    "error: bad argument #2 to '?' (number expected, got string)",
+  ],
+  ...[
+    'function()\ntype(1) return {} end',
+    'function() for i = 1, 2 do\ntype(1) end return {} end',
+    'setmetatable({}, { __index = function()\ntype(1) return {} end })',
+  ].map((by) => [
+    `string.gsub('a', 'a', ${by})`,
+    'error: user_script:1: invalid replacement value (a table)',
+  ]),
+  [
+    "local f = coroutine.wrap(function()\nerror('x') end)\nf()",
+    'error: user_script:3: user_script:2: x',
+  ],
+])('a library error has its position without a stack trace: %j', (source, expected) => {
+  const capture = vi.spyOn(Error, 'captureStackTrace');
+  onTestFinished(() => capture.mockRestore());
+  capture.mockClear();
+  expect([new LuaRig().run(source), capture.mock.calls.length]).toEqual([expected, 0]);
 });

@@ -18,6 +18,7 @@
  *     $r           the results of the last call   $V         the varargs
  *     $rt          the interpreter (lua.ts)       $E         the environment cell
  *     $S[0]        a site (site.ts)               $C0, $R0   an inline cache, a record
+ *     $L[0]        a literal (templates.ts)
  *     $G1          a lifted generator             $K2, $M3   a reused closure, its factory
  *     $B, $P, $N   BAIL, PAUSE, NO_VALUES         others     see HELPERS in compile.ts
  *
@@ -39,7 +40,7 @@ import { isLoaded } from '../syntax/tree.js';
 import { floatingByte, recordKeys } from './constructors.js';
 import { describe, title } from './names.js';
 import { isConstant, isNumber } from './numbers.js';
-import { number, type Output, text } from './output.js';
+import { type Output, text } from './output.js';
 import type { PlainForm } from './plain-forms.js';
 
 const JS_OPERATOR: Record<string, string> = { '+': '+', '-': '-', '*': '*', '/': '/' };
@@ -170,9 +171,8 @@ export abstract class ExpressionWriter {
       case 'false':
         return e.kind;
       case 'number':
-        return number(e.value);
       case 'string':
-        return text(e.value);
+        return this.out.literal(e.value);
       case 'local':
         return `L${e.variable.id}`;
       case 'upvalue':
@@ -505,13 +505,13 @@ export abstract class ExpressionWriter {
   /** Emits a call, leaving its results in $r. */
   protected call(e: Call): void {
     const { callee, args } = this.callParts(e);
-    this.emitCall(e, callee, args, this.callSite(e, false));
+    this.emitCall(e, callee, args, this.callSite(e, callee, false));
   }
 
   /** Emits a tail call: `return f(x)`. */
   protected tailCall(e: Call): void {
     const { callee, args } = this.callParts(e);
-    const site = this.callSite(e, true);
+    const site = this.callSite(e, callee, true);
     if (this.options.isReply && this.node.parent === undefined && Array.isArray(args)) {
       this.out.line(`if (${callee} === $rt.passing.fn) {`);
       this.out.line(`$r = $rt.passing.body(${args.join(', ')});`, site);
@@ -545,14 +545,18 @@ export abstract class ExpressionWriter {
     this.out.line('return $r;');
   }
 
-  private callSite(e: Call, isTail: boolean): number {
+  private callSite(e: Call, callee: string, isTail: boolean): number {
     const { kind, name }: { kind: NameKind; name: string } =
       e.method === undefined ? describe(e.callee) : { kind: 'method', name: e.method };
     const left = kind === '' ? '' : `${kind} '${name}'`;
     if (this.options.isTraced) {
       this.out.line(`$d.call = ${kind === '' ? 'undefined' : text(name)};`);
     }
-    return this.out.site(e.line, left, '', kind, name, isTail);
+    const site = this.out.site(e.line, left, '', kind, name, isTail);
+    // Only library functions read it, and they have no cell.
+    if (!this.out.functions.has(callee))
+      this.out.line(`if (${callee}?.cell === undefined) $rt.callSite = $S[${site}];`);
+    return site;
   }
 
   /** Evaluates the callee and the arguments: a list of operands, or the name of an array. */

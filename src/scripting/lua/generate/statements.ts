@@ -107,7 +107,8 @@ class StatementWriter extends ExpressionWriter {
     // V8 compiles a parenthesized function eagerly, so wrap the form that is called first.
     const [open, close] = isMain && plain === undefined ? ['(', ')'] : ['', ''];
     const [openPlain, closePlain] = isMain ? ['(', ')'] : ['', ''];
-    if (!this.isLifted(node)) {
+    if (this.out.isTemplate) this.out.line(`${target} = ${maker}$k.$body,`);
+    else if (!this.isLifted(node)) {
       this.out.line(
         `${target} = ${isFramed ? '(($E) => ' : ''}${maker}${open}function* (${list}) {`,
       );
@@ -256,6 +257,7 @@ class StatementWriter extends ExpressionWriter {
         for (const { name, id } of statement.variables) this.visible.push([name, `L${id}`]);
         break;
       case 'localfunction':
+        if (!statement.variable.isAssigned) this.out.functions.add(`L${statement.variable.id}`);
         this.out.line(`let L${statement.variable.id};`);
         this.closure(statement.node, `L${statement.variable.id}`);
         this.visible.push([statement.variable.name, `L${statement.variable.id}`]);

@@ -69,5 +69,8 @@ function* resume(lua: Interpreter, coroutine: Coroutine, args: LuaValue[]): Step
     return [false, `cannot resume ${coroutine.status} coroutine`];
   }
   lua.charge(1000);
-  return (yield new Resume(coroutine, args)) as LuaValue[];
+  const { callSite } = lua;
+  const results = (yield new Resume(coroutine, args)) as LuaValue[];
+  lua.callSite = callSite;
+  return results;
 }

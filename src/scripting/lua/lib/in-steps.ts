@@ -22,11 +22,13 @@ export function inSteps<T extends Results>(lua: LuaRuntime, work: Resumable<T>):
 }
 
 function advance(work: Resumable<Results>): boolean {
+  let isDone: boolean | undefined;
   try {
-    return work.run();
-  } catch (error) {
-    work.forget?.();
-    throw error;
+    isDone = work.run();
+    return isDone;
+  } finally {
+    // For a `throw` in a `catch`, V8 would compute the source position again.
+    if (isDone === undefined) work.forget?.();
   }
 }
 

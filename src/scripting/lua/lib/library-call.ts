@@ -10,5 +10,9 @@ export const CALL_STEPS = 20;
  * recognizes this function's name in stack traces as a level.
  */
 export function callFromLibrary(lua: LuaRuntime, fn: LuaFunction, args: LuaValue[]): Results {
-  return lua.tryPlain(fn, args);
+  const { callSite } = lua;
+  lua.callSite = undefined;
+  const results = lua.tryPlain(fn, args);
+  lua.callSite = callSite;
+  return results;
 }
