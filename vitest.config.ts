@@ -10,6 +10,7 @@ import { skipReporter } from './test/support/skip-reporter.js';
 const ALONE = [
   'test/memory/freed-memory.test.ts',
   'test/memory/shapes.test.ts',
+  'test/modules/sketches/small-filters.test.ts',
   'test/scripting/lua/lib/cmsgpack.test.ts',
   'test/scripting/lua/running.test.ts',
   'test/scripting/lua/table.test.ts',

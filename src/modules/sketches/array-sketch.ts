@@ -3,26 +3,37 @@
  * borrowed buffer, so a sketch that is never stored needs no cleanup. It then moves to an arena
  * block, unless it is too large to move in one step.
  *
- * A block can move between two commands, so `arrays` must be read again after a pause.
+ * A block can move between two commands, so a view is valid only until a pause. No views are kept
+ * here, because one takes as much memory as a small array.
  */
-import { type Arena, blockBytes } from '../../datastructs/memory/arena.js';
+import {
+  type Arena,
+  blockBytes,
+  SEGMENT_MASK,
+  SEGMENT_SHIFT,
+} from '../../datastructs/memory/arena.js';
 import { returnBuffer } from '../../datastructs/memory/buffer-pool.js';
 import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
 import { ModuleValue } from '../../keyspace/module/module-value.js';
-import { MAX_BLOCK_BYTES, sumOf } from './sizes.js';
+import { MAX_BLOCK_BYTES } from './sizes.js';
 
 export abstract class ArraySketch extends ModuleValue {
   arena: Arena | undefined = undefined;
-  protected arrays: Uint8Array[] = [];
   /** The size of the arrays that are outside the arena. */
   protected outsideBytes = 0;
-  /** For each array; 0 outside the arena. */
-  private addresses: number[] = [];
+  /** Two items for each array: its address, or the array itself outside the arena; its length. */
+  private blocks: (Uint8Array | number)[] = [];
+
+  get arrayCount(): number {
+    return this.blocks.length >> 1;
+  }
 
   override get sharedBytes(): number {
-    const placed = this.arrays.filter((_, i) => this.addresses[i] !== 0);
-    return sumOf(placed, ({ length }) => blockBytes(length));
+    let bytes = 0;
+    for (let i = 0; i < this.arrayCount; i++)
+      if (this.addressOf(i) !== 0) bytes += blockBytes(this.lengthOf(i));
+    return bytes;
   }
 
   override stored(db: Database): void {
@@ -32,61 +43,88 @@ export abstract class ArraySketch extends ModuleValue {
   }
 
   override moveTo(target: Arena): void {
-    for (let i = 0; i < this.arrays.length; i++) this.place(i, target);
+    for (let i = 0; i < this.arrayCount; i++) this.place(i, target);
     this.arena = target;
   }
 
   // biome-ignore lint/correctness/useYield: its blocks move in one step
   override *evacuate(): Work {
-    const { addresses, arena } = this;
-    for (let i = 0; i < addresses.length; i++)
-      if (arena?.isLeaving(addresses[i]!)) this.place(i, arena);
+    const { arena } = this;
+    for (let i = 0; i < this.arrayCount; i++)
+      if (arena?.isLeaving(this.addressOf(i))) this.place(i, arena);
   }
 
   override dispose(): readonly Uint8Array[] {
-    const large = this.arrays.filter(({ length }) => length > MAX_BLOCK_BYTES);
-    while (this.arrays.length > 0) this.popArray();
+    const large: Uint8Array[] = [];
+    for (let i = this.arrayCount - 1; i >= 0; i--) {
+      if (this.lengthOf(i) > MAX_BLOCK_BYTES) large.push(this.view(i));
+      this.popArray();
+    }
     return large;
   }
 
-  /** Called when an array has moved. */
-  protected moved(): void {}
+  view(i: number): Uint8Array {
+    const block = this.blocks[2 * i]!;
+    return typeof block === 'number' ? this.arena!.view(block, this.lengthOf(i)) : block;
+  }
+
+  /** The buffer that has an array at `offsetOf(i)`. Unlike `view`, it allocates nothing. */
+  protected bufferOf(i: number): Uint8Array {
+    const block = this.blocks[2 * i]!;
+    return typeof block === 'number' ? this.arena!.bytes[block >>> SEGMENT_SHIFT]! : block;
+  }
+
+  protected offsetOf(i: number): number {
+    return (this.addressOf(i) & SEGMENT_MASK) << 3;
+  }
+
+  protected lengthOf(i: number): number {
+    return this.blocks[2 * i + 1] as number;
+  }
+
+  /** Called with the new view when an array has moved. */
+  protected moved(_array: Uint8Array, _i: number): void {}
 
   /** @param array from `allocate` or `copyOf` */
   protected pushArray(array: Uint8Array): void {
     // The first `push` would reserve space for 17 elements.
-    if (this.arrays.length === 0) [this.arrays, this.addresses] = [[array], [0]];
-    else {
-      this.arrays.push(array);
-      this.addresses.push(0);
-    }
+    if (this.blocks.length === 0) this.blocks = [array, array.length];
+    else this.blocks.push(array, array.length);
     this.outsideBytes += array.length;
-    if (this.arena !== undefined) this.place(this.arrays.length - 1, this.arena);
+    if (this.arena !== undefined) this.place(this.arrayCount - 1, this.arena);
   }
 
   /** @returns the size of the array */
   protected popArray(): number {
-    const array = this.arrays.pop()!;
-    this.free(array, this.addresses.pop()!);
-    return array.length;
+    const length = this.lengthOf(this.arrayCount - 1);
+    this.free(this.arrayCount - 1);
+    this.blocks.length -= 2;
+    return length;
+  }
+
+  /** 0 outside the arena. */
+  private addressOf(i: number): number {
+    const block = this.blocks[2 * i]!;
+    return typeof block === 'number' ? block : 0;
   }
 
   private place(i: number, target: Arena): void {
-    const array = this.arrays[i]!;
-    if (array.length > MAX_BLOCK_BYTES) return;
-    const address = target.alloc(array.length);
-    this.arrays[i] = target.view(address, array.length);
-    this.arrays[i].set(array);
-    this.free(array, this.addresses[i]!);
-    this.addresses[i] = address;
-    this.moved();
+    const length = this.lengthOf(i);
+    if (length > MAX_BLOCK_BYTES) return;
+    const address = target.alloc(length);
+    const array = target.view(address, length);
+    array.set(this.view(i));
+    this.free(i);
+    this.blocks[2 * i] = address;
+    this.moved(array, i);
   }
 
-  private free(array: Uint8Array, address: number): void {
-    if (address !== 0) this.arena!.free(address, array.length);
+  private free(i: number): void {
+    const block = this.blocks[2 * i]!;
+    if (typeof block === 'number') this.arena!.free(block, this.lengthOf(i));
     else {
-      this.outsideBytes -= array.length;
-      returnBuffer(array);
+      this.outsideBytes -= block.length;
+      returnBuffer(block);
     }
   }
 }

@@ -12,7 +12,7 @@ import { HASH_64, murmur64 } from '../../datastructs/hashing/murmur64.js';
 import type { Work } from '../../datastructs/work.js';
 import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-value.js';
 import { LayeredFilter, Outcome } from './layered-filter.js';
-import { allocate, copyOf, isCount, MAX_ARRAY_BYTES, sumOf } from './sizes.js';
+import { allocate, copyOf, isCount, MAX_ARRAY_BYTES } from './sizes.js';
 
 /** The bits of `options`. Filters from RedisBloom's first releases have none of them set. */
 export const BloomOption = { ExactSize: 1, WideHash: 4, NonScaling: 8 } as const;
@@ -26,10 +26,13 @@ const SEED_HIGH = 0xc6a4a793 | 0;
 const SEED_LOW = 0x5bd1e995;
 const NARROW_SEED = 0x9747b28c | 0;
 
-const SHAPE_BYTES = 450;
+/** Measured heap sizes: of a filter whose shape is shared, and of each shape that is not. */
+const FILTER_BYTES = 176;
+const SHAPE_BYTES = 300;
+const SHARED_MAX = 256;
 
 /** The parameters of one layer. */
-export interface BloomShape {
+interface BloomShape {
   readonly capacity: number;
   readonly errorRate: number;
   readonly hashes: number;
@@ -37,21 +40,26 @@ export interface BloomShape {
   readonly bits: number;
   /** log2 of `bits` if the size was rounded to a power of two, otherwise 0. */
   readonly log2: number;
-  items: number;
 }
 
+interface LayerShape extends BloomShape {
+  /** The number of items in all older layers. */
+  readonly itemsBefore: number;
+  /** For `visit`: the bytes in use, their reciprocal, and 2^29 and 2^45 modulo them. */
+  readonly bytes: number;
+  readonly inverse: number;
+  readonly at29: number;
+  readonly at45: number;
+}
+
+/** The `shapes` of filters with one layer. Applications create many with the same parameters. */
+const SHARED = new Map<string, LayerShape[]>();
+/** The two hashes of the current item, each as its high and its low half. */
+const HASHES = new Int32Array(4);
+
 export class BloomFilter extends LayeredFilter {
-  readonly shapes: BloomShape[] = [];
-  /**
-   * Four precomputed numbers for each layer: its bytes in use, their reciprocal, and 2^29 and 2^45
-   * modulo them.
-   */
-  private readonly divisors: number[] = [];
-  /** The two hashes of the current item, as 32-bit halves. */
-  private aHigh = 0;
-  private aLow = 0;
-  private bHigh = 0;
-  private bLow = 0;
+  shapes: LayerShape[] = [];
+  private isShared = false;
 
   constructor(
     readonly options: number,
@@ -64,9 +72,10 @@ export class BloomFilter extends LayeredFilter {
     return 'MBbloom--';
   }
 
-  /** Includes each layer's shape and divisors. */
-  override get memoryBytes(): number {
-    return super.memoryBytes + SHAPE_BYTES * this.shapes.length;
+  get memoryBytes(): number {
+    return (
+      this.outsideBytes + FILTER_BYTES + (this.isShared ? 0 : SHAPE_BYTES * this.shapes.length)
+    );
   }
 
   get isScaling(): boolean {
@@ -75,14 +84,13 @@ export class BloomFilter extends LayeredFilter {
 
   /** Whether the parameters from an RDB file or LOADCHUNK are consistent. */
   get isSound(): boolean {
-    const { layers, shapes } = this;
+    const { shapes } = this;
     return (
       shapes.length > 0 &&
       isCount(this.options, 0, 15) &&
       isCount(this.expansion, this.isScaling ? 1 : 0, 0xffffffff) &&
       isCount(this.items) &&
-      this.items === sumOf(shapes, (shape) => shape.items) &&
-      shapes.every((shape, i) => fits(shape, layers[i]!.length))
+      shapes.every((shape, i) => fits(shape, this.lengthOf(i)))
     );
   }
 
@@ -97,22 +105,28 @@ export class BloomFilter extends LayeredFilter {
     const layer = allocate(bits / 8, limitBytes);
     if (layer === undefined) return false;
     const hashes = Math.ceil(LN2 * bitsPerItem);
-    this.shapes.push({ capacity, errorRate, hashes, bitsPerItem, bits, log2, items: 0 });
-    this.addLayer(layer);
+    this.addLayer({ capacity, errorRate, hashes, bitsPerItem, bits, log2 }, layer, 0);
     return true;
   }
 
-  /** The layer's shape must already be in `shapes`. */
-  override addLayer(layer: Uint8Array): void {
-    const { log2 } = this.shapes[this.layers.length]!;
-    const bytes = log2 === 0 ? layer.length : 2 ** (log2 - 3);
-    this.divisors.push(bytes, 1 / bytes, 2 ** 29 % bytes, 2 ** 45 % bytes);
-    super.addLayer(layer);
+  addLayer(given: BloomShape, layer: Uint8Array, items: number): void {
+    const shape = layerShape(given, this.items);
+    const shared = this.shapes.length === 0 ? sharedList(shape) : undefined;
+    if (this.shapes.length > 1) this.shapes.push(shape);
+    else this.shapes = shared ?? this.shapes.concat(shape);
+    this.isShared = shared !== undefined;
+    this.items += items;
+    this.pushLayer(layer);
+  }
+
+  /** The number of items in one layer. */
+  itemsOf(i: number): number {
+    return (this.shapes[i + 1]?.itemsBefore ?? this.items) - this.shapes[i]!.itemsBefore;
   }
 
   has(src: Uint8Array, off: number, len: number): boolean {
     this.hash(src, off, len);
-    for (let i = this.layers.length - 1; i >= 0; i--) if (this.visit(i, 0)) return true;
+    for (let i = this.shapes.length - 1; i >= 0; i--) if (this.visit(i, 0)) return true;
     return false;
   }
 
@@ -120,27 +134,25 @@ export class BloomFilter extends LayeredFilter {
   add(src: Uint8Array, off: number, len: number, limitBytes: number): Outcome {
     if (this.has(src, off, len)) return Outcome.Seen;
     const { shapes } = this;
-    const { capacity, errorRate, items } = shapes[shapes.length - 1]!;
-    if (items >= capacity) {
+    const { capacity, errorRate, itemsBefore } = shapes[shapes.length - 1]!;
+    if (this.items - itemsBefore >= capacity) {
       if (!this.isScaling) return Outcome.Full;
       if (!this.grow(capacity * this.expansion, errorRate / 2, limitBytes)) return Outcome.TooBig;
     }
-    this.visit(shapes.length - 1, 1);
-    shapes[shapes.length - 1]!.items++;
+    this.visit(this.shapes.length - 1, 1);
     this.items++;
     return Outcome.Added;
   }
 
   copy(): BloomFilter {
     const copy = new BloomFilter(this.options, this.expansion);
-    copy.items = this.items;
-    for (const shape of this.shapes) copy.shapes.push({ ...shape });
-    for (const layer of this.layers) copy.addLayer(copyOf(layer));
+    for (const [i, shape] of this.shapes.entries())
+      copy.addLayer(shape, copyOf(this.view(i)), this.itemsOf(i));
     return copy;
   }
 
   *save(out: ModuleWriter): Work {
-    for (const n of [this.items, this.layers.length, this.options, this.expansion]) out.unsigned(n);
+    for (const n of [this.items, this.shapes.length, this.options, this.expansion]) out.unsigned(n);
     for (const [i, shape] of this.shapes.entries()) {
       out.unsigned(shape.capacity);
       out.double(shape.errorRate);
@@ -148,45 +160,44 @@ export class BloomFilter extends LayeredFilter {
       out.double(shape.bitsPerItem);
       out.unsigned(shape.bits);
       out.unsigned(shape.log2);
-      yield* out.longString(this.layers[i]!);
-      out.unsigned(shape.items);
+      yield* out.longString(this.view(i));
+      out.unsigned(this.itemsOf(i));
       if (out.isFull) yield;
     }
   }
 
   private hash(src: Uint8Array, off: number, len: number): void {
     if ((this.options & BloomOption.WideHash) === 0) {
-      this.aLow = murmur32(src, off, len, NARROW_SEED);
-      this.bLow = murmur32(src, off, len, this.aLow);
+      HASHES.fill(0);
+      HASHES[1] = murmur32(src, off, len, NARROW_SEED);
+      HASHES[3] = murmur32(src, off, len, HASHES[1]);
       return;
     }
     murmur64(src, off, len, SEED_HIGH, SEED_LOW);
-    this.aHigh = HASH_64[0]!;
-    this.aLow = HASH_64[1]!;
-    murmur64(src, off, len, this.aHigh, this.aLow);
-    this.bHigh = HASH_64[0]!;
-    this.bLow = HASH_64[1]!;
+    HASHES[0] = HASH_64[0]!;
+    HASHES[1] = HASH_64[1]!;
+    murmur64(src, off, len, HASHES[0], HASHES[1]);
+    HASHES[2] = HASH_64[0]!;
+    HASHES[3] = HASH_64[1]!;
   }
 
   /** ORs `mark` into the item's bits in one layer. @returns whether all of them are then set */
   private visit(index: number, mark: 0 | 1): boolean {
-    const layer = this.layers[index]!;
-    const { hashes } = this.shapes[index]!;
-    const { bHigh, bLow, divisors } = this;
-    const bytes = divisors[4 * index]!;
-    const inverse = divisors[4 * index + 1]!;
-    const at29 = divisors[4 * index + 2]!;
-    const at45 = divisors[4 * index + 3]!;
-    let high = this.aHigh;
-    let low = this.aLow;
+    const buffer = this.bufferOf(index);
+    const offset = this.offsetOf(index);
+    const { at29, at45, bytes, hashes, inverse } = this.shapes[index]!;
+    const bHigh = HASHES[2]!;
+    const bLow = HASHES[3]!;
+    let high = HASHES[0];
+    let low = HASHES[1];
     let all = 1;
     for (let i = 1; i <= hashes; i++) {
       // The lowest 3 bits select the bit in the byte. The other 61 are folded to 49 bits with the
       // same remainder, which a double holds exactly.
       const folded = (high >>> 16) * at45 + (high & 0xffff) * at29 + (low >>> 3);
       const at = (folded - Math.floor((folded + 0.5) * inverse) * bytes) | 0;
-      if (mark === 1) layer[at]! |= 1 << (low & 7);
-      else all &= layer[at]! >> (low & 7);
+      if (mark === 1) buffer[offset + at]! |= 1 << (low & 7);
+      else all &= buffer[offset + at]! >> (low & 7);
       // A branch on one bit is unpredictable. Three bits are seldom all set, so this branch
       // predicts well.
       if (i >= 3 && all === 0) return false;
@@ -197,6 +208,31 @@ export class BloomFilter extends LayeredFilter {
     }
     return all === 1;
   }
+}
+
+function layerShape(shape: BloomShape, itemsBefore: number): LayerShape {
+  const { capacity, errorRate, hashes, bitsPerItem, bits, log2 } = shape;
+  const bytes = log2 === 0 ? bits / 8 : 2 ** (log2 - 3);
+  return {
+    capacity,
+    errorRate,
+    hashes,
+    bitsPerItem,
+    bits,
+    log2,
+    itemsBefore,
+    bytes,
+    inverse: 1 / bytes,
+    at29: 2 ** 29 % bytes,
+    at45: 2 ** 45 % bytes,
+  };
+}
+
+/** @returns undefined if too many other shapes are shared already */
+function sharedList(shape: LayerShape): LayerShape[] | undefined {
+  const key = Object.values(shape).join();
+  if (SHARED.size < SHARED_MAX && !SHARED.has(key)) SHARED.set(key, [shape]);
+  return SHARED.get(key);
 }
 
 function fits(shape: BloomShape, bytes: number): boolean {
@@ -219,7 +255,6 @@ export const loadBloomFilter: ModuleLoad = (input, version) => {
   const layers = input.unsigned();
   const options = version >= 2 ? input.unsigned() : 0;
   const filter = new BloomFilter(options, version >= 4 ? input.unsigned() : 2);
-  filter.items = items;
   for (let i = 0; i < layers; i++) {
     const shape = {
       capacity: input.unsigned(),
@@ -228,12 +263,9 @@ export const loadBloomFilter: ModuleLoad = (input, version) => {
       bitsPerItem: input.double(),
       bits: input.unsigned(),
       log2: input.unsigned(),
-      items: 0,
     };
-    filter.shapes.push(shape);
-    filter.addLayer(copyOf(input.view()));
-    shape.items = input.unsigned();
+    filter.addLayer(shape, copyOf(input.view()), input.unsigned());
   }
-  if (!filter.isSound) throw input.fault('inconsistent filter sizes');
+  if (!filter.isSound || filter.items !== items) throw input.fault('inconsistent filter sizes');
   return filter;
 };

@@ -88,16 +88,16 @@ export class CountMin extends ArraySketch {
   }
 
   copy(): CountMin {
-    return new CountMin(this.width, this.depth, copyOf(this.arrays[0]!), this.total);
+    return new CountMin(this.width, this.depth, copyOf(this.view(0)), this.total);
   }
 
   *save(out: ModuleWriter): Work {
     for (const n of [this.width, this.depth, BigInt.asIntN(64, this.total)]) out.unsigned(n);
-    yield* out.longString(this.arrays[0]!);
+    yield* out.longString(this.view(0));
   }
 
-  protected override moved(): void {
-    this.counters = wordsOf(this.arrays[0]!);
+  protected override moved(array: Uint8Array): void {
+    this.counters = wordsOf(array);
   }
 }
 

@@ -12,7 +12,7 @@ import { HASH_64, murmur64 } from '../../datastructs/hashing/murmur64.js';
 import type { Work } from '../../datastructs/work.js';
 import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-value.js';
 import { LayeredFilter, Outcome } from './layered-filter.js';
-import { allocate, copyOf, isCount, MAX_ARRAY_BYTES } from './sizes.js';
+import { allocate, copyOf, isCount, MAX_ARRAY_BYTES, OBJECT_BYTES } from './sizes.js';
 
 export const MAX_CUCKOO_LAYERS = 65536;
 const FREE = 0;
@@ -29,6 +29,8 @@ export interface CuckooShape {
 export class CuckooFilter extends LayeredFilter {
   /** Deletions since the last compaction. */
   deletions = 0;
+  /** The oldest first. They must be read again after a pause. */
+  layers: Uint8Array[] = [];
 
   constructor(readonly shape: CuckooShape) {
     super();
@@ -36,6 +38,10 @@ export class CuckooFilter extends LayeredFilter {
 
   get typeName(): string {
     return 'MBbloomCF';
+  }
+
+  get memoryBytes(): number {
+    return this.outsideBytes + OBJECT_BYTES * (this.layers.length + 1);
   }
 
   /** Whether the parameters from an RDB file or LOADCHUNK are consistent. */
@@ -62,6 +68,21 @@ export class CuckooFilter extends LayeredFilter {
       index < MAX_CUCKOO_LAYERS ? allocate(this.bytesOfLayer(index), limitBytes) : undefined;
     if (layer !== undefined) this.addLayer(layer);
     return layer !== undefined;
+  }
+
+  addLayer(layer: Uint8Array): void {
+    if (this.layers.length === 0) this.layers = [layer];
+    else this.layers.push(layer);
+    this.pushLayer(layer);
+  }
+
+  protected override moved(layer: Uint8Array, i: number): void {
+    this.layers[i] = layer;
+  }
+
+  protected override popArray(): number {
+    this.layers.pop();
+    return super.popArray();
   }
 
   has(src: Uint8Array, off: number, len: number): boolean {

@@ -19,12 +19,13 @@ export const CUCKOO_HEADER_BYTES = 38;
 
 const read64 = (header: Buffer, at: number) => Number(header.readBigUInt64LE(at));
 
-export function bloomHeader({ expansion, items, options, shapes }: BloomFilter): Buffer {
+export function bloomHeader(filter: BloomFilter): Buffer {
+  const { expansion, items, options, shapes } = filter;
   const header = Buffer.alloc(BLOOM_BYTES + BLOOM_LAYER_BYTES * shapes.length);
   let at = header.writeBigUInt64LE(BigInt(items));
   for (const n of [shapes.length, options, expansion]) at = header.writeUInt32LE(n, at);
-  for (const shape of shapes) {
-    for (const n of [shape.bits / 8, shape.bits, shape.items])
+  for (const [i, shape] of shapes.entries()) {
+    for (const n of [shape.bits / 8, shape.bits, filter.itemsOf(i)])
       at = header.writeBigUInt64LE(BigInt(n), at);
     at = header.writeDoubleLE(shape.errorRate, at);
     at = header.writeDoubleLE(shape.bitsPerItem, at);
@@ -39,22 +40,20 @@ export function readBloomHeader(header: Buffer, limitBytes: number): BloomFilter
   const layers = (header.length - BLOOM_BYTES) / BLOOM_LAYER_BYTES;
   if (layers < 1 || layers !== header.readUInt32LE(8)) return undefined;
   const filter = new BloomFilter(header.readUInt32LE(12), header.readUInt32LE(16));
-  filter.items = read64(header, 0);
   for (let at = BLOOM_BYTES; at < header.length; at += BLOOM_LAYER_BYTES) {
     const layer = allocate(read64(header, at), limitBytes - filter.memoryBytes);
     if (layer === undefined) return undefined;
-    filter.shapes.push({
+    const shape = {
       capacity: read64(header, at + 44),
       errorRate: header.readDoubleLE(at + 24),
       hashes: header.readUInt32LE(at + 40),
       bitsPerItem: header.readDoubleLE(at + 32),
       bits: read64(header, at + 8),
       log2: header[at + 52]!,
-      items: read64(header, at + 16),
-    });
-    filter.addLayer(layer);
+    };
+    filter.addLayer(shape, layer, read64(header, at + 16));
   }
-  return filter.isSound ? filter : undefined;
+  return filter.isSound && filter.items === read64(header, 0) ? filter : undefined;
 }
 
 export function cuckooHeader({ deletions, items, layers, shape }: CuckooFilter): Buffer {

@@ -3,7 +3,6 @@
  * byte array.
  */
 import { ArraySketch } from './array-sketch.js';
-import { OBJECT_BYTES } from './sizes.js';
 
 export const Outcome = { Added: 0, Seen: 1, Full: 2, TooBig: 3 } as const;
 export type Outcome = (typeof Outcome)[keyof typeof Outcome];
@@ -18,20 +17,11 @@ export abstract class LayeredFilter extends ArraySketch {
   /** Changes nothing if it returns TooBig. @param limitBytes the limit of a new layer */
   abstract add(src: Uint8Array, off: number, len: number, limitBytes: number): Outcome;
 
-  /** The oldest first. */
-  get layers(): readonly Uint8Array[] {
-    return this.arrays;
-  }
-
   get version(): number {
     return 4;
   }
 
-  get memoryBytes(): number {
-    return this.outsideBytes + OBJECT_BYTES * (this.layers.length + 1);
-  }
-
-  addLayer(layer: Uint8Array): void {
+  protected pushLayer(layer: Uint8Array): void {
     this.pushArray(layer);
     this.layerBytes += layer.length;
   }
@@ -40,9 +30,9 @@ export abstract class LayeredFilter extends ArraySketch {
   bytesFrom(offset: number): Uint8Array | undefined {
     if (offset < 0) return undefined;
     let left = offset;
-    for (const layer of this.layers) {
-      if (left < layer.length) return layer.subarray(left);
-      left -= layer.length;
+    for (let i = 0; i < this.arrayCount; i++) {
+      if (left < this.lengthOf(i)) return this.view(i).subarray(left);
+      left -= this.lengthOf(i);
     }
     return undefined;
   }

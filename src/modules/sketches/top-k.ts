@@ -122,7 +122,7 @@ export class TopK extends ArraySketch {
   }
 
   copy(): TopK {
-    const copy = new TopK(this.shape, copyOf(this.arrays[0]!));
+    const copy = new TopK(this.shape, copyOf(this.view(0)));
     copy.prints.set(this.prints);
     copy.counts.set(this.counts);
     copy.draws.set(this.draws);
@@ -135,7 +135,7 @@ export class TopK extends ArraySketch {
     const { decay, depth, k, width } = this.shape;
     for (const n of [k, width, depth]) out.unsigned(n);
     out.double(decay);
-    yield* out.longString(this.arrays[0]!);
+    yield* out.longString(this.view(0));
     const heap = new Uint8Array(k * Place.Bytes);
     for (let place = 0, at = 0; place < k; place++, at += Place.Bytes) {
       writeUint32(heap, at, this.prints[place]!);
@@ -162,8 +162,8 @@ export class TopK extends ArraySketch {
     }
   }
 
-  protected override moved(): void {
-    this.cells = wordsOf(this.arrays[0]!);
+  protected override moved(array: Uint8Array): void {
+    this.cells = wordsOf(array);
   }
 
   private cellAt(src: Uint8Array, off: number, len: number, row: number): number {

@@ -45,7 +45,7 @@ test.each([100, 1_234_567, 400_000_000])(
       const bit =
         BigInt.asUintN(64, 0x822b4f99b121f10dn + i * 0x9d63d52a557f61c2n) %
         BigInt(filter.shapes[0].bits);
-      expect(filter.layers[0][Number(bit / 8n)]).toBe(1 << Number(bit % 8n));
+      expect(filter.view(0)[Number(bit / 8n)]).toBe(1 << Number(bit % 8n));
     }
   },
 );

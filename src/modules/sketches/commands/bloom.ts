@@ -131,7 +131,7 @@ function add(call: Call): void {
 function addEach(call: Call, first: number, settings?: Settings): void {
   const { args, reply } = call;
   const found = valueAt(call, call.write(1), BloomFilter);
-  checkSteps(call, args.count * (found?.layers.length ?? 1));
+  checkSteps(call, args.count * (found?.arrayCount ?? 1));
   const filter = found ?? create(call, settings);
   const { items } = filter;
   const begun = reply.beginDeferred();
@@ -179,8 +179,8 @@ function info(call: Call): void {
   const fields = {
     Capacity: sumOf(filter.shapes, (shape) => shape.capacity),
     // The size that Redis would report.
-    Size: 32 + 64 * filter.layers.length + filter.layerBytes,
-    'Number of filters': filter.layers.length,
+    Size: 32 + 64 * filter.arrayCount + filter.layerBytes,
+    'Number of filters': filter.arrayCount,
     'Number of items inserted': filter.items,
     'Expansion rate': filter.isScaling ? filter.expansion : null,
   };
@@ -203,9 +203,9 @@ function debug(call: Call): void {
   const filter = read(call);
   const width = (filter.options & BloomOption.WideHash) === 0 ? 32 : 64;
   const lines = filter.shapes.map(
-    ({ bits, capacity, errorRate, hashes, items }) =>
+    ({ bits, capacity, errorRate, hashes }, i) =>
       `bytes:${bits / 8} bits:${bits} hashes:${hashes} hashwidth:${width} ` +
-      `capacity:${capacity} size:${items} ratio:${formatG(errorRate, 6)}`,
+      `capacity:${capacity} size:${filter.itemsOf(i)} ratio:${formatG(errorRate, 6)}`,
   );
   call.reply.bulkTexts([`size:${filter.items}`, ...lines]);
 }

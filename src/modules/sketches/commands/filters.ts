@@ -40,7 +40,7 @@ export function replyHas({ args, reply }: Call, filter: LayeredFilter | undefine
 
 export function replyHasEach(call: Call, filter: LayeredFilter | undefined): void {
   const { count } = call.args;
-  checkSteps(call, count * (filter?.layers.length ?? 0));
+  checkSteps(call, count * (filter?.arrayCount ?? 0));
   call.reply.array(count - 2);
   for (let i = 2; i < count; i++) replyHas(call, filter, i);
 }
