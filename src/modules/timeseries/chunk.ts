@@ -72,9 +72,10 @@ export abstract class Chunk implements Piece {
     return copy;
   }
 
-  /** Appends, and enlarges the chunk if it is full. */
-  force(offset: number, value: number): void {
-    while (!this.append(offset, value)) this.enlarge();
+  /** Appends samples, and enlarges the chunk as needed. */
+  fill(samples: Samples): void {
+    for (let i = 0; i < samples.length; i += 2)
+      while (!this.append(samples[i]!, samples[i + 1]!)) this.enlarge();
   }
 
   /** The statistics of all samples, cached until the chunk changes. */

@@ -18,7 +18,7 @@ import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { borrowTemporary, returnBuffer } from '../../datastructs/memory/buffer-pool.js';
 import { writeUint32 } from '../../datastructs/memory/uint32.js';
 import { LazyKernels } from '../../datastructs/simd/lazy-kernels.js';
-import { startSampleDecoder } from '../../datastructs/simd/samples.js';
+import { startSampleCodec } from '../../datastructs/simd/samples.js';
 import type { ModuleWriter } from '../../keyspace/module/module-value.js';
 import { Chunk, MAX_CHUNK_SAMPLES, type Samples } from './chunk.js';
 
@@ -29,10 +29,10 @@ const WORD = 2 ** 32;
 /** Padding after the last bit, because reads and writes also touch the next word. */
 export const SPARE_WORDS = 2;
 const ENLARGE_BYTES = 32;
-/** Fewer samples are decoded faster than they are copied to the WebAssembly kernel. */
+/** Fewer samples are converted faster than they are copied to the WebAssembly kernel. */
 const MIN_KERNEL_SAMPLES = 64;
 
-const kernels = new LazyKernels(() => startSampleDecoder(MAX_CHUNK_SAMPLES));
+const kernels = new LazyKernels(() => startSampleCodec(MAX_CHUNK_SAMPLES));
 
 // Scratch space.
 const DOUBLES = new Float64Array(2);
@@ -78,6 +78,27 @@ export class CompressedChunk extends Chunk {
     }
     this.appended(offset, value);
     return true;
+  }
+
+  /** The chunk must be empty. Its last sample goes through `append`, for `replaceLast`. */
+  override fill(samples: Samples): void {
+    const codec =
+      samples.length < 2 * MIN_KERNEL_SAMPLES ? undefined : kernels.for(samples.byteLength);
+    const end = codec === undefined ? 0 : samples.length - 2;
+    if (codec !== undefined) {
+      const { words, bits, lead, trail } = codec.encode(samples.subarray(0, end));
+      this.append(samples[0]!, samples[1]!);
+      while (!this.take(0, bits)) this.enlarge();
+      this.words.set(words);
+      this.lead = lead;
+      this.trail = trail;
+      this.count = end / 2;
+      for (let i = 3; i < end; i += 2) if (Number.isNaN(samples[i])) this.nans++;
+      this.lastOffset = samples[end - 2]!;
+      this.lastValue = samples[end - 1]!;
+      this.step = this.lastOffset - samples[end - 4]!;
+    }
+    super.fill(samples.subarray(end));
   }
 
   replaceLast(value: number): void {

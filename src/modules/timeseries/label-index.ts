@@ -1,6 +1,7 @@
 /**
  * An inverted index of the series of one database: label name → value → series. Strings are latin1.
  */
+import { SteadyMap } from '../../datastructs/steady-map.js';
 
 export type Label = readonly [name: string, value: string];
 
@@ -17,13 +18,15 @@ export interface LabelFilter {
 }
 
 export class LabelIndex<Item extends Labelled> {
+  /** Increases when a series loses its labels. */
+  version = 0;
   /** All series that have at least one label. */
   private readonly all = new Set<Item>();
-  private readonly byName = new Map<string, Map<string, Set<Item>>>();
+  private readonly byName = new Map<string, SteadyMap<string, Set<Item>>>();
 
   add(item: Item): void {
     for (const [name, value] of item.labels) {
-      const byValue = this.byName.get(name) ?? new Map<string, Set<Item>>();
+      const byValue = this.byName.get(name) ?? new SteadyMap<string, Set<Item>>();
       byValue.set(value, (byValue.get(value) ?? new Set<Item>()).add(item));
       this.byName.set(name, byValue);
       this.all.add(item);
@@ -31,6 +34,7 @@ export class LabelIndex<Item extends Labelled> {
   }
 
   remove(item: Item): void {
+    this.version++;
     this.all.delete(item);
     for (const [name, value] of item.labels) {
       const byValue = this.byName.get(name);
@@ -44,16 +48,21 @@ export class LabelIndex<Item extends Labelled> {
    * The series that pass the most selective filter. The caller tests the other filters. They are
    * copied, because new labels could move a series to a set that the caller has already read.
    */
-  candidates(filters: readonly LabelFilter[]): Item[][] {
+  candidates(filters: readonly LabelFilter[]): { lists: Item[][]; others: LabelFilter[] } {
+    let passed: LabelFilter | undefined;
     let best = [this.all];
     let fewest = this.all.size;
-    for (const { name, values, isWanted } of filters) {
+    for (const filter of filters) {
+      const { name, values, isWanted } = filter;
       if (!isWanted || values === undefined) continue;
       const sets = [...values].flatMap((value) => this.byName.get(name)?.get(value) ?? []);
       const count = sets.reduce((sum, { size }) => sum + size, 0);
-      if (count < fewest) [best, fewest] = [sets, count];
+      if (count <= fewest) [best, fewest, passed] = [sets, count, filter];
     }
-    return best.map((items) => [...items]);
+    return {
+      lists: best.map((items) => [...items]),
+      others: filters.filter((filter) => filter !== passed),
+    };
   }
 }
 

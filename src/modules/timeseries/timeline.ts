@@ -41,6 +41,8 @@ export interface Settings {
 
 /** A chunk that insertions have grown by this factor is split in two. */
 const SPLIT_FACTOR = 1.2;
+/** Scratch space. */
+const REPLACED = new Float64Array(2 * (MAX_CHUNK_SAMPLES + 1));
 
 export class Timeline {
   readonly chunks: Chunk[] = [];
@@ -200,9 +202,9 @@ export class Timeline {
 
   private pack(epoch: number, samples: Samples, sizeBytes = this.settings.chunkBytes): Chunk[] {
     const chunks: Chunk[] = [];
-    for (let i = 0; i < samples.length; i += 2) {
-      if (i % (2 * MAX_CHUNK_SAMPLES) === 0) chunks.push(this.makeChunk(sizeBytes, epoch));
-      chunks[chunks.length - 1]!.force(samples[i]!, samples[i + 1]!);
+    for (let i = 0; i < samples.length; i += 2 * MAX_CHUNK_SAMPLES) {
+      chunks.push(this.makeChunk(sizeBytes, epoch));
+      chunks.at(-1)!.fill(samples.subarray(i, i + 2 * MAX_CHUNK_SAMPLES));
     }
     return chunks;
   }
@@ -227,12 +229,12 @@ export function readBetween(chunk: Chunk, from: Time, to: Time): Samples {
   );
 }
 
-/** A copy of the samples of a chunk in which a range is replaced by `others`. */
+/** The samples of a chunk with a range replaced by at most one other. Valid until the next call. */
 function replaced(chunk: Chunk, from: Time, to: Time, others: readonly number[]): Samples {
   const samples = chunk.read();
   const begin = placeOf(samples, boundIn(chunk.epoch, from));
   const tail = samples.subarray(placeOf(samples, boundIn(chunk.epoch, to) + 1));
-  const result = new Float64Array(begin + others.length + tail.length);
+  const result = REPLACED.subarray(0, begin + others.length + tail.length);
   result.set(samples.subarray(0, begin));
   result.set(others, begin);
   result.set(tail, begin + others.length);

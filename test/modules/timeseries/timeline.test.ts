@@ -1,9 +1,13 @@
 /** Compares chunks and their queries with a simple model. */
 import { expect, test } from 'vitest';
+import { atOnce } from '../../../src/datastructs/work.js';
+import type { ModuleWriter } from '../../../src/keyspace/module/module-value.js';
 import { queryRows } from '../../../src/modules/timeseries/commands/query.js';
 import { parseRange } from '../../../src/modules/timeseries/commands/range-options.js';
 import { Budget } from '../../../src/modules/timeseries/commands/rows.js';
 import { type Direction, Scan } from '../../../src/modules/timeseries/commands/scan.js';
+import { sorted } from '../../../src/modules/timeseries/commands/steps.js';
+import { CompressedChunk } from '../../../src/modules/timeseries/compressed-chunk.js';
 import { Timeline } from '../../../src/modules/timeseries/timeline.js';
 import { Args } from '../../../src/resp/args.js';
 import { ENCODINGS, type Encoding } from '../../../src/server/config/types/timeseries.js';
@@ -131,3 +135,33 @@ test.each(ENCODINGS)(
     }
   },
 );
+
+test('a chunk that is encoded at once has the bits of one that is appended to', () => {
+  const below = seeded(3);
+  const saved = (chunk: CompressedChunk) => {
+    const parts: unknown[] = [chunk.nans];
+    const string = (bytes: Buffer) => parts.push(bytes.toString('hex'));
+    chunk.save({ unsigned: (n: number) => parts.push(n), string } as unknown as ModuleWriter);
+    return parts;
+  };
+  for (let round = 0; round < 300; round++) {
+    const [whole, appended] = [new CompressedChunk(48, 0), new CompressedChunk(48, 0)];
+    const samples: number[] = [];
+    for (let left = 64 + below(200), time = 0; left > 0; left--) {
+      time += below(2) === 0 ? 1 : 2 ** below(1 + (round % 44)) + below(3);
+      const values = [7, below(9), below(999) / 7, 1 + 2 ** -below(53), -0, Number.NaN, -1 / 3];
+      samples.push(time, values[below(1 + (round % 7))]);
+      while (!appended.append(time, samples.at(-1)!)) appended.sizeBytes += 32;
+    }
+    whole.fill(Float64Array.from(samples));
+    expect(saved(whole)).toEqual(saved(appended));
+    for (const chunk of [whole, appended]) chunk.replaceLast(0.1);
+    expect(saved(whole)).toEqual(saved(appended));
+  }
+});
+
+test.each([0, 1, 2, 7, 9000])('%i keys are sorted without duplicates', (length) => {
+  const below = seeded(4);
+  const keys = Array.from({ length }, (_, i) => `k${i < length / 2 ? i : below(length)}`);
+  expect(atOnce(sorted(keys))).toEqual([...new Set(keys)].sort());
+});

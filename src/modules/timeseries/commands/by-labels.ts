@@ -12,7 +12,7 @@ import type { Sample } from '../aggregate.js';
 import type { Labelled } from '../label-index.js';
 import { entryNamed, seriesAt } from '../series.js';
 import { reduceRows } from './combine.js';
-import { findSeries, type Match } from './filters.js';
+import { findSeries, type Match, visitSeries } from './filters.js';
 import {
   type GetQuery,
   type Grouping,
@@ -54,8 +54,11 @@ export interface Latest extends Labelled {
 }
 
 export function* queryIndex(call: Call): Work {
-  const found = yield* findSeries(call, parseQueryIndex(call.args), 'is left out');
-  yield* replyTexts(call, found.keys());
+  const names: string[] = [];
+  yield* visitSeries(call, parseQueryIndex(call.args), 'is left out', ({ name }) =>
+    names.push(name),
+  );
+  yield* replyTexts(call, names);
 }
 
 export function* queryLabels(call: Call): Work {
@@ -82,8 +85,8 @@ export function* replyTexts(call: Call, unsorted: Iterable<string>): Work {
   const texts = yield* sorted(unsorted);
   yield* replyInSteps(call, texts.length, function* (reply) {
     reply.set(texts.length);
-    for (const [i, text] of texts.entries()) {
-      reply.bulkText(text);
+    for (let i = 0; i < texts.length; i++) {
+      reply.bulkText(texts[i]!);
       if (i % STEP === 0) yield;
     }
   });

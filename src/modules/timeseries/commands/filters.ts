@@ -65,7 +65,7 @@ export function admits(call: Call, name: string, unreadable: Unreadable): boolea
 export class Match implements Labelled {
   constructor(
     private readonly series: Series,
-    private readonly name: string,
+    readonly name: string,
     readonly labels: Labelled['labels'],
     private readonly filters: readonly LabelFilter[],
   ) {}
@@ -88,25 +88,41 @@ export function* findSeries(
   unreadable: Unreadable,
   isForeign?: (key: string) => boolean,
 ): Work<Map<string, Match>> {
-  const readsAll = readsAllKeys(call);
   const found = new Map<string, Match>();
+  yield* visitSeries(call, filters, unreadable, (match) => found.set(match.name, match), isForeign);
+  return found;
+}
+
+/** Like `findSeries`, without the cost of a Map. It may visit a key twice. */
+export function* visitSeries(
+  call: Call,
+  filters: readonly LabelFilter[],
+  unreadable: Unreadable,
+  visit: (match: Match) => void,
+  isForeign?: (key: string) => boolean,
+): Work {
+  const readsAll = readsAllKeys(call);
   let work = 0;
-  for (const candidates of labelIndexOf(call.db).candidates(filters)) {
-    for (const series of candidates) {
+  const index = labelIndexOf(call.db);
+  const { version } = index;
+  const { lists, others } = index.candidates(filters);
+  for (const candidates of lists) {
+    for (let at = 0; at < candidates.length; at++) {
+      const series = candidates[at]!;
+      const tests = index.version === version ? others : filters;
       const { labels, name } = series;
       const match = new Match(series, name, labels, filters);
       let isMatch = call.db.expires.size === 0 || liveEntry(call, name) !== 0;
-      for (let i = 0; isMatch && i < filters.length; i++) {
-        isMatch = passes(match, filters[i]!);
+      for (let i = 0; isMatch && i < tests.length; i++) {
+        isMatch = passes(match, tests[i]!);
+        work += labels.length;
         if (labels.length * i > 16 * STEP) yield;
       }
       if (isMatch && !isForeign?.(name) && (readsAll || admits(call, name, unreadable)))
-        found.set(name, match);
-      work += 1 + labels.length * filters.length;
-      if (work < 4 * STEP) continue;
+        visit(match);
+      if (++work < 4 * STEP) continue;
       work = 0;
       yield;
     }
   }
-  return found;
 }

@@ -5,6 +5,7 @@ import type { Work } from '../../../datastructs/work.js';
 
 /** The number of rows or keys between two yields. */
 export const STEP = 256;
+const SORT_STEP = 8 * STEP;
 
 /**
  * Merges sorted runs: visits their items in order of rank. On a tie, the earlier run comes first.
@@ -36,22 +37,54 @@ export function* merge<Rank extends number | bigint | string>(
   }
 }
 
+/** The distinct strings in order. It merges the runs that are in order already, as most keys are. */
 export function* sorted(texts: Iterable<string>): Work<string[]> {
+  let runs: string[][] = [];
   let run: string[] = [];
-  const runs = [];
+  let work = 0;
   for (const text of texts) {
-    if (run.push(text) < STEP) continue;
-    runs.push(run.sort());
-    run = [];
-    yield;
+    if (run.length > 0 && run[run.length - 1]! < text) run.push(text);
+    else runs.push((run = [text]));
+    if (++work % SORT_STEP === 0) yield;
   }
-  const all = [...runs, run.sort()];
-  const result: string[] = [];
-  const textAt = (i: number, at: number) => all[i]![at]!;
-  yield* merge(
-    all.map(({ length }) => length),
-    textAt,
-    (i, at) => result.push(textAt(i, at)),
-  );
-  return result;
+  while (runs.length > 1) {
+    const longer: string[][] = [];
+    for (let i = 0; i < runs.length; i += 2) {
+      const merger = new Merger(runs[i]!, runs[i + 1] ?? []);
+      while (!merger.advance()) yield;
+      longer.push(merger.result);
+      work += merger.result.length;
+      if (work < SORT_STEP) continue;
+      work = 0;
+      yield;
+    }
+    runs = longer;
+  }
+  return runs[0] ?? [];
+}
+
+/** The union of two sorted lists of distinct strings. */
+class Merger {
+  readonly result: string[] = [];
+  private i = 0;
+  private k = 0;
+
+  constructor(
+    private readonly a: readonly string[],
+    private readonly b: readonly string[],
+  ) {}
+
+  /** @returns whether the result is complete */
+  advance(): boolean {
+    const { a, b, result } = this;
+    for (let n = 0; n < SORT_STEP; n++) {
+      if (this.k === b.length) {
+        if (this.i === a.length) return true;
+        result.push(a[this.i++]!);
+      } else if (this.i === a.length || b[this.k]! < a[this.i]!) result.push(b[this.k++]!);
+      else if (b[this.k] === a[this.i]) this.k++;
+      else result.push(a[this.i++]!);
+    }
+    return false;
+  }
 }
