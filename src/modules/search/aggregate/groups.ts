@@ -2,11 +2,13 @@
  * GROUPBY. Each group has one accumulator per reducer (reducers.ts). Groups come out in the order of their
  * first rows. In a cluster, each shard groups its own rows, and the coordinator merges the partial groups.
  */
+
+import { SteadyMap } from '../../../datastructs/steady-map.js';
 import type { Work } from '../../../datastructs/work.js';
 import type { Budget } from '../budget.js';
 import { compareTieBreakers, type TieBreaker } from '../indexing/doc.js';
 import { topK } from '../top-k.js';
-import { bytesOf, revived, textOf, type Value } from '../value.js';
+import { bytesOf, plain, revived, textOf, type Value } from '../value.js';
 import { type Accumulator, identity, type Reducer } from './reducers.js';
 import { Row, type Rows } from './rows.js';
 
@@ -39,7 +41,7 @@ function* groupsOf(values: Value[]): Generator<Value[]> {
 }
 
 export class Groups {
-  private readonly groups = new Map<string, Group>();
+  private readonly groups = new SteadyMap<string, Group>();
 
   constructor(
     private readonly grouping: Grouping,
@@ -47,18 +49,16 @@ export class Groups {
   ) {}
 
   *add(rows: Rows): Work {
-    const { names, reducers } = this.grouping;
+    const { names } = this.grouping;
     for (const row of rows) {
       if (!(row instanceof Row)) {
         yield;
         continue;
       }
-      for (const values of groupsOf(names.map((name) => row.at(name)))) {
-        const key = keyOf(values);
-        for (const accumulator of this.groupAt(key, values, row.order).accumulators)
-          accumulator.add(row);
-        if (this.budget.spend(4 + reducers.size + key.length / 8)) yield;
-      }
+      const values = names.map((name) => row.at(name));
+      if (values.some(Array.isArray)) {
+        for (const each of groupsOf(values)) if (this.addTo(each, row)) yield;
+      } else if (this.addTo(values, row)) yield;
     }
   }
 
@@ -118,6 +118,14 @@ export class Groups {
     }
   }
 
+  /** @returns whether it is time to yield */
+  private addTo(values: Value[], row: Row): boolean {
+    const key = keyOf(values);
+    const { accumulators } = this.groupAt(key, values, row.order);
+    for (const accumulator of accumulators) accumulator.add(row);
+    return this.budget.spend(4 + accumulators.length + key.length / 8);
+  }
+
   private groupAt(key: string, values: Value[], first: TieBreaker): Group {
     let group = this.groups.get(key);
     if (group !== undefined) return group;
@@ -131,7 +139,9 @@ export class Groups {
 }
 
 function keyOf(values: Value[]): string {
-  return identity(values.length === 1 ? values[0] : values);
+  const value = values.length === 1 ? plain(values[0]) : values;
+  // The usual key needs no copy.
+  return typeof value === 'string' && value[0] !== '\0' ? value : `\0${identity(value)}`;
 }
 
 export function* grouped(rows: Rows, grouping: Grouping, budget: Budget): Rows {

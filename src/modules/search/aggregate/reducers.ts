@@ -3,6 +3,7 @@
  * happens on the shards, and an accumulator on the coordinator merges their states.
  */
 
+import { SteadyMap } from '../../../datastructs/steady-map.js';
 import type { Work } from '../../../datastructs/work.js';
 import type { Budget } from '../budget.js';
 import { compareTieBreakers, type TieBreaker } from '../indexing/doc.js';
@@ -37,6 +38,7 @@ function itemsOf(value: Value): Value[] {
 /** A Map key that is the same for equal values. */
 export function identity(value: Value): string {
   if (value instanceof JsonMatches) return identity(value.first);
+  if (Number.isFinite(value)) return String(value);
   return typeof value === 'string' ? `"${value}` : JSON.stringify(value, forJson);
 }
 
@@ -53,7 +55,10 @@ function picked(row: Row, names: readonly string[]): Map<string, Value> {
 
 /** @param names the properties that are needed besides the sort keys; undefined for all */
 function pieceOf(row: Row, names: readonly string[] | undefined, by: SortKeys): RowPiece {
-  return [row.order, names ? picked(row, [...names, ...by.map(({ name }) => name)]) : row];
+  return [
+    row.order,
+    names ? picked(row, [...names, ...by.map(({ name }) => name)]) : row.properties,
+  ];
 }
 
 type Moments = readonly [
@@ -83,7 +88,8 @@ class Statistics implements Accumulator<Moments> {
   ) {}
 
   add(row: Row): void {
-    for (const n of itemsOf(row.at(this.name)).map(numberOf)) {
+    for (const item of itemsOf(row.at(this.name))) {
+      const n = numberOf(item);
       if (Number.isNaN(n)) continue;
       const apart = n - this.mean;
       this.mean += apart / ++this.count;
@@ -116,7 +122,7 @@ class Statistics implements Accumulator<Moments> {
 }
 
 class DistinctCount implements Accumulator<string> {
-  private readonly identities = new Set<string>();
+  private readonly identities = new SteadyMap<string, true>();
 
   constructor(
     private readonly name: string,
@@ -129,12 +135,12 @@ class DistinctCount implements Accumulator<string> {
   }
 
   state(): Iterable<string> {
-    return this.identities;
+    return this.identities.keys();
   }
 
   merge(id: string): void {
     const before = this.identities.size;
-    if (this.identities.add(id).size > before) this.budget.keep(2 * bytesOf(id));
+    if (this.identities.set(id, true).size > before) this.budget.keep(2 * bytesOf(id));
   }
 
   result(): number {
@@ -146,7 +152,7 @@ class DistinctCount implements Accumulator<string> {
 type Listed = [item: Value, first: TieBreaker, last: TieBreaker];
 
 class DistinctList implements Accumulator<Listed> {
-  private readonly entries = new Map<string, Listed>();
+  private readonly entries = new SteadyMap<string, Listed>();
   private isMerged = false;
   private list: Value[] = [];
 
@@ -437,8 +443,8 @@ export class Collect implements Accumulator<RowPiece> {
     const { names, offset } = this.collection;
     yield* this.prune();
     for (const row of this.rows.slice(offset)) {
-      this.collected.push(names === undefined ? row : picked(row, names));
-      if (this.budget.spend(2 * row.size)) yield;
+      this.collected.push(names === undefined ? row.properties : picked(row, names));
+      if (this.budget.spend(2 * row.properties.size)) yield;
     }
   }
 

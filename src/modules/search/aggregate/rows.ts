@@ -16,21 +16,61 @@ export type Rows = Generator<unknown, void, void>;
 export type SortKeys = { name: string; direction: number }[];
 
 const ROW_BYTES = 200;
+const EMPTY_ROW_BYTES = ROW_BYTES + bytesOf([]);
 /** A top-k sort discards the rows that cannot win after each batch of this many. */
-const SORTED_AT_ONCE = 4096;
+const SORTED_AT_ONCE = 256;
+const PAIRS_MAX = 8;
+const NO_PAIRS: Value[] = [];
 
-export class Row extends Map<string, Value> {
+export class Row {
+  /** The approximate heap size. Every stage reads it, so it is kept up to date. */
+  bytes = EMPTY_ROW_BYTES;
+  /** Names and values, alternating, until there is a `map`. Most rows end before they need one. */
+  private pairs = NO_PAIRS;
+  private map: Map<string, Value> | undefined = undefined;
+
   /** The row of a group has no document. @param order breaks ties in a sort */
   constructor(
     readonly order: TieBreaker,
     public doc?: Doc | DocumentCopy,
     private readonly plan?: Plan,
-  ) {
-    super();
+  ) {}
+
+  /** Only `set` and `delete` may change them. */
+  get properties(): Map<string, Value> {
+    if (this.map !== undefined) return this.map;
+    const { pairs } = this;
+    this.map = new Map();
+    for (let i = 0; i < pairs.length; i += 2) this.map.set(pairs[i] as string, pairs[i + 1]);
+    this.pairs = NO_PAIRS;
+    return this.map;
   }
 
-  get bytes(): number {
-    return ROW_BYTES + bytesOf(this);
+  get(name: string): Value | undefined {
+    const { pairs } = this;
+    for (let i = 0; i < pairs.length; i += 2) if (pairs[i] === name) return pairs[i + 1];
+    return this.map?.get(name);
+  }
+
+  has(name: string): boolean {
+    return this.get(name) !== undefined;
+  }
+
+  set(name: string, value: Value): this {
+    const old = this.get(name);
+    this.bytes += bytesOf(value) - (old === undefined ? 0 : bytesOf(old));
+    if (old !== undefined || this.map || this.pairs.length === 2 * PAIRS_MAX)
+      this.properties.set(name, value);
+    else if (this.pairs === NO_PAIRS) this.pairs = [name, value];
+    // A `push` would reserve space for ten pairs.
+    else if (this.pairs.length === 2) this.pairs = [this.pairs[0], this.pairs[1], name, value];
+    else this.pairs.push(name, value);
+    return this;
+  }
+
+  delete(name: string): void {
+    if (this.has(name)) this.bytes -= bytesOf(this.get(name));
+    this.properties.delete(name);
   }
 
   at(name: string): Value {
@@ -71,14 +111,22 @@ export function rowOrder(
   };
 }
 
-/** The next `count` rows, or fewer at the end. */
-export function* takeRows(rows: Rows, count: number, budget: Budget): Work<Row[]> {
+/** The next `count` rows, or fewer at the end. @param skips selects rows to drop */
+export function* takeRows(
+  rows: Rows,
+  count: number,
+  budget: Budget,
+  skips?: (row: Row) => boolean,
+): Work<Row[]> {
   const taken: Row[] = [];
   while (taken.length < count) {
     const { done, value } = rows.next();
     if (done) break;
-    if (value instanceof Row) taken.push(value);
-    if (!(value instanceof Row) || budget.hold(value.bytes)) yield;
+    if (!(value instanceof Row)) yield;
+    else if (!skips?.(value)) {
+      taken.push(value);
+      if (budget.hold(value.bytes)) yield;
+    }
   }
   return taken;
 }
@@ -87,10 +135,12 @@ export function* takeRows(rows: Rows, count: number, budget: Budget): Work<Row[]
 export function* topRows(rows: Rows, keys: SortKeys, count: number, budget: Budget): Work<Row[]> {
   let kept: Row[] = [];
   const batch = Math.max(count, SORTED_AT_ONCE);
+  const order = rowOrder(keys);
+  const cannotWin = (row: Row) => kept.length > 0 && order(row, kept[count - 1]) >= 0;
   for (let hasMore = true; hasMore; ) {
-    const more = yield* takeRows(rows, batch, budget);
+    const more = yield* takeRows(rows, batch, budget, cannotWin);
     hasMore = more.length === batch;
-    kept = yield* topK(kept.concat(more), count, rowOrder(keys), budget);
+    kept = yield* topK(kept.concat(more), count, order, budget);
     budget.release();
   }
   return kept;

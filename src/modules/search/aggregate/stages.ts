@@ -70,18 +70,31 @@ export function chained(
   live?: LiveRows,
   later: readonly Stage[] = [],
 ): Rows {
-  return stages.reduce((rows, stage, i) => {
-    if (stage.kind === 'visit') return visited(rows, stage.visit, stage.cost, budget);
-    if (stage.kind === 'group') return grouped(rows, stage, budget);
+  // Adjacent visits share a generator, which costs more than most of them.
+  const pending: Pick<Visit, 'cost' | 'visit'>[] = [];
+  const withPending = (rows: Rows) => {
+    const visits = pending.splice(0);
+    const cost = visits.reduce((sum, each) => sum + each.cost, 0);
+    const visit = (row: Row) => visits.every((each) => each.visit(row));
+    return visits.length === 0 ? rows : visited(rows, visit, cost, budget);
+  };
+  const output = stages.reduce((rows, stage, i) => {
+    if (stage.kind === 'visit') {
+      pending.push(stage);
+      return rows;
+    }
+    if (stage.kind === 'group') return grouped(withPending(rows), stage, budget);
     const { by, end, readsOn, start, total } = stage;
     const before = stages.slice(0, i);
     const isLive = live && by.length > 0 && before.every(({ kind }) => kind !== 'group');
     const copy = isLive && copierFor([...stages.slice(i), ...later]);
-    if (copy) return sortedPage(rows, stage, { before, copy, live }, budget);
-    const counted = visited(rows, () => ++total.rows > 0, 1, budget);
+    if (copy) return sortedPage(withPending(rows), stage, { before, copy, live }, budget);
+    pending.push({ cost: 1, visit: () => ++total.rows > 0 });
+    const counted = withPending(rows);
     const ordered = by.length > 0 ? sorted(counted, by, end, budget) : counted;
     return paged(ordered, start, end, readsOn ? Infinity : end);
   }, input);
+  return withPending(output);
 }
 
 /** A sort whose documents are read by later stages. */

@@ -52,7 +52,9 @@ export function shardIdleMs({ server }: Call, clientIdleMs: number): number {
 
 export function sentRow(row: Row): SentRow {
   const doc = row.doc!;
-  return doc instanceof DocumentCopy ? [doc.key, row, doc.copied] : [doc.key, row];
+  return doc instanceof DocumentCopy
+    ? [doc.key, row.properties, doc.copied]
+    : [doc.key, row.properties];
 }
 
 /** Copies each document as its row leaves the pipeline, before the key can change. */

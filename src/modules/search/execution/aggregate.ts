@@ -13,6 +13,7 @@ import { chained, copierFor, type LiveRows } from '../aggregate/stages.js';
 import { Doc } from '../indexing/doc.js';
 import type { Hit } from '../query/collector.js';
 import type { Matches } from '../query/find.js';
+import { PackedHits } from '../query/packed-hits.js';
 import type { Plan } from '../query/plan.js';
 import type { Query } from '../query/tree.js';
 import { type Batches, batchReply, cursorOver, nextBatch, parseBatches } from './cursor.js';
@@ -88,10 +89,11 @@ export class AggregateCommand {
   *input(): Work<Input> {
     const { batches, query, request } = this;
     if (query.knn && batches) return this.inputOf(yield* this.nearest());
-    const matches = yield* request.find(query);
+    const packed = new PackedHits(request.index);
+    const matches = yield* request.find(query, undefined, batches ? undefined : packed);
     const { plan, hits, rematch } = matches;
     const live: LiveRows = {
-      rows: () => this.rowsOf(matches),
+      rows: () => this.rowsOf(matches, packed),
       renew: (row) => {
         if (!(row.doc instanceof Doc) || request.isCurrent(row.doc)) return row;
         const hit = rematch(row.doc);
@@ -136,16 +138,18 @@ export class AggregateCommand {
     return [...distances.keys(), ...(this.addsScores ? ['__score'] : [])];
   }
 
-  private *rowsOf({ hits, plan, rematch }: Matches): Rows {
+  private *rowsOf({ hits, plan, rematch }: Matches, packed: PackedHits): Rows {
     const { request } = this;
-    for (const old of hits) {
-      const hit = request.isCurrent(old.doc) ? old : rematch(old.doc);
+    const all = packed.length > 0 ? packed : hits;
+    for (let i = 0; i < all.length; i++) {
+      const old = all.at(i);
+      const hit = !old || request.isCurrent(old.doc) ? old : rematch(old.doc);
       if (hit !== undefined) yield this.rowOf(plan, hit);
       if (request.budget.spend(3) || hit !== old) yield;
     }
   }
 
-  private rowOf(plan: Plan, { doc, score }: Hit): Row {
+  private rowOf(plan: Plan, { doc, score }: Pick<Hit, 'doc' | 'score'>): Row {
     const row = new Row(doc.order, doc, plan);
     if (this.addsScores) row.set('__score', score);
     for (const [name, byKey] of plan.distances)

@@ -9,7 +9,7 @@ import { type Batch, type Cursor, checkCursorBudget, reading } from '../aggregat
 import { type Rows, takeRows } from '../aggregate/rows.js';
 import type { Budget } from '../budget.js';
 import { searchOf } from '../engine/part.js';
-import { sortKeyText } from '../value.js';
+import { sortKeyText, type Value } from '../value.js';
 import { cannotBlock, indexAt } from './access.js';
 import type { Pipeline } from './pipeline.js';
 import { formatted, type ReplyTree, resultMap } from './reply-tree.js';
@@ -84,13 +84,15 @@ export function* nextBatch(call: Call, cursor: Cursor, id?: number): Work<Batch>
   const { count, budget, format, sortKey } = cursor;
   const rows = yield* takeRows(cursor.rows, count, budget);
   const sortKeys: Batch['sortKeys'] = sortKey && [];
-  for (const row of sortKey ? rows : []) {
-    sortKeys!.push(sortKeyText(sortKey!(row)));
+  const properties: Map<string, Value>[] = [];
+  for (const row of rows) {
+    properties.push(row.properties);
+    sortKeys?.push(sortKeyText(sortKey!(row)));
     if (budget.spend(1)) yield;
   }
   const next = rows.length < count ? 0 : suspend(call, [cursor], id)[0];
   return {
-    rows,
+    rows: properties,
     sortKeys,
     total: cursor.total(rows.length),
     format,

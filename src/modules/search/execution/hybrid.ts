@@ -118,7 +118,7 @@ export class HybridCommand {
     const rows = yield* takeRows(this.piped(this.fused(rankings)), Infinity, request.budget);
     return {
       total_results: pipeline.total?.rows ?? rows.length,
-      results: new Shown(rows),
+      results: new Shown(rows.map((row) => row.properties)),
       warnings: [...request.budget.warnings],
       execution_time: new Double(Math.round(clock.micros() - begin) / 1000),
     };

@@ -183,7 +183,7 @@ export class Pipeline {
     const isSingle = loadsAllMatches && jsonPathOf(field.spec.path)?.isSingle;
     if (loadsAllMatches) this.load([{ path: name, name }]);
     const visit = (row: Row) => {
-      const loaded = row.get(name);
+      const loaded = loadsAllMatches && row.get(name);
       if (loaded instanceof JsonMatches && (!isSingle || loaded.json.startsWith('[['))) return true;
       const value = row.doc!.sortKey(field) ?? null;
       if (value !== null) row.set(name, value);

@@ -11,6 +11,7 @@ import type { SearchIndex } from '../indexing/search-index.js';
 import { checkLimit } from '../limits.js';
 import type { Hit, Ranking } from '../query/collector.js';
 import { byDistance, find, type Matches } from '../query/find.js';
+import type { PackedHits } from '../query/packed-hits.js';
 import { parseQuery } from '../query/parser.js';
 import { Plan } from '../query/plan.js';
 import { SCORERS } from '../query/scoring.js';
@@ -163,13 +164,13 @@ export class Request {
     return parseQuery(text, this.index, this.options);
   }
 
-  *find(query: Query, ranking?: Ranking): Work<Matches> {
+  *find(query: Query, ranking?: Ranking, packed?: PackedHits): Work<Matches> {
     const { clock, modules } = this.call.server;
     const before = new Set(this.budget.warnings);
     const isNew = (warning: string) => this.budget.warnings.has(warning) && !before.has(warning);
     const begin = clock.micros();
     const plan = new Plan(this.index, this.options, this.budget);
-    const matches = yield* find(plan, query, this.call.now, ranking);
+    const matches = yield* find(plan, query, this.call.now, ranking, packed);
     this.searches.push({ query, found: matches.total, micros: clock.micros() - begin });
     const only = query.knn && this.options.shard?.only;
     if (only)

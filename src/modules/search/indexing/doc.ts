@@ -18,20 +18,19 @@ export function compareTieBreakers(a: TieBreaker, b: TieBreaker): number {
 export class Doc {
   readonly key: string;
   readonly order: TieBreaker;
-  /** The index's version when the document was found. */
-  private readonly version: number;
 
   /** @param order how ties are broken, or an earlier version whose place this one takes */
   constructor(
     private readonly index: SearchIndex,
     readonly id: number,
-    order: 'by write' | 'by key' | Doc = 'by write',
+    order: 'by write' | 'by key' | Pick<Doc, 'order'> = 'by write',
+    /** The index's version when the document was found. */
+    private readonly version = index.version,
   ) {
     const { docs } = index;
     this.key = docs.keyOf(id);
     if (typeof order === 'object') this.order = order.order;
     else this.order = order === 'by key' ? this.key : docs.records.get(id, Fact.Order);
-    this.version = index.version;
   }
 
   /** Whether the document has been deleted since. Its ID may belong to another key then. */

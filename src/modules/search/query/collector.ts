@@ -14,6 +14,7 @@ import { topK } from '../top-k.js';
 import type { Value } from '../value.js';
 import type { ConcurrentWrites } from './concurrent-writes.js';
 import type { Matcher } from './matchers.js';
+import type { PackedHits } from './packed-hits.js';
 import type { Plan } from './plan.js';
 
 export interface Hit {
@@ -45,6 +46,7 @@ const HITS_AT_ONCE = 1024;
 
 export class Collector {
   private hits: Hit[] = [];
+  private packed: PackedHits | undefined = undefined;
   private total = 0;
   /** The last hit of a full page, or null if the page is empty, as with LIMIT 0 0. */
   private last: Hit | null | undefined = undefined;
@@ -93,6 +95,11 @@ export class Collector {
     return root.matches(id) ? root : undefined;
   }
 
+  /** @returns the number of hits */
+  private keep(id: number, score: number): number {
+    return this.packed?.push(id, score) ?? this.hits.push(this.hitOf(id, score));
+  }
+
   private hitOf(id: number, score: number): Hit {
     return {
       doc: new Doc(this.plan.index, id, this.plan.options.shard ? 'by key' : 'by write'),
@@ -101,14 +108,18 @@ export class Collector {
     };
   }
 
-  /** @returns the hits, in write order unless there is a ranking */
-  *collect(ranking?: Ranking): Work<Found> {
+  /**
+   * @param packed takes the hits instead of the result
+   * @returns the hits, in write order unless there is a ranking
+   */
+  *collect(ranking?: Ranking, packed?: PackedHits): Work<Found> {
+    this.packed = packed;
     const { cost, index, budget, context } = this.plan;
     const window = Math.ceil(WINDOW_STEPS / (cost * (1 + (index.mostValues >> 7))));
     let kept = 0;
     for (let id = 0, { end } = this.docs; id < end && !budget.isLate; ) {
       const prunedFrom = ranking === undefined ? Infinity : PRUNED_FROM + 2 * kept;
-      const most = Math.min(prunedFrom, this.hits.length + HITS_AT_ONCE);
+      const most = Math.min(prunedFrom, (packed ?? this.hits).length + HITS_AT_ONCE);
       id = this.collectWindow(id, Math.min(id + window, end), most, ranking?.by);
       this.concurrentWrites.doneBelow = id;
       const { steps } = context;
@@ -122,6 +133,7 @@ export class Collector {
     }
     yield* this.collectConcurrentWrites();
     if (budget.isLate) budget.warnings.add(TIMED_OUT);
+    if (packed) yield* packed.sort(budget);
     const { hits, total } = this;
     return { hits: ranking === undefined ? yield* this.inWriteOrder(hits) : hits, total };
   }
@@ -131,9 +143,9 @@ export class Collector {
     concurrentWrites.doneBelow = Infinity;
     for (const id of concurrentWrites.ids) {
       if (plan.budget.isLate) return;
-      const hit = this.hitAt(id);
-      if (hit !== undefined) {
-        this.hits.push(hit);
+      const root = this.matcherOf(id);
+      if (root !== undefined) {
+        this.keep(id, this.scoreOf(id, root));
         this.total++;
       }
       plan.budget.spend(1);
@@ -143,7 +155,7 @@ export class Collector {
 
   /** Stops at `limit`, or when there are `most` hits. @returns the ID to continue from */
   private collectWindow(from: number, limit: number, most: number, by: Ranking['by']): number {
-    const { hits, last, root } = this;
+    const { last, root } = this;
     const written = this.concurrentWrites.ids;
     const byScore = by === 'score' ? last : undefined;
     const byField = last && typeof by === 'object' ? by : undefined;
@@ -155,7 +167,7 @@ export class Collector {
       const score = this.scoreOf(id, root);
       if (byScore && this.scoresBelow(id, score, byScore)) continue;
       this.plan.context.steps += 8;
-      if (hits.push(this.hitOf(id, score)) >= most) return id + 1;
+      if (this.keep(id, score) >= most) return id + 1;
     }
     return id;
   }

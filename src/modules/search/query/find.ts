@@ -14,6 +14,7 @@ import { NO_DOCUMENT } from '../storage/documents.js';
 import { topK } from '../top-k.js';
 import { Collector, type Found, type Hit, type Ranking } from './collector.js';
 import { ConcurrentWrites } from './concurrent-writes.js';
+import type { PackedHits } from './packed-hits.js';
 import type { Plan } from './plan.js';
 import { SPARE_FACTOR } from './top.js';
 import type { Query, VectorClause } from './tree.js';
@@ -43,12 +44,16 @@ export function byScore(a: Hit, b: Hit): number {
   return b.score - a.score || compareTieBreakers(a.doc.order, b.doc.order);
 }
 
-/** @returns the hits: nearest first with KNN, otherwise in write order, or unordered with a ranking */
+/**
+ * @param packed takes the hits instead of the result, unless KNN, a shard or the scorer needs objects
+ * @returns the hits: nearest first with KNN, otherwise in write order, or unordered with a ranking
+ */
 export function* find(
   plan: Plan,
   { root, knn }: Query,
   now: number,
   ranking?: Ranking,
+  packed?: PackedHits,
 ): Work<Matches> {
   const isNormed = plan.options.scorer === 'BM25STD.NORM';
   const { only, topScore } = plan.options.shard ?? {};
@@ -62,7 +67,8 @@ export function* find(
     if (plan.budget.isLate) plan.budget.warnings.add(TIMED_OUT);
     if (only !== undefined) found = yield* chosen(plan, collector, only, knn?.clause);
     else if (knn !== undefined) found = yield* nearest(plan, collector, knn, root.kind !== 'all');
-    else found = yield* collector.collect(isNormed && topScore !== 1 ? undefined : ranking);
+    else if (isNormed) found = yield* collector.collect(topScore === 1 ? ranking : undefined);
+    else found = yield* collector.collect(ranking, plan.options.shard ? undefined : packed);
   } finally {
     plan.index.listeners.delete(concurrentWrites.record);
   }

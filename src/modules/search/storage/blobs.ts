@@ -2,6 +2,7 @@
 import { lengthBytes, readLength, writeLength } from '../../../datastructs/block-lengths.js';
 import { type Arena, SEGMENT_MASK, SEGMENT_SHIFT } from '../../../datastructs/memory/arena.js';
 import { copyBytes } from '../../../datastructs/memory/move-bytes.js';
+import { latin1Text } from '../../../text/latin1.js';
 
 /** Longer strings are converted by a native call. */
 const SHORT_TEXT = 24;
@@ -31,11 +32,9 @@ export function bytesOfText(text: string, at = 0): Buffer {
 }
 
 export function textAt(bytes: Uint8Array, off: number, len: number): string {
-  if (len >= SHORT_TEXT / 2)
-    return Buffer.from(bytes.buffer, bytes.byteOffset + off, len).toString('latin1');
-  let text = '';
-  for (let i = 0; i < len; i++) text += String.fromCharCode(bytes[off + i]);
-  return text;
+  // For a short string, `latin1Text` calls no method of Buffer.
+  if (len <= SHORT_TEXT) return latin1Text(bytes as Buffer, off, len);
+  return Buffer.from(bytes.buffer, bytes.byteOffset + off, len).toString('latin1');
 }
 
 /** Copies the first `length` bytes to a new blob. @returns its address */
