@@ -8,9 +8,6 @@
  *
  * ROWS=pattern selects rows, such as ROWS='^(GET|INFO),' or ROWS=usual. MUCH is an alias of ROWS.
  */
-import { once } from 'node:events';
-import { createConnection } from 'node:net';
-import Parser from 'redis-parser';
 import {
   declarationsOf,
   familiesOf,
@@ -23,10 +20,8 @@ import {
 } from './lib/data-cases.mjs';
 import { DATA_SETS } from './lib/data-sets.mjs';
 import { GOALS } from './lib/goals.mjs';
-import { cpuTimeNs, threadCpuNs } from './lib/process-stats.mjs';
 import { machine, machineLine, median, table } from './lib/report.mjs';
-import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
-import { encode } from './lib/wire.mjs';
+import { pipelineOf, warmUp, withSides } from './lib/side.mjs';
 
 /** `depth`: requests in a pipeline. */
 const SIZES = [
@@ -41,103 +36,12 @@ const REPORTS = ['INFO', 'CLIENT LIST', 'CONFIG GET *', 'COMMAND', 'COMMAND DOCS
  * rows.
  */
 const RUN_MS = 80;
-/**
- * A row's warm-up ends after QUIET_RUNS consecutive runs without compilation, or after
- * WARM_UP_RUNS_MAX runs.
- */
-const QUIET_RUNS = 3;
-const WARM_UP_RUNS_MAX = 40;
-/** A run is quiet if background threads take less than this fraction of the CPU time. */
-const QUIET_SHARE = 0.2;
-const END_MARK = 'end of the pipeline';
-const END_REPLY = `${END_MARK}\r\n`;
 
 /**
+ * @typedef {import('./lib/side.mjs').Side} Side
  * @typedef {{ title: string, request: string[] }} Case
  * @typedef {{ title: string, respdUs: number, otherUs?: number, ratio?: number }} Row
  */
-
-/** @param {string[][]} requests */
-const pipelineOf = (requests) =>
-  Buffer.from([...requests, ['ECHO', END_MARK]].map(encode).join(''));
-
-/** A connection to one of the servers. Timed replies are not parsed; only their end is detected. */
-class Side {
-  tail = '';
-  /** @type {Parser | undefined} */
-  parser = undefined;
-
-  /** @param {import('./lib/servers.mjs').BenchServer} server */
-  constructor(server) {
-    this.server = server;
-    const buffer = Buffer.allocUnsafe(1 << 20);
-    const callback = (/** @type {number} */ length) => {
-      this.parser?.execute(Buffer.from(buffer.subarray(0, length)));
-      const last = buffer.toString('latin1', Math.max(0, length - END_REPLY.length), length);
-      this.tail = (this.tail + last).slice(-END_REPLY.length);
-      if (this.tail === END_REPLY) this.socket.emit('answered');
-      return true;
-    };
-    const { port } = server;
-    this.socket = createConnection({
-      port,
-      host: '127.0.0.1',
-      noDelay: true,
-      onread: { buffer, callback },
-    });
-    this.socket.once('end', () =>
-      this.socket.destroy(new Error(`${server.name} closed the connection.`)),
-    );
-  }
-
-  /** @param {Buffer} pipeline */
-  send(pipeline) {
-    this.socket.write(pipeline);
-    return once(this.socket, 'answered');
-  }
-
-  /**
-   * @param {string[][]} requests
-   * @returns {Promise<unknown[]>} the replies, including errors
-   */
-  async ask(requests) {
-    /** @type {unknown[]} */
-    const replies = [];
-    const keep = (/** @type {unknown} */ reply) => replies.push(reply);
-    this.parser = new Parser({ returnReply: keep, returnError: keep });
-    await this.send(pipelineOf(requests));
-    this.parser = undefined;
-    return replies.slice(0, -1);
-  }
-
-  /** @param {string[]} request */
-  async accepts(request) {
-    const replies = await this.ask([['DEL', 'to'], ['COPY', 'a', OWN_KEY, 'REPLACE'], request]);
-    return !(replies[2] instanceof Error);
-  }
-
-  /**
-   * @param {Buffer} pipeline
-   * @param {Buffer | undefined} before untimed setup, sent before each pipeline
-   * @param {number} ms duration of the run
-   * @returns {Promise<number>} ns of CPU per pipeline
-   */
-  async time(pipeline, before, ms) {
-    const until = performance.now() + ms;
-    let ns = 0;
-    let sent = 0;
-    do {
-      if (before !== undefined) await this.send(before);
-      const fromNs = cpuTimeNs(this.server.pid);
-      do {
-        await this.send(pipeline);
-        sent++;
-      } while (before === undefined && performance.now() < until);
-      ns += cpuTimeNs(this.server.pid) - fromNs;
-    } while (performance.now() < until);
-    return ns / sent;
-  }
-}
 
 /**
  * The requests whose cost grows with the value. String commands count even if they are O(1),
@@ -159,28 +63,6 @@ function casesOf(commands, family, size) {
   });
   const reports = family === 'keys' && size.name === 'usual' ? REPORTS : [];
   return [...declared, ...[...(DATA_SETS[family].more ?? []), ...reports].map(spelledCase)];
-}
-
-/**
- * CPU time of all threads except the main thread, or 0 if the system does not report it.
- * @param {number} pid
- */
-function helperThreadsNs(pid) {
-  try {
-    return cpuTimeNs(pid) - threadCpuNs(pid, pid);
-  } catch {
-    return 0;
-  }
-}
-
-/** @param {number} pid @param {() => Promise<unknown>} run */
-async function warmUp(pid, run) {
-  for (let runs = 0, quiet = 0; runs < WARM_UP_RUNS_MAX && quiet < QUIET_RUNS; runs++) {
-    const [allNs, helpersNs] = [cpuTimeNs(pid), helperThreadsNs(pid)];
-    await run();
-    const isQuiet = helperThreadsNs(pid) - helpersNs < QUIET_SHARE * (cpuTimeNs(pid) - allNs);
-    quiet = isQuiet ? quiet + 1 : 0;
-  }
 }
 
 /**
@@ -232,15 +114,7 @@ async function measureAll(sides, options) {
 
 /** @param {{ rounds: number, seconds: number }} options */
 export async function benchLargeValues(options) {
-  const sides = [
-    new Side(await startServer('respd', respdCommand())),
-    new Side(await startServer('redis-server', redisCommand())),
-  ];
-  const { rows, left } = await measureAll(sides, options);
-  for (const { socket, server } of sides) {
-    socket.destroy();
-    await server.stop();
-  }
+  const { rows, left } = await withSides((sides) => measureAll(sides, options));
   const { worstRatio, medianRatio } = GOALS.commands;
   const ratios = rows.flatMap(({ ratio }) => ratio ?? []);
   const middle = median(ratios);

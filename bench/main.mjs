@@ -18,6 +18,7 @@ import { benchFailover } from './failover.mjs';
 import { benchFirstWrite } from './first-write.mjs';
 import { benchFullCache } from './full-cache.mjs';
 import { benchFulltext } from './fulltext.mjs';
+import { benchGrowth } from './growth.mjs';
 import { benchHitRates } from './hit-rates.mjs';
 import { benchIdle } from './idle.mjs';
 import { benchJobs } from './jobs.mjs';
@@ -80,6 +81,7 @@ const MODES = {
   json: benchJson,
   accesses: benchAccesses,
   'large-values': benchLargeValues,
+  growth: benchGrowth,
   bitmaps: benchBitmaps,
   bloom: benchBloom,
   memory: ({ keys = 2_000_000 }) => benchMemory({ keys }),
@@ -149,7 +151,8 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
                        SETs for append [1000000], commands for replay [325000],
                        members for members and first-write [1000000] and lazy-free [10000000],
                        accesses for hit-rates [1000000], vectors for knn [100000],
-                       documents for fulltext [200000] and cluster-search [300000]
+                       documents for fulltext [200000] and cluster-search [300000],
+                       the larger count of growth [10000]
   --maxmemory 512      in MB, for full-cache, shapes and soak
   --seed 1             chooses the shapes
   --scale 1            multiplies maxmemory and the data written in full-cache and traces
@@ -161,7 +164,7 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --max-ratio          exit 1 when a goal of bench/lib/goals.mjs is missed
 
 REDIS_SERVER or REDIS_8_SERVER: the default for --against. REDIS_BENCHMARK: overrides the one in PATH.
-ROWS: a pattern that selects rows of jobs, small-keys, large-values, full-cache, shapes, such as '^GET,' or usual.
+ROWS: a pattern that selects rows of jobs, small-keys, large-values, growth, full-cache, shapes, such as '^GET,' or usual.
 SERVERS: a pattern that selects servers of full-cache, such as respd.
 TRACES: a directory of files with lines of "key size", for traces.
 RESPD: overrides the command line node dist/main.js.

@@ -49,14 +49,17 @@ function fieldsOf(flat) {
  * The commands and subcommands that operate on keys, except MIGRATE, which needs a second server.
  * @param {any} infos the reply to COMMAND
  * @param {any} docs the reply to COMMAND DOCS
+ * @param {string[]} [keylessGroups] groups whose commands without keys are included
  * @returns {Declaration[]}
  */
-export function declarationsOf(infos, docs) {
+export function declarationsOf(infos, docs, keylessGroups = []) {
   const byName = fieldsOf(docs);
   return infos.flatMap((/** @type {any[]} */ [name, , flags, , , , , , specs, subcommands]) => {
     const doc = fieldsOf(byName[name] ?? []);
-    if (subcommands.length > 0) return declarationsOf(subcommands, doc.subcommands ?? []);
-    if (specs.length === 0 || flags.includes('admin') || name === 'migrate') return [];
+    if (subcommands.length > 0)
+      return declarationsOf(subcommands, doc.subcommands ?? [], keylessGroups);
+    if (specs.length === 0 && !keylessGroups.includes(doc.group)) return [];
+    if (flags.includes('admin') || name === 'migrate') return [];
     /** @param {any[]} flat @returns {Argument} */
     const argumentOf = (flat) => {
       const arg = fieldsOf(flat);
@@ -122,11 +125,18 @@ export function growsWithValue(complexity) {
   });
 }
 
+/** An argument and all that it contains. @param {Argument} arg @returns {Argument[]} */
+export const withNested = (arg) => [arg, ...arg.args.flatMap(withNested)];
+
+/** One of the keys of a repeated argument. @param {number} i */
+export const numberedKey = (i) => `key:${i}`;
+
 /**
  * @param {Declaration} command @param {string} family @param {Size} size @param {'few' | 'all'} reach
+ * @param {Argument[]} [repeated] arguments to give `size.count` times, even if they are optional
  * @returns {string[]}
  */
-export function requestOf(command, family, size, reach) {
+export function requestOf(command, family, size, reach, repeated = []) {
   const middle = size.count >> 1;
   const range =
     reach === 'all'
@@ -134,6 +144,9 @@ export function requestOf(command, family, size, reach) {
       : { first: middle, last: middle + FEW - 1, bytes: FEW };
   const words = { ...USUAL_WORDS, ...DATA_SETS[family].words };
   let keysRead = 0;
+  const isWanted = (/** @type {Argument} */ arg) =>
+    withNested(arg).some((a) => repeated.includes(a));
+  const manyKeys = repeated.flatMap(withNested);
 
   /**
    * How many times an argument is repeated.
@@ -141,6 +154,7 @@ export function requestOf(command, family, size, reach) {
    * @param {Argument} [parent]
    */
   const timesOf = (arg, parent) => {
+    if (isWanted(arg)) return repeated.includes(arg) ? size.count : 1;
     const isMany = arg.flags.includes('multiple');
     const saysHowMuch = isMany
       ? !arg.token && arg.args.length === 0
@@ -157,9 +171,10 @@ export function requestOf(command, family, size, reach) {
   const wordsOf = (arg, repeat) => {
     const at = repeat === undefined ? middle : range.first + repeat;
     if (arg.type === 'pure-token') return [];
-    if (arg.type === 'oneof') return spell(arg.args.slice(0, 1), arg, repeat);
+    if (arg.type === 'oneof') return spell([arg.args.find(isWanted) ?? arg.args[0]], arg, repeat);
     if (arg.type === 'block') return spell(arg.args, arg, repeat);
     if (arg.type === 'key') {
+      if (manyKeys.includes(arg)) return [numberedKey(repeat ?? 0)];
       if (family === 'keys' && repeat !== undefined) return [member(at)];
       if (DESTINATION.test(arg.name)) return ['to'];
       return [arg.isChanged ? OWN_KEY : 'ab'[keysRead++ % 2]];
@@ -177,7 +192,9 @@ export function requestOf(command, family, size, reach) {
       const counted = arg.name.startsWith('num') ? args[i + 1] : undefined;
       if (counted !== undefined) return [...token, String(timesOf(counted, parent))];
       if (!arg.flags.includes('multiple')) return [...token, ...wordsOf(arg, repeat)];
-      return [...token, ...Array.from({ length: times }, (_, n) => wordsOf(arg, n)).flat()];
+      const tokenAt = (/** @type {number} */ n) =>
+        n === 0 || arg.flags.includes('multiple_token') ? token : [];
+      return Array.from({ length: times }, (_, n) => [...tokenAt(n), ...wordsOf(arg, n)]).flat();
     });
 
   return [...command.name.split('|'), ...spell(command.args)];

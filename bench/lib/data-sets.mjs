@@ -72,7 +72,7 @@ export const DATA_SETS = {
       ...fillString(key, numbers, size),
       ['SETBIT', 'zeros', String(8 * size.bytes - 1), '1'],
     ],
-    words: { value: () => 1 },
+    words: { value: () => 1, encoding: () => 'u8' },
     more: ['BITPOS zeros 1', 'BITOP NOT to a', 'BITFIELD a GET u8 0 INCRBY i16 99 0 GET i64 200'],
   },
   lcs: {
@@ -185,6 +185,7 @@ export const DATA_SETS = {
       ['RPUSH', key, ...numbers.map((i) => `${scattered(i)}`)],
       ['MSET', ...numbers.flatMap((i) => [member(i), member(i), `w:${scattered(i)}`, `${i}`])],
     ],
+    words: { script: () => 'return 1' },
     more: ['KEYS *', 'KEYS *:*7', 'SCAN 0 COUNT 100', 'SORT a BY w:* GET w:*'],
   },
   json: {

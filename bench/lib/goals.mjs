@@ -32,6 +32,8 @@ export const GOALS = {
   json: { ofHash: 2, ofText: 1.5, bigChangeUs: 200 },
   /** Commands on large values. */
   commands: { worstRatio: 1.3, medianRatio: 1 },
+  /** With ten times as many of something: the ratio of CPU time, and of its growth factors. */
+  growth: { ratio: 3, factor: 2 },
   /**
    * A connection burst: the longest wait to connect, the last first reply relative to the bare
    * server, and memory.
