@@ -61,7 +61,9 @@ function countOne(call: Call): void {
   }
   openRaw(call, e);
   if (hasCount(db.buf, db.off)) {
-    reply.int64(cachedCount(db.buf, db.off));
+    const cached = cachedCount(db.buf, db.off);
+    if (typeof cached === 'number') reply.int(cached);
+    else reply.int64(cached);
     return;
   }
   const counted = count(db.buf, db.off, db.len);

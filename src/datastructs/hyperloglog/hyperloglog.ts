@@ -28,7 +28,9 @@
  * The first dense string that is merged or counted starts the SIMD kernels. From then on `emptyRegisters`
  * returns an array in their memory. The scalar code serves any other array.
  */
+
 import { onDemand } from '../../platform/on-demand.js';
+import { readUint32 } from '../memory/uint32.js';
 import { startDenseKernels } from '../simd/hyperloglog.js';
 import { LazyKernels } from '../simd/lazy-kernels.js';
 import { estimate } from './estimate.js';
@@ -86,7 +88,9 @@ export function hasCount(buf: Uint8Array, off: number): boolean {
   return buf[off + COUNT_AT + 7]! < 0x80;
 }
 
-export function cachedCount(buf: Uint8Array, off: number): bigint {
+/** @returns a bigint only from 2^32 on */
+export function cachedCount(buf: Uint8Array, off: number): number | bigint {
+  if (readUint32(buf, off + COUNT_AT + 4) === 0) return readUint32(buf, off + COUNT_AT) >>> 0;
   return new DataView(buf.buffer, buf.byteOffset + off + COUNT_AT, 8).getBigUint64(0, true);
 }
 
