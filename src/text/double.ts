@@ -80,19 +80,24 @@ function parseShort(buf: Uint8Array, from: number, end: number): number {
 }
 
 function parseUnsigned(buf: Uint8Array, from: number, end: number): number {
-  // The leading digits, in groups that fit an int32.
-  let first = 0;
-  let second = 0;
+  let high = 0;
   let low = 0;
   // Significant digits: leading zeros are not counted.
   let digits = 0;
   let pointAt = -1;
   let at = from;
   for (; at < end; at++) {
+    // V8 checks the array once in each iteration, so this takes four digits while it can.
+    for (; digits > 0 && digits + 4 <= HIGH_DIGITS && at + 4 < end; at += 4, digits += 4) {
+      const word = buf[at]! | (buf[at + 1]! << 8) | (buf[at + 2]! << 16) | (buf[at + 3]! << 24);
+      const values = word ^ 0x30303030;
+      if (((values | (values + 0x06060606)) & 0xf0f0f0f0) !== 0) break;
+      const pairs = (Math.imul(values, 10) + (values >> 8)) & 0xff00ff;
+      high = high * 10_000 + ((pairs & 0xff) * 100 + (pairs >> 16));
+    }
     const digit = buf[at]! - ZERO;
     if (digit >= 0 && digit <= 9) {
-      if (digits < SHORT_LENGTH) first = (Math.imul(first, 10) + digit) | 0;
-      else if (digits < HIGH_DIGITS) second = (Math.imul(second, 10) + digit) | 0;
+      if (digits < HIGH_DIGITS) high = high * 10 + digit;
       else if (digits < HIGH_DIGITS + LOW_DIGITS_MAX) low = (Math.imul(low, 10) + digit) | 0;
       if ((digits | digit) !== 0) digits++;
     } else if (digit === POINT - ZERO && pointAt < 0) pointAt = at;
@@ -107,8 +112,6 @@ function parseUnsigned(buf: Uint8Array, from: number, end: number): number {
     if (Number.isNaN(scale)) return Number.NaN;
   }
   if (digits === 0) return 0;
-  const secondDigits = Math.max(Math.min(digits, HIGH_DIGITS) - SHORT_LENGTH, 0);
-  const high = first * POWERS_OF_TEN[secondDigits]! + second;
   const value = nearestDouble(high, low, digits, scale | 0);
   return Number.isNaN(value) ? inRange(Number(textOf(buf, from, end))) : value;
 }
