@@ -80,6 +80,12 @@ export class Timeline {
     }
   }
 
+  /** Like `set`. @param merge gives the value if the timestamp has one already, and may throw */
+  upsert(time: Time, value: number, merge: (old: number) => number): void {
+    if (time < this.lastTime) this.insert(time, value, merge);
+    else this.set(time, time === this.lastTime ? merge(this.lastValue) : value);
+  }
+
   private copyEnd(): void {
     const { chunks } = this;
     if (chunks.length > 0) this.splice(chunks.length - 1, 1, [chunks.at(-1)!.copy(this.store)]);
@@ -97,7 +103,7 @@ export class Timeline {
     return true;
   }
 
-  private insert(time: Time, value: number): void {
+  private insert(time: Time, value: number, merge?: (old: number) => number): void {
     const { chunks } = this;
     const epoch = epochOf(time);
     const sample = [offsetOf(time), value];
@@ -108,7 +114,10 @@ export class Timeline {
       this.splice(i, 0, this.pack(epoch, Float64Array.from(sample)));
       return;
     }
-    const samples = replaced(chunk, time, time, sample);
+    const old = chunk.read();
+    const at = placeOf(old, sample[0]!);
+    if (merge && old[at] === sample[0]) sample[1] = merge(old[at + 1]!);
+    const samples = replaced(chunk, time, time, sample, old);
     if (
       chunk.sizeBytes > SPLIT_FACTOR * this.settings.chunkBytes ||
       chunk.count === MAX_CHUNK_SAMPLES
@@ -230,8 +239,13 @@ export function readBetween(chunk: Chunk, from: Time, to: Time): Samples {
 }
 
 /** The samples of a chunk with a range replaced by at most one other. Valid until the next call. */
-function replaced(chunk: Chunk, from: Time, to: Time, others: readonly number[]): Samples {
-  const samples = chunk.read();
+function replaced(
+  chunk: Chunk,
+  from: Time,
+  to: Time,
+  others: readonly number[],
+  samples = chunk.read(),
+): Samples {
   const begin = placeOf(samples, boundIn(chunk.epoch, from));
   const tail = samples.subarray(placeOf(samples, boundIn(chunk.epoch, to) + 1));
   const result = REPLACED.subarray(0, begin + others.length + tail.length);

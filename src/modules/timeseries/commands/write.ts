@@ -161,8 +161,7 @@ function store(
     if (series.rules.length > 0) compactAppended(call, series, time, value);
   } else {
     if (time < timeline.retainedFrom) throw failure('Timestamp is older than retention');
-    const old = timeline.sampleFrom(time)!;
-    timeline.set(time, old.time === time ? merged(policy, old.value, value) : value);
+    upsert(timeline, time, value, policy);
     compactChanged(call, series, time, time);
   }
   valueChanged(call, i, series);
@@ -183,6 +182,11 @@ function isIgnored(
     time >= lastTime &&
     minus(time, lastTime) <= settings.ignoreMs
   );
+}
+
+/** Apart from `store`, in which the closure would cost every append an allocation. */
+function upsert(timeline: Timeline, time: Time, value: number, policy: DuplicatePolicy): void {
+  timeline.upsert(time, value, (old) => merged(policy, old, value));
 }
 
 function merged(policy: DuplicatePolicy, old: number, value: number): number {
