@@ -4,7 +4,7 @@ import { createConnection } from 'node:net';
 import Parser from 'redis-parser';
 import { OWN_KEY } from './data-cases.mjs';
 import { cpuTimeNs, threadCpuNs } from './process-stats.mjs';
-import { redisCommand, respdCommand, startServer } from './servers.mjs';
+import { bringIntoUse, redisCommand, respdCommand, startServer } from './servers.mjs';
 import { encode } from './wire.mjs';
 
 /**
@@ -132,6 +132,7 @@ export async function withSides(use) {
     new Side(await startServer('respd', respdCommand())),
     new Side(await startServer('redis-server', redisCommand())),
   ];
+  await bringIntoUse(sides[0].server);
   const result = await use(sides);
   for (const { socket, server } of sides) {
     socket.destroy();
