@@ -22,7 +22,7 @@ export const arrayWrites: Record<string, Handler> = {
     if (index + BigInt(args.count - 4) > INDEX_MAX) throw OVERFLOW;
     fill(call, args.count - 3, (array) => {
       const { count } = array;
-      for (let i = 3; i < args.count; i++) array.set(index++, args.view(i));
+      for (let i = 3; i < args.count; i++) array.set(index++, args.buf, args.off(i), args.len(i));
       call.reply.int(array.count - count);
     });
   },
@@ -33,7 +33,8 @@ export const arrayWrites: Record<string, Handler> = {
     const indexes = parseIndexes(args, 2);
     fill(call, indexes.length, (array) => {
       const { count } = array;
-      for (const [k, index] of indexes.entries()) array.set(index, args.view(3 + 2 * k));
+      for (let i = 3, k = 0; i < args.count; i += 2)
+        array.set(indexes[k++]!, args.buf, args.off(i), args.len(i));
       call.reply.int(array.count - count);
     });
   },
@@ -42,7 +43,8 @@ export const arrayWrites: Record<string, Handler> = {
     const { args } = call;
     fill(call, args.count - 2, (array) => {
       if (array.next + BigInt(args.count - 3) > INDEX_MAX) throw INSERT_OVERFLOW;
-      for (let i = 2; i < args.count; i++) array.set(array.next++, args.view(i));
+      for (let i = 2; i < args.count; i++)
+        array.set(array.next++, args.buf, args.off(i), args.len(i));
       replyIndex(call.reply, array.next - 1n);
     });
   },
@@ -55,7 +57,7 @@ export const arrayWrites: Record<string, Handler> = {
       array.fitRing(size);
       for (let i = 3; i < args.count; i++) {
         array.next %= size;
-        array.set(array.next++, args.view(i));
+        array.set(array.next++, args.buf, args.off(i), args.len(i));
       }
       replyIndex(call.reply, array.next - 1n);
     });
@@ -71,15 +73,12 @@ export const arrayWrites: Record<string, Handler> = {
   },
 
   ardel(call) {
-    remove(
-      call,
-      parseIndexes(call.args).flatMap((index) => [index, index]),
-    );
+    remove(call, 1);
   },
 
   ardelrange(call) {
     if (call.args.count % 2 !== 0) throw wrongArity('ardelrange');
-    remove(call, parseIndexes(call.args));
+    remove(call, 2);
   },
 };
 
@@ -97,12 +96,13 @@ function fill(call: Call, values: number, put: (array: SparseArray) => void): vo
   changed(call, array, values);
 }
 
-/** @param ends the first and last index of each range */
-function remove(call: Call, ends: readonly bigint[]): void {
+/** @param step 1 if the arguments are indexes, 2 if they are ranges */
+function remove(call: Call, step: 1 | 2): void {
+  const ends = parseIndexes(call.args);
   const e = call.write(1);
   const array = valueAt(call, e, SparseArray) ?? new SparseArray();
   const { count } = array;
-  for (let i = 0; i < ends.length; i += 2) array.delete(ends[i]!, ends[i + 1]!);
+  for (let i = 0; i < ends.length; i += step) array.delete(ends[i]!, ends[i + step - 1]!);
   call.reply.int(count - array.count);
   if (count === array.count) return;
   changed(call, array, count - array.count);

@@ -6,6 +6,7 @@
  *
  * It keeps no typed array of the block, because that would take more memory than a small slice.
  */
+import { endianness } from 'node:os';
 import { Listpack } from '../../datastructs/listpack.js';
 import { blockBytes } from '../../datastructs/memory/arena.js';
 import { ByteRange, type ByteStore, HeapBytes } from '../../datastructs/memory/byte-store.js';
@@ -24,9 +25,10 @@ const FIRST_INDEXES = 2;
 /** A listpack may have this much spare capacity beyond its own length. */
 const SPARE_BYTES = 256;
 
-/** Converts an index to and from two words. */
+/** Converts an index to and from two words. Searches compare words, because bigints are allocated. */
 const INDEX = new BigUint64Array(1);
 const INDEX_WORDS = new Uint32Array(INDEX.buffer);
+const [LOW, HIGH] = endianness() === 'LE' ? [0, 1] : [1, 0];
 
 export class Slice implements Piece, ByteStore {
   address = 0;
@@ -69,8 +71,8 @@ export class Slice implements Piece, ByteStore {
 
   indexAt(rank: number): bigint {
     const at = this.start + INDEX_BYTES * rank;
-    INDEX_WORDS[0] = readUint32(this.range.buf, at);
-    INDEX_WORDS[1] = readUint32(this.range.buf, at + 4);
+    INDEX_WORDS[LOW] = readUint32(this.range.buf, at);
+    INDEX_WORDS[HIGH] = readUint32(this.range.buf, at + 4);
     return INDEX[0]!;
   }
 
@@ -83,15 +85,37 @@ export class Slice implements Piece, ByteStore {
     return this.hasRoom(other.count + SLICE_ELEMENTS / 2, other.range.len + SLICE_BYTES / 2);
   }
 
-  /** The number of elements whose index is less than `index`. */
-  rank(index: bigint): number {
+  /** The position of the first slice whose last index is >= `index`; `slices.length` if none. */
+  static placeOf(slices: readonly Slice[], index: bigint): number {
+    INDEX[0] = index;
     let low = 0;
-    for (let high = this.count; low < high; ) {
-      const middle = (low + high) >>> 1;
-      if (this.indexAt(middle) < index) low = middle + 1;
-      else high = middle;
+    // The last one comes first, for appending.
+    for (let high = slices.length, at = high - 1; low < high; at = (low + high) >>> 1) {
+      if (slices[at]!.compare(slices[at]!.count - 1) < 0) low = at + 1;
+      else high = at;
     }
     return low;
+  }
+
+  /** The number of elements whose index is less than `index`. */
+  rank(index: bigint): number {
+    INDEX[0] = index;
+    let low = 0;
+    for (let high = this.count, at = high - 1; low < high; at = (low + high) >>> 1) {
+      if (this.compare(at) < 0) low = at + 1;
+      else high = at;
+    }
+    return low;
+  }
+
+  /** Compares an element's index with INDEX: negative, 0 or positive. */
+  private compare(rank: number): number {
+    const { buf } = this.range;
+    const at = this.start + INDEX_BYTES * rank;
+    return (
+      (readUint32(buf, at + 4) >>> 0) - INDEX_WORDS[HIGH]! ||
+      (readUint32(buf, at) >>> 0) - INDEX_WORDS[LOW]!
+    );
   }
 
   /** The result is valid until the next call on any slice. */
@@ -113,23 +137,23 @@ export class Slice implements Piece, ByteStore {
     }
   }
 
-  set(index: bigint, value: Uint8Array): void {
+  set(index: bigint, buf: Uint8Array, off = 0, len = buf.length): void {
     const { count } = this;
-    const rank = count > 0 && this.last < index ? count : this.rank(index);
+    const rank = this.rank(index);
     lp.attach(this);
-    if (rank < count && this.indexAt(rank) === index) {
-      lp.replace(lp.seek(rank), value, 0, value.length);
+    if (rank < count && this.compare(rank) === 0) {
+      lp.replace(lp.seek(rank), buf, off, len);
       this.shrinkToFit();
       return;
     }
-    if (rank === count) lp.append(value, 0, value.length);
-    else lp.insertBefore(lp.seek(rank), value, 0, value.length);
+    if (rank === count) lp.append(buf, off, len);
+    else lp.insertBefore(lp.seek(rank), buf, off, len);
     if (count === this.indexCapacity) this.reserve(moreIndexes(count), this.valueCapacity);
     if (rank < count) this.shiftIndexes(rank, rank + 1);
     const at = this.start + INDEX_BYTES * rank;
     INDEX[0] = index;
-    writeUint32(this.range.buf, at, INDEX_WORDS[0]!);
-    writeUint32(this.range.buf, at + 4, INDEX_WORDS[1]!);
+    writeUint32(this.range.buf, at, INDEX_WORDS[LOW]!);
+    writeUint32(this.range.buf, at + 4, INDEX_WORDS[HIGH]!);
     this.count++;
   }
 

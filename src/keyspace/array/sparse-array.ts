@@ -67,44 +67,49 @@ export class SparseArray extends PiecedValue {
 
   /** The result is valid until the next call on any array. */
   get(index: bigint): Uint8Array | undefined {
-    const slice = this.slices[this.placeOf(index)];
+    const slice = this.slices[Slice.placeOf(this.slices, index)];
     if (slice === undefined) return undefined;
     const rank = slice.rank(index);
     return slice.indexAt(rank) === index ? slice.valueAt(rank) : undefined;
   }
 
-  set(index: bigint, value: Uint8Array): void {
+  set(index: bigint, buf: Uint8Array, off = 0, len = buf.length): void {
     const slices = this.writableSlices();
-    let place = index < this.length ? this.placeOf(index) : slices.length;
+    let place = Slice.placeOf(this.slices, index);
     if (place === slices.length) {
-      if (slices.at(-1)?.hasRoom(1, value.length)) place--;
+      if (slices.at(-1)?.hasRoom(1, len)) place--;
       else this.insert(place, new Slice(this.store));
     }
     this.tally(this.slices[place]!, -1);
     const slice = this.writableAt(place);
-    slice.set(index, value);
+    slice.set(index, buf, off, len);
     if (slice.count > 1 && !slice.hasRoom(0, 0)) this.insert(place + 1, slice.split());
     this.tally(slice, 1);
   }
 
   /** Deletes an inclusive range. The bounds may be given in either order. */
   delete(from: bigint, to: bigint): void {
-    const [low, high] = from <= to ? [from, to] : [to, from];
-    const first = this.placeOf(low);
-    const touched = this.writableSlices().slice(first, this.placeOf(high) + 1);
-    const kept: Slice[] = [];
-    touched.forEach((old, i) => {
+    const low = from <= to ? from : to;
+    const end = (from <= to ? to : from) + 1n;
+    const slices = this.writableSlices();
+    const first = Slice.placeOf(slices, low);
+    let kept = first;
+    let place = first;
+    for (let hasMore = true; hasMore && place < slices.length; place++) {
+      const old = slices[place]!;
+      const fromRank = old.rank(low);
+      const toRank = old.rank(end);
+      hasMore = toRank === old.count;
       this.tally(old, -1);
-      if (old.first >= low && old.last <= high) {
-        this.store.drop(old);
-        return;
+      if (hasMore && fromRank === 0) this.store.drop(old);
+      else {
+        const slice = this.writableAt(place);
+        slice.remove(fromRank, toRank);
+        this.tally(slice, 1);
+        slices[kept++] = slice;
       }
-      const slice = this.writableAt(first + i);
-      slice.remove(slice.rank(low), slice.rank(high + 1n));
-      this.tally(slice, 1);
-      kept.push(slice);
-    });
-    if (kept.length < touched.length) this.slices.splice(first, touched.length, ...kept);
+    }
+    if (kept < place) slices.splice(kept, place - kept);
     this.joinIfSmall(first);
     if (first > 0) this.joinIfSmall(first - 1);
   }
@@ -117,7 +122,7 @@ export class SparseArray extends PiecedValue {
     const { slices } = this;
     const isUp = from <= to;
     const [low, high] = isUp ? [from, to] : [to, from];
-    let place = this.placeOf(from);
+    let place = Slice.placeOf(this.slices, from);
     if (!isUp && (slices[place]?.first ?? UINT64_MAX) > high) place--;
     this.store.addReaders(1);
     this.unshared = undefined;
@@ -173,17 +178,6 @@ export class SparseArray extends PiecedValue {
       out.unsigned(index);
       yield* out.longString(value);
     }
-  }
-
-  /** The position of the first slice whose last index is >= `index`; `slices.length` if none. */
-  private placeOf(index: bigint): number {
-    let low = 0;
-    for (let high = this.slices.length; low < high; ) {
-      const middle = (low + high) >>> 1;
-      if (this.slices[middle]!.last < index) low = middle + 1;
-      else high = middle;
-    }
-    return low;
   }
 
   private writableSlices(): Slice[] {
