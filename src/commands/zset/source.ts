@@ -10,8 +10,22 @@ import { ZsetReader } from '../../keyspace/zset/open.js';
 import type { Zset } from '../../keyspace/zset/zset.js';
 
 const SET_SCORE = 1;
-/** Readers for the first inputs. Creating one costs more than reading a small set. */
-const READERS = Array.from({ length: 4 }, () => scratch(new ZsetReader()));
+
+/** Creating views costs more than reading a small set, so many inputs take turns with these. */
+class Views {
+  readonly zsets = scratch(new ZsetReader());
+  readonly sets = scratch(new KeySet());
+  /** The index of the input that opened them last. */
+  user = 0;
+}
+
+/** The first is for the one input that is being traversed. The last inputs share the last. */
+const VIEWS: Views[] = [];
+const VIEWS_MAX = 8;
+
+function viewsAt(index: number): Views {
+  return (VIEWS[Math.min(index, VIEWS_MAX - 1)] ??= new Views());
+}
 
 export class Source {
   weight = 1;
@@ -26,22 +40,37 @@ export class Source {
   /** Score of the current member, or of what `find` found. */
   score = 0;
 
-  private readonly zset: Zset | undefined;
-  private readonly set: KeySet | undefined;
+  private zset: Zset | undefined = undefined;
+  private set: KeySet | undefined = undefined;
+  private views: Views;
   private place = 0;
 
   /**
    * @param e the entry of a set or sorted set, or 0 for a missing key
    * @param index its position among the command's inputs
    */
-  constructor(db: Database, e: number, index: number) {
-    const isSet = e !== 0 && ((KindSet.Set >>> db.kind(e)) & 1) !== 0;
-    this.set = isSet ? new KeySet().attach(db, e) : undefined;
-    this.zset = e !== 0 && !isSet ? (READERS[index] ?? new ZsetReader()).open(db, e) : undefined;
+  constructor(
+    private readonly db: Database,
+    private readonly e: number,
+    private readonly index: number,
+  ) {
+    this.views = viewsAt(1 + index);
+    this.open();
     this.size = this.set?.size ?? this.zset?.size ?? 0;
   }
 
+  private open(): void {
+    const { db, e, views } = this;
+    views.user = this.index;
+    if (e === 0) return;
+    if (((KindSet.Set >>> db.kind(e)) & 1) !== 0) this.set = views.sets.attach(db, e);
+    else this.zset = views.zsets.open(db, e);
+  }
+
+  /** Begins a traversal, and ends that of any other input. */
   rewind(): void {
+    this.views = viewsAt(0);
+    this.open();
     this.set?.rewind();
     this.place = this.zset?.first() ?? 0;
   }
@@ -72,6 +101,7 @@ export class Source {
 
   /** Whether this source contains the current member of another. */
   has({ buf, off, len, hash }: Source): boolean {
+    if (this.views.user !== this.index) this.open();
     const { set, zset } = this;
     if (set !== undefined) return set.has(buf, off, len, hash);
     return zset?.has(buf, off, len, hash) ?? false;
@@ -79,6 +109,7 @@ export class Source {
 
   /** Like `has`, and sets `score` to the member's score. */
   find(other: Source): boolean {
+    if (this.views.user !== this.index) this.open();
     const { zset } = this;
     this.score = SET_SCORE;
     if (zset === undefined) return this.has(other);
