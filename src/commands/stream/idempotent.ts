@@ -227,7 +227,7 @@ export const xidmprecord: CommandSpec = {
     if (name === '') throw NO_NAME;
     const stream = writeStream(call, 1);
     if (stream === undefined) throw NO_SUCH_KEY;
-    const known = stream.idempotency?.producers.get(producer)?.get(name);
+    const known = stream.idempotency?.producers.get(producer)?.messages.get(name);
     const isKnown = known?.compare(id) === 0;
     if (!isObeyed(call.client)) {
       if (!hasEntry(stream, id)) throw NO_ENTRY;

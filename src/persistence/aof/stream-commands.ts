@@ -90,7 +90,7 @@ export function* streamCommands(target: CommandTarget, stream: Stream): Work {
 /** Sets the counters so that they are right once XIDMPRECORD has added the records. */
 function* idmpCounters(target: CommandTarget, idempotency: Idempotency): Work {
   const counters = idempotency.withLimits(idempotency.durationS, idempotency.maxSize);
-  for (const { size } of idempotency.producers.values()) counters.added -= size;
+  for (const { messages } of idempotency.producers.values()) counters.added -= messages.size;
   if (counters.added <= 0 && counters.duplicates === 0) return;
   counters.added = Math.max(0, counters.added);
   const out = new ChunkWriter(false);

@@ -75,7 +75,7 @@ function* writeIdempotency(out: ChunkWriter, limit: StepLimit, idempotency: Idem
   out.count(idempotency.durationS);
   out.count(idempotency.maxSize);
   out.count(idempotency.producers.size);
-  for (const [producer, messages] of idempotency.producers) {
+  for (const [producer, messages] of idempotency.inOrder()) {
     out.string(Buffer.from(producer, 'latin1'), 0, producer.length);
     out.count(messages.size);
     for (const [message, id] of messages) {
