@@ -98,12 +98,11 @@ export function compareBytes(
   bLen: number,
 ): number {
   const n = Math.min(aLen, bLen);
-  for (let i = 0; i < n; i++) {
+  const looped = n < NATIVE_COMPARE ? n : COMPARED_AT_ONCE;
+  for (let i = 0; i < looped; i++) {
     const difference = a[aOff + i]! - b[bOff + i]!;
     if (difference !== 0) return difference;
-    if (i === COMPARED_AT_ONCE && n >= NATIVE_COMPARE) {
-      return nativeCompare.call(a, b, bOff, bOff + bLen, aOff, aOff + aLen);
-    }
   }
-  return aLen - bLen;
+  if (looped === n) return aLen - bLen;
+  return nativeCompare.call(a, b, bOff, bOff + bLen, aOff, aOff + aLen);
 }
