@@ -31,6 +31,8 @@ const NOT_NUMERIC = new ReplyError("ERR One or more scores can't be converted in
 const LEADING_BLANKS = /^[ \t\n\v\f\r]+/;
 /** The string index of an element for which BY finds no value. */
 const MISSING = -1;
+/** A double holds this many bytes exactly. */
+const PREFIX_BYTES = 6;
 
 /**
  * The indexes of the elements, sorted at least from position `first` to `last`.
@@ -53,14 +55,27 @@ export function sortedOrder(
     const rising = sortByWeight(weight, elements.count, ascending);
     return order.descending ? rising.subarray(0, elements.count).reverse() : rising;
   }
+  if (order.alpha && order.by === 0) {
+    return sortByWeight(prefixWeights(elements, order.descending), elements.count, compare);
+  }
   const numbers: number[] = [];
   for (let i = 0; i < elements.count; i++) numbers.push(i);
   // Redis keeps the input order of equal strings unless both BY and LIMIT are given.
-  const mayMix = order.by !== 0 || !order.alpha;
-  if (mayMix && !isWhole) {
-    partialSort(numbers, compare, first, last);
-  } else numbers.sort(compare);
+  if (isWhole) numbers.sort(compare);
+  else partialSort(numbers, compare, first, last);
   return numbers;
+}
+
+/** The first bytes of each string, up to a NUL, as a number. That decides most comparisons. */
+function prefixWeights({ buf, offs, lens }: ByteTable, descending: boolean): number[] {
+  return offs.map((off, n) => {
+    let prefix = 0;
+    for (let i = 0, byte = 1; i < PREFIX_BYTES; i++) {
+      byte = byte !== 0 && i < lens[n]! ? buf[off + i]! : 0;
+      prefix = prefix * 256 + byte;
+    }
+    return descending ? -prefix : prefix;
+  });
 }
 
 function compareNumbers(elements: ByteTable, weight: readonly number[]): Compare<number> {
