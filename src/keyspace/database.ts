@@ -651,8 +651,9 @@ export class Database {
 
   private lendOrMove(object: OwnedObject, kind: number, holder: Database, key: Uint8Array): void {
     const isCollection = kind !== Kind.Module && kind !== Kind.StringLarge;
-    // A slot export holds positions in values, which a flush of the lender would move.
-    if (isCollection && object.sharedBytes >= LENT_MIN_BYTES && !this.indexesSlots)
+    // The lender's meter counts the blocks. A slot export holds positions, which its flush would move.
+    const mayLend = holder.meter === this.meter && !this.indexesSlots;
+    if (isCollection && mayLend && object.sharedBytes >= LENT_MIN_BYTES)
       beginLoan<Database>(object, { lender: this, holder, key: new Uint8Array(key) });
     else object.moveTo(holder.arena);
   }

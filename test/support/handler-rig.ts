@@ -46,6 +46,8 @@ const EVENT_LETTERS = new Map<number, string>([
 ]);
 
 export class HandlerRig {
+  /** The number of the database that `run` uses. */
+  selected = 0;
   /** Unix ms. */
   now = RIG_START_MS;
   /** Notifications of the last command: class letter, name, key. */
@@ -115,7 +117,7 @@ export class HandlerRig {
     this.changedKeys = [];
     this.expiredFields = [];
     call.args = args;
-    call.db = this.keyspace.databases[call.client.db.index]!;
+    call.db = this.keyspace.databases[this.selected]!;
     call.command = command;
     call.now = this.now;
     call.rewritten = undefined;

@@ -136,7 +136,10 @@ describe('a large collection after MOVE', () => {
   const move = (to: number) => KEYS.map((key) => `MOVE ${key} ${to}`);
 
   function runChecked(lines: string[]): void {
-    for (const line of lines) rig.run(line);
+    for (const line of lines) {
+      if (line.startsWith('SELECT')) rig.selected = Number(line.at(-1));
+      else rig.run(line);
+    }
     atOnce(rig.keyspace.freeDeleted());
     for (const db of rig.keyspace.databases) while (db.trim());
     expect(recount(rig.keyspace).faults).toEqual([]);
