@@ -23,7 +23,7 @@ export const zscore: CommandSpec = {
   arity: 3,
   flags: ['readonly', 'fast'],
   keys: [READ_KEY],
-  members: ONE_MEMBER,
+  members: { ...ONE_MEMBER, scoresOnly: true },
   args: [KEY, MEMBER],
   reply: { oneOf: ['double', 'null'] },
   run(call: Call) {
@@ -40,7 +40,7 @@ export const zmscore: CommandSpec = {
   arity: -3,
   flags: ['readonly', 'fast'],
   keys: [READ_KEY],
-  members: MEMBERS,
+  members: { ...MEMBERS, scoresOnly: true },
   args: [KEY, { ...MEMBER, multiple: true }],
   reply: { arrayOf: { oneOf: ['double', 'null'] } },
   run(call: Call) {

@@ -106,6 +106,18 @@ export class Runs {
     LOADED[0] = sum;
   }
 
+  /** Prefetches the header, entry and score of each position: three of a run's eight lines. */
+  prefetchPositions(positions: Int32Array, count: number): void {
+    let sum = 0;
+    for (let i = 0; i < count; i++) {
+      const words = this.words[positions[i]! >>> SEGMENT_SHIFT]!;
+      const at = positions[i]! & SEGMENT_MASK;
+      const page = at & -PAGE_UNITS;
+      sum ^= words[2 * page]! ^ words[at + page + ENTRY]! ^ words[2 * at]!;
+    }
+    LOADED[0] = sum;
+  }
+
   // ---- members
 
   entry(position: number): number {

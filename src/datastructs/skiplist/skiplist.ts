@@ -264,6 +264,15 @@ export class SkipList {
     dict.prefetchKeys(PREFETCH_ENTRIES, ties);
   }
 
+  /** Like `prefetch`, for requests that only read the scores of these entries. */
+  prefetchScores(entries: Int32Array, count: number): void {
+    let n = 0;
+    for (let i = 0; i < count; i++) {
+      if (entries[i] !== 0) PREFETCH_ENTRIES[n++] = this.dict.meta(entries[i]!);
+    }
+    this.runs.prefetchPositions(PREFETCH_ENTRIES, n);
+  }
+
   /** Whether the member at `position` sorts before this one. */
   private isBelow(
     position: number,

@@ -163,6 +163,10 @@ export class ZsetSkiplist extends DictCollection implements Zset {
     this.list.prefetch(entries, scores, count);
   }
 
+  prefetchScores(entries: Int32Array, count: number): void {
+    this.list.prefetchScores(entries, count);
+  }
+
   // ---- OwnedObject
 
   get memoryBytes(): number {

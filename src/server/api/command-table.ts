@@ -24,6 +24,7 @@ export interface Command {
    */
   readonly memberFirst: number;
   readonly memberStep: number;
+  readonly readsScoresOnly: boolean;
   /** Whether there may be keys outside the first key range. */
   readonly movableKeys: boolean;
   /** ACL categories without `@`, sorted as Redis lists them. */

@@ -186,9 +186,10 @@ export interface CommandDeclaration {
   args?: readonly ArgSpec[];
   /**
    * The arguments that are members or fields of the collection in argument 1: every `step`th from
-   * `first`. Used only for prefetching, so a wrong match only costs a little time.
+   * `first`. Used only for prefetching, so a wrong match only costs a little time. `scoresOnly`
+   * tells that a sorted set command needs neither ranks nor neighbours.
    */
-  members?: { first: number; step: number };
+  members?: { first: number; step: number; scoresOnly?: boolean };
   history?: readonly (readonly [since: string, change: string])[];
   deprecated?: { since: string; replacedBy: string };
   docFlags?: readonly string[];

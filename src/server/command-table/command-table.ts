@@ -132,6 +132,7 @@ export class RegisteredCommand implements Command {
   readonly keyStep: number;
   readonly memberFirst: number;
   readonly memberStep: number;
+  readonly readsScoresOnly: boolean;
   readonly movableKeys: boolean;
   readonly categories: readonly string[];
   /** Its zero-based index among all commands and subcommands of this server. */
@@ -178,6 +179,7 @@ export class RegisteredCommand implements Command {
     this.keyStep = range.step;
     this.memberFirst = spec.members?.first ?? 0;
     this.memberStep = spec.members?.step ?? 1;
+    this.readsScoresOnly = spec.members?.scoresOnly ?? false;
     this.movableKeys = range.movable;
     this.categories = CATEGORIES_OF.get(spec) ?? commandCategories(spec);
     CATEGORIES_OF.set(spec, this.categories);

@@ -22,6 +22,9 @@ import type { RequestReader } from '../../resp/request-reader.js';
 import type { CommandTable, RegisteredCommand } from '../command-table/command-table.js';
 import { MemberPrefetcher } from './member-prefetcher.js';
 
+/** A request with this many arguments may have enough keys or members to prefetch by itself. */
+const PREFETCHED_ALONE_FROM = 6;
+
 export class Batch<Reader extends ParsedRequests = RequestReader> {
   /** The arguments of the current request. */
   readonly args: Args;
@@ -72,6 +75,11 @@ export class Batch<Reader extends ParsedRequests = RequestReader> {
     const command = this.table.findSubcommand(container, args.buf, args.off(1), args.len(1));
     this.commands[i] = command;
     return command;
+  }
+
+  get isWorthPrefetching(): boolean {
+    const { argc, count } = this.reader;
+    return count > 1 || (count === 1 && argc[0]! >= PREFETCHED_ALONE_FROM);
   }
 
   /** Hashes the keys of all requests and prefetches their memory. @returns the number of keys */

@@ -92,7 +92,7 @@ export class Executor {
   private prepare(db: Database): void {
     const { batch, stats } = this.parts;
     batch.open();
-    const keys = batch.reader.count > 1 ? batch.prefetch(db) : 0;
+    const keys = batch.isWorthPrefetching ? batch.prefetch(db) : 0;
     if (keys <= 1) return;
     stats.prefetchedBatches++;
     stats.prefetchedKeys += keys;

@@ -24,6 +24,7 @@ interface HashedCollection {
   readonly dict: Dict;
   /** Prefetches the skip list positions of these members. An unknown score is NaN. */
   prefetch?(entries: Int32Array, scores: Float64Array, count: number): void;
+  prefetchScores?(entries: Int32Array, count: number): void;
 }
 
 export class MemberPrefetcher {
@@ -34,6 +35,7 @@ export class MemberPrefetcher {
   /** The new score of each member: the argument before it, unless that is the key. */
   private readonly scores = new Float64Array(PREFETCH_MAX);
   private count = 0;
+  private scoresOnly = true;
 
   /** @param batch the command of each of the reader's requests */
   prefetch(reader: ParsedRequests, batch: readonly (Command | undefined)[], db: Database): void {
@@ -62,6 +64,7 @@ export class MemberPrefetcher {
         this.scores[this.count] = hasScores
           ? parseDouble(buf, offs[k - 1]!, lens[k - 1]!)
           : Number.NaN;
+        this.scoresOnly &&= command.readsScoresOnly;
         this.memberHashes[this.count++] = memberHash;
       }
     }
@@ -69,8 +72,9 @@ export class MemberPrefetcher {
   }
 
   private flush(found: HashedCollection, { buf, offs, lens }: ParsedRequests): void {
-    const { count, entries, memberArgs, memberHashes } = this;
+    const { count, entries, memberArgs, memberHashes, scoresOnly } = this;
     this.count = 0;
+    this.scoresOnly = true;
     if (count < 2) return;
     const { dict } = found;
     dict.prefetch(memberHashes, count);
@@ -79,7 +83,8 @@ export class MemberPrefetcher {
       const k = memberArgs[i]!;
       entries[i] = dict.find(buf, offs[k]!, lens[k]!, memberHashes[i]!);
     }
-    found.prefetch(entries, this.scores, count);
+    if (scoresOnly) found.prefetchScores!(entries, count);
+    else found.prefetch(entries, this.scores, count);
   }
 }
 
