@@ -3,6 +3,8 @@
  * equals copying about 40 bytes. V8 rechecks both arrays in every iteration, so the loops are
  * unrolled four times.
  */
+import { rangeOf } from './views.js';
+
 const NATIVE_COPY = 40;
 /** The threshold for a native call within one array, where no view has to be created. */
 const NATIVE_MOVE = 16;
@@ -11,6 +13,8 @@ const COMPARED_AT_ONCE = 16;
 const NATIVE_COMPARE = 96;
 /** It takes any Uint8Array, and needs no views. */
 const nativeCompare: Buffer['compare'] = Buffer.prototype.compare;
+/** Optimized code would look the method up on each call. */
+const nativeSet = Uint8Array.prototype.set;
 
 /** Copies `len` bytes. The ranges must not overlap (memcpy). */
 export function copyBytes(
@@ -22,8 +26,7 @@ export function copyBytes(
 ): void {
   if (len >= NATIVE_COPY) {
     if (from === to) to.copyWithin(at, off, off + len);
-    // A Buffer's `subarray` costs a third more.
-    else to.set(new Uint8Array(from.buffer, from.byteOffset + off, len), at);
+    else nativeSet.call(to, rangeOf(from, off, len), at);
     return;
   }
   const end = off + len;

@@ -1,20 +1,37 @@
 /**
- * Cached DataViews of the buffers between which most replies are copied: arena segments and reply
- * blocks.
+ * Cached views of the buffers between which most bytes are copied: read buffers, arena segments and
+ * reply blocks.
  *
  * V8 checks a typed array on every access, so copying four bytes through a DataView costs as much
- * as copying one without. Creating a view costs as much as copying fifty bytes, so only large,
- * long-lived buffers get one.
+ * as copying one without. Creating a view costs as much as copying fifty bytes, so only long-lived
+ * buffers get one.
  */
-const VIEWS = new WeakMap<Uint8Array, DataView>();
-/** Smaller buffers are not looked up. */
+
+interface Viewed {
+  readonly view: DataView;
+  /** A typed array's own getter calls into C++, which doubles the cost of a short native copy. */
+  readonly buffer: ArrayBufferLike;
+  readonly byteOffset: number;
+}
+
+const VIEWS = new WeakMap<Uint8Array, Viewed>();
+/** LastView does not look up smaller buffers. */
 const MIN_BYTES = 64 * 1024;
 
 /** Creates and registers a view of the buffer. @returns the buffer */
 export function withView<Bytes extends Uint8Array>(bytes: Bytes): Bytes {
   if (VIEWS.has(bytes)) return bytes;
-  VIEWS.set(bytes, new DataView(bytes.buffer, bytes.byteOffset, bytes.length));
+  const { buffer, byteOffset, length } = bytes;
+  VIEWS.set(bytes, { view: new DataView(buffer, byteOffset, length), buffer, byteOffset });
   return bytes;
+}
+
+/** Like `subarray`, but faster, most of all for a registered buffer. */
+export function rangeOf(bytes: Uint8Array, off: number, len: number): Uint8Array {
+  const viewed = VIEWS.get(bytes);
+  return viewed === undefined
+    ? new Uint8Array(bytes.buffer, bytes.byteOffset + off, len)
+    : new Uint8Array(viewed.buffer, viewed.byteOffset + off, len);
 }
 
 /**
@@ -30,7 +47,7 @@ export class LastView {
   }
 
   private lookUp(bytes: Uint8Array): boolean {
-    const view = VIEWS.get(bytes);
+    const view = VIEWS.get(bytes)?.view;
     if (view === undefined) return false;
     this.bytes = bytes;
     this.view = view;

@@ -11,7 +11,9 @@
  * Invariant: gathered reads run before any other event of any connection, so arrival order is
  * preserved. Allocates nothing; guarded by `npm run bench -- --pipeline 1`.
  */
+
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
+import { withView } from '../../datastructs/memory/views.js';
 
 /** Reads longer than this many bytes are not worth copying. */
 export const GATHERED_READ_MAX = 192;
@@ -27,7 +29,7 @@ export interface GatheredReadsHost<C> {
 
 /** `C` is the client type. */
 export class GatheredReads<C> {
-  private readonly bytes = Buffer.allocUnsafeSlow(READS_MAX * GATHERED_READ_MAX);
+  private readonly bytes = withView(Buffer.allocUnsafeSlow(READS_MAX * GATHERED_READ_MAX));
   /** Read i is `bytes[bounds[i]..bounds[i + 1])`. */
   private readonly bounds = new Int32Array(READS_MAX + 1);
   private readonly clients = new Array<C | undefined>(READS_MAX).fill(undefined);

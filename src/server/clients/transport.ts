@@ -6,6 +6,7 @@
  * buffers little output. The rest stays in the client's output buffer (output-queue.ts), so its size
  * is always known.
  */
+import { withView } from '../../datastructs/memory/views.js';
 
 /** The maximum size of one read (Node's own default for sockets). */
 const READ_SIZE = 64 * 1024;
@@ -70,5 +71,5 @@ export interface Transport {
 export type Outlet = Pick<Transport, 'hasRoom' | 'write'>;
 
 export function newReadBuffer(): Buffer {
-  return Buffer.allocUnsafeSlow(READ_SIZE);
+  return withView(Buffer.allocUnsafeSlow(READ_SIZE));
 }
