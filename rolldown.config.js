@@ -9,6 +9,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, readFileSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { defineConfig } from 'rolldown';
+import { minifySync } from 'rolldown/utils';
 import {
   chunkFrom,
   constantImports,
@@ -20,6 +21,7 @@ import {
 } from './scripts/bundle-plugins.mjs';
 import {
   chunksOf,
+  editMap,
   replaceInChunk,
   SOURCE_MAP_OPTIONS,
   sourceMaps,
@@ -45,6 +47,18 @@ const licenses = {
   generateBundle() {
     for (const [fileName, path] of Object.entries(LICENSES))
       this.emitFile({ type: 'asset', fileName, source: readFileSync(path) });
+  },
+};
+
+/** Minifies the chunks of the bundled packages, which have next to no code of respd. */
+const minifiedPackages = {
+  name: 'minified-packages',
+  generateBundle(_options, bundle) {
+    const isBundled = (id) => BUNDLED.some((name) => id.includes(join('node_modules', name)));
+    for (const chunk of chunksOf(bundle).filter(({ moduleIds }) => moduleIds.some(isBundled))) {
+      chunk.code = minifySync(chunk.fileName, chunk.code, { compress: false }).code;
+      editMap(bundle, chunk, () => []);
+    }
   },
 };
 
@@ -109,6 +123,7 @@ const server = {
     constantImports,
     ownRegistry(INPUTS),
     licenses,
+    minifiedPackages,
     asciiOnly,
     cachedCode,
   ],

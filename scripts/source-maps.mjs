@@ -73,7 +73,7 @@ function dropColumns(segments) {
   return kept;
 }
 
-function editMap(bundle, chunk, edit) {
+export function editMap(bundle, chunk, edit) {
   const asset = bundle[`${chunk.fileName}.map`];
   // A chunk that only re-exports has no map.
   if (asset === undefined) return;
