@@ -3,7 +3,6 @@
  * logged at startup, and when CONFIG SET causes one. Where Redis has such a warning, its text is
  * used.
  */
-import { isAtLeast } from '../platform/version.js';
 import type { Log } from '../server/api/log.js';
 import { isLoopback } from '../server/clients/peers.js';
 import type { Config } from '../server/config/config.js';
@@ -125,9 +124,8 @@ export class ConfigAdvice {
 
   /** The line of Redis 8.8, which log monitors may look for. */
   private ofAuthentication(): string | undefined {
-    const { values } = this.parts.config;
-    if (!isAtLeast(values['redis-version'], '8.8') || !this.parts.defaultUserIsOpen())
-      return undefined;
+    const { follows, values } = this.parts.config;
+    if (!follows.openServerWarning || !this.parts.defaultUserIsOpen()) return undefined;
     const open = 'Redis does not require authentication';
     const accepts = 'Redis will accept connections from any';
     if (values['protected-mode']) return `${open}. ${accepts} local client.`;

@@ -52,7 +52,7 @@ export function parseCursor(call: Call, i: number): number {
   const plain = parseInteger(args.buf, args.off(i), args.len(i));
   if (Number.isSafeInteger(plain) && plain >= 0) return plain >>> 0;
   const text = untilNul(args.text(i));
-  if ((plain < 0 || text === '') && call.followsRedis8) throw INVALID_CURSOR;
+  if ((plain < 0 || text === '') && call.follows.strictCursors) throw INVALID_CURSOR;
   if (text === '') return 0;
   const parts = /^([+-]?)([0-9]+)$/.exec(text);
   if (parts === null) throw INVALID_CURSOR;

@@ -16,12 +16,3 @@ export function versionNumber(version: string): number {
 export function isAtLeast(version: string, since: string): boolean {
   return versionNumber(version) >= versionNumber(since);
 }
-
-const lastAsked = { version: REDIS_VERSION, isRedis8: false };
-
-/** Whether `version` is 8.0 or later. Commands ask on each call, so the last answer is kept. */
-export function isRedis8(version: string): boolean {
-  if (version !== lastAsked.version)
-    Object.assign(lastAsked, { version, isRedis8: isAtLeast(version, '8.0') });
-  return lastAsked.isRedis8;
-}

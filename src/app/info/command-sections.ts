@@ -1,5 +1,4 @@
 /** INFO commandstats, errorstats and latencystats. */
-import { isAtLeast } from '../../platform/version.js';
 import type { InfoSection } from './context.js';
 
 export const commandStatsSection: InfoSection = {
@@ -7,7 +6,7 @@ export const commandStatsSection: InfoSection = {
   shown: 'all',
   write(out, { commands, config, stats }): void {
     // Some exporters expect a fixed number of values in these lines.
-    const showsSlow = isAtLeast(config.values['redis-version'], '8.8');
+    const showsSlow = config.follows.slowCommandStatistics;
     for (const command of commands.everything) {
       const { calls, rejected, failed } = command;
       if (calls === 0 && rejected === 0 && failed === 0) continue;

@@ -3,7 +3,6 @@
 import os from 'node:os';
 import { bufferPool } from '../../datastructs/memory/buffer-pool.js';
 import { v8Heap } from '../../platform/v8-heap.js';
-import { isRedis8 } from '../../platform/version.js';
 import { ALLOCATOR } from '../../server/api/server.js';
 import type { Compression } from '../../server/memory/compression.js';
 import { recent } from '../../server/recent.js';
@@ -94,7 +93,7 @@ export const memorySection: InfoSection = {
     out.add('lazyfree_pending_objects', keyspace.pendingPieces);
     out.add('lazyfreed_objects', keyspace.lazyFreed);
     out.add('mem_overhead_db_hashtable_rehashing', report.buckets.oldBytes);
-    if (isRedis8(config.values['redis-version'])) for (const name of ABSENT) out.add(name, 0);
+    if (config.follows.moreStatistics) for (const name of ABSENT) out.add(name, 0);
     compressionLines(out, compression());
   },
 };

@@ -1,5 +1,4 @@
 /** INFO tls, threads and hotkeys, which are listed by default only where they apply. */
-import { isAtLeast, isRedis8 } from '../../platform/version.js';
 import type { InfoSection } from './context.js';
 
 export const tlsSection: InfoSection = {
@@ -22,7 +21,7 @@ export const tlsSection: InfoSection = {
 export const threadsSection: InfoSection = {
   name: 'threads',
   shown: 'default',
-  applies: ({ config }) => isRedis8(config.values['redis-version']),
+  applies: ({ config }) => config.follows.moreStatistics,
   write(out, { clients, stats }): void {
     const main = {
       reads: Math.max(stats.readsProcessed - stats.threaded('reads'), 0),
@@ -38,7 +37,7 @@ export const threadsSection: InfoSection = {
 export const hotKeysSection: InfoSection = {
   name: 'hotkeys',
   shown: 'default',
-  applies: ({ config }) => isAtLeast(config.values['redis-version'], '8.6'),
+  applies: ({ config }) => config.follows.hotKeysSection,
   write(out, { hotKeys }): void {
     if (hotKeys.report() !== undefined)
       out.add('hotkeys-tracking-active', Number(hotKeys.isActive));

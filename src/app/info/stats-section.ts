@@ -1,5 +1,4 @@
 /** INFO stats (counters since startup or CONFIG RESETSTAT) and INFO debug. */
-import { isRedis8 } from '../../platform/version.js';
 import type { InfoContext, InfoLines, InfoSection } from './context.js';
 import { fixed2 } from './section-text.js';
 
@@ -40,7 +39,7 @@ function trafficLines(out: InfoLines, { replication, stats }: InfoContext): void
 function keyspaceLines(out: InfoLines, context: InfoContext): void {
   const { clients, config, expireCycle, keyspace, memoryLimit, scripting } = context;
   out.add('expired_keys', keyspace.expired);
-  const hasAll = isRedis8(config.values['redis-version']);
+  const hasAll = config.follows.moreStatistics;
   if (hasAll) out.add('expired_keys_active', keyspace.expiredByCycle);
   if (hasAll || keyspace.expiredFields > 0) out.add('expired_subkeys', keyspace.expiredFields);
   if (hasAll) out.add('expired_subkeys_active', keyspace.expiredFieldsByCycle);

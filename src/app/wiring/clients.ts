@@ -1,7 +1,6 @@
 /**
  * Wires the clients, their replies, and what the server pushes to them: pub/sub and invalidations.
  */
-import { isRedis8 } from '../../platform/version.js';
 import { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Client } from '../../server/clients/client.js';
 import { Clients } from '../../server/clients/clients.js';
@@ -58,7 +57,7 @@ export function makeClients(server: WiredServer, { outputBudgetBytes }: ServerOp
     firstDatabase: () => server.keyspace.databases[0]!,
     refusal: (peer, descriptor) => server.acceptPolicy.refusal(peer, descriptor),
     queryBufferLimit: () => config.values['client-query-buffer-limit'],
-    limitsUnauthenticated: () => isRedis8(config.values['redis-version']),
+    limitsUnauthenticated: () => config.follows.unauthenticatedOutputLimit,
     outputLimits: () => config.values['client-output-buffer-limit'],
     backlogBytes: () => config.values['repl-backlog-size'],
     heap: () => server.databasesCron.heap,

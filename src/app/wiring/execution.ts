@@ -4,7 +4,6 @@
 
 import { withFastProperties } from '../../platform/fast-properties.js';
 import { processHeap } from '../../platform/heap-gauge.js';
-import { isRedis8 } from '../../platform/version.js';
 import { Acl } from '../../server/acl/acl.js';
 import { Blocking } from '../../server/blocking/blocking.js';
 import { LongReads } from '../../server/blocking/long-reads.js';
@@ -55,7 +54,7 @@ function makeGateParts(server: WiredServer): GateParts {
     acl: server.acl,
     router: server.routes?.router,
     pauses: server.pauses,
-    limitsSubscriptions: () => isRedis8(server.config.values['redis-version']),
+    limitsSubscriptions: () => server.config.follows.subscribeNeedsMemory,
     get memory() {
       return server.databasesCron.memoryLimit;
     },

@@ -1,7 +1,7 @@
 /** Wires scripts and functions. The Lua engine is loaded when the first script arrives. */
 import { moduleLoaders } from '../../modules/loaders.js';
 import { onDemand } from '../../platform/on-demand.js';
-import { isAtLeast, versionNumber } from '../../platform/version.js';
+import { versionNumber } from '../../platform/version.js';
 import { LateEngine } from '../../scripting/late-engine.js';
 import { LuaEngine, type LuaEngineOptions } from '../../scripting/lua/engine.js';
 import { OUT_OF_MEMORY, ServerGate } from '../../server/execution/gate.js';
@@ -78,13 +78,13 @@ function makeDebugForks(
   });
 }
 
-function luaOptions({ config: { values }, keyspace }: WiredServer): LuaEngineOptions {
+function luaOptions({ config: { follows, values }, keyspace }: WiredServer): LuaEngineOptions {
   const text = values['redis-version'];
   return {
     version: { text, number: versionNumber(text) },
     dataBytes: () => keyspace.meter.usedBytes,
-    hasOs: isAtLeast(text, '7.4'),
-    hasJsonArrays: isAtLeast(text, '8.0'),
+    hasOs: follows.luaOsClock,
+    hasJsonArrays: follows.luaJsonArrays,
     hidesDeprecated: !values['lua-enable-deprecated-api'],
   };
 }

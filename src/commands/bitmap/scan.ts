@@ -55,7 +55,7 @@ export const bitcount: CommandSpec = {
   run(call: Call) {
     const { args, db, reply } = call;
     // Redis 8 checks the range before it looks at the key.
-    if (args.count > 2 && call.followsRedis8) {
+    if (args.count > 2 && call.follows.strictBitRanges) {
       if (args.count > 5) throw SYNTAX_ERROR;
       for (let i = 2; i < Math.min(args.count, 4); i++) args.int(i);
       if (args.count === 5) unitBits(args, 4);
@@ -116,7 +116,7 @@ export const bitpos: CommandSpec = {
     const bit = args.int(2);
     if (bit !== 0 && bit !== 1) throw BAD_BIT;
     // Redis 7.2 checks the range only if the key exists.
-    const early = call.followsRedis8 ? parsePositionRange(args) : undefined;
+    const early = call.follows.strictBitRanges ? parsePositionRange(args) : undefined;
     const e = call.readString(1);
     if (e === 0) {
       reply.int(-bit);

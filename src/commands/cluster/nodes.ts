@@ -123,7 +123,7 @@ const info: CommandSpec = {
   reply: 'bulk',
   run(call: Call) {
     const { moves, reports } = clusterOf(call);
-    const migrations = call.followsRedis8 ? migrationInfoText(moves) : '';
+    const migrations = call.follows.moreStatistics ? migrationInfoText(moves) : '';
     call.reply.verbatim(infoText(reports.summary()) + migrations);
   },
 };

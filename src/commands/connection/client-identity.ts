@@ -1,5 +1,4 @@
 /** CLIENT ID, INFO, LIST, GETNAME, SETNAME, SETINFO and CAPA: the identity of connections. */
-import { versionNumber } from '../../platform/version.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { type ClientApi, ClientFlag, ClientGate } from '../../server/api/client.js';
@@ -105,11 +104,10 @@ function listed(call: Call): Iterable<ClientApi> {
 
 function lines(call: Call, clients: Iterable<ClientApi>, format: typeof exactClientInfo): string {
   const { clock, config } = call.server;
-  const version = versionNumber(config.values['redis-version']);
   let text = '';
   for (const client of clients) {
     const running = client === call.client ? runningCommand(call) : undefined;
-    text += `${format(client, clock.monotonicMs, version, running)}\n`;
+    text += `${format(client, clock.monotonicMs, config.follows, running)}\n`;
   }
   return text;
 }

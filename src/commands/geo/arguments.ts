@@ -46,8 +46,8 @@ export function unitArgument(args: Args, i: number): number {
 }
 
 /** Replies with a coordinate. Redis 7.2 has 17 decimals, and Redis 8 the shortest exact form. */
-export function replyCoordinate({ followsRedis8, reply }: Call, degrees: number): void {
-  if (followsRedis8) {
+export function replyCoordinate({ follows, reply }: Call, degrees: number): void {
+  if (follows.shortCoordinates) {
     reply.double(degrees);
     return;
   }

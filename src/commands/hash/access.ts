@@ -65,7 +65,11 @@ export function findLive(call: Call, i: number): boolean {
   const met = meet(call, i);
   if (met === Met.Dropped) {
     const isLast = FIELDS.count === 0;
-    notifyExpired(call.keyspace, FIELDS, isLast && call.followsRedis8 ? 'hexpired' : undefined);
+    notifyExpired(
+      call.keyspace,
+      FIELDS,
+      isLast && call.follows.singleHashExpiryEvent ? 'hexpired' : undefined,
+    );
   }
   return met === Met.Live;
 }

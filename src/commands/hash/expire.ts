@@ -140,7 +140,7 @@ function expireFields(call: Call, unitMs: number, fromMs: number): void {
   const { reply } = call;
   const found = openForWrite(call);
   const atMs = parseFieldExpiry(call, 2, unitMs, fromMs);
-  if (call.followsRedis8) checkAsRedis8(call, 3, SYNTAX);
+  if (call.follows.strictFieldExpiry) checkAsRedis8(call, 3, SYNTAX);
   const { bits, first, end } = parseFieldRequest(call, 3, SYNTAX);
   reply.array(end - first);
   if (!found) {
@@ -165,7 +165,7 @@ function expireFields(call: Call, unitMs: number, fromMs: number): void {
   } else {
     FIELDS.commitChanges();
     changedFields(call, changed, 'hexpire');
-    propagateFieldExpiries(call, atMs, changed, call.followsRedis8 ? bits : 0);
+    propagateFieldExpiries(call, atMs, changed, call.follows.hsetexPropagation ? bits : 0);
   }
 }
 

@@ -93,7 +93,8 @@ export function parseFieldExpiry(call: Call, i: number, unitMs: number, fromMs: 
   const time = call.args.int(i);
   if (time < 0) throw NEGATIVE_TIME;
   const atMs = time * unitMs + fromMs;
-  if (atMs > REDIS_MAX_EXPIRY_MS && call.followsRedis8) throw invalidExpire(call.command.fullName);
+  if (atMs > REDIS_MAX_EXPIRY_MS && call.follows.strictFieldExpiry)
+    throw invalidExpire(call.command.fullName);
   if (atMs <= MAX_FIELD_EXPIRY_MS) return Math.max(atMs, 1);
   if (call.args.int64(i) * BigInt(unitMs) + BigInt(fromMs) > INT64_MAX) {
     throw invalidExpire(call.command.fullName);

@@ -61,7 +61,7 @@ export const hgetex: CommandSpec = {
   reply: { arrayOf: { oneOf: ['bulk', 'null'] } },
   run(call: Call) {
     const found = openForWrite(call);
-    if (call.followsRedis8) checkAsRedis8(call, 2, SYNTAX);
+    if (call.follows.strictFieldExpiry) checkAsRedis8(call, 2, SYNTAX);
     const { bits, atMs, first, end } = parseFieldRequest(call, 2, SYNTAX);
     if (!found) replyNone(call, end - first);
     else if (bits === 0) replyAll(call, first, end, keepField);

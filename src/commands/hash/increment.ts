@@ -138,7 +138,7 @@ function store(call: Call, text: Uint8Array, length: number, event: string): voi
 function propagateResult(call: Call, text: string): void {
   const { args } = call;
   const [key, field] = [args.view(1), args.view(2)];
-  if (FIELDS.expiresAt !== 0 && call.followsRedis8) {
+  if (FIELDS.expiresAt !== 0 && call.follows.hsetexPropagation) {
     call.propagateAs('HSETEX', key, 'KEEPTTL', 'FIELDS', '1', field, text);
     return;
   }

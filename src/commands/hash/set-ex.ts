@@ -92,7 +92,7 @@ export const hsetex: CommandSpec = {
   ],
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
-    if (call.followsRedis8) checkAsRedis8(call, 2, SYNTAX);
+    if (call.follows.strictFieldExpiry) checkAsRedis8(call, 2, SYNTAX);
     const options = parseFieldRequest(call, 2, SYNTAX);
     openOrBegin(call);
     if ((options.bits & (FIELDS.entry === 0 ? XX : NX)) !== 0 || !isMet(call, options)) {
@@ -123,7 +123,11 @@ function isMet(call: Call, { bits, first, end }: FieldRequest): boolean {
   const holds = (bits & FNX) !== 0 ? live === 0 : (bits & FXX) === 0 || live === (end - first) / 2;
   // Redis 8 does not report the deletion of a hash that this command fills again.
   if (dropped > 0)
-    notifyExpired(call.keyspace, FIELDS, holds && call.followsRedis8 ? 'del' : undefined);
+    notifyExpired(
+      call.keyspace,
+      FIELDS,
+      holds && call.follows.singleHashExpiryEvent ? 'del' : undefined,
+    );
   return holds;
 }
 
@@ -168,7 +172,7 @@ function expireAll(call: Call, options: FieldRequest): void {
 
 function propagate(call: Call, options: FieldRequest): void {
   if (!call.propagating) return;
-  if (call.followsRedis8) propagateAsItself(call, options);
+  if (call.follows.hsetexPropagation) propagateAsItself(call, options);
   else propagateAsHset(call, options);
 }
 

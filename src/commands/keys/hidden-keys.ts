@@ -9,7 +9,7 @@ import type { StraySlots } from '../../server/api/cluster/slot-moves.js';
 /** The slots whose keys are hidden. Undefined if there are none. */
 export function hiddenSlots(call: Call): StraySlots | undefined {
   const strays = call.server.cluster?.moves.strays;
-  return strays?.mayExist && call.followsRedis8 ? strays : undefined;
+  return strays?.mayExist && call.follows.hiddenMigratingKeys ? strays : undefined;
 }
 
 export function isHidden({ db }: Call, hidden: StraySlots | undefined, e: number): boolean {

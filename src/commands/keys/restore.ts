@@ -108,7 +108,7 @@ function restoreKey(call: Call): void {
   const expiry = ttl === 0n || options.isAbsolute ? ttl : sum(ttl, BigInt(call.now));
   if (expiry !== 0n && call.isPast(expiry)) {
     VALUE.drop(db);
-    if (call.followsRedis8) call.keyspace.expired++;
+    if (call.follows.immediateExpiry) call.keyspace.expired++;
     if (oldType !== undefined) notifyDeleted(call);
     reply.ok();
     return;

@@ -51,9 +51,9 @@ const stats: CommandSpec = {
   flags: [],
   tips: OBSERVED,
   reply: { mapOf: 'any' },
-  run({ followsRedis8, server, reply }: Call) {
+  run({ follows, server, reply }: Call) {
     const report = server.memory.report();
-    const isShown = ([name]: Field) => followsRedis8 || !FIELDS_OF_REDIS_8.has(name);
+    const isShown = ([name]: Field) => follows.moreStatistics || !FIELDS_OF_REDIS_8.has(name);
     const linkBytes = server.cluster?.reports.linkBytes ?? 0;
     const before = fieldsBeforeDatabases(report, linkBytes, server.scripting.vmBytes).filter(
       isShown,

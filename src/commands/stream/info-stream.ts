@@ -6,7 +6,6 @@ import { Idempotency } from '../../keyspace/stream/idempotency.js';
 import { deliveries, deliveryTime } from '../../keyspace/stream/pending.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
-import { isAtLeast } from '../../platform/version.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
 import {
@@ -50,8 +49,7 @@ export function replyStreamFull(call: Call, stream: Stream, count: number): void
  * @param more number of fields that the caller adds
  */
 function replyCommon({ keyspace, now, reply, server }: Call, stream: Stream, more: number): void {
-  const hasIdmp =
-    stream.idempotency !== undefined || isAtLeast(server.config.values['redis-version'], '8.6');
+  const hasIdmp = stream.idempotency !== undefined || server.config.follows.streamIdmpFields;
   const facts = hasIdmp ? idempotencyFacts(Idempotency.of(stream, keyspace.limits), now) : [];
   reply.map(7 + facts.length + more);
   reply.bulkText('length');
@@ -98,7 +96,7 @@ function replyGroup(
   count: number,
 ): void {
   const { releasedCount } = group;
-  const hasNacked = releasedCount > 0 || isAtLeast(server.config.values['redis-version'], '8.8');
+  const hasNacked = releasedCount > 0 || server.config.follows.nackedCount;
   reply.map(hasNacked ? 8 : 7);
   reply.bulkText('name');
   reply.bulk(group.name, 0, group.name.length);

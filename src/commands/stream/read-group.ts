@@ -242,7 +242,7 @@ function serve(call: Call, read: GroupRead, limit: ReadLimit): void {
   else consumer.propagatedSeenTime = call.now;
   limit.end();
   call.db.updateMemory(read.stream);
-  if (!(read.isHistory && call.followsRedis8)) call.dirty++;
+  if (!(read.isHistory && call.follows.cleanHistoryReads)) call.dirty++;
 }
 
 /** Claims the entries that have been idle long enough. */

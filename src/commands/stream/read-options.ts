@@ -183,7 +183,7 @@ export function withoutDollars(
 }
 
 function unbalanced(call: Call, isGroup: boolean): ReplyError {
-  const last = call.followsRedis8 ? ", '+', or '$'" : " or '$'";
+  const last = call.follows.lastIdInXreadError ? ", '+', or '$'" : " or '$'";
   const [command, symbols] = isGroup ? ['xreadgroup', " or '>'"] : ['xread', last];
   return new ReplyError(
     `ERR Unbalanced '${command}' list of streams: for each stream key an ID${symbols} must be specified.`,

@@ -210,7 +210,7 @@ function setWithOptions(call: Call): void {
     if (!wantsOld) reply.nil();
     return;
   }
-  if (atMs !== 0 && call.isPast(atMs) && call.followsRedis8) {
+  if (atMs !== 0 && call.isPast(atMs) && call.follows.immediateExpiry) {
     expireAtOnce(call, e, 'lazyfree-lazy-server-del');
   } else if (atMs !== 0) {
     storeUntil(call, e, 2, atMs);

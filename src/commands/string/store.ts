@@ -96,7 +96,7 @@ export function expireAtOnce(
   e: number,
   lazy: 'lazyfree-lazy-expire' | 'lazyfree-lazy-server-del',
 ): void {
-  if (call.followsRedis8) call.keyspace.expired++;
+  if (call.follows.immediateExpiry) call.keyspace.expired++;
   deleteKey(call, e, call.server.config.values[lazy] ? 'UNLINK' : 'DEL');
 }
 

@@ -56,7 +56,7 @@ export function groupOf(call: Call): Group {
 /** Redis 8 rejects control characters in names and paths. @param what begins the error @throws ReplyError */
 export function checkPrintable(call: Call, what: string, text: string): void {
   const hasControl = [...text].some((char) => char < ' ' || char === '\x7f');
-  if (hasControl && call.followsRedis8)
+  if (hasControl && call.follows.strictNames)
     throw new ReplyError(`ERR ${what} must not contain control characters`);
 }
 

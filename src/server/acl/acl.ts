@@ -13,7 +13,6 @@
  */
 import { resolve } from 'node:path';
 import { SteadyMap } from '../../datastructs/steady-map.js';
-import { versionNumber } from '../../platform/version.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { untilNul } from '../../text/c-string.js';
@@ -378,8 +377,7 @@ export class Acl implements AclApi {
     context: DenialContext,
   ): void {
     const { clock, config } = this.parts;
-    const version = versionNumber(config.values['redis-version']);
-    const info = exactClientInfo(client, clock.monotonicNow(), version);
+    const info = exactClientInfo(client, clock.monotonicNow(), config.follows);
     this.log.add({ reason, context, object, username, clientInfo: info }, clock);
   }
 

@@ -26,11 +26,11 @@ import type { Keyspace } from '../../keyspace/keyspace.js';
 import { CLOCK_SHIFT, isString, META_REST, VOLATILE } from '../../keyspace/kinds.js';
 import type { OwnedObject } from '../../keyspace/object-table.js';
 import { typeOf } from '../../keyspace/type-of.js';
-import { isRedis8 } from '../../platform/version.js';
 import type { Args } from '../../resp/args.js';
 import { WRONG_TYPE } from '../../resp/errors.js';
 import { raise } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
+import { type Behaviors, DEFAULT_BEHAVIORS } from '../config/behaviors.js';
 import type { KeyWait } from './blocking.js';
 import type { ClientApi } from './client.js';
 import { ClientFlag } from './client.js';
@@ -78,12 +78,9 @@ export class Call {
     this.dirty = 0;
   }
 
-  /**
-   * Whether to follow Redis 8 where it rejects or answers a request differently from Redis 7.2. A
-   * replayed command has been accepted already.
-   */
-  get followsRedis8(): boolean {
-    return !this.isReplayed && isRedis8(this.server.config.values['redis-version']);
+  /** The behaviors of `redis-version`. They do not apply to a command that is replayed. */
+  get follows(): Behaviors {
+    return this.isReplayed ? DEFAULT_BEHAVIORS : this.server.config.follows;
   }
 
   /**

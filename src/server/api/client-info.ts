@@ -10,8 +10,9 @@
  * Source: https://redis.io/docs/latest/commands/client-list/ and catClientInfoString in
  * networking.c.
  */
-import { versionNumber } from '../../platform/version.js';
+
 import { untilNul } from '../../text/c-string.js';
+import { type Behaviors, DEFAULT_BEHAVIORS } from '../config/behaviors.js';
 import type { ClientApi } from './client.js';
 import { ClientFlag } from './client.js';
 
@@ -44,23 +45,16 @@ export interface RunningCommand {
   replyBytes: number;
 }
 
-/** The Redis versions that added fields. */
-const V7_4 = versionNumber('7.4');
-const V8_0 = versionNumber('8.0');
-const V8_2 = versionNumber('8.2');
-const V8_8 = versionNumber('8.8');
-
 /**
  * Builds the line of CLIENT INFO and ACL LOG, without a line break. It has exactly the fields of
  * one Redis version, because clients such as go-redis reject a field that they do not know.
  * @param nowMs monotonic time
- * @param version a `versionNumber`; versions before 7.2 get the fields of 7.2
  * @param running given for the client whose command is running
  */
 export function exactClientInfo(
   client: ClientApi,
   nowMs: number,
-  version: number,
+  follows: Behaviors,
   running?: RunningCommand,
 ): string {
   const fresh = client.freshOutputBytes;
@@ -72,19 +66,19 @@ export function exactClientInfo(
     ` idle=${seconds(client.lastInteractionMs, nowMs)} flags=${clientFlags(client.flags)}` +
     ` db=${client.db.index} sub=${subscribed?.channels.size ?? 0} psub=${subscribed?.patterns.size ?? 0}` +
     ` ssub=${subscribed?.shardChannels.size ?? 0} multi=${client.queuedCommands}` +
-    (version >= V7_4 ? ` watch=${client.watchedKeys}` : '') +
+    (follows.clientWatchField ? ` watch=${client.watchedKeys}` : '') +
     ` qbuf=${client.queryBufferBytes} qbuf-free=${client.queryBufferFree}` +
     ` argv-mem=${running?.argumentBytes ?? client.argumentBytes} multi-mem=${client.queuedBytes}` +
     ` rbs=${client.replyShareBytes} rbp=${client.replyPeakBytes}` +
     ` obl=${fresh + (running?.replyBytes ?? 0)} oll=${client.outputChunks} omem=${queued}` +
-    (version >= V8_8 ? ` omem-shared=0 omem-unshared=${queued}` : '') +
+    (follows.clientPipelineFields ? ` omem-shared=0 omem-unshared=${queued}` : '') +
     ` tot-mem=${client.memoryBytes + (running?.argumentBytes ?? 0)}` +
     ` events=${eventsOf(client)} cmd=${running?.name ?? client.lastCommand}` +
     ` user=${untilNul(client.user.name)} redir=${client.tracking?.redirect ?? -1} resp=${client.resp}` +
     ` lib-name=${untilNul(client.libName)} lib-ver=${untilNul(client.libVer)}` +
-    (version >= V8_0 ? ` io-thread=${client.ioThread}` : '') +
-    (version >= V8_2 ? trafficFields(client) : '') +
-    (version >= V8_8 ? readFields(client, running !== undefined) : '')
+    (follows.clientThreadField ? ` io-thread=${client.ioThread}` : '') +
+    (follows.clientTrafficFields ? trafficFields(client) : '') +
+    (follows.clientPipelineFields ? readFields(client, running !== undefined) : '')
   );
 }
 
@@ -95,15 +89,15 @@ export function exactClientInfo(
 export function clientInfo(
   client: ClientApi,
   nowMs: number,
-  version = 0,
+  follows = DEFAULT_BEHAVIORS,
   running?: RunningCommand,
 ): string {
   return (
-    exactClientInfo(client, nowMs, version, running) +
-    (version < V7_4 ? ` watch=${client.watchedKeys}` : '') +
+    exactClientInfo(client, nowMs, follows, running) +
+    (follows.clientWatchField ? '' : ` watch=${client.watchedKeys}`) +
     ` capa=${clientCapabilities(client.flags)}` +
-    (version < V8_2 ? trafficFields(client) : '') +
-    (version < V8_8 ? ` read-events=${client.totalReads}` : '')
+    (follows.clientTrafficFields ? '' : trafficFields(client)) +
+    (follows.clientPipelineFields ? '' : ` read-events=${client.totalReads}`)
   );
 }
 

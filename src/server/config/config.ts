@@ -15,6 +15,7 @@ import { isAtLeast } from '../../platform/version.js';
 import { LOADING } from '../../resp/errors.js';
 import { untilNul } from '../../text/c-string.js';
 import { globMatchText } from '../../text/glob.js';
+import { type Behaviors, behaviorsOf, DEFAULT_BEHAVIORS } from './behaviors.js';
 import { fromLatin1, toLatin1 } from './config-text.js';
 import { type AnyDirective, type ParseContext, Refusal } from './directive.js';
 import {
@@ -76,6 +77,8 @@ const PATTERN_CHARACTERS = /[[*?]/;
 export class Config {
   /** The value of every directive, by primary name. */
   readonly values: Readonly<DirectiveValues>;
+  /** The behaviors that `redis-version` selects. */
+  follows: Behaviors = DEFAULT_BEHAVIORS;
   /** Performs CONFIG REWRITE. Undefined if the server has no config file. */
   rewriter: ConfigRewriter | undefined = undefined;
   /** Set if the server has not loaded the files in `dir`, and so must not replace them. */
@@ -332,8 +335,7 @@ export class Config {
         return setFailed(name, "can't set protected config");
       }
       const deny = this.isLoading() && directive.denyWhileLoading;
-      if (deny === true || (deny && !isAtLeast(this.values['redis-version'], deny.until)))
-        return LOADING;
+      if (deny === true || (deny && !this.follows[deny.unless])) return LOADING;
       if (settings.some((setting) => setting.registered === registered)) {
         return setFailed(name, 'duplicate parameter');
       }
@@ -463,6 +465,7 @@ export class Config {
   private store(name: DirectiveName, stored: unknown): void {
     this.stored[name] = stored;
     (this.values as Record<string, unknown>)[name] = directiveOf(name).kind.toValue(stored);
+    if (name === 'redis-version') this.follows = behaviorsOf(this.values[name]);
   }
 
   private restore(stored: Record<string, unknown>): void {

@@ -12,6 +12,7 @@
  * - Value: the form that other modules read from `config.values`.
  * - Natural: the forms that createServer accepts (`'100mb'` or 104857600, `true` or `'yes'`).
  */
+import type { Behavior } from './behaviors.js';
 
 /** A rejected value, with Redis's error text as the reason. */
 export class Refusal {
@@ -111,8 +112,8 @@ export interface DirectiveFacts {
   readonly protected?: true;
   /** The value is a secret, so CONFIG SET redacts it in MONITOR and the slow log. */
   readonly sensitive?: true;
-  /** CONFIG SET replies -LOADING while a dataset is being loaded: always, or before a `redis-version`. */
-  readonly denyWhileLoading?: true | { readonly until: string };
+  /** CONFIG SET replies -LOADING while a dataset is being loaded. */
+  readonly denyWhileLoading?: true | { readonly unless: Behavior };
   /** Hooks run even if the value is unchanged, because the file that it names may have changed. */
   readonly alwaysApplies?: true;
 }

@@ -3,7 +3,7 @@
  * error text, which is Redis's where Redis has the directive.
  */
 import { isIPv4, isIPv6 } from 'node:net';
-import { isRedis8 } from '../../platform/version.js';
+import { behaviorsOf } from './behaviors.js';
 
 const HOST_NAME_LIMIT_BYTES = 256;
 const HOST_NAME = /^[A-Za-z0-9.-]*$/;
@@ -57,7 +57,7 @@ export function checkIpv6(ip: string): string | undefined {
 }
 
 export function checkNodeName(name: string, lookup: (name: string) => unknown): string | undefined {
-  const isStrict = isRedis8(String(lookup('redis-version')));
+  const isStrict = behaviorsOf(String(lookup('redis-version'))).strictNames;
   if (!BAD_IN_NODE_NAME.test(name) && !(isStrict && BAD_IN_NODE_NAME_OF_REDIS_8.test(name)))
     return undefined;
   return 'Announced human node name contained invalid character';

@@ -19,7 +19,6 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import { isRedis8 } from '../../platform/version.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -178,7 +177,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
       stats: parts.stats,
       refusals: parts.refusals,
       slots: parts.slots,
-      checksArity: () => isRedis8(config.values['redis-version']),
+      checksArity: () => config.follows.luaAclArity,
       propagation: parts.propagation,
       micros: () => clock.micros(),
     });

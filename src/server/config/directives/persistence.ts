@@ -89,7 +89,7 @@ export const appendOnlyDirectives = {
     about:
       'Enables the append-only file (AOF), which records every write and is replayed at ' +
       'startup.',
-    denyWhileLoading: { until: '8.0' },
+    denyWhileLoading: { unless: 'appendOnlyWhileLoading' },
   }),
   appendfilename: text(
     'appendonly.aof',

@@ -1,0 +1,89 @@
+/**
+ * The behaviors that depend on `redis-version`: where a later Redis is stricter than Redis 7.2, or
+ * answers differently. Code asks for one by name, through `config.follows` or `call.follows`.
+ * The table in docs/compatibility.md is generated from this one.
+ */
+import { isAtLeast, REDIS_VERSION } from '../../platform/version.js';
+
+/** The first version that has each behavior, and its description in the manual. */
+export const BEHAVIORS = {
+  clientWatchField: ['7.4', 'CLIENT INFO and ACL LOG have `watch`.'],
+  luaOsClock: ['7.4', 'Scripts have `os.clock`.'],
+  clientThreadField: ['8.0', 'CLIENT INFO and ACL LOG have `io-thread`.'],
+  luaJsonArrays: ['8.0', 'Scripts have `cjson.decode_array_with_array_mt`.'],
+  luaAclArity: ['8.0', '`redis.acl_check_cmd` rejects a wrong number of arguments.'],
+  moreStatistics: [
+    '8.0',
+    'INFO, CLUSTER INFO and MEMORY STATS have the fields of Redis 8, such as ' +
+      '`expired_keys_active`.',
+  ],
+  strictFieldExpiry: [
+    '8.0',
+    'Hash field TTLs after the year 4199, repeated expiry options and `XX GT` are rejected, ' +
+      "with Redis 8.8's error texts.",
+  ],
+  hsetexPropagation: [
+    '8.0',
+    'HSETEX, and HINCRBYFLOAT on a field with a TTL, are propagated as HSETEX, which a ' +
+      'replica before Redis 8.0 cannot apply. HEXPIRE is propagated with its condition.',
+  ],
+  singleHashExpiryEvent: [
+    '8.0',
+    'If a command such as HGET finds that the last field of a hash has expired, only `del` is' +
+      ' notified. HSETEX notifies only `hexpired`.',
+  ],
+  immediateExpiry: [
+    '8.0',
+    'SET with an expiry time in the past deletes the key at once. SET, INCREX and RESTORE ' +
+      'count such a key in `expired_keys`.',
+  ],
+  strictBitRanges: ['8.0', 'BITCOUNT and BITPOS check their range even if the key is missing.'],
+  strictCursors: ['8.0', 'A negative or empty SCAN cursor is an error.'],
+  strictNames: [
+    '8.0',
+    '`cluster-announce-human-nodename` cannot contain spaces, commas, `=` or quotes. A ' +
+      'Sentinel rejects control characters in names and script paths.',
+  ],
+  shortCoordinates: ['8.0', 'Coordinates have the shortest exact form instead of 17 decimals.'],
+  subscribeNeedsMemory: ['8.0', 'SUBSCRIBE fails above `maxmemory`.'],
+  unauthenticatedOutputLimit: [
+    '8.0',
+    'A client that has not authenticated is disconnected at 16 KB of pending replies.',
+  ],
+  hiddenMigratingKeys: [
+    '8.0',
+    'A node [does not list or count](cluster.md#effect-on-clients) the keys that it is ' +
+      'importing or has handed over.',
+  ],
+  cleanHistoryReads: ['8.0', "XREADGROUP of a consumer's history does not count as a change."],
+  lastIdInXreadError: ['8.0', "XREAD's error for a missing ID mentions `+`."],
+  appendOnlyWhileLoading: ['8.0', '`CONFIG SET appendonly` works while a dataset is being loaded.'],
+  clientTrafficFields: [
+    '8.2',
+    'CLIENT INFO and ACL LOG have `tot-net-in`, `tot-net-out` and `tot-cmds`.',
+  ],
+  streamIdmpFields: [
+    '8.6',
+    'XINFO STREAM has the IDMP fields for every stream, not only for those that use IDMP.',
+  ],
+  hotKeysSection: ['8.6', 'INFO has the section `hotkeys`.'],
+  clientPipelineFields: [
+    '8.8',
+    'CLIENT INFO and ACL LOG have `omem-shared`, `omem-unshared`, `read-events` and the ' +
+      '`avg-pipeline-len` fields.',
+  ],
+  nackedCount: ['8.8', 'XINFO STREAM FULL has `nacked-count` for every group.'],
+  slowCommandStatistics: ['8.8', "INFO's `commandstats` counts each command's slow log entries."],
+  openServerWarning: ['8.8', 'The server log warns at startup if no password is required.'],
+} satisfies Record<string, [since: string, about: string]>;
+
+export type Behavior = keyof typeof BEHAVIORS;
+export type Behaviors = Readonly<Record<Behavior, boolean>>;
+
+export function behaviorsOf(version: string): Behaviors {
+  return Object.fromEntries(
+    Object.entries(BEHAVIORS).map(([name, [since]]) => [name, isAtLeast(version, since)]),
+  ) as Behaviors;
+}
+
+export const DEFAULT_BEHAVIORS: Behaviors = behaviorsOf(REDIS_VERSION);
