@@ -42,3 +42,4 @@ export const FOREIGN_MIGRATION = new ReplyError(
     'this migration if it is retried, and move the slots with redis-cli --cluster reshard or ' +
     'valkey-cli --cluster reshard',
 );
+export const COUNT_NOT_POSITIVE = new ReplyError('ERR count should be greater than 0');

@@ -220,6 +220,7 @@ export const COLLECTION_RULES: Readonly<Record<string, Rule>> = {
   bzpopmin: WAITS_BEHIND,
   bzpopmax: WAITS_BEHIND,
   bzmpop: WAITS_FIRST,
+  bzmove: { ...WAITS_BEHIND, avoid: (request) => waitsLong(request[4]) },
 
   // Arrays. Regular expressions have their own comparison, in array-regex.long.ts.
   argrep: {

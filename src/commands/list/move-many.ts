@@ -7,12 +7,12 @@
  * With EXACTLY, a client can block on a list that exists but is too short. Every command that
  * lengthens a list must therefore call `signalReady`.
  */
+
 import { EventClass } from '../../keyspace/events.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import { ListEnd } from '../../keyspace/list/list.js';
 import type { Args } from '../../resp/args.js';
-import { SYNTAX_ERROR } from '../../resp/errors.js';
-import { ReplyError } from '../../resp/reply-error.js';
+import { COUNT_NOT_POSITIVE, SYNTAX_ERROR } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { parseTimeout } from '../block-timeout.js';
@@ -22,8 +22,6 @@ import { MOVE_ARGS, MOVE_ENDS, MOVE_KEYS } from './move.js';
 import { removed } from './pop.js';
 import { addList, pushEvent } from './push.js';
 import { destination, list } from './windows.js';
-
-const BAD_COUNT = new ReplyError('ERR count should be greater than 0');
 
 interface Move {
   readonly from: ListEnd;
@@ -96,7 +94,7 @@ function parseMove(args: Args, i: number): Move {
   if (args.count === i) return { from, to, least: 1, most: 1, keepsOrder: true };
   const isExact = args.is(i, 'EXACTLY');
   if (args.count !== i + 3 || !(isExact || args.is(i, 'COUNT'))) throw SYNTAX_ERROR;
-  const most = args.intWithin(i + 1, 1, Number.MAX_VALUE, BAD_COUNT, BAD_COUNT);
+  const most = args.intWithin(i + 1, 1, Number.MAX_VALUE, COUNT_NOT_POSITIVE, COUNT_NOT_POSITIVE);
   const keepsOrder = args.is(i + 2, 'BULK');
   if (!keepsOrder && !args.is(i + 2, 'OBO')) throw SYNTAX_ERROR;
   return { from, to, least: isExact ? most : 1, most, keepsOrder };

@@ -1,10 +1,16 @@
 /**
  * LPOP and RPOP pop from one end of a list; LMPOP pops from the first non-empty of several lists.
  */
+
 import { EventClass } from '../../keyspace/events.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import { type List, ListEnd } from '../../keyspace/list/list.js';
-import { MUST_BE_POSITIVE, SYNTAX_ERROR, wrongArity } from '../../resp/errors.js';
+import {
+  COUNT_NOT_POSITIVE,
+  MUST_BE_POSITIVE,
+  SYNTAX_ERROR,
+  wrongArity,
+} from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
@@ -14,7 +20,6 @@ import { replyFromTail, replyRange } from './reply.js';
 import { list } from './windows.js';
 
 const NO_KEYS = new ReplyError('ERR numkeys should be greater than 0');
-const NO_COUNT = new ReplyError('ERR count should be greater than 0');
 
 const COMMON = {
   group: 'list',
@@ -92,7 +97,7 @@ export function parseMultiPop({ args }: Call, at: number): MultiPop {
   let count = 0;
   for (let i = where + 1; i < args.count; i += 2) {
     if (count !== 0 || !args.is(i, 'COUNT') || i + 1 >= args.count) throw SYNTAX_ERROR;
-    count = args.intWithin(i + 1, 1, max, NO_COUNT, NO_COUNT);
+    count = args.intWithin(i + 1, 1, max, COUNT_NOT_POSITIVE, COUNT_NOT_POSITIVE);
   }
   return { keys, end, count: count === 0 ? 1 : count };
 }

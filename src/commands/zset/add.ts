@@ -20,7 +20,9 @@ import { writer } from './scratch.js';
 import { KEY, MEMBER, PAIRS, THIRD_MEMBER } from './specs.js';
 import { addZset } from './store.js';
 
-const NX_AND_XX = new ReplyError('ERR XX and NX options at the same time are not compatible');
+export const NX_AND_XX = new ReplyError(
+  'ERR XX and NX options at the same time are not compatible',
+);
 const GT_LT_NX = new ReplyError(
   'ERR GT, LT, and/or NX options at the same time are not compatible',
 );

@@ -1,4 +1,5 @@
 /** The sorted set commands, in the order COMMAND lists them. */
+
 import type { CommandSpec } from '../../server/api/command.js';
 import { zadd, zincrby } from './add.js';
 import {
@@ -11,6 +12,7 @@ import {
   zunionstore,
 } from './combine.js';
 import { zcard, zcount, zlexcount } from './count.js';
+import { bzmove, zmove, zmovemember } from './move.js';
 import { bzmpop, bzpopmax, bzpopmin, zmpop, zpopmax, zpopmin } from './pop.js';
 import { zrandmember } from './random.js';
 import {
@@ -27,6 +29,7 @@ import { zscan } from './scan.js';
 import { zmscore, zrank, zrevrank, zscore } from './score.js';
 
 export const zsetCommands: readonly CommandSpec[] = [
+  bzmove,
   bzmpop,
   bzpopmax,
   bzpopmin,
@@ -40,6 +43,8 @@ export const zsetCommands: readonly CommandSpec[] = [
   zintercard,
   zinterstore,
   zlexcount,
+  zmove,
+  zmovemember,
   zmpop,
   zmscore,
   zpopmax,

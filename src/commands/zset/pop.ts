@@ -12,11 +12,12 @@
  * A replica must pop the same members without blocking, so all are propagated as ZPOPMIN or
  * ZPOPMAX.
  */
+
 import { EventClass } from '../../keyspace/events.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Zset } from '../../keyspace/zset/zset.js';
 import type { Args } from '../../resp/args.js';
-import { MUST_BE_POSITIVE, SYNTAX_ERROR } from '../../resp/errors.js';
+import { COUNT_NOT_POSITIVE, MUST_BE_POSITIVE, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec, KeySpec, ReplySchema } from '../../server/api/command.js';
@@ -26,7 +27,6 @@ import { writer } from './scratch.js';
 import { COUNT, KEY, KEYS, NUMKEYS, WHERE } from './specs.js';
 
 const NO_KEYS = new ReplyError('ERR numkeys should be greater than 0');
-const NO_COUNT = new ReplyError('ERR count should be greater than 0');
 
 const POP_KEY: KeySpec = oneKey(['RW', 'access', 'delete']);
 const ONE_COMPLEXITY = 'O(log(N)*M) for a sorted set of N members and M members popped.';
@@ -185,7 +185,7 @@ function parseMany(args: Args, at: number): ManyRequest {
   let count = 0;
   for (let i = where + 1; i < args.count; i += 2) {
     if (count !== 0 || !args.is(i, 'COUNT') || i + 1 === args.count) throw SYNTAX_ERROR;
-    count = args.intWithin(i + 1, 1, Number.MAX_VALUE, NO_COUNT, NO_COUNT);
+    count = args.intWithin(i + 1, 1, Number.MAX_VALUE, COUNT_NOT_POSITIVE, COUNT_NOT_POSITIVE);
   }
   return { first: at + 1, last: where - 1, max, count: count === 0 ? 1 : count };
 }

@@ -51,7 +51,11 @@ export function propagateZset(call: Call, i: number): void {
     const score = zset.score(p);
     zset.read(p);
     const member = Buffer.from(zset.buf.subarray(zset.off, zset.off + zset.len));
-    pairs.push(Object.is(score, -0) ? '-0' : String(score), member);
+    pairs.push(scoreArgument(score), member);
   }
   propagateElements(call, 'ZADD', i, pairs);
+}
+
+export function scoreArgument(score: number): string {
+  return Object.is(score, -0) ? '-0' : String(score);
 }

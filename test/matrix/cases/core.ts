@@ -101,6 +101,10 @@ ZMPOP 1 @zset MIN
 BZPOPMIN @zset 0
 BZPOPMAX @new @zset 0
 BZMPOP 0 1 @zset MAX COUNT 2
+ZMOVE @zset @lex MAX COUNT 3
+ZMOVE @zset @new BYSCORE -inf +inf
+BZMOVE @zset @new MIN 0
+ZMOVEMEMBER @zset @lex XX MEMBERS 3 m7 none m2
 ZREMRANGEBYRANK @zset 1 3
 ZREMRANGEBYSCORE @zset 4 9
 ZREMRANGEBYLEX @lex [m1 [m3
