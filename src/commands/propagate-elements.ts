@@ -20,3 +20,9 @@ export function propagateElements(
     call.propagateAs(name, call.args.view(i), ...words.slice(at, at + WORDS_PER_COMMAND));
   }
 }
+
+/** Must follow a new value of argument `i` that was propagated after a DEL, which unblesses a key. */
+export function propagateBlessing(call: Call, i: number): void {
+  if (call.db.blessed?.has(call.readNoStats(i)))
+    call.propagateAs('BLESS', 'SET', call.args.view(i), 'NO-EVICT');
+}

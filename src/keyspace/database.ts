@@ -30,6 +30,7 @@ import type { SegmentPool } from '../datastructs/memory/segment-pool.js';
 import { SlabTables } from '../datastructs/memory/slab.js';
 import { readUint32, writeUint32 } from '../datastructs/memory/uint32.js';
 import { isInt64 } from '../text/int64.js';
+import { BlessedKeys } from './blessed-keys.js';
 import { CompressedStrings, plainLength } from './compression/compressed-strings.js';
 import type { PlainStrings } from './compression/plain-strings.js';
 import type { Cut } from './cut.js';
@@ -84,7 +85,9 @@ export class Database {
   /** The hashes that have field TTLs, each with its earliest expiry time. */
   fieldExpires: ExpiryTable;
   objects = new ObjectTable();
-  /** Bytes of the objects in `objects`. */
+  /** The keys that must not be evicted; undefined while there are none. */
+  blessed: BlessedKeys | undefined = undefined;
+  /** Bytes of the objects in `objects`, and of `blessed`. */
   objectBytes = DOUBLE_FIELD;
   /** Access clock given to new entries; kept up to date by the cron. */
   clock = 0;
@@ -572,6 +575,7 @@ export class Database {
     dict.buf.copyWithin(dict.valOff + SLOT_BYTES, dict.valOff, dict.valOff + len);
     writeUint32(dict.buf, dict.valOff, this.expires.add(e, atMs));
     dict.setMeta(e, dict.meta(e) | VOLATILE);
+    if (this.blessed?.has(e)) this.blessed.volatile++;
   }
 
   /** Removes the key's TTL. @returns whether it had one */
@@ -604,11 +608,26 @@ export class Database {
 
   // ---- keys
 
+  isBlessed(e: number): boolean {
+    return this.blessed?.has(e) ?? false;
+  }
+
+  /** The mark belongs to the key, so a new value keeps it. */
+  setBlessed(e: number, isBlessed: boolean): void {
+    if (this.isBlessed(e) === isBlessed) return;
+    const blessed = this.blessed ?? new BlessedKeys();
+    const { bytes } = blessed;
+    blessed.toggle(e, this.isVolatile(e));
+    this.blessed = blessed.size > 0 ? blessed : undefined;
+    this.accountObjects((this.blessed?.bytes ?? 0) - bytes);
+  }
+
   /** Removes a key and frees its value. */
   remove(e: number): void {
     if (this.cut !== undefined) this.beforeLoss(this.cut, e);
     this.plain?.count(e, -1);
     const meta = this.dict.meta(e);
+    if (this.blessed !== undefined) this.setBlessed(e, false);
     if (this.waiters !== undefined) this.notifyRemoved(e);
     if ((meta & KIND_MASK) >= Kind.HashListpackEx) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
     if (isObject(meta & KIND_MASK)) this.freeObject(e);
@@ -644,7 +663,7 @@ export class Database {
       added = target.addObjectKey(key, keyOff, keyLen, 0, kind, object);
     } else added = this.copyInline(e, target, key, keyOff, keyLen);
     if (fieldExpiryMs !== Number.POSITIVE_INFINITY) target.setFieldExpiry(added, fieldExpiryMs);
-    if (this.isVolatile(e)) target.setExpiry(added, this.expiryExact(e));
+    this.copyAttributes(e, target, added);
     this.remove(e);
     return added;
   }
@@ -685,8 +704,13 @@ export class Database {
       target.setFieldSlot(added, NO_SLOT);
       target.setFieldExpiry(added, fieldExpiryMs);
     }
-    if (this.isVolatile(e)) target.setExpiry(added, this.expiryExact(e));
+    this.copyAttributes(e, target, added);
     return added;
+  }
+
+  private copyAttributes(e: number, target: Database, added: number): void {
+    if (this.isVolatile(e)) target.setExpiry(added, this.expiryExact(e));
+    target.setBlessed(added, this.isBlessed(e));
   }
 
   private copyInline(
@@ -757,6 +781,7 @@ export class Database {
     this.dict = this.makeDict();
     this.dict.resizePaused = resizePaused;
     this.objects = new ObjectTable();
+    this.blessed = undefined;
     this.compressed = undefined;
     this.plain = undefined;
     this.objectBytes = 0;
@@ -811,7 +836,9 @@ export class Database {
     twin.expires = expires;
     twin.fieldExpires = fieldExpires;
     twin.objects = objects;
+    twin.blessed = this.blessed;
     twin.compressed = this.compressed;
+    this.blessed = undefined;
     this.compressed = undefined;
     this.plain = undefined;
     twin.objectBytes = objectBytes;
@@ -850,7 +877,7 @@ export class Database {
     const left = successor.addObjectKey(key, 0, key.length, 0, kind, object);
     successor.setClock(left, this.clockOf(e));
     if (hasFields) successor.setFieldExpiry(left, fieldExpiryMs);
-    if (this.isVolatile(e)) successor.setExpiry(left, this.expiryExact(e));
+    this.copyAttributes(e, successor, left);
   }
 
   /** See Dict.compactEntries. */
@@ -859,6 +886,7 @@ export class Database {
   }
 
   private readonly renumbered = (from: number, e: number): void => {
+    if (this.blessed?.has(from)) for (const one of [from, e]) this.blessed.toggle(one, false);
     this.plain?.renumbered(from, e);
     if (this.isVolatile(e)) this.expires.setEntry(this.slot(e), e);
     if (this.kind(e) < Kind.HashListpackEx) return;
@@ -957,6 +985,7 @@ export class Database {
   }
 
   private freeSlot(e: number): void {
+    if (this.blessed?.has(e)) this.blessed.volatile--;
     const slot = this.slot(e);
     const moved = this.expires.remove(slot);
     if (moved === 0) return;

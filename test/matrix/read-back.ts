@@ -133,6 +133,7 @@ async function readKeys(
   await ask(
     keys.flatMap((key, i) => [
       ['PEXPIRETIME', key],
+      ['BLESS', 'GET', key],
       ['DEBUG', 'DIGEST-VALUE', key],
       ...QUERIES[types[i]](key),
     ]),

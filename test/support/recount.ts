@@ -109,13 +109,15 @@ export class Recount {
     this.where = name;
     const tables = this.tablesOf(db.dict) + deadlines(db.expires) + deadlines(db.fieldExpires);
     this.expectEqual('tables', db.dict.tableBytes, this.tablesOf(db.dict));
-    let objects = 0;
+    let objects = db.blessed?.bytes ?? 0;
+    const blessed: number[] = [];
     const seen = new Set<unknown>();
     this.blocksOf(db.dict);
     let keys = 0;
     for (let e = 1; e < db.dict.entryTop; e++) {
       if (!db.dict.isUsed(e)) continue;
       keys++;
+      if (db.isBlessed(e)) blessed.push(e);
       if (!isObject(db.kind(e))) continue;
       this.where = `${name}, key ${db.keyName(e).toString('latin1').slice(0, 80)}`;
       const object = db.objectOf(e) as OwnedObject;
@@ -132,6 +134,9 @@ export class Recount {
     }
     this.where = name;
     this.expectEqual('keys', db.size, keys);
+    this.expectEqual('blessed keys', db.blessed?.size ?? 0, blessed.length);
+    const volatile = blessed.filter((e) => db.isVolatile(e)).length;
+    this.expectEqual('blessed keys with a TTL', db.blessed?.volatile ?? 0, volatile);
     this.expectEqual('objects', db.objects.size, seen.size);
     this.expectEqual("all objects' bytes", db.objectBytes, objects);
     this.expectEqual('deadlines', db.expires.bytes, deadlines(db.expires));

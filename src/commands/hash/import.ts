@@ -13,7 +13,7 @@ import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import type { Fieldset } from '../../server/api/fieldsets.js';
 import { oneKey } from '../key-specs.js';
-import { propagateElements } from '../propagate-elements.js';
+import { propagateBlessing, propagateElements } from '../propagate-elements.js';
 import { helpCommand } from '../server/help.js';
 import { FIELD_LIST, FIELDS, KEY, VALUE } from './access.js';
 
@@ -83,6 +83,7 @@ const set: CommandSpec = {
     if (e !== 0) call.propagateAs('DEL', args.view(2));
     const pairs = fields.flatMap(({ name, place }) => [name, args.view(FIRST_VALUE + place)]);
     propagateElements(call, 'HSET', 2, pairs);
+    propagateBlessing(call, 2);
   },
 };
 

@@ -1,5 +1,7 @@
 /** The commands for keys of any type, in the order COMMAND lists them. */
+
 import type { CommandSpec } from '../../server/api/command.js';
+import { bless } from './bless.js';
 import { copy, move } from './copy.js';
 import { dbsize, flushall, flushdb, swapdb } from './databases.js';
 import { del, unlink } from './delete.js';
@@ -14,6 +16,7 @@ import { keys, randomkey, scan } from './scan.js';
 import { expiretime, pexpiretime, pttl, ttl } from './ttl.js';
 
 export const keyCommands: readonly CommandSpec[] = [
+  bless,
   copy,
   del,
   dump,

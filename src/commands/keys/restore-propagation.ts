@@ -5,8 +5,10 @@
  * common encoding, so it is propagated as DEL, HSET and HPEXPIREAT. That takes one step however large
  * the hash is, so a large one is converted only if Valkey is known to be involved.
  */
+
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import type { Call } from '../../server/api/call.js';
+import { propagateBlessing } from '../propagate-elements.js';
 
 /** A hash with a smaller payload is always converted to commands. */
 const SMALL_PAYLOAD_BYTES = 32 * 1024;
@@ -58,4 +60,5 @@ function propagateHash(call: Call, e: number, expiry: bigint): void {
   }
   for (const request of expiries) call.propagateRequest(request);
   if (expiry !== 0n) call.propagateAs('PEXPIREAT', key, String(expiry));
+  propagateBlessing(call, 1);
 }

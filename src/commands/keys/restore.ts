@@ -104,6 +104,7 @@ function restoreKey(call: Call): void {
   if (ttl < 0n) throw INVALID_TTL;
   readPayload(call);
 
+  const isBlessed = db.blessed?.has(call.readNoStats(1)) ?? false;
   const oldType = options.replaces ? removeOld(call) : undefined;
   const expiry = ttl === 0n || options.isAbsolute ? ttl : sum(ttl, BigInt(call.now));
   if (expiry !== 0n && call.isPast(expiry)) {
@@ -114,6 +115,7 @@ function restoreKey(call: Call): void {
     return;
   }
   const e = VALUE.addTo(db, args.buf, args.off(1), args.len(1), 0);
+  db.setBlessed(e, isBlessed);
   call.notify(1, EventClass.New, 'new');
   if (expiry !== 0n) {
     db.setExpiry(e, expiry);

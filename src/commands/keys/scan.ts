@@ -145,7 +145,7 @@ export function isWanted(call: Call, e: number, options: ScanOptions): boolean {
   return (db.kind(e) === Kind.Module ? type.toLowerCase() : type) === options.type;
 }
 
-function isExpired(call: Call, db: Database, e: number): boolean {
+export function isExpired(call: Call, db: Database, e: number): boolean {
   return db.isVolatile(e) && db.expiry(e) < call.expiryNow;
 }
 

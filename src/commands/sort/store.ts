@@ -1,4 +1,5 @@
 /** SORT … STORE: stores the result as a list. */
+
 import { maxNodeBytes, maxNodeCount } from '../../datastructs/quicklist/limits.js';
 import { NodeView } from '../../datastructs/quicklist/nodes.js';
 import { EventClass } from '../../keyspace/events.js';
@@ -6,6 +7,7 @@ import { Kind } from '../../keyspace/kinds.js';
 import { ListEnd, newQuicklist } from '../../keyspace/list/list.js';
 import type { Call } from '../../server/api/call.js';
 import { deleteDestination } from '../delete-destination.js';
+import { propagateBlessing } from '../propagate-elements.js';
 import type { ByteTable } from './byte-table.js';
 
 const ELEMENTS_PER_PUSH = 1024;
@@ -35,6 +37,7 @@ export function propagateList(call: Call, i: number, { buf, count, lens, offs }:
       request.push(buf.subarray(offs[k]!, offs[k]! + lens[k]!));
     call.propagateRequest(request);
   }
+  propagateBlessing(call, i);
 }
 
 function putList(call: Call, i: number, elements: ByteTable): void {

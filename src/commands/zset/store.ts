@@ -10,7 +10,7 @@ import { EventClass } from '../../keyspace/events.js';
 import type { ZsetWriter } from '../../keyspace/zset/open.js';
 import type { Call } from '../../server/api/call.js';
 import { deleteDestination } from '../delete-destination.js';
-import { propagateElements } from '../propagate-elements.js';
+import { propagateBlessing, propagateElements } from '../propagate-elements.js';
 import { reader } from './scratch.js';
 
 /** Stores a newly built, non-empty set at the key of argument `i`, which must not exist. */
@@ -54,6 +54,7 @@ export function propagateZset(call: Call, i: number): void {
     pairs.push(scoreArgument(score), member);
   }
   propagateElements(call, 'ZADD', i, pairs);
+  propagateBlessing(call, i);
 }
 
 export function scoreArgument(score: number): string {

@@ -1,7 +1,7 @@
 /**
  * Chooses the keys to evict according to `maxmemory-policy`. Redis: evict.c.
  *
- *     candidates   allkeys: every key; volatile: keys with a TTL
+ *     candidates   allkeys: every key; volatile: keys with a TTL; never a blessed key
  *     order        lru: least recently used; lrm: least recently modified;
  *                  lfu: least frequently used; ttl: nearest expiry time; random;
  *                  adaptive: fewest expected hits per byte (adaptive.ts)
@@ -10,12 +10,14 @@
  * pool (candidates.ts). Sampling picks entry numbers, which are dense, so it is uniform over the
  * keys.
  */
+
 import { idleSeconds, lfuCounter } from '../access-clock.js';
 import type { Database } from '../database.js';
 import type { Keyspace } from '../keyspace.js';
 import { isObject, Kind } from '../kinds.js';
 import { EvictionPool } from './candidates.js';
 import { EntrySampler } from './entry-sampler.js';
+import { randomKey, UnblessedSampler } from './unblessed-sampler.js';
 
 export type EvictionOrder = 'none' | 'lru' | 'lrm' | 'lfu' | 'ttl' | 'random' | 'adaptive';
 
@@ -42,6 +44,7 @@ export class Evictor {
   private readonly candidates = new EvictionPool((db, e) => this.isEligible(db, e));
   /** By database number. */
   private readonly samplers: (EntrySampler | undefined)[] = [];
+  private readonly unblessedSamplers: (UnblessedSampler | undefined)[] = [];
   /** `lfu-decay-time`, cached for the current `choose` call. */
   private decayMinutes = 0;
   /** The next database to evict from under a random policy (round robin). */
@@ -61,6 +64,7 @@ export class Evictor {
     this.order = order === undefined ? 'none' : (order as EvictionOrder);
     this.isVolatileOnly = keys === 'volatile';
     this.candidates.clear();
+    this.unblessedSamplers.length = 0;
   }
 
   /** Whether the policy is `noeviction`. */
@@ -96,15 +100,13 @@ export class Evictor {
   }
 
   private chooseAny(): number {
-    const { databases, random } = this.keyspace;
+    const { databases } = this.keyspace;
     for (let i = 0; i < databases.length; i++) {
       const db = databases[this.nextDatabase++ % databases.length]!;
       const count = this.countOf(db);
       if (count === 0) continue;
       this.database = db;
-      return this.isVolatileOnly
-        ? db.expires.entryOf(Math.floor(random() * count))
-        : db.dict.randomEntry(random);
+      return this.sample(db, count);
     }
     return 0;
   }
@@ -127,20 +129,25 @@ export class Evictor {
 
   /** Samples a key with heap objects. @returns its entry, or 0 if none was found */
   private drawObject(db: Database): number {
-    const { random } = this.keyspace;
     const count = this.countOf(db);
     if (count === 0 || db.objects.size === 0) return 0;
     for (let left = Math.min(OBJECT_DRAWS_MAX, 16 * count); left > 0; left--) {
-      const e = this.isVolatileOnly
-        ? db.expires.entryOf(Math.floor(random() * count))
-        : db.dict.randomEntry(random);
+      const e = this.sample(db, count);
       if (this.isEligible(db, e)) return e;
     }
     return 0;
   }
 
+  /** One of the `count` keys that the policy may evict. */
+  private sample(db: Database, count: number): number {
+    const { random } = this.keyspace;
+    if (db.blessed === undefined) return randomKey(db, this.isVolatileOnly, random);
+    this.unblessedSamplers[db.index] ??= new UnblessedSampler(this.isVolatileOnly, random);
+    return this.unblessedSamplers[db.index]!.next(db, count);
+  }
+
   private isEligible(db: Database, e: number): boolean {
-    if (this.isVolatileOnly && !db.isVolatile(e)) return false;
+    if (db.isBlessed(e) || (this.isVolatileOnly && !db.isVolatile(e))) return false;
     if (!this.settings.takesObjectsOnly) return true;
     const kind = db.kind(e);
     return isObject(kind) && kind !== Kind.StringLarge;
@@ -152,13 +159,18 @@ export class Evictor {
 
   /** The number of keys in a database that the policy may evict. */
   private countOf(db: Database): number {
-    return this.isVolatileOnly ? db.expires.size : db.size;
+    if (this.isVolatileOnly) return db.expires.size - (db.blessed?.volatile ?? 0);
+    return db.size - (db.blessed?.size ?? 0);
   }
 
   /** Offers a sample of a database's keys to the pool, or all of them if there are few. */
   private draw(db: Database, count: number): void {
     const { random } = this.keyspace;
     const samples = this.samples();
+    if (db.blessed !== undefined) {
+      for (let i = Math.min(samples, count); i > 0; i--) this.offer(db, this.sample(db, count));
+      return;
+    }
     if (this.isVolatileOnly) {
       const all = count <= samples;
       const draws = all ? count : samples;

@@ -165,6 +165,8 @@ function moveKey(name: Buffer, db: number, source: Member, target: Member): void
   const payload = direct.run(['DUMP', name], db) as Buffer | null;
   if (payload === null) return;
   target.server.direct.run(['RESTORE', name, expiresMs, payload, 'ABSTTL'], db);
+  for (const flag of direct.run(['BLESS', 'GET', name], db) as Buffer[])
+    target.server.direct.run(['BLESS', 'SET', name, flag], db);
   direct.run(['DEL', name], db);
 }
 

@@ -6,7 +6,8 @@
  *     while (!encoder.step(64 * 1024)) await turn;   // a large collection takes several steps
  *
  *     RPUSH key  64 elements …               members in batches (collection-commands.ts)
- *     PEXPIREAT key ms                       last, if the key has a TTL
+ *     PEXPIREAT key ms                       if the key has a TTL
+ *     BLESS SET key NO-EVICT                 if it is protected from eviction
  *
  * The collection must not change between steps: a writer must call `finish` first. The rest of the
  * database may change. Members are encoded in place; only the key is copied.
@@ -42,7 +43,7 @@ import {
   setAdds,
   zsetAdds,
 } from './collection-commands.js';
-import { CommandWriter, commandHead } from './command-writer.js';
+import { CommandWriter, commandHead, wordsOf } from './command-writer.js';
 import { streamCommands } from './stream-commands.js';
 
 const ALL = Number.POSITIVE_INFINITY;
@@ -52,11 +53,14 @@ const NEVER = -1;
 const SET = commandHead(3, 'SET');
 const RESTORE = commandHead(4, 'RESTORE');
 const PEXPIREAT = commandHead(3, 'PEXPIREAT');
+const BLESS = commandHead(4, 'BLESS', 'SET');
+const NO_EVICT = wordsOf('NO-EVICT');
 
 export class EntryCommands implements EntryWriter {
   private readonly writer: CommandWriter;
   /** Expiry time of the current entry, in Unix ms. */
   private expiry: Counter = NEVER;
+  private isBlessed = false;
   /** The remaining work for a large collection. */
   private rest: Work | undefined = undefined;
   private readonly target: CommandTarget;
@@ -81,13 +85,14 @@ export class EntryCommands implements EntryWriter {
   /** Starts an entry. The previous one must be complete. */
   begin(db: Database, e: number): void {
     this.keepKey(db, e);
+    this.isBlessed = db.isBlessed(e);
     this.expiry = NEVER;
     if (db.isVolatile(e)) {
       const at = db.expiry(e);
       this.expiry = Number.isSafeInteger(at) ? at : db.expiryExact(e);
     }
     this.writeValue(db, e);
-    if (this.rest === undefined) this.writeExpiry();
+    if (this.rest === undefined) this.writeAttributes();
   }
 
   /** Encodes about `bytes` more bytes. @returns whether the entry is complete */
@@ -97,7 +102,7 @@ export class EntryCommands implements EntryWriter {
     this.target.limit.at = this.out.length + bytes;
     if (rest.next().done) {
       this.rest = undefined;
-      this.writeExpiry();
+      this.writeAttributes();
     }
     return this.rest === undefined;
   }
@@ -119,12 +124,18 @@ export class EntryCommands implements EntryWriter {
     target.keyLen = dict.keyLen;
   }
 
-  private writeExpiry(): void {
-    if (this.expiry === NEVER) return;
+  private writeAttributes(): void {
     const { target, writer } = this;
-    writer.raw(PEXPIREAT);
-    target.writeKey();
-    writer.integer(this.expiry);
+    if (this.expiry !== NEVER) {
+      writer.raw(PEXPIREAT);
+      target.writeKey();
+      writer.integer(this.expiry);
+    }
+    if (this.isBlessed) {
+      writer.raw(BLESS);
+      target.writeKey();
+      writer.raw(NO_EVICT);
+    }
   }
 
   /** Writes a module value as RESTORE, since no other command can recreate it. */

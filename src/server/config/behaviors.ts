@@ -75,6 +75,7 @@ export const BEHAVIORS = {
   nackedCount: ['8.8', 'XINFO STREAM FULL has `nacked-count` for every group.'],
   slowCommandStatistics: ['8.8', "INFO's `commandstats` counts each command's slow log entries."],
   openServerWarning: ['8.8', 'The server log warns at startup if no password is required.'],
+  blessedKeysField: ['8.12', 'INFO has `blessed_keys` even if it is 0.'],
 } satisfies Record<string, [since: string, about: string]>;
 
 export type Behavior = keyof typeof BEHAVIORS;

@@ -16,6 +16,9 @@
  * Keys whose RDB version the target refuses are sent once more in another one. This is how Valkey 9
  * gets hashes with field TTLs, and Redis 6.2 small collections.
  *
+ * A DUMP payload does not tell that its key is blessed. So that resharding keeps the protection, a
+ * cluster node finally sends BLESS for the keys that the target accepted. Redis does not.
+ *
  * Source: https://redis.io/docs/latest/commands/migrate/ and cluster.c of Redis 7.2.
  */
 
@@ -71,6 +74,8 @@ class MigrationWait implements BlockReason, ResumedCommand {
   readonly errors: (string | undefined)[] = [];
   /** The indexes of the keys that are being sent again; undefined in the first attempt. */
   resent: readonly number[] | undefined = undefined;
+  /** The names of the keys to bless on the target, by their index. */
+  readonly blessed = new Map<number, Buffer>();
   mayRetry = true;
   /** The command's execution time so far, in microseconds. */
   usec = 0;
@@ -114,6 +119,10 @@ export class Migrations implements MigrationApi {
   ): void {
     const requests = new RestoreRequests(call.db, keys, this.parts);
     const wait = new MigrationWait(call, target, requests, finish);
+    if (this.parts.config.values['cluster-enabled']) {
+      for (const [i, e] of keys.entries.entries())
+        if (call.db.isBlessed(e)) wait.blessed.set(i, call.db.keyName(e));
+    }
     call.client.block(wait);
     this.parts.pauses.set('migration', { waits: 'writes' });
     this.encode(wait);
@@ -180,7 +189,8 @@ export class Migrations implements MigrationApi {
         if (failure !== undefined && !isTimeout && isFirst && !this.isStopped) {
           wait.mayRetry = false;
           this.attempt(wait);
-        } else if (failure !== undefined || !this.resendRefused(wait)) this.conclude(wait, failure);
+        } else if (failure !== undefined) this.conclude(wait, failure);
+        else if (!this.resendRefused(wait)) this.blessAccepted(wait, name, link);
       },
     });
   }
@@ -196,6 +206,35 @@ export class Migrations implements MigrationApi {
     wait.requests = wait.requests.fallback(refused);
     this.parts.clock.defer(() => this.encode(wait));
     return true;
+  }
+
+  /** The keys have moved, so a failure here does not fail the command. */
+  private blessAccepted(wait: MigrationWait, name: string, link: TargetLink): void {
+    const requests = [...wait.blessed]
+      .filter(([i]) => wait.errors[i] === undefined)
+      .flatMap(([, key]) => [
+        encodeRequest('ASKING'),
+        encodeRequest('BLESS', 'SET', key, 'NO-EVICT'),
+      ]);
+    if (requests.length === 0) {
+      this.conclude(wait, undefined);
+      return;
+    }
+    let lastError: string | undefined;
+    link.send(requests, requests.length, wait.target.timeoutMs, {
+      onReply: (error) => {
+        lastError = error ?? lastError;
+      },
+      onEnd: (failure) => {
+        if (failure !== undefined) this.drop(name, link);
+        const reason = failure === undefined ? lastError : `${failure} error`;
+        if (reason !== undefined)
+          this.parts.log.warning(
+            `MIGRATE: BLESS failed on ${name}, which may evict the keys: ${reason}`,
+          );
+        this.conclude(wait, undefined);
+      },
+    });
   }
 
   /** Returns a cached or new link; undefined if none can be opened. */

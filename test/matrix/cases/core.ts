@@ -43,6 +43,9 @@ PEXPIRE @set 5
 EXPIREAT @tdigest 1900000000
 PEXPIREAT @hash 1
 PERSIST @volatile
+BLESS SET @zset NO-EVICT
+BLESS SET @volatile NO-EVICT; RENAME @volatile @new
+BLESS SET @list NO-EVICT; BLESS CLEAR @list NO-EVICT
 RENAME @stream @set
 RENAME @source @new
 RENAME @source:avg @new; TS.ADD @source 100200 3
