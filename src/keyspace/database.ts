@@ -41,6 +41,7 @@ import {
   CLOCK_SHIFT,
   INCOMPRESSIBLE,
   isObject,
+  isTimedSet,
   KIND_MASK,
   Kind,
   UNUSED,
@@ -77,12 +78,14 @@ export class Database {
   hasNeededRedis8 = false;
   /** Whether a key has ever been a stream. */
   hasHadStreams = false;
+  /** Whether a member of a set has ever had a TTL. */
+  hasHadMemberTtls = false;
   /** But for `loans`, they hold only this database's blocks, so that a flush can discard them whole. */
   arenas: ArenaGroup;
   readonly loans = new Map<OwnedObject, Loan<Database>>();
   dict: Dict;
   expires: ExpiryTable;
-  /** The hashes that have field TTLs, each with its earliest expiry time. */
+  /** The hashes and sets that have field TTLs, each with its earliest expiry time. */
   fieldExpires: ExpiryTable;
   objects = new ObjectTable();
   /** The keys that must not be evicted; undefined while there are none. */
@@ -602,8 +605,10 @@ export class Database {
       const moved = this.fieldExpires.remove(slot);
       if (moved !== 0) this.setFieldSlot(moved, slot);
       this.setFieldSlot(e, NO_SLOT);
-    } else if (slot === NO_SLOT) this.setFieldSlot(e, this.fieldExpires.add(e, atMs));
-    else this.fieldExpires.set(slot, atMs);
+    } else if (slot === NO_SLOT) {
+      this.hasHadMemberTtls ||= isTimedSet(this.kind(e));
+      this.setFieldSlot(e, this.fieldExpires.add(e, atMs));
+    } else this.fieldExpires.set(slot, atMs);
   }
 
   // ---- keys
@@ -994,13 +999,13 @@ export class Database {
   }
 
   private fieldSlot(e: number): number {
-    if (this.kind(e) === Kind.HashDictEx) return (this.objectOf(e) as FieldOwner).expirySlot;
+    if (isObject(this.kind(e))) return (this.objectOf(e) as FieldOwner).expirySlot;
     this.open(e);
     return readUint32(this.buf, this.off);
   }
 
   private setFieldSlot(e: number, slot: number): void {
-    if (this.kind(e) === Kind.HashDictEx) {
+    if (isObject(this.kind(e))) {
       (this.objectOf(e) as FieldOwner).expirySlot = slot;
       return;
     }

@@ -37,11 +37,15 @@ export const Kind = {
   SetWide: 18,
   /** Like HashWide, for a sorted set. It reports `skiplist`. */
   ZsetWide: 19,
-  // This kind and all later ones are hashes that support field TTLs.
+  // This kind and all later ones support TTLs of fields or members.
   HashListpackEx: 20,
   HashDictEx: 21,
   /** Like HashWide, with the layout of a HashListpackEx. */
   HashWideEx: 22,
+  // A set that supports member TTLs is stored as such a hash, with empty values.
+  SetListpackEx: 23,
+  SetDictEx: 24,
+  SetWideEx: 25,
 } as const;
 
 /** For each type, a bitmask of its kinds. Commands use these for their type checks. */
@@ -53,7 +57,14 @@ export const KindSet = {
     (1 << Kind.StringLarge) |
     (1 << Kind.StringCompressed),
   List: (1 << Kind.ListListpack) | (1 << Kind.ListQuicklist),
-  Set: (1 << Kind.SetIntset) | (1 << Kind.SetListpack) | (1 << Kind.SetWide) | (1 << Kind.SetDict),
+  Set:
+    (1 << Kind.SetIntset) |
+    (1 << Kind.SetListpack) |
+    (1 << Kind.SetWide) |
+    (1 << Kind.SetDict) |
+    (1 << Kind.SetListpackEx) |
+    (1 << Kind.SetDictEx) |
+    (1 << Kind.SetWideEx),
   Zset: (1 << Kind.ZsetListpack) | (1 << Kind.ZsetWide) | (1 << Kind.ZsetSkiplist),
   Hash:
     (1 << Kind.HashListpack) |
@@ -104,6 +115,9 @@ const TYPES: readonly (TypeName | 'none')[] = [
   'hash',
   'hash',
   'hash',
+  'set',
+  'set',
+  'set',
 ];
 
 const ENCODINGS: readonly string[] = [
@@ -127,6 +141,9 @@ const ENCODINGS: readonly string[] = [
   'raw',
   'hashtable',
   'skiplist',
+  'listpackex',
+  'hashtable',
+  'hashtable',
   'listpackex',
   'hashtable',
   'hashtable',
@@ -161,14 +178,28 @@ export function isWide(kind: number): boolean {
   return ((WIDE_KINDS >>> kind) & 1) !== 0;
 }
 
+/** Whether the value is a set that supports member TTLs. */
+export function isTimedSet(kind: number): boolean {
+  return kind >= Kind.SetListpackEx;
+}
+
 const WIDE_KINDS =
-  (1 << Kind.HashWide) | (1 << Kind.HashWideEx) | (1 << Kind.SetWide) | (1 << Kind.ZsetWide);
+  (1 << Kind.HashWide) |
+  (1 << Kind.HashWideEx) |
+  (1 << Kind.SetWide) |
+  (1 << Kind.SetWideEx) |
+  (1 << Kind.ZsetWide);
 const HASHED_KINDS =
-  (1 << Kind.SetDict) | (1 << Kind.ZsetSkiplist) | (1 << Kind.HashDict) | (1 << Kind.HashDictEx);
+  (1 << Kind.SetDict) |
+  (1 << Kind.SetDictEx) |
+  (1 << Kind.ZsetSkiplist) |
+  (1 << Kind.HashDict) |
+  (1 << Kind.HashDictEx);
 const OBJECT_KINDS =
   (1 << Kind.StringLarge) |
   (1 << Kind.ListQuicklist) |
   (1 << Kind.SetDict) |
+  (1 << Kind.SetDictEx) |
   (1 << Kind.ZsetSkiplist) |
   (1 << Kind.HashDict) |
   (1 << Kind.HashDictEx) |

@@ -55,6 +55,9 @@ export const RdbType = {
   HashTemplateListpackRef: 30,
   HashTemplate: 31,
   HashTemplateRef: 32,
+  /** Sets with member TTLs: like HashListpackEx and HashMetadata, without the values. */
+  SetListpackEx: 34,
+  SetMetadata: 35,
   /** From this number on, Valkey's types differ from Redis's. */
   ValkeyHash: 22,
 } as const;
@@ -116,12 +119,14 @@ export const RdbVersion = {
   Arrays: 14,
   /** Redis 8.10: hash templates. respd only reads this version. */
   Templates: 15,
+  /** Redis 8.12: set member TTLs. */
+  MemberExpiry: 17,
   /** Valkey 9: version 11 plus Valkey's own hash field TTLs, and nothing of 12 and later. */
   Valkey: 80,
 } as const;
 
 export const RDB_VERSION_MIN = RdbVersion.Streams;
-export const RDB_VERSION_MAX = RdbVersion.Templates;
+export const RDB_VERSION_MAX = RdbVersion.MemberExpiry;
 
 const RDB_MAGIC = 'REDIS';
 const VALKEY_MAGIC = 'VALKEY';
@@ -146,6 +151,8 @@ const TYPE_VERSIONS: Readonly<Record<number, number>> = {
   [RdbType.StreamListpacks4]: RdbVersion.Idempotency,
   [RdbType.StreamListpacks5]: RdbVersion.Arrays,
   [RdbType.Array]: RdbVersion.Arrays,
+  [RdbType.SetListpackEx]: RdbVersion.MemberExpiry,
+  [RdbType.SetMetadata]: RdbVersion.MemberExpiry,
   [RdbType.ValkeyHash]: RdbVersion.Valkey,
 };
 
@@ -210,6 +217,9 @@ export const TYPE_NAMES: readonly (string | undefined)[] = [
   'hash-template-listpack-ref',
   'hash-template',
   'hash-template-ref',
+  undefined,
+  'set-listpack-ex',
+  'set-metadata',
 ];
 
 const MODULE_CHARACTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';

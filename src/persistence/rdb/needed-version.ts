@@ -8,17 +8,18 @@
  */
 import type { Database } from '../../keyspace/database.js';
 import type { HashTable } from '../../keyspace/hash/hash-table.js';
-import { Kind } from '../../keyspace/kinds.js';
+import { isTimedSet, Kind } from '../../keyspace/kinds.js';
 import type { OwnedObject } from '../../keyspace/object-table.js';
 import { entriesUpTo } from '../../keyspace/stream/lag.js';
 import { Stream } from '../../keyspace/stream/stream.js';
 import { RDB_VERSION_MIN, RdbVersion } from './format.js';
 
-/** The oldest version that can encode every key and function. */
+/** The oldest version that can encode every key and function. It tests the newest features first. */
 export function forcedVersion(
   databases: readonly Database[],
   functions: readonly Uint8Array[],
 ): number {
+  if (databases.some(hasMemberTtls)) return RdbVersion.MemberExpiry;
   let hasIdempotency = false;
   for (const { objects } of databases.filter((db) => db.hasNeededRedis8)) {
     for (let id = 0; id < objects.top; id++) {
@@ -31,6 +32,13 @@ export function forcedVersion(
   if (hasIdempotency) return RdbVersion.Idempotency;
   if (databases.some((db) => db.fieldExpires.size > 0)) return RdbVersion.FieldExpiry;
   return functions.length > 0 ? RdbVersion.Listpacks : RDB_VERSION_MIN;
+}
+
+function hasMemberTtls(db: Database): boolean {
+  if (!db.hasHadMemberTtls) return false;
+  for (let slot = 0; slot < db.fieldExpires.size; slot++)
+    if (isTimedSet(db.kind(db.fieldExpires.entryOf(slot)))) return true;
+  return false;
 }
 
 /** The oldest version, 9 to 11, that drops no field of any stream. */
@@ -51,10 +59,11 @@ export function streamsVersion(databases: readonly Database[]): number {
  * hash with field TTLs, otherwise the oldest that drops nothing.
  */
 export function fallbackVersion(db: Database, e: number): number {
-  if (hasFieldTtls(db, e)) return RdbVersion.Valkey;
+  if (hasFieldTtls(db, e) && !isTimedSet(db.kind(e))) return RdbVersion.Valkey;
   return db.kind(e) === Kind.Stream ? versionOfStream(db.objectOf(e) as Stream) : RDB_VERSION_MIN;
 }
 
+/** Whether a field of a hash, or a member of a set, has a TTL. */
 export function hasFieldTtls(db: Database, e: number): boolean {
   const kind = db.kind(e);
   if (kind === Kind.HashDictEx) return (db.objectOf(e) as HashTable).hasFieldTtls;
