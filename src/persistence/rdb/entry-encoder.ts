@@ -141,6 +141,10 @@ export class EntryEncoder {
       out.int64(Number.isSafeInteger(at) ? at : db.expiryExact(e));
     }
     if (this.usage !== UsageField.None) this.writeUsage(db, e);
+    if (db.isBlessed(e)) {
+      out.byte(RdbOpcode.NoEvict);
+      this.neededVersion = RdbVersion.MemberExpiry;
+    }
     const type = this.typeOf(db, e);
     out.byte(type);
     const { dict } = db;

@@ -63,6 +63,8 @@ export const RdbType = {
 } as const;
 
 export const RdbOpcode = {
+  /** The next key is blessed. It has no operand, and exists only in Redis. */
+  NoEvict: 241,
   HashTemplate: 242,
   /** In Valkey, this opcode marks a slot import instead. */
   KeyMeta: 243,
@@ -119,7 +121,7 @@ export const RdbVersion = {
   Arrays: 14,
   /** Redis 8.10: hash templates. respd only reads this version. */
   Templates: 15,
-  /** Redis 8.12: set member TTLs. */
+  /** Redis 8.12: set member TTLs, blessed keys. */
   MemberExpiry: 17,
   /** Valkey 9: version 11 plus Valkey's own hash field TTLs, and nothing of 12 and later. */
   Valkey: 80,

@@ -19,7 +19,8 @@ export function forcedVersion(
   databases: readonly Database[],
   functions: readonly Uint8Array[],
 ): number {
-  if (databases.some(hasMemberTtls)) return RdbVersion.MemberExpiry;
+  if (databases.some((db) => db.blessed !== undefined || hasMemberTtls(db)))
+    return RdbVersion.MemberExpiry;
   let hasIdempotency = false;
   for (const { objects } of databases.filter((db) => db.hasNeededRedis8)) {
     for (let id = 0; id < objects.top; id++) {

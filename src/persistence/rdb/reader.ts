@@ -118,6 +118,7 @@ export class RdbReader extends ItemReader {
   private hasExpiry = false;
   private idle = DOUBLE_FIELD;
   private uses = NONE;
+  private isBlessed = false;
   private readonly moduleExtras: string[] = [];
   private extraState: Buffer | undefined = undefined;
 
@@ -186,7 +187,8 @@ export class RdbReader extends ItemReader {
     const { input } = this;
     const opcode = input.byte();
     if (opcode < RdbOpcode.HashTemplate) {
-      this.readKey(opcode);
+      if (opcode === RdbOpcode.NoEvict && !this.context.isValkey) this.isBlessed = true;
+      else this.readKey(opcode);
       return;
     }
     this.key.len = 0;
@@ -383,12 +385,14 @@ export class RdbReader extends ItemReader {
     this.hasExpiry = false;
     this.idle = NONE;
     this.uses = NONE;
+    this.isBlessed = false;
   }
 
   /** Whether the key can be inserted as part of a batch. */
   private isSmall(): boolean {
     const { key, value } = this;
-    if (value.object !== undefined || this.exactExpiry !== undefined) return false;
+    if (value.object !== undefined || this.exactExpiry !== undefined || this.isBlessed)
+      return false;
     return value.kind < Kind.HashListpackEx && key.len + value.len <= BATCHED_MAX_BYTES;
   }
 
@@ -435,6 +439,7 @@ export class RdbReader extends ItemReader {
     }
     const e = value.addTo(db, copy, 0, copy.length, hash);
     if (this.hasExpiry) db.setExpiry(e, this.exactExpiry ?? this.expiry);
+    db.setBlessed(e, this.isBlessed);
     const clock = this.clock();
     if (clock !== FRESH_CLOCK) db.setClock(e, clock);
   }

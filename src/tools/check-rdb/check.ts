@@ -228,6 +228,10 @@ export class RdbCheck extends ItemReader {
         input.words();
         this.beginKey(at);
         return;
+      case RdbOpcode.NoEvict:
+        if (this.context.isValkey) this.readKey(opcode, at);
+        else this.beginKey(at);
+        return;
       case RdbOpcode.SelectDb:
         this.selectDatabase();
         return;

@@ -46,8 +46,8 @@ export function rdbSettings(parts: RdbSettingsParts, isAofBase: boolean): SaveSe
     forcedVersion(keyspace.databases, []) > RdbVersion.FieldExpiry
   ) {
     log.warning(
-      'RDB version 80 cannot hold arrays, set member TTLs, or streams that use IDMP or XNACK. ' +
-        "Saving in Redis 8's format, which Valkey cannot read.",
+      'RDB version 80 cannot hold arrays, set member TTLs, blessed keys, or streams that use ' +
+        "IDMP or XNACK. Saving in Redis 8's format, which Valkey cannot read.",
     );
     return settingsOf(parts, undefined, isAofBase);
   }
