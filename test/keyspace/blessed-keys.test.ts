@@ -8,12 +8,13 @@ const VALUE = Buffer.from('value');
 
 /** A database after random changes, and the model of its keys. */
 function scrambled(blessedShare) {
-  const random = seeded(7);
+  const below = seeded(7);
+  const random = () => below(2 ** 32) / 2 ** 32;
   const keyspace = new Keyspace({ databases: 1, random });
   const [db] = keyspace.databases;
   const model = new Map();
   for (let step = 0; step < 20_000; step++) {
-    const name = `key:${Math.floor(random() * 4000)}`;
+    const name = `key:${below(4000)}`;
     const key = Buffer.from(name);
     const e = db.find(key, 0, key.length, 0) || db.addString(key, 0, key.length, 0, VALUE, 0, 5);
     const state = { isBlessed: random() < blessedShare, hasTtl: random() < 0.5 };

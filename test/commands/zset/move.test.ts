@@ -36,8 +36,7 @@ describeReplies('requests that move nothing', [
 
 test.each([10, 200, 2000])('moves among %i members agree with a model', async (size) => {
   const redis = opened.redis(await opened.server());
-  const random = seeded(size);
-  const below = (n) => Math.floor(random() * n);
+  const below = seeded(size);
   const member = () => String(below(size)).padEnd(below(50) === 0 ? 80 : 0, '.');
   const sorted = (set) => [...set].sort((a, b) => a[1] - b[1] || (a[0] < b[0] ? -1 : 1));
   const model = [new Map(), new Map()];
