@@ -22,12 +22,13 @@ export function givenDirectives(
   const files = { ...nodeFiles(), resolveDirectory: resolve, tryAppend: () => undefined };
   try {
     const settings = readSettings({ configFile, optionsText: optionsText(directives) }, files);
-    const { config, freePorts, renames, users, warnings } = settings;
+    const { config, freePorts, renames, roles, users, warnings } = settings;
     const options: CreateServerOptions = Object.fromEntries(
       config.given.map((name) => [name, freePorts.has(name) ? 'any' : config.textOf(name)]),
     );
     if (options.replicaof === '') delete options.replicaof;
     if (users.length > 0) options.user = users.map(({ name, rules }) => [name, ...rules]);
+    if (roles.length > 0) options.role = roles.map(({ name, rules }) => [name, ...rules]);
     if (renames.length > 0) options['rename-command'] = renames.map(({ from, to }) => [from, to]);
     return { options, warnings };
   } catch (error) {

@@ -156,7 +156,7 @@ class ServerProcess implements BootHooks {
     this.web = web;
     if (request.configFile !== undefined) {
       config.rewriter = configRewriter(request.configFile, config, nodeFiles(), () => ({
-        users: server.acl.configuredLines(),
+        ...server.acl.configuredLines(),
       }));
     }
     logStart(server, request);

@@ -62,7 +62,7 @@ export function logOptionsOf(values: Config['values'], isSentinel = false): LogO
  * @throws ConfigError, AclStartError, ListenError, TlsConfigError or LoadError
  */
 export async function boot(
-  { config, freePorts, renames, sentinel, users }: Settings,
+  { config, freePorts, renames, roles, sentinel, users }: Settings,
   options: BootOptions,
   hooks: BootHooks,
 ): Promise<boolean> {
@@ -74,7 +74,7 @@ export async function boot(
   for (const { from, to } of renames) server.commands.rename(toLatin1(from), toLatin1(to));
   if (hasFiles) server.sentinel?.configure(sentinel);
   hooks.onCreated(server, web);
-  server.acl.loadAtStart(users);
+  server.acl.loadAtStart(users, roles);
   await server.listen();
   await web.start(freePorts.has('http-port'));
   keepChosenPorts(server, freePorts);

@@ -123,9 +123,9 @@ function logOf({ values }: Config, options: StartOptions, context: ServerContext
   return result;
 }
 
-function rethrow(error: unknown, { users }: Settings): never {
+function rethrow(error: unknown, { roles, users }: Settings): never {
   if (error instanceof AclStartError) {
-    const directive = users.length > 0 ? 'user' : 'aclfile';
+    const directive = users.length > 0 ? 'user' : roles.length > 0 ? 'role' : 'aclfile';
     throw new ConfigError('BAD_VALUE', error.reason, { directive });
   }
   if (error instanceof ListenError && error.code === 'EADDRINUSE' && error.port) {

@@ -41,6 +41,8 @@ export interface CreateServerOptions extends DirectiveOptions {
   log?: CallerLog;
   /** One or more ACL users, written as in redis.conf: `'ann on >secret ~* +@all'`. */
   user?: Lines;
+  /** One or more ACL roles, which a user gets with `role=reader`: `'reader ~* +@read'`. */
+  role?: Lines;
   /** One or more commands and their new names, written as in redis.conf: `'FLUSHALL ""'`. */
   'rename-command'?: Lines;
   /**

@@ -92,7 +92,7 @@ export class ConfigStore {
     const { acl, config } = this.parts;
     return rewriteConfigText(old, config, {
       isSentinel: true,
-      users: acl.configuredLines(),
+      ...acl.configuredLines(),
       addLines: (draft) => {
         for (const name of DIRECTIVE_NAMES) draft.markProcessed(`sentinel ${name}`);
         for (const { isNeeded, words } of writeDirectives(this.view)) {

@@ -167,7 +167,7 @@ export class Connections {
   /** The user's ACL selectors on this server that allow a command in the selected database. */
   selectorsFor(command: string): Selector[] {
     const id = this.server.commands.byName(command)?.id ?? -1;
-    return (this.local.client?.user.selectors ?? []).filter(
+    return (this.local.client?.user.allSelectors ?? []).filter(
       ({ allCommands, allowed, databases }) =>
         (allCommands || allowed[id] === 1) && (databases?.includes(Number(this.db)) ?? true),
     );

@@ -95,3 +95,17 @@ test('a Sentinel keeps its state across a restart for masters from an include or
   for (const name of ['included', 'option'])
     expect(await ask(`SENTINEL GET-MASTER-ADDR-BY-NAME ${name}`)).toContain(`"${c.port}"`);
 });
+
+test('CONFIG REWRITE keeps roles, also those of an include', async () => {
+  write('main.conf', 'user u on role=edited,changed', 'role gone', 'include more.conf');
+  write('more.conf', 'role edited', 'role changed +get', 'role deleted +@all');
+  await restart();
+  for (const line of ['SETROLE changed ~a', 'SETROLE new', 'DELROLE gone deleted'])
+    await ask(`ACL ${line}`);
+  await ask('CONFIG REWRITE');
+  write('more.conf', 'role edited +ping', 'role changed +get', 'role deleted +@all');
+  await restart();
+  expect(await ask('ACL ROLES')).toBe('["changed" "deleted" "edited" "new"]');
+  expect(await ask('ACL GETROLE deleted')).toContain('"-@all"');
+  for (const line of ['GET a', 'PING']) expect(await ask(`ACL DRYRUN u ${line}`)).toBe('+OK');
+});

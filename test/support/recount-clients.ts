@@ -108,10 +108,14 @@ function tableBytes({ acl, clients }: Server): number {
   const topics = new Set(
     [...clients.all()].flatMap((one) => [...(one.subscriptions?.all() ?? [])]),
   );
-  const { users } = acl as unknown as { users: Map<string, { bytes: number }> };
+  const { roles, users } = acl as unknown as Record<
+    'roles' | 'users',
+    Map<string, { bytes: number }>
+  >;
   let bytes = 0;
   for (const { name } of topics) bytes += TOPIC_BYTES + name.length;
   for (const [name, user] of users) if (name !== 'default') bytes += user.bytes;
+  for (const role of roles.values()) bytes += role.bytes;
   return bytes;
 }
 

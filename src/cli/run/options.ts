@@ -147,7 +147,7 @@ function readDirectives(
 
 /** A value may be one argument or several. */
 function regroup([name, ...values]: Option): Option {
-  if (name === 'user') return [name, ...(values.join(' ').match(/\S+/g) ?? [])];
+  if (name === 'user' || name === 'role') return [name, ...(values.join(' ').match(/\S+/g) ?? [])];
   return findDirective(name) && values.length > 1 ? [name, values.join(' ')] : [name, ...values];
 }
 

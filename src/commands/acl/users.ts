@@ -3,7 +3,7 @@
  * server/acl/rules.ts.
  */
 import type { ReplyWriter } from '../../resp/reply-writer.js';
-import type { SelectorDescription } from '../../server/api/acl.js';
+import type { RulesDescription, SelectorDescription } from '../../server/api/acl.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { argumentsFrom } from '../redacted-args.js';
@@ -69,21 +69,30 @@ export const getUser: CommandSpec = {
       reply.nil();
       return;
     }
-    reply.map(3 + fieldsOf(user.root).length);
+    const hasRoles = user.roles.length > 0;
+    reply.map(3 + Number(hasRoles) + fieldsOf(user.root).length);
     reply.bulkText('flags');
     reply.set(user.flags.length);
     for (const flag of user.flags) reply.bulkText(flag);
     reply.bulkText('passwords');
     reply.bulkTexts(user.passwords);
-    replySelector(reply, user.root);
-    reply.bulkText('selectors');
-    reply.array(user.selectors.length);
-    for (const selector of user.selectors) {
-      reply.map(fieldsOf(selector).length);
-      replySelector(reply, selector);
-    }
+    replyRules(reply, user);
+    if (!hasRoles) return;
+    reply.bulkText('roles');
+    reply.bulkTexts(user.roles);
   },
 };
+
+/** Writes the fields of the root selector, and the field `selectors`. */
+export function replyRules(reply: ReplyWriter, { root, selectors }: RulesDescription): void {
+  replySelector(reply, root);
+  reply.bulkText('selectors');
+  reply.array(selectors.length);
+  for (const selector of selectors) {
+    reply.map(fieldsOf(selector).length);
+    replySelector(reply, selector);
+  }
+}
 
 function fieldsOf(selector: SelectorDescription) {
   const fields = ['commands', 'keys', 'channels', 'databases'] as const;
@@ -100,12 +109,12 @@ function replySelector(reply: ReplyWriter, selector: SelectorDescription): void 
 export const list: CommandSpec = {
   ...ADMIN,
   name: 'list',
-  summary: 'Lists all users with their rules, in ACL file syntax.',
+  summary: 'Lists all roles and users with their rules, in ACL file syntax.',
   complexity: PER_USER,
   arity: 2,
   reply: { arrayOf: 'bulk' },
   run({ reply, server }: Call) {
-    reply.bulkTexts(server.acl.userLines().map((line) => `user ${line}`));
+    reply.bulkTexts(server.acl.lines());
   },
 };
 

@@ -1,7 +1,7 @@
 /**
- * Parses the ACL file: one `user` line per user, in the format of ACL LIST. Comments are not
- * allowed, because ACL SAVE would lose them.
+ * Parses the ACL file: one line per user or role, in the format of ACL LIST and in any order.
  *
+ *     role reader ~* resetchannels -@all +@read
  *     user alice on #2bd806c9… ~cache:* resetchannels -@all +@read
  *     user default on nopass sanitize-payload ~* &* +@all
  *
@@ -13,8 +13,16 @@
 import { isDoubtful, lookalikeAdvice, withPlainBlanks } from '../../text/lookalikes.js';
 import { ownString } from '../../text/own-string.js';
 import { fromLatin1, toLatin1 } from '../config/config-text.js';
+import { RuleSet } from './rule-set.js';
 import type { RuleContext } from './rules.js';
-import { applyRule, hasBlanks, joinSelectors, newSelector, RuleError } from './rules.js';
+import {
+  applyRule,
+  hasBlanks,
+  joinSelectors,
+  newSelector,
+  RuleError,
+  roleNameError,
+} from './rules.js';
 import { User } from './user.js';
 
 const NOTHING_CHANGED =
@@ -22,27 +30,32 @@ const NOTHING_CHANGED =
 const AROUND_LINE = /^[ \t\r\n]+|[ \t\r\n]+$/g;
 const AROUND_WORD = /^[\t\r\n]+|[\t\r\n]+$/g;
 
+interface AclFile {
+  readonly users: Map<string, User>;
+  readonly roles: Map<string, RuleSet>;
+}
+
 /**
  * @param text the file's content as latin1
  * @param file its configured name, for error messages
- * @returns the users by name, or the error messages
+ * @returns the users and roles by name, or the error messages
  */
-export function readAclFile(
-  text: string,
-  file: string,
-  context: RuleContext,
-): Map<string, User> | string {
-  const users = new Map<string, User>();
+export function readAclFile(text: string, file: string, server: RuleContext): AclFile | string {
+  const found: AclFile = { users: new Map(), roles: new Map() };
+  const context = { ...server, role: (name: string) => found.roles.get(name) };
+  const lines = text.split('\n').map((line) => line.replace(AROUND_LINE, ''));
   let errors = '';
-  text.split('\n').forEach((line, i) => {
-    const content = line.replace(AROUND_LINE, '');
-    if (content === '' || content.startsWith('#')) return;
-    const place = { name: `${file}:${i + 1}`, line: i + 1 };
-    const read = readLine(content, place, users, context);
-    if (typeof read === 'string') errors += read;
-    else users.set(read.name, read);
-  });
-  return errors === '' ? users : errors + NOTHING_CHANGED;
+  for (const takesRoles of [true, false]) {
+    lines.forEach((content, i) => {
+      if (content === '' || content.startsWith('#')) return;
+      if (/^\W*role/.test(content) !== takesRoles) return;
+      const read = readLine(content, { name: `${file}:${i + 1}`, line: i + 1 }, found, context);
+      if (typeof read === 'string') errors += read;
+      else if (read instanceof User) found.users.set(read.name, read);
+      else found.roles.set(read.name, read);
+    });
+  }
+  return errors === '' ? found : errors + NOTHING_CHANGED;
 }
 
 /** The location of a line, for error messages. */
@@ -51,52 +64,57 @@ interface Place {
   readonly line: number;
 }
 
-type Users = ReadonlyMap<string, User>;
-
 /**
  * Parses a line. If that fails, retries with Unicode lookalike spaces replaced by plain ones.
- * @returns the user, or the error message
+ * @returns the user or role, or the error message
  */
-function readLine(content: string, place: Place, users: Users, context: RuleContext) {
+function readLine(content: string, place: Place, found: AclFile, context: RuleContext) {
   const text = fromLatin1(content);
   const advice = isDoubtful(text) ? lookalikeAdvice(text) : undefined;
-  const read = readUser(content, place, users, context);
+  const read = readRules(content, place, found, context);
   if (advice === undefined) return read;
   if (typeof read !== 'string') {
     context.warn(`WARNING: ${place.name}: ${advice}`);
     return read;
   }
-  const plain = readUser(
+  const plain = readRules(
     toLatin1(withPlainBlanks(text)).replace(AROUND_LINE, ''),
     place,
-    users,
+    found,
     context,
   );
   return typeof plain === 'string' ? `${read}${advice} ` : plain;
 }
 
-function readUser(
+function readRules(
   content: string,
   place: Place,
-  users: Users,
+  found: AclFile,
   context: RuleContext,
-): User | string {
+): RuleSet | string {
   const [keyword, name, ...words] = content.split(' ').map(ownString);
-  if (keyword !== 'user' || name === undefined) {
+  const isRole = keyword === 'role';
+  if (isRole) {
+    if (name === undefined) return `${place.name}: a role line requires a role name. `;
+    const error = roleNameError(name);
+    if (error !== undefined) return `${place.name}: invalid role name '${name}': ${error}. `;
+  } else if (keyword !== 'user' || name === undefined) {
     return `${place.name} should start with user keyword followed by the username. `;
   }
   if (hasBlanks(name)) return `'${place.name}: username '${name}' contains invalid characters. `;
-  if (users.has(name)) return `WARNING: Duplicate user '${name}' found on line ${place.line}. `;
-  const user = new User(name, newSelector(context));
+  if ((isRole ? found.roles : found.users).has(name))
+    return `WARNING: Duplicate ${keyword} '${name}' found on line ${place.line}. `;
+  const set = new (isRole ? RuleSet : User)(name, newSelector(context));
   const rules = joinSelectors(words);
   if (typeof rules === 'number') {
     return `${place.name}: Unmatched parenthesis in selector definition.`;
   }
-  return applyAll(user, rules, place.name, context) || user;
+  const where = isRole ? `${place.name}: Error in role '${name}'` : place.name;
+  return applyAll(set, rules, where, context) || set;
 }
 
 function applyAll(
-  user: User,
+  set: RuleSet,
   rules: readonly string[],
   place: string,
   context: RuleContext,
@@ -105,8 +123,8 @@ function applyAll(
   let isMisspelt = false;
   for (const word of rules) {
     const rule = word.replace(AROUND_WORD, '');
-    const error = applyRule(context, user, rule);
-    if (error === RuleError.UnknownCommand) {
+    const error = applyRule(context, set, rule);
+    if (error === RuleError.UnknownCommand || error === RuleError.NoSuchRole) {
       errors += `${place}: Error in applying operation '${rule}': ${error}. `;
     } else if (error !== undefined && !isMisspelt) {
       // Later errors may only follow from this one. The rule is not quoted, as it may be a

@@ -1,5 +1,5 @@
 /**
- * A server's access control (acl.c in Redis): users, permission checks and the ACL log.
+ * A server's access control (acl.c in Redis): users, roles, permission checks and the ACL log.
  *
  * Permissions are checked only for restricted users. This file keeps each client's gate bits
  * (ClientGate.Restricted, ClientGate.NeedsAuth) up to date whenever the client's user or that
@@ -22,6 +22,7 @@ import type {
   AclLogEntry,
   DenialContext,
   LoginAttempt,
+  RoleDescription,
   UserDescription,
 } from '../api/acl.js';
 import { type ClientApi, ClientGate } from '../api/client.js';
@@ -38,9 +39,17 @@ import type { Stats } from '../stats.js';
 import { readAclFile } from './acl-file.js';
 import { AclLog } from './acl-log.js';
 import { CommandIndex } from './command-index.js';
-import { type Pattern, Permission } from './patterns.js';
+import { Permission } from './patterns.js';
 import { Permissions } from './permissions.js';
-import { applyRule, hasBlanks, joinSelectors, newSelector, type RuleContext } from './rules.js';
+import { RuleSet } from './rule-set.js';
+import {
+  applyRule,
+  hasBlanks,
+  joinSelectors,
+  newSelector,
+  type RuleContext,
+  roleNameError,
+} from './rules.js';
 import { mayLogIn, passwordDigest, User } from './user.js';
 
 /** A client with the full User object, as permission checks need it. */
@@ -60,7 +69,7 @@ export interface AclParts {
   clients(): Iterable<AclClient>;
 }
 
-/** A `user` line of the config file. Strings use the encoding of config-text.ts. */
+/** A `user` or `role` line of the config file. Strings use the encoding of config-text.ts. */
 export interface UserLine {
   readonly name: string;
   readonly rules: readonly string[];
@@ -113,9 +122,10 @@ export class Acl implements AclApi {
    * The unrestricted user of the link to this server's master. Clients cannot authenticate as it.
    */
   readonly superuser: User;
-  /** Memory of all users but the default one. */
+  /** Memory of all roles, and of all users but the default one. */
   bytes = 0;
   private users = new SteadyMap<string, User>();
+  private roles = new SteadyMap<string, RuleSet>();
   private readonly commands: CommandIndex;
   private readonly context: RuleContext;
   private readonly permissions = new Permissions();
@@ -124,7 +134,12 @@ export class Acl implements AclApi {
   constructor(private readonly parts: AclParts) {
     const { config, log } = parts;
     this.commands = new CommandIndex(parts.commands);
-    this.context = ruleContext(this.commands, config, (text) => log.warning(fromLatin1(text)));
+    this.context = ruleContext(
+      this.commands,
+      config,
+      (name) => this.roles.get(name),
+      (text) => log.warning(fromLatin1(text)),
+    );
     this.log = new AclLog(() => config.values['acllog-max-len']);
     this.defaultUser = this.makeUser(DEFAULT_USER);
     this.superuser = this.makeUser(SUPERUSER);
@@ -134,18 +149,22 @@ export class Acl implements AclApi {
   // ---- startup
 
   /**
-   * Loads the users from the config file or the ACL file.
+   * Loads the users and roles from the config file or the ACL file.
    * @throws AclStartError if they are invalid; the error has already been logged
    */
-  loadAtStart(lines: readonly UserLine[]): void {
+  loadAtStart(users: readonly UserLine[], roles: readonly UserLine[] = []): void {
     const { aclfile } = this.parts.config.values;
     const fail = (message: string, reason?: string): never => {
       this.parts.log.warning(message);
       throw new AclStartError(message, reason);
     };
-    if (aclfile !== '' && lines.length > 0) fail(TWO_SOURCES);
-    for (const line of lines) {
-      const error = this.addConfigured(toLatin1(line.name), line.rules.map(toLatin1));
+    if (aclfile !== '' && users.length + roles.length > 0) fail(TWO_SOURCES);
+    for (const [i, line] of [...roles, ...users].entries()) {
+      const set = new (i < roles.length ? RuleSet : User)(
+        toLatin1(line.name),
+        newSelector(this.context),
+      );
+      const error = this.addConfigured(set, line.rules.map(toLatin1));
       if (error === undefined) continue;
       const shown = fromLatin1(error);
       this.parts.log.warning(shown);
@@ -156,24 +175,29 @@ export class Acl implements AclApi {
     if (errors !== undefined) fail(`Aborting Redis startup because of ACL errors: ${errors}`);
   }
 
-  /** @returns an error message if the user is invalid */
-  private addConfigured(name: string, words: readonly string[]): string | undefined {
-    if (hasBlanks(name)) return 'Spaces not allowed in ACL usernames';
-    const user = new User(name, newSelector(this.context));
+  /** @returns an error message if the user or role is invalid */
+  private addConfigured(set: RuleSet, words: readonly string[]): string | undefined {
+    const { name } = set;
+    const isUser = set instanceof User;
+    const badName = isUser
+      ? hasBlanks(name) && 'Spaces not allowed in ACL usernames'
+      : roleNameError(name);
+    if (badName) return badName;
     const rules = joinSelectors(words);
     for (const rule of typeof rules === 'number' ? [] : rules) {
-      const error = applyRule(this.context, user, rule);
+      const error = applyRule(this.context, set, rule);
       if (error !== undefined) {
-        return `Error loading ACL rule '${rule}' for the user named '${name}': ${error}`;
+        return `Error loading ACL rule '${rule}' for the ${isUser ? 'user' : 'role'} named '${name}': ${error}`;
       }
     }
-    if (!user.isOn) {
+    if (isUser && !set.isOn) {
       this.parts.log.notice(
         `The user '${fromLatin1(name)}' is disabled (there is no 'on' modifier in the user ` +
           'description). Make sure this is not a configuration error.',
       );
     }
-    this.replace(name, user);
+    if (isUser) this.replace(name, set);
+    else this.replaceRole(set, undefined);
     return undefined;
   }
 
@@ -395,41 +419,52 @@ export class Acl implements AclApi {
     return [...this.users.keys()].sort(byBytes);
   }
 
-  userLines(): readonly string[] {
-    return this.userNames().map((name) => `${name} ${this.users.get(name)!.toRules()}`);
+  lines(): readonly string[] {
+    return [
+      ...linesOf(this.roles.values()).map((line) => `role ${line}`),
+      ...linesOf(this.users.values()).map((line) => `user ${line}`),
+    ];
   }
 
-  /** Like `userLines`, for CONFIG REWRITE; empty if the users are in an ACL file. */
-  configuredLines(): readonly string[] {
-    return this.parts.config.values.aclfile === '' ? this.userLines().map(fromLatin1) : [];
+  /** The lines for CONFIG REWRITE, without their keywords; none if they are in an ACL file. */
+  configuredLines(): Record<'users' | 'roles', string[]> {
+    if (this.parts.config.values.aclfile !== '') return { users: [], roles: [] };
+    return {
+      users: linesOf(this.users.values()).map(fromLatin1),
+      roles: linesOf(this.roles.values()).map(fromLatin1),
+    };
   }
 
   describe(name: string): UserDescription | undefined {
     const user = this.users.get(name);
     if (user === undefined) return undefined;
-    const [root, ...selectors] = user.selectors.map((selector) => selector.describe());
+    const roles = user.roles.map((role) => role.name);
     const passwords = user.passwords.map((digest) => digest.toString('hex'));
-    return { flags: user.flags, passwords, root: root!, selectors };
+    return { ...user.describe(), flags: user.flags, passwords, roles };
   }
 
   setUser(name: string, words: readonly string[], by: ClientApi): void {
     if (hasBlanks(name)) {
       throw new ReplyError("ERR Usernames can't contain spaces or null characters");
     }
+    const user = this.users.get(name);
+    const draft = user?.draft() ?? new User(name, newSelector(this.context));
+    this.applyRules(draft, words, 'SETUSER');
+    if (user !== undefined) this.endForbiddenSubscribers(user, draft, by);
+    this.replace(name, draft);
+  }
+
+  private applyRules(draft: RuleSet, words: readonly string[], subcommand: string): void {
     const rules = joinSelectors(words);
     if (typeof rules === 'number') {
       const start = untilNul(words[rules]!);
       throw new ReplyError(`ERR Unmatched parenthesis in acl selector starting at '${start}'.`);
     }
-    const user = this.users.get(name);
-    const draft = user?.draft() ?? new User(name, newSelector(this.context));
     for (const rule of rules) {
       const error = applyRule(this.context, draft, rule);
       if (error === undefined) continue;
-      throw new ReplyError(`ERR Error in ACL SETUSER modifier '${untilNul(rule)}': ${error}`);
+      throw new ReplyError(`ERR Error in ACL ${subcommand} modifier '${untilNul(rule)}': ${error}`);
     }
-    if (user !== undefined) this.endForbiddenSubscribers(user, draft, by);
-    this.replace(name, draft);
   }
 
   deleteUsers(names: readonly string[], by: ClientApi): number {
@@ -453,8 +488,9 @@ export class Acl implements AclApi {
     const old = this.users.get(name);
     const user = old ?? new User(name, draft.root);
     const wasUnlimited = user.isUnlimited;
-    if (name !== DEFAULT_USER) this.bytes += draft.bytes - (old?.bytes ?? 0);
+    const oldBytes = old?.bytes ?? 0;
     user.become(draft);
+    if (name !== DEFAULT_USER) this.bytes += user.bytes - oldBytes;
     this.users.set(name, user);
     if (name === DEFAULT_USER || (old && user.isUnlimited !== wasUnlimited)) this.updateGates();
   }
@@ -486,17 +522,81 @@ export class Acl implements AclApi {
 
   /** Disconnects clients subscribed to channels that their user may no longer access. */
   private endForbiddenSubscribers(user: User, next: User, by: ClientApi | undefined): void {
-    if (next.selectors.some(({ allChannels }) => allChannels)) return;
-    const allowed = next.selectors.flatMap(({ channels }) => channels);
+    next.derivePermissions();
+    if (next.allSelectors.some(({ allChannels }) => allChannels)) return;
+    const allowed = next.allSelectors.flatMap(({ channels }) => channels);
     const names = new Set(allowed.map(({ text }) => text));
-    const keepsAll = user.selectors.every(
+    const keepsAll = user.allSelectors.every(
       ({ allChannels, channels }) => !allChannels && channels.every(({ text }) => names.has(text)),
     );
     if (keepsAll) return;
     for (const client of this.parts.clients()) {
-      if (client.user === user && hasForbiddenSubscription(client, allowed))
+      if (client.user === user && hasForbiddenSubscription(client, next))
         client.close(client === by);
     }
+  }
+
+  // ---- roles
+
+  roleNames(): readonly string[] {
+    return [...this.roles.keys()].sort(byBytes);
+  }
+
+  describeRole(name: string): RoleDescription | undefined {
+    const role = this.roles.get(name);
+    if (role === undefined) return undefined;
+    const users = this.holdersOf(role).map((user) => user.name);
+    return { ...role.describe(), users: users.sort(byBytes) };
+  }
+
+  setRole(name: string, words: readonly string[], by: ClientApi): void {
+    const error = roleNameError(name);
+    if (error !== undefined) throw new ReplyError(`ERR ${error}`);
+    const draft = new RuleSet(name, newSelector(this.context));
+    draft.selectors = (this.roles.get(name) ?? draft).selectors.map((selector) => selector.copy());
+    this.applyRules(draft, words, 'SETROLE');
+    this.replaceRole(draft, by);
+  }
+
+  deleteRoles(names: readonly string[]): number {
+    const roles = new Set(names.flatMap((name) => this.roles.get(name) ?? []));
+    const held = new Set([...this.users.values()].flatMap((user) => user.roles));
+    for (const role of roles) {
+      if (!held.has(role)) continue;
+      throw new ReplyError(
+        `ERR Role '${role.name}' is assigned to one or more users. Remove it from them first.`,
+      );
+    }
+    for (const role of roles) {
+      this.roles.delete(role.name);
+      this.bytes -= role.bytes;
+    }
+    return roles.size;
+  }
+
+  /** Installs a draft. An existing role is updated in place, with its users and their clients. */
+  private replaceRole(draft: RuleSet, by: ClientApi | undefined): void {
+    const role = this.roles.get(draft.name);
+    this.bytes += draft.bytes - (role?.bytes ?? 0);
+    if (role === undefined) {
+      this.roles.set(draft.name, draft);
+      return;
+    }
+    role.selectors = draft.selectors;
+    for (const user of this.holdersOf(role)) {
+      const oldBytes = user.bytes;
+      user.derivePermissions();
+      if (user !== this.defaultUser) this.bytes += user.bytes - oldBytes;
+    }
+    for (const client of this.parts.clients()) {
+      if (!client.user.roles.includes(role)) continue;
+      this.updateGate(client);
+      if (hasForbiddenSubscription(client, client.user)) client.close(client === by);
+    }
+  }
+
+  private holdersOf(role: RuleSet): User[] {
+    return [...this.users.values()].filter((user) => user.roles.includes(role));
   }
 
   // ---- the ACL file
@@ -510,8 +610,8 @@ export class Acl implements AclApi {
   save(): void {
     const { files, log } = this.parts;
     if (this.parts.config.values.aclfile === '') throw NO_ACL_FILE;
-    const text = this.userLines()
-      .map((line) => `user ${line}\n`)
+    const text = this.lines()
+      .map((line) => `${line}\n`)
       .join('');
     const failure = files.replace(this.filePath(), Buffer.from(text, 'latin1'));
     if (failure === undefined) return;
@@ -525,7 +625,7 @@ export class Acl implements AclApi {
   }
 
   /**
-   * Replaces all users with those in the file. A client is disconnected only if its user is gone
+   * Replaces all users and roles with the file's. A client is disconnected only if its user is gone
    * or has lost a channel that it is subscribed to.
    * @returns the file's errors, in which case nothing has changed
    */
@@ -535,8 +635,9 @@ export class Acl implements AclApi {
     if (content instanceof FileFailure) {
       return `Error loading ACLs, opening file '${name}': ${content.reason}`;
     }
-    const users = readAclFile(plainFile(content).toString('latin1'), name, this.context);
-    if (typeof users === 'string') return users;
+    const read = readAclFile(plainFile(content).toString('latin1'), name, this.context);
+    if (typeof read === 'string') return read;
+    const { roles, users } = read;
     if (!users.has(DEFAULT_USER)) users.set(DEFAULT_USER, this.makeUser(DEFAULT_USER));
     for (const user of this.users.values()) {
       const loaded = users.get(user.name);
@@ -555,6 +656,8 @@ export class Acl implements AclApi {
       user.derivePermissions();
       this.bytes += user.bytes;
     }
+    this.roles = new SteadyMap();
+    for (const role of roles.values()) this.replaceRole(role, by);
     this.updateGates();
     return undefined;
   }
@@ -578,14 +681,23 @@ export class Acl implements AclApi {
 export function ruleContext(
   commands: CommandIndex,
   config: Config,
+  role: RuleContext['role'],
   warn: (text: string) => void,
 ): RuleContext {
   const { values } = config;
   return {
     commands,
     channelsByDefault: () => values['acl-pubsub-default'] === 'allchannels',
+    role,
     warn,
   };
+}
+
+/** Each name followed by its rules, sorted by name. */
+function linesOf(sets: Iterable<RuleSet>): string[] {
+  return [...sets]
+    .sort((a, b) => byBytes(a.name, b.name))
+    .map((set) => `${set.name} ${set.toRules()}`);
 }
 
 function contextOf({ queuedCommands }: ClientApi): DenialContext {
@@ -596,12 +708,11 @@ function denialOfCommand(user: User, { fullName }: Command): string {
   return `User ${user.name} has no permissions to run the '${fullName}' command`;
 }
 
-/** Whether a client has a subscription that none of these patterns allows. */
-function hasForbiddenSubscription(
-  { subscriptions }: ClientApi,
-  allowed: readonly Pattern[],
-): boolean {
-  if (subscriptions === undefined) return false;
+/** Whether a client has a subscription that this user may not have. */
+function hasForbiddenSubscription({ subscriptions }: ClientApi, { allSelectors }: User): boolean {
+  if (subscriptions === undefined || allSelectors.some(({ allChannels }) => allChannels))
+    return false;
+  const allowed = allSelectors.flatMap(({ channels }) => channels);
   const { channels, patterns, shardChannels } = subscriptions;
   const isAllowed = (name: string) => allowed.some((pattern) => pattern.matchesText(name));
   return (

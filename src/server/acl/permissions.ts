@@ -69,7 +69,7 @@ export class Permissions {
     this.positions = undefined;
     let worst = DENIED_COMMAND;
     let worstArg = 0;
-    for (const selector of user.selectors) {
+    for (const selector of user.allSelectors) {
       const denied = this.check(selector, command, args, db);
       if (denied === ALLOWED) return true;
       if (denied > worst || (denied === worst && this.deniedArg > worstArg)) {
@@ -94,7 +94,7 @@ export class Permissions {
     prefix = '',
   ): boolean {
     this.positions = undefined;
-    return user.selectors.some(
+    return user.allSelectors.some(
       (selector) =>
         this.check(selector, command, args, db) === ALLOWED && selector.hasAllKeys(needs, prefix),
     );
@@ -115,7 +115,7 @@ export class Permissions {
     const covers = ({ allKeys, keys }: Selector) =>
       allKeys ||
       keys.some((one) => (one.permissions & needs) === needs && one.matches(key, 0, key.length));
-    return user.selectors.some(
+    return user.allSelectors.some(
       (selector) => this.check(selector, command, args, db) === ALLOWED && covers(selector),
     );
   }

@@ -9,6 +9,7 @@
  *     +command +command|sub +@category allcommands nocommands (and with a minus)
  *     (rules of another selector) clearselectors
  *     sanitize-payload skip-sanitize-payload
+ *     role=one,two resetroles
  *
  * Rules are latin1 strings. Callers apply all rules of a line to a draft user and discard it at the
  * first error, so that a line takes effect atomically.
@@ -22,8 +23,9 @@ import { splitArgs } from '../../text/quote.js';
 import { INT_MAX } from '../config/c-numbers.js';
 import { type CommandIndex, withSubcommands } from './command-index.js';
 import { KeyPattern, Pattern, Permission } from './patterns.js';
+import type { RuleSet } from './rule-set.js';
 import { Selector } from './selector.js';
-import { passwordDigest, type User } from './user.js';
+import { passwordDigest, User } from './user.js';
 
 /** Redis's error messages for invalid rules. */
 export const RuleError = {
@@ -39,6 +41,7 @@ export const RuleError = {
   BadHash:
     'The password hash must be exactly 64 characters and contain only lowercase hexadecimal ' +
     'characters',
+  NoSuchRole: 'The specified ACL role does not exist',
   DatabaseRange: 'The provided database ID is out of range',
   FirstArgOfSubcommand: 'Allowing first-arg of a subcommand is not supported',
 } as const;
@@ -49,6 +52,7 @@ export interface RuleContext {
   readonly commands: CommandIndex;
   /** Whether a new selector may use all channels (`acl-pubsub-default`). */
   channelsByDefault(): boolean;
+  role(name: string): RuleSet | undefined;
   /** Logs a warning for the administrator. */
   warn(text: string): void;
 }
@@ -69,9 +73,23 @@ export function hasBlanks(text: string): boolean {
   return BLANK.test(text);
 }
 
-/** Applies one rule to a user. @returns an error, after which the user must be discarded */
-export function applyRule(context: RuleContext, user: User, rule: string): RuleError | undefined {
+/** Why a role cannot have this name. It must survive a `role=` list and a config file. */
+export function roleNameError(name: string): string | undefined {
+  if (name === '') return "Role names can't be empty";
+  if (/[^!-~]/.test(name)) return 'Role names can only contain printable ASCII, without spaces';
+  if (name.includes(',')) return "Role names can't contain commas";
+  return /["'\\]/.test(name) ? "Role names can't contain quotes or backslashes" : undefined;
+}
+
+/** Applies one rule to a user or role. @returns an error, after which that must be discarded */
+export function applyRule(context: RuleContext, set: RuleSet, rule: string): RuleError | undefined {
   if (rule === '') return undefined;
+  return set instanceof User
+    ? applyToUser(context, set, rule)
+    : applyPermission(context, set, rule);
+}
+
+function applyToUser(context: RuleContext, user: User, rule: string): RuleError | undefined {
   const keyword = USER_KEYWORDS[untilNul(rule).toLowerCase()];
   if (keyword !== undefined) {
     keyword(context, user);
@@ -90,10 +108,27 @@ export function applyRule(context: RuleContext, user: User, rule: string): RuleE
     case '!':
       if (!HASH.test(rule.slice(1))) return RuleError.BadHash;
       return removePassword(user, Buffer.from(rule.slice(1), 'hex'));
-    case '(':
-      if (rule.endsWith(')')) return addSelector(context, user, rule.slice(1, -1));
   }
-  return applyToSelector(context, user.root, rule);
+  if (/^role=/i.test(rule)) return setRoles(context, user, rule.slice(5).split(','));
+  return applyPermission(context, user, rule);
+}
+
+/** The rules that users and roles share. */
+function applyPermission(context: RuleContext, set: RuleSet, rule: string): RuleError | undefined {
+  if (rule.startsWith('(') && rule.endsWith(')'))
+    return addSelector(context, set, rule.slice(1, -1));
+  if (untilNul(rule).toLowerCase() !== 'clearselectors')
+    return applyToSelector(context, set.root, rule);
+  set.selectors = [set.root];
+  return undefined;
+}
+
+function setRoles(context: RuleContext, user: User, names: string[]): RuleError | undefined {
+  if (names.includes('')) return RuleError.Syntax;
+  const roles = [...new Set(names)].map((name) => context.role(name));
+  if (!roles.every((role) => role !== undefined)) return RuleError.NoSuchRole;
+  user.roles = roles;
+  return undefined;
 }
 
 /**
@@ -136,14 +171,15 @@ const USER_KEYWORDS: Readonly<Record<string, (context: RuleContext, user: User) 
   'skip-sanitize-payload': (_, user) => {
     user.skipsSanitizing = true;
   },
-  clearselectors: (_, user) => {
-    user.selectors = [user.root];
+  resetroles: (_, user) => {
+    user.roles = [];
   },
   reset: (context, user) => {
     user.isOn = false;
     user.skipsSanitizing = false;
     user.clearPasswords(false);
     user.selectors = [newSelector(context)];
+    user.roles = [];
   },
 };
 
@@ -187,13 +223,13 @@ function removePassword(user: User, digest: Buffer): RuleError | undefined {
   return user.removePassword(digest) ? undefined : RuleError.NoSuchPassword;
 }
 
-function addSelector(context: RuleContext, user: User, rules: string): RuleError | undefined {
+function addSelector(context: RuleContext, set: RuleSet, rules: string): RuleError | undefined {
   const selector = newSelector(context);
   for (const word of splitArgs(rules) ?? []) {
     const error = applyToSelector(context, selector, Buffer.from(word).toString('latin1'));
     if (error !== undefined) return error;
   }
-  user.selectors = [...user.selectors, selector];
+  set.selectors = [...set.selectors, selector];
   return undefined;
 }
 

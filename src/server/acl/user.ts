@@ -1,5 +1,5 @@
 /**
- * An ACL user: its credentials, flags and selectors.
+ * An ACL user: its credentials, flags, selectors and roles.
  *
  * Passwords are stored only as SHA-256 digests. Authentication takes the same time whatever the
  * cause of a failure: the given password is always hashed, and compared with all of the user's
@@ -8,49 +8,29 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { USER_FLAGS, type UserFlag } from '../api/acl.js';
 import type { AclUser } from '../api/client.js';
+import { RULE_BYTES, RuleSet } from './rule-set.js';
 import type { Selector } from './selector.js';
 
-/**
- * The memory of a user, a selector without its table, and a password or rule, in bytes (measured).
- */
-const USER_BYTES = 300;
-const SELECTOR_BYTES = 700;
-const RULE_BYTES = 200;
+const POINTER_BYTES = 8;
 
-export class User implements AclUser {
+export class User extends RuleSet implements AclUser {
   isOn = false;
   /** `nopass`: any password is accepted. */
   needsNoPassword = false;
   /** Whether RESTORE skips deep payload validation for this user (`skip-sanitize-payload`). */
   skipsSanitizing = false;
   passwords: readonly Buffer[] = [];
-  /** The root selector, followed by any others. */
-  selectors: readonly Selector[];
+  roles: readonly RuleSet[] = [];
+  /** Its own selectors and those of its roles. Any one of them can allow a request. */
+  allSelectors: readonly Selector[] = this.selectors;
   /** Whether the user has all permissions. */
   isUnlimited = false;
   /** How often the user has been disabled, or has lost a password or `nopass`. */
   revocations = 0;
 
-  /** @param name latin1 */
-  constructor(
-    readonly name: string,
-    root: Selector,
-  ) {
-    this.selectors = [root];
-  }
-
-  get root(): Selector {
-    return this.selectors[0]!;
-  }
-
-  /** Its approximate memory. */
-  get bytes(): number {
-    let bytes = USER_BYTES + this.name.length + RULE_BYTES * this.passwords.length;
-    for (const { allowed, channels, commandRules, keys } of this.selectors) {
-      bytes += SELECTOR_BYTES + allowed.length + RULE_BYTES * commandRules.length;
-      for (const { text } of [...keys, ...channels]) bytes += RULE_BYTES + 2 * text.length;
-    }
-    return bytes;
+  override get bytes(): number {
+    const pointers = this.roles.length + this.allSelectors.length - this.selectors.length;
+    return super.bytes + RULE_BYTES * this.passwords.length + POINTER_BYTES * pointers;
   }
 
   /** A copy to which rules can be applied before they are committed. */
@@ -78,12 +58,15 @@ export class User implements AclUser {
     this.skipsSanitizing = other.skipsSanitizing;
     this.passwords = other.passwords;
     this.selectors = other.selectors;
+    this.roles = other.roles;
     this.derivePermissions();
   }
 
-  /** Computes `isUnlimited`. Call it after the last rule has been applied. */
+  /** Computes `allSelectors` and `isUnlimited`, after a change of its rules or of a role. */
   derivePermissions(): void {
-    this.isUnlimited = this.selectors.some(({ isUnlimited }) => isUnlimited);
+    const inherited = this.roles.flatMap(({ selectors }) => selectors);
+    this.allSelectors = inherited.length > 0 ? this.selectors.concat(inherited) : this.selectors;
+    this.isUnlimited = this.allSelectors.some(({ isUnlimited }) => isUnlimited);
   }
 
   addPassword(digest: Buffer): void {
@@ -115,11 +98,10 @@ export class User implements AclUser {
     });
   }
 
-  /** The rules that recreate this user, for ACL LIST and the config and ACL files. */
-  toRules(): string {
+  override toRules(): string {
     const hashes = this.passwords.map((digest) => `#${digest.toString('hex')}`);
-    const [root, ...others] = this.selectors.map((selector) => selector.toRules());
-    return [...this.flags, ...hashes, root, ...others.map((rules) => `(${rules})`)].join(' ');
+    const roles = this.roles.length > 0 ? [`role=${this.roles.map(({ name }) => name)}`] : [];
+    return [...this.flags, ...hashes, super.toRules(), ...roles].join(' ');
   }
 }
 

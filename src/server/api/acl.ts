@@ -28,12 +28,20 @@ export interface SelectorDescription {
   readonly databases?: string;
 }
 
-export interface UserDescription {
+export interface RulesDescription {
+  readonly root: SelectorDescription;
+  readonly selectors: readonly SelectorDescription[];
+}
+
+export interface RoleDescription extends RulesDescription {
+  readonly users: readonly string[];
+}
+
+export interface UserDescription extends RulesDescription {
   readonly flags: readonly UserFlag[];
   /** SHA-256 hashes in hexadecimal. */
   readonly passwords: readonly string[];
-  readonly root: SelectorDescription;
-  readonly selectors: readonly SelectorDescription[];
+  readonly roles: readonly string[];
 }
 
 /** The reason for a denial. */
@@ -106,8 +114,8 @@ export interface AclApi {
   user(name: string): AclUser | undefined;
   /** Sorted by name. */
   userNames(): readonly string[];
-  /** Each user's name followed by its rules, sorted by name. */
-  userLines(): readonly string[];
+  /** The lines of ACL LIST: the roles and then the users, each sorted by name. */
+  lines(): readonly string[];
   describe(name: string): UserDescription | undefined;
   /** Applies rules atomically to a user, creating it if needed. @throws ReplyError */
   setUser(name: string, rules: readonly string[], by: ClientApi): void;
@@ -117,6 +125,15 @@ export interface AclApi {
   load(by: ClientApi): void;
   /** Writes the ACL file. @throws ReplyError */
   save(): void;
+
+  // ---- roles
+  /** Sorted by name. */
+  roleNames(): readonly string[];
+  describeRole(name: string): RoleDescription | undefined;
+  /** Applies rules atomically to a role, creating it if needed. @throws ReplyError */
+  setRole(name: string, rules: readonly string[], by: ClientApi): void;
+  /** @returns the number deleted @throws ReplyError if a user has one, and then deletes none */
+  deleteRoles(names: readonly string[]): number;
 
   // ---- commands by category
   readonly categories: readonly string[];

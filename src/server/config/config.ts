@@ -90,6 +90,7 @@ export class Config {
   readonly included = {
     /** The rules of each user in ACL LIST format, by user name. */
     users: new Map<string, string>(),
+    roles: new Map<string, string>(),
     hasSave: false,
   };
   /** Whether a dataset is being loaded. Some directives cannot be changed during that time. */

@@ -1,17 +1,19 @@
 /**
- * Resolves duplicates among the lines that may declare a name only once: `user`, `sentinel monitor` and
- * `sentinel rename-command`.
+ * Resolves duplicates among the lines that may declare a name only once: `user`, `role`,
+ * `sentinel monitor` and `sentinel rename-command`.
  *
  * CONFIG REWRITE saves the running state in the main file, so a declaration from an include or a command-line
  * option may be repeated there. In a rewritten file that is not an error, and one of the two lines wins:
  *
- *     user        an option overrides the main file, which overrides an include, as for directives
+ *     user, role  an option overrides the main file, which overrides an include, as for directives
  *     sentinel    the main file wins, because it has the master's address after a failover
  */
 import { lowerAscii } from '../../text/ascii-case.js';
 
 /** The source of a line. Standard input counts as 'options'. */
 export type Origin = 'main' | 'include' | 'options';
+
+export type AclKeyword = 'user' | 'role';
 
 export interface Declaration {
   /** The line's arguments, without the directive name. */
@@ -32,14 +34,16 @@ export function mayRepeat(line: Declaration, earlier: readonly Declaration[]): b
 }
 
 /**
- * Picks one declaration for each user.
+ * Picks one declaration for each user or role.
  * @param rulesOf returns a line's rules in ACL LIST format
  */
-export function chooseUsers(
+export function chooseAclLines(
+  keyword: AclKeyword,
   lines: readonly Declaration[],
   rulesOf: (line: Declaration) => string,
   warn: Warn,
 ): Declaration[] {
+  const noun = keyword === 'user' ? 'User' : 'Role';
   const chosen = new Map<string, Declaration>();
   for (const line of lines) {
     const name = line.words[0]!;
@@ -54,7 +58,7 @@ export function chooseUsers(
     const [kept, dropped] =
       other.origin === 'options' || opensServer ? [other, main] : [main, other];
     chosen.set(name, kept);
-    if (rulesOf(kept) !== rulesOf(dropped)) warn(overrideText(`User '${name}'`, kept, dropped));
+    if (rulesOf(kept) !== rulesOf(dropped)) warn(overrideText(`${noun} '${name}'`, kept, dropped));
   }
   return [...chosen.values()];
 }

@@ -19,8 +19,9 @@ import type { Config } from './config.js';
 import { ConfigError, type ConfigErrorCode } from './config-error.js';
 import { fileText, isBlankOrComment, linesOf, lineWords, SIGNATURE } from './config-lines.js';
 import {
+  type AclKeyword,
+  chooseAclLines,
   chooseSentinelLines,
-  chooseUsers,
   type Declaration,
   mayRepeat,
   type Origin,
@@ -55,10 +56,13 @@ export interface FileRules {
   readonly isSentinel?: boolean;
   /** Whether a command exists, and so can be renamed. */
   commandExists?(name: string): boolean;
-  /** Validates the rules of a `user` line, and returns the first error. */
-  checkUser?(rules: readonly string[]): { rule: string; reason: string } | undefined;
-  /** Formats the rules of a valid `user` line as ACL LIST would. */
-  listUser?(rules: readonly string[]): string;
+  /** Validates the rules of a `user` or `role` line, and returns the first error. */
+  checkUser?(
+    rules: readonly string[],
+    keyword: AclKeyword,
+  ): { rule: string; reason: string } | undefined;
+  /** Formats the rules of a valid `user` or `role` line as ACL LIST would. */
+  listUser?(rules: readonly string[], keyword: AclKeyword): string;
 }
 
 /** The lines that are not directives, for the caller to apply. */
@@ -66,6 +70,7 @@ export interface FileExtras {
   /** An empty `to` disables the command. */
   readonly renames: { readonly from: string; readonly to: string }[];
   readonly users: { readonly name: string; readonly rules: readonly string[] }[];
+  readonly roles: FileExtras['users'];
   readonly sentinel: {
     readonly words: readonly string[];
     readonly file?: string;
@@ -119,13 +124,14 @@ class ConfigReader {
   private readonly extras: FileExtras = {
     renames: [],
     users: [],
+    roles: [],
     sentinel: [],
     freePorts: new Set(),
     warnings: [],
   };
   /** The number of the last line read, counted across the concatenated sources. */
   private line = 0;
-  private readonly userLines: Declaration[] = [];
+  private readonly aclLines: Record<AclKeyword, Declaration[]> = { user: [], role: [] };
   private readonly sentinelLines: (Declaration & Place)[] = [];
   /** Whether CONFIG REWRITE has appended lines to the main file. */
   private isRewritten = false;
@@ -268,7 +274,8 @@ class ConfigReader {
       return badValue(this.rename(args[0] as string, args[1] as string));
     }
     const declaration = { ...place, words: args, origin: originOf(place, depth) };
-    if (name === 'user' && args.length >= 1) return badValue(this.addUser(declaration));
+    if ((name === 'user' || name === 'role') && args.length >= 1)
+      return badValue(this.addAclLine(name, declaration));
     if (name === 'sentinel') return badValue(this.addSentinel(declaration));
     if (name === 'loadmodule' && args.length >= 1) return badValue(this.addModule(args));
     if (name.includes('.')) {
@@ -328,20 +335,20 @@ class ConfigReader {
     return this.rules.commandExists?.(name);
   }
 
-  private addUser(line: Declaration): string | undefined {
+  private addAclLine(keyword: AclKeyword, line: Declaration): string | undefined {
     const [name, ...rules] = line.words;
     const inDeclaration = (word: string, reason: string): string =>
-      `Error in user declaration '${word}': ${reason}`;
-    const earlier = this.userLines.filter(({ words }) => words[0] === name);
+      `Error in ${keyword} declaration '${word}': ${reason}`;
+    const earlier = this.aclLines[keyword].filter(({ words }) => words[0] === name);
     if (earlier.length > 0 && !(this.isRewritten && mayRepeat(line, earlier))) {
       return inDeclaration(
         name as string,
-        'Duplicate user found. A user can only be defined once in config files',
+        `Duplicate ${keyword} found. A ${keyword} can only be defined once in config files`,
       );
     }
-    const wrong = this.rules.checkUser?.(rules);
+    const wrong = this.rules.checkUser?.(rules, keyword);
     if (wrong !== undefined) return inDeclaration(wrong.rule, wrong.reason);
-    this.userLines.push(line);
+    this.aclLines[keyword].push(line);
     return undefined;
   }
 
@@ -372,14 +379,15 @@ class ConfigReader {
   }
 
   private applyDeclarations(): void {
-    const { sentinel, users, warnings } = this.extras;
+    const { sentinel, warnings } = this.extras;
     const warn = (text: string) => void warnings.push(text);
-    const rulesOf = ({ words: [, ...rules] }: Declaration) =>
-      this.rules.listUser?.(rules) ?? rules.join(' ');
-    for (const { words } of chooseUsers(this.userLines, rulesOf, warn))
-      users.push({ name: words[0]!, rules: words.slice(1) });
-    for (const line of this.userLines) {
-      if (line.origin === 'include') this.config.included.users.set(line.words[0]!, rulesOf(line));
+    for (const keyword of ['role', 'user'] as const) {
+      const rulesOf = ({ words: [, ...rules] }: Declaration) =>
+        this.rules.listUser?.(rules, keyword) ?? rules.join(' ');
+      for (const { words } of chooseAclLines(keyword, this.aclLines[keyword], rulesOf, warn))
+        this.extras[`${keyword}s`].push({ name: words[0]!, rules: words.slice(1) });
+      for (const line of this.aclLines[keyword].filter(({ origin }) => origin === 'include'))
+        this.config.included[`${keyword}s`].set(line.words[0]!, rulesOf(line));
     }
     const lines = this.isRewritten
       ? chooseSentinelLines(this.sentinelLines, warn)

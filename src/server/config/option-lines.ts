@@ -8,6 +8,7 @@ export type DirectiveLine = readonly [name: string, ...args: string[]];
 /** The options that stand for any number of lines. A line is a string, or an array of its words. */
 export const REPEATED: ReadonlyMap<string, string> = new Map([
   ['user', "a name and rules: 'ann on >secret ~* +@all'"],
+  ['role', "a name and rules: 'reader ~* +@read'"],
   ['rename-command', `a command and its new name: 'KEYS ""'`],
 ]);
 
@@ -23,15 +24,16 @@ export function optionLines(options: object): DirectiveLine[] {
 }
 
 function repeatedLines(name: string, value: unknown): DirectiveLine[] {
+  const isAcl = name === 'user' || name === 'role';
   // Quotes are ordinary characters in an ACL rule.
-  const split = (text: string) => (name === 'user' ? text.match(/\S+/g) : lineWords(text));
+  const split = (text: string) => (isAcl ? text.match(/\S+/g) : lineWords(text));
   const lines = [value]
     .flat()
     .map((one) =>
       lineOf(name, REPEATED.get(name)!, () => (typeof one === 'string' ? split(one) : one)),
     );
-  // Unlike a file, the options may name a user twice. The last line wins.
-  return name === 'user' ? [...new Map(lines.map((line) => [line[1], line])).values()] : lines;
+  // Unlike a file, the options may name a user or role twice. The last line wins.
+  return isAcl ? [...new Map(lines.map((line) => [line[1], line])).values()] : lines;
 }
 
 function lineOf(name: string, expected: string, convert: () => unknown): DirectiveLine {

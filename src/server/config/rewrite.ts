@@ -20,6 +20,7 @@ import { quoteBytes } from '../../text/quote.js';
 import type { Config } from './config.js';
 import { fileText, isBlankOrComment, linesOf, lineWords, SIGNATURE } from './config-lines.js';
 import { bytesFromText } from './config-text.js';
+import type { AclKeyword } from './declarations.js';
 import { findDirective, registeredNames } from './directives/index.js';
 import { isForeign } from './foreign-directives.js';
 import { type ConfigFiles, type ConfigRewriter, FileFailure } from './host.js';
@@ -30,6 +31,7 @@ const FILE_ONLY: ReadonlySet<string> = new Set([
   'include',
   'rename-command',
   'user',
+  'role',
   'loadmodule',
   'sentinel',
 ]);
@@ -40,6 +42,8 @@ export interface RewriteOptions {
    * users. If it is undefined, existing `user` lines are left unchanged.
    */
   readonly users?: readonly string[];
+  /** The same for roles. */
+  readonly roles?: readonly string[];
   /** Writes every directive, including defaults (DEBUG CONFIG-REWRITE-FORCE-ALL). */
   readonly forceAll?: boolean;
   readonly isSentinel?: boolean;
@@ -150,7 +154,7 @@ export function rewriteConfigText(
   config: Config,
   options: RewriteOptions = {},
 ): string {
-  const { users, forceAll = false, isSentinel = false } = options;
+  const { users, roles, forceAll = false, isSentinel = false } = options;
   const draft = new RewriteDraft(oldText, forceAll, isSentinel);
   for (const { primary, isPrimary } of registeredNames()) {
     if (!isPrimary) continue;
@@ -165,32 +169,35 @@ export function rewriteConfigText(
       draft.put(primary, `${primary} ${text}`, isNeeded);
     }
   }
-  if (users !== undefined) putUsers(draft, users, config.included.users);
+  if (roles !== undefined) putAclLines(draft, 'role', roles, config.included.roles);
+  if (users !== undefined) putAclLines(draft, 'user', users, config.included.users);
   options.addLines?.(draft);
   return draft.finish();
 }
 
 /**
- * Writes the `user` lines. A user from an include gets one only if it has changed, so the include stays
- * editable.
+ * Writes the `user` or `role` lines. One from an include is written only if it has changed, so the
+ * include stays editable.
  */
-function putUsers(
+function putAclLines(
   draft: RewriteDraft,
-  users: readonly string[],
+  keyword: AclKeyword,
+  lines: readonly string[],
   included: ReadonlyMap<string, string>,
 ): void {
-  draft.markProcessed('user');
+  draft.markProcessed(keyword);
   // Appending a line also adds the rewrite marker, without which a second declaration is an error.
-  if (included.size > 0) draft.moveToEnd('user');
+  if (included.size > 0) draft.moveToEnd(keyword);
   const deleted = new Set(included.keys());
-  const put = (user: string) => draft.put('user', `user ${user.replace(/[^ ]+/g, quoted)}`, true);
-  for (const user of users) {
-    const name = user.slice(0, user.indexOf(' '));
+  const put = (line: string) =>
+    draft.put(keyword, `${keyword} ${line.replace(/[^ ]+/g, quoted)}`, true);
+  for (const line of lines) {
+    const name = line.slice(0, line.indexOf(' '));
     deleted.delete(name);
-    if (user !== `${name} ${included.get(name)}`) put(user);
+    if (line !== `${name} ${included.get(name)}`) put(line);
   }
-  // Otherwise the include would restore a deleted user with all its permissions.
-  for (const name of deleted) put(`${name} off resetchannels -@all`);
+  // Otherwise the include would restore a deleted one with all its permissions.
+  for (const name of deleted) put(`${name}${keyword === 'user' ? ' off' : ''} resetchannels -@all`);
 }
 
 /** Quotes a name or pattern that itself contains quotes. */

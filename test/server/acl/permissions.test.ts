@@ -15,6 +15,7 @@ import { globMatchText } from '../../../src/text/glob.js';
 const table = new CommandTable(coreCommands);
 const context = {
   commands: new CommandIndex(table),
+  role: () => undefined,
   channelsByDefault: () => false,
   warn: () => {},
 };

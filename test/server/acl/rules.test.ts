@@ -12,6 +12,7 @@ const commands = new CommandIndex(new CommandTable(coreCommands));
 const warnings: string[] = [];
 const context = {
   commands,
+  role: () => undefined,
   channelsByDefault: () => false,
   warn: (text: string) => void warnings.push(text),
 };
@@ -138,7 +139,7 @@ describe('an ACL user', () => {
         user.derivePermissions();
         const read = readAclFile(`user u ${user.toRules()}\n`, 'f', context);
         if (typeof read === 'string') throw new Error(read);
-        const again = read.get('u')!;
+        const again = read.users.get('u')!;
         again.derivePermissions();
         expect(again.toRules()).toBe(user.toRules());
         expect(again.isUnlimited).toBe(user.isUnlimited);
@@ -195,7 +196,10 @@ describe('a password', () => {
 });
 
 describe('an ACL file', () => {
-  const read = (text: string) => readAclFile(text, 'users.acl', context);
+  const read = (text: string) => {
+    const file = readAclFile(text, 'users.acl', context);
+    return typeof file === 'string' ? file : file.users;
+  };
 
   it('may have empty lines, and whitespace around lines', () => {
     const users = read('\n \t\r\nuser a on +get\r\n  user b\t\n');
