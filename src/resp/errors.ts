@@ -43,3 +43,8 @@ export const FOREIGN_MIGRATION = new ReplyError(
     'valkey-cli --cluster reshard',
 );
 export const COUNT_NOT_POSITIVE = new ReplyError('ERR count should be greater than 0');
+
+/** The error of an EXEC that is refused with `error`. */
+export function execAborted(error: string): string {
+  return `EXECABORT Transaction discarded because of: ${error.replace(/^ERR /, '')}`;
+}

@@ -1,7 +1,9 @@
 /** Declarations of MULTI, EXEC, DISCARD, WATCH and UNWATCH, implemented in server/transactions. */
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
+import { parseSyntax } from '../declare/syntax.js';
 import { allKeys } from '../key-specs.js';
+import { conditionKeys, parseConditions } from './conditions.js';
 
 const COMMON = {
   group: 'transactions',
@@ -23,17 +25,24 @@ const multi: CommandSpec = {
   },
 };
 
+const CONDITIONS = '[IFEQ key:string value|IFNE key:string value|NX key:string|XX key:string]...';
+
 const exec: CommandSpec = {
   ...COMMON,
   name: 'exec',
-  summary: 'Runs all queued commands, unless a watched key has changed.',
+  summary: 'Runs all queued commands, unless a watched key has changed or a condition fails.',
   since: '1.2.0',
   complexity: "The sum of the queued commands' complexities.",
   flags: ['noscript', 'loading', 'stale', 'skip_slowlog'],
   traits: ['NeverQueued', 'EndsTransaction', 'RunsTransaction', 'ChangesSession'],
   reply: { oneOf: [{ arrayOf: 'any' }, 'null'] },
-  run({ client, server }: Call) {
-    server.transactions.execute(client);
+  arity: -1,
+  args: [{ ...parseSyntax(CONDITIONS)[0]!, name: 'condition', since: '9.2.0' }],
+  // A key spec would add `movablekeys`, and cluster clients would ask for the keys of every EXEC.
+  getKeys: conditionKeys,
+  run(call: Call) {
+    const conditions = call.args.count > 1 ? parseConditions(call) : undefined;
+    call.server.transactions.execute(call.client, conditions);
   },
 };
 

@@ -31,6 +31,7 @@ import type { Clock } from '../api/clock.js';
 import type { Command } from '../api/command-table.js';
 import { databaseFor } from '../api/databases.js';
 import type { Log } from '../api/log.js';
+import { Trait } from '../api/traits.js';
 import { ACL_CATEGORIES, type CommandTable } from '../command-table/command-table.js';
 import type { Config } from '../config/config.js';
 import { bytesFromText, fromLatin1, toLatin1 } from '../config/config-text.js';
@@ -279,7 +280,9 @@ export class Acl implements AclApi {
   refusal(client: AclClient, command: Command, args: Args): string | undefined {
     const { permissions } = this;
     const { db, transaction } = client;
-    if (permissions.allows(client.user, command, args, transaction?.selected ?? db.index)) {
+    // The conditions of EXEC are tested before any queued SELECT runs.
+    const selected = command.has(Trait.RunsTransaction) ? undefined : transaction?.selected;
+    if (permissions.allows(client.user, command, args, selected ?? db.index)) {
       if (transaction !== undefined)
         transaction.selected = databaseFor('select', command, args) ?? transaction.selected;
       return undefined;

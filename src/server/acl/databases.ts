@@ -18,15 +18,15 @@ export function deniedDatabase(
   selected: number,
 ): number | undefined {
   if (command.spec.databases?.use === 'all') return 0;
-  if (!allowed.includes(selected) && usesSelected(command)) return 0;
+  if (!allowed.includes(selected) && usesSelected(command, args)) return 0;
   return namedDatabases(command, args).find(({ db }) => !allowed.includes(db))?.at;
 }
 
-function usesSelected({ bits, spec }: Command): boolean {
+function usesSelected({ bits, spec }: Command, args: Args): boolean {
   if (spec.databases?.use === 'swap') return false;
   return (
     (bits & (CommandBit.Write | CommandBit.Readonly)) !== 0 ||
-    takesKeys(spec) ||
+    (args.count > 1 && takesKeys(spec)) ||
     spec.module !== undefined
   );
 }

@@ -42,7 +42,7 @@ export function keyPositions(spec: CommandDeclaration, args: Args): readonly Key
 export function slotArguments(command: Command, args: Args): number[] {
   const { keyFirst, keyLast, keyStep, movableKeys, spec } = command;
   // Prefer `getKeys` to the specs: with two STORE options, only the last one counts.
-  if (movableKeys)
+  if (movableKeys || (keyFirst === 0 && spec.getKeys !== undefined))
     return (spec.getKeys?.(args) ?? keyPositions(spec, args)).map(({ index }) => index);
   const last = keyLast < 0 ? args.count + keyLast : keyLast;
   const found: number[] = [];

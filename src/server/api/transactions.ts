@@ -9,8 +9,12 @@ import type { ClientApi } from './client.js';
 export interface TransactionsApi {
   /** MULTI: starts queuing the client's commands. @throws ReplyError inside a transaction */
   begin(client: ClientApi): void;
-  /** EXEC: runs the queued commands and replies. @throws ReplyError outside a transaction */
-  execute(client: ClientApi): void;
+  /**
+   * EXEC: runs the queued commands and replies.
+   * @param conditions whether they may run; asked only if nothing else prevents it
+   * @throws ReplyError outside a transaction
+   */
+  execute(client: ClientApi, conditions?: () => boolean): void;
   /** DISCARD: drops the queue and unwatches all keys. @throws ReplyError outside a transaction */
   discard(client: ClientApi): void;
   /** Like `discard`, but also allowed outside a transaction. */

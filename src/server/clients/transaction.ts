@@ -1,6 +1,7 @@
 /** The commands that one client has queued since MULTI (`multiState` in Redis). */
 import type { Args } from '../../resp/args.js';
 import type { ArgsStore } from '../../resp/args-store.js';
+import type { Command } from '../api/command-table.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 
 /**
@@ -35,6 +36,11 @@ export class Transaction {
   /** The total memory of the queue, in bytes. */
   get memoryBytes(): number {
     return this.bytes + this.queue.length * QUEUED_BYTES;
+  }
+
+  /** The requests whose keys an EXEC uses: itself if it has conditions, and then the queue. */
+  requestsOf(exec: Command, args: Args): readonly { command: Command; args: Args }[] {
+    return args.count === 1 ? this.queue : [{ command: exec, args }, ...this.queue];
   }
 
   /** @param bits the command's bits, adjusted for its script's flags if it runs a script */

@@ -9,7 +9,7 @@
  */
 
 import type { Args } from '../../resp/args.js';
-import { LOADING, wrongArity } from '../../resp/errors.js';
+import { execAborted, LOADING, wrongArity } from '../../resp/errors.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { untilNul } from '../../text/c-string.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
@@ -179,8 +179,7 @@ export function unknownCommand(args: Args): string {
 
 /** The error for a rejected command. For EXEC it is wrapped in EXECABORT. */
 function refusal(command: Command, error: string): string {
-  if (!command.has(Trait.RunsTransaction)) return error;
-  return `EXECABORT Transaction discarded because of: ${error.replace(/^ERR /, '')}`;
+  return command.has(Trait.RunsTransaction) ? execAborted(error) : error;
 }
 
 /** Checks the number of arguments, and writes the error if it is wrong. */
@@ -234,7 +233,7 @@ export function passGate(
     if (!checkStale(parts, client, command, bits, reply)) return 'rejected';
   }
   if ((gate & ServerGate.Loading) !== 0) {
-    if (!checkLoaded(client, command, reply)) return 'rejected';
+    if (!checkLoaded(client, command, bits, reply)) return 'rejected';
   }
   if ((gate & ServerGate.AsyncLoading) !== 0) {
     if (!checkAsyncLoading(client, command, reply)) return 'rejected';
@@ -416,8 +415,8 @@ function checkSubscribed(client: Client, command: Command, reply: ReplyWriter): 
 }
 
 /** While the dataset loads, only commands flagged `loading` run. */
-function checkLoaded(client: Client, command: Command, reply: ReplyWriter): boolean {
-  if (hasThroughout(client, command, CommandBit.Loading, command.bits)) return true;
+function checkLoaded(client: Client, command: Command, bits: number, reply: ReplyWriter): boolean {
+  if (hasThroughout(client, command, CommandBit.Loading, command.bits & bits)) return true;
   reply.error(refusal(command, LOADING));
   return false;
 }
@@ -430,7 +429,7 @@ function hasThroughout(
   bits: number,
 ): boolean {
   const isExec = transaction !== undefined && command.has(Trait.RunsTransaction);
-  return ((isExec ? command.bits & transaction.commonBits : bits) & bit) !== 0;
+  return ((isExec ? bits & transaction.commonBits : bits) & bit) !== 0;
 }
 
 /** During async loading, only commands flagged `no_async_loading` are rejected. */
@@ -468,7 +467,10 @@ function bitsOf(parts: GateParts, { transaction }: Client, command: Command, arg
   if (transaction === undefined || !command.has(Trait.RunsTransaction)) {
     return ownBitsOf(parts, command, args);
   }
-  return command.bits | transaction.bits;
+  const bits = command.bits | transaction.bits;
+  if (args.count === 1) return bits;
+  // Conditions read the dataset.
+  return (bits | CommandBit.Readonly) & ~(CommandBit.Loading | CommandBit.Stale);
 }
 
 /** A command's bits, adjusted for its script's flags if it runs a script. */

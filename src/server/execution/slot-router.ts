@@ -76,7 +76,9 @@ export class SlotRouter {
    */
   route(client: Client, command: Command, args: Args, bits: number): string | undefined {
     if ((client.gate & ClientGate.SlotSource) !== 0) return undefined;
-    const queue = command.has(Trait.RunsTransaction) ? client.transaction?.queue : undefined;
+    const queue = command.has(Trait.RunsTransaction)
+      ? client.transaction?.requestsOf(command, args)
+      : undefined;
     if (queue === undefined && this.isServed(client, command, args)) return undefined;
     const { routes } = this;
     const requests = queue ?? [{ command, args }];

@@ -51,7 +51,9 @@ export class ClusterCompatibility implements ClusterCompatibilityApi {
     if (!isInScript) this.isWatched = this.random() * 100 < this.percent;
     if (!this.isWatched) return;
     if (!isInScript || this.scriptMayChangeSlot) this.slot = NO_SLOT;
-    const queue = command.has(Trait.RunsTransaction) ? client.transaction?.queue : undefined;
+    const queue = command.has(Trait.RunsTransaction)
+      ? client.transaction?.requestsOf(command, args)
+      : undefined;
     for (const request of queue ?? [{ command, args }])
       this.checkKeys(request.command, request.args);
     if (namedDatabases(command, args).some(({ db }) => db !== 0)) this.noteIncompatible();

@@ -46,7 +46,7 @@ export class SlotTraffic implements SlotCounters, PropagationSink {
       this.bytesIn[last.slot]! += MULTI_BYTES + requestBytes;
     if (command.has(Trait.NeverQueued)) last.clientId = 0;
     const slot = firstSlot(command, args);
-    if (slot === NO_SLOT) return;
+    if (slot === NO_SLOT || command.has(Trait.RunsTransaction)) return;
     last.clientId = client.id;
     last.slot = slot;
     this.usec[slot]! += usec;

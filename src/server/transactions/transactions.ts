@@ -62,11 +62,12 @@ export class Transactions implements TransactionsApi {
     client.gate |= ClientGate.Multi;
   }
 
-  execute(caller: ClientApi): void {
+  execute(caller: ClientApi, conditions?: () => boolean): void {
     const client = caller as Client;
     const { transaction } = client;
     if (transaction === undefined) throw EXEC_OUTSIDE;
-    const isBroken = this.parts.watches.isBroken(client);
+    const isBroken =
+      this.parts.watches.isBroken(client) || (!transaction.isRefused && conditions?.() === false);
     // CLIENT INFO shows the client inside MULTI until all commands have run.
     if (!isBroken && !transaction.isRefused) {
       this.parts.watches.remove(client);

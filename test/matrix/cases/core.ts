@@ -189,6 +189,7 @@ FUNCTION LOAD %code(@new)
 FUNCTION DELETE %name(@library)
 FUNCTION RESTORE %functions REPLACE
 MULTI; XREADGROUP GROUP g ann COUNT 3 NOACK STREAMS @stream >; INCRBY @number 3; EXEC
+MULTI; INCRBY @number 3; SET @new %n; EXEC IFNE @number x
 `;
 
 /** Not in a cluster. `@list/2` is a key of database 2. */

@@ -74,6 +74,7 @@ function keysAsked(call: Call): readonly KeyPosition[] {
   const count = call.args.count - BEFORE;
   if (count < asked.minArgs || count > asked.maxArgs) throw WRONG_COUNT;
   const keys = keyPositions(spec, call.args.tail(BEFORE));
+  if (keys.length === 0 && spec.keys === undefined) throw NO_KEY_ARGUMENTS;
   if (keys.length === 0 && !spec.flags.includes('no_mandatory_keys')) throw INVALID_ARGUMENTS;
   return keys;
 }
