@@ -5,7 +5,8 @@ import { ReplyError } from '../resp/reply-error.js';
 import type { ReplyWriter } from '../resp/reply-writer.js';
 import type { Call } from '../server/api/call.js';
 import type { CommandFlag, CommandSpec } from '../server/api/command.js';
-import { type Config, isSensitive } from '../server/api/config.js';
+import { type Config, describeDirectives, isSensitive } from '../server/api/config.js';
+import { textsFrom } from './acl/specs.js';
 import { answerWith } from './answer.js';
 
 const ADMIN_FLAGS: readonly CommandFlag[] = ['admin', 'noscript', 'loading', 'stale'];
@@ -15,6 +16,8 @@ const HELP_LINES = [
   'CONFIG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
   'GET <pattern>',
   '    Return each directive whose name matches <pattern>, with its current value.',
+  'INFO <pattern> [<pattern> ...]',
+  '    Return the type, flags and valid values of each matching directive.',
   'SET <directive> <value>',
   '    Change a directive at run time. Several pairs are applied together or not at all.',
   'RESETSTAT',
@@ -37,13 +40,35 @@ const get: CommandSpec = {
   history: [['7.0.0', 'Takes several patterns.']],
   reply: { mapOf: 'bulk' },
   run({ args, server, reply }: Call) {
-    const patterns: string[] = [];
-    for (let i = 2; i < args.count; i++) patterns.push(args.text(i));
-    const found = server.config.getLatin1(patterns);
+    const found = server.config.getLatin1(textsFrom(args, 2));
     reply.map(found.length);
     for (const [name, text] of found) {
       reply.bulkText(name);
       reply.bulkText(text);
+    }
+  },
+};
+
+const info: CommandSpec = {
+  name: 'info',
+  summary: 'Returns the type, flags and valid values of the directives that match glob patterns.',
+  since: '9.2.0',
+  group: 'server',
+  complexity: 'O(N) for N directives.',
+  arity: -3,
+  flags: ADMIN_FLAGS,
+  args: get.args,
+  reply: { arrayOf: { mapOf: 'any' } },
+  run({ args, server, reply }: Call) {
+    const found = describeDirectives(server.config, textsFrom(args, 2));
+    reply.array(found.length);
+    for (const fields of found) {
+      reply.map(Object.keys(fields).length);
+      for (const [name, value] of Object.entries(fields)) {
+        reply.bulkText(name);
+        if (typeof value === 'string') reply.bulkText(value);
+        else reply.bulkTexts(value);
+      }
     }
   },
 };
@@ -160,5 +185,5 @@ export const config: CommandSpec = {
   arity: -2,
   flags: [],
   reply: 'any',
-  subcommands: [get, help, resetstat, rewrite, set],
+  subcommands: [get, help, info, resetstat, rewrite, set],
 };

@@ -6,3 +6,4 @@ export {
   searchDirectives,
   searchOptionValue,
 } from '../config/directives/search.js';
+export { describeDirectives } from '../config/info.js';

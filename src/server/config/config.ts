@@ -225,7 +225,8 @@ export class Config {
       : lines;
   }
 
-  private *matching(pattern: string): Iterable<[shown: string, registered: RegisteredName]> {
+  /** The names that a pattern of CONFIG GET or CONFIG INFO finds. */
+  *matching(pattern: string): Iterable<[shown: string, registered: RegisteredName]> {
     if (!PATTERN_CHARACTERS.test(pattern)) {
       const registered = findDirective(pattern);
       if (registered !== undefined) yield [pattern, registered];

@@ -60,6 +60,11 @@ export interface RewriteLine {
 export interface Kind<Stored, Value = Stored, Natural = Value> {
   /** A description for error messages, such as 'yes or no' or 'memory size'. */
   readonly title: string;
+  /** What CONFIG INFO says about the valid values. Without it, their type is `special`. */
+  readonly domain?:
+    | { readonly type: 'bool' | 'string' }
+    | { readonly type: 'enum'; readonly values: readonly string[] }
+    | { readonly type: 'numeric'; readonly range: readonly [min: string, max: string] };
   /** Whether the kind takes several arguments. A single argument `"a b c"` is then split. */
   readonly takesMany: boolean;
   /** Whether any string is valid, so that a `#` or an unusual character may be part of the value. */

@@ -11,6 +11,7 @@ export function someOf(
 ): Directive<string> {
   const kind: Directive<string>['kind'] = {
     title: `one or more of ${known.join(', ')}`,
+    domain: { type: 'enum', values: known },
     takesMany: true,
     parse(args) {
       const given = args.map((word) => word.toLowerCase());

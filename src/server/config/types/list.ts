@@ -392,6 +392,7 @@ const NO_SHUTDOWN_WORDS = 'default';
 
 const SHUTDOWN: Kind<ShutdownWords, ShutdownWords, ShutdownNatural> = {
   title: `${NO_SHUTDOWN_WORDS} | ${SHUTDOWN_WORDS.join(' | ')}`,
+  domain: { type: 'enum', values: [NO_SHUTDOWN_WORDS, ...SHUTDOWN_WORDS] },
   takesMany: true,
   parse(args) {
     const given = args.map((arg) => arg.toLowerCase());

@@ -29,6 +29,7 @@ export type YesNoNatural = boolean | 'yes' | 'no';
 
 const YES_NO: Kind<boolean, boolean, YesNoNatural> = {
   title: 'yes or no',
+  domain: { type: 'bool' },
   takesMany: false,
   parse(args) {
     const word = untilNul(args[0] as string).toLowerCase();
@@ -75,6 +76,7 @@ export function oneOf<const Word extends string>(
   ]);
   const kind: Kind<Word> = {
     title: words.join(' | '),
+    domain: { type: 'enum', values: [...new Set([...order, ...meaning.keys()])] },
     takesMany: false,
     parse: (args) => meaning.get(untilNul(args[0] as string).toLowerCase()) ?? notOneOf(order),
     format: itself,
@@ -119,6 +121,7 @@ interface NumberRule {
 function numberKind(rule: NumberRule): Kind<NumberStored, number, NumberNatural> {
   return {
     title: rule.title,
+    domain: { type: 'numeric', range: [String(rule.min), String(rule.max)] },
     takesMany: false,
     parse(args) {
       const read = rule.read(args[0] as string);
@@ -298,6 +301,7 @@ export function optionalText(facts: DirectiveFacts, rule: TextRule = {}): Direct
 function textKind(rule: TextRule, emptyMeansUnset: boolean): Kind<string> {
   return {
     title: 'text',
+    domain: { type: 'string' },
     takesMany: false,
     isFreeText: true,
     parse(args, context) {
