@@ -74,9 +74,38 @@ describe('commands of modules that name keys', () => {
     expect(await allowed(withTwo, '~k1')).toEqual([]);
   });
 
-  test('need write access to write, and read access to return anything but a size', async () => {
+  test('need write access to write, and read access to read', async () => {
     expect(await allowed(forms.filter(isWrite), '%R~*')).toEqual([]);
-    expect(await allowed(forms, '%W~*')).toEqual(['json.debug', 'json.mset']);
+    expect(
+      await allowed(
+        forms.filter((form) => !isWrite(form)),
+        '%W~*',
+      ),
+    ).toEqual(['json.debug']);
+  });
+
+  test('need no read access to write, except for these', async () => {
+    const writes = forms.filter(isWrite);
+    const blind = await allowed(writes, '%W~*');
+    expect(
+      writes
+        .map(({ name }) => name)
+        .filter((name) => !blind.includes(name))
+        .sort(),
+    ).toEqual([
+      ...['cms.merge', 'ft.sugadd', 'ft.sugdel', 'json.arrpop', 'json.numincrby', 'json.nummultby'],
+      ...[
+        'json.numpowby',
+        'json.toggle',
+        'tdigest.merge',
+        'ts.createrule',
+        'vadd',
+        'vrem',
+        'vsetattr',
+      ],
+    ]);
+    const merges = writes.filter(({ name }) => /^(cms|tdigest)\.merge/.test(name));
+    expect(await allowed(merges, '%W~k1 %R~k[^1]')).toHaveLength(2);
   });
 });
 
@@ -144,7 +173,7 @@ test('a write to a time series needs access to the destinations of its rules', a
   for (const line of writes) expect(await ask(line), line).toContain('NOPERM');
   expect(server.keys()).toEqual(['raw', 'sums']);
   expect(server.call('TS.RANGE', 'raw', '-', '+')).toHaveLength(2);
-  await grant('~raw ~sums ~new*');
+  await grant('%W~raw %W~sums %W~new*');
   for (const line of writes) expect(await ask(line), line).not.toContain('NOPERM');
   await grant('~raw');
   await run('DEL sums');

@@ -23,6 +23,8 @@ export interface Family {
   readonly group?: CommandGroup;
   /** The ACL category. */
   readonly category: string;
+  /** Whether a write needs no read access to its key, unless the command declares its `keys`. */
+  readonly hasBlindWrites?: boolean;
   /** The handlers by lowercase command name: `json.get`, `ft.cursor|read`. */
   handlers(): Readonly<Record<string, Handler>>;
 }
@@ -44,6 +46,7 @@ export interface ShortDeclaration
 }
 
 const READ = [oneKey(['RO', 'access'])];
+const WRITTEN = [oneKey(['RW', 'update'])];
 const CHANGED = [oneKey(['RW', 'access', 'update'])];
 
 export function declareCommands(family: Family, all: readonly ShortDeclaration[]): CommandSpec[] {
@@ -54,7 +57,8 @@ function declare(family: Family, short: ShortDeclaration, prefix: string): Comma
   const { flags, subcommands, syntax } = short;
   const [word = '', first] = syntax.split(' ', 2);
   const name = word.toLowerCase();
-  const firstKey = flags.includes('write') ? CHANGED : READ;
+  const written = family.hasBlindWrites ? WRITTEN : CHANGED;
+  const firstKey = flags.includes('write') ? written : READ;
   let handler: Handler | undefined;
   let args: ArgSpec[] | undefined;
   const run: Handler = (call) => {

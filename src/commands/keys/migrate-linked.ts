@@ -22,7 +22,7 @@ export function linkedEntries(call: Call, entries: readonly number[], slot: numb
     for (const name of (db.objectOf(e) as ModuleValue).linkedKeys(db)) {
       const key = Buffer.from(name, 'latin1');
       if (keySlot(key, 0, key.length) !== slot) continue;
-      if (!server.acl.mayChangeKey(client, command, args, name)) throw NO_PERMISSION;
+      if (!server.acl.mayChangeKey(client, command, args, name, true)) throw NO_PERMISSION;
       all.add(db.find(key, 0, key.length, 0));
     }
   }

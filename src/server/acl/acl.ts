@@ -345,11 +345,18 @@ export class Acl implements AclApi {
     return this.permissions.allowsWithKey(user, command, args, db.index, Permission.Read, key);
   }
 
-  mayChangeKey(client: ClientApi, command: Command, args: Args, name: string): boolean {
+  mayChangeKey(
+    client: ClientApi,
+    command: Command,
+    args: Args,
+    name: string,
+    reads: boolean,
+  ): boolean {
     const { db, user } = client as AclClient;
     if (user.isUnlimited) return true;
     const key = Buffer.from(name, 'latin1');
-    return this.permissions.allowsWithKey(user, command, args, db.index, Permission.All, key);
+    const needs = reads ? Permission.All : Permission.Write;
+    return this.permissions.allowsWithKey(user, command, args, db.index, needs, key);
   }
 
   mayUsePrefixes(

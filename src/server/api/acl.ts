@@ -91,8 +91,14 @@ export interface AclApi {
   mayReadAllKeys(client: ClientApi, command: Command, args: Args): boolean;
   /** Whether the client may read a key that the command accesses but does not name. */
   mayReadKey(client: ClientApi, command: Command, args: Args, key: Buffer): boolean;
-  /** Like `mayReadKey`, for read and write access. @param name latin1 */
-  mayChangeKey(client: ClientApi, command: Command, args: Args, name: string): boolean;
+  /** Like `mayReadKey`, for write access, and read access if `reads`. @param name latin1 */
+  mayChangeKey(
+    client: ClientApi,
+    command: Command,
+    args: Args,
+    name: string,
+    reads: boolean,
+  ): boolean;
   /**
    * Whether the client has this access, with this command, to every key with one of these prefixes.
    */

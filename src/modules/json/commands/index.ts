@@ -9,12 +9,15 @@ import { jsonHandlers } from './handlers.js';
 const FAMILY: Family = {
   module: { name: 'ReJSON', version: 81000 },
   category: 'json',
+  hasBlindWrites: true,
   handlers: () => onDemand(jsonHandlers),
 };
 
 const complexity = 'O(N) for the N values that the path visits, reads or writes.';
 const READS = { complexity, flags: ['readonly'] } as const;
 const WRITES = { complexity, flags: ['write'] } as const;
+/** A write whose reply shows a stored value. */
+const REVEALS = { ...WRITES, keys: [oneKey(['RW', 'access', 'update'])] };
 const GROWS = { complexity, flags: ['write', 'denyoom'] } as const;
 const OK_OR_NIL: ReplySchema = { oneOf: ['OK', 'null'] };
 const COUNTS: ReplySchema = {
@@ -92,21 +95,21 @@ export const jsonCommands = declareCommands(FAMILY, [
     reply: 'any',
   },
   {
-    ...WRITES,
+    ...REVEALS,
     syntax: 'JSON.NUMINCRBY key path number:double',
     summary: 'Increments the numbers at a path.',
     arity: 4,
     reply: 'any',
   },
   {
-    ...WRITES,
+    ...REVEALS,
     syntax: 'JSON.NUMMULTBY key path number:double',
     summary: 'Multiplies the numbers at a path.',
     arity: 4,
     reply: 'any',
   },
   {
-    ...WRITES,
+    ...REVEALS,
     syntax: 'JSON.NUMPOWBY key path number:double',
     summary: 'Raises the numbers at a path to a power.',
     arity: 4,
@@ -127,7 +130,7 @@ export const jsonCommands = declareCommands(FAMILY, [
     reply: COUNTS,
   },
   {
-    ...WRITES,
+    ...REVEALS,
     syntax: 'JSON.TOGGLE key path',
     summary: 'Inverts the booleans at a path.',
     arity: 3,
@@ -163,7 +166,7 @@ export const jsonCommands = declareCommands(FAMILY, [
     reply: COUNTS,
   },
   {
-    ...WRITES,
+    ...REVEALS,
     syntax: 'JSON.ARRPOP key [FORMAT (STRINGS|EXPAND1|EXPAND)] [path [index:int]]',
     summary: 'Removes and returns one element of each array at a path.',
     arity: -2,

@@ -18,7 +18,7 @@ const MODULE = { name: 'bf', version: 80800 };
 const WRITE = ['write', 'denyoom'] as const;
 const READ = ['readonly'] as const;
 const FAST_READ = ['readonly', 'fast'] as const;
-const MERGED = [oneKey(['RW', 'access', 'update']), countedKeys(['RO', 'access'], 2)];
+const MERGED = [oneKey(['RW', 'update']), countedKeys(['RO', 'access'], 2)];
 
 const BY_ITEMS = 'O(1) for each item';
 const BY_LAYERS = 'O(1) for each item and each sub-filter';
@@ -33,7 +33,7 @@ const EXPELLED = { arrayOf: { oneOf: ['bulk', 'null'] } } as const;
 const CHUNK = { tuple: ['integer', { oneOf: ['bulk', 'null'] }] } as const;
 
 const family = (category: string, handlers: Family['handlers'], all: ShortDeclaration[]) =>
-  declareCommands({ module: MODULE, category, handlers }, all);
+  declareCommands({ module: MODULE, category, handlers, hasBlindWrites: true }, all);
 
 const bloomCommands = family('bloom', () => onDemand(bloomHandlers), [
   {

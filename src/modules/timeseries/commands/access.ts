@@ -14,7 +14,7 @@ const NO_PERMISSION = new ReplyError(
 );
 
 function mayChange({ args, client, command, server }: Call, name: string): boolean {
-  return server.acl.mayChangeKey(client, command, args, name);
+  return server.acl.mayChangeKey(client, command, args, name, false);
 }
 
 export function checkDestination(call: Call, name: string): void {

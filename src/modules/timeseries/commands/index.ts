@@ -11,6 +11,7 @@ import { seriesHandlers } from './handlers.js';
 const FAMILY: Family = {
   module: { name: 'timeseries', version: 81000 },
   category: 'timeseries',
+  hasBlindWrites: true,
   handlers: () => onDemand(seriesHandlers),
 };
 
@@ -23,7 +24,7 @@ const BY_LABELS = '[WITHLABELS|SELECTED_LABELS label...] (FILTER filter...)';
 const RANGE_BY_LABELS = `${RANGE} [EXCLUDEEMPTY] ${BY_LABELS} [GROUPBY label (REDUCE reducer)]`;
 
 const CHANGED = ['RW', 'access', 'update'] as const;
-const BOTH = [oneKey(CHANGED), oneKey(CHANGED, 2)];
+const WRITTEN = ['RW', 'update'] as const;
 const COUNTED = [countedKeys(['RO', 'access'], 1)];
 
 /** No command has a `request_policy` tip: any one node answers a query by labels for the whole cluster. */
@@ -67,7 +68,7 @@ export const seriesCommands = declareCommands(FAMILY, [
     arity: -4,
     flags: ['write', 'denyoom'],
     reply: { arrayOf: 'any' },
-    keys: [allKeys(CHANGED, 1, 3)],
+    keys: [allKeys(WRITTEN, 1, 3)],
   },
   {
     syntax: `TS.INCRBY key value:double [TIMESTAMP timestamp] ${CREATION}`,
@@ -102,7 +103,7 @@ export const seriesCommands = declareCommands(FAMILY, [
     arity: -6,
     flags: ['write', 'denyoom'],
     reply: 'OK',
-    keys: BOTH,
+    keys: [oneKey(CHANGED), oneKey(CHANGED, 2)],
     categories: ['fast'],
   },
   {
@@ -112,7 +113,7 @@ export const seriesCommands = declareCommands(FAMILY, [
     arity: 3,
     flags: ['write'],
     reply: 'OK',
-    keys: BOTH,
+    keys: [oneKey(WRITTEN), oneKey(WRITTEN, 2)],
     categories: ['fast'],
   },
   {
