@@ -3,7 +3,7 @@
  * may hold.
  */
 
-import { StepCounter } from '../../datastructs/work.js';
+import { atOnce, StepCounter, type Work } from '../../datastructs/work.js';
 import { checkLimit } from './limits.js';
 
 export const TIMED_OUT = 'Timeout limit was reached';
@@ -53,6 +53,14 @@ export class Budget extends StepCounter {
       this.timeoutMs > 0 && this.clock.micros() - this.beginMicros > this.timeoutMs * 1000;
     if (this.isLate) this.onLate?.();
     return true;
+  }
+
+  /** Runs work that must not pause. The next `spend` accounts for its steps. */
+  atOnce<T>(work: (budget: Budget) => Work<T>): T {
+    const inner = new Budget(this.clock);
+    const result = atOnce(work(inner));
+    this.steps += inner.steps;
+    return result;
   }
 
   /** Counts bytes that stay in memory for the reply. */

@@ -2,25 +2,46 @@
 import { formatDouble17g, parseDouble } from '../../text/double.js';
 import { formatG } from '../../text/format-g.js';
 
-export type Value = string | number | null | JsonMatches | Value[] | Map<string, Value>;
+export type Value = string | number | null | Verbatim | Value[] | Map<string, Value>;
 
 /** The FORMAT option. EXPAND sends numbers and JSON as RESP3 types instead of strings. */
 export type Format = 'STRING' | 'EXPAND';
+
+/** Stored text. A reply shows it as it is, while expressions, sorting and grouping use `first`. */
+export class Verbatim {
+  constructor(
+    readonly text: string,
+    protected scalar: string | number | null | undefined,
+  ) {}
+
+  get first(): string | number | null {
+    return this.scalar ?? null;
+  }
+}
+
+/** The value of a NUMERIC field for `LOAD *`, which returns `01067` and `1.50` unchanged. */
+export function storedNumber(text: string): Value {
+  const number = numberOf(text);
+  if (Number.isNaN(number)) return text;
+  return Number.isSafeInteger(number) && String(number) === text
+    ? number
+    : new Verbatim(text, number);
+}
 
 /**
  * All matches of a JSONPath, as DIALECT 3 and FORMAT EXPAND load them. A reply shows all of them.
  * Expressions, sorting and grouping use the first one.
  */
-export class JsonMatches {
-  private scalar: string | number | null | undefined = undefined;
-
+export class JsonMatches extends Verbatim {
   /** @param json an array of the matches */
-  constructor(readonly json: string) {}
+  constructor(json: string) {
+    super(json, undefined);
+  }
 
   /** The first match or, if that is an array, its first element. */
-  get first(): string | number | null {
+  override get first(): string | number | null {
     if (this.scalar !== undefined) return this.scalar;
-    const [match] = JSON.parse(this.json);
+    const [match] = JSON.parse(this.text);
     const item = (Array.isArray(match) ? match[0] : match) ?? null;
     if (typeof item === 'boolean') this.scalar = Number(item);
     else this.scalar = typeof item === 'object' && item !== null ? JSON.stringify(item) : item;
@@ -29,7 +50,7 @@ export class JsonMatches {
 
   /** The matches as lists and maps. Booleans become 0 and 1. */
   expanded(): Value[] {
-    return JSON.parse(this.json, (_, item) => {
+    return JSON.parse(this.text, (_, item) => {
       if (typeof item === 'boolean') return Number(item);
       const isObject = typeof item === 'object' && item !== null && !Array.isArray(item);
       return isObject ? new Map(Object.entries(item)) : item;
@@ -38,15 +59,16 @@ export class JsonMatches {
 }
 
 /** The value that expressions, sorting and grouping see. */
-export function plain(value: Value): Exclude<Value, JsonMatches> {
-  return value instanceof JsonMatches ? value.first : value;
+export function plain(value: Value): Exclude<Value, Verbatim> {
+  return value instanceof Verbatim ? value.first : value;
 }
 
-/** Restores a value that has come from another node, where each JsonMatches became a plain object. */
+/** Restores a value that has come from another node, where each Verbatim became a plain object. */
 export function revived(value: Value): Value {
   if (value === null || typeof value !== 'object') return value;
   if (Array.isArray(value)) return value.map(revived);
-  if (!(value instanceof Map)) return new JsonMatches(value.json);
+  if (!(value instanceof Map))
+    return value.text.startsWith('[') ? new JsonMatches(value.text) : storedNumber(value.text);
   for (const [name, item] of value) if (typeof item === 'object') value.set(name, revived(item));
   return value;
 }
@@ -56,7 +78,7 @@ const PLAIN_NUMBER = /^-?\d{1,20}(\.\d{1,20})?$/;
 /** @returns NaN if the value is not numeric */
 export function numberOf(value: Value | undefined): number {
   if (typeof value === 'number') return value;
-  if (value instanceof JsonMatches) return numberOf(value.first);
+  if (value instanceof Verbatim) return numberOf(value.first);
   if (typeof value !== 'string') return Number.NaN;
   return PLAIN_NUMBER.test(value)
     ? Number(value)
@@ -66,7 +88,7 @@ export function numberOf(value: Value | undefined): number {
 export function textOf(value: Value): string {
   if (typeof value === 'string') return value;
   if (value === null) return '(null)';
-  if (value instanceof JsonMatches) return textOf(value.first);
+  if (value instanceof Verbatim) return textOf(value.first);
   if (typeof value !== 'number') return [...value.values()].map(textOf).join(',');
   if (Number.isSafeInteger(value)) return String(value);
   // Redis prints every integer that fits in 64 bits in full.
@@ -87,7 +109,7 @@ export function sortKeyText(value: Value): string | null {
 export function bytesOf(value: Value | undefined): number {
   let bytes = 48;
   if (typeof value === 'string') bytes += value.length;
-  else if (value instanceof JsonMatches) bytes += value.json.length;
+  else if (value instanceof Verbatim) bytes += value.text.length;
   else if (typeof value === 'object')
     for (const item of value?.values() ?? []) bytes += bytesOf(item);
   return bytes;

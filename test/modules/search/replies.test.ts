@@ -404,3 +404,42 @@ describeModuleType({
   changes: ['FT.SUGADD k hello 2 INCR', 'FT.SUGDEL k help'],
   reads: ['FT.SUGLEN k', 'FT.SUGGET k he FUZZY WITHSCORES WITHPAYLOADS'],
 });
+
+const STORED = ['1.50', '999', '01067', '1766724000.123456', '1541815603606036481'].map((n) => ({
+  n,
+}));
+
+describeReplies('LOAD * returns numbers as they are stored, and computes with their values', [
+  'FT.CREATE idx SCHEMA n NUMERIC SORTABLE',
+  ...STORED.map(({ n }) => `HSET k${n} n ${n}`),
+  gives('* LOAD *', STORED),
+  gives('* LOAD * SORTBY 2 @n DESC', STORED.toReversed()),
+  gives('* SORTBY 1 @n LOAD *', STORED),
+  gives('* LOAD * FILTER @n==1067 APPLY @n+1 AS m', [{ n: '01067', m: 1068 }]),
+  'HSET same n 1.5',
+  gives('* LOAD * FILTER @n<2 GROUPBY 1 @n REDUCE SUM 1 @n AS sum', [{ n: '1.50', sum: 3 }]),
+]);
+
+describeReplies('only the branches that match count as matched words', [
+  'FT.CREATE idx SCHEMA t TEXT u TEXT n NUMERIC',
+  'HSET a t "red hat" n 1',
+  ...[
+    '"red boot"|hat',
+    '"hat red"|hat',
+    '(re* boot)|hats',
+    '(red -hat)|hat',
+    '(red @n:[2 3])|hat',
+    '(@u:red)|hat',
+    'hat ~(red boot)',
+    '((red|cap) boot)|((hat|"red cap") @n:[1 1])',
+  ].flatMap((query) => [
+    shows(`'${query}' RETURN 1 t HIGHLIGHT DIALECT 2`, { a: { t: 'red <b>hat</b>' } }),
+    gives(`'${query}' APPLY matched_terms() AS m DIALECT 2`, [{ m: '["hat"]' }]),
+  ]),
+  shows(`'"red boot"|hat' RETURN 1 t SUMMARIZE LEN 1`, { a: { t: 'hat... ' } }),
+  'HSET b t "red boot" n 2',
+  shows(`'"red boot"|hat' RETURN 1 t HIGHLIGHT SORTBY n`, {
+    a: { t: 'red <b>hat</b>' },
+    b: { t: '<b>red</b> <b>boot</b>' },
+  }),
+]);

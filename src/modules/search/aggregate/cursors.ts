@@ -21,7 +21,7 @@ interface Suspended {
   usedMs: number;
 }
 
-/** The rows of one reply. It survives a structured clone, except for the `JsonMatches` in the rows. */
+/** The rows of one reply. It survives a structured clone, except for the `Verbatim` in the rows. */
 export interface Batch {
   readonly rows: Map<string, Value>[];
   /** Present for WITHSORTKEYS. */

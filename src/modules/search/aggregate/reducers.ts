@@ -8,7 +8,7 @@ import type { Work } from '../../../datastructs/work.js';
 import type { Budget } from '../budget.js';
 import { compareTieBreakers, type TieBreaker } from '../indexing/doc.js';
 import { topK } from '../top-k.js';
-import { bytesOf, JsonMatches, numberOf, revived, type Value } from '../value.js';
+import { bytesOf, numberOf, revived, type Value, Verbatim } from '../value.js';
 import { Row, rowOrder, type SortKeys } from './rows.js';
 
 export interface Accumulator<Piece = unknown> {
@@ -37,14 +37,14 @@ function itemsOf(value: Value): Value[] {
 
 /** A Map key that is the same for equal values. */
 export function identity(value: Value): string {
-  if (value instanceof JsonMatches) return identity(value.first);
+  if (value instanceof Verbatim) return identity(value.first);
   if (Number.isFinite(value)) return String(value);
   return typeof value === 'string' ? `"${value}` : JSON.stringify(value, forJson);
 }
 
 /** JSON has no maps, and would write null for inf, -inf and nan. */
 function forJson(_name: string, part: Value): unknown {
-  if (part instanceof JsonMatches) return part.first;
+  if (part instanceof Verbatim) return part.first;
   if (part instanceof Map) return [...part];
   return typeof part === 'number' && !Number.isFinite(part) ? { number: String(part) } : part;
 }

@@ -5,6 +5,7 @@
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { TextField } from '../indexing/fields.js';
+import type { MatchedWords } from '../query/matched-words.js';
 import type { Plan } from '../query/plan.js';
 import { excerpt, type Summary } from '../text/excerpts.js';
 import { JsonMatches, textOf, type Value } from '../value.js';
@@ -59,9 +60,14 @@ export class Highlighter {
     }
   }
 
-  *mark({ index, words, budget }: Plan, content: Map<string, Value>, language: string): Work {
+  *mark(
+    { index, budget }: Plan,
+    words: MatchedWords,
+    content: Map<string, Value>,
+    language: string,
+  ): Work {
     for (const [name, value] of content) {
-      const text = value instanceof JsonMatches ? value.json : textOf(value);
+      const text = value instanceof JsonMatches ? value.text : textOf(value);
       if (
         !index.fields.some(
           (field) =>

@@ -24,7 +24,7 @@ import { isTrue } from '../expression/functions.js';
 import { type Field, NumericField } from '../indexing/fields.js';
 import { jsonPathOf } from '../indexing/source.js';
 import { checkLimit } from '../limits.js';
-import { bytesOf, JsonMatches, numberOf, type Value } from '../value.js';
+import { bytesOf, JsonMatches, plain, storedNumber, type Value } from '../value.js';
 import { noSuchProperty, notLoaded, type Page, type Request, type Wanted } from './request.js';
 import type { Options, Tokens } from './tokens.js';
 
@@ -184,7 +184,7 @@ export class Pipeline {
     if (loadsAllMatches) this.load([{ path: name, name }]);
     const visit = (row: Row) => {
       const loaded = loadsAllMatches && row.get(name);
-      if (loaded instanceof JsonMatches && (!isSingle || loaded.json.startsWith('[['))) return true;
+      if (loaded instanceof JsonMatches && (!isSingle || loaded.text.startsWith('[['))) return true;
       const value = row.doc!.sortKey(field) ?? null;
       if (value !== null) row.set(name, value);
       return true;
@@ -207,14 +207,17 @@ export class Pipeline {
       const source = row.doc instanceof DocumentCopy ? row.doc : request;
       if (!source.open(key)) return false;
       for (const [name, value] of wanted ? [] : source.whole()) {
-        row.set(name, index.field(name) instanceof NumericField ? numberOf(value) : value);
+        const isNumeric = typeof value === 'string' && index.field(name) instanceof NumericField;
+        row.set(name, isNumeric ? storedNumber(value) : value);
       }
       let bytes = row.bytes;
       for (const { path, name } of wanted ?? []) {
         const value = path === '__key' ? key : (source.property(path) ?? row.get(path));
         // FT.HYBRID's rows begin with these two, but its reply has them in the order of LOAD.
         if (name === '__key' || name === '__score') row.delete(name);
-        if (value !== undefined) row.set(name, value);
+        // A number that `LOAD *` has loaded keeps its text.
+        const isLoaded = typeof value === 'number' && plain(row.at(name)) === value;
+        if (value !== undefined && !isLoaded) row.set(name, value);
         checkLimit('bytes in a result', (bytes += bytesOf(value)));
       }
       return true;

@@ -6,7 +6,7 @@
 import type { Work } from '../../../datastructs/work.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
-import { type Format, JsonMatches, textOf, type Value } from '../value.js';
+import { type Format, JsonMatches, textOf, type Value, Verbatim } from '../value.js';
 
 export class Double {
   constructor(readonly value: number) {}
@@ -29,7 +29,7 @@ export type ReplyTree =
   | Double
   | Unordered
   | Shown
-  | JsonMatches
+  | Verbatim
   | ReplyTree[]
   | Map<string, ReplyTree>
   | { [name: string]: ReplyTree | undefined };
@@ -56,7 +56,7 @@ class Writing {
     for (let left = parts; left > 0 && open.length > 0; left--) {
       const list = open[open.length - 1];
       const next = list.items[list.at++];
-      const item = list.isShown && next instanceof JsonMatches ? next.json : next;
+      const item = list.isShown && next instanceof Verbatim ? next.text : next;
       if (item === undefined) open.pop();
       else if (typeof item === 'string') {
         reply.bulkText(item);

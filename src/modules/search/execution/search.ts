@@ -207,7 +207,7 @@ export class SearchCommand {
     plan.budget.keep(bytesOf(content));
     const marking =
       content && highlighter.isActive
-        ? highlighter.mark(plan, content, plan.index.language())
+        ? highlighter.mark(plan, plan.wordsFor(doc), content, plan.index.language())
         : undefined;
     return { hit, result, marking };
   }

@@ -31,7 +31,13 @@ import { isRange, noScore, rangeIterator } from './ranges.js';
 import { type Corpus, SCORERS, type Scorer } from './scoring.js';
 import { type Term, termName } from './statistics.js';
 import { TermIterator, type TextScope } from './term-iterator.js';
-import type { Node, Pattern, QueryOptions, VectorClause } from './tree.js';
+import {
+  childrenOf,
+  type Node,
+  type Pattern,
+  type QueryOptions,
+  type VectorClause,
+} from './tree.js';
 
 /** What a node inherits from its ancestors. */
 interface Scope {
@@ -41,9 +47,12 @@ interface Scope {
   /** The estimate of the rarest sibling in an intersection. */
   readonly asked: number;
   readonly phonetic?: boolean;
-  readonly isNegated?: boolean;
+  /** Whether the node adds nothing to `words`, as in a negation. */
+  readonly hidesWords?: boolean;
   /** The only document that the matchers will be asked for. */
   readonly only?: Doc;
+  /** Whether `words` gets nothing from the branches that `only` does not match. */
+  readonly prunes?: boolean;
 }
 
 type Of<Kind> = Node & { kind: Kind };
@@ -67,6 +76,9 @@ export class Plan {
   private readonly textScopes = new Map<string, TextScope>();
   /** Set by `termsOf`. The matchers are not needed then. */
   private listedTerms: Term[] | undefined = undefined;
+  private root: Node = { kind: 'none' };
+  /** Whether a match can have words of a branch that it does not match, as with `"a b"|c`. */
+  private hasPartialBranches = false;
 
   constructor(
     readonly index: SearchIndex,
@@ -89,6 +101,7 @@ export class Plan {
   }
 
   compile(root: Node): Work<Matcher> {
+    this.root = root;
     const { slop, inOrder } = this.options;
     return this.part(root, { fields: this.texts, slop, inOrder, asked: Infinity });
   }
@@ -109,18 +122,30 @@ export class Plan {
   }
 
   /** Compiles the query again for one document, whose own terms replace the dictionary. */
-  *compileFor(root: Node, id: number): Work<Matcher> {
+  *compileFor(root: Node, id: number, prunes = false): Work<Matcher> {
     const { cost, texts: fields } = this;
     const { slop, inOrder } = this.options;
     const only = new Doc(this.index, id);
-    const matcher = yield* this.part(root, { fields, slop, inOrder, asked: 1, only });
+    const matcher = yield* this.part(root, { fields, slop, inOrder, asked: 1, only, prunes });
     this.cost = cost;
     return matcher;
   }
 
-  /** The query's terms that occur in a document. */
+  /** The words of those branches of the query that a document matches. */
+  wordsFor(doc: Doc): MatchedWords {
+    if (!this.hasPartialBranches || doc.isGone) return this.words;
+    const { index, options, root } = this;
+    return this.budget.atOnce(function* (budget) {
+      const plan = new Plan(index, options, budget);
+      yield* plan.compileFor(root, doc.id, true);
+      return plan.words;
+    });
+  }
+
+  /** The query's terms by which a document matches. */
   matchedWords(doc: Doc): string[] {
-    return doc.terms(Space.Words).filter((word) => this.words.has(word));
+    const own = this.wordsFor(doc);
+    return doc.terms(Space.Words).filter((word) => this.words.has(word) && own.has(word));
   }
 
   /** The map in which a vector clause records its distances. */
@@ -157,6 +182,17 @@ export class Plan {
     return matcher;
   }
 
+  /** A part that a document need not match: an alternative, or an optional clause. */
+  private *branch(node: Node, scope: Scope): Work<Matcher> {
+    this.hasPartialBranches ||=
+      childrenOf(node).length > 0 || scope.fields.length < this.texts.length;
+    if (scope.prunes && !scope.hidesWords) {
+      const trial = yield* this.part(node, { ...scope, hidesWords: true });
+      if (!trial.matches(scope.only!.id)) return trial;
+    }
+    return yield* this.part(node, scope);
+  }
+
   private *unweighted(node: Node, scope: Scope): Work<Matcher> {
     const { index, context, scorer } = this;
     const { docs } = index;
@@ -173,18 +209,18 @@ export class Plan {
         return yield* this.textPattern(node, scope);
       case 'or': {
         const parts: Matcher[] = [];
-        for (const child of node.children) parts.push(yield* this.part(child, scope));
+        for (const child of node.children) parts.push(yield* this.branch(child, scope));
         return this.union(parts);
       }
       case 'and':
       case 'phrase':
         return yield* this.intersection(node, scope);
       case 'not': {
-        const child = yield* this.part(node.child, { ...scope, isNegated: true });
+        const child = yield* this.part(node.child, { ...scope, hidesWords: true });
         return this.matcher(scan(docs.records, context, (id) => !child.matches(id), noScore));
       }
       case 'optional': {
-        const child = yield* this.part(node.child, scope);
+        const child = yield* this.branch(node.child, scope);
         const score = (id: number) => (child.matches(id) ? child.score(id) : 0);
         return this.matcher(scan(docs.records, context, always, score));
       }
@@ -255,7 +291,7 @@ export class Plan {
   private *textPattern(pattern: Pattern, scope: Scope): Work<Matcher> {
     if (scope.fields.length === 0) return this.listed([]);
     const words = yield* this.expand(pattern, Space.Words, scope);
-    for (const word of scope.isNegated ? [] : words) {
+    for (const word of scope.hidesWords ? [] : words) {
       this.words.add(Space.Words, word);
       if (this.budget.spend(1)) yield;
     }
@@ -305,7 +341,7 @@ export class Plan {
     if (scope.fields.length === 0) return [];
     const where = this.textScope(scope.fields, space === Space.Stems);
     return texts.map((text) => {
-      if (!scope.isNegated) this.words.add(space, text);
+      if (!scope.hidesWords) this.words.add(space, text);
       return this.matcher(this.termIterator(space, text, where));
     });
   }
