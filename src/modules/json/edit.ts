@@ -143,7 +143,7 @@ function rewritten(container: Json, changes: Change[], budget: Budget): Rewriter
 }
 
 /** JSON Merge Patch, RFC 7396. */
-function merged(old: Json | undefined, patch: Json, budget: Budget): Json {
+export function merged(old: Json | undefined, patch: Json, budget: Budget): Json {
   if (patch.type !== OBJECT) return patch;
   const target = old?.type === OBJECT ? old : Json.empty(OBJECT);
   const changed: Change[] = [];

@@ -150,7 +150,7 @@ export class AofLoad {
     return 'file';
   }
 
-  private get isOldStyle(): boolean {
+  get isOldStyle(): boolean {
     return this.fileName === this.parts.store.filename;
   }
 

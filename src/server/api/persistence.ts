@@ -2,6 +2,7 @@
 import type { Database } from '../../keyspace/database.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import type { Clock } from './clock.js';
+import type { JsonDialect } from './config.js';
 
 /** The result of parsing a DUMP payload. */
 export type PayloadOutcome =
@@ -33,6 +34,9 @@ export type BackgroundSave =
   | 'failed';
 
 export interface PersistenceApi {
+  /** Which server wrote the commands that are replayed, as far as the last load has shown. */
+  jsonDialect: JsonDialect;
+
   /** The time of the last successful save, or of the server's start; Unix ms. */
   readonly lastSaveMs: number;
 

@@ -16,6 +16,7 @@ import type { WorkerLauncher } from '../../persistence/snapshot/worker-process.j
 import { onDemand } from '../../platform/on-demand.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
+import type { JsonDialect } from '../api/config.js';
 import type { ModuleDataOwner, ModulePart } from '../api/module.js';
 import type { PausesApi } from '../api/pauses.js';
 import type { BackgroundSave, PersistenceApi } from '../api/persistence.js';
@@ -113,6 +114,7 @@ export interface PersistenceParts {
 const SHUTTING_DOWN = 'the server is shutting down';
 
 export class Persistence implements PersistenceApi {
+  jsonDialect: JsonDialect = 'respd';
   readonly snapshots: Snapshots;
   readonly moduleKeep: ModuleKeep;
   readonly rdbSaves: RdbSaves;
@@ -284,7 +286,8 @@ export class Persistence implements PersistenceApi {
     const { snapshots } = this;
     const functions = () => scripts().functions.codes();
     const moduleData = () => this.moduleKeep.all;
-    const saved = { functions, moduleData, position, usedBytes };
+    const jsonDialect = () => this.jsonDialect;
+    const saved = { functions, jsonDialect, moduleData, position, usedBytes };
     return { clock, config, disk, keyspace, log, snapshots, ...saved };
   }
 
@@ -343,6 +346,7 @@ export class Persistence implements PersistenceApi {
       keyspace,
       log,
       moduleKeep: this.moduleKeep,
+      onDialect: (dialect) => (this.jsonDialect = dialect),
       moduleLoaders: this.parts.moduleLoaders,
       skipsChecksums: () => this.payloads.skipsChecksums,
       loadFunctions: (code, replaces) => scripts().functions.loadFrom(code, replaces),

@@ -18,6 +18,8 @@ JSON.ARRAPPEND @json $.pad %n
 JSON.ARRINSERT @json $.a 1 %n
 JSON.ARRPOP @json $.pad
 JSON.ARRTRIM @json $.a 1 2
+JSON.ARRTRIM @json $.* -2 -1
+JSON.CLEAR @json $.*
 `;
 
 const SKETCHES = `

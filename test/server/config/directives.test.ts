@@ -51,6 +51,8 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'value-compression-cpu': 'belongs to value-compression',
   'value-compression-dictionary': 'belongs to value-compression',
   'value-compression-force': 'belongs to value-compression',
+  'json-auto-create-deep-paths': 'Redis 8.12 has it',
+  'json-replay-dialect': 'not every AOF says which server wrote it',
   'json-max-write-steps': 'a path that explodes must not stop the server',
   'cluster-announce-client-ipv4': 'Valkey 9 has it',
   'cluster-announce-client-ipv6': 'Valkey 9 has it',

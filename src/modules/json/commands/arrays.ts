@@ -6,10 +6,11 @@ import { isInt64 } from '../../../text/int64.js';
 import { clampIndex } from '../path/evaluate.js';
 import { copyOut } from '../stored-parts.js';
 import { ARRAY } from '../value/item.js';
-import type { Json } from '../value/json.js';
+import { Json } from '../value/json.js';
 import { Budget, MAX_DEPTH } from '../value/limits.js';
 import { detach, sliceOf, withChild, withElements } from '../value/rewriter.js';
 import { checkCount, formatAt, parserAt, pathAt } from './arguments.js';
+import { dialectOf } from './dialects.js';
 import { FORMAT_OF_LEGACY, NO_ARRAY, NOT_INTEGER, OUT_OF_BOUNDS, TOO_DEEP } from './errors.js';
 import { JsonReply, replySmallText } from './json-reply.js';
 import { replyEach, resize, update } from './write.js';
@@ -24,7 +25,8 @@ function insert(call: Call, first: number, index?: number): void {
     values.push(detach(parser.parse()));
     height = Math.max(height, parser.height);
   }
-  resize(call, pathAt(args, 2), ARRAY, (array, budget, match) => {
+  const seed = index ? undefined : { value: Json.empty(ARRAY), height: 1 + height };
+  resize(call, pathAt(args, 2), ARRAY, { seed }, (array, budget, match) => {
     if (index !== undefined && Math.abs(index) > array.count()) throw OUT_OF_BOUNDS;
     if (match.depth + 1 + height > MAX_DEPTH) throw TOO_DEEP;
     return withElements(array, index && clampIndex(index, array.count()), values, budget);
@@ -43,13 +45,21 @@ export function arrtrim(call: Call): void {
   const { args } = call;
   const start = args.int(3, NOT_INTEGER);
   const stop = args.int(4, NOT_INTEGER);
-  resize(call, pathAt(args, 2), ARRAY, (array, budget) => {
+  const isValkey = dialectOf(call) === 'valkey';
+  const { dirty } = call;
+  /** What negative indexes come to in the arrays, as other arguments for this command. */
+  const ranges = new Set<string>();
+  const needsEffect = () => ranges.size > 1;
+  resize(call, pathAt(args, 2), ARRAY, { needsEffect }, (array, budget) => {
     const count = array.count();
-    const first = clampIndex(start, count);
-    const end = clampIndex(stop, count) + 1;
+    const first = isValkey && start < 0 ? 0 : clampIndex(start, count);
+    const end = isValkey && stop < 0 ? 0 : clampIndex(stop, count) + 1;
+    if (start < 0 || stop < 0) ranges.add(first < end ? `${first} ${end - 1}` : '1 0');
     if (first === 0 && end >= count) return array;
     return sliceOf(array, first, Math.min(end, count), budget);
   });
+  if (ranges.size === 1 && call.dirty > dirty)
+    call.propagateAs('JSON.ARRTRIM', args.view(1), args.view(2), ...[...ranges][0]!.split(' '));
 }
 
 export function arrpop(call: Call): void {

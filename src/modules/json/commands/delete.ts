@@ -5,13 +5,16 @@ import type { Call } from '../../../server/api/call.js';
 import type { JsonDocument } from '../document.js';
 import { type Edit, editOutermost } from '../edit.js';
 import { findMatches } from '../path/evaluate.js';
+import { BOOLEAN, DOUBLE, STRING } from '../value/item.js';
 import { Json } from '../value/json.js';
-import { doubleOf, isNumber, jsonNumber } from '../value/scalars.js';
+import { doubleOf, isNumber, isTrue, JSON_FALSE, jsonNumber } from '../value/scalars.js';
 import { checkCount, documentAt, pathAt } from './arguments.js';
+import { dialectOf, effectOf, propagateAll } from './dialects.js';
 import { NO_KEY } from './errors.js';
 import { store, writeBudget } from './write.js';
 
 const ZERO = jsonNumber(0n);
+const DOUBLE_ZERO = jsonNumber(0);
 
 function editAtPath(call: Call, { root }: JsonDocument, edit: Edit) {
   const path = pathAt(call.args, 2);
@@ -22,8 +25,9 @@ function editAtPath(call: Call, { root }: JsonDocument, edit: Edit) {
     if (changed !== value) count++;
     return changed;
   };
-  const edited = editOutermost(root, atOnce(findMatches(root, path, budget)), counting, budget);
-  return { count, root: edited };
+  const matches = atOnce(findMatches(root, path, budget));
+  const edited = editOutermost(root, matches, counting, budget);
+  return { count, matches, root: edited };
 }
 
 export function del(call: Call): void {
@@ -34,7 +38,11 @@ export function del(call: Call): void {
   call.reply.int(count);
   if (count === 0) return;
   if (root !== undefined && root.size > 0) store(call, 1, document, root, 'json.del');
-  else {
+  else if (root !== undefined && ['valkey', 'redisjson-2'].includes(dialectOf(call))) {
+    store(call, 1, document, root, 'json.del');
+    call.propagateAs('JSON.CLEAR', call.args.view(1), '$');
+  } else {
+    if (root !== undefined) call.propagateAs('JSON.DEL', call.args.view(1));
     call.db.remove(e);
     call.changed(1, EventClass.Module, 'json.del');
   }
@@ -44,10 +52,38 @@ export function clear(call: Call): void {
   checkCount(call, 2, 3);
   const document = documentAt(call, call.write(1));
   if (document === undefined) throw NO_KEY;
-  const { count, root } = editAtPath(call, document, (value) => {
-    if (value.isContainer && value.size > 0) return Json.empty(value.type);
-    return isNumber(value) && doubleOf(value) !== 0 ? ZERO : value;
-  });
-  if (count > 0) store(call, 1, document, root!);
+  const isValkey = dialectOf(call) === 'valkey';
+  let edit = editAtPath(call, document, isValkey ? clearedInValkey : cleared);
+  const isDisputed = edit.matches.some(
+    (match) => !match.isContainer && clearedInValkey(match) !== cleared(match),
+  );
+  if (
+    edit.count === 0 &&
+    isDisputed &&
+    call.isReplayed &&
+    !call.inScript &&
+    call.server.loading.isActive
+  ) {
+    // Other servers log only a JSON.CLEAR that changed something, so this AOF is Valkey's.
+    call.server.persistence.jsonDialect = 'valkey';
+    if (dialectOf(call) === 'valkey') edit = editAtPath(call, document, clearedInValkey);
+  }
+  const { count, matches, root } = edit;
+  if (count > 0) {
+    const effect = isDisputed ? effectOf(call, 1, root!, matches) : [];
+    store(call, 1, document, root!);
+    propagateAll(call, effect);
+  }
   call.reply.int(count);
+}
+
+function cleared(value: Json): Json {
+  if (value.isContainer && value.size > 0) return Json.empty(value.type);
+  return isNumber(value) && doubleOf(value) !== 0 ? ZERO : value;
+}
+
+function clearedInValkey(value: Json): Json {
+  if (value.type === STRING && value.size > 0) return Json.empty(STRING);
+  if (value.type === BOOLEAN && isTrue(value)) return JSON_FALSE;
+  return value.type === DOUBLE && doubleOf(value) !== 0 ? DOUBLE_ZERO : cleared(value);
 }

@@ -4,7 +4,7 @@ import type { Call } from '../../../server/api/call.js';
 import { DOUBLE_SAFE_DIGITS } from '../../../text/int64.js';
 import { UINT64_MAX } from '../../../text/uint64.js';
 import { ARRAY, BOOLEAN, DOUBLE, INTEGER, STRING } from '../value/item.js';
-import { Cursor, type Json } from '../value/json.js';
+import { Cursor, Json } from '../value/json.js';
 import type { Budget } from '../value/limits.js';
 import { detach, joinStrings } from '../value/rewriter.js';
 import {
@@ -15,6 +15,7 @@ import {
   isTrue,
   jsonBoolean,
   jsonDigits,
+  jsonNumber,
   numberOf,
 } from '../value/scalars.js';
 import { checkCount, parserAt, pathAt } from './arguments.js';
@@ -67,7 +68,8 @@ function isUnsignedArray(parent: Json, budget: Budget): boolean {
   return true;
 }
 
-function computing(arithmetic: Arithmetic): (call: Call) => void {
+function computing(arithmetic: Arithmetic, start?: Json): (call: Call) => void {
+  const seed = start && { value: start, height: 0 };
   return (call) => {
     const { args, reply } = call;
     const path = pathAt(args, 2);
@@ -80,6 +82,7 @@ function computing(arithmetic: Arithmetic): (call: Call) => void {
       return unsigned.get(parent)!;
     };
     const results = update(call, path, {
+      seed,
       fits: isNumber,
       noMatch: reply.resp3 ? undefined : NO_NUMBER,
       change(value, budget, match) {
@@ -122,11 +125,14 @@ function smallResult(arithmetic: Arithmetic, value: Json, { small }: Operand): s
   return Number.isSafeInteger(result) ? String(result) : undefined;
 }
 
-export const numincrby = computing({
-  ofDoubles: (a, b) => a + b,
-  ofIntegers: (a, b) => a + b,
-  isExact: true,
-});
+export const numincrby = computing(
+  {
+    ofDoubles: (a, b) => a + b,
+    ofIntegers: (a, b) => a + b,
+    isExact: true,
+  },
+  jsonNumber(0n),
+);
 export const nummultby = computing({
   ofDoubles: (a, b) => a * b,
   ofIntegers: (a, b) => a * b,
@@ -147,11 +153,18 @@ export function strappend(call: Call): void {
   const { args } = call;
   checkCount(call, 3, 4);
   let tail: Json | undefined;
-  resize(call, pathAt(args, args.count === 4 ? 2 : args.count), STRING, (value, budget) => {
-    tail ??= detach(parserAt(args, args.count - 1).parse());
-    if (tail.type !== STRING) throw wrongValue(STRING);
-    return joinStrings(value, tail, budget);
-  });
+  const path = pathAt(args, args.count === 4 ? 2 : args.count);
+  resize(
+    call,
+    path,
+    STRING,
+    { seed: { value: Json.empty(STRING), height: 0 } },
+    (value, budget) => {
+      tail ??= detach(parserAt(args, args.count - 1).parse());
+      if (tail.type !== STRING) throw wrongValue(STRING);
+      return joinStrings(value, tail, budget);
+    },
+  );
 }
 
 export function toggle(call: Call): void {

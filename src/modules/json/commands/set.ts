@@ -21,19 +21,21 @@ import { valueChanged } from '../../../commands/declare/lookup.js';
 import { atOnce } from '../../../datastructs/work.js';
 import { ArgCursor } from '../../../resp/arg-cursor.js';
 import { SYNTAX_ERROR } from '../../../resp/errors.js';
+import { raise } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import type { JsonDocument } from '../document.js';
-import { editMatches, editOutermost, mergeMatches } from '../edit.js';
+import { editMatches, editOutermost, merged, mergeMatches } from '../edit.js';
 import { findMatches, follow } from '../path/evaluate.js';
 import type { JsonPath } from '../path/tree.js';
 import { OBJECT } from '../value/item.js';
-import type { Json } from '../value/json.js';
+import { Json } from '../value/json.js';
 import { Budget, MAX_DEPTH } from '../value/limits.js';
 import { detach, Rewriter } from '../value/rewriter.js';
 import { FLOAT_KINDS, type FloatKind, withShortFloats } from '../value/short-floats.js';
 import { checkCount, documentAt, parserAt, pathAt } from './arguments.js';
-import { BAD_FPHA, NOT_AT_ROOT, NOT_STATIC, OUT_OF_RANGE } from './errors.js';
-import { checkSize, store, writeBudget } from './write.js';
+import { createsDeepPaths, effectOf, propagateAll, type Requests, settleTtl } from './dialects.js';
+import { BAD_FPHA, NOT_AT_ROOT, NOT_STATIC, OUT_OF_RANGE, TOO_DEEP } from './errors.js';
+import { checkSize, deepPathOf, store, writeBudget } from './write.js';
 
 interface SetOptions {
   condition: 'NX' | 'XX' | undefined;
@@ -48,6 +50,8 @@ const NO_OPTIONS: SetOptions = { condition: undefined, floats: undefined };
 class Assignment {
   /** False once a match was skipped because the value would exceed the nesting limit there. */
   isComplete = true;
+  /** What to propagate, once a deep path was created. */
+  effect: Requests = [];
 
   constructor(
     readonly path: JsonPath,
@@ -65,6 +69,32 @@ class Assignment {
 
   matchesIn(root: Json): Json[] {
     return atOnce(findMatches(root, this.path, this.budget));
+  }
+
+  /**
+   * Assigns to the key at argument `i`, if that creates a deep path.
+   * @param action what happens to the values that exist
+   * @returns undefined if there is nothing to create, or null if it would be nested too deeply
+   */
+  createDeep(
+    call: Call,
+    i: number,
+    old: Json | undefined,
+    action: 'keep' | 'replace' | 'merge',
+  ): Json | undefined | null {
+    const { budget, height, path, value } = this;
+    if (old === undefined && !path.isSingle) return undefined;
+    const deep = deepPathOf(call, old ?? Json.empty(OBJECT), path, budget);
+    if (deep === undefined) return undefined;
+    if (deep.depth + height > MAX_DEPTH) return null;
+    const root = deep.write((found, match) => {
+      if (found === undefined) return value;
+      if (action === 'keep' || !this.fitsAt(deep.matches[match]!)) return found;
+      return action === 'merge' ? merged(found, value, budget) : value;
+    });
+    const addsOneMember = old !== undefined && path.isSingle && deep.missing.length === 1;
+    if (!addsOneMember) this.effect = effectOf(call, i, root, deep.matches, old && deep.missing);
+    return root;
   }
 
   /** The root of a new key. */
@@ -117,13 +147,16 @@ class Assignment {
 export function set(call: Call): void {
   const { args, reply } = call;
   const { condition, floats } = args.count === 4 ? NO_OPTIONS : parseOptions(call);
-  const document = documentAt(call, call.write(1));
+  const e = call.write(1);
+  const document = documentAt(call, e);
   const path = pathAt(args, 2);
   const parser = parserAt(args, 3);
   const value = floats === undefined ? parser.parse() : withShortFloats(parser.parse(), floats);
   if (path.keys?.length === 0) {
     const isWanted = condition !== (document === undefined ? 'XX' : 'NX');
     conclude(call, document, isWanted ? value : undefined);
+    if (isWanted && e !== 0 && call.db.isVolatile(e) && (call.propagating || call.isReplayed))
+      propagateAll(call, [requestOf(call), ...settleTtl(call, 1)]);
   } else if (
     document !== undefined &&
     condition !== 'NX' &&
@@ -133,7 +166,7 @@ export function set(call: Call): void {
     reply.ok();
   } else {
     const assignment = new Assignment(path, detach(value), parser.height, writeBudget(call, path));
-    conclude(call, document, assigned(document?.root, assignment, condition), assignment);
+    conclude(call, document, assigned(call, document?.root, assignment, condition), assignment);
   }
 }
 
@@ -151,11 +184,19 @@ function overwrites(
   return old !== undefined && document.overwrite(old, value);
 }
 
+function requestOf({ args }: Call): Uint8Array[] {
+  return Array.from({ length: args.count }, (_, i) => args.view(i));
+}
+
 function assigned(
+  call: Call,
   root: Json | undefined,
   assignment: Assignment,
   condition: SetOptions['condition'],
 ): Json | undefined {
+  const action = condition === 'NX' ? 'keep' : 'replace';
+  const created = condition === 'XX' ? undefined : assignment.createDeep(call, 1, root, action);
+  if (created !== undefined) return created ?? raise(TOO_DEEP);
   if (root === undefined) return condition === 'XX' ? undefined : assignment.create();
   if (condition === 'NX' && !assignment.path.isSingle) throw NOT_STATIC;
   const matches = assignment.matchesIn(root);
@@ -185,6 +226,7 @@ function conclude(
   assignment?: Assignment,
 ): void {
   if (root !== undefined) store(call, 1, document, root);
+  if (assignment !== undefined) propagateAll(call, assignment.effect);
   if (root === undefined || assignment?.isComplete === false) call.reply.nil();
   else call.reply.ok();
 }
@@ -193,15 +235,13 @@ export function merge(call: Call): void {
   if (call.args.count > 4) throw SYNTAX_ERROR;
   const document = documentAt(call, call.write(1));
   const patch = Assignment.at(call, 2, (path) => writeBudget(call, path));
-  conclude(
-    call,
-    document,
-    document === undefined ? patch.create() : patched(document.root, patch),
-    patch,
-  );
+  conclude(call, document, patched(call, document?.root, patch), patch);
 }
 
-function patched(root: Json, patch: Assignment): Json | undefined {
+function patched(call: Call, root: Json | undefined, patch: Assignment): Json | undefined {
+  const created = patch.createDeep(call, 1, root, 'merge');
+  if (created !== undefined) return created ?? raise(TOO_DEEP);
+  if (root === undefined) return patch.create();
   const matches = patch.matchesIn(root);
   return matches.length > 0 ? patch.merge(root, matches) : patch.checkNew().add(root);
 }
@@ -215,23 +255,48 @@ export function mset(call: Call): void {
   checkCount(call, 1 + 3 * Math.ceil((args.count - 1) / 3));
   const shared = writeBudget(call, { isSingle: false });
   const changes = new Map<string, { i: number; document: JsonDocument | undefined; root: Json }>();
+  const isDeep = createsDeepPaths(call);
+  /** With deep paths, each triplet that was applied is propagated as a JSON.SET. */
+  const effects: Requests = [];
+  const wholeKeys: number[] = [];
   let isComplete = true;
   for (let i = 1; i < args.count; i += 3) {
     const document = documentAt(call, call.write(i));
     const assignment = Assignment.at(call, i + 1, (path) =>
       path.isSingle ? new Budget() : shared,
     );
-    const first = document?.root ?? assignment.create();
-    let matches = assignment.matchesIn(first);
-    if (matches.length === 0) assignment.checkNew();
-    const now = changes.get(args.text(i))?.root ?? first;
-    if (now !== first) matches = assignment.matchesIn(now);
-    const root = matches.length > 0 ? assignment.replace(now, matches) : assignment.add(now);
-    isComplete &&= root !== undefined && assignment.isComplete;
-    if (root !== undefined) changes.set(args.text(i), { i, document, root });
+    const changed = changes.get(args.text(i))?.root;
+    const now = changed ?? document?.root;
+    // An earlier triplet may have created the key with a deep path.
+    const before = document?.root ?? (isDeep ? now : undefined);
+    let root = assignment.createDeep(call, i, now, 'replace');
+    if (root === null && now === undefined) throw TOO_DEEP;
+    if (root === undefined) root = appliedTo(before ?? assignment.create(), changed, assignment);
+    isComplete &&= Boolean(root) && assignment.isComplete;
+    if (!root) continue;
+    changes.set(args.text(i), { i, document, root });
+    if (assignment.path.keys?.length === 0) wholeKeys.push(i);
+    if (assignment.effect.length > 0) effects.push(...assignment.effect);
+    else if (isDeep) effects.push(['JSON.SET', args.view(i), args.view(i + 1), args.view(i + 2)]);
   }
   for (const { document, root } of changes.values()) checkSize(call, root, document);
   for (const { i, document, root } of changes.values()) store(call, i, document, root);
+  const ttls = wholeKeys.flatMap((i) => settleTtl(call, i));
+  if (isDeep || ttls.length > 0)
+    propagateAll(call, [...(isDeep ? effects : [requestOf(call)]), ...ttls]);
   if (isComplete) reply.ok();
   else reply.nil();
+}
+
+/** @param changed the root after the earlier triplets, if they have changed it */
+function appliedTo(
+  first: Json,
+  changed: Json | undefined,
+  assignment: Assignment,
+): Json | undefined {
+  let matches = assignment.matchesIn(first);
+  if (matches.length === 0) assignment.checkNew();
+  if (changed !== undefined) matches = assignment.matchesIn(changed);
+  const now = changed ?? first;
+  return matches.length > 0 ? assignment.replace(now, matches) : assignment.add(now);
 }

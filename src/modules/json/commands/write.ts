@@ -8,15 +8,17 @@ import { atOnce } from '../../../datastructs/work.js';
 import { Kind } from '../../../keyspace/kinds.js';
 import type { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
+import { DeepPath } from '../deep-paths.js';
 import { JsonDocument } from '../document.js';
 import { editMatches } from '../edit.js';
 import { findMatches } from '../path/evaluate.js';
 import type { JsonPath } from '../path/tree.js';
 import { ARRAY } from '../value/item.js';
 import type { Json } from '../value/json.js';
-import { Budget, MAX_DOCUMENT_BYTES } from '../value/limits.js';
+import { Budget, MAX_DEPTH, MAX_DOCUMENT_BYTES } from '../value/limits.js';
 import { documentAt } from './arguments.js';
-import { NO_ARRAY, NO_KEY, NO_STRING, TOO_BIG } from './errors.js';
+import { createsDeepPaths, effectOf, propagateAll } from './dialects.js';
+import { NO_ARRAY, NO_KEY, NO_STRING, TOO_BIG, TOO_DEEP } from './errors.js';
 
 /**
  * The limits of a write. A path to a single value needs none, since the request's size bounds
@@ -53,7 +55,25 @@ export function store(
   valueChanged(call, i, document, event);
 }
 
-export interface Update<Result> {
+/** The places of a write, if it is to create any. */
+export function deepPathOf(
+  call: Call,
+  root: Json,
+  path: JsonPath,
+  budget: Budget,
+): DeepPath | undefined {
+  const deep = createsDeepPaths(call) ? new DeepPath(root, path, budget) : undefined;
+  return deep?.depth ? deep : undefined;
+}
+
+interface UpdateOptions {
+  /** The value that a created path starts with, and the nesting that it will get. */
+  readonly seed?: { readonly value: Json; readonly height: number };
+  /** Asked after several matches were changed: whether to propagate the effect. */
+  needsEffect?(): boolean;
+}
+
+export interface Update<Result> extends UpdateOptions {
   fits(value: Json): boolean;
   /** The error for a legacy path that matches no value of a fitting type. */
   readonly noMatch: ReplyError | undefined;
@@ -71,14 +91,16 @@ export interface Update<Result> {
 export function update<Result>(
   call: Call,
   path: JsonPath,
-  { change, fits, noMatch }: Update<Result>,
+  { change, fits, needsEffect, noMatch, seed }: Update<Result>,
 ): (Result | undefined)[] {
   const document = documentAt(call, call.write(1));
   if (document === undefined) throw NO_KEY;
   const { root } = document;
   const budget = writeBudget(call, path);
-  const matches = atOnce(findMatches(root, path, budget));
-  if (path.isLegacy && noMatch !== undefined && !matches.some(fits)) throw noMatch;
+  const deep = seed && deepPathOf(call, root, path, budget);
+  if (deep && deep.depth + seed.height > MAX_DEPTH) throw TOO_DEEP;
+  const matches = deep?.matches ?? atOnce(findMatches(root, path, budget));
+  if (path.isLegacy && noMatch !== undefined && !deep && !matches.some(fits)) throw noMatch;
   const results: (Result | undefined)[] = matches.map(() => undefined);
   const edit = (value: Json, i: number) => {
     if (!fits(value)) return value;
@@ -86,15 +108,21 @@ export function update<Result>(
     results[i] = result;
     return changed;
   };
-  if (matches.length === 1) {
+  if (matches.length === 1 && !deep) {
     const value = edit(matches[0]!, 0);
     if (value === matches[0]) return results;
     if (document.overwrite(matches[0]!, value))
       valueChanged(call, 1, document, call.command.fullName);
     else store(call, 1, document, editMatches(root, matches, () => value, budget)!);
   } else {
-    const changed = editMatches(root, matches, edit, budget)!;
-    if (changed !== root) store(call, 1, document, changed);
+    const changed = deep
+      ? deep.write((old, i) => edit(old ?? seed.value, i))
+      : editMatches(root, matches, edit, budget)!;
+    if (changed === root) return results;
+    const effect =
+      deep || needsEffect?.() ? effectOf(call, 1, changed, matches, deep?.missing) : [];
+    store(call, 1, document, changed);
+    propagateAll(call, effect);
   }
   return results;
 }
@@ -118,9 +146,12 @@ export function resize(
   call: Call,
   path: JsonPath,
   type: number,
+  { needsEffect, seed }: UpdateOptions,
   change: (value: Json, budget: Budget, match: Json) => Json,
 ): void {
   const lengths = update(call, path, {
+    needsEffect,
+    seed,
     fits: (value) => value.type === type,
     noMatch: type === ARRAY ? NO_ARRAY : NO_STRING,
     change(value, budget, match) {

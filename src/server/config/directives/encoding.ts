@@ -2,10 +2,14 @@
 
 import { IDMP_DURATION_MAX_S, IDMP_SIZE_MAX } from '../../../keyspace/stream/idempotency.js';
 import { INT_MAX, INT_MIN, LONG_MAX } from '../c-numbers.js';
-import { integer, memory, yesNo } from '../types/scalar.js';
+import { integer, memory, oneOf, yesNo } from '../types/scalar.js';
 
 const ELEMENTS = { min: 0, max: LONG_MAX, isUnsigned: true };
 const BYTES = { min: 0, max: LONG_MAX, isUnsigned: true };
+
+/** The servers whose JSON commands differ in meaning (modules/json/commands/dialects.ts). */
+export const JSON_DIALECTS = ['respd', 'redis-8', 'redisjson-2', 'valkey'] as const;
+export type JsonDialect = (typeof JSON_DIALECTS)[number];
 
 export const encodingDirectives = {
   'hash-max-listpack-entries': integer(ELEMENTS, 512, {
@@ -62,6 +66,16 @@ export const encodingDirectives = {
       'The maximum work of a JSON write whose path can match many values. One step visits one ' +
       'value. A write above the limit fails and changes nothing. 0 means no limit. See ' +
       'docs/json.md.',
+  }),
+  'json-auto-create-deep-paths': yesNo('no', {
+    about: 'JSON writes create the objects that are missing along their path.',
+    immutable: true,
+    since: '8.12',
+  }),
+  'json-replay-dialect': oneOf(['auto', ...JSON_DIALECTS], 'auto', {
+    about:
+      'The server whose meaning the JSON commands from the AOF or the master have. With auto, the ' +
+      'snapshot before them decides. See docs/json.md.',
   }),
   'stream-idmp-duration': integer({ min: 1, max: IDMP_DURATION_MAX_S }, 100, {
     about: 'Seconds for which XADD IDMP remembers a message, to detect duplicates.',

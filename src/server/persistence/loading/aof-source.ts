@@ -75,6 +75,8 @@ export class AofSource implements LoadSource {
   /** The reason for a failure: the last warning logged. */
   private reason = '';
   private hasHadError = false;
+  /** Whether the current file is a single-file AOF from before Redis 7. respd never writes one. */
+  private isOldFile = false;
 
   constructor(
     private readonly parts: AofLoadingParts,
@@ -189,7 +191,11 @@ export class AofSource implements LoadSource {
   }
 
   private beginFile(): void {
-    this.client.db = this.parts.rdb.keyspace.databases[0]!;
+    const { keyspace, onDialect } = this.parts.rdb;
+    this.client.db = keyspace.databases[0]!;
+    if (this.isOldFile) onDialect('respd');
+    this.isOldFile = this.load.isOldStyle;
+    if (this.isOldFile) onDialect('redisjson-2');
   }
 
   /**
@@ -300,7 +306,7 @@ class LoggedPreamble implements PreambleReader {
 
   private told(progress: 'more' | 'done' | 'fault') {
     const { fault } = this;
-    if (progress === 'done') this.intake.done();
+    if (progress === 'done') this.intake.done(true);
     if (fault !== undefined && !needsCodeGeneration(fault)) {
       this.log.warning(`Internal error in RDB reading ${describeFault(fault)}`);
     }

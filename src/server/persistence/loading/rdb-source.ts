@@ -15,11 +15,12 @@ import { NO_CODE_GENERATION } from '../../../platform/code-generation.js';
 import { quoteBytes } from '../../../text/quote.js';
 import { systemErrorText } from '../../../text/system-error.js';
 import type { Clock } from '../../api/clock.js';
-import type { Config } from '../../api/config.js';
+import type { Config, JsonDialect } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
 import type { LoadedHistory, StreamPosition } from '../../api/replication.js';
 import type { FirstBase } from '../aof/first-base.js';
 import type { ModuleKeep } from '../module-keep.js';
+import { DialectReader } from '../rdb/dialect.js';
 import type { LoadOutcome, LoadSource } from './loading.js';
 
 export interface RdbLoadParts {
@@ -39,6 +40,8 @@ export interface RdbLoadParts {
   loadFunctions(code: Buffer, replaces: boolean): string | undefined;
   /** Receives the modules' auxiliary data. */
   readonly moduleKeep: Pick<ModuleKeep, 'add'>;
+  /** Receives the dialect of the commands that follow the data. */
+  onDialect(dialect: JsonDialect): void;
 }
 
 export interface RdbLoadOptions {
@@ -68,6 +71,7 @@ export class RdbIntake {
   /** Whether `rdb-repair-streams` has changed the data. */
   isRepaired = false;
   private empty = 0;
+  private readonly dialects = new DialectReader();
   private readonly unreadTypes = new Set<string>();
   private readonly moduleData: ModuleData[] = [];
 
@@ -103,13 +107,14 @@ export class RdbIntake {
    * Finishes a successful load: logs it, and passes on the module data and the replication
    * position.
    */
-  done(): void {
+  done(isInAof = false): void {
     const { keys, expired } = this.reader;
     const skipped = this.empty > 0 ? `, empty keys skipped: ${this.empty}` : '';
     this.parts.log.notice(
       `Done loading RDB, keys loaded: ${keys}, keys expired: ${expired}${skipped}.`,
     );
     this.parts.moduleKeep.add(this.moduleData);
+    this.parts.onDialect(this.dialects.dialect(isInAof));
     this.reportPosition();
   }
 
@@ -146,6 +151,7 @@ export class RdbIntake {
   private handleAux(name: string, value: string): void {
     const { clock, log } = this.parts;
     const number = Number.parseInt(value, 10) || 0;
+    this.dialects.take(name, value);
     if (name.startsWith('%')) log.notice(`RDB '${name}': ${value}`);
     else if (name === 'redis-ver') log.notice(`Loading RDB produced by version ${value}`);
     else if (name === 'ctime') {

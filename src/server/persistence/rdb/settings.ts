@@ -17,9 +17,10 @@ import { RdbFormat } from '../../../persistence/snapshot/rdb-format.js';
 import { StreamedRdb } from '../../../persistence/snapshot/streamed-rdb.js';
 import { REDIS_VERSION } from '../../../platform/version.js';
 import type { Clock } from '../../api/clock.js';
-import type { Config } from '../../api/config.js';
+import type { Config, JsonDialect } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
 import type { StreamPosition } from '../../api/replication.js';
+import { dialectAuxFields } from './dialect.js';
 
 export interface RdbSettingsParts {
   readonly clock: Clock;
@@ -27,6 +28,7 @@ export interface RdbSettingsParts {
   readonly keyspace: Keyspace;
   readonly log: Log;
   usedBytes(): number;
+  jsonDialect(): JsonDialect;
   /** The source code of all function libraries. */
   functions(): readonly Uint8Array[];
   /** Auxiliary data of modules. */
@@ -86,6 +88,7 @@ function settingsOf(
       ['ctime', String(Math.floor(clock.now() / 1000))],
       ['used-mem', String(usedBytes())],
       ...(isAofBase ? [] : positionAuxFields(parts.position())),
+      ...dialectAuxFields(parts.jsonDialect()),
       ['aof-base', isAofBase ? '1' : '0'],
     ],
   };

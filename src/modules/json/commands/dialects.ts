@@ -1,0 +1,101 @@
+/**
+ * Servers propagate JSON writes as they were sent, but do not agree on their meaning:
+ *
+ *                                       respd, Redis 8    RedisJSON 2     Valkey
+ *     DEL empties the root              deletes the key   keeps it        keeps it
+ *     CLEAR of a string or boolean      nothing           nothing         "" or false
+ *     ARRTRIM with a negative index     from the end      from the end    before the start
+ *     SET or MSET of the root           keeps the TTL     keeps it        removes it
+ *
+ * A replayed command has its writer's meaning. Where the meanings differ, or a deep path is
+ * created, respd propagates the effect. It can therefore append to the AOF of any server.
+ */
+import { atOnce } from '../../../datastructs/work.js';
+import type { Call } from '../../../server/api/call.js';
+import { ClientGate } from '../../../server/api/client.js';
+import type { JsonDialect } from '../../../server/api/config.js';
+import { MAX_PATH_LENGTH } from '../path/compile.js';
+import type { Key } from '../path/tree.js';
+import { ARRAY, viewOf } from '../value/item.js';
+import { Cursor, type Json } from '../value/json.js';
+import { Budget } from '../value/limits.js';
+import { Printer } from '../value/print.js';
+
+export type Requests = (string | Uint8Array)[][];
+
+export function dialectOf({ client, isReplayed, server }: Call): JsonDialect {
+  if (!isReplayed || (client.gate & ClientGate.SlotSource) !== 0) return 'respd';
+  const given = server.config.values['json-replay-dialect'];
+  return given === 'auto' ? server.persistence.jsonDialect : given;
+}
+
+export function createsDeepPaths(call: Call): boolean {
+  if (!call.server.config.values['json-auto-create-deep-paths']) return false;
+  return !call.isReplayed || dialectOf(call) === 'redis-8';
+}
+
+export function propagateAll(call: Call, requests: Requests): void {
+  for (const request of requests) call.propagateRequest(request);
+}
+
+/**
+ * A write to the key at argument `i`, as a JSON.SET of the innermost value that has all matches.
+ * Call it before the new root is stored.
+ * @param added the names that the write has created in its only match
+ */
+export function effectOf(
+  call: Call,
+  i: number,
+  root: Json,
+  matches: readonly Json[],
+  added: readonly Json[] = [],
+): Requests {
+  if (!call.propagating) return [];
+  const budget = new Budget();
+  let path = '$';
+  let value = root;
+  for (const key of [...keysTo(matches.reduce(commonAncestor)), ...added.slice(0, 1)]) {
+    const step = typeof key === 'number' ? `[${key}]` : `["${viewOf(key)}"]`;
+    // Servers read escapes in a path differently.
+    if (step.includes('\\') || path.length + step.length > MAX_PATH_LENGTH) break;
+    path += step;
+    value = value.child(key, budget)!;
+  }
+  const printer = new Printer(budget);
+  const json = Buffer.from(atOnce(printer.text(value)));
+  printer.release();
+  const set = ['JSON.SET', call.args.view(i), Buffer.from(path), json];
+  return value === root ? [set, ...keptTtl(call, i)] : [set];
+}
+
+/** Settles the TTL after the root was set. @returns the request that does the same elsewhere */
+export function settleTtl(call: Call, i: number): Requests {
+  const kept = keptTtl(call, i);
+  if (kept.length === 0 || dialectOf(call) !== 'valkey') return kept;
+  call.db.persist(call.write(i));
+  return [['PERSIST', call.args.view(i)]];
+}
+
+function keptTtl(call: Call, i: number): Requests {
+  const { args, db } = call;
+  const e = call.readNoStats(i);
+  return e !== 0 && db.isVolatile(e)
+    ? [['PEXPIREAT', args.view(i), String(db.expiryExact(e))]]
+    : [];
+}
+
+function commonAncestor(a: Json, b: Json): Json {
+  if (a.depth > b.depth) return commonAncestor(a.parent!, b);
+  if (a.depth < b.depth) return commonAncestor(a, b.parent!);
+  if (a === b) return a;
+  const outer = commonAncestor(a.parent!, b.parent!);
+  return outer === a.parent && a.index === b.index ? a : outer;
+}
+
+function keysTo({ index, parent }: Json): Key[] {
+  if (parent === undefined) return [];
+  if (parent.type === ARRAY) return [...keysTo(parent), index];
+  const cursor = new Cursor(parent).skip(index);
+  cursor.next();
+  return [...keysTo(parent), cursor.name];
+}
