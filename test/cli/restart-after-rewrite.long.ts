@@ -109,3 +109,12 @@ test('CONFIG REWRITE keeps roles, also those of an include', async () => {
   expect(await ask('ACL GETROLE deleted')).toContain('"-@all"');
   for (const line of ['GET a', 'PING']) expect(await ask(`ACL DRYRUN u ${line}`)).toBe('+OK');
 });
+
+test('a Sentinel keeps its roles across a restart', async () => {
+  write('main.conf', 'role r', 'user u on role=r');
+  await restart('--sentinel');
+  await ask('ACL SETROLE r +ping');
+  await ask('SENTINEL FLUSHCONFIG');
+  await restart('--sentinel');
+  expect(await ask('ACL DRYRUN u PING')).toBe('+OK');
+});

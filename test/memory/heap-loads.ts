@@ -107,4 +107,5 @@ export const HEAP_LOADS: readonly HeapLoad[] = [
   ]),
   // Last: no single command removes them.
   table('ACL users', ['ACL SETUSER u# on >secret +@read allkeys']),
+  table('ACL roles', ['ACL SETROLE r# +@read allkeys']),
 ];

@@ -90,6 +90,16 @@ describe('in a cluster', () => {
     await expect(slices('tree?')).rejects.toThrow(`:${narrower.port} replies: NOPERM`);
   });
 
+  it("applies the key patterns of the user's roles", async () => {
+    await start();
+    for (const { server } of cluster.masters) {
+      server.call('ACL', 'SETROLE', 'open', '~open:*', '+@all');
+      addUser(server, 'role=open');
+    }
+    await visitor.login('limited', 'secret');
+    expect(await listed('keys?')).toEqual(names('open:', 30).sort());
+  });
+
   it('warns if it has left out keys that their node may allow', async () => {
     await start();
     for (const { server } of cluster.masters) addUser(server, '~open:*', '+@all');
