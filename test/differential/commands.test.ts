@@ -45,7 +45,7 @@ const LATER_DOCS = /^(bgsave|bitcount|zscan) (arguments|history)$/;
 const VALKEY_FACTS = [
   'cluster|replicate arity',
   'cluster|replicate arguments',
-  'exec arity',
+
   'exec arguments',
 ];
 

@@ -3,7 +3,7 @@ import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import type { Command } from '../../server/api/command-table.js';
+import { type Command, fitsArity } from '../../server/api/command-table.js';
 import { untilNul } from '../../text/c-string.js';
 import { badSubcommand } from '../bad-subcommand.js';
 import { ADMIN, OPEN } from './specs.js';
@@ -64,7 +64,7 @@ export const dryRun: CommandSpec = {
     }
     const command = askedCommand(call);
     const request = args.tail(BEFORE_COMMAND);
-    if (request.count < command.minArgs || request.count > command.maxArgs) {
+    if (!fitsArity(command, request)) {
       throw wrongArity(command.fullName);
     }
     const refusal = server.acl.explainRefusal(user, command, request, db.index);

@@ -1,7 +1,7 @@
 /** The conditions of EXEC, as in Valkey 9.2: `IFEQ key value`, `IFNE key value`, `NX key`, `XX key`. */
 import { isString } from '../../keyspace/kinds.js';
 import type { Args } from '../../resp/args.js';
-import { execAborted, WRONG_TYPE, wrongArity } from '../../resp/errors.js';
+import { execAborted, WRONG_TYPE } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { KeyPosition } from '../../server/api/declaration.js';
@@ -10,6 +10,10 @@ import { optionAt, SetOption } from '../string/options.js';
 
 const WITH_VALUE = SetOption.IfEq | SetOption.IfNe;
 const CONDITIONS = WITH_VALUE | SetOption.Nx | SetOption.Xx;
+
+export function hasConditions(args: Args): boolean {
+  return args.count > 1 && (optionAt(args, 1) & CONDITIONS) !== 0;
+}
 
 /** The key of each condition, or none if one is malformed. */
 export function conditionKeys(args: Args): KeyPosition[] {
@@ -25,10 +29,7 @@ export function conditionKeys(args: Args): KeyPosition[] {
 
 /** @returns a test of all conditions. It and the parsing discard the transaction on an error. */
 export function parseConditions(call: Call): () => boolean {
-  const { args } = call;
-  const keys = conditionKeys(args);
-  // Redis's error, for arguments that are no conditions at all.
-  if ((optionAt(args, 1) & CONDITIONS) === 0) abort(call, wrongArity('exec').text);
+  const keys = conditionKeys(call.args);
   if (keys.length === 0) abort(call, 'invalid check condition syntax');
   return () => keys.every(({ index }) => isMet(call, index));
 }

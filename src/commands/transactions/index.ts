@@ -3,7 +3,7 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { parseSyntax } from '../declare/syntax.js';
 import { allKeys } from '../key-specs.js';
-import { conditionKeys, parseConditions } from './conditions.js';
+import { conditionKeys, hasConditions, parseConditions } from './conditions.js';
 
 const COMMON = {
   group: 'transactions',
@@ -36,7 +36,7 @@ const exec: CommandSpec = {
   flags: ['noscript', 'loading', 'stale', 'skip_slowlog'],
   traits: ['NeverQueued', 'EndsTransaction', 'RunsTransaction', 'ChangesSession'],
   reply: { oneOf: [{ arrayOf: 'any' }, 'null'] },
-  arity: -1,
+  exceedsArity: hasConditions,
   args: [{ ...parseSyntax(CONDITIONS)[0]!, name: 'condition', since: '9.2.0' }],
   // A key spec would add `movablekeys`, and cluster clients would ask for the keys of every EXEC.
   getKeys: conditionKeys,

@@ -1,4 +1,6 @@
 /** A command registered with one server: its declaration, derived data and statistics. */
+
+import type { Args } from '../../resp/args.js';
 import type { CommandDeclaration, ModuleName } from './declaration.js';
 
 export interface Command {
@@ -86,4 +88,8 @@ export interface CommandTableApi {
   /** Looks up `get` or `client|list`, case-insensitively. */
   byName(name: string): Command | undefined;
   resetStats(): void;
+}
+
+export function fitsArity({ maxArgs, minArgs, spec }: Command, args: Args): boolean {
+  return args.count >= minArgs && (args.count <= maxArgs || spec.exceedsArity?.(args) === true);
 }

@@ -196,6 +196,8 @@ export interface CommandDeclaration {
   /** Hints for cluster-aware clients. */
   tips?: readonly string[];
   reply: ReplySchema;
+  /** Whether a request has a newer syntax than `arity`, which COMMAND reports as Redis does. */
+  exceedsArity?: (args: Args) => boolean;
   /** Returns all key positions in order, for commands that key specs cannot describe. */
   getKeys?: (args: Args) => readonly KeyPosition[];
   /** Whether the command modifies its keys in place although Redis flags them `RO`. */

@@ -13,7 +13,7 @@ import { execAborted, LOADING, wrongArity } from '../../resp/errors.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { untilNul } from '../../text/c-string.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
-import { type Command, CommandBit } from '../api/command-table.js';
+import { type Command, CommandBit, fitsArity } from '../api/command-table.js';
 import { RUNS_SCRIPT, Trait } from '../api/traits.js';
 import type { Client } from '../clients/client.js';
 import { SLOT_HELD, type SlotRouter } from './slot-router.js';
@@ -184,7 +184,7 @@ function refusal(command: Command, error: string): string {
 
 /** Checks the number of arguments, and writes the error if it is wrong. */
 export function checkArity(command: Command, args: Args, reply: ReplyWriter): boolean {
-  if (args.count >= command.minArgs && args.count <= command.maxArgs) return true;
+  if (fitsArity(command, args)) return true;
   const { fullName, spec } = command;
   const name = spec.module?.hasCapitalNames ? fullName.toUpperCase() : fullName;
   reply.error(refusal(command, wrongArity(name).text));

@@ -2,7 +2,7 @@
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import type { ArgSpec, CommandSpec, KeyPosition } from '../../../server/api/command.js';
-import type { Command } from '../../../server/api/command-table.js';
+import { type Command, fitsArity } from '../../../server/api/command-table.js';
 import { keyPositions, takesKeys } from '../../../server/api/keys.js';
 import { replyKeyFlags } from './info.js';
 
@@ -70,11 +70,11 @@ function keysAsked(call: Call): readonly KeyPosition[] {
   const asked = askedCommand(call);
   if (asked === undefined) throw INVALID_COMMAND;
   const { spec } = asked;
-  if (!takesKeys(spec)) throw NO_KEY_ARGUMENTS;
-  const count = call.args.count - BEFORE;
-  if (count < asked.minArgs || count > asked.maxArgs) throw WRONG_COUNT;
-  const keys = keyPositions(spec, call.args.tail(BEFORE));
-  if (keys.length === 0 && spec.keys === undefined) throw NO_KEY_ARGUMENTS;
+  const request = call.args.tail(BEFORE);
+  // EXEC has keys only in its newer syntax.
+  if (!(spec.exceedsArity?.(request) ?? takesKeys(spec))) throw NO_KEY_ARGUMENTS;
+  if (!fitsArity(asked, request)) throw WRONG_COUNT;
+  const keys = keyPositions(spec, request);
   if (keys.length === 0 && !spec.flags.includes('no_mandatory_keys')) throw INVALID_ARGUMENTS;
   return keys;
 }
