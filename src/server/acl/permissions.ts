@@ -147,7 +147,7 @@ export class Permissions {
     const { channels } = command.spec;
     const plan = {
       takesKeys: takesKeys(command.spec),
-      ranges: fixedRanges(command.spec.keys ?? []),
+      ranges: command.spec.keys && fixedRanges(command.spec.keys),
       comparesValue: command.spec.comparesValue,
       channels: channels?.use === 'unsubscribe' ? undefined : channels,
     };
