@@ -105,7 +105,7 @@ describe('CONFIG', () => {
 
   it('HELP lists its subcommands', () => {
     const help = makeSession(makeConfig()).run('help');
-    expect(help).toMatch(/^\*11\r\n\+CONFIG <subcommand> /);
+    expect(help).toMatch(/^\*13\r\n\+CONFIG <subcommand> /);
     expect(help).toContain('+HELP\r\n+    Print this help.\r\n');
   });
 });

@@ -68,8 +68,8 @@ export function effectOf(
   return value === root ? [set, ...keptTtl(call, i)] : [set];
 }
 
-/** Settles the TTL after the root was set. @returns the request that does the same elsewhere */
-export function settleTtl(call: Call, i: number): Requests {
+/** Keeps or removes the TTL after the root was set. @returns the request with that effect */
+export function applyTtlRule(call: Call, i: number): Requests {
   const kept = keptTtl(call, i);
   if (kept.length === 0 || dialectOf(call) !== 'valkey') return kept;
   call.db.persist(call.write(i));

@@ -33,7 +33,13 @@ import { Budget, MAX_DEPTH } from '../value/limits.js';
 import { detach, Rewriter } from '../value/rewriter.js';
 import { FLOAT_KINDS, type FloatKind, withShortFloats } from '../value/short-floats.js';
 import { checkCount, documentAt, parserAt, pathAt } from './arguments.js';
-import { createsDeepPaths, effectOf, propagateAll, type Requests, settleTtl } from './dialects.js';
+import {
+  applyTtlRule,
+  createsDeepPaths,
+  effectOf,
+  propagateAll,
+  type Requests,
+} from './dialects.js';
 import { BAD_FPHA, NOT_AT_ROOT, NOT_STATIC, OUT_OF_RANGE, TOO_DEEP } from './errors.js';
 import { checkSize, deepPathOf, store, writeBudget } from './write.js';
 
@@ -156,7 +162,7 @@ export function set(call: Call): void {
     const isWanted = condition !== (document === undefined ? 'XX' : 'NX');
     conclude(call, document, isWanted ? value : undefined);
     if (isWanted && e !== 0 && call.db.isVolatile(e) && (call.propagating || call.isReplayed))
-      propagateAll(call, [requestOf(call), ...settleTtl(call, 1)]);
+      propagateAll(call, [requestOf(call), ...applyTtlRule(call, 1)]);
   } else if (
     document !== undefined &&
     condition !== 'NX' &&
@@ -281,7 +287,7 @@ export function mset(call: Call): void {
   }
   for (const { document, root } of changes.values()) checkSize(call, root, document);
   for (const { i, document, root } of changes.values()) store(call, i, document, root);
-  const ttls = wholeKeys.flatMap((i) => settleTtl(call, i));
+  const ttls = wholeKeys.flatMap((i) => applyTtlRule(call, i));
   if (isDeep || ttls.length > 0)
     propagateAll(call, [...(isDeep ? effects : [requestOf(call)]), ...ttls]);
   if (isComplete) reply.ok();
