@@ -42,6 +42,7 @@ function newSave(delayUs = 0): FinalSave {
     log,
     functions: () => [],
     moduleData: () => [],
+    jsonDialect: () => 'respd' as const,
     position: () => undefined,
     usedBytes: () => 0,
     onSaved() {},

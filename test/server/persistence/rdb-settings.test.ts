@@ -12,6 +12,7 @@ const parts = {
   config: new Config({ workingDirectory: tmpdir(), directories: nodeFiles() }),
   functions: () => [],
   moduleData: () => [],
+  jsonDialect: () => 'respd' as const,
   usedBytes: () => 0,
 };
 

@@ -41,7 +41,11 @@ describe('The keyspace walk of a snapshot', () => {
       onSlice() {},
       onWorker() {},
     });
-    const lists = { functions: () => [], moduleData: () => [] };
+    const lists = {
+      functions: () => [],
+      moduleData: () => [],
+      jsonDialect: () => 'respd' as const,
+    };
     const parts = { clock, config, ...lists, position: () => undefined, usedBytes: () => 0 };
     const format = rdbFormat(parts, false);
     const names = { directory: '', temporary: ['temp-', '.rdb'] as const, name: 'dump.rdb' };
