@@ -7,15 +7,21 @@ export type Value = string | number | null | Verbatim | Value[] | Map<string, Va
 /** The FORMAT option. EXPAND sends numbers and JSON as RESP3 types instead of strings. */
 export type Format = 'STRING' | 'EXPAND';
 
-/** Stored text. A reply shows it as it is, while expressions, sorting and grouping use `first`. */
-export class Verbatim {
+/**
+ * Stored text. A reply shows it as it is, while expressions, sorting and grouping use `first`. The
+ * fields of the subclasses are part of the messages between nodes.
+ */
+export abstract class Verbatim {
+  abstract readonly text: string;
+  abstract readonly first: string | number | null;
+}
+
+class StoredNumber extends Verbatim {
   constructor(
     readonly text: string,
-    protected scalar: string | number | null | undefined,
-  ) {}
-
-  get first(): string | number | null {
-    return this.scalar ?? null;
+    readonly first: number,
+  ) {
+    super();
   }
 }
 
@@ -25,7 +31,7 @@ export function storedNumber(text: string): Value {
   if (Number.isNaN(number)) return text;
   return Number.isSafeInteger(number) && String(number) === text
     ? number
-    : new Verbatim(text, number);
+    : new StoredNumber(text, number);
 }
 
 /**
@@ -33,15 +39,21 @@ export function storedNumber(text: string): Value {
  * Expressions, sorting and grouping use the first one.
  */
 export class JsonMatches extends Verbatim {
+  private scalar: string | number | null | undefined = undefined;
+
   /** @param json an array of the matches */
-  constructor(json: string) {
-    super(json, undefined);
+  constructor(readonly json: string) {
+    super();
+  }
+
+  get text(): string {
+    return this.json;
   }
 
   /** The first match or, if that is an array, its first element. */
-  override get first(): string | number | null {
+  get first(): string | number | null {
     if (this.scalar !== undefined) return this.scalar;
-    const [match] = JSON.parse(this.text);
+    const [match] = JSON.parse(this.json);
     const item = (Array.isArray(match) ? match[0] : match) ?? null;
     if (typeof item === 'boolean') this.scalar = Number(item);
     else this.scalar = typeof item === 'object' && item !== null ? JSON.stringify(item) : item;
@@ -50,7 +62,7 @@ export class JsonMatches extends Verbatim {
 
   /** The matches as lists and maps. Booleans become 0 and 1. */
   expanded(): Value[] {
-    return JSON.parse(this.text, (_, item) => {
+    return JSON.parse(this.json, (_, item) => {
       if (typeof item === 'boolean') return Number(item);
       const isObject = typeof item === 'object' && item !== null && !Array.isArray(item);
       return isObject ? new Map(Object.entries(item)) : item;
@@ -68,7 +80,7 @@ export function revived(value: Value): Value {
   if (value === null || typeof value !== 'object') return value;
   if (Array.isArray(value)) return value.map(revived);
   if (!(value instanceof Map))
-    return value.text.startsWith('[') ? new JsonMatches(value.text) : storedNumber(value.text);
+    return 'json' in value ? new JsonMatches(value.json as string) : storedNumber(value.text);
   for (const [name, item] of value) if (typeof item === 'object') value.set(name, revived(item));
   return value;
 }

@@ -25,6 +25,7 @@ import { batchReply, CURSOR_BYTES, nextBatch } from '../execution/cursor.js';
 import type { ReplyTree } from '../execution/reply-tree.js';
 import type { Request } from '../execution/request.js';
 import type { Query } from '../query/tree.js';
+import { numberOf } from '../value.js';
 import type { Rounds, ShardedCommand } from './rounds.js';
 import { ifReachable, RowFeed } from './row-feed.js';
 import {
@@ -50,6 +51,8 @@ interface Start {
   readonly count: number;
   /** The MAXIDLE of the client's cursor. */
   readonly idleMs: number;
+  /** Whether the coordinator reads numbers with their stored text. 0.5.0 does not. */
+  readonly readsStoredNumbers?: true;
 }
 
 type ShardRequest = Start | CursorRequest | { readonly step: 'nearest'; readonly queryId: string };
@@ -95,6 +98,7 @@ export class ShardedAggregate implements ShardedCommand<ShardRequest> {
     }
     if (shardRequest.step !== 'start') return yield* continueCursor(call, definition, shardRequest);
     const { count, idleMs, queryId } = shardRequest;
+    if (!shardRequest.readsStoredNumbers) command.pipeline.loadNumber = numberOf;
     // An earlier attempt may have left one.
     dropShardCursor(call, queryId);
     const { departures } = call.server.cluster!.fanOut;
@@ -134,7 +138,8 @@ export class ShardedAggregate implements ShardedCommand<ShardRequest> {
       ? Math.min(Math.max(batches.count, MIN_BATCH_ROWS), MAX_BATCH_ROWS)
       : Infinity;
     const idleMs = batches?.idleMs ?? Infinity;
-    const replies = yield* this.start(rounds, { step: 'start', queryId, count, idleMs });
+    const start = { step: 'start', queryId, count, idleMs, readsStoredNumbers: true } as const;
+    const replies = yield* this.start(rounds, start);
     const properties = replies[0].items[0] as string[];
     const halves = this.split(properties);
     const shares = replies.map(({ items, nodeId }) => ({ nodeId, items: items.slice(1) }));

@@ -45,6 +45,8 @@ export class Pipeline {
   hasSort = false;
   /** Whether to read on after the page is full, to get an exact `total`. */
   countsAll = false;
+  /** Converts the NUMERIC fields of `LOAD *`. */
+  loadNumber: (text: string) => Value = storedNumber;
   /**
    * Counts the rows that reach the last SORTBY or LIMIT. Undefined if a later step drops or groups
    * rows.
@@ -208,7 +210,7 @@ export class Pipeline {
       if (!source.open(key)) return false;
       for (const [name, value] of wanted ? [] : source.whole()) {
         const isNumeric = typeof value === 'string' && index.field(name) instanceof NumericField;
-        row.set(name, isNumeric ? storedNumber(value) : value);
+        row.set(name, isNumeric ? this.loadNumber(value) : value);
       }
       let bytes = row.bytes;
       for (const { path, name } of wanted ?? []) {
