@@ -53,7 +53,7 @@ export interface KeyspaceObserver {
   swapped(a: Database, b: Database): void;
 }
 
-/** Receives the fields that the next hash event refers to. */
+/** Receives the fields that the next hash or set event refers to. */
 export interface FieldListener {
   fieldChanged(field: Uint8Array): void;
 }
@@ -70,6 +70,6 @@ export type RemovalReason = 'expired' | 'evicted' | 'disowned';
  */
 export interface RemovalListener {
   keyRemoved(db: Database, key: Uint8Array, why: RemovalReason): void;
-  /** A hash field expired and was removed. */
-  fieldRemoved(db: Database, key: Uint8Array, field: Uint8Array): void;
+  /** A hash field or set member expired and was removed. */
+  fieldRemoved(db: Database, key: Uint8Array, field: Uint8Array, command: 'HDEL' | 'SREM'): void;
 }

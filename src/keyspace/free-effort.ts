@@ -24,6 +24,7 @@ export function freeEffort(db: Database, e: number): number {
       return (db.objectOf(e) as ZsetSkiplist).size;
     case Kind.HashDict:
     case Kind.HashDictEx:
+    case Kind.SetDictEx:
       return (db.objectOf(e) as HashTable).size;
     case Kind.Stream:
       return streamEffort(db.objectOf(e) as Stream);

@@ -26,7 +26,7 @@ const MUTATED = 1 / 6;
 const RULES_VALUE = 0.9;
 const MANY = 40;
 /** Arguments that give the number of repetitions of the next one. */
-const COUNTS = new Set(['numkeys', 'numfields', 'numids', 'num-vertices']);
+const COUNTS = new Set(['numkeys', 'numfields', 'nummembers', 'numids', 'num-vertices']);
 
 interface Part {
   words: Buffer[];

@@ -18,14 +18,16 @@ const FIXTURE = [
   'FT.DICTADD words größe',
   'HSET {t}h t car kept 1',
   'HEXPIRE {t}h 60 FIELDS 1 t',
+  'SADDEX {t}members EX 60 MEMBERS 1 m',
 ];
 const QUERIES = [
   'TS.RANGE {t}sum - +',
   'FT.SEARCH alias auto NOCONTENT',
   'FT.DICTDUMP words',
   'HTTL {t}h FIELDS 2 t kept',
+  'STTL {t}members MEMBERS 1 m',
 ];
-const EXPECTED = [[[0, '5']], [1, '{t}h'], ['größe'], [60, -1]];
+const EXPECTED = [[[0, '5']], [1, '{t}h'], ['größe'], [60, -1], [60]];
 
 test('restore() brings rules, indexes and hash field TTLs back, also on replicas and in the AOF', async () => {
   const server = await opened.server({

@@ -161,6 +161,12 @@ export const BUILT: Readonly<Record<string, (key: string, size: Size) => Request
     ...hash(key, size),
     ['HPEXPIREAT', key, START_MS + 150, 'FIELDS', 2, 'f2', 'f3'],
   ],
+  /** A set with member TTLs, two of which end early in the workload. */
+  timed: (key, size) => [
+    ['SADD', key, ...members(size)],
+    ['SPEXPIREAT', key, LATE_MS, 'MEMBERS', 2, 'm1', 'm11'],
+    ['SPEXPIREAT', key, START_MS + 150, 'MEMBERS', 2, 'm2', 'm3'],
+  ],
   /** A word in the dictionary `words`. */
   word: (name) => [['FT.DICTADD', 'words', name]],
   /** A library of functions. */

@@ -138,14 +138,19 @@ async function readKeys(
       ...QUERIES[types[i]](key),
     ]),
   );
-  const hashes = keys.filter((_, i) => types[i] === 'hash');
-  const names = await client.pipeline(hashes.map((key) => ['HKEYS', key]));
-  await ask(
-    hashes.map((key, i) => {
-      const fields = names[i].reply.items.map(textOf).sort();
-      return ['HPEXPIRETIME', key, 'FIELDS', fields.length, ...fields];
-    }),
-  );
+  for (const [type, list, times, keyword] of [
+    ['hash', 'HKEYS', 'HPEXPIRETIME', 'FIELDS'],
+    ['set', 'SMEMBERS', 'SPEXPIRETIME', 'MEMBERS'],
+  ]) {
+    const ofType = keys.filter((_, i) => types[i] === type);
+    const names = await client.pipeline(ofType.map((key) => [list, key]));
+    await ask(
+      ofType.map((key, i) => {
+        const fields = names[i].reply.items.map(textOf).sort();
+        return [times, key, keyword, fields.length, ...fields];
+      }),
+    );
+  }
 }
 
 function describe(command: string, reply: Reply, ignored: ReadonlySet<string>): string {

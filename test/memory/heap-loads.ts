@@ -41,6 +41,7 @@ const table = (name: string, requests: string[], setup?: string[]) =>
 
 export const HEAP_LOADS: readonly HeapLoad[] = [
   keys('sets', [`SADD k# ${LONG} ${MANY.join(' ')}`]),
+  keys('sets with member TTLs', [`SADDEX k# EX 9999 MEMBERS 1 ${'m'.repeat(WIDE_MAX_BYTES)}`]),
   keys('hashes', [`HSET k# f ${'v'.repeat(WIDE_MAX_BYTES)}`]),
   keys('hashes with field TTLs', [`HSETEX k# EX 9999 FIELDS 1 f ${'v'.repeat(WIDE_MAX_BYTES)}`]),
   keys('sorted sets', [`ZADD k# 1 ${LONG} 1 ${MANY.join(' 1 ')}`]),

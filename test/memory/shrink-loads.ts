@@ -105,6 +105,7 @@ export const ELEMENT_LOADS: readonly ShrinkLoad[] = [
   value('a list, by LPOP', `RPUSH k ${LONG}`, 'LPOP k'),
   value('a list, by LREM', `RPUSH k #${LONG}`, `LREM k 1 #${LONG}`),
   value('a set', 'SADD k m#', 'SREM k m#'),
+  value('a set with member TTLs', 'SADDEX k EX 9999 MEMBERS 1 m#', 'SPEXPIRE k 1 MEMBERS 1 m#'),
   value('a hash', 'HSET k f# v', 'HDEL k f#'),
   value('a hash of long values', `HSET k f# ${HUGE}`, 'HDEL k f#', 600),
   value('a hash with field TTLs', 'HSETEX k EX 9999 FIELDS 1 f# v', 'HPEXPIRE k 1 FIELDS 1 f#'),

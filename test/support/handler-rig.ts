@@ -56,7 +56,7 @@ export class HandlerRig {
   changedKeys: string[] = [];
   /** What the last command propagated, with arguments joined by spaces. */
   propagated: string[] = [];
-  /** The HDELs that the last command propagated for expired hash fields. */
+  /** The HDELs and SREMs that the last command propagated for expired fields and members. */
   expiredFields: string[] = [];
   /** The keys that commands have blocked on, in order. */
   readonly waits: KeyWait[] = [];
@@ -71,8 +71,8 @@ export class HandlerRig {
     this.keyspace.addObserver(this.observer());
     this.keyspace.removals = {
       keyRemoved: () => {},
-      fieldRemoved: (_db, key, field) =>
-        this.expiredFields.push(`HDEL ${latin1(key)} ${latin1(field)}`),
+      fieldRemoved: (_db, key, field, command) =>
+        this.expiredFields.push(`${command} ${latin1(key)} ${latin1(field)}`),
     };
     const config = new Config({ workingDirectory: tmpdir(), directories: nodeFiles() });
     for (const [name, value] of Object.entries(options)) {

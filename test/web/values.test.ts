@@ -164,6 +164,19 @@ describe('editing', () => {
     expect(call('HGET', 'a', BINARY)).toBe('theirs');
   });
 
+  it('sets, shows, keeps and removes the TTL of a set member', async () => {
+    call('SADD', 'a', 'old');
+    const [row] = await rows('set');
+    expect(await act('expire-field', { ...row, ttlSeconds: '1000' })).toBe('OK');
+    const time = call('SPEXPIRETIME', 'a', 'MEMBERS', 1, 'old');
+    expect(await act('edit-value', { ...row, value: 'new' })).toBe('OK');
+    expect(call('SPEXPIRETIME', 'a', 'MEMBERS', 1, 'new')).toEqual(time);
+    const [renamed] = await rows('set');
+    expect(renamed.ttlMs).toBeGreaterThan(0);
+    expect(await act('expire-field', { ...renamed, ttlSeconds: null })).toBe('OK');
+    expect(call('STTL', 'a', 'MEMBERS', 1, 'new')).toEqual([-1]);
+  });
+
   it.each(['-hpexpiretime', '-hpexpireat', '-multi', '-watch'])(
     'changes nothing for a user with %s',
     async (rule) => {

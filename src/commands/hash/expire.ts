@@ -8,7 +8,6 @@
 
 import { EventClass } from '../../keyspace/events.js';
 import { notifyExpired } from '../../keyspace/hash/expire-fields.js';
-import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { EXPIRE_CONDITION } from '../expire-condition.js';
@@ -17,8 +16,9 @@ import { FIELDS, find, KEY, Met, meet, noteField, openForWrite } from './access.
 import {
   FIELDS_ARG,
   fieldListError,
+  listOf,
   MILLISECOND,
-  MISSING_FIELDS,
+  OF_FIELDS,
   parseFieldExpiry,
   parseFieldList,
   SECOND,
@@ -38,22 +38,20 @@ const FORM = {
   reply: { arrayOf: { oneOf: [{ const: -2 }, { const: 0 }, { const: 1 }, { const: 2 }] } },
 } as const;
 
-const NO_FIELD = -2;
-const NO_DEADLINE = -1;
-const UNMET = 0;
-const DONE = 1;
-const REMOVED = 2;
-
-const NOT_ABOVE_ZERO = new ReplyError('ERR Parameter `numFields` should be greater than 0');
+export const NO_FIELD = -2;
+export const NO_DEADLINE = -1;
+export const UNMET = 0;
+export const DONE = 1;
+export const REMOVED = 2;
 
 const { NX, XX, GT, LT } = FieldOption;
 
 /** As in EXPIRE, XX may be combined with GT or LT. */
-const SYNTAX: FieldSyntax = {
+export const EXPIRE_SYNTAX: FieldSyntax = {
   accepted: NX | XX | GT | LT,
-  exclusive: [NX | XX, NX | GT | LT].map((options) => [options, MISSING_FIELDS]),
+  exclusive: [NX | XX, NX | GT | LT].map((options) => [options, OF_FIELDS.misplaced]),
   width: 1,
-  badCount: NOT_ABOVE_ZERO,
+  badCount: OF_FIELDS.notAboveZero,
   errorFor: fieldListError,
 };
 
@@ -140,8 +138,8 @@ function expireFields(call: Call, unitMs: number, fromMs: number): void {
   const { reply } = call;
   const found = openForWrite(call);
   const atMs = parseFieldExpiry(call, 2, unitMs, fromMs);
-  if (call.follows.strictFieldExpiry) checkAsRedis8(call, 3, SYNTAX);
-  const { bits, first, end } = parseFieldRequest(call, 3, SYNTAX);
+  if (call.follows.strictFieldExpiry) checkAsRedis8(call, 3, EXPIRE_SYNTAX);
+  const { bits, first, end } = parseFieldRequest(call, 3, EXPIRE_SYNTAX);
   reply.array(end - first);
   if (!found) {
     for (let i = first; i < end; i++) reply.int(NO_FIELD);
@@ -181,7 +179,7 @@ function expireField(call: Call, atMs: number, conditions: number): number {
 }
 
 /** Whether the conditions allow changing the expiry time from `current` (0: never) to `atMs`. */
-function isMet(conditions: number, current: number, atMs: number): boolean {
+export function isMet(conditions: number, current: number, atMs: number): boolean {
   if (current === 0) return (conditions & (XX | GT)) === 0;
   const unmet = NX | (atMs > current ? 0 : GT) | (atMs < current ? 0 : LT);
   return (conditions & unmet) === 0;
@@ -214,11 +212,11 @@ export function removedFields(call: Call, fields: readonly number[]): void {
 
 export function changedFields(call: Call, fields: readonly number[], event: string): void {
   for (const i of fields) noteField(call, i);
-  call.changed(1, EventClass.Hash, event);
+  call.changed(1, listOf(call).eventClass, event);
   call.dirty += fields.length - 1;
 }
 
-/** Propagates the expiry time of the given fields as HPEXPIREAT. @param conditions bits of FieldOption */
+/** Propagates the expiry time of the given fields or members. @param conditions bits of FieldOption */
 export function propagateFieldExpiries(
   call: Call,
   atMs: number,
@@ -227,7 +225,8 @@ export function propagateFieldExpiries(
 ): void {
   if (!call.propagating) return;
   const { args } = call;
+  const { expireCommand, keyword } = listOf(call);
   const names = fields.map((i) => args.view(i));
-  const list = [...keywordsOf(conditions), 'FIELDS', String(names.length), ...names];
-  call.propagateRequest(['HPEXPIREAT', args.view(1), String(atMs), ...list]);
+  const list = [...keywordsOf(conditions), keyword, String(names.length), ...names];
+  call.propagateRequest([expireCommand, args.view(1), String(atMs), ...list]);
 }

@@ -1,9 +1,11 @@
 /**
- * Parsing shared by the hash field TTL commands: times, and the list of fields.
+ * Parsing shared by the TTL commands of hash fields and set members: times, and the list of names.
  *
  *     … FIELDS numfields field [field …]
+ *     … MEMBERS nummembers member [member …]
  */
 
+import { type FieldType, HASH_FIELDS, SET_MEMBERS } from '../../keyspace/hash/field-types.js';
 import { MAX_FIELD_EXPIRY_MS } from '../../keyspace/hash/hash-fields.js';
 import type { Args } from '../../resp/args.js';
 import { invalidExpire, wrongArity } from '../../resp/errors.js';
@@ -14,18 +16,34 @@ import { untilNul } from '../../text/c-string.js';
 import { INT64_MAX } from '../../text/int64.js';
 import { FIELD_LIST } from './access.js';
 
-export const NOT_POSITIVE = new ReplyError('ERR Number of fields must be a positive integer');
-export const MISSING_FIELDS = new ReplyError(
-  'ERR Mandatory argument FIELDS is missing or not at the right position',
-);
-const COUNT_MISMATCH = new ReplyError(
-  'ERR The `numfields` parameter must match the number of arguments',
-);
-export const BAD_COUNT = new ReplyError('ERR invalid number of fields');
+/** Adds the error replies that name the type's elements. */
+function withErrors(type: FieldType, title: string) {
+  const { keyword } = type;
+  const noun = title.toLowerCase();
+  const error = (text: string): ReplyError => new ReplyError(`ERR ${text}`);
+  return {
+    ...type,
+    notPositive: error(`Number of ${noun}s must be a positive integer`),
+    notAboveZero: error(`Parameter \`num${title}s\` should be greater than 0`),
+    badCount: error(`invalid number of ${noun}s`),
+    countMismatch: error(`The \`num${noun}s\` parameter must match the number of arguments`),
+    misplaced: error(`Mandatory argument ${keyword} is missing or not at the right position`),
+    missing: error(`missing ${keyword} argument`),
+    repeated: error(`${keyword} keyword specified multiple times`),
+    empty: error(`${keyword} requires at least num${noun}s and one ${noun} argument`),
+    twoConditions: error(`Only one of ${title[0]}XX or ${title[0]}NX arguments can be specified`),
+  };
+}
+
+export const OF_FIELDS = withErrors(HASH_FIELDS, 'Field');
+export const OF_MEMBERS = withErrors(SET_MEMBERS, 'Member');
+
+/** The list that the running command takes. */
+export function listOf({ command }: Call): typeof OF_FIELDS {
+  return command.spec.group === 'set' ? OF_MEMBERS : OF_FIELDS;
+}
+
 export const NO_TIME = new ReplyError('ERR missing expire time');
-export const TWO_CONDITIONS = new ReplyError(
-  'ERR Only one of FXX or FNX arguments can be specified',
-);
 export const TIME_OR_KEEPTTL = new ReplyError(
   'ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified',
 );
@@ -63,10 +81,11 @@ export const MILLISECOND = 1;
  */
 export function parseFieldList(call: Call, i: number): number {
   const { args } = call;
-  if (i >= args.count || !args.is(i, 'FIELDS')) throw MISSING_FIELDS;
+  const { countMismatch, keyword, misplaced, notPositive } = listOf(call);
+  if (i >= args.count || !args.is(i, keyword)) throw misplaced;
   if (i + 1 === args.count) throw wrongArity(call.command.fullName);
-  const count = args.intWithin(i + 1, 1, Number.POSITIVE_INFINITY, NOT_POSITIVE, NOT_POSITIVE);
-  if (count !== args.count - i - 2) throw COUNT_MISMATCH;
+  const count = args.intWithin(i + 1, 1, Number.POSITIVE_INFINITY, notPositive, notPositive);
+  if (count !== args.count - i - 2) throw countMismatch;
   return i + 2;
 }
 
@@ -77,7 +96,12 @@ export function unknownArgument(args: Args, i: number): ReplyError {
 /** The errors of HGETEX and the HEXPIRE commands for a malformed field list. */
 export function fieldListError(fault: FieldFault, call: Call): ReplyError {
   if (fault === 'no count' || fault === 'no time') return wrongArity(call.command.fullName);
-  return fault === 'count mismatch' ? COUNT_MISMATCH : MISSING_FIELDS;
+  return fault === 'count mismatch' ? listOf(call).countMismatch : listOf(call).misplaced;
+}
+
+/** Whether Redis 8's limit applies. Sets have no later times of Valkey to allow for. */
+function isStrict(call: Call): boolean {
+  return listOf(call) === OF_MEMBERS ? !call.isReplayed : call.follows.strictFieldExpiry;
 }
 
 /**
@@ -93,8 +117,7 @@ export function parseFieldExpiry(call: Call, i: number, unitMs: number, fromMs: 
   const time = call.args.int(i);
   if (time < 0) throw NEGATIVE_TIME;
   const atMs = time * unitMs + fromMs;
-  if (atMs > REDIS_MAX_EXPIRY_MS && call.follows.strictFieldExpiry)
-    throw invalidExpire(call.command.fullName);
+  if (atMs > REDIS_MAX_EXPIRY_MS && isStrict(call)) throw invalidExpire(call.command.fullName);
   if (atMs <= MAX_FIELD_EXPIRY_MS) return Math.max(atMs, 1);
   if (call.args.int64(i) * BigInt(unitMs) + BigInt(fromMs) > INT64_MAX) {
     throw invalidExpire(call.command.fullName);

@@ -1,5 +1,6 @@
 /**
- * Parses the options and the field list of the HEXPIRE commands, HGETEX and HSETEX.
+ * Parses the options and the field list of the HEXPIRE commands, HGETEX and HSETEX, and of their
+ * counterparts for sets.
  *
  * The syntax is the union of Redis 8.8's and Valkey 9.1's, because both propagate these commands
  * with the client's options. Options may stand before or after the field list (Redis). An option
@@ -9,7 +10,7 @@
 import type { Args } from '../../resp/args.js';
 import type { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { type FieldFault, MILLISECOND, parseFieldExpiry, SECOND } from './field-list.js';
+import { type FieldFault, listOf, MILLISECOND, parseFieldExpiry, SECOND } from './field-list.js';
 
 export const FieldOption = {
   NX: 1 << 0,
@@ -24,6 +25,8 @@ export const FieldOption = {
   PXAT: 1 << 9,
   KEEPTTL: 1 << 10,
   PERSIST: 1 << 11,
+  MNX: 1 << 12,
+  MXX: 1 << 13,
 } as const;
 
 const { EX, PX, EXAT, PXAT } = FieldOption;
@@ -63,7 +66,7 @@ export function parseFieldRequest(call: Call, from: number, syntax: FieldSyntax)
   let first = 0;
   let end = 0;
   for (let i = from; i < args.count; i++) {
-    if (first === 0 && args.is(i, 'FIELDS')) {
+    if (first === 0 && args.is(i, listOf(call).keyword)) {
       first = i + 2;
       end = listEnd(call, i + 1, syntax);
       i = end - 1;

@@ -11,14 +11,7 @@ import { oneKey } from '../key-specs.js';
 import { FIELDS, KEY, Met, meet, noteField, openForWrite, replyValue } from './access.js';
 import { notifyRemoved } from './delete.js';
 import { changedFields, notifyDropped, propagateFieldExpiries, removedFields } from './expire.js';
-import {
-  FIELDS_ARG,
-  fieldListError,
-  MISSING_FIELDS,
-  NOT_POSITIVE,
-  parseFieldList,
-  TIME_ARGS,
-} from './field-list.js';
+import { FIELDS_ARG, fieldListError, OF_FIELDS, parseFieldList, TIME_ARGS } from './field-list.js';
 import { FieldOption, type FieldSyntax, parseFieldRequest, TIMES } from './field-options.js';
 import { checkAsRedis8 } from './redis-8-syntax.js';
 
@@ -27,9 +20,9 @@ const PERSIST = 0;
 
 const SYNTAX: FieldSyntax = {
   accepted: TIMES | FieldOption.PERSIST,
-  exclusive: [[TIMES | FieldOption.PERSIST, MISSING_FIELDS]],
+  exclusive: [[TIMES | FieldOption.PERSIST, OF_FIELDS.misplaced]],
   width: 1,
-  badCount: NOT_POSITIVE,
+  badCount: OF_FIELDS.notPositive,
   errorFor: fieldListError,
 };
 

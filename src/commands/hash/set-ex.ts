@@ -11,17 +11,17 @@ import { EventClass } from '../../keyspace/events.js';
 import { notifyExpired } from '../../keyspace/hash/expire-fields.js';
 import { SYNTAX_ERROR, wrongArity } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
-import type { CommandSpec } from '../../server/api/command.js';
+import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { DATA, FIELDS, find, KEY, keep, Met, meet, notePairs, openOrBegin } from './access.js';
 import { propagateFieldExpiries, removedFields } from './expire.js';
 import {
-  BAD_COUNT,
+  listOf,
   NO_TIME,
   NUM_FIELDS,
+  OF_FIELDS,
   TIME_ARGS,
   TIME_OR_KEEPTTL,
-  TWO_CONDITIONS,
   unknownArgument,
 } from './field-list.js';
 import {
@@ -40,16 +40,23 @@ const SYNTAX: FieldSyntax = {
   accepted: NX | XX | FNX | FXX | TIMES | KEEPTTL,
   exclusive: [
     [NX | XX, SYNTAX_ERROR],
-    [FNX | FXX, TWO_CONDITIONS],
+    [FNX | FXX, OF_FIELDS.twoConditions],
     [TIMES | KEEPTTL, TIME_OR_KEEPTTL],
   ],
   width: 2,
-  badCount: BAD_COUNT,
+  badCount: OF_FIELDS.badCount,
   errorFor(fault, { args, command }, i) {
     if (fault === 'no time') return NO_TIME;
     if (fault !== 'unknown option') return wrongArity(command.fullName);
     return unknownArgument(args, i);
   },
+};
+
+export const EXPIRATION: ArgSpec = {
+  name: 'expiration',
+  type: 'oneof',
+  optional: true,
+  args: [...TIME_ARGS, { name: 'keepttl', type: 'pure-token', token: 'KEEPTTL' }],
 };
 
 export const hsetex: CommandSpec = {
@@ -82,12 +89,7 @@ export const hsetex: CommandSpec = {
         { name: 'fxx', type: 'pure-token', token: 'FXX' },
       ],
     },
-    {
-      name: 'expiration',
-      type: 'oneof',
-      optional: true,
-      args: [...TIME_ARGS, { name: 'keepttl', type: 'pure-token', token: 'KEEPTTL' }],
-    },
+    EXPIRATION,
     { name: 'fields', type: 'block', token: 'FIELDS', args: [NUM_FIELDS, DATA] },
   ],
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
@@ -172,16 +174,20 @@ function expireAll(call: Call, options: FieldRequest): void {
 
 function propagate(call: Call, options: FieldRequest): void {
   if (!call.propagating) return;
-  if (call.follows.hsetexPropagation) propagateAsItself(call, options);
+  if (call.follows.hsetexPropagation) propagateAsItself(call, 'HSETEX', options);
   else propagateAsHset(call, options);
 }
 
-/** Leaves out NX and XX, which Redis does not have. */
-function propagateAsItself(call: Call, { bits, atMs, first, end }: FieldRequest): void {
+/** Makes the time absolute. Leaves out NX and XX, which Redis does not have. */
+export function propagateAsItself(
+  call: Call,
+  name: string,
+  { bits, atMs, first, end }: FieldRequest,
+): void {
   const { args } = call;
-  const request = ['HSETEX', args.view(1), ...keywordsOf(bits & (FNX | FXX | KEEPTTL))];
+  const request = [name, args.view(1), ...keywordsOf(bits & ~(NX | XX | TIMES))];
   if (atMs !== 0) request.push('PXAT', String(atMs));
-  request.push('FIELDS');
+  request.push(listOf(call).keyword);
   for (let i = first - 1; i < end; i++) request.push(args.view(i));
   call.propagateRequest(request);
 }

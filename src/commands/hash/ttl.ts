@@ -2,10 +2,12 @@
  * HTTL, HPTTL, HEXPIRETIME and HPEXPIRETIME: the TTL or expiry time of hash fields. The reply is -1
  * for a field without a TTL and -2 for a missing field. Seconds are rounded up.
  */
+
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { FIELDS, find, KEY, openForRead } from './access.js';
+import { NO_DEADLINE, NO_FIELD } from './expire.js';
 import { FIELDS_ARG, MILLISECOND, parseFieldList, SECOND } from './field-list.js';
 
 /** Declaration fields shared by the commands. */
@@ -19,9 +21,6 @@ const FORM = {
   args: [KEY, FIELDS_ARG],
   reply: { arrayOf: 'integer' },
 } as const;
-
-const NO_FIELD = -2;
-const NO_DEADLINE = -1;
 
 export const httl: CommandSpec = {
   ...FORM,
@@ -68,7 +67,11 @@ function replyTimes(call: Call, unitMs: number, fromMs: number): void {
   FIELDS.expectLookups(args.count - first);
   for (let i = first; i < args.count; i++) {
     if (!found || !find(call, i) || FIELDS.isExpired(call.expiryNow)) reply.int(NO_FIELD);
-    else if (FIELDS.expiresAt === 0) reply.int(NO_DEADLINE);
-    else reply.int(Math.ceil(Math.max(FIELDS.expiresAt - fromMs, 0) / unitMs));
+    else reply.int(timeIn(unitMs, fromMs, FIELDS.expiresAt));
   }
+}
+
+/** The reply for a field or member that exists. */
+export function timeIn(unitMs: number, fromMs: number, expiresAt: number): number {
+  return expiresAt === 0 ? NO_DEADLINE : Math.ceil(Math.max(expiresAt - fromMs, 0) / unitMs);
 }

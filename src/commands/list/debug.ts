@@ -40,7 +40,7 @@ export function debugListpack(call: Call): void {
   const e = call.readNoStats(2);
   if (e === 0) throw NO_SUCH_KEY;
   if (!encodingName(db.kind(e)).startsWith('listpack')) throw NOT_A_LISTPACK;
-  const skip = db.kind(e) === Kind.HashListpackEx ? FIELD_SLOT_BYTES : 0;
+  const skip = db.kind(e) >= Kind.HashListpackEx ? FIELD_SLOT_BYTES : 0;
   const { byteLength, count } = new Listpack(new InlineValue().attach(db, e, skip));
   server.log.notice(`DEBUG LISTPACK ${args.utf8(2)}: ${byteLength} bytes, ${count} elements`);
   reply.status('Listpack structure printed on stdout');

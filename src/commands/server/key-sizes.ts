@@ -48,7 +48,7 @@ function histogramsOf(db: Database): Record<string, Histogram> {
   return {
     string: new Histogram('strings_sizes', (e) => db.stringLength(e)),
     list: new Histogram('lists_items', (e) => list.open(db, e).length),
-    set: new Histogram('sets_items', (e) => set.attach(db, e).size),
+    set: new Histogram('sets_items', (e) => set.open(db, e).size),
     zset: new Histogram('zsets_items', (e) => zset.open(db, e).size),
     hash: new Histogram('hashes_items', (e) => hash.open(db, e).count),
   };

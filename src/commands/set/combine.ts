@@ -7,7 +7,7 @@
  */
 import { Kind } from '../../keyspace/kinds.js';
 import { FreeSet } from '../../keyspace/set/free-set.js';
-import type { KeySet } from '../../keyspace/set/key-set.js';
+import type { StoredSet } from '../../keyspace/set/key-set.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { allKeys, oneKey } from '../key-specs.js';
@@ -54,7 +54,7 @@ export const sunionstore: CommandSpec = {
   reply: 'integer',
   run(call: Call) {
     const { sets } = openSources(call, 2, call.args.count);
-    storeResult(call, union(call, sets), 'sunionstore');
+    storeResult(call, union(call, sets), sets, 'sunionstore');
   },
 };
 
@@ -91,7 +91,8 @@ export const sdiffstore: CommandSpec = {
   args: STORE_ARGS,
   reply: 'integer',
   run(call: Call) {
-    storeResult(call, difference(call, openSources(call, 2, call.args.count)), 'sdiffstore');
+    const sources = openSources(call, 2, call.args.count);
+    storeResult(call, difference(call, sources), sources.sets, 'sdiffstore');
   },
 };
 
@@ -127,16 +128,16 @@ function isWithoutRepeats(set: Source): boolean {
   return set.open().kind !== Kind.SetListpack;
 }
 
-function addAll(result: FreeSet, set: KeySet): void {
+function addAll(result: FreeSet, set: StoredSet): void {
   for (set.rewind(); set.next(); ) result.add(set.buf, set.off, set.len, set.hash);
 }
 
-function removeAll(result: FreeSet, set: KeySet): void {
+function removeAll(result: FreeSet, set: StoredSet): void {
   for (set.rewind(); set.next(); ) result.remove(set.buf, set.off, set.len, set.hash);
 }
 
 /** Whether the current member of `of` is in any of the sets. */
-export function isInAny(sets: readonly Source[], of: KeySet): boolean {
+export function isInAny(sets: readonly Source[], of: StoredSet): boolean {
   for (const set of sets) if (set.hasCurrent(of)) return true;
   return false;
 }

@@ -1,7 +1,7 @@
 /** SINTERCARD, SUNIONCARD, SDIFFCARD: the size of a combination of sets, counted up to a limit. */
 import { Kind } from '../../keyspace/kinds.js';
 import { FreeSet } from '../../keyspace/set/free-set.js';
-import type { KeySet } from '../../keyspace/set/key-set.js';
+import type { StoredSet } from '../../keyspace/set/key-set.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -102,7 +102,7 @@ function countCommon(sets: readonly Source[], limit: number): number {
   return count;
 }
 
-function countOwn(set: KeySet, others: readonly Source[], limit: number): number {
+function countOwn(set: StoredSet, others: readonly Source[], limit: number): number {
   let count = 0;
   for (set.rewind(); count < limit && set.next(); ) if (!isInAny(others, set)) count++;
   return count;

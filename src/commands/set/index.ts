@@ -1,8 +1,10 @@
 /** The set commands. */
 
 import type { CommandSpec } from '../../server/api/command.js';
+import { saddex } from './add-ex.js';
 import { sdiff, sdiffstore, sunion, sunionstore } from './combine.js';
 import { sdiffcard, sintercard, sunioncard } from './count.js';
+import { memberTtlCommands } from './expire.js';
 import { sinter, sinterstore } from './intersect.js';
 import { sadd, scard, sismember, smismember, smove, srem } from './members.js';
 import { spop, srandmember } from './random.js';
@@ -10,6 +12,7 @@ import { smembers, sscan } from './read.js';
 
 export const setCommands: readonly CommandSpec[] = [
   sadd,
+  saddex,
   scard,
   sdiff,
   sdiffcard,
@@ -28,4 +31,5 @@ export const setCommands: readonly CommandSpec[] = [
   sunion,
   sunioncard,
   sunionstore,
+  ...memberTtlCommands,
 ];

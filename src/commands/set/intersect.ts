@@ -6,7 +6,7 @@
  */
 import { Kind } from '../../keyspace/kinds.js';
 import { FreeSet } from '../../keyspace/set/free-set.js';
-import type { KeySet } from '../../keyspace/set/key-set.js';
+import type { StoredSet } from '../../keyspace/set/key-set.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { isInt64 } from '../../text/int64.js';
@@ -64,7 +64,7 @@ export const sinterstore: CommandSpec = {
   run(call: Call) {
     const sets = smallestFirst(call, 2, call.args.count);
     if (sets === undefined) storeNothing(call);
-    else storeResult(call, intersection(call, sets), 'sinterstore');
+    else storeResult(call, intersection(call, sets), sets, 'sinterstore');
   },
 };
 
@@ -76,7 +76,7 @@ export function smallestFirst(call: Call, from: number, end: number): Source[] |
 }
 
 /** Whether the current member of the first set is in all others. */
-export function isInOthers(sets: readonly Source[], first: KeySet): boolean {
+export function isInOthers(sets: readonly Source[], first: StoredSet): boolean {
   for (let i = 1; i < sets.length; i++) if (!sets[i]!.hasCurrent(first)) return false;
   return true;
 }

@@ -1,12 +1,12 @@
 /** SADD, SREM, SISMEMBER, SMISMEMBER, SCARD and SMOVE. */
 import { EventClass } from '../../keyspace/events.js';
 import { KindSet } from '../../keyspace/kinds.js';
-import type { KeySet } from '../../keyspace/set/key-set.js';
+import type { StoredSet } from '../../keyspace/set/key-set.js';
 import { WRONG_TYPE } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { createSet, readSet, view, writeSet } from './open.js';
+import { createSet, Expire, holds, openNamed, readSet, setExpiry, view, writeSet } from './open.js';
 
 const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 const MEMBER: ArgSpec = { name: 'member', type: 'string' };
@@ -29,7 +29,7 @@ export const sadd: CommandSpec = {
   run(call: Call) {
     const { args } = call;
     const count = args.count - 2;
-    let set = writeSet(call, 1);
+    let set = writeSet(call, Expire.Named);
     if (set === undefined) set = createSet(call, 1, 2, count);
     else set.expect(count);
     set.expectLookups(count);
@@ -60,7 +60,8 @@ export const srem: CommandSpec = {
   history: [['2.4.0', 'Takes more than one `member`.']],
   reply: 'integer',
   run(call: Call) {
-    const set = writeSet(call, 1);
+    // An expired member is removed and counted like any other.
+    const set = writeSet(call, Expire.None);
     const removed = set === undefined ? 0 : removeMembers(call, set);
     if (removed > 0) {
       set!.commitChanges();
@@ -72,7 +73,7 @@ export const srem: CommandSpec = {
   },
 };
 
-function removeMembers({ args }: Call, set: KeySet): number {
+function removeMembers({ args }: Call, set: StoredSet): number {
   set.expectLookups(args.count - 2);
   let removed = 0;
   for (let i = 2; i < args.count; i++) {
@@ -96,7 +97,7 @@ export const sismember: CommandSpec = {
   members: FROM_SECOND,
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
-    call.reply.int(holds(call, readSet(call, 1), 2));
+    call.reply.int(holds(call, readSet(call, Expire.Named), 2) ? 1 : 0);
   },
 };
 
@@ -114,10 +115,10 @@ export const smismember: CommandSpec = {
   reply: { arrayOf: { oneOf: [{ const: 0 }, { const: 1 }] } },
   run(call: Call) {
     const { args, reply } = call;
-    const set = readSet(call, 1);
+    const set = readSet(call, Expire.Named);
     set?.expectLookups(args.count - 2);
     reply.array(args.count - 2);
-    for (let i = 2; i < args.count; i++) reply.int(holds(call, set, i));
+    for (let i = 2; i < args.count; i++) reply.int(holds(call, set, i) ? 1 : 0);
   },
 };
 
@@ -133,8 +134,8 @@ export const scard: CommandSpec = {
   args: [KEY],
   reply: 'integer',
   run(call: Call) {
-    const set = readSet(call, 1);
-    call.reply.int(set === undefined ? 0 : set.size);
+    const e = call.readKind(1, KindSet.Set);
+    call.reply.int(e === 0 ? 0 : view(0).open(call.db, e).size);
   },
 };
 
@@ -155,7 +156,7 @@ export const smove: CommandSpec = {
   ],
   reply: { oneOf: [{ const: 1 }, { const: 0 }] },
   run(call: Call) {
-    const { db, reply } = call;
+    const { reply } = call;
     const from = call.write(1);
     const to = call.write(2);
     // Without a source, the destination's type does not matter.
@@ -165,34 +166,32 @@ export const smove: CommandSpec = {
     }
     mustBeSet(call, from);
     if (to !== 0) mustBeSet(call, to);
-    const source = view(0).attach(db, from);
-    if (from === to) reply.int(holds(call, source, 3));
-    else reply.int(move(call, source, to) ? 1 : 0);
+    const source = openNamed(call, from, 3, 4);
+    if (from === to) reply.int(holds(call, source, 3) ? 1 : 0);
+    else reply.int(source !== undefined && move(call, source, to) ? 1 : 0);
   },
 };
 
-/** @param to the destination's entry, 0 if it has none */
-function move(call: Call, source: KeySet, to: number): boolean {
-  const { args, db } = call;
+/** The member keeps its TTL, or its lack of one. @param to the destination's entry, 0 if it has none */
+function move(call: Call, source: StoredSet, to: number): boolean {
+  const { args } = call;
   const off = args.off(3);
   const len = args.len(3);
   if (!source.remove(args.buf, off, len)) return false;
+  const { expiresAt } = source;
   source.commitChanges();
   call.changed(1, EventClass.Set, 'srem');
   if (source.size === 0) call.emptied(1, source.entry);
-  const target = to !== 0 ? view(0).attach(db, to) : createSet(call, 2, 3, 1);
-  if (target.add(args.buf, off, len)) {
-    target.commitChanges();
-    call.changed(2, EventClass.Set, 'sadd');
-  }
+  let target = openNamed(call, to, 3, 4) ?? createSet(call, 2, 3, 1);
+  const isNew = target.add(args.buf, off, len);
+  const changesTtl = expiresAt !== 0 || target.expiresAt !== 0;
+  if (changesTtl) target = setExpiry(call, target, 3, expiresAt);
+  target.commitChanges();
+  if (isNew) call.changed(2, EventClass.Set, 'sadd');
+  if (changesTtl) call.changed(2, EventClass.Set, expiresAt === 0 ? 'spersist' : 'sexpire');
   return true;
 }
 
 function mustBeSet({ db }: Call, e: number): void {
   if (((KindSet.Set >>> db.kind(e)) & 1) === 0) throw WRONG_TYPE;
-}
-
-/** The integer reply for whether the set contains argument `i`. */
-function holds({ args }: Call, set: KeySet | undefined, i: number): 0 | 1 {
-  return set?.has(args.buf, args.off(i), args.len(i), args.hash(i)) ? 1 : 0;
 }

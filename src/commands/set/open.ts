@@ -7,12 +7,13 @@
 
 import { EMPTY_INTSET } from '../../datastructs/intset.js';
 import { scratch } from '../../datastructs/memory/scratch.js';
-import { Kind, KindSet } from '../../keyspace/kinds.js';
-import { KeySet } from '../../keyspace/set/key-set.js';
+import { isTimedSet, Kind, KindSet } from '../../keyspace/kinds.js';
+import { KeySet, type StoredSet } from '../../keyspace/set/key-set.js';
 import { EMPTY_LISTPACK } from '../../keyspace/set/set-value.js';
 import type { Call } from '../../server/api/call.js';
 import { isInt64 } from '../../text/int64.js';
 import { replyElements } from '../reply-listpack.js';
+import { expireAll, expireNamed, membersNow } from './lazy-expiry.js';
 
 /** Size of the pool, for commands on many keys. */
 const VIEWS_MAX = 64;
@@ -24,16 +25,61 @@ export function view(number: number): KeySet {
   return (views[Math.min(number, VIEWS_MAX - 1)] ??= scratch(new KeySet()));
 }
 
-/** The set at argument `i`, for reading; undefined if there is none. @throws WRONGTYPE */
-export function readSet(call: Call, i: number): KeySet | undefined {
-  const e = call.readKind(i, KindSet.Set);
-  return e === 0 ? undefined : view(0).attach(call.db, e);
+/** Which of its expired members a set loses when it is opened (lazy-expiry.ts). */
+export const Expire = { None: 0, Named: 1, All: 2 } as const;
+
+/**
+ * The set at argument 1, for reading; undefined if there is none. It hides expired members.
+ * @param expire one of Expire. The names are the arguments after the key.
+ * @throws WRONGTYPE
+ */
+export function readSet(call: Call, expire: number): StoredSet | undefined {
+  return open(call, call.readKind(1, KindSet.Set), expire, true);
 }
 
-/** The set at argument `i`, to be changed; undefined if there is none. @throws WRONGTYPE */
-export function writeSet(call: Call, i: number): KeySet | undefined {
-  const e = call.writeKind(i, KindSet.Set);
-  return e === 0 ? undefined : view(0).attach(call.db, e);
+/** Like `readSet`, for a set to be changed. It hides nothing. */
+export function writeSet(call: Call, expire: number): StoredSet | undefined {
+  return open(call, call.writeKind(1, KindSet.Set), expire, false);
+}
+
+function open(call: Call, e: number, expire: number, hides: boolean): StoredSet | undefined {
+  if (e === 0) return undefined;
+  const { db } = call;
+  const kind = db.kind(e);
+  return isTimedSet(kind) ? openTimed(call, e, expire, hides) : view(0).attach(db, e, kind);
+}
+
+function openTimed(call: Call, e: number, expire: number, hides: boolean): StoredSet | undefined {
+  if (expire === Expire.Named && expireNamed(call, e, 2, call.args.count) === 0) return undefined;
+  if (expire === Expire.All && expireAll(call, e) === 0) return undefined;
+  return view(0).open(call.db, e, hides ? membersNow(call) : 0);
+}
+
+/** Like `writeSet`, for entry `e` (or 0) and the members in arguments `first` to `end` - 1. */
+export function openNamed(
+  call: Call,
+  e: number,
+  first: number,
+  end: number,
+): StoredSet | undefined {
+  return open(call, expireNamed(call, e, first, end), Expire.None, false);
+}
+
+/** Whether the set contains argument `i`. If so, its `expiresAt` is that member's. */
+export function holds({ args }: Call, set: StoredSet | undefined, i: number): boolean {
+  return set?.has(args.buf, args.off(i), args.len(i), args.hash(i)) ?? false;
+}
+
+/**
+ * Sets the expiry time (0 for none) of argument `i`, the member last found or added. All times must
+ * be the same until `commitChanges`.
+ * @returns the view to continue with
+ */
+export function setExpiry(call: Call, set: StoredSet, i: number, atMs: number): StoredSet {
+  const timed = set instanceof KeySet ? set.allowTtls() : set;
+  if (timed !== set) holds(call, timed, i);
+  timed.fields.setFieldExpiry(atMs);
+  return timed;
 }
 
 /**
@@ -55,7 +101,7 @@ export function createSet(call: Call, i: number, member: number, count: number):
 }
 
 /** Replies with all members. */
-export function replyMembers(call: Call, set: KeySet): void {
+export function replyMembers(call: Call, set: StoredSet): void {
   const { reply } = call;
   reply.set(set.size);
   if (set.isListpack) replyElements(reply, set.listpack, set.listpack.first(), set.size, 1);

@@ -9,14 +9,14 @@
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { FreeSet } from '../../keyspace/set/free-set.js';
-import type { KeySet } from '../../keyspace/set/key-set.js';
+import { KeySet, type StoredSet } from '../../keyspace/set/key-set.js';
 import { MUST_BE_POSITIVE, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { checkDrawn } from '../draw-limit.js';
 import { oneKey } from '../key-specs.js';
-import { readSet, replyMembers, writeSet } from './open.js';
+import { Expire, readSet, replyMembers, writeSet } from './open.js';
 
 /**
  * SPOP removes members in place if (remaining members) * TAKE_OUT_FACTOR > count. Otherwise it
@@ -52,18 +52,18 @@ export const spop: CommandSpec = {
     if (args.count > 3) throw SYNTAX_ERROR;
     if (args.count === 3) {
       const count = args.intWithin(2, 0, 2 ** 63, MUST_BE_POSITIVE, MUST_BE_POSITIVE);
-      const set = writeSet(call, 1);
+      const set = writeSet(call, Expire.All);
       if (set === undefined || count === 0) reply.set(0);
       else popMany(call, set, count);
       return;
     }
-    const set = writeSet(call, 1);
+    const set = writeSet(call, Expire.All);
     if (set === undefined) reply.nil();
     else popOne(call, set);
   },
 };
 
-function popOne(call: Call, set: KeySet): void {
+function popOne(call: Call, set: StoredSet): void {
   const { args, reply } = call;
   set.draw(call.keyspace.random);
   reply.bulk(set.buf, set.off, set.len);
@@ -74,7 +74,7 @@ function popOne(call: Call, set: KeySet): void {
   if (set.size === 0) call.emptied(1, set.entry);
 }
 
-function popMany(call: Call, set: KeySet, count: number): void {
+function popMany(call: Call, set: StoredSet, count: number): void {
   const { size } = set;
   call.changed(1, EventClass.Set, 'spop');
   call.dirty += Math.min(count, size) - 1;
@@ -84,14 +84,15 @@ function popMany(call: Call, set: KeySet, count: number): void {
   }
   call.reply.set(count);
   const gone: Uint8Array[] = [];
-  if ((size - count) * TAKE_OUT_FACTOR > count) takeOut(call, set, count, gone);
-  else keepSome(call, set, size - count, gone);
+  if (set instanceof KeySet && (size - count) * TAKE_OUT_FACTOR <= count)
+    keepSome(call, set, size - count, gone);
+  else takeOut(call, set, count, gone);
   for (let i = 0; i < gone.length; i += SREM_BATCH) {
     call.propagateAs('SREM', call.args.view(1), ...gone.slice(i, i + SREM_BATCH));
   }
 }
 
-function popAll(call: Call, set: KeySet): void {
+function popAll(call: Call, set: StoredSet): void {
   const { args, keyspace, server } = call;
   keyspace.hits++; // Redis looks the set up once more, as SUNION
   replyMembers(call, set);
@@ -103,8 +104,8 @@ function popAll(call: Call, set: KeySet): void {
   );
 }
 
-/** Pops a small share of the set by removing random members in place. */
-function takeOut(call: Call, set: KeySet, count: number, gone: Uint8Array[]): void {
+/** Pops by removing random members in place. */
+function takeOut(call: Call, set: StoredSet, count: number, gone: Uint8Array[]): void {
   const { random } = call.keyspace;
   if (set.isListpack) {
     // Selection sampling, in one pass.
@@ -143,12 +144,12 @@ function keepSome(call: Call, set: KeySet, count: number, gone: Uint8Array[]): v
 }
 
 /** Replies with the current member and records it for propagation. */
-function hand(call: Call, set: KeySet, gone: Uint8Array[]): void {
+function hand(call: Call, set: StoredSet, gone: Uint8Array[]): void {
   call.reply.bulk(set.buf, set.off, set.len);
   if (call.propagating) gone.push(currentMember(set));
 }
 
-function currentMember(set: KeySet): Uint8Array {
+function currentMember(set: StoredSet): Uint8Array {
   return Buffer.from(set.buf.subarray(set.off, set.off + set.len));
 }
 
@@ -170,12 +171,12 @@ export const srandmember: CommandSpec = {
     if (args.count > 3) throw SYNTAX_ERROR;
     if (args.count === 3) {
       const count = parseCount(call);
-      const set = readSet(call, 1);
+      const set = readSet(call, Expire.All);
       if (set === undefined || count === 0) reply.array(0);
       else replyRandom(call, set, count);
       return;
     }
-    const set = readSet(call, 1);
+    const set = readSet(call, Expire.All);
     if (set === undefined) {
       reply.nil();
       return;
@@ -192,7 +193,7 @@ function parseCount({ args }: Call): number {
 }
 
 /** @param count if negative, -count members with repetition */
-function replyRandom(call: Call, set: KeySet, count: number): void {
+function replyRandom(call: Call, set: StoredSet, count: number): void {
   const { reply } = call;
   const { size } = set;
   if (count < 0 || count === 1) {
@@ -207,7 +208,7 @@ function replyRandom(call: Call, set: KeySet, count: number): void {
   }
 }
 
-function drawEach(call: Call, set: KeySet, count: number): void {
+function drawEach(call: Call, set: StoredSet, count: number): void {
   const { keyspace, reply } = call;
   reply.array(count);
   for (let i = 0; i < count; i++) {
@@ -218,7 +219,7 @@ function drawEach(call: Call, set: KeySet, count: number): void {
 }
 
 /** Selection sampling: one pass, in which every subset of `count` members is equally likely. */
-function choose(call: Call, set: KeySet, count: number): void {
+function choose(call: Call, set: StoredSet, count: number): void {
   const { keyspace, reply } = call;
   const { size } = set;
   const walks = set.isListpack;
@@ -237,7 +238,7 @@ function choose(call: Call, set: KeySet, count: number): void {
  * Floyd's algorithm: exactly `count` picks. A repeated pick is replaced by the highest candidate
  * index.
  */
-function drawDistinct(call: Call, set: KeySet, count: number): void {
+function drawDistinct(call: Call, set: StoredSet, count: number): void {
   const { keyspace, reply } = call;
   const drawn = new Set<number>();
   for (let last = set.size - count; last < set.size; last++) {

@@ -1,6 +1,7 @@
 /** SMEMBERS and SSCAN: all members of a set, at once or with a cursor. */
-import { Kind } from '../../keyspace/kinds.js';
-import type { KeySet } from '../../keyspace/set/key-set.js';
+
+import type { StoredSet } from '../../keyspace/set/key-set.js';
+import { TimedSet } from '../../keyspace/set/timed-set.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
@@ -15,7 +16,7 @@ import {
   type ScanOptions,
   scanDict,
 } from '../scan-options.js';
-import { readSet, replyMembers } from './open.js';
+import { Expire, readSet, replyMembers } from './open.js';
 
 const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 
@@ -32,7 +33,7 @@ export const smembers: CommandSpec = {
   tips: ['nondeterministic_output_order'],
   reply: { setOf: 'bulk' },
   run(call: Call) {
-    const set = readSet(call, 1);
+    const set = readSet(call, Expire.None);
     if (set === undefined) call.reply.set(0);
     else replyMembers(call, set);
   },
@@ -53,25 +54,26 @@ export const sscan: CommandSpec = {
   run(call: Call) {
     const { args, reply } = call;
     const cursor = parseCursor(call, 2);
-    const set = readSet(call, 1);
+    const set = readSet(call, Expire.None);
     if (set === undefined) {
       // The options are not validated if the key is missing.
       replyNothingScanned(reply);
       return;
     }
     const options = parseScanOptions(args, 3, false);
-    if (set.kind === Kind.SetDict) replySome(call, set, cursor, options);
+    if (set.table !== undefined) replySome(call, set, cursor, options);
     else replyAll(call, set, options);
   },
 };
 
 /** One scan step through a hash table. */
-function replySome(call: Call, set: KeySet, from: number, options: ScanOptions): void {
+function replySome(call: Call, set: StoredSet, from: number, options: ScanOptions): void {
   const { reply } = call;
   const { dict } = set.table!;
   const seen: number[] = [];
   const cursor = scanDict(dict, from, options.count, seen);
-  const found = matching(options, dict, seen);
+  const live = set instanceof TimedSet ? seen.filter((e) => set.shows(e)) : seen;
+  const found = matching(options, dict, live);
   beginScanned(reply, cursor, found.length);
   for (const e of found) {
     dict.locate(e);
@@ -80,7 +82,7 @@ function replySome(call: Call, set: KeySet, from: number, options: ScanOptions):
 }
 
 /** Small sets are returned as a whole. */
-function replyAll(call: Call, set: KeySet, options: ScanOptions): void {
+function replyAll(call: Call, set: StoredSet, options: ScanOptions): void {
   const { reply } = call;
   reply.array(2);
   reply.bulkInt(0);

@@ -1,7 +1,10 @@
 /** The input of SORT: a whole list, set or sorted set, or a range of it in its native order. */
+
 import type { Database } from '../../keyspace/database.js';
 import { Kind, KindSet } from '../../keyspace/kinds.js';
+import type { Call } from '../../server/api/call.js';
 import { cursor, list } from '../list/windows.js';
+import { membersNow } from '../set/lazy-expiry.js';
 import { view } from '../set/open.js';
 import { reader, writer } from '../zset/scratch.js';
 import { ByteTable } from './byte-table.js';
@@ -18,17 +21,19 @@ export interface ElementRange {
 export const SORTABLE = KindSet.List | KindSet.Set | KindSet.Zset;
 
 /** How many elements the collection of an entry has; 0 for no entry. */
-export function sizeOf(db: Database, e: number): number {
+export function sizeOf(call: Call, e: number): number {
+  const { db } = call;
   if (e === 0) return 0;
   if (isOf(db, e, KindSet.List)) return list.open(db, e).length;
-  if (isOf(db, e, KindSet.Set)) return view(0).attach(db, e).size;
+  if (isOf(db, e, KindSet.Set)) return view(0).open(db, e, membersNow(call)).size;
   return reader.open(db, e).size;
 }
 
 /** Copies all elements. */
-export function allElements(db: Database, e: number, size: number): ByteTable {
+export function allElements(call: Call, e: number, size: number): ByteTable {
+  const { db } = call;
   if (e === 0) return new ByteTable();
-  if (isOf(db, e, KindSet.Set)) return setElements(db, e);
+  if (isOf(db, e, KindSet.Set)) return setElements(call, e);
   return rangeOfElements(db, e, { start: 0, count: size, reversed: false });
 }
 
@@ -56,9 +61,9 @@ function isOf(db: Database, e: number, kinds: number): boolean {
   return ((kinds >>> db.kind(e)) & 1) !== 0;
 }
 
-function setElements(db: Database, e: number): ByteTable {
+function setElements(call: Call, e: number): ByteTable {
   const elements = new ByteTable();
-  const set = view(0).attach(db, e);
+  const set = view(0).open(call.db, e, membersNow(call));
   for (set.rewind(); set.next(); ) elements.add(set.buf, set.off, set.len);
   return elements;
 }

@@ -7,10 +7,12 @@
  * A BY pattern without `*` turns sorting off. A list or sorted set then keeps its native order, and
  * LIMIT reads only the requested range.
  */
+
 import type { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec, KeyPosition, KeySpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
+import { expireAll } from '../set/lazy-expiry.js';
 import { ByteTable } from './byte-table.js';
 import { allElements, isSet, rangeOfElements, SORTABLE, sizeOf, unpackZset } from './elements.js';
 import { parseSortOptions, type SortOptions } from './options.js';
@@ -145,7 +147,8 @@ interface Selection {
 
 function runSort(call: Call, options: SortOptions): void {
   const { db, reply } = call;
-  const e = call.readKind(1, SORTABLE);
+  const found = call.readKind(1, SORTABLE);
+  const e = options.destination === 0 ? found : expireAll(call, found);
   unpackZset(db, e);
   const selection = select(call, e, options);
   const { gets, destination } = options;
@@ -165,7 +168,7 @@ function mayDiffer({ alpha, by, unsorted }: SortOptions): boolean {
 
 function select(call: Call, e: number, options: SortOptions): Selection {
   const { db } = call;
-  const size = sizeOf(db, e);
+  const size = sizeOf(call, e);
   const { start, count } = limited(size, options);
   const { destination, descending } = options;
   const ofSet = isSet(db, e);
@@ -175,7 +178,7 @@ function select(call: Call, e: number, options: SortOptions): Selection {
     const elements = rangeOfElements(db, e, { start, count, reversed: descending });
     return { elements, numbers: undefined, start: 0, count: elements.count };
   }
-  const elements = allElements(db, e, size);
+  const elements = allElements(call, e, size);
   if (options.unsorted && !isForced) return { elements, numbers: undefined, start, count };
   const order = {
     by: isForced ? 0 : options.by,

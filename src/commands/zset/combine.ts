@@ -8,7 +8,7 @@
  * With AGGREGATE COUNT, every score counts as 1. Infinities of opposite sign add up to 0.
  */
 import type { Database } from '../../keyspace/database.js';
-import { KindSet } from '../../keyspace/kinds.js';
+import { isTimedSet, KindSet } from '../../keyspace/kinds.js';
 import { ScoreTable } from '../../keyspace/zset/score-table.js';
 import { ArgCursor } from '../../resp/arg-cursor.js';
 import type { Args } from '../../resp/args.js';
@@ -23,6 +23,7 @@ import { Source } from './source.js';
 import { KEYS, MEMBERS_REPLY, NUMKEYS, WITHSCORES } from './specs.js';
 import { propagateZset, storeZset } from './store.js';
 
+const HAS_MEMBER_TTLS = new ReplyError('ERR a set with member expirations cannot be an input');
 const WEIGHT_NOT_A_FLOAT = new ReplyError('ERR weight value is not a float');
 const NEGATIVE_LIMIT = new ReplyError("ERR LIMIT can't be negative");
 
@@ -260,7 +261,10 @@ function parseRequest(call: Call, command: CombineCommand): CombineRequest {
   // Do all lookups before opening any set: deleting an expired key moves other values.
   const entries: number[] = [];
   for (let i = first; i < first + count; i++) {
-    entries.push(call.readKind(i, KindSet.Zset | KindSet.Set));
+    const e = call.readKind(i, KindSet.Zset | KindSet.Set);
+    if (e !== 0 && isTimedSet(call.db.kind(e)) && call.db.fieldExpiry(e) < Infinity)
+      throw HAS_MEMBER_TTLS;
+    entries.push(e);
   }
   const request: CombineRequest = {
     sources: entries.map((e, index) => new Source(call.db, e, index)),

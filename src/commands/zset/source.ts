@@ -5,7 +5,7 @@
 import { scratch } from '../../datastructs/memory/scratch.js';
 import type { Database } from '../../keyspace/database.js';
 import { KindSet } from '../../keyspace/kinds.js';
-import { KeySet } from '../../keyspace/set/key-set.js';
+import { KeySet, type StoredSet } from '../../keyspace/set/key-set.js';
 import { ZsetReader } from '../../keyspace/zset/open.js';
 import type { Zset } from '../../keyspace/zset/zset.js';
 
@@ -41,7 +41,7 @@ export class Source {
   score = 0;
 
   private zset: Zset | undefined = undefined;
-  private set: KeySet | undefined = undefined;
+  private set: StoredSet | undefined = undefined;
   private views: Views;
   private place = 0;
 
@@ -63,7 +63,7 @@ export class Source {
     const { db, e, views } = this;
     views.user = this.index;
     if (e === 0) return;
-    if (((KindSet.Set >>> db.kind(e)) & 1) !== 0) this.set = views.sets.attach(db, e);
+    if (((KindSet.Set >>> db.kind(e)) & 1) !== 0) this.set = views.sets.open(db, e);
     else this.zset = views.zsets.open(db, e);
   }
 

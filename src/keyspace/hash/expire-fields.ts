@@ -3,7 +3,8 @@
  * expire cycle).
  *
  * Each removed field is propagated as HDEL. One `hexpired` notification then covers all of them,
- * and a hash that has become empty is removed with a `del` notification.
+ * and a hash that has become empty is removed with a `del` notification. The members of a set expire
+ * in the same way, with SREM and `sexpired`.
  */
 import { scratch } from '../../datastructs/memory/scratch.js';
 import type { Database } from '../database.js';
@@ -34,7 +35,7 @@ function beforeDrop(keyspace: Keyspace, fields: HashFields, place: number): void
   const { fieldOff } = fields;
   const key = db.keyName(fields.entry);
   const field = Buffer.from(fields.field.subarray(fieldOff, fieldOff + fields.fieldLen));
-  removals?.fieldRemoved(db, key, field);
+  removals?.fieldRemoved(db, key, field, fields.type.removeCommand);
   fieldListener?.fieldChanged(field);
 }
 
@@ -48,10 +49,10 @@ export function notifyExpired(
   fields: HashFields,
   omitted?: 'hexpired' | 'del',
 ): void {
-  const { db, entry } = fields;
+  const { db, entry, type } = fields;
   const key = keyspace.observed ? db.keyName(entry) : undefined;
   if (key !== undefined && omitted !== 'hexpired')
-    keyspace.observers.keyEvent(db, EventClass.Hash, 'hexpired', key);
+    keyspace.observers.keyEvent(db, type.eventClass, type.expiredEvent, key);
   if (fields.count === 0) {
     db.remove(entry);
     fields.begin(db);

@@ -19,6 +19,8 @@
  * `fieldExpires` tracks all hashes with field TTLs. Fields whose time changes move to their new
  * places together, in `commitChanges` (expiry-changes.ts).
  *
+ * It also opens a set with member TTLs (field-types.ts), whose values have no meaning.
+ *
  *     const fields = new HashFields().open(db, e);
  *     if (fields.find(name, 0, name.length)) use(fields.value, fields.valueOff, fields.valueLen);
  *     for (fields.rewind(); fields.next(); ) …
@@ -43,10 +45,12 @@ import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { writeUint32 } from '../../datastructs/memory/uint32.js';
 import type { Database } from '../database.js';
 import { InlineValue } from '../inline-value.js';
-import { isWide, Kind } from '../kinds.js';
+import { isObject, isTimedSet, isWide, Kind } from '../kinds.js';
 import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../wide-limits.js';
 import { ExpiryChanges, pairBytes } from './expiry-changes.js';
-import { HashTable } from './hash-table.js';
+import { type FieldType, fieldTypeOf } from './field-types.js';
+import type { HashTable } from './hash-table.js';
+import { emptyTable } from './member-table.js';
 
 /** Listpack elements per field, without and with an expiry time. */
 const PAIR = 2;
@@ -105,7 +109,7 @@ export class HashFields {
     this.entry = e;
     this.kind = db.kind(e);
     this.expiryChanges.clear();
-    if (this.kind === Kind.HashDict || this.kind === Kind.HashDictEx) {
+    if (isObject(this.kind)) {
       this.table = db.objectOf(e) as HashTable;
     } else {
       this.table = undefined;
@@ -127,6 +131,10 @@ export class HashFields {
     this.finder.reset();
     this.expiryChanges.clear();
     return this;
+  }
+
+  get type(): FieldType {
+    return fieldTypeOf(this.kind);
   }
 
   /** The listpack of a hash started with `begin`. */
@@ -261,7 +269,7 @@ export class HashFields {
    */
   expect(fields: number): void {
     const wide = isWide(this.kind);
-    if (!wide && fields <= this.db.limits.hashMaxListpackEntries) return;
+    if (!wide && fields <= this.maxFields()) return;
     if (this.table !== undefined) return;
     if (fields + this.count > WIDE_MAX_MEMBERS) this.becomeTable(fields);
     else if (!wide) this.outgrow(0);
@@ -298,7 +306,7 @@ export class HashFields {
       this.at = table.find(field, fieldOff, fieldLen, hash);
       if (this.at !== 0) {
         if (table.setValue(this.at, value, off, len)) this.hasChanged = true;
-        this.expiresAt = this.kind === Kind.HashDictEx ? table.expiresAt(this.at) : 0;
+        this.expiresAt = this.hasFieldTtls ? table.expiresAt(this.at) : 0;
         return false;
       }
       this.at = table.add(field, fieldOff, fieldLen, value, off, len);
@@ -396,7 +404,7 @@ export class HashFields {
   removeCollected(expired: Int32Array, count: number): void {
     const { pack, table } = this;
     if (table === undefined) pack.remove(pack.first(), count * TRIPLET);
-    else for (let i = count - 1; i >= 0; i--) table.remove(expired[i]!);
+    else table.removeAll(expired, count);
     this.finder.reset();
     this.hasChanged = true;
     this.fieldExpiryRemoved();
@@ -467,7 +475,7 @@ export class HashFields {
     this.value = dict.buf;
     this.valueOff = dict.valOff;
     this.valueLen = dict.valLen;
-    this.expiresAt = this.kind === Kind.HashDictEx ? table.expiresAt(this.at) : 0;
+    this.expiresAt = this.hasFieldTtls ? table.expiresAt(this.at) : 0;
   }
 
   /**
@@ -480,12 +488,19 @@ export class HashFields {
     const bytes = this.pack.byteLength + more;
     if (wide ? bytes + PAIR_OVERHEAD > WIDE_MAX_BYTES : bytes > LISTPACK_MAX_BYTES) {
       this.becomeTable(0);
-    } else if (!wide && longest > this.db.limits.hashMaxListpackValue) this.outgrow(more);
+    } else if (!wide && longest > this.maxLength()) this.outgrow(more);
+  }
+
+  private maxLength(): number {
+    const { limits } = this.db;
+    return isTimedSet(this.kind) ? limits.setMaxListpackValue : limits.hashMaxListpackValue;
   }
 
   /** The maximum number of fields in the listpack. */
   private maxFields(): number {
-    return isWide(this.kind) ? WIDE_MAX_MEMBERS : this.db.limits.hashMaxListpackEntries;
+    if (isWide(this.kind)) return WIDE_MAX_MEMBERS;
+    const { limits } = this.db;
+    return isTimedSet(this.kind) ? limits.setMaxListpackEntries : limits.hashMaxListpackEntries;
   }
 
   /**
@@ -499,7 +514,7 @@ export class HashFields {
       this.becomeTable(0);
       return;
     }
-    this.kind = this.hasFieldTtls ? Kind.HashWideEx : Kind.HashWide;
+    this.kind = this.hasFieldTtls ? this.type.wideKind : Kind.HashWide;
     if (entry !== 0) db.setKind(entry, this.kind);
   }
 
@@ -507,7 +522,7 @@ export class HashFields {
   private becomeTable(fields: number): void {
     const { db, entry } = this;
     this.applyExpiryChanges();
-    const table = HashTable.empty(db.hasher, db.arena, Math.max(fields, this.count));
+    const table = emptyTable(this.type, db, Math.max(fields, this.count));
     for (this.rewind(); this.next(); ) {
       const { field, fieldOff, fieldLen, value, valueOff, valueLen } = this;
       table.find(field, fieldOff, fieldLen, 0);
@@ -515,7 +530,7 @@ export class HashFields {
       if (this.expiresAt !== 0) table.setFieldExpiry(f, this.expiresAt);
     }
     const hadFieldTtls = this.hasFieldTtls;
-    this.kind = hadFieldTtls ? Kind.HashDictEx : Kind.HashDict;
+    this.kind = hadFieldTtls ? this.type.tableKind : Kind.HashDict;
     this.table = table;
     if (entry === 0) return;
     db.setObject(entry, this.kind, table, true);

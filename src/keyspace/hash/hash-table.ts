@@ -20,6 +20,7 @@ import type { TableMap } from '../../datastructs/memory/table-memory.js';
 import { DictCollection } from '../dict-collection.js';
 import { BLOCK_SLOTS, ExpiryTable } from '../expiry-table.js';
 import type { BigArray, FieldOwner } from '../object-table.js';
+import { type FieldType, HASH_FIELDS } from './field-types.js';
 
 /** Measured V8 heap size of this object with its dict, and of a table of field TTLs. */
 const OBJECT_BYTES = 600;
@@ -29,10 +30,10 @@ export class HashTable extends DictCollection implements FieldOwner {
   expirySlot = -1;
   /** The hash code of the field last passed to `find`. */
   private hash = 0;
-  private expiries: ExpiryTable | undefined = undefined;
+  protected expiries: ExpiryTable | undefined = undefined;
 
   /** @param dict an empty dict, or a copy whose `meta` has the same meaning */
-  private constructor(
+  constructor(
     dict: Dict,
     private readonly hasher: SipHasher,
   ) {
@@ -42,6 +43,10 @@ export class HashTable extends DictCollection implements FieldOwner {
   /** Creates an empty hash. @param arena the database's arena @param fields the initial capacity */
   static empty(hasher: SipHasher, arena: Arena, fields: number): HashTable {
     return new HashTable(Dict.ofCollection(arena, fields), hasher);
+  }
+
+  get type(): FieldType {
+    return HASH_FIELDS;
   }
 
   get memoryBytes(): number {
@@ -91,27 +96,41 @@ export class HashTable extends DictCollection implements FieldOwner {
     this.dict.shrinkIfSparse();
   }
 
+  /** Removes the first `count` of these dict entries, which may be reordered. */
+  removeAll(entries: Int32Array, count: number): void {
+    for (let i = count - 1; i >= 0; i--) this.remove(entries[i]!);
+  }
+
   // ---- field TTLs
 
   /** A field's expiry time in Unix ms; 0 if it has no TTL. */
   expiresAt(f: number): number {
-    const slot = this.dict.meta(f) - 1;
+    const slot = this.slotOf(f);
     return slot < 0 ? 0 : this.expiries!.get(slot);
   }
 
   setFieldExpiry(f: number, atMs: number): void {
-    const slot = this.dict.meta(f) - 1;
+    const slot = this.slotOf(f);
     this.expiries ??= new ExpiryTable(this.arena.tables);
     if (slot >= 0) this.expiries.set(slot, atMs);
-    else this.dict.setMeta(f, this.expiries.add(f, atMs) + 1);
+    else this.setSlot(f, this.expiries.add(f, atMs));
   }
 
   clearFieldExpiry(f: number): void {
-    const slot = this.dict.meta(f) - 1;
+    const slot = this.slotOf(f);
     if (slot < 0) return;
     const moved = this.expiries!.remove(slot);
-    if (moved !== 0) this.dict.setMeta(moved, slot + 1);
-    this.dict.setMeta(f, 0);
+    if (moved !== 0) this.setSlot(moved, slot);
+    this.setSlot(f, -1);
+  }
+
+  /** A field's slot in `expiries`; -1 if it has no TTL. */
+  protected slotOf(f: number): number {
+    return this.dict.meta(f) - 1;
+  }
+
+  protected setSlot(f: number, slot: number): void {
+    this.dict.setMeta(f, slot + 1);
   }
 
   /** Whether any field has a TTL. */
@@ -192,7 +211,7 @@ export class HashTable extends DictCollection implements FieldOwner {
   }
 
   copy(arena: Arena): HashTable {
-    const copy = new HashTable(this.dict.copy(arena), this.hasher);
+    const copy = new (this.constructor as typeof HashTable)(this.dict.copy(arena), this.hasher);
     const { expiries } = this;
     if (expiries === undefined) return copy;
     // In the same order, so that every slot keeps its number.

@@ -14,6 +14,7 @@
  *     for (set.rewind(); set.next(); ) reply.bulk(set.buf, set.off, set.len);
  *
  * Encoding conversions follow Redis 7.2's rules (see `add`). A set never converts back.
+ * A set with member TTLs has other encodings (timed-set.ts).
  */
 
 import { INTSET_MAX_MEMBERS, Intset } from '../../datastructs/intset.js';
@@ -72,6 +73,14 @@ export abstract class SetValue {
   /** Whether the members are in a listpack, where `at` takes linear time. */
   get isListpack(): boolean {
     return this.kind === Kind.SetListpack || this.kind === Kind.SetWide;
+  }
+
+  /** Whether it is within the limits of the listpack encoding, and has never exceeded them. */
+  get fitsListpack(): boolean {
+    const { limits } = this.db;
+    if (this.size > limits.setMaxListpackEntries) return false;
+    if (this.kind === Kind.SetIntset) return this.longestInteger() <= limits.setMaxListpackValue;
+    return this.kind === Kind.SetListpack;
   }
 
   /** Tests membership. @param hash the member's hash, or 0 if it is not known */
@@ -253,7 +262,7 @@ export abstract class SetValue {
    * @param count the number of members that it must hold
    * @param more bytes that are about to be added
    */
-  private outgrow(count: number, more: number): void {
+  protected outgrow(count: number, more: number): void {
     const { kind, size } = this;
     const members = Math.max(count, size, this.expected);
     const bytes =
@@ -270,7 +279,7 @@ export abstract class SetValue {
    * RESTORE may have accepted a listpack with duplicates. A SetWide must have none, because it is
    * saved member by member, and such an RDB file would not load.
    */
-  private hasDuplicates(): boolean {
+  protected hasDuplicates(): boolean {
     const { listpack } = this;
     for (let p = listpack.first(); p !== 0; p = listpack.next(p)) {
       listpack.read(p);

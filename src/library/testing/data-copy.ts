@@ -3,8 +3,10 @@
  * `snapshot()` and `restore()`, and carries a node's data across a restart. It is put back by commands, so
  * that replicas, the AOF, WATCH and client tracking see the change.
  */
+
 import type { Server } from '../../app/server.js';
 import type { Database } from '../../keyspace/database.js';
+import type { FieldType } from '../../keyspace/hash/field-types.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { keySlot } from '../../keyspace/key-slot.js';
 import { RDB_VERSION_MAX } from '../../persistence/rdb/format.js';
@@ -16,14 +18,14 @@ import type { DirectCommands } from './direct-commands.js';
 const RESTORE = Buffer.from('RESTORE');
 const ABSTTL = Buffer.from('ABSTTL');
 
-type FieldExpiry = readonly [field: Buffer, atMs: number];
+type FieldExpiry = readonly [field: Buffer, atMs: number, type: FieldType];
 
 interface SavedKey {
   readonly name: Buffer;
   readonly payload: Buffer;
   /** Unix time in milliseconds, if the key has a TTL. */
   readonly expiry: bigint | undefined;
-  /** The expiry times of a hash's fields, if any has a TTL. */
+  /** The expiry times of a hash's fields or a set's members, if any has a TTL. */
   readonly fieldExpiries: readonly FieldExpiry[] | undefined;
 }
 
@@ -68,7 +70,7 @@ export class DataCopy {
 
   /**
    * Replaces the server's data with this copy.
-   * @param shiftMs is added to the expiry times of keys and hash fields
+   * @param shiftMs is added to the expiry times of keys, hash fields and set members
    */
   restoreInto(direct: DirectCommands, shiftMs: number): void {
     flush(direct);
@@ -99,12 +101,7 @@ export class DataCopy {
         db,
       );
       // At time 0, the fields have not expired yet.
-      if (shiftMs !== 0)
-        direct.runAll(
-          keys.flatMap((key) => fieldRequests(key, shiftMs)),
-          db,
-          0,
-        );
+      if (shiftMs !== 0) for (const key of keys) direct.runAll(fieldRequests(key, shiftMs), db, 0);
     }
   }
 }
@@ -115,7 +112,11 @@ function fieldExpiriesOf(db: Database, e: number): FieldExpiry[] {
   for (hash.rewind(); hash.next(); ) {
     const { expiresAt, field, fieldLen, fieldOff } = hash;
     if (expiresAt !== 0)
-      found.push([Buffer.from(field.subarray(fieldOff, fieldOff + fieldLen)), expiresAt]);
+      found.push([
+        Buffer.from(field.subarray(fieldOff, fieldOff + fieldLen)),
+        expiresAt,
+        hash.type,
+      ]);
   }
   return found;
 }
@@ -126,8 +127,8 @@ function restoreRequest({ name, payload, expiry }: SavedKey, shiftMs: number): A
 }
 
 function fieldRequests({ name, fieldExpiries = [] }: SavedKey, shiftMs: number): Args[] {
-  return fieldExpiries.map(([field, atMs]) =>
-    Args.from(['HPEXPIREAT', name, String(Math.max(1, atMs + shiftMs)), 'FIELDS', '1', field]),
+  return fieldExpiries.map(([field, atMs, { expireCommand, keyword }]) =>
+    Args.from([expireCommand, name, String(Math.max(1, atMs + shiftMs)), keyword, '1', field]),
   );
 }
 

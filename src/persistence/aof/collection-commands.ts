@@ -5,10 +5,12 @@
  * Large collections are written by generators, as in rdb/walk-collections.ts. Each yields when its
  * step's byte limit is reached, and relies on the collection being unchanged when it resumes.
  */
+
 import { Listpack } from '../../datastructs/listpack.js';
 import { NodeView } from '../../datastructs/quicklist/nodes.js';
 import type { Quicklist } from '../../datastructs/quicklist/quicklist.js';
 import type { Work } from '../../datastructs/work.js';
+import { type FieldType, HASH_FIELDS } from '../../keyspace/hash/field-types.js';
 import type { HashFields } from '../../keyspace/hash/hash-fields.js';
 import type { HashTable } from '../../keyspace/hash/hash-table.js';
 import type { DictSet } from '../../keyspace/set/dict-set.js';
@@ -24,8 +26,11 @@ const RPUSH = wordsOf('RPUSH');
 const SADD = wordsOf('SADD');
 const ZADD = wordsOf('ZADD');
 const HMSET = wordsOf('HMSET');
-const HPEXPIREAT = commandHead(6, 'HPEXPIREAT');
-const ONE_FIELD = wordsOf('FIELDS', '1');
+/** The words before the key and after the time, in a command that sets one TTL. */
+const EXPIRY_WORDS = {
+  FIELDS: [commandHead(6, 'HPEXPIREAT'), wordsOf('FIELDS', '1')],
+  MEMBERS: [commandHead(6, 'SPEXPIREAT'), wordsOf('MEMBERS', '1')],
+} as const;
 
 /** The output for one key's commands, and the state of the command being written. */
 export class CommandTarget {
@@ -152,33 +157,35 @@ export function* zsetAdds(target: CommandTarget, zset: Zset): Work {
   }
 }
 
-/** Writes a listpack-encoded hash, in one step. */
+/** Writes a listpack-encoded hash or set with member TTLs, in one step. */
 export function hashSets(target: CommandTarget, hash: HashFields): void {
   const { writer } = target;
-  target.begin(HMSET, hash.count, 2);
+  const isHash = hash.type === HASH_FIELDS;
+  target.begin(isHash ? HMSET : SADD, hash.count, isHash ? 2 : 1);
   for (hash.rewind(); hash.next(); ) {
     target.item();
     writer.bulk(hash.field, hash.fieldOff, hash.fieldLen);
-    writer.bulk(hash.value, hash.valueOff, hash.valueLen);
+    if (isHash) writer.bulk(hash.value, hash.valueOff, hash.valueLen);
   }
   if (!hash.hasFieldTtls) return;
   for (hash.rewind(); hash.next(); ) {
     if (hash.expiresAt === 0) continue;
-    fieldExpiryCommand(target, hash.expiresAt, hash.field, hash.fieldOff, hash.fieldLen);
+    fieldExpiryCommand(target, hash.type, hash.expiresAt, hash.field, hash.fieldOff, hash.fieldLen);
   }
 }
 
 export function* hashTableSets(target: CommandTarget, table: HashTable): Work {
   const { limit, writer } = target;
   const { dict } = table;
-  target.begin(HMSET, dict.size, 2);
+  const isHash = table.type === HASH_FIELDS;
+  target.begin(isHash ? HMSET : SADD, dict.size, isHash ? 2 : 1);
   const top = dict.entryTop;
   for (let e = 1; e < top; e++) {
     if (!dict.isUsed(e)) continue;
     dict.locate(e);
     target.item();
     writer.bulk(dict.buf, dict.keyOff, dict.keyLen);
-    writer.bulk(dict.buf, dict.valOff, dict.valLen);
+    if (isHash) writer.bulk(dict.buf, dict.valOff, dict.valLen);
     if (writer.out.length >= limit.at) yield;
   }
   if (!table.hasFieldTtls) return;
@@ -187,23 +194,25 @@ export function* hashTableSets(target: CommandTarget, table: HashTable): Work {
     const expiresAt = table.expiresAt(e);
     if (expiresAt === 0) continue;
     dict.locate(e);
-    fieldExpiryCommand(target, expiresAt, dict.buf, dict.keyOff, dict.keyLen);
+    fieldExpiryCommand(target, table.type, expiresAt, dict.buf, dict.keyOff, dict.keyLen);
     if (writer.out.length >= limit.at) yield;
   }
 }
 
 function fieldExpiryCommand(
   target: CommandTarget,
+  type: FieldType,
   atMs: number,
   field: Uint8Array,
   off: number,
   len: number,
 ): void {
   const { writer } = target;
-  writer.raw(HPEXPIREAT);
+  const [head, list] = EXPIRY_WORDS[type.keyword];
+  writer.raw(head);
   target.writeKey();
   writer.integer(atMs);
-  writer.raw(ONE_FIELD);
+  writer.raw(list);
   writer.bulk(field, off, len);
 }
 

@@ -183,10 +183,13 @@ export class EntryCommands implements EntryWriter {
       case Kind.HashWide:
       case Kind.HashListpackEx:
       case Kind.HashWideEx:
+      case Kind.SetListpackEx:
+      case Kind.SetWideEx:
         hashSets(target, this.hash.open(db, e));
         return;
       case Kind.HashDict:
       case Kind.HashDictEx:
+      case Kind.SetDictEx:
         this.rest = hashTableSets(target, db.objectOf(e) as HashTable);
         return;
       case Kind.Stream:

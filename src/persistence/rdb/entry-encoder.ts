@@ -16,11 +16,12 @@
  *              12   Redis 7.4          hash field TTLs
  *              13   Redis 8.6          IDMP state of streams
  *              14   Redis 8.8          arrays; released stream entries (XNACK)
+ *              17   Redis 8.12         set member TTLs
  *              80   Valkey 9           version 11, plus its own type for hash field TTLs
  *
  * The default target is 10, so that Redis 7.0 can read the output. A value that the target cannot
  * represent is written in the first version that can. `neededVersion` tracks the result, and
- * belongs in the file header. No file can mix the types of 80 with those of 13 and 14, so the caller
+ * belongs in the file header. No file can mix the types of 80 with those of 13 to 17, so the caller
  * must check `forcedVersion` before it chooses 80 for a file.
  */
 
@@ -221,6 +222,11 @@ export class EntryEncoder {
       case Kind.SetDict:
       case Kind.SetWide:
         return RdbType.Set;
+      case Kind.SetListpackEx:
+        return hasFieldTtls(db, e) ? RdbType.SetListpackEx : RdbType.Set;
+      case Kind.SetDictEx:
+      case Kind.SetWideEx:
+        return hasFieldTtls(db, e) ? RdbType.SetMetadata : RdbType.Set;
       case Kind.ZsetListpack:
         return hasListpacks ? RdbType.ZsetListpack : RdbType.Zset2;
       case Kind.ZsetSkiplist:
@@ -286,6 +292,11 @@ export class EntryEncoder {
         if (type === RdbType.Set) this.writeSetMembers(db, e);
         else this.writeInline(db, e, 0);
         return;
+      case Kind.SetListpackEx:
+      case Kind.SetDictEx:
+      case Kind.SetWideEx:
+        this.writeTimedSet(type, db, e);
+        return;
       case Kind.ZsetSkiplist:
         this.rest = writeZset(out, limit, db.objectOf(e) as ZsetSkiplist);
         return;
@@ -346,6 +357,30 @@ export class EntryEncoder {
     for (set.rewind(); set.next(); ) out.string(set.buf, set.off, set.len);
   }
 
+  private writeTimedSet(type: number, db: Database, e: number): void {
+    const { hash, limit, out } = this;
+    const { table } = hash.open(db, e);
+    if (table !== undefined) {
+      this.rest =
+        type === RdbType.Set
+          ? writeSet(out, limit, table.dict)
+          : writeHash(out, limit, table, type);
+      return;
+    }
+    const earliest = db.fieldExpiry(e);
+    if (type !== RdbType.Set) out.int64(earliest);
+    if (type === RdbType.SetListpackEx) {
+      const pairs = pairsOf(hash).view();
+      out.string(pairs, 0, pairs.length);
+      return;
+    }
+    out.count(hash.count);
+    for (hash.rewind(); hash.next(); ) {
+      if (type === RdbType.SetMetadata) writeRelativeExpiry(out, hash.expiresAt, earliest);
+      out.string(hash.field, hash.fieldOff, hash.fieldLen);
+    }
+  }
+
   private writeZsetMembers(db: Database, e: number): void {
     const { out } = this;
     const zset = this.zset.open(db, e);
@@ -382,14 +417,15 @@ export class EntryEncoder {
   }
 }
 
-/** Converts a hash listpack with TTL elements, none of them set, to plain field-value pairs. */
+/** Converts a listpack of triplets to (field, value) pairs, or a set's to (member, expiry time). */
 function pairsOf(hash: HashFields): HeapBytes {
   const bytes = new HeapBytes();
   Listpack.init(bytes);
   const pairs = new Listpack(bytes);
   for (hash.rewind(); hash.next(); ) {
     pairs.append(hash.field, hash.fieldOff, hash.fieldLen);
-    pairs.append(hash.value, hash.valueOff, hash.valueLen);
+    if (hash.kind === Kind.SetListpackEx) pairs.appendInteger(hash.expiresAt);
+    else pairs.append(hash.value, hash.valueOff, hash.valueLen);
   }
   return bytes;
 }

@@ -8,8 +8,11 @@ import { Intset } from '../../datastructs/intset.js';
 import { Listpack } from '../../datastructs/listpack.js';
 import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
+import { HASH_FIELDS, SET_MEMBERS } from '../../keyspace/hash/field-types.js';
 import { MAX_FIELD_EXPIRY_MS, withFieldSlot } from '../../keyspace/hash/hash-fields.js';
-import { HashTable } from '../../keyspace/hash/hash-table.js';
+import type { HashTable } from '../../keyspace/hash/hash-table.js';
+import { emptyTable } from '../../keyspace/hash/member-table.js';
+import { finishTimed } from '../../keyspace/hash/timed-value.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { FreeSet } from '../../keyspace/set/free-set.js';
 import { maxIntset } from '../../keyspace/set/set-value.js';
@@ -19,7 +22,7 @@ import { checkIntset, checkListpack } from './check-listpack.js';
 import { RdbType } from './format.js';
 import type { RdbInput, StringSlot } from './input.js';
 import type { LoadContext } from './load-context.js';
-import { finishHash, finishTimedHash } from './load-hash.js';
+import { finishHash } from './load-hash.js';
 import { ListLoader } from './load-list.js';
 import { type ElementReader, ZiplistReader, ZipmapReader } from './old-blobs.js';
 
@@ -35,7 +38,7 @@ const BAD_HASH = 'Hash listpack integrity check failed.';
 
 /** Whether values of this RDB type are stored as a single string. */
 export function isBlob(type: number): boolean {
-  return type < 32 && ((BLOBS >>> type) & 1) !== 0;
+  return type < 32 ? ((BLOBS >>> type) & 1) !== 0 : type === RdbType.SetListpackEx;
 }
 
 const BLOBS =
@@ -78,6 +81,9 @@ export function loadBlob(
     case RdbType.HashListpackEx:
     case RdbType.HashListpackExPreGa:
       loadTimedHash(input, buf, off, len, context, value);
+      return;
+    case RdbType.SetListpackEx:
+      loadTimedSet(input, buf, off, len, context, value);
       return;
     case RdbType.ListZiplist:
       loadListZiplist(input, buf, off, len, context, value);
@@ -235,25 +241,42 @@ function loadTimedHash(
     return;
   }
   const lp = context.listpack(buf, off, len);
-  const expired = checkTimes(input, lp);
+  const expired = checkTimes(input, lp, TRIPLET, BAD_HASH);
   if (count <= db.limits.hashMaxListpackEntries) {
     const bytes = withFieldSlot(buf.subarray(off, off + len));
     value.setBytes(Kind.HashListpackEx, bytes, 0, bytes.length);
-  } else finishTimedHash(context, timedTable(input, lp, context, count), value);
+  } else finishTimed(db, timedTable(input, lp, context, TRIPLET, BAD_HASH), value);
   value.fieldExpiryMs = expired;
 }
 
+/** Like `loadTimedHash`, for a listpack of (member, expiry time). */
+function loadTimedSet(
+  input: RdbInput,
+  buf: Uint8Array,
+  off: number,
+  len: number,
+  context: LoadContext,
+  value: DetachedValue,
+): void {
+  const { db } = context;
+  if (checked(input, buf, off, len, PAIR, context, BAD_SET) === 0) return;
+  const lp = context.listpack(buf, off, len);
+  checkTimes(input, lp, PAIR, BAD_SET);
+  const table = timedTable(input, lp, context, PAIR, BAD_SET);
+  finishTimed(db, table, value, table.size <= db.limits.setMaxListpackEntries);
+}
+
 /** Validates the expiry times. @returns the earliest, or Infinity if there is none */
-function checkTimes(input: RdbInput, lp: Listpack): number {
+function checkTimes(input: RdbInput, lp: Listpack, stride: number, reason: string): number {
   let first = 0;
   let before = 0;
   let isFirst = true;
   for (let p = lp.first(); p !== 0; p = lp.next(p)) {
-    p = lp.next(lp.next(p));
+    p = lp.skip(p, stride - 1);
     const time = lp.isInteger(p) ? lp.integer(p) : Number.NaN;
     const isRising = time === 0 || (time >= before && (isFirst || before !== 0));
     if (!isRising || !(time >= 0 && time <= MAX_FIELD_EXPIRY_MS)) {
-      throw input.fault(BAD_HASH);
+      throw input.fault(reason);
     }
     if (isFirst) first = time;
     isFirst = false;
@@ -262,25 +285,28 @@ function checkTimes(input: RdbInput, lp: Listpack): number {
   return first === 0 ? Number.POSITIVE_INFINITY : first;
 }
 
+/** @param stride TRIPLET for a hash, PAIR for a set */
 function timedTable(
   input: RdbInput,
   lp: Listpack,
   { db, first }: LoadContext,
-  count: number,
+  stride: number,
+  reason: string,
 ): HashTable {
-  const table = HashTable.empty(db.hasher, db.arena, count);
+  const isHash = stride === TRIPLET;
+  const table = emptyTable(isHash ? HASH_FIELDS : SET_MEMBERS, db, lp.count / stride);
   for (let p = lp.first(); p !== 0; p = lp.next(p)) {
     lp.read(p);
     const fieldLen = lp.len;
     const field = first.allocate(fieldLen);
     field.set(lp.buf.subarray(lp.off, lp.off + fieldLen));
-    p = lp.next(p);
+    if (isHash) p = lp.next(p);
     lp.read(p);
     if (table.find(field, 0, fieldLen, 0) !== 0) {
       db.discard(table.dispose());
-      throw input.fault(BAD_HASH);
+      throw input.fault(reason);
     }
-    const f = table.add(field, 0, fieldLen, lp.buf, lp.off, lp.len);
+    const f = table.add(field, 0, fieldLen, lp.buf, lp.off, isHash ? lp.len : 0);
     p = lp.next(p);
     const time = lp.integer(p);
     if (time !== 0) table.setFieldExpiry(f, time);

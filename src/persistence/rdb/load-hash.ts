@@ -1,12 +1,11 @@
-/** Loads hashes that are stored field by field, with or without field TTLs. */
+/** Loads hashes that are stored field by field, and sets with member TTLs that are stored likewise. */
 
-import { Listpack } from '../../datastructs/listpack.js';
-import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
-import { MAX_FIELD_EXPIRY_MS, withFieldSlot } from '../../keyspace/hash/hash-fields.js';
-import { HashTable } from '../../keyspace/hash/hash-table.js';
-import { Kind } from '../../keyspace/kinds.js';
-import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../../keyspace/wide-limits.js';
+import { HASH_FIELDS, SET_MEMBERS } from '../../keyspace/hash/field-types.js';
+import { MAX_FIELD_EXPIRY_MS } from '../../keyspace/hash/hash-fields.js';
+import type { HashTable } from '../../keyspace/hash/hash-table.js';
+import { emptyTable } from '../../keyspace/hash/member-table.js';
+import { finishTimed } from '../../keyspace/hash/timed-value.js';
 import { NO_EXPIRY, RdbType } from './format.js';
 import type { RdbInput } from './input.js';
 import { type LoadContext, PREALLOCATE_MAX } from './load-context.js';
@@ -69,43 +68,7 @@ export function finishHash({ db, hash }: LoadContext, value: DetachedValue): voi
   else value.setBytes(hash.kind, buf, off, len);
 }
 
-/**
- * Turns a table with field TTLs into a value, which is a listpack if it is small.
- * @param isCompact whether it is within the configured limits of the listpack encoding
- */
-export function finishTimedHash(
-  { db }: LoadContext,
-  table: HashTable,
-  value: DetachedValue,
-  isCompact = false,
-): void {
-  const earliest = table.hasFieldTtls ? table.earliestExpiry() : Number.POSITIVE_INFINITY;
-  if (isCompact || (table.size <= WIDE_MAX_MEMBERS && table.dict.blockBytes <= WIDE_MAX_BYTES)) {
-    const bytes = withFieldSlot(tripletsOf(table));
-    db.discard(table.dispose());
-    value.setBytes(isCompact ? Kind.HashListpackEx : Kind.HashWideEx, bytes, 0, bytes.length);
-  } else value.setObject(Kind.HashDictEx, table);
-  value.fieldExpiryMs = earliest;
-}
-
-/** A listpack of (field, value, expiry time), sorted by time, with fields without a TTL last. */
-function tripletsOf(table: HashTable): Uint8Array {
-  const { dict } = table;
-  const fields: number[] = [];
-  for (let f = 1; f < dict.entryTop; f++) if (dict.isUsed(f)) fields.push(f);
-  const timeOf = (f: number): number => table.expiresAt(f) || Number.MAX_SAFE_INTEGER;
-  const bytes = HeapBytes.pooled();
-  Listpack.init(bytes);
-  const triplets = new Listpack(bytes);
-  for (const f of fields.sort((a, b) => timeOf(a) - timeOf(b))) {
-    dict.locate(f);
-    triplets.appendPair(dict.buf, dict.keyOff, dict.keyLen, dict.buf, dict.valOff, dict.valLen);
-    triplets.appendInteger(table.expiresAt(f));
-  }
-  return bytes.view();
-}
-
-/** Loads a hash with field TTLs. */
+/** Loads a hash with field TTLs, or a set with member TTLs. */
 export class TimedHashLoader implements ValueLoader {
   private left = -1;
   private table: HashTable | undefined = undefined;
@@ -119,6 +82,10 @@ export class TimedHashLoader implements ValueLoader {
     private readonly context: LoadContext,
   ) {}
 
+  private get isSet(): boolean {
+    return this.type === RdbType.SetMetadata;
+  }
+
   read(input: RdbInput): void {
     if (this.left < 0) this.begin(input);
     const { first, second } = this.context;
@@ -127,7 +94,7 @@ export class TimedHashLoader implements ValueLoader {
       input.mark();
       const expiresAt = this.context.isValkey ? this.readValkeyField(input) : this.readField(input);
       if (table.find(first.buf, first.off, first.len, 0) !== 0) {
-        throw input.fault('Duplicate hash fields detected');
+        throw input.fault(`Duplicate ${this.isSet ? 'set members' : 'hash fields'} detected`);
       }
       const f = table.add(first.buf, first.off, first.len, second.buf, second.off, second.len);
       if (expiresAt !== 0) table.setFieldExpiry(f, expiresAt);
@@ -142,9 +109,11 @@ export class TimedHashLoader implements ValueLoader {
       value.setNothing();
       return;
     }
-    const { hashMaxListpackEntries, hashMaxListpackValue } = this.context.db.limits;
-    const isCompact = table.size <= hashMaxListpackEntries && this.longest <= hashMaxListpackValue;
-    finishTimedHash(this.context, table, value, isCompact);
+    const { db } = this.context;
+    const { entriesLimit, lengthLimit } = table.type;
+    const isCompact =
+      table.size <= db.limits[entriesLimit] && this.longest <= db.limits[lengthLimit];
+    finishTimed(db, table, value, isCompact);
   }
 
   drop(): void {
@@ -161,7 +130,8 @@ export class TimedHashLoader implements ValueLoader {
       throw input.fault(`invalid expireAt time: ${expiresAt}`);
     }
     input.string(this.context.first);
-    input.string(this.context.second);
+    if (this.isSet) this.context.second.len = 0;
+    else input.string(this.context.second);
     return expiresAt;
   }
 
@@ -176,9 +146,14 @@ export class TimedHashLoader implements ValueLoader {
 
   private begin(input: RdbInput): void {
     const { db } = this.context;
-    if (this.type === RdbType.HashMetadata) this.base = input.int64() - 1;
-    const count = input.elements(PAIR_BYTES + 1);
-    this.table = HashTable.empty(db.hasher, db.arena, Math.min(count, PREALLOCATE_MAX));
+    const { isSet } = this;
+    if (isSet || this.type === RdbType.HashMetadata) this.base = input.int64() - 1;
+    const count = input.elements(isSet ? PAIR_BYTES : PAIR_BYTES + 1);
+    this.table = emptyTable(
+      isSet ? SET_MEMBERS : HASH_FIELDS,
+      db,
+      Math.min(count, PREALLOCATE_MAX),
+    );
     this.left = count;
   }
 }

@@ -17,6 +17,7 @@ import type { ValueLoader } from './value-loader.js';
 
 /** Whether this byte is a known value type. */
 export function isValueType(type: number, { isValkey }: LoadContext): boolean {
+  if (type === RdbType.SetListpackEx || type === RdbType.SetMetadata) return !isValkey;
   const last = isValkey ? RdbType.ValkeyHash : RdbType.HashTemplateRef;
   return type <= RdbType.Module2 || (type >= RdbType.HashZipmap && type <= last);
 }
@@ -29,7 +30,7 @@ export function readBlob(
   value: DetachedValue,
 ): void {
   // Skip the earliest field expiry time, which the listpack also contains.
-  if (type === RdbType.HashListpackEx) input.take(8);
+  if (type === RdbType.HashListpackEx || type === RdbType.SetListpackEx) input.take(8);
   value.setNothing();
   const { second } = context;
   input.string(second);
@@ -57,6 +58,7 @@ export function loaderOf(type: number, input: RdbInput, context: LoadContext): V
       return new HashLoader(context);
     case RdbType.HashMetadata:
     case RdbType.HashMetadataPreGa:
+    case RdbType.SetMetadata:
       return new TimedHashLoader(type, context);
     case RdbType.StreamListpacks:
     case RdbType.StreamListpacks2:

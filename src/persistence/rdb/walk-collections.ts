@@ -65,7 +65,7 @@ export function* writeZset(out: ChunkWriter, limit: StepLimit, zset: ZsetSkiplis
   }
 }
 
-/** @param type RdbType.Hash, or HashMetadata to include field TTLs */
+/** @param type RdbType.Hash, or a type with TTLs; SetMetadata has no values */
 export function* writeHash(
   out: ChunkWriter,
   limit: StepLimit,
@@ -73,7 +73,8 @@ export function* writeHash(
   type: number,
 ): Work {
   const { dict } = table;
-  const isTimed = type === RdbType.HashMetadata;
+  const isSet = type === RdbType.SetMetadata;
+  const isTimed = isSet || type === RdbType.HashMetadata;
   const earliest = isTimed ? table.earliestExpiry() : 0;
   if (isTimed) out.int64(earliest);
   out.count(dict.size);
@@ -83,7 +84,7 @@ export function* writeHash(
     if (isTimed) writeRelativeExpiry(out, table.expiresAt(e), earliest);
     dict.locate(e);
     out.string(dict.buf, dict.keyOff, dict.keyLen);
-    out.string(dict.buf, dict.valOff, dict.valLen);
+    if (!isSet) out.string(dict.buf, dict.valOff, dict.valLen);
     if (type === RdbType.ValkeyHash) writeValkeyExpiry(out, table.expiresAt(e));
     if (out.length >= limit.at) yield;
   }

@@ -6,7 +6,7 @@
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Database } from '../../keyspace/database.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
-import { isObject } from '../../keyspace/kinds.js';
+import { isObject, isTimedSet } from '../../keyspace/kinds.js';
 import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
 import type { OwnedObject } from '../../keyspace/object-table.js';
 import { RdbType, RdbVersion, versionOfType } from '../../persistence/rdb/format.js';
@@ -66,6 +66,7 @@ export class DumpPayloads implements DumpPayloadsApi {
     if (version <= RdbVersion.SetListpacks) return payload;
     const type = payload[0]!;
     if (type < RdbType.ValkeyHash) return withVersion(payload, versionOfType(type));
+    if (isTimedSet(db.kind(e))) return payload;
     if (hasFieldTtls(db, e))
       return forValkey || version === RdbVersion.Valkey ? undefined : payload;
     const needsRedis8 = isObject(db.kind(e)) && (db.objectOf(e) as OwnedObject).needsRedis8;

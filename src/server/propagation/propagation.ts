@@ -169,8 +169,8 @@ export class Propagation implements PropagationApi, RemovalListener {
     this.effects.addWords(db.index, PropagateTo.All, [name, key]);
   }
 
-  fieldRemoved(db: Database, key: Uint8Array, field: Uint8Array): void {
-    this.effects.addWords(db.index, PropagateTo.All, [HDEL, key, field]);
+  fieldRemoved(db: Database, key: Uint8Array, field: Uint8Array, command: string): void {
+    this.effects.addWords(db.index, PropagateTo.All, [command, key, field]);
   }
 
   // ---- writing to the sinks
@@ -230,4 +230,3 @@ export class Propagation implements PropagationApi, RemovalListener {
 
 const DEL = 'DEL';
 const UNLINK = 'UNLINK';
-const HDEL = 'HDEL';

@@ -41,6 +41,7 @@ const CLASS_OF_LETTER: { readonly [letter: string]: number } = {
 };
 /** The expansion of `A`: every class except key misses, new keys, overwrites and type changes. */
 const ALL_LETTERS = 'g$lshzxetda';
+const WITH_FIELDS = EventClass.Hash | EventClass.Set;
 const LINE_FEED = 10;
 
 type Piece = string | Uint8Array;
@@ -82,7 +83,7 @@ export class Notifications implements KeyspaceObserver, FieldListener {
     this.byKey = letters.includes('K');
     this.byEvent = letters.includes('E');
     this.fieldForms = letters.replace(/[^STIV]/g, '');
-    const byField = this.fieldForms !== '' && (this.classes & EventClass.Hash) !== 0;
+    const byField = this.fieldForms !== '' && (this.classes & WITH_FIELDS) !== 0;
     const isWanted = this.classes !== 0 && (this.byKey || this.byEvent || byField);
     this.keyspace.fieldListener = byField ? this : undefined;
     this.keyspace.notifiesReplaced = isWanted && /[oc]/.test(letters);
@@ -92,7 +93,7 @@ export class Notifications implements KeyspaceObserver, FieldListener {
 
   keyEvent(db: Database, eventClass: number, event: string, key: Uint8Array): void {
     const { fields, sink } = this;
-    const hasFields = eventClass === EventClass.Hash && fields.length > 0;
+    const hasFields = (eventClass & WITH_FIELDS) !== 0 && fields.length > 0;
     if (hasFields || (event === 'del' && fields.length > 0)) this.fields = [];
     if ((this.classes & eventClass) === 0 || sink.hasNoSubscribers) return;
     if (this.byKey) {

@@ -39,7 +39,7 @@ export class ElementCounter {
       case 'list':
         return this.list.open(db, e).length;
       case 'set':
-        return this.set.attach(db, e).size;
+        return this.set.open(db, e).size;
       case 'zset':
         return this.zset.open(db, e).size;
       case 'hash':

@@ -23,6 +23,8 @@ const TYPE_OF: Readonly<Record<number, Type>> = {
   [RdbType.Set]: 'set',
   [RdbType.SetIntset]: 'set',
   [RdbType.SetListpack]: 'set',
+  [RdbType.SetListpackEx]: 'set',
+  [RdbType.SetMetadata]: 'set',
   [RdbType.Zset]: 'zset',
   [RdbType.Zset2]: 'zset',
   [RdbType.ZsetZiplist]: 'zset',

@@ -101,6 +101,7 @@ export interface ListRow {
 export interface SetRow {
   ref: RefOf<'set'>;
   value: Preview;
+  ttlMs: number | undefined;
 }
 
 export interface SortedSetRow {

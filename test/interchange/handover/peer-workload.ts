@@ -82,8 +82,8 @@ export async function runWorkload(
   await expect.poll(async () => showReply(await client.send('EXISTS', 'timer'))).toBe(':0');
 }
 
-/** Queries that depend on the implementation: digests, BLESS, and the graph of a vector set. */
-const NOT_COMPARABLE = /^db\d+ (DEBUG|BLESS|VINFO|VLINKS) /;
+/** Queries that depend on the implementation (digests, a vector set's graph), or need Redis 8.12. */
+const NOT_COMPARABLE = /^db\d+ (DEBUG|VINFO|VLINKS|SPEXPIRETIME|BLESS) /;
 /** Fields of XINFO STREAM that are derived, are not replicated, or exist only in some servers. */
 const LOCAL_STREAM_FIELDS =
   / (radix-tree-\w+|lag|seen-time|active-time|idmp-\w+|[pi]ids-\w+|nacked-count)( :-?\d+| nil| \(nil\))?/g;

@@ -34,6 +34,7 @@ function numbered(count: number, text: string): string[] {
 /** One of each kind of collection, and a stream with groups. */
 function fill(count: number): void {
   rig.run(['SADD', 'set', ...numbered(count, 'member')]);
+  rig.run(['SADDEX', 'timed', 'EX', '100', 'MEMBERS', `${count}`, ...numbered(count, 'member')]);
   rig.run(['HSET', 'hash', ...numbered(2 * count, 'field')]);
   rig.run(['HPEXPIRE', 'hash', '100000', 'FIELDS', '2', 'field0', 'field2']);
   rig.run(['ZADD', 'zset', ...numbered(2 * count, '')]);
@@ -131,7 +132,7 @@ describe.each([FEW, MANY])('collections of %i members', (count) => {
 });
 
 describe('a large collection after MOVE', () => {
-  const KEYS = ['set', 'hash', 'zset', 'list', 'stream'];
+  const KEYS = ['set', 'timed', 'hash', 'zset', 'list', 'stream'];
   const loans = () => rig.keyspace.databases.slice(0, 3).map((db) => db.loans.size);
   const move = (to: number) => KEYS.map((key) => `MOVE ${key} ${to}`);
 
@@ -146,7 +147,7 @@ describe('a large collection after MOVE', () => {
   }
 
   it.each([
-    ['stays in its arena', [], [5, 5, 0]],
+    ['stays in its arena', [], [6, 6, 0]],
     ['survives a flush of its old database', ['FLUSHDB'], [0, 0, 0]],
     [
       'survives that under a new name',
@@ -154,7 +155,7 @@ describe('a large collection after MOVE', () => {
       [0, 0, 0],
     ],
     ['can return', ['SELECT 1', ...move(0), 'FLUSHDB'], [0, 0, 0]],
-    ['can move on', ['SELECT 1', ...move(2), 'FLUSHDB'], [5, 0, 5]],
+    ['can move on', ['SELECT 1', ...move(2), 'FLUSHDB'], [6, 0, 6]],
   ])('%s', (_title, lines, expected) => {
     fill(3 * FEW);
     const before = contents().sort();

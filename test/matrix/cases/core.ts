@@ -91,6 +91,15 @@ SMOVE @set @intset m5
 SUNIONSTORE @set @set @intset
 SINTERSTORE @new @set @set2
 SDIFFSTORE @zset @set @intset
+SEXPIRE @set2 9000000 MEMBERS 2 m4 m5
+SPEXPIRE @timed 5 MEMBERS 2 m4 m11
+SEXPIREAT @intset2 1900000000 MEMBERS 1 6
+SPEXPIREAT @timed 1 MEMBERS 1 m7
+SPERSIST @timed MEMBERS 2 m1 m2
+SADDEX @timed EX 9000000 MEMBERS 2 m9 a%n
+SISMEMBER @timed m2; SADD @timed m3; SPOP @timed 2
+SMOVE @timed @set2 m1
+SUNIONSTORE @new @timed @set; SORT @timed2 ALPHA STORE @list
 `;
 
 const SORTED_SETS = `

@@ -191,6 +191,7 @@ const SWELLS: readonly (() => readonly string[])[] = [
   () => ['RENAME', anyKey(), anyKey()],
   () => ['PEXPIRE', anyKey(), `${random.below(500)}`],
   () => ['HPEXPIRE', key('hash'), `${random.below(500)}`, 'FIELDS', '2', 'field:0', 'field:2'],
+  () => ['SADDEX', key('set'), 'PX', `${random.below(500)}`, 'MEMBERS', '2', 'a', 'b'],
   () => ['UNLINK', anyKey()],
   () => ['SORT', key('list'), 'ALPHA', 'STORE', anyKey()],
   () => (random.chance(0.2) ? ['FLUSHDB', random.pick(['ASYNC', 'SYNC'])] : ['DBSIZE']),

@@ -73,6 +73,8 @@ function command(random: Random): string {
     () => `HDEL big-h field-${random(1500)}`,
     () => `HPEXPIRE ${key('h')} ${1 + random(300)} FIELDS 1 ${word()}`,
     () => `HPEXPIRE big-h ${1 + random(300)} FIELDS 1 field-${random(1000)}`,
+    () => `SADDEX ${key('t')} PX ${1 + random(300)} MEMBERS 1 ${word()}`,
+    () => `SADDEX big-t PX ${1 + random(300)} MEMBERS 1 ${word()}`,
     () => `HGETALL ${key('h')}`,
     () => `HGET big-h field-${random(1000)}`,
     () => `ZADD ${key('z')} ${many(1 + random(5), () => `${random(50)} ${word()}`)}`,

@@ -27,7 +27,7 @@ const TYPE_NUMBERS = {
   stream: 6,
 };
 
-/** Marks a field that has a TTL. */
+/** Marks a field or member that has a TTL. */
 const FIELD_EXPIRES = Buffer.from('!!hexpire!!');
 
 /** Mixes an entry's type and content into the digest. */
@@ -53,8 +53,11 @@ function mixList(digest: Digest, db: Database, e: number): void {
 }
 
 function addSet(digest: Digest, db: Database, e: number): void {
-  const set = new KeySet().attach(db, e);
-  for (set.rewind(); set.next(); ) digest.add(set.buf.subarray(set.off, set.off + set.len));
+  const set = new KeySet().open(db, e);
+  for (set.rewind(); set.next(); ) {
+    const member = set.buf.subarray(set.off, set.off + set.len);
+    digest.add(set.expiresAt === 0 ? member : Buffer.concat([member, FIELD_EXPIRES]));
+  }
 }
 
 function addZset(digest: Digest, db: Database, e: number): void {

@@ -21,7 +21,7 @@ export function keyTables(db: Database, e: number, full: boolean): string | unde
   if (isHashed(kind)) return dictTables((db.objectOf(e) as { dict: Dict }).dict, full);
   if (!isWide(kind)) return undefined;
   // The encoding promises a table, so describe the one that the members would be in.
-  const isTimed = kind === Kind.HashWideEx;
+  const isTimed = kind >= Kind.HashListpackEx;
   const stride = kind === Kind.SetWide ? 1 : isTimed ? 3 : 2;
   const lp = new Listpack(new InlineValue().attach(db, e, isTimed ? FIELD_SLOT_BYTES : 0));
   const dict = new Dict(new Arena());

@@ -57,7 +57,7 @@ export async function deleteValue({
   return {};
 }
 
-/** Sets the TTL of the hash field at `ref`, or removes it if `ttlSeconds` is null. */
+/** Sets the TTL of the field or member at `ref`, or removes it if `ttlSeconds` is null. */
 export async function expireField({
   body,
   connections,
@@ -65,10 +65,14 @@ export async function expireField({
   const key = keyIn(body);
   const node = connections.at(key);
   const { ttlSeconds } = body;
-  const command =
-    ttlSeconds === null ? ['HPERSIST', key] : ['HEXPIRE', key, ttlSecondsOf(ttlSeconds)];
-  const field = await fieldOf(node, key, refIn(body));
-  const [reply] = (await node.command(...command, 'FIELDS', 1, field)) as Reply[];
+  const ref = refIn(body);
+  const [expire, persist, keyword] =
+    ref['type'] === 'set'
+      ? (['SEXPIRE', 'SPERSIST', 'MEMBERS'] as const)
+      : (['HEXPIRE', 'HPERSIST', 'FIELDS'] as const);
+  const command = ttlSeconds === null ? [persist, key] : [expire, key, ttlSecondsOf(ttlSeconds)];
+  const field = await fieldOf(node, key, ref);
+  const [reply] = (await node.command(...command, keyword, 1, field)) as Reply[];
   if (reply === NO_FIELD) throw changed();
   return {};
 }

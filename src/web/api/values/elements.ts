@@ -117,11 +117,7 @@ async function readHash(
     budget -= size;
     return (await node.command('HGET', key, name)) as Buffer | null;
   });
-  let note: string | undefined;
-  const ttls = await fieldTimes(node, 'HPTTL', key, names).catch((error) => {
-    if (!(error instanceof CommandError && error.code === 'NOPERM')) throw error;
-    note = `Field TTLs are not shown: ${error.message}`;
-  });
+  const { ttls, note } = await readTtls(node, 'HPTTL', key, names);
   const rows = names.flatMap((name, i): HashRow | [] => {
     const value = values[i] ?? null;
     if (value === null) return [];
@@ -134,6 +130,23 @@ async function readHash(
     };
   });
   return { rows, next, note };
+}
+
+/** A user who may not read the TTLs gets a note instead. */
+async function readTtls(
+  node: Commands,
+  command: 'HPTTL' | 'SPTTL',
+  key: Buffer,
+  names: readonly Buffer[],
+): Promise<{ ttls?: number[]; note?: string }> {
+  try {
+    return { ttls: await fieldTimes(node, command, key, names) };
+  } catch (error) {
+    if (!(error instanceof CommandError && error.code === 'NOPERM')) throw error;
+    return {
+      note: `${command === 'HPTTL' ? 'Field' : 'Member'} TTLs are not shown: ${error.message}`,
+    };
+  }
 }
 
 async function readList(
@@ -160,13 +173,17 @@ async function readSet(
   keep: Filter,
 ): Promise<ElementPage> {
   const { names, next } = await setMembers(node, key, range);
-  const rows = names.filter(keep).map(
-    (name): SetRow => ({
+  const kept = names.filter(keep);
+  if (kept.length === 0) return { rows: [], next };
+  const { ttls, note } = await readTtls(node, 'SPTTL', key, kept);
+  const rows = kept.map(
+    (name, i): SetRow => ({
       ref: { type: 'set', name: nameReference(name, range) },
       value: preview(name),
+      ttlMs: ttls?.[i],
     }),
   );
-  return { rows, next };
+  return { rows, next, note };
 }
 
 async function readSortedSet(

@@ -58,15 +58,16 @@ export async function streamEntries(node: Commands, key: Buffer, range: PageRang
   return entries as [id: Buffer, fields: Buffer[]][];
 }
 
-/** Resolves to undefined on a node that has no hash field TTLs (before Redis 7.4). */
+/** Resolves to undefined on a node that lacks the command (before Redis 7.4, or 8.12 for sets). */
 export async function fieldTimes(
   node: Commands,
-  command: 'HPTTL' | 'HPEXPIRETIME',
+  command: 'HPTTL' | 'HPEXPIRETIME' | 'SPTTL' | 'SPEXPIRETIME',
   key: Buffer,
   fields: readonly Buffer[],
 ): Promise<number[] | undefined> {
+  const keyword = command.startsWith('H') ? 'FIELDS' : 'MEMBERS';
   try {
-    return (await node.command(command, key, 'FIELDS', fields.length, ...fields)) as number[];
+    return (await node.command(command, key, keyword, fields.length, ...fields)) as number[];
   } catch (error) {
     if (error instanceof CommandError && error.message.startsWith('ERR unknown command'))
       return undefined;

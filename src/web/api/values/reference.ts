@@ -55,8 +55,10 @@ export function nameReference(name: Buffer, page: PageRange): NameRef {
     : name.toString('base64url');
 }
 
+/** The name of a hash field or set member. */
 export function fieldOf(node: Commands, key: Buffer, ref: Unchecked<Ref>): Promise<Buffer> {
-  return nameOf(ref, async (page) => (await hashFields(node, key, page)).names);
+  const read = ref['type'] === 'set' ? setMembers : hashFields;
+  return nameOf(ref, async (page) => (await read(node, key, page)).names);
 }
 
 const TYPES: Readonly<Record<Ref['type'], Resolve>> = {
@@ -109,7 +111,7 @@ const TYPES: Readonly<Record<Ref['type'], Resolve>> = {
   },
 
   async set(node, key, ref) {
-    const member = await nameOf(ref, async (page) => (await setMembers(node, key, page)).names);
+    const member = await fieldOf(node, key, ref);
     const has = async (name: Buffer) => (await node.command('SISMEMBER', key, name)) === 1;
     if (!(await has(member))) throw changed();
     const remove = ['SREM', key, member];
@@ -119,8 +121,10 @@ const TYPES: Readonly<Record<Ref['type'], Resolve>> = {
         const value = valueIn(body);
         if (value.equals(member)) return [];
         if (await has(value)) throw exists('member');
+        const [expiresAt = -1] = (await fieldTimes(node, 'SPEXPIRETIME', key, [member])) ?? [];
+        const expire = expiresAt < 0 ? [] : [['SPEXPIREAT', key, expiresAt, 'MEMBERS', 1, value]];
         // Adding first keeps the key, and so its TTL, if this is the only member.
-        return [['SADD', key, value], remove];
+        return [['SADD', key, value], ...expire, remove];
       },
       remove: async () => [remove],
     };

@@ -107,7 +107,6 @@ function columnsOf(editing: Editing, type: string, all: ElementRow[], isGeo: boo
   switch (type) {
     case 'hash': {
       const rows = rowsOf(type, all);
-      const ttl: Column = ['TTL', 'number', rows.map((row) => format.ttl(row.ttlMs ?? -1))];
       return [
         [
           'Field',
@@ -115,7 +114,7 @@ function columnsOf(editing: Editing, type: string, all: ElementRow[], isGeo: boo
           rows.map((row) => previewCell(editing, { ...row.ref, part: 'name' }, row.name)),
         ],
         value('Value', rows),
-        ...(rows.some((row) => (row.ttlMs ?? -1) >= 0) ? [ttl] : []),
+        ...ttlColumns(rows),
       ];
     }
     case 'list': {
@@ -143,8 +142,14 @@ function columnsOf(editing: Editing, type: string, all: ElementRow[], isGeo: boo
       ];
     }
     default:
-      return [value('Member', rowsOf('set', all))];
+      return [value('Member', rowsOf('set', all)), ...ttlColumns(rowsOf('set', all))];
   }
+}
+
+/** No column, unless a row has a TTL. */
+function ttlColumns(rows: { ttlMs: number | undefined }[]): Column[] {
+  const ttls = rows.map((row) => row.ttlMs ?? -1);
+  return ttls.some((ms) => ms >= 0) ? [['TTL', 'number', ttls.map((ms) => format.ttl(ms))]] : [];
 }
 
 /** An entry's ID, and the time in it unless the ID is too low to be one. */

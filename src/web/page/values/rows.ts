@@ -62,7 +62,8 @@ export function rowActions(
   );
   const ttl = linkButton('TTL', () =>
     expand(editing, ttl, async (close) => {
-      const form = ttlForm(editing.failed, 'Field TTL (seconds)', expire);
+      const label = `${ref.type === 'set' ? 'Member' : 'Field'} TTL (seconds)`;
+      const form = ttlForm(editing.failed, label, expire);
       form.lastChild?.before(button('Cancel', close));
       return [form];
     }),
@@ -78,7 +79,8 @@ export function rowActions(
       expand(editing, remove, async (close) => [error, button('Close', close)]);
   });
   remove.classList.add('error');
-  const buttons = [ref.type !== 'stream' && edit, ref.type === 'hash' && ttl, remove];
+  const canExpire = ref.type === 'hash' || ref.type === 'set';
+  const buttons = [ref.type !== 'stream' && edit, canExpire && ttl, remove];
   return el('div', { class: 'row-actions' }, ...buttons);
 }
 
