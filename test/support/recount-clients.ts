@@ -97,9 +97,9 @@ function clientBytes(client: Client, server: Server): number {
     for (const { name } of fields) bytes += NAME_BYTES + name.length;
   }
   const { watches } = server as unknown as ServerInside;
-  for (const [name, { key }] of watches.byClient.get(client) ?? []) {
-    bytes += WATCH_BYTES + name.length + key.length;
-  }
+  const watched = watches.byClient.get(client);
+  for (const name of watched?.keys() ?? [])
+    bytes += WATCH_BYTES + name.length + watched!.get(name)!.key.length;
   return bytes;
 }
 
@@ -114,8 +114,8 @@ function tableBytes({ acl, clients }: Server): number {
   >;
   let bytes = 0;
   for (const { name } of topics) bytes += TOPIC_BYTES + name.length;
-  for (const [name, user] of users) if (name !== 'default') bytes += user.bytes;
   for (const role of roles.values()) bytes += role.bytes;
+  for (const name of users.keys()) if (name !== 'default') bytes += users.get(name)!.bytes;
   return bytes;
 }
 
