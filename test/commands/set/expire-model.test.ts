@@ -1,11 +1,13 @@
 /** Random commands on sets with member TTLs, against a model, a replica and an RDB file. */
 import { expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
+import { atOnce } from '../../../src/datastructs/work.js';
 import { expireFieldsIn } from '../../../src/keyspace/hash/expire-fields.js';
 import { emptyKeyspace } from '../../persistence/rdb-support.js';
 import { HandlerRig } from '../../support/handler-rig.js';
 import { keyspaceFacts } from '../../support/keyspace-facts.js';
 import { readRdb, writeRdb } from '../../support/rdb-file.js';
+import { recount } from '../../support/recount.js';
 import { seeded } from '../../support/seeded.js';
 
 /** The live members with their expiry times; Infinity for none. */
@@ -181,6 +183,8 @@ it.each([
     trial.advance();
     trial.check(trial.pick(KEYS));
     if (step % 20 > 0) continue;
+    atOnce(trial.master.keyspace.freeDeleted());
+    expect(recount(trial.master.keyspace).faults).toEqual([]);
     const facts = keyspaceFacts(trial.master.keyspace);
     const loaded = emptyKeyspace();
     readRdb(loaded, writeRdb(trial.master.keyspace), { chunkBytes: 50 });
