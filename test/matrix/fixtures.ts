@@ -100,6 +100,10 @@ export const COPIED: Readonly<Record<string, (key: string, size: Size) => Reques
     ['CMS.INITBYDIM', key, either(size, 20, 9000), 4],
     ['CMS.INCRBY', key, ...SHORT.flatMap((member, i) => [member, i + 1])],
   ],
+  widecms: (key, size) => [
+    ['CMS.INITBYDIM', key, either(size, 20, 4500), 4, 'CELL_SIZE', 8],
+    ['CMS.INCRBY', key, 'a', 100],
+  ],
   topk: (key, size) => [
     ['TOPK.RESERVE', key, 5, either(size, 8, 4500), 4, 0.9],
     ['TOPK.ADD', key, ...SHORT, 'm1', 'm1', 'm2'],

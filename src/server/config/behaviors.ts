@@ -76,6 +76,11 @@ export const BEHAVIORS = {
   slowCommandStatistics: ['8.8', "INFO's `commandstats` counts each command's slow log entries."],
   openServerWarning: ['8.8', 'The server log warns at startup if no password is required.'],
   blessedKeysField: ['8.12', 'INFO has `blessed_keys` even if it is 0.'],
+  checkedCountMin: [
+    '8.12',
+    'CMS.INCRBY [accepts negative increments](sketches.md#count-min-counters), and an overflow ' +
+      'changes nothing. CMS.INFO has `cell_size`.',
+  ],
 } satisfies Record<string, [since: string, about: string]>;
 
 export type Behavior = keyof typeof BEHAVIORS;

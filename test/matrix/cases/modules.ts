@@ -41,7 +41,9 @@ CF.COMPACT @cuckoo
 CF.LOADCHUNK @new 1 %cuckooHeader
 CMS.INITBYDIM @new 10 2
 CMS.INITBYPROB @new 0.1 0.1
+CMS.INITBYDIM @new 10 2 CELL_SIZE 1
 CMS.INCRBY @cms a %n
+CMS.INCRBY @widecms a %n0 a -3 b 9007199254740993
 CMS.MERGE @cms 2 @cms @cms2 WEIGHTS 1 2
 TOPK.RESERVE @new 3
 TOPK.ADD @topk a%n b c d e f g a a a b b

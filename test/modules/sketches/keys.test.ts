@@ -51,6 +51,14 @@ describeModuleType({
 });
 
 describeModuleType({
+  type: 'CMSk-TYPE',
+  category: 'cms',
+  build: ['CMS.INITBYDIM k 5 3 CELL_SIZE 8', 'CMS.INCRBY k a 9007199254740993'],
+  changes: ['CMS.INCRBY k a -2 b 3', 'CMS.MERGE k 2 k k WEIGHTS 1 2'],
+  reads: ['CMS.INFO k', 'CMS.QUERY k a b'],
+});
+
+describeModuleType({
   type: 'TopK-TYPE',
   category: 'topk',
   build: ['TOPK.RESERVE k 3 2 2 0.7', 'TOPK.ADD k a b c a ""'],
@@ -89,6 +97,10 @@ test.each([2, 3] as const)('node-redis works with all five in RESP%i', async (RE
   expect(await cf.del('c', 'x')).toBe(true);
   await cms.initByProb('m', 0.01, 0.01);
   expect(await cms.incrBy('m', { item: 'x', incrementBy: 3 })).toEqual([3]);
+  await cms.initByDim('small', 9, 2, { CELL_SIZE: 1 });
+  const changes = [5, -2].map((incrementBy) => ({ item: 'x', incrementBy }));
+  expect(await cms.incrBy('small', changes)).toEqual([5, 3]);
+  expect(await cms.info('small')).toEqual({ width: 9, depth: 2, count: 3, cell_size: 1 });
   await topK.reserve('t', 1);
   await topK.add('t', ['x', 'x']);
   expect(await topK.listWithCount('t')).toEqual([{ item: 'x', count: 2 }]);

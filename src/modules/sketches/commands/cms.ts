@@ -6,7 +6,8 @@ import { valueChanged } from '../../../commands/declare/lookup.js';
 import type { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
-import { CountMin, MAX_COUNTER, type Weighted } from '../count-min.js';
+import { INT64_MIN } from '../../../text/int64.js';
+import { CountMin, isCellBytes, USUAL_CELL_BYTES, type Weighted } from '../count-min.js';
 import { allocate } from '../sizes.js';
 import {
   checkSteps,
@@ -21,6 +22,11 @@ import {
 const error = (text: string) => new ReplyError(`CMS: ${text}`);
 const MISSING = error('key does not exist');
 const NOT_A_NUMBER = error('Cannot parse number');
+const BAD_CELL_SIZE = error('CELL_SIZE must be 1, 2, 4 or 8');
+const OVERFLOW = error('INCRBY overflow');
+const UNDERFLOW = error('INCRBY underflow');
+/** The steps for merging a counter of 8 bytes, which is a bigint. */
+const WIDE_CELL_STEPS = 4;
 
 type Size = [width: number, depth: number];
 
@@ -43,10 +49,19 @@ function sizeForError(args: Args): Size {
   return [width, depth];
 }
 
+function cellBytesGiven(args: Args): number {
+  if (args.count === 4) return USUAL_CELL_BYTES;
+  if (!args.is(4, 'CELL_SIZE')) throw error('unknown argument');
+  const bytes = args.int(5, BAD_CELL_SIZE);
+  if (!isCellBytes(bytes)) throw BAD_CELL_SIZE;
+  return bytes;
+}
+
 function create(call: Call, sizeOf: (args: Args) => Size): void {
+  if (call.args.count !== 4 && call.args.count !== 6) throw arityError(call.args);
   if (call.write(1) !== 0) throw error('key already exists');
   const [width, depth] = sizeOf(call.args);
-  const bytes = allocate(4 * width * depth, limitBytes(call));
+  const bytes = allocate(cellBytesGiven(call.args) * width * depth, limitBytes(call));
   if (bytes === undefined) throw error(`Insufficient memory to create the key: ${SIZE_RULE}`);
   store(call, new CountMin(width, depth, bytes));
   call.reply.ok();
@@ -62,24 +77,48 @@ function sketchForItems(call: Call, e: number): CountMin {
   return sketch;
 }
 
+/** Whether the sketch behaves as in Redis 8.12. No earlier version has other cell sizes. */
+function isChecked(call: Call, sketch: CountMin): boolean {
+  return call.follows.checkedCountMin || sketch.cellBytes !== USUAL_CELL_BYTES;
+}
+
+function replyCount({ reply }: Call, count: number | bigint): void {
+  if (typeof count === 'number') reply.int(count);
+  else reply.int64(count);
+}
+
 function incrementBy(call: Call): void {
   const { args, reply } = call;
   if (args.count % 2 !== 0) throw arityError(call.args);
   const sketch = sketchForItems(call, call.write(1));
-  let { total } = sketch;
+  let checks = isChecked(call, sketch);
   for (let i = 3; i < args.count; i += 2) {
-    const amount = args.int(i, NOT_A_NUMBER);
-    if (amount < 0) throw error('Number cannot be negative');
-    total += Number.isSafeInteger(amount) ? BigInt(amount) : args.int64(i);
+    if (args.int(i, NOT_A_NUMBER) >= 0) continue;
+    if (!checks && !call.isReplayed) throw error('Number cannot be negative');
+    if (args.int64(i) === INT64_MIN) throw error('invalid increment');
+    checks = true;
   }
-  sketch.total = BigInt.asUintN(64, total);
   reply.array(args.count / 2 - 1);
+  let rejected: Set<number> | undefined;
   for (let i = 2; i < args.count; i += 2) {
-    const estimate = sketch.raise(args.buf, args.off(i), args.len(i), args.int(i + 1));
-    if (estimate === MAX_COUNTER) replyItemError(call, error('INCRBY overflow'));
-    else reply.int(estimate);
+    const near = args.int(i + 1);
+    const amount = Number.isSafeInteger(near) ? near : args.int64(i + 1);
+    if (checks && !sketch.fits(args.buf, args.off(i), args.len(i), BigInt(amount))) {
+      replyItemError(call, amount < 0 ? UNDERFLOW : OVERFLOW);
+      rejected = (rejected ?? new Set<number>()).add(i + 1);
+      continue;
+    }
+    sketch.total = BigInt.asUintN(64, sketch.total + BigInt(amount));
+    const estimate = sketch.raise(args.buf, args.off(i), args.len(i), amount);
+    if (!checks && estimate === sketch.maxCount) replyItemError(call, OVERFLOW);
+    else replyCount(call, estimate);
   }
   valueChanged(call, 1, sketch);
+  // A rejected increment becomes 0, because a replay would saturate the counters.
+  if (rejected !== undefined && call.propagating)
+    call.propagateRequest(
+      Array.from({ length: args.count }, (_, i) => (rejected.has(i) ? '0' : args.bytes(i))),
+    );
 }
 
 function query(call: Call): void {
@@ -87,7 +126,7 @@ function query(call: Call): void {
   const sketch = sketchForItems(call, call.read(1));
   reply.array(args.count - 2);
   for (let i = 2; i < args.count; i++)
-    reply.int(sketch.raise(args.buf, args.off(i), args.len(i), 0));
+    replyCount(call, sketch.raise(args.buf, args.off(i), args.len(i), 0));
 }
 
 function merge(call: Call): void {
@@ -105,17 +144,23 @@ function merge(call: Call): void {
     const sketch = existing(call, call.read(3 + i), CountMin, MISSING);
     if (sketch.width !== target.width || sketch.depth !== target.depth)
       throw error('width/depth is not equal');
+    if (sketch.cellBytes !== target.cellBytes) throw error('cell size is not equal');
     return { sketch, weight };
   });
-  checkSteps(call, keys * target.width * target.depth);
+  checkSteps(
+    call,
+    keys * target.width * target.depth * (target.cellBytes === 8 ? WIDE_CELL_STEPS : 1),
+  );
   if (!target.merge(sources)) throw error('MERGE overflow');
   call.reply.ok();
   valueChanged(call, 1, target);
 }
 
 function info(call: Call): void {
-  const { depth, total, width } = existing(call, call.read(1), CountMin, MISSING);
-  replyInfo(call.reply, { width, depth, count: BigInt.asIntN(64, total) });
+  const sketch = existing(call, call.read(1), CountMin, MISSING);
+  const { cellBytes, depth, total, width } = sketch;
+  const fields = { width, depth, count: BigInt.asIntN(64, total) };
+  replyInfo(call.reply, isChecked(call, sketch) ? { ...fields, cell_size: cellBytes } : fields);
 }
 
 export const countMinHandlers: Record<string, Handler> = {

@@ -247,19 +247,19 @@ const cuckooCommands = family('cuckoo', () => onDemand(cuckooHandlers), [
 
 const countMinCommands = family('cms', () => onDemand(countMinHandlers), [
   {
-    syntax: 'CMS.INITBYDIM key width:int depth:int',
+    syntax: 'CMS.INITBYDIM key width:int depth:int [CELL_SIZE cell_size:int]',
     summary: 'Creates a count-min sketch of a given size.',
     complexity: 'O(1)',
-    arity: 4,
+    arity: -4,
     flags: WRITE,
     categories: ['fast'],
     reply: 'OK',
   },
   {
-    syntax: 'CMS.INITBYPROB key error:double probability:double',
+    syntax: 'CMS.INITBYPROB key error:double probability:double [CELL_SIZE cell_size:int]',
     summary: 'Creates a count-min sketch of a given accuracy.',
     complexity: 'O(1)',
-    arity: 4,
+    arity: -4,
     flags: WRITE,
     categories: ['fast'],
     reply: 'OK',
