@@ -390,6 +390,7 @@ describe('CONFIG SET', () => {
     ['tls-ca-cert-file', '', 'Either tls-ca-cert-file or tls-ca-cert-dir must be specified'],
     ['tls-ca-cert-dir', '/no/such', 'Failed to configure CA certificate(s) file/directory: '],
     ['tls-ciphers', 'NONSENSE', 'Failed to configure ciphers: NONSENSE'],
+    ['tls-groups', 'nonsense', 'Failed to configure groups: nonsense'],
     ['tls-ciphersuites', 'AES128-SHA256', 'Failed to configure ciphersuites: AES128-SHA256'],
     ['tls-protocols', 'TLSv4', 'Invalid tls-protocols specified.'],
     ['tls-dh-params-file', 'client.key', 'failed to read DH params.'],
@@ -436,6 +437,10 @@ describe('CONFIG SET', () => {
     await ask(one, 'CONFIG', 'SET', 'tls-protocols', 'TLSv1.3');
     await ask(one, 'CONFIG', 'SET', 'tls-ciphersuites', 'TLS_CHACHA20_POLY1305_SHA256');
     expect((await secure(server)).getCipher().name).toBe('TLS_CHACHA20_POLY1305_SHA256');
+    await ask(one, 'CONFIG', 'SET', 'tls-groups', 'secp384r1:prime256v1');
+    const only = (ecdhCurve: string) => secure(server, { ...clientFiles(), ecdhCurve });
+    await only('prime256v1');
+    await expect(only('X25519')).rejects.toThrow();
   });
 
   test('switches a port between plaintext and TLS without dropping clients', async () => {

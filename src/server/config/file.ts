@@ -28,7 +28,7 @@ import {
 } from './declarations.js';
 import { Refusal } from './directive.js';
 import { type DirectiveName, type DirectiveOptions, findDirective } from './directives/index.js';
-import { asksForMore, isForeign } from './foreign-directives.js';
+import { asksForMore, INDISPENSABLE, isForeign, SUBSTITUTES } from './foreign-directives.js';
 import { hintFor, hintForFile, valueText } from './hints.js';
 import { type ConfigFiles, FileFailure } from './host.js';
 import { isPathPattern, matchingPaths } from './include-glob.js';
@@ -239,6 +239,12 @@ class ConfigReader {
       this.extras.freePorts.add(name);
       args[0] = '0';
     }
+    const line = [registered.primary, ...args].join(' ').toLowerCase();
+    const substitute = SUBSTITUTES.get(line);
+    if (substitute !== undefined) {
+      this.extras.warnings.push(`WARNING: respd reads Valkey's '${line}' as '${substitute}'.`);
+      args[0] = substitute;
+    }
     const isOneText = registered.directive.kind.takesMany && args.length === 1 && args[0] !== '';
     return badValue(this.config.load(name, isOneText ? wordsOf(args[0] as string) : args));
   }
@@ -261,6 +267,7 @@ class ConfigReader {
     if (FORGOTTEN.has(name) && args.length === 1) return undefined;
     if (isForeign(name)) {
       if (asksForMore(name, args.join(' '))) {
+        if (INDISPENSABLE.has(name)) return badValue('respd does not support this directive');
         this.extras.warnings.push(
           `WARNING: '${name}' is a directive of another server, and has no effect in respd.`,
         );

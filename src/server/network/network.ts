@@ -76,6 +76,7 @@ const TLS_DIRECTIVES: readonly DirectiveName[] = [
   'tls-protocols',
   'tls-ciphers',
   'tls-ciphersuites',
+  'tls-groups',
   'tls-prefer-server-ciphers',
   'tls-session-caching',
   'tls-session-cache-size',

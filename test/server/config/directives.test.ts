@@ -41,6 +41,8 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'hide-user-data-from-log': 'files of Valkey 8 have it, and it keeps a promise to users',
   'stream-idmp-duration': 'of Redis 8.6',
   'stream-idmp-maxsize': 'of Redis 8.6',
+  'rdb-version-check': 'of Valkey 8.1',
+  'tls-groups': 'of Redis 8.12',
   'rdb-repair-streams': 'loads a file whose consumer group an earlier release tore',
   'rdb-version': 'files for an older server, which Redis 7.2 can only write in its own version',
   backupdirname: 'of Redis 8.10',

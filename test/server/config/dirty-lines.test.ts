@@ -205,3 +205,33 @@ it('A Valkey directive is accepted and kept by CONFIG REWRITE, with a warning if
   const line = 'events-per-io-thread 64\n';
   expect(rewriteConfigText(line, makeConfig())).toMatch(new RegExp(`^${line}`));
 });
+
+describe('The directives of Redis 8.12 and Valkey 9.2', () => {
+  it('load without a warning at their defaults', () => {
+    const { warnings } = load(`
+      hash-min-template-entries 0
+      hash-max-template-entries 0
+      hash-rdb-load-min-template-entries 0
+      bitmap-default-roaring no
+      off-cpu-tracking yes
+      stream-stats no
+      cluster-bus-port-protected-mode no
+      repl-compression 0
+      preload-file ""
+      repl-compression no
+      rdb-version-check strict
+      forkless-policy require-fork
+      hotkeys-top-k 0`);
+    expect(warnings).toEqual([]);
+  });
+
+  it('warn of a value that respd replaces', () => {
+    const { values, warnings } = load('rdbcompression no\nrdbcompression ZSTD');
+    expect(values.rdbcompression).toBe(true);
+    expect(warnings).toEqual(["WARNING: respd reads Valkey's 'rdbcompression zstd' as 'yes'."]);
+  });
+
+  it.each(['preload-file rdb:/a.rdb', 'tls-expected-peer-name a'])('do not ignore %s', (line) => {
+    expect(() => load(line)).toThrow('does not support');
+  });
+});

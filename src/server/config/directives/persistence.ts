@@ -39,6 +39,11 @@ export const snapshotDirectives = {
       'data. Versions 9 and 10 drop some stream metadata, and log a warning. Replicas that do ' +
       'not report their version also get this format.',
   }),
+  'rdb-version-check': oneOf(['strict', 'relaxed'], 'strict', {
+    about:
+      'With relaxed, respd tries to load RDB data of a later version than it knows: from files, ' +
+      'from a master and in RESTORE. An unknown type is still an error.',
+  }),
   'rdb-repair-streams': yesNo('no', {
     about:
       'Loads an RDB file or AOF base file even if the pending entries lists of a consumer ' +

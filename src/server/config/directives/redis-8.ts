@@ -1,5 +1,5 @@
 /**
- * Directives of Redis 7.4 to 8.8 that have no effect in respd. They exist so that config files load, and so
+ * Directives of Redis 7.4 to 8.12 that have no effect in respd. They exist so that config files load, and so
  * that CONFIG GET and SET know them. Most tune a mechanism that respd does not have. The `unsupported` ones
  * request behavior that respd lacks, so CONFIG SET does not accept a change to them.
  */
@@ -24,6 +24,18 @@ export const redis8Directives = {
     about: 'In Redis, the number of elements at which a slice of an array becomes sparse again.',
     since: '8.8',
     inert: true,
+  }),
+  'bitmap-default-roaring': yesNo('no', {
+    about: 'In Redis, makes SETBIT and BITFIELD create Roaring bitmaps.',
+    since: '8.12',
+    inert: true,
+    unsupported: true,
+  }),
+  'cluster-bus-port-protected-mode': yesNo('no', {
+    about: 'In Redis, prevents the startup of a cluster node without tls-cluster.',
+    since: '8.10',
+    inert: true,
+    unsupported: true,
   }),
   'cluster-slot-migration-handoff-max-lag-bytes': memory(AMOUNT, 1024 ** 2, {
     about: 'In Redis, the lag below which a slot migration pauses writes for the handoff.',
@@ -50,6 +62,16 @@ export const redis8Directives = {
     inert: true,
     unsupported: true,
   }),
+  'hash-max-template-entries': integer(AMOUNT, 0, {
+    about: 'In Redis, the most fields with which a written hash gets a template.',
+    since: '8.10',
+    inert: true,
+  }),
+  'hash-min-template-entries': integer(AMOUNT, 0, {
+    about: 'In Redis, the fewest fields with which a written hash gets a template.',
+    since: '8.10',
+    inert: true,
+  }),
   lookahead: integer(COUNT, 16, {
     about: 'In Redis, the number of pipelined commands that are parsed ahead.',
     since: '8.4',
@@ -63,6 +85,11 @@ export const redis8Directives = {
   'max-new-tls-connections-per-cycle': integer({ min: 1, max: 1000 }, 1, {
     about: 'In Redis, the number of TLS connections accepted per event-loop iteration.',
     since: '7.4',
+    inert: true,
+  }),
+  'off-cpu-tracking': yesNo('yes', {
+    about: 'In Redis, measures the CPU time of the commands in the slow log.',
+    since: '8.12',
     inert: true,
   }),
   'prefetch-batch-max-size': integer({ min: 0, max: 128 }, 16, {
@@ -80,5 +107,11 @@ export const redis8Directives = {
       'In Redis, the most that a replica buffers of the replication stream during a full sync.',
     since: '8.0',
     inert: true,
+  }),
+  'stream-stats': yesNo('no', {
+    about: 'In Redis, collects the histograms of INFO streams.',
+    since: '8.12',
+    inert: true,
+    unsupported: true,
   }),
 };

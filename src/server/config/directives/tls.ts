@@ -71,6 +71,10 @@ export const tlsDirectives = {
   'tls-ciphersuites': optionalText({
     about: 'The allowed cipher suites for TLS 1.3.',
   }),
+  'tls-groups': optionalText({
+    about: 'The allowed groups for the key exchange, such as "X25519:prime256v1".',
+    since: '8.12',
+  }),
   'tls-prefer-server-ciphers': yesNo('no', {
     about: "Chooses the cipher by the server's order of preference instead of the client's.",
   }),

@@ -200,6 +200,8 @@ function contextOptions(
   const suites = cipherList(values['tls-ciphersuites'], DEFAULT_SUITES, true);
   const suitesFailure = `Failed to configure ciphersuites: ${values['tls-ciphersuites']}`;
   take({ ciphers: `${ciphers}:${suites}` }, suitesFailure);
+  const groups = values['tls-groups'];
+  if (groups) take({ ecdhCurve: groups }, `Failed to configure groups: ${groups}`);
   return options;
 }
 
