@@ -14,6 +14,7 @@ import { ArgCursor } from '../../resp/arg-cursor.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
+import { isObeyed } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { INT64_MAX } from '../../text/int64.js';
 import { oneKey } from '../key-specs.js';
@@ -92,7 +93,12 @@ const VALUE = scratch(new DetachedValue());
 function readAhead({ args, client, server }: Call): boolean {
   if (args.len(3) < SLICED_FROM_BYTES) return true;
   const { db, user } = client;
-  client.prepared ??= server.payloads.beginReading(db, user.skipsSanitizing, server.clock);
+  client.prepared ??= server.payloads.beginReading(
+    db,
+    user.skipsSanitizing,
+    isObeyed(client),
+    server.clock,
+  );
   return client.prepared.readSome(args.view(3));
 }
 
@@ -129,11 +135,19 @@ function restoreKey(call: Call): void {
 }
 
 /** Puts the payload's value into VALUE. @throws ReplyError */
-function readPayload({ args, client, db, server }: Call): void {
+function readPayload({ args, client, db, isReplayed, server }: Call): void {
   const isTrusted = client.user.skipsSanitizing;
   const outcome =
     client.prepared?.finish(db, VALUE) ??
-    server.payloads.deserialize(db, args.buf, args.off(3), args.len(3), VALUE, isTrusted);
+    server.payloads.deserialize(
+      db,
+      args.buf,
+      args.off(3),
+      args.len(3),
+      VALUE,
+      isTrusted,
+      isReplayed,
+    );
   if (outcome === 'wrong footer') throw WRONG_FOOTER;
   if (outcome === 'wrong data' || VALUE.kind === Kind.None) throw BAD_DATA;
 }

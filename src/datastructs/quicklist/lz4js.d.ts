@@ -25,3 +25,8 @@ declare module 'lz4js' {
     at: number,
   ): number;
 }
+
+declare module 'lz4js/xxh32.js' {
+  /** XXH32, unsigned. */
+  export function hash(seed: number, src: Uint8Array, from: number, length: number): number;
+}

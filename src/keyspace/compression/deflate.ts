@@ -19,7 +19,7 @@ export const LEVEL = 2;
 /** zlib's state and the stream's own buffer. */
 export const STREAM_BYTES = { deflate: 340_000, inflate: 56_000 } as const;
 
-interface Internals {
+export interface ZlibInternals {
   readonly _handle?: {
     reset(): void;
     writeSync?(
@@ -38,7 +38,7 @@ interface Internals {
 
 export class ZlibStream {
   private readonly options: ZlibOptions;
-  private readonly stream: (Zlib & Internals) | undefined;
+  private readonly stream: (Zlib & ZlibInternals) | undefined;
 
   constructor(
     private readonly direction: keyof typeof STREAM_BYTES,

@@ -46,6 +46,8 @@ export interface ModuleReader {
   view(): Buffer;
   /** Creates the error to throw for malformed data. */
   fault(reason: string): Error;
+  /** Warns that an inconsistency of the real module was corrected. @param what a constant text */
+  repaired(what: string): void;
 }
 
 /**

@@ -264,6 +264,8 @@ export const loadBloomFilter: ModuleLoad = (input, version) => {
       bits: input.unsigned(),
       log2: input.unsigned(),
     };
+    // RedisBloom 2.0 stores only the logarithm of a size that it has rounded.
+    if (shape.bits === 0) shape.bits = 2 ** shape.log2;
     filter.addLayer(shape, copyOf(input.view()), input.unsigned());
   }
   if (!filter.isSound || filter.items !== items) throw input.fault('inconsistent filter sizes');

@@ -254,7 +254,7 @@ export const loadCuckooFilter: ModuleLoad = (input, version) => {
   if (version !== 4) return undefined;
   const layers = input.unsigned();
   const buckets = input.unsigned();
-  const items = input.unsigned();
+  const items = Number(input.signedExact());
   const deletions = input.unsigned();
   const bucketSize = input.unsigned();
   const filter = new CuckooFilter({
@@ -263,7 +263,9 @@ export const loadCuckooFilter: ModuleLoad = (input, version) => {
     maxIterations: input.unsigned(),
     expansion: input.unsigned(),
   });
-  filter.items = items;
+  // RedisBloom counts below zero if a filter holds more items than its count says.
+  if (items < 0) input.repaired('a cuckoo filter with a negative number of items');
+  filter.items = Math.max(0, items);
   filter.deletions = deletions;
   for (let i = 0; i < layers; i++) {
     const bytes = input.unsigned() * bucketSize;

@@ -106,29 +106,41 @@ function* saveNodes(nodes: Centroids, out: ModuleWriter): Work {
 export const loadTDigest: ModuleLoad = (input, version) => {
   if (version !== 0) return undefined;
   const nodes = new Centroids(input.double());
-  const { means, weights } = nodes;
   nodes.min = input.double();
   nodes.max = input.double();
   const capacity = input.unsigned();
-  nodes.merged = input.unsigned();
-  const unmerged = input.unsigned();
+  const count = input.unsigned();
+  input.unsigned(); // the number of unmerged nodes, which are never saved
   nodes.compressions = input.unsigned();
-  nodes.mergedWeight = input.double();
-  nodes.weight = nodes.mergedWeight;
-  const unmergedWeight = input.double();
+  const weight = input.double() + input.double();
+  const means: number[] = [];
+  const weights: number[] = [];
   for (const numbers of [means, weights])
-    while (numbers.length < nodes.merged) numbers.push(input.double());
-  // Redis does not compress a single observation, and saves no node for it.
-  if (nodes.merged === 0 && unmerged === 1 && unmergedWeight === 1) nodes.add(nodes.min, 1);
+    while (numbers.length < count) numbers.push(input.double());
+  // Redis does not compress a single observation, and saves no node for it. It loads that as a
+  // node without weight, and from then on its nodes lack one observation.
+  nodes.means = means.filter((_, i) => weights[i] !== 0);
+  nodes.weights = weights.filter((each) => each !== 0);
+  nodes.merged = nodes.means.length;
+  nodes.weight = nodes.mergedWeight = sumOf(weights, Number);
+  const lost = weight - nodes.weight;
   const isSound =
     isCount(nodes.compression, 1, 2 ** 31) &&
     capacity === nodes.capacity &&
-    unmerged === nodes.unmerged &&
     isCount(nodes.compressions) &&
-    isCount(nodes.weight) &&
-    weights.every((weight) => isCount(weight, 1)) &&
-    nodes.weight === sumOf(weights, Number) &&
+    isCount(weight) &&
+    isCount(lost, 0, 1) &&
+    weights.every((each) => isCount(each)) &&
     [nodes.min, nodes.max].every(Number.isFinite);
   if (!isSound) throw input.fault('inconsistent t-digest header');
+  if (nodes.merged < count || (lost > 0 && count > 0))
+    input.repaired('a t-digest that had lost an observation in Redis');
+  if (lost > 0) nodes.add(lostObservation(nodes), 1);
   return new TDigest(nodes);
 };
+
+/** The minimum or maximum if no node has it. Otherwise a central value is the best guess. */
+function lostObservation({ max, means, min }: Centroids): number {
+  if (means[0] !== min) return min;
+  return means.at(-1) !== max ? max : means[means.length >> 1]!;
+}

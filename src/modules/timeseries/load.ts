@@ -14,7 +14,7 @@ import { decode, SPARE_WORDS } from './compressed-chunk.js';
 import type { Label } from './label-index.js';
 import { loadSpan, Rule, VERSION_WITH_ALIGNMENT, VERSION_WITH_NAN } from './rule.js';
 import { Series, VERSION_WITH_IGNORE } from './series.js';
-import { epochOf, MAX_TIMESTAMP, offsetOf } from './time.js';
+import { epochOf, MAX_TIMESTAMP, offsetOf, type Time, timeOf } from './time.js';
 import { Timeline } from './timeline.js';
 
 /** Older versions do not name the source of a compaction, so their rules would be lost. */
@@ -24,6 +24,14 @@ const VERSION_WITH_POLICY = 3;
 const VERSION_WITHOUT_DUMPED_RULES = 5;
 /** Insertions can make a chunk larger than its CHUNK_SIZE. */
 const MAX_DATA_BYTES = 4 * CHUNK_BYTES.max;
+/** The limit of `Strays`, which are on the heap. */
+const MAX_STRAYS = 1_000_000;
+
+/**
+ * Samples that are not later than all before them. RedisTimeSeries can store these in a compaction.
+ * Of several values for a timestamp, the last one is kept.
+ */
+type Strays = Map<Time, number>;
 
 export const loadSeries: ModuleLoad = (input, version) => {
   if (version < OLDEST_VERSION || version > VERSION_WITH_NAN) return undefined;
@@ -63,15 +71,40 @@ function readSeries(input: ModuleReader, version: number): Series | undefined {
     ignoreMs,
     ignoreDifference,
   };
-  const series = new Series(new Timeline(settings), labels);
+  const rules: Rule[] = [];
+  for (let n = input.unsigned(); n > 0; n--) rules.push(Rule.load(input, version));
+  const timeline = new Timeline(settings);
+  const strays: Strays = new Map();
+  for (let n = input.unsigned(); n > 0; n--) loadChunk(input, timeline, strays);
+  if (strays.size > 0) input.repaired('a time series with timestamps out of order or repeated');
+  const series = new Series(strays.size > 0 ? withStrays(timeline, strays) : timeline, labels);
   series.source = source;
-  for (let n = input.unsigned(); n > 0; n--) series.rules.push(Rule.load(input, version));
-  for (let n = input.unsigned(); n > 0; n--) loadChunk(input, series.timeline);
+  series.rules = rules;
   if (input.isAlone && version < VERSION_WITHOUT_DUMPED_RULES) {
     series.source = undefined;
     series.rules = [];
   }
   return series;
+}
+
+/** Merges into a new timeline, because each insertion would encode a whole chunk again. */
+function withStrays({ chunks, settings }: Timeline, strays: Strays): Timeline {
+  const merged = new Timeline(settings);
+  const latestFirst = [...strays].sort(([a], [b]) => (a < b ? 1 : -1));
+  const addStraysBefore = (time: Time) => {
+    while (latestFirst.length > 0 && latestFirst.at(-1)![0] < time)
+      merged.set(...latestFirst.pop()!);
+  };
+  for (const chunk of chunks) {
+    const samples = chunk.read().slice();
+    for (let i = 0; i < samples.length; i += 2) {
+      const time = timeOf(chunk.epoch, samples[i]!);
+      addStraysBefore(time);
+      merged.set(time, samples[i + 1]!);
+    }
+  }
+  addStraysBefore(Infinity);
+  return merged;
 }
 
 interface LoadedChunk {
@@ -82,24 +115,31 @@ interface LoadedChunk {
 }
 
 /** A chunk from Redis that spans epochs becomes one chunk for each. */
-function loadChunk(input: ModuleReader, timeline: Timeline): void {
+function loadChunk(input: ModuleReader, timeline: Timeline, strays: Strays): void {
   const load = timeline.settings.encoding === 'compressed' ? loadCompressed : loadPlain;
   const { samples, sizeBytes, times } = load(input);
   let before = timeline.lastTime;
   let begin = 0;
+  let end = 0;
   for (let i = 0; i < samples.length; i += 2) {
     const time = times === undefined ? samples[i]! : narrow(times[i >>> 1]!);
-    if (time <= before || (times !== undefined && time > MAX_TIMESTAMP))
-      throw input.fault('timestamps are out of order');
-    if (epochOf(time) !== epochOf(before)) {
-      timeline.push(epochOf(before), samples.subarray(begin, i), sizeBytes);
-      begin = i;
+    const value = Number.isNaN(samples[i + 1]) ? Number.NaN : samples[i + 1]!;
+    if (time < 0 || (times !== undefined && time > MAX_TIMESTAMP))
+      throw input.fault('a timestamp is out of range');
+    if (time <= before) {
+      if (strays.set(time, value).size > MAX_STRAYS)
+        throw input.fault('timestamps are out of order');
+      continue;
     }
-    samples[i] = offsetOf(time);
-    if (Number.isNaN(samples[i + 1])) samples[i + 1] = Number.NaN;
+    if (epochOf(time) !== epochOf(before)) {
+      timeline.push(epochOf(before), samples.subarray(begin, end), sizeBytes);
+      begin = end;
+    }
+    samples[end++] = offsetOf(time);
+    samples[end++] = value;
     before = time;
   }
-  timeline.push(epochOf(before), samples.subarray(begin), sizeBytes);
+  timeline.push(epochOf(before), samples.subarray(begin, end), sizeBytes);
 }
 
 function hasRoundedTimes(samples: Samples): boolean {

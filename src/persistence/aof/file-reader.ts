@@ -11,7 +11,7 @@
  */
 
 import type { Disk } from '../disk.js';
-import { parseRdbHeader, RDB_HEADER_BYTES } from '../rdb/format.js';
+import { isCompressedRdb, parseRdbHeader, RDB_HEADER_BYTES } from '../rdb/format.js';
 import { AofExecLookahead } from './exec-lookahead.js';
 import { hidesCommands } from './hidden-commands.js';
 import { AofReader, type AofVerdict, type ReadAt } from './reader.js';
@@ -187,5 +187,5 @@ const UNFINISHED: PreambleFault = { reason: 'unexpected end of file', offset: 0,
 export function beginsWithRdb(files: Disk, fd: number): boolean {
   const head = Buffer.alloc(RDB_HEADER_BYTES);
   files.read(fd, head, 0, head.length, 0);
-  return parseRdbHeader(head) !== undefined;
+  return parseRdbHeader(head) !== undefined || isCompressedRdb(head);
 }

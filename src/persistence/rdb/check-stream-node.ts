@@ -14,7 +14,7 @@ const FIXED_ELEMENTS = 3;
 export class StreamNodeCheck {
   /** Number of entries that are not deleted. */
   live = 0;
-  /** The last entry's ID, deleted or not. */
+  /** The last live entry's ID, or else the node's. XSETID may go below a deleted entry. */
   readonly lastId = new StreamId();
 
   private readonly store = new HeapBytes();
@@ -29,6 +29,7 @@ export class StreamNodeCheck {
     store.range.off = off;
     store.range.len = len;
     const base = new StreamId().readKey(key, 0);
+    this.lastId.copyFrom(base);
     this.at = lp.first();
     this.live = this.number();
     const deleted = this.number();
@@ -51,7 +52,7 @@ export class StreamNodeCheck {
     if (!(flags >= 0)) return -1;
     const idAt = this.at;
     if (Number.isNaN(this.number()) || Number.isNaN(this.number())) return -1;
-    readId(this.lp, idAt, base, this.lastId);
+    if ((flags & DELETED) === 0) readId(this.lp, idAt, base, this.lastId);
     let elements = FIXED_ELEMENTS + masterFields;
     let toSkip = masterFields;
     if ((flags & SAME_FIELDS) === 0) {

@@ -11,6 +11,8 @@ export class RdbFault extends Error {
   isCutShort = false;
   /** Whether `rdb-repair-streams` would repair this. */
   isTornStream = false;
+  /** Whether the data needs a feature that respd lacks, and so is probably not damaged. */
+  isUnsupported = false;
 
   constructor(
     readonly reason: string,

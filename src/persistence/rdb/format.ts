@@ -130,6 +130,23 @@ export const RdbVersion = {
 export const RDB_VERSION_MIN = RdbVersion.Streams;
 export const RDB_VERSION_MAX = RdbVersion.MemberExpiry;
 
+/** The newest versions that respd reads: those of Redis 8.12 and Valkey 9.2. */
+const NEWEST_READ = { redis: 17, valkey: 81 } as const;
+
+/** Valkey leaves the versions from 12 to 79 to Redis. */
+export function isValkeyVersion(version: number): boolean {
+  return version >= RdbVersion.Valkey;
+}
+
+/** Whether reading this version needs `rdb-version-check relaxed`. */
+export function isLaterVersion(version: number, isValkey = isValkeyVersion(version)): boolean {
+  return version > (isValkey ? NEWEST_READ.valkey : NEWEST_READ.redis);
+}
+
+export const LATER_VERSION_ADVICE =
+  `respd knows the RDB versions up to ${NEWEST_READ.redis} of Redis and ${NEWEST_READ.valkey} of ` +
+  "Valkey. With 'rdb-version-check relaxed', it loads a later one unless it has an unknown type";
+
 const RDB_MAGIC = 'REDIS';
 const VALKEY_MAGIC = 'VALKEY';
 export const RDB_HEADER_BYTES = 9;
@@ -167,7 +184,9 @@ export interface RdbHeader {
   /** The version's digits as they appear in the file. */
   readonly digits: string;
   readonly version: number;
+  readonly isValkey: boolean;
   readonly isKnown: boolean;
+  readonly isLater: boolean;
 }
 
 /** Parses `REDIS0011` or `VALKEY080`. @returns undefined for any other signature */
@@ -177,11 +196,39 @@ export function parseRdbHeader(bytes: Uint8Array): RdbHeader | undefined {
   if (magic === undefined) return undefined;
   const digits = text.slice(magic.length);
   const version = Number.parseInt(digits, 10) || 0;
-  const isKnown =
-    magic === RDB_MAGIC
-      ? version >= RdbVersion.First && version <= RDB_VERSION_MAX
-      : version === RdbVersion.Valkey;
-  return { digits, version, isKnown };
+  const isValkey = magic === VALKEY_MAGIC;
+  const isLater = isLaterVersion(version, isValkey);
+  const isKnown = !isLater && version >= (isValkey ? RdbVersion.Valkey : RdbVersion.First);
+  return { digits, version, isValkey, isKnown, isLater };
+}
+
+/** Why data with this header cannot be loaded. @param isRelaxed `rdb-version-check relaxed` */
+export function versionRefusal(header: RdbHeader, isRelaxed: boolean): string | undefined {
+  if (header.isKnown || (header.isLater && isRelaxed)) return undefined;
+  const advice = header.isLater ? `. ${LATER_VERSION_ADVICE}` : '';
+  return `unsupported RDB version ${header.digits}${advice}`;
+}
+
+/** Whether the bytes begin a file that Valkey has compressed as a whole (compressed-file.ts). */
+export function isCompressedRdb(bytes: Uint8Array): boolean {
+  return String.fromCharCode(...bytes.subarray(0, 3)) === 'VCS';
+}
+
+const MISSING_REDIS_TYPES: Readonly<Record<number, string>> = {
+  33: 'a Roaring bitmap of Redis',
+  36: 'a GCRA rate limiter of Redis',
+};
+const MISSING_VALKEY_TYPES: Readonly<Record<number, string>> = { 23: 'a path hash of Valkey' };
+
+/** Names the feature behind a type that another server has and respd lacks. */
+export function missingTypeText(
+  type: number,
+  { isValkey, version }: Pick<RdbHeader, 'isValkey' | 'version'>,
+): string | undefined {
+  // In an earlier version, such a byte is damage.
+  if (version <= (isValkey ? RdbVersion.Valkey : RdbVersion.Templates)) return undefined;
+  const feature = (isValkey ? MISSING_VALKEY_TYPES : MISSING_REDIS_TYPES)[type];
+  return feature && `type ${type} is ${feature}, which respd does not support`;
 }
 
 /** Names of the types as redis-check-rdb prints them. */

@@ -220,6 +220,13 @@ export class RdbInput {
     return new RdbFault(reason, this.offset);
   }
 
+  /** A fault for data that needs a feature that respd lacks. */
+  unsupported(reason: string): RdbFault {
+    const fault = this.fault(reason);
+    fault.isUnsupported = true;
+    return fault;
+  }
+
   /** A fault for truncated data. */
   cutShort(reason: string): RdbFault {
     const fault = this.fault(reason);

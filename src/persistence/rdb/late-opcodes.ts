@@ -10,6 +10,10 @@ import { skipModulePart } from './load-module.js';
 import { readTemplate } from './load-template.js';
 
 const META_CLASS_BYTES = 4;
+/** Only in the file that a Valkey replica has received. respd does not ask for such a sync. */
+const INLINE_COMMANDS =
+  'the data has the inline commands of a forkless full sync, which respd does not support. Run ' +
+  'SAVE, or BGREWRITEAOF for an AOF, on the Valkey replica that has received it';
 
 /**
  * Reads an opcode's operands. @returns a description of the data, if it is dropped @throws SHORT,
@@ -21,7 +25,7 @@ export function readLateOpcode(
   context: LoadContext,
 ): string | undefined {
   if (opcode === RdbOpcode.HashTemplate) {
-    if (context.isValkey) throw input.fault(`unknown type or opcode ${opcode}`);
+    if (context.isValkey) throw input.unsupported(INLINE_COMMANDS);
     readTemplate(input, context);
     return undefined;
   }

@@ -24,12 +24,18 @@ export class LoadContext {
   isDeep = false;
   /** Whether the input is a DUMP payload. */
   isAlone = false;
+  /** The RDB version of the input. */
+  version = 0;
   /** Whether types and opcodes are those of Valkey 9. */
   isValkey = false;
   /** The field names of the file's hash templates, by template number. */
   readonly templates = new Map<number, readonly Buffer[]>();
   /** Called for a module value that is kept as opaque data. */
   onUnread: ((type: string, version: number) => void) | undefined = undefined;
+  /** Whether a module value that its loader rejects is kept as opaque data instead of failing. */
+  keepsRejected = false;
+  /** Called for a value that is not loaded as it was stored. `what` is a constant text. */
+  onWarning: ((what: string, detail?: string) => void) | undefined = undefined;
   /** Whether to detect PELs that are longer than their stored length (torn-stream.ts). */
   looksForTears = false;
   /** If set, a torn consumer group is repaired and reported here. @param orphans entries whose owner is unknown */

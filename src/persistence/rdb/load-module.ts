@@ -8,6 +8,7 @@ import { Kind } from '../../keyspace/kinds.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import { UnreadValue } from '../../keyspace/module/unread-value.js';
 import { ChunkWriter } from './chunk-writer.js';
+import { RdbFault } from './fault.js';
 import { ModuleOpcode, moduleName, moduleVersion } from './format.js';
 import type { RdbInput } from './input.js';
 import type { LoadContext } from './load-context.js';
@@ -36,13 +37,27 @@ export class ModuleLoader implements ValueLoader {
     const version = moduleVersion(this.id);
     const bytes = parts.buf.subarray(0, parts.length);
     const fault = (why: string) => input.fault(`bad value of type ${name}: ${why}`);
-    const reader = new PartReader(bytes, fault, context.isAlone);
-    this.value = context.moduleLoaders.get(name)?.()(reader, version, context.db);
-    if (this.value === undefined) {
-      this.value = new UnreadValue(name, version, new Uint8Array(bytes));
-      context.onUnread?.(name, version);
-    } else if (reader.remaining > 0) throw reader.fault('trailing bytes');
+    const reader = new PartReader(bytes, fault, context.isAlone, context.onWarning);
+    this.value =
+      this.load(reader, name, version) ?? new UnreadValue(name, version, new Uint8Array(bytes));
     parts.clear();
+  }
+
+  /** @returns undefined if the value is to be kept as opaque data */
+  private load(reader: PartReader, name: string, version: number): ModuleValue | undefined {
+    const { context } = this;
+    let value: ModuleValue | undefined;
+    try {
+      value = context.moduleLoaders.get(name)?.()(reader, version, context.db);
+      if (value === undefined) context.onUnread?.(name, version);
+      else if (reader.remaining > 0) throw reader.fault('trailing bytes');
+      return value;
+    } catch (error) {
+      context.db.discard(value?.dispose() ?? []);
+      if (!(context.keepsRejected && error instanceof RdbFault)) throw error;
+      context.onWarning?.('kept as opaque data, which is saved but cannot be used', error.reason);
+      return undefined;
+    }
   }
 
   finish(value: DetachedValue): void {

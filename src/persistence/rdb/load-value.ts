@@ -2,8 +2,9 @@
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { onDemand } from '../../platform/on-demand.js';
 import { ArrayLoader } from './array-value.js';
-import { RdbType } from './format.js';
+import { missingTypeText, RdbOpcode, RdbType } from './format.js';
 import type { RdbInput } from './input.js';
+import { readLateOpcode } from './late-opcodes.js';
 import { isBlob, loadBlob } from './load-blob.js';
 import type { LoadContext } from './load-context.js';
 import { HashLoader, TimedHashLoader } from './load-hash.js';
@@ -82,14 +83,26 @@ export function loaderOf(type: number, input: RdbInput, context: LoadContext): V
   }
 }
 
+/** Reads the type of a DUMP payload, which metadata of its key may precede. @throws RdbFault */
+export function readPayloadType(input: RdbInput, context: LoadContext): number {
+  let type = input.byte();
+  if (type === RdbOpcode.KeyMeta && !context.isValkey) {
+    const what = readLateOpcode(type, input, context);
+    context.onWarning?.(`skipped ${what}`);
+    type = input.byte();
+  }
+  if (isValueType(type, context)) return type;
+  const missing = missingTypeText(type, context);
+  throw missing ? input.unsupported(missing) : input.fault(`Unknown RDB encoding type ${type}`);
+}
+
 /**
  * Reads a type byte and its value from an input that is completely in memory.
  * @throws RdbFault, after freeing the partial value
  */
 export function readValue(input: RdbInput, context: LoadContext, value: DetachedValue): void {
-  const type = input.byte();
   value.setNothing();
-  if (!isValueType(type, context)) throw input.fault(`Unknown RDB encoding type ${type}`);
+  const type = readPayloadType(input, context);
   if (isBlob(type)) {
     readBlob(type, input, context, value);
     return;

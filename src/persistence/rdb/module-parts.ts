@@ -82,8 +82,13 @@ export class PartReader implements ModuleReader {
     parts: Uint8Array,
     readonly fault: (reason: string) => Error,
     readonly isAlone = false,
+    private readonly onWarning?: (what: string) => void,
   ) {
     this.input = RdbInput.of(parts, 0, parts.length);
+  }
+
+  repaired(what: string): void {
+    this.onWarning?.(`repaired ${what}`);
   }
 
   get remaining(): number {

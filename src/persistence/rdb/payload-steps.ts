@@ -17,11 +17,11 @@ import { ARENA_STRING_MAX, LargeString } from '../../keyspace/large-string.js';
 import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { RdbFault, SHORT } from './fault.js';
-import { LENGTH_32BIT, RdbType, RdbVersion } from './format.js';
+import { isValkeyVersion, LENGTH_32BIT, RdbType } from './format.js';
 import { RdbInput } from './input.js';
 import { isBlob } from './load-blob.js';
 import { LoadContext } from './load-context.js';
-import { isValueType, loaderOf, readBlob } from './load-value.js';
+import { loaderOf, readBlob, readPayloadType } from './load-value.js';
 import { FOOTER_BYTES, isPayload, lacksChecksum, payloadVersion } from './payload.js';
 import type { ValueLoader } from './value-loader.js';
 
@@ -31,6 +31,13 @@ const PLAIN_STEP_BYTES = 32 * 1024;
 
 /** The error in a payload, or undefined if it is valid. */
 export type PayloadFlaw = RdbFault | 'wrong footer' | undefined;
+
+interface PayloadChecks extends Partial<Pick<LoadContext, 'keepsRejected' | 'onWarning'>> {
+  readonly isDeep: boolean;
+  readonly checksSum: boolean;
+  /** `rdb-version-check relaxed` */
+  readonly isRelaxed?: boolean;
+}
 
 export class PayloadSteps {
   /** Set after the last step. */
@@ -45,13 +52,15 @@ export class PayloadSteps {
   constructor(
     db: Database,
     moduleLoaders: ModuleLoaders,
-    private readonly checks: { readonly isDeep: boolean; readonly checksSum: boolean },
+    private readonly checks: PayloadChecks,
   ) {
     this.context = new LoadContext(moduleLoaders);
     this.context.isAlone = true;
     this.context.db = db;
     this.arena = db.arena;
     this.context.isDeep = checks.isDeep;
+    this.context.keepsRejected = checks.keepsRejected ?? false;
+    this.context.onWarning = checks.onWarning;
     this.steps = this.read(checks.checksSum);
   }
 
@@ -107,19 +116,19 @@ export class PayloadSteps {
   }
 
   private *read(checksSum: boolean): Work {
-    const hasFooter = isPayload(this.payload, 0, this.payload.length, false);
+    const hasFooter = isPayload(this.payload, 0, this.payload.length, false, this.checks.isRelaxed);
     if (!hasFooter || (checksSum && !(yield* this.hasRightSum()))) {
       this.flaw = 'wrong footer';
       return;
     }
     const { context, payload, value } = this;
     const input = RdbInput.of(payload, 0, payload.length - FOOTER_BYTES);
-    context.isValkey = payloadVersion(payload, payload.length) === RdbVersion.Valkey;
+    context.version = payloadVersion(payload, payload.length);
+    context.isValkey = isValkeyVersion(context.version);
     try {
-      const type = input.byte();
-      if (!isValueType(type, context)) throw input.fault(`Unknown RDB encoding type ${type}`);
+      const type = readPayloadType(input, context);
       if (!isBlob(type)) yield* this.readItems(type, input);
-      else if (type === RdbType.String && payload[1] === LENGTH_32BIT)
+      else if (type === RdbType.String && payload[input.at] === LENGTH_32BIT)
         yield* this.copyString(input);
       else readBlob(type, input, context, value);
     } catch (error) {

@@ -11,7 +11,7 @@ import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { ChunkWriter } from './chunk-writer.js';
 import { type EncoderSettings, EntryEncoder } from './entry-encoder.js';
 import { RdbFault } from './fault.js';
-import { RDB_VERSION_MAX, RDB_VERSION_MIN, RdbVersion } from './format.js';
+import { isLaterVersion, isValkeyVersion, RDB_VERSION_MIN } from './format.js';
 import { RdbInput } from './input.js';
 import type { LoadContext } from './load-context.js';
 import { readValue } from './load-value.js';
@@ -120,16 +120,16 @@ export function withChecksum(payload: Uint8Array): Buffer {
   return copy;
 }
 
-/** Verifies a payload's footer: its version and, if `checksSum`, its checksum. */
+/** Verifies a payload's footer: its version unless `isRelaxed`, and its checksum if `checksSum`. */
 export function isPayload(
   bytes: Uint8Array,
   off: number,
   len: number,
   checksSum: boolean,
+  isRelaxed = false,
 ): boolean {
   if (len < FOOTER_BYTES) return false;
-  const version = payloadVersion(bytes, off + len);
-  if (version > RDB_VERSION_MAX && version !== RdbVersion.Valkey) return false;
+  if (!isRelaxed && isLaterVersion(payloadVersion(bytes, off + len))) return false;
   if (!checksSum) return true;
   const crc = new Crc64();
   crc.update(bytes, off, len - CRC64_BYTES);
@@ -148,7 +148,8 @@ export function readPayload(
   value: DetachedValue,
 ): RdbFault | undefined {
   const input = RdbInput.of(bytes, off, len - FOOTER_BYTES);
-  context.isValkey = payloadVersion(bytes, off + len) === RdbVersion.Valkey;
+  context.version = payloadVersion(bytes, off + len);
+  context.isValkey = isValkeyVersion(context.version);
   try {
     readValue(input, context, value);
     return undefined;

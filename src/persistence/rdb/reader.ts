@@ -26,13 +26,16 @@ import { BATCHED_MAX_BYTES, EntryBatch, FRESH_CLOCK } from './entry-batch.js';
 import { RdbFault, SHORT } from './fault.js';
 import {
   EXTRA_STATE_AUX,
+  isLaterVersion,
   ModuleOpcode,
+  missingTypeText,
   moduleName,
   NO_EXPIRY,
   parseRdbHeader,
   RDB_HEADER_BYTES,
   RdbOpcode,
   RdbVersion,
+  versionRefusal,
 } from './format.js';
 import { RdbInput, StringSlot } from './input.js';
 import { ItemReader } from './item-reader.js';
@@ -57,6 +60,8 @@ export interface RdbReaderOptions {
   readonly replaces?: boolean;
   /** Whether to verify the checksum (`rdbchecksum`). */
   readonly checksSum?: boolean;
+  /** Whether to try versions that respd does not know (`rdb-version-check relaxed`). */
+  readonly isRelaxed?: boolean;
   /** Whether to check for duplicate members (`sanitize-dump-payload`). */
   readonly isDeep?: boolean;
   /** Whether access clocks hold LFU counters rather than LRU times. */
@@ -69,6 +74,8 @@ export interface RdbReaderOptions {
   onExpired?(db: number, key: Buffer): void;
   /** Called for a module value of unknown type or version, which is kept as opaque data. */
   onUnread?(key: Uint8Array, type: string, version: number): void;
+  /** Called for a module value that was repaired, or is invalid and kept as opaque data. */
+  onWarning?(key: Uint8Array, what: string): void;
   /** If given, torn consumer groups are repaired: see LoadContext. */
   onRepair?(key: Uint8Array, group: Uint8Array, orphans: number): void;
   /** Called with a module's auxiliary data. */
@@ -131,6 +138,9 @@ export class RdbReader extends ItemReader {
     this.context.db = this.db;
     this.context.isDeep = options.isDeep ?? false;
     this.context.onUnread = (type, version) => options.onUnread?.(this.key.view(), type, version);
+    this.context.keepsRejected = true;
+    this.context.onWarning = (what, detail) =>
+      options.onWarning?.(this.key.view(), detail === undefined ? what : `${what} (${detail})`);
     const { onRepair } = options;
     if (onRepair === undefined) return;
     this.context.looksForTears = true;
@@ -178,9 +188,10 @@ export class RdbReader extends ItemReader {
     const at = input.take(RDB_HEADER_BYTES);
     const header = parseRdbHeader(input.buf.subarray(at));
     if (header === undefined) throw new RdbFault('invalid RDB signature');
-    if (!header.isKnown) throw new RdbFault(`unsupported RDB version ${header.digits}`);
-    this.version = header.version;
-    this.context.isValkey = header.version === RdbVersion.Valkey;
+    const refusal = versionRefusal(header, this.options.isRelaxed ?? false);
+    if (refusal) throw header.isLater ? input.unsupported(refusal) : new RdbFault(refusal);
+    this.version = this.context.version = header.version;
+    this.context.isValkey = header.isValkey;
   }
 
   private readOpcode(): void {
@@ -246,7 +257,10 @@ export class RdbReader extends ItemReader {
 
   /** Tries to read the key too, so that the fault can name it. A corrupt file may not have one. */
   private unknownType(type: number): RdbFault {
-    const fault = this.input.fault(`unknown type or opcode ${type}`);
+    const missing = missingTypeText(type, this.context);
+    const fault = this.input.fault(missing ?? `unknown type or opcode ${type}`);
+    fault.isUnsupported =
+      missing !== undefined || isLaterVersion(this.version, this.context.isValkey);
     try {
       this.input.string(this.key);
     } catch (error) {
@@ -457,7 +471,7 @@ export class RdbReader extends ItemReader {
   private readChecksum(): void {
     const { input, options } = this;
     const { matches, found, expected } = input.checksum();
-    if (matches || found === '0' || !(options.checksSum ?? true)) return;
+    if (matches || found === '0' || this.isCompressed || !(options.checksSum ?? true)) return;
     throw input.fault(`RDB CRC error: stored ${found}, computed ${expected}`);
   }
 }

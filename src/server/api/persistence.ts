@@ -86,6 +86,7 @@ export interface DumpPayloadsApi {
    * @param value receives the value for `db`; the caller must store or drop it before doing
    *   anything else
    * @param isTrusted whether the sender is exempt from `sanitize-dump-payload clients`
+   * @param isReplayed whether a module value that fails its checks is kept, as in an RDB file
    */
   deserialize(
     db: Database,
@@ -94,8 +95,9 @@ export interface DumpPayloadsApi {
     len: number,
     value: DetachedValue,
     isTrusted: boolean,
+    isReplayed: boolean,
   ): PayloadOutcome;
 
   /** Starts an incremental `deserialize`. An abandoned one needs no cleanup. */
-  beginReading(db: Database, isTrusted: boolean, clock: Clock): PayloadReading;
+  beginReading(db: Database, isTrusted: boolean, isReplayed: boolean, clock: Clock): PayloadReading;
 }

@@ -9,7 +9,14 @@ import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { isObject, isTimedSet } from '../../keyspace/kinds.js';
 import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
 import type { OwnedObject } from '../../keyspace/object-table.js';
-import { RdbType, RdbVersion, versionOfType } from '../../persistence/rdb/format.js';
+import {
+  isLaterVersion,
+  isValkeyVersion,
+  LATER_VERSION_ADVICE,
+  RdbType,
+  RdbVersion,
+  versionOfType,
+} from '../../persistence/rdb/format.js';
 import { LoadContext } from '../../persistence/rdb/load-context.js';
 import { fallbackVersion, hasFieldTtls } from '../../persistence/rdb/needed-version.js';
 import {
@@ -41,10 +48,13 @@ export class DumpPayloads implements DumpPayloadsApi {
   private readonly context: LoadContext;
   /** Held weakly, because its cursors would keep the memory of a deleted value alive. */
   private payloads: WeakRef<PayloadWriter> | undefined = undefined;
+  /** Each warning is logged once. Their texts are constants. */
+  private readonly warnings = new Set<string>();
 
   constructor(private readonly parts: DumpPayloadsParts) {
     this.context = new LoadContext(parts.moduleLoaders);
     this.context.isAlone = true;
+    this.context.onWarning = (what) => this.warn(what);
   }
 
   serialize(db: Database, e: number): Buffer {
@@ -64,11 +74,11 @@ export class DumpPayloads implements DumpPayloadsApi {
     const payload = lacksChecksum(given, 0, given.length) ? withChecksum(given) : given;
     const version = payloadVersion(payload, payload.length);
     if (version <= RdbVersion.SetListpacks) return payload;
+    if (isLaterVersion(version)) return this.portable(db, e, this.serialize(db, e), forValkey);
     const type = payload[0]!;
     if (type < RdbType.ValkeyHash) return withVersion(payload, versionOfType(type));
     if (isTimedSet(db.kind(e))) return payload;
-    if (hasFieldTtls(db, e))
-      return forValkey || version === RdbVersion.Valkey ? undefined : payload;
+    if (hasFieldTtls(db, e)) return forValkey || isValkeyVersion(version) ? undefined : payload;
     const needsRedis8 = isObject(db.kind(e)) && (db.objectOf(e) as OwnedObject).needsRedis8;
     return needsRedis8 === true ? payload : this.serialize(db, e);
   }
@@ -80,18 +90,31 @@ export class DumpPayloads implements DumpPayloadsApi {
     len: number,
     value: DetachedValue,
     isTrusted: boolean,
+    isReplayed: boolean,
   ): PayloadOutcome {
     const checksSum = !this.skipsChecksums && !lacksChecksum(payload, off, len);
-    if (!isPayload(payload, off, len, checksSum)) return 'wrong footer';
+    if (!isPayload(payload, off, len, checksSum, this.isRelaxed))
+      return this.outcomeOf('wrong footer');
     const { context } = this;
     context.db = db;
     context.isDeep = this.sanitizes(isTrusted);
+    context.keepsRejected = isReplayed;
     return this.outcomeOf(readPayload(payload, off, len, context, value));
   }
 
-  beginReading(db: Database, isTrusted: boolean, clock: Clock): PayloadReading {
-    const checks = { isDeep: this.sanitizes(isTrusted), checksSum: !this.skipsChecksums };
-    const steps = new PayloadSteps(db, this.parts.moduleLoaders, checks);
+  beginReading(
+    db: Database,
+    isTrusted: boolean,
+    isReplayed: boolean,
+    clock: Clock,
+  ): PayloadReading {
+    const steps = new PayloadSteps(db, this.parts.moduleLoaders, {
+      isDeep: this.sanitizes(isTrusted),
+      checksSum: !this.skipsChecksums,
+      isRelaxed: this.isRelaxed,
+      keepsRejected: isReplayed,
+      onWarning: this.context.onWarning,
+    });
     return {
       readSome(payload) {
         const endUs = clock.micros() + SLICE_US.restore;
@@ -109,6 +132,15 @@ export class DumpPayloads implements DumpPayloadsApi {
     };
   }
 
+  private get isRelaxed(): boolean {
+    return this.parts.config.values['rdb-version-check'] === 'relaxed';
+  }
+
+  private warn(what: string): void {
+    if (!this.warnings.has(what)) this.parts.log.warning(`RESTORE: ${what}. This is logged once.`);
+    this.warnings.add(what);
+  }
+
   private sanitizes(isTrusted: boolean): boolean {
     const whose = this.parts.config.values['sanitize-dump-payload'];
     return whose === 'yes' || (whose === 'clients' && !isTrusted);
@@ -116,7 +148,11 @@ export class DumpPayloads implements DumpPayloadsApi {
 
   private outcomeOf(flaw: PayloadFlaw): PayloadOutcome {
     if (flaw === undefined) return 'read';
-    if (flaw === 'wrong footer') return flaw;
+    if (flaw === 'wrong footer') {
+      if (!this.isRelaxed) this.warn(`wrong version or checksum. ${LATER_VERSION_ADVICE}`);
+      return flaw;
+    }
+    if (flaw.isUnsupported) this.warn(flaw.reason);
     this.parts.log.verbose(
       `Internal error in RESTORE payload offset ${flaw.offset} -> ${flaw.reason}`,
     );

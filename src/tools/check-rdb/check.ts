@@ -25,6 +25,7 @@ import { RdbFault } from '../../persistence/rdb/fault.js';
 import {
   EXTRA_STATE_AUX,
   ModuleOpcode,
+  missingTypeText,
   moduleName,
   NO_EXPIRY,
   parseRdbHeader,
@@ -141,7 +142,7 @@ export class RdbCheck extends ItemReader {
   get faultText(): string {
     const { doing, fault } = this;
     if (fault === undefined) return '';
-    if (fault instanceof PlainFault) return fault.reason;
+    if (fault instanceof PlainFault || fault.isUnsupported) return fault.reason;
     if (fault.isCutShort) {
       if (doing === 'read-functions') {
         return 'Failed loading library, Failed loading library payload';
@@ -203,8 +204,8 @@ export class RdbCheck extends ItemReader {
     const header = parseRdbHeader(input.buf.subarray(at));
     if (header === undefined) throw this.plain('Wrong signature trying to load DB from file');
     if (!header.isKnown) throw this.plain(`Can't handle RDB format version ${header.version}`);
-    this.version = header.version;
-    this.context.isValkey = header.version === RdbVersion.Valkey;
+    this.version = this.context.version = header.version;
+    this.context.isValkey = header.isValkey;
   }
 
   private readOpcode(): void {
@@ -309,7 +310,9 @@ export class RdbCheck extends ItemReader {
 
   private readKey(type: number, at: number): void {
     const { input, name } = this;
-    if (!isValueType(type, this.context)) throw this.plain(`Invalid object type: ${type}`);
+    const missing = missingTypeText(type, this.context);
+    if (!missing && !isValueType(type, this.context))
+      throw this.plain(`Invalid object type: ${type}`);
     this.beginKey(at);
     this.keyType = type;
     this.doing = 'read-key';
@@ -317,6 +320,10 @@ export class RdbCheck extends ItemReader {
     input.string(name);
     this.key = Buffer.from(name.view());
     this.doing = 'read-object-value';
+    if (missing) {
+      this.keyType = NO_TYPE;
+      throw input.unsupported(missing);
+    }
     if (type === RdbType.Module2) {
       input.words();
       this.stage = Stage.ModuleValue;
@@ -357,7 +364,10 @@ export class RdbCheck extends ItemReader {
     const { input } = this;
     this.doing = 'check-sum';
     const { matches, found } = input.checksum();
-    if (found === '0') {
+    if (this.isCompressed) {
+      this.checksum = 'none';
+      this.info('RDB file is compressed: the checksums of the compression replace the CRC64.');
+    } else if (found === '0') {
       this.checksum = 'none';
       this.info('RDB file was saved with checksum disabled: no check performed.');
     } else if (matches) {

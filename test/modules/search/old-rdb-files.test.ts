@@ -1,5 +1,5 @@
 /**
- * Index definitions in the layouts of older RediSearch versions. The test encodes them part by
+ * Index definitions in the layouts of other RediSearch versions. The test encodes them part by
  * part, without respd's writer, and puts them before the keys of an RDB file.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -35,15 +35,18 @@ function encode(part: Part): Buffer {
 
 function indexParts(version: number): Part[] {
   const since = (first: number, ...parts: Part[]) => (version >= first ? parts : []);
+  const before25 = (part: Part) => (version < 25 ? [part] : []);
   // No path, the type VECTOR, no options, not sortable, the size of a vector.
   const field = (name: string) => [name, 0, 16, 0, -1, 4 * DIMENSIONS];
   const [isMulti, capacity, blockSize, tierThreshold] = [0, 500, 256, 64];
-  const shape = [FLOAT32, DIMENSIONS, INNER_PRODUCT, ...since(21, isMulti), capacity];
+  const shape = [FLOAT32, DIMENSIONS, INNER_PRODUCT, ...since(21, isMulti), ...before25(capacity)];
   const algorithm = version >= 22 ? [TIERED, HNSW, tierThreshold] : [HNSW];
   const [m, efConstruction, efRuntime] = [7, 90, 30];
   const fields = [
     ...[...field('graph'), ...algorithm, ...shape, m, efConstruction, efRuntime],
-    ...[...field('plain'), FLAT, ...shape, blockSize],
+    // Epsilon; SQ8 and its training threshold; RERANK.
+    ...[...since(25, { double: 0.01 }), ...since(28, 1, 1024), ...since(27, 0)],
+    ...[...field('plain'), FLAT, ...shape, ...before25(blockSize)],
   ];
   // One prefix; no filter, language field, score field or payload field; score, language, INDEXALL.
   const rule = ['HASH', 1, 'doc:', 0, 0, 0, 0, { double: 1 }, 0, ...since(24, 0)];
@@ -70,6 +73,9 @@ test.each([
   [21, '2.6'],
   [22, 'with tiered indexes'],
   [24, '8.0'],
+  [27, 'with RERANK'],
+  [28, '8.12'],
+  [29, 'with IDs on disk'],
 ])('an index of layout %i (RediSearch %s) loads and answers', async (version) => {
   const options = { dir: opened.folder(), rdbchecksum: false };
   const writer = await opened.server(options);

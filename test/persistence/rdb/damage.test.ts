@@ -81,7 +81,7 @@ describe('a corrupt RDB file', () => {
     const reason = (text: string) =>
       readRdb(emptyKeyspace(), Buffer.from(text, 'latin1')).fault?.reason;
     expect(reason('RESPD0009\xff')).toBe('invalid RDB signature');
-    expect(reason('REDIS0016\xff')).toBe('unsupported RDB version 0016');
+    expect(reason('REDIS0018\xff')).toMatch(/^unsupported RDB version 0018.*check relaxed/);
     expect(reason('REDIS0000\xff')).toBe('unsupported RDB version 0000');
     expect(reason('REDIS0009\xf0')).toBe('unknown type or opcode 240');
     expect(reason('REDIS0009\x08\x01k')).toBe('unknown type or opcode 8');

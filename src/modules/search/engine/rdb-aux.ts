@@ -52,7 +52,10 @@ const Since = {
   IndexAll: 24,
   Vamana: 25,
   Rerank: 27,
+  Quantization: 28,
 };
+/** Version 29 changes only indexes on disk, which Redis Open Source does not have. */
+const NEWEST_VERSION = 29;
 const Has = {
   StopWords: 0x8,
   Synonyms: 0x100,
@@ -280,7 +283,7 @@ function saveDefinition(out: Writer, definition: Definition): void {
 }
 
 export function loadDefinitions(data: ModuleData): Definition[] {
-  const input = Reader.of(data, Since.Rules, Since.Rerank);
+  const input = Reader.of(data, Since.Rules, NEWEST_VERSION);
   return input.rest(() => loadDefinition(input));
 }
 
@@ -293,7 +296,7 @@ export function restoreRequest(definition: Definition): (string | Uint8Array)[] 
 
 /** Reads one index, as Redis sends it during a slot migration. @throws Error */
 export function deserializeDefinition(parts: Uint8Array, version: number): Definition {
-  const input = new Reader(parts, version, Since.Rules, Since.Rerank);
+  const input = new Reader(parts, version, Since.Rules, NEWEST_VERSION);
   const definition = loadDefinition(input);
   if (input.remaining > 0) throw input.fault('trailing bytes');
   return definition;
@@ -413,6 +416,8 @@ function loadVector(input: Reader): VectorSpec {
   skipIf(isVamana);
   spec.efRuntime = input.unsigned() || spec.efRuntime;
   if (version >= Since.Vamana) spec.epsilon = input.double();
+  // The compression and its training threshold.
+  for (let i = 0; i < 2; i++) skipIf(version >= Since.Quantization && !isVamana);
   skipIf(version >= Since.Rerank && !isVamana);
   return spec;
 }

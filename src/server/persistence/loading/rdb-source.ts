@@ -57,6 +57,8 @@ export interface RdbLoadOptions {
 
 /** Maximum number of skipped empty keys that are logged by name. */
 const EMPTY_KEYS_LOGGED = 10;
+/** The same for keys that were repaired or are invalid. */
+const ODD_KEYS_LOGGED = 100;
 const MIB = 1024 * 1024;
 
 /**
@@ -72,6 +74,7 @@ export class RdbIntake {
   isRepaired = false;
   private empty = 0;
   private readonly dialects = new DialectReader();
+  private odd = 0;
   private readonly unreadTypes = new Set<string>();
   private readonly moduleData: ModuleData[] = [];
 
@@ -89,6 +92,7 @@ export class RdbIntake {
       keepsExpired: options.keepsExpired,
       replaces: options.replaces,
       checksSum: values.rdbchecksum && !parts.skipsChecksums(),
+      isRelaxed: values['rdb-version-check'] === 'relaxed',
       isDeep: values['sanitize-dump-payload'] === 'yes',
       countsUses: isLfuPolicy(values['maxmemory-policy']),
       onAux: (name, value) => this.handleAux(name, value),
@@ -96,6 +100,7 @@ export class RdbIntake {
       onExpired: options.history && ((db, key) => this.notifyExpired(db, key)),
       onLeftOut: (what) => parts.log.warning(`Skipping data that respd does not support: ${what}`),
       onUnread: (key, type, version) => this.unread(key, `'${type}' (version ${version})`),
+      onWarning: (key, what) => this.warn(key, what),
       onRepair: values['rdb-repair-streams'] ? this.repaired.bind(this) : undefined,
       onModuleData: (data) => void this.moduleData.push(data),
       onFunctions: (code) => parts.loadFunctions(code, options.replaces),
@@ -113,6 +118,10 @@ export class RdbIntake {
     this.parts.log.notice(
       `Done loading RDB, keys loaded: ${keys}, keys expired: ${expired}${skipped}.`,
     );
+    if (this.odd > ODD_KEYS_LOGGED)
+      this.parts.log.warning(
+        `${this.odd - ODD_KEYS_LOGGED} more warnings about keys were not logged.`,
+      );
     this.parts.moduleKeep.add(this.moduleData);
     this.parts.onDialect(this.dialects.dialect(isInAof));
     this.reportPosition();
@@ -125,6 +134,10 @@ export class RdbIntake {
       `respd has no commands for keys of the module type ${type}, such as ${quoteBytes(key)}. ` +
         'Nothing is lost: they are preserved in each save.',
     );
+  }
+
+  private warn(key: Uint8Array, what: string): void {
+    if (this.odd++ < ODD_KEYS_LOGGED) this.parts.log.warning(`Key ${quoteBytes(key)}: ${what}.`);
   }
 
   private repaired(key: Uint8Array, group: Uint8Array, orphans: number): void {
@@ -304,8 +317,10 @@ export class RdbFileLoad implements LoadSource {
   }
 
   private failed(fault: RdbFault): LoadOutcome {
-    if (!needsCodeGeneration(fault)) return this.damaged(fault);
-    const reason = `Can't load the functions in ${this.path}: ${NO_CODE_GENERATION}`;
+    if (!needsCodeGeneration(fault) && !fault.isUnsupported) return this.damaged(fault);
+    const reason = fault.isUnsupported
+      ? `${this.path} can't be loaded: ${describeFault(fault)}`
+      : `Can't load the functions in ${this.path}: ${NO_CODE_GENERATION}`;
     this.parts.log.warning(reason);
     return { kind: 'failed', reason };
   }
