@@ -28,6 +28,11 @@ export function replicaLines(out: InfoLines, { clock, config, replication }: Inf
   const downMs = isUp || link.downSinceMs === undefined ? undefined : nowMs - link.downSinceMs;
   out.add('master_current_sync_attempts', link.currentAttempts);
   out.add('master_total_sync_attempts', link.totalAttempts);
+  if (link.syncError !== undefined) {
+    // Clients parse a value with `=` as a list of fields.
+    out.add('master_sync_error', link.syncError.slice(0, ERROR_MAX).replace(/[\r\n=]/g, ' '));
+    out.add('master_sync_retry_in_seconds', Math.ceil(link.retryInMs / 1000));
+  }
   if (isUp) out.add('master_link_up_since_seconds', seconds(nowMs - link.upSinceMs));
   else out.add('master_link_down_since_seconds', seconds(downMs));
   out.add('total_disconnect_time_sec', seconds(link.pastDownMs + (downMs ?? 0)));
@@ -50,3 +55,5 @@ export function replicaLines(out: InfoLines, { clock, config, replication }: Inf
 const LAST_PRIORITY = 2 ** 31 - 1;
 /** The offset that Redis reports before a replica has ever synced. */
 const NO_OFFSET = 1;
+/** The characters of `master_sync_error`, which may contain a key. */
+const ERROR_MAX = 1000;

@@ -10,8 +10,8 @@
  */
 import type { Clock } from '../../server/api/clock.js';
 import type { Log } from '../../server/api/log.js';
+import { backoffMs } from './backoff.js';
 
-const FIRST_DELAY_MS = 1000;
 const MAX_DELAY_MS = 300_000;
 /** The backoff is reset after this long without a failure. */
 const RESET_MS = 2 * MAX_DELAY_MS;
@@ -52,8 +52,8 @@ export class Divergence {
     const { clock, log, random } = this.parts;
     const nowMs = clock.monotonicNow();
     if (nowMs - this.endedMs > RESET_MS) this.inARow = 0;
-    const longestMs = Math.min(MAX_DELAY_MS, FIRST_DELAY_MS * 2 ** this.inARow);
-    const delayMs = this.inARow++ === 0 ? 0 : Math.round(longestMs * (0.5 + random() / 2));
+    const earlier = this.inARow++;
+    const delayMs = earlier === 0 ? 0 : Math.round(backoffMs(earlier, MAX_DELAY_MS, random()));
     this.command = command;
     this.hasData = true;
     this.count++;

@@ -81,7 +81,7 @@ type Step =
  * The newest Valkey whose RDB format respd reads. With a lower version, or none, Valkey 9 refuses to send hashes
  * whose fields have a TTL.
  */
-const READS_VALKEY = '9.0.0';
+const READS_VALKEY = '9.2.0';
 const FAILED: HandshakeEnd = { kind: 'failed' };
 const REJECTED: HandshakeEnd = { kind: 'rejected' };
 const FULL_RESYNC = /^\+FULLRESYNC ([0-9a-zA-Z]{40}) (\d+)$/;

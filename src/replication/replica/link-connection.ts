@@ -55,7 +55,8 @@ export type ConnectionEnd =
       readonly rest: Buffer;
       readonly id: string | undefined;
     }
-  /** The handshake has failed, or the snapshot was cut short or could not be loaded. */
+  | Extract<FullSyncEnd, { kind: 'refused' }>
+  /** The handshake has failed, or the snapshot was cut short. */
   | { readonly kind: 'lost' };
 
 export class MasterConnection {
@@ -206,7 +207,7 @@ export class MasterConnection {
   private synced(from: PsyncPosition | undefined, end: FullSyncEnd): void {
     if (this.hasEnded) return;
     if (end.kind !== 'loaded') {
-      this.end({ kind: 'lost' });
+      this.end(end.kind === 'refused' ? end : { kind: 'lost' });
       return;
     }
     const { db, rest } = end;

@@ -6,7 +6,8 @@
  *                         └── lost: retry at once, or after a delay
  *
  * An established link is reconnected immediately, while the master's backlog still allows a partial
- * resync. A failed attempt is retried within a second, with jitter.
+ * resync. A failed attempt is retried within a second, with jitter. After a snapshot that cannot be
+ * loaded the delay doubles, since the master forks for each attempt.
  * Source of the behavior:
  * https://redis.io/docs/latest/operate/oss_and_stack/management/replication/
  */
@@ -19,6 +20,7 @@ import type { LinkState, MasterAddress, StreamPosition } from '../../server/api/
 import { IN_PROCESS, networkPeer, type Peer } from '../../server/clients/peers.js';
 import { StreamTransport } from '../../server/clients/stream-transport.js';
 import type { Transport } from '../../server/clients/transport.js';
+import { backoffMs } from './backoff.js';
 import type { MasterIdentity } from './handshake.js';
 import { type ConnectionEnd, type ConnectionParts, MasterConnection } from './link-connection.js';
 
@@ -46,7 +48,7 @@ export interface MasterLinkParts extends ConnectionParts {
   makeId(): string;
 }
 
-const RETRY_MS = 1000;
+const MAX_RETRY_MS = 60_000;
 const KEEPALIVE_MS = 1000;
 
 export class MasterLink {
@@ -65,6 +67,10 @@ export class MasterLink {
   /** Connection attempts since the link went down, and since the master was configured. */
   currentAttempts = 0;
   totalAttempts = 0;
+  /** Why the last snapshot was refused. It is kept until the link is up or the master changes. */
+  syncError: string | undefined = undefined;
+  /** The number of snapshots in that time whose content could not be loaded. */
+  unloadable = 0;
   private connection: MasterConnection | undefined = undefined;
   private isConnected = false;
   /** Monotonic time of the next attempt. */
@@ -75,9 +81,17 @@ export class MasterLink {
     this.retryMs = 0;
     this.keptAliveMs = 0;
     parts.commands.onLost = () => this.lost();
+    parts.config.follow(['rdb-version-check'], () => {
+      this.retryMs = 0;
+    });
   }
 
   // ---- status
+
+  /** Milliseconds until the next attempt; 0 during one. */
+  get retryInMs(): number {
+    return Math.max(0, this.retryMs - this.parts.clock.monotonicNow());
+  }
 
   get state(): LinkState | 'none' {
     if (this.master === undefined) return 'none';
@@ -114,6 +128,7 @@ export class MasterLink {
   expect(master: MasterAddress): void {
     this.master = master;
     this.currentAttempts = this.totalAttempts = 0;
+    this.forgetRefusals();
   }
 
   /** Disconnects and forgets the master. */
@@ -201,6 +216,10 @@ export class MasterLink {
       case 'lost':
         this.retryLater();
         return;
+      case 'refused':
+        this.syncError = end.refusal.message;
+        this.retryLater(end.refusal.isLasting ? this.unloadable++ : 0);
+        return;
       case 'continued':
         this.parts.log.notice(
           'MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.',
@@ -225,6 +244,7 @@ export class MasterLink {
   /** Marks the link as up, and passes the connection to the stream applier. */
   private use(stream: Duplex, begin: (transport: Transport, peer: Peer) => void): void {
     this.isConnected = true;
+    this.forgetRefusals();
     this.upCount++;
     this.upSinceMs = this.parts.clock.monotonicNow();
     this.pastDownMs += this.upSinceMs - (this.downSinceMs ?? this.leftAtMs ?? this.upSinceMs);
@@ -252,12 +272,14 @@ export class MasterLink {
     if (this.master !== undefined) this.connect('Reconnecting to');
   }
 
-  /**
-   * Schedules a retry after 50 to 100% of RETRY_MS, so that replicas do not all reconnect at
-   * once.
-   */
-  private retryLater(): void {
+  private retryLater(earlierFailures = 0): void {
     const { clock, random } = this.parts;
-    this.retryMs = clock.monotonicNow() + RETRY_MS * (0.5 + random() / 2);
+    this.retryMs = clock.monotonicNow() + backoffMs(earlierFailures, MAX_RETRY_MS, random());
+  }
+
+  private forgetRefusals(): void {
+    this.syncError = undefined;
+    this.unloadable = 0;
+    this.retryMs = 0;
   }
 }

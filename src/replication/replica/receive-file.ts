@@ -8,14 +8,23 @@
  */
 import { dirname, join } from 'node:path';
 import type { Disk } from '../../persistence/disk.js';
-import { parseRdbHeader, RDB_HEADER_BYTES, RDB_VERSION_MAX } from '../../persistence/rdb/format.js';
+import { parseRdbHeader, RDB_HEADER_BYTES, versionRefusal } from '../../persistence/rdb/format.js';
+import type { Config } from '../../server/api/config.js';
 import { systemErrorText } from '../../text/system-error.js';
 
 /** Bytes between incremental fsyncs, which keep the final one short. */
 const SYNC_BYTES = 8 * 1024 * 1024;
 
-/** A snapshot cannot be stored or loaded. The message is for the server log. */
-export class SnapshotRefusal extends Error {}
+/** Why a snapshot cannot be stored or loaded. The message is for the server log and INFO. */
+export class SnapshotRefusal extends Error {
+  /** @param isLasting whether the content is the cause, so that the next snapshot will fail too */
+  constructor(
+    message: string,
+    readonly isLasting = false,
+  ) {
+    super(message);
+  }
+}
 
 export class ReceivedFile {
   private readonly fd: number;
@@ -30,6 +39,7 @@ export class ReceivedFile {
     private readonly disk: Disk,
     readonly temporary: string,
     readonly path: string,
+    private readonly isRelaxed: boolean,
   ) {
     const what = 'Opening the temp file needed for MASTER <-> REPLICA synchronization';
     this.fd = attempt(what, () => disk.open(temporary, 'whole', path));
@@ -55,7 +65,7 @@ export class ReceivedFile {
   private checkHeader(bytes: Buffer): void {
     const missing = RDB_HEADER_BYTES - this.header.length;
     this.header = Buffer.concat([this.header, bytes.subarray(0, missing)]);
-    if (this.header.length === RDB_HEADER_BYTES) checkVersion(this.header);
+    if (this.header.length === RDB_HEADER_BYTES) checkVersion(this.header, this.isRelaxed);
   }
 
   /** Starts a background fsync unless one is running. Errors are left to the final fsync. */
@@ -117,23 +127,20 @@ export class ReceivedFile {
 /** Creates the temporary file for a snapshot. @throws SnapshotRefusal */
 export function receiveFile(
   disk: Disk,
-  { dir, dbfilename }: { readonly dir: string; readonly dbfilename: string },
+  { dir, dbfilename, 'rdb-version-check': check }: Config['values'],
   nowMs: number,
 ): ReceivedFile {
   const temporary = join(dir, `temp-${Math.floor(nowMs)}.${process.pid}.rdb`);
-  return new ReceivedFile(disk, temporary, join(dir, dbfilename));
+  return new ReceivedFile(disk, temporary, join(dir, dbfilename), check === 'relaxed');
 }
 
-function checkVersion(bytes: Buffer): void {
+function checkVersion(bytes: Buffer, isRelaxed: boolean): void {
   const header = parseRdbHeader(bytes);
   if (header === undefined) {
-    throw new SnapshotRefusal('The data from the master has an invalid RDB signature');
+    throw new SnapshotRefusal('The data from the master has an invalid RDB signature', true);
   }
-  if (header.isKnown) return;
-  throw new SnapshotRefusal(
-    `Can't handle RDB format version ${header.digits}, which the master sends: the highest supported ` +
-      `version is ${RDB_VERSION_MAX}`,
-  );
+  const refusal = versionRefusal(header, isRelaxed);
+  if (refusal) throw new SnapshotRefusal(`Can't handle RDB format of the master: ${refusal}`, true);
 }
 
 function attempt<T>(what: string, act: () => T): T {

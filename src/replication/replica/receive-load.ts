@@ -29,7 +29,7 @@ import type { Clients } from '../../server/clients/clients.js';
 import type { LoadOutcome, LoadSource } from '../../server/persistence/loading/loading.js';
 import { openRdbFile } from '../../server/persistence/loading/rdb-source.js';
 import type { Persistence } from '../../server/persistence/persistence.js';
-import type { ReceivedFile } from './receive-file.js';
+import { type ReceivedFile, SnapshotRefusal } from './receive-file.js';
 import { StreamedSnapshot, type StreamedSnapshotOptions } from './receive-stream.js';
 
 export interface TakeoverParts {
@@ -53,7 +53,7 @@ export type TakeoverEnd =
   /** `db` is the selected database of the stream that follows. */
   | { readonly kind: 'loaded'; readonly db: number }
   /** The snapshot was corrupt, incomplete or refused. */
-  | { readonly kind: 'failed' }
+  | { readonly kind: 'failed'; readonly refusal: SnapshotRefusal }
   /** The server is shutting down. */
   | { readonly kind: 'stopped' };
 
@@ -70,6 +70,10 @@ interface StreamedData {
 /** Polling interval of `idle`. */
 const IDLE_POLL_MS = 10;
 const PIECE_BYTES = 32 * 1024;
+
+export const EMPTY_MASTER =
+  'Refusing a full sync from an empty master, which would delete all keys here. To allow it, ' +
+  'CONFIG SET replica-refuse-empty-master no.';
 
 export class Takeover {
   constructor(private readonly parts: TakeoverParts) {}
@@ -97,7 +101,7 @@ export class Takeover {
    * @param path the received RDB file
    */
   refusesFile(path: string): boolean {
-    return this.keepsKeys && !this.holdsKeys(path) && this.refuse();
+    return this.keepsKeys && !this.holdsKeys(path);
   }
 
   /** Whether `replica-refuse-empty-master` is set and there are keys to lose. */
@@ -105,12 +109,9 @@ export class Takeover {
     return this.parts.config.values['replica-refuse-empty-master'] && this.hasKeys;
   }
 
-  private refuse(): true {
-    this.parts.log.warning(
-      'Refusing a full sync from an empty master, which would delete all keys here. To allow it, CONFIG SET ' +
-        'replica-refuse-empty-master no.',
-    );
-    return true;
+  private refuse(why: string): TakeoverEnd {
+    this.parts.log.warning(why);
+    return { kind: 'failed', refusal: new SnapshotRefusal(why) };
   }
 
   /**
@@ -126,6 +127,8 @@ export class Takeover {
       moduleLoaders,
       now: clock.now(),
       keepsExpired: true,
+      // ReceivedFile has checked the version.
+      isRelaxed: true,
     });
     const piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
     const fd = disk.open(path, 'read');
@@ -145,16 +148,13 @@ export class Takeover {
 
   /** Installs the received file as `dbfilename`, and loads it. */
   async file(received: ReceivedFile): Promise<TakeoverEnd> {
-    const { log, persistence } = this.parts;
+    const { persistence } = this.parts;
     const { path } = received;
     await this.idle();
     // No await from here until the file is open: a save of the old data could replace it.
     this.endSaving();
     const failure = received.install();
-    if (failure !== undefined) {
-      log.warning(failure);
-      return { kind: 'failed' };
-    }
+    if (failure !== undefined) return this.refuse(failure);
     this.replacing();
     this.flush();
     this.tellLoading();
@@ -210,7 +210,7 @@ export class Takeover {
     );
     const done = this.load(source, {
       begin() {},
-      isRefused: () => this.keepsKeys && source.keysLoaded === 0 && this.refuse(),
+      isRefused: () => this.keepsKeys && source.keysLoaded === 0,
       adopt: () => {
         this.endSaving();
         this.replacing();
@@ -239,7 +239,7 @@ export class Takeover {
     await this.idle();
     if (data.isRefused()) {
       data.drop();
-      return { kind: 'failed' };
+      return this.refuse(EMPTY_MASTER);
     }
     data.adopt();
     // The new data set is not on disk yet.
@@ -271,7 +271,8 @@ export class Takeover {
     const what = `Failed trying to load the MASTER synchronization DB from ${from}`;
     this.parts.log.warning(`${what}, check server logs.`);
     drop();
-    return { kind: 'failed' };
+    const reason = outcome.kind === 'failed' ? outcome.reason : what;
+    return { kind: 'failed', refusal: new SnapshotRefusal(reason, true) };
   }
 
   // ---- the old data set

@@ -16,7 +16,7 @@ import type { Log } from '../../server/api/log.js';
 import { LineReader } from './line-reader.js';
 import { boundsOf, type SnapshotBounds } from './receive-bounds.js';
 import { type ReceivedFile, receiveFile, SnapshotRefusal } from './receive-file.js';
-import type { Takeover, TakeoverEnd } from './receive-load.js';
+import { EMPTY_MASTER, type Takeover, type TakeoverEnd } from './receive-load.js';
 import type { StreamedSnapshot } from './receive-stream.js';
 
 export interface FullSyncParts {
@@ -36,8 +36,8 @@ export type FullSyncEnd =
   | { readonly kind: 'loaded'; readonly db: number; readonly rest: Buffer }
   /** The connection was lost, or the master aborted. An immediate retry may succeed. */
   | { readonly kind: 'broken' }
-  /** The snapshot could not be stored or loaded. A retry will probably fail too. */
-  | { readonly kind: 'refused' };
+  /** The snapshot could not be stored or loaded. */
+  | { readonly kind: 'refused'; readonly refusal: SnapshotRefusal };
 
 export interface FullSyncHost {
   /** Pauses or resumes reading from the connection. */
@@ -162,7 +162,7 @@ export class FullSync {
       take: (bytes) => file.write(bytes),
       end: (rest) => {
         if (takeover.refusesFile(file.temporary)) {
-          this.giveUp();
+          this.refuse(EMPTY_MASTER);
           return;
         }
         file.finish((failure) => {
@@ -214,22 +214,18 @@ export class FullSync {
 
   /** Any error while processing the master's bytes ends the sync, not the server. */
   private failed(error: unknown): void {
-    const isExpected = error instanceof SnapshotRefusal;
-    this.refuse(isExpected ? error.message : `Internal error: ${stackOf(error)}`);
+    if (error instanceof SnapshotRefusal) this.refuse(error.message, error.isLasting);
+    else this.refuse(`Internal error: ${stackOf(error)}`);
   }
 
   private takenOver(outcome: TakeoverEnd, rest: Buffer): void {
     if (outcome.kind === 'loaded') this.end({ kind: 'loaded', db: outcome.db, rest });
-    else if (outcome.kind === 'failed') this.end({ kind: 'refused' });
+    else if (outcome.kind === 'failed') this.end({ kind: 'refused', refusal: outcome.refusal });
   }
 
-  private refuse(why: string): void {
+  private refuse(why: string, isLasting = false): void {
     this.parts.log.warning(why);
-    this.giveUp();
-  }
-
-  private giveUp(): void {
-    this.end({ kind: 'refused' });
+    this.end({ kind: 'refused', refusal: new SnapshotRefusal(why, isLasting) });
     this.destination?.drop();
   }
 

@@ -62,7 +62,7 @@ test('a replica without a replication ID asks for a full sync', () => {
   answer(handshake, '+PONG');
   expect(sent.slice(1)).toEqual([
     'REPLCONF listening-port 6380',
-    'REPLCONF version 9.0.0 capa respd',
+    'REPLCONF version 9.2.0 capa respd',
     'REPLCONF capa eof capa psync2',
   ]);
   answer(handshake, '+OK', '+OK', '+OK');
@@ -107,7 +107,7 @@ test('a replica authenticates with a binary password, and announces its address 
     'AUTH ann \x00\xff',
     'REPLCONF listening-port 6380',
     'REPLCONF ip-address 10.1.2.3',
-    'REPLCONF version 9.0.0 capa respd',
+    'REPLCONF version 9.2.0 capa respd',
     'REPLCONF capa eof capa psync2',
   ]);
   answer(handshake, '+OK', '+OK', '+OK', '+OK', '+OK');

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/persistence/disk.js';
 import type { PsyncPosition } from '../../../src/replication/replica/handshake.js';
 import { type CommandStream, MasterLink } from '../../../src/replication/replica/link.js';
+import { SnapshotRefusal } from '../../../src/replication/replica/receive-file.js';
 import type { TakeoverEnd } from '../../../src/replication/replica/receive-load.js';
 import type { StreamedSnapshot } from '../../../src/replication/replica/receive-stream.js';
 import { ManualClock } from '../../../src/server/clock/clock.js';
@@ -218,8 +219,21 @@ async function pausesAfter(fail: () => Promise<void>): Promise<number[]> {
   return pauses;
 }
 
-test('a replica that fails to load the RDB retries every second', async () => {
-  outcome = { kind: 'failed' };
+test('a replica that cannot load the RDB backs off, until it follows another master', async () => {
+  outcome = { kind: 'failed', refusal: new SnapshotRefusal('unknown type', true) };
+  const fail = () => master.say(`+FULLRESYNC ${ID} 0\r\n$1\r\nx`);
+  expect(await pausesAfter(fail)).toEqual([1, 2, 4, 8, 16, 32]);
+  await master.shakeHands();
+  await fail();
+  expect([link.syncError, link.retryInMs]).toEqual(['unknown type', 60_000]);
+  link.follow({ host: 'other', port: 1 });
+  await master.shakeHands();
+  await fail();
+  expect(link.retryInMs).toBe(1000);
+});
+
+test('a replica that fails to store the RDB retries every second', async () => {
+  outcome = { kind: 'failed', refusal: new SnapshotRefusal('disk full') };
   const pauses = await pausesAfter(() => master.say(`+FULLRESYNC ${ID} 0\r\n$1\r\nx`));
   expect(pauses).toEqual([1, 1, 1, 1, 1, 1]);
 });

@@ -103,6 +103,27 @@ describe.each(['disabled', 'swapdb'] as const)('with repl-diskless-load %s', (wa
     expect(readdirSync(dir)).toEqual([]);
   });
 
+  test('INFO shows why a snapshot is refused, and rdb-version-check relaxed ends the wait', async () => {
+    const file = (start: string) =>
+      Buffer.from(`${start}\x01k\x01v\xff${'\0'.repeat(8)}`, 'latin1');
+    await start({ 'repl-diskless-load': way });
+    await send(file('REDIS0017\x21'));
+    expect(rig.info('replication', 'master_sync_error')).toMatch(/key "k".*Roaring bitmap/);
+    for (const ms of [1100, 2100]) {
+      await rig.advance(ms);
+      await master.shakeHands();
+      await send(file('REDIS0018\0'));
+    }
+    expect(rig.info('replication', 'master_sync_error')).toMatch(/0018.*rdb-version-check relaxed/);
+    expect(Number(rig.info('replication', 'master_sync_retry_in_seconds'))).toBeGreaterThan(1);
+    await rig.ask(client, 'CONFIG SET rdb-version-check relaxed');
+    await rig.advance(200);
+    await master.shakeHands();
+    await send(file('REDIS0018\0'));
+    expect(await rig.ask(client, 'GET k')).toBe('$1 v');
+    expect(await rig.ask(client, 'INFO replication')).not.toContain('master_sync_error');
+  });
+
   test('replica-refuse-empty-master keeps the dataset when the master has no keys', async () => {
     await start({ 'repl-diskless-load': way, 'replica-refuse-empty-master': true });
     await send(dataOf());

@@ -4,6 +4,10 @@
  * delay. checks.ts has the invariants, and at the end:
  *
  *     R9  After the faults end, all servers have the same data at the same offset.
+ *
+ * Some processes cannot load their master's snapshots until the faults end:
+ *
+ *     R11 Such a replica doubles its pause after each snapshot from the same master.
  */
 import type { DirectiveOptions } from '../../../src/server/config/directives/index.js';
 import { type Fault, type FaultKind, Faults, machineNames } from '../faults.js';
@@ -42,6 +46,8 @@ const RUMOUR_US = 300_000;
  */
 const PAUSE_AFTER_US = 10_000_000;
 const PAUSE_MS = 1500;
+const UNLOADABLE = 'simulated unknown type';
+const UNLOADABLE_CHANCE = 0.1;
 /** The convergence time allowed after the faults end, in ms. */
 const HEALED_MS = 20_000;
 /** The number of convergence checks, and their interval in µs. */
@@ -75,6 +81,8 @@ class ReplicationRun {
   /** Of servers that have ended. */
   private fullSyncs = 0;
   private partialSyncs = 0;
+  private refusedSyncs = 0;
+  private isHealed = false;
 
   constructor(
     private readonly world: World,
@@ -86,7 +94,10 @@ class ReplicationRun {
     for (const host of hosts.slice(0, replication.servers)) {
       const server = new WholeServer(this.network, host, this.directives());
       server.onMade = () => this.follow(server, plant);
-      server.onReady = () => this.pauseLater(server);
+      server.onReady = () => {
+        this.pauseLater(server);
+        this.refuseSnapshots(server);
+      };
       server.onDeath = () => this.count(server);
       server.leads = () => this.promote(server);
       this.servers.push(server);
@@ -120,8 +131,8 @@ class ReplicationRun {
 
   get counts(): Counts {
     for (const server of this.servers) if (server.isUp) this.count(server);
-    const { checks, fullSyncs, partialSyncs } = this;
-    return { compared: checks.compared, fullSyncs, partialSyncs };
+    const { checks, fullSyncs, partialSyncs, refusedSyncs } = this;
+    return { compared: checks.compared, fullSyncs, partialSyncs, refusedSyncs };
   }
 
   private count(server: WholeServer): void {
@@ -165,6 +176,28 @@ class ReplicationRun {
       server.pauses.set('client', { waits: 'writes', untilMs: server.clock.monotonicNow() + ms });
       server.turn.schedule();
     });
+  }
+
+  private refuseSnapshots({ host, server }: WholeServer): void {
+    const { world } = this;
+    if (!world.draws(`refusals of ${host.name} ${host.life}`).chance(UNLOADABLE_CHANCE)) return;
+    const { dataLoading } = server.persistence;
+    const { link } = server.replication;
+    const { run } = dataLoading;
+    let last = { atUs: 0, unloadable: 0 };
+    dataLoading.run = (source) => {
+      const { unloadable } = link;
+      if (unloadable > last.unloadable && world.nowUs - last.atUs < 400_000 * 2 ** last.unloadable)
+        world.fail(
+          new Violation(`R11: ${host.name} retries too soon after ${unloadable} refusals`),
+        );
+      last = { atUs: world.nowUs, unloadable };
+      if (!this.isHealed) {
+        this.refusedSyncs++;
+        source.step = () => ({ kind: 'failed', reason: UNLOADABLE });
+      }
+      return run.call(dataLoading, source);
+    };
   }
 
   // ---- topology
@@ -212,6 +245,7 @@ class ReplicationRun {
   async heal(): Promise<void> {
     const { clients, servers, world } = this;
     if (world.failure !== undefined) return;
+    this.isHealed = true;
     this.faults.heal();
     for (const client of clients) client.stop();
     for (const server of servers) this.tell(server, 0);
