@@ -17,9 +17,9 @@ import { Recount, type Recounted } from './recount.js';
  * Estimated sizes of objects, excluding their buffers: a client, its channels, a queued command, …
  */
 const CLIENT_BYTES = 4096;
-const SUBSCRIPTIONS_BYTES = 208;
+const SUBSCRIPTIONS_BYTES = 256;
 const SUBSCRIPTION_BYTES = 72;
-const TOPIC_BYTES = 300;
+const TOPIC_BYTES = 380;
 const QUEUED_BYTES = 896;
 const WATCH_BYTES = 440;
 const PREFIX_BYTES = 880;
