@@ -16,7 +16,7 @@
  *              12   Redis 7.4          hash field TTLs
  *              13   Redis 8.6          IDMP state of streams
  *              14   Redis 8.8          arrays; released stream entries (XNACK)
- *              17   Redis 8.12         set member TTLs
+ *              17   Redis 8.12         set member TTLs; blessed keys
  *              80   Valkey 9           version 11, plus its own type for hash field TTLs
  *
  * The default target is 10, so that Redis 7.0 can read the output. A value that the target cannot

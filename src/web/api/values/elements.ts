@@ -9,7 +9,7 @@
  * contain the text. A step without rows does not end the search; only an empty `next` does.
  */
 import { setImmediate } from '../../../platform/timers.js';
-import { CommandError, optional } from '../../../server/network/link.js';
+import { optional } from '../../../server/network/link.js';
 import type { Commands } from '../../connections.js';
 import type { ReplyOf } from '../../contract/routes.js';
 import type {
@@ -27,10 +27,10 @@ import { choose } from './input.js';
 import {
   ELEMENTS_PER_PAGE,
   type Filter,
-  fieldTimes,
   hashFields,
   listElements,
   matchingFields,
+  readTtls,
   scoredMembers,
   setMembers,
   streamEntries,
@@ -130,23 +130,6 @@ async function readHash(
     };
   });
   return { rows, next, note };
-}
-
-/** A user who may not read the TTLs gets a note instead. */
-async function readTtls(
-  node: Commands,
-  command: 'HPTTL' | 'SPTTL',
-  key: Buffer,
-  names: readonly Buffer[],
-): Promise<{ ttls?: number[]; note?: string }> {
-  try {
-    return { ttls: await fieldTimes(node, command, key, names) };
-  } catch (error) {
-    if (!(error instanceof CommandError && error.code === 'NOPERM')) throw error;
-    return {
-      note: `${command === 'HPTTL' ? 'Field' : 'Member'} TTLs are not shown: ${error.message}`,
-    };
-  }
 }
 
 async function readList(

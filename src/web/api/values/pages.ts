@@ -90,3 +90,20 @@ async function scan(
     if (names.length > 0 || scans === MAX_SCANS) return { next: from, names };
   }
 }
+
+/** A user who may not read the TTLs gets a note instead. */
+export async function readTtls(
+  node: Commands,
+  command: 'HPTTL' | 'SPTTL' | 'SPEXPIRETIME',
+  key: Buffer,
+  names: readonly Buffer[],
+): Promise<{ ttls?: number[]; note?: string }> {
+  try {
+    return { ttls: await fieldTimes(node, command, key, names) };
+  } catch (error) {
+    if (!(error instanceof CommandError && error.code === 'NOPERM')) throw error;
+    return {
+      note: `${command === 'HPTTL' ? 'Field' : 'Member'} TTLs are not shown: ${error.message}`,
+    };
+  }
+}

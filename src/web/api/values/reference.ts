@@ -26,6 +26,7 @@ import {
   fieldTimes,
   hashFields,
   listElements,
+  readTtls,
   scoredMembers,
   setMembers,
 } from './pages.js';
@@ -121,7 +122,7 @@ const TYPES: Readonly<Record<Ref['type'], Resolve>> = {
         const value = valueIn(body);
         if (value.equals(member)) return [];
         if (await has(value)) throw exists('member');
-        const [expiresAt = -1] = (await fieldTimes(node, 'SPEXPIRETIME', key, [member])) ?? [];
+        const [expiresAt = -1] = (await readTtls(node, 'SPEXPIRETIME', key, [member])).ttls ?? [];
         const expire = expiresAt < 0 ? [] : [['SPEXPIREAT', key, expiresAt, 'MEMBERS', 1, value]];
         // Adding first keeps the key, and so its TTL, if this is the only member.
         return [['SADD', key, value], ...expire, remove];
