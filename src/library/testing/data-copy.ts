@@ -23,6 +23,7 @@ type FieldExpiry = readonly [field: Buffer, atMs: number, type: FieldType];
 interface SavedKey {
   readonly name: Buffer;
   readonly payload: Buffer;
+  readonly isBlessed: boolean;
   /** Unix time in milliseconds, if the key has a TTL. */
   readonly expiry: bigint | undefined;
   /** The expiry times of a hash's fields or a set's members, if any has a TTL. */
@@ -56,6 +57,7 @@ export class DataCopy {
       keys.push({
         name: db.keyName(e),
         payload: writer.write(db, e, false),
+        isBlessed: db.isBlessed(e),
         expiry: db.isVolatile(e) ? db.expiryExact(e) : undefined,
         fieldExpiries: hasFieldTtls(db, e) ? fieldExpiriesOf(db, e) : undefined,
       });
@@ -100,6 +102,10 @@ export class DataCopy {
         keys.map((key) => restoreRequest(key, shiftMs)),
         db,
       );
+      for (const { isBlessed, name } of keys) {
+        if (isBlessed && direct.run(['EXISTS', name], db) === 1)
+          direct.run(['BLESS', 'SET', name, 'NO-EVICT'], db);
+      }
       // At time 0, the fields have not expired yet.
       if (shiftMs !== 0) for (const key of keys) direct.runAll(fieldRequests(key, shiftMs), db, 0);
     }

@@ -106,3 +106,14 @@ test('resharding keeps the blessing of the keys that move', async () => {
   await slot.finish();
   expect(await blessedKeys(target)).toEqual(['{s}a', '{s}z']);
 });
+
+test("the library's snapshots keep the blessing", async () => {
+  const server = await opened.server();
+  const redis = opened.redis(server);
+  await redis.mset('a', 1, 'b', 1);
+  await bless(redis, 'a');
+  const snapshot = server.snapshot();
+  await bless(redis, 'b');
+  server.restore(snapshot);
+  expect(await blessedKeys(redis)).toEqual(['a']);
+});
