@@ -172,12 +172,13 @@ export const srandmember: CommandSpec = {
     if (args.count === 3) {
       const count = parseCount(call);
       const set = readSet(call, Expire.All);
-      if (set === undefined || count === 0) reply.array(0);
+      // All members may have expired, on a server that cannot remove them now.
+      if (!set?.size || count === 0) reply.array(0);
       else replyRandom(call, set, count);
       return;
     }
     const set = readSet(call, Expire.All);
-    if (set === undefined) {
+    if (!set?.size) {
       reply.nil();
       return;
     }
