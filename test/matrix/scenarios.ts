@@ -256,8 +256,8 @@ export function testScenarios({ cases, randomSteps, parts = 1 }: Matrix): void {
   scenario(
     'MIGRATE',
     async (stage) => {
-      // As in Redis, a DUMP payload does not carry the rules between two series.
-      const options = { keysOnly: true, ignored: ['sourceKey', 'rules'], skipped: /LATEST/ };
+      // As in Redis, a DUMP payload does not carry the rules between two series, or a blessing.
+      const options = { keysOnly: true, ignored: ['sourceKey', 'rules'], skipped: /LATEST|BLESS/ };
       const source = await stage.startPrepared();
       const target = await stage.start(OTHER_DEFAULTS);
       const mover = await opened.client(source.server);

@@ -131,7 +131,7 @@ export const RDB_VERSION_MIN = RdbVersion.Streams;
 export const RDB_VERSION_MAX = RdbVersion.MemberExpiry;
 
 /** The newest versions that respd reads: those of Redis 8.12 and Valkey 9.2. */
-const NEWEST_READ = { redis: 17, valkey: 81 } as const;
+const NEWEST_READ = { redis: RDB_VERSION_MAX, valkey: 81 } as const;
 
 /** Valkey leaves the versions from 12 to 79 to Redis. */
 export function isValkeyVersion(version: number): boolean {

@@ -93,8 +93,10 @@ export class DumpPayloads implements DumpPayloadsApi {
     isReplayed: boolean,
   ): PayloadOutcome {
     const checksSum = !this.skipsChecksums && !lacksChecksum(payload, off, len);
-    if (!isPayload(payload, off, len, checksSum, this.isRelaxed))
-      return this.outcomeOf('wrong footer');
+    if (!isPayload(payload, off, len, checksSum, this.isRelaxed)) {
+      this.explainVersion(payload, off, len);
+      return 'wrong footer';
+    }
     const { context } = this;
     context.db = db;
     context.isDeep = this.sanitizes(isTrusted);
@@ -116,10 +118,13 @@ export class DumpPayloads implements DumpPayloadsApi {
       onWarning: this.context.onWarning,
     });
     return {
-      readSome(payload) {
+      readSome: (payload) => {
         const endUs = clock.micros() + SLICE_US.restore;
         for (let i = 0; i < SLICE_STEPS; i++) {
-          if (steps.step(payload)) return true;
+          if (steps.step(payload)) {
+            if (steps.flaw === 'wrong footer') this.explainVersion(payload, 0, payload.length);
+            return true;
+          }
           if (clock.micros() > endUs) break;
         }
         return false;
@@ -136,6 +141,13 @@ export class DumpPayloads implements DumpPayloadsApi {
     return this.parts.config.values['rdb-version-check'] === 'relaxed';
   }
 
+  /** Warns if a refused payload is intact, and only its version is unknown. */
+  private explainVersion(payload: Uint8Array, off: number, len: number): void {
+    const what = `unsupported RDB version. ${LATER_VERSION_ADVICE}`;
+    if (this.warnings.has(what) || isPayload(payload, off, len, false)) return;
+    if (isPayload(payload, off, len, true, true)) this.warn(what);
+  }
+
   private warn(what: string): void {
     if (!this.warnings.has(what)) this.parts.log.warning(`RESTORE: ${what}. This is logged once.`);
     this.warnings.add(what);
@@ -148,10 +160,7 @@ export class DumpPayloads implements DumpPayloadsApi {
 
   private outcomeOf(flaw: PayloadFlaw): PayloadOutcome {
     if (flaw === undefined) return 'read';
-    if (flaw === 'wrong footer') {
-      if (!this.isRelaxed) this.warn(`wrong version or checksum. ${LATER_VERSION_ADVICE}`);
-      return flaw;
-    }
+    if (flaw === 'wrong footer') return flaw;
     if (flaw.isUnsupported) this.warn(flaw.reason);
     this.parts.log.verbose(
       `Internal error in RESTORE payload offset ${flaw.offset} -> ${flaw.reason}`,

@@ -179,7 +179,7 @@ test('respd cli has the line commands of redis-cli', async () => {
   const other = await opened.server({ data: { n: '5' } });
   const input = `connect 127.0.0.1 ${other.port}\n2 incr n\nclear\nhelp @sorted_set\n`;
   const { out } = await ownCli(['-p', String(server.port)], { input }, 'respd cli');
-  expect(out).toContain('6\n7\n\x1b[H\x1b[2JBZMPOP');
+  expect(out).toContain('6\n7\n\x1b[H\x1b[2JBZMOVE');
 });
 
 test('valkey-cli reads its own environment variable and URL scheme', async () => {

@@ -9,7 +9,7 @@ import { HandlerRig, RIG_START_MS } from '../../support/handler-rig.js';
 function makeRig(options: Record<string, string | number> = {}): HandlerRig {
   const rig = new HandlerRig(coreCommands, options as object);
   const server = rig.call.server as { -readonly [K in keyof ServerApi]: ServerApi[K] };
-  const log = { verbose: () => {} } as unknown as ServerApi['log'];
+  const log = { verbose: () => {}, warning: () => {} } as unknown as ServerApi['log'];
   server.payloads = new DumpPayloads({ config: server.config, log, moduleLoaders });
   Object.assign(rig.call.client, { user: { name: 'default', skipsSanitizing: false } });
   return rig;
