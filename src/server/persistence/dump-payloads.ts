@@ -145,7 +145,7 @@ export class DumpPayloads implements DumpPayloadsApi {
   private explainVersion(payload: Uint8Array, off: number, len: number): void {
     const what = `unsupported RDB version. ${LATER_VERSION_ADVICE}`;
     if (this.warnings.has(what) || isPayload(payload, off, len, false)) return;
-    if (isPayload(payload, off, len, true, true)) this.warn(what);
+    if (isPayload(payload, off, len, !lacksChecksum(payload, off, len), true)) this.warn(what);
   }
 
   private warn(what: string): void {
