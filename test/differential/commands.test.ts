@@ -42,12 +42,7 @@ const LATER_FACTS = [
 /** These have Valkey's syntax. */
 const LATER_DOCS = /^(bgsave|bitcount|zscan) (arguments|history)$/;
 /** As in Valkey 9, for CLUSTER REPLICATE NO ONE and the conditions of EXEC. */
-const VALKEY_FACTS = [
-  'cluster|replicate arity',
-  'cluster|replicate arguments',
-
-  'exec arguments',
-];
+const VALKEY_FACTS = ['cluster|replicate arity', 'cluster|replicate arguments', 'exec arguments'];
 
 describeWithRedis('The command table', () => {
   const version = redisVersion() ?? '';

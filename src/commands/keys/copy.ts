@@ -4,11 +4,12 @@ import type { Database } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/events.js';
 import { typeOf } from '../../keyspace/type-of.js';
 import { ArgCursor } from '../../resp/arg-cursor.js';
-import type { Args } from '../../resp/args.js';
+import { Args } from '../../resp/args.js';
 import { SAME_OBJECT, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
+import { PropagateTo } from '../../server/api/propagation.js';
 import { oneKey } from '../key-specs.js';
 import { isSingleDatabaseCluster } from '../single-database.js';
 import { copyEntry, databaseArgument, moveEntry } from './transfer.js';
@@ -65,12 +66,14 @@ export const move: CommandSpec = {
   group: 'generic',
   complexity: 'O(1)',
   arity: 3,
+  exceedsArity: (args) => args.count === 4 && args.is(3, 'REPLACE'),
   flags: ['write', 'fast'],
   databases: { use: 'destination', positions: () => [2] },
   keys: [oneKey(['RW', 'access', 'update'])],
   args: [
     { name: 'key', type: 'key', keySpec: 0 },
     { name: 'db', type: 'integer' },
+    { name: 'replace', type: 'pure-token', token: 'REPLACE', optional: true, since: '9.2.0' },
   ],
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
@@ -79,10 +82,20 @@ export const move: CommandSpec = {
     const target = databaseArgument(call, 2);
     if (target === db) throw SAME_OBJECT;
     const e = call.write(1);
-    if (e === 0 || call.overwriteIn(target, 1) !== 0) {
+    const replaces = args.count > 3;
+    const existing = e === 0 ? 0 : call.overwriteIn(target, 1);
+    if (e === 0 || (existing !== 0 && !replaces)) {
       reply.int(0);
       return;
     }
+    // Older servers have no REPLACE, so it is propagated as a DEL in the target database.
+    if (existing !== 0) {
+      call.replaced(target, 1, typeOf(target, existing), typeOf(db, e));
+      call.keyspace.removeReplaced(target, existing);
+      if (call.propagating)
+        call.server.propagation.also(target, Args.from(['DEL', args.view(1)]), PropagateTo.All);
+    }
+    if (replaces) call.propagateAs('MOVE', args.view(1), args.view(2));
     moveEntry(call, e, target, 1);
     call.changed(1, EventClass.Generic, 'move_from');
     call.changedKey(target, args.view(1), EventClass.Generic, 'move_to');

@@ -2,13 +2,14 @@
  * Runs commands on behalf of the host program: synchronously and without a connection. They bypass the gate,
  * except for its heap limit check. Their changes reach replicas, the AOF and blocked clients like any others.
  */
+
 import Parser from 'redis-parser';
 import type { Server } from '../../app/server.js';
 import { keySlot } from '../../keyspace/key-slot.js';
 import { Args } from '../../resp/args.js';
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyWriter } from '../../resp/reply-writer.js';
-import { CommandBit } from '../../server/api/command-table.js';
+import { CommandBit, fitsArity } from '../../server/api/command-table.js';
 import type { Client } from '../../server/clients/client.js';
 import { NO_PEER } from '../../server/clients/peers.js';
 import type { RegisteredCommand } from '../../server/command-table/command-table.js';
@@ -60,7 +61,7 @@ export class DirectCommands {
     const hasSub = top.subcommands !== undefined && args.count > 1;
     const command =
       (hasSub && commands.findSubcommand(top, args.buf, args.off(1), args.len(1))) || top;
-    if (args.count < command.minArgs || args.count > command.maxArgs) {
+    if (!fitsArity(command, args)) {
       throw new CommandError(wrongArity(command.fullName).text);
     }
     return command;

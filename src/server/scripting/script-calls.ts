@@ -24,7 +24,7 @@ import { ownString } from '../../text/own-string.js';
 import type { Acl } from '../acl/acl.js';
 import type { Call } from '../api/call.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
-import { CommandBit, MAY_CHANGE } from '../api/command-table.js';
+import { CommandBit, fitsArity, MAY_CHANGE } from '../api/command-table.js';
 import type { Log } from '../api/log.js';
 import type { PropagationApi } from '../api/propagation.js';
 import type { Client } from '../clients/client.js';
@@ -134,7 +134,7 @@ export class ScriptCalls implements ScriptHost {
     const command = this.find();
     this.callMicros = 0;
     if (command === undefined) return this.refused(undefined, NO_COMMAND);
-    if (args.count < command.minArgs || args.count > command.maxArgs) {
+    if (!fitsArity(command, args)) {
       return this.refused(command, WRONG_ARITY);
     }
     const { bits } = command;
@@ -164,7 +164,7 @@ export class ScriptCalls implements ScriptHost {
     const { args } = this.request;
     const command = this.find();
     if (command === undefined) return CHECK_OF_NO_COMMAND;
-    const hasWrongArity = args.count < command.minArgs || args.count > command.maxArgs;
+    const hasWrongArity = !fitsArity(command, args);
     if (hasWrongArity && !this.isObeyed && checksArity()) return CHECK_OF_WRONG_ARITY;
     return acl.mayRun(this.client, command, args);
   }

@@ -204,6 +204,7 @@ MULTI; INCRBY @number 3; SET @new %n; EXEC IFNE @number x
 /** Not in a cluster. `@list/2` is a key of database 2. */
 export const DATABASE_CASES = `
 MOVE @hash 1
+COPY @list @zset DB 1; MOVE @zset 1 REPLACE
 MOVE @source 1
 COPY @json @new DB 1
 SELECT 2; FLUSHDB; SELECT 0; EXISTS @list/2 @tdigest/2

@@ -72,7 +72,8 @@ function keysAsked(call: Call): readonly KeyPosition[] {
   const { spec } = asked;
   const request = call.args.tail(BEFORE);
   // EXEC has keys only in its newer syntax.
-  if (!(spec.exceedsArity?.(request) ?? takesKeys(spec))) throw NO_KEY_ARGUMENTS;
+  if (!takesKeys(spec) || (!spec.keys && spec.exceedsArity?.(request) === false))
+    throw NO_KEY_ARGUMENTS;
   if (!fitsArity(asked, request)) throw WRONG_COUNT;
   const keys = keyPositions(spec, request);
   if (keys.length === 0 && !spec.flags.includes('no_mandatory_keys')) throw INVALID_ARGUMENTS;

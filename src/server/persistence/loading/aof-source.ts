@@ -7,6 +7,7 @@
  * replies are discarded. An error reply indicates a bug, and is reported.
  * Source: `loadSingleAppendOnlyFile` and `afterErrorReply` in Redis 7.2.
  */
+
 import type { Digests } from '../../../persistence/aof/file-digest.js';
 import type { PreambleReader } from '../../../persistence/aof/file-reader.js';
 import { AofLoad, type LoadResult } from '../../../persistence/aof/load.js';
@@ -16,6 +17,7 @@ import type { AofReader } from '../../../persistence/aof/reader.js';
 import type { Disk } from '../../../persistence/disk.js';
 import type { Call } from '../../api/call.js';
 import { ClientFlag } from '../../api/client.js';
+import { fitsArity } from '../../api/command-table.js';
 import type { Log } from '../../api/log.js';
 import type { StreamPosition } from '../../api/replication.js';
 import type { Client } from '../../clients/client.js';
@@ -231,7 +233,7 @@ export class AofSource implements LoadSource {
       );
       return;
     }
-    if (args.count < command.minArgs || args.count > command.maxArgs) {
+    if (!fitsArity(command, args)) {
       this.fail(
         `Wrong number of arguments for '${command.fullName}' reading the append only file ` +
           this.load.fileName,
