@@ -37,6 +37,11 @@ const HEAD = `# Example configuration for respd. Every directive is set to its d
 # Every directive is also a command-line option (--port 6380). CONFIG SET changes a directive on
 # a running server, unless it is marked "Startup only". CONFIG REWRITE saves the current values to
 # the config file.
+#
+# docs/hidden-directives.md lists the directives that CONFIG GET * omits. Some clients need one of
+# them, which raises the version that the server reports from 7.2.6:
+#
+# redis-version 8.8.0
 
 # ------------------------------------------------------------------------ Including other files
 
