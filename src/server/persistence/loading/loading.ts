@@ -12,7 +12,8 @@
  * `runNow` loads without yielding, for callers that cannot block their client.
  *
  * A `LoadSource` (rdb-source.ts, aof-source.ts) does the actual work, in steps of about 0.3 ms, and
- * logs its own errors.
+ * logs its own errors. Reading, the checksum and decompression are about 5% of that work, too
+ * little to pay for a worker thread.
  */
 import { DOUBLE_FIELD } from '../../../datastructs/double-field.js';
 import { SLICE_US } from '../../../datastructs/slice-lengths.js';
