@@ -34,6 +34,7 @@ import { BlessedKeys } from './blessed-keys.js';
 import { CompressedStrings, plainLength } from './compression/compressed-strings.js';
 import type { PlainStrings } from './compression/plain-strings.js';
 import type { Cut } from './cut.js';
+import { DiscardedMemory } from './discarded-memory.js';
 import { EncodingLimits } from './encoding-limits.js';
 import { ExpiryTable } from './expiry-table.js';
 import type { KeyWaiters } from './key-waiters.js';
@@ -63,8 +64,6 @@ export const EMBSTR_MAX = 44;
 const INT_TEXT_MAX = 20;
 const SLOT_BYTES = 4;
 const REFERENCE_BYTES = 4;
-/** Objects of flushed keys disposed of per step: under 100 microseconds. */
-const DISPOSED_AT_ONCE = 1024;
 /** Stored instead of a slot in `fieldExpires` when no field has a TTL. */
 const NO_SLOT = -1;
 
@@ -114,8 +113,6 @@ export class Database {
 
   /** The meter that currently counts `objectBytes` and the rest of the content. */
   private counting: MemoryMeter | undefined = undefined;
-  /** Object tables of flushed keys, whose memory `trim` has yet to release. */
-  private readonly flushed: ObjectTable[] = [];
 
   // The bytes located by `open`.
   buf: Uint8Array = EMPTY;
@@ -133,15 +130,15 @@ export class Database {
     private readonly meter = new MemoryMeter(),
     /** Whether to index keys by hash slot (cluster mode). */
     private readonly indexesSlots = false,
-    /** Discarded memory that has not been released yet. */
-    private readonly discarded: BigArray[] = [],
+    /** Shared with its twins, and with the database that replaces it. */
+    readonly discarded = new DiscardedMemory(),
     private readonly pool: SegmentPool | undefined = undefined,
   ) {
     this.objectBytes = 0;
     this.avgTtlMs = 0;
     this.arenas = this.makeArenas();
     this.dict = this.makeDict();
-    const tables = new SlabTables((array) => this.discard([array]));
+    const tables = new SlabTables((array) => this.discarded.add([array]));
     this.expires = new ExpiryTable(tables);
     this.fieldExpires = new ExpiryTable(tables);
     this.countContent(meter);
@@ -153,7 +150,11 @@ export class Database {
   }
 
   private makeArenas(): ArenaGroup {
-    return new ArenaGroup({ debug: this.debugArena, discarded: this.discarded, pool: this.pool });
+    return new ArenaGroup({
+      debug: this.debugArena,
+      discarded: this.discarded.arrays,
+      pool: this.pool,
+    });
   }
 
   private makeDict(): Dict {
@@ -781,7 +782,7 @@ export class Database {
       return;
     }
     const { resizePaused } = this.dict;
-    this.discardContent(this);
+    this.discardContent();
     this.arenas = this.makeArenas();
     this.dict = this.makeDict();
     this.dict.resizePaused = resizePaused;
@@ -795,29 +796,23 @@ export class Database {
     this.expireCursor = 0;
   }
 
-  /**
-   * Discards all keys and takes the database out of service: it stays empty and is no longer
-   * metered.
-   * @param successor releases the memory of the keys
-   */
-  retire(successor: Database): void {
+  /** Discards all keys. The database stays empty, and is no longer metered. */
+  retire(): void {
     this.clear();
     this.countContent(undefined);
-    successor.discarded.push(...this.discarded.splice(0));
-    successor.flushed.push(...this.flushed.splice(0));
   }
 
   /**
-   * Discards all keys, leaving `successor` to release their memory. The database is unusable
+   * Discards all keys. The database is unusable
    * afterwards.
    */
-  discardContent(successor: Database): void {
+  discardContent(): void {
     this.countContent(undefined);
-    for (const arena of this.arenas.all) successor.discard(arena.takeMemory());
-    successor.discard(this.dict.takeMemory());
-    successor.discard(this.expires.clear());
-    successor.discard(this.fieldExpires.clear());
-    if (this.objects.top > 0) successor.flushed.push(this.objects);
+    for (const arena of this.arenas.all) this.discarded.add(arena.takeMemory());
+    this.discarded.add(this.dict.takeMemory());
+    this.discarded.add(this.expires.clear());
+    this.discarded.add(this.fieldExpires.clear());
+    if (this.objects.top > 0) this.discarded.flushed.push(this.objects);
   }
 
   /** Hands all keys over to the snapshot in a separate database, and leaves this one empty. */
@@ -905,51 +900,23 @@ export class Database {
    * @returns whether there was anything to do
    */
   trim(give: (array: BigArray) => void = release): boolean {
-    const piece = this.discarded.pop();
+    const piece = this.discarded.arrays.pop();
     if (piece !== undefined) {
       this.buf = EMPTY; // it may refer to this piece and keep it alive
       give(piece);
       return true;
     }
-    if (this.disposeFlushed() || this.dict.trim()) return true;
+    if (this.discarded.disposeFlushed() || this.dict.trim()) return true;
     for (const arena of this.arenas.all) if (arena.trim(give)) return true;
     return false;
-  }
-
-  /**
-   * Disposes of some objects of flushed keys, stopping at the first large one.
-   * @returns whether any flushed table was left
-   */
-  disposeFlushed(): boolean {
-    const table = this.flushed.at(-1);
-    if (table === undefined) return false;
-    for (let i = Math.min(table.top, DISPOSED_AT_ONCE); i > 0; i--) {
-      const object = table.pop() as OwnedObject | undefined;
-      if (object === undefined) continue;
-      const arrays = object.abandon?.() ?? [];
-      if (arrays.length > 0) this.discard(arrays);
-      else leaveToCollector(object.memoryBytes);
-      if (this.discarded.length > 0) return true;
-    }
-    if (table.top === 0) this.flushed.pop();
-    return true;
   }
 
   /** The number of values that have yet to be freed, and of pieces that `trim` has yet to release. */
   get discardedPieces(): number {
     return this.arenas.all.reduce(
       (sum, { lazyFree }) => sum + lazyFree.length,
-      this.discarded.length,
+      this.discarded.arrays.length,
     );
-  }
-
-  get hasDiscarded(): boolean {
-    return this.discarded.length > 0;
-  }
-
-  /** Queues unused memory for `trim` to release. */
-  discard(arrays: readonly BigArray[]): void {
-    for (const array of arrays) if (array.byteLength >= RELEASE_MIN) this.discarded.push(array);
   }
 
   private freshMeta(kind: number, hash: number): number {
@@ -1036,7 +1003,7 @@ export class Database {
     if (this.kind(e) === Kind.Module) (object as PlacedValue<Database>).removed(this);
     endLoan<Database>(object, this);
     const arrays = object.dispose();
-    this.discard(arrays);
+    this.discarded.add(arrays);
     // The many small buffers of a large module value.
     if (arrays.length === 0 && object.accountedBytes >= RELEASE_MIN)
       leaveToCollector(object.accountedBytes);

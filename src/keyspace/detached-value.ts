@@ -58,7 +58,7 @@ export class DetachedValue {
 
   /** Frees the value. @param db the database that it was allocated for */
   drop(db: Database): void {
-    if (this.object !== undefined) db.discard(this.object.dispose());
+    if (this.object !== undefined) db.discarded.add(this.object.dispose());
     this.setNothing();
   }
 }

@@ -3,12 +3,14 @@
  * access clock and the observers. Every expired or evicted key is removed here, so that its removal
  * is counted, propagated and notified in one place.
  */
+
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import { SipHasher } from '../datastructs/hashing/siphash.js';
 import { MemoryMeter } from '../datastructs/memory/memory-meter.js';
 import { SegmentPool } from '../datastructs/memory/segment-pool.js';
 import type { Work } from '../datastructs/work.js';
 import { Database } from './database.js';
+import type { DiscardedMemory } from './discarded-memory.js';
 import { EncodingLimits } from './encoding-limits.js';
 import {
   EventClass,
@@ -119,7 +121,7 @@ export class Keyspace {
     for (let i = 0; i < options.databases; i++) this.databases.push(this.makeDatabase(i));
   }
 
-  private makeDatabase(index: number): Database {
+  private makeDatabase(index: number, discarded?: DiscardedMemory): Database {
     const { debugArena, indexesSlots } = this.options;
     return new Database(
       index,
@@ -128,7 +130,7 @@ export class Keyspace {
       debugArena,
       this.meter,
       indexesSlots,
-      [],
+      discarded,
       this.pool,
     );
   }
@@ -138,8 +140,8 @@ export class Keyspace {
    * (`replaceAll`). Their memory counts towards the same meter.
    */
   makeSpares(): Database[] {
-    this.spares = this.databases.map(({ clock }, index) => {
-      const spare = this.makeDatabase(index);
+    this.spares = this.databases.map(({ clock, discarded }, index) => {
+      const spare = this.makeDatabase(index, discarded);
       spare.clock = clock;
       return spare;
     });
@@ -303,14 +305,14 @@ export class Keyspace {
       next.waiters = old.waiters;
       old.waiters = undefined;
       next.waiters?.replaced(next);
-      old.retire(next);
+      old.retire();
     }
   }
 
   /** Discards databases from `makeSpares` that are not going to be used. */
   dropSpares(spares: readonly Database[]): void {
     this.spares = [];
-    for (const [i, spare] of spares.entries()) spare.retire(this.databases[i]!);
+    for (const spare of spares) spare.retire();
   }
 
   /** Implements SWAPDB: clients that have selected one database see the other's keys. */

@@ -128,7 +128,8 @@ export class Maintenance {
       left -= array.byteLength;
       this.giveNow(array);
     };
-    for (const db of keyspace.withSpares) while (left > 0 && db.hasDiscarded) db.trim(give);
+    for (const db of keyspace.withSpares)
+      while (left > 0 && db.discarded.arrays.length > 0) db.trim(give);
     collector.collectAbove(garbageBytes);
   }
 

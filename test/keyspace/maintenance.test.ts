@@ -199,7 +199,7 @@ describe('maintenance', () => {
   it('lets a writer release discarded memory in proportion to what it writes', () => {
     const { keyspace, maintenance } = setup();
     const arrays = Array.from({ length: 4 }, () => new Uint8Array(MIB));
-    keyspace.databases[1]!.discard(arrays);
+    keyspace.databases[1]!.discarded.add(arrays);
     maintenance.releaseForWriter(2 * MIB, MIB);
     expect(arrays.map(({ length }) => length)).toEqual([MIB, MIB, 0, 0]);
   });
@@ -207,7 +207,7 @@ describe('maintenance', () => {
   it('frees nothing more while the release thread is starting', () => {
     const { keyspace, maintenance, thread } = setup();
     const db = keyspace.databases[0]!;
-    db.discard([new Uint8Array(MIB), new Uint8Array(MIB)]);
+    db.discarded.add([new Uint8Array(MIB), new Uint8Array(MIB)]);
     thread.starting = true;
     maintenance.run();
     expect(db.discardedPieces).toBe(2);

@@ -140,7 +140,7 @@ function withTtls(db: Database, result: FreeSet, sets: readonly Source[]): HashT
     }
   }
   if (table.hasFieldTtls) return table;
-  db.discard(table.dispose());
+  db.discarded.add(table.dispose());
   return undefined;
 }
 

@@ -52,7 +52,7 @@ function putList(call: Call, i: number, elements: ByteTable): void {
   }
   const { buf, off, len } = new NodeView().attach(quicklist.nodes, quicklist.nodes.head).range;
   const listpack = buf.slice(off, off + len);
-  db.discard(quicklist.dispose());
+  db.discarded.add(quicklist.dispose());
   call.putRaw(i, Kind.ListListpack, listpack, 0, len);
 }
 

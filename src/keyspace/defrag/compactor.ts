@@ -77,7 +77,7 @@ export class Compactor {
   private lastWaste = Number.POSITIVE_INFINITY;
   private displacedBytes = 0;
   private readonly discard = (array: BigArray) =>
-    this.parts.keyspace.databases[0]!.discard([array]);
+    this.parts.keyspace.databases[0]!.discarded.add([array]);
   private readonly resume = () => {
     this.isDeferred = false;
     this.work(SLICE_US.defrag);

@@ -345,7 +345,7 @@ export class HashFields {
     this.applyExpiryChanges();
     const { db, table } = this;
     if (table === undefined || this.entry === 0) return;
-    if (table.isSparse) db.discard(table.rebuild());
+    if (table.isSparse) db.discarded.add(table.rebuild());
     db.updateMemory(table);
   }
 

@@ -22,7 +22,7 @@ export function finishTimed(
   const earliest = table.hasFieldTtls ? table.earliestExpiry() : Number.POSITIVE_INFINITY;
   if (isCompact || (table.size <= WIDE_MAX_MEMBERS && table.dict.blockBytes <= WIDE_MAX_BYTES)) {
     const bytes = withFieldSlot(tripletsOf(table));
-    db.discard(table.dispose());
+    db.discarded.add(table.dispose());
     value.setBytes(isCompact ? type.listpackKind : type.wideKind, bytes, 0, bytes.length);
   } else value.setObject(type.tableKind, table);
   value.fieldExpiryMs = earliest;

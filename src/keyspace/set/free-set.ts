@@ -57,7 +57,7 @@ export class FreeSet extends SetValue {
 
   /** Frees a set that is not going to be stored. */
   dispose(): void {
-    if (this.table !== undefined) this.db.discard(this.table.dispose());
+    if (this.table !== undefined) this.db.discarded.add(this.table.dispose());
     this.table = undefined;
   }
 

@@ -139,7 +139,7 @@ export class ZsetWriter {
   /** Frees a set that was built but is not going to be stored. */
   dispose(): void {
     const { object } = this;
-    if (object !== undefined) this.db.discard(object.dispose());
+    if (object !== undefined) this.db.discarded.add(object.dispose());
   }
 
   /**

@@ -215,7 +215,7 @@ function tableOf(input: RdbInput, lp: Listpack, context: LoadContext, value: Det
     p = lp.next(p);
     lp.read(p);
     if (!hash.set(field, 0, fieldLen, lp.buf, lp.off, lp.len)) {
-      if (hash.table !== undefined) db.discard(hash.table.dispose());
+      if (hash.table !== undefined) db.discarded.add(hash.table.dispose());
       throw input.fault(BAD_HASH);
     }
   }
@@ -303,7 +303,7 @@ function timedTable(
     if (isHash) p = lp.next(p);
     lp.read(p);
     if (table.find(field, 0, fieldLen, 0) !== 0) {
-      db.discard(table.dispose());
+      db.discarded.add(table.dispose());
       throw input.fault(reason);
     }
     const f = table.add(field, 0, fieldLen, lp.buf, lp.off, isHash ? lp.len : 0);

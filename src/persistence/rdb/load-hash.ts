@@ -42,7 +42,7 @@ export class HashLoader implements ValueLoader {
 
   drop(): void {
     const { db, hash } = this.context;
-    if (this.left >= 0 && hash.table !== undefined) db.discard(hash.table.dispose());
+    if (this.left >= 0 && hash.table !== undefined) db.discarded.add(hash.table.dispose());
     hash.begin(db);
   }
 
@@ -62,7 +62,7 @@ export function finishHash({ db, hash }: LoadContext, value: DetachedValue): voi
   const { table } = hash;
   const { buf, off, len } = hash.begun.range;
   if (hash.count === 0) {
-    if (table !== undefined) db.discard(table.dispose());
+    if (table !== undefined) db.discarded.add(table.dispose());
     value.setNothing();
   } else if (table !== undefined) value.setObject(hash.kind, table);
   else value.setBytes(hash.kind, buf, off, len);
@@ -117,7 +117,7 @@ export class TimedHashLoader implements ValueLoader {
   }
 
   drop(): void {
-    if (this.table !== undefined) this.context.db.discard(this.table.dispose());
+    if (this.table !== undefined) this.context.db.discarded.add(this.table.dispose());
   }
 
   /**

@@ -57,7 +57,7 @@ export class ListLoader implements ValueLoader {
   }
 
   drop(): void {
-    if (this.quicklist !== undefined) this.context.db.discard(this.quicklist.dispose());
+    if (this.quicklist !== undefined) this.context.db.discarded.add(this.quicklist.dispose());
   }
 
   private readOne(input: RdbInput): void {

@@ -53,7 +53,7 @@ export class ModuleLoader implements ValueLoader {
       else if (reader.remaining > 0) throw reader.fault('trailing bytes');
       return value;
     } catch (error) {
-      context.db.discard(value?.dispose() ?? []);
+      context.db.discarded.add(value?.dispose() ?? []);
       if (!(context.keepsRejected && error instanceof RdbFault)) throw error;
       context.onWarning?.('kept as opaque data, which is saved but cannot be used', error.reason);
       return undefined;
@@ -65,7 +65,7 @@ export class ModuleLoader implements ValueLoader {
   }
 
   drop(): void {
-    this.context.db.discard(this.value?.dispose() ?? []);
+    this.context.db.discarded.add(this.value?.dispose() ?? []);
     this.parts.clear();
   }
 }

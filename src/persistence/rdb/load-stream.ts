@@ -83,7 +83,7 @@ export class StreamLoader implements ValueLoader {
 
   drop(): void {
     this.stream.nodesLoaded();
-    this.context.db.discard(this.stream.dispose());
+    this.context.db.discarded.add(this.stream.dispose());
   }
 
   private readItem(input: RdbInput): void {

@@ -32,10 +32,10 @@ export class RemovedValues {
     return this.at < this.db.dict.entryTop ? this.at : 0;
   }
 
-  /** Must be called before the values' arena is discarded. @param home releases the memory */
-  release(home: Database): void {
+  /** Must be called before the values' arena is discarded. */
+  release(): void {
     for (const e of this.held.keys()) this.free(e);
-    this.db.discardContent(home);
+    this.db.discardContent();
   }
 
   private free(e: number): void {
@@ -44,6 +44,6 @@ export class RemovedValues {
     this.held.delete(e);
     const object = this.db.objectOf(e) as OwnedObject;
     object.arena!.hold(-bytes);
-    this.db.discard(object.dispose());
+    this.db.discarded.add(object.dispose());
   }
 }

@@ -330,7 +330,7 @@ class DatabaseCut implements Cut<Database> {
     for (;;) {
       const e = this.walked?.next() ?? 0;
       if (e !== 0) return e;
-      this.walked?.release(this.home);
+      this.walked?.release();
       this.walked = this.removed;
       this.removed = undefined;
       if (this.walked === undefined) return 0;
@@ -389,17 +389,14 @@ class DatabaseCut implements Cut<Database> {
     this.db = twin;
   }
 
-  /**
-   * Detaches the snapshot from the database, and has `home` free the memory of the private
-   * databases.
-   */
+  /** Detaches the snapshot from the database, and discards the private databases. */
   release(): void {
     const { db, home } = this;
     db.cut = undefined;
     db.dict.endWalk();
-    this.removed?.release(home);
-    this.walked?.release(home);
-    if (db !== home) db.discardContent(home);
+    this.removed?.release();
+    this.walked?.release();
+    if (db !== home) db.discardContent();
   }
 
   /** The encoding state of an entry that would stall a writer. Starts encoding it if necessary. */

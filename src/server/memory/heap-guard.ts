@@ -285,7 +285,8 @@ export class HeapGuard implements HeapGate {
     clearScratch();
     this.forgetInputs();
     let hasDropped = this.parts.scripting.dropCaches();
-    for (const db of this.parts.keyspace.databases) while (db.disposeFlushed()) hasDropped = true;
+    for (const db of this.parts.keyspace.databases)
+      while (db.discarded.disposeFlushed()) hasDropped = true;
     return hasDropped;
   }
 
