@@ -16,10 +16,9 @@ export interface Cut<D> {
   beforeChange(e: number): void;
   /**
    * Called before an entry loses its object, because the key is removed or overwritten.
-   * @returns the database to add the object to, under the same key and without moving its blocks;
-   *   undefined if the snapshot does not take it over, in which case `beforeChange` must be called
+   * @returns whether the snapshot has taken the object; if not, `beforeChange` must be called
    */
-  beforeLoss(e: number): D | undefined;
+  beforeLoss(e: number): boolean;
   /** Whether the entry is partly encoded, so that its blocks must not move. */
   isEncoding(e: number): boolean;
   /** Whether `beforeChange` would stall the event loop: the value is large and not fully encoded. */

@@ -31,7 +31,7 @@ import { SlabTables } from '../datastructs/memory/slab.js';
 import { readUint32, writeUint32 } from '../datastructs/memory/uint32.js';
 import { isInt64 } from '../text/int64.js';
 import { BlessedKeys } from './blessed-keys.js';
-import { CompressedStrings, plainLength } from './compression/compressed-strings.js';
+import { type CompressedStrings, plainLength } from './compression/compressed-strings.js';
 import type { PlainStrings } from './compression/plain-strings.js';
 import type { Cut } from './cut.js';
 import { DiscardedMemory } from './discarded-memory.js';
@@ -49,7 +49,7 @@ import {
   VOLATILE,
 } from './kinds.js';
 import { LargeString } from './large-string.js';
-import { beginLoan, endLoan, LENT_MIN_BYTES, type Loan } from './loans.js';
+import { endLoan, type Loan } from './loans.js';
 import type { PlacedValue } from './module/placed-value.js';
 import { type FieldOwner, ObjectTable, type OwnedObject } from './object-table.js';
 import { SlotIndex } from './slot-index.js';
@@ -65,7 +65,7 @@ const INT_TEXT_MAX = 20;
 const SLOT_BYTES = 4;
 const REFERENCE_BYTES = 4;
 /** Stored instead of a slot in `fieldExpires` when no field has a TTL. */
-const NO_SLOT = -1;
+export const NO_SLOT = -1;
 
 export class Database {
   /** Whether a key ever held a module value, which cannot be rewritten as commands. */
@@ -127,9 +127,9 @@ export class Database {
     readonly limits = new EncodingLimits(),
     private readonly debugArena = false,
     /** Sums `usedBytes` over all databases and holds the memory limit. */
-    private readonly meter = new MemoryMeter(),
+    readonly meter = new MemoryMeter(),
     /** Whether to index keys by hash slot (cluster mode). */
-    private readonly indexesSlots = false,
+    readonly indexesSlots = false,
     /** Shared with its twins, and with the database that replaces it. */
     readonly discarded = new DiscardedMemory(),
     private readonly pool: SegmentPool | undefined = undefined,
@@ -298,7 +298,7 @@ export class Database {
     this.plain?.count(e, 1);
   }
 
-  private countCompressed(e: number, sign: 1 | -1): void {
+  countCompressed(e: number, sign: 1 | -1): void {
     const { dict } = this;
     dict.locate(e);
     const skip = this.isVolatile(e) ? SLOT_BYTES : 0;
@@ -642,47 +642,6 @@ export class Database {
     this.dict.remove(e);
   }
 
-  /**
-   * Moves an entry's value and TTL to a new key in `target` and removes the entry. `target` is this
-   * database or another of the same keyspace, and must not contain that key. As in Redis, the
-   * access clock is reset.
-   * @returns the new entry, in `target`
-   */
-  moveTo(e: number, target: Database, key: Uint8Array, keyOff: number, keyLen: number): number {
-    this.beforeChange(e);
-    const kind = this.kind(e);
-    if (kind === Kind.Module)
-      (this.objectOf(e) as PlacedValue<Database>).beforeMove(
-        this,
-        target,
-        key.subarray(keyOff, keyOff + keyLen),
-      );
-    const fieldExpiryMs =
-      kind >= Kind.HashListpackEx ? this.fieldExpiry(e) : Number.POSITIVE_INFINITY;
-    if (kind >= Kind.HashListpackEx) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
-    let added: number;
-    if (isObject(kind)) {
-      const object = this.takeObject(e);
-      const lender = endLoan<Database>(object, this);
-      if (target !== lender)
-        lender.lendOrMove(object, kind, target, key.subarray(keyOff, keyOff + keyLen));
-      added = target.addObjectKey(key, keyOff, keyLen, 0, kind, object);
-    } else added = this.copyInline(e, target, key, keyOff, keyLen);
-    if (fieldExpiryMs !== Number.POSITIVE_INFINITY) target.setFieldExpiry(added, fieldExpiryMs);
-    this.copyAttributes(e, target, added);
-    this.remove(e);
-    return added;
-  }
-
-  private lendOrMove(object: OwnedObject, kind: number, holder: Database, key: Uint8Array): void {
-    const isCollection = kind !== Kind.Module && kind !== Kind.StringLarge;
-    // The lender's meter counts the blocks. A slot export holds positions, which its flush would move.
-    const mayLend = holder.meter === this.meter && !this.indexesSlots;
-    if (isCollection && mayLend && object.sharedBytes >= LENT_MIN_BYTES)
-      beginLoan<Database>(object, { lender: this, holder, key: new Uint8Array(key) });
-    else object.moveTo(holder.arena);
-  }
-
   /** Before a flush: copies out what this database has lent, and frees what it holds. */
   private endLoans(): void {
     for (const [object, { holder, key }] of this.loans) {
@@ -695,52 +654,6 @@ export class Database {
         holder.updateMemory(object);
       }
     }
-  }
-
-  /** Like `moveTo`, but the entry stays and `target` gets a copy of the value. */
-  copyTo(e: number, target: Database, key: Uint8Array, keyOff: number, keyLen: number): number {
-    const kind = this.kind(e);
-    let added: number;
-    if (isObject(kind)) {
-      const object = (this.objectOf(e) as OwnedObject).copy(target.arena);
-      added = target.addObjectKey(key, keyOff, keyLen, 0, kind, object);
-    } else added = this.copyInline(e, target, key, keyOff, keyLen);
-    if (kind >= Kind.HashListpackEx) {
-      const fieldExpiryMs = this.fieldExpiry(e);
-      target.setFieldSlot(added, NO_SLOT);
-      target.setFieldExpiry(added, fieldExpiryMs);
-    }
-    this.copyAttributes(e, target, added);
-    return added;
-  }
-
-  private copyAttributes(e: number, target: Database, added: number): void {
-    if (this.isVolatile(e)) target.setExpiry(added, this.expiryExact(e));
-    target.setBlessed(added, this.isBlessed(e));
-  }
-
-  private copyInline(
-    e: number,
-    target: Database,
-    key: Uint8Array,
-    keyOff: number,
-    keyLen: number,
-  ): number {
-    const kind = this.openStored(e);
-    if (kind === Kind.StringCompressed && target.meter !== this.meter) {
-      // Another keyspace does not have the dictionaries.
-      this.open(e, true);
-      return target.addString(key, keyOff, keyLen, 0, this.buf, 0, this.len, Kind.StringRaw);
-    }
-    const added = target.addRaw(key, keyOff, keyLen, 0, kind, this.buf, this.off, this.len);
-    if (kind === Kind.StringCompressed) {
-      target.compressed ??= new CompressedStrings(
-        this.compressed!.inflate,
-        this.compressed!.inflaters,
-      );
-      target.countCompressed(added, 1);
-    }
-    return added;
   }
 
   /** A copy of an inline value (listpack, intset, short string). */
@@ -861,23 +774,9 @@ export class Database {
 
   /** Lets the running snapshot save or take over a value that is about to be freed. */
   private beforeLoss(cut: Cut<Database>, e: number): void {
-    const kind = this.kind(e);
     // The snapshot cannot keep blocks that a flush of their lender would discard.
-    const isOwn = isObject(kind) && !this.loans.has(this.objectOf(e) as OwnedObject);
-    const successor = isOwn ? cut.beforeLoss(e) : undefined;
-    if (successor === undefined) {
-      cut.beforeChange(e);
-      return;
-    }
-    const key = this.keyName(e);
-    const hasFields = kind >= Kind.HashListpackEx;
-    const fieldExpiryMs = hasFields ? this.fieldExpiry(e) : Number.POSITIVE_INFINITY;
-    if (hasFields) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
-    const object = this.takeObject(e);
-    const left = successor.addObjectKey(key, 0, key.length, 0, kind, object);
-    successor.setClock(left, this.clockOf(e));
-    if (hasFields) successor.setFieldExpiry(left, fieldExpiryMs);
-    this.copyAttributes(e, successor, left);
+    const isOwn = isObject(this.kind(e)) && !this.loans.has(this.objectOf(e) as OwnedObject);
+    if (!isOwn || !cut.beforeLoss(e)) cut.beforeChange(e);
   }
 
   /** See Dict.compactEntries. */
@@ -971,7 +870,7 @@ export class Database {
     return readUint32(this.buf, this.off);
   }
 
-  private setFieldSlot(e: number, slot: number): void {
+  setFieldSlot(e: number, slot: number): void {
     if (isObject(this.kind(e))) {
       (this.objectOf(e) as FieldOwner).expirySlot = slot;
       return;
@@ -996,11 +895,7 @@ export class Database {
   }
 
   private freeObject(e: number): void {
-    const id = this.objectId(e);
-    const object = this.objects.get(id) as OwnedObject;
-    this.accountObjects(-object.accountedBytes);
-    this.objects.remove(id);
-    if (this.kind(e) === Kind.Module) (object as PlacedValue<Database>).removed(this);
+    const object = this.takeObject(e);
     endLoan<Database>(object, this);
     const arrays = object.dispose();
     this.discarded.add(arrays);
@@ -1009,15 +904,13 @@ export class Database {
       leaveToCollector(object.accountedBytes);
   }
 
-  /** Detaches the object from an entry that is about to be removed. */
-  private takeObject(e: number): OwnedObject {
-    this.plain?.count(e, -1);
+  /** Detaches the object from an entry, whose kind the caller must change. */
+  takeObject(e: number): OwnedObject {
     const id = this.objectId(e);
     const object = this.objects.get(id) as OwnedObject;
     this.accountObjects(-object.accountedBytes);
     this.objects.remove(id);
     if (this.kind(e) === Kind.Module) (object as PlacedValue<Database>).removed(this);
-    this.dict.setMeta(e, (this.dict.meta(e) & ~KIND_MASK) | Kind.StringRaw);
     return object;
   }
 

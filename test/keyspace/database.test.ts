@@ -1,4 +1,5 @@
 /** Databases against a model of plain objects, with checked memory. */
+
 import { equal, notEqual } from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -10,6 +11,7 @@ import {
   stringKind,
 } from '../../src/keyspace/database.js';
 import { EncodingLimits } from '../../src/keyspace/encoding-limits.js';
+import { copyKey, moveKey } from '../../src/keyspace/key-transfer.js';
 import { Kind } from '../../src/keyspace/kinds.js';
 
 interface Value {
@@ -73,8 +75,8 @@ class Model {
       const target = this.dbs[to]!;
       const k = Buffer.from(`x${newKey}`);
       const added = isCopy
-        ? db.copyTo(e, target, k, 1, k.length - 1)
-        : db.moveTo(e, target, k, 1, k.length - 1);
+        ? copyKey(db, e, target, k.subarray(1))
+        : moveKey(db, e, target, k.subarray(1));
       expect(added).toBe(this.find(to, newKey));
       this.expected[to]!.set(newKey, { ...value, clock: target.clock });
       if (!isCopy) this.expected[from]!.delete(key);

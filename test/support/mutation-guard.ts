@@ -127,7 +127,7 @@ export class MutationGuard {
         beforeLoss: (e) => {
           tell(e);
           tracked.lost.add(nameOf(db, e));
-          return undefined;
+          return false;
         },
         isEncoding: () => false,
         wouldStall: () => false,

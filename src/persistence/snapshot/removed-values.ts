@@ -2,7 +2,9 @@
  * Large values that were deleted or replaced after a snapshot's cut, in a private database, until
  * the snapshot has encoded them. Their blocks stay in their arena, but no longer count as used.
  */
+
 import type { Database } from '../../keyspace/database.js';
+import { handOver } from '../../keyspace/key-transfer.js';
 import type { OwnedObject } from '../../keyspace/object-table.js';
 
 export class RemovedValues {
@@ -15,14 +17,15 @@ export class RemovedValues {
 
   constructor(readonly db: Database) {}
 
-  /** Takes over the blocks of the object that is added to `db` next. */
-  expect(object: OwnedObject, hasBegun: boolean): void {
+  /** Takes over an entry's object and its blocks. */
+  take(from: Database, entry: number, hasBegun: boolean): void {
+    const { arena, sharedBytes } = from.objectOf(entry) as OwnedObject;
     const e = this.db.dict.entryTop;
-    const { arena, sharedBytes } = object;
     if (hasBegun) this.begun.add(e);
-    if (arena === undefined) return;
-    arena.hold(sharedBytes);
-    this.held.set(e, sharedBytes);
+    arena?.hold(sharedBytes);
+    if (arena !== undefined) this.held.set(e, sharedBytes);
+    handOver(from, entry, this.db, from.keyName(entry));
+    this.db.setClock(e, from.clockOf(entry));
   }
 
   /** Frees the values before the next, so none may be partly encoded. @returns its entry, or 0 */

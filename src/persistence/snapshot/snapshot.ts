@@ -342,22 +342,22 @@ class DatabaseCut implements Cut<Database> {
     return this.walked?.db ?? this.db;
   }
 
-  beforeLoss(e: number): Database | undefined {
+  beforeLoss(e: number): boolean {
     const { db, marks, snapshot } = this;
-    if (e >= marks.top) return undefined;
+    if (e >= marks.top) return false;
     const object = db.objectOf(e) as OwnedObject;
     // Encoding a string in the arena is one short copy, and frees its block at once.
-    if (db.kind(e) === Kind.StringLarge && object.arena !== undefined) return undefined;
+    if (db.kind(e) === Kind.StringLarge && object.arena !== undefined) return false;
     // So is encoding a small value, and its output goes to pooled buffers.
-    if (!this.wouldStall(e)) return undefined;
+    if (!this.wouldStall(e)) return false;
     const isWalked = marks.has(e);
     if (isWalked) snapshot.partialOf(this, e)!.e = 0;
     marks.add(e);
     if (this.removed === undefined && this.walked === undefined)
       snapshot.cutsWithRemoved.push(this);
     this.removed ??= new RemovedValues(db.twin());
-    this.removed.expect(object, isWalked);
-    return this.removed.db;
+    this.removed.take(db, e, isWalked);
+    return true;
   }
 
   beforeChange(e: number): void {

@@ -1,10 +1,12 @@
 /** Hashes of every encoding against a Map, with field TTLs and checked memory. */
+
 import { equal } from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Database } from '../../../src/keyspace/database.js';
 import { expireFieldsIn } from '../../../src/keyspace/hash/expire-fields.js';
 import { HashFields } from '../../../src/keyspace/hash/hash-fields.js';
+import { copyKey, moveKey } from '../../../src/keyspace/key-transfer.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import { encodingName, Kind } from '../../../src/keyspace/kinds.js';
 import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../../../src/keyspace/wide-limits.js';
@@ -104,14 +106,14 @@ class Model {
 
   copy(key: string, to: string): void {
     if (this.entry(key) === 0 || this.entry(to) !== 0) return;
-    this.db(key).copyTo(this.entry(key), this.db(to), bytes(to), 0, to.length);
+    copyKey(this.db(key), this.entry(key), this.db(to), bytes(to));
     const copy = [...this.hash(key)].map(([f, v]) => [f, { ...v }] as const);
     this.expected.set(to, new Map(copy));
   }
 
   move(key: string, to: string): void {
     if (this.entry(key) === 0 || this.entry(to) !== 0) return;
-    this.db(key).moveTo(this.entry(key), this.db(to), bytes(to), 0, to.length);
+    moveKey(this.db(key), this.entry(key), this.db(to), bytes(to));
     this.expected.set(to, this.hash(key));
     this.expected.delete(key);
   }

@@ -1,10 +1,12 @@
 /** Sets in all their encodings against a model, with checked memory. */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SipHasher } from '../../../src/datastructs/hashing/siphash.js';
 import { EMPTY_INTSET } from '../../../src/datastructs/intset.js';
 import { Database } from '../../../src/keyspace/database.js';
 import { EncodingLimits } from '../../../src/keyspace/encoding-limits.js';
+import { copyKey, moveKey } from '../../../src/keyspace/key-transfer.js';
 import { Kind } from '../../../src/keyspace/kinds.js';
 import { DictSet } from '../../../src/keyspace/set/dict-set.js';
 import { FreeSet } from '../../../src/keyspace/set/free-set.js';
@@ -247,12 +249,12 @@ describe('A big set', () => {
     const db = database();
     const other = new Database(1, hasher, smallLimits(), true);
     const set = fill(db, n);
-    const copied = new KeySet().attach(other, db.copyTo(set.entry, other, KEY, 0, 3));
+    const copied = new KeySet().attach(other, copyKey(db, set.entry, other, KEY));
     expect(members(copied)).toEqual(members(set));
     remove(copied, 'member 5');
     expect([has(set, 'member 5'), has(copied, 'member 5')]).toEqual([true, false]);
     other.remove(copied.entry);
-    const moved = new KeySet().attach(other, db.moveTo(set.entry, other, KEY, 0, 3));
+    const moved = new KeySet().attach(other, moveKey(db, set.entry, other, KEY));
     expect([db.size, db.objectBytes, db.arena.leaks()]).toEqual([0, 0, []]);
     expect(moved.size).toBe(n);
     expect(has(moved, 'member 5')).toBe(true);

@@ -1,4 +1,5 @@
 /** Sorted sets of both encodings against a sorted array; encodings, copies, memory. */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SipHasher } from '../../../src/datastructs/hashing/siphash.js';
@@ -6,6 +7,7 @@ import { Listpack } from '../../../src/datastructs/listpack.js';
 import { HeapBytes } from '../../../src/datastructs/memory/byte-store.js';
 import { Database } from '../../../src/keyspace/database.js';
 import { EncodingLimits } from '../../../src/keyspace/encoding-limits.js';
+import { copyKey, moveKey } from '../../../src/keyspace/key-transfer.js';
 import { Kind } from '../../../src/keyspace/kinds.js';
 import { WIDE_MAX_BYTES, WIDE_MAX_MEMBERS } from '../../../src/keyspace/wide-limits.js';
 import { ZsetReader, ZsetWriter } from '../../../src/keyspace/zset/open.js';
@@ -221,10 +223,10 @@ describe.each([
     const model = new Model(database(entries));
     for (let i = 0; i < 40; i++) model.set(`m${i}`, (i * 7) % 11);
     const other = database(entries);
-    const copied = model.db.copyTo(model.entry, other, KEY, 0, KEY.length);
+    const copied = copyKey(model.db, model.entry, other, KEY);
     expect(content(new ZsetReader().open(other, copied))).toEqual(model.expected);
     other.remove(copied);
-    const moved = model.db.moveTo(model.entry, other, KEY, 0, KEY.length);
+    const moved = moveKey(model.db, model.entry, other, KEY);
     expect(content(new ZsetReader().open(other, moved))).toEqual(model.expected);
     expect(model.db.arena.usedBytes).toBe(0);
     other.remove(moved);
