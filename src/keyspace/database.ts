@@ -56,8 +56,6 @@ import { SlotIndex } from './slot-index.js';
 
 /** Longest string that shares a block with its key, in bytes. */
 export const INLINE_MAX = 64 * 1024;
-/** A string that grows beyond this becomes a LargeString, with spare capacity. */
-export const INLINE_GROWTH_MAX = 4096;
 /** Longest `embstr` (Redis: what fits a 64-byte allocation with its headers). */
 export const EMBSTR_MAX = 44;
 /** Length of the longest 64-bit integer in decimal. */
@@ -273,31 +271,6 @@ export class Database {
     return kind === Kind.StringLarge ? (this.objectOf(e) as LargeString).length : this.len;
   }
 
-  /** Replaces a raw string with its compressed form. */
-  storeCompressed(e: number, form: Uint8Array): void {
-    const isLarge = this.kind(e) === Kind.StringLarge;
-    // The allocation comes first, because it may fail. It keeps the object's ID.
-    this.resizeRaw(e, form.length);
-    if (isLarge) this.freeObject(e);
-    this.buf.set(form, this.off);
-    this.setKind(e, Kind.StringCompressed);
-    this.countCompressed(e, 1);
-  }
-
-  /** Replaces a compressed string with its plain form. */
-  expandString(e: number): void {
-    const form = this.rawValue(e);
-    this.open(e, true);
-    const { buf, len } = this;
-    const large = len > INLINE_MAX ? LargeString.copyOf(this.arena, buf, 0, len) : undefined;
-    this.resizeRaw(e, large === undefined ? len : REFERENCE_BYTES);
-    if (large === undefined) copyBytes(buf, 0, len, this.buf, this.off);
-    else writeUint32(this.buf, this.off, this.addObject(large));
-    this.setKind(e, large === undefined ? Kind.StringRaw : Kind.StringLarge);
-    this.compressed!.count(form, 0, form.length, -1);
-    this.plain?.count(e, 1);
-  }
-
   countCompressed(e: number, sign: 1 | -1): void {
     const { dict } = this;
     dict.locate(e);
@@ -381,46 +354,6 @@ export class Database {
     this.dict.setMeta(e, this.dict.meta(e) & ~INCOMPRESSIBLE);
     this.plain?.count(e, 1);
     return fits;
-  }
-
-  /**
-   * Resizes a string to `length` bytes (padding with zeros), converts it to the raw encoding and
-   * opens it, ready to be changed in place.
-   */
-  resizeString(e: number, length: number): void {
-    const { dict } = this;
-    if (this.kind(e) === Kind.StringCompressed) this.expandString(e);
-    this.plain?.count(e, -1);
-    const meta = dict.meta(e) & ~INCOMPRESSIBLE;
-    const skip = (meta & VOLATILE) !== 0 ? SLOT_BYTES : 0;
-    if ((meta & KIND_MASK) === Kind.StringLarge) {
-      dict.locate(e);
-      const large = this.objects.get(readUint32(dict.buf, dict.valOff + skip)) as LargeString;
-      large.resize(this.arena, length);
-      this.updateMemory(large);
-      this.plain?.count(e, 1);
-      this.open(e);
-      return;
-    }
-    this.open(e);
-    const before = this.len;
-    if (length > before && length > INLINE_GROWTH_MAX) {
-      const large = LargeString.padded(
-        this.arena,
-        length,
-        this.buf.subarray(this.off, this.off + before),
-      );
-      dict.resizeValue(e, skip + REFERENCE_BYTES);
-      writeUint32(dict.buf, dict.valOff + skip, this.addObject(large));
-      dict.setMeta(e, (meta & ~KIND_MASK) | Kind.StringLarge);
-    } else {
-      dict.resizeValue(e, skip + length);
-      const at = dict.valOff + skip;
-      if (length > before) dict.buf.fill(0, at + before, at + length);
-      dict.setMeta(e, (meta & ~KIND_MASK) | Kind.StringRaw);
-    }
-    this.plain?.count(e, 1);
-    this.open(e);
   }
 
   // ---- collections: small ones are stored inline in the key's block, large ones as objects
@@ -510,16 +443,20 @@ export class Database {
    * @param keepTtl true for a change of encoding, false for a new value
    */
   setObject(e: number, kind: number, object: OwnedObject, keepTtl: boolean): void {
-    const { dict } = this;
-    const meta = this.vacate(e, keepTtl);
-    const skip = (meta & VOLATILE) !== 0 ? SLOT_BYTES : 0;
-    const id = this.addObject(object);
-    dict.resizeValue(e, skip + REFERENCE_BYTES);
-    writeUint32(dict.buf, dict.valOff + skip, id);
-    dict.setMeta(e, (meta & ~KIND_MASK) | kind);
+    this.dict.setMeta(e, this.vacate(e, keepTtl));
+    this.storeObject(e, kind, object);
     this.plain?.count(e, 1);
     if (kind === Kind.Module) this.notifyStored(e);
     if (this.waiters !== undefined) this.notifyReplaced(e);
+  }
+
+  /** Overwrites an inline value with the ID of an object. */
+  storeObject(e: number, kind: number, object: OwnedObject): void {
+    const { dict } = this;
+    const skip = this.isVolatile(e) ? SLOT_BYTES : 0;
+    dict.resizeValue(e, skip + REFERENCE_BYTES);
+    writeUint32(dict.buf, dict.valOff + skip, this.addObject(object));
+    this.setKind(e, kind);
   }
 
   /** Updates the memory accounting of an object. Must be called after every change to it. */
@@ -894,7 +831,7 @@ export class Database {
     return this.objects.add(object);
   }
 
-  private freeObject(e: number): void {
+  freeObject(e: number): void {
     const object = this.takeObject(e);
     endLoan<Database>(object, this);
     const arrays = object.dispose();

@@ -4,15 +4,11 @@ import { equal, notEqual } from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SipHasher } from '../../src/datastructs/hashing/siphash.js';
-import {
-  Database,
-  INLINE_GROWTH_MAX,
-  INLINE_MAX,
-  stringKind,
-} from '../../src/keyspace/database.js';
+import { Database, INLINE_MAX, stringKind } from '../../src/keyspace/database.js';
 import { EncodingLimits } from '../../src/keyspace/encoding-limits.js';
 import { copyKey, moveKey } from '../../src/keyspace/key-transfer.js';
 import { Kind } from '../../src/keyspace/kinds.js';
+import { INLINE_GROWTH_MAX, resizeString } from '../../src/keyspace/string-forms.js';
 
 interface Value {
   text: string;
@@ -201,7 +197,7 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
       ([d, key, length]): Step =>
         (m) =>
           m.on(d, key, (db, e, value) => {
-            db.resizeString(e, length);
+            resizeString(db, e, length);
             expect(db.len).toBe(length);
             const outgrows = length > Math.max(value.text.length, INLINE_GROWTH_MAX);
             value.text = value.text.slice(0, length).padEnd(length, '\0');
@@ -267,7 +263,7 @@ describe('a database', () => {
     const db = model.dbs[0]!;
     model.set(0, 'a', 'x'.repeat(131_072), false);
     expect(db.arena.usedBytes).toBe(8 + 131_072);
-    db.resizeString(model.find(0, 'a'), 140_000);
+    resizeString(db, model.find(0, 'a'), 140_000);
     expect(db.arena.usedBytes).toBe(8 + 147_456);
     model.set(0, 'a', 'y'.repeat(9_000_000), false);
     expect(db.objectBytes).toBe(9_000_000);
@@ -281,8 +277,8 @@ describe('a database', () => {
     const db = model.dbs[0]!;
     model.set(0, 'a', 'x'.repeat(10_000), false);
     const e = model.find(0, 'a');
-    db.resizeString(e, 5);
-    db.resizeString(e, 9000);
+    resizeString(db, e, 5);
+    resizeString(db, e, 9000);
     expect(db.stringBytes(e).toString()).toBe(`xxxxx${'\0'.repeat(8995)}`);
   });
 

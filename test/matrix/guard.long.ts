@@ -1,7 +1,9 @@
 /** Every command under the mutation guard: the matrix's cases, and generated requests with wrong arguments too. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { commandsOf } from '../../src/app/mode.js';
 import type { CreateServerOptions } from '../../src/index.js';
+import { resizeString } from '../../src/keyspace/string-forms.js';
 import { formsOf } from '../differential/forms.js';
 import { MutationGuard } from '../support/mutation-guard.js';
 import { Opened } from '../support/opened.js';
@@ -90,7 +92,7 @@ describe('the guard itself', () => {
     await client.send('SET', 'k', 'v');
     const guard = new MutationGuard(server.core);
     server.core.commands.byName('append').run = (call) => {
-      call.db.resizeString(call[lookup](1), 5);
+      resizeString(call.db, call[lookup](1), 5);
       if (announces) call.changed(1, 0, 'append');
       call.reply.ok();
     };

@@ -1,5 +1,7 @@
 /** Prepares a string for a bitmap write: raw encoding, and long enough. */
+
 import { isObject, Kind } from '../../keyspace/kinds.js';
+import { resizeString } from '../../keyspace/string-forms.js';
 import type { Call } from '../../server/api/call.js';
 import { checkStringFits } from '../string/length-limit.js';
 import { openZeroed } from '../string/zeroed.js';
@@ -20,6 +22,6 @@ export function openWritable(call: Call, length: number): boolean {
   const before = db.len;
   const kind = db.kind(e);
   const isReady = kind === Kind.StringRaw || isObject(kind);
-  if (!isReady || before < length) db.resizeString(e, Math.max(before, length));
+  if (!isReady || before < length) resizeString(db, e, Math.max(before, length));
   return before < length;
 }

@@ -10,6 +10,7 @@ import {
 } from '../../datastructs/hyperloglog/hyperloglog.js';
 import { scratch } from '../../datastructs/memory/scratch.js';
 import { isString, Kind } from '../../keyspace/kinds.js';
+import { resizeString } from '../../keyspace/string-forms.js';
 import { WRONG_TYPE } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -34,7 +35,7 @@ export function openRaw(call: Call, e: number): void {
   openChecked(call, e);
   const kind = call.db.kind(e);
   if (kind === Kind.StringEmbstr || kind === Kind.StringCompressed)
-    call.db.resizeString(e, call.db.len);
+    resizeString(call.db, e, call.db.len);
 }
 
 /** Stores an empty HyperLogLog under argument `i`, which has no entry. @returns the entry */
@@ -53,7 +54,7 @@ export function edit(call: Call, e: number): HyperLogLog {
 export function storeEdited(call: Call, e: number): void {
   const { db } = call;
   if (editor.moved) {
-    db.resizeString(e, editor.len);
+    resizeString(db, e, editor.len);
     const { buf, off, len } = editor;
     db.buf.set(buf.subarray(off, off + len), db.off);
     return;

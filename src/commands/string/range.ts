@@ -5,7 +5,9 @@
  * long string has its own block with spare capacity (LargeString), so repeated appends take time
  * proportional to the bytes appended.
  */
+
 import { EventClass } from '../../keyspace/events.js';
+import { resizeString } from '../../keyspace/string-forms.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -148,7 +150,7 @@ function lengthOf(call: Call, e: number): number {
 /** Opens argument 1's string, `length` bytes long and raw; a new one (`e` is 0) is all zeros. */
 function openRaw(call: Call, e: number, length: number): void {
   if (e === 0) openZeroed(call, length);
-  else call.db.resizeString(e, length);
+  else resizeString(call.db, e, length);
 }
 
 /** Copies argument `i` to `offset` in the open string. */

@@ -1,7 +1,8 @@
 /** Creates the zero-filled string that SETRANGE, SETBIT and BITFIELD start from on a missing key. */
-import { INLINE_GROWTH_MAX } from '../../keyspace/database.js';
+
 import { Kind } from '../../keyspace/kinds.js';
 import { LargeString } from '../../keyspace/large-string.js';
+import { INLINE_GROWTH_MAX } from '../../keyspace/string-forms.js';
 import type { Call } from '../../server/api/call.js';
 
 const ZEROS = new Uint8Array(INLINE_GROWTH_MAX);

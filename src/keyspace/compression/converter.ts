@@ -2,9 +2,11 @@
  * Converts single strings between the plain and the compressed form, and notices compressed ones that are read
  * often. A conversion is no change of the key: snapshots, WATCH, tracking and the access clock are not involved.
  */
+
 import type { Database } from '../database.js';
 import type { Keyspace } from '../keyspace.js';
 import { INCOMPRESSIBLE, KIND_MASK, Kind, UNUSED } from '../kinds.js';
+import { storeCompressed } from '../string-forms.js';
 import { Codec } from './codec.js';
 import { CompressedStrings, READS_AT } from './compressed-strings.js';
 import { looksRandom } from './looks-random.js';
@@ -89,7 +91,7 @@ export class Converter {
     if (form === undefined) db.dict.setMeta(e, db.dict.meta(e) | INCOMPRESSIBLE);
     else {
       db.compressed ??= new CompressedStrings(this.inflate, this.codec.inflaters);
-      db.storeCompressed(e, form);
+      storeCompressed(db, e, form);
     }
   }
 

@@ -3,9 +3,11 @@
  * UNUSED. A lookup clears the mark, in the store that updates the access clock anyway. A string that is still marked
  * in the next round is compressed. So this works under every eviction policy, and adds nothing to a lookup.
  */
+
 import type { Database } from '../database.js';
 import type { Keyspace } from '../keyspace.js';
 import { KIND_MASK, Kind, UNUSED } from '../kinds.js';
+import { expandString } from '../string-forms.js';
 import { DICTIONARY_AT, READS_AT } from './compressed-strings.js';
 import type { Converter } from './converter.js';
 import { PlainStrings } from './plain-strings.js';
@@ -115,7 +117,7 @@ export class Sweep {
     const isStale = !rules.allowsDictionary && db.buf[db.off + DICTIONARY_AT] !== 0;
     const expands = rules.expands?.(db.stringLength(e)) ?? false;
     if (!expands && !isStale) return false;
-    db.expandString(e);
+    expandString(db, e);
     if (!expands) this.converter.force(db, e);
     return true;
   }

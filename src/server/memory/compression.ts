@@ -9,6 +9,7 @@
  * The last two are steps of making room (memory-limit.ts). After the directive is turned off,
  * the sweep decompresses as far as `maxmemory` allows.
  */
+
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import { Converter } from '../../keyspace/compression/converter.js';
 import { Sweep, type SweepRules } from '../../keyspace/compression/sweep.js';
@@ -16,6 +17,7 @@ import type { Database } from '../../keyspace/database.js';
 import type { KeyspaceObserver } from '../../keyspace/events.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { Kind } from '../../keyspace/kinds.js';
+import { expandString } from '../../keyspace/string-forms.js';
 import { cpuStopwatch } from '../../platform/cpu-stopwatch.js';
 import type { Clock } from '../api/clock.js';
 import type { Config } from '../config/config.js';
@@ -263,7 +265,7 @@ export class Compression {
         continue;
       const mayDisplace =
         isCache && this.sweep.plainBytes() < 2 * PLAIN_SHARE * parts.keyspace.meter.usedBytes;
-      if (mayDisplace || this.hasRoomFor(db.stringLength(e))) db.expandString(e);
+      if (mayDisplace || this.hasRoomFor(db.stringLength(e))) expandString(db, e);
     }
   }
 }
