@@ -324,36 +324,21 @@ export class Database {
     keepTtl: boolean,
     kind = stringKind(value, off, len),
   ): void {
-    const { dict } = this;
-    if (len > INLINE_MAX) {
-      // In place, unless a snapshot may need the old value.
-      const isOwn = this.kind(e) === Kind.StringLarge && this.cut === undefined;
-      if (isOwn && this.overwriteLarge(e, value, off, len)) {
-        if (!keepTtl) this.persist(e);
-      } else
-        this.setObject(
-          e,
-          Kind.StringLarge,
-          LargeString.copyOf(this.arena, value, off, len),
-          keepTtl,
-        );
-      return;
-    }
-    const meta = this.vacate(e, keepTtl);
-    const skip = (meta & VOLATILE) !== 0 ? SLOT_BYTES : 0;
-    dict.resizeValue(e, skip + len, skip);
-    copyBytes(value, off, len, dict.buf, dict.valOff + skip);
-    dict.setMeta(e, (meta & ~KIND_MASK) | kind);
-    this.plain?.count(e, 1);
-    if (this.waiters !== undefined) this.notifyReplaced(e);
+    if (len > INLINE_MAX) this.setLarge(e, value, off, len, keepTtl);
+    else this.setRaw(e, kind, value, off, len, keepTtl);
   }
 
-  private overwriteLarge(e: number, value: Uint8Array, off: number, len: number): boolean {
-    this.plain?.count(e, -1);
-    const fits = (this.objectOf(e) as LargeString).overwrite(value, off, len);
-    this.dict.setMeta(e, this.dict.meta(e) & ~INCOMPRESSIBLE);
-    this.plain?.count(e, 1);
-    return fits;
+  private setLarge(e: number, value: Uint8Array, off: number, len: number, keepTtl: boolean): void {
+    // In place, unless a snapshot may need the old value.
+    if (this.kind(e) === Kind.StringLarge && this.cut === undefined) {
+      this.plain?.count(e, -1);
+      const fits = (this.objectOf(e) as LargeString).overwrite(value, off, len);
+      this.dict.setMeta(e, this.dict.meta(e) & ~INCOMPRESSIBLE);
+      this.plain?.count(e, 1);
+      if (fits && !keepTtl) this.persist(e);
+      if (fits) return;
+    }
+    this.setObject(e, Kind.StringLarge, LargeString.copyOf(this.arena, value, off, len), keepTtl);
   }
 
   // ---- collections: small ones are stored inline in the key's block, large ones as objects
@@ -522,7 +507,13 @@ export class Database {
   /** Removes the key's TTL. @returns whether it had one */
   persist(e: number): boolean {
     if (!this.isVolatile(e)) return false;
-    this.dropSlot(e);
+    const { dict } = this;
+    this.freeSlot(e);
+    dict.locate(e);
+    const len = dict.valLen - SLOT_BYTES;
+    dict.buf.copyWithin(dict.valOff, dict.valOff + SLOT_BYTES, dict.valOff + dict.valLen);
+    dict.resizeValue(e, len);
+    dict.setMeta(e, dict.meta(e) & ~VOLATILE);
     return true;
   }
 
@@ -572,9 +563,7 @@ export class Database {
     const meta = this.dict.meta(e);
     if (this.blessed !== undefined) this.setBlessed(e, false);
     if (this.waiters !== undefined) this.notifyRemoved(e);
-    if ((meta & KIND_MASK) >= Kind.HashListpackEx) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
-    if (isObject(meta & KIND_MASK)) this.freeObject(e);
-    else if ((meta & KIND_MASK) === Kind.StringCompressed) this.countCompressed(e, -1);
+    if ((meta & KIND_MASK) > Kind.StringRaw) this.freeValue(e, meta & KIND_MASK);
     if ((meta & VOLATILE) !== 0) this.freeSlot(e);
     this.dict.remove(e);
   }
@@ -781,17 +770,6 @@ export class Database {
     return readUint32(this.dict.buf, this.dict.valOff);
   }
 
-  /** Frees the expiry slot and removes its number from the value bytes. */
-  private dropSlot(e: number): void {
-    const { dict } = this;
-    this.freeSlot(e);
-    dict.locate(e);
-    const len = dict.valLen - SLOT_BYTES;
-    dict.buf.copyWithin(dict.valOff, dict.valOff + SLOT_BYTES, dict.valOff + dict.valLen);
-    dict.resizeValue(e, len);
-    dict.setMeta(e, dict.meta(e) & ~VOLATILE);
-  }
-
   private freeSlot(e: number): void {
     if (this.blessed?.has(e)) this.blessed.volatile--;
     const slot = this.slot(e);
@@ -831,6 +809,13 @@ export class Database {
     return this.objects.add(object);
   }
 
+  /** Frees what a value has outside its key's block. */
+  private freeValue(e: number, kind: number): void {
+    if (kind >= Kind.HashListpackEx) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
+    if (isObject(kind)) this.freeObject(e);
+    else if (kind === Kind.StringCompressed) this.countCompressed(e, -1);
+  }
+
   freeObject(e: number): void {
     const object = this.takeObject(e);
     endLoan<Database>(object, this);
@@ -860,9 +845,7 @@ export class Database {
     if (this.cut !== undefined) this.beforeLoss(this.cut, e);
     this.plain?.count(e, -1);
     let meta = this.dict.meta(e) & ~(UNUSED | INCOMPRESSIBLE);
-    if ((meta & KIND_MASK) >= Kind.HashListpackEx) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
-    if (isObject(meta & KIND_MASK)) this.freeObject(e);
-    else if ((meta & KIND_MASK) === Kind.StringCompressed) this.countCompressed(e, -1);
+    if ((meta & KIND_MASK) > Kind.StringRaw) this.freeValue(e, meta & KIND_MASK);
     if ((meta & VOLATILE) !== 0 && !keepTtl) {
       this.freeSlot(e);
       meta &= ~VOLATILE;
