@@ -35,8 +35,9 @@ function hasWork({ clients, clock, databasesCron, keyspace }: Server): boolean {
   if (databasesCron.compression?.isBusy) return true;
   const nextRunMs = clock.now() + IDLE_PERIOD_MS;
   return keyspace.databases.some(
-    ({ dict, expires, fieldExpires, size }) =>
+    ({ content, dict, size }) =>
       dict.rehashAt >= 0 ||
-      (size > 0 && Math.min(expires.earliest(), fieldExpires.earliest()) <= nextRunMs),
+      (size > 0 &&
+        Math.min(content.expires.earliest(), content.fieldExpires.earliest()) <= nextRunMs),
   );
 }

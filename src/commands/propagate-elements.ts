@@ -23,6 +23,6 @@ export function propagateElements(
 
 /** Must follow a new value of argument `i` that was propagated after a DEL, which unblesses a key. */
 export function propagateBlessing(call: Call, i: number): void {
-  if (call.db.blessed?.has(call.readNoStats(i)))
+  if (call.db.content.blessed?.has(call.readNoStats(i)))
     call.propagateAs('BLESS', 'SET', call.args.view(i), 'NO-EVICT');
 }

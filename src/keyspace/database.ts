@@ -1,13 +1,6 @@
 /**
- * One numbered database: its keys, their values and their TTLs. Redis: db.c.
- *
- * Keys are stored in a Dict (see datastructs/dict.ts for the layout). An entry's value bytes depend
- * on its kind (kinds.ts):
- *
- *     [ expiry slot: 4 bytes, if VOLATILE ] [ string | listpack | intset | object ID: 4 bytes ]
- *
- * The listpack of a hash with field TTLs (Kind.HashListpackEx, HashWideEx) is preceded by its slot
- * number in `fieldExpires`.
+ * One numbered database: reads and writes the keys of its content (content.ts), and reports their
+ * changes to a running snapshot and to blocked clients. Redis: db.c.
  *
  * Methods take an entry number returned by `find`, where 0 means "no such key". An entry number
  * stays valid until the key is removed. `open` points `buf`, `off` and `len` at a string's bytes,
@@ -17,32 +10,25 @@
  * callers do (server/api/call.ts for commands).
  */
 
-import { Dict } from '../datastructs/dict.js';
-import { DOUBLE_FIELD } from '../datastructs/double-field.js';
+import type { Dict } from '../datastructs/dict.js';
 import type { SipHasher } from '../datastructs/hashing/siphash.js';
 import type { Arena } from '../datastructs/memory/arena.js';
-import { ArenaGroup } from '../datastructs/memory/arena-group.js';
 import { leaveToCollector } from '../datastructs/memory/collector-release.js';
-import { MemoryMeter } from '../datastructs/memory/memory-meter.js';
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
 import { type BigArray, RELEASE_MIN, release } from '../datastructs/memory/release.js';
-import type { SegmentPool } from '../datastructs/memory/segment-pool.js';
-import { SlabTables } from '../datastructs/memory/slab.js';
 import { readUint32, writeUint32 } from '../datastructs/memory/uint32.js';
 import { isInt64 } from '../text/int64.js';
 import { BlessedKeys } from './blessed-keys.js';
-import { type CompressedStrings, plainLength } from './compression/compressed-strings.js';
-import type { PlainStrings } from './compression/plain-strings.js';
+import { plainLength } from './compression/compressed-strings.js';
+import { Content, type ContentOptions, SLOT_BYTES } from './content.js';
 import type { Cut } from './cut.js';
 import { DiscardedMemory } from './discarded-memory.js';
 import { EncodingLimits } from './encoding-limits.js';
-import { ExpiryTable } from './expiry-table.js';
 import type { KeyWaiters } from './key-waiters.js';
 import {
   CLOCK_SHIFT,
   INCOMPRESSIBLE,
   isObject,
-  isTimedSet,
   KIND_MASK,
   Kind,
   UNUSED,
@@ -51,8 +37,8 @@ import {
 import { LargeString } from './large-string.js';
 import { endLoan, type Loan } from './loans.js';
 import type { PlacedValue } from './module/placed-value.js';
-import { type FieldOwner, ObjectTable, type OwnedObject } from './object-table.js';
-import { SlotIndex } from './slot-index.js';
+import type { OwnedObject } from './object-table.js';
+import type { SlotIndex } from './slot-index.js';
 
 /** Longest string that shares a block with its key, in bytes. */
 export const INLINE_MAX = 64 * 1024;
@@ -60,57 +46,26 @@ export const INLINE_MAX = 64 * 1024;
 export const EMBSTR_MAX = 44;
 /** Length of the longest 64-bit integer in decimal. */
 const INT_TEXT_MAX = 20;
-const SLOT_BYTES = 4;
 const REFERENCE_BYTES = 4;
-/** Stored instead of a slot in `fieldExpires` when no field has a TTL. */
-export const NO_SLOT = -1;
 
 export class Database {
   /** Whether a key ever held a module value, which cannot be rewritten as commands. */
   hasHadModuleValues = false;
-  /**
-   * Whether an object ever needed Redis 8's RDB format. Code that changes an object so that it does
-   * must set this flag.
-   */
-  hasNeededRedis8 = false;
-  /** Whether a key has ever been a stream. */
-  hasHadStreams = false;
-  /** Whether a member of a set has ever had a TTL. */
-  hasHadMemberTtls = false;
-  /** But for `loans`, they hold only this database's blocks, so that a flush can discard them whole. */
-  arenas: ArenaGroup;
   readonly loans = new Map<OwnedObject, Loan<Database>>();
+  content: Content<Database>;
+  /** `content.dict`, which saves each lookup a load. */
   dict: Dict;
-  expires: ExpiryTable;
-  /** The hashes and sets that have field TTLs, each with its earliest expiry time. */
-  fieldExpires: ExpiryTable;
-  objects = new ObjectTable();
-  /** The keys that must not be evicted; undefined while there are none. */
-  blessed: BlessedKeys | undefined = undefined;
-  /** Bytes of the objects in `objects`, and of `blessed`. */
-  objectBytes = DOUBLE_FIELD;
   /** Access clock given to new entries; kept up to date by the cron. */
   clock = 0;
   /** Gives new entries their clock instead, under an adaptive policy. */
   ranking: { added(db: Database, hash: number): number } | undefined = undefined;
-  /** Average TTL of the keys sampled by the expire cycle, in ms. */
-  avgTtlMs = DOUBLE_FIELD;
-  /** The slot at which the expire cycle takes its next sample. */
-  expireCursor = 0;
 
-  /** Undefined until a string is compressed. */
-  compressed: CompressedStrings<Database> | undefined = undefined;
-  /** Set by compression/sweep.ts. */
-  plain: PlainStrings | undefined = undefined;
   /** The clients blocked on keys of this database; undefined while there are none. */
   waiters: KeyWaiters<Database> | undefined = undefined;
   /** Called before an entry's object is replaced. */
   onReplaced: ((db: Database, e: number) => void) | undefined = undefined;
   /** The running snapshot's copy-on-write hooks; undefined while there is no snapshot. */
   cut: Cut<Database> | undefined = undefined;
-
-  /** The meter that currently counts `objectBytes` and the rest of the content. */
-  private counting: MemoryMeter | undefined = undefined;
 
   // The bytes located by `open`.
   buf: Uint8Array = EMPTY;
@@ -123,50 +78,19 @@ export class Database {
     readonly hasher: SipHasher,
     /** The size limits of the compact encodings. */
     readonly limits = new EncodingLimits(),
-    private readonly debugArena = false,
-    /** Sums `usedBytes` over all databases and holds the memory limit. */
-    readonly meter = new MemoryMeter(),
-    /** Whether to index keys by hash slot (cluster mode). */
-    readonly indexesSlots = false,
+    /** The same object for all databases of a keyspace. */
+    readonly options: ContentOptions = {},
     /** Shared with its twins, and with the database that replaces it. */
     readonly discarded = new DiscardedMemory(),
-    private readonly pool: SegmentPool | undefined = undefined,
+    content = new Content<Database>(options, discarded),
   ) {
-    this.objectBytes = 0;
-    this.avgTtlMs = 0;
-    this.arenas = this.makeArenas();
-    this.dict = this.makeDict();
-    const tables = new SlabTables((array) => this.discarded.add([array]));
-    this.expires = new ExpiryTable(tables);
-    this.fieldExpires = new ExpiryTable(tables);
-    this.countContent(meter);
+    this.content = content;
+    this.dict = content.dict;
   }
 
   /** The arena for new values. */
   get arena(): Arena {
-    return this.arenas.current;
-  }
-
-  private makeArenas(): ArenaGroup {
-    return new ArenaGroup({
-      debug: this.debugArena,
-      discarded: this.discarded.arrays,
-      pool: this.pool,
-    });
-  }
-
-  private makeDict(): Dict {
-    const { arenas } = this;
-    const dict = new Dict(
-      arenas.current,
-      undefined,
-      this.indexesSlots ? new SlotIndex() : undefined,
-    );
-    arenas.onSwitch = () => {
-      dict.arena = arenas.current;
-      dict.group = arenas;
-    };
-    return dict;
+    return this.content.arenas.current;
   }
 
   /** The keys of each hash slot. Exists only in cluster mode. */
@@ -181,12 +105,6 @@ export class Database {
   /** Whether its arenas may have blocks of live values. */
   get hasBlocks(): boolean {
     return this.size > 0 || this.loans.size > 0;
-  }
-
-  /** Bytes of all keys and values, their tables included. */
-  get usedBytes(): number {
-    const tables = this.dict.tableBytes + this.expires.bytes + this.fieldExpires.bytes;
-    return this.arenas.sum('usedBytes') + tables + this.objectBytes;
   }
 
   /**
@@ -254,11 +172,11 @@ export class Database {
   private openIndirect(e: number, kind: number, usesScratch: boolean): void {
     const { buf, off } = this;
     if (kind === Kind.StringLarge) {
-      const large = this.objects.get(readUint32(buf, off)) as LargeString;
+      const large = this.content.objects.get(readUint32(buf, off)) as LargeString;
       this.buf = large.buf;
       this.len = large.length;
     } else {
-      this.buf = this.compressed!.inflate(this, e, usesScratch);
+      this.buf = this.content.compressed!.inflate(this, e, usesScratch);
       this.len = plainLength(buf, off);
     }
     this.off = 0;
@@ -269,13 +187,6 @@ export class Database {
     const kind = this.openStored(e);
     if (kind === Kind.StringCompressed) return plainLength(this.buf, this.off);
     return kind === Kind.StringLarge ? (this.objectOf(e) as LargeString).length : this.len;
-  }
-
-  countCompressed(e: number, sign: 1 | -1): void {
-    const { dict } = this;
-    dict.locate(e);
-    const skip = this.isVolatile(e) ? SLOT_BYTES : 0;
-    this.compressed!.count(dict.buf, dict.valOff + skip, dict.valLen - skip, sign);
   }
 
   /** A copy of the string. */
@@ -307,7 +218,7 @@ export class Database {
     }
     const e = dict.insert(key, keyOff, keyLen, h, len, this.freshMeta(kind, h));
     copyBytes(value, off, len, dict.buf, dict.valOff);
-    this.plain?.count(e, 1);
+    this.content.plain?.count(e, 1);
     return e;
   }
 
@@ -331,10 +242,10 @@ export class Database {
   private setLarge(e: number, value: Uint8Array, off: number, len: number, keepTtl: boolean): void {
     // In place, unless a snapshot may need the old value.
     if (this.kind(e) === Kind.StringLarge && this.cut === undefined) {
-      this.plain?.count(e, -1);
+      this.content.plain?.count(e, -1);
       const fits = (this.objectOf(e) as LargeString).overwrite(value, off, len);
       this.dict.setMeta(e, this.dict.meta(e) & ~INCOMPRESSIBLE);
-      this.plain?.count(e, 1);
+      this.content.plain?.count(e, 1);
       if (fits && !keepTtl) this.persist(e);
       if (fits) return;
     }
@@ -345,7 +256,7 @@ export class Database {
 
   /** The object that an entry of an object kind refers to. */
   objectOf(e: number): unknown {
-    return this.objects.get(this.objectId(e));
+    return this.content.objects.get(this.content.firstWord(e));
   }
 
   /**
@@ -366,7 +277,7 @@ export class Database {
     const h = hash !== 0 ? hash : this.hasher.hash(key, keyOff, keyLen);
     const e = dict.insert(key, keyOff, keyLen, h, len, this.freshMeta(kind, h));
     copyBytes(value, off, len, dict.buf, dict.valOff);
-    this.plain?.count(e, 1);
+    this.content.plain?.count(e, 1);
     if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
     return e;
   }
@@ -388,9 +299,9 @@ export class Database {
     const meta = this.freshMeta(kind, h) | VOLATILE;
     const e = dict.insert(key, keyOff, keyLen, h, SLOT_BYTES + len, meta);
     copyBytes(value, off, len, dict.buf, dict.valOff + SLOT_BYTES);
-    writeUint32(dict.buf, dict.valOff, this.expires.add(e, atMs));
+    writeUint32(dict.buf, dict.valOff, this.content.expires.add(e, atMs));
     if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
-    this.plain?.count(e, 1);
+    this.content.plain?.count(e, 1);
     return e;
   }
 
@@ -409,7 +320,7 @@ export class Database {
     dict.resizeValue(e, skip + len, skip);
     copyBytes(value, off, len, dict.buf, dict.valOff + skip);
     dict.setMeta(e, (meta & ~KIND_MASK) | kind);
-    this.plain?.count(e, 1);
+    this.content.plain?.count(e, 1);
     if (this.waiters !== undefined) this.notifyReplaced(e);
   }
 
@@ -430,7 +341,7 @@ export class Database {
   setObject(e: number, kind: number, object: OwnedObject, keepTtl: boolean): void {
     this.dict.setMeta(e, this.vacate(e, keepTtl));
     this.storeObject(e, kind, object);
-    this.plain?.count(e, 1);
+    this.content.plain?.count(e, 1);
     if (kind === Kind.Module) this.notifyStored(e);
     if (this.waiters !== undefined) this.notifyReplaced(e);
   }
@@ -440,17 +351,8 @@ export class Database {
     const { dict } = this;
     const skip = this.isVolatile(e) ? SLOT_BYTES : 0;
     dict.resizeValue(e, skip + REFERENCE_BYTES);
-    writeUint32(dict.buf, dict.valOff + skip, this.addObject(object));
+    writeUint32(dict.buf, dict.valOff + skip, this.content.addObject(object));
     this.setKind(e, kind);
-  }
-
-  /** Updates the memory accounting of an object. Must be called after every change to it. */
-  updateMemory(object: OwnedObject): void {
-    const bytes = object.memoryBytes;
-    const grown = bytes - object.accountedBytes;
-    if (grown === 0) return;
-    object.accountedBytes = bytes;
-    this.accountObjects(grown);
   }
 
   /** Adds a key that does not exist yet, with an object as its value. @returns the new entry */
@@ -464,10 +366,10 @@ export class Database {
   ): number {
     const { dict } = this;
     const h = hash !== 0 ? hash : this.hasher.hash(key, keyOff, keyLen);
-    const id = this.addObject(object);
+    const id = this.content.addObject(object);
     const e = dict.insert(key, keyOff, keyLen, h, REFERENCE_BYTES, this.freshMeta(kind, h));
     writeUint32(dict.buf, dict.valOff, id);
-    this.plain?.count(e, 1);
+    this.content.plain?.count(e, 1);
     if (kind === Kind.Module) this.notifyStored(e);
     if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
     return e;
@@ -481,17 +383,17 @@ export class Database {
 
   /** The key's expiry time in Unix ms; -1 if it has no TTL. */
   expiry(e: number): number {
-    return this.isVolatile(e) ? this.expires.get(this.slot(e)) : -1;
+    return this.isVolatile(e) ? this.content.expires.get(this.content.expirySlot(e)) : -1;
   }
 
   /** Like `expiry`, but exact over the whole 64-bit range. */
   expiryExact(e: number): bigint {
-    return this.isVolatile(e) ? this.expires.getExact(this.slot(e)) : -1n;
+    return this.isVolatile(e) ? this.content.expires.getExact(this.content.expirySlot(e)) : -1n;
   }
 
   setExpiry(e: number, atMs: number | bigint): void {
     if (this.isVolatile(e)) {
-      this.expires.set(this.slot(e), atMs);
+      this.content.expires.set(this.content.expirySlot(e), atMs);
       return;
     }
     const { dict } = this;
@@ -499,16 +401,16 @@ export class Database {
     const len = dict.valLen;
     dict.resizeValue(e, len + SLOT_BYTES);
     dict.buf.copyWithin(dict.valOff + SLOT_BYTES, dict.valOff, dict.valOff + len);
-    writeUint32(dict.buf, dict.valOff, this.expires.add(e, atMs));
+    writeUint32(dict.buf, dict.valOff, this.content.expires.add(e, atMs));
     dict.setMeta(e, dict.meta(e) | VOLATILE);
-    if (this.blessed?.has(e)) this.blessed.volatile++;
+    if (this.content.blessed?.has(e)) this.content.blessed.volatile++;
   }
 
   /** Removes the key's TTL. @returns whether it had one */
   persist(e: number): boolean {
     if (!this.isVolatile(e)) return false;
     const { dict } = this;
-    this.freeSlot(e);
+    this.content.freeExpirySlot(e);
     dict.locate(e);
     const len = dict.valLen - SLOT_BYTES;
     dict.buf.copyWithin(dict.valOff, dict.valOff + SLOT_BYTES, dict.valOff + dict.valLen);
@@ -517,54 +419,31 @@ export class Database {
     return true;
   }
 
-  /**
-   * A lower bound on the expiry times of the fields of a hash (Kind.Hash*Ex), in Unix ms. Infinity
-   * if no field has a TTL.
-   */
-  fieldExpiry(e: number): number {
-    const slot = this.fieldSlot(e);
-    return slot === NO_SLOT ? Number.POSITIVE_INFINITY : this.fieldExpires.get(slot);
-  }
-
-  /** Sets the time that `fieldExpiry` returns. Infinity means that no field has a TTL. */
-  setFieldExpiry(e: number, atMs: number): void {
-    const slot = this.fieldSlot(e);
-    if (atMs === Number.POSITIVE_INFINITY) {
-      if (slot === NO_SLOT) return;
-      const moved = this.fieldExpires.remove(slot);
-      if (moved !== 0) this.setFieldSlot(moved, slot);
-      this.setFieldSlot(e, NO_SLOT);
-    } else if (slot === NO_SLOT) {
-      this.hasHadMemberTtls ||= isTimedSet(this.kind(e));
-      this.setFieldSlot(e, this.fieldExpires.add(e, atMs));
-    } else this.fieldExpires.set(slot, atMs);
-  }
-
   // ---- keys
 
   isBlessed(e: number): boolean {
-    return this.blessed?.has(e) ?? false;
+    return this.content.blessed?.has(e) ?? false;
   }
 
   /** The mark belongs to the key, so a new value keeps it. */
   setBlessed(e: number, isBlessed: boolean): void {
     if (this.isBlessed(e) === isBlessed) return;
-    const blessed = this.blessed ?? new BlessedKeys();
+    const blessed = this.content.blessed ?? new BlessedKeys();
     const { bytes } = blessed;
     blessed.toggle(e, this.isVolatile(e));
-    this.blessed = blessed.size > 0 ? blessed : undefined;
-    this.accountObjects((this.blessed?.bytes ?? 0) - bytes);
+    this.content.blessed = blessed.size > 0 ? blessed : undefined;
+    this.content.accountObjects((this.content.blessed?.bytes ?? 0) - bytes);
   }
 
   /** Removes a key and frees its value. */
   remove(e: number): void {
     if (this.cut !== undefined) this.beforeLoss(this.cut, e);
-    this.plain?.count(e, -1);
+    this.content.plain?.count(e, -1);
     const meta = this.dict.meta(e);
-    if (this.blessed !== undefined) this.setBlessed(e, false);
+    if (this.content.blessed !== undefined) this.setBlessed(e, false);
     if (this.waiters !== undefined) this.notifyRemoved(e);
     if ((meta & KIND_MASK) > Kind.StringRaw) this.freeValue(e, meta & KIND_MASK);
-    if ((meta & VOLATILE) !== 0) this.freeSlot(e);
+    if ((meta & VOLATILE) !== 0) this.content.freeExpirySlot(e);
     this.dict.remove(e);
   }
 
@@ -577,17 +456,16 @@ export class Database {
         holder.beforeChange(e);
         object.moveTo(holder.arena);
         endLoan(object, holder);
-        holder.updateMemory(object);
+        holder.content.updateMemory(object);
       }
     }
   }
 
   /** A copy of an inline value (listpack, intset, short string). */
   rawValue(e: number): Buffer {
-    const { dict } = this;
-    dict.locate(e);
-    const skip = this.isVolatile(e) ? SLOT_BYTES : 0;
-    return Buffer.from(dict.buf.subarray(dict.valOff + skip, dict.valOff + dict.valLen));
+    const at = this.content.locateValue(e);
+    const { buf, valLen, valOff } = this.dict;
+    return Buffer.from(buf.subarray(at, valOff + valLen));
   }
 
   /** Access clock of an entry (24 bits). */
@@ -616,84 +494,34 @@ export class Database {
   clear(): void {
     this.endLoans();
     this.waiters?.cleared();
-    if (this.cut !== undefined) {
-      this.detach(this.cut);
-      return;
-    }
-    const { resizePaused } = this.dict;
-    this.discardContent();
-    this.arenas = this.makeArenas();
-    this.dict = this.makeDict();
-    this.dict.resizePaused = resizePaused;
-    this.objects = new ObjectTable();
-    this.blessed = undefined;
-    this.compressed = undefined;
-    this.plain = undefined;
-    this.objectBytes = 0;
-    this.countContent(this.meter);
-    this.avgTtlMs = 0;
-    this.expireCursor = 0;
+    const { content, cut } = this;
+    content.setMeter(undefined);
+    content.plain = undefined; // it reads the strings through this database
+    this.content = new Content(this.options, this.discarded);
+    this.dict = this.content.dict;
+    this.dict.resizePaused = content.dict.resizePaused;
+    this.cut = undefined;
+    if (cut === undefined) content.discard();
+    else cut.detached(this.twin(content));
   }
 
   /** Discards all keys. The database stays empty, and is no longer metered. */
   retire(): void {
     this.clear();
-    this.countContent(undefined);
+    this.content.setMeter(undefined);
   }
 
-  /**
-   * Discards all keys. The database is unusable
-   * afterwards.
-   */
-  discardContent(): void {
-    this.countContent(undefined);
-    for (const arena of this.arenas.all) this.discarded.add(arena.takeMemory());
-    this.discarded.add(this.dict.takeMemory());
-    this.discarded.add(this.expires.clear());
-    this.discarded.add(this.fieldExpires.clear());
-    if (this.objects.top > 0) this.discarded.flushed.push(this.objects);
-  }
-
-  /** Hands all keys over to the snapshot in a separate database, and leaves this one empty. */
-  private detach(cut: Cut<Database>): void {
-    const { arenas, dict, expires, fieldExpires, objects, objectBytes } = this;
-    const twin = this.twin();
-    this.countContent(undefined);
-    twin.countContent(undefined);
-    this.arenas = this.makeArenas();
-    this.dict = this.makeDict();
-    this.dict.resizePaused = dict.resizePaused;
-    this.expires = twin.expires;
-    this.fieldExpires = twin.fieldExpires;
-    this.objects = twin.objects;
-    this.objectBytes = 0;
-    this.avgTtlMs = 0;
-    this.expireCursor = 0;
-    this.cut = undefined;
-    twin.arenas = arenas;
-    twin.dict = dict;
-    twin.expires = expires;
-    twin.fieldExpires = fieldExpires;
-    twin.objects = objects;
-    twin.blessed = this.blessed;
-    twin.compressed = this.compressed;
-    this.blessed = undefined;
-    this.compressed = undefined;
-    this.plain = undefined;
-    twin.objectBytes = objectBytes;
-    this.countContent(this.meter);
-    twin.countContent(twin.meter);
-    cut.detached(twin);
-  }
-
-  /**
-   * Creates an empty database for data that only a snapshot needs, or for a value under
-   * construction. It has its own meter, so its content does not count as dataset memory. This
-   * database releases the memory that the twin discards.
-   */
-  twin(): Database {
-    const { debugArena, discarded, hasher, index, limits } = this;
-    const twin = new Database(index, hasher, limits, debugArena, undefined, false, discarded);
+  /** Creates an unmetered database, for a snapshot's own data or a value under construction. */
+  twin(content?: Content<Database>): Database {
+    const options = { debugArena: this.options.debugArena };
+    const twin = new Database(
+      this.index,
+      this.hasher,
+      this.limits,
+      options,
+      this.discarded,
+      content,
+    );
     twin.clock = this.clock;
     return twin;
   }
@@ -704,20 +532,6 @@ export class Database {
     const isOwn = isObject(this.kind(e)) && !this.loans.has(this.objectOf(e) as OwnedObject);
     if (!isOwn || !cut.beforeLoss(e)) cut.beforeChange(e);
   }
-
-  /** See Dict.compactEntries. */
-  compactEntries(count: number): boolean {
-    return this.dict.compactEntries(count, this.renumbered);
-  }
-
-  private readonly renumbered = (from: number, e: number): void => {
-    if (this.blessed?.has(from)) for (const one of [from, e]) this.blessed.toggle(one, false);
-    this.plain?.renumbered(from, e);
-    if (this.isVolatile(e)) this.expires.setEntry(this.slot(e), e);
-    if (this.kind(e) < Kind.HashListpackEx) return;
-    const slot = this.fieldSlot(e);
-    if (slot !== NO_SLOT) this.fieldExpires.setEntry(slot, e);
-  };
 
   /**
    * Releases one piece of unused memory, which can take some milliseconds.
@@ -732,13 +546,13 @@ export class Database {
       return true;
     }
     if (this.discarded.disposeFlushed() || this.dict.trim()) return true;
-    for (const arena of this.arenas.all) if (arena.trim(give)) return true;
+    for (const arena of this.content.arenas.all) if (arena.trim(give)) return true;
     return false;
   }
 
   /** The number of values that have yet to be freed, and of pieces that `trim` has yet to release. */
   get discardedPieces(): number {
-    return this.arenas.all.reduce(
+    return this.content.arenas.all.reduce(
       (sum, { lazyFree }) => sum + lazyFree.length,
       this.discarded.arrays.length,
     );
@@ -748,72 +562,11 @@ export class Database {
     return kind | ((this.ranking?.added(this, hash) ?? this.clock) << CLOCK_SHIFT);
   }
 
-  /** Moves the accounting of all content to `meter`; undefined stops the accounting. */
-  private countContent(meter: MemoryMeter | undefined): void {
-    if (this.counting !== undefined) this.counting.add(-this.objectBytes);
-    this.counting = meter;
-    meter?.add(this.objectBytes);
-    this.arenas.setMeter(meter);
-    this.dict.setMeter(meter);
-    this.expires.setMeter(meter);
-    this.fieldExpires.setMeter(meter);
-  }
-
-  private accountObjects(bytes: number): void {
-    this.objectBytes += bytes;
-    this.counting?.add(bytes);
-    if (bytes >= RELEASE_MIN) this.pool?.onGrowth(bytes);
-  }
-
-  private slot(e: number): number {
-    this.dict.locate(e);
-    return readUint32(this.dict.buf, this.dict.valOff);
-  }
-
-  private freeSlot(e: number): void {
-    if (this.blessed?.has(e)) this.blessed.volatile--;
-    const slot = this.slot(e);
-    const moved = this.expires.remove(slot);
-    if (moved === 0) return;
-    this.dict.locate(moved);
-    writeUint32(this.dict.buf, this.dict.valOff, slot);
-  }
-
-  private fieldSlot(e: number): number {
-    if (isObject(this.kind(e))) return (this.objectOf(e) as FieldOwner).expirySlot;
-    this.open(e);
-    return readUint32(this.buf, this.off);
-  }
-
-  setFieldSlot(e: number, slot: number): void {
-    if (isObject(this.kind(e))) {
-      (this.objectOf(e) as FieldOwner).expirySlot = slot;
-      return;
-    }
-    this.open(e);
-    writeUint32(this.buf, this.off, slot);
-  }
-
-  private objectId(e: number): number {
-    const { dict } = this;
-    dict.locate(e);
-    return readUint32(dict.buf, dict.valOff + (this.isVolatile(e) ? SLOT_BYTES : 0));
-  }
-
-  private addObject(object: OwnedObject): number {
-    object.accountedBytes = 0;
-    if (object.needsRedis8) this.hasNeededRedis8 = true;
-    if (object.isStream) this.hasHadStreams = true;
-    if (object.ledger !== undefined) object.ledger = this;
-    this.updateMemory(object);
-    return this.objects.add(object);
-  }
-
   /** Frees what a value has outside its key's block. */
   private freeValue(e: number, kind: number): void {
-    if (kind >= Kind.HashListpackEx) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
+    if (kind >= Kind.HashListpackEx) this.content.setFieldExpiry(e, Number.POSITIVE_INFINITY);
     if (isObject(kind)) this.freeObject(e);
-    else if (kind === Kind.StringCompressed) this.countCompressed(e, -1);
+    else if (kind === Kind.StringCompressed) this.content.countCompressed(e, -1);
   }
 
   freeObject(e: number): void {
@@ -828,10 +581,10 @@ export class Database {
 
   /** Detaches the object from an entry, whose kind the caller must change. */
   takeObject(e: number): OwnedObject {
-    const id = this.objectId(e);
-    const object = this.objects.get(id) as OwnedObject;
-    this.accountObjects(-object.accountedBytes);
-    this.objects.remove(id);
+    const id = this.content.firstWord(e);
+    const object = this.content.objects.get(id) as OwnedObject;
+    this.content.accountObjects(-object.accountedBytes);
+    this.content.objects.remove(id);
     if (this.kind(e) === Kind.Module) (object as PlacedValue<Database>).removed(this);
     return object;
   }
@@ -843,11 +596,11 @@ export class Database {
   private vacate(e: number, keepTtl: boolean): number {
     if (this.onReplaced !== undefined && isObject(this.kind(e))) this.onReplaced(this, e);
     if (this.cut !== undefined) this.beforeLoss(this.cut, e);
-    this.plain?.count(e, -1);
+    this.content.plain?.count(e, -1);
     let meta = this.dict.meta(e) & ~(UNUSED | INCOMPRESSIBLE);
     if ((meta & KIND_MASK) > Kind.StringRaw) this.freeValue(e, meta & KIND_MASK);
     if ((meta & VOLATILE) !== 0 && !keepTtl) {
-      this.freeSlot(e);
+      this.content.freeExpirySlot(e);
       meta &= ~VOLATILE;
       this.dict.setMeta(e, meta);
     }

@@ -47,12 +47,14 @@ export class DetachedValue {
     const { kind, buf, off, len, object } = this;
     if (object !== undefined) {
       const e = db.addObjectKey(key, keyOff, keyLen, hash, kind, object);
-      if (this.fieldExpiryMs !== Number.POSITIVE_INFINITY) db.setFieldExpiry(e, this.fieldExpiryMs);
+      if (this.fieldExpiryMs !== Number.POSITIVE_INFINITY)
+        db.content.setFieldExpiry(e, this.fieldExpiryMs);
       return e;
     }
     if (isString(kind)) return db.addString(key, keyOff, keyLen, hash, buf, off, len);
     const e = db.addRaw(key, keyOff, keyLen, hash, kind, buf, off, len);
-    if (this.fieldExpiryMs !== Number.POSITIVE_INFINITY) db.setFieldExpiry(e, this.fieldExpiryMs);
+    if (this.fieldExpiryMs !== Number.POSITIVE_INFINITY)
+      db.content.setFieldExpiry(e, this.fieldExpiryMs);
     return e;
   }
 

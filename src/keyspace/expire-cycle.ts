@@ -110,8 +110,8 @@ export class ExpireCycle {
     this.runSlice(Number.POSITIVE_INFINITY);
     let next = Number.POSITIVE_INFINITY;
     if (this.unfinished || !this.options.isActive()) return next;
-    for (const { expires, fieldExpires } of this.keyspace.databases) {
-      next = Math.min(next, expires.earliest(), fieldExpires.earliest());
+    for (const { content } of this.keyspace.databases) {
+      next = Math.min(next, content.expires.earliest(), content.fieldExpires.earliest());
     }
     return next;
   }
@@ -164,7 +164,7 @@ export class ExpireCycle {
    * @returns whether the database has no expired keys left
    */
   private expireIn(db: Database, now: number, end: number): boolean {
-    const { expires } = db;
+    const { expires } = db.content;
     const { micros } = this.options;
     let block = expires.expiredBlockBelow(expires.blocks, now);
     let removals = 0;
@@ -186,7 +186,7 @@ export class ExpireCycle {
    * @returns the number of keys removed
    */
   private expireBlock(db: Database, block: number, now: number): number {
-    const { expires } = db;
+    const { expires } = db.content;
     const { keyspace, expired } = this;
     const first = block * BLOCK_SLOTS;
     let count = 0;
@@ -214,17 +214,17 @@ export class ExpireCycle {
     let sampled = 0;
     let expired = 0;
     for (const db of this.keyspace.databases) {
-      const { expires } = db;
+      const { expires } = db.content;
       const count = Math.min(SAMPLES, expires.size);
       if (count === 0) {
-        db.avgTtlMs = 0;
+        db.content.avgTtlMs = 0;
         continue;
       }
       let ttlSum = 0;
       let ttls = 0;
       for (let i = 0; i < count; i++) {
-        if (db.expireCursor >= expires.size) db.expireCursor = 0;
-        const ttl = expires.get(db.expireCursor++) - now;
+        if (db.content.expireCursor >= expires.size) db.content.expireCursor = 0;
+        const ttl = expires.get(db.content.expireCursor++) - now;
         if (ttl < 0) expired++;
         else {
           ttlSum += ttl;
@@ -232,7 +232,7 @@ export class ExpireCycle {
         }
       }
       sampled += count;
-      if (ttls > 0) db.avgTtlMs = smoothed(db.avgTtlMs, ttlSum / ttls);
+      if (ttls > 0) db.content.avgTtlMs = smoothed(db.content.avgTtlMs, ttlSum / ttls);
     }
     const share = sampled > 0 ? expired / sampled : 0;
     this.staleShare = share * STALE_WEIGHT + this.staleShare * (1 - STALE_WEIGHT);

@@ -2,8 +2,10 @@
  * Moves or copies a value with its TTLs and blessing to another key. `target` may be the same
  * database, and must not have that key. As in Redis, the new key gets a new access clock.
  */
+
 import { CompressedStrings } from './compression/compressed-strings.js';
-import { type Database, NO_SLOT } from './database.js';
+import { NO_SLOT } from './content.js';
+import type { Database } from './database.js';
 import { isObject, Kind } from './kinds.js';
 import { beginLoan, endLoan, LENT_MIN_BYTES } from './loans.js';
 import type { PlacedValue } from './module/placed-value.js';
@@ -27,8 +29,8 @@ export function copyKey(db: Database, e: number, target: Database, key: Uint8Arr
     ? target.addObjectKey(key, 0, key.length, 0, kind, object)
     : copyInline(db, e, target, key);
   if (kind >= Kind.HashListpackEx) {
-    target.setFieldSlot(added, NO_SLOT);
-    target.setFieldExpiry(added, db.fieldExpiry(e));
+    target.content.setFieldSlot(added, NO_SLOT);
+    target.content.setFieldExpiry(added, db.content.fieldExpiry(e));
   }
   copyAttributes(db, e, target, added);
   return added;
@@ -37,13 +39,13 @@ export function copyKey(db: Database, e: number, target: Database, key: Uint8Arr
 /** Moves an object but not its blocks. The caller must remove or overwrite the old entry. */
 export function handOver(db: Database, e: number, target: Database, key: Uint8Array): number {
   const kind = db.kind(e);
-  const fieldExpiryMs = kind >= Kind.HashListpackEx ? db.fieldExpiry(e) : undefined;
-  if (fieldExpiryMs !== undefined) db.setFieldExpiry(e, Number.POSITIVE_INFINITY);
-  db.plain?.count(e, -1);
+  const fieldExpiryMs = kind >= Kind.HashListpackEx ? db.content.fieldExpiry(e) : undefined;
+  if (fieldExpiryMs !== undefined) db.content.setFieldExpiry(e, Number.POSITIVE_INFINITY);
+  db.content.plain?.count(e, -1);
   const object = db.takeObject(e);
   db.setKind(e, Kind.StringRaw);
   const added = target.addObjectKey(key, 0, key.length, 0, kind, object);
-  if (fieldExpiryMs !== undefined) target.setFieldExpiry(added, fieldExpiryMs);
+  if (fieldExpiryMs !== undefined) target.content.setFieldExpiry(added, fieldExpiryMs);
   copyAttributes(db, e, target, added);
   return added;
 }
@@ -56,7 +58,7 @@ function lendOrMoveBlocks(db: Database, e: number, holder: Database, key: Uint8A
   if (holder === lender) return;
   const isCollection = kind !== Kind.Module && kind !== Kind.StringLarge;
   // The lender's meter counts the blocks. A slot export holds positions that its flush would move.
-  const mayLend = holder.meter === lender.meter && !lender.indexesSlots;
+  const mayLend = holder.options === lender.options && !lender.options.indexesSlots;
   if (isCollection && mayLend && object.sharedBytes >= LENT_MIN_BYTES)
     beginLoan(object, { lender, holder, key: new Uint8Array(key) });
   else object.moveTo(holder.arena);
@@ -69,16 +71,16 @@ function copyAttributes(db: Database, e: number, target: Database, added: number
 
 function copyInline(db: Database, e: number, target: Database, key: Uint8Array): number {
   const kind = db.openStored(e);
-  if (kind === Kind.StringCompressed && target.meter !== db.meter) {
+  if (kind === Kind.StringCompressed && target.options !== db.options) {
     // Another keyspace does not have the dictionaries.
     db.open(e, true);
     return target.addString(key, 0, key.length, 0, db.buf, 0, db.len, Kind.StringRaw);
   }
   const added = target.addRaw(key, 0, key.length, 0, kind, db.buf, db.off, db.len);
   if (kind === Kind.StringCompressed) {
-    const { inflate, inflaters } = db.compressed!;
-    target.compressed ??= new CompressedStrings(inflate, inflaters);
-    target.countCompressed(added, 1);
+    const { inflate, inflaters } = db.content.compressed!;
+    target.content.compressed ??= new CompressedStrings(inflate, inflaters);
+    target.content.countCompressed(added, 1);
   }
   return added;
 }

@@ -9,8 +9,8 @@ import { SipHasher } from '../datastructs/hashing/siphash.js';
 import { MemoryMeter } from '../datastructs/memory/memory-meter.js';
 import { SegmentPool } from '../datastructs/memory/segment-pool.js';
 import type { Work } from '../datastructs/work.js';
+import type { ContentOptions } from './content.js';
 import { Database } from './database.js';
-import type { DiscardedMemory } from './discarded-memory.js';
 import { EncodingLimits } from './encoding-limits.js';
 import {
   EventClass,
@@ -26,14 +26,10 @@ import type { OwnExpiries } from './own-expiries.js';
 
 const REMOVAL_CLASS = { expired: EventClass.Expired, evicted: EventClass.Evicted } as const;
 
-export interface KeyspaceOptions {
+export interface KeyspaceOptions extends Pick<ContentOptions, 'debugArena' | 'indexesSlots'> {
   databases: number;
   /** Returns a random number in [0, 1). Seeds the hash function and picks random keys. */
   random: () => number;
-  /** Validates every free in the arenas. Slow; for tests. */
-  debugArena?: boolean;
-  /** Whether to index keys by hash slot (cluster mode). */
-  indexesSlots?: boolean;
 }
 
 /** An eviction policy that has state of its own (eviction/adaptive.ts). */
@@ -105,34 +101,15 @@ export class Keyspace {
   private replacesLazily = false;
   private readonly countReplaced = (db: Database, e: number) => this.noteLazy(db, e);
 
-  constructor(private readonly options: KeyspaceOptions) {
-    this.hits = 0;
-    this.misses = 0;
-    this.expired = 0;
-    this.expiredByCycle = 0;
-    this.expiredFields = 0;
-    this.expiredFieldsByCycle = 0;
-    this.evicted = 0;
-    this.lazyFreed = 0;
-    const { random } = options;
+  constructor(options: KeyspaceOptions) {
+    this.resetCounters();
+    const { databases, debugArena, indexesSlots, random } = options;
     this.random = random;
     this.hasher = new SipHasher(random() * 0x100000000, random() * 0x100000000);
+    const shared = { debugArena, indexesSlots, meter: this.meter, pool: this.pool };
     this.databases = [];
-    for (let i = 0; i < options.databases; i++) this.databases.push(this.makeDatabase(i));
-  }
-
-  private makeDatabase(index: number, discarded?: DiscardedMemory): Database {
-    const { debugArena, indexesSlots } = this.options;
-    return new Database(
-      index,
-      this.hasher,
-      this.limits,
-      debugArena,
-      this.meter,
-      indexesSlots,
-      discarded,
-      this.pool,
-    );
+    for (let i = 0; i < databases; i++)
+      this.databases.push(new Database(i, this.hasher, this.limits, shared));
   }
 
   /**
@@ -140,8 +117,8 @@ export class Keyspace {
    * (`replaceAll`). Their memory counts towards the same meter.
    */
   makeSpares(): Database[] {
-    this.spares = this.databases.map(({ clock, discarded }, index) => {
-      const spare = this.makeDatabase(index, discarded);
+    this.spares = this.databases.map(({ clock, discarded, options }, index) => {
+      const spare = new Database(index, this.hasher, this.limits, options, discarded);
       spare.clock = clock;
       return spare;
     });
@@ -163,14 +140,15 @@ export class Keyspace {
   /** Bytes of all keys, values and tables. Recomputes the total that `meter` tracks. */
   get usedBytes(): number {
     let total = 0;
-    for (const db of this.databases) total += db.usedBytes;
+    for (const db of this.databases) total += db.content.usedBytes;
     return total;
   }
 
   /** `usedBytes` plus the unused capacity of the arenas. */
   get capacityBytes(): number {
     let total = 0;
-    for (const { arenas, usedBytes } of this.databases) {
+    for (const { content } of this.databases) {
+      const { arenas, usedBytes } = content;
       total += usedBytes + arenas.sum('capacityBytes') - arenas.sum('usedBytes');
     }
     return total;
@@ -252,8 +230,9 @@ export class Keyspace {
 
   /** Frees the blocks of the collections that have been deleted so far. */
   *freeDeleted(): Work {
-    for (const { arenas } of this.databases)
-      for (const { lazyFree } of arenas.all) if (lazyFree.length > 0) yield* lazyFree.catchUp();
+    for (const { content } of this.databases)
+      for (const { lazyFree } of content.arenas.all)
+        if (lazyFree.length > 0) yield* lazyFree.catchUp();
   }
 
   /** Evicts a key, propagates the removal and notifies observers. */

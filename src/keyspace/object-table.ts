@@ -96,7 +96,7 @@ export interface OwnedObject {
   abandon?(): readonly BigArray[];
 }
 
-/** Accounts for the memory of objects. Implemented by Database. */
+/** Accounts for the memory of objects. Implemented by Content. */
 export interface Ledger {
   /** Updates the accounted size of an object. */
   updateMemory(object: OwnedObject): void;

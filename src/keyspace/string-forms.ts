@@ -18,7 +18,7 @@ export function storeCompressed(db: Database, e: number, form: Uint8Array): void
   if (isLarge) db.freeObject(e);
   db.buf.set(form, db.off);
   db.setKind(e, Kind.StringCompressed);
-  db.countCompressed(e, 1);
+  db.content.countCompressed(e, 1);
 }
 
 /** Replaces a compressed string with its plain form. */
@@ -32,18 +32,18 @@ export function expandString(db: Database, e: number): void {
     copyBytes(buf, 0, len, db.buf, db.off);
     db.setKind(e, Kind.StringRaw);
   }
-  db.compressed!.count(form, 0, form.length, -1);
-  db.plain?.count(e, 1);
+  db.content.compressed!.count(form, 0, form.length, -1);
+  db.content.plain?.count(e, 1);
 }
 
 /** Truncates a string or pads it with zeros, and opens it as `raw`, to be changed in place. */
 export function resizeString(db: Database, e: number, length: number): void {
   if (db.kind(e) === Kind.StringCompressed) expandString(db, e);
-  db.plain?.count(e, -1);
+  db.content.plain?.count(e, -1);
   if (db.openStored(e) === Kind.StringLarge) {
     const large = db.objectOf(e) as LargeString;
     large.resize(db.arena, length);
-    db.updateMemory(large);
+    db.content.updateMemory(large);
   } else {
     const { buf, len, off } = db;
     if (length > len && length > INLINE_GROWTH_MAX) {
@@ -56,6 +56,6 @@ export function resizeString(db: Database, e: number, length: number): void {
     }
     db.dict.setMeta(e, db.dict.meta(e) & ~INCOMPRESSIBLE);
   }
-  db.plain?.count(e, 1);
+  db.content.plain?.count(e, 1);
   db.open(e);
 }

@@ -59,13 +59,13 @@ test('a scan finds every blessed key while entries are renumbered', () => {
   let cursor = 0;
   do {
     const found = [];
-    cursor = db.blessed.scan(cursor, 3, found);
+    cursor = db.content.blessed.scan(cursor, 3, found);
     for (const e of found) seen.add(String(db.keyName(e)));
-    db.compactEntries(200);
+    db.content.compactEntries(200);
   } while (cursor !== 0);
   expect(db.dict.entryTop).toBe(db.size + 1);
   expect([...seen].sort()).toEqual(names((key) => key.isBlessed));
   expect(recount(keyspace).faults).toEqual([]);
   for (let e = db.size; e > 0; e--) db.remove(e);
-  expect([db.blessed, db.objectBytes]).toEqual([undefined, 0]);
+  expect([db.content.blessed, db.content.objectBytes]).toEqual([undefined, 0]);
 });

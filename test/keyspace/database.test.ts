@@ -20,10 +20,9 @@ interface Value {
 const hasher = new SipHasher(3, 4);
 
 class Model {
-  readonly dbs = [0, 1].map((index) => new Database(index, hasher, new EncodingLimits(), true)) as [
-    Database,
-    Database,
-  ];
+  readonly dbs = [0, 1].map(
+    (index) => new Database(index, hasher, new EncodingLimits(), { debugArena: true }),
+  ) as [Database, Database];
   readonly expected: Map<string, Value>[] = [new Map(), new Map()];
 
   find(d: number, key: string): number {
@@ -83,7 +82,7 @@ class Model {
     this.dbs.forEach((db, d) => {
       const expected = this.expected[d]!;
       equal(db.size, expected.size);
-      equal(db.arena.blocks, expected.size + db.objects.size);
+      equal(db.arena.blocks, expected.size + db.content.objects.size);
       let volatile = 0;
       let large = 0;
       for (const [key, value] of expected) {
@@ -102,14 +101,14 @@ class Model {
           expect(db.memoryBytes(e)).toBeGreaterThan(value.text.length);
         }
       }
-      equal(db.expires.size, volatile);
+      equal(db.content.expires.size, volatile);
       for (let slot = 0; slot < volatile; slot++) {
-        const e = db.expires.entryOf(slot);
+        const e = db.content.expires.entryOf(slot);
         equal(db.dict.isUsed(e), true);
-        equal(db.expiryExact(e), db.expires.getExact(slot));
+        equal(db.expiryExact(e), db.content.expires.getExact(slot));
       }
-      equal(db.objects.size, large);
-      if (large === 0) expect(db.objectBytes).toBe(0);
+      equal(db.content.objects.size, large);
+      if (large === 0) expect(db.content.objectBytes).toBe(0);
     });
   }
 }
@@ -250,7 +249,7 @@ describe('a database', () => {
         model.check();
         model.expected.forEach((expected, d) => {
           for (const key of [...expected.keys()]) model.remove(d, key);
-          expect(model.dbs[d]!.objectBytes).toBe(0);
+          expect(model.dbs[d]!.content.objectBytes).toBe(0);
         });
         model.check();
       }),
@@ -266,9 +265,9 @@ describe('a database', () => {
     resizeString(db, model.find(0, 'a'), 140_000);
     expect(db.arena.usedBytes).toBe(8 + 147_456);
     model.set(0, 'a', 'y'.repeat(9_000_000), false);
-    expect(db.objectBytes).toBe(9_000_000);
+    expect(db.content.objectBytes).toBe(9_000_000);
     model.set(0, 'a', 'small', false);
-    expect(db.objectBytes).toBe(0);
+    expect(db.content.objectBytes).toBe(0);
     model.check();
   });
 
@@ -296,7 +295,7 @@ describe('a database', () => {
   it('is empty after clear, and accepts keys again', () => {
     const model = new Model();
     const db = model.dbs[0]!;
-    const idle = db.usedBytes;
+    const idle = db.content.usedBytes;
     for (let i = 0; i < 3000; i++) {
       model.set(0, `k${i}`, i % 50 === 0 ? 'v'.repeat(70_000) : 'v', false);
       model.on(0, `k${i}`, (_, e) => db.setExpiry(e, i));
@@ -305,7 +304,7 @@ describe('a database', () => {
     db.clear();
     model.expected[0]!.clear();
     model.check();
-    expect(db.usedBytes).toBe(idle);
+    expect(db.content.usedBytes).toBe(idle);
     expect(db.dict.resizePaused).toBe(true);
     model.set(0, 'k1', 'again', false);
     model.check();

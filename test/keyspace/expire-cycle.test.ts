@@ -202,11 +202,11 @@ describe('the expire cycle', () => {
     const db = keyspace.databases[1]!;
     for (let i = 0; i < 100; i++) add(db, `k${i}`, nowMs + 5000);
     cycle.slow();
-    expect(db.avgTtlMs).toBe(5000);
+    expect(db.content.avgTtlMs).toBe(5000);
     nowMs += 1000;
     for (let i = 0; i < 500; i++) cycle.slow();
-    expect(db.avgTtlMs).toBeGreaterThan(3999);
-    expect(db.avgTtlMs).toBeLessThan(4010);
+    expect(db.content.avgTtlMs).toBeGreaterThan(3999);
+    expect(db.content.avgTtlMs).toBeLessThan(4010);
     expect(cycle.staleShare).toBe(0);
     active = false;
     nowMs += 10_000;
@@ -215,7 +215,7 @@ describe('the expire cycle', () => {
     active = true;
     cycle.slow();
     cycle.slow();
-    expect(db.avgTtlMs).toBe(0);
+    expect(db.content.avgTtlMs).toBe(0);
     expect(cycle.staleShare).toBeLessThan(1);
   });
 

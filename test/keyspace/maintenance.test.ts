@@ -77,7 +77,7 @@ describe('maintenance', () => {
     fill(db, 0, 65_537);
     while (db.dict.rehashAt >= 0) db.dict.rehashStep();
     expect(db.discardedPieces).toBe(1);
-    expect(db.usedBytes).toBe(keyspace.meter.usedBytes);
+    expect(db.content.usedBytes).toBe(keyspace.meter.usedBytes);
     maintenance.run();
     expect(db.discardedPieces).toBe(0);
     expect(thread.released).toBe(1);
@@ -139,7 +139,7 @@ describe('maintenance', () => {
     const { bytes } = db.arena;
     const segments = bytes.filter(({ length }) => length >= RELEASE_MIN);
     db.clear();
-    expect(db.usedBytes).toBeLessThan(10_000);
+    expect(db.content.usedBytes).toBeLessThan(10_000);
     expect(segments.every((segment) => segment.length > 0)).toBe(true);
     for (let i = 0; i < 10; i++) maintenance.run();
     expect(segments.map((segment) => segment.length)).toEqual(segments.map(() => 0));
@@ -165,7 +165,7 @@ describe('maintenance', () => {
     const segment = set.arena.bytes.at(-1)!;
     db.addObjectKey(Buffer.from('set'), 0, 3, 0, Kind.SetDict, set);
     db.clear();
-    expect(db.usedBytes).toBeLessThan(10_000);
+    expect(db.content.usedBytes).toBeLessThan(10_000);
     expect(arrays.map((array) => array.length)).toEqual([9 * MIB, 9 * MIB, 9 * MIB]);
     for (let i = 0; i < 20; i++) maintenance.run();
     expect(arrays.map((array) => array.length)).toEqual([0, 0, 0]);

@@ -16,10 +16,10 @@ describe('used memory', () => {
     db.addObjectKey(key, 0, key.length, 0, Kind.SetDict, set);
     let members = 0;
     while (members < 300 || set.dict.rehashAt < 0) add(members++);
-    db.updateMemory(set);
-    const before = db.usedBytes;
+    db.content.updateMemory(set);
+    const before = db.content.usedBytes;
     for (let i = 0; set.dict.rehashAt >= 0; i++) set.has(member(i), 0, member(i).length, 0);
-    expect(db.usedBytes).toBeLessThan(before);
+    expect(db.content.usedBytes).toBeLessThan(before);
     expect(recount(keyspace).faults).toEqual([]);
   });
 });

@@ -25,7 +25,7 @@ test('the hash slot index lists the keys of each slot through adds, deletes and 
         model.clear();
       } else if (action === 'close gaps') {
         db.dict.beginCompaction();
-        while (db.compactEntries(100));
+        while (db.content.compactEntries(100));
       }
       for (let i = from; i < from + count; i++) {
         const key = Buffer.from(`{${tag}}${i}`);

@@ -37,7 +37,7 @@ async function start(options: CreateServerOptions = {}) {
   const below = seeded(2);
   const resident = () =>
     keyspace.databases.reduce(
-      (sum, { arenas }) => sum + arenas.sum('wastedBytes'),
+      (sum, { content }) => sum + content.arenas.sum('wastedBytes'),
       keyspace.meter.usedBytes + keyspace.pool.bytes,
     );
   let count = 0;
@@ -180,7 +180,7 @@ test('a database outgrows its arena, and still evicts', async () => {
   });
   Object.assign(keyspace.pool, { maxSegments: 12 });
   for (const size of [4000, 40_000]) await write(size, 1.5 * LIMIT);
-  expect(keyspace.databases[0].arenas.all.length).toBeGreaterThan(2);
+  expect(keyspace.databases[0].content.arenas.all.length).toBeGreaterThan(2);
   expect(keyspace.evicted).toBeGreaterThan(0);
   await Promise.all((await redis.keys('*')).map((key) => redis.persist(key)));
   await expectIntact();

@@ -34,15 +34,15 @@ test.each([...new Set(SHAPES.map(({ type }) => type))])('%s', async (type) => {
   const shapes = SHAPES.filter((shape) => shape.type === type);
   for (const [i, shape] of shapes.entries()) {
     const batches = shapeBatches({ ...shape, databases: 1 }, 4096, `${i}`);
-    while (db.usedBytes < ((i + 1) / shapes.length) * BYTES_PER_TYPE)
+    while (db.content.usedBytes < ((i + 1) / shapes.length) * BYTES_PER_TYPE)
       for (const command of batches.next().value) server.call(...command);
   }
   expect(arena.touchedBytes).toBeLessThan(1.05 * arena.usedBytes + ARENA_SLACK);
 
-  const counted = db.objectBytes;
+  const counted = db.content.objectBytes;
   const before = await allocatedBytes();
   for (let e = db.dict.entryTop - 1; e > 0; e--) db.remove(e);
   while (arena.lazyFree.length > 0) arena.lazyFree.step();
-  expect([arena.blocks, arena.usedBytes, db.objectBytes]).toEqual([0, 0, 0]);
+  expect([arena.blocks, arena.usedBytes, db.content.objectBytes]).toEqual([0, 0, 0]);
   expect(before - (await allocatedBytes())).toBeLessThan(1.1 * counted + HEAP_SLACK);
 });

@@ -25,7 +25,7 @@ export function writeRdb(keyspace: Keyspace, options: WriteOptions = {}): Buffer
   const step = options.stepBytes ?? 64 * 1024;
   for (const db of keyspace.databases) {
     if (db.size === 0) continue;
-    file.database(db.index, db.size, db.expires.size);
+    file.database(db.index, db.size, db.content.expires.size);
     for (let e = 1; e < db.dict.entryTop; e++) {
       if (!db.dict.isUsed(e)) continue;
       encoder.begin(db, e);

@@ -98,8 +98,8 @@ export class Recount {
   /** @returns the database's total bytes */
   database(db: Database, bytes = this.values(db)): number {
     this.where = `db${db.index}`;
-    for (const arena of db.arenas.all) bytes += this.arena(arena);
-    this.expectEqual('all of it', db.usedBytes, bytes);
+    for (const arena of db.content.arenas.all) bytes += this.arena(arena);
+    this.expectEqual('all of it', db.content.usedBytes, bytes);
     return bytes;
   }
 
@@ -107,9 +107,10 @@ export class Recount {
   values(db: Database): number {
     const name = `db${db.index}`;
     this.where = name;
-    const tables = this.tablesOf(db.dict) + deadlines(db.expires) + deadlines(db.fieldExpires);
+    const tables =
+      this.tablesOf(db.dict) + deadlines(db.content.expires) + deadlines(db.content.fieldExpires);
     this.expectEqual('tables', db.dict.tableBytes, this.tablesOf(db.dict));
-    let objects = db.blessed?.bytes ?? 0;
+    let objects = db.content.blessed?.bytes ?? 0;
     const blessed: number[] = [];
     const seen = new Set<unknown>();
     this.blocksOf(db.dict);
@@ -125,8 +126,9 @@ export class Recount {
       seen.add(object);
       const own = this.object(
         object,
-        (db.loans.get(object)?.lender ?? db).arenas.all.find((each) => each === object.arena) ??
-          db.arena,
+        (db.loans.get(object)?.lender ?? db).content.arenas.all.find(
+          (each) => each === object.arena,
+        ) ?? db.arena,
       );
       this.expectEqual('the object', object.memoryBytes, own);
       this.expectEqual('what the database has counted of it', object.accountedBytes, own);
@@ -134,13 +136,17 @@ export class Recount {
     }
     this.where = name;
     this.expectEqual('keys', db.size, keys);
-    this.expectEqual('blessed keys', db.blessed?.size ?? 0, blessed.length);
+    this.expectEqual('blessed keys', db.content.blessed?.size ?? 0, blessed.length);
     const volatile = blessed.filter((e) => db.isVolatile(e)).length;
-    this.expectEqual('blessed keys with a TTL', db.blessed?.volatile ?? 0, volatile);
-    this.expectEqual('objects', db.objects.size, seen.size);
-    this.expectEqual("all objects' bytes", db.objectBytes, objects);
-    this.expectEqual('deadlines', db.expires.bytes, deadlines(db.expires));
-    this.expectEqual("fields' deadlines", db.fieldExpires.bytes, deadlines(db.fieldExpires));
+    this.expectEqual('blessed keys with a TTL', db.content.blessed?.volatile ?? 0, volatile);
+    this.expectEqual('objects', db.content.objects.size, seen.size);
+    this.expectEqual("all objects' bytes", db.content.objectBytes, objects);
+    this.expectEqual('deadlines', db.content.expires.bytes, deadlines(db.content.expires));
+    this.expectEqual(
+      "fields' deadlines",
+      db.content.fieldExpires.bytes,
+      deadlines(db.content.fieldExpires),
+    );
     return tables + objects;
   }
 

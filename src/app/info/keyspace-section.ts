@@ -7,10 +7,11 @@ export const keyspaceSection: InfoSection = {
   write(out, { keyspace }): void {
     for (const db of keyspace.databases) {
       if (db.size === 0) continue;
-      const averageTtl = Math.floor(db.avgTtlMs);
-      const counts = `keys=${db.size},expires=${db.expires.size},avg_ttl=${averageTtl}`;
+      const averageTtl = Math.floor(db.content.avgTtlMs);
+      const counts = `keys=${db.size},expires=${db.content.expires.size},avg_ttl=${averageTtl}`;
       // A field of later Redis versions, shown only when it is not zero.
-      const hashes = db.fieldExpires.size > 0 ? `,subexpiry=${db.fieldExpires.size}` : '';
+      const hashes =
+        db.content.fieldExpires.size > 0 ? `,subexpiry=${db.content.fieldExpires.size}` : '';
       out.add(`db${db.index}`, counts + hashes);
     }
   },

@@ -47,7 +47,7 @@ function keyspaceLines(out: InfoLines, context: InfoContext): void {
   out.add('expired_time_cap_reached_count', expireCycle.timeLimitReached);
   out.add('expire_cycle_cpu_milliseconds', Math.floor(expireCycle.microsUsed / 1000));
   out.add('evicted_keys', keyspace.evicted);
-  const blessed = keyspace.databases.reduce((sum, db) => sum + (db.blessed?.size ?? 0), 0);
+  const blessed = keyspace.databases.reduce((sum, db) => sum + (db.content.blessed?.size ?? 0), 0);
   if (blessed > 0 || config.follows.blessedKeysField) out.add('blessed_keys', blessed);
   out.add('evicted_clients', clients.evictedCount);
   out.add('evicted_scripts', scripting().evictedScripts);

@@ -110,7 +110,7 @@ function remove(call: Call, step: 1 | 2): void {
 }
 
 function changed(call: Call, array: SparseArray, elements: number): void {
-  call.db.updateMemory(array);
+  call.db.content.updateMemory(array);
   call.changed(1, EventClass.Array, call.command.spec.name);
   call.dirty += elements - 1;
 }

@@ -28,7 +28,7 @@ export function valueAt<Value extends ModuleValue>(
  * @param event the keyspace event, if there is one
  */
 export function valueChanged(call: Call, i: number, value: ModuleValue, event?: string): void {
-  call.db.updateMemory(value);
+  call.db.content.updateMemory(value);
   if (event === undefined) call.changedWithoutEvent(i);
   else call.changed(i, EventClass.Module, event);
 }

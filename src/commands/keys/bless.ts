@@ -89,7 +89,7 @@ const scan: CommandSpec = {
     const count = hasCount ? args.int(5) : DEFAULT_COUNT;
     if (count < 1) throw BAD_COUNT;
     const found: number[] = [];
-    const cursor = db.blessed?.scan(from, count, found) ?? 0;
+    const cursor = db.content.blessed?.scan(from, count, found) ?? 0;
     const hidden = hiddenSlots(call);
     const shown = found.filter((e) => !isExpired(call, db, e) && !isHidden(call, hidden, e));
     beginScanned(reply, cursor, shown.length);

@@ -110,7 +110,7 @@ function restoreKey(call: Call): void {
   if (ttl < 0n) throw INVALID_TTL;
   readPayload(call);
 
-  const isBlessed = db.blessed?.has(call.readNoStats(1)) ?? false;
+  const isBlessed = db.content.blessed?.has(call.readNoStats(1)) ?? false;
   const oldType = options.replaces ? removeOld(call) : undefined;
   const expiry = ttl === 0n || options.isAbsolute ? ttl : sum(ttl, BigInt(call.now));
   if (expiry !== 0n && call.isPast(expiry)) {

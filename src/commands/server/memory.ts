@@ -112,11 +112,11 @@ const mallocStats: CommandSpec = {
   run({ keyspace, reply }: Call) {
     let text = 'Arena statistics, by database\n';
     for (const db of keyspace.databases) {
-      const blocks = db.arenas.sum('blocks');
+      const blocks = db.content.arenas.sum('blocks');
       if (blocks === 0) continue;
       text +=
-        `db${db.index}: ${blocks} blocks, ${humanBytes(db.arenas.sum('usedBytes'))} of ` +
-        `${humanBytes(db.arenas.sum('capacityBytes'))} in use, tables ${humanBytes(db.dict.tableBytes)}\n`;
+        `db${db.index}: ${blocks} blocks, ${humanBytes(db.content.arenas.sum('usedBytes'))} of ` +
+        `${humanBytes(db.content.arenas.sum('capacityBytes'))} in use, tables ${humanBytes(db.dict.tableBytes)}\n`;
     }
     reply.verbatim(text);
   },

@@ -152,7 +152,7 @@ function putTimed(call: Call, result: FreeSet, table: HashTable): void {
   const { kind, buf, off, len, object } = value;
   const e =
     object === undefined ? call.putRaw(1, kind, buf, off, len) : call.putObject(1, kind, object);
-  call.db.setFieldExpiry(e, value.fieldExpiryMs);
+  call.db.content.setFieldExpiry(e, value.fieldExpiryMs);
 }
 
 /** Handles an empty result: deletes the key of argument 1, whatever its type. */

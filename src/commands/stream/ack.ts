@@ -38,7 +38,7 @@ export const xack: CommandSpec = {
     }
     reply.int(acknowledged);
     call.dirty += acknowledged;
-    db.updateMemory(stream);
+    db.content.updateMemory(stream);
   },
 };
 

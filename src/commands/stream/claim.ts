@@ -98,7 +98,7 @@ export const xclaim: CommandSpec = {
     // A client blocked in XREADGROUP … CLAIM may now have a shorter wait.
     if (group.queue !== undefined) call.signalReady(1);
     reply.endDeferred(begun, 'array', claimed);
-    call.db.updateMemory(stream);
+    call.db.content.updateMemory(stream);
   },
 };
 
@@ -136,7 +136,7 @@ export const xautoclaim: CommandSpec = {
     for (const id of claimed) claim.reply(id);
     reply.array(deleted.length);
     for (const id of deleted) replyId(reply, id);
-    call.db.updateMemory(stream);
+    call.db.content.updateMemory(stream);
   },
 };
 

@@ -101,7 +101,7 @@ function remove(
   });
   reply.array(count);
   for (const outcome of outcomes) reply.int(outcome);
-  call.db.updateMemory(stream);
+  call.db.content.updateMemory(stream);
   if (stream.length === length) return;
   updateFirstId(stream);
   call.changed(1, EventClass.Stream, 'xdel');

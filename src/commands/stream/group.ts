@@ -78,7 +78,7 @@ const create: CommandSpec = {
       call.changed(2, EventClass.Stream, 'xgroup-create');
     } else {
       told(call, 'xgroup-create');
-      db.updateMemory(stream);
+      db.content.updateMemory(stream);
     }
     // Redis 6.2 accepts only a single option, so a longer form is rewritten.
     if (args.count <= FIRST_OPTION + 1) return;
@@ -146,7 +146,7 @@ const destroy: CommandSpec = {
       return;
     }
     stream.removeGroup(group);
-    call.db.updateMemory(stream);
+    call.db.content.updateMemory(stream);
     call.reply.int(1);
     told(call, 'xgroup-destroy');
     // Clients blocked on this group in XREADGROUP must get an error.
@@ -172,7 +172,7 @@ const createconsumer: CommandSpec = {
       return;
     }
     propagateConsumer(call, 2, 3, createConsumer(call, 2, group, 4));
-    call.db.updateMemory(stream);
+    call.db.content.updateMemory(stream);
     call.reply.int(1);
   },
 };
@@ -197,7 +197,7 @@ const delconsumer: CommandSpec = {
     }
     call.reply.int(consumer.pel.size);
     group.removeConsumer(consumer);
-    call.db.updateMemory(stream);
+    call.db.content.updateMemory(stream);
     told(call, 'xgroup-delconsumer');
   },
 };

@@ -138,8 +138,8 @@ export function remember(
 
 function keep({ db }: Call, stream: Stream, idempotency: Idempotency): void {
   stream.idempotency = idempotency.isDefault(db.limits) ? undefined : idempotency;
-  db.hasNeededRedis8 = true;
-  db.updateMemory(stream);
+  db.content.hasNeededRedis8 = true;
+  db.content.updateMemory(stream);
 }
 
 const FORM = {

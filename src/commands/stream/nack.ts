@@ -77,8 +77,8 @@ export const xnack: CommandSpec = {
     call.reply.int(released);
     if (released === 0) return;
     call.dirty += released;
-    call.db.hasNeededRedis8 = true;
-    call.db.updateMemory(stream);
+    call.db.content.hasNeededRedis8 = true;
+    call.db.content.updateMemory(stream);
     call.signalReady(1);
   },
 };

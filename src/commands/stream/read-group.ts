@@ -168,7 +168,7 @@ function prepare(
   let consumer = consumerOf(call, group, options.groupAt + 1);
   if (consumer === undefined) {
     consumer = createConsumer(call, key, group, options.groupAt + 1);
-    call.db.updateMemory(stream);
+    call.db.content.updateMemory(stream);
     // If entries are delivered, their propagated claims create the consumer.
     const isToldByClaims = hasNews && !options.noAck;
     if (!isToldByClaims) propagateConsumer(call, key, options.groupAt, consumer);
@@ -192,7 +192,7 @@ function prepare(
  */
 function firstIdle(call: Call, stream: Stream, group: ConsumerGroup): number {
   it.attach(group.byIdleTime().rax).first();
-  call.db.updateMemory(stream);
+  call.db.content.updateMemory(stream);
   cursor.attach(stream);
   return nextIdle(group);
 }
@@ -241,7 +241,7 @@ function serve(call: Call, read: GroupRead, limit: ReadLimit): void {
   // The propagated claims already carry the consumer's times.
   else consumer.propagatedSeenTime = call.now;
   limit.end();
-  call.db.updateMemory(read.stream);
+  call.db.content.updateMemory(read.stream);
   if (!(read.isHistory && call.follows.cleanHistoryReads)) call.dirty++;
 }
 

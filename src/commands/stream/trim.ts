@@ -66,7 +66,7 @@ export const xtrim: CommandSpec = {
     if (stream === undefined || removed === 0) return;
     call.changed(1, EventClass.Stream, 'xtrim');
     call.dirty += removed - 1;
-    call.db.updateMemory(stream);
+    call.db.content.updateMemory(stream);
     if (trim.heedsGroups) return;
     // Propagate the resulting length, a form that Redis 5 also understands.
     call.propagateAs('XTRIM', args.bytes(1), 'MAXLEN', String(stream.length));
@@ -108,7 +108,7 @@ export const xdel: CommandSpec = {
     if (wasFirst || stream.length === 0) updateFirstId(stream);
     call.changed(1, EventClass.Stream, 'xdel');
     call.dirty += deleted - 1;
-    call.db.updateMemory(stream);
+    call.db.content.updateMemory(stream);
   },
 };
 

@@ -262,7 +262,7 @@ function parseRequest(call: Call, command: CombineCommand): CombineRequest {
   const entries: number[] = [];
   for (let i = first; i < first + count; i++) {
     const e = call.readKind(i, KindSet.Zset | KindSet.Set);
-    if (e !== 0 && isTimedSet(call.db.kind(e)) && call.db.fieldExpiry(e) < Infinity)
+    if (e !== 0 && isTimedSet(call.db.kind(e)) && call.db.content.fieldExpiry(e) < Infinity)
       throw HAS_MEMBER_TTLS;
     entries.push(e);
   }

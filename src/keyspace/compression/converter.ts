@@ -77,7 +77,7 @@ export class Converter {
 
   /** Frees the dictionaries that are no longer needed. */
   prune(): void {
-    const all = this.keyspace.withSpares.flatMap(({ compressed }) => compressed ?? []);
+    const all = this.keyspace.withSpares.flatMap(({ content }) => content.compressed ?? []);
     this.codec.prune((id) => all.some(({ counts }) => counts[id]! > 0));
     for (const compressed of all) compressed.inflaters = this.codec.inflaters;
   }
@@ -87,10 +87,10 @@ export class Converter {
   }
 
   private store(db: Database, e: number, form: Buffer | undefined): void {
-    db.plain?.count(e, -1);
+    db.content.plain?.count(e, -1);
     if (form === undefined) db.dict.setMeta(e, db.dict.meta(e) | INCOMPRESSIBLE);
     else {
-      db.compressed ??= new CompressedStrings(this.inflate, this.codec.inflaters);
+      db.content.compressed ??= new CompressedStrings(this.inflate, this.codec.inflaters);
       storeCompressed(db, e, form);
     }
   }
@@ -104,7 +104,7 @@ export class Converter {
       this.onHot();
     }
     this.reads++;
-    return this.codec.decompress(db.compressed!.inflaters, buf, off, len, usesScratch);
+    return this.codec.decompress(db.content.compressed!.inflaters, buf, off, len, usesScratch);
   };
 }
 

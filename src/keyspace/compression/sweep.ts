@@ -47,8 +47,8 @@ export class Sweep {
     let bytes = 0;
     for (const db of this.keyspace.withSpares) {
       if (db.size === 0) continue;
-      db.plain ??= new PlainStrings(db);
-      bytes += db.plain.isComplete ? db.plain.bytes : Number.POSITIVE_INFINITY;
+      db.content.plain ??= new PlainStrings(db);
+      bytes += db.content.plain.isComplete ? db.content.plain.bytes : Number.POSITIVE_INFINITY;
     }
     return bytes;
   }
@@ -61,8 +61,8 @@ export class Sweep {
       this.endRound();
       return;
     }
-    if (db.plain?.isComplete === false) {
-      db.plain.countMore();
+    if (db.content.plain?.isComplete === false) {
+      db.content.plain.countMore();
       return;
     }
     const { dict } = db;

@@ -154,10 +154,10 @@ export class Compactor {
     const hasLimit = this.parts.limitBytes() > 0;
     let waste = 0;
     let ignoredBytes = 0;
-    for (const { arenas, hasBlocks } of this.parts.keyspace.withSpares) {
+    for (const { content, hasBlocks } of this.parts.keyspace.withSpares) {
       if (!hasBlocks) continue;
-      const gaps = arenas.sum('gapBytes');
-      waste += hasLimit ? Math.max(arenas.sum('wastedBytes') - ignoredBytes, gaps) : gaps;
+      const gaps = content.arenas.sum('gapBytes');
+      waste += hasLimit ? Math.max(content.arenas.sum('wastedBytes') - ignoredBytes, gaps) : gaps;
       ignoredBytes = OPEN_PAGES_BYTES;
     }
     return waste;
@@ -168,7 +168,7 @@ export class Compactor {
     const { databases, meter } = this.parts.keyspace;
     let largestBytes = SEGMENT_MIN;
     for (const db of databases)
-      if (db.hasBlocks) largestBytes = Math.max(largestBytes, db.usedBytes);
+      if (db.hasBlocks) largestBytes = Math.max(largestBytes, db.content.usedBytes);
     const divisor = meter.usedBytes > SHARED_DIVISOR * largestBytes ? SHARED_DIVISOR : 1;
     return Math.min(
       Math.max(SEGMENT_SHARE * this.budgetBytes, SEGMENT_MIN) / divisor,
@@ -195,9 +195,9 @@ export class Compactor {
     const waste = this.wastedBytes;
     let isUrgent = false;
     let hasGaps = false;
-    for (const { arenas, cut, dict } of databases) {
+    for (const { content, cut, dict } of databases) {
       if (dict.size === 0) continue;
-      isUrgent ||= arenas.all.some(isOverfull);
+      isUrgent ||= content.arenas.all.some(isOverfull);
       hasGaps ||= cut === undefined && hasEntryGaps(dict);
     }
     const excess = meter.usedBytes + waste - budget;

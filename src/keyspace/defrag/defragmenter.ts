@@ -111,9 +111,9 @@ export class Defragmenter {
     const { ignoreBytes, lowerPercent, upperPercent, minEffort, maxEffort } = settings();
     let wasted = 0;
     let used = 0;
-    for (const { arenas, dict } of keyspace.databases) {
-      wasted += arenas.sum('wastedBytes') + dict.unusedEntryBytes;
-      used += arenas.sum('usedBytes');
+    for (const { content, dict } of keyspace.databases) {
+      wasted += content.arenas.sum('wastedBytes') + dict.unusedEntryBytes;
+      used += content.arenas.sum('usedBytes');
     }
     const percent = (wasted * 100) / Math.max(used, 1);
     if (wasted < ignoreBytes || percent < lowerPercent) return 0;

@@ -82,7 +82,7 @@ class DatabasePass {
   *run(): Work {
     const { db } = this;
     if (this.maxMovedBytes > 0) {
-      for (const arena of db.arenas.all.filter(isOverfull)) yield* this.moveKeysOut(arena);
+      for (const arena of db.content.arenas.all.filter(isOverfull)) yield* this.moveKeysOut(arena);
       yield* this.emptySegments();
     }
     // A snapshot holds entry numbers.
@@ -100,7 +100,7 @@ class DatabasePass {
         if (dict.arenaOf(e) === arena) dict.moveBlockTo(e, db.arena);
         const object = this.movableObject(e);
         if (object?.arena !== arena || object.sharedBytes > maxBytes) continue;
-        object.moveTo(db.arenas.withRoomFor(object.sharedBytes / arena.touchedBytes));
+        object.moveTo(db.content.arenas.withRoomFor(object.sharedBytes / arena.touchedBytes));
         yield;
       }
     }
@@ -109,7 +109,7 @@ class DatabasePass {
 
   /** Closes the sparsest segments, moves their blocks, and releases them. */
   private *emptySegments(): Work {
-    const arenas = this.db.arenas.all;
+    const arenas = this.db.content.arenas.all;
     const closed: [Arena, number][] = [];
     try {
       for (const arena of arenas) {
@@ -182,7 +182,7 @@ class DatabasePass {
     const { dict } = db;
     dict.beginCompaction();
     try {
-      while (db.compactEntries(EXAMINED_AT_ONCE)) yield;
+      while (db.content.compactEntries(EXAMINED_AT_ONCE)) yield;
     } finally {
       dict.endCompaction();
     }

@@ -42,7 +42,7 @@ function usesOf(clock: number): number {
 
 /** A new string would otherwise be evicted for its size before its turn to be compressed has come. */
 function expectedBytes(db: Database, e: number): number {
-  const { compressed } = db;
+  const { compressed } = db.content;
   const bytes = db.memoryBytes(e);
   const kind = db.dict.meta(e) & (KIND_MASK | INCOMPRESSIBLE);
   if (!compressed?.plainBytes || (kind !== Kind.StringRaw && kind !== Kind.StringLarge))
@@ -106,7 +106,7 @@ export class AdaptivePolicy implements AccessRule, KeyRanking {
     keyspace.setClock((this.tick << 8) | 1);
     const isVolatileOnly = this.isVolatileOnly();
     let keys = 0;
-    for (const db of keyspace.databases) keys += isVolatileOnly ? db.expires.size : db.size;
+    for (const db of keyspace.databases) keys += isVolatileOnly ? db.content.expires.size : db.size;
     this.stepsPerTick = Math.ceil(NEW_KEY_STEPS * Math.max(1, keys / TICKS_PER_TURNOVER));
     if (!this.hasEvicted) return;
     const affordable = Math.floor((keyspace.meter.usedBytes * HISTORY_MEMORY_SHARE) / SLOT_BYTES);

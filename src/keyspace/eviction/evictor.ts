@@ -130,7 +130,7 @@ export class Evictor {
   /** Samples a key with heap objects. @returns its entry, or 0 if none was found */
   private drawObject(db: Database): number {
     const count = this.countOf(db);
-    if (count === 0 || db.objects.size === 0) return 0;
+    if (count === 0 || db.content.objects.size === 0) return 0;
     for (let left = Math.min(OBJECT_DRAWS_MAX, 16 * count); left > 0; left--) {
       const e = this.sample(db, count);
       if (this.isEligible(db, e)) return e;
@@ -141,7 +141,7 @@ export class Evictor {
   /** One of the `count` keys that the policy may evict. */
   private sample(db: Database, count: number): number {
     const { random } = this.keyspace;
-    if (db.blessed === undefined) return randomKey(db, this.isVolatileOnly, random);
+    if (db.content.blessed === undefined) return randomKey(db, this.isVolatileOnly, random);
     this.unblessedSamplers[db.index] ??= new UnblessedSampler(this.isVolatileOnly, random);
     return this.unblessedSamplers[db.index]!.next(db, count);
   }
@@ -159,15 +159,15 @@ export class Evictor {
 
   /** The number of keys in a database that the policy may evict. */
   private countOf(db: Database): number {
-    if (this.isVolatileOnly) return db.expires.size - (db.blessed?.volatile ?? 0);
-    return db.size - (db.blessed?.size ?? 0);
+    if (this.isVolatileOnly) return db.content.expires.size - (db.content.blessed?.volatile ?? 0);
+    return db.size - (db.content.blessed?.size ?? 0);
   }
 
   /** Offers a sample of a database's keys to the pool, or all of them if there are few. */
   private draw(db: Database, count: number): void {
     const { random } = this.keyspace;
     const samples = this.samples();
-    if (db.blessed !== undefined) {
+    if (db.content.blessed !== undefined) {
       for (let i = Math.min(samples, count); i > 0; i--) this.offer(db, this.sample(db, count));
       return;
     }
@@ -175,7 +175,7 @@ export class Evictor {
       const all = count <= samples;
       const draws = all ? count : samples;
       for (let i = 0; i < draws; i++) {
-        this.offer(db, db.expires.entryOf(all ? i : Math.floor(random() * count)));
+        this.offer(db, db.content.expires.entryOf(all ? i : Math.floor(random() * count)));
       }
       return;
     }

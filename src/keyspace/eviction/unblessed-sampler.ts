@@ -25,7 +25,7 @@ export class UnblessedSampler {
       const e = randomKey(db, this.isVolatileOnly, this.random);
       if (!db.isBlessed(e)) return e;
     }
-    const top = this.isVolatileOnly ? db.expires.size : db.dict.entryTop;
+    const top = this.isVolatileOnly ? db.content.expires.size : db.dict.entryTop;
     this.position = Math.min(this.position, top);
     const e = --this.left > 0 ? this.sweep(db) : 0;
     if (e !== 0) return e;
@@ -35,7 +35,7 @@ export class UnblessedSampler {
   }
 
   /** @returns the next evictable key, or 0 at the start of the table */
-  private sweep({ blessed, dict, expires }: Database): number {
+  private sweep({ content: { blessed, dict, expires } }: Database): number {
     while (this.position > 0) {
       if (this.isVolatileOnly) {
         const e = expires.entryOf(--this.position);
@@ -52,6 +52,6 @@ export class UnblessedSampler {
 /** A random key, blessed or not. There must be one. */
 export function randomKey(db: Database, isVolatileOnly: boolean, random: () => number): number {
   return isVolatileOnly
-    ? db.expires.entryOf(Math.floor(random() * db.expires.size))
+    ? db.content.expires.entryOf(Math.floor(random() * db.content.expires.size))
     : db.dict.randomEntry(random);
 }

@@ -90,7 +90,7 @@ export function expireFieldsIn(
   micros: () => number,
   end: number,
 ): boolean {
-  const { fieldExpires } = db;
+  const { fieldExpires } = db.content;
   let removals = 0;
   let block = fieldExpires.expiredBlockBelow(fieldExpires.blocks, now);
   while (block >= 0) {
@@ -114,7 +114,7 @@ export function expireFieldsIn(
  * the block's bound exact.
  */
 function collectHashes(db: Database, block: number, now: number): number {
-  const { fieldExpires } = db;
+  const { fieldExpires } = db.content;
   const first = block * BLOCK_SLOTS;
   let count = 0;
   let earliest = Number.POSITIVE_INFINITY;

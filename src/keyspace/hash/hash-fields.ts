@@ -55,7 +55,7 @@ import { emptyTable } from './member-table.js';
 /** Listpack elements per field, without and with an expiry time. */
 const PAIR = 2;
 const TRIPLET = 3;
-/** Size of the prefix of a HashListpackEx, which holds its slot in `Database.fieldExpires`. */
+/** Size of the prefix of a HashListpackEx, which holds its slot in `Content.fieldExpires`. */
 export const FIELD_SLOT_BYTES = 4;
 const NO_SLOT = -1;
 /** The latest expiry time of a field, in Unix ms. It is the limit of Redis's RDB format. */
@@ -173,7 +173,7 @@ export class HashFields {
 
   /** False if it is certain that no field has expired. */
   mayHaveExpired(now: number): boolean {
-    return this.hasFieldTtls && this.db.fieldExpiry(this.entry) < now;
+    return this.hasFieldTtls && this.db.content.fieldExpiry(this.entry) < now;
   }
 
   /** Whether the current field has expired. */
@@ -346,7 +346,7 @@ export class HashFields {
     const { db, table } = this;
     if (table === undefined || this.entry === 0) return;
     if (table.isSparse) db.discarded.add(table.rebuild());
-    db.updateMemory(table);
+    db.content.updateMemory(table);
   }
 
   // ---- field TTLs: only for a hash that has a key
@@ -377,14 +377,17 @@ export class HashFields {
       this.fieldExpiryRemoved();
     } else {
       table.setFieldExpiry(this.at, atMs);
-      if (atMs < db.fieldExpiry(entry)) db.setFieldExpiry(entry, atMs);
+      if (atMs < db.content.fieldExpiry(entry)) db.content.setFieldExpiry(entry, atMs);
     }
   }
 
   /** Records the earliest field expiry time in the database's `fieldExpires`. */
   reschedule(): void {
     const { db, entry, table } = this;
-    db.setFieldExpiry(entry, table === undefined ? this.firstTime() : table.earliestExpiry());
+    db.content.setFieldExpiry(
+      entry,
+      table === undefined ? this.firstTime() : table.earliestExpiry(),
+    );
   }
 
   /**
@@ -580,7 +583,7 @@ export class HashFields {
   }
 }
 
-/** The value bytes for a listpack of triplets that is not yet in `Database.fieldExpires`. */
+/** The value bytes for a listpack of triplets that is not yet in `Content.fieldExpires`. */
 export function withFieldSlot(listpack: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(FIELD_SLOT_BYTES + listpack.length);
   writeUint32(bytes, 0, NO_SLOT);

@@ -202,7 +202,7 @@ export class ListCursor {
     const { quicklist, listpack, position } = this;
     if (quicklist !== undefined) {
       quicklist.insert(this.node, position, side, bytes, off, len);
-      this.db.updateMemory(quicklist);
+      this.db.content.updateMemory(quicklist);
     } else if (side === ListEnd.Head) {
       listpack.insertBefore(position, bytes, off, len);
     } else {
@@ -213,7 +213,7 @@ export class ListCursor {
   /** Must be called at the end if elements were removed. */
   finish(): void {
     this.leave();
-    if (this.quicklist !== undefined) this.db.updateMemory(this.quicklist);
+    if (this.quicklist !== undefined) this.db.content.updateMemory(this.quicklist);
   }
 
   private prevNode(): boolean {

@@ -194,7 +194,7 @@ export class List {
   private updateMemory(quicklist: Quicklist): void {
     if (!quicklist.nodes.hasResized) return;
     quicklist.nodes.hasResized = false;
-    this.db.updateMemory(quicklist);
+    this.db.content.updateMemory(quicklist);
   }
 
   private found(buf: Uint8Array, off: number, len: number): void {

@@ -66,7 +66,7 @@ export type ModuleLoaders = ReadonlyMap<string, () => ModuleLoad>;
 
 /**
  * Base class of module values. The defaults suit a value without arena blocks. After changing a
- * value, call `db.updateMemory(value)`.
+ * value, call `db.content.updateMemory(value)`.
  */
 export abstract class ModuleValue implements PlacedValue<Database> {
   accountedBytes = 0;

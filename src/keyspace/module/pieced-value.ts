@@ -27,7 +27,7 @@ export abstract class PiecedValue extends ModuleValue {
   override stored(db: Database, _e: number): void {
     if (this.arena !== undefined) return;
     this.moveTo(db.arena);
-    db.updateMemory(this);
+    db.content.updateMemory(this);
   }
 
   override moveTo(target: Arena): void {

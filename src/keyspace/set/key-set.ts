@@ -74,7 +74,7 @@ export class KeySet extends SetValue implements HoldsValue {
 
   /** Updates the memory accounting. Must be called after every change. */
   commitChanges(): void {
-    if (this.kind === Kind.SetDict) this.db.updateMemory(this.table!);
+    if (this.kind === Kind.SetDict) this.db.content.updateMemory(this.table!);
   }
 
   /** Replaces this set with `other`, keeping the key's TTL. */

@@ -102,7 +102,7 @@ export class ZsetWriter {
   commitChanges(): void {
     const { db, entry, object } = this;
     if (entry === 0 || object === undefined) return;
-    db.updateMemory(object);
+    db.content.updateMemory(object);
     if (!object.isSparse) return;
     const rebuilt = toSkiplist(object, db, object.size);
     this.zset = rebuilt;

@@ -39,7 +39,7 @@ export abstract class ArraySketch extends ModuleValue {
   override stored(db: Database): void {
     if (this.arena !== undefined) return;
     this.moveTo(db.arena);
-    db.updateMemory(this);
+    db.content.updateMemory(this);
   }
 
   override moveTo(target: Arena): void {

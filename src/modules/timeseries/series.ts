@@ -116,7 +116,7 @@ export class Series extends PiecedValue {
       // A stale rule for an earlier key of that name must not come back into force.
       source.rules = source.rules.filter(({ destination }) => destination !== name);
       feeding.destination = name;
-      db.updateMemory(source);
+      db.content.updateMemory(source);
     }
     this.rules = this.rules.filter((rule) => this.ruleFor(partner(rule.destination)) === rule);
     for (const { destination } of this.rules) partner(destination)!.source = name;
@@ -175,7 +175,7 @@ export class Series extends PiecedValue {
 }
 
 export function labelIndexOf(db: Database): LabelIndex<Series> {
-  return db.objects.common(LabelIndex<Series>);
+  return db.content.objects.common(LabelIndex<Series>);
 }
 
 /** The entry of a key, even if it has expired; 0 if there is none. */

@@ -367,7 +367,7 @@ export class EntryEncoder {
           : writeHash(out, limit, table, type);
       return;
     }
-    const earliest = db.fieldExpiry(e);
+    const earliest = db.content.fieldExpiry(e);
     if (type !== RdbType.Set) out.int64(earliest);
     if (type === RdbType.SetListpackEx) {
       const pairs = pairsOf(hash).view();
@@ -396,7 +396,7 @@ export class EntryEncoder {
     const { hash, out } = this;
     const isTimed = db.kind(e) === Kind.HashListpackEx;
     if (type === RdbType.HashListpackEx) {
-      out.int64(db.fieldExpiry(e));
+      out.int64(db.content.fieldExpiry(e));
       this.writeInline(db, e, FIELD_SLOT_BYTES);
     } else if (type === RdbType.HashListpack && !isTimed) {
       this.writeInline(db, e, 0);
@@ -405,10 +405,10 @@ export class EntryEncoder {
       out.string(pairs, 0, pairs.length);
     } else {
       const hasMetadata = type === RdbType.HashMetadata;
-      if (hasMetadata) out.int64(db.fieldExpiry(e));
+      if (hasMetadata) out.int64(db.content.fieldExpiry(e));
       out.count(hash.open(db, e).count);
       for (hash.rewind(); hash.next(); ) {
-        if (hasMetadata) writeRelativeExpiry(out, hash.expiresAt, db.fieldExpiry(e));
+        if (hasMetadata) writeRelativeExpiry(out, hash.expiresAt, db.content.fieldExpiry(e));
         out.string(hash.field, hash.fieldOff, hash.fieldLen);
         out.string(hash.value, hash.valueOff, hash.valueLen);
         if (type === RdbType.ValkeyHash) writeValkeyExpiry(out, hash.expiresAt);

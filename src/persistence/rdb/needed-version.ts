@@ -19,35 +19,35 @@ export function forcedVersion(
   databases: readonly Database[],
   functions: readonly Uint8Array[],
 ): number {
-  if (databases.some((db) => db.blessed !== undefined || hasMemberTtls(db)))
+  if (databases.some((db) => db.content.blessed !== undefined || hasMemberTtls(db)))
     return RdbVersion.MemberExpiry;
   let hasIdempotency = false;
-  for (const { objects } of databases.filter((db) => db.hasNeededRedis8)) {
-    for (let id = 0; id < objects.top; id++) {
-      const object = objects.get(id) as OwnedObject | undefined;
+  for (const { content } of databases.filter((db) => db.content.hasNeededRedis8)) {
+    for (let id = 0; id < content.objects.top; id++) {
+      const object = content.objects.get(id) as OwnedObject | undefined;
       if (!object?.needsRedis8) continue;
       if (!(object instanceof Stream) || object.hasReleased) return RdbVersion.Arrays;
       hasIdempotency = true;
     }
   }
   if (hasIdempotency) return RdbVersion.Idempotency;
-  if (databases.some((db) => db.fieldExpires.size > 0)) return RdbVersion.FieldExpiry;
+  if (databases.some((db) => db.content.fieldExpires.size > 0)) return RdbVersion.FieldExpiry;
   return functions.length > 0 ? RdbVersion.Listpacks : RDB_VERSION_MIN;
 }
 
 function hasMemberTtls(db: Database): boolean {
-  if (!db.hasHadMemberTtls) return false;
-  for (let slot = 0; slot < db.fieldExpires.size; slot++)
-    if (isTimedSet(db.kind(db.fieldExpires.entryOf(slot)))) return true;
+  if (!db.content.hasHadMemberTtls) return false;
+  for (let slot = 0; slot < db.content.fieldExpires.size; slot++)
+    if (isTimedSet(db.kind(db.content.fieldExpires.entryOf(slot)))) return true;
   return false;
 }
 
 /** The oldest version, 9 to 11, that drops no field of any stream. */
 export function streamsVersion(databases: readonly Database[]): number {
   let version: number = RDB_VERSION_MIN;
-  for (const { objects } of databases.filter((db) => db.hasHadStreams)) {
-    for (let id = 0; id < objects.top; id++) {
-      const object = objects.get(id);
+  for (const { content } of databases.filter((db) => db.content.hasHadStreams)) {
+    for (let id = 0; id < content.objects.top; id++) {
+      const object = content.objects.get(id);
       if (object instanceof Stream) version = Math.max(version, versionOfStream(object));
       if (version === RdbVersion.SetListpacks) return version;
     }
@@ -68,7 +68,7 @@ export function fallbackVersion(db: Database, e: number): number {
 export function hasFieldTtls(db: Database, e: number): boolean {
   const kind = db.kind(e);
   if (kind === Kind.HashDictEx) return (db.objectOf(e) as HashTable).hasFieldTtls;
-  return kind >= Kind.HashListpackEx && db.fieldExpiry(e) !== Number.POSITIVE_INFINITY;
+  return kind >= Kind.HashListpackEx && db.content.fieldExpiry(e) !== Number.POSITIVE_INFINITY;
 }
 
 function versionOfStream(stream: Stream): number {

@@ -99,7 +99,7 @@ export class PayloadSteps {
   }
 
   private get isFlushed(): boolean {
-    return !this.context.db.arenas.all.includes(this.arena);
+    return !this.context.db.content.arenas.all.includes(this.arena);
   }
 
   private hold(bytes: number): void {

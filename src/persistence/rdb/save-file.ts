@@ -88,7 +88,7 @@ function walk(
   let keys = 0;
   for (const db of keyspace.databases) {
     if (db.size === 0) continue;
-    format.database(out, db.index, db.size, db.expires.size, true);
+    format.database(out, db.index, db.size, db.content.expires.size, true);
     const { dict } = db;
     for (let e = 1; e < dict.entryTop && worker.failure === undefined; e++) {
       if (!dict.isUsed(e)) continue;

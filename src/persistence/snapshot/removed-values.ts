@@ -38,7 +38,7 @@ export class RemovedValues {
   /** Must be called before the values' arena is discarded. */
   release(): void {
     for (const e of this.held.keys()) this.free(e);
-    this.db.discardContent();
+    this.db.content.discard();
   }
 
   private free(e: number): void {

@@ -306,7 +306,7 @@ class DatabaseCut implements Cut<Database> {
     this.home = db;
     this.index = db.index;
     this.keys = db.size;
-    this.volatileKeys = db.expires.size;
+    this.volatileKeys = db.content.expires.size;
     this.marks = new EntryMarks(db.dict.entryTop);
     db.dict.beginWalk(this.marks);
     db.cut = this;
@@ -396,7 +396,7 @@ class DatabaseCut implements Cut<Database> {
     db.dict.endWalk();
     this.removed?.release();
     this.walked?.release();
-    if (db !== home) db.discardContent();
+    if (db !== home) db.content.discard();
   }
 
   /** The encoding state of an entry that would stall a writer. Starts encoding it if necessary. */

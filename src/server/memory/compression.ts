@@ -82,7 +82,8 @@ export class Compression {
 
   get totals(): CompressionTotals {
     const totals = { keys: 0, plainBytes: 0, storedBytes: 0 };
-    for (const { compressed } of this.parts.keyspace.withSpares) {
+    for (const db of this.parts.keyspace.withSpares) {
+      const { compressed } = db.content;
       if (compressed === undefined) continue;
       totals.keys += compressed.counts.reduce((sum, count) => sum + count);
       totals.plainBytes += compressed.plainBytes;
@@ -99,7 +100,7 @@ export class Compression {
   /** Must be called at first, and when `value-compression` or its dictionary is turned on or off. */
   configure(): void {
     this.converter.codec.restart(this.parts.config.values['value-compression-dictionary']);
-    if (!this.isOn) for (const db of this.parts.keyspace.withSpares) db.plain = undefined;
+    if (!this.isOn) for (const db of this.parts.keyspace.withSpares) db.content.plain = undefined;
     // Strings may have to be converted back. The hand may be halfway, so that takes two rounds.
     if (this.totals.keys > 0) this.dueRounds = this.sweep.rounds + 2;
   }
@@ -121,7 +122,7 @@ export class Compression {
     this.hadKeys = hasKeys;
     this.converter.prune();
     if (hasKeys || this.isOn) return true;
-    for (const db of keyspace.withSpares) db.compressed = undefined;
+    for (const db of keyspace.withSpares) db.content.compressed = undefined;
     this.stop();
     return false;
   }

@@ -42,7 +42,7 @@ export class HeapEviction {
   /** Sets the cap to free `excessBytes` of `liveBytes`, or lifts it if the keys hold less. */
   aim(excessBytes: number, liveBytes: number): void {
     let objectBytes = 0;
-    for (const db of this.keyspace.databases) objectBytes += db.objectBytes;
+    for (const db of this.keyspace.databases) objectBytes += db.content.objectBytes;
     const share = excessBytes / Math.min(objectBytes, liveBytes);
     this.lastObjects = this.objects;
     if (share < 1 && !this.evictor.isIdle)
@@ -72,7 +72,7 @@ export class HeapEviction {
 
   private get objects(): number {
     let count = 0;
-    for (const db of this.keyspace.databases) count += db.objects.size;
+    for (const db of this.keyspace.databases) count += db.content.objects.size;
     return count;
   }
 }

@@ -208,7 +208,7 @@ export class MemoryTracker implements MemoryApi {
         index: db.index,
         keys: db.size,
         mainTableBytes: db.dict.tableBytes,
-        expiresBytes: db.expires.bytes,
+        expiresBytes: db.content.expires.bytes,
       }));
   }
 
@@ -228,7 +228,7 @@ export class MemoryTracker implements MemoryApi {
   /** Arena bytes that were used once and are now free. */
   private unusedArenaBytes(): number {
     let total = this.keyspace.pool.bytes;
-    for (const { arenas } of this.keyspace.databases) total += arenas.sum('wastedBytes');
+    for (const { content } of this.keyspace.databases) total += content.arenas.sum('wastedBytes');
     return total;
   }
 }

@@ -238,7 +238,7 @@ describe('a stream', () => {
     expect(stream.sharedBytes).toBeGreaterThan(1000);
     db.remove(e);
     expect(db.arena.leaks()).toEqual([]);
-    expect(db.objectBytes).toBe(0);
+    expect(db.content.objectBytes).toBe(0);
   });
 
   it('shows the values of XSETID in XINFO STREAM', () => {

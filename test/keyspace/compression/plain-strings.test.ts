@@ -55,11 +55,11 @@ test('while the keys that existed before are being counted, changed and renumber
   const server = await opened.server();
   const [db] = server.direct.server.keyspace.databases;
   for (let i = 0; i < 6000; i++) server.call('SET', i, 'x'.repeat(200));
-  db.plain = new PlainStrings(db);
+  db.content.plain = new PlainStrings(db);
   for (let i = 100; i < 5100; i++) server.call('DEL', i);
   for (const key of [0, 5999]) server.call('APPEND', key, 'x');
   Array.from(defragment([db], 0, { hits: 0, misses: 0 }));
-  expect([db.dict.entryTop, db.plain.isComplete]).toEqual([1001, false]);
-  while (!db.plain.isComplete) db.plain.countMore();
-  expect(db.plain.bytes).toBe(1000 * 200 + 2);
+  expect([db.dict.entryTop, db.content.plain.isComplete]).toEqual([1001, false]);
+  while (!db.content.plain.isComplete) db.content.plain.countMore();
+  expect(db.content.plain.bytes).toBe(1000 * 200 + 2);
 });

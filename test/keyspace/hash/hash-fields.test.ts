@@ -143,10 +143,11 @@ class Model {
       equal(this.find('no such field'), false);
       if (fields.hasFieldTtls) {
         const earliest = Math.min(...deadlines, Number.POSITIVE_INFINITY);
-        expect(this.db(key).fieldExpiry(this.entry(key))).toBeLessThanOrEqual(earliest);
+        expect(this.db(key).content.fieldExpiry(this.entry(key))).toBeLessThanOrEqual(earliest);
       }
     }
-    for (const db of this.keyspace.databases) equal(db.fieldExpires.size, this.scheduled(db));
+    for (const db of this.keyspace.databases)
+      equal(db.content.fieldExpires.size, this.scheduled(db));
   }
 
   /** Removes everything, and asserts that no memory is left in use. */
@@ -154,7 +155,11 @@ class Model {
     for (const key of [...this.expected.keys()]) this.removeKey(key);
     for (const db of this.keyspace.databases) {
       expect(db.arena.leaks()).toEqual([]);
-      expect([db.objectBytes, db.fieldExpires.size, db.objects.size]).toEqual([0, 0, 0]);
+      expect([
+        db.content.objectBytes,
+        db.content.fieldExpires.size,
+        db.content.objects.size,
+      ]).toEqual([0, 0, 0]);
     }
   }
 
@@ -354,7 +359,7 @@ describe('expired hash fields', () => {
       }
     }
     model.check();
-    expect(db.fieldExpires.earliest()).toBeGreaterThanOrEqual(NOW);
+    expect(db.content.fieldExpires.earliest()).toBeGreaterThanOrEqual(NOW);
     model.clear();
   });
 
@@ -371,7 +376,7 @@ describe('expired hash fields', () => {
     while (!expireFieldsIn(keyspace, db, NOW, () => time++, time + 10)) goes++;
     expect(goes).toBeGreaterThan(5);
     expect(keyspace.expiredFields).toBe(5000);
-    expect([db.size, db.fieldExpires.size]).toEqual([0, 0]);
+    expect([db.size, db.content.fieldExpires.size]).toEqual([0, 0]);
   });
 });
 
@@ -413,7 +418,7 @@ describe('a hash that Redis would encode as hashtable', () => {
       for (let i = 0; i < 5; i++) model.set('a', `f${i}`, big);
       const db = model.db('a');
       const { length } = first;
-      return db.arena.usedBytes + db.objectBytes - length;
+      return db.arena.usedBytes + db.content.objectBytes - length;
     });
     expect(used[0]).toBeLessThan(0.9 * used[1]!);
   });

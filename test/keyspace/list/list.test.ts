@@ -24,7 +24,7 @@ class Model {
 
   constructor(settings: Settings, elements: readonly string[]) {
     const limits = Object.assign(new EncodingLimits(), settings);
-    this.db = new Database(0, new SipHasher(1, 2), limits, true);
+    this.db = new Database(0, new SipHasher(1, 2), limits, { debugArena: true });
     const key = Buffer.from('key');
     this.entry = this.db.addRaw(key, 0, 3, 0, Kind.ListListpack, EMPTY_LIST, 0, EMPTY_LIST.length);
     const list = this.open();
@@ -61,7 +61,7 @@ class Model {
   checkMemory(): void {
     this.db.remove(this.entry);
     expect(this.db.arena.leaks()).toEqual([]);
-    expect(this.db.objectBytes).toBe(0);
+    expect(this.db.content.objectBytes).toBe(0);
   }
 }
 

@@ -26,7 +26,7 @@ function smallLimits(): EncodingLimits {
 }
 
 function database(limits = smallLimits()): Database {
-  return new Database(0, hasher, limits, true);
+  return new Database(0, hasher, limits, { debugArena: true });
 }
 
 /** A key with an empty set in it. */
@@ -120,7 +120,7 @@ describe.each([
         expect(members(set).sort()).toEqual([...model].sort());
         set.commitChanges();
         db.remove(set.entry);
-        expect([db.objectBytes, db.arena.leaks()]).toEqual([0, []]);
+        expect([db.content.objectBytes, db.arena.leaks()]).toEqual([0, []]);
       }),
       { numRuns: 150, seed: 11 },
     );
@@ -208,7 +208,7 @@ describe('A small set that reports hashtable', () => {
         expect(members(set.attach(db, set.entry)).sort()).toEqual([...model].sort());
         expect(db.expiry(set.entry)).toBe(5000);
         db.remove(set.entry);
-        expect([db.objectBytes, db.arena.leaks()]).toEqual([0, []]);
+        expect([db.content.objectBytes, db.arena.leaks()]).toEqual([0, []]);
       }),
       { numRuns: 40, seed: 12 },
     );
@@ -242,12 +242,12 @@ describe('A big set', () => {
     db.remove(fill(db, count).entry);
     expect(db.arena.usedBytes).toBe(0);
     expect(db.arena.blocks).toBeGreaterThan(count / 2);
-    expect([db.arena.leaks(), db.objectBytes]).toEqual([[], 0]);
+    expect([db.arena.leaks(), db.content.objectBytes]).toEqual([[], 0]);
   });
 
   it.each([100, count])('of %i members can be copied and moved to another database', (n) => {
     const db = database();
-    const other = new Database(1, hasher, smallLimits(), true);
+    const other = new Database(1, hasher, smallLimits(), { debugArena: true });
     const set = fill(db, n);
     const copied = new KeySet().attach(other, copyKey(db, set.entry, other, KEY));
     expect(members(copied)).toEqual(members(set));
@@ -255,11 +255,11 @@ describe('A big set', () => {
     expect([has(set, 'member 5'), has(copied, 'member 5')]).toEqual([true, false]);
     other.remove(copied.entry);
     const moved = new KeySet().attach(other, moveKey(db, set.entry, other, KEY));
-    expect([db.size, db.objectBytes, db.arena.leaks()]).toEqual([0, 0, []]);
+    expect([db.size, db.content.objectBytes, db.arena.leaks()]).toEqual([0, 0, []]);
     expect(moved.size).toBe(n);
     expect(has(moved, 'member 5')).toBe(true);
     other.remove(moved.entry);
-    expect([other.objectBytes, other.arena.leaks()]).toEqual([0, []]);
+    expect([other.content.objectBytes, other.arena.leaks()]).toEqual([0, []]);
   });
 
   it('shrinks its table when most members are removed, and keeps the rest', () => {
@@ -334,7 +334,7 @@ describe('A temporary set without a key', () => {
       expect(db.expiry(set.entry)).toBe(12_345);
       expect(members(new KeySet().attach(db, set.entry)).length).toBe(count);
       db.remove(set.entry);
-      expect([db.objectBytes, db.arena.leaks()]).toEqual([0, []]);
+      expect([db.content.objectBytes, db.arena.leaks()]).toEqual([0, []]);
     }
   });
 });

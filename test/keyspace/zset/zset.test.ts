@@ -27,7 +27,7 @@ const KEY = Buffer.from('key');
 function database(entries = 128): Database {
   const limits = new EncodingLimits();
   limits.zsetMaxListpackEntries = entries;
-  return new Database(0, hasher, limits, true);
+  return new Database(0, hasher, limits, { debugArena: true });
 }
 
 interface Pair {
@@ -231,7 +231,7 @@ describe.each([
     expect(model.db.arena.usedBytes).toBe(0);
     other.remove(moved);
     expect(other.arena.usedBytes).toBe(0);
-    expect(other.objectBytes).toBe(0);
+    expect(other.content.objectBytes).toBe(0);
   });
 });
 
@@ -318,7 +318,7 @@ describe('the encoding of a sorted set', () => {
         const { db, entry } = model;
         kinds.add(db.kind(entry));
         db.remove(entry);
-        expect([db.objectBytes, db.arena.leaks()]).toEqual([0, []]);
+        expect([db.content.objectBytes, db.arena.leaks()]).toEqual([0, []]);
       }),
       { numRuns: 60, seed: 5 },
     );
@@ -342,20 +342,20 @@ describe('the memory of a big sorted set', () => {
     const zset = fill(model, 5000);
     expect(zset.memoryBytes).toBeLessThan(2000);
     expect(model.db.arena.usedBytes - zset.sharedBytes).toBe(model.db.dict.blockBytes);
-    expect(model.db.objectBytes).toBe(zset.memoryBytes);
+    expect(model.db.content.objectBytes).toBe(zset.memoryBytes);
     model.db.remove(model.entry);
     expect(model.db.arena.usedBytes).toBe(0);
-    expect(model.db.objectBytes).toBe(0);
+    expect(model.db.content.objectBytes).toBe(0);
   });
 
   it('is counted with the database', () => {
     const model = new Model(database());
     const zset = fill(model, 1000);
     const { db } = model;
-    expect(db.objectBytes).toBe(zset.memoryBytes);
+    expect(db.content.objectBytes).toBe(zset.memoryBytes);
     zset.removeRange(0, 990);
-    db.updateMemory(zset);
-    expect(db.objectBytes).toBe(zset.memoryBytes);
+    db.content.updateMemory(zset);
+    expect(db.content.objectBytes).toBe(zset.memoryBytes);
   });
 });
 

@@ -77,7 +77,7 @@ describe('a large value that is removed during a snapshot', () => {
     db.remove(big);
     expect(snapshot.copiedBytes).toBe(0);
     expect(db.size).toBe(2);
-    expect([db.objectBytes, db.arena.usedBytes]).toEqual([0, db.dict.blockBytes]);
+    expect([db.content.objectBytes, db.arena.usedBytes]).toEqual([0, db.dict.blockBytes]);
     while (snapshot.step(0) === 'more');
     expectAll(sink, 'big');
     expect(snapshot.processed).toBe(3);

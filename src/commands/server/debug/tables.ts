@@ -48,7 +48,7 @@ export function dictTables(dict: Dict, full: boolean): string {
 
 /** Expiry times are stored in a dense table, which has no buckets. */
 function expiryTable(db: Database): string {
-  return tableText(0, db.expires.size, db.expires.size, undefined);
+  return tableText(0, db.content.expires.size, db.content.expires.size, undefined);
 }
 
 /** @param chains how many buckets hold n entries, by n */

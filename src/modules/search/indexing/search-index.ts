@@ -200,7 +200,7 @@ export class SearchIndex {
    */
   *hideExpiredFields(db: Database, now: number): Work {
     if (this.definition.on === 'JSON') return;
-    const table = db.fieldExpires;
+    const table = db.content.fieldExpires;
     // Backwards, because a slot that is freed meanwhile is filled with the last one.
     let block = table.expiredBlockBelow(table.blocks, now);
     for (; block >= 0; block = table.expiredBlockBelow(block, now)) {

@@ -34,8 +34,8 @@ export function entryOf(db: Database, key: string): number {
 
 /** Whether a key may be a hash with fields that have expired, but have not been deleted yet. */
 export function hasExpiredFields(db: Database, key: string, now: number): boolean {
-  const e = db.fieldExpires.size === 0 ? 0 : entryOf(db, key);
-  return e !== 0 && db.kind(e) >= Kind.HashListpackEx && db.fieldExpiry(e) < now;
+  const e = db.content.fieldExpires.size === 0 ? 0 : entryOf(db, key);
+  return e !== 0 && db.kind(e) >= Kind.HashListpackEx && db.content.fieldExpiry(e) < now;
 }
 
 /** Memoizes `make`, with a bounded cache. */

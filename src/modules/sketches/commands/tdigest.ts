@@ -117,7 +117,7 @@ function merge(call: Call): void {
 /** Makes the compressed view the digest's state. Its saved form does not change. */
 function compressed(call: Call, digest: TDigest): Centroids {
   digest.become(digest.read());
-  call.db.updateMemory(digest);
+  call.db.content.updateMemory(digest);
   return digest.nodes;
 }
 

@@ -121,7 +121,7 @@ function destinationOf(call: Call, source: Series, rule: Rule): Series | undefin
 /** Signals a change of the destination. @returns its key */
 function changed({ db, keyspace }: Call, destination: Series): Buffer {
   const key = Buffer.from(destination.name, 'latin1');
-  db.updateMemory(destination);
+  db.content.updateMemory(destination);
   db.waiters?.keyAdded(key, 0, key.length);
   if (keyspace.observed) keyspace.observers.keyChanged(db, key, 'command');
   return key;

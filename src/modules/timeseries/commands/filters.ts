@@ -112,7 +112,7 @@ export function* visitSeries(
       const tests = index.version === version ? others : filters;
       const { labels, name } = series;
       const match = new Match(series, name, labels, filters);
-      let isMatch = call.db.expires.size === 0 || liveEntry(call, name) !== 0;
+      let isMatch = call.db.content.expires.size === 0 || liveEntry(call, name) !== 0;
       for (let i = 0; isMatch && i < tests.length; i++) {
         isMatch = passes(match, tests[i]!);
         work += labels.length;
