@@ -90,8 +90,10 @@ const NO_BYTES = new Uint8Array(0);
 
 /** The object that accounts for the memory of a dict's tables. */
 export interface TableOwner {
-  /** Called when a rehash has ended and changed `tableBytes`. Even a lookup can cause this. */
+  /** Called when `tableBytes` has changed. Even a lookup can cause this, by ending a rehash. */
   tablesChanged(): void;
+  /** If a larger bucket table would exceed the memory limit, growth waits for MAX_LOAD_FACTOR. */
+  readonly meter?: MemoryMeter;
 }
 
 /**
@@ -125,24 +127,14 @@ export class Dict {
   valOff = 0;
   valLen = 0;
 
-  /**
-   * Accounts for the tables. If a larger table would exceed the meter's limit, growth waits until
-   * MAX_LOAD_FACTOR. Only the dicts of databases have a meter; collections report their own size.
-   */
-  private meter: MemoryMeter | undefined = undefined;
-  /** The `tableBytes` last reported to the meter. */
-  private meteredBytes = DOUBLE_FIELD;
-
   /** Set once a database's dict has blocks in several arenas. `arena` is then the one for new blocks. */
   group: ArenaGroup | undefined = undefined;
 
-  /** Notified when a rehash ends. */
   owner: TableOwner | undefined = undefined;
 
   private table: Int32Array;
   private table1: Int32Array = NO_TABLE;
   private mask: number;
-  private mask1 = 0;
   /** During rehashing, the buckets of `table` below this index have been prefetched. */
   private prefetchedTo = 0;
   private readonly entries: Int32Array[];
@@ -157,8 +149,6 @@ export class Dict {
   constructor(
     /** The arena that holds the blocks. */
     public arena: Arena,
-    /** The minimum number of buckets; a power of two. */
-    private readonly minBuckets = MIN_BUCKETS,
     /** Notified of every entry that is added, removed or renumbered. */
     readonly index: EntryIndex | undefined = undefined,
     /** Words per entry: one of EntryWords. */
@@ -166,18 +156,17 @@ export class Dict {
     private tables: TableMemory = new SlabTables((array) => arena.discard(array)),
     firstEntries = FIRST_ENTRIES,
   ) {
-    this.table = tables.zeroed(minBuckets);
-    this.mask = minBuckets - 1;
+    this.table = tables.zeroed(MIN_BUCKETS);
+    this.mask = MIN_BUCKETS - 1;
     this.entries = [tables.zeroed(firstEntries * stride)];
     this.entryBytes = this.entries[0]!.byteLength;
     this.blockBytes = 0;
-    this.meteredBytes = 0;
   }
 
   /** Creates a dict whose tables are in the arena too. @param count the expected size */
   static ofCollection(arena: Arena, count: number, stride: number = EntryWords.WithMeta): Dict {
     const entries = Math.min(Math.max(count + 1, FIRST_ENTRIES), 1 << ENTRY_SHIFT);
-    const dict = new Dict(arena, MIN_BUCKETS, undefined, stride, arena.tables, entries);
+    const dict = new Dict(arena, undefined, stride, arena.tables, entries);
     dict.expand(count);
     return dict;
   }
@@ -344,7 +333,7 @@ export class Dict {
     words[at + NEXT] = this.putFirst(e, hash);
     this.size++;
     if (this.index !== undefined) {
-      if (this.index.fit(this.top)) this.updateMeter();
+      if (this.index.fit(this.top)) this.owner?.tablesChanged();
       this.index.add(e, key, off, len);
     }
     return e;
@@ -464,14 +453,6 @@ export class Dict {
     return bytesOutsideArena(this.table) + bytesOutsideArena(this.table1);
   }
 
-  /** Moves the accounting of the tables to `meter`; undefined stops the accounting. */
-  setMeter(meter: MemoryMeter | undefined): void {
-    this.meter?.add(-this.meteredBytes);
-    this.meter = meter;
-    this.meteredBytes = 0;
-    this.updateMeter();
-  }
-
   /** The number of buckets, not counting the target table of a rehash. */
   get bucketCount(): number {
     return this.table.length;
@@ -550,17 +531,7 @@ export class Dict {
 
   /** The average number of entries that a step of `scan` finds. */
   get entriesPerStep(): number {
-    return this.size / (1 + (this.rehashAt < 0 ? this.mask : this.mask & this.mask1));
-  }
-
-  /** Rehashes for about `micros` microseconds. @returns whether the rehash is still incomplete */
-  rehashFor(micros: number, nowMicros: () => number): boolean {
-    const end = nowMicros() + micros;
-    while (this.rehashAt >= 0) {
-      for (let i = 0; i < 100 && this.rehashAt >= 0; i++) this.rehashStep();
-      if (nowMicros() >= end) break;
-    }
-    return this.rehashAt >= 0;
+    return this.size / Math.min(this.table.length, this.table1.length || this.table.length);
   }
 
   /** One step of incremental rehashing: moves one bucket to the new table. */
@@ -593,7 +564,7 @@ export class Dict {
   /** Starts shrinking the table if the load factor is below 1/8. */
   shrinkIfSparse(): void {
     if (this.rehashAt >= 0 || this.resizePaused) return;
-    if (this.table.length > this.minBuckets && this.size < this.table.length / 8) {
+    if (this.table.length > MIN_BUCKETS && this.size < this.table.length / 8) {
       // Shrink in stages: during a rehash, one SCAN step visits all buckets that merge into one.
       this.resize(this.size === 0 ? 0 : Math.max(this.size, this.table.length / MAX_SHRINK));
     }
@@ -659,7 +630,7 @@ export class Dict {
       tables.free(entries.pop()!);
     } else return false;
     this.index?.fit(this.top);
-    this.updateMeter();
+    this.owner?.tablesChanged();
     return true;
   }
 
@@ -840,13 +811,13 @@ export class Dict {
   }
 
   private moveBucket(b: number): void {
-    const { table, table1, mask1 } = this;
+    const { table, table1 } = this;
     let e = table[b]!;
     while (e !== 0) {
       const words = this.entries[e >>> ENTRY_SHIFT]!;
       const at = (e & ENTRY_MASK) * this.stride;
       const next = words[at + NEXT]!;
-      const to = words[at]! & mask1;
+      const to = words[at]! & (table1.length - 1);
       words[at + NEXT] = table1[to]!;
       table1[to] = e;
       e = next;
@@ -857,42 +828,28 @@ export class Dict {
   private finishRehash(): void {
     this.tables.free(this.table);
     this.table = this.table1;
-    this.mask = this.mask1;
+    this.mask = this.table.length - 1;
     this.table1 = NO_TABLE;
-    this.mask1 = 0;
     this.rehashAt = -1;
-    this.updateMeter();
-    if (this.owner !== undefined) this.owner.tablesChanged();
-  }
-
-  /** Reports the change in `tableBytes` to the meter. Must be called wherever that changes. */
-  private updateMeter(): void {
-    if (this.meter === undefined) return;
-    const bytes = this.tableBytes;
-    const grown = bytes - this.meteredBytes;
-    this.meteredBytes = bytes;
-    if (grown !== 0) this.meter.add(grown);
+    this.owner?.tablesChanged();
   }
 
   /** Grows a full table, unless resizing is paused or the memory limit defers it. */
   private grow(): void {
     const { length } = this.table;
     if (this.resizePaused && this.size < length * PAUSED_MAX_LOAD_FACTOR) return;
-    if (this.meter !== undefined && this.size <= length * MAX_LOAD_FACTOR) {
-      if (!this.meter.hasRoomFor(length * 2 * BUCKET_BYTES)) return;
-    }
-    this.resize(this.size + 1);
+    const fits = this.owner?.meter?.hasRoomFor(length * 2 * BUCKET_BYTES) ?? true;
+    if (fits || this.size > length * MAX_LOAD_FACTOR) this.resize(this.size + 1);
   }
 
   private resize(count: number): void {
-    let buckets = this.minBuckets;
+    let buckets = MIN_BUCKETS;
     while (buckets < count && buckets < MAX_BUCKETS) buckets *= 2;
     if (buckets === this.table.length) return;
     this.table1 = this.tables.zeroed(buckets);
-    this.mask1 = buckets - 1;
     this.prefetchedTo = 0;
     this.rehashAt = 0;
-    this.updateMeter();
+    this.owner?.tablesChanged();
     if (this.size === 0) this.finishRehash();
   }
 
@@ -918,7 +875,7 @@ export class Dict {
   /** Separate from `takeEntry`, because V8 deoptimizes a function when a branch is first taken. */
   private addEntries(): void {
     this.entryBytes += this.tables.extend(this.entries, this.stride << ENTRY_SHIFT, this.stride);
-    this.updateMeter();
+    this.owner?.tablesChanged();
   }
 
   private unlink(e: number, hash: number): void {

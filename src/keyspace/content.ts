@@ -10,7 +10,7 @@
  * The listpack of a hash with field TTLs (Kind.HashListpackEx, HashWideEx) is preceded by its slot
  * number in `fieldExpires`.
  */
-import { Dict } from '../datastructs/dict.js';
+import { Dict, type TableOwner } from '../datastructs/dict.js';
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import { ArenaGroup } from '../datastructs/memory/arena-group.js';
 import type { MemoryMeter } from '../datastructs/memory/memory-meter.js';
@@ -41,7 +41,7 @@ export interface ContentOptions {
 }
 
 /** The content of a database of type `D`. */
-export class Content<D> {
+export class Content<D> implements TableOwner {
   /** Apart from loans, they hold only its own blocks, so that they can be discarded whole. */
   readonly arenas: ArenaGroup;
   readonly dict: Dict;
@@ -70,7 +70,9 @@ export class Content<D> {
   hasHadStreams = false;
   /** Whether a member of a set has ever had a TTL. */
   hasHadMemberTtls = false;
-  private meter: MemoryMeter | undefined = undefined;
+  meter: MemoryMeter | undefined = undefined;
+  /** The `tableBytes` that the dict last reported. */
+  private dictBytes = DOUBLE_FIELD;
 
   constructor(
     private readonly options: ContentOptions,
@@ -79,11 +81,9 @@ export class Content<D> {
     const { debugArena: debug, indexesSlots, meter, pool } = options;
     this.objectBytes = this.avgTtlMs = 0;
     this.arenas = new ArenaGroup({ debug, discarded: discarded.arrays, pool });
-    this.dict = new Dict(
-      this.arenas.current,
-      undefined,
-      indexesSlots ? new SlotIndex() : undefined,
-    );
+    this.dict = new Dict(this.arenas.current, indexesSlots ? new SlotIndex() : undefined);
+    this.dict.owner = this;
+    this.dictBytes = this.dict.tableBytes;
     this.arenas.onSwitch = () => {
       this.dict.arena = this.arenas.current;
       this.dict.group = this.arenas;
@@ -102,11 +102,16 @@ export class Content<D> {
 
   /** Moves the accounting of `usedBytes` to `meter`; undefined stops the accounting. */
   setMeter(meter: MemoryMeter | undefined): void {
-    this.meter?.add(-this.objectBytes);
+    this.meter?.add(-this.objectBytes - this.dictBytes);
     this.meter = meter;
-    meter?.add(this.objectBytes);
-    for (const part of [this.arenas, this.dict, this.expires, this.fieldExpires])
-      part.setMeter(meter);
+    meter?.add(this.objectBytes + this.dictBytes);
+    for (const part of [this.arenas, this.expires, this.fieldExpires]) part.setMeter(meter);
+  }
+
+  tablesChanged(): void {
+    const before = this.dictBytes;
+    this.dictBytes = this.dict.tableBytes;
+    this.meter?.add(this.dictBytes - before);
   }
 
   /** Gives up all memory, which must no longer be metered. The content is unusable afterwards. */

@@ -31,6 +31,7 @@ const THREAD_IDLE_CALLS = 100;
 const LOAD_GARBAGE_BYTES = 32 * 1024 * 1024;
 /** Databases checked per call for shrinking and trimming (Redis: CRON_DBS_PER_CALL). */
 const DATABASES_PER_CALL = 16;
+const STEPS_PER_CLOCK = 100;
 
 export interface MaintenanceOptions {
   /** Monotonic time in microseconds. */
@@ -160,7 +161,8 @@ export class Maintenance {
     for (let i = 0; i < databases.length; i++) {
       const { dict } = databases[this.rehashAt % databases.length]!;
       if (dict.rehashAt >= 0) {
-        dict.rehashFor(end - micros(), micros);
+        do for (let n = 0; n < STEPS_PER_CLOCK && dict.rehashAt >= 0; n++) dict.rehashStep();
+        while (dict.rehashAt >= 0 && micros() < end);
         return;
       }
       this.rehashAt++;

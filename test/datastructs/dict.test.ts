@@ -570,7 +570,7 @@ describe('a dict', () => {
   });
 
   it('keeps entries without meta in 12 bytes, through growth, copying and removal', () => {
-    const dict = new Dict(new Arena(), undefined, undefined, EntryWords.WithoutMeta);
+    const dict = new Dict(new Arena(), undefined, EntryWords.WithoutMeta);
     const count = 300_000;
     const key = Buffer.alloc(4);
     const hashOf = (i: number) => hasher.hash(key, 0, key.writeInt32LE(i));
