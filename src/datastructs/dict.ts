@@ -30,8 +30,17 @@
  */
 
 import { blockSize, lengthBytes, readLength, writeLength } from './block-lengths.js';
+import {
+  BLOCK,
+  ENTRY_MASK,
+  ENTRY_SHIFT,
+  EntryTable,
+  HASH,
+  META,
+  NEXT,
+  SHRUNK_FROM_BYTES,
+} from './dict-entries.js';
 import { DOUBLE_FIELD } from './double-field.js';
-import type { EntryMarks } from './entry-marks.js';
 import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT, sameClass } from './memory/arena.js';
 import type { ArenaGroup } from './memory/arena-group.js';
 import { bytesOutsideArena } from './memory/arena-tables.js';
@@ -43,13 +52,8 @@ import { mapSegments, type TableMap, type TableMemory } from './memory/table-mem
 import { nextCursor } from './scan-cursor.js';
 import type { Work } from './work.js';
 
-/** log2 of the entries per segment: 2^16 entries of 16 bytes are 1 MiB. */
-const ENTRY_SHIFT = 16;
-const ENTRY_MASK = (1 << ENTRY_SHIFT) - 1;
 /** The initial entry capacity. It is low because there may be many small collections. */
 const FIRST_ENTRIES = 8;
-/** A smaller entry table is not worth shortening, nor a smaller bucket table a faster rehash. */
-const SHRUNK_FROM_BYTES = 4096;
 const MIN_BUCKETS = 4;
 const MAX_BUCKETS = 1 << 29;
 /** The maximum number of empty buckets that one rehash step visits. */
@@ -71,19 +75,12 @@ export const PREFETCH_SIZE = 1 << 14;
 /** The number of members prefetched ahead of consecutive pops. */
 export const POPS_AHEAD = 32;
 
-/** Word offsets within an entry. */
-const HASH = 0;
-const NEXT = 1;
-const BLOCK = 2;
-const META = 3;
 /** The number of 32-bit words per entry. */
 export const EntryWords = { WithMeta: 4, WithoutMeta: 3 } as const;
 
 export const BUCKET_BYTES = 4;
 /** The load factor above which a table grows even beyond the memory limit, as in Redis. */
 const MAX_LOAD_FACTOR = 1.618;
-/** Greater than any entry number. */
-const MAX_ENTRY = 0x7fffffff;
 
 const NO_TABLE = new Int32Array(0);
 const NO_BYTES = new Uint8Array(0);
@@ -117,8 +114,6 @@ export class Dict {
   rehashAt = -1;
   /** Pauses shrinking, and growth up to PAUSED_MAX_LOAD_FACTOR. Set during a snapshot, as in Redis. */
   resizePaused = false;
-  /** The entries that the current `beginWalk` iteration must skip; undefined if there is none. */
-  private marks: EntryMarks | undefined = undefined;
 
   // The result of `locate`: the block's buffer, and the ranges of the key and value in it.
   buf: Uint8Array = NO_BYTES;
@@ -137,14 +132,9 @@ export class Dict {
   private mask: number;
   /** During rehashing, the buckets of `table` below this index have been prefetched. */
   private prefetchedTo = 0;
-  private readonly entries: Int32Array[];
-  private entryBytes: number;
-  /** The lowest entry number never used. Entry 0 means "none". */
-  private top = 1;
-  /** Head of the free list of entries. */
-  private freeList = 0;
-  /** During compaction, freed entries with at least this number stay off the free list. */
-  private reusedBelow = MAX_ENTRY;
+  readonly entryTable: EntryTable;
+  /** `entryTable.segments`, which saves each lookup a load. */
+  readonly entries: Int32Array[];
 
   constructor(
     /** The arena that holds the blocks. */
@@ -159,7 +149,7 @@ export class Dict {
     this.table = tables.zeroed(MIN_BUCKETS);
     this.mask = MIN_BUCKETS - 1;
     this.entries = [tables.zeroed(firstEntries * stride)];
-    this.entryBytes = this.entries[0]!.byteLength;
+    this.entryTable = new EntryTable(this.entries, stride);
     this.blockBytes = 0;
   }
 
@@ -323,7 +313,7 @@ export class Dict {
     const to = this.keyOff;
     copyBytes(key, off, len, bytes, to);
 
-    const e = this.takeEntry();
+    const e = this.entryTable.take() || this.extendAndTake();
     this.group?.setArena(e, arena);
     const words = this.entries[e >>> ENTRY_SHIFT]!;
     const at = (e & ENTRY_MASK) * this.stride;
@@ -333,7 +323,7 @@ export class Dict {
     words[at + NEXT] = this.putFirst(e, hash);
     this.size++;
     if (this.index !== undefined) {
-      if (this.index.fit(this.top)) this.owner?.tablesChanged();
+      if (this.index.fit(this.entryTable.top)) this.owner?.tablesChanged();
       this.index.add(e, key, off, len);
     }
     return e;
@@ -377,15 +367,10 @@ export class Dict {
     this.unlink(e, words[at + HASH]!);
     if (this.index !== undefined) this.index.remove(e, this.buf, this.keyOff, this.keyLen);
     this.freeBlock(this.arenaOf(e), words[at + BLOCK]!, blockSize(this.keyLen, this.valLen));
-    words[at + BLOCK] = 0;
-    if (this.stride > META) words[at + META] = 0;
-    if (e < this.reusedBelow) {
-      words[at + NEXT] = this.freeList;
-      this.freeList = e;
-    }
+    this.entryTable.free(e);
     this.size--;
     if (this.rehashAt >= 0) this.rehashStep();
-    if (this.size === 0) this.resetEntries();
+    if (this.size === 0) this.entryTable.reset();
   }
 
   /**
@@ -399,19 +384,22 @@ export class Dict {
     this.locate(e);
     this.unlink(e, words[at + HASH]!);
     this.freeBlock(this.arena, words[at + BLOCK]!, blockSize(this.keyLen, this.valLen));
-    const last = --this.top;
+    const last = this.entryTable.top - 1;
     if (last !== e) this.renumber(last, e);
-    this.entries[last >>> ENTRY_SHIFT]![(last & ENTRY_MASK) * this.stride + BLOCK] = 0;
+    this.entryTable.pop();
     this.size--;
     const steps = this.table.byteLength < SHRUNK_FROM_BYTES ? 1 : DENSE_REHASH_STEPS;
     for (let i = 0; i < steps && this.rehashAt >= 0; i++) this.rehashStep();
     // Wait for half a segment, so that a fluctuating size does not allocate and free one repeatedly.
-    if (
-      this.entries.length - 1 > (last + (ENTRY_MASK >>> 1)) >>> ENTRY_SHIFT ||
-      this.hasSparseSegment
-    ) {
-      this.trim();
-    }
+    this.trim(1 << (ENTRY_SHIFT - 1));
+  }
+
+  /** See `EntryTable.trim`. */
+  trim(spare = 0): boolean {
+    if (!this.entryTable.trim(this.tables, spare)) return false;
+    this.index?.fit(this.entryTable.top);
+    this.owner?.tablesChanged();
+    return true;
   }
 
   hashOf(e: number): number {
@@ -445,7 +433,7 @@ export class Dict {
   /** Bytes of the buckets, entries and index. The arena accounts for the blocks. */
   get tableBytes(): number {
     const buckets = (this.table.length + this.table1.length) * BUCKET_BYTES;
-    return this.entryBytes + buckets + (this.index === undefined ? 0 : this.index.bytes);
+    return this.entryTable.bytes + buckets + (this.index === undefined ? 0 : this.index.bytes);
   }
 
   /** The part of a collection's `tableBytes` that is not in the arena. */
@@ -465,26 +453,12 @@ export class Dict {
 
   /** Highest entry number ever used, plus one. */
   get entryTop(): number {
-    return this.top;
+    return this.entryTable.top;
   }
 
   /** Whether `e` is the number of a live entry. */
   isUsed(e: number): boolean {
-    return e > 0 && e < this.top && this.blockOf(e) !== 0;
-  }
-
-  /**
-   * Starts an iteration by entry number, from 1 to `entryTop`, during which the dict may be
-   * modified. Numbers that are reused in the meantime are marked, so that the iteration can tell
-   * which entries existed at its start. Not for dicts that use `removeDense`.
-   */
-  beginWalk(marks: EntryMarks): void {
-    this.marks = marks;
-  }
-
-  endWalk(): void {
-    this.marks = undefined;
-    if (this.size === 0) this.resetEntries();
+    return e > 0 && e < this.entryTable.top && this.blockOf(e) !== 0;
   }
 
   /**
@@ -494,9 +468,9 @@ export class Dict {
   randomEntry(random: () => number): number {
     if (this.size === 0) return 0;
     // Entry numbers are dense, except after a mass deletion.
-    if (this.size >= this.top >>> 4) {
+    if (this.size >= this.entryTable.top >>> 4) {
       for (let tries = 0; tries < RANDOM_TRIES; tries++) {
-        const e = 1 + Math.floor(random() * (this.top - 1));
+        const e = 1 + Math.floor(random() * (this.entryTable.top - 1));
         if (this.blockOf(e) !== 0) return e;
       }
     }
@@ -589,7 +563,7 @@ export class Dict {
 
   /** Moves a collection's blocks to another arena, to which the caller has moved the tables. */
   rehome(arena: Arena): void {
-    for (let e = 1; e < this.top; e++) if (this.blockOf(e) !== 0) this.moveBlockTo(e, arena);
+    for (let e = 1; e < this.entryTop; e++) if (this.isUsed(e)) this.moveBlockTo(e, arena);
     this.arena = arena;
     this.tables = arena.tables;
   }
@@ -602,44 +576,18 @@ export class Dict {
     const copy = Dict.ofCollection(arena, 0, this.stride);
     tables.free(copy.table);
     tables.free(copy.entries[0]!);
-    copy.table = tables.copyOf(this.table);
+    copy.table = this.table;
     copy.mask = this.mask;
-    for (const [i, segment] of this.entries.entries()) copy.entries[i] = tables.copyOf(segment);
-    copy.entryBytes = this.entryBytes;
     copy.size = this.size;
-    copy.top = this.top;
-    copy.freeList = this.freeList;
-    for (let e = 1; e < this.top; e++) if (copy.blockOf(e) !== 0) copy.adoptBlock(e, this.arena);
+    copy.entryTable.assign(this.entryTable);
+    copy.mapTables((table) => tables.copyOf(table));
+    for (let e = 1; e < this.entryTop; e++) if (this.isUsed(e)) copy.copyBlock(this, e, arena);
     return copy;
   }
 
   /** The work of freeing all blocks. It may run after `takeMemory`, but it reads the entry table. */
   freeBlocks(): Work {
-    return freeBlocks(this.arena, [...this.entries], this.stride, this.top);
-  }
-
-  /** Frees one unused segment of entries, or shortens a sparse one. @returns whether there was one */
-  trim(): boolean {
-    const { entries, tables } = this;
-    const last = entries.length - 1;
-    if (this.hasSparseSegment) {
-      entries[0] = tables.resized(entries[0]!, this.stride << (32 - Math.clz32(this.top)));
-      this.entryBytes = entries[0].byteLength;
-    } else if (last > 0 && this.top <= last << ENTRY_SHIFT) {
-      this.entryBytes -= entries[last]!.byteLength;
-      tables.free(entries.pop()!);
-    } else return false;
-    this.index?.fit(this.top);
-    this.owner?.tablesChanged();
-    return true;
-  }
-
-  /** Whether there is one segment of entries, at most a quarter of which is needed. */
-  private get hasSparseSegment(): boolean {
-    const neededBytes = this.top * this.stride * Int32Array.BYTES_PER_ELEMENT;
-    return (
-      this.entries.length === 1 && this.entryBytes >= Math.max(4 * neededBytes, SHRUNK_FROM_BYTES)
-    );
+    return freeBlocks(this.arena, [...this.entries], this.stride, this.entryTable.top);
   }
 
   /** Relocates the entry's block if its segment is being emptied. @returns whether it moved */
@@ -654,67 +602,23 @@ export class Dict {
   moveBlockTo(e: number, to: Arena): void {
     const from = this.arenaOf(e);
     const block = this.blockOf(e);
-    this.adoptBlock(e, from, to);
+    this.copyBlock(this, e, to);
     this.group?.setArena(e, to);
     this.freeBlock(from, block, blockSize(this.keyLen, this.valLen));
   }
 
-  /** Starts compacting the entry table: the highest entries are renumbered into the gaps. */
-  beginCompaction(): void {
-    this.freeList = 0;
-    this.reusedBelow = 1;
-  }
-
-  /** Stops compacting. The remaining gaps stay until the next `beginCompaction`. */
-  endCompaction(): void {
-    this.reusedBelow = MAX_ENTRY;
+  /** Gives entry `e` a copy of the block that it has in `source`. */
+  private copyBlock(source: Dict, e: number, to: Arena): void {
+    source.locate(e);
+    const { keyLen, valLen } = source;
+    const block = this.makeBlock(to, keyLen, valLen);
+    to.copyBlock(source.arenaOf(e), source.blockOf(e), block, blockSize(keyLen, valLen));
+    this.entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride + BLOCK] = block;
   }
 
   /** Bytes of the entry table that freed entries occupy. */
   get unusedEntryBytes(): number {
-    return (this.top - 1 - this.size) * this.stride * Int32Array.BYTES_PER_ELEMENT;
-  }
-
-  /**
-   * Performs one step of compaction. `moved` must update every entry number that is stored outside
-   * the dict. Must not be called during a `beginWalk` iteration.
-   * @param count how many entry numbers to examine
-   * @returns whether there is more to do
-   */
-  compactEntries(count: number, moved: (from: number, to: number) => void): boolean {
-    if (this.reusedBelow === MAX_ENTRY) return false; // the dict was emptied meanwhile
-    let gap = this.reusedBelow;
-    for (let i = 0; i < count; i++) {
-      const last = this.top - 1;
-      if (last < gap) {
-        this.reusedBelow = MAX_ENTRY;
-        return false;
-      }
-      if (this.blockOf(gap) !== 0) gap++;
-      else if (this.blockOf(last) === 0) this.top = last;
-      else {
-        this.renumber(last, gap);
-        this.entries[last >>> ENTRY_SHIFT]![(last & ENTRY_MASK) * this.stride + BLOCK] = 0;
-        this.top = last;
-        moved(last, gap);
-      }
-    }
-    this.reusedBelow = gap;
-    return true;
-  }
-
-  /** Copies an entry's block from one arena into another. */
-  private adoptBlock(e: number, from: Arena, to: Arena = this.arena): void {
-    const words = this.entries[e >>> ENTRY_SHIFT]!;
-    const at = (e & ENTRY_MASK) * this.stride + BLOCK;
-    const block = words[at]!;
-    const bytes = from.bytes[block >>> SEGMENT_SHIFT]!;
-    const start = (block & SEGMENT_MASK) << 3;
-    const keyLen = readLength(bytes, start);
-    const valLen = readLength(bytes, start + lengthBytes(keyLen));
-    const target = this.makeBlock(to, keyLen, valLen);
-    words[at] = target;
-    to.copyBlock(from, block, target, blockSize(keyLen, valLen));
+    return (this.entryTable.top - 1 - this.size) * this.stride * Int32Array.BYTES_PER_ELEMENT;
   }
 
   /** The histogram of chain lengths, for DEBUG HTSTATS: element n counts buckets with n entries. */
@@ -853,29 +757,11 @@ export class Dict {
     if (this.size === 0) this.finishRehash();
   }
 
-  /** Resets the entry numbers of an empty dict. Their memory stays allocated until `trim`. */
-  private resetEntries(): void {
-    if (this.marks !== undefined) return;
-    this.reusedBelow = MAX_ENTRY;
-    this.top = 1;
-    this.freeList = 0;
-  }
-
-  private takeEntry(): number {
-    const e = this.freeList;
-    if (e !== 0) {
-      this.freeList = this.nextOf(e);
-      if (this.marks !== undefined) this.marks.add(e);
-      return e;
-    }
-    if (this.top * this.stride * Int32Array.BYTES_PER_ELEMENT >= this.entryBytes) this.addEntries();
-    return this.top++;
-  }
-
-  /** Separate from `takeEntry`, because V8 deoptimizes a function when a branch is first taken. */
-  private addEntries(): void {
-    this.entryBytes += this.tables.extend(this.entries, this.stride << ENTRY_SHIFT, this.stride);
+  /** Separate from `insert`, because V8 deoptimizes a function when a branch is first taken. */
+  private extendAndTake(): number {
+    this.entryTable.extend(this.tables);
     this.owner?.tablesChanged();
+    return this.entryTable.take();
   }
 
   private unlink(e: number, hash: number): void {
@@ -898,7 +784,7 @@ export class Dict {
   }
 
   /** Gives a live entry the unused number `to`. */
-  private renumber(e: number, to: number): void {
+  renumber(e: number, to: number): void {
     const words = this.entries[e >>> ENTRY_SHIFT]!;
     const at = (e & ENTRY_MASK) * this.stride;
     const hash = words[at + HASH]!;

@@ -216,9 +216,10 @@ export class Content<D> implements TableOwner {
     this.compressed!.count(buf, at, valOff + valLen - at, sign);
   }
 
-  /** One step of `Dict.compactEntries`, which also updates the tables. */
+  /** One step of `EntryTable.compact`. */
   compactEntries(count: number): boolean {
-    return this.dict.compactEntries(count, (from, e) => {
+    return this.dict.entryTable.compact(count, (from, e) => {
+      this.dict.renumber(from, e);
       const meta = this.dict.meta(e);
       if (this.blessed?.has(from)) for (const one of [from, e]) this.blessed.toggle(one, false);
       this.plain?.renumbered(from, e);

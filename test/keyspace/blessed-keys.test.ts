@@ -54,7 +54,7 @@ test('a scan finds every blessed key while entries are renumbered', () => {
   const { keyspace, db, names } = scrambled(0.05);
   for (let e = 1; e < db.dict.entryTop; e++)
     if (db.dict.isUsed(e) && !db.isBlessed(e)) db.remove(e);
-  db.dict.beginCompaction();
+  db.dict.entryTable.beginCompaction();
   const seen = new Set();
   let cursor = 0;
   do {

@@ -24,7 +24,7 @@ test('the hash slot index lists the keys of each slot through adds, deletes and 
         db.clear();
         model.clear();
       } else if (action === 'close gaps') {
-        db.dict.beginCompaction();
+        db.dict.entryTable.beginCompaction();
         while (db.content.compactEntries(100));
       }
       for (let i = from; i < from + count; i++) {

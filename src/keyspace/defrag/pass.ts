@@ -180,11 +180,11 @@ class DatabasePass {
   private *compactEntries(): Work {
     const { db } = this;
     const { dict } = db;
-    dict.beginCompaction();
+    dict.entryTable.beginCompaction();
     try {
       while (db.content.compactEntries(EXAMINED_AT_ONCE)) yield;
     } finally {
-      dict.endCompaction();
+      dict.entryTable.endCompaction();
     }
     dict.shrinkIfSparse();
     while (dict.trim()) yield;

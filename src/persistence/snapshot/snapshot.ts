@@ -11,7 +11,7 @@
  * `beforeChange` before it modifies or removes an entry, which encodes the entry first if it is
  * unmarked. The output is therefore exactly the data at the cut; only the order of keys differs. A
  * new entry either has a number above the recorded one, or reuses a freed number, which is marked
- * on reuse (`Dict.beginWalk`).
+ * on reuse (`EntryTable.beginWalk`).
  *
  * A large value takes several steps. A writer that can wait has it encoded slice by slice
  * (`encodeAhead`), and runs when it is complete. For a writer that cannot wait, the rest is encoded
@@ -308,7 +308,7 @@ class DatabaseCut implements Cut<Database> {
     this.keys = db.size;
     this.volatileKeys = db.content.expires.size;
     this.marks = new EntryMarks(db.dict.entryTop);
-    db.dict.beginWalk(this.marks);
+    db.dict.entryTable.beginWalk(this.marks);
     db.cut = this;
   }
 
@@ -393,7 +393,7 @@ class DatabaseCut implements Cut<Database> {
   release(): void {
     const { db, home } = this;
     db.cut = undefined;
-    db.dict.endWalk();
+    db.dict.entryTable.endWalk(db.size === 0);
     this.removed?.release();
     this.walked?.release();
     if (db !== home) db.content.discard();
