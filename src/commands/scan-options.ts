@@ -1,6 +1,7 @@
 /** The cursor and options shared by SCAN, SSCAN, HSCAN and ZSCAN. */
 
 import type { Dict } from '../datastructs/dict.js';
+import { entriesPerStep, scanBuckets } from '../datastructs/dict-scan.js';
 import type { Listpack } from '../datastructs/listpack.js';
 import { ArgCursor } from '../resp/arg-cursor.js';
 import type { Args } from '../resp/args.js';
@@ -108,14 +109,14 @@ export function matches(options: ScanOptions, buf: Uint8Array, off: number, len:
  * @returns the next cursor
  */
 export function scanDict(dict: Dict, from: number, count: number, found: number[]): number {
-  const { entriesPerStep } = dict;
+  const perStep = entriesPerStep(dict);
   let cursor = from;
   let buckets = count * BUCKETS_PER_COUNT + 1;
   do {
     // Aim at half of the missing entries, so that COUNT is rarely exceeded by more than a bucket.
-    const wanted = Math.ceil((count - found.length) / (2 * entriesPerStep));
+    const wanted = Math.ceil((count - found.length) / (2 * perStep));
     const steps = Math.min(wanted, buckets, BUCKETS_AT_ONCE) | 0;
-    cursor = dict.scan(cursor, found, steps);
+    cursor = scanBuckets(dict, cursor, found, steps);
     buckets -= steps;
   } while (cursor !== 0 && buckets > 0 && found.length < count);
   return cursor;

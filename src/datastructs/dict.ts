@@ -8,22 +8,11 @@
  *                                  |
  *     arena     [ key length | value length | key | value ]
  *
- * Prefetching. A lookup costs one cache miss at each of the three levels. These misses depend on
- * each other, but not on those of another key. `prefetch` takes a batch of hashes and touches all
- * their buckets, then all entries, then all blocks, so that the processor overlaps the misses of
- * the whole batch. This matters more for pipelined throughput than the arithmetic does.
- *
  * Incremental rehashing. At a load factor of 1 the dict allocates a second bucket table, and every
  * operation moves one bucket to it (`rehashStep`), so no single request pays for the whole resize.
  * `rehashAt` determines which table holds a hash, also for new entries. The second table is
  * therefore written in order, and the system commits its memory one page at a time. Rehashing only
  * relinks entries: it never moves one or changes its entry number.
- *
- * SCAN. The cursor counts in reverse binary, incrementing the bucket index from its highest bit. A
- * bucket in a table of size 2^n holds the entries of those buckets in a table of size 2^(n+1) that
- * share its low n bits, and reverse counting visits those buckets consecutively. A cursor thus
- * stays valid when the table grows or shrinks between calls: every entry that exists for the whole
- * scan is returned at least once. Pieter Noordhuis designed this for Redis's dictScan.
  *
  * The dict's owner defines the meaning of `meta` (type, flags, access clock) and of the value
  * bytes, which are at `valOff` after `locate`. A set needs no `meta`, so its entries take 12 bytes.
@@ -49,7 +38,6 @@ import type { MemoryMeter } from './memory/memory-meter.js';
 import { compareBytes, copyBytes, sameBytes } from './memory/move-bytes.js';
 import { SlabTables } from './memory/slab.js';
 import { mapSegments, type TableMap, type TableMemory } from './memory/table-memory.js';
-import { nextCursor } from './scan-cursor.js';
 import type { Work } from './work.js';
 
 /** The initial entry capacity. It is low because there may be many small collections. */
@@ -66,14 +54,6 @@ const MAX_SHRINK = 1024;
 const REHASH_AHEAD = 64;
 /** The load factor that forces growth while resizing is paused (Redis: dict_force_resize_ratio). */
 const PAUSED_MAX_LOAD_FACTOR = 5;
-/** Attempts to sample a random entry before falling back to another method. */
-const RANDOM_TRIES = 100;
-/** The maximum batch size of `prefetch`. */
-export const PREFETCH_MAX = 4096;
-/** A smaller collection fits in the CPU cache and needs no prefetching. */
-export const PREFETCH_SIZE = 1 << 14;
-/** The number of members prefetched ahead of consecutive pops. */
-export const POPS_AHEAD = 32;
 
 /** The number of 32-bit words per entry. */
 export const EntryWords = { WithMeta: 4, WithoutMeta: 3 } as const;
@@ -127,9 +107,10 @@ export class Dict {
 
   owner: TableOwner | undefined = undefined;
 
-  private table: Int32Array;
-  private table1: Int32Array = NO_TABLE;
-  private mask: number;
+  // The buckets. Others only read them, to prefetch, scan or draw entries.
+  table: Int32Array;
+  table1: Int32Array = NO_TABLE;
+  mask: number;
   /** During rehashing, the buckets of `table` below this index have been prefetched. */
   private prefetchedTo = 0;
   readonly entryTable: EntryTable;
@@ -142,7 +123,7 @@ export class Dict {
     /** Notified of every entry that is added, removed or renumbered. */
     readonly index: EntryIndex | undefined = undefined,
     /** Words per entry: one of EntryWords. */
-    private readonly stride: number = EntryWords.WithMeta,
+    readonly stride: number = EntryWords.WithMeta,
     private tables: TableMemory = new SlabTables((array) => arena.discard(array)),
     firstEntries = FIRST_ENTRIES,
   ) {
@@ -184,87 +165,6 @@ export class Dict {
     let e = this.chain(hash);
     while (e !== 0 && this.hashOf(e) !== hash) e = this.nextOf(e);
     return e;
-  }
-
-  /**
-   * Prefetches the buckets, entries and blocks of these hashes (see the header).
-   * @param count at most PREFETCH_MAX
-   */
-  prefetch(hashes: Int32Array, count: number): void {
-    const { entries } = this;
-    const { bytes } = this.arena;
-    const scratch = PREFETCH_SCRATCH;
-    if (this.rehashAt >= 0) {
-      for (let i = 0; i < count; i++) scratch[i] = this.chain(hashes[i]!);
-    } else {
-      const { table, mask } = this;
-      for (let i = 0; i < count; i++) scratch[i] = table[hashes[i]! & mask]!;
-    }
-    // Follow all chains one entry per round, so that the misses of later entries overlap too.
-    const { stride } = this;
-    let sum = 0;
-    let blocks = 0;
-    let left = count;
-    for (let round = 0; left > 0; round++) {
-      // Only load in this loop: the shorter it is, the more loads the processor keeps in flight.
-      for (let i = 0; i < left; i++) {
-        const e = scratch[i]!;
-        sum ^= entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * stride]!;
-      }
-      let again = 0;
-      for (let i = 0; i < left; i++) {
-        const e = scratch[i]!;
-        if (e === 0) continue;
-        const words = entries[e >>> ENTRY_SHIFT]!;
-        const at = (e & ENTRY_MASK) * this.stride;
-        const hash = round === 0 ? hashes[i]! : scratch[AGAIN + i]!;
-        if (words[at] === hash) {
-          scratch[BLOCKS + blocks++] = words[at + BLOCK]!;
-        } else {
-          scratch[again] = words[at + NEXT]!;
-          scratch[AGAIN + again++] = hash;
-        }
-      }
-      left = again;
-    }
-    if (this.group !== undefined) blocks = 0;
-    for (let i = 0; i < blocks; i++) {
-      const block = scratch[BLOCKS + i]!;
-      sum ^= bytes[block >>> SEGMENT_SHIFT]![(block & SEGMENT_MASK) << 3]!;
-    }
-    // A block with a key and a short value spans one or two cache lines.
-    for (let i = 0; i < blocks; i++) {
-      const block = scratch[BLOCKS + i]!;
-      const segment = bytes[block >>> SEGMENT_SHIFT]!;
-      const at = ((block & SEGMENT_MASK) << 3) + LINE_REACH;
-      if (at < segment.length) sum ^= segment[at]!;
-    }
-    scratch[SUM] = sum & 0xffff; // keeps the loads from being optimized away
-  }
-
-  /**
-   * Like `prefetch`, for entries that are about to be removed.
-   * @param count at most PREFETCH_MAX
-   */
-  prefetchEntries(numbers: Int32Array, count: number): void {
-    for (let i = 0; i < count; i++) PREFETCH_HASHES[i] = this.hashOf(numbers[i]!);
-    this.prefetch(PREFETCH_HASHES, count);
-  }
-
-  /**
-   * Prefetches the entries and blocks of keys that are about to be read.
-   * @param count at most PREFETCH_MAX
-   */
-  prefetchKeys(numbers: Int32Array, count: number): void {
-    const { bytes } = this.arena;
-    for (let i = 0; i < count; i++) PREFETCH_SCRATCH[i] = this.blockOf(numbers[i]!);
-    if (this.group !== undefined) return;
-    let sum = 0;
-    for (let i = 0; i < count; i++) {
-      const block = PREFETCH_SCRATCH[i]!;
-      sum ^= bytes[block >>> SEGMENT_SHIFT]![(block & SEGMENT_MASK) << 3]!;
-    }
-    PREFETCH_SCRATCH[SUM] = sum; // keeps the loads from being optimized away
   }
 
   /** Points `buf`, `keyOff`, `keyLen`, `valOff` and `valLen` at the entry's key and value. */
@@ -461,53 +361,6 @@ export class Dict {
     return e > 0 && e < this.entryTable.top && this.blockOf(e) !== 0;
   }
 
-  /**
-   * Returns a random entry, with roughly uniform probability; 0 if the dict is empty.
-   * @param random numbers in [0, 1)
-   */
-  randomEntry(random: () => number): number {
-    if (this.size === 0) return 0;
-    // Entry numbers are dense, except after a mass deletion.
-    if (this.size >= this.entryTable.top >>> 4) {
-      for (let tries = 0; tries < RANDOM_TRIES; tries++) {
-        const e = 1 + Math.floor(random() * (this.entryTable.top - 1));
-        if (this.blockOf(e) !== 0) return e;
-      }
-    }
-    return this.randomInBuckets(random);
-  }
-
-  /**
-   * Advances a SCAN. Each step adds the entries of the cursor's bucket to `found` (while rehashing,
-   * those of the corresponding buckets in both tables).
-   * @param steps from 1 to PREFETCH_MAX
-   * @returns the next cursor, or 0 at the end
-   */
-  scan(cursor: number, found: number[], steps = 1): number {
-    if (this.size === 0) return 0;
-    const { table, table1 } = this;
-    const isShrinking = this.rehashAt >= 0 && table1.length < table.length;
-    const small = isShrinking ? table1 : table;
-    const large = isShrinking ? table : table1;
-    const mask = small.length - 1;
-    let v = cursor | 0;
-    let chains = 0;
-    let left = steps;
-    do {
-      const head = small[v & mask]!;
-      CHAINS[chains] = head;
-      chains += oneIfEntry(head);
-      v = large === NO_TABLE ? nextCursor(v, mask) : this.scanExpansion(large, v, mask, found);
-    } while (v !== 0 && --left > 0);
-    this.collect(chains, found);
-    return v;
-  }
-
-  /** The average number of entries that a step of `scan` finds. */
-  get entriesPerStep(): number {
-    return this.size / Math.min(this.table.length, this.table1.length || this.table.length);
-  }
-
   /** One step of incremental rehashing: moves one bucket to the new table. */
   rehashStep(): void {
     const { table } = this;
@@ -632,61 +485,12 @@ export class Dict {
     return counts;
   }
 
-  /** Samples a random entry by bucket: the bucket table shrinks, but entry numbers stay sparse. */
-  private randomInBuckets(random: () => number): number {
-    const { table, table1 } = this;
-    const buckets = table.length + table1.length;
-    let head = 0;
-    let b = 0;
-    for (let tries = 0; head === 0; tries++) {
-      // If the table is still sparse, fall back to a linear probe from the last sample.
-      b = tries < RANDOM_TRIES ? Math.floor(random() * buckets) : b + 1 < buckets ? b + 1 : 0;
-      head = b < table.length ? table[b]! : table1[b - table.length]!;
-    }
-    let length = 0;
-    for (let e = head; e !== 0; e = this.nextOf(e)) length++;
-    for (let skip = Math.floor(random() * length); skip > 0; skip--) head = this.nextOf(head);
-    return head;
-  }
-
-  /** Scans the buckets of the larger table that share the cursor's bits within `smallMask`. */
-  private scanExpansion(
-    large: Int32Array,
-    cursor: number,
-    smallMask: number,
-    found: number[],
-  ): number {
-    const mask = large.length - 1;
-    let v = cursor;
-    do {
-      for (let e = large[v & mask]!; e !== 0; e = this.nextOf(e)) found.push(e);
-      v = nextCursor(v, mask);
-    } while (v > smallMask);
-    return v;
-  }
-
-  /** Follows the first `count` CHAINS one entry per round, so that their cache misses overlap. */
-  private collect(count: number, found: number[]): void {
-    for (let left = count; left > 0; ) {
-      if (this.size >= PREFETCH_SIZE) this.prefetchKeys(CHAINS, left);
-      let kept = 0;
-      for (let i = 0; i < left; i++) {
-        const e = CHAINS[i]!;
-        const next = this.nextOf(e);
-        found.push(e);
-        CHAINS[kept] = next;
-        kept += oneIfEntry(next);
-      }
-      left = kept;
-    }
-  }
-
-  private nextOf(e: number): number {
+  nextOf(e: number): number {
     return this.entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride + NEXT]!;
   }
 
   /** First entry of the chain that this hash belongs to. */
-  private chain(hash: number): number {
+  chain(hash: number): number {
     const table = this.tableOf(hash);
     return table[hash & (table.length - 1)]!;
   }
@@ -851,11 +655,6 @@ export class Dict {
   }
 }
 
-/** 1 for an entry and 0 for none, without a branch that the processor would often mispredict. */
-function oneIfEntry(e: number): number {
-  return (0 - e) >>> 31;
-}
-
 function* freeBlocks(arena: Arena, entries: Int32Array[], stride: number, top: number): Work {
   for (let e = 1; e < top; e++) {
     if (e % FREED_AT_ONCE === 0) yield;
@@ -870,13 +669,3 @@ function* freeBlocks(arena: Arena, entries: Int32Array[], stride: number, top: n
 
 /** Receives the loads of `prefetchBuckets`, so that they are not optimized away. */
 const AHEAD = new Int32Array(REHASH_AHEAD);
-/** The next entry of each chain that `scan` is following. */
-const CHAINS = new Int32Array(PREFETCH_MAX);
-/** Scratch arrays for `prefetch`; their content is meaningless between calls. */
-const PREFETCH_SCRATCH = new Int32Array(3 * PREFETCH_MAX + 1);
-const PREFETCH_HASHES = new Int32Array(PREFETCH_MAX);
-const AGAIN = PREFETCH_MAX;
-const BLOCKS = 2 * PREFETCH_MAX;
-const SUM = 3 * PREFETCH_MAX;
-/** The offset of the second byte prefetched in a block, which may be in the next cache line. */
-const LINE_REACH = 39;

@@ -16,6 +16,7 @@
  * two.
  */
 
+import { prefetchEntries } from '../datastructs/dict-prefetch.js';
 import { SLICE_US } from '../datastructs/slice-lengths.js';
 import type { Database } from './database.js';
 import { BLOCK_SLOTS } from './expiry-table.js';
@@ -202,7 +203,7 @@ export class ExpireCycle {
       } else if (at < earliest) earliest = at;
     }
     expires.setBound(block, earliest);
-    db.dict.prefetchEntries(expired, count);
+    prefetchEntries(db.dict, expired, count);
     for (let i = 0; i < count; i++) keyspace.expire(db, expired[i]!);
     keyspace.expiredByCycle += count;
     return count;

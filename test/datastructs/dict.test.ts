@@ -1,8 +1,12 @@
 /** The dict against a Map, with checked memory and hashes that collide on purpose. */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { blockSize } from '../../src/datastructs/block-lengths.js';
-import { Dict, EntryWords, PREFETCH_MAX } from '../../src/datastructs/dict.js';
+import { Dict, EntryWords } from '../../src/datastructs/dict.js';
+import { PREFETCH_MAX, prefetch } from '../../src/datastructs/dict-prefetch.js';
+import { randomEntry } from '../../src/datastructs/dict-random.js';
+import { scanBuckets } from '../../src/datastructs/dict-scan.js';
 import { SipHasher } from '../../src/datastructs/hashing/siphash.js';
 import { Arena, SEGMENT_BYTES } from '../../src/datastructs/memory/arena.js';
 import type { BigArray } from '../../src/datastructs/memory/release.js';
@@ -97,7 +101,7 @@ class Model {
     let steps = 0;
     do {
       const found: number[] = [];
-      cursor = this.dict.scan(cursor, found);
+      cursor = scanBuckets(this.dict, cursor, found);
       for (const e of found) seen.push(this.keyOf(e));
       if (++steps > 1_000_000) expect.fail('SCAN does not end');
       between();
@@ -188,7 +192,7 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
     weight: 1,
     arbitrary: fc.constant<Step>((m) => {
       const hashes = Int32Array.from([...m.expected.keys(), 'none'], (key) => m.hashOf(key));
-      m.dict.prefetch(hashes, Math.min(hashes.length, PREFETCH_MAX));
+      prefetch(m.dict, hashes, Math.min(hashes.length, PREFETCH_MAX));
     }),
   },
   {
@@ -384,7 +388,7 @@ describe('a dict', () => {
     let visits = 0;
     let cursor = 0;
     do {
-      cursor = model.dict.scan(cursor, []);
+      cursor = scanBuckets(model.dict, cursor, []);
       visits++;
     } while (cursor !== 0);
     expect(visits).toBe(1024);
@@ -411,9 +415,9 @@ describe('a dict', () => {
       states.add(target === 0 ? 0 : Math.sign(target - size));
       const single: number[] = [];
       const together: number[] = [];
-      let cursor = dict.scan(from, single);
-      for (let i = 1; i < 20 && cursor !== 0; i++) cursor = dict.scan(cursor, single);
-      expect(dict.scan(from, together, 20)).toBe(cursor);
+      let cursor = scanBuckets(dict, from, single);
+      for (let i = 1; i < 20 && cursor !== 0; i++) cursor = scanBuckets(dict, cursor, single);
+      expect(scanBuckets(dict, from, together, 20)).toBe(cursor);
       expect(together.sort()).toEqual(single.sort());
     };
     for (let i = 0; i < 600; i++) {
@@ -434,7 +438,7 @@ describe('a dict', () => {
     let cursor = 0;
     do {
       const found: number[] = [];
-      cursor = model.dict.scan(cursor, found);
+      cursor = scanBuckets(model.dict, cursor, found);
       for (const e of found) {
         model.expected.delete(model.keyOf(e));
         model.dict.remove(e);
@@ -450,7 +454,7 @@ describe('a dict', () => {
     for (const start of [1, 77, 0x7fffffff, 0x80000000, 0xffffffff]) {
       let cursor = start;
       let steps = 0;
-      do cursor = model.dict.scan(cursor, []);
+      do cursor = scanBuckets(model.dict, cursor, []);
       while (cursor !== 0 && ++steps < 1000);
       expect(steps).toBeLessThan(1000);
     }
@@ -467,7 +471,7 @@ describe('a dict', () => {
     };
     const drawn = new Map<string, number>();
     for (let i = 0; i < 40_000; i++) {
-      const key = model.keyOf(model.dict.randomEntry(random));
+      const key = model.keyOf(randomEntry(model.dict, random));
       drawn.set(key, (drawn.get(key) ?? 0) + 1);
     }
     expect(drawn.size).toBe(40);
@@ -482,10 +486,10 @@ describe('a dict', () => {
     for (let i = 0; i < 20_000; i++) model.set(`k${i}`, '', 0);
     for (let i = 0; i < 20_000; i++) if (i !== 777) model.remove(`k${i}`);
     for (const draw of [0, 0.5, 0.999999]) {
-      expect(model.keyOf(model.dict.randomEntry(() => draw))).toBe('k777');
+      expect(model.keyOf(randomEntry(model.dict, () => draw))).toBe('k777');
     }
     model.remove('k777');
-    expect(model.dict.randomEntry(Math.random)).toBe(0);
+    expect(randomEntry(model.dict, Math.random)).toBe(0);
   });
 
   it('restarts entry numbers once it is empty, and frees their memory when trimmed', () => {

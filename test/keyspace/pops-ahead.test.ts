@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { PREFETCH_SIZE } from '../../src/datastructs/dict.js';
+import { PREFETCH_SIZE } from '../../src/datastructs/dict-prefetch.js';
 import { Keyspace } from '../../src/keyspace/keyspace.js';
 import { DictSet } from '../../src/keyspace/set/dict-set.js';
 import { ZsetSkiplist } from '../../src/keyspace/zset/zset-skiplist.js';

@@ -1,6 +1,6 @@
 /**
  * HSCAN: iterates over a hash. A listpack is returned in one call; a hash table has the guarantees
- * of the dict's scan (see dict.ts). Expired fields are skipped.
+ * of the dict's scan (see dict-scan.ts). Expired fields are skipped.
  */
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Call } from '../../server/api/call.js';

@@ -2,6 +2,7 @@
  * During and after an atomic slot migration, two nodes have the keys of a slot. As in Redis 8, commands that
  * list or count keys leave them out on the node that does not serve them.
  */
+import { randomEntry } from '../../datastructs/dict-random.js';
 import { keySlot, SLOT_COUNT } from '../../keyspace/key-slot.js';
 import type { Call } from '../../server/api/call.js';
 import type { StraySlots } from '../../server/api/cluster/slot-moves.js';
@@ -43,7 +44,7 @@ export function randomVisibleEntry(call: Call): number {
   const { db, keyspace } = call;
   const hidden = hiddenSlots(call);
   for (let i = 0; i < DRAWS; i++) {
-    const e = db.dict.randomEntry(keyspace.random);
+    const e = randomEntry(db.dict, keyspace.random);
     if (e === 0 || !isHidden(call, hidden, e)) return e;
   }
   for (let slot = 0; slot < SLOT_COUNT; slot++)

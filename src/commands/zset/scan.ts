@@ -2,7 +2,7 @@
  * ZSCAN: cursor-based iteration over a sorted set.
  *
  * A listpack is returned in one call. A skip list's members are visited through its dict, whose
- * cursor stays valid while the set changes (see dict.ts). The scores of a set that reports
+ * cursor stays valid while the set changes (see dict-scan.ts). The scores of a set that reports
  * `skiplist` are formatted with 17 significant digits, which Redis does only here. Those of a
  * `listpack` are returned as they are stored.
  */

@@ -23,7 +23,9 @@
  *
  * Search, insertion and removal allocate nothing; guarded by `npm run bench` (zadd, zpopmin).
  */
-import { type Dict, PREFETCH_MAX } from '../dict.js';
+
+import type { Dict } from '../dict.js';
+import { PREFETCH_MAX, prefetchKeys } from '../dict-prefetch.js';
 import type { TableMap } from '../memory/table-memory.js';
 import { Pages, pageOf } from './pages.js';
 import { FIRST_RUN, RUN_MEMBERS, Runs } from './runs.js';
@@ -231,7 +233,7 @@ export class SkipList {
 
   /**
    * Prefetches the memory that a batch of updates will touch, so that the cache misses overlap (see
-   * Dict.prefetch).
+   * dict-prefetch.ts).
    * @param entries each member's dict entry, or 0 for a new member
    * @param scores each member's new score, or NaN if it is unknown
    * @param count at most PREFETCH_MAX
@@ -261,7 +263,7 @@ export class SkipList {
         PREFETCH_ENTRIES[ties++] = runs.entry(position);
       }
     }
-    dict.prefetchKeys(PREFETCH_ENTRIES, ties);
+    prefetchKeys(dict, PREFETCH_ENTRIES, ties);
   }
 
   /** Like `prefetch`, for requests that only read the scores of these entries. */

@@ -18,7 +18,7 @@
  * Tower 0 is the head. It belongs to the first run and is taller than all others. A `forward` of 0
  * means the end of the list, whose fence is infinity. Freed towers join one free list per height.
  */
-import { PREFETCH_MAX, PREFETCH_SIZE } from '../dict.js';
+import { PREFETCH_MAX, PREFETCH_SIZE } from '../dict-prefetch.js';
 import { PAGE_UNITS, type Pages, pageOf, SEGMENT_MASK, SEGMENT_SHIFT } from './pages.js';
 import { FIRST_RUN, type Runs } from './runs.js';
 

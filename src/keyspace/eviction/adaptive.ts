@@ -11,6 +11,7 @@
  * include the evicted keys in the history (history.ts). So it also learns what keeping a key longer
  * would have gained, and a key that returns continues its count.
  */
+import { randomEntry } from '../../datastructs/dict-random.js';
 import { leaveToCollector } from '../../datastructs/memory/collector-release.js';
 import type { AccessRule } from '../access-clock.js';
 import type { Database } from '../database.js';
@@ -149,7 +150,7 @@ export class AdaptivePolicy implements AccessRule, KeyRanking {
       if (db.size === 0) continue;
       const draws = Math.min(censusSize(db.size), affordable);
       for (let i = 0; i < draws; i++)
-        this.count(db.clockOf(db.dict.randomEntry(random)), db.size / draws);
+        this.count(db.clockOf(randomEntry(db.dict, random)), db.size / draws);
     }
     const draws = censusSize(history.size);
     for (let i = 0; i < draws; i++) {

@@ -2,7 +2,9 @@
  * Uniform samples of a dict's entries. In a large dict each sample is a cache miss, so the numbers
  * for several evictions are drawn and loaded together, and their misses overlap.
  */
+
 import type { Dict } from '../../datastructs/dict.js';
+import { randomEntry } from '../../datastructs/dict-random.js';
 
 const DRAWS_AT_ONCE = 64;
 /** A smaller dict stays in the cache, and may change much between two draws. */
@@ -16,10 +18,10 @@ export class EntrySampler {
 
   /** @param dict must not be empty */
   next(dict: Dict, random: () => number): number {
-    if (dict.size < LARGE_FROM) return dict.randomEntry(random);
+    if (dict.size < LARGE_FROM) return randomEntry(dict, random);
     if (this.left === 0) this.draw(dict, random);
     const e = this.drawn[--this.left]!;
-    return dict.isUsed(e) ? e : dict.randomEntry(random);
+    return dict.isUsed(e) ? e : randomEntry(dict, random);
   }
 
   private draw(dict: Dict, random: () => number): void {

@@ -4,6 +4,7 @@
  * If nearly all keys are blessed, random draws find nothing. A sweep then visits the others in
  * turn, from the end of the table, where new keys are. It starts again once it has met them all.
  */
+import { randomEntry } from '../../datastructs/dict-random.js';
 import type { Database } from '../database.js';
 
 const DRAWS_MAX = 16;
@@ -53,5 +54,5 @@ export class UnblessedSampler {
 export function randomKey(db: Database, isVolatileOnly: boolean, random: () => number): number {
   return isVolatileOnly
     ? db.content.expires.entryOf(Math.floor(random() * db.content.expires.size))
-    : db.dict.randomEntry(random);
+    : randomEntry(db.dict, random);
 }

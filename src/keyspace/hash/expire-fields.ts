@@ -6,6 +6,7 @@
  * and a hash that has become empty is removed with a `del` notification. The members of a set expire
  * in the same way, with SREM and `sexpired`.
  */
+import { prefetchEntries } from '../../datastructs/dict-prefetch.js';
 import { scratch } from '../../datastructs/memory/scratch.js';
 import type { Database } from '../database.js';
 import { EventClass } from '../events.js';
@@ -95,7 +96,7 @@ export function expireFieldsIn(
   let block = fieldExpires.expiredBlockBelow(fieldExpires.blocks, now);
   while (block >= 0) {
     const count = collectHashes(db, block, now);
-    db.dict.prefetchEntries(HASHES, count);
+    prefetchEntries(db.dict, HASHES, count);
     for (let i = 0; i < count; i++) {
       if (db.cut?.encodeAhead(HASHES[i]!) === false) return false;
       removals += 1 + expireSome(keyspace, db, HASHES[i]!, now);

@@ -32,6 +32,7 @@
  * Iteration and lookup allocate nothing; guarded by `npm run bench`.
  */
 
+import { randomEntry } from '../../datastructs/dict-random.js';
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import {
   LISTPACK_HEADER_BYTES,
@@ -258,7 +259,7 @@ export class HashFields {
   /** The position of a roughly uniformly chosen field. @param random numbers in [0, 1) */
   randomPlace(random: () => number): number {
     const { table, pack } = this;
-    if (table !== undefined) return table.dict.randomEntry(random);
+    if (table !== undefined) return randomEntry(table.dict, random);
     return pack.seek(Math.floor(random() * this.count) * this.stride);
   }
 

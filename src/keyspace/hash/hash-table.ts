@@ -13,6 +13,7 @@
  */
 
 import { Dict } from '../../datastructs/dict.js';
+import { scanBuckets } from '../../datastructs/dict-scan.js';
 import type { SipHasher } from '../../datastructs/hashing/siphash.js';
 import type { Arena } from '../../datastructs/memory/arena.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
@@ -204,7 +205,7 @@ export class HashTable extends DictCollection implements FieldOwner {
     // Scan by bucket: there may be a thousand unused entry numbers for each used one.
     let cursor = 0;
     const fields: number[] = [];
-    do cursor = from.scan(cursor, fields);
+    do cursor = scanBuckets(from, cursor, fields);
     while (cursor !== 0);
     for (const f of fields) move(f);
     return old.dispose();

@@ -5,7 +5,8 @@
  * random member is picking a random number, and the choice is exactly uniform.
  */
 
-import { Dict, EntryWords, POPS_AHEAD, PREFETCH_SIZE } from '../../datastructs/dict.js';
+import { Dict, EntryWords } from '../../datastructs/dict.js';
+import { POPS_AHEAD, PREFETCH_SIZE, prefetchEntries } from '../../datastructs/dict-prefetch.js';
 import type { SipHasher } from '../../datastructs/hashing/siphash.js';
 import type { Arena } from '../../datastructs/memory/arena.js';
 import { DictCollection } from '../dict-collection.js';
@@ -104,7 +105,7 @@ class Draws {
         entries[i] = anyUpTo(size, random);
         entries[i + 1] = size;
       }
-      dict.prefetchEntries(entries, this.end);
+      prefetchEntries(dict, entries, this.end);
       this.at = 0;
     }
     this.expectedSize = dict.size - 1;

@@ -10,7 +10,8 @@
  */
 
 import { TextEncoder } from 'node:util';
-import { Dict, POPS_AHEAD, PREFETCH_SIZE } from '../../datastructs/dict.js';
+import { Dict } from '../../datastructs/dict.js';
+import { POPS_AHEAD, PREFETCH_SIZE, prefetchEntries } from '../../datastructs/dict-prefetch.js';
 import type { SipHasher } from '../../datastructs/hashing/siphash.js';
 import type { Arena } from '../../datastructs/memory/arena.js';
 import type { TableMap } from '../../datastructs/memory/table-memory.js';
@@ -154,7 +155,7 @@ export class ZsetSkiplist extends DictCollection implements Zset {
       ENTRIES[i] = list.entry(p);
       p = isLow ? list.next(p) : list.prev(p);
     }
-    this.dict.prefetchEntries(ENTRIES, POPS_AHEAD);
+    prefetchEntries(this.dict, ENTRIES, POPS_AHEAD);
     this.prefetchAtEnd = POPS_AHEAD;
   }
 

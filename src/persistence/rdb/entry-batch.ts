@@ -2,9 +2,10 @@
  * Inserts small keys into a database in batches while loading.
  *
  * Each insert first looks the key up, which takes two or three dependent cache misses. Prefetching
- * a whole batch (`Dict.prefetch`) lets those misses overlap. This costs an extra copy of the bytes,
+ * a whole batch (dict-prefetch.ts) lets those misses overlap. This costs an extra copy of the bytes,
  * and saves about a fifth of the load time.
  */
+import { prefetch } from '../../datastructs/dict-prefetch.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import type { Database } from '../../keyspace/database.js';
 import { stringKind } from '../../keyspace/database.js';
@@ -77,7 +78,7 @@ export class EntryBatch {
     const { dict } = db;
     this.count = 0;
     this.used = 0;
-    dict.prefetch(hashes, count);
+    prefetch(dict, hashes, count);
     for (let i = 0; i < count; i++) {
       const existing = dict.find(bytes, offs[i]!, keyLens[i]!, hashes[i]!);
       if (existing !== 0) {

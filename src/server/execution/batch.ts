@@ -13,7 +13,7 @@
  * All clients share one batch, so the next parse overwrites it. Nothing here allocates; guarded by
  * `npm run bench`.
  */
-import { PREFETCH_MAX } from '../../datastructs/dict.js';
+import { PREFETCH_MAX, prefetch } from '../../datastructs/dict-prefetch.js';
 import { sameBytes } from '../../datastructs/memory/move-bytes.js';
 import type { Database } from '../../keyspace/database.js';
 import { Args } from '../../resp/args.js';
@@ -115,7 +115,7 @@ export class Batch<Reader extends ParsedRequests = RequestReader> {
         beforeLen = len;
       }
     }
-    if (prefetched > 1) db.dict.prefetch(prefetchHashes, prefetched);
+    if (prefetched > 1) prefetch(db.dict, prefetchHashes, prefetched);
     if (hasMembers) this.members.prefetch(reader, commands, db);
     return prefetched;
   }

@@ -9,7 +9,9 @@
  *
  * Call it after the keys are prefetched. Allocates nothing; guarded by `npm run bench -- sets`.
  */
-import { type Dict, PREFETCH_MAX, PREFETCH_SIZE } from '../../datastructs/dict.js';
+
+import type { Dict } from '../../datastructs/dict.js';
+import { PREFETCH_MAX, PREFETCH_SIZE, prefetch } from '../../datastructs/dict-prefetch.js';
 import type { Database } from '../../keyspace/database.js';
 import { isHashed } from '../../keyspace/kinds.js';
 import type { ParsedRequests } from '../../resp/parsed-requests.js';
@@ -77,7 +79,7 @@ export class MemberPrefetcher {
     this.scoresOnly = true;
     if (count < 2) return;
     const { dict } = found;
-    dict.prefetch(memberHashes, count);
+    prefetch(dict, memberHashes, count);
     if (found.prefetch === undefined || dict.size < PREFETCH_SIZE) return;
     for (let i = 0; i < count; i++) {
       const k = memberArgs[i]!;

@@ -2,6 +2,7 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { scanBuckets } from '../../../src/datastructs/dict-scan.js';
 import { SipHasher } from '../../../src/datastructs/hashing/siphash.js';
 import { EMPTY_INTSET } from '../../../src/datastructs/intset.js';
 import { Database } from '../../../src/keyspace/database.js';
@@ -284,7 +285,7 @@ describe('A big set', () => {
     let step = 0;
     do {
       const found: number[] = [];
-      cursor = dict.scan(cursor, found);
+      cursor = scanBuckets(dict, cursor, found);
       for (const e of found) {
         dict.locate(e);
         const { buf, keyOff, keyLen } = dict;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
-import { PREFETCH_MAX } from '../../../src/datastructs/dict.js';
+import { PREFETCH_MAX } from '../../../src/datastructs/dict-prefetch.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import { Kind } from '../../../src/keyspace/kinds.js';
 import { DictSet } from '../../../src/keyspace/set/dict-set.js';

@@ -7,11 +7,13 @@
  * snapshots, and clients that block, watch, subscribe or never read. MEMORY_SEED and MEMORY_COUNT
  * select another storm.
  */
+
 import { tmpdir } from 'node:os';
 import { Duplex } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Server } from '../../../src/app/server.js';
 import { coreCommands } from '../../../src/commands/index.js';
+import { randomEntry } from '../../../src/datastructs/dict-random.js';
 import { encodingName, isObject } from '../../../src/keyspace/kinds.js';
 import type { OwnedObject } from '../../../src/keyspace/object-table.js';
 import { Stream } from '../../../src/keyspace/stream/stream.js';
@@ -271,7 +273,7 @@ function restoreCopies(main: Duplex): void {
   const db = server.keyspace.databases[0]!;
   send(main, 'SELECT', '0');
   for (let i = 0; i < 5; i++) {
-    const e = db.dict.randomEntry(() => random.fraction());
+    const e = randomEntry(db.dict, () => random.fraction());
     if (e === 0) return;
     const payload = Buffer.from(new PayloadWriter().write(db, e, true));
     const ttl = random.chance(0.3) ? `${1 + random.below(300)}` : '0';

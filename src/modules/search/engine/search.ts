@@ -26,6 +26,7 @@
  */
 
 import Denque from 'denque';
+import { scanBuckets } from '../../../datastructs/dict-scan.js';
 import { leaveToCollector } from '../../../datastructs/memory/collector-release.js';
 import { SLICE_US } from '../../../datastructs/slice-lengths.js';
 import type { Work } from '../../../datastructs/work.js';
@@ -395,7 +396,7 @@ export class Search implements KeyspaceObserver {
     const keys = scan.keys?.slice(scan.seen, scan.seen + 1) ?? [];
     const { dict } = this.db;
     const found: number[] = [];
-    if (scan.keys === undefined) scan.cursor = dict.scan(scan.cursor, found);
+    if (scan.keys === undefined) scan.cursor = scanBuckets(dict, scan.cursor, found);
     for (const e of found) {
       dict.locate(e);
       keys.push(textAt(dict.buf, dict.keyOff, dict.keyLen));
