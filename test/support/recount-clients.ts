@@ -85,7 +85,7 @@ function waitingBytes(output: OutputQueue): number {
 /** A client's memory, excluding its output queue. */
 function clientBytes(client: Client, server: Server): number {
   const { segStart, segEnd } = client as unknown as ClientInside;
-  let bytes = CLIENT_BYTES + client.inBuf.byteLength + segEnd - segStart;
+  let bytes = CLIENT_BYTES + client.input.buf.byteLength + segEnd - segStart;
   bytes += client.transport.buffered + (client.blockedBy?.requestBytes ?? 0);
   for (const { args } of client.transaction?.queue ?? []) bytes += QUEUED_BYTES + args.span;
   if (client.subscriptions !== undefined) bytes += SUBSCRIPTIONS_BYTES;

@@ -26,7 +26,7 @@ export class ClientPeaks {
     let input = 0;
     let output = 0;
     for (const client of this.clients.all()) {
-      input = Math.max(input, client.queryBufferBytes + client.queryBufferFree);
+      input = Math.max(input, client.queryBufferBytes + client.input.freeBytes);
       output = Math.max(output, client.outputBytes);
     }
     this.input[slot] = input;

@@ -160,7 +160,7 @@ export class StreamApplier implements RequestRunner {
 
   /** Bytes that have been received but not applied. */
   get heldBytes(): number {
-    return (this.client ?? this.leftover)?.inputBytes ?? 0;
+    return (this.client ?? this.leftover)?.input.bytes ?? 0;
   }
 
   get hasLeftover(): boolean {
@@ -289,7 +289,7 @@ export class StreamApplier implements RequestRunner {
   run(client: Client, buf: Buffer, at: number, end: number): number {
     const { commands, gate, pauses } = this.parts;
     const { reader } = commands;
-    client.inNeededBytes = 0;
+    client.input.neededBytes = 0;
     if (gate.has(FROZEN)) {
       pauses.hold(client);
       return at;
@@ -307,7 +307,7 @@ export class StreamApplier implements RequestRunner {
 
   private keepHeld(): void {
     const { client } = this;
-    if (client !== undefined && client.inputBytes > 0 && !this.isApplying) this.leftover = client;
+    if (client !== undefined && client.input.bytes > 0 && !this.isApplying) this.leftover = client;
     this.catchUp();
   }
 
@@ -320,19 +320,19 @@ export class StreamApplier implements RequestRunner {
   applyLeftover(): void {
     const { leftover: client, parts } = this;
     if (client === undefined) return;
-    const { inBuf, inEnd, inStart } = client;
+    const { buf, end, start } = client.input;
     this.leftover = undefined;
     this.isApplying = true;
-    this.appliedTo = inStart;
+    this.appliedTo = start;
     this.lookahead?.reset();
     parts.nested((commands) => {
       commands.lacksDatabase = parts.commands.lacksDatabase;
-      let at = inStart;
-      while (at < inEnd) {
-        commands.reader.parse(inBuf, at, inEnd, true);
+      let at = start;
+      while (at < end) {
+        commands.reader.parse(buf, at, end, true);
         if (commands.reader.count === 0) break;
         commands.open(client);
-        at = this.runBatch(commands, client, inBuf, inEnd);
+        at = this.runBatch(commands, client, buf, end);
         // An incomplete transaction, or a protocol error.
         if (at !== commands.reader.consumed) break;
       }
@@ -349,11 +349,11 @@ export class StreamApplier implements RequestRunner {
     const beganUs = clock.micros();
     this.appliedTo = at;
     while (at < end) {
-      reader.parse(buf, at, end, true, client.progress);
+      reader.parse(buf, at, end, true, client.input);
       if (reader.count === 0) {
         at = reader.consumed;
         this.applied(buf, at);
-        client.inNeededBytes = reader.neededBytes;
+        client.input.neededBytes = reader.neededBytes;
         if (reader.error !== undefined) this.refuse(client, reader.error);
         break;
       }

@@ -67,7 +67,7 @@ export function exactClientInfo(
     ` db=${client.db.index} sub=${subscribed?.channels.size ?? 0} psub=${subscribed?.patterns.size ?? 0}` +
     ` ssub=${subscribed?.shardChannels.size ?? 0} multi=${client.queuedCommands}` +
     (follows.clientWatchField ? ` watch=${client.watchedKeys}` : '') +
-    ` qbuf=${client.queryBufferBytes} qbuf-free=${client.queryBufferFree}` +
+    ` qbuf=${client.queryBufferBytes} qbuf-free=${client.input.freeBytes}` +
     ` argv-mem=${running?.argumentBytes ?? client.argumentBytes} multi-mem=${client.queuedBytes}` +
     ` rbs=${client.replyShareBytes} rbp=${client.replyPeakBytes}` +
     ` obl=${fresh + (running?.replyBytes ?? 0)} oll=${client.outputChunks} omem=${queued}` +

@@ -137,7 +137,7 @@ export interface ClientApi {
   readonly queryBufferBytes: number;
   /** The size of the arguments of an incomplete or blocked request (`argv-mem`). */
   readonly argumentBytes: number;
-  readonly queryBufferFree: number;
+  readonly input: { readonly freeBytes: number };
   /** The size of the output buffer: replies that the socket has not accepted yet. */
   readonly outputBytes: number;
   /** The part of `outputBytes` that was written in this turn. */

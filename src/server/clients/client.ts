@@ -1,11 +1,6 @@
 /**
  * A connected client, like Redis's `client` struct: the state that commands see (api/client.ts),
- * the query buffer and the output buffer.
- *
- *     in:   shared read buffer ──complete requests──> run immediately
- *                              └─the rest──> query buffer inBuf[inStart..inEnd) ──more input──> run
- *     out:  `output`, the queue of data left from earlier, followed by this turn's segment (seg*)
- *           of the shared reply buffer or the shared message buffer (message-buffer.ts)
+ * and when its input (query-buffer.ts) and output move, pause and end.
  *
  * Buffered data is limited in two places. output-control.ts applies backpressure
  * (ClientFlag.Behind) or disconnects the client, and client-eviction.ts disconnects the largest
@@ -13,16 +8,10 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import {
-  borrowBuffer,
-  returnBuffer,
-  SPARE_MAX_BYTES,
-} from '../../datastructs/memory/buffer-pool.js';
-import { copyBytes } from '../../datastructs/memory/move-bytes.js';
+import { SPARE_MAX_BYTES } from '../../datastructs/memory/buffer-pool.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
-import { RequestProgress } from '../../resp/request-reader.js';
 import type { User } from '../acl/user.js';
 import type { BlockReason, ClientApi } from '../api/client.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
@@ -33,6 +22,7 @@ import { FAIR_BYTES } from './output-budget.js';
 import { OutputWatch, UNLIMITED_BYTES } from './output-limits.js';
 import { OutputQueue, SMALL_BYTES } from './output-queue.js';
 import type { Peer } from './peers.js';
+import { QueryBuffer } from './query-buffer.js';
 import type { ClientSubscriptions } from './subscriptions.js';
 import type { TrackedClient } from './tracked-client.js';
 import type { Transaction } from './transaction.js';
@@ -56,8 +46,6 @@ export interface ClientHost {
   addDeadline(deadline: Deadline): void;
   removeDeadline(deadline: Deadline): void;
   blockedChanged(client: Client, by: BlockReason | undefined): void;
-  /** Reports a new query buffer of this size, allocated for an incomplete request. */
-  inputGrew(bytes: number): void;
   /** The client's output has grown beyond UNLIMITED_BYTES, so its limits must be checked. */
   outputGrew(client: Client): void;
   /** The connection has accepted queued output. */
@@ -99,26 +87,6 @@ export const HELD = ClientFlag.Behind | ClientFlag.SliceOver;
 const PEAK_MS = 5000;
 /** The smallest size reported for a client's share of the reply buffer, in bytes. */
 const REPLY_SHARE_MIN = 1024;
-
-/** An empty query buffer up to this size is kept for reuse. */
-const INPUT_KEEP_MAX = 1024 * 1024;
-/**
- * The cron shrinks a query buffer that has been idle this long, or that is larger than
- * INPUT_RESIZE_FROM and more than twice the size needed.
- */
-const INPUT_IDLE_MS = 2000;
-const INPUT_RESIZE_FROM = 32 * 1024;
-/**
- * Spare capacity after a large request for the rest of its last read, which avoids copying it all.
- */
-const INPUT_SLACK = 64 * 1024;
-/** Shrinking is not worth a copy if it frees fewer bytes than this. */
-const INPUT_WASTE_MIN = 4096;
-/** The rest of a request is read straight into the query buffer, in reads within these bounds. */
-const DIRECT_READ_MIN = 16 * 1024;
-const DIRECT_READ_MAX = 2 * 1024 * 1024;
-/** The share of the common read buffer that is reported for a recently active client. */
-const READ_SHARE = 16 * 1024;
 
 /**
  * How much input is read behind a request that waits to be retried. For a normal client it is half
@@ -180,22 +148,7 @@ export class Client implements ClientApi {
   /** Whether the connection is broken, and the client remains only to run its buffered requests. */
   isLingering = false;
 
-  /** The query buffer. The unprocessed input is inBuf[inStart..inEnd). */
-  inBuf: Buffer = NO_BYTES;
-  inStart = 0;
-  inEnd = 0;
-  /** Parsing is not retried until this many bytes are buffered. */
-  inNeeded = 0;
-  /** The minimum total size of the incomplete request, or 0 if unknown. */
-  inNeededBytes = 0;
-  readonly progress = new RequestProgress();
-  /** The length of the read being processed. */
-  reading = 0;
-  /** Whether input has arrived since the cron last found the client idle. */
-  private hasRead = false;
-  /** The peak usage of inBuf since the cron's last visit. */
-  private inPeak = 0;
-
+  readonly input = new QueryBuffer();
   /** A `Due` value: which of the turn's flush lists holds the client. */
   due: number = Due.Nothing;
   private segBuf: Buffer = NO_BYTES;
@@ -258,136 +211,27 @@ export class Client implements ClientApi {
     return this.transaction === undefined ? 0 : this.transaction.bytes;
   }
 
-  /** Input that has been received but not processed. */
-  get inputBytes(): number {
-    return this.reading + this.inEnd - this.inStart;
-  }
-
   get queryBufferBytes(): number {
-    return this.hasUnfinished ? this.unfinished.restBytes : this.inputBytes;
+    return this.unfinished?.restBytes ?? this.input.bytes;
   }
 
   get argumentBytes(): number {
-    if (this.blockedBy !== undefined) return this.blockedBy.requestBytes ?? 0;
-    return this.hasUnfinished ? this.unfinished.argumentBytes : 0;
+    return this.blockedBy?.requestBytes ?? this.unfinished?.argumentBytes ?? 0;
   }
 
-  /** Whether the buffered input is an incomplete request that only waits for more bytes. */
-  private get hasUnfinished(): boolean {
+  /** The buffered input, if it is an incomplete request that only waits for more bytes. */
+  private get unfinished(): Unfinished | undefined {
+    const { buf, end, reading, start } = this.input;
     const waits = this.blockedBy !== undefined || (this.flags & HELD) !== 0;
-    return !waits && this.reading === 0 && this.inEnd > this.inStart;
-  }
-
-  private get unfinished(): Unfinished {
-    return unfinishedRequest(this.inBuf, this.inStart, this.inEnd);
-  }
-
-  get queryBufferFree(): number {
-    if (this.inBuf.length > 0) return this.inBuf.length - (this.inEnd - this.inStart);
-    return this.hasRead ? Math.max(0, READ_SHARE - this.reading) : 0;
-  }
-
-  /** Called when a read of `length` bytes starts being processed. */
-  beginReading(length: number): void {
-    this.reading = length;
-    this.hasRead = true;
-  }
-
-  endReading(): void {
-    this.reading = 0;
-  }
-
-  /** Appends to the query buffer. */
-  keepInput(buf: Buffer, start: number, end: number): void {
-    const length = end - start;
-    const total = this.inEnd - this.inStart + length;
-    if (this.inStart + Math.max(total, this.inNeededBytes) > this.inBuf.length)
-      this.ensureInputCapacity(total);
-    copyBytes(buf, start, length, this.inBuf, this.inEnd);
-    this.inEnd += length;
-    if (total > this.inPeak) this.inPeak = total;
-  }
-
-  /**
-   * Reads more of a large incomplete request straight into the query buffer.
-   * @param limit the size that the buffered input must not exceed
-   * @returns the number of bytes read
-   */
-  readRest(limit: number): number {
-    const { inBuf, inEnd, inStart, transport } = this;
-    const wanted = Math.min(this.inNeededBytes, limit);
-    const end = Math.min(inStart + wanted, inEnd + DIRECT_READ_MAX, inBuf.length);
-    if (end - inEnd < DIRECT_READ_MIN || transport.readInto === undefined) return 0;
-    const length = transport.readInto(inBuf, inEnd, end);
-    this.inEnd += length;
-    this.inPeak = Math.max(this.inPeak, this.inEnd - inStart);
-    return length;
-  }
-
-  /**
-   * Ensures capacity for `total` bytes from `inStart`, and for the rest of the incomplete request.
-   * The total cost stays linear: a new buffer is at least twice the size of the data copied into
-   * it, and data moves within the buffer only if that frees at least half as many bytes.
-   */
-  private ensureInputCapacity(total: number): void {
-    const { inBuf, inEnd, inNeededBytes, inStart } = this;
-    const have = inEnd - inStart;
-    const isWorthMoving = have <= INPUT_SLACK || 2 * inStart >= have;
-    if (isWorthMoving && Math.max(total, inNeededBytes) <= inBuf.length) {
-      inBuf.copyWithin(0, inStart, inEnd);
-    } else {
-      const announced = inNeededBytes + (inNeededBytes > INPUT_KEEP_MAX / 2 ? INPUT_SLACK : 0);
-      const wanted = inNeededBytes > total ? announced : Math.ceil(total * 1.5);
-      const size = Math.max(wanted, 2 * have);
-      this.resizeInput(size);
-      this.host.inputGrew(size);
-    }
-    this.inStart = 0;
-    this.inEnd = have;
-  }
-
-  /** Drops the processed input up to `at` from the query buffer. */
-  consumeInput(at: number): void {
-    this.inStart = at;
-    if (at < this.inEnd) return;
-    this.inStart = 0;
-    this.inEnd = 0;
-    if (this.inBuf.length <= INPUT_KEEP_MAX) return;
-    returnBuffer(this.inBuf);
-    this.inBuf = NO_BYTES;
+    return waits || reading > 0 || end === start ? undefined : unfinishedRequest(buf, start, end);
   }
 
   dropsInputAfter(args: Args): boolean {
-    const { inBuf } = this;
+    const { buf, end } = this.input;
     // The master's input is still needed: it is forwarded to this server's replicas.
-    if (args.buf !== inBuf || (this.flags & ClientFlag.Master) !== 0) return false;
+    if (args.buf !== buf || (this.flags & ClientFlag.Master) !== 0) return false;
     const last = args.count - 1;
-    return inBuf.length > SPARE_MAX_BYTES && args.off(last) + args.len(last) + 2 === this.inEnd;
-  }
-
-  /** Shrinks an oversized query buffer, like Redis's clientsCronResizeQueryBuffer. */
-  trimInput(nowMs: number): void {
-    const used = this.inEnd - this.inStart;
-    const size = this.inBuf.length;
-    const isIdle = nowMs - this.lastInteractionMs > INPUT_IDLE_MS;
-    if (isIdle) this.hasRead = false;
-    const needed = Math.max(used, this.inPeak, this.inNeededBytes);
-    if (size - used > INPUT_WASTE_MIN) {
-      // A stalled large request keeps its buffer; otherwise each pause would cost two copies.
-      if (isIdle && used <= INPUT_KEEP_MAX) this.resizeInput(used);
-      else if (size > INPUT_RESIZE_FROM && size / 2 > needed) this.resizeInput(needed);
-    }
-    this.inPeak = Math.max(used, this.inNeededBytes);
-  }
-
-  private resizeInput(size: number): void {
-    const used = this.inEnd - this.inStart;
-    const next = size === 0 ? NO_BYTES : borrowBuffer(size);
-    next.set(this.inBuf.subarray(this.inStart, this.inEnd));
-    returnBuffer(this.inBuf);
-    this.inBuf = next;
-    this.inStart = 0;
-    this.inEnd = used;
+    return buf.length > SPARE_MAX_BYTES && args.off(last) + args.len(last) + 2 === end;
   }
 
   // ---- output
@@ -446,7 +290,7 @@ export class Client implements ClientApi {
     const buffered = (this.flags & ClientFlag.Replica) === 0 ? this.transport.buffered : 0;
     return (
       CLIENT_BYTES +
-      this.inBuf.length +
+      this.input.buf.length +
       this.ownOutputBytes +
       buffered +
       (this.blockedBy?.requestBytes ?? 0) +
@@ -616,7 +460,7 @@ export class Client implements ClientApi {
 
   get canReadAhead(): boolean {
     const { master, normal } = READ_AHEAD_BYTES;
-    return this.inputBytes < ((this.flags & ClientFlag.Master) === 0 ? normal : master);
+    return this.input.bytes < ((this.flags & ClientFlag.Master) === 0 ? normal : master);
   }
 
   /** Keeps the client after its connection has broken. Its replies are discarded. */

@@ -68,7 +68,7 @@ export interface ClientsParts {
   backlogBytes(): number;
   /** The heap guard, which needs to know how much input is about to run. */
   heap(): { noteInput(bytes: number): void; readonly hasGivenUp: boolean };
-  /** Reports a new query buffer of this size, allocated for an incomplete request. */
+  /** Reports a new query buffer of this size, allocated for an incomplete request; 0 for none. */
   onInputGrew(bytes: number): void;
   /** Memory that other components hold for a client, in bytes. */
   stateBytes(client: Client): number;
@@ -291,7 +291,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
         this.cronCursor = this.clients.values();
         return;
       }
-      client.trimInput(now);
+      client.input.trim(now - client.lastInteractionMs);
       client.trimReplyPeak(now);
       this.output.check(client);
       if (this.eviction.isOn) this.touch(client);
@@ -313,7 +313,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
    * running.
    */
   resume(client: Client): void {
-    if (client.inputBytes === 0 && !client.hasEnded) {
+    if (client.input.bytes === 0 && !client.hasEnded) {
       this.output.followInput(client);
       return;
     }
@@ -345,7 +345,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     if (client.closed) return;
     try {
       if (client.blockedBy === undefined && (client.flags & NOT_RUN) === 0) {
-        if (client.inputBytes > 0) this.runWaiting(client);
+        if (client.input.bytes > 0) this.runWaiting(client);
         if (client.hasEnded) this.closeEnded(client);
       }
       this.output.followInput(client);
@@ -434,7 +434,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     const begin = clock.micros();
     this.take(client, buf, 0, length);
     if (!isStreaming(client)) return;
-    const rest = client.readRest(this.parts.queryBufferLimit());
+    const rest = client.input.readRest(client.transport, this.parts.queryBufferLimit());
     if (rest > 0) this.take(client, buf, 0, 0, rest);
     if (isStreaming(client) && slices.isFlooding(client.id, clock.micros() - begin))
       client.endSlice();
@@ -503,22 +503,23 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     client.totalReads++;
     stats.readsProcessed++;
     if ((client.flags & CLOSING) !== 0) return;
+    const { input } = client;
     const heap = this.parts.heap();
-    heap.noteInput(end - start + client.inEnd - client.inStart);
+    heap.noteInput(end - start + input.end - input.start);
     if (heap.hasGivenUp) return;
     const { totalRequests } = client;
     if (length > SMALL_READ && slices.isCrowded) client.endSlice();
-    if (client.inEnd === client.inStart && (client.flags & WAITING) === 0) {
-      client.beginReading(length);
+    if (input.end === input.start && (client.flags & WAITING) === 0) {
+      input.beginReading(length);
       const at = client.runner.run(client, buf, start, end);
-      client.endReading();
-      if (at < end) client.keepInput(buf, at, end);
+      input.endReading();
+      if (at < end) this.parts.onInputGrew(input.append(buf, at, end));
     } else if (client.blockedBy?.onInput !== undefined) {
       client.blockedBy.onInput(buf.subarray(start, end));
     } else {
-      client.keepInput(buf, start, end);
+      this.parts.onInputGrew(input.append(buf, start, end));
       const isHeld = client.blockedBy !== undefined || (client.flags & NOT_RUN) !== 0;
-      const isComplete = client.inputBytes >= client.inNeeded;
+      const isComplete = input.bytes >= input.needed;
       if (!isHeld && isComplete && !this.exceedsQueryBuffer(client)) this.runWaiting(client);
     }
     // A partial request or a replica's keepalive newline is activity too. Commands record their
@@ -528,19 +529,19 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
       client.idleReads++;
       stats.idleReads++;
     } else stats.readRequests += client.totalRequests - totalRequests;
-    if (client.inEnd !== client.inStart) this.checkQueryBuffer(client);
+    if (input.end !== input.start) this.checkQueryBuffer(client);
     if ((client.flags & ClientFlag.Behind) !== 0) this.output.followInput(client);
     turn.flushIfLarge();
   }
 
   private runWaiting(client: Client): void {
-    const { inBuf, inEnd, inStart, runner } = client;
-    client.consumeInput(runner.run(client, inBuf, inStart, inEnd));
+    const { input, runner } = client;
+    input.consume(runner.run(client, input.buf, input.start, input.end));
   }
 
   /** The master and the source of a slot migration enforce their own limits. */
   private exceedsQueryBuffer(client: Client): boolean {
-    return client.inputBytes > this.parts.queryBufferLimit() && !isObeyed(client);
+    return client.input.bytes > this.parts.queryBufferLimit() && !isObeyed(client);
   }
 
   private checkQueryBuffer(client: Client): void {
@@ -549,7 +550,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
       client.transport.pauseReading();
     if (!this.exceedsQueryBuffer(client)) return;
     stats.queryBufferLimitDisconnections++;
-    const input = client.inBuf.subarray(client.inStart, client.inEnd);
+    const input = client.input.buf.subarray(client.input.start, client.input.end);
     log.warning(describeQueryBufferLimit(client, input, clock.monotonicNow()));
     client.close(false);
   }
@@ -616,10 +617,6 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.output.shrank(client);
   }
 
-  inputGrew(bytes: number): void {
-    this.parts.onInputGrew(bytes);
-  }
-
   private ended(client: Client): void {
     this.gathered.run();
     this.takeSmallRead(client);
@@ -634,8 +631,8 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /** Whether the client has requests that wait only for the server's own work. */
-  private hasDelayedInput({ blockedBy, closed, flags, inputBytes }: Client): boolean {
-    if (closed || inputBytes === 0 || (flags & (CLOSING | ClientFlag.Behind)) !== 0) return false;
+  private hasDelayedInput({ blockedBy, closed, flags, input }: Client): boolean {
+    if (closed || input.bytes === 0 || (flags & (CLOSING | ClientFlag.Behind)) !== 0) return false;
     if (blockedBy === undefined) return (flags & ClientFlag.SliceOver) !== 0;
     return blockedBy.kind === 'pause' && this.isAnsweredFirst(blockedBy);
   }

@@ -15,7 +15,7 @@ export function delayedRequests(
   return new Promise((resolve) => {
     const check = (): void => {
       const isLeft = delayed.some(
-        ({ client, end }) => isDelayed(client) && client.totalBytesIn - client.inputBytes < end,
+        ({ client, end }) => isDelayed(client) && client.totalBytesIn - client.input.bytes < end,
       );
       if (isLeft) clock.defer(check);
       else resolve();
@@ -24,6 +24,6 @@ export function delayedRequests(
   });
 }
 
-function isDelayed({ closed, flags, inputBytes }: Client): boolean {
-  return !closed && inputBytes > 0 && (flags & ClientFlag.SliceOver) !== 0;
+function isDelayed({ closed, flags, input }: Client): boolean {
+  return !closed && input.bytes > 0 && (flags & ClientFlag.SliceOver) !== 0;
 }

@@ -149,7 +149,7 @@ export class OutputControl {
   private spareBytes(client: Client): number {
     const writer = this.writers.get(client);
     if (writer === undefined) return 0;
-    if (client.inputBytes + READ_BYTES > this.parts.queryBufferLimit())
+    if (client.input.bytes + READ_BYTES > this.parts.queryBufferLimit())
       return Number.POSITIVE_INFINITY;
     return writer.allowance + client.totalBytesIn - client.output.bytes;
   }
@@ -244,5 +244,5 @@ export class OutputControl {
 }
 
 function sizeOf(client: Client): number {
-  return client.output.bytes + client.inputBytes;
+  return client.output.bytes + client.input.bytes;
 }

@@ -123,14 +123,14 @@ export class Executor {
     const { clock, slices } = this.parts;
     const { reader } = this.parts.batch;
     let beganUs = Number.POSITIVE_INFINITY;
-    client.inNeeded = 0;
-    client.inNeededBytes = 0;
+    client.input.needed = 0;
+    client.input.neededBytes = 0;
     while (at < end) {
       let from = this.aheadFrom;
       let to = buf === this.ahead ? this.findAhead(client, buf, at, end) : 0;
       if (to === 0) {
         this.ahead = undefined;
-        reader.parse(buf, at, end, (client.gate & ClientGate.NeedsAuth) === 0, client.progress);
+        reader.parse(buf, at, end, (client.gate & ClientGate.NeedsAuth) === 0, client.input);
         if (reader.count === 0 && !this.parseUnlimited(client, buf, at, end))
           return this.handleRemainder(client, buf, end);
         this.prepare(client.db);
@@ -165,7 +165,7 @@ export class Executor {
     const { maxBulkLength } = reader;
     reader.maxBulkLength = Number.POSITIVE_INFINITY;
     try {
-      reader.parse(buf, at, end, true, client.progress);
+      reader.parse(buf, at, end, true, client.input);
     } finally {
       reader.maxBulkLength = maxBulkLength;
     }
@@ -179,8 +179,8 @@ export class Executor {
       this.protocolError(client, reader.error, buf, reader.consumed, end);
       return end;
     }
-    client.inNeeded = reader.needed;
-    client.inNeededBytes = reader.neededBytes;
+    client.input.needed = reader.needed;
+    client.input.neededBytes = reader.neededBytes;
     return reader.consumed;
   }
 
