@@ -93,7 +93,7 @@ function clientLine(client: ClientApi): string {
   return (
     `id=${client.id} addr=${client.addr} laddr=${client.laddr} fd=${client.fd} ` +
     `name=${client.name} db=${client.db.index} qbuf=${client.queryBufferBytes} ` +
-    `oll=${client.outputChunks} tot-mem=${client.memoryBytes} cmd=${client.lastCommand} ` +
+    `oll=${client.output.chunks} tot-mem=${client.memoryBytes} cmd=${client.lastCommand} ` +
     `user=${client.user.name} resp=${client.resp}`
   );
 }

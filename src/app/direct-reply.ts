@@ -30,7 +30,7 @@ function mayReplyNow(server: WiredServer, client: Client): boolean {
   const { appendOnly, call, cluster, config, gate } = server;
   if (call.command.fullName !== 'get' || gate.has(OBSERVED) || cluster !== undefined) return false;
   if ((client.flags & ~ClientFlag.UnixSocket) !== 0 || client.tracking !== undefined) return false;
-  if (client.outputBytes > 0 || client.outlet !== client.transport) return false;
+  if (client.output.bytes > 0 || client.output.outlet !== client.transport) return false;
   if (appendOnly.isFed && appendOnly.file.writer.pendingBytes > 0) return false;
   const limit = outputLimitOf(config.values['client-output-buffer-limit'], client.flags);
   return limit.hardBytes === 0 && limit.softBytes === 0 && !server.clients.eviction.isOn;

@@ -54,7 +54,7 @@ export function recountClients(server: Server): Recounted {
   const budgets = new Map<OutputBudget<unknown>, number>();
   let clients = 0;
   for (const client of server.clients.all()) {
-    const { output } = client;
+    const output = client.output.queue;
     const waiting = waitingBytes(output);
     check.expectEqual(`what waits for client ${client.id}`, output.bytes, waiting);
     const { budget } = output as unknown as { budget: OutputBudget<unknown> };
@@ -84,7 +84,7 @@ function waitingBytes(output: OutputQueue): number {
 
 /** A client's memory, excluding its output queue. */
 function clientBytes(client: Client, server: Server): number {
-  const { segStart, segEnd } = client as unknown as ClientInside;
+  const { segStart, segEnd } = client.output as unknown as ClientInside;
   let bytes = CLIENT_BYTES + client.input.buf.byteLength + segEnd - segStart;
   bytes += client.transport.buffered + (client.blockedBy?.requestBytes ?? 0);
   for (const { args } of client.transaction?.queue ?? []) bytes += QUEUED_BYTES + args.span;

@@ -27,7 +27,7 @@ export class ClientPeaks {
     let output = 0;
     for (const client of this.clients.all()) {
       input = Math.max(input, client.queryBufferBytes + client.input.freeBytes);
-      output = Math.max(output, client.outputBytes);
+      output = Math.max(output, client.output.bytes);
     }
     this.input[slot] = input;
     this.output[slot] = output;

@@ -38,7 +38,7 @@ class HeldOutlet implements Outlet {
 
   /** The number of bytes that may pass now. Starts the holds that the output has reached. */
   private allowance(): number {
-    const end = this.sent + this.client.ownOutputBytes;
+    const end = this.sent + this.client.output.ownBytes;
     let first = Number.POSITIVE_INFINITY;
     for (const hold of this.holds) {
       if (!hold.hasStarted && hold.from < end) this.start(hold);
@@ -103,7 +103,7 @@ export class HeldReplies {
     const outlet =
       this.outlets.get(client) ?? new HeldOutlet(client, (hold) => this.start(client, hold));
     this.outlets.set(client, outlet);
-    client.outlet = outlet;
+    client.output.outlet = outlet;
     return outlet;
   }
 
@@ -120,7 +120,7 @@ export class HeldReplies {
     holds.delete(hold);
     if (holds.size === 0) {
       this.outlets.delete(client);
-      client.outlet = client.transport;
+      client.output.outlet = client.transport;
     }
     client.drained();
   }

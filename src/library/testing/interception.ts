@@ -127,7 +127,7 @@ export class Interception implements Interceptor {
 
   /** The output that precedes the reply to the client's running command. */
   private unsentBytes(client: Client): number {
-    return client.ownOutputBytes + this.server.replyWriter.size;
+    return client.output.ownBytes + this.server.replyWriter.size;
   }
 
   private count(rule: FaultRule): void {

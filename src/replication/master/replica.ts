@@ -159,7 +159,7 @@ export class Replica {
   private readFrom(offset: number): void {
     this.reader?.release();
     this.reader = this.parts.backlog.readFrom(offset);
-    this.client.sharedOutput = this.reader;
+    this.client.output.shared = this.reader;
   }
 
   /** Partial resync: continues the stream at `offset`. */

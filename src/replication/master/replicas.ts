@@ -125,7 +125,7 @@ export class Replicas implements ReplicasApi {
   private prepare(client: Client): Replica {
     const refusal = this.parts.refusal();
     if (refusal !== undefined) throw refusal;
-    if (client.ownOutputBytes > 0) throw PENDING_OUTPUT;
+    if (client.output.ownBytes > 0) throw PENDING_OUTPUT;
     const options = this.optionsOf(client);
     if (options.filter !== undefined && !options.capabilities.eof) throw NEEDS_EOF;
     const { clock, log, scheduleTurn, stream } = this.parts;
@@ -212,7 +212,7 @@ export class Replicas implements ReplicasApi {
     if (this.asksForAcks && !isStreamPaused()) this.askForAcks();
     for (const replica of this.replicas.values()) {
       const { client } = replica;
-      if (client.ownOutputBytes > 0) {
+      if (client.output.ownBytes > 0) {
         this.disconnectForReply(client);
         continue;
       }
@@ -226,7 +226,7 @@ export class Replicas implements ReplicasApi {
 
   private disconnectForReply(client: Client): void {
     const { clock, log } = this.parts;
-    const error = client.freshError;
+    const error = client.output.freshError;
     if (error !== undefined) {
       log.warning(
         `== CRITICAL == This master is sending an error to its replica: '${error}' after processing the ` +

@@ -57,8 +57,8 @@ export function exactClientInfo(
   follows: Behaviors,
   running?: RunningCommand,
 ): string {
-  const fresh = client.freshOutputBytes;
-  const queued = client.outputBytes - fresh;
+  const fresh = client.output.freshBytes;
+  const queued = client.output.bytes - fresh;
   const { subscriptions: subscribed } = client;
   return (
     `id=${client.id} addr=${client.addr} laddr=${client.laddr} fd=${client.fd}` +
@@ -69,8 +69,8 @@ export function exactClientInfo(
     (follows.clientWatchField ? ` watch=${client.watchedKeys}` : '') +
     ` qbuf=${client.queryBufferBytes} qbuf-free=${client.input.freeBytes}` +
     ` argv-mem=${running?.argumentBytes ?? client.argumentBytes} multi-mem=${client.queuedBytes}` +
-    ` rbs=${client.replyShareBytes} rbp=${client.replyPeakBytes}` +
-    ` obl=${fresh + (running?.replyBytes ?? 0)} oll=${client.outputChunks} omem=${queued}` +
+    ` rbs=${client.output.shareBytes} rbp=${client.output.peakBytes}` +
+    ` obl=${fresh + (running?.replyBytes ?? 0)} oll=${client.output.chunks} omem=${queued}` +
     (follows.clientPipelineFields ? ` omem-shared=0 omem-unshared=${queued}` : '') +
     ` tot-mem=${client.memoryBytes + (running?.argumentBytes ?? 0)}` +
     ` events=${eventsOf(client)} cmd=${running?.name ?? client.lastCommand}` +
@@ -135,7 +135,7 @@ export function clientCapabilities(flags: number): string {
 /** The `events` field: `r` while reading, `w` while waiting to write. */
 function eventsOf(client: ClientApi): string {
   const reads = client.isReading ? 'r' : '';
-  return client.outputChunks > 0 ? `${reads}w` : reads;
+  return client.output.chunks > 0 ? `${reads}w` : reads;
 }
 
 /** The whole seconds between two times, as a clock with one-second resolution counts them. */

@@ -98,6 +98,20 @@ export interface AclUser {
   readonly skipsSanitizing: boolean;
 }
 
+interface OutputSizes {
+  /** The size of the output buffer: replies that the socket has not accepted yet. */
+  readonly bytes: number;
+  /** The part of `bytes` that was written in this turn. */
+  readonly freshBytes: number;
+  readonly chunks: number;
+  /**
+   * The largest recent output of one turn, up to 16 KB. `shareBytes` rounds it up to a buffer
+   * size: the client's share of the common reply buffer.
+   */
+  readonly peakBytes: number;
+  readonly shareBytes: number;
+}
+
 export interface ClientApi {
   readonly id: number;
   /** `ip:port`, or `path:0` for a Unix socket. */
@@ -138,19 +152,9 @@ export interface ClientApi {
   /** The size of the arguments of an incomplete or blocked request (`argv-mem`). */
   readonly argumentBytes: number;
   readonly input: { readonly freeBytes: number };
-  /** The size of the output buffer: replies that the socket has not accepted yet. */
-  readonly outputBytes: number;
-  /** The part of `outputBytes` that was written in this turn. */
-  readonly freshOutputBytes: number;
-  readonly outputChunks: number;
+  readonly output: OutputSizes;
   /** False while reading is paused, as under backpressure. */
   readonly isReading: boolean;
-  /**
-   * The largest recent output of one turn, up to 16 KB. `replyShareBytes` rounds it up to a buffer
-   * size: the client's share of the common reply buffer.
-   */
-  readonly replyPeakBytes: number;
-  readonly replyShareBytes: number;
   /** Totals since the client connected: reads, bytes received and sent, requests run. */
   readonly totalReads: number;
   readonly totalBytesIn: number;

@@ -1,6 +1,6 @@
 /**
  * A connected client, like Redis's `client` struct: the state that commands see (api/client.ts),
- * and when its input (query-buffer.ts) and output move, pause and end.
+ * and when its input (query-buffer.ts) and output (client-output.ts) move, pause and end.
  *
  * Buffered data is limited in two places. output-control.ts applies backpressure
  * (ClientFlag.Behind) or disconnects the client, and client-eviction.ts disconnects the largest
@@ -16,10 +16,11 @@ import type { User } from '../acl/user.js';
 import type { BlockReason, ClientApi } from '../api/client.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
 import type { Fieldsets } from '../api/fieldsets.js';
+import { ClientOutput } from './client-output.js';
 import { Deadline } from './deadlines.js';
 import type { OutputBudget } from './output-budget.js';
 import { FAIR_BYTES } from './output-budget.js';
-import { OutputWatch, UNLIMITED_BYTES } from './output-limits.js';
+import { type OutputWatch, UNLIMITED_BYTES } from './output-limits.js';
 import { OutputQueue, SMALL_BYTES } from './output-queue.js';
 import type { Peer } from './peers.js';
 import { QueryBuffer } from './query-buffer.js';
@@ -83,10 +84,6 @@ export const Due = { Nothing: 0, Messages: 1, Replies: 2 } as const;
 const CLOSING = ClientFlag.CloseAfterReply | ClientFlag.CloseAsap;
 /** Flags that hold back the requests of a client that is not blocked. */
 export const HELD = ClientFlag.Behind | ClientFlag.SliceOver;
-/** The reply peak covers at least this many ms, and at most twice as many. */
-const PEAK_MS = 5000;
-/** The smallest size reported for a client's share of the reply buffer, in bytes. */
-const REPLY_SHARE_MIN = 1024;
 
 /**
  * How much input is read behind a request that waits to be retried. For a normal client it is half
@@ -151,25 +148,13 @@ export class Client implements ClientApi {
   readonly input = new QueryBuffer();
   /** A `Due` value: which of the turn's flush lists holds the client. */
   due: number = Due.Nothing;
-  private segBuf: Buffer = NO_BYTES;
-  private segStart = 0;
-  private segEnd = 0;
   /**
    * Called when the transport is writable again. Set for a replica, which gets more than replies.
    */
   onDrain: (() => void) | undefined = undefined;
-  /** Pending output held in shared memory: the replication stream, for a replica. */
-  sharedOutput: { readonly pendingBytes: number } | undefined = undefined;
-  readonly output: OutputQueue;
-  /** Where the output goes: the transport, unless a test holds replies back. */
-  outlet: Outlet;
-  readonly outputWatch = new OutputWatch();
-  /**
-   * The largest recent output of one turn, capped at UNLIMITED_BYTES. Output up to this size skips
-   * the limit checks.
-   */
-  private replyPeak = 0;
-  private replyPeakMs = 0;
+  readonly output: ClientOutput;
+  /** Created when the output first has to be checked against a limit. */
+  outputWatch: OutputWatch | undefined = undefined;
   private deadline: Deadline | undefined = undefined;
 
   constructor(
@@ -191,9 +176,7 @@ export class Client implements ClientApi {
     this.db = options.db;
     this.user = options.user;
     this.runner = options.runner;
-    this.outlet = transport;
-    this.output = new OutputQueue(options.budget);
-    this.replyPeakMs = options.createdMs;
+    this.output = new ClientOutput(new OutputQueue(options.budget), transport, options.createdMs);
     if (options.peer.isUnixSocket) this.flags |= ClientFlag.UnixSocket;
   }
 
@@ -236,33 +219,6 @@ export class Client implements ClientApi {
 
   // ---- output
 
-  get outputBytes(): number {
-    const shared = this.sharedOutput === undefined ? 0 : this.sharedOutput.pendingBytes;
-    return this.ownOutputBytes + this.transport.buffered + shared;
-  }
-
-  /** Pending replies and messages held by this object. */
-  get ownOutputBytes(): number {
-    return this.output.bytes + this.segEnd - this.segStart;
-  }
-
-  get freshOutputBytes(): number {
-    return this.segEnd - this.segStart;
-  }
-
-  /**
-   * The error reply, with its code, that starts this turn's segment; undefined if there is none.
-   */
-  get freshError(): string | undefined {
-    const { segBuf, segEnd, segStart } = this;
-    if (segEnd === segStart || segBuf[segStart] !== MINUS) return undefined;
-    return segBuf.toString('latin1', segStart + 1, segEnd).split('\r\n', 1)[0];
-  }
-
-  get outputChunks(): number {
-    return this.output.count + (this.transport.buffered > 0 ? 1 : 0);
-  }
-
   get ioThread(): number {
     return this.transport.ioThread ?? 0;
   }
@@ -275,23 +231,13 @@ export class Client implements ClientApi {
     return this.transport.isReading;
   }
 
-  get replyPeakBytes(): number {
-    return this.replyPeak;
-  }
-
-  get replyShareBytes(): number {
-    let share = REPLY_SHARE_MIN;
-    while (share < this.replyPeak) share *= 2;
-    return share;
-  }
-
   get memoryBytes(): number {
     // Data in flight to a slow replica must not cause eviction, which would produce even more.
     const buffered = (this.flags & ClientFlag.Replica) === 0 ? this.transport.buffered : 0;
     return (
       CLIENT_BYTES +
       this.input.buf.length +
-      this.ownOutputBytes +
+      this.output.ownBytes +
       buffered +
       (this.blockedBy?.requestBytes ?? 0) +
       (this.transaction?.memoryBytes ?? 0) +
@@ -304,62 +250,34 @@ export class Client implements ClientApi {
 
   /** Takes ownership of everything written to `reply` since its `open`. */
   collect(reply: ReplyWriter): void {
-    if (reply.overflow.length > 0) {
-      this.queueReply(reply.take());
-      return;
-    } else if (reply.pos > reply.start) {
-      if (this.segEnd > this.segStart) {
-        if (this.segBuf === reply.buf && this.segEnd === reply.start) {
-          this.segEnd = reply.pos;
-          reply.start = reply.pos;
-          return;
-        }
-        this.queueSegment();
-      }
-      this.segBuf = reply.buf;
-      this.segStart = reply.start;
-      this.segEnd = reply.pos;
+    if (reply.overflow.length > 0) this.queueReply(reply.take());
+    else if (reply.pos > reply.start) {
+      this.output.addSegment(reply.buf, reply.start, reply.pos);
       reply.start = reply.pos;
-    } else {
-      return;
+      if (this.due !== Due.Replies) this.host.flushLater(this);
     }
-    if (this.due !== Due.Replies) this.host.flushLater(this);
   }
 
-  /**
-   * Adds a message that is shared with other clients. buf[start..end) must stay unchanged until the
-   * end of the turn. Adjacent messages merge into one segment without allocating; guarded by `npm
-   * run bench`.
-   */
+  /** Adds a message that other clients share. Allocates nothing; guarded by `npm run bench`. */
   deliver(buf: Buffer, start: number, end: number): void {
     if ((this.flags & ClientFlag.CloseAsap) !== 0) return;
-    if (this.segEnd === start && this.segBuf === buf) this.segEnd = end;
-    else this.beginMessage(buf, start, end);
-    if (this.due === Due.Nothing) this.host.flushMessagesLater(this);
-    if (this.output.bytes + this.segEnd - this.segStart > UNLIMITED_BYTES) {
-      this.host.outputGrew(this);
-    }
-  }
-
-  private beginMessage(buf: Buffer, start: number, end: number): void {
-    this.queueSegment();
+    const { output } = this;
     // A large message with its own buffer is queued without a copy.
-    if (end - start === buf.length && buf.length > SMALL_BYTES) {
-      this.output.add(buf);
-      return;
-    }
-    this.segBuf = buf;
-    this.segStart = start;
-    this.segEnd = end;
+    if (end - start > SMALL_BYTES && end - start === buf.length) {
+      output.queueSegment();
+      output.queue.add(buf);
+    } else output.addSegment(buf, start, end);
+    if (this.due === Due.Nothing) this.host.flushMessagesLater(this);
+    if (output.ownBytes > UNLIMITED_BYTES) this.host.outputGrew(this);
   }
 
   /** Queues replies that are not in the shared reply buffer. */
   queueReply(chunks: readonly Buffer[]): void {
     if ((this.flags & ClientFlag.CloseAsap) !== 0) return;
-    this.queueSegment();
-    for (const chunk of chunks) this.output.add(chunk);
+    this.output.queueSegment();
+    for (const chunk of chunks) this.output.queue.add(chunk);
     if (this.due !== Due.Replies) this.host.flushLater(this);
-    if (this.output.bytes > UNLIMITED_BYTES) this.host.outputGrew(this);
+    if (this.output.queue.bytes > UNLIMITED_BYTES) this.host.outputGrew(this);
   }
 
   /**
@@ -369,73 +287,55 @@ export class Client implements ClientApi {
    * @returns the number of bytes sent
    */
   flush(): number {
+    const { output } = this;
+    const { freshBytes, queue } = output;
+    const dueBytes = freshBytes + queue.bytes;
     this.due = Due.Nothing;
-    if (this.closed) {
-      this.dropOutput();
-      return 0;
-    }
-    const fresh = this.segEnd - this.segStart;
-    if (fresh > this.replyPeak || this.output.bytes > 0 || (this.flags & CLOSING) !== 0) {
-      const due = fresh + this.output.bytes;
-      this.flushSlowly(fresh);
-      return this.closed ? 0 : this.countSent(due);
-    }
-    if (fresh > 0) this.sendSegment();
-    return this.countSent(fresh);
-  }
-
-  private countSent(dueBytes: number): number {
-    const sent = dueBytes - this.output.bytes;
+    if (this.closed) output.clear();
+    else if (freshBytes > output.peakBytes || queue.bytes > 0 || (this.flags & CLOSING) !== 0)
+      this.flushSlowly(freshBytes);
+    else if (freshBytes > 0) output.sendSegment();
+    const sent = this.closed ? 0 : dueBytes - queue.bytes;
     this.totalBytesOut += sent;
     return sent;
   }
 
   /** Holds the output for a later turn, copying the segment out of the shared buffer. */
   holdOutput(): void {
-    if (this.closed) this.dropOutput();
-    else this.queueSegment();
+    if (this.closed) this.output.clear();
+    else this.output.queueSegment();
   }
 
   private flushSlowly(fresh: number): void {
-    if (fresh > this.replyPeak) this.replyPeak = Math.min(fresh, UNLIMITED_BYTES);
-    if (this.outputBytes > UNLIMITED_BYTES) this.host.outputGrew(this);
+    const { host, output } = this;
+    if (fresh > output.peakBytes) output.peakBytes = Math.min(fresh, UNLIMITED_BYTES);
+    if (output.bytes > UNLIMITED_BYTES) host.outputGrew(this);
     if ((this.flags & ClientFlag.CloseAsap) !== 0) {
       this.close(false);
       return;
     }
-    if (this.output.bytes === 0) {
-      if (fresh > 0) this.sendSegment();
+    if (output.queue.bytes === 0) {
+      if (fresh > 0) output.sendSegment();
+      if (output.queue.bytes > UNLIMITED_BYTES) host.outputGrew(this);
       // Backpressure may have been applied for one large reply that was then sent without queuing.
-      if (this.hasCaughtUp) this.host.outputShrank(this);
+      if (this.hasCaughtUp) host.outputShrank(this);
     } else {
-      this.queueSegment();
-      const { sentBytes } = this.output;
-      this.output.sendTo(this.outlet);
-      if (this.output.sentBytes > sentBytes) this.host.outputTaken(this);
-      this.host.outputShrank(this);
+      output.queueSegment();
+      const { sentBytes } = output.queue;
+      output.queue.sendTo(output.outlet);
+      if (output.queue.sentBytes > sentBytes) host.outputTaken(this);
+      host.outputShrank(this);
     }
-    if (this.output.bytes > 0) return;
+    if (output.queue.bytes > 0) return;
     if ((this.flags & ClientFlag.CloseAfterReply) === 0) return;
     if (this.isLingering) this.close(false);
     else this.transport.end();
   }
 
-  /** Writes this turn's segment and queues whatever the transport does not accept. */
-  private sendSegment(): void {
-    const at = this.outlet.write(this.segBuf, this.segStart, this.segEnd);
-    if (at === this.segEnd) {
-      this.dropSegment();
-      return;
-    }
-    this.segStart = at;
-    this.queueSegment();
-    if (this.output.bytes > UNLIMITED_BYTES) this.host.outputGrew(this);
-  }
-
   /** Called when the transport is writable again. */
   drained(): void {
     this.onDrain?.();
-    if (this.output.bytes > 0 && this.due === Due.Nothing) this.host.flushLater(this);
+    if (this.output.queue.bytes > 0 && this.due === Due.Nothing) this.host.flushLater(this);
   }
 
   /** Yields to other clients. New input stays in the kernel until the client's next time slice. */
@@ -466,7 +366,7 @@ export class Client implements ClientApi {
   /** Keeps the client after its connection has broken. Its replies are discarded. */
   linger(): void {
     this.isLingering = this.hasEnded = true;
-    this.outlet = DISCARD;
+    this.output.outlet = DISCARD;
     this.drained();
   }
 
@@ -478,7 +378,7 @@ export class Client implements ClientApi {
 
   /** Whether a client under backpressure has read nearly all its pending output. */
   get hasCaughtUp(): boolean {
-    return (this.flags & ClientFlag.Behind) !== 0 && this.output.bytes <= FAIR_BYTES / 2;
+    return (this.flags & ClientFlag.Behind) !== 0 && this.output.queue.bytes <= FAIR_BYTES / 2;
   }
 
   /** Lifts backpressure. The client's requests resume in its next time slice. */
@@ -491,15 +391,8 @@ export class Client implements ClientApi {
   /** Drops all pending output and closes the connection at the end of the turn. */
   closeAsap(): void {
     this.flags |= ClientFlag.CloseAsap;
-    this.dropOutput();
+    this.output.clear();
     if (this.due !== Due.Replies) this.host.flushLater(this);
-  }
-
-  /** Called by the cron to reset the reply peak every PEAK_MS. */
-  trimReplyPeak(nowMs: number): void {
-    if (nowMs - this.replyPeakMs < PEAK_MS) return;
-    this.replyPeakMs = nowMs;
-    this.replyPeak = 0;
   }
 
   close(afterReply: boolean): void {
@@ -518,7 +411,7 @@ export class Client implements ClientApi {
   disconnected(): void {
     this.closed = true;
     this.dropPrepared();
-    this.dropOutput();
+    this.output.clear();
     this.stopWaiting();
   }
 
@@ -573,27 +466,8 @@ export class Client implements ClientApi {
     if (this.deadline !== undefined) this.host.removeDeadline(this.deadline);
     this.deadline = undefined;
   }
-
-  private queueSegment(): void {
-    if (this.segEnd === this.segStart) return;
-    this.output.append(this.segBuf, this.segStart, this.segEnd);
-    this.dropSegment();
-  }
-
-  private dropSegment(): void {
-    this.segStart = 0;
-    this.segEnd = 0;
-    this.segBuf = NO_BYTES;
-  }
-
-  private dropOutput(): void {
-    this.output.clear();
-    this.dropSegment();
-  }
 }
 
-const NO_BYTES = Buffer.alloc(0);
-const MINUS = 0x2d;
 /**
  * The fixed memory of a client in bytes: this object, its socket and their map entries (measured).
  */

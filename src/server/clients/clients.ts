@@ -292,7 +292,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
         return;
       }
       client.input.trim(now - client.lastInteractionMs);
-      client.trimReplyPeak(now);
+      client.output.trimPeak(now);
       this.output.check(client);
       if (this.eviction.isOn) this.touch(client);
     }
@@ -641,7 +641,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   private closeEnded(client: Client): void {
     if ((client.flags & HELD) !== 0) return;
     if (client.blockedBy !== undefined && this.isAnsweredFirst(client.blockedBy)) return;
-    client.close(!client.isLingering && client.outputBytes > 0);
+    client.close(!client.isLingering && client.output.bytes > 0);
   }
 
   /**

@@ -7,7 +7,7 @@
  *
  * A client that receives consecutive messages just extends its segment: no copy, no object, and one
  * write. The segment is copied to the client's own queue only if the client skips a message
- * (client.ts).
+ * (client-output.ts).
  *
  * A lane's bytes stay unchanged until every client has been flushed; then the turn calls `rewind`.
  * A large message gets its own buffer, which the output queues of slow clients share.

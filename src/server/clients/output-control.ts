@@ -17,6 +17,7 @@
  * replicas, whose classes have their own limits, and clients with CLIENT NO-EVICT. Without `maxmemory`,
  * it never applies.
  */
+
 import { ClientFlag, ClientGate } from '../api/client.js';
 import { clientInfo } from '../api/client-info.js';
 import type { Log } from '../api/log.js';
@@ -24,7 +25,12 @@ import type { ServerClock } from '../clock/clock.js';
 import type { Stats } from '../stats.js';
 import type { Client } from './client.js';
 import { FAIR_BYTES, type OutputBudget } from './output-budget.js';
-import { type OutputLimitValues, outputLimitOf, UNLIMITED_BYTES } from './output-limits.js';
+import {
+  type OutputLimitValues,
+  OutputWatch,
+  outputLimitOf,
+  UNLIMITED_BYTES,
+} from './output-limits.js';
 
 /** Clients that are exempt from backpressure, or already held. */
 const NEVER_HELD = ClientFlag.Master | ClientFlag.Replica | ClientFlag.Behind;
@@ -100,7 +106,7 @@ export class OutputControl {
       return;
     }
     if ((client.flags & NEVER_HELD) !== 0) return;
-    if (!this.budget.isExceededBy(client.output.bytes, writing)) return;
+    if (!this.budget.isExceededBy(client.output.queue.bytes, writing)) return;
     if (this.spareBytes(client) > writing) return;
     client.flags |= ClientFlag.Behind;
     this.followInput(client);
@@ -108,7 +114,7 @@ export class OutputControl {
 
   /** Called when the client has accepted some of its pending output. */
   shrank(client: Client): void {
-    if (this.writers.get(client)?.sentBytes !== client.output.sentBytes)
+    if (this.writers.get(client)?.sentBytes !== client.output.queue.sentBytes)
       this.writers.delete(client);
     if (client.hasCaughtUp) this.release(client);
     this.enforceBudget();
@@ -151,7 +157,7 @@ export class OutputControl {
     if (writer === undefined) return 0;
     if (client.input.bytes + READ_BYTES > this.parts.queryBufferLimit())
       return Number.POSITIVE_INFINITY;
-    return writer.allowance + client.totalBytesIn - client.output.bytes;
+    return writer.allowance + client.totalBytesIn - client.output.queue.bytes;
   }
 
   /** Finds the held clients that have accepted no output since the previous cron run. */
@@ -159,7 +165,7 @@ export class OutputControl {
     const before = this.heldAt;
     this.heldAt = new Map();
     for (const client of [...this.budget.held()]) {
-      const { bytes, sentBytes } = client.output;
+      const { bytes, sentBytes } = client.output.queue;
       this.heldAt.set(client, sentBytes);
       if (before.get(client) !== sentBytes || this.writers.has(client)) continue;
       this.writers.set(client, { sentBytes, allowance: bytes - client.totalBytesIn });
@@ -171,7 +177,7 @@ export class OutputControl {
 
   /** Called by the cron, since the soft limit can be exceeded without any new output. */
   check(client: Client): void {
-    if (client.outputBytes <= UNLIMITED_BYTES || !this.exceedsLimit(client, 0)) return;
+    if (client.output.bytes <= UNLIMITED_BYTES || !this.exceedsLimit(client, 0)) return;
     this.logLimit(client, 'closed');
     client.close(false);
   }
@@ -181,9 +187,10 @@ export class OutputControl {
     if ((client.gate & ClientGate.NeedsAuth) !== 0 && limitsUnauthenticated()) return true;
     const limit = outputLimitOf(limits(), client.flags);
     if (limit.hardBytes === 0 && limit.softBytes === 0) return false;
-    const bytes = client.outputBytes + writing;
+    const bytes = client.output.bytes + writing;
     const backlog = (client.flags & ClientFlag.Replica) !== 0 ? backlogBytes() : 0;
     const now = clock.stale ? clock.monotonicNow() : clock.monotonicMs;
+    client.outputWatch ??= new OutputWatch();
     return client.outputWatch.isExceeded(limit, bytes, now, backlog);
   }
 
@@ -213,14 +220,14 @@ export class OutputControl {
     for (const client of this.parts.all()) {
       const monitors = (client.flags & ClientFlag.Monitor) !== 0;
       if ((client.flags & HAS_OWN_LIMIT) !== 0 && !monitors) continue;
-      replies += client.output.bytes;
-      if (client.output.bytes > FAIR_BYTES) unread.push(client);
+      replies += client.output.queue.bytes;
+      if (client.output.queue.bytes > FAIR_BYTES) unread.push(client);
     }
     const stalled = unread.filter((client) => this.isStalled(client));
     stalled.sort((a, b) => sizeOf(b) - sizeOf(a));
     for (const client of stalled) {
       if (replies <= budget.limitBytes) return;
-      replies -= client.output.bytes;
+      replies -= client.output.queue.bytes;
       this.logEnd(
         client,
         'closed: it is not reading its replies, and the total of all output buffers is over the limit.',
@@ -233,7 +240,7 @@ export class OutputControl {
     if ((client.flags & ClientFlag.NoEvict) !== 0) return false;
     if ((client.flags & ClientFlag.Monitor) !== 0) return true;
     const now = this.parts.clock.monotonicNow();
-    const { sentBytes } = client.output;
+    const { sentBytes } = client.output.queue;
     const receivedBytes = client.totalBytesIn;
     const before = this.progress.get(client);
     if (before?.sentBytes === sentBytes && before.receivedBytes === receivedBytes)
@@ -244,5 +251,5 @@ export class OutputControl {
 }
 
 function sizeOf(client: Client): number {
-  return client.output.bytes + client.input.bytes;
+  return client.output.queue.bytes + client.input.bytes;
 }

@@ -270,7 +270,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
 
   debug(mode: 'yes' | 'sync' | 'no'): void {
     const { client, reply } = this.parts.call;
-    if (reply.size > 0 || client.outputBytes > 0) throw IN_PIPELINE;
+    if (reply.size > 0 || client.output.bytes > 0) throw IN_PIPELINE;
     this.debugging.setMode(client, mode);
   }
 

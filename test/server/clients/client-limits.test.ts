@@ -135,7 +135,7 @@ describe('with maxmemory', () => {
 
   function unread(): number {
     let bytes = 0;
-    for (const client of rig.server.clients.all()) bytes += client.outputBytes;
+    for (const client of rig.server.clients.all()) bytes += client.output.bytes;
     return bytes;
   }
 

@@ -116,7 +116,7 @@ describe('maxmemory', () => {
     }
     client.send(`CONFIG SET maxmemory ${rig.server.memory.used() - 20_000}`);
     await until(() => rig.server.keyspace.evicted > 0);
-    for (const { outputBytes } of rig.server.clients.all()) expect(outputBytes).toBe(0);
+    for (const { output } of rig.server.clients.all()) expect(output.bytes).toBe(0);
     expect(rig.server.keyspace.evicted).toBeLessThan(25);
   });
 
