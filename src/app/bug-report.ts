@@ -91,7 +91,7 @@ function stackTrace(cause: CrashCause): string {
 
 function clientLine(client: ClientApi): string {
   return (
-    `id=${client.id} addr=${client.addr} laddr=${client.laddr} fd=${client.fd} ` +
+    `id=${client.id} addr=${client.addr} laddr=${client.laddr} fd=${client.transport.descriptor} ` +
     `name=${client.name} db=${client.db.index} qbuf=${client.queryBufferBytes} ` +
     `oll=${client.output.chunks} tot-mem=${client.memoryBytes} cmd=${client.lastCommand} ` +
     `user=${client.user.name} resp=${client.resp}`

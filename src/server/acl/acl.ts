@@ -56,7 +56,6 @@ import { mayLogIn, passwordDigest, User } from './user.js';
 /** A client with the full User object, as permission checks need it. */
 export interface AclClient extends ClientApi {
   user: User;
-  readonly transaction?: { selected: number | undefined };
 }
 
 export interface AclParts {
@@ -710,8 +709,8 @@ function linesOf(sets: Iterable<RuleSet>): string[] {
     .map((set) => `${set.name} ${set.toRules()}`);
 }
 
-function contextOf({ queuedCommands }: ClientApi): DenialContext {
-  return queuedCommands < 0 ? 'toplevel' : 'multi';
+function contextOf({ transaction }: ClientApi): DenialContext {
+  return transaction === undefined ? 'toplevel' : 'multi';
 }
 
 function denialOfCommand(user: User, { fullName }: Command): string {

@@ -57,26 +57,26 @@ export function exactClientInfo(
   follows: Behaviors,
   running?: RunningCommand,
 ): string {
-  const fresh = client.output.freshBytes;
-  const queued = client.output.bytes - fresh;
-  const { subscriptions: subscribed } = client;
+  const { output, subscriptions: subscribed, transaction } = client;
+  const fresh = output.freshBytes;
+  const queued = output.bytes - fresh;
   return (
-    `id=${client.id} addr=${client.addr} laddr=${client.laddr} fd=${client.fd}` +
+    `id=${client.id} addr=${client.addr} laddr=${client.laddr} fd=${client.transport.descriptor}` +
     ` name=${untilNul(client.name)} age=${seconds(client.createdMs, nowMs)}` +
     ` idle=${seconds(client.lastInteractionMs, nowMs)} flags=${clientFlags(client.flags)}` +
     ` db=${client.db.index} sub=${subscribed?.channels.size ?? 0} psub=${subscribed?.patterns.size ?? 0}` +
-    ` ssub=${subscribed?.shardChannels.size ?? 0} multi=${client.queuedCommands}` +
+    ` ssub=${subscribed?.shardChannels.size ?? 0} multi=${transaction?.queue.length ?? -1}` +
     (follows.clientWatchField ? ` watch=${client.watchedKeys}` : '') +
     ` qbuf=${client.queryBufferBytes} qbuf-free=${client.input.freeBytes}` +
-    ` argv-mem=${running?.argumentBytes ?? client.argumentBytes} multi-mem=${client.queuedBytes}` +
-    ` rbs=${client.output.shareBytes} rbp=${client.output.peakBytes}` +
-    ` obl=${fresh + (running?.replyBytes ?? 0)} oll=${client.output.chunks} omem=${queued}` +
+    ` argv-mem=${running?.argumentBytes ?? client.argumentBytes} multi-mem=${transaction?.bytes ?? 0}` +
+    ` rbs=${output.shareBytes} rbp=${output.peakBytes}` +
+    ` obl=${fresh + (running?.replyBytes ?? 0)} oll=${output.chunks} omem=${queued}` +
     (follows.clientPipelineFields ? ` omem-shared=0 omem-unshared=${queued}` : '') +
     ` tot-mem=${client.memoryBytes + (running?.argumentBytes ?? 0)}` +
     ` events=${eventsOf(client)} cmd=${running?.name ?? client.lastCommand}` +
     ` user=${untilNul(client.user.name)} redir=${client.tracking?.redirect ?? -1} resp=${client.resp}` +
     ` lib-name=${untilNul(client.libName)} lib-ver=${untilNul(client.libVer)}` +
-    (follows.clientThreadField ? ` io-thread=${client.ioThread}` : '') +
+    (follows.clientThreadField ? ` io-thread=${client.transport.ioThread ?? 0}` : '') +
     (follows.clientTrafficFields ? trafficFields(client) : '') +
     (follows.clientPipelineFields ? readFields(client, running !== undefined) : '')
   );
@@ -134,7 +134,7 @@ export function clientCapabilities(flags: number): string {
 
 /** The `events` field: `r` while reading, `w` while waiting to write. */
 function eventsOf(client: ClientApi): string {
-  const reads = client.isReading ? 'r' : '';
+  const reads = client.transport.isReading ? 'r' : '';
   return client.output.chunks > 0 ? `${reads}w` : reads;
 }
 

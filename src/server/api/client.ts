@@ -117,8 +117,6 @@ export interface ClientApi {
   /** `ip:port`, or `path:0` for a Unix socket. */
   readonly addr: string;
   readonly laddr: string;
-  /** The file descriptor, or -1 if there is none. */
-  readonly fd: number;
   readonly createdMs: number;
   /** Whether the peer is on this machine (loopback or Unix socket). */
   readonly isLocal: boolean;
@@ -153,8 +151,6 @@ export interface ClientApi {
   readonly argumentBytes: number;
   readonly input: { readonly freeBytes: number };
   readonly output: OutputSizes;
-  /** False while reading is paused, as under backpressure. */
-  readonly isReading: boolean;
   /** Totals since the client connected: reads, bytes received and sent, requests run. */
   readonly totalReads: number;
   readonly totalBytesIn: number;
@@ -164,8 +160,6 @@ export interface ClientApi {
   readonly scriptCommands: number;
   /** The reads that ran no request, for example because it was incomplete. */
   readonly idleReads: number;
-  /** The number of the I/O thread that owns the socket, or 0 for the main thread. */
-  readonly ioThread: number;
   readonly watchedKeys: number;
   /** All memory of this client, in bytes. */
   readonly memoryBytes: number;
@@ -187,9 +181,10 @@ export interface ClientApi {
   /** State built by `CommandSpec.prepare` for the next request, kept until that has replied. */
   prepared: PayloadReading | undefined;
   fieldsets: Fieldsets | undefined;
-  /** The number of commands queued since MULTI, or -1 outside a transaction. */
-  readonly queuedCommands: number;
-  readonly queuedBytes: number;
+  /** Set between MULTI and EXEC. */
+  readonly transaction?: { queue: readonly unknown[]; readonly bytes: number; selected?: number };
+  /** See clients/transport.ts. */
+  readonly transport: Readonly<{ descriptor: number; isReading: boolean; ioThread?: number }>;
 }
 
 export interface BlockReason {

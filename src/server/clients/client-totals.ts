@@ -39,7 +39,8 @@ export class ClientTotals {
     const activeFromMs = clock.monotonicNow() - ACTIVE_MS;
     this.memoryBytes = this.active = 0;
     this.byThread = [0];
-    for (const { ioThread, lastInteractionMs, memoryBytes } of clients.values()) {
+    for (const { lastInteractionMs, memoryBytes, transport } of clients.values()) {
+      const { ioThread = 0 } = transport;
       this.memoryBytes += memoryBytes;
       if (lastInteractionMs > activeFromMs) this.active++;
       this.byThread[ioThread] = (this.byThread[ioThread] ?? 0) + 1;

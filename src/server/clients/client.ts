@@ -17,7 +17,7 @@ import type { BlockReason, ClientApi } from '../api/client.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
 import type { Fieldsets } from '../api/fieldsets.js';
 import { ClientOutput } from './client-output.js';
-import { Deadline } from './deadlines.js';
+import { Deadline, type Deadlines } from './deadlines.js';
 import type { OutputBudget } from './output-budget.js';
 import { FAIR_BYTES } from './output-budget.js';
 import { type OutputWatch, UNLIMITED_BYTES } from './output-limits.js';
@@ -44,8 +44,7 @@ export interface ClientHost {
   reply(client: Client, write: (reply: ReplyWriter) => void): boolean;
   /** The connection was closed immediately. */
   gone(client: Client): void;
-  addDeadline(deadline: Deadline): void;
-  removeDeadline(deadline: Deadline): void;
+  readonly deadlines: Deadlines;
   blockedChanged(client: Client, by: BlockReason | undefined): void;
   /** The client's output has grown beyond UNLIMITED_BYTES, so its limits must be checked. */
   outputGrew(client: Client): void;
@@ -81,7 +80,7 @@ export interface RequestRunner {
 export const Due = { Nothing: 0, Messages: 1, Replies: 2 } as const;
 
 /** Flags of a client that is being closed. */
-const CLOSING = ClientFlag.CloseAfterReply | ClientFlag.CloseAsap;
+export const CLOSING = ClientFlag.CloseAfterReply | ClientFlag.CloseAsap;
 /** Flags that hold back the requests of a client that is not blocked. */
 export const HELD = ClientFlag.Behind | ClientFlag.SliceOver;
 
@@ -136,7 +135,6 @@ export class Client implements ClientApi {
   subscriptions: ClientSubscriptions | undefined = undefined;
   /** Set by CLIENT TRACKING. */
   tracking: TrackedClient<Client> | undefined = undefined;
-  /** Set between MULTI and EXEC. */
   transaction: Transaction | undefined = undefined;
   /** Whether the connection is closed. */
   closed = false;
@@ -182,16 +180,8 @@ export class Client implements ClientApi {
 
   // ---- input
 
-  get queuedCommands(): number {
-    return this.transaction === undefined ? -1 : this.transaction.queue.length;
-  }
-
   get watchedKeys(): number {
     return this.host.watchedKeys(this);
-  }
-
-  get queuedBytes(): number {
-    return this.transaction === undefined ? 0 : this.transaction.bytes;
   }
 
   get queryBufferBytes(): number {
@@ -218,18 +208,6 @@ export class Client implements ClientApi {
   }
 
   // ---- output
-
-  get ioThread(): number {
-    return this.transport.ioThread ?? 0;
-  }
-
-  get fd(): number {
-    return this.transport.descriptor;
-  }
-
-  get isReading(): boolean {
-    return this.transport.isReading;
-  }
 
   get memoryBytes(): number {
     // Data in flight to a slow replica must not cause eviction, which would produce even more.
@@ -398,7 +376,7 @@ export class Client implements ClientApi {
   close(afterReply: boolean): void {
     if (this.closed) return;
     if (afterReply) {
-      this.stopWaiting();
+      this.endBlock()?.onClose?.();
       this.flags |= ClientFlag.CloseAfterReply;
       if (this.due !== Due.Replies) this.host.flushLater(this);
     } else {
@@ -412,7 +390,7 @@ export class Client implements ClientApi {
     this.closed = true;
     this.dropPrepared();
     this.output.clear();
-    this.stopWaiting();
+    this.endBlock()?.onClose?.();
   }
 
   dropPrepared(): void {
@@ -420,15 +398,15 @@ export class Client implements ClientApi {
     this.prepared = undefined;
   }
 
-  /** Cancels the block without a reply, because the connection is closing. */
-  private stopWaiting(): void {
+  /** Ends a block without a reply. @returns its reason */
+  private endBlock(): BlockReason | undefined {
     const by = this.blockedBy;
-    if (by === undefined) return;
-    this.dropDeadline();
-    this.blockedBy = undefined;
+    if (by === undefined) return undefined;
+    if (this.deadline !== undefined) this.host.deadlines.remove(this.deadline);
+    this.deadline = this.blockedBy = undefined;
     this.flags &= ~ClientFlag.Blocked;
     this.host.blockedChanged(this, by);
-    by.onClose?.();
+    return by;
   }
 
   // ---- blocking
@@ -441,17 +419,12 @@ export class Client implements ClientApi {
     this.deadline = new Deadline(reason.deadlineMs, () => {
       this.unblock(reason.onTimeout && ((reply) => reason.onTimeout!(reply)));
     });
-    this.host.addDeadline(this.deadline);
+    this.host.deadlines.add(this.deadline);
   }
 
   unblock(write?: (reply: ReplyWriter) => void): void {
-    const by = this.blockedBy;
-    if (by === undefined) return;
-    this.dropDeadline();
-    this.blockedBy = undefined;
-    this.flags &= ~ClientFlag.Blocked;
-    this.host.blockedChanged(this, by);
-    if (this.closed) return;
+    const by = this.endBlock();
+    if (by === undefined || this.closed) return;
     const failed = write !== undefined && this.host.reply(this, write);
     // CLIENT REPLY SKIP and ASKING end with this reply. A postponed command has not replied yet.
     if (by.kind !== 'pause' && by.kind !== 'script') {
@@ -460,11 +433,6 @@ export class Client implements ClientApi {
     }
     by.onUnblock?.(failed);
     this.host.resume(this);
-  }
-
-  private dropDeadline(): void {
-    if (this.deadline !== undefined) this.host.removeDeadline(this.deadline);
-    this.deadline = undefined;
   }
 }
 

@@ -26,10 +26,10 @@ import type { ServerClock } from '../clock/clock.js';
 import type { Config } from '../config/config.js';
 import type { Cron } from '../cron.js';
 import type { Stats } from '../stats.js';
-import { Client, type ClientHost, HELD, type RequestRunner } from './client.js';
+import { CLOSING, Client, type ClientHost, HELD, type RequestRunner } from './client.js';
 import { ClientEviction, clientMemoryLimit } from './client-eviction.js';
 import { ClientTotals } from './client-totals.js';
-import { type Deadline, Deadlines } from './deadlines.js';
+import { Deadlines } from './deadlines.js';
 import { GATHERED_READ_MAX, GatheredReads, type GatheredReadsHost } from './gathered-reads.js';
 import type { OutputBudget } from './output-budget.js';
 import { OutputControl, READ_BYTES } from './output-control.js';
@@ -75,7 +75,6 @@ export interface ClientsParts {
   watchedKeys(client: Client): number;
 }
 
-const CLOSING = ClientFlag.CloseAfterReply | ClientFlag.CloseAsap;
 /** Flags that keep buffered requests from running. */
 const NOT_RUN = CLOSING | HELD;
 /** Flags that delay buffered requests. */
@@ -108,7 +107,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   private readonly gathered = new GatheredReads<Client>(this);
   /** Shared by all clients: a closure for each would cost two more cache misses per read. */
   private readonly onClientData: OnData;
-  private readonly deadlines: Deadlines;
+  readonly deadlines: Deadlines;
   readonly eviction: ClientEviction;
   readonly output: OutputControl;
   readonly totals: ClientTotals;
@@ -163,7 +162,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
 
   /** Accepts or rejects a connection. @returns undefined if it was rejected */
   add(transport: Transport, peer: Peer): Client | undefined {
-    const { clock, executor, stats, log } = this.parts;
+    const { executor, stats, log } = this.parts;
     const refusal = this.parts.refusal(peer, transport.descriptor);
     if (refusal !== undefined) {
       stats.connectionsRejected++;
@@ -172,15 +171,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
       return undefined;
     }
     stats.connectionsReceived++;
-    const client = new Client(transport, this, {
-      peer,
-      id: this.nextId++,
-      createdMs: clock.monotonicNow(),
-      db: this.parts.firstDatabase(),
-      budget: this.parts.budget,
-      user: this.parts.acl.defaultUser,
-      runner: executor,
-    });
+    const client = this.create(transport, peer, this.nextId++, executor);
     this.parts.acl.resetClient(client);
     if (peer.userNames?.length) this.parts.acl.authenticateByCertificate(client, peer.userNames);
     log.verbose(`Accepted ${client.addr}`);
@@ -190,15 +181,8 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
 
   /** Registers the link to this server's master as a client whose commands are always applied. */
   addMaster(transport: Transport, peer: Peer, runner: RequestRunner): Client {
-    const client = new Client(transport, this, {
-      peer,
-      id: this.nextId++,
-      createdMs: this.parts.clock.monotonicNow(),
-      db: this.parts.firstDatabase(),
-      budget: this.parts.budget,
-      user: this.parts.acl.superuser,
-      runner,
-    });
+    const client = this.create(transport, peer, this.nextId++, runner);
+    client.user = this.parts.acl.superuser;
     client.flags |= ClientFlag.Master;
     this.register(client, (buf, length) => this.receiveFromMaster(client, buf, length));
     return client;
@@ -208,6 +192,12 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   receiveFromMaster(client: Client, buf: Buffer, length: number): void {
     client.lastInteractionMs = this.parts.clock.monotonicNow();
     this.received(client, buf, length);
+  }
+
+  private create(transport: Transport, peer: Peer, id: number, runner: RequestRunner): Client {
+    const { acl, budget, clock, firstDatabase } = this.parts;
+    const [createdMs, db, user] = [clock.monotonicNow(), firstDatabase(), acl.defaultUser];
+    return new Client(transport, this, { peer, id, createdMs, db, budget, user, runner });
   }
 
   private register(client: Client, onData: OnData): void {
@@ -224,17 +214,8 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
 
   /** Creates a client without a connection, for commands that the server runs itself. */
   makeInternal(peer = NO_PEER): Client {
-    const { clock, executor, firstDatabase } = this.parts;
     const nowhere = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
-    return new Client(new StreamTransport(nowhere), this, {
-      peer,
-      id: 0,
-      createdMs: clock.monotonicNow(),
-      db: firstDatabase(),
-      budget: this.parts.budget,
-      user: this.parts.acl.defaultUser,
-      runner: executor,
-    });
+    return this.create(new StreamTransport(nowhere), peer, 0, this.parts.executor);
   }
 
   /** Closes all connections immediately. */
@@ -366,14 +347,6 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     return outOfBandReply.errors !== errors;
   }
 
-  addDeadline(deadline: Deadline): void {
-    this.deadlines.add(deadline);
-  }
-
-  removeDeadline(deadline: Deadline): void {
-    this.deadlines.remove(deadline);
-  }
-
   blockedChanged(client: Client, before: BlockReason | undefined): void {
     const kind = (before ?? client.blockedBy)?.kind;
     const step = before === undefined ? 1 : -1;
@@ -395,7 +368,11 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     }
     // An in-process stream (no descriptor) may deliver data synchronously, inside its writer's
     // call.
-    const isAlone = length <= SMALL_READ && client.fd >= 0 && !this.isCounting && turn.beginAlone();
+    const isAlone =
+      length <= SMALL_READ &&
+      client.transport.descriptor >= 0 &&
+      !this.isCounting &&
+      turn.beginAlone();
     this.received(client, buf, length);
     if (isAlone) turn.endReads();
   }
