@@ -20,7 +20,7 @@ import { ClientOutput } from './client-output.js';
 import { Deadline, type Deadlines } from './deadlines.js';
 import type { OutputBudget } from './output-budget.js';
 import { FAIR_BYTES } from './output-budget.js';
-import { type OutputWatch, UNLIMITED_BYTES } from './output-limits.js';
+import { UNLIMITED_BYTES } from './output-limits.js';
 import { OutputQueue, SMALL_BYTES } from './output-queue.js';
 import type { Peer } from './peers.js';
 import { QueryBuffer } from './query-buffer.js';
@@ -151,8 +151,6 @@ export class Client implements ClientApi {
    */
   onDrain: (() => void) | undefined = undefined;
   readonly output: ClientOutput;
-  /** Created when the output first has to be checked against a limit. */
-  outputWatch: OutputWatch | undefined = undefined;
   private deadline: Deadline | undefined = undefined;
 
   constructor(
@@ -359,13 +357,6 @@ export class Client implements ClientApi {
     return (this.flags & ClientFlag.Behind) !== 0 && this.output.queue.bytes <= FAIR_BYTES / 2;
   }
 
-  /** Lifts backpressure. The client's requests resume in its next time slice. */
-  catchUp(): void {
-    if ((this.flags & ClientFlag.Behind) === 0) return;
-    this.flags &= ~ClientFlag.Behind;
-    if (!this.closed) this.endSlice();
-  }
-
   /** Drops all pending output and closes the connection at the end of the turn. */
   closeAsap(): void {
     this.flags |= ClientFlag.CloseAsap;
@@ -398,17 +389,6 @@ export class Client implements ClientApi {
     this.prepared = undefined;
   }
 
-  /** Ends a block without a reply. @returns its reason */
-  private endBlock(): BlockReason | undefined {
-    const by = this.blockedBy;
-    if (by === undefined) return undefined;
-    if (this.deadline !== undefined) this.host.deadlines.remove(this.deadline);
-    this.deadline = this.blockedBy = undefined;
-    this.flags &= ~ClientFlag.Blocked;
-    this.host.blockedChanged(this, by);
-    return by;
-  }
-
   // ---- blocking
 
   block(reason: BlockReason): void {
@@ -420,6 +400,17 @@ export class Client implements ClientApi {
       this.unblock(reason.onTimeout && ((reply) => reason.onTimeout!(reply)));
     });
     this.host.deadlines.add(this.deadline);
+  }
+
+  /** Ends a block without a reply. @returns its reason */
+  private endBlock(): BlockReason | undefined {
+    const by = this.blockedBy;
+    if (by === undefined) return undefined;
+    if (this.deadline !== undefined) this.host.deadlines.remove(this.deadline);
+    this.deadline = this.blockedBy = undefined;
+    this.flags &= ~ClientFlag.Blocked;
+    this.host.blockedChanged(this, by);
+    return by;
   }
 
   unblock(write?: (reply: ReplyWriter) => void): void {

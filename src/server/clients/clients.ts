@@ -645,5 +645,3 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
 function isStreaming({ closed, flags }: Client): boolean {
   return !closed && (flags & (ClientFlag.Master | CLOSING | WAITING)) === 0;
 }
-
-export type { ClientApi };

@@ -77,6 +77,7 @@ export class OutputControl {
   private heldAt = new Map<Client, number>();
   /** The clients that are taken to write everything before they read. */
   private readonly writers = new Map<Client, Writer>();
+  private readonly watches = new WeakMap<Client, OutputWatch>();
 
   constructor(
     private readonly budget: OutputBudget<Client>,
@@ -133,9 +134,12 @@ export class OutputControl {
     for (const client of this.budget.resumable()) this.release(client);
   }
 
+  /** Lifts backpressure. The client's requests resume in its next time slice. */
   private release(client: Client): void {
     this.budget.release(client);
-    client.catchUp();
+    if ((client.flags & ClientFlag.Behind) === 0) return;
+    client.flags &= ~ClientFlag.Behind;
+    if (!client.closed) client.endSlice();
   }
 
   /** Pauses or resumes reading from a client after its input has been run or buffered. */
@@ -190,8 +194,8 @@ export class OutputControl {
     const bytes = client.output.bytes + writing;
     const backlog = (client.flags & ClientFlag.Replica) !== 0 ? backlogBytes() : 0;
     const now = clock.stale ? clock.monotonicNow() : clock.monotonicMs;
-    client.outputWatch ??= new OutputWatch();
-    return client.outputWatch.isExceeded(limit, bytes, now, backlog);
+    if (!this.watches.has(client)) this.watches.set(client, new OutputWatch());
+    return this.watches.get(client)!.isExceeded(limit, bytes, now, backlog);
   }
 
   private logLimit(client: Client, done: string): void {
