@@ -279,11 +279,9 @@ export class Dict {
    * mass deletion releases the memory of the entries.
    */
   removeDense(e: number): void {
-    const words = this.entries[e >>> ENTRY_SHIFT]!;
-    const at = (e & ENTRY_MASK) * this.stride;
     this.locate(e);
-    this.unlink(e, words[at + HASH]!);
-    this.freeBlock(this.arena, words[at + BLOCK]!, blockSize(this.keyLen, this.valLen));
+    this.unlink(e, this.hashOf(e));
+    this.freeBlock(this.arena, this.blockOf(e), blockSize(this.keyLen, this.valLen));
     const last = this.entryTable.top - 1;
     if (last !== e) this.renumber(last, e);
     this.entryTable.pop();

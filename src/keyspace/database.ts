@@ -52,7 +52,6 @@ export class Database {
   /** Whether a key ever held a module value, which cannot be rewritten as commands. */
   hasHadModuleValues = false;
   readonly loans = new Map<OwnedObject, Loan<Database>>();
-  content: Content<Database>;
   /** `content.dict`, which saves each lookup a load. */
   dict: Dict;
   /** Access clock given to new entries; kept up to date by the cron. */
@@ -82,9 +81,8 @@ export class Database {
     readonly options: ContentOptions = {},
     /** Shared with its twins, and with the database that replaces it. */
     readonly discarded = new DiscardedMemory(),
-    content = new Content<Database>(options, discarded),
+    public content = new Content<Database>(options, discarded),
   ) {
-    this.content = content;
     this.dict = content.dict;
   }
 
@@ -278,7 +276,7 @@ export class Database {
     const e = dict.insert(key, keyOff, keyLen, h, len, this.freshMeta(kind, h));
     copyBytes(value, off, len, dict.buf, dict.valOff);
     this.content.plain?.count(e, 1);
-    if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
+    this.waiters?.keyAdded(key, keyOff, keyLen);
     return e;
   }
 
@@ -300,7 +298,7 @@ export class Database {
     const e = dict.insert(key, keyOff, keyLen, h, SLOT_BYTES + len, meta);
     copyBytes(value, off, len, dict.buf, dict.valOff + SLOT_BYTES);
     writeUint32(dict.buf, dict.valOff, this.content.expires.add(e, atMs));
-    if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
+    this.waiters?.keyAdded(key, keyOff, keyLen);
     this.content.plain?.count(e, 1);
     return e;
   }
@@ -321,7 +319,7 @@ export class Database {
     copyBytes(value, off, len, dict.buf, dict.valOff + skip);
     dict.setMeta(e, (meta & ~KIND_MASK) | kind);
     this.content.plain?.count(e, 1);
-    if (this.waiters !== undefined) this.notifyReplaced(e);
+    if (this.waiters !== undefined) this.notifyWaiters(e, 'keyAdded');
   }
 
   /** Resizes an inline value to `len` bytes, keeping its prefix, and opens it. */
@@ -343,7 +341,7 @@ export class Database {
     this.storeObject(e, kind, object);
     this.content.plain?.count(e, 1);
     if (kind === Kind.Module) this.notifyStored(e);
-    if (this.waiters !== undefined) this.notifyReplaced(e);
+    if (this.waiters !== undefined) this.notifyWaiters(e, 'keyAdded');
   }
 
   /** Overwrites an inline value with the ID of an object. */
@@ -371,7 +369,7 @@ export class Database {
     writeUint32(dict.buf, dict.valOff, id);
     this.content.plain?.count(e, 1);
     if (kind === Kind.Module) this.notifyStored(e);
-    if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
+    this.waiters?.keyAdded(key, keyOff, keyLen);
     return e;
   }
 
@@ -441,7 +439,7 @@ export class Database {
     this.content.plain?.count(e, -1);
     const meta = this.dict.meta(e);
     if (this.content.blessed !== undefined) this.setBlessed(e, false);
-    if (this.waiters !== undefined) this.notifyRemoved(e);
+    if (this.waiters !== undefined) this.notifyWaiters(e, 'keyRemoved');
     if ((meta & KIND_MASK) > Kind.StringRaw) this.freeValue(e, meta & KIND_MASK);
     if ((meta & VOLATILE) !== 0) this.content.freeExpirySlot(e);
     this.dict.remove(e);
@@ -513,15 +511,9 @@ export class Database {
 
   /** Creates an unmetered database, for a snapshot's own data or a value under construction. */
   twin(content?: Content<Database>): Database {
-    const options = { debugArena: this.options.debugArena };
-    const twin = new Database(
-      this.index,
-      this.hasher,
-      this.limits,
-      options,
-      this.discarded,
-      content,
-    );
+    const { discarded, hasher, index, limits } = this;
+    const { debugArena } = this.options;
+    const twin = new Database(index, hasher, limits, { debugArena }, discarded, content);
     twin.clock = this.clock;
     return twin;
   }
@@ -612,16 +604,10 @@ export class Database {
     (this.objectOf(e) as PlacedValue<Database>).stored(this, e);
   }
 
-  private notifyReplaced(e: number): void {
+  private notifyWaiters(e: number, event: 'keyAdded' | 'keyRemoved'): void {
     const { dict } = this;
     dict.locate(e);
-    this.waiters!.keyAdded(dict.buf, dict.keyOff, dict.keyLen);
-  }
-
-  private notifyRemoved(e: number): void {
-    const { dict } = this;
-    dict.locate(e);
-    this.waiters!.keyRemoved(dict.buf, dict.keyOff, dict.keyLen);
+    this.waiters![event](dict.buf, dict.keyOff, dict.keyLen);
   }
 }
 

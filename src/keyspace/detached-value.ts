@@ -44,17 +44,12 @@ export class DetachedValue {
    * @returns the new entry
    */
   addTo(db: Database, key: Uint8Array, keyOff: number, keyLen: number, hash: number): number {
-    const { kind, buf, off, len, object } = this;
-    if (object !== undefined) {
-      const e = db.addObjectKey(key, keyOff, keyLen, hash, kind, object);
-      if (this.fieldExpiryMs !== Number.POSITIVE_INFINITY)
-        db.content.setFieldExpiry(e, this.fieldExpiryMs);
-      return e;
-    }
-    if (isString(kind)) return db.addString(key, keyOff, keyLen, hash, buf, off, len);
-    const e = db.addRaw(key, keyOff, keyLen, hash, kind, buf, off, len);
-    if (this.fieldExpiryMs !== Number.POSITIVE_INFINITY)
-      db.content.setFieldExpiry(e, this.fieldExpiryMs);
+    const { kind, buf, off, len, object, fieldExpiryMs } = this;
+    let e: number;
+    if (object !== undefined) e = db.addObjectKey(key, keyOff, keyLen, hash, kind, object);
+    else if (isString(kind)) e = db.addString(key, keyOff, keyLen, hash, buf, off, len);
+    else e = db.addRaw(key, keyOff, keyLen, hash, kind, buf, off, len);
+    if (fieldExpiryMs !== Number.POSITIVE_INFINITY) db.content.setFieldExpiry(e, fieldExpiryMs);
     return e;
   }
 

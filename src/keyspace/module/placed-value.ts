@@ -7,7 +7,7 @@ export interface PlacedValue<D> extends OwnedObject {
   /** The value was stored in entry `e`. Also called for a database that only a snapshot uses. */
   stored(db: D, e: number): void;
   /**
-   * The value was removed from `db`. Not called on a flush, which discards `db.content.objects.common`
+   * The value was removed from `db`. Not called on a flush, which discards `ObjectTable.common`
    * along with the values.
    */
   removed(db: D): void;

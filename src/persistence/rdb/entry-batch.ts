@@ -2,7 +2,7 @@
  * Inserts small keys into a database in batches while loading.
  *
  * Each insert first looks the key up, which takes two or three dependent cache misses. Prefetching
- * a whole batch (dict-prefetch.ts) lets those misses overlap. This costs an extra copy of the bytes,
+ * a batch (dict-prefetch.ts) lets those misses overlap. This costs an extra copy of the bytes,
  * and saves about a fifth of the load time.
  */
 import { prefetch } from '../../datastructs/dict-prefetch.js';
