@@ -2,6 +2,7 @@
  * The entry table of a dict (dict.ts): its segments, and which entry numbers are free. An entry is
  * in use while its BLOCK is not 0.
  */
+import { invariant } from '../platform/invariant.js';
 import type { EntryMarks } from './entry-marks.js';
 import type { TableMemory } from './memory/table-memory.js';
 
@@ -128,11 +129,12 @@ export class EntryTable {
   }
 
   /**
-   * Examines `count` numbers. Must not be called during a `beginWalk` iteration.
+   * Examines `count` numbers.
    * @param move must call `Dict.renumber`, and update the numbers that are stored elsewhere
    * @returns whether there is more to do
    */
   compact(count: number, move: (from: number, to: number) => void): boolean {
+    invariant(this.marks === undefined, 'entries keep their numbers during a walk');
     for (let i = 0; i < count; i++) {
       const last = this.top - 1;
       if (last < this.reusedBelow) {

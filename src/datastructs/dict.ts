@@ -18,6 +18,7 @@
  * bytes, which are at `valOff` after `locate`. A set needs no `meta`, so its entries take 12 bytes.
  */
 
+import { invariant } from '../platform/invariant.js';
 import { blockSize, lengthBytes, readLength, writeLength } from './block-lengths.js';
 import {
   BLOCK,
@@ -574,15 +575,9 @@ export class Dict {
       table[b] = this.nextOf(e);
       return;
     }
-    while (at !== 0) {
-      const following = this.nextOf(at);
-      if (following === e) {
-        this.entries[at >>> ENTRY_SHIFT]![(at & ENTRY_MASK) * this.stride + NEXT] = this.nextOf(e);
-        return;
-      }
-      at = following;
-    }
-    throw new Error('dict: an entry is missing from its bucket');
+    while (at !== 0 && this.nextOf(at) !== e) at = this.nextOf(at);
+    invariant(at !== 0, 'an entry is in its bucket');
+    this.entries[at >>> ENTRY_SHIFT]![(at & ENTRY_MASK) * this.stride + NEXT] = this.nextOf(e);
   }
 
   /** Gives a live entry the unused number `to`. */

@@ -10,6 +10,7 @@
  * The listpack of a hash with field TTLs (Kind.HashListpackEx, HashWideEx) is preceded by its slot
  * number in `fieldExpires`.
  */
+
 import { Dict, type TableOwner } from '../datastructs/dict.js';
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import { ArenaGroup } from '../datastructs/memory/arena-group.js';
@@ -18,6 +19,7 @@ import { RELEASE_MIN } from '../datastructs/memory/release.js';
 import type { SegmentPool } from '../datastructs/memory/segment-pool.js';
 import { SlabTables } from '../datastructs/memory/slab.js';
 import { readUint32, writeUint32 } from '../datastructs/memory/uint32.js';
+import { invariant } from '../platform/invariant.js';
 import type { BlessedKeys } from './blessed-keys.js';
 import type { CompressedStrings } from './compression/compressed-strings.js';
 import type { PlainStrings } from './compression/plain-strings.js';
@@ -114,8 +116,9 @@ export class Content<D> implements TableOwner {
     this.meter?.add(this.dictBytes - before);
   }
 
-  /** Gives up all memory, which must no longer be metered. The content is unusable afterwards. */
+  /** Gives up all memory. The content is unusable afterwards. */
   discard(): void {
+    invariant(this.meter === undefined, 'discarded content is not metered');
     const { discarded } = this;
     for (const arena of this.arenas.all) discarded.add(arena.takeMemory());
     discarded.add(this.dict.takeMemory());
@@ -165,6 +168,7 @@ export class Content<D> implements TableOwner {
     const slot = this.fieldSlot(e);
     if (atMs === Number.POSITIVE_INFINITY) {
       if (slot === NO_SLOT) return;
+      invariant(this.fieldExpires.entryOf(slot) === e, 'a key frees its own expiry slot');
       const moved = this.fieldExpires.remove(slot);
       if (moved !== 0) this.setFieldSlot(moved, slot);
       this.setFieldSlot(e, NO_SLOT);

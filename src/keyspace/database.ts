@@ -17,6 +17,7 @@ import { leaveToCollector } from '../datastructs/memory/collector-release.js';
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
 import { type BigArray, RELEASE_MIN, release } from '../datastructs/memory/release.js';
 import { readUint32, writeUint32 } from '../datastructs/memory/uint32.js';
+import { invariant } from '../platform/invariant.js';
 import { isInt64 } from '../text/int64.js';
 import { BlessedKeys } from './blessed-keys.js';
 import { plainLength } from './compression/compressed-strings.js';
@@ -449,6 +450,7 @@ export class Database {
   private endLoans(): void {
     for (const [object, { holder, key }] of this.loans) {
       const e = holder.find(key, 0, key.length, 0);
+      invariant(e !== 0 && holder.objectOf(e) === object, 'a lent value keeps its key');
       if (holder === this) this.remove(e);
       else {
         holder.beforeChange(e);

@@ -5,6 +5,7 @@
 
 import type { Arena } from '../datastructs/memory/arena.js';
 import type { BigArray } from '../datastructs/memory/release.js';
+import { invariant } from '../platform/invariant.js';
 
 export type { BigArray };
 
@@ -45,6 +46,7 @@ export class ObjectTable {
   }
 
   remove(id: number): void {
+    invariant(this.objects[id] !== undefined, 'an object ID is freed once');
     this.objects[id] = undefined;
     this.freed.push(id);
   }
