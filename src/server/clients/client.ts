@@ -31,7 +31,7 @@ import type { Outlet, Transport } from './transport.js';
 import { type Unfinished, unfinishedRequest } from './unfinished-request.js';
 
 /** The services that a client needs from its server. */
-export interface ClientHost {
+export interface ClientOwner {
   /** Schedules a flush of the client's replies at the end of the turn. */
   flushLater(client: Client): void;
   /** Schedules a flush of the client's push messages at the end of the turn, after all replies. */
@@ -155,7 +155,7 @@ export class Client implements ClientApi {
 
   constructor(
     readonly transport: Transport,
-    private readonly host: ClientHost,
+    private readonly owner: ClientOwner,
     options: ClientOptions,
   ) {
     this.id = options.id;
@@ -179,7 +179,7 @@ export class Client implements ClientApi {
   // ---- input
 
   get watchedKeys(): number {
-    return this.host.watchedKeys(this);
+    return this.owner.watchedKeys(this);
   }
 
   get queryBufferBytes(): number {
@@ -220,7 +220,7 @@ export class Client implements ClientApi {
       (this.subscriptions?.bytes ?? 0) +
       (this.tracking?.bytes ?? 0) +
       (this.fieldsets?.bytes ?? 0) +
-      this.host.stateBytes(this)
+      this.owner.stateBytes(this)
     );
   }
 
@@ -230,7 +230,7 @@ export class Client implements ClientApi {
     else if (reply.pos > reply.start) {
       this.output.addSegment(reply.buf, reply.start, reply.pos);
       reply.start = reply.pos;
-      if (this.due !== Due.Replies) this.host.flushLater(this);
+      if (this.due !== Due.Replies) this.owner.flushLater(this);
     }
   }
 
@@ -243,8 +243,8 @@ export class Client implements ClientApi {
       output.queueSegment();
       output.queue.add(buf);
     } else output.addSegment(buf, start, end);
-    if (this.due === Due.Nothing) this.host.flushMessagesLater(this);
-    if (output.ownBytes > UNLIMITED_BYTES) this.host.outputGrew(this);
+    if (this.due === Due.Nothing) this.owner.flushMessagesLater(this);
+    if (output.ownBytes > UNLIMITED_BYTES) this.owner.outputGrew(this);
   }
 
   /** Queues replies that are not in the shared reply buffer. */
@@ -252,8 +252,8 @@ export class Client implements ClientApi {
     if ((this.flags & ClientFlag.CloseAsap) !== 0) return;
     this.output.queueSegment();
     for (const chunk of chunks) this.output.queue.add(chunk);
-    if (this.due !== Due.Replies) this.host.flushLater(this);
-    if (this.output.queue.bytes > UNLIMITED_BYTES) this.host.outputGrew(this);
+    if (this.due !== Due.Replies) this.owner.flushLater(this);
+    if (this.output.queue.bytes > UNLIMITED_BYTES) this.owner.outputGrew(this);
   }
 
   /**
@@ -283,24 +283,24 @@ export class Client implements ClientApi {
   }
 
   private flushSlowly(fresh: number): void {
-    const { host, output } = this;
+    const { owner, output } = this;
     if (fresh > output.peakBytes) output.peakBytes = Math.min(fresh, UNLIMITED_BYTES);
-    if (output.bytes > UNLIMITED_BYTES) host.outputGrew(this);
+    if (output.bytes > UNLIMITED_BYTES) owner.outputGrew(this);
     if ((this.flags & ClientFlag.CloseAsap) !== 0) {
       this.close(false);
       return;
     }
     if (output.queue.bytes === 0) {
       if (fresh > 0) output.sendSegment();
-      if (output.queue.bytes > UNLIMITED_BYTES) host.outputGrew(this);
+      if (output.queue.bytes > UNLIMITED_BYTES) owner.outputGrew(this);
       // Backpressure may have been applied for one large reply that was then sent without queuing.
-      if (this.hasCaughtUp) host.outputShrank(this);
+      if (this.hasCaughtUp) owner.outputShrank(this);
     } else {
       output.queueSegment();
       const { sentBytes } = output.queue;
       output.queue.sendTo(output.outlet);
-      if (output.queue.sentBytes > sentBytes) host.outputTaken(this);
-      host.outputShrank(this);
+      if (output.queue.sentBytes > sentBytes) owner.outputTaken(this);
+      owner.outputShrank(this);
     }
     if (output.queue.bytes > 0) return;
     if ((this.flags & ClientFlag.CloseAfterReply) === 0) return;
@@ -311,7 +311,7 @@ export class Client implements ClientApi {
   /** Called when the transport is writable again. */
   drained(): void {
     this.onDrain?.();
-    if (this.output.queue.bytes > 0 && this.due === Due.Nothing) this.host.flushLater(this);
+    if (this.output.queue.bytes > 0 && this.due === Due.Nothing) this.owner.flushLater(this);
   }
 
   /** Yields to other clients. New input stays in the kernel until the client's next time slice. */
@@ -319,7 +319,7 @@ export class Client implements ClientApi {
     if ((this.flags & ClientFlag.SliceOver) !== 0) return;
     this.flags |= ClientFlag.SliceOver;
     this.transport.pauseReading();
-    this.host.resumeLater(this);
+    this.owner.resumeLater(this);
   }
 
   /**
@@ -331,7 +331,7 @@ export class Client implements ClientApi {
     if (this.canReadAhead) this.resumeReading();
     else this.transport.pauseReading();
     this.flags |= ClientFlag.SliceOver;
-    this.host.resumeLater(this);
+    this.owner.resumeLater(this);
   }
 
   get canReadAhead(): boolean {
@@ -361,7 +361,7 @@ export class Client implements ClientApi {
   closeAsap(): void {
     this.flags |= ClientFlag.CloseAsap;
     this.output.clear();
-    if (this.due !== Due.Replies) this.host.flushLater(this);
+    if (this.due !== Due.Replies) this.owner.flushLater(this);
   }
 
   close(afterReply: boolean): void {
@@ -369,10 +369,10 @@ export class Client implements ClientApi {
     if (afterReply) {
       this.endBlock()?.onClose?.();
       this.flags |= ClientFlag.CloseAfterReply;
-      if (this.due !== Due.Replies) this.host.flushLater(this);
+      if (this.due !== Due.Replies) this.owner.flushLater(this);
     } else {
       this.transport.destroy();
-      this.host.gone(this);
+      this.owner.gone(this);
     }
   }
 
@@ -394,36 +394,36 @@ export class Client implements ClientApi {
   block(reason: BlockReason): void {
     this.blockedBy = reason;
     this.flags |= ClientFlag.Blocked;
-    this.host.blockedChanged(this, undefined);
+    this.owner.blockedChanged(this, undefined);
     if (reason.deadlineMs === undefined) return;
     this.deadline = new Deadline(reason.deadlineMs, () => {
       this.unblock(reason.onTimeout && ((reply) => reason.onTimeout!(reply)));
     });
-    this.host.deadlines.add(this.deadline);
+    this.owner.deadlines.add(this.deadline);
   }
 
   /** Ends a block without a reply. @returns its reason */
   private endBlock(): BlockReason | undefined {
     const by = this.blockedBy;
     if (by === undefined) return undefined;
-    if (this.deadline !== undefined) this.host.deadlines.remove(this.deadline);
+    if (this.deadline !== undefined) this.owner.deadlines.remove(this.deadline);
     this.deadline = this.blockedBy = undefined;
     this.flags &= ~ClientFlag.Blocked;
-    this.host.blockedChanged(this, by);
+    this.owner.blockedChanged(this, by);
     return by;
   }
 
   unblock(write?: (reply: ReplyWriter) => void): void {
     const by = this.endBlock();
     if (by === undefined || this.closed) return;
-    const failed = write !== undefined && this.host.reply(this, write);
+    const failed = write !== undefined && this.owner.reply(this, write);
     // CLIENT REPLY SKIP and ASKING end with this reply. A postponed command has not replied yet.
     if (by.kind !== 'pause' && by.kind !== 'script') {
       this.flags &= ~ClientFlag.ReplySkip;
       this.gate &= ~ClientGate.Asking;
     }
     by.onUnblock?.(failed);
-    this.host.resume(this);
+    this.owner.resume(this);
   }
 }
 

@@ -26,7 +26,7 @@ import type { ServerClock } from '../clock/clock.js';
 import type { Config } from '../config/config.js';
 import type { Cron } from '../cron.js';
 import type { Stats } from '../stats.js';
-import { CLOSING, Client, type ClientHost, HELD, type RequestRunner } from './client.js';
+import { CLOSING, Client, type ClientOwner, HELD, type RequestRunner } from './client.js';
 import { ClientEviction, clientMemoryLimit } from './client-eviction.js';
 import { ClientTotals } from './client-totals.js';
 import { Deadlines } from './deadlines.js';
@@ -90,7 +90,7 @@ const CRON_MIN_CLIENTS = 5;
 
 type OnData = (this: { readonly client: Client }, buf: Buffer, length: number) => void;
 
-export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Client> {
+export class Clients implements ClientRegistry, ClientOwner, GatheredReadsHost<Client> {
   /** The number of blocked clients, for any reason. */
   blockedCount = 0;
   private readonly clients = new Map<number, Client>();
@@ -279,7 +279,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     }
   }
 
-  // ---- ClientHost
+  // ---- ClientOwner
 
   flushLater(client: Client): void {
     this.parts.turn.add(client);
