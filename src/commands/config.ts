@@ -36,7 +36,7 @@ const get: CommandSpec = {
   complexity: 'O(N) for N directives.',
   arity: -3,
   flags: ADMIN_FLAGS,
-  args: [{ name: 'parameter', type: 'string', multiple: true }],
+  args: 'parameter...',
   history: [['7.0.0', 'Takes several patterns.']],
   reply: { mapOf: 'bulk' },
   run({ args, server, reply }: Call) {
@@ -57,7 +57,7 @@ const info: CommandSpec = {
   complexity: 'O(N) for N directives.',
   arity: -3,
   flags: ADMIN_FLAGS,
-  args: get.args,
+  args: 'parameter...',
   reply: { arrayOf: { mapOf: 'any' } },
   run({ args, server, reply }: Call) {
     const found = describeDirectives(server.config, textsFrom(args, 2));
@@ -81,17 +81,7 @@ const set: CommandSpec = {
   complexity: 'O(N) for N directives.',
   arity: -4,
   flags: ADMIN_FLAGS,
-  args: [
-    {
-      name: 'data',
-      type: 'block',
-      multiple: true,
-      args: [
-        { name: 'parameter', type: 'string' },
-        { name: 'value', type: 'string' },
-      ],
-    },
-  ],
+  args: '(data: parameter value)...',
   history: [['7.0.0', 'Takes several directives with their values.']],
   tips: ON_ALL_NODES,
   reply: 'OK',

@@ -9,7 +9,6 @@ import { SYNTAX_ERROR } from '../resp/errors.js';
 import { ReplyError } from '../resp/reply-error.js';
 import type { ReplyWriter } from '../resp/reply-writer.js';
 import type { Call } from '../server/api/call.js';
-import type { ArgSpec } from '../server/api/command.js';
 import { untilNul } from '../text/c-string.js';
 import { globMatch } from '../text/glob.js';
 import { parseInteger } from '../text/int64.js';
@@ -26,10 +25,7 @@ const BUCKETS_AT_ONCE = 256;
 const STAR = 42;
 
 /** The options that all of them take. */
-export const SCAN_ARGS: readonly ArgSpec[] = [
-  { name: 'pattern', type: 'pattern', token: 'MATCH', optional: true },
-  { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-];
+export const SCAN_ARGS = '[MATCH pattern:glob] [COUNT count:int]';
 
 export interface ScanOptions {
   /** Undefined: everything matches. */

@@ -2,14 +2,15 @@
  * Derives a command's syntax line from its declaration: `MEET <ip> <port> [<cluster-bus-port>]`.
  */
 import type { ArgSpec, CommandSpec } from '../server/api/command.js';
+import { argumentsOf } from './declare/syntax.js';
 
 /** HELP lines: each subcommand's syntax, followed by its indented summary. */
 export function describeSubcommands(specs: readonly CommandSpec[]): string[] {
   return [...specs]
     .sort((a, b) => (a.name < b.name ? -1 : 1))
-    .flatMap(({ args = [], name, summary }) => [
-      [name.toUpperCase(), ...args.map(argumentUsage)].join(' '),
-      `    ${summary}`,
+    .flatMap((spec) => [
+      [spec.name.toUpperCase(), ...argumentsOf(spec).map(argumentUsage)].join(' '),
+      `    ${spec.summary}`,
     ]);
 }
 

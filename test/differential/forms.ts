@@ -2,6 +2,8 @@
  * A form is a command or a subcommand (`client|id`), with what the generator needs to know about
  * its arguments.
  */
+
+import { argumentsOf } from '../../src/commands/declare/syntax.js';
 import type { ArgSpec, CommandDeclaration } from '../../src/server/api/declaration.js';
 import { isTtl } from './values.js';
 
@@ -11,6 +13,7 @@ export interface Form {
   /** What a request begins with: `['GET']`, `['CLIENT', 'ID']`. */
   readonly words: readonly string[];
   readonly spec: CommandDeclaration;
+  readonly args: readonly ArgSpec[];
   /** The positions where a TTL can appear. */
   readonly ttl: TtlPlaces;
 }
@@ -63,11 +66,12 @@ export function isSince(version: string, since: string): boolean {
 }
 
 function formOf(words: readonly string[], spec: CommandDeclaration): Form {
-  const args = spec.args ?? [];
+  const args = argumentsOf(spec);
   return {
     name: words.join('|').toLowerCase(),
     words,
     spec,
+    args,
     ttl: { indexes: fixedTtls(args, words.length), tokens: new Set(ttlTokens(args)) },
   };
 }

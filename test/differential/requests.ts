@@ -2,7 +2,7 @@
  * Generates requests from command specs. Most are valid, with varied option order, repetition and
  * case; the rest are deliberately malformed.
  *
- *     spec.args  --walk-->  parts  --shuffle options-->  words  --mutate (1 in 6)-->  request
+ *     form.args  --walk-->  parts  --shuffle options-->  words  --mutate (1 in 6)-->  request
  *
  * A part is the zero or more arguments generated for one argument of the spec. Optional parts that
  * start with a keyword may be reordered.
@@ -76,7 +76,7 @@ export class RequestGenerator {
   private argumentsOf(form: Form, rule: Rule): Buffer[] {
     this.rule = rule;
     this.optionDensity = this.random.pick(OPTION_DENSITIES);
-    return this.arguments(form.spec.args ?? [], form.spec.group);
+    return this.arguments(form.args, form.spec.group);
   }
 
   /** The words for a list of arguments. */
@@ -214,7 +214,7 @@ export class RequestGenerator {
 
   /** One of the command's own words, or one that other commands have. */
   private someToken(form: Form): Buffer {
-    const own = this.tokensOf(form.spec.args ?? []);
+    const own = this.tokensOf(form.args);
     const others = ['NX', 'XX', 'GET', 'WITHSCORES', 'LIMIT', 'COUNT', 'HELP', 'NOSUCHOPTION'];
     const word = this.inSomeCase(
       this.random.pick(this.random.chance(0.7) ? [...own, 'EX'] : others),

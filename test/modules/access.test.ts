@@ -4,6 +4,7 @@
  * automatically.
  */
 import { beforeEach, describe, expect, test } from 'vitest';
+import { argumentsOf } from '../../src/commands/declare/syntax.js';
 import { coreCommands } from '../../src/commands/index.js';
 import type { RespdServer } from '../../src/index.js';
 import { moduleCommands } from '../../src/modules/index.js';
@@ -112,7 +113,7 @@ describe('commands of modules that name keys', () => {
 describe('commands that name an index', () => {
   const forms = MODULE_FORMS.filter(
     ({ spec }) =>
-      spec.args?.some(({ name }) => name === 'index' || name === 'alias') &&
+      argumentsOf(spec).some(({ name }) => name === 'index' || name === 'alias') &&
       spec.module?.name === 'search',
   );
   const creates = ({ name }: Form) => name.includes('create');

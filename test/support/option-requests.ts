@@ -1,4 +1,6 @@
 /** Requests that cover a command's options: one with the required arguments, and one more for each option or choice. */
+
+import { argumentsOf } from '../../src/commands/declare/syntax.js';
 import type { ArgSpec } from '../../src/server/api/declaration.js';
 import type { Form } from '../differential/forms.js';
 
@@ -9,7 +11,7 @@ type Words = (string | typeof KEY)[];
 
 /** Keys are k1, k2 … in their order; numbers are 1, so that each count of keys is right. */
 export function optionRequests({ spec, words }: Form): string[][] {
-  return variantsOfAll(spec.args ?? []).map((variant) => {
+  return variantsOfAll(argumentsOf(spec)).map((variant) => {
     let keys = 0;
     return [...words, ...variant.map((word) => (word === KEY ? `k${++keys}` : word))];
   });

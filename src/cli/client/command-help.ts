@@ -3,6 +3,7 @@
  * declarations.
  */
 import { commandsOf } from '../../app/mode.js';
+import { argumentsOf } from '../../commands/declare/syntax.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { lineWords } from '../../server/config/config-lines.js';
 
@@ -47,7 +48,7 @@ export function complete(line: string): [string[], string] {
   const begun = words.pop()!;
   const spec = find(words)?.spec;
   const commands = words.length === 0 ? COMMANDS : spec?.subcommands;
-  const all = commands?.map(({ name }) => name) ?? spec?.args?.flatMap(tokensOf) ?? [];
+  const all = commands?.map(({ name }) => name) ?? argumentsOf(spec ?? {}).flatMap(tokensOf);
   const fitting = [...new Set(/^\s*help +@/i.test(line) ? GROUPS : all)]
     .map((word) => (/[a-z]/.test(begun) ? word.toLowerCase() : word.toUpperCase()))
     .filter((word) => word.toLowerCase().startsWith(begun.toLowerCase()));
@@ -58,7 +59,7 @@ export function complete(line: string): [string[], string] {
 export function hint(line: string): string {
   const found = find(lineWords(line.replace(/^\s*\d+ /, '')) ?? []);
   if (found === undefined) return '';
-  let left = found.spec.args ?? [];
+  let left = argumentsOf(found.spec);
   for (let at = 0; at < found.given.length && left.length > 0; ) {
     const word = found.given[at]!.toUpperCase();
     const needed = left.findIndex((arg) => !arg.optional || tokensOf(arg).length === 0);
@@ -89,8 +90,8 @@ export function helpText(words: readonly string[]): string {
   if (words[0]!.startsWith('@')) return groupHelp(words[0]!);
   const found = find(words);
   if (found === undefined) return `There is no command ${words[0]}.`;
-  const describe = (name: string, { args = [], summary }: CommandSpec) =>
-    `${[name, ...args.map(usage)].join(' ')}\n    ${summary}`;
+  const describe = (name: string, spec: CommandSpec) =>
+    `${[name, ...argumentsOf(spec).map(usage)].join(' ')}\n    ${spec.summary}`;
   const { name, spec } = found;
   return (
     spec.subcommands?.map((sub) => describe(`${name} ${sub.name.toUpperCase()}`, sub)).join('\n') ??

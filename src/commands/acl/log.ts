@@ -15,17 +15,7 @@ export const log: CommandSpec = {
   summary: 'Returns recent denied commands and failed logins, newest first, or clears the ACL log.',
   complexity: 'O(N) for N log entries.',
   arity: -2,
-  args: [
-    {
-      name: 'operation',
-      type: 'oneof',
-      optional: true,
-      args: [
-        { name: 'count', type: 'integer' },
-        { name: 'reset', type: 'pure-token', token: 'RESET' },
-      ],
-    },
-  ],
+  args: '[operation: count:int|RESET]',
   history: [['7.2.0', 'Entries have an ID and the times of creation and last update.']],
   reply: { oneOf: ['OK', { arrayOf: { mapOf: 'any' } }] },
   run(call: Call) {

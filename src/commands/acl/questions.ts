@@ -25,7 +25,7 @@ export const cat: CommandSpec = {
   summary: 'Returns all ACL category names, or the commands in one category.',
   complexity: 'O(1), bounded by the size of the command table.',
   arity: -2,
-  args: [{ name: 'category', type: 'string', optional: true }],
+  args: '[category]',
   reply: { arrayOf: 'bulk' },
   run(call: Call) {
     const { args, reply, server } = call;
@@ -50,11 +50,7 @@ export const dryRun: CommandSpec = {
   since: '7.0.0',
   complexity: 'O(1).',
   arity: -4,
-  args: [
-    { name: 'username', type: 'string' },
-    { name: 'command', type: 'string' },
-    { name: 'arg', type: 'string', optional: true, multiple: true },
-  ],
+  args: 'username command [arg]...',
   reply: { oneOf: ['OK', 'bulk'] },
   run(call: Call) {
     const { args, db, reply, server } = call;
@@ -91,7 +87,7 @@ export const genPass: CommandSpec = {
   summary: 'Generates a random password in hexadecimal.',
   complexity: 'O(1)',
   arity: -2,
-  args: [{ name: 'bits', type: 'integer', optional: true }],
+  args: '[bits:int]',
   reply: 'bulk',
   run(call: Call) {
     const { args, reply, server } = call;

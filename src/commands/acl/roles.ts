@@ -1,7 +1,7 @@
 /** ACL SETROLE, GETROLE, DELROLE and ROLES, as in Valkey 9.2. */
 import type { SelectorDescription } from '../../server/api/acl.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { argumentsFrom } from '../redacted-args.js';
 import { ADMIN, ON_ALL_NODES, textsFrom } from './specs.js';
 import { replyRules } from './users.js';
@@ -12,7 +12,6 @@ const COMMON = {
   complexity: 'O(N) for N rules and users.',
   redactedArgs: (args) => argumentsFrom(args, 2),
 } satisfies Partial<CommandSpec>;
-const NAME: ArgSpec = { name: 'rolename', type: 'string' };
 
 export const setRole: CommandSpec = {
   ...COMMON,
@@ -20,7 +19,7 @@ export const setRole: CommandSpec = {
   summary: 'Creates or modifies a role. Either all rules are applied or none.',
   arity: -3,
   traits: ['GrowsHeap', 'KeepsArguments'],
-  args: [NAME, { name: 'rule', type: 'string', optional: true, multiple: true }],
+  args: 'rolename [rule]...',
   tips: ON_ALL_NODES,
   reply: 'OK',
   run({ args, client, reply, server }: Call) {
@@ -34,7 +33,7 @@ export const delRole: CommandSpec = {
   name: 'delrole',
   summary: 'Deletes roles, unless a user has one of them.',
   arity: -3,
-  args: [{ ...NAME, multiple: true }],
+  args: 'rolename...',
   tips: ON_ALL_NODES,
   reply: 'integer',
   run({ args, reply, server }: Call) {
@@ -47,7 +46,7 @@ export const getRole: CommandSpec = {
   name: 'getrole',
   summary: "Returns a role's permissions and users.",
   arity: 3,
-  args: [NAME],
+  args: 'rolename',
   reply: { oneOf: [{ mapOf: 'any' }, 'null'] },
   run({ args, reply, server }: Call) {
     const role = server.acl.describeRole(args.text(2));

@@ -18,10 +18,7 @@ export const setUser: CommandSpec = {
   complexity: 'O(N) for N rules.',
   arity: -3,
   traits: ['GrowsHeap', 'KeepsArguments'],
-  args: [
-    { name: 'username', type: 'string' },
-    { name: 'rule', type: 'string', optional: true, multiple: true },
-  ],
+  args: 'username [rule]...',
   history: [
     ['6.2.0', 'Takes Pub/Sub channel patterns.'],
     ['7.0.0', 'Takes selectors, and separate read and write key patterns.'],
@@ -41,7 +38,7 @@ export const delUser: CommandSpec = {
   summary: 'Deletes users and closes their connections.',
   complexity: 'O(1) per user and connection.',
   arity: -3,
-  args: [{ name: 'username', type: 'string', multiple: true }],
+  args: 'username...',
   tips: ON_ALL_NODES,
   reply: 'integer',
   redactedArgs: (args) => argumentsFrom(args, 2),
@@ -56,7 +53,7 @@ export const getUser: CommandSpec = {
   summary: "Returns a user's flags, password hashes and permissions.",
   complexity: 'O(N) for a user with N passwords and rules.',
   arity: 3,
-  args: [{ name: 'username', type: 'string' }],
+  args: 'username',
   history: [
     ['6.2.0', 'Also returns Pub/Sub channel patterns.'],
     ['7.0.0', 'Also returns selectors; keys and channels are rule strings instead of lists.'],

@@ -14,7 +14,7 @@ import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec, KeyPosition } from '../../server/api/command.js';
+import type { CommandSpec, KeyPosition } from '../../server/api/command.js';
 import { parseInteger } from '../../text/int64.js';
 import { oneKey } from '../key-specs.js';
 import { NUMBER_BITS, readExact, readField, writeExact, writeField } from './fields.js';
@@ -44,47 +44,10 @@ const OVERFLOWS: readonly Overflow[] = ['WRAP', 'SAT', 'FAIL'];
 const SIGNED = 105;
 const UNSIGNED = 117;
 
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
-const FIELD: readonly ArgSpec[] = [
-  { name: 'encoding', type: 'string' },
-  { name: 'offset', type: 'integer' },
-];
-const GET_BLOCK: ArgSpec = { name: 'get-block', type: 'block', token: 'GET', args: FIELD };
-const WRITE_BLOCK: ArgSpec = {
-  name: 'write',
-  type: 'block',
-  args: [
-    {
-      name: 'overflow-block',
-      type: 'oneof',
-      token: 'OVERFLOW',
-      optional: true,
-      args: [
-        { name: 'wrap', type: 'pure-token', token: 'WRAP' },
-        { name: 'sat', type: 'pure-token', token: 'SAT' },
-        { name: 'fail', type: 'pure-token', token: 'FAIL' },
-      ],
-    },
-    {
-      name: 'write-operation',
-      type: 'oneof',
-      args: [
-        {
-          name: 'set-block',
-          type: 'block',
-          token: 'SET',
-          args: [...FIELD, { name: 'value', type: 'integer' }],
-        },
-        {
-          name: 'incrby-block',
-          type: 'block',
-          token: 'INCRBY',
-          args: [...FIELD, { name: 'increment', type: 'integer' }],
-        },
-      ],
-    },
-  ],
-};
+const WRITE_BLOCK =
+  '(write: [overflow-block: OVERFLOW (WRAP|SAT|FAIL)] ' +
+  '(write-operation: (set-block: SET encoding offset:int value:int)|' +
+  '(incrby-block: INCRBY encoding offset:int increment:int)))';
 
 export const bitfield: CommandSpec = {
   name: 'bitfield',
@@ -100,16 +63,7 @@ export const bitfield: CommandSpec = {
       notes: 'The flags cover SET and INCRBY; a call with GET alone only reads',
     },
   ],
-  args: [
-    KEY,
-    {
-      name: 'operation',
-      type: 'oneof',
-      optional: true,
-      multiple: true,
-      args: [GET_BLOCK, WRITE_BLOCK],
-    },
-  ],
+  args: `key [operation: (get-block: GET encoding offset:int)|${WRITE_BLOCK}]...`,
   reply: { arrayOf: { oneOf: ['integer', 'null'] } },
   getKeys: bitfieldKeys,
   run(call: Call) {
@@ -128,7 +82,7 @@ export const bitfieldRo: CommandSpec = {
   arity: -2,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, { ...GET_BLOCK, optional: true, multiple: true, multipleToken: true }],
+  args: 'key [get-block: GET encoding offset:int]...',
   reply: { arrayOf: 'integer' },
   run(call: Call) {
     const accesses = parseAccesses(call);

@@ -44,24 +44,9 @@ export const bitop: CommandSpec = {
   arity: -4,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['OW', 'update'], DESTINATION), allKeys(['RO', 'access'], SOURCES)],
-  args: [
-    {
-      name: 'operation',
-      type: 'oneof',
-      args: [
-        { name: 'and', type: 'pure-token', token: 'AND' },
-        { name: 'or', type: 'pure-token', token: 'OR' },
-        { name: 'xor', type: 'pure-token', token: 'XOR' },
-        { name: 'not', type: 'pure-token', token: 'NOT' },
-        { name: 'diff', type: 'pure-token', token: 'DIFF', since: '8.2.0' },
-        { name: 'diff1', type: 'pure-token', token: 'DIFF1', since: '8.2.0' },
-        { name: 'andor', type: 'pure-token', token: 'ANDOR', since: '8.2.0' },
-        { name: 'one', type: 'pure-token', token: 'ONE', since: '8.2.0' },
-      ],
-    },
-    { name: 'destkey', type: 'key', keySpec: 0 },
-    { name: 'key', type: 'key', keySpec: 1, multiple: true },
-  ],
+  args:
+    '(operation: AND|OR|XOR|NOT|DIFF@8.2.0|DIFF1@8.2.0|ANDOR@8.2.0|ONE@8.2.0) destkey:key ' +
+    'key...',
   reply: 'integer',
   run(call: Call) {
     const { args, db, dirty } = call;

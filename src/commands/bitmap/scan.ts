@@ -8,22 +8,10 @@ import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { countOnes, findBit } from './bits.js';
 
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
-const END: ArgSpec = { name: 'end', type: 'integer' };
-const UNIT: ArgSpec = {
-  name: 'unit',
-  type: 'oneof',
-  optional: true,
-  since: '7.0.0',
-  args: [
-    { name: 'byte', type: 'pure-token', token: 'BYTE' },
-    { name: 'bit', type: 'pure-token', token: 'BIT' },
-  ],
-};
 const BAD_BIT = new ReplyError('ERR The bit argument must be 1 or 0.');
 
 export const bitcount: CommandSpec = {
@@ -35,18 +23,7 @@ export const bitcount: CommandSpec = {
   arity: -2,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [
-    KEY,
-    {
-      name: 'range',
-      type: 'block',
-      optional: true,
-      args: [
-        { name: 'start', type: 'integer' },
-        { name: 'end-unit-block', type: 'block', optional: true, args: [END, UNIT] },
-      ],
-    },
-  ],
+  args: 'key [range: start:int [end-unit-block: end:int [unit: BYTE|BIT]@7.0.0]]',
   history: [
     ['7.0.0', 'Takes `BYTE` or `BIT`.'],
     ['8.0.0', '`end` is optional, as in Valkey.'],
@@ -96,19 +73,7 @@ export const bitpos: CommandSpec = {
   arity: -3,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [
-    KEY,
-    { name: 'bit', type: 'integer' },
-    {
-      name: 'range',
-      type: 'block',
-      optional: true,
-      args: [
-        { name: 'start', type: 'integer' },
-        { name: 'end-unit-block', type: 'block', optional: true, args: [END, UNIT] },
-      ],
-    },
-  ],
+  args: 'key bit:int [range: start:int [end-unit-block: end:int [unit: BYTE|BIT]@7.0.0]]',
   history: [['7.0.0', 'Takes `BYTE` or `BIT`.']],
   reply: { oneOf: ['integer', { const: -1 }] },
   run(call: Call) {

@@ -2,12 +2,11 @@
 import { EventClass } from '../../keyspace/events.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { bitOffset } from './offset.js';
 import { openWritable } from './writable.js';
 
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 const INVALID_BIT = new ReplyError('ERR bit is not an integer or out of range');
 
 export const getbit: CommandSpec = {
@@ -19,7 +18,7 @@ export const getbit: CommandSpec = {
   arity: 3,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, { name: 'offset', type: 'integer' }],
+  args: 'key offset:int',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     const { db, reply } = call;
@@ -44,7 +43,7 @@ export const setbit: CommandSpec = {
   arity: 4,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RW', 'access', 'update'])],
-  args: [KEY, { name: 'offset', type: 'integer' }, { name: 'value', type: 'integer' }],
+  args: 'key offset:int value:int',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     const { args, db } = call;

@@ -7,7 +7,6 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { MoveFacts, MoveState } from '../../server/api/cluster/slot-moves.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import { parseSyntax } from '../declare/syntax.js';
 import { replyFields } from '../reply-fields.js';
 import { clusterOf } from './cluster-of.js';
 import { rangesText } from './moves.js';
@@ -29,11 +28,7 @@ export const migration: CommandSpec = {
   complexity: 'O(N) for N slots in the ranges.',
   arity: -4,
   flags: CHANGES_CLUSTER,
-  get args() {
-    return parseSyntax(
-      '(IMPORT (start-slot:int end-slot:int)...|CANCEL (ID task-id|ALL)|STATUS (ID task-id|ALL))',
-    );
-  },
+  args: '(IMPORT (start-slot:int end-slot:int)...|CANCEL (ID task-id|ALL)|STATUS (ID task-id|ALL))',
   reply: { oneOf: ['bulk', 'integer', { arrayOf: { mapOf: 'any' } }] },
   run(call: Call) {
     const { args, reply } = call;

@@ -8,7 +8,7 @@ import { replyFields } from '../reply-fields.js';
 import { clusterOf } from './cluster-of.js';
 import { replaySyncslots, unlessFromMaster } from './from-master.js';
 import { readRanges } from './slot-args.js';
-import { CHANGES_CLUSTER, MAX_GIVEN_EPOCH, SLOT_RANGES } from './specs.js';
+import { CHANGES_CLUSTER, MAX_GIVEN_EPOCH } from './specs.js';
 
 /** The SYNCSLOTS steps with which Valkey 9 (the first two) and Redis 8 open a connection. */
 const FOREIGN_OPENINGS = ['ESTABLISH', 'CAPA', 'CONF', 'SYNC', 'RDBCHANNEL'];
@@ -20,17 +20,7 @@ const migrateslots: CommandSpec = {
   summary: 'Starts migrating slot ranges, with their keys, to other nodes.',
   complexity: 'O(N) for N slots in the ranges.',
   arity: -4,
-  args: [
-    {
-      name: 'migration',
-      type: 'block',
-      multiple: true,
-      args: [
-        { ...SLOT_RANGES, token: 'SLOTSRANGE' },
-        { name: 'node-id', type: 'string', token: 'NODE' },
-      ],
-    },
-  ],
+  args: '(migration: (range: SLOTSRANGE (start-slot:int end-slot:int)...) (NODE node-id))...',
   reply: 'OK',
   run(call: Call) {
     clusterOf(call).moves.start(readOrders(call.args));
@@ -107,10 +97,7 @@ const syncslots: CommandSpec = {
   flags: [...CHANGES_CLUSTER, 'noscript', 'no_multi'],
   traits: ['ChangesSession'],
   docFlags: ['syscmd'],
-  args: [
-    { name: 'step', type: 'string' },
-    { name: 'argument', type: 'string', optional: true, multiple: true },
-  ],
+  args: 'step [argument]...',
   reply: { oneOf: ['OK', 'integer'] },
   run: unlessFromMaster(replaySyncslots, (call) => {
     const { args, client, reply } = call;

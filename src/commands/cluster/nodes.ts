@@ -6,7 +6,7 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { ClientFlag } from '../../server/api/client.js';
 import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { badSubcommand } from '../bad-subcommand.js';
 import { replyFields } from '../reply-fields.js';
 import { changing, clusterOf } from './cluster-of.js';
@@ -14,7 +14,6 @@ import { infoText, migrationInfoText } from './replies.js';
 import { CHANGES_CLUSTER, MAX_GIVEN_EPOCH } from './specs.js';
 
 const MAX_PORT = 65535;
-const NODE_ID: readonly ArgSpec[] = [{ name: 'node-id', type: 'string' }];
 
 const bumpepoch: CommandSpec = {
   name: 'bumpepoch',
@@ -43,7 +42,7 @@ const countFailureReports: CommandSpec = {
   complexity: 'O(N) for N reports.',
   arity: 3,
   flags: ['admin', 'stale'],
-  args: NODE_ID,
+  args: 'node-id',
   tips: ['nondeterministic_output'],
   reply: 'integer',
   run(call: Call) {
@@ -74,17 +73,7 @@ const failover: CommandSpec = {
   complexity: 'O(1)',
   arity: -2,
   flags: CHANGES_CLUSTER,
-  args: [
-    {
-      name: 'options',
-      type: 'oneof',
-      optional: true,
-      args: [
-        { name: 'force', type: 'pure-token', token: 'FORCE' },
-        { name: 'takeover', type: 'pure-token', token: 'TAKEOVER' },
-      ],
-    },
-  ],
+  args: '[options: FORCE|TAKEOVER]',
   reply: 'OK',
   run: changing((call, admin) => {
     if (!isShutdownHandover(call)) admin.failover(option(call, ['force', 'takeover']) ?? 'plain');
@@ -106,7 +95,7 @@ const forget: CommandSpec = {
   complexity: 'O(1)',
   arity: 3,
   flags: CHANGES_CLUSTER,
-  args: NODE_ID,
+  args: 'node-id',
   reply: 'OK',
   run: changing(({ args }, admin) => admin.forget(args.text(2))),
 };
@@ -162,11 +151,7 @@ const meet: CommandSpec = {
   complexity: 'O(1)',
   arity: -4,
   flags: CHANGES_CLUSTER,
-  args: [
-    { name: 'ip', type: 'string' },
-    { name: 'port', type: 'integer' },
-    { name: 'cluster-bus-port', type: 'integer', optional: true, since: '4.0.0' },
-  ],
+  args: 'ip port:int [cluster-bus-port:int]@4.0.0',
   history: [['4.0.0', 'Takes the port of the cluster bus.']],
   reply: 'OK',
   run: changing((call, admin) => {
@@ -236,7 +221,7 @@ const replicas: CommandSpec = {
   complexity: 'O(N) for N replicas.',
   arity: 3,
   flags: ['admin', 'stale'],
-  args: NODE_ID,
+  args: 'node-id',
   tips: ['nondeterministic_output'],
   reply: { arrayOf: 'bulk' },
   run(call: Call) {
@@ -252,24 +237,7 @@ const replicate: CommandSpec = {
   complexity: 'O(1)',
   arity: -3,
   flags: CHANGES_CLUSTER,
-  args: [
-    {
-      name: 'master',
-      type: 'oneof',
-      args: [
-        ...NODE_ID,
-        {
-          name: 'no-one',
-          type: 'block',
-          since: '9.0.0',
-          args: [
-            { name: 'no', type: 'pure-token', token: 'NO' },
-            { name: 'one', type: 'pure-token', token: 'ONE' },
-          ],
-        },
-      ],
-    },
-  ],
+  args: '(master: node-id|(no-one: (NO) ONE)@9.0.0)',
   reply: 'OK',
   run(call: Call) {
     const { args } = call;
@@ -289,17 +257,7 @@ const reset: CommandSpec = {
   complexity: 'O(N) for N nodes.',
   arity: -2,
   flags: ['admin', 'noscript', 'stale'],
-  args: [
-    {
-      name: 'reset-type',
-      type: 'oneof',
-      optional: true,
-      args: [
-        { name: 'hard', type: 'pure-token', token: 'HARD' },
-        { name: 'soft', type: 'pure-token', token: 'SOFT' },
-      ],
-    },
-  ],
+  args: '[reset-type: HARD|SOFT]',
   reply: 'OK',
   run(call: Call) {
     clusterOf(call).reset(option(call, ['hard', 'soft']) === 'hard');
@@ -330,7 +288,7 @@ const setConfigEpoch: CommandSpec = {
   complexity: 'O(1)',
   arity: 3,
   flags: CHANGES_CLUSTER,
-  args: [{ name: 'config-epoch', type: 'integer' }],
+  args: 'config-epoch:int',
   reply: 'OK',
   run: changing(({ args }, admin) => {
     const invalid = new ReplyError(`ERR Invalid config epoch specified: ${args.text(2)}`);

@@ -13,10 +13,7 @@ export const peer: CommandSpec = {
   flags: ['no_auth', 'noscript', 'no_multi', 'loading', 'stale', 'skip_monitor', 'skip_slowlog'],
   traits: ['ChangesSession'],
   docFlags: ['syscmd'],
-  args: [
-    { name: 'step', type: 'string' },
-    { name: 'argument', type: 'string', optional: true, multiple: true },
-  ],
+  args: 'step [argument]...',
   reply: 'any',
   run: (call) => clusterOf(call).fanOut.peerStep(),
 };

@@ -14,7 +14,6 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { PropagateTo } from '../../server/api/propagation.js';
-import { parseSyntax } from '../declare/syntax.js';
 import { clusterOf } from './cluster-of.js';
 import { distinctSlots, rangedSlots, slotArg } from './slot-args.js';
 import { SLOT_RANGES } from './specs.js';
@@ -31,7 +30,7 @@ export const trimslots: CommandSpec = {
   arity: -5,
   flags: ['write', 'touches_arbitrary_keys'],
   categories: ['keyspace', 'dangerous'],
-  args: [{ name: 'numranges', type: 'integer', token: 'RANGES' }, SLOT_RANGES],
+  args: `(RANGES numranges:int) ${SLOT_RANGES}`,
   reply: 'OK',
   run(call: Call) {
     const { args } = call;
@@ -55,9 +54,7 @@ export const flushslot: CommandSpec = {
   arity: -3,
   flags: ['write', 'admin', 'no_async_loading', 'touches_arbitrary_keys'],
   categories: ['keyspace'],
-  get args() {
-    return parseSyntax('slot:int [ASYNC|SYNC]');
-  },
+  args: 'slot:int [ASYNC|SYNC]',
   reply: 'OK',
   run(call: Call) {
     const { args } = call;

@@ -3,7 +3,7 @@
 import { keySlot, SLOT_COUNT } from '../../keyspace/key-slot.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { visibleKeysIn } from '../keys/hidden-keys.js';
 import { changing, clusterOf, takingSlots } from './cluster-of.js';
 import { replaySetslot, unlessFromMaster } from './from-master.js';
@@ -12,8 +12,6 @@ import { runSetslot } from './setslot.js';
 import { listedSlots, rangedSlots, slotsToBe } from './slot-args.js';
 import { CHANGES_CLUSTER, SLOT_RANGES } from './specs.js';
 
-const SLOT: ArgSpec = { name: 'slot', type: 'integer' };
-const SLOTS: readonly ArgSpec[] = [{ ...SLOT, multiple: true }];
 const BAD_SLOT = new ReplyError('ERR Invalid slot');
 const BAD_SLOT_OR_COUNT = new ReplyError('ERR Invalid slot or number of keys');
 
@@ -25,7 +23,7 @@ const addslots: CommandSpec = {
   complexity: 'O(N) for N slots named.',
   arity: -3,
   flags: CHANGES_CLUSTER,
-  args: SLOTS,
+  args: 'slot:int...',
   reply: 'OK',
   run: takingSlots(
     changing((call, admin) => admin.addSlots(slotsToBe('busy', call, listedSlots(call)))),
@@ -40,7 +38,7 @@ const addslotsrange: CommandSpec = {
   complexity: 'O(N) for N slots in the ranges.',
   arity: -4,
   flags: CHANGES_CLUSTER,
-  args: [SLOT_RANGES],
+  args: SLOT_RANGES,
   reply: 'OK',
   run: takingSlots(
     changing((call, admin) => admin.addSlots(slotsToBe('busy', call, rangedSlots(call)))),
@@ -55,7 +53,7 @@ const countkeysinslot: CommandSpec = {
   complexity: 'O(1)',
   arity: 3,
   flags: ['stale'],
-  args: [SLOT],
+  args: 'slot:int',
   reply: 'integer',
   run(call: Call) {
     const { args, reply } = call;
@@ -72,7 +70,7 @@ const delslots: CommandSpec = {
   complexity: 'O(N) for N slots named.',
   arity: -3,
   flags: CHANGES_CLUSTER,
-  args: SLOTS,
+  args: 'slot:int...',
   reply: 'OK',
   run: changing((call, admin) =>
     admin.deleteSlots(slotsToBe('unassigned', call, listedSlots(call))),
@@ -87,7 +85,7 @@ const delslotsrange: CommandSpec = {
   complexity: 'O(N) for N slots in the ranges.',
   arity: -4,
   flags: CHANGES_CLUSTER,
-  args: [SLOT_RANGES],
+  args: SLOT_RANGES,
   reply: 'OK',
   run: changing((call, admin) =>
     admin.deleteSlots(slotsToBe('unassigned', call, rangedSlots(call))),
@@ -114,7 +112,7 @@ const getkeysinslot: CommandSpec = {
   complexity: 'O(N) for N keys asked for.',
   arity: 4,
   flags: ['stale'],
-  args: [SLOT, { name: 'count', type: 'integer' }],
+  args: 'slot:int count:int',
   tips: ['nondeterministic_output'],
   reply: { arrayOf: 'bulk' },
   run(call: Call) {
@@ -141,7 +139,7 @@ const keyslot: CommandSpec = {
   complexity: 'O(N) for a key name of N bytes.',
   arity: 3,
   flags: ['stale'],
-  args: [{ name: 'key', type: 'string' }],
+  args: 'key:string',
   reply: 'integer',
   run(call: Call) {
     const { args, reply } = call;
@@ -158,20 +156,9 @@ const setslot: CommandSpec = {
   complexity: 'O(1)',
   arity: -4,
   flags: CHANGES_CLUSTER,
-  args: [
-    SLOT,
-    {
-      name: 'subcommand',
-      type: 'oneof',
-      args: [
-        { name: 'importing', type: 'string', token: 'IMPORTING', display: 'node-id' },
-        { name: 'migrating', type: 'string', token: 'MIGRATING', display: 'node-id' },
-        { name: 'node', type: 'string', token: 'NODE', display: 'node-id' },
-        { name: 'stable', type: 'pure-token', token: 'STABLE' },
-      ],
-    },
-    { name: 'timeout', type: 'integer', token: 'TIMEOUT', optional: true, since: '8.0.0' },
-  ],
+  args:
+    'slot:int (subcommand: (importing: IMPORTING node-id)|(migrating: MIGRATING node-id)|' +
+    '(node: NODE node-id)|STABLE) [TIMEOUT timeout:int]@8.0.0',
   reply: 'OK',
   run: unlessFromMaster(replaySetslot, runSetslot),
 };

@@ -1,5 +1,5 @@
 /** Declarations shared by the CLUSTER subcommands. */
-import type { ArgSpec, CommandFlag } from '../../server/api/command.js';
+import type { CommandFlag } from '../../server/api/command.js';
 
 /** Flags of the subcommands that change the cluster configuration. */
 export const CHANGES_CLUSTER: readonly CommandFlag[] = ['admin', 'no_async_loading', 'stale'];
@@ -7,12 +7,4 @@ export const CHANGES_CLUSTER: readonly CommandFlag[] = ['admin', 'no_async_loadi
 /** Limit for an epoch given as an argument, so that later increments stay exact. */
 export const MAX_GIVEN_EPOCH = 2 ** 48;
 
-export const SLOT_RANGES: ArgSpec = {
-  name: 'range',
-  type: 'block',
-  multiple: true,
-  args: [
-    { name: 'start-slot', type: 'integer' },
-    { name: 'end-slot', type: 'integer' },
-  ],
-};
+export const SLOT_RANGES = '(range: start-slot:int end-slot:int)...';

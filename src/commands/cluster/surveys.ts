@@ -1,7 +1,6 @@
 /** Declarations of CLUSTER SLOT-STATS and CLUSTERSCAN. Their handlers are loaded lazily. */
 import { onDemand } from '../../platform/on-demand.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import { parseSyntax } from '../declare/syntax.js';
 import { oneKey } from '../key-specs.js';
 import { SCAN_ARGS } from '../scan-options.js';
 import { scanCluster } from './cluster-scan.js';
@@ -16,11 +15,7 @@ export const slotStats: CommandSpec = {
   arity: -4,
   flags: ['loading', 'stale'],
   tips: ['nondeterministic_output', 'request_policy:all_shards'],
-  get args() {
-    return parseSyntax(
-      '(SLOTSRANGE start-slot:int end-slot:int|ORDERBY metric [LIMIT limit:int] [ASC|DESC])',
-    );
-  },
+  args: '(SLOTSRANGE start-slot:int end-slot:int|ORDERBY metric [LIMIT limit:int] [ASC|DESC])',
   reply: { arrayOf: { tuple: ['integer', { mapOf: 'integer' }] } },
   run: (call) => call.server.longReads.run(onDemand(replySlotStats)(call)),
 };
@@ -36,12 +31,7 @@ export const clusterscan: CommandSpec = {
   traits: ['RoutedByCursor'],
   categories: ['keyspace'],
   keys: [oneKey(['not_key'])],
-  args: [
-    { name: 'cursor', type: 'string' },
-    ...SCAN_ARGS,
-    { name: 'type', type: 'string', token: 'TYPE', optional: true },
-    { name: 'slot', type: 'integer', token: 'SLOT', optional: true },
-  ],
+  args: `cursor ${SCAN_ARGS} [TYPE type] [SLOT slot:int]`,
   tips: ['nondeterministic_output', 'request_policy:special', 'response_policy:special'],
   reply: { tuple: ['bulk', { arrayOf: 'bulk' }] },
   run: (call) => onDemand(scanCluster)(call),

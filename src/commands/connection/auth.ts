@@ -39,10 +39,7 @@ export const auth: CommandSpec = {
   arity: -2,
   flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'sentinel', 'allow_busy'],
   traits: ['Handshake', 'ChangesSession'],
-  args: [
-    { name: 'username', type: 'string', optional: true, since: '6.0.0' },
-    { name: 'password', type: 'string' },
-  ],
+  args: '[username]@6.0.0 password',
   history: [['6.0.0', 'Takes a username, for ACL.']],
   reply: 'OK',
   redactedArgs: (args) => argumentsFrom(args, 1),
@@ -70,27 +67,7 @@ export const hello: CommandSpec = {
   arity: -1,
   flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'sentinel', 'allow_busy'],
   traits: ['Handshake', 'ChangesSession'],
-  args: [
-    {
-      name: 'arguments',
-      type: 'block',
-      optional: true,
-      args: [
-        { name: 'protover', type: 'integer' },
-        {
-          name: 'auth',
-          type: 'block',
-          token: 'AUTH',
-          optional: true,
-          args: [
-            { name: 'username', type: 'string' },
-            { name: 'password', type: 'string' },
-          ],
-        },
-        { name: 'clientname', type: 'string', token: 'SETNAME', optional: true },
-      ],
-    },
-  ],
+  args: '[arguments: protover:int [AUTH username password] [SETNAME clientname]]',
   history: [
     ['6.2.0', 'The protocol version is optional; without it, the current settings are returned.'],
   ],

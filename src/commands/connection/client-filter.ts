@@ -6,7 +6,6 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { ClientApi } from '../../server/api/client.js';
 import { clientCapabilities, clientFlags } from '../../server/api/client-info.js';
-import type { ArgSpec } from '../../server/api/command.js';
 import { untilNul } from '../../text/c-string.js';
 import { clientTypeArg, isOfType } from './client-type.js';
 
@@ -55,14 +54,10 @@ const WORDS = [
 ];
 
 /** For COMMAND DOCS: all filters except those that the command declares itself. */
-export function filterArgs(declared: readonly string[]): ArgSpec[] {
-  return WORDS.filter((token) => !declared.includes(token)).map((token) => ({
-    name: token.toLowerCase(),
-    type: 'string',
-    token,
-    optional: true,
-    since: '9.0.0',
-  }));
+export function filterArgs(declared: readonly string[]): string[] {
+  return WORDS.filter((token) => !declared.includes(token)).map(
+    (token) => `[${token} ${token.toLowerCase()}]@9.0.0`,
+  );
 }
 
 /** Whether the argument is the name of a filter. */

@@ -50,30 +50,9 @@ export const clientList: CommandSpec = {
   arity: -2,
   flags: ['admin', 'noscript', 'loading', 'stale', 'sentinel'],
   tips: ['nondeterministic_output'],
-  args: [
-    {
-      name: 'client-type',
-      type: 'oneof',
-      token: 'TYPE',
-      optional: true,
-      since: '5.0.0',
-      args: [
-        { name: 'normal', type: 'pure-token', token: 'NORMAL' },
-        { name: 'master', type: 'pure-token', token: 'MASTER' },
-        { name: 'replica', type: 'pure-token', token: 'REPLICA' },
-        { name: 'pubsub', type: 'pure-token', token: 'PUBSUB' },
-      ],
-    },
-    {
-      name: 'client-id',
-      type: 'integer',
-      token: 'ID',
-      optional: true,
-      multiple: true,
-      since: '6.2.0',
-    },
-    ...filterArgs(['ID', 'TYPE']),
-  ],
+  args:
+    '[client-type: TYPE (NORMAL|MASTER|REPLICA|PUBSUB)]@5.0.0 [ID client-id:int...]@6.2.0 ' +
+    filterArgs(['ID', 'TYPE']).join(' '),
   history: [
     ['2.8.12', 'Also returns `id`.'],
     ['5.0.0', 'Takes the `TYPE` filter.'],
@@ -150,7 +129,7 @@ export const clientSetname: CommandSpec = {
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
   traits: ['UsesConnection'],
   tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-  args: [{ name: 'connection-name', type: 'string' }],
+  args: 'connection-name',
   reply: 'OK',
   run(call: Call) {
     const name = call.args.text(2);
@@ -170,16 +149,7 @@ export const clientSetinfo: CommandSpec = {
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
   traits: ['UsesConnection'],
   tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-  args: [
-    {
-      name: 'attr',
-      type: 'oneof',
-      args: [
-        { name: 'libname', type: 'string', token: 'LIB-NAME' },
-        { name: 'libver', type: 'string', token: 'LIB-VER' },
-      ],
-    },
-  ],
+  args: '(attr: LIB-NAME libname|LIB-VER libver)',
   reply: 'OK',
   run(call: Call) {
     const { args, client, reply } = call;
@@ -208,7 +178,7 @@ export const clientCapa: CommandSpec = {
   arity: -3,
   flags: ['noscript', 'loading', 'stale'],
   traits: ['UsesConnection'],
-  args: [{ name: 'capability', type: 'string', multiple: true }],
+  args: 'capability...',
   reply: 'OK',
   run({ args, client, reply, server }: Call) {
     for (let i = 2; i < args.count; i++) {

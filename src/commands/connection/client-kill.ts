@@ -15,58 +15,13 @@ export const clientKill: CommandSpec = {
   complexity: 'O(N) for N connections.',
   arity: -3,
   flags: ['admin', 'noscript', 'loading', 'stale', 'sentinel'],
-  args: [
-    {
-      name: 'filter',
-      type: 'oneof',
-      args: [
-        { name: 'old-format', type: 'string', display: 'ip:port', deprecatedSince: '2.8.12' },
-        {
-          name: 'new-format',
-          type: 'oneof',
-          multiple: true,
-          args: [
-            { name: 'client-id', type: 'integer', token: 'ID', optional: true, since: '2.8.12' },
-            {
-              name: 'client-type',
-              type: 'oneof',
-              token: 'TYPE',
-              optional: true,
-              since: '2.8.12',
-              args: [
-                { name: 'normal', type: 'pure-token', token: 'NORMAL' },
-                { name: 'master', type: 'pure-token', token: 'MASTER', since: '3.2.0' },
-                { name: 'slave', type: 'pure-token', token: 'SLAVE' },
-                { name: 'replica', type: 'pure-token', token: 'REPLICA', since: '5.0.0' },
-                { name: 'pubsub', type: 'pure-token', token: 'PUBSUB' },
-              ],
-            },
-            { name: 'username', type: 'string', token: 'USER', optional: true },
-            { name: 'addr', type: 'string', display: 'ip:port', token: 'ADDR', optional: true },
-            {
-              name: 'laddr',
-              type: 'string',
-              display: 'ip:port',
-              token: 'LADDR',
-              optional: true,
-              since: '6.2.0',
-            },
-            {
-              name: 'skipme',
-              type: 'oneof',
-              token: 'SKIPME',
-              optional: true,
-              args: [
-                { name: 'yes', type: 'pure-token', token: 'YES' },
-                { name: 'no', type: 'pure-token', token: 'NO' },
-              ],
-            },
-            ...filterArgs(['ID', 'TYPE', 'USER', 'ADDR', 'LADDR', 'SKIPME']),
-          ],
-        },
-      ],
-    },
-  ],
+  args:
+    '(filter: (old-format: ip:port)@deprecated-2.8.12|' +
+    '(new-format: [ID client-id:int]@2.8.12|' +
+    '[client-type: TYPE (NORMAL|MASTER@3.2.0|SLAVE|REPLICA@5.0.0|PUBSUB)]@2.8.12|' +
+    '[USER username]|[addr: ADDR ip:port]|[laddr: LADDR ip:port]@6.2.0|' +
+    '[skipme: SKIPME (YES|NO)]|' +
+    `${filterArgs(['ID', 'TYPE', 'USER', 'ADDR', 'LADDR', 'SKIPME']).join('|')})...)`,
   history: [
     ['2.8.12', 'Takes filters.'],
     ['2.8.12', 'Takes the `ID` filter.'],

@@ -3,18 +3,9 @@ import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { ClientFlag, ClientGate } from '../../server/api/client.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 
 const NOT_IMPORTING = new ReplyError('ERR Server is not in import mode');
-
-const ON_OR_OFF: ArgSpec = {
-  name: 'enabled',
-  type: 'oneof',
-  args: [
-    { name: 'on', type: 'pure-token', token: 'ON' },
-    { name: 'off', type: 'pure-token', token: 'OFF' },
-  ],
-};
 
 export const clientNoEvict: CommandSpec = {
   name: 'no-evict',
@@ -25,7 +16,7 @@ export const clientNoEvict: CommandSpec = {
   arity: 3,
   flags: ['admin', 'noscript', 'loading', 'stale', 'sentinel'],
   traits: ['UsesConnection'],
-  args: [ON_OR_OFF],
+  args: '(enabled: ON|OFF)',
   reply: 'OK',
   run(call: Call) {
     switchFlag(call, ClientFlag.NoEvict);
@@ -41,7 +32,7 @@ export const clientNoTouch: CommandSpec = {
   arity: 3,
   flags: ['noscript', 'loading', 'stale'],
   traits: ['UsesConnection'],
-  args: [ON_OR_OFF],
+  args: '(enabled: ON|OFF)',
   reply: 'OK',
   run(call: Call) {
     switchFlag(call, ClientFlag.NoTouch);
@@ -57,7 +48,7 @@ export const clientImportSource: CommandSpec = {
   arity: 3,
   flags: ['noscript', 'loading', 'stale'],
   traits: ['UsesConnection'],
-  args: [ON_OR_OFF],
+  args: '(enabled: ON|OFF)',
   reply: 'OK',
   run(call: Call) {
     if (!call.server.config.values['import-mode'] && !call.args.is(2, 'OFF')) throw NOT_IMPORTING;
@@ -83,17 +74,7 @@ export const clientReply: CommandSpec = {
   arity: 3,
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
   traits: ['BreaksRequestReply'],
-  args: [
-    {
-      name: 'action',
-      type: 'oneof',
-      args: [
-        { name: 'on', type: 'pure-token', token: 'ON' },
-        { name: 'off', type: 'pure-token', token: 'OFF' },
-        { name: 'skip', type: 'pure-token', token: 'SKIP' },
-      ],
-    },
-  ],
+  args: '(action: ON|OFF|SKIP)',
   reply: { oneOf: ['OK', 'none'] },
   run(call: Call) {
     const { args, client, reply } = call;

@@ -25,19 +25,7 @@ export const clientPause: CommandSpec = {
   arity: -3,
   flags: ['admin', 'noscript', 'loading', 'stale', 'sentinel'],
   traits: ['StopsServing'],
-  args: [
-    { name: 'timeout', type: 'integer' },
-    {
-      name: 'mode',
-      type: 'oneof',
-      optional: true,
-      since: '6.2.0',
-      args: [
-        { name: 'write', type: 'pure-token', token: 'WRITE' },
-        { name: 'all', type: 'pure-token', token: 'ALL' },
-      ],
-    },
-  ],
+  args: 'timeout:int [mode: WRITE|ALL]@6.2.0',
   history: [['6.2.0', 'Takes a mode: `WRITE` or `ALL`.']],
   reply: 'OK',
   run(call: Call) {
@@ -80,18 +68,7 @@ export const clientUnblock: CommandSpec = {
   complexity: 'O(1)',
   arity: -3,
   flags: ['admin', 'noscript', 'loading', 'stale', 'sentinel'],
-  args: [
-    { name: 'client-id', type: 'integer' },
-    {
-      name: 'unblock-type',
-      type: 'oneof',
-      optional: true,
-      args: [
-        { name: 'timeout', type: 'pure-token', token: 'TIMEOUT' },
-        { name: 'error', type: 'pure-token', token: 'ERROR' },
-      ],
-    },
-  ],
+  args: 'client-id:int [unblock-type: TIMEOUT|ERROR]',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     const { args, reply, server } = call;

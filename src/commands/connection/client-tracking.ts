@@ -28,29 +28,9 @@ export const clientTracking: CommandSpec = {
   arity: -3,
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
   traits: ['ChangesSession', 'GrowsHeap', 'KeepsArguments'],
-  args: [
-    {
-      name: 'status',
-      type: 'oneof',
-      args: [
-        { name: 'on', type: 'pure-token', token: 'ON' },
-        { name: 'off', type: 'pure-token', token: 'OFF' },
-      ],
-    },
-    { name: 'client-id', type: 'integer', token: 'REDIRECT', optional: true },
-    {
-      name: 'prefix',
-      type: 'string',
-      token: 'PREFIX',
-      optional: true,
-      multiple: true,
-      multipleToken: true,
-    },
-    { name: 'bcast', type: 'pure-token', token: 'BCAST', optional: true },
-    { name: 'optin', type: 'pure-token', token: 'OPTIN', optional: true },
-    { name: 'optout', type: 'pure-token', token: 'OPTOUT', optional: true },
-    { name: 'noloop', type: 'pure-token', token: 'NOLOOP', optional: true },
-  ],
+  args:
+    '(status: ON|OFF) [REDIRECT client-id:int] [PREFIX prefix]... [BCAST] [OPTIN] [OPTOUT] ' +
+    '[NOLOOP]',
   reply: 'OK',
   run(call: Call) {
     const { args, client, reply, server } = call;
@@ -90,16 +70,7 @@ export const clientCaching: CommandSpec = {
   arity: 3,
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
   traits: ['UsesConnection'],
-  args: [
-    {
-      name: 'mode',
-      type: 'oneof',
-      args: [
-        { name: 'yes', type: 'pure-token', token: 'YES' },
-        { name: 'no', type: 'pure-token', token: 'NO' },
-      ],
-    },
-  ],
+  args: '(mode: YES|NO)',
   reply: 'OK',
   run(call: Call) {
     const { args, client, reply, server } = call;

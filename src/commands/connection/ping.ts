@@ -13,7 +13,7 @@ export const ping: CommandSpec = {
   arity: -1,
   flags: ['fast', 'sentinel'],
   traits: ['WhileSubscribed', 'HealthCheck'],
-  args: [{ name: 'message', type: 'string', optional: true }],
+  args: '[message]',
   tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
   reply: { oneOf: [{ const: 'PONG' }, 'bulk'] },
   run(call: Call) {
@@ -41,7 +41,7 @@ export const echo: CommandSpec = {
   complexity: 'O(1)',
   arity: 2,
   flags: ['loading', 'stale', 'fast'],
-  args: [{ name: 'message', type: 'string' }],
+  args: 'message',
   reply: 'bulk',
   run(call: Call) {
     const { args, reply } = call;

@@ -34,7 +34,7 @@ export const select: CommandSpec = {
   flags: ['loading', 'stale', 'fast'],
   traits: ['Handshake', 'ChangesSession'],
   databases: { use: 'select', positions: () => [1] },
-  args: [{ name: 'index', type: 'integer' }],
+  args: 'index:int',
   reply: 'OK',
   run(call: Call) {
     const { args, client, keyspace, reply } = call;

@@ -4,7 +4,6 @@
  */
 import type { Call } from '../../server/api/call.js';
 import type {
-  ArgSpec,
   CommandDeclaration,
   CommandFlag,
   CommandSpec,
@@ -13,7 +12,6 @@ import type {
 } from '../../server/api/command.js';
 import type { CommandGroup } from '../../server/api/declaration.js';
 import { oneKey } from '../key-specs.js';
-import { parseSyntax } from './syntax.js';
 
 export type Handler = (call: Call) => void;
 
@@ -60,7 +58,6 @@ function declare(family: Family, short: ShortDeclaration, prefix: string): Comma
   const written = family.hasBlindWrites ? WRITTEN : CHANGED;
   const firstKey = flags.includes('write') ? written : READ;
   let handler: Handler | undefined;
-  let args: ArgSpec[] | undefined;
   const run: Handler = (call) => {
     handler ??= family.handlers()[prefix + name]!;
     handler(call);
@@ -76,9 +73,6 @@ function declare(family: Family, short: ShortDeclaration, prefix: string): Comma
     categories: [family.category, ...(short.categories ?? [])],
     subcommands: subcommands?.map((sub) => declare(family, sub, `${name}|`)),
     run: subcommands === undefined ? run : undefined,
-    get args() {
-      if (first !== undefined) args ??= parseSyntax(syntax.slice(word.length), this.keys?.length);
-      return args;
-    },
+    args: first === undefined ? undefined : syntax.slice(word.length + 1),
   };
 }

@@ -11,7 +11,6 @@ import { oneKey } from '../key-specs.js';
 import { addWithScores } from '../zset/add.js';
 import { placeArgument } from './arguments.js';
 import { encode, encodeText } from './geohash.js';
-import { KEY, LATITUDE, LONGITUDE } from './specs.js';
 
 /** Arguments of one member: longitude, latitude, name. */
 const PER_MEMBER = 3;
@@ -25,26 +24,9 @@ export const geoadd: CommandSpec = {
   arity: -5,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RW', 'update'])],
-  args: [
-    KEY,
-    {
-      name: 'condition',
-      type: 'oneof',
-      optional: true,
-      since: '6.2.0',
-      args: [
-        { name: 'nx', type: 'pure-token', token: 'NX' },
-        { name: 'xx', type: 'pure-token', token: 'XX' },
-      ],
-    },
-    { name: 'change', type: 'pure-token', token: 'CH', optional: true, since: '6.2.0' },
-    {
-      name: 'data',
-      type: 'block',
-      multiple: true,
-      args: [LONGITUDE, LATITUDE, { name: 'member', type: 'string' }],
-    },
-  ],
+  args:
+    'key [condition: NX|XX]@6.2.0 [change: CH]@6.2.0 ' +
+    '(data: longitude:double latitude:double member)...',
   history: [['6.2.0', 'Takes `CH`, `NX` and `XX`.']],
   reply: 'integer',
   run(call: Call) {

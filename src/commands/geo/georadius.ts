@@ -4,33 +4,13 @@
  */
 import type { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec, KeyPosition, KeySpec } from '../../server/api/command.js';
+import type { CommandSpec, KeyPosition, KeySpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import type { QueryForm } from './query.js';
 import { search } from './search.js';
-import {
-  COUNT,
-  COUNT_SINCE,
-  KEY,
-  LATITUDE,
-  LONGITUDE,
-  MEMBERS_REPLY,
-  ORDER,
-  RADIUS,
-  UNIT,
-  WITH,
-} from './specs.js';
+import { COUNT, COUNT_SINCE, MEMBERS_REPLY, WITH } from './specs.js';
 
-const MEMBER: ArgSpec = { name: 'member', type: 'string' };
-const STORE: ArgSpec = {
-  name: 'store',
-  type: 'oneof',
-  optional: true,
-  args: [
-    { name: 'storekey', type: 'key', token: 'STORE', display: 'key', keySpec: 1 },
-    { name: 'storedistkey', type: 'key', token: 'STOREDIST', display: 'key', keySpec: 2 },
-  ],
-};
+const STORE = '[store: (storekey: STORE key)|(storedistkey: STOREDIST key)]';
 
 const COMPLEXITY =
   'O(N+log(M)) for N members in the geohash cells that cover the circle and M members in the index.';
@@ -58,7 +38,9 @@ export const georadius: CommandSpec = {
   arity: -6,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RO', 'access']), storeKey('STORE', 6), storeKey('STOREDIST', 6)],
-  args: [KEY, LONGITUDE, LATITUDE, RADIUS, UNIT, ...WITH, COUNT_SINCE, ORDER, STORE],
+  args:
+    `key longitude:double latitude:double radius:double (unit: M|KM|FT|MI) ${WITH} ` +
+    `${COUNT_SINCE} [order: ASC|DESC] ${STORE}`,
   history: [ANY_FOR_COUNT, UNITS_IN_CAPITALS],
   deprecated: {
     since: '6.2.0',
@@ -81,7 +63,9 @@ export const georadiusRo: CommandSpec = {
   arity: -6,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, LONGITUDE, LATITUDE, RADIUS, UNIT, ...WITH, COUNT_SINCE, ORDER],
+  args:
+    `key longitude:double latitude:double radius:double (unit: M|KM|FT|MI) ${WITH} ` +
+    `${COUNT_SINCE} [order: ASC|DESC]`,
   history: [ANY_FOR_COUNT],
   deprecated: { since: '6.2.0', replacedBy: '`GEOSEARCH` with the `BYRADIUS` argument' },
   docFlags: ['deprecated'],
@@ -100,7 +84,7 @@ export const georadiusbymember: CommandSpec = {
   arity: -5,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RO', 'access']), storeKey('STORE', 5), storeKey('STOREDIST', 5)],
-  args: [KEY, MEMBER, RADIUS, UNIT, ...WITH, COUNT, ORDER, STORE],
+  args: `key member radius:double (unit: M|KM|FT|MI) ${WITH} ${COUNT} [order: ASC|DESC] ${STORE}`,
   history: [UNITS_IN_CAPITALS],
   deprecated: {
     since: '6.2.0',
@@ -123,7 +107,7 @@ export const georadiusbymemberRo: CommandSpec = {
   arity: -5,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, MEMBER, RADIUS, UNIT, ...WITH, COUNT, ORDER],
+  args: `key member radius:double (unit: M|KM|FT|MI) ${WITH} ${COUNT} [order: ASC|DESC]`,
   deprecated: {
     since: '6.2.0',
     replacedBy: '`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments',

@@ -1,56 +1,17 @@
 /** GEOSEARCH and GEOSEARCHSTORE: members of a geo index within a circle, a box or a polygon. */
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import type { QueryForm } from './query.js';
 import { search } from './search.js';
-import {
-  COUNT,
-  KEY,
-  LATITUDE,
-  LONGITUDE,
-  MEMBERS_REPLY,
-  ORDER,
-  RADIUS,
-  UNIT,
-  WITH,
-} from './specs.js';
+import { COUNT, MEMBERS_REPLY, WITH } from './specs.js';
 
-const FROM: ArgSpec = {
-  name: 'from',
-  type: 'oneof',
-  args: [
-    { name: 'member', type: 'string', token: 'FROMMEMBER' },
-    { name: 'fromlonlat', type: 'block', token: 'FROMLONLAT', args: [LONGITUDE, LATITUDE] },
-  ],
-};
-const BY: ArgSpec = {
-  name: 'by',
-  type: 'oneof',
-  args: [
-    { name: 'circle', type: 'block', args: [{ ...RADIUS, token: 'BYRADIUS' }, UNIT] },
-    {
-      name: 'box',
-      type: 'block',
-      args: [
-        { name: 'width', type: 'double', token: 'BYBOX' },
-        { name: 'height', type: 'double' },
-        UNIT,
-      ],
-    },
-    {
-      name: 'polygon',
-      type: 'block',
-      token: 'BYPOLYGON',
-      summary: 'Cannot be combined with FROMMEMBER or FROMLONLAT.',
-      since: '9.0.0',
-      args: [
-        { name: 'num-vertices', type: 'integer' },
-        { name: 'vertices', type: 'block', multiple: true, args: [LONGITUDE, LATITUDE] },
-      ],
-    },
-  ],
-};
+const FROM = '(from: FROMMEMBER member|FROMLONLAT longitude:double latitude:double)';
+const BY =
+  '(by: (circle: (BYRADIUS radius:double) (unit: M|KM|FT|MI))|' +
+  '(box: (BYBOX width:double) height:double (unit: M|KM|FT|MI))|' +
+  '(polygon: BYPOLYGON num-vertices:int (vertices: longitude:double latitude:double)...)@9.0.0 ' +
+  '{Cannot be combined with FROMMEMBER or FROMLONLAT.})';
 
 const COMPLEXITY =
   'O(N+log(M)) for N members in the geohash cells that cover the shape and M members inside it.';
@@ -74,7 +35,7 @@ export const geosearch: CommandSpec = {
   arity: -7,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, FROM, BY, ORDER, COUNT, ...WITH],
+  args: `key ${FROM} ${BY} [order: ASC|DESC] ${COUNT} ${WITH}`,
   history: [['7.0.0', 'Takes units in uppercase.']],
   reply: MEMBERS_REPLY,
   run(call: Call) {
@@ -91,15 +52,7 @@ export const geosearchstore: CommandSpec = {
   arity: -8,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['OW', 'update']), oneKey(['RO', 'access'], 2)],
-  args: [
-    { name: 'destination', type: 'key', keySpec: 0 },
-    { name: 'source', type: 'key', keySpec: 1 },
-    FROM,
-    BY,
-    ORDER,
-    COUNT,
-    { name: 'storedist', type: 'pure-token', token: 'STOREDIST', optional: true },
-  ],
+  args: `destination:key source:key ${FROM} ${BY} [order: ASC|DESC] ${COUNT} [STOREDIST]`,
   history: [['7.0.0', 'Takes units in uppercase.']],
   reply: 'integer',
   run(call: Call) {

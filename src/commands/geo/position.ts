@@ -4,15 +4,13 @@ import { distance } from '../../datastructs/geo/distance.js';
 import type { Zset } from '../../keyspace/zset/zset.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { readZset } from '../zset/scratch.js';
 import { replyCoordinate, unitArgument } from './arguments.js';
 import { distanceText } from './format.js';
 import * as geohash from './geohash.js';
-import { COORDINATES, KEY, UNIT } from './specs.js';
-
-const MEMBERS: ArgSpec = { name: 'member', type: 'string', optional: true, multiple: true };
+import { COORDINATES } from './specs.js';
 
 export const geopos: CommandSpec = {
   name: 'geopos',
@@ -23,7 +21,7 @@ export const geopos: CommandSpec = {
   arity: -2,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, MEMBERS],
+  args: 'key [member]...',
   reply: { arrayOf: { oneOf: ['null', COORDINATES] } },
   run(call: Call) {
     const { args, reply } = call;
@@ -50,7 +48,7 @@ export const geohashCommand: CommandSpec = {
   arity: -2,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, MEMBERS],
+  args: 'key [member]...',
   reply: { arrayOf: { oneOf: ['bulk', 'null'] } },
   run(call: Call) {
     const { args, reply } = call;
@@ -75,12 +73,7 @@ export const geodist: CommandSpec = {
   arity: -4,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [
-    KEY,
-    { name: 'member1', type: 'string' },
-    { name: 'member2', type: 'string' },
-    { ...UNIT, optional: true },
-  ],
+  args: 'key member1 member2 [unit: M|KM|FT|MI]',
   reply: { oneOf: ['bulk', 'null'] },
   run(call: Call) {
     const { args, reply } = call;

@@ -10,21 +10,13 @@ import { dropExpiredField, notifyExpired } from '../../keyspace/hash/expire-fiel
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec } from '../../server/api/command.js';
 
 export const FIELDS = scratch(new HashFields());
 
-export const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
-export const FIELD: ArgSpec = { name: 'field', type: 'string' };
-export const FIELD_LIST: ArgSpec = { name: 'field', type: 'string', multiple: true };
-export const VALUE: ArgSpec = { name: 'value', type: 'string' };
 /** Which arguments are fields, for MemberPrefetcher. */
 export const ONE_FIELD = { first: 2, step: 1 << 20 };
 export const FIELDS_FROM_SECOND = { first: 2, step: 1 };
 export const PAIRS_FROM_SECOND = { first: 2, step: 2 };
-
-/** `field value [field value …]` */
-export const DATA: ArgSpec = { name: 'data', type: 'block', multiple: true, args: [FIELD, VALUE] };
 
 /** Opens the hash for reading. @returns whether it exists @throws ReplyError */
 export function openForRead(call: Call): boolean {

@@ -3,15 +3,7 @@ import { EventClass } from '../../keyspace/events.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import {
-  FIELD_LIST,
-  FIELDS,
-  FIELDS_FROM_SECOND,
-  find,
-  KEY,
-  noteField,
-  openForWrite,
-} from './access.js';
+import { FIELDS, FIELDS_FROM_SECOND, find, noteField, openForWrite } from './access.js';
 
 export const hdel: CommandSpec = {
   name: 'hdel',
@@ -22,7 +14,7 @@ export const hdel: CommandSpec = {
   arity: -3,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'delete'])],
-  args: [KEY, FIELD_LIST],
+  args: 'key field...',
   history: [['2.4.0', 'Takes several fields.']],
   members: FIELDS_FROM_SECOND,
   reply: 'integer',

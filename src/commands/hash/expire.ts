@@ -10,9 +10,8 @@ import { EventClass } from '../../keyspace/events.js';
 import { notifyExpired } from '../../keyspace/hash/expire-fields.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import { EXPIRE_CONDITION } from '../expire-condition.js';
 import { oneKey } from '../key-specs.js';
-import { FIELDS, find, KEY, Met, meet, noteField, openForWrite } from './access.js';
+import { FIELDS, find, Met, meet, noteField, openForWrite } from './access.js';
 import {
   FIELDS_ARG,
   fieldListError,
@@ -59,7 +58,7 @@ export const hexpire: CommandSpec = {
   ...FORM,
   name: 'hexpire',
   summary: 'Sets the TTL of hash fields, in seconds.',
-  args: [KEY, { name: 'seconds', type: 'integer' }, EXPIRE_CONDITION, FIELDS_ARG],
+  args: `key seconds:int [condition: NX|XX|GT|LT] ${FIELDS_ARG}`,
   run(call: Call) {
     expireFields(call, SECOND, call.now);
   },
@@ -69,7 +68,7 @@ export const hpexpire: CommandSpec = {
   ...FORM,
   name: 'hpexpire',
   summary: 'Sets the TTL of hash fields, in milliseconds.',
-  args: [KEY, { name: 'milliseconds', type: 'integer' }, EXPIRE_CONDITION, FIELDS_ARG],
+  args: `key milliseconds:int [condition: NX|XX|GT|LT] ${FIELDS_ARG}`,
   run(call: Call) {
     expireFields(call, MILLISECOND, call.now);
   },
@@ -79,7 +78,7 @@ export const hexpireat: CommandSpec = {
   ...FORM,
   name: 'hexpireat',
   summary: 'Sets the expiry time of hash fields, as a Unix time in seconds.',
-  args: [KEY, { name: 'unix-time-seconds', type: 'unix-time' }, EXPIRE_CONDITION, FIELDS_ARG],
+  args: `key unix-time-seconds:time [condition: NX|XX|GT|LT] ${FIELDS_ARG}`,
   run(call: Call) {
     expireFields(call, SECOND, 0);
   },
@@ -89,7 +88,7 @@ export const hpexpireat: CommandSpec = {
   ...FORM,
   name: 'hpexpireat',
   summary: 'Sets the expiry time of hash fields, as a Unix time in milliseconds.',
-  args: [KEY, { name: 'unix-time-milliseconds', type: 'unix-time' }, EXPIRE_CONDITION, FIELDS_ARG],
+  args: `key unix-time-milliseconds:time [condition: NX|XX|GT|LT] ${FIELDS_ARG}`,
   run(call: Call) {
     expireFields(call, MILLISECOND, 0);
   },
@@ -104,7 +103,7 @@ export const hpersist: CommandSpec = {
   arity: -5,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'update'])],
-  args: [KEY, FIELDS_ARG],
+  args: `key ${FIELDS_ARG}`,
   reply: { arrayOf: { oneOf: [{ const: -2 }, { const: -1 }, { const: 1 }] } },
   run(call: Call) {
     const { args, reply } = call;

@@ -11,10 +11,8 @@ import type { Args } from '../../resp/args.js';
 import { invalidExpire, wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec } from '../../server/api/command.js';
 import { untilNul } from '../../text/c-string.js';
 import { INT64_MAX } from '../../text/int64.js';
-import { FIELD_LIST } from './access.js';
 
 /** Adds the error replies that name the type's elements. */
 function withErrors(type: FieldType, title: string) {
@@ -52,21 +50,7 @@ const NEGATIVE_TIME = new ReplyError('ERR invalid expire time, must be >= 0');
 /** The ways in which a request with a field list can be malformed. */
 export type FieldFault = 'no fields' | 'no count' | 'no time' | 'count mismatch' | 'unknown option';
 
-export const NUM_FIELDS: ArgSpec = { name: 'numfields', type: 'integer' };
-/** `FIELDS numfields field [field …]` */
-export const FIELDS_ARG: ArgSpec = {
-  name: 'fields',
-  type: 'block',
-  token: 'FIELDS',
-  args: [NUM_FIELDS, FIELD_LIST],
-};
-/** The times of HGETEX and HSETEX. */
-export const TIME_ARGS: readonly ArgSpec[] = [
-  { name: 'seconds', type: 'integer', token: 'EX' },
-  { name: 'milliseconds', type: 'integer', token: 'PX' },
-  { name: 'unix-time-seconds', type: 'unix-time', token: 'EXAT' },
-  { name: 'unix-time-milliseconds', type: 'unix-time', token: 'PXAT' },
-];
+export const FIELDS_ARG = '(FIELDS numfields:int field...)';
 
 /** The latest expiry time that Redis 8 accepts, in Unix ms: in the year 4199. */
 const REDIS_MAX_EXPIRY_MS = 2 ** 46 - 1;

@@ -8,7 +8,7 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { replyElements } from '../reply-listpack.js';
-import { FIELDS, KEY, openForRead, replyField, replyValue } from './access.js';
+import { FIELDS, openForRead, replyField, replyValue } from './access.js';
 
 /** Declaration fields shared by the commands. */
 const FORM = {
@@ -18,7 +18,7 @@ const FORM = {
   arity: 2,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY],
+  args: 'key',
   tips: ['nondeterministic_output_order'],
 } as const;
 

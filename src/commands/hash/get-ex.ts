@@ -7,11 +7,12 @@
 
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
+import { TIME_ARGS } from '../expiry-args.js';
 import { oneKey } from '../key-specs.js';
-import { FIELDS, KEY, Met, meet, noteField, openForWrite, replyValue } from './access.js';
+import { FIELDS, Met, meet, noteField, openForWrite, replyValue } from './access.js';
 import { notifyRemoved } from './delete.js';
 import { changedFields, notifyDropped, propagateFieldExpiries, removedFields } from './expire.js';
-import { FIELDS_ARG, fieldListError, OF_FIELDS, parseFieldList, TIME_ARGS } from './field-list.js';
+import { FIELDS_ARG, fieldListError, OF_FIELDS, parseFieldList } from './field-list.js';
 import { FieldOption, type FieldSyntax, parseFieldRequest, TIMES } from './field-options.js';
 import { checkAsRedis8 } from './redis-8-syntax.js';
 
@@ -41,16 +42,7 @@ export const hgetex: CommandSpec = {
       notes: 'RW and UPDATE because the TTLs of the fields change',
     },
   ],
-  args: [
-    KEY,
-    {
-      name: 'expiration',
-      type: 'oneof',
-      optional: true,
-      args: [...TIME_ARGS, { name: 'persist', type: 'pure-token', token: 'PERSIST' }],
-    },
-    FIELDS_ARG,
-  ],
+  args: `key [expiration: ${TIME_ARGS}|PERSIST] ${FIELDS_ARG}`,
   reply: { arrayOf: { oneOf: ['bulk', 'null'] } },
   run(call: Call) {
     const found = openForWrite(call);
@@ -72,7 +64,7 @@ export const hgetdel: CommandSpec = {
   arity: -5,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'access', 'delete'])],
-  args: [KEY, FIELDS_ARG],
+  args: `key ${FIELDS_ARG}`,
   reply: { arrayOf: { oneOf: ['bulk', 'null'] } },
   run(call: Call) {
     const { args } = call;

@@ -4,12 +4,9 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import {
-  FIELD,
-  FIELD_LIST,
   FIELDS,
   FIELDS_FROM_SECOND,
   findLive,
-  KEY,
   Met,
   meet,
   ONE_FIELD,
@@ -26,7 +23,7 @@ export const hget: CommandSpec = {
   arity: 3,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, FIELD],
+  args: 'key field',
   members: ONE_FIELD,
   reply: { oneOf: ['bulk', 'null'] },
   run(call: Call) {
@@ -44,7 +41,7 @@ export const hmget: CommandSpec = {
   arity: -3,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, FIELD_LIST],
+  args: 'key field...',
   members: FIELDS_FROM_SECOND,
   reply: { arrayOf: { oneOf: ['bulk', 'null'] } },
   run(call: Call) {
@@ -75,7 +72,7 @@ export const hexists: CommandSpec = {
   arity: 3,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO'])],
-  args: [KEY, FIELD],
+  args: 'key field',
   members: ONE_FIELD,
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
@@ -92,7 +89,7 @@ export const hstrlen: CommandSpec = {
   arity: 3,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO'])],
-  args: [KEY, FIELD],
+  args: 'key field',
   members: ONE_FIELD,
   reply: 'integer',
   run(call: Call) {
@@ -109,7 +106,7 @@ export const hlen: CommandSpec = {
   arity: 2,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO'])],
-  args: [KEY],
+  args: 'key',
   reply: 'integer',
   run(call: Call) {
     // As in Redis 7.4, expired fields count until they are deleted, which keeps HLEN O(1).

@@ -10,12 +10,12 @@ import { KindSet } from '../../keyspace/kinds.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import type { Fieldset } from '../../server/api/fieldsets.js';
 import { oneKey } from '../key-specs.js';
 import { propagateBlessing, propagateElements } from '../propagate-elements.js';
 import { helpCommand } from '../server/help.js';
-import { FIELD_LIST, FIELDS, KEY, VALUE } from './access.js';
+import { FIELDS } from './access.js';
 
 /** Memory limit for the fieldsets of one connection. */
 const MAX_FIELDSETS_BYTES = 16 * 1024 * 1024;
@@ -31,7 +31,6 @@ const TOO_BIG = new ReplyError(
   `ERR the fieldsets of a connection may take ${MAX_FIELDSETS_BYTES} bytes; use HIMPORT DISCARD`,
 );
 
-const NAME: ArgSpec = { name: 'fieldset-name', type: 'string' };
 const IMPORTING = { since: '8.10.0', group: 'hash', complexity: 'O(1)' } as const;
 const ON_ALL_SHARDS = ['request_policy:all_shards'];
 
@@ -43,7 +42,7 @@ const prepare: CommandSpec = {
   arity: -4,
   flags: ['denyoom', 'noscript'],
   traits: ['UsesConnection'],
-  args: [NAME, FIELD_LIST],
+  args: 'fieldset-name field...',
   tips: ON_ALL_SHARDS,
   reply: 'OK',
   run({ args, client, reply }: Call) {
@@ -69,7 +68,7 @@ const set: CommandSpec = {
   flags: ['write', 'denyoom', 'noscript'],
   traits: ['UsesConnection'],
   keys: [oneKey(['OW', 'update'], 2)],
-  args: [KEY, NAME, { ...VALUE, multiple: true }],
+  args: 'key fieldset-name value...',
   reply: 'OK',
   run(call: Call) {
     const { args, client, reply } = call;
@@ -94,7 +93,7 @@ const discard: CommandSpec = {
   arity: 3,
   flags: ['noscript'],
   traits: ['UsesConnection'],
-  args: [NAME],
+  args: 'fieldset-name',
   tips: ON_ALL_SHARDS,
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run({ args, client: { fieldsets }, reply }: Call) {

@@ -27,7 +27,7 @@ import {
   readLongDouble,
 } from '../../text/longdouble.js';
 import { oneKey } from '../key-specs.js';
-import { FIELD, FIELDS, findLive, KEY, keep, noteField, ONE_FIELD, openOrBegin } from './access.js';
+import { FIELDS, findLive, keep, noteField, ONE_FIELD, openOrBegin } from './access.js';
 import { propagateFieldExpiries } from './expire.js';
 
 const VALUE_NOT_AN_INTEGER = new ReplyError('ERR hash value is not an integer');
@@ -50,7 +50,7 @@ export const hincrby: CommandSpec = {
   arity: 4,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'access', 'update'])],
-  args: [KEY, FIELD, { name: 'increment', type: 'integer' }],
+  args: 'key field increment:int',
   members: ONE_FIELD,
   reply: 'integer',
   run(call: Call) {
@@ -80,7 +80,7 @@ export const hincrbyfloat: CommandSpec = {
   arity: 4,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'access', 'update'])],
-  args: [KEY, FIELD, { name: 'increment', type: 'double' }],
+  args: 'key field increment:double',
   members: ONE_FIELD,
   reply: 'bulk',
   run(call: Call) {

@@ -13,14 +13,7 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { INT64_MAX } from '../../text/int64.js';
 import { checkDrawn } from '../draw-limit.js';
 import { oneKey } from '../key-specs.js';
-import {
-  FIELDS,
-  KEY,
-  openForRead,
-  removesExpiredFields,
-  replyField,
-  replyValue,
-} from './access.js';
+import { FIELDS, openForRead, removesExpiredFields, replyField, replyValue } from './access.js';
 
 const OUTSIDE_LONG = new ReplyError(
   `ERR value is out of range, value must between -${INT64_MAX} and ${INT64_MAX}`,
@@ -40,18 +33,7 @@ export const hrandfield: CommandSpec = {
   arity: -2,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [
-    KEY,
-    {
-      name: 'options',
-      type: 'block',
-      optional: true,
-      args: [
-        { name: 'count', type: 'integer' },
-        { name: 'withvalues', type: 'pure-token', token: 'WITHVALUES', optional: true },
-      ],
-    },
-  ],
+  args: 'key [options: count:int [WITHVALUES]]',
   tips: ['nondeterministic_output'],
   reply: {
     oneOf: ['null', 'bulk', { arrayOf: 'bulk' }, { arrayOf: { tuple: ['bulk', 'bulk'] } }],

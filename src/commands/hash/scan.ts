@@ -17,7 +17,7 @@ import {
   type ScanOptions,
   scanDict,
 } from '../scan-options.js';
-import { FIELDS, KEY, replyField, replyValue } from './access.js';
+import { FIELDS, replyField, replyValue } from './access.js';
 
 export const hscan: CommandSpec = {
   name: 'hscan',
@@ -28,12 +28,7 @@ export const hscan: CommandSpec = {
   arity: -3,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [
-    KEY,
-    { name: 'cursor', type: 'integer' },
-    ...SCAN_ARGS,
-    { name: 'novalues', type: 'pure-token', token: 'NOVALUES', optional: true, since: '7.4.0' },
-  ],
+  args: `key cursor:int ${SCAN_ARGS} [NOVALUES]@7.4.0`,
   tips: ['nondeterministic_output'],
   reply: { tuple: ['bulk', { arrayOf: 'bulk' }] },
   run(call: Call) {

@@ -11,19 +11,12 @@ import { EventClass } from '../../keyspace/events.js';
 import { notifyExpired } from '../../keyspace/hash/expire-fields.js';
 import { SYNTAX_ERROR, wrongArity } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
+import { TIME_ARGS } from '../expiry-args.js';
 import { oneKey } from '../key-specs.js';
-import { DATA, FIELDS, find, KEY, keep, Met, meet, notePairs, openOrBegin } from './access.js';
+import { FIELDS, find, keep, Met, meet, notePairs, openOrBegin } from './access.js';
 import { propagateFieldExpiries, removedFields } from './expire.js';
-import {
-  listOf,
-  NO_TIME,
-  NUM_FIELDS,
-  OF_FIELDS,
-  TIME_ARGS,
-  TIME_OR_KEEPTTL,
-  unknownArgument,
-} from './field-list.js';
+import { listOf, NO_TIME, OF_FIELDS, TIME_OR_KEEPTTL, unknownArgument } from './field-list.js';
 import {
   FieldOption,
   type FieldRequest,
@@ -52,12 +45,7 @@ const SYNTAX: FieldSyntax = {
   },
 };
 
-export const EXPIRATION: ArgSpec = {
-  name: 'expiration',
-  type: 'oneof',
-  optional: true,
-  args: [...TIME_ARGS, { name: 'keepttl', type: 'pure-token', token: 'KEEPTTL' }],
-};
+export const EXPIRATION = `[expiration: ${TIME_ARGS}|KEEPTTL]`;
 
 export const hsetex: CommandSpec = {
   name: 'hsetex',
@@ -68,30 +56,9 @@ export const hsetex: CommandSpec = {
   arity: -6,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'update'])],
-  args: [
-    KEY,
-    {
-      name: 'key-condition',
-      type: 'oneof',
-      optional: true,
-      since: '9.0.0',
-      args: [
-        { name: 'nx', type: 'pure-token', token: 'NX' },
-        { name: 'xx', type: 'pure-token', token: 'XX' },
-      ],
-    },
-    {
-      name: 'condition',
-      type: 'oneof',
-      optional: true,
-      args: [
-        { name: 'fnx', type: 'pure-token', token: 'FNX' },
-        { name: 'fxx', type: 'pure-token', token: 'FXX' },
-      ],
-    },
-    EXPIRATION,
-    { name: 'fields', type: 'block', token: 'FIELDS', args: [NUM_FIELDS, DATA] },
-  ],
+  args:
+    `key [key-condition: NX|XX]@9.0.0 [condition: FNX|FXX] ${EXPIRATION} ` +
+    '(FIELDS numfields:int (data: field value)...)',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     if (call.follows.strictFieldExpiry) checkAsRedis8(call, 2, SYNTAX);

@@ -10,11 +10,8 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import {
-  DATA,
-  FIELD,
   FIELDS,
   findLive,
-  KEY,
   keep,
   noteField,
   notePairs,
@@ -22,7 +19,6 @@ import {
   openOrBegin,
   PAIRS_FROM_SECOND,
   setField,
-  VALUE,
 } from './access.js';
 
 export const hset: CommandSpec = {
@@ -34,7 +30,7 @@ export const hset: CommandSpec = {
   arity: -4,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'update'])],
-  args: [KEY, DATA],
+  args: 'key (data: field value)...',
   history: [['4.0.0', 'Takes several fields and values.']],
   members: PAIRS_FROM_SECOND,
   reply: 'integer',
@@ -52,7 +48,7 @@ export const hmset: CommandSpec = {
   arity: -4,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'update'])],
-  args: [KEY, DATA],
+  args: 'key (data: field value)...',
   deprecated: { since: '4.0.0', replacedBy: '`HSET` with multiple field-value pairs' },
   docFlags: ['deprecated'],
   members: PAIRS_FROM_SECOND,
@@ -72,7 +68,7 @@ export const hsetnx: CommandSpec = {
   arity: 4,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'insert'])],
-  args: [KEY, FIELD, VALUE],
+  args: 'key field value',
   members: ONE_FIELD,
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {

@@ -6,7 +6,7 @@
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { FIELDS, find, KEY, openForRead } from './access.js';
+import { FIELDS, find, openForRead } from './access.js';
 import { NO_DEADLINE, NO_FIELD } from './expire.js';
 import { FIELDS_ARG, MILLISECOND, parseFieldList, SECOND } from './field-list.js';
 
@@ -18,7 +18,7 @@ const FORM = {
   arity: -5,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, FIELDS_ARG],
+  args: `key ${FIELDS_ARG}`,
   reply: { arrayOf: 'integer' },
 } as const;
 

@@ -25,10 +25,7 @@ export const pfadd: CommandSpec = {
   arity: -2,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'insert'])],
-  args: [
-    { name: 'key', type: 'key', keySpec: 0 },
-    { name: 'element', type: 'string', optional: true, multiple: true },
-  ],
+  args: 'key [element]...',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     const found = call.write(1);
@@ -53,10 +50,7 @@ export const pfmerge: CommandSpec = {
   arity: -2,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RW', 'access', 'insert']), allKeys(['RO', 'access'], 2)],
-  args: [
-    { name: 'destkey', type: 'key', keySpec: 0 },
-    { name: 'sourcekey', type: 'key', keySpec: 1, optional: true, multiple: true },
-  ],
+  args: 'destkey:key [sourcekey:key]...',
   reply: 'OK',
   // The key specs do not match a request without sources.
   getKeys: (args) => (args.count === 2 ? [{ index: 1, flags: ['RW', 'access', 'insert'] }] : []),

@@ -32,7 +32,7 @@ export const pfcount: CommandSpec = {
       notes: 'RW because the estimate is cached in the value, and that change is replicated',
     },
   ],
-  args: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
+  args: 'key...',
   reply: 'integer',
   run(call: Call) {
     if (call.args.count > 2) countUnion(call);

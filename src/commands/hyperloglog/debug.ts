@@ -24,10 +24,7 @@ export const pfdebug: CommandSpec = {
   arity: 3,
   flags: ['write', 'denyoom', 'admin'],
   keys: [oneKey(['RW', 'access'], 2)],
-  args: [
-    { name: 'subcommand', type: 'string' },
-    { name: 'key', type: 'key', keySpec: 0 },
-  ],
+  args: 'subcommand key',
   docFlags: ['syscmd'],
   reply: 'any',
   run(call: Call) {

@@ -7,7 +7,7 @@ import { EventClass } from '../../keyspace/events.js';
 import { NO_SUCH_KEY, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { beginScanned, parseCursor } from '../scan-options.js';
 import { helpCommand } from '../server/help.js';
@@ -20,16 +20,13 @@ const BAD_COUNT = new ReplyError(
 const DEFAULT_COUNT = 1024;
 const NO_EVICT = 'NO-EVICT';
 
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
-const FLAG: ArgSpec = { name: 'no-evict', type: 'pure-token', token: NO_EVICT };
-
 const FORM = { since: '8.12.0', group: 'generic', complexity: 'O(1)' } as const;
 const CHANGING = {
   ...FORM,
   arity: 4,
   categories: ['-keyspace', 'dangerous'],
   keys: [oneKey(['RW'], 2)],
-  args: [KEY, FLAG],
+  args: 'key NO-EVICT',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
 } satisfies Partial<CommandSpec>;
 
@@ -56,7 +53,7 @@ const get: CommandSpec = {
   arity: 3,
   flags: ['fast'],
   keys: [oneKey(['RO'], 2)],
-  args: [KEY],
+  args: 'key',
   reply: { arrayOf: 'bulk' },
   run(call: Call) {
     const e = call.readNoTouch(2);
@@ -74,11 +71,7 @@ const scan: CommandSpec = {
   complexity: 'O(1) per call; O(N) for a full iteration over N keys.',
   arity: -4,
   flags: [],
-  args: [
-    { name: 'cursor', type: 'integer' },
-    FLAG,
-    { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-  ],
+  args: 'cursor:int NO-EVICT [COUNT count:int]',
   tips: ['nondeterministic_output', 'request_policy:special', 'response_policy:special'],
   reply: { tuple: ['bulk', { arrayOf: 'bulk' }] },
   run(call: Call) {

@@ -26,12 +26,7 @@ export const copy: CommandSpec = {
   flags: ['write', 'denyoom'],
   databases: { use: 'destination', positions: databasesOfCopy },
   keys: [oneKey(['RO', 'access']), oneKey(['OW', 'update'], 2)],
-  args: [
-    { name: 'source', type: 'key', keySpec: 0 },
-    { name: 'destination', type: 'key', keySpec: 1 },
-    { name: 'destination-db', type: 'integer', token: 'DB', optional: true },
-    { name: 'replace', type: 'pure-token', token: 'REPLACE', optional: true },
-  ],
+  args: 'source:key destination:key [DB destination-db:int] [REPLACE]',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     const { args, db, reply } = call;
@@ -70,11 +65,7 @@ export const move: CommandSpec = {
   flags: ['write', 'fast'],
   databases: { use: 'destination', positions: () => [2] },
   keys: [oneKey(['RW', 'access', 'update'])],
-  args: [
-    { name: 'key', type: 'key', keySpec: 0 },
-    { name: 'db', type: 'integer' },
-    { name: 'replace', type: 'pure-token', token: 'REPLACE', optional: true, since: '9.2.0' },
-  ],
+  args: 'key db:int [REPLACE]@9.2.0',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     const { args, db, reply } = call;

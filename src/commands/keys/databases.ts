@@ -9,19 +9,11 @@ import type { Database } from '../../keyspace/database.js';
 import { DB_INDEX_OUT_OF_RANGE, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { asSent } from '../as-sent.js';
 import { visibleKeyCount } from './hidden-keys.js';
 
-const FLUSH_TYPE: ArgSpec = {
-  name: 'flush-type',
-  type: 'oneof',
-  optional: true,
-  args: [
-    { name: 'async', type: 'pure-token', token: 'ASYNC', since: '4.0.0' },
-    { name: 'sync', type: 'pure-token', token: 'SYNC', since: '6.2.0' },
-  ],
-};
+const FLUSH_TYPE = '[flush-type: ASYNC@4.0.0|SYNC@6.2.0]';
 const FLUSH_HISTORY = [
   ['4.0.0', 'Takes `ASYNC`.'],
   ['6.2.0', 'Takes `SYNC`.'],
@@ -57,7 +49,7 @@ export const flushdb: CommandSpec = {
   arity: -1,
   flags: ['write'],
   categories: ['keyspace', 'dangerous'],
-  args: [FLUSH_TYPE],
+  args: FLUSH_TYPE,
   history: FLUSH_HISTORY,
   tips: FLUSH_TIPS,
   reply: 'OK',
@@ -76,7 +68,7 @@ export const flushall: CommandSpec = {
   flags: ['write'],
   databases: { use: 'all' },
   categories: ['keyspace', 'dangerous'],
-  args: [FLUSH_TYPE],
+  args: FLUSH_TYPE,
   history: FLUSH_HISTORY,
   tips: FLUSH_TIPS,
   reply: 'OK',
@@ -115,10 +107,7 @@ export const swapdb: CommandSpec = {
   flags: ['write', 'fast'],
   databases: { use: 'swap', positions: () => [1, 2] },
   categories: ['keyspace', 'dangerous'],
-  args: [
-    { name: 'index1', type: 'integer' },
-    { name: 'index2', type: 'integer' },
-  ],
+  args: 'index1:int index2:int',
   reply: 'OK',
   run(call: Call) {
     const { args, keyspace } = call;

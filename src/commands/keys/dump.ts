@@ -12,7 +12,7 @@ export const dump: CommandSpec = {
   arity: 2,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [{ name: 'key', type: 'key', keySpec: 0 }],
+  args: 'key',
   tips: ['nondeterministic_output'],
   reply: { oneOf: ['bulk', 'null'] },
   run(call: Call) {

@@ -15,7 +15,7 @@ export const exists: CommandSpec = {
   arity: -2,
   flags: ['readonly', 'fast'],
   keys: [allKeys(['RO'])],
-  args: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
+  args: 'key...',
   history: [['3.0.3', 'Takes several keys.']],
   tips: ACROSS_SHARDS,
   reply: 'integer',
@@ -35,7 +35,7 @@ export const touch: CommandSpec = {
   arity: -2,
   flags: ['readonly', 'fast'],
   keys: [allKeys(['RO'])],
-  args: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
+  args: 'key...',
   tips: ACROSS_SHARDS,
   reply: 'integer',
   run(call: Call) {
@@ -59,7 +59,7 @@ export const type: CommandSpec = {
   arity: 2,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO'])],
-  args: [{ name: 'key', type: 'key', keySpec: 0 }],
+  args: 'key',
   reply: 'status',
   run(call: Call) {
     const e = call.readNoTouch(1);

@@ -11,14 +11,10 @@ import { EventClass } from '../../keyspace/events.js';
 import { invalidExpire } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { untilNul } from '../../text/c-string.js';
 import { INT64_MAX, INT64_MIN } from '../../text/int64.js';
-import { EXPIRE_CONDITION } from '../expire-condition.js';
 import { oneKey } from '../key-specs.js';
-
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
-const CONDITION: ArgSpec = { ...EXPIRE_CONDITION, since: '7.0.0' };
 
 /** Declaration fields shared by the commands. */
 const FORM = {
@@ -52,7 +48,7 @@ export const expire: CommandSpec = {
   name: 'expire',
   summary: "Sets a key's TTL, in seconds.",
   since: '1.0.0',
-  args: [KEY, { name: 'seconds', type: 'integer' }, CONDITION],
+  args: 'key seconds:int [condition: NX|XX|GT|LT]@7.0.0',
   run(call: Call) {
     expireKey(call, SECOND, call.now);
   },
@@ -63,7 +59,7 @@ export const pexpire: CommandSpec = {
   name: 'pexpire',
   summary: "Sets a key's TTL, in milliseconds.",
   since: '2.6.0',
-  args: [KEY, { name: 'milliseconds', type: 'integer' }, CONDITION],
+  args: 'key milliseconds:int [condition: NX|XX|GT|LT]@7.0.0',
   run(call: Call) {
     expireKey(call, MILLISECOND, call.now);
   },
@@ -74,7 +70,7 @@ export const expireat: CommandSpec = {
   name: 'expireat',
   summary: "Sets a key's expiry time, as a Unix time in seconds.",
   since: '1.2.0',
-  args: [KEY, { name: 'unix-time-seconds', type: 'unix-time' }, CONDITION],
+  args: 'key unix-time-seconds:time [condition: NX|XX|GT|LT]@7.0.0',
   run(call: Call) {
     expireKey(call, SECOND, 0);
   },
@@ -85,7 +81,7 @@ export const pexpireat: CommandSpec = {
   name: 'pexpireat',
   summary: "Sets a key's expiry time, as a Unix time in milliseconds.",
   since: '2.6.0',
-  args: [KEY, { name: 'unix-time-milliseconds', type: 'unix-time' }, CONDITION],
+  args: 'key unix-time-milliseconds:time [condition: NX|XX|GT|LT]@7.0.0',
   run(call: Call) {
     expireKey(call, MILLISECOND, 0);
   },
@@ -100,7 +96,7 @@ export const persist: CommandSpec = {
   arity: 2,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'update'])],
-  args: [KEY],
+  args: 'key',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     const e = call.write(1);

@@ -62,50 +62,10 @@ export const migrate: CommandSpec = {
       find: { lastKey: -1, step: 1, limit: 0 },
     },
   ],
-  args: [
-    { name: 'host', type: 'string' },
-    { name: 'port', type: 'integer' },
-    {
-      name: 'key-selector',
-      type: 'oneof',
-      args: [
-        { name: 'key', type: 'key', keySpec: 0 },
-        { name: 'empty-string', type: 'pure-token', token: '' },
-      ],
-    },
-    { name: 'destination-db', type: 'integer' },
-    { name: 'timeout', type: 'integer' },
-    { name: 'copy', type: 'pure-token', token: 'COPY', optional: true, since: '3.0.0' },
-    { name: 'replace', type: 'pure-token', token: 'REPLACE', optional: true, since: '3.0.0' },
-    {
-      name: 'authentication',
-      type: 'oneof',
-      optional: true,
-      args: [
-        { name: 'auth', type: 'string', token: 'AUTH', display: 'password', since: '4.0.7' },
-        {
-          name: 'auth2',
-          type: 'block',
-          token: 'AUTH2',
-          since: '6.0.0',
-          args: [
-            { name: 'username', type: 'string' },
-            { name: 'password', type: 'string' },
-          ],
-        },
-      ],
-    },
-    {
-      name: 'keys',
-      type: 'key',
-      token: 'KEYS',
-      display: 'key',
-      keySpec: 1,
-      optional: true,
-      multiple: true,
-      since: '3.0.6',
-    },
-  ],
+  args:
+    'host port:int (key-selector: key|(empty-string: "")) destination-db:int timeout:int ' +
+    '[COPY]@3.0.0 [REPLACE]@3.0.0 [authentication: (auth: AUTH password)@4.0.7|' +
+    '(AUTH2 username password)@6.0.0] [keys: KEYS key...]@3.0.6',
   history: [
     ['3.0.0', 'Takes `COPY` and `REPLACE`.'],
     ['3.0.6', 'Takes `KEYS`.'],

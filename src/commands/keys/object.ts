@@ -36,7 +36,7 @@ const FORM = {
   arity: 3,
   flags: ['readonly'],
   keys: [oneKey(['RO'], 2)],
-  args: [{ name: 'key', type: 'key', keySpec: 0 }],
+  args: 'key',
   tips: ['nondeterministic_output'],
 } as const;
 

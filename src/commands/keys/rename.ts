@@ -4,14 +4,9 @@ import { EventClass } from '../../keyspace/events.js';
 import { typeOf } from '../../keyspace/type-of.js';
 import { NO_SUCH_KEY } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { moveEntry } from './transfer.js';
-
-const ARGS: readonly ArgSpec[] = [
-  { name: 'key', type: 'key', keySpec: 0 },
-  { name: 'newkey', type: 'key', keySpec: 1 },
-];
 
 export const rename: CommandSpec = {
   name: 'rename',
@@ -22,7 +17,7 @@ export const rename: CommandSpec = {
   arity: 3,
   flags: ['write'],
   keys: [oneKey(['RW', 'access', 'delete']), oneKey(['OW', 'update'], 2)],
-  args: ARGS,
+  args: 'key newkey:key',
   reply: 'OK',
   run(call: Call) {
     const { args, db, keyspace, reply } = call;
@@ -48,7 +43,7 @@ export const renamenx: CommandSpec = {
   arity: 3,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'access', 'delete']), oneKey(['OW', 'insert'], 2)],
-  args: ARGS,
+  args: 'key newkey:key',
   history: [['3.2.0', 'Renaming a key to itself is no longer an error.']],
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {

@@ -45,15 +45,9 @@ const FORM = {
     'O(N*M) for a value of N elements with M bytes each on average; O(N*M*log(N)) for a sorted set.',
   arity: -4,
   keys: [oneKey(['OW', 'update'])],
-  args: [
-    { name: 'key', type: 'key', keySpec: 0 },
-    { name: 'ttl', type: 'integer' },
-    { name: 'serialized-value', type: 'string' },
-    { name: 'replace', type: 'pure-token', token: 'REPLACE', optional: true, since: '3.0.0' },
-    { name: 'absttl', type: 'pure-token', token: 'ABSTTL', optional: true, since: '5.0.0' },
-    { name: 'seconds', type: 'integer', token: 'IDLETIME', optional: true, since: '5.0.0' },
-    { name: 'frequency', type: 'integer', token: 'FREQ', optional: true, since: '5.0.0' },
-  ],
+  args:
+    'key ttl:int serialized-value [REPLACE]@3.0.0 [ABSTTL]@5.0.0 ' +
+    '[IDLETIME seconds:int]@5.0.0 [FREQ frequency:int]@5.0.0',
   history: [
     ['3.0.0', 'Takes `REPLACE`.'],
     ['5.0.0', 'Takes `ABSTTL`.'],

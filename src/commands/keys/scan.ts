@@ -33,11 +33,7 @@ export const scan: CommandSpec = {
   complexity: 'O(1) per call; O(N) for a full iteration over N keys.',
   arity: -2,
   flags: ['readonly', 'touches_arbitrary_keys'],
-  args: [
-    { name: 'cursor', type: 'integer' },
-    ...SCAN_ARGS,
-    { name: 'type', type: 'string', token: 'TYPE', optional: true, since: '6.0.0' },
-  ],
+  args: `cursor:int ${SCAN_ARGS} [TYPE type]@6.0.0`,
   history: [['6.0.0', 'Takes `TYPE`.']],
   tips: ['nondeterministic_output', 'request_policy:special', 'response_policy:special'],
   reply: { tuple: ['bulk', { arrayOf: 'bulk' }] },
@@ -71,7 +67,7 @@ export const keys: CommandSpec = {
   arity: 2,
   flags: ['readonly'],
   categories: ['dangerous'],
-  args: [{ name: 'pattern', type: 'pattern' }],
+  args: 'pattern:glob',
   tips: ['request_policy:all_shards', 'nondeterministic_output_order'],
   reply: { arrayOf: 'bulk' },
   run(call: Call) {

@@ -20,7 +20,7 @@ const FORM = {
   arity: 2,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO', 'access'])],
-  args: [{ name: 'key', type: 'key', keySpec: 0 }],
+  args: 'key',
   reply: 'integer',
 } as const;
 

@@ -9,12 +9,11 @@ import { ListEnd } from '../../keyspace/list/list.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { parseTimeout } from '../block-timeout.js';
-import { endArgument, parseEnd, popName } from './arguments.js';
-import { MOVE_ARGS, MOVE_ENDS, MOVE_KEYS, moveElement } from './move.js';
+import { parseEnd, popName } from './arguments.js';
+import { MOVE_ENDS, MOVE_KEYS, moveElement } from './move.js';
 import { parseMultiPop, popFromFirst, popOne } from './pop.js';
 import { list } from './windows.js';
 
-const TIMEOUT = { name: 'timeout', type: 'double' } as const;
 const TIMEOUT_IS_DOUBLE = [['6.0.0', '`timeout` may have a fractional part.']] as const;
 
 const POP = {
@@ -30,7 +29,7 @@ const POP = {
       find: { lastKey: -2, step: 1, limit: 0 },
     },
   ],
-  args: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }, TIMEOUT],
+  args: 'key... timeout:double',
   history: TIMEOUT_IS_DOUBLE,
   reply: { oneOf: ['null', { tuple: ['bulk', 'bulk'] }] },
 } as const satisfies Partial<CommandSpec>;
@@ -68,13 +67,7 @@ export const blmpop: CommandSpec = {
       find: { keyNumIndex: 0, firstKey: 1, step: 1 },
     },
   ],
-  args: [
-    TIMEOUT,
-    { name: 'numkeys', type: 'integer' },
-    { name: 'key', type: 'key', keySpec: 0, multiple: true },
-    endArgument('where'),
-    { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-  ],
+  args: 'timeout:double numkeys:int key... (where: LEFT|RIGHT) [COUNT count:int]',
   reply: { oneOf: ['null', { tuple: ['bulk', { arrayOf: 'bulk' }] }] },
   run(call: Call) {
     const { end, count, keys } = parseMultiPop(call, 2);
@@ -92,7 +85,7 @@ export const blmove: CommandSpec = {
   arity: 6,
   flags: ['write', 'denyoom', 'blocking'],
   keys: MOVE_KEYS,
-  args: [...MOVE_ARGS, ...MOVE_ENDS, TIMEOUT],
+  args: `source:key destination:key ${MOVE_ENDS} timeout:double`,
   reply: { oneOf: ['bulk', 'null'] },
   run(call: Call) {
     const { args } = call;
@@ -118,7 +111,7 @@ export const brpoplpush: CommandSpec = {
   docFlags: ['deprecated'],
   deprecated: { since: '6.2.0', replacedBy: '`BLMOVE` with the `RIGHT` and `LEFT` arguments' },
   keys: MOVE_KEYS,
-  args: [...MOVE_ARGS, TIMEOUT],
+  args: 'source:key destination:key timeout:double',
   history: TIMEOUT_IS_DOUBLE,
   reply: { oneOf: ['bulk', 'null'] },
   run(call: Call) {

@@ -8,7 +8,6 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { KEY } from './arguments.js';
 import { cursor, list, needle } from './windows.js';
 
 const INDEX_OUT_OF_RANGE = new ReplyError('ERR index out of range');
@@ -22,7 +21,7 @@ export const lset: CommandSpec = {
   arity: 4,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RW', 'update'])],
-  args: [KEY, { name: 'index', type: 'integer' }, { name: 'element', type: 'string' }],
+  args: 'key index:int element',
   reply: 'OK',
   run(call: Call) {
     const { args, db } = call;
@@ -49,19 +48,7 @@ export const linsert: CommandSpec = {
   arity: 5,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RW', 'insert'])],
-  args: [
-    KEY,
-    {
-      name: 'where',
-      type: 'oneof',
-      args: [
-        { name: 'before', type: 'pure-token', token: 'BEFORE' },
-        { name: 'after', type: 'pure-token', token: 'AFTER' },
-      ],
-    },
-    { name: 'pivot', type: 'string' },
-    { name: 'element', type: 'string' },
-  ],
+  args: 'key (where: BEFORE|AFTER) pivot element',
   reply: 'integer',
   run(call: Call) {
     const { args, db, reply } = call;
@@ -93,7 +80,7 @@ export const lrem: CommandSpec = {
   arity: 4,
   flags: ['write'],
   keys: [oneKey(['RW', 'delete'])],
-  args: [KEY, { name: 'count', type: 'integer' }, { name: 'element', type: 'string' }],
+  args: 'key count:int element',
   reply: 'integer',
   run(call: Call) {
     const { args, db, reply } = call;

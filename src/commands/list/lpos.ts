@@ -6,7 +6,6 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { KEY } from './arguments.js';
 import { cursor, list, needle } from './windows.js';
 
 const RANK_ZERO = new ReplyError(
@@ -38,13 +37,7 @@ export const lpos: CommandSpec = {
   arity: -3,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [
-    KEY,
-    { name: 'element', type: 'string' },
-    { name: 'rank', type: 'integer', token: 'RANK', optional: true },
-    { name: 'num-matches', type: 'integer', token: 'COUNT', optional: true },
-    { name: 'len', type: 'integer', token: 'MAXLEN', optional: true },
-  ],
+  args: 'key element [RANK rank:int] [COUNT num-matches:int] [MAXLEN len:int]',
   reply: { oneOf: ['null', 'integer', { arrayOf: 'integer' }] },
   run(call: Call) {
     const { args, db, reply } = call;

@@ -14,11 +14,11 @@ import { ListEnd } from '../../keyspace/list/list.js';
 import type { Args } from '../../resp/args.js';
 import { COUNT_NOT_POSITIVE, SYNTAX_ERROR } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { parseTimeout } from '../block-timeout.js';
 import { propagateElements } from '../propagate-elements.js';
 import { parseEnd, popName } from './arguments.js';
-import { MOVE_ARGS, MOVE_ENDS, MOVE_KEYS } from './move.js';
+import { MOVE_ENDS, MOVE_KEYS } from './move.js';
 import { removed } from './pop.js';
 import { addList, pushEvent } from './push.js';
 import { destination, list } from './windows.js';
@@ -31,29 +31,7 @@ interface Move {
   readonly keepsOrder: boolean;
 }
 
-const HOW_MANY: ArgSpec = {
-  name: 'how-many',
-  type: 'block',
-  optional: true,
-  args: [
-    {
-      name: 'selector',
-      type: 'oneof',
-      args: [
-        { name: 'count', type: 'integer', token: 'COUNT' },
-        { name: 'exactly', type: 'integer', token: 'EXACTLY' },
-      ],
-    },
-    {
-      name: 'ordering',
-      type: 'oneof',
-      args: [
-        { name: 'obo', type: 'pure-token', token: 'OBO' },
-        { name: 'bulk', type: 'pure-token', token: 'BULK' },
-      ],
-    },
-  ],
-};
+const HOW_MANY = '[how-many: (selector: COUNT count:int|EXACTLY exactly:int) (ordering: OBO|BULK)]';
 
 export const lmovem: CommandSpec = {
   name: 'lmovem',
@@ -64,7 +42,7 @@ export const lmovem: CommandSpec = {
   arity: -5,
   flags: ['write', 'denyoom'],
   keys: MOVE_KEYS,
-  args: [...MOVE_ARGS, ...MOVE_ENDS, HOW_MANY],
+  args: `source:key destination:key ${MOVE_ENDS} ${HOW_MANY}`,
   reply: { oneOf: ['null', { arrayOf: 'bulk' }] },
   run(call: Call) {
     if (!moveElements(call, parseMove(call.args, 5))) call.reply.nilArray();
@@ -77,7 +55,7 @@ export const blmovem: CommandSpec = {
   summary: 'Like LMOVEM, but blocks until the source list can supply the elements.',
   arity: -6,
   flags: ['write', 'denyoom', 'blocking'],
-  args: [...MOVE_ARGS, ...MOVE_ENDS, { name: 'timeout', type: 'double' }, HOW_MANY],
+  args: `source:key destination:key ${MOVE_ENDS} timeout:double ${HOW_MANY}`,
   run(call: Call) {
     const move = parseMove(call.args, 6);
     const deadlineMs = parseTimeout(call, 5);

@@ -7,9 +7,9 @@ import { EventClass } from '../../keyspace/events.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import { ListEnd } from '../../keyspace/list/list.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec, KeySpec } from '../../server/api/command.js';
+import type { CommandSpec, KeySpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { endArgument, parseEnd } from './arguments.js';
+import { parseEnd } from './arguments.js';
 import { removed } from './pop.js';
 import { addList, pushEvent } from './push.js';
 import { destination, list } from './windows.js';
@@ -22,11 +22,7 @@ export const MOVE_KEYS: readonly KeySpec[] = [
   oneKey(['RW', 'access', 'delete']),
   oneKey(['RW', 'insert'], 2),
 ];
-export const MOVE_ARGS: readonly ArgSpec[] = [
-  { name: 'source', type: 'key', keySpec: 0 },
-  { name: 'destination', type: 'key', keySpec: 1 },
-];
-export const MOVE_ENDS: readonly ArgSpec[] = [endArgument('wherefrom'), endArgument('whereto')];
+export const MOVE_ENDS = '(wherefrom: LEFT|RIGHT) (whereto: LEFT|RIGHT)';
 
 export const lmove: CommandSpec = {
   name: 'lmove',
@@ -37,7 +33,7 @@ export const lmove: CommandSpec = {
   arity: 5,
   flags: ['write', 'denyoom'],
   keys: MOVE_KEYS,
-  args: [...MOVE_ARGS, ...MOVE_ENDS],
+  args: `source:key destination:key ${MOVE_ENDS}`,
   reply: { oneOf: ['bulk', 'null'] },
   run(call: Call) {
     const from = parseEnd(call.args, 3);
@@ -57,7 +53,7 @@ export const rpoplpush: CommandSpec = {
   docFlags: ['deprecated'],
   deprecated: { since: '6.2.0', replacedBy: '`LMOVE` with the `RIGHT` and `LEFT` arguments' },
   keys: MOVE_KEYS,
-  args: MOVE_ARGS,
+  args: 'source:key destination:key',
   reply: { oneOf: ['bulk', 'null'] },
   run(call: Call) {
     if (!moveElement(call, ListEnd.Tail, ListEnd.Head)) call.reply.nil();

@@ -15,7 +15,7 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { endArgument, KEY, parseEnd, popName } from './arguments.js';
+import { parseEnd, popName } from './arguments.js';
 import { replyFromTail, replyRange } from './reply.js';
 import { list } from './windows.js';
 
@@ -27,7 +27,7 @@ const COMMON = {
   arity: -2,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'access', 'delete'])],
-  args: [KEY, { name: 'count', type: 'integer', optional: true, since: '6.2.0' }],
+  args: 'key [count:int]@6.2.0',
   history: [['6.2.0', 'Takes a `count`.']],
   reply: { oneOf: ['null', 'bulk', { arrayOf: 'bulk' }] },
 } as const satisfies Partial<CommandSpec>;
@@ -67,12 +67,7 @@ export const lmpop: CommandSpec = {
       find: { keyNumIndex: 0, firstKey: 1, step: 1 },
     },
   ],
-  args: [
-    { name: 'numkeys', type: 'integer' },
-    { name: 'key', type: 'key', keySpec: 0, multiple: true },
-    endArgument('where'),
-    { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-  ],
+  args: 'numkeys:int key... (where: LEFT|RIGHT) [COUNT count:int]',
   reply: { oneOf: ['null', { tuple: ['bulk', { arrayOf: 'bulk' }] }] },
   run(call: Call) {
     const { end, count, keys } = parseMultiPop(call, 1);

@@ -5,7 +5,6 @@ import { EMPTY_LIST, ListEnd } from '../../keyspace/list/list.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { KEY } from './arguments.js';
 import { list } from './windows.js';
 
 const COMMON = {
@@ -14,7 +13,7 @@ const COMMON = {
   arity: -3,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'insert'])],
-  args: [KEY, { name: 'element', type: 'string', multiple: true }],
+  args: 'key element...',
   reply: 'integer',
 } as const satisfies Partial<CommandSpec>;
 

@@ -4,7 +4,6 @@ import { KindSet } from '../../keyspace/kinds.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { KEY } from './arguments.js';
 import { replyRange } from './reply.js';
 import { cursor, list } from './windows.js';
 
@@ -17,7 +16,7 @@ export const llen: CommandSpec = {
   arity: 2,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO'])],
-  args: [KEY],
+  args: 'key',
   reply: 'integer',
   run(call: Call) {
     const e = call.readKind(1, KindSet.List);
@@ -34,7 +33,7 @@ export const lindex: CommandSpec = {
   arity: 3,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, { name: 'index', type: 'integer' }],
+  args: 'key index:int',
   reply: { oneOf: ['bulk', 'null'] },
   run(call: Call) {
     const { args, db, reply } = call;
@@ -64,7 +63,7 @@ export const lrange: CommandSpec = {
   arity: 4,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, { name: 'start', type: 'integer' }, { name: 'stop', type: 'integer' }],
+  args: 'key start:int stop:int',
   reply: { arrayOf: 'bulk' },
   run(call: Call) {
     const { args, db, reply } = call;
@@ -90,7 +89,7 @@ export const ltrim: CommandSpec = {
   arity: 4,
   flags: ['write'],
   keys: [oneKey(['RW', 'delete'])],
-  args: [KEY, { name: 'start', type: 'integer' }, { name: 'stop', type: 'integer' }],
+  args: 'key start:int stop:int',
   reply: 'OK',
   run(call: Call) {
     const { args, db, reply } = call;

@@ -19,10 +19,7 @@ export const publish: CommandSpec = {
   arity: 3,
   flags: ['pubsub', 'loading', 'stale', 'fast', 'may_replicate', 'sentinel'],
   channels: { first: 1, last: 1, isPattern: false, use: 'publish' },
-  args: [
-    { name: 'channel', type: 'string' },
-    { name: 'message', type: 'string' },
-  ],
+  args: 'channel message',
   reply: 'integer',
   run(call: Call) {
     if (isForCluster(call)) {
@@ -44,10 +41,7 @@ export const spublish: CommandSpec = {
   flags: ['pubsub', 'loading', 'stale', 'fast', 'may_replicate'],
   keys: [oneKey(['not_key'])],
   channels: { first: 1, last: 1, isPattern: false, use: 'publish' },
-  args: [
-    { name: 'shardchannel', type: 'string' },
-    { name: 'message', type: 'string' },
-  ],
+  args: 'shardchannel message',
   reply: 'integer',
   run(call: Call) {
     call.reply.int(call.server.pubsub.publishShard(call.args, 1, 2));

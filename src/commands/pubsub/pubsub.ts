@@ -1,6 +1,6 @@
 /** PUBSUB: lists channels and counts subscribers. */
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import type { TopicKind } from '../../server/api/pubsub.js';
 import { globMatch } from '../../text/glob.js';
 import { badSubcommand } from '../bad-subcommand.js';
@@ -11,8 +11,6 @@ const COMMON = {
   flags: ['pubsub', 'loading', 'stale'],
 } as const satisfies Partial<CommandSpec>;
 
-const PATTERN: readonly ArgSpec[] = [{ name: 'pattern', type: 'pattern', optional: true }];
-
 const channels: CommandSpec = {
   ...COMMON,
   name: 'channels',
@@ -20,7 +18,7 @@ const channels: CommandSpec = {
   since: '2.8.0',
   complexity: 'O(N) for N channels with subscribers, each matched against the pattern.',
   arity: -2,
-  args: PATTERN,
+  args: '[pattern:glob]',
   reply: { arrayOf: 'bulk' },
   run: (call) => list(call, 'channel'),
 };
@@ -32,7 +30,7 @@ const shardchannels: CommandSpec = {
   since: '7.0.0',
   complexity: 'O(N) for N shard channels with subscribers, each matched against the pattern.',
   arity: -2,
-  args: PATTERN,
+  args: '[pattern:glob]',
   reply: { arrayOf: 'bulk' },
   run: (call) => list(call, 'shard'),
 };
@@ -44,7 +42,7 @@ const numsub: CommandSpec = {
   since: '2.8.0',
   complexity: 'O(N) for N channels.',
   arity: -2,
-  args: [{ name: 'channel', type: 'string', optional: true, multiple: true }],
+  args: '[channel]...',
   reply: { arrayOf: 'any' },
   run: (call) => count(call, 'channel'),
 };
@@ -56,7 +54,7 @@ const shardnumsub: CommandSpec = {
   since: '7.0.0',
   complexity: 'O(N) for N shard channels.',
   arity: -2,
-  args: [{ name: 'shardchannel', type: 'string', optional: true, multiple: true }],
+  args: '[shardchannel]...',
   reply: { arrayOf: 'any' },
   run: (call) => count(call, 'shard'),
 };

@@ -37,7 +37,7 @@ export const subscribe: CommandSpec = {
   arity: -2,
   flags: [...COMMON.flags, 'sentinel'],
   channels: { first: 1, last: -1, isPattern: false, use: 'subscribe' },
-  args: [{ name: 'channel', type: 'string', multiple: true }],
+  args: 'channel...',
   run: (call) => begin(call, 'channel', 'subscribe'),
 };
 
@@ -50,7 +50,7 @@ export const psubscribe: CommandSpec = {
   arity: -2,
   flags: [...COMMON.flags, 'sentinel'],
   channels: { first: 1, last: -1, isPattern: true, use: 'subscribe' },
-  args: [{ name: 'pattern', type: 'pattern', multiple: true }],
+  args: 'pattern:glob...',
   run: (call) => begin(call, 'pattern', 'psubscribe'),
 };
 
@@ -63,7 +63,7 @@ export const ssubscribe: CommandSpec = {
   arity: -2,
   keys: [allKeys(['not_key'])],
   channels: { first: 1, last: -1, isPattern: false, use: 'subscribe' },
-  args: [{ name: 'shardchannel', type: 'string', multiple: true }],
+  args: 'shardchannel...',
   run(call) {
     // Rejected in a transaction too, where SUBSCRIBE and PSUBSCRIBE are allowed for compatibility.
     if (!call.canBlock) throw NOT_WHERE_NONE_MAY_WAIT;
@@ -80,7 +80,7 @@ export const unsubscribe: CommandSpec = {
   arity: -1,
   flags: [...COMMON.flags, 'sentinel'],
   channels: { first: 1, last: -1, isPattern: false, use: 'unsubscribe' },
-  args: [{ name: 'channel', type: 'string', optional: true, multiple: true }],
+  args: '[channel]...',
   run: (call) => end(call, 'channel', 'unsubscribe', (all) => all.channels),
 };
 
@@ -93,7 +93,7 @@ export const punsubscribe: CommandSpec = {
   arity: -1,
   flags: [...COMMON.flags, 'sentinel'],
   channels: { first: 1, last: -1, isPattern: true, use: 'unsubscribe' },
-  args: [{ name: 'pattern', type: 'pattern', optional: true, multiple: true }],
+  args: '[pattern:glob]...',
   run: (call) => end(call, 'pattern', 'punsubscribe', (all) => all.patterns),
 };
 
@@ -106,7 +106,7 @@ export const sunsubscribe: CommandSpec = {
   arity: -1,
   keys: [allKeys(['not_key'])],
   channels: { first: 1, last: -1, isPattern: false, use: 'unsubscribe' },
-  args: [{ name: 'shardchannel', type: 'string', optional: true, multiple: true }],
+  args: '[shardchannel]...',
   run: (call) => end(call, 'shard', 'sunsubscribe', (all) => all.shardChannels),
 };
 

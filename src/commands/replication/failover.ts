@@ -20,21 +20,7 @@ export const failover: CommandSpec = {
   complexity: 'O(1)',
   arity: -1,
   flags: ['admin', 'noscript', 'stale'],
-  args: [
-    {
-      name: 'target',
-      type: 'block',
-      token: 'TO',
-      optional: true,
-      args: [
-        { name: 'host', type: 'string' },
-        { name: 'port', type: 'integer' },
-        { name: 'force', type: 'pure-token', token: 'FORCE', optional: true },
-      ],
-    },
-    { name: 'abort', type: 'pure-token', token: 'ABORT', optional: true },
-    { name: 'milliseconds', type: 'integer', token: 'TIMEOUT', optional: true },
-  ],
+  args: '[target: TO host port:int [FORCE]] [ABORT] [TIMEOUT milliseconds:int]',
   reply: 'OK',
   run({ args, reply, server }: Call) {
     const { config, replication } = server;

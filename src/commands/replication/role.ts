@@ -57,30 +57,7 @@ export const replicaof: CommandSpec = {
   complexity: 'O(1)',
   arity: 3,
   flags: ['admin', 'noscript', 'stale', 'no_async_loading'],
-  args: [
-    {
-      name: 'args',
-      type: 'oneof',
-      args: [
-        {
-          name: 'host-port',
-          type: 'block',
-          args: [
-            { name: 'host', type: 'string' },
-            { name: 'port', type: 'integer' },
-          ],
-        },
-        {
-          name: 'no-one',
-          type: 'block',
-          args: [
-            { name: 'no', type: 'pure-token', token: 'NO' },
-            { name: 'one', type: 'pure-token', token: 'ONE' },
-          ],
-        },
-      ],
-    },
-  ],
+  args: '(args: (host-port: host port:int)|(no-one: (NO) ONE))',
   reply: 'status',
   run({ args, client, reply, server }: Call) {
     const { config, log, replication } = server;

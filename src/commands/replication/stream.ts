@@ -23,10 +23,7 @@ export const psync: CommandSpec = {
   arity: -3,
   flags: SYNC_FLAGS,
   traits: ['Handshake', 'BreaksRequestReply'],
-  args: [
-    { name: 'replicationid', type: 'string' },
-    { name: 'offset', type: 'integer' },
-  ],
+  args: 'replicationid offset:int',
   reply: 'none',
   run({ args, client, reply, server }: Call) {
     if (isReplica(client)) return;

@@ -20,10 +20,7 @@ export const wait: CommandSpec = {
   arity: 3,
   flags: [],
   categories: ['-keyspace', 'blocking', 'connection'],
-  args: [
-    { name: 'numreplicas', type: 'integer' },
-    { name: 'timeout', type: 'integer' },
-  ],
+  args: 'numreplicas:int timeout:int',
   tips: ['request_policy:all_shards', 'response_policy:agg_min'],
   reply: 'integer',
   run(call: Call) {

@@ -6,15 +6,9 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { countedKeys } from '../key-specs.js';
 
-/** The arguments after the script, its SHA-1 or the function name. */
-const KEYS_AND_ARGS = [
-  { name: 'numkeys', type: 'integer' },
-  { name: 'key', type: 'key', keySpec: 0, optional: true, multiple: true },
-  { name: 'arg', type: 'string', optional: true, multiple: true },
-] as const;
-const BODY = [{ name: 'script', type: 'string' }, ...KEYS_AND_ARGS] as const;
-const DIGEST = [{ name: 'sha1', type: 'string' }, ...KEYS_AND_ARGS] as const;
-const FUNCTION = [{ name: 'function', type: 'string' }, ...KEYS_AND_ARGS] as const;
+const BODY = 'script numkeys:int [key]... [arg]...';
+const DIGEST = 'sha1 numkeys:int [key]... [arg]...';
+const FUNCTION = 'function numkeys:int [key]... [arg]...';
 
 const COMMON = {
   group: 'scripting',

@@ -4,17 +4,6 @@
  */
 import type { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec } from '../../server/api/command.js';
-
-export const FLUSH_MODE: ArgSpec = {
-  name: 'flush-type',
-  type: 'oneof',
-  optional: true,
-  args: [
-    { name: 'async', type: 'pure-token', token: 'ASYNC' },
-    { name: 'sync', type: 'pure-token', token: 'SYNC' },
-  ],
-};
 
 /** Whether the subcommand is followed by a valid mode or by nothing. */
 export function isFlushMode(args: Args): boolean {

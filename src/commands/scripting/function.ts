@@ -9,7 +9,7 @@ import { untilNul } from '../../text/c-string.js';
 import { globMatchText } from '../../text/glob.js';
 import { badSubcommand } from '../bad-subcommand.js';
 import { helpCommand } from '../server/help.js';
-import { FLUSH_MODE, isFlushMode } from './flush-mode.js';
+import { isFlushMode } from './flush-mode.js';
 import { killCommand } from './kill-command.js';
 import { loadUpstashLibrary } from './upstash-library.js';
 
@@ -41,10 +41,7 @@ const load: CommandSpec = {
   complexity: 'O(1), not counting the time to compile and run the library code.',
   arity: -3,
   flags: ['noscript', 'write', 'denyoom'],
-  args: [
-    { name: 'replace', type: 'pure-token', token: 'REPLACE', optional: true },
-    { name: 'function-code', type: 'string' },
-  ],
+  args: '[REPLACE] function-code',
   reply: 'bulk',
   run(call: Call) {
     const { args, reply, server } = call;
@@ -71,7 +68,7 @@ const deleteLibrary: CommandSpec = {
   summary: 'Unregisters a library with all of its functions.',
   complexity: 'O(1)',
   arity: 3,
-  args: [{ name: 'library-name', type: 'string' }],
+  args: 'library-name',
   reply: 'OK',
   run(call: Call) {
     if (!call.server.scripting.functions.delete(call.args.text(2))) throw NO_LIBRARY;
@@ -86,7 +83,7 @@ const flush: CommandSpec = {
   summary: 'Deletes all libraries.',
   complexity: 'O(N) for N functions.',
   arity: -2,
-  args: [FLUSH_MODE],
+  args: '[flush-type: ASYNC|SYNC]',
   reply: 'OK',
   run(call: Call) {
     if (call.args.count > 3) throw badSubcommand(call);
@@ -104,19 +101,7 @@ const restore: CommandSpec = {
   complexity: 'O(N) for N functions.',
   arity: -3,
   flags: ['noscript', 'write', 'denyoom'],
-  args: [
-    { name: 'serialized-value', type: 'string' },
-    {
-      name: 'policy',
-      type: 'oneof',
-      optional: true,
-      args: [
-        { name: 'flush', type: 'pure-token', token: 'FLUSH' },
-        { name: 'append', type: 'pure-token', token: 'APPEND' },
-        { name: 'replace', type: 'pure-token', token: 'REPLACE' },
-      ],
-    },
-  ],
+  args: 'serialized-value [policy: FLUSH|APPEND|REPLACE]',
   reply: 'OK',
   run(call: Call) {
     const { args, reply, server } = call;
@@ -153,10 +138,7 @@ const list: CommandSpec = {
   summary: 'Lists the libraries and their functions.',
   complexity: 'O(N) for N functions.',
   arity: -2,
-  args: [
-    { name: 'library-name-pattern', type: 'string', token: 'LIBRARYNAME', optional: true },
-    { name: 'withcode', type: 'pure-token', token: 'WITHCODE', optional: true },
-  ],
+  args: '[LIBRARYNAME library-name-pattern] [WITHCODE]',
   tips: ['nondeterministic_output_order'],
   reply: { arrayOf: 'any' },
   run(call: Call) {

@@ -5,7 +5,7 @@ import type { Call } from '../../server/api/call.js';
 import { ClientFlag } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { helpCommand } from '../server/help.js';
-import { FLUSH_MODE, flushesLazily, isFlushMode } from './flush-mode.js';
+import { flushesLazily, isFlushMode } from './flush-mode.js';
 import { killCommand } from './kill-command.js';
 
 const FLUSH_MODES = new ReplyError('ERR SCRIPT FLUSH only support SYNC|ASYNC option');
@@ -26,7 +26,7 @@ const load: CommandSpec = {
   arity: 3,
   flags: ['noscript', 'stale'],
   traits: ['GrowsHeap'],
-  args: [{ name: 'script', type: 'string' }],
+  args: 'script',
   tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
   reply: 'bulk',
   run({ args, client, reply, server }: Call) {
@@ -42,7 +42,7 @@ const show: CommandSpec = {
   complexity: 'O(1)',
   arity: 3,
   flags: ['noscript', 'stale'],
-  args: [{ name: 'sha1', type: 'string' }],
+  args: 'sha1',
   reply: 'bulk',
   run({ args, reply, server }: Call) {
     const source = server.scripting.sourceOf(args.text(2));
@@ -58,7 +58,7 @@ const exists: CommandSpec = {
   since: '2.6.0',
   complexity: 'O(N) for N digests.',
   arity: -3,
-  args: [{ name: 'sha1', type: 'string', multiple: true }],
+  args: 'sha1...',
   tips: ['request_policy:all_shards', 'response_policy:agg_logical_and'],
   reply: { arrayOf: 'integer' },
   run({ args, reply, server }: Call) {
@@ -75,7 +75,7 @@ const flush: CommandSpec = {
   since: '2.6.0',
   complexity: 'O(N) for N cached scripts.',
   arity: -2,
-  args: [{ ...FLUSH_MODE, since: '6.2.0' }],
+  args: '[flush-type: ASYNC|SYNC]@6.2.0',
   history: [['6.2.0', 'Added `ASYNC` and `SYNC`.']],
   tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
   reply: 'OK',
@@ -98,17 +98,7 @@ const debug: CommandSpec = {
   complexity: 'O(1)',
   arity: 3,
   traits: ['BreaksRequestReply'],
-  args: [
-    {
-      name: 'mode',
-      type: 'oneof',
-      args: [
-        { name: 'yes', type: 'pure-token', token: 'YES' },
-        { name: 'sync', type: 'pure-token', token: 'SYNC' },
-        { name: 'no', type: 'pure-token', token: 'NO' },
-      ],
-    },
-  ],
+  args: '(mode: YES|SYNC|NO)',
   reply: 'OK',
   run({ args, reply, server }: Call) {
     if (args.is(2, 'YES')) server.scripting.debug('yes');

@@ -56,11 +56,7 @@ export const waitaof: CommandSpec = {
   arity: 4,
   flags: [],
   categories: ['-keyspace', 'blocking', 'connection'],
-  args: [
-    { name: 'numlocal', type: 'integer' },
-    { name: 'numreplicas', type: 'integer' },
-    { name: 'timeout', type: 'integer' },
-  ],
+  args: 'numlocal:int numreplicas:int timeout:int',
   tips: ['request_policy:all_shards', 'response_policy:agg_min'],
   reply: { tuple: ['integer', 'integer'] },
   run(call: Call) {

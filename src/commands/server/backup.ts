@@ -67,6 +67,6 @@ export const backup: CommandSpec = {
   reply: 'any',
   subcommands: [
     ...SUBCOMMANDS,
-    helpCommand('BACKUP', COMMON.since, [], describeSubcommands(SUBCOMMANDS)),
+    helpCommand('BACKUP', COMMON.since, [], () => describeSubcommands(SUBCOMMANDS)),
   ],
 };

@@ -5,15 +5,15 @@ import type { CommandSpec } from '../../server/api/command.js';
 /**
  * Declares a HELP subcommand.
  * @param container the command's name in uppercase
- * @param lines each subcommand's syntax, followed by its indented description
+ * @param lines each subcommand's syntax, followed by its indented description. A function is
+ *   called only when HELP runs.
  */
 export function helpCommand(
   container: string,
   since: string,
   categories: readonly string[],
-  lines: readonly string[],
+  lines: readonly string[] | (() => readonly string[]),
 ): CommandSpec {
-  const all = helpLines(container, lines);
   return {
     name: 'help',
     summary: 'Lists the subcommands with their syntax.',
@@ -25,7 +25,7 @@ export function helpCommand(
     categories,
     reply: { arrayOf: 'status' },
     run({ reply }: Call) {
-      reply.statuses(all);
+      reply.statuses(helpLines(container, typeof lines === 'function' ? lines() : lines));
     },
   };
 }

@@ -53,31 +53,9 @@ const start: CommandSpec = {
   name: 'start',
   summary: 'Starts tracking which keys use the most CPU time or network traffic.',
   arity: -2,
-  args: [
-    {
-      name: 'metrics',
-      type: 'block',
-      token: 'METRICS',
-      args: [
-        { name: 'count', type: 'integer' },
-        { name: 'cpu', type: 'pure-token', token: 'CPU', optional: true },
-        { name: 'net', type: 'pure-token', token: 'NET', optional: true },
-      ],
-    },
-    { name: 'k', type: 'integer', token: 'COUNT', optional: true },
-    { name: 'seconds', type: 'integer', token: 'DURATION', optional: true },
-    { name: 'ratio', type: 'integer', token: 'SAMPLE', optional: true },
-    {
-      name: 'slots',
-      type: 'block',
-      token: 'SLOTS',
-      optional: true,
-      args: [
-        { name: 'count', type: 'integer' },
-        { name: 'slot', type: 'integer', multiple: true },
-      ],
-    },
-  ],
+  args:
+    '(METRICS count:int [CPU] [NET]) [COUNT k:int] [DURATION seconds:int] [SAMPLE ratio:int] ' +
+    '[SLOTS count:int slot:int...]',
   reply: 'OK',
   run({ args, reply, server }: Call) {
     const { hotKeys } = server;

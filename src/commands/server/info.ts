@@ -14,7 +14,7 @@ export const info: CommandSpec = {
   flags: ['loading', 'stale', 'sentinel'],
   traits: ['Handshake'],
   categories: ['dangerous'],
-  args: [{ name: 'section', type: 'string', multiple: true, optional: true }],
+  args: '[section]...',
   history: [['7.0.0', 'Several sections can be named.']],
   tips: ['nondeterministic_output', 'request_policy:all_shards', 'response_policy:special'],
   reply: 'verbatim',

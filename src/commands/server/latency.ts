@@ -19,8 +19,6 @@ const COMMON = {
   tips: ['nondeterministic_output', 'request_policy:all_nodes', 'response_policy:special'],
 } as const satisfies Partial<CommandSpec>;
 
-const EVENT = { name: 'event', type: 'string' } as const;
-
 const doctor: CommandSpec = {
   ...COMMON,
   name: 'doctor',
@@ -42,7 +40,7 @@ const graph: CommandSpec = {
   name: 'graph',
   summary: "Draws an ASCII graph of an event's latency spikes.",
   arity: 3,
-  args: [EVENT],
+  args: 'event',
   reply: 'verbatim',
   run({ args, reply, server }: Call) {
     const event = untilNul(args.text(2));
@@ -61,7 +59,7 @@ const histogram: CommandSpec = {
   since: '7.0.0',
   complexity: 'O(N) for N commands reported.',
   arity: -2,
-  args: [{ name: 'command', type: 'string', optional: true, multiple: true }],
+  args: '[command]...',
   reply: { mapOf: { mapOf: 'any' } },
   run({ args, reply, server }: Call) {
     const asked: Command[] = [];
@@ -99,7 +97,7 @@ const history: CommandSpec = {
   name: 'history',
   summary: "Returns an event's latency spikes, each as a Unix time and milliseconds.",
   arity: 3,
-  args: [EVENT],
+  args: 'event',
   reply: { arrayOf: { tuple: ['integer', 'integer'] } },
   run({ args, reply, server }: Call) {
     const samples = server.latency.series(untilNul(args.text(2)))?.samples() ?? [];
@@ -136,7 +134,7 @@ const reset: CommandSpec = {
   name: 'reset',
   summary: 'Discards the recorded spikes of the given events, or of all.',
   arity: -2,
-  args: [{ ...EVENT, optional: true, multiple: true }],
+  args: '[event]...',
   tips: ['request_policy:all_nodes', 'response_policy:agg_sum'],
   reply: 'integer',
   run({ args, reply, server }: Call) {

@@ -40,7 +40,7 @@ export const lolwut: CommandSpec = {
   complexity: '',
   arity: -1,
   flags: ['readonly', 'fast'],
-  args: [{ name: 'version', type: 'integer', token: 'VERSION', optional: true }],
+  args: '[VERSION version:int]',
   reply: 'verbatim',
   run({ args, server, reply }: Call) {
     const versioned = args.count >= 3 && args.is(1, 'VERSION');

@@ -24,10 +24,7 @@ const usage: CommandSpec = {
   arity: -3,
   flags: ['readonly'],
   keys: [oneKey(['RO'], 2)],
-  args: [
-    { name: 'key', type: 'key', keySpec: 0 },
-    { name: 'count', type: 'integer', token: 'SAMPLES', optional: true },
-  ],
+  args: 'key [SAMPLES count:int]',
   reply: { oneOf: ['integer', 'null'] },
   run({ args, db, reply }: Call) {
     // SAMPLES is validated but unused: values track their own size.

@@ -42,10 +42,7 @@ const load: CommandSpec = {
   complexity: 'O(1)',
   arity: -3,
   flags: LOADING_FLAGS,
-  args: [
-    { name: 'path', type: 'string' },
-    { name: 'arg', type: 'string', optional: true, multiple: true },
-  ],
+  args: 'path [arg]...',
   reply: 'OK',
   run: refuseToLoad,
 };
@@ -58,22 +55,7 @@ const loadex: CommandSpec = {
   complexity: 'O(1)',
   arity: -3,
   flags: LOADING_FLAGS,
-  args: [
-    { name: 'path', type: 'string' },
-    {
-      name: 'configs',
-      token: 'CONFIG',
-      type: 'block',
-      optional: true,
-      multiple: true,
-      multipleToken: true,
-      args: [
-        { name: 'name', type: 'string' },
-        { name: 'value', type: 'string' },
-      ],
-    },
-    { name: 'args', token: 'ARGS', type: 'string', optional: true, multiple: true },
-  ],
+  args: 'path [configs: CONFIG name value]... [ARGS args...]',
   reply: 'OK',
   run: refuseToLoad,
 };
@@ -86,7 +68,7 @@ const unload: CommandSpec = {
   complexity: 'O(1)',
   arity: 3,
   flags: LOADING_FLAGS,
-  args: [{ name: 'name', type: 'string' }],
+  args: 'name',
   reply: 'OK',
   run(call: Call) {
     requireModuleCommand(call);

@@ -38,17 +38,7 @@ export const bgsave: CommandSpec = {
   complexity: 'O(1)',
   arity: -1,
   flags: ['admin', 'noscript', 'no_async_loading'],
-  args: [
-    {
-      name: 'operation',
-      type: 'oneof',
-      optional: true,
-      args: [
-        { name: 'schedule', type: 'pure-token', token: 'SCHEDULE', since: '3.2.2' },
-        { name: 'cancel', type: 'pure-token', token: 'CANCEL', since: '8.1.0' },
-      ],
-    },
-  ],
+  args: '[operation: SCHEDULE@3.2.2|CANCEL@8.1.0]',
   history: [
     ['3.2.2', 'Takes `SCHEDULE`.'],
     ['8.1.0', 'Takes `CANCEL`, as in Valkey.'],

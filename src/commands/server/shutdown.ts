@@ -20,22 +20,9 @@ export const shutdown: CommandSpec = {
   arity: -1,
   flags: ['admin', 'noscript', 'loading', 'stale', 'no_multi', 'sentinel', 'allow_busy'],
   traits: ['UsesConnection', 'StopsServing'],
-  args: [
-    {
-      name: 'save-selector',
-      type: 'oneof',
-      optional: true,
-      args: [
-        { name: 'nosave', type: 'pure-token', token: 'NOSAVE' },
-        { name: 'save', type: 'pure-token', token: 'SAVE' },
-      ],
-    },
-    { name: 'now', type: 'pure-token', token: 'NOW', optional: true, since: '7.0.0' },
-    { name: 'force', type: 'pure-token', token: 'FORCE', optional: true, since: '7.0.0' },
-    { name: 'safe', type: 'pure-token', token: 'SAFE', optional: true, since: '9.0.0' },
-    { name: 'failover', type: 'pure-token', token: 'FAILOVER', optional: true, since: '9.0.0' },
-    { name: 'abort', type: 'pure-token', token: 'ABORT', optional: true, since: '7.0.0' },
-  ],
+  args:
+    '[save-selector: NOSAVE|SAVE] [NOW]@7.0.0 [FORCE]@7.0.0 [SAFE]@9.0.0 [FAILOVER]@9.0.0 ' +
+    '[ABORT]@7.0.0',
   history: [['7.0.0', 'Added `NOW`, `FORCE` and `ABORT`.']],
   reply: { oneOf: ['OK', 'none'] },
   run({ args, canBlock, client, server }: Call) {

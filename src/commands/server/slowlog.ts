@@ -3,7 +3,7 @@
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import type { SlowLogApi, SlowLogEntry } from '../../server/api/slowlog.js';
 import { badSubcommand } from '../bad-subcommand.js';
 import { describeSubcommands } from '../usage.js';
@@ -30,7 +30,7 @@ const get: CommandSpec = {
   summary: 'Returns the newest entries of the slow log.',
   complexity: 'O(N) for N entries returned.',
   arity: -2,
-  args: [{ name: 'count', type: 'integer', optional: true }],
+  args: '[count:int]',
   history: [['4.0.0', "Also returns the client's address and name."]],
   tips: ['request_policy:all_nodes', 'nondeterministic_output'],
   reply: {
@@ -121,16 +121,8 @@ export const slowlog: CommandSpec = {
   ],
 };
 
-const TYPE: ArgSpec = {
-  name: 'type',
-  type: 'oneof',
-  args: ['slow', 'large-request', 'large-reply'].map((name) => ({
-    name,
-    type: 'pure-token',
-    token: name.toUpperCase(),
-  })),
-};
-const BY_TYPE = { since: '8.1.0', arity: 3, args: [TYPE], history: undefined };
+const TYPE = '(type: SLOW|LARGE-REQUEST|LARGE-REPLY)';
+const BY_TYPE = { since: '8.1.0', arity: 3, args: TYPE, history: undefined };
 
 /** The command log that the last argument names. */
 function namedLog({ args, server }: Call): SlowLogApi {
@@ -147,7 +139,7 @@ const OF_COMMANDLOG: readonly CommandSpec[] = [
     ...BY_TYPE,
     summary: 'Returns the newest entries of a command log; a count of -1 returns all.',
     arity: 4,
-    args: [{ name: 'count', type: 'integer' }, TYPE],
+    args: `count:int ${TYPE}`,
     run(call: Call) {
       const count = countArg(call);
       replyNewest(call.reply, namedLog(call), count);
@@ -177,6 +169,6 @@ export const commandlog: CommandSpec = {
   since: '8.1.0',
   subcommands: [
     ...OF_COMMANDLOG,
-    helpCommand('COMMANDLOG', '8.1.0', [], describeSubcommands(OF_COMMANDLOG)),
+    helpCommand('COMMANDLOG', '8.1.0', [], () => describeSubcommands(OF_COMMANDLOG)),
   ],
 };

@@ -9,7 +9,7 @@ import { KindSet } from '../../keyspace/kinds.js';
 import { KeySet, type StoredSet } from '../../keyspace/set/key-set.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import { KEY, noteField } from '../hash/access.js';
+import { noteField } from '../hash/access.js';
 import { changedFields } from '../hash/expire.js';
 import { fieldListError, OF_MEMBERS } from '../hash/field-list.js';
 import {
@@ -45,20 +45,7 @@ export const saddex: CommandSpec = {
   arity: -5,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'update'])],
-  args: [
-    KEY,
-    {
-      name: 'condition',
-      type: 'oneof',
-      optional: true,
-      args: [
-        { name: 'mnx', type: 'pure-token', token: 'MNX' },
-        { name: 'mxx', type: 'pure-token', token: 'MXX' },
-      ],
-    },
-    EXPIRATION,
-    MEMBERS_ARG,
-  ],
+  args: `key [condition: MNX|MXX] ${EXPIRATION} ${MEMBERS_ARG}`,
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     checkAsRedis8(call, 2, SYNTAX);

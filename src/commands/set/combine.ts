@@ -9,17 +9,12 @@ import { Kind } from '../../keyspace/kinds.js';
 import { FreeSet } from '../../keyspace/set/free-set.js';
 import type { StoredSet } from '../../keyspace/set/key-set.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { allKeys, oneKey } from '../key-specs.js';
 import { replyMembers } from './open.js';
 import { openSources, type Source, type Sources, storeResult } from './sources.js';
 
 const COMPLEXITY = 'O(N) for N members in all sets together.';
-const KEYS: readonly ArgSpec[] = [{ name: 'key', type: 'key', keySpec: 0, multiple: true }];
-const STORE_ARGS: readonly ArgSpec[] = [
-  { name: 'destination', type: 'key', keySpec: 0 },
-  { name: 'key', type: 'key', keySpec: 1, multiple: true },
-];
 const STORE_KEYS = [oneKey(['OW', 'update']), allKeys(['RO', 'access'], 2)];
 
 export const sunion: CommandSpec = {
@@ -31,7 +26,7 @@ export const sunion: CommandSpec = {
   arity: -2,
   flags: ['readonly'],
   keys: [allKeys(['RO', 'access'])],
-  args: KEYS,
+  args: 'key...',
   tips: ['nondeterministic_output_order'],
   reply: { setOf: 'bulk' },
   run(call: Call) {
@@ -50,7 +45,7 @@ export const sunionstore: CommandSpec = {
   arity: -3,
   flags: ['write', 'denyoom'],
   keys: STORE_KEYS,
-  args: STORE_ARGS,
+  args: 'destination:key key...',
   reply: 'integer',
   run(call: Call) {
     const { sets } = openSources(call, 2, call.args.count);
@@ -67,7 +62,7 @@ export const sdiff: CommandSpec = {
   arity: -2,
   flags: ['readonly'],
   keys: [allKeys(['RO', 'access'])],
-  args: KEYS,
+  args: 'key...',
   tips: ['nondeterministic_output_order'],
   reply: { setOf: 'bulk' },
   run(call: Call) {
@@ -88,7 +83,7 @@ export const sdiffstore: CommandSpec = {
   arity: -3,
   flags: ['write', 'denyoom'],
   keys: STORE_KEYS,
-  args: STORE_ARGS,
+  args: 'destination:key key...',
   reply: 'integer',
   run(call: Call) {
     const sources = openSources(call, 2, call.args.count);

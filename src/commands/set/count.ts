@@ -5,7 +5,7 @@ import type { StoredSet } from '../../keyspace/set/key-set.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { countedKeys } from '../key-specs.js';
 import { isInAny } from './combine.js';
 import { INTERSECTION_COMPLEXITY, isInOthers, smallestFirst } from './intersect.js';
@@ -16,17 +16,12 @@ const TOO_MANY_KEYS = new ReplyError("ERR Number of keys can't be greater than n
 const NEGATIVE_LIMIT = new ReplyError("ERR LIMIT can't be negative");
 const LONG_MAX = 2 ** 63;
 
-const KEYS: readonly ArgSpec[] = [
-  { name: 'numkeys', type: 'integer' },
-  { name: 'key', type: 'key', keySpec: 0, multiple: true },
-];
-const LIMIT: ArgSpec = { name: 'limit', type: 'integer', token: 'LIMIT', optional: true };
 const COUNTING = {
   group: 'set',
   arity: -3,
   flags: ['readonly'],
   keys: [countedKeys(['RO', 'access'], 1)],
-  args: [...KEYS, LIMIT],
+  args: 'numkeys:int key... [LIMIT limit:int]',
   reply: 'integer',
 } as const satisfies Partial<CommandSpec>;
 
@@ -50,7 +45,7 @@ export const sunioncard: CommandSpec = {
   summary: 'Counts the members in the union of sets.',
   since: '8.10.0',
   complexity: 'O(N) for N members in all sets together.',
-  args: [...KEYS, { name: 'approx', type: 'pure-token', token: 'APPROX', optional: true }, LIMIT],
+  args: 'numkeys:int key... [APPROX] [LIMIT limit:int]',
   run(call: Call) {
     const end = endOfKeys(call);
     // APPROX permits an estimate; respd returns the exact count anyway.

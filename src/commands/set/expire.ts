@@ -6,7 +6,7 @@
 import { KindSet } from '../../keyspace/kinds.js';
 import type { StoredSet } from '../../keyspace/set/key-set.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import {
   changedFields,
   DONE,
@@ -24,6 +24,7 @@ import {
   UNMET,
 } from '../hash/expire.js';
 import {
+  FIELDS_ARG,
   MILLISECOND,
   OF_MEMBERS,
   parseFieldExpiry,
@@ -35,15 +36,7 @@ import { checkAsRedis8 } from '../hash/redis-8-syntax.js';
 import { hexpiretime, hpexpiretime, hpttl, httl, timeIn } from '../hash/ttl.js';
 import { Expire, holds, openNamed, readSet, setExpiry } from './open.js';
 
-export const MEMBERS_ARG: ArgSpec = {
-  name: 'members',
-  type: 'block',
-  token: 'MEMBERS',
-  args: [
-    { name: 'nummembers', type: 'integer' },
-    { name: 'member', type: 'string', multiple: true },
-  ],
-};
+export const MEMBERS_ARG = '(MEMBERS nummembers:int member...)';
 
 const SYNTAX: FieldSyntax = { ...EXPIRE_SYNTAX, badCount: OF_MEMBERS.notAboveZero };
 const VARYING = { tips: ['nondeterministic_output'] } as const;
@@ -69,7 +62,7 @@ function like(spec: CommandSpec, name: string, run: (call: Call) => void): Comma
     since: '8.12.0',
     group: 'set',
     complexity: 'O(N) for N members named.',
-    args: [...spec.args!.slice(0, -1), MEMBERS_ARG],
+    args: spec.args!.replace(FIELDS_ARG, MEMBERS_ARG),
     run,
   };
 }

@@ -25,7 +25,7 @@ export const sinter: CommandSpec = {
   arity: -2,
   flags: ['readonly'],
   keys: [allKeys(['RO', 'access'])],
-  args: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
+  args: 'key...',
   tips: ['nondeterministic_output_order'],
   reply: { setOf: 'bulk' },
   run(call: Call) {
@@ -56,10 +56,7 @@ export const sinterstore: CommandSpec = {
   arity: -3,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RW', 'update']), allKeys(['RO', 'access'], 2)],
-  args: [
-    { name: 'destination', type: 'key', keySpec: 0 },
-    { name: 'key', type: 'key', keySpec: 1, multiple: true },
-  ],
+  args: 'destination:key key...',
   reply: 'integer',
   run(call: Call) {
     const sets = smallestFirst(call, 2, call.args.count);

@@ -4,13 +4,10 @@ import { KindSet } from '../../keyspace/kinds.js';
 import type { StoredSet } from '../../keyspace/set/key-set.js';
 import { WRONG_TYPE } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { createSet, Expire, holds, openNamed, readSet, setExpiry, view, writeSet } from './open.js';
 
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
-const MEMBER: ArgSpec = { name: 'member', type: 'string' };
-const MEMBERS: ArgSpec = { ...MEMBER, multiple: true };
 const FROM_SECOND = { first: 2, step: 1 };
 
 export const sadd: CommandSpec = {
@@ -22,7 +19,7 @@ export const sadd: CommandSpec = {
   arity: -3,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'insert'])],
-  args: [KEY, MEMBERS],
+  args: 'key member...',
   members: FROM_SECOND,
   history: [['2.4.0', 'Takes more than one `member`.']],
   reply: 'integer',
@@ -55,7 +52,7 @@ export const srem: CommandSpec = {
   arity: -3,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'delete'])],
-  args: [KEY, MEMBERS],
+  args: 'key member...',
   members: FROM_SECOND,
   history: [['2.4.0', 'Takes more than one `member`.']],
   reply: 'integer',
@@ -93,7 +90,7 @@ export const sismember: CommandSpec = {
   arity: 3,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO'])],
-  args: [KEY, MEMBER],
+  args: 'key member',
   members: FROM_SECOND,
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
@@ -110,7 +107,7 @@ export const smismember: CommandSpec = {
   arity: -3,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, MEMBERS],
+  args: 'key member...',
   members: FROM_SECOND,
   reply: { arrayOf: { oneOf: [{ const: 0 }, { const: 1 }] } },
   run(call: Call) {
@@ -131,7 +128,7 @@ export const scard: CommandSpec = {
   arity: 2,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO'])],
-  args: [KEY],
+  args: 'key',
   reply: 'integer',
   run(call: Call) {
     const e = call.readKind(1, KindSet.Set);
@@ -149,11 +146,7 @@ export const smove: CommandSpec = {
   flags: ['write', 'fast'],
   traits: ['GrowsHeap'],
   keys: [oneKey(['RW', 'access', 'delete']), oneKey(['RW', 'insert'], 2)],
-  args: [
-    { name: 'source', type: 'key', keySpec: 0 },
-    { name: 'destination', type: 'key', keySpec: 1 },
-    MEMBER,
-  ],
+  args: 'source:key destination:key member',
   reply: { oneOf: [{ const: 1 }, { const: 0 }] },
   run(call: Call) {
     const { reply } = call;

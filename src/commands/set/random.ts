@@ -13,7 +13,7 @@ import { KeySet, type StoredSet } from '../../keyspace/set/key-set.js';
 import { MUST_BE_POSITIVE, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { checkDrawn } from '../draw-limit.js';
 import { oneKey } from '../key-specs.js';
 import { Expire, readSet, replyMembers, writeSet } from './open.js';
@@ -32,8 +32,6 @@ const COUNT_OUT_OF_RANGE = new ReplyError(
   'ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807',
 );
 
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
-
 export const spop: CommandSpec = {
   name: 'spop',
   summary: 'Removes and returns random members of a set. An empty set is deleted.',
@@ -43,7 +41,7 @@ export const spop: CommandSpec = {
   arity: -2,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'access', 'delete'])],
-  args: [KEY, { name: 'count', type: 'integer', optional: true, since: '3.2.0' }],
+  args: 'key [count:int]@3.2.0',
   history: [['3.2.0', 'Takes a `count`.']],
   tips: ['nondeterministic_output'],
   reply: { oneOf: ['null', 'bulk', { setOf: 'bulk' }] },
@@ -162,7 +160,7 @@ export const srandmember: CommandSpec = {
   arity: -2,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, { name: 'count', type: 'integer', optional: true, since: '2.6.0' }],
+  args: 'key [count:int]@2.6.0',
   history: [['2.6.0', 'Takes a `count`.']],
   tips: ['nondeterministic_output'],
   reply: { oneOf: ['null', 'bulk', { arrayOf: 'bulk' }] },

@@ -3,7 +3,7 @@
 import type { StoredSet } from '../../keyspace/set/key-set.js';
 import { TimedSet } from '../../keyspace/set/timed-set.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import {
   beginScanned,
@@ -18,8 +18,6 @@ import {
 } from '../scan-options.js';
 import { Expire, readSet, replyMembers } from './open.js';
 
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
-
 export const smembers: CommandSpec = {
   name: 'smembers',
   summary: 'Lists every member of a set.',
@@ -29,7 +27,7 @@ export const smembers: CommandSpec = {
   arity: 2,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY],
+  args: 'key',
   tips: ['nondeterministic_output_order'],
   reply: { setOf: 'bulk' },
   run(call: Call) {
@@ -48,7 +46,7 @@ export const sscan: CommandSpec = {
   arity: -3,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, { name: 'cursor', type: 'integer' }, ...SCAN_ARGS],
+  args: `key cursor:int ${SCAN_ARGS}`,
   tips: ['nondeterministic_output'],
   reply: { tuple: ['bulk', { arrayOf: 'bulk' }] },
   run(call: Call) {

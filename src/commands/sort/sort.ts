@@ -10,7 +10,7 @@
 
 import type { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec, KeyPosition, KeySpec } from '../../server/api/command.js';
+import type { CommandSpec, KeyPosition, KeySpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { expireAll } from '../set/lazy-expiry.js';
 import { ByteTable } from './byte-table.js';
@@ -20,54 +20,9 @@ import { sortedOrder } from './order.js';
 import { Pattern } from './pattern.js';
 import { propagateList, storeList } from './store.js';
 
-const OPTIONS: readonly ArgSpec[] = [
-  { name: 'key', type: 'key', keySpec: 0 },
-  {
-    name: 'by-pattern',
-    type: 'pattern',
-    token: 'BY',
-    display: 'pattern',
-    keySpec: 1,
-    optional: true,
-  },
-  {
-    name: 'limit',
-    type: 'block',
-    token: 'LIMIT',
-    optional: true,
-    args: [
-      { name: 'offset', type: 'integer' },
-      { name: 'count', type: 'integer' },
-    ],
-  },
-  {
-    name: 'get-pattern',
-    type: 'pattern',
-    token: 'GET',
-    display: 'pattern',
-    keySpec: 1,
-    optional: true,
-    multiple: true,
-    multipleToken: true,
-  },
-  {
-    name: 'order',
-    type: 'oneof',
-    optional: true,
-    args: [
-      { name: 'asc', type: 'pure-token', token: 'ASC' },
-      { name: 'desc', type: 'pure-token', token: 'DESC' },
-    ],
-  },
-  { name: 'sorting', type: 'pure-token', token: 'ALPHA', optional: true },
-];
-const DESTINATION: ArgSpec = {
-  name: 'destination',
-  type: 'key',
-  token: 'STORE',
-  keySpec: 2,
-  optional: true,
-};
+const OPTIONS =
+  'key [by-pattern: BY pattern:glob#1] [LIMIT offset:int count:int] ' +
+  '[get-pattern: GET pattern:glob#1]... [order: ASC|DESC] [sorting: ALPHA]';
 
 const NAMED_KEYS: KeySpec = {
   flags: ['RO', 'access'],
@@ -97,7 +52,7 @@ export const sort: CommandSpec = {
   flags: ['write', 'denyoom'],
   categories: CATEGORIES,
   keys: [oneKey(['RO', 'access']), NAMED_KEYS, STORE_KEY],
-  args: [...OPTIONS, DESTINATION],
+  args: `${OPTIONS} [STORE destination:key#2]`,
   reply: { oneOf: ['integer', { arrayOf: { oneOf: ['bulk', 'null'] } }] },
   getKeys: sortKeys,
   run(call: Call) {

@@ -15,11 +15,7 @@ export const xack: CommandSpec = {
   arity: -4,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'update'])],
-  args: [
-    { name: 'key', type: 'key', keySpec: 0 },
-    { name: 'group', type: 'string' },
-    { name: 'id', type: 'string', multiple: true },
-  ],
+  args: 'key group id...',
   reply: 'integer',
   run(call: Call) {
     const { args, db, reply } = call;

@@ -21,7 +21,6 @@ import { oneKey } from '../key-specs.js';
 import type { Message } from './idempotent.js';
 import {
   answerRepeat,
-  IDMP_ARG,
   isFirstMessage,
   messageAt,
   propagateFirstMessage,
@@ -65,36 +64,9 @@ export const xadd: CommandSpec = {
       notes: 'UPDATE because MAXLEN and MINID can remove existing entries',
     },
   ],
-  args: [
-    { name: 'key', type: 'key', keySpec: 0 },
-    {
-      name: 'nomkstream',
-      type: 'pure-token',
-      token: 'NOMKSTREAM',
-      optional: true,
-      since: '6.2.0',
-    },
-    { ...POLICY_ARG, since: '8.2.0' },
-    IDMP_ARG,
-    { name: 'trim', type: 'block', optional: true, args: TRIM_ARGS },
-    {
-      name: 'id-selector',
-      type: 'oneof',
-      args: [
-        { name: 'auto-id', type: 'pure-token', token: '*' },
-        { name: 'id', type: 'string' },
-      ],
-    },
-    {
-      name: 'data',
-      type: 'block',
-      multiple: true,
-      args: [
-        { name: 'field', type: 'string' },
-        { name: 'value', type: 'string' },
-      ],
-    },
-  ],
+  args:
+    `key [NOMKSTREAM]@6.2.0 ${POLICY_ARG}@8.2.0 [idmp: IDMPAUTO pid|IDMP pid iid]@8.6.0 ` +
+    `[trim: ${TRIM_ARGS}] (id-selector: (auto-id: *)|id) (data: field value)...`,
   history: [
     ['6.2.0', 'Takes `NOMKSTREAM`, `MINID` and `LIMIT`.'],
     ['7.0.0', 'Takes IDs of the form `<ms>-*`.'],

@@ -50,12 +50,7 @@ const FORM = {
   flags: ['write', 'fast'],
   tips: ['nondeterministic_output'],
 } as const;
-const NAMES = [
-  { name: 'key', type: 'key', keySpec: 0 },
-  { name: 'group', type: 'string' },
-  { name: 'consumer', type: 'string' },
-  { name: 'min-idle-time', type: 'string' },
-] as const;
+const NAMES = 'key group consumer min-idle-time';
 
 export const xclaim: CommandSpec = {
   ...FORM,
@@ -65,16 +60,9 @@ export const xclaim: CommandSpec = {
   traits: ['GrowsHeap'],
   complexity: 'O(log N) per ID, in a group with N pending entries.',
   keys: [oneKey(['RW', 'update'])],
-  args: [
-    ...NAMES,
-    { name: 'id', type: 'string', multiple: true },
-    { name: 'ms', type: 'integer', token: 'IDLE', optional: true },
-    { name: 'unix-time-milliseconds', type: 'unix-time', token: 'TIME', optional: true },
-    { name: 'count', type: 'integer', token: 'RETRYCOUNT', optional: true },
-    { name: 'force', type: 'pure-token', token: 'FORCE', optional: true },
-    { name: 'justid', type: 'pure-token', token: 'JUSTID', optional: true },
-    { name: 'lastid', type: 'string', token: 'LASTID', optional: true },
-  ],
+  args:
+    `${NAMES} id... [IDLE ms:int] [TIME unix-time-milliseconds:time] [RETRYCOUNT count:int] ` +
+    '[FORCE] [JUSTID] [LASTID lastid]',
   reply: { arrayOf: { oneOf: ['bulk', { tuple: ['bulk', { arrayOf: 'bulk' }] }] } },
   run(call: Call) {
     const { stream, group } = requireGroup(call, 1, 2, updateStream);
@@ -111,12 +99,7 @@ export const xautoclaim: CommandSpec = {
   traits: ['GrowsHeap'],
   complexity: 'O(1) for each pending entry examined, of which there are at most 10 times COUNT.',
   keys: [oneKey(['RW', 'delete'])],
-  args: [
-    ...NAMES,
-    { name: 'start', type: 'string' },
-    { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-    { name: 'justid', type: 'pure-token', token: 'JUSTID', optional: true },
-  ],
+  args: `${NAMES} start [COUNT count:int] [JUSTID]`,
   history: [['7.0.0', 'Also returns the deleted entries that were pending.']],
   reply: { tuple: ['bulk', { arrayOf: 'any' }, { arrayOf: 'bulk' }] },
   run(call: Call) {

@@ -13,7 +13,7 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { IDS_ARG, parseIdList } from './ids.js';
+import { parseIdList } from './ids.js';
 import { groupOf, updateStream, writeStream } from './lookup.js';
 import type { Policy } from './references.js';
 import { acknowledge, acknowledgeInAll, POLICY_ARG, policyAt } from './references.js';
@@ -23,7 +23,6 @@ const TOO_FEW = new ReplyError('ERR The `numids` parameter must match the number
 
 const Outcome = { Missing: -1, Deleted: 1, Needed: 2 } as const;
 
-const KEY = { name: 'key', type: 'key', keySpec: 0 } as const;
 const FORM = {
   since: '8.2.0',
   group: 'stream',
@@ -38,7 +37,7 @@ export const xdelex: CommandSpec = {
   summary: 'Deletes stream entries, with a choice of how to treat consumer group references.',
   arity: -5,
   keys: [oneKey(['RW', 'delete'])],
-  args: [KEY, POLICY_ARG, IDS_ARG],
+  args: `key ${POLICY_ARG} (IDS numids:int id...)`,
   run(call: Call) {
     remove(call, 2, writeStream(call, 1), undefined);
   },
@@ -50,7 +49,7 @@ export const xackdel: CommandSpec = {
   summary: 'Acknowledges entries and deletes them from the stream.',
   arity: -6,
   keys: [oneKey(['RW', 'update', 'delete'])],
-  args: [KEY, { name: 'group', type: 'string' }, POLICY_ARG, IDS_ARG],
+  args: `key group ${POLICY_ARG} (IDS numids:int id...)`,
   run(call: Call) {
     const stream = updateStream(call, 1);
     const group = stream && groupOf(call, stream, 2);

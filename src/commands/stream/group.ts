@@ -11,7 +11,7 @@ import { StreamId } from '../../keyspace/stream/stream-id.js';
 import { ArgCursor } from '../../resp/arg-cursor.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { badSubcommand } from '../bad-subcommand.js';
 import { oneKey } from '../key-specs.js';
 import { helpCommand } from '../server/help.js';
@@ -32,18 +32,6 @@ const FIRST_OPTION = 5;
 const CREATE_MAX = 8;
 const SETID_COUNTS = [5, 7];
 
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
-const GROUP: ArgSpec = { name: 'group', type: 'string' };
-const CONSUMER: ArgSpec = { name: 'consumer', type: 'string' };
-const ID: ArgSpec = {
-  name: 'id-selector',
-  type: 'oneof',
-  args: [
-    { name: 'id', type: 'string' },
-    { name: 'new-id', type: 'pure-token', token: '$' },
-  ],
-};
-
 const create: CommandSpec = {
   name: 'create',
   summary: 'Adds a consumer group to a stream.',
@@ -53,13 +41,7 @@ const create: CommandSpec = {
   arity: -5,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RW', 'insert'], 2)],
-  args: [
-    KEY,
-    GROUP,
-    ID,
-    { name: 'mkstream', type: 'pure-token', token: 'MKSTREAM', optional: true },
-    { name: 'entries-read', type: 'integer', token: 'ENTRIESREAD', optional: true },
-  ],
+  args: 'key group (id-selector: id|(new-id: $)) [MKSTREAM] [ENTRIESREAD entries-read:int]',
   history: [['7.0.0', 'Takes `ENTRIESREAD`.']],
   reply: 'OK',
   run(call: Call) {
@@ -98,18 +80,7 @@ const setid: CommandSpec = {
   arity: -5,
   flags: ['write'],
   keys: [oneKey(['RW', 'update'], 2)],
-  args: [
-    KEY,
-    GROUP,
-    ID,
-    {
-      name: 'entriesread',
-      display: 'entries-read',
-      type: 'integer',
-      token: 'ENTRIESREAD',
-      optional: true,
-    },
-  ],
+  args: 'key group (id-selector: id|(new-id: $)) [entriesread: ENTRIESREAD entries-read:int]',
   history: [['7.0.0', 'Takes `ENTRIESREAD`.']],
   reply: 'OK',
   run(call: Call) {
@@ -135,7 +106,7 @@ const destroy: CommandSpec = {
   arity: 4,
   flags: ['write'],
   keys: [oneKey(['RW', 'delete'], 2)],
-  args: [KEY, GROUP],
+  args: 'key group',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     const stream = writeStream(call, 2);
@@ -163,7 +134,7 @@ const createconsumer: CommandSpec = {
   arity: 5,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RW', 'insert'], 2)],
-  args: [KEY, GROUP, CONSUMER],
+  args: 'key group consumer',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     const { stream, group } = openGroup(call);
@@ -186,7 +157,7 @@ const delconsumer: CommandSpec = {
   arity: 5,
   flags: ['write'],
   keys: [oneKey(['RW', 'delete'], 2)],
-  args: [KEY, GROUP, CONSUMER],
+  args: 'key group consumer',
   reply: 'integer',
   run(call: Call) {
     const { stream, group } = openGroup(call);

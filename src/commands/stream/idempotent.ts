@@ -22,7 +22,6 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { isObeyed } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import type { ArgSpec } from '../../server/api/declaration.js';
 import { oneKey } from '../key-specs.js';
 import { contentName } from './content-name.js';
 import { parseId } from './ids.js';
@@ -37,21 +36,6 @@ const NO_ENTRY = new ReplyError('ERR No such message in stream');
 const OTHER_ENTRY = new ReplyError(
   'ERR IID already exists for this producer with a different stream ID',
 );
-
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
-const PID: ArgSpec = { name: 'pid', type: 'string' };
-const IID: ArgSpec = { name: 'iid', type: 'string' };
-
-export const IDMP_ARG: ArgSpec = {
-  name: 'idmp',
-  type: 'oneof',
-  optional: true,
-  since: '8.6.0',
-  args: [
-    { ...PID, token: 'IDMPAUTO' },
-    { name: 'idmp', type: 'block', token: 'IDMP', args: [PID, IID] },
-  ],
-};
 
 export interface Message {
   readonly producer: string;
@@ -160,17 +144,7 @@ export const xcfgset: CommandSpec = {
   since: '8.6.0',
   arity: -2,
   flags: ['write', 'fast'],
-  args: [
-    KEY,
-    ...SETTINGS.map(
-      ({ token }): ArgSpec => ({
-        name: token.toLowerCase(),
-        type: 'integer',
-        token,
-        optional: true,
-      }),
-    ),
-  ],
+  args: 'key [IDMP-DURATION idmp-duration:int] [IDMP-MAXSIZE idmp-maxsize:int]',
   run(call: Call) {
     const stream = writeStream(call, 1);
     if (stream === undefined) throw NO_SUCH_KEY;
@@ -218,7 +192,7 @@ export const xidmprecord: CommandSpec = {
   since: '8.6.2',
   arity: 5,
   flags: ['write', 'denyoom', 'fast'],
-  args: [KEY, PID, IID, { name: 'stream-id', type: 'string' }],
+  args: 'key pid iid stream-id',
   run(call: Call) {
     const { args } = call;
     const id = parseId(args, 4);

@@ -7,7 +7,6 @@
 import { StreamId } from '../../keyspace/stream/stream-id.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
-import type { ArgSpec } from '../../server/api/declaration.js';
 import { parseUint64 } from '../../text/uint64.js';
 
 export const INVALID_ID = new ReplyError(
@@ -15,16 +14,6 @@ export const INVALID_ID = new ReplyError(
 );
 const INVALID_START = new ReplyError('ERR invalid start ID for the interval');
 const INVALID_END = new ReplyError('ERR invalid end ID for the interval');
-
-export const IDS_ARG: ArgSpec = {
-  name: 'ids',
-  type: 'block',
-  token: 'IDS',
-  args: [
-    { name: 'numids', type: 'integer' },
-    { name: 'id', type: 'string', multiple: true },
-  ],
-};
 
 /** The default for an omitted sequence number. */
 export const FIRST_SEQ = 0;

@@ -5,7 +5,7 @@ import type { Stream } from '../../keyspace/stream/stream.js';
 import { NO_SUCH_KEY } from '../../resp/errors.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { badSubcommand } from '../bad-subcommand.js';
 import { oneKey } from '../key-specs.js';
 import { helpCommand } from '../server/help.js';
@@ -13,7 +13,6 @@ import { replyStream, replyStreamFull } from './info-stream.js';
 import { groupOf, noGroup, readStream } from './lookup.js';
 import { replyId, replyProgress } from './reply.js';
 
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 const DEFAULT_FULL_COUNT = 10;
 
 /** Declaration fields shared by the subcommands. */
@@ -30,7 +29,7 @@ const consumers: CommandSpec = {
   name: 'consumers',
   summary: 'Returns the consumers of a group.',
   arity: 4,
-  args: [KEY, { name: 'group', type: 'string' }],
+  args: 'key group',
   history: [['7.2.0', 'Also returns `inactive`.']],
   tips: ['nondeterministic_output'],
   reply: { arrayOf: { mapOf: 'any' } },
@@ -47,7 +46,7 @@ const groups: CommandSpec = {
   name: 'groups',
   summary: "Lists a stream's consumer groups, with their progress.",
   arity: 3,
-  args: [KEY],
+  args: 'key',
   history: [['7.0.0', 'Also returns `entries-read` and `lag`.']],
   reply: { arrayOf: { mapOf: 'any' } },
   run(call: Call) {
@@ -63,18 +62,7 @@ const stream: CommandSpec = {
   name: 'stream',
   summary: "Returns a stream's length, IDs and other metadata; FULL adds entries and groups.",
   arity: -3,
-  args: [
-    KEY,
-    {
-      name: 'full-block',
-      type: 'block',
-      optional: true,
-      args: [
-        { name: 'full', type: 'pure-token', token: 'FULL' },
-        { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-      ],
-    },
-  ],
+  args: 'key [full-block: (FULL) [COUNT count:int]]',
   history: [
     ['6.0.0', 'Takes `FULL`.'],
     [

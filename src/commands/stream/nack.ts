@@ -16,7 +16,7 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { untilNul } from '../../text/c-string.js';
 import { INT64_MAX } from '../../text/int64.js';
 import { oneKey } from '../key-specs.js';
-import { IDS_ARG, parseIdList } from './ids.js';
+import { parseIdList } from './ids.js';
 import { requireGroup, writeStream } from './lookup.js';
 
 const BAD_MODE = new ReplyError('ERR mode must be SILENT, FAIL, or FATAL');
@@ -41,22 +41,7 @@ export const xnack: CommandSpec = {
   arity: -7,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'update'])],
-  args: [
-    { name: 'key', type: 'key', keySpec: 0 },
-    { name: 'group', type: 'string' },
-    {
-      name: 'mode',
-      type: 'oneof',
-      args: [...MODES.keys()].map((token) => ({
-        name: token.toLowerCase(),
-        type: 'pure-token',
-        token,
-      })),
-    },
-    IDS_ARG,
-    { name: 'count', type: 'integer', token: 'RETRYCOUNT', optional: true },
-    { name: 'force', type: 'pure-token', token: 'FORCE', optional: true },
-  ],
+  args: 'key group (mode: SILENT|FAIL|FATAL) (IDS numids:int id...) [RETRYCOUNT count:int] [FORCE]',
   reply: 'integer',
   run(call: Call) {
     const { stream, group } = requireGroup(call, 1, 2, writeStream);

@@ -25,22 +25,7 @@ export const xpending: CommandSpec = {
   arity: -3,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [
-    { name: 'key', type: 'key', keySpec: 0 },
-    { name: 'group', type: 'string' },
-    {
-      name: 'filters',
-      type: 'block',
-      optional: true,
-      args: [
-        { name: 'min-idle-time', type: 'integer', token: 'IDLE', optional: true, since: '6.2.0' },
-        { name: 'start', type: 'string' },
-        { name: 'end', type: 'string' },
-        { name: 'count', type: 'integer' },
-        { name: 'consumer', type: 'string', optional: true },
-      ],
-    },
-  ],
+  args: 'key group [filters: [IDLE min-idle-time:int]@6.2.0 start end count:int [consumer]]',
   history: [['6.2.0', 'Takes `IDLE` and exclusive ranges.']],
   tips: ['nondeterministic_output'],
   reply: {

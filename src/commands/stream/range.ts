@@ -3,16 +3,11 @@ import { StreamId } from '../../keyspace/stream/stream-id.js';
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { parseEnd, parseStart } from './ids.js';
 import { readStream } from './lookup.js';
 import { replyRange, replyReverse } from './reply.js';
-
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
-const START: ArgSpec = { name: 'start', type: 'string' };
-const END: ArgSpec = { name: 'end', type: 'string' };
-const COUNT: ArgSpec = { name: 'count', type: 'integer', token: 'COUNT', optional: true };
 
 /** Declaration fields shared by the commands. */
 const FORM = {
@@ -30,7 +25,7 @@ export const xrange: CommandSpec = {
   ...FORM,
   name: 'xrange',
   summary: 'Returns the stream entries between two IDs, oldest first.',
-  args: [KEY, START, END, COUNT],
+  args: 'key start end [COUNT count:int]',
   run(call: Call) {
     const start = parseStart(call.args, 2, startId);
     const end = parseEnd(call.args, 3, endId);
@@ -42,7 +37,7 @@ export const xrevrange: CommandSpec = {
   ...FORM,
   name: 'xrevrange',
   summary: 'Returns the stream entries between two IDs, newest first.',
-  args: [KEY, END, START, COUNT],
+  args: 'key end start [COUNT count:int]',
   run(call: Call) {
     const start = parseStart(call.args, 3, startId);
     const end = parseEnd(call.args, 2, endId);
@@ -59,7 +54,7 @@ export const xlen: CommandSpec = {
   arity: 2,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO'])],
-  args: [KEY],
+  args: 'key',
   reply: 'integer',
   run(call: Call) {
     call.reply.int(readStream(call, 1)?.length ?? 0);

@@ -44,13 +44,10 @@ import {
 } from './propagate.js';
 import { ReadLimit } from './read-limit.js';
 import {
-  BLOCK_ARG,
   CAP_ARGS,
-  COUNT_ARG,
   parseReadOptions,
   type ReadOptions,
   readKeys,
-  STREAMS_ARG,
   streamKeys,
   waitOrNull,
 } from './read-options.js';
@@ -74,23 +71,9 @@ export const xreadgroup: CommandSpec = {
   flags: ['blocking', 'write'],
   traits: ['GrowsHeap'],
   keys: [streamKeys(4)],
-  args: [
-    {
-      name: 'group-block',
-      type: 'block',
-      token: 'GROUP',
-      args: [
-        { name: 'group', type: 'string' },
-        { name: 'consumer', type: 'string' },
-      ],
-    },
-    COUNT_ARG,
-    ...CAP_ARGS,
-    BLOCK_ARG,
-    { name: 'min-idle-time', type: 'integer', token: 'CLAIM', optional: true, since: '8.4.0' },
-    { name: 'noack', type: 'pure-token', token: 'NOACK', optional: true },
-    STREAMS_ARG,
-  ],
+  args:
+    `(group-block: GROUP group consumer) [COUNT count:int] ${CAP_ARGS} ` +
+    '[BLOCK milliseconds:int] [CLAIM min-idle-time:int]@8.4.0 [NOACK] (STREAMS key... id...)',
   reply: {
     oneOf: [{ mapOf: { arrayOf: 'any' } }, { arrayOf: { tuple: ['bulk', 'any'] } }, 'null'],
   },

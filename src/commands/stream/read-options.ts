@@ -4,7 +4,7 @@ import { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, KeyPosition, KeySpec } from '../../server/api/command.js';
+import type { KeyPosition, KeySpec } from '../../server/api/command.js';
 import { parseTimeoutMs } from '../block-timeout.js';
 
 const GROUP_IN_XREAD = new ReplyError(
@@ -39,31 +39,7 @@ export interface ReadOptions {
   readonly keys: number;
 }
 
-export const COUNT_ARG: ArgSpec = {
-  name: 'count',
-  type: 'integer',
-  token: 'COUNT',
-  optional: true,
-};
-export const CAP_ARGS: readonly ArgSpec[] = [
-  { name: 'maxcount', type: 'integer', token: 'MAXCOUNT', optional: true, since: '8.10.0' },
-  { name: 'maxsize', type: 'integer', token: 'MAXSIZE', optional: true, since: '8.10.0' },
-];
-export const BLOCK_ARG: ArgSpec = {
-  name: 'milliseconds',
-  type: 'integer',
-  token: 'BLOCK',
-  optional: true,
-};
-export const STREAMS_ARG: ArgSpec = {
-  name: 'streams',
-  type: 'block',
-  token: 'STREAMS',
-  args: [
-    { name: 'key', type: 'key', keySpec: 0, multiple: true },
-    { name: 'id', type: 'string', multiple: true },
-  ],
-};
+export const CAP_ARGS = '[MAXCOUNT maxcount:int]@8.10.0 [MAXSIZE maxsize:int]@8.10.0';
 
 /**
  * The keys are the first half of the arguments after STREAMS.

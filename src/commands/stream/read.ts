@@ -13,13 +13,10 @@ import { parseId } from './ids.js';
 import { readStream, streamAt } from './lookup.js';
 import { ReadLimit } from './read-limit.js';
 import {
-  BLOCK_ARG,
   CAP_ARGS,
-  COUNT_ARG,
   parseReadOptions,
   type ReadOptions,
   readKeys,
-  STREAMS_ARG,
   streamKeys,
   waitOrNull,
   withoutDollars,
@@ -40,7 +37,7 @@ export const xread: CommandSpec = {
   arity: -4,
   flags: ['blocking', 'readonly'],
   keys: [streamKeys(1)],
-  args: [COUNT_ARG, ...CAP_ARGS, BLOCK_ARG, STREAMS_ARG],
+  args: `[COUNT count:int] ${CAP_ARGS} [BLOCK milliseconds:int] (STREAMS key... id...)`,
   reply: {
     oneOf: [
       { mapOf: { arrayOf: { tuple: ['bulk', { arrayOf: 'bulk' }] } } },

@@ -14,17 +14,11 @@ import type { TrimTarget } from '../../keyspace/stream/trim.js';
 import { trimEach } from '../../keyspace/stream/trim.js';
 import type { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec } from '../../server/api/declaration.js';
 
 const POLICIES = ['KEEPREF', 'DELREF', 'ACKED'] as const;
 export type Policy = (typeof POLICIES)[number];
 
-export const POLICY_ARG: ArgSpec = {
-  name: 'condition',
-  type: 'oneof',
-  optional: true,
-  args: POLICIES.map((token) => ({ name: token.toLowerCase(), type: 'pure-token', token })),
-};
+export const POLICY_ARG = '[condition: KEEPREF|DELREF|ACKED]';
 
 export function policyAt(args: Args, i: number): Policy | undefined {
   for (const policy of POLICIES) if (args.is(i, policy)) return policy;

@@ -6,7 +6,6 @@ import { trimStream } from '../../keyspace/stream/trim.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { isObeyed } from '../../server/api/client.js';
-import type { ArgSpec } from '../../server/api/command.js';
 import { parseId } from './ids.js';
 import type { Policy } from './references.js';
 import { policyAt, trimByPolicy } from './references.js';
@@ -31,27 +30,9 @@ const DEFAULT_LIMIT_NODES = 100;
 const DEFAULT_LIMIT = 10_000;
 const DEFAULT_LIMIT_MAX = 1_000_000;
 
-export const TRIM_ARGS: readonly ArgSpec[] = [
-  {
-    name: 'strategy',
-    type: 'oneof',
-    args: [
-      { name: 'maxlen', type: 'pure-token', token: 'MAXLEN' },
-      { name: 'minid', type: 'pure-token', token: 'MINID', since: '6.2.0' },
-    ],
-  },
-  {
-    name: 'operator',
-    type: 'oneof',
-    optional: true,
-    args: [
-      { name: 'equal', type: 'pure-token', token: '=' },
-      { name: 'approximately', type: 'pure-token', token: '~' },
-    ],
-  },
-  { name: 'threshold', type: 'string' },
-  { name: 'count', type: 'integer', token: 'LIMIT', optional: true, since: '6.2.0' },
-];
+export const TRIM_ARGS =
+  '(strategy: MAXLEN|MINID@6.2.0) [operator: (equal: =)|(approximately: ~)] threshold ' +
+  '[LIMIT count:int]@6.2.0';
 
 /** Collects trim options as the caller parses its arguments. */
 export class TrimOptions {

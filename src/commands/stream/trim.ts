@@ -43,10 +43,7 @@ export const xtrim: CommandSpec = {
   arity: -4,
   flags: ['write'],
   keys: [oneKey(['RW', 'delete'])],
-  args: [
-    { name: 'key', type: 'key', keySpec: 0 },
-    { name: 'trim', type: 'block', args: [...TRIM_ARGS, { ...POLICY_ARG, since: '8.2.0' }] },
-  ],
+  args: `key (trim: ${TRIM_ARGS} ${POLICY_ARG}@8.2.0)`,
   history: [['6.2.0', 'Takes `MINID` and `LIMIT`.']],
   tips: ['nondeterministic_output'],
   reply: 'integer',
@@ -82,10 +79,7 @@ export const xdel: CommandSpec = {
   arity: -3,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'delete'])],
-  args: [
-    { name: 'key', type: 'key', keySpec: 0 },
-    { name: 'id', type: 'string', multiple: true },
-  ],
+  args: 'key id...',
   reply: 'integer',
   run(call: Call) {
     const { args, reply } = call;
@@ -121,24 +115,7 @@ export const xsetid: CommandSpec = {
   arity: -3,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'update'])],
-  args: [
-    { name: 'key', type: 'key', keySpec: 0 },
-    { name: 'last-id', type: 'string' },
-    {
-      name: 'entries-added',
-      type: 'integer',
-      token: 'ENTRIESADDED',
-      optional: true,
-      since: '7.0.0',
-    },
-    {
-      name: 'max-deleted-id',
-      type: 'string',
-      token: 'MAXDELETEDID',
-      optional: true,
-      since: '7.0.0',
-    },
-  ],
+  args: 'key last-id [ENTRIESADDED entries-added:int]@7.0.0 [MAXDELETEDID max-deleted-id]@7.0.0',
   history: [['7.0.0', 'Takes `ENTRIESADDED` and `MAXDELETEDID`.']],
   reply: 'OK',
   run(call: Call) {

@@ -9,7 +9,7 @@ import { onDemand } from '../../platform/on-demand.js';
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { COMPARISONS, optionAt, SetOption } from './options.js';
 import { deleteKey } from './store.js';
@@ -18,15 +18,7 @@ const DIGEST_LENGTH = 16;
 const BAD_DIGEST = new ReplyError('ERR must be exactly 16 hexadecimal characters');
 const NO_STRING = new ReplyError('ERR Key should be of string type if conditions are specified');
 const BAD_CONDITION = new ReplyError('ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE');
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 const COMPLEXITY = 'O(N) for a string of N bytes.';
-
-export const COMPARISON_ARGS: readonly ArgSpec[] = [
-  { name: 'ifeq-value', type: 'string', token: 'IFEQ' },
-  { name: 'ifne-value', type: 'string', token: 'IFNE' },
-  { name: 'ifdeq-digest', type: 'string', token: 'IFDEQ' },
-  { name: 'ifdne-digest', type: 'string', token: 'IFDNE' },
-];
 
 export const digest: CommandSpec = {
   name: 'digest',
@@ -37,7 +29,7 @@ export const digest: CommandSpec = {
   arity: 2,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY],
+  args: 'key',
   reply: { oneOf: ['bulk', 'null'] },
   run(call: Call) {
     const e = call.readString(1);
@@ -55,7 +47,7 @@ export const delex: CommandSpec = {
   arity: -2,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'delete', 'variable_flags'])],
-  args: [KEY, { name: 'condition', type: 'oneof', optional: true, args: COMPARISON_ARGS }],
+  args: 'key [condition: IFEQ ifeq-value|IFNE ifne-value|IFDEQ ifdeq-digest|IFDNE ifdne-digest]',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   getKeys: (args) => [{ index: 1, flags: [args.count > 2 ? 'RW' : 'RM', 'delete'] }],
   comparesValue: (args) => args.count > 2,
@@ -74,7 +66,7 @@ export const delifeq: CommandSpec = {
   flags: ['write', 'fast'],
   keys: [oneKey(['RM', 'delete'])],
   comparesValue: () => true,
-  args: [KEY, { name: 'value', type: 'string' }],
+  args: 'key value',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     const e = call.writeString(1);

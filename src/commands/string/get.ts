@@ -6,10 +6,10 @@
  */
 import { EventClass } from '../../keyspace/events.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
+import { TIME_ARGS } from '../expiry-args.js';
 import { oneKey } from '../key-specs.js';
 import {
-  expirationArgument,
   expiresAt,
   GETEX_OPTIONS,
   optionBits,
@@ -18,8 +18,6 @@ import {
   timeArgument,
 } from './options.js';
 import { replyString } from './store.js';
-
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 
 export const get: CommandSpec = {
   name: 'get',
@@ -30,7 +28,7 @@ export const get: CommandSpec = {
   arity: 2,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY],
+  args: 'key',
   reply: { oneOf: ['bulk', 'null'] },
   run(call: Call) {
     replyString(call, call.readString(1));
@@ -51,7 +49,7 @@ export const getex: CommandSpec = {
       notes: 'RW and UPDATE because the TTL changes',
     },
   ],
-  args: [KEY, expirationArgument('PERSIST')],
+  args: `key [expiration: ${TIME_ARGS}|PERSIST]`,
   reply: { oneOf: ['bulk', 'null'] },
   run(call: Call) {
     const { args } = call;
@@ -82,7 +80,7 @@ export const getdel: CommandSpec = {
   arity: 2,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'access', 'delete'])],
-  args: [KEY],
+  args: 'key',
   reply: { oneOf: ['bulk', 'null'] },
   run(call: Call) {
     const e = call.readString(1);

@@ -12,9 +12,10 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import type { LongDouble } from '../../text/longdouble.js';
+import { TIME_ARGS } from '../expiry-args.js';
 import { oneKey } from '../key-specs.js';
 import { type Arithmetic, FLOATS, INTEGERS } from './arithmetic.js';
-import { expirationArgument, expiresAt, GETEX_OPTIONS, optionAt, SetOption } from './options.js';
+import { expiresAt, GETEX_OPTIONS, optionAt, SetOption } from './options.js';
 import { expireAtOnce, expireKey, propagateSet } from './store.js';
 
 const INFINITE_STEP = new ReplyError('ERR BYFLOAT increment cannot be Infinity');
@@ -31,23 +32,9 @@ export const increx: CommandSpec = {
   arity: -2,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'access', 'update'])],
-  args: [
-    { name: 'key', type: 'key', keySpec: 0 },
-    {
-      name: 'increment',
-      type: 'oneof',
-      optional: true,
-      args: [
-        { name: 'float', type: 'double', token: 'BYFLOAT' },
-        { name: 'integer', type: 'integer', token: 'BYINT' },
-      ],
-    },
-    { name: 'saturate', type: 'pure-token', token: 'SATURATE', optional: true },
-    { name: 'lowerbound', type: 'string', token: 'LBOUND', optional: true },
-    { name: 'upperbound', type: 'string', token: 'UBOUND', optional: true },
-    expirationArgument('PERSIST'),
-    { name: 'enx', type: 'pure-token', token: 'ENX', optional: true },
-  ],
+  args:
+    'key [increment: BYFLOAT float:double|BYINT integer:int] [SATURATE] [LBOUND lowerbound] ' +
+    `[UBOUND upperbound] [expiration: ${TIME_ARGS}|PERSIST] [ENX]`,
   reply: { oneOf: [{ tuple: ['integer', 'integer'] }, { tuple: ['double', 'double'] }] },
   run(call: Call) {
     const options = new IncrexOptions(call.args);

@@ -36,10 +36,7 @@ export const incrbyfloat: CommandSpec = {
   arity: 3,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'access', 'update'])],
-  args: [
-    { name: 'key', type: 'key', keySpec: 0 },
-    { name: 'increment', type: 'double' },
-  ],
+  args: 'key increment:double',
   reply: 'bulk',
   run(call: Call) {
     const { db } = call;

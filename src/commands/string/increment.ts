@@ -13,11 +13,10 @@ import { Kind } from '../../keyspace/kinds.js';
 import { NOT_AN_INTEGER } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { INT64_MAX, INT64_MIN, parseInt64, parseInteger } from '../../text/int64.js';
 import { oneKey } from '../key-specs.js';
 
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 const OVERFLOW = new ReplyError('ERR increment or decrement would overflow');
 const DECREMENT_OVERFLOW = new ReplyError('ERR decrement would overflow');
 /** The colon that begins an integer reply. */
@@ -34,7 +33,7 @@ export const incr: CommandSpec = {
   arity: 2,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'access', 'update'])],
-  args: [KEY],
+  args: 'key',
   reply: 'integer',
   run(call: Call) {
     add(call, 1);
@@ -50,7 +49,7 @@ export const decr: CommandSpec = {
   arity: 2,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'access', 'update'])],
-  args: [KEY],
+  args: 'key',
   reply: 'integer',
   run(call: Call) {
     add(call, -1);
@@ -66,7 +65,7 @@ export const incrby: CommandSpec = {
   arity: 3,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'access', 'update'])],
-  args: [KEY, { name: 'increment', type: 'integer' }],
+  args: 'key increment:int',
   reply: 'integer',
   run(call: Call) {
     const step = call.args.int(2);
@@ -84,7 +83,7 @@ export const decrby: CommandSpec = {
   arity: 3,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'access', 'update'])],
-  args: [KEY, { name: 'decrement', type: 'integer' }],
+  args: 'key decrement:int',
   reply: 'integer',
   run(call: Call) {
     const step = call.args.int(2);

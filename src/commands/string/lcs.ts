@@ -56,14 +56,7 @@ export const lcs: CommandSpec = {
       find: { lastKey: 1, step: 1, limit: 0 },
     },
   ],
-  args: [
-    { name: 'key1', type: 'key', keySpec: 0 },
-    { name: 'key2', type: 'key', keySpec: 0 },
-    { name: 'len', type: 'pure-token', token: 'LEN', optional: true },
-    { name: 'idx', type: 'pure-token', token: 'IDX', optional: true },
-    { name: 'min-match-len', type: 'integer', token: 'MINMATCHLEN', optional: true },
-    { name: 'withmatchlen', type: 'pure-token', token: 'WITHMATCHLEN', optional: true },
-  ],
+  args: 'key1:key key2:key [LEN] [IDX] [MINMATCHLEN min-match-len:int] [WITHMATCHLEN]',
   reply: { oneOf: ['bulk', 'integer', { mapOf: 'any' }] },
   run(call: Call) {
     const { reply, server } = call;

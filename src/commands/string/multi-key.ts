@@ -10,10 +10,10 @@ import { isString } from '../../keyspace/kinds.js';
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
+import { TIME_ARGS } from '../expiry-args.js';
 import { allKeys } from '../key-specs.js';
 import {
-  expirationArgument,
   expiresAt,
   MSETEX_OPTIONS,
   optionBits,
@@ -26,16 +26,6 @@ import { expireKey, propagateSet, replyString, storeArgument } from './store.js'
 const BAD_NUMKEYS = new ReplyError('ERR invalid numkeys value');
 const TOO_FEW_PAIRS = new ReplyError('ERR wrong number of key-value pairs');
 
-const PAIRS: ArgSpec = {
-  name: 'data',
-  type: 'block',
-  multiple: true,
-  args: [
-    { name: 'key', type: 'key', keySpec: 0 },
-    { name: 'value', type: 'string' },
-  ],
-};
-
 export const mget: CommandSpec = {
   name: 'mget',
   summary: 'Returns the strings stored at several keys.',
@@ -45,7 +35,7 @@ export const mget: CommandSpec = {
   arity: -2,
   flags: ['readonly', 'fast'],
   keys: [allKeys(['RO', 'access'])],
-  args: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
+  args: 'key...',
   tips: ['request_policy:multi_shard'],
   reply: { arrayOf: { oneOf: ['bulk', 'null'] } },
   run(call: Call) {
@@ -67,7 +57,7 @@ export const mset: CommandSpec = {
   arity: -3,
   flags: ['write', 'denyoom'],
   keys: [allKeys(['OW', 'update'], 1, 2)],
-  args: [PAIRS],
+  args: '(data: key value)...',
   tips: ['request_policy:multi_shard', 'response_policy:all_succeeded'],
   reply: 'OK',
   run(call: Call) {
@@ -86,7 +76,7 @@ export const msetnx: CommandSpec = {
   arity: -3,
   flags: ['write', 'denyoom'],
   keys: [allKeys(['OW', 'insert'], 1, 2)],
-  args: [PAIRS],
+  args: '(data: key value)...',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     checkPairs(call);
@@ -115,20 +105,7 @@ export const msetex: CommandSpec = {
       find: { keyNumIndex: 0, firstKey: 1, step: 2 },
     },
   ],
-  args: [
-    { name: 'numkeys', type: 'integer' },
-    PAIRS,
-    {
-      name: 'condition',
-      type: 'oneof',
-      optional: true,
-      args: [
-        { name: 'nx', type: 'pure-token', token: 'NX' },
-        { name: 'xx', type: 'pure-token', token: 'XX' },
-      ],
-    },
-    expirationArgument('KEEPTTL'),
-  ],
+  args: `numkeys:int (data: key value)... [condition: NX|XX] [expiration: ${TIME_ARGS}|KEEPTTL]`,
   tips: ['request_policy:multi_shard', 'response_policy:all_succeeded'],
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {

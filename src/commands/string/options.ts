@@ -17,7 +17,6 @@
 import type { Args } from '../../resp/args.js';
 import { invalidExpire, SYNTAX_ERROR } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec } from '../../server/api/command.js';
 import { INT64_MAX } from '../../text/int64.js';
 
 export const SetOption = {
@@ -110,22 +109,6 @@ export function comparedArgument(args: Args): number {
     else if ((option & TIMES) !== 0) i++;
   }
   return found;
-}
-
-/** The argument spec for EX, PX, EXAT, PXAT or the given token. */
-export function expirationArgument(token: 'KEEPTTL' | 'PERSIST'): ArgSpec {
-  return {
-    name: 'expiration',
-    type: 'oneof',
-    optional: true,
-    args: [
-      { name: 'seconds', type: 'integer', token: 'EX' },
-      { name: 'milliseconds', type: 'integer', token: 'PX' },
-      { name: 'unix-time-seconds', type: 'unix-time', token: 'EXAT' },
-      { name: 'unix-time-milliseconds', type: 'unix-time', token: 'PXAT' },
-      { name: token.toLowerCase(), type: 'pure-token', token },
-    ],
-  };
 }
 
 /**

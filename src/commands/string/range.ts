@@ -11,12 +11,11 @@ import { resizeString } from '../../keyspace/string-forms.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { checkStringLength } from './length-limit.js';
 import { openZeroed } from './zeroed.js';
 
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 const OFFSET_OUT_OF_RANGE = new ReplyError('ERR offset is out of range');
 
 export const strlen: CommandSpec = {
@@ -28,7 +27,7 @@ export const strlen: CommandSpec = {
   arity: 2,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO'])],
-  args: [KEY],
+  args: 'key',
   reply: 'integer',
   run(call: Call) {
     const e = call.readString(1);
@@ -45,7 +44,7 @@ export const getrange: CommandSpec = {
   arity: 4,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: [KEY, { name: 'start', type: 'integer' }, { name: 'end', type: 'integer' }],
+  args: 'key start:int end:int',
   reply: 'bulk',
   run: replyRange,
 };
@@ -68,7 +67,7 @@ export const setrange: CommandSpec = {
   arity: 4,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RW', 'update'])],
-  args: [KEY, { name: 'offset', type: 'integer' }, { name: 'value', type: 'string' }],
+  args: 'key offset:int value',
   reply: 'integer',
   run(call: Call) {
     const { args, reply } = call;
@@ -98,7 +97,7 @@ export const append: CommandSpec = {
   arity: 3,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'insert'])],
-  args: [KEY, { name: 'value', type: 'string' }],
+  args: 'key value',
   reply: 'integer',
   run(call: Call) {
     const { args } = call;

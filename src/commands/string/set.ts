@@ -12,9 +12,9 @@
 import { EventClass } from '../../keyspace/events.js';
 import type { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec, KeyPosition } from '../../server/api/command.js';
+import type { CommandSpec, KeyPosition } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { COMPARISON_ARGS, isComparisonMet } from './compare.js';
+import { isComparisonMet } from './compare.js';
 import {
   COMPARISONS,
   comparedArgument,
@@ -34,9 +34,6 @@ import {
   storeVolatile,
 } from './store.js';
 
-const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
-const VALUE: ArgSpec = { name: 'value', type: 'string' };
-
 export const set: CommandSpec = {
   name: 'set',
   summary: 'Sets a key to a string value, replacing a value of any type.',
@@ -52,34 +49,12 @@ export const set: CommandSpec = {
       notes: 'RW and ACCESS apply with GET only',
     },
   ],
-  args: [
-    KEY,
-    VALUE,
-    {
-      name: 'condition',
-      type: 'oneof',
-      optional: true,
-      since: '2.6.12',
-      args: [
-        { name: 'nx', type: 'pure-token', token: 'NX' },
-        { name: 'xx', type: 'pure-token', token: 'XX' },
-        ...COMPARISON_ARGS.map((arg) => ({ ...arg, since: '8.4.0' })),
-      ],
-    },
-    { name: 'get', type: 'pure-token', token: 'GET', optional: true, since: '6.2.0' },
-    {
-      name: 'expiration',
-      type: 'oneof',
-      optional: true,
-      args: [
-        { name: 'seconds', type: 'integer', token: 'EX', since: '2.6.12' },
-        { name: 'milliseconds', type: 'integer', token: 'PX', since: '2.6.12' },
-        { name: 'unix-time-seconds', type: 'unix-time', token: 'EXAT', since: '6.2.0' },
-        { name: 'unix-time-milliseconds', type: 'unix-time', token: 'PXAT', since: '6.2.0' },
-        { name: 'keepttl', type: 'pure-token', token: 'KEEPTTL', since: '6.0.0' },
-      ],
-    },
-  ],
+  args:
+    'key value [condition: NX|XX|(IFEQ ifeq-value)@8.4.0|(IFNE ifne-value)@8.4.0|' +
+    '(IFDEQ ifdeq-digest)@8.4.0|(IFDNE ifdne-digest)@8.4.0]@2.6.12 [GET]@6.2.0 ' +
+    '[expiration: (EX seconds:int)@2.6.12|(PX milliseconds:int)@2.6.12|' +
+    '(EXAT unix-time-seconds:time)@6.2.0|(PXAT unix-time-milliseconds:time)@6.2.0|' +
+    'KEEPTTL@6.0.0]',
   history: [
     ['2.6.12', 'Takes `EX`, `PX`, `NX` and `XX`.'],
     ['6.0.0', 'Takes `KEEPTTL`.'],
@@ -109,7 +84,7 @@ export const setnx: CommandSpec = {
   arity: 3,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['OW', 'insert'])],
-  args: [KEY, VALUE],
+  args: 'key value',
   deprecated: { since: '2.6.12', replacedBy: '`SET` with the `NX` argument' },
   docFlags: ['deprecated'],
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
@@ -133,7 +108,7 @@ export const setex: CommandSpec = {
   flags: ['write', 'denyoom'],
   traits: ['FastIfShort'],
   keys: [oneKey(['OW', 'update'])],
-  args: [KEY, { name: 'seconds', type: 'integer' }, VALUE],
+  args: 'key seconds:int value',
   deprecated: { since: '2.6.12', replacedBy: '`SET` with the `EX` argument' },
   docFlags: ['deprecated'],
   reply: 'OK',
@@ -152,7 +127,7 @@ export const psetex: CommandSpec = {
   flags: ['write', 'denyoom'],
   traits: ['FastIfShort'],
   keys: [oneKey(['OW', 'update'])],
-  args: [KEY, { name: 'milliseconds', type: 'integer' }, VALUE],
+  args: 'key milliseconds:int value',
   deprecated: { since: '2.6.12', replacedBy: '`SET` with the `PX` argument' },
   docFlags: ['deprecated'],
   reply: 'OK',
@@ -170,7 +145,7 @@ export const getset: CommandSpec = {
   arity: 3,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'access', 'update'])],
-  args: [KEY, VALUE],
+  args: 'key value',
   deprecated: { since: '6.2.0', replacedBy: '`SET` with the `!GET` argument' },
   docFlags: ['deprecated'],
   reply: { oneOf: ['bulk', 'null'] },

@@ -1,7 +1,6 @@
 /** Declarations of MULTI, EXEC, DISCARD, WATCH and UNWATCH, implemented in server/transactions. */
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import { parseSyntax } from '../declare/syntax.js';
 import { allKeys } from '../key-specs.js';
 import { conditionKeys, hasConditions, parseConditions } from './conditions.js';
 
@@ -25,8 +24,6 @@ const multi: CommandSpec = {
   },
 };
 
-const CONDITIONS = '[IFEQ key:string value|IFNE key:string value|NX key:string|XX key:string]...';
-
 const exec: CommandSpec = {
   ...COMMON,
   name: 'exec',
@@ -37,7 +34,9 @@ const exec: CommandSpec = {
   traits: ['NeverQueued', 'EndsTransaction', 'RunsTransaction', 'ChangesSession'],
   reply: { oneOf: [{ arrayOf: 'any' }, 'null'] },
   exceedsArity: hasConditions,
-  args: [{ ...parseSyntax(CONDITIONS)[0]!, name: 'condition', since: '9.2.0' }],
+  args:
+    '[condition: IFEQ key:string value|IFNE key:string value|' +
+    'NX key:string|XX key:string]...@9.2.0',
   // A key spec would add `movablekeys`, and cluster clients would ask for the keys of every EXEC.
   getKeys: conditionKeys,
   run(call: Call) {
@@ -68,7 +67,7 @@ const watch: CommandSpec = {
   arity: -2,
   traits: ['NeverQueued', 'ChangesSession', 'GrowsHeap', 'KeepsArguments'],
   keys: [allKeys(['RO'], 1)],
-  args: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
+  args: 'key...',
   run({ args, client, db, now, reply, server }: Call) {
     for (let i = 1; i < args.count; i++) {
       const e = db.find(args.buf, args.off(i), args.len(i), 0);

@@ -17,7 +17,7 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { writer } from './scratch.js';
-import { KEY, MEMBER, PAIRS, THIRD_MEMBER } from './specs.js';
+import { PAIRS, THIRD_MEMBER } from './specs.js';
 import { addZset } from './store.js';
 
 export const NX_AND_XX = new ReplyError(
@@ -48,37 +48,9 @@ export const zadd: CommandSpec = {
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'update'])],
   members: PAIRS,
-  args: [
-    KEY,
-    {
-      name: 'condition',
-      type: 'oneof',
-      optional: true,
-      since: '3.0.2',
-      args: [
-        { name: 'nx', type: 'pure-token', token: 'NX' },
-        { name: 'xx', type: 'pure-token', token: 'XX' },
-      ],
-    },
-    {
-      name: 'comparison',
-      type: 'oneof',
-      optional: true,
-      since: '6.2.0',
-      args: [
-        { name: 'gt', type: 'pure-token', token: 'GT' },
-        { name: 'lt', type: 'pure-token', token: 'LT' },
-      ],
-    },
-    { name: 'change', type: 'pure-token', token: 'CH', optional: true, since: '3.0.2' },
-    { name: 'increment', type: 'pure-token', token: 'INCR', optional: true, since: '3.0.2' },
-    {
-      name: 'data',
-      type: 'block',
-      multiple: true,
-      args: [{ name: 'score', type: 'double' }, MEMBER],
-    },
-  ],
+  args:
+    'key [condition: NX|XX]@3.0.2 [comparison: GT|LT]@6.2.0 [change: CH]@3.0.2 ' +
+    '[increment: INCR]@3.0.2 (data: score:double member)...',
   history: [
     ['2.4.0', 'Takes several members.'],
     ['3.0.2', 'Takes `XX`, `NX`, `CH` and `INCR`.'],
@@ -100,7 +72,7 @@ export const zincrby: CommandSpec = {
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'access', 'update'])],
   members: THIRD_MEMBER,
-  args: [KEY, { name: 'increment', type: 'integer' }, MEMBER],
+  args: 'key increment:int member',
   reply: 'double',
   run(call: Call) {
     add(call, Option.Incr);

@@ -15,12 +15,12 @@ import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec, KeySpec } from '../../server/api/command.js';
+import type { CommandSpec, KeySpec } from '../../server/api/command.js';
 import { countedKeys, oneKey } from '../key-specs.js';
 import { beginMembers } from './reply.js';
 import { writer } from './scratch.js';
 import { Source } from './source.js';
-import { KEYS, MEMBERS_REPLY, NUMKEYS, WITHSCORES } from './specs.js';
+import { MEMBERS_REPLY } from './specs.js';
 import { propagateZset, storeZset } from './store.js';
 
 const HAS_MEMBER_TTLS = new ReplyError('ERR a set with member expirations cannot be an input');
@@ -48,35 +48,13 @@ interface CombineRequest {
   limit: number;
 }
 
-const WEIGHTS: ArgSpec = {
-  name: 'weight',
-  type: 'integer',
-  token: 'WEIGHTS',
-  optional: true,
-  multiple: true,
-};
-const AGGREGATE: ArgSpec = {
-  name: 'aggregate',
-  type: 'oneof',
-  token: 'AGGREGATE',
-  optional: true,
-  args: [
-    { name: 'sum', type: 'pure-token', token: 'SUM' },
-    { name: 'min', type: 'pure-token', token: 'MIN' },
-    { name: 'max', type: 'pure-token', token: 'MAX' },
-    { name: 'count', type: 'pure-token', token: 'COUNT', since: '8.8.0' },
-  ],
-};
+const AGGREGATE = '[aggregate: AGGREGATE (SUM|MIN|MAX|COUNT@8.8.0)]';
 const SOURCES: readonly KeySpec[] = [countedKeys(['RO', 'access'], 1)];
 const DESTINATION_AND_SOURCES: readonly KeySpec[] = [
   oneKey(['OW', 'update']),
   countedKeys(['RO', 'access'], 2),
 ];
-const STORE_ARGS: readonly ArgSpec[] = [
-  { name: 'destination', type: 'key', keySpec: 0 },
-  NUMKEYS,
-  { ...KEYS, keySpec: 1 },
-];
+const STORE_ARGS = 'destination:key numkeys:int key...';
 const UNION_COMPLEXITY =
   'O(N)+O(M*log(M)) for N members in all inputs and M members in the result.';
 const INTER_COMPLEXITY =
@@ -93,7 +71,7 @@ export const zunion: CommandSpec = {
   arity: -3,
   flags: ['readonly'],
   keys: SOURCES,
-  args: [NUMKEYS, KEYS, WEIGHTS, AGGREGATE, WITHSCORES],
+  args: `numkeys:int key... [WEIGHTS weight:int...] ${AGGREGATE} [WITHSCORES]`,
   reply: MEMBERS_REPLY,
   run(call: Call) {
     replyResult(call, 'union');
@@ -109,7 +87,7 @@ export const zinter: CommandSpec = {
   arity: -3,
   flags: ['readonly'],
   keys: SOURCES,
-  args: [NUMKEYS, KEYS, WEIGHTS, AGGREGATE, WITHSCORES],
+  args: `numkeys:int key... [WEIGHTS weight:int...] ${AGGREGATE} [WITHSCORES]`,
   reply: MEMBERS_REPLY,
   run(call: Call) {
     replyResult(call, 'inter');
@@ -125,7 +103,7 @@ export const zdiff: CommandSpec = {
   arity: -3,
   flags: ['readonly'],
   keys: SOURCES,
-  args: [NUMKEYS, KEYS, WITHSCORES],
+  args: 'numkeys:int key... [WITHSCORES]',
   reply: MEMBERS_REPLY,
   run(call: Call) {
     replyResult(call, 'diff');
@@ -141,7 +119,7 @@ export const zunionstore: CommandSpec = {
   arity: -4,
   flags: ['write', 'denyoom'],
   keys: DESTINATION_AND_SOURCES,
-  args: [...STORE_ARGS, WEIGHTS, AGGREGATE],
+  args: `${STORE_ARGS} [WEIGHTS weight:int...] ${AGGREGATE}`,
   reply: 'integer',
   run(call: Call) {
     storeResult(call, 'union');
@@ -157,7 +135,7 @@ export const zinterstore: CommandSpec = {
   arity: -4,
   flags: ['write', 'denyoom'],
   keys: DESTINATION_AND_SOURCES,
-  args: [...STORE_ARGS, WEIGHTS, AGGREGATE],
+  args: `${STORE_ARGS} [WEIGHTS weight:int...] ${AGGREGATE}`,
   reply: 'integer',
   run(call: Call) {
     storeResult(call, 'inter');
@@ -189,7 +167,7 @@ export const zintercard: CommandSpec = {
   arity: -3,
   flags: ['readonly'],
   keys: SOURCES,
-  args: [NUMKEYS, KEYS, { name: 'limit', type: 'integer', token: 'LIMIT', optional: true }],
+  args: 'numkeys:int key... [LIMIT limit:int]',
   reply: 'integer',
   run(call: Call) {
     const { sources, limit } = parseRequest(call, {

@@ -5,7 +5,7 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { parseMemberRange, parseScoreRange } from './range-args.js';
 import { reader } from './scratch.js';
-import { KEY, READ_KEY } from './specs.js';
+import { READ_KEY } from './specs.js';
 
 export const zcard: CommandSpec = {
   name: 'zcard',
@@ -16,7 +16,7 @@ export const zcard: CommandSpec = {
   arity: 2,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO'])],
-  args: [KEY],
+  args: 'key',
   reply: 'integer',
   run(call: Call) {
     const e = call.readKind(1, KindSet.Zset);
@@ -33,7 +33,7 @@ export const zcount: CommandSpec = {
   arity: 4,
   flags: ['readonly', 'fast'],
   keys: [READ_KEY],
-  args: [KEY, { name: 'min', type: 'double' }, { name: 'max', type: 'double' }],
+  args: 'key min:double max:double',
   reply: 'integer',
   run(call: Call) {
     const range = parseScoreRange(call.args, 2, 3);
@@ -57,7 +57,7 @@ export const zlexcount: CommandSpec = {
   arity: 4,
   flags: ['readonly', 'fast'],
   keys: [READ_KEY],
-  args: [KEY, { name: 'min', type: 'string' }, { name: 'max', type: 'string' }],
+  args: 'key min max',
   reply: 'integer',
   run(call: Call) {
     const range = parseMemberRange(call.args, 2, 3);

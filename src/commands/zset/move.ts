@@ -13,14 +13,13 @@ import type { Args } from '../../resp/args.js';
 import { COUNT_NOT_POSITIVE, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { parseTimeout } from '../block-timeout.js';
 import { oneKey } from '../key-specs.js';
 import { propagateElements } from '../propagate-elements.js';
 import { NX_AND_XX } from './add.js';
 import { parseScoreRange } from './range-args.js';
 import { reader, writer } from './scratch.js';
-import { COUNT, MEMBER, WHERE } from './specs.js';
 import { addZset, scoreArgument } from './store.js';
 
 const BAD_NUMBER = new ReplyError('ERR Number of members must be a positive integer');
@@ -33,11 +32,6 @@ const SOURCE = 1;
 const DESTINATION = 2;
 /** The most members that are on the heap at one time. */
 const BATCH_MEMBERS = 512;
-
-const KEY_ARGS: readonly ArgSpec[] = [
-  { name: 'source', type: 'key', keySpec: 0 },
-  { name: 'destination', type: 'key', keySpec: 1 },
-];
 
 const MOVING = {
   since: '8.12.0',
@@ -53,26 +47,10 @@ export const zmove: CommandSpec = {
   name: 'zmove',
   summary: 'Moves members from one end or a score range of a sorted set to another sorted set.',
   arity: -4,
-  args: [
-    ...KEY_ARGS,
-    {
-      name: 'selection',
-      type: 'oneof',
-      args: [
-        ...WHERE.args!,
-        {
-          name: 'score-range',
-          type: 'block',
-          args: [
-            { name: 'byscore', type: 'pure-token', token: 'BYSCORE' },
-            { name: 'score-min', type: 'double' },
-            { name: 'score-max', type: 'double' },
-          ],
-        },
-      ],
-    },
-    COUNT,
-  ],
+  args:
+    'source:key destination:key ' +
+    '(selection: MIN|MAX|(score-range: (BYSCORE) score-min:double score-max:double)) ' +
+    '[COUNT count:int]',
   run(call: Call) {
     const { args } = call;
     const hasMoved = args.is(3, 'BYSCORE')
@@ -88,7 +66,7 @@ export const bzmove: CommandSpec = {
   summary: 'Like ZMOVE with MIN or MAX, but blocks while the source is empty.',
   arity: -5,
   flags: ['write', 'denyoom', 'blocking'],
-  args: [...KEY_ARGS, WHERE, { name: 'timeout', type: 'double' }, COUNT],
+  args: 'source:key destination:key (where: MIN|MAX) timeout:double [COUNT count:int]',
   run(call: Call) {
     const { args } = call;
     const max = isMax(args);
@@ -104,27 +82,7 @@ export const zmovemember: CommandSpec = {
   name: 'zmovemember',
   summary: 'Moves the given members of a sorted set to another sorted set.',
   arity: -6,
-  args: [
-    ...KEY_ARGS,
-    {
-      name: 'condition',
-      type: 'oneof',
-      optional: true,
-      args: [
-        { name: 'nx', type: 'pure-token', token: 'NX' },
-        { name: 'xx', type: 'pure-token', token: 'XX' },
-      ],
-    },
-    {
-      name: 'members',
-      type: 'block',
-      token: 'MEMBERS',
-      args: [
-        { name: 'nummembers', type: 'integer' },
-        { ...MEMBER, multiple: true },
-      ],
-    },
-  ],
+  args: 'source:key destination:key [condition: NX|XX] (MEMBERS nummembers:int member...)',
   run(call: Call) {
     const request = parseMembers(call.args);
     const e = openSource(call);

@@ -24,7 +24,6 @@ import type { CommandSpec, KeySpec, ReplySchema } from '../../server/api/command
 import { parseTimeout } from '../block-timeout.js';
 import { countedKeys, oneKey } from '../key-specs.js';
 import { writer } from './scratch.js';
-import { COUNT, KEY, KEYS, NUMKEYS, WHERE } from './specs.js';
 
 const NO_KEYS = new ReplyError('ERR numkeys should be greater than 0');
 
@@ -50,7 +49,7 @@ export const zpopmin: CommandSpec = {
   arity: -2,
   flags: ['write', 'fast'],
   keys: [POP_KEY],
-  args: [KEY, { name: 'count', type: 'integer', optional: true }],
+  args: 'key [count:int]',
   reply: POP_REPLY,
   run(call: Call) {
     popOne(call, false);
@@ -66,7 +65,7 @@ export const zpopmax: CommandSpec = {
   arity: -2,
   flags: ['write', 'fast'],
   keys: [POP_KEY],
-  args: [KEY, { name: 'count', type: 'integer', optional: true }],
+  args: 'key [count:int]',
   reply: POP_REPLY,
   run(call: Call) {
     popOne(call, true);
@@ -82,7 +81,7 @@ export const zmpop: CommandSpec = {
   arity: -4,
   flags: ['write'],
   keys: [countedKeys(['RW', 'access', 'delete'], 1)],
-  args: [NUMKEYS, KEYS, WHERE, COUNT],
+  args: 'numkeys:int key... (where: MIN|MAX) [COUNT count:int]',
   reply: MANY_REPLY,
   run(call: Call) {
     const request = parseMany(call.args, 1);
@@ -100,7 +99,7 @@ export const bzpopmin: CommandSpec = {
   arity: -3,
   flags: ['write', 'fast', 'blocking'],
   keys: [{ ...POP_KEY, find: { lastKey: -2, step: 1, limit: 0 } }],
-  args: [KEYS, { name: 'timeout', type: 'double' }],
+  args: 'key... timeout:double',
   history: [['6.0.0', '`timeout` may have a fractional part.']],
   reply: WAIT_REPLY,
   run(call: Call) {
@@ -118,7 +117,7 @@ export const bzpopmax: CommandSpec = {
   arity: -3,
   flags: ['write', 'fast', 'blocking'],
   keys: [{ ...POP_KEY, find: { lastKey: -2, step: 1, limit: 0 } }],
-  args: [KEYS, { name: 'timeout', type: 'double' }],
+  args: 'key... timeout:double',
   history: [['6.0.0', '`timeout` may have a fractional part.']],
   reply: WAIT_REPLY,
   run(call: Call) {
@@ -135,7 +134,7 @@ export const bzmpop: CommandSpec = {
   arity: -5,
   flags: ['write', 'blocking'],
   keys: [countedKeys(['RW', 'access', 'delete'], 2)],
-  args: [{ name: 'timeout', type: 'double' }, NUMKEYS, KEYS, WHERE, COUNT],
+  args: 'timeout:double numkeys:int key... (where: MIN|MAX) [COUNT count:int]',
   reply: MANY_REPLY,
   run(call: Call) {
     const request = parseMany(call.args, 2);

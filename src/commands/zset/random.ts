@@ -19,7 +19,7 @@ import { INT64_MAX, INT64_MIN } from '../../text/int64.js';
 import { checkDrawn } from '../draw-limit.js';
 import { beginMembers, replyMember, replyMembers } from './reply.js';
 import { reader } from './scratch.js';
-import { KEY, MEMBERS_REPLY, READ_KEY, WITHSCORES } from './specs.js';
+import { MEMBERS_REPLY, READ_KEY } from './specs.js';
 
 const OUT_OF_RANGE = new ReplyError('ERR value is out of range');
 const NO_MAGNITUDE = new ReplyError(
@@ -39,15 +39,7 @@ export const zrandmember: CommandSpec = {
   arity: -2,
   flags: ['readonly'],
   keys: [READ_KEY],
-  args: [
-    KEY,
-    {
-      name: 'options',
-      type: 'block',
-      optional: true,
-      args: [{ name: 'count', type: 'integer' }, WITHSCORES],
-    },
-  ],
+  args: 'key [options: count:int [WITHSCORES]]',
   tips: ['nondeterministic_output'],
   reply: { oneOf: ['bulk', 'null', MEMBERS_REPLY] },
   run(call: Call) {

@@ -19,12 +19,12 @@ import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { parseMemberRange, parseScoreRange } from './range-args.js';
 import { replyMembers } from './reply.js';
 import { reader, writer } from './scratch.js';
-import { KEY, LIMIT, MEMBERS_REPLY, READ_KEY, WITHSCORES } from './specs.js';
+import { MEMBERS_REPLY, READ_KEY } from './specs.js';
 import { storeZset } from './store.js';
 
 const LIMIT_BY_RANK = new ReplyError(
@@ -68,20 +68,6 @@ interface FoundRange {
 }
 
 const COMPLEXITY = 'O(log(N)+M) for a sorted set of N members and M members returned.';
-const MIN: ArgSpec = { name: 'min', type: 'string' };
-const MAX: ArgSpec = { name: 'max', type: 'string' };
-const MIN_SCORE: ArgSpec = { name: 'min', type: 'double' };
-const MAX_SCORE: ArgSpec = { name: 'max', type: 'double' };
-const SORT_BY: ArgSpec = {
-  name: 'sortby',
-  type: 'oneof',
-  optional: true,
-  args: [
-    { name: 'byscore', type: 'pure-token', token: 'BYSCORE' },
-    { name: 'bylex', type: 'pure-token', token: 'BYLEX' },
-  ],
-};
-const REV: ArgSpec = { name: 'rev', type: 'pure-token', token: 'REV', optional: true };
 
 export const zrange: CommandSpec = {
   name: 'zrange',
@@ -92,15 +78,9 @@ export const zrange: CommandSpec = {
   arity: -4,
   flags: ['readonly'],
   keys: [READ_KEY],
-  args: [
-    KEY,
-    { name: 'start', type: 'string' },
-    { name: 'stop', type: 'string' },
-    { ...SORT_BY, since: '6.2.0' },
-    { ...REV, since: '6.2.0' },
-    { ...LIMIT, since: '6.2.0' },
-    WITHSCORES,
-  ],
+  args:
+    'key start stop [sortby: BYSCORE|BYLEX]@6.2.0 [REV]@6.2.0 ' +
+    '[LIMIT offset:int count:int]@6.2.0 [WITHSCORES]',
   history: [['6.2.0', 'Takes `REV`, `BYSCORE`, `BYLEX` and `LIMIT`.']],
   reply: MEMBERS_REPLY,
   run(call: Call) {
@@ -117,15 +97,7 @@ export const zrangestore: CommandSpec = {
   arity: -5,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['OW', 'update']), oneKey(['RO', 'access'], 2)],
-  args: [
-    { name: 'dst', type: 'key', keySpec: 0 },
-    { name: 'src', type: 'key', keySpec: 1 },
-    MIN,
-    MAX,
-    SORT_BY,
-    REV,
-    LIMIT,
-  ],
+  args: 'dst:key src:key min max [sortby: BYSCORE|BYLEX] [REV] [LIMIT offset:int count:int]',
   reply: 'integer',
   run(call: Call) {
     const command = { source: 2, kind: undefined, reversed: undefined, takesScores: false };
@@ -157,7 +129,7 @@ export const zrevrange: CommandSpec = {
   arity: -4,
   flags: ['readonly'],
   keys: [READ_KEY],
-  args: [KEY, { name: 'start', type: 'integer' }, { name: 'stop', type: 'integer' }, WITHSCORES],
+  args: 'key start:int stop:int [WITHSCORES]',
   deprecated: { since: '6.2.0', replacedBy: '`ZRANGE` with the `REV` argument' },
   docFlags: ['deprecated'],
   reply: MEMBERS_REPLY,
@@ -175,7 +147,7 @@ export const zrangebyscore: CommandSpec = {
   arity: -4,
   flags: ['readonly'],
   keys: [READ_KEY],
-  args: [KEY, MIN_SCORE, MAX_SCORE, { ...WITHSCORES, since: '2.0.0' }, LIMIT],
+  args: 'key min:double max:double [WITHSCORES]@2.0.0 [LIMIT offset:int count:int]',
   history: [['2.0.0', 'Takes `WITHSCORES`.']],
   deprecated: { since: '6.2.0', replacedBy: '`ZRANGE` with the `BYSCORE` argument' },
   docFlags: ['deprecated'],
@@ -194,7 +166,7 @@ export const zrevrangebyscore: CommandSpec = {
   arity: -4,
   flags: ['readonly'],
   keys: [READ_KEY],
-  args: [KEY, MAX_SCORE, MIN_SCORE, WITHSCORES, LIMIT],
+  args: 'key max:double min:double [WITHSCORES] [LIMIT offset:int count:int]',
   history: [['2.1.6', '`min` and `max` may be exclusive.']],
   deprecated: { since: '6.2.0', replacedBy: '`ZRANGE` with the `REV` and `BYSCORE` arguments' },
   docFlags: ['deprecated'],
@@ -213,7 +185,7 @@ export const zrangebylex: CommandSpec = {
   arity: -4,
   flags: ['readonly'],
   keys: [READ_KEY],
-  args: [KEY, MIN, MAX, LIMIT],
+  args: 'key min max [LIMIT offset:int count:int]',
   deprecated: { since: '6.2.0', replacedBy: '`ZRANGE` with the `BYLEX` argument' },
   docFlags: ['deprecated'],
   reply: { arrayOf: 'bulk' },
@@ -231,7 +203,7 @@ export const zrevrangebylex: CommandSpec = {
   arity: -4,
   flags: ['readonly'],
   keys: [READ_KEY],
-  args: [KEY, MAX, MIN, LIMIT],
+  args: 'key max min [LIMIT offset:int count:int]',
   deprecated: { since: '6.2.0', replacedBy: '`ZRANGE` with the `REV` and `BYLEX` arguments' },
   docFlags: ['deprecated'],
   reply: { arrayOf: 'bulk' },

@@ -7,7 +7,7 @@ import type { CommandSpec, KeySpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { parseMemberRange, parseScoreRange } from './range-args.js';
 import { writer } from './scratch.js';
-import { KEY, MEMBER, MEMBERS } from './specs.js';
+import { MEMBERS } from './specs.js';
 
 const REMOVE_KEY: KeySpec = oneKey(['RW', 'delete']);
 const RANGE_COMPLEXITY = 'O(log(N)+M) for a sorted set of N members and M members to remove.';
@@ -22,7 +22,7 @@ export const zrem: CommandSpec = {
   flags: ['write', 'fast'],
   keys: [REMOVE_KEY],
   members: MEMBERS,
-  args: [KEY, { ...MEMBER, multiple: true }],
+  args: 'key member...',
   history: [['2.4.0', 'Takes several members.']],
   reply: 'integer',
   run(call: Call) {
@@ -56,7 +56,7 @@ export const zremrangebyrank: CommandSpec = {
   arity: 4,
   flags: ['write'],
   keys: [REMOVE_KEY],
-  args: [KEY, { name: 'start', type: 'integer' }, { name: 'stop', type: 'integer' }],
+  args: 'key start:int stop:int',
   reply: 'integer',
   run(call: Call) {
     const { args } = call;
@@ -84,7 +84,7 @@ export const zremrangebyscore: CommandSpec = {
   arity: 4,
   flags: ['write'],
   keys: [REMOVE_KEY],
-  args: [KEY, { name: 'min', type: 'double' }, { name: 'max', type: 'double' }],
+  args: 'key min:double max:double',
   reply: 'integer',
   run(call: Call) {
     const range = parseScoreRange(call.args, 2, 3);
@@ -108,7 +108,7 @@ export const zremrangebylex: CommandSpec = {
   arity: 4,
   flags: ['write'],
   keys: [REMOVE_KEY],
-  args: [KEY, { name: 'min', type: 'string' }, { name: 'max', type: 'string' }],
+  args: 'key min max',
   reply: 'integer',
   run(call: Call) {
     const range = parseMemberRange(call.args, 2, 3);

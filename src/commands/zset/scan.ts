@@ -27,7 +27,7 @@ import {
   scanDict,
 } from '../scan-options.js';
 import { reader } from './scratch.js';
-import { KEY, READ_KEY } from './specs.js';
+import { READ_KEY } from './specs.js';
 
 export const zscan: CommandSpec = {
   name: 'zscan',
@@ -38,12 +38,7 @@ export const zscan: CommandSpec = {
   arity: -3,
   flags: ['readonly'],
   keys: [READ_KEY],
-  args: [
-    KEY,
-    { name: 'cursor', type: 'integer' },
-    ...SCAN_ARGS,
-    { name: 'noscores', type: 'pure-token', token: 'NOSCORES', optional: true, since: '8.0.0' },
-  ],
+  args: `key cursor:int ${SCAN_ARGS} [NOSCORES]@8.0.0`,
   history: [['8.0.0', 'Takes `NOSCORES`, as in Valkey.']],
   tips: ['nondeterministic_output'],
   reply: { tuple: ['bulk', { arrayOf: 'bulk' }] },

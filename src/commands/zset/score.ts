@@ -3,16 +3,9 @@
 import type { Zset } from '../../keyspace/zset/zset.js';
 import { SYNTAX_ERROR, wrongArity } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import { readZset } from './scratch.js';
-import { KEY, MEMBER, MEMBERS, ONE_MEMBER, READ_KEY } from './specs.js';
-
-const WITHSCORE: ArgSpec = {
-  name: 'withscore',
-  type: 'pure-token',
-  token: 'WITHSCORE',
-  optional: true,
-};
+import { MEMBERS, ONE_MEMBER, READ_KEY } from './specs.js';
 
 export const zscore: CommandSpec = {
   name: 'zscore',
@@ -24,7 +17,7 @@ export const zscore: CommandSpec = {
   flags: ['readonly', 'fast'],
   keys: [READ_KEY],
   members: { ...ONE_MEMBER, scoresOnly: true },
-  args: [KEY, MEMBER],
+  args: 'key member',
   reply: { oneOf: ['double', 'null'] },
   run(call: Call) {
     replyScoreOf(call, readZset(call), 2);
@@ -41,7 +34,7 @@ export const zmscore: CommandSpec = {
   flags: ['readonly', 'fast'],
   keys: [READ_KEY],
   members: { ...MEMBERS, scoresOnly: true },
-  args: [KEY, { ...MEMBER, multiple: true }],
+  args: 'key member...',
   reply: { arrayOf: { oneOf: ['double', 'null'] } },
   run(call: Call) {
     const zset = readZset(call);
@@ -61,7 +54,7 @@ export const zrank: CommandSpec = {
   flags: ['readonly', 'fast'],
   keys: [READ_KEY],
   members: ONE_MEMBER,
-  args: [KEY, MEMBER, WITHSCORE],
+  args: 'key member [WITHSCORE]',
   history: [['7.2.0', 'Takes `WITHSCORE`.']],
   reply: { oneOf: ['integer', 'null', { tuple: ['integer', 'double'] }] },
   run(call: Call) {
@@ -79,7 +72,7 @@ export const zrevrank: CommandSpec = {
   flags: ['readonly', 'fast'],
   keys: [READ_KEY],
   members: ONE_MEMBER,
-  args: [KEY, MEMBER, WITHSCORE],
+  args: 'key member [WITHSCORE]',
   history: [['7.2.0', 'Takes `WITHSCORE`.']],
   reply: { oneOf: ['integer', 'null', { tuple: ['integer', 'double'] }] },
   run(call: Call) {

@@ -2,7 +2,6 @@
  * RESPD, the command of the test controls. A subcommand blocks its client and runs in a later turn, because
  * moving the clock or replacing the data is not possible inside a command.
  */
-import { parseSyntax } from '../../commands/declare/syntax.js';
 import { helpCommand } from '../../commands/server/help.js';
 import { describeSubcommands } from '../../commands/usage.js';
 import { ArgCursor } from '../../resp/arg-cursor.js';
@@ -38,7 +37,7 @@ export function controlCommand(owner: ControlOwner, isControlPort: boolean): Com
       ...COMMON,
       name: name.toLowerCase(),
       summary: needsControlPort ? `${summary} Control port only.` : summary,
-      args: parseSyntax(syntax.slice(name.length)),
+      args: syntax.slice(name.length + 1),
       flags: ['admin', 'noscript', 'loading', 'stale', 'no_multi', 'allow_busy'],
       traits: ['UsesConnection'],
       run(call: Call) {
@@ -49,7 +48,7 @@ export function controlCommand(owner: ControlOwner, isControlPort: boolean): Com
       },
     };
   });
-  const help = helpCommand('RESPD', COMMON.since, [], describeSubcommands(subcommands));
+  const help = helpCommand('RESPD', COMMON.since, [], () => describeSubcommands(subcommands));
   return {
     ...COMMON,
     name: 'respd',

@@ -9,14 +9,7 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { globMatchText } from '../../text/glob.js';
 import { isIn, parseCount, parseValue, showValue, type Value } from '../state/settings.js';
 import { CRASH_POINTS } from '../state/view.js';
-import {
-  answerWhenSaved,
-  COMMON,
-  checkPrintable,
-  pairs,
-  sentinelOf,
-  wordsFrom,
-} from './subcommand.js';
+import { answerWhenSaved, COMMON, checkPrintable, sentinelOf, wordsFrom } from './subcommand.js';
 
 const GET_OR_SET = new ReplyError(
   'ERR Only SENTINEL CONFIG GET <param> [<param> <param> ...]/ SET <param> <value> [<param> <value> ...] are supported.',
@@ -29,16 +22,7 @@ const config: CommandSpec = {
   summary: "Reads or changes this Sentinel's own settings.",
   since: '6.2.0',
   arity: -4,
-  args: [
-    {
-      name: 'action',
-      type: 'oneof',
-      args: [
-        { ...pairs('parameter'), token: 'SET' },
-        { name: 'parameter', type: 'string', token: 'GET', multiple: true },
-      ],
-    },
-  ],
+  args: '(action: SET (data: parameter value)...|GET parameter...)',
   reply: { oneOf: ['OK', { mapOf: 'bulk' }] },
   run(call: Call) {
     const { args } = call;
@@ -110,7 +94,7 @@ const debug: CommandSpec = {
   summary: 'For tests: lists or changes periods and timeouts.',
   since: '7.0.0',
   arity: -2,
-  args: [{ ...pairs('parameter'), optional: true }],
+  args: '[data: parameter value]...',
   reply: { oneOf: ['OK', { mapOf: 'bulk' }] },
   run(call: Call) {
     const { args, reply } = call;
@@ -147,7 +131,7 @@ const simulateFailure: CommandSpec = {
   summary: 'For tests: makes this Sentinel crash at a chosen step of a failover.',
   since: '3.2.0',
   arity: -3,
-  args: [{ name: 'mode', type: 'string', multiple: true }],
+  args: 'mode...',
   reply: { oneOf: ['OK', { arrayOf: 'bulk' }] },
   run(call: Call) {
     const { crashPoints } = sentinelOf(call).state.view;

@@ -32,7 +32,7 @@ const OWN_HANDLERS: Readonly<Record<string, (call: Call) => void>> = {
 
 export function sentinelCommands(): CommandSpec[] {
   const subcommands = [...questions, ...masterSubcommands, ...configSubcommands];
-  const help = helpCommand('SENTINEL', '6.2.0', [], describeSubcommands(subcommands));
+  const help = helpCommand('SENTINEL', '6.2.0', [], () => describeSubcommands(subcommands));
   const sentinel: CommandSpec = {
     ...COMMON,
     name: 'sentinel',

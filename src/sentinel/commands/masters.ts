@@ -11,13 +11,10 @@ import { parseAddress } from '../state/addresses.js';
 import { GONE_MS } from '../state/pings.js';
 import { isHost, parseCount } from '../state/settings.js';
 import {
-  ADDRESS,
   answerWhenSaved,
   COMMON,
   checkPrintable,
   groupOf,
-  MASTER_NAME,
-  pairs,
   sentinelOf,
   wordsFrom,
 } from './subcommand.js';
@@ -33,7 +30,7 @@ const monitor: CommandSpec = {
   name: 'monitor',
   summary: 'Starts monitoring a master.',
   arity: 6,
-  args: [{ name: 'name', type: 'string' }, ...ADDRESS, { name: 'quorum', type: 'integer' }],
+  args: 'name ip port:int quorum:int',
   reply: 'OK',
   run(call: Call) {
     const { args } = call;
@@ -59,7 +56,7 @@ const remove: CommandSpec = {
   name: 'remove',
   summary: 'Stops monitoring a master.',
   arity: 3,
-  args: [MASTER_NAME],
+  args: 'master-name',
   reply: 'OK',
   run(call: Call) {
     sentinelOf(call).state.admin.remove(groupOf(call));
@@ -72,7 +69,7 @@ const set: CommandSpec = {
   name: 'set',
   summary: 'Changes the monitoring options of a master.',
   arity: -5,
-  args: [MASTER_NAME, pairs('option')],
+  args: 'master-name (data: option value)...',
   reply: 'OK',
   run(call: Call) {
     const { admin, view } = sentinelOf(call).state;
@@ -92,7 +89,7 @@ const reset: CommandSpec = {
   name: 'reset',
   summary: 'Resets the masters that match a pattern, forgetting their replicas and Sentinels.',
   arity: 3,
-  args: [{ name: 'pattern', type: 'pattern' }],
+  args: 'pattern:glob',
   reply: 'integer',
   run(call: Call) {
     const { admin, view } = sentinelOf(call).state;
@@ -112,7 +109,7 @@ const prune: CommandSpec = {
     "Forgets a master's replicas and Sentinels that have been down for the given time (default: one hour).",
   since: '9.0.0',
   arity: -3,
-  args: [MASTER_NAME, { name: 'milliseconds', type: 'integer', optional: true }],
+  args: 'master-name [milliseconds:int]',
   reply: { arrayOf: 'bulk' },
   run(call: Call) {
     const { args } = call;
@@ -129,16 +126,7 @@ const failover: CommandSpec = {
   summary:
     'Forces a failover at once; with COORDINATED, after an election and without losing writes.',
   arity: -3,
-  args: [
-    MASTER_NAME,
-    {
-      name: 'coordinated',
-      type: 'pure-token',
-      token: 'COORDINATED',
-      optional: true,
-      since: '9.0.0',
-    },
-  ],
+  args: 'master-name [COORDINATED]@9.0.0',
   reply: 'OK',
   run(call: Call) {
     const { args, reply } = call;

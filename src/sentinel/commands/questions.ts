@@ -11,13 +11,13 @@ import { instanceFields } from '../instance-fields.js';
 import { type Instance, NO_LEADER } from '../state/group.js';
 import { isSentinelId, parseCount } from '../state/settings.js';
 import type { Opinion } from '../state/votes.js';
-import { ADDRESS, COMMON, groupOf, MASTER_NAME, sentinelOf, wordsFrom } from './subcommand.js';
+import { COMMON, groupOf, sentinelOf, wordsFrom } from './subcommand.js';
 
 const BAD_REQUEST = new ReplyError(
   'ERR A vote needs an epoch of up to 15 digits and a run ID of 40 characters',
 );
 const INSTANCES = { arrayOf: { mapOf: 'bulk' } } as const;
-const OF_MASTER = { ...COMMON, arity: 3, args: [MASTER_NAME] } as const;
+const OF_MASTER = { ...COMMON, arity: 3, args: 'master-name' } as const;
 
 function replyInstances(call: Call, instances: readonly Instance[]): void {
   const { view } = sentinelOf(call).state;
@@ -91,7 +91,7 @@ const isMasterDown: CommandSpec = {
   name: 'is-master-down-by-addr',
   summary: 'Internal: reports whether a master is SDOWN here, and votes for a failover leader.',
   arity: 6,
-  args: [...ADDRESS, { name: 'current-epoch', type: 'integer' }, { name: 'runid', type: 'string' }],
+  args: 'ip port:int current-epoch:int runid',
   reply: { tuple: ['integer', 'bulk', 'integer'] },
   run(call: Call) {
     const { args } = call;
@@ -134,7 +134,7 @@ const infoCache: CommandSpec = {
   summary: 'Returns the cached INFO replies of masters and their replicas, each with its age.',
   since: '3.2.0',
   arity: -3,
-  args: [{ name: 'nodename', type: 'string', multiple: true }],
+  args: 'nodename...',
   reply: { arrayOf: 'any' },
   run(call: Call) {
     const { reply } = call;

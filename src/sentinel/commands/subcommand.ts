@@ -3,7 +3,7 @@ import { answerWith } from '../../commands/answer.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { CommandSpec } from '../../server/api/command.js';
 import type { ServerApi } from '../../server/api/server.js';
 import type { Sentinel } from '../sentinel.js';
 import type { Group } from '../state/group.js';
@@ -11,30 +11,12 @@ import type { Group } from '../state/group.js';
 const NO_SUCH_MASTER = new ReplyError('ERR No such master with that name');
 const NOT_SAVED = new ReplyError('ERR Failed to save config file. Check server logs.');
 
-export const MASTER_NAME: ArgSpec = { name: 'master-name', type: 'string' };
-export const ADDRESS: readonly ArgSpec[] = [
-  { name: 'ip', type: 'string' },
-  { name: 'port', type: 'integer' },
-];
 export const COMMON = {
   since: '2.8.4',
   group: 'sentinel',
   complexity: 'O(N) for N instances involved.',
   flags: ['admin', 'sentinel', 'only_sentinel'],
 } as const satisfies Partial<CommandSpec>;
-
-/** The argument spec for one or more name-value pairs. */
-export function pairs(name: string): ArgSpec {
-  return {
-    name: 'data',
-    type: 'block',
-    multiple: true,
-    args: [
-      { name, type: 'string' },
-      { name: 'value', type: 'string' },
-    ],
-  };
-}
 
 /**
  * Returns the Sentinel with its clock updated. The cast is safe: these commands exist only in

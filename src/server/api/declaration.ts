@@ -183,7 +183,8 @@ export interface CommandDeclaration {
   /** Pub/Sub channels among the arguments. */
   channels?: ChannelSpec;
   databases?: DatabaseSpec;
-  args?: readonly ArgSpec[];
+  /** The arguments after the name, as in `key [COUNT count:int]` (commands/declare/syntax.ts). */
+  args?: string;
   /**
    * The arguments that are members or fields of the collection in argument 1: every `step`th from
    * `first`. Used only for prefetching, so a wrong match only costs a little time. `scoresOnly`

@@ -3,6 +3,7 @@
  * commands run, and what they propagate is checked against the syntax of 6.2.
  */
 import { describe, expect, it } from 'vitest';
+import { argumentsOf } from '../../../src/commands/declare/syntax.js';
 import { coreCommands } from '../../../src/commands/index.js';
 import type { ArgSpec } from '../../../src/server/api/declaration.js';
 import { formsOf } from '../../differential/forms.js';
@@ -79,7 +80,7 @@ function newWords(command: readonly Buffer[]): string[] {
 
 function options(name: string, args: readonly string[], oldWords: string): string[] {
   const old = oldWords.split(' ');
-  const later = wordsOf(forms.get(name)!.args ?? []).filter((word) => !old.includes(word));
+  const later = wordsOf(argumentsOf(forms.get(name)!)).filter((word) => !old.includes(word));
   return args
     .map((word) => word.toUpperCase())
     .filter((word) => later.includes(word))

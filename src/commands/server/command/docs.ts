@@ -8,6 +8,7 @@ import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../../server/api/command.js';
 import type { Command } from '../../../server/api/command-table.js';
+import { argumentsOf } from '../../declare/syntax.js';
 import { keptReplies } from '../kept-replies.js';
 
 /** One map entry: its name, and a function that writes its value. */
@@ -22,7 +23,7 @@ export const commandDocs: CommandSpec = {
   arity: -2,
   flags: ['loading', 'stale', 'sentinel'],
   categories: ['connection'],
-  args: [{ name: 'command-name', type: 'string', optional: true, multiple: true }],
+  args: '[command-name]...',
   tips: ['nondeterministic_output_order'],
   reply: { mapOf: 'any' },
   run({ args, server, reply }: Call) {
@@ -62,7 +63,7 @@ function replyDocs(reply: ReplyWriter, { spec, subcommands }: Command): void {
     pairs.push(text('replaced_by', deprecated.replacedBy));
   }
   if (history !== undefined) pairs.push(['history', () => replyHistory(reply, history)]);
-  if (args !== undefined) pairs.push(['arguments', () => replyArguments(reply, args)]);
+  if (args !== undefined) pairs.push(['arguments', () => replyArguments(reply, argumentsOf(spec))]);
   if (subcommands !== undefined) {
     pairs.push([
       'subcommands',

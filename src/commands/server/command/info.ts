@@ -62,7 +62,7 @@ export const commandInfo: CommandSpec = {
   arity: -2,
   flags: ['loading', 'stale', 'sentinel'],
   categories: ['connection'],
-  args: [{ name: 'command-name', type: 'string', optional: true, multiple: true }],
+  args: '[command-name]...',
   history: [['7.0.0', 'Without arguments, describes all commands.']],
   tips: ['nondeterministic_output_order'],
   reply: { arrayOf: 'any' },

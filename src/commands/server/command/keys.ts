@@ -1,7 +1,7 @@
 /** COMMAND GETKEYS and GETKEYSANDFLAGS: the keys among a command's arguments. */
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
-import type { ArgSpec, CommandSpec, KeyPosition } from '../../../server/api/command.js';
+import type { CommandSpec, KeyPosition } from '../../../server/api/command.js';
 import { type Command, fitsArity } from '../../../server/api/command-table.js';
 import { keyPositions, takesKeys } from '../../../server/api/keys.js';
 import { replyKeyFlags } from './info.js';
@@ -14,11 +14,6 @@ const INVALID_ARGUMENTS = new ReplyError('ERR Invalid arguments specified for co
 /** Number of arguments before the command being analyzed. */
 const BEFORE = 2;
 
-const ARGUMENTS: readonly ArgSpec[] = [
-  { name: 'command', type: 'string' },
-  { name: 'arg', type: 'string', optional: true, multiple: true },
-];
-
 export const commandGetKeys: CommandSpec = {
   name: 'getkeys',
   summary: 'Returns the arguments of a given command that are keys.',
@@ -28,7 +23,7 @@ export const commandGetKeys: CommandSpec = {
   arity: -3,
   flags: ['loading', 'stale', 'sentinel'],
   categories: ['connection'],
-  args: ARGUMENTS,
+  args: 'command [arg]...',
   reply: { arrayOf: 'bulk' },
   run(call: Call) {
     const { reply } = call;
@@ -47,7 +42,7 @@ export const commandGetKeysAndFlags: CommandSpec = {
   arity: -3,
   flags: ['loading', 'stale', 'sentinel'],
   categories: ['connection'],
-  args: ARGUMENTS,
+  args: 'command [arg]...',
   reply: { arrayOf: { tuple: ['bulk', { setOf: 'status' }] } },
   run(call: Call) {
     const { reply } = call;

@@ -17,19 +17,7 @@ export const commandList: CommandSpec = {
   arity: -2,
   flags: ['loading', 'stale', 'sentinel'],
   categories: ['connection'],
-  args: [
-    {
-      name: 'filterby',
-      type: 'oneof',
-      token: 'FILTERBY',
-      optional: true,
-      args: [
-        { name: 'module-name', type: 'string', token: 'MODULE' },
-        { name: 'category', type: 'string', token: 'ACLCAT' },
-        { name: 'pattern', type: 'pattern', token: 'PATTERN' },
-      ],
-    },
-  ],
+  args: '[filterby: FILTERBY (MODULE module-name|ACLCAT category|PATTERN pattern:glob)]',
   tips: ['nondeterministic_output_order'],
   reply: { arrayOf: 'bulk' },
   run({ args, server, reply }: Call) {
