@@ -23,7 +23,6 @@ import {
   SECOND,
 } from './field-list.js';
 import { FieldOption, type FieldSyntax, keywordsOf, parseFieldRequest } from './field-options.js';
-import { checkAsRedis8 } from './redis-8-syntax.js';
 
 /** Declaration fields shared by the commands. */
 const FORM = {
@@ -137,7 +136,6 @@ function expireFields(call: Call, unitMs: number, fromMs: number): void {
   const { reply } = call;
   const found = openForWrite(call);
   const atMs = parseFieldExpiry(call, 2, unitMs, fromMs);
-  if (call.follows.strictFieldExpiry) checkAsRedis8(call, 3, EXPIRE_SYNTAX);
   const { bits, first, end } = parseFieldRequest(call, 3, EXPIRE_SYNTAX);
   reply.array(end - first);
   if (!found) {

@@ -2,15 +2,31 @@
  * Parses the options and the field list of the HEXPIRE commands, HGETEX and HSETEX, and of their
  * counterparts for sets.
  *
- * The syntax is the union of Redis 8.8's and Valkey 9.1's, because both propagate these commands
- * with the client's options. Options may stand before or after the field list (Redis). An option
- * may be repeated, and the last time counts (Valkey).
+ * Options may stand before or after the field list. There are two dialects, which differ also in
+ * their errors and in the order of their checks:
+ *
+ * - Redis 8's applies from `redis-version` 8 on, and always to sets. It allows no repeated expiry
+ *   option, and no combination of NX, XX, GT and LT.
+ * - The lenient one is the union of Redis 8.8's and Valkey 9.1's, because both propagate these
+ *   commands with the client's options. An option may be repeated, and the last time counts.
  */
 
+import { ArgCursor } from '../../resp/arg-cursor.js';
 import type { Args } from '../../resp/args.js';
-import type { ReplyError } from '../../resp/reply-error.js';
+import { wrongArity } from '../../resp/errors.js';
+import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { type FieldFault, listOf, MILLISECOND, parseFieldExpiry, SECOND } from './field-list.js';
+import {
+  type FieldFault,
+  listOf,
+  MILLISECOND,
+  NO_TIME,
+  OF_MEMBERS,
+  parseFieldExpiry,
+  SECOND,
+  TIME_OR_KEEPTTL,
+  unknownArgument,
+} from './field-list.js';
 
 export const FieldOption = {
   NX: 1 << 0,
@@ -29,11 +45,20 @@ export const FieldOption = {
   MXX: 1 << 13,
 } as const;
 
-const { EX, PX, EXAT, PXAT } = FieldOption;
+const { EX, PX, EXAT, PXAT, FNX, FXX, MNX, MXX, KEEPTTL, PERSIST } = FieldOption;
 const KEYWORDS = Object.entries(FieldOption).map(([word, bit]) => ({ word, bit }));
 
 /** The options that are followed by a time. */
 export const TIMES = EX | PX | EXAT | PXAT;
+const CONDITIONS = FNX | FXX | MNX | MXX;
+const LIFETIMES = TIMES | KEEPTTL | PERSIST;
+const MAX_FIELDS = 2 ** 31 - 1;
+
+const SHORT_LIST = new ReplyError('ERR wrong number of arguments');
+const TIME_OR_PERSIST = new ReplyError(
+  'ERR Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified',
+);
+const TWO_TTL_CONDITIONS = new ReplyError('ERR Multiple condition flags specified');
 
 /** The options of one command, and its error replies. */
 export interface FieldSyntax {
@@ -44,7 +69,7 @@ export interface FieldSyntax {
   /** Arguments per field: 2 if each field has a value. */
   readonly width: number;
   readonly badCount: ReplyError;
-  /** The error for a request in which something is missing, or argument `i` is unexpected. */
+  /** The lenient dialect's error if something is missing, or argument `i` is unexpected. */
   errorFor(fault: FieldFault, call: Call, i: number): ReplyError;
 }
 
@@ -60,6 +85,45 @@ export interface FieldRequest {
 
 /** Parses the arguments from index `from` on. @throws ReplyError */
 export function parseFieldRequest(call: Call, from: number, syntax: FieldSyntax): FieldRequest {
+  const isRedis8 = call.follows.strictFieldExpiry || listOf(call) === OF_MEMBERS;
+  return isRedis8 ? parseAsRedis8(call, from, syntax) : parseLeniently(call, from, syntax);
+}
+
+function parseAsRedis8(call: Call, from: number, syntax: FieldSyntax): FieldRequest {
+  const { args } = call;
+  const list = listOf(call);
+  const takesTime = (syntax.accepted & TIMES) !== 0;
+  let bits = 0;
+  let atMs = 0;
+  let first = 0;
+  let end = 0;
+  for (const cursor = new ArgCursor(args, from); cursor.hasNext; ) {
+    if (cursor.take(list.keyword)) {
+      if (first !== 0) throw list.repeated;
+      if (!takesTime && cursor.at + 2 > args.count) throw list.empty;
+      if (!cursor.hasNext) throw wrongArity(call.command.fullName);
+      const count = cursor.intWithin(1, MAX_FIELDS, takesTime ? list.badCount : syntax.badCount);
+      first = cursor.next(count * syntax.width, SHORT_LIST);
+      end = cursor.at;
+      continue;
+    }
+    const i = cursor.next();
+    const option = optionAt(args, i, syntax.accepted);
+    if (option === 0) throw unknownArgument(args, i);
+    if ((option & LIFETIMES) !== 0 && (bits & LIFETIMES) !== 0)
+      throw (syntax.accepted & PERSIST) === 0 ? TIME_OR_KEEPTTL : TIME_OR_PERSIST;
+    if ((option & CONDITIONS) !== 0 && (bits & CONDITIONS) !== 0) throw list.twoConditions;
+    bits |= option;
+    if ((option & TIMES) !== 0) atMs = expiryAt(call, cursor.next(1, NO_TIME), option);
+  }
+  if (first === 0) throw list.missing;
+  if (!takesTime && hasSeveral(bits)) throw TWO_TTL_CONDITIONS;
+  // Valkey's NX and XX of HSETEX are accepted in this dialect too.
+  checkExclusive(syntax, bits);
+  return { bits, atMs, first, end };
+}
+
+function parseLeniently(call: Call, from: number, syntax: FieldSyntax): FieldRequest {
   const { args } = call;
   let bits = 0;
   let timeAt = 0;
@@ -77,8 +141,8 @@ export function parseFieldRequest(call: Call, from: number, syntax: FieldSyntax)
       throw syntax.errorFor(first === 0 ? 'unknown option' : 'count mismatch', call, i);
     // Valkey rewrites only the last of repeated times: `EX 1 EX 2` is propagated as `EX 1 PXAT …`.
     if (call.isReplayed && (option & TIMES) !== 0) bits &= ~TIMES;
-    if (bits !== 0) checkExclusive(syntax, bits, option);
     bits |= option;
+    checkExclusive(syntax, bits);
     if ((option & TIMES) === 0) continue;
     timeAt = ++i;
     if (i === args.count) throw syntax.errorFor('no time', call, i);
@@ -94,16 +158,18 @@ export function keywordsOf(bits: number): string[] {
 }
 
 /** The bit of the keyword at index `i`, or 0 if it is not an accepted option. */
-export function optionAt(args: Args, i: number, accepted: number): number {
+function optionAt(args: Args, i: number, accepted: number): number {
   for (const { word, bit } of KEYWORDS) if ((bit & accepted) !== 0 && args.is(i, word)) return bit;
   return 0;
 }
 
-/** @param bits the options before `option` */
-function checkExclusive(syntax: FieldSyntax, bits: number, option: number): void {
-  for (const [options, error] of syntax.exclusive) {
-    if ((option & options) !== 0 && (bits & options & ~option) !== 0) throw error;
-  }
+function checkExclusive(syntax: FieldSyntax, bits: number): void {
+  if (!hasSeveral(bits)) return;
+  for (const [options, error] of syntax.exclusive) if (hasSeveral(bits & options)) throw error;
+}
+
+function hasSeveral(bits: number): boolean {
+  return (bits & (bits - 1)) !== 0;
 }
 
 /** @param i the argument index of `numfields` */
@@ -117,7 +183,7 @@ function listEnd(call: Call, i: number, syntax: FieldSyntax): number {
 }
 
 /** Parses the time in argument `i`. @param bits include its option */
-export function expiryAt(call: Call, i: number, bits: number): number {
+function expiryAt(call: Call, i: number, bits: number): number {
   const unitMs = (bits & (EX | EXAT)) !== 0 ? SECOND : MILLISECOND;
   return parseFieldExpiry(call, i, unitMs, (bits & (EX | PX)) !== 0 ? call.now : 0);
 }

@@ -14,7 +14,6 @@ import { notifyRemoved } from './delete.js';
 import { changedFields, notifyDropped, propagateFieldExpiries, removedFields } from './expire.js';
 import { FIELDS_ARG, fieldListError, OF_FIELDS, parseFieldList } from './field-list.js';
 import { FieldOption, type FieldSyntax, parseFieldRequest, TIMES } from './field-options.js';
-import { checkAsRedis8 } from './redis-8-syntax.js';
 
 /** The expiry time that removes a TTL. */
 const PERSIST = 0;
@@ -46,7 +45,6 @@ export const hgetex: CommandSpec = {
   reply: { arrayOf: { oneOf: ['bulk', 'null'] } },
   run(call: Call) {
     const found = openForWrite(call);
-    if (call.follows.strictFieldExpiry) checkAsRedis8(call, 2, SYNTAX);
     const { bits, atMs, first, end } = parseFieldRequest(call, 2, SYNTAX);
     if (!found) replyNone(call, end - first);
     else if (bits === 0) replyAll(call, first, end, keepField);

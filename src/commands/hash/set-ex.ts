@@ -25,7 +25,6 @@ import {
   parseFieldRequest,
   TIMES,
 } from './field-options.js';
-import { checkAsRedis8 } from './redis-8-syntax.js';
 
 const { NX, XX, FNX, FXX, KEEPTTL } = FieldOption;
 
@@ -61,7 +60,6 @@ export const hsetex: CommandSpec = {
     '(FIELDS numfields:int (data: field value)...)',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
-    if (call.follows.strictFieldExpiry) checkAsRedis8(call, 2, SYNTAX);
     const options = parseFieldRequest(call, 2, SYNTAX);
     openOrBegin(call);
     if ((options.bits & (FIELDS.entry === 0 ? XX : NX)) !== 0 || !isMet(call, options)) {

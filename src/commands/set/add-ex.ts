@@ -19,7 +19,6 @@ import {
   parseFieldRequest,
   TIMES,
 } from '../hash/field-options.js';
-import { checkAsRedis8 } from '../hash/redis-8-syntax.js';
 import { EXPIRATION, propagateAsItself } from '../hash/set-ex.js';
 import { oneKey } from '../key-specs.js';
 import { MEMBERS_ARG, removedMembers } from './expire.js';
@@ -29,7 +28,7 @@ const { MNX, MXX, KEEPTTL } = FieldOption;
 
 const SYNTAX: FieldSyntax = {
   accepted: MNX | MXX | TIMES | KEEPTTL,
-  // `checkAsRedis8` finds the conflicts.
+  // Redis 8's dialect finds these conflicts itself.
   exclusive: [],
   width: 1,
   badCount: OF_MEMBERS.badCount,
@@ -48,7 +47,6 @@ export const saddex: CommandSpec = {
   args: `key [condition: MNX|MXX] ${EXPIRATION} ${MEMBERS_ARG}`,
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
-    checkAsRedis8(call, 2, SYNTAX);
     const request = parseFieldRequest(call, 2, SYNTAX);
     const { atMs, first, end } = request;
     const { dirty } = call;

@@ -32,7 +32,6 @@ import {
   SECOND,
 } from '../hash/field-list.js';
 import { type FieldSyntax, parseFieldRequest } from '../hash/field-options.js';
-import { checkAsRedis8 } from '../hash/redis-8-syntax.js';
 import { hexpiretime, hpexpiretime, hpttl, httl, timeIn } from '../hash/ttl.js';
 import { Expire, holds, openNamed, readSet, setExpiry } from './open.js';
 
@@ -72,7 +71,6 @@ function expireMembers(call: Call, unitMs: number, fromMs: number): void {
   const { args, reply } = call;
   const e = call.writeKind(1, KindSet.Set);
   const atMs = parseFieldExpiry(call, 2, unitMs, fromMs);
-  checkAsRedis8(call, 3, SYNTAX);
   const { bits, first, end } = parseFieldRequest(call, 3, SYNTAX);
   const isPast = call.isPast(atMs);
   const changed: number[] = [];
