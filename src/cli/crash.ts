@@ -12,9 +12,9 @@
 import type { CrashSignal } from '../app/debug.js';
 import type { Server } from '../app/server.js';
 import { watchInvariants } from '../platform/invariant.js';
+import { LogThrottle } from '../platform/log-throttle.js';
 import { stackOf } from '../platform/stack-trace.js';
 import type { OpenLog } from '../server/log/log.js';
-import { LogThrottle } from '../server/log/log-throttle.js';
 
 export class Failures {
   /**

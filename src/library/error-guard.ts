@@ -10,9 +10,9 @@
 import { type Disk, nodeDisk } from '../persistence/disk.js';
 import type { WorkerLauncher } from '../persistence/snapshot/worker-process.js';
 import { guarded, warnHost } from '../platform/guarded.js';
+import { LogThrottle } from '../platform/log-throttle.js';
 import { stackOf } from '../platform/stack-trace.js';
 import type { ServerLog } from '../server/log/log.js';
-import { LogThrottle } from '../server/log/log-throttle.js';
 import type { Dial } from '../server/network/dial.js';
 import { LEVELS } from './caller-log.js';
 

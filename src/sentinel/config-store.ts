@@ -5,6 +5,7 @@
  */
 import type { Disk } from '../persistence/disk.js';
 import { readSmallFile, replaceSmallFileLater } from '../persistence/small-file.js';
+import { LogThrottle } from '../platform/log-throttle.js';
 import type { Acl } from '../server/acl/acl.js';
 import type { Clock } from '../server/api/clock.js';
 import type { Log } from '../server/api/log.js';
@@ -12,7 +13,6 @@ import type { Config } from '../server/config/config.js';
 import { fileText } from '../server/config/config-lines.js';
 import { bytesFromText } from '../server/config/config-text.js';
 import { rewriteConfigText } from '../server/config/rewrite.js';
-import { LogThrottle } from '../server/log/log-throttle.js';
 import { quoteBytes } from '../text/quote.js';
 import { systemErrorText } from '../text/system-error.js';
 import { DIRECTIVE_NAMES, writeDirectives } from './directives.js';

@@ -1,8 +1,8 @@
 /** Opens the HTTP listener for one entry of `http-bind`, with its connection limit. */
 import { createServer, type Server as HttpListener, type RequestListener } from 'node:http';
 import type { Server } from '../app/server.js';
+import { LogThrottle } from '../platform/log-throttle.js';
 import { descriptorOf } from '../platform/socket-handles.js';
-import { LogThrottle } from '../server/log/log-throttle.js';
 import { addressOf, listenTcp } from '../server/network/listeners.js';
 import { limitConnections } from './connection-limit.js';
 

@@ -8,13 +8,13 @@
 
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { LogThrottle } from '../../platform/log-throttle.js';
 import type { Log } from '../../server/api/log.js';
 import { IN_PROCESS, networkPeer, type Peer } from '../../server/clients/peers.js';
 import { StreamTransport } from '../../server/clients/stream-transport.js';
 import type { Transport } from '../../server/clients/transport.js';
 import type { ServerClock } from '../../server/clock/clock.js';
 import type { Config } from '../../server/config/config.js';
-import { LogThrottle } from '../../server/log/log-throttle.js';
 import type { Dial } from '../../server/network/dial.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import { BusConnection, type ConnectionEvents } from './bus-connection.js';

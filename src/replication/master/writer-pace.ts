@@ -17,11 +17,12 @@
  * a replica that is seen to make progress. One that is frozen, or only waits for its snapshot to be
  * written to disk, is left to the limit, as in Redis.
  */
+
+import { LogThrottle } from '../../platform/log-throttle.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { Log } from '../../server/api/log.js';
 import type { PausesApi } from '../../server/api/pauses.js';
 import type { OutputLimit } from '../../server/clients/output-limits.js';
-import { LogThrottle } from '../../server/log/log-throttle.js';
 import type { History } from '../history.js';
 import type { Replica } from './replica.js';
 

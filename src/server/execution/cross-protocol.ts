@@ -6,11 +6,12 @@
  * request starts with `POST` or has a `Host:` header before its body, so a client that sends either
  * is disconnected.
  */
+
+import { LogThrottle } from '../../platform/log-throttle.js';
 import type { Args } from '../../resp/args.js';
 import { type ClientApi, ClientFlag } from '../api/client.js';
 import type { Clock } from '../api/clock.js';
 import type { Log } from '../api/log.js';
-import { LogThrottle } from '../log/log-throttle.js';
 
 /** Command names that only an HTTP client sends. */
 const HTTP_WORDS = ['post', 'host:'];

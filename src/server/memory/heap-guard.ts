@@ -23,6 +23,7 @@ import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { clearScratch } from '../../datastructs/memory/scratch.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { type HeapGauge, HeapMark } from '../../platform/heap-gauge.js';
+import { LogThrottle } from '../../platform/log-throttle.js';
 import type { Args } from '../../resp/args.js';
 import { humanBytes } from '../../text/memory-units.js';
 import { forgetLastMatch } from '../../text/own-string.js';
@@ -31,7 +32,6 @@ import type { Log } from '../api/log.js';
 import { Trait } from '../api/traits.js';
 import type { Config } from '../config/config.js';
 import { type Gate, type HeapGate, ServerGate } from '../execution/gate.js';
-import { LogThrottle } from '../log/log-throttle.js';
 import { POLICY_DIRECTIVES } from './eviction.js';
 import { HeapEviction } from './heap-eviction.js';
 

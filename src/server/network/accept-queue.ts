@@ -7,9 +7,9 @@
  * queue of connections accepted back to back, so the counter is read only after such a burst.
  */
 import { readFileSync } from 'node:fs';
+import { LogThrottle } from '../../platform/log-throttle.js';
 import type { Log } from '../api/log.js';
 import type { DirectiveValues } from '../config/directives/index.js';
-import { LogThrottle } from '../log/log-throttle.js';
 
 export const SOMAXCONN = '/proc/sys/net/core/somaxconn';
 
