@@ -11,6 +11,7 @@
  * query runs again, with all migrations held. Later queries then start that way, until one finds none.
  */
 import type { Work } from '../../datastructs/work.js';
+import { LogThrottle } from '../../platform/log-throttle.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { isObeyed } from '../../server/api/client.js';
@@ -52,7 +53,7 @@ export class FanOut implements FanOutApi {
   private readonly retries: Waits;
   /** How often the cluster state has changed. */
   private changeCount = 0;
-  private warnedMs = 0;
+  private readonly throttle: LogThrottle;
 
   constructor(parts: ClusterParts, view: ClusterView, moves: SlotMoves) {
     const freezes = new Freezes(parts, moves);
@@ -65,6 +66,7 @@ export class FanOut implements FanOutApi {
     };
     this.steps = new PeerSteps(this.parts);
     this.retries = new Waits(parts);
+    this.throttle = new LogThrottle(() => parts.clock.monotonicNow(), WARNING_INTERVAL_MS);
     parts.routes.holdsMigration = () => freezes.holdsMigration();
   }
 
@@ -194,9 +196,7 @@ export class FanOut implements FanOutApi {
   }
 
   private logPartial({ command }: Call, warnings: readonly string[]): void {
-    const { clock, log } = this.parts;
-    if (warnings.length === 0 || clock.monotonicNow() - this.warnedMs < WARNING_INTERVAL_MS) return;
-    this.warnedMs = clock.monotonicNow();
-    log.warning(`${command.fullName.toUpperCase()}: ${warnings.join('. ')}`);
+    if (warnings.length === 0 || !this.throttle.allows()) return;
+    this.parts.log.warning(`${command.fullName.toUpperCase()}: ${warnings.join('. ')}`);
   }
 }

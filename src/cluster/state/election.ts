@@ -23,6 +23,7 @@
  */
 
 import { invariant } from '../../platform/invariant.js';
+import { LogThrottle } from '../../platform/log-throttle.js';
 import { type Header, NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { ManualFailover } from './manual-failover.js';
@@ -58,8 +59,7 @@ interface Attempt {
 
 export class Election {
   private attempt: Attempt | undefined = undefined;
-  private reason = '';
-  private reasonMs = 0;
+  private readonly throttle = new LogThrottle(() => this.view.nowMs, REPEAT_LOG_MS);
 
   constructor(
     private readonly view: ClusterView,
@@ -85,7 +85,7 @@ export class Election {
     const { view } = this;
     const isManual = this.manual.canStart;
     if (!this.isNeeded(isManual)) {
-      this.reason = '';
+      this.throttle.reset();
       this.reset();
       return;
     }
@@ -280,10 +280,7 @@ export class Election {
    * Logs why the failover cannot proceed, and throttles repeats (Redis: `clusterLogCantFailover`).
    */
   private explain(reason: string): void {
-    const { nowMs } = this.view;
-    if (reason === this.reason && nowMs - this.reasonMs < REPEAT_LOG_MS) return;
-    this.reason = reason;
-    this.reasonMs = nowMs;
+    if (!this.throttle.allows(reason)) return;
     this.view.log('warning', `Currently unable to failover: ${reason}`);
   }
 }

@@ -23,6 +23,7 @@
  * Source: `flushAppendOnlyFile` in Redis 7.2's aof.c, and bio.c.
  */
 
+import { LogThrottle } from '../../platform/log-throttle.js';
 import type { Args } from '../../resp/args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 import { systemErrorText } from '../../text/system-error.js';
@@ -71,7 +72,7 @@ export interface AofWriterParts {
 /** How long a flush may be postponed during an fsync. */
 const POSTPONE_MAX_SECONDS = 2;
 /** Minimum interval between log messages about write errors. */
-const ERROR_LOG_SECONDS = 30;
+const ERROR_LOG_MS = 30_000;
 /** A buffer of this size is flushed before the end of the turn. */
 const EARLY_BYTES = 32 * 1024 * 1024;
 const NONE = -1;
@@ -109,7 +110,10 @@ export class AofWriter {
   private postponedSince = 0;
   private writeError: unknown = undefined;
   private syncError: unknown = undefined;
-  private lastErrorLogAt = 0;
+  private readonly throttle = new LogThrottle(
+    () => this.parts.clock.seconds() * 1000,
+    ERROR_LOG_MS,
+  );
   /** Whether the file ends with a partial write that could not be truncated. */
   private isTorn = false;
 
@@ -409,9 +413,7 @@ export class AofWriter {
 
   /** A throttled logger for write errors, which would otherwise repeat on every turn. */
   private errorLog(): (message: string) => void {
-    const now = this.parts.clock.seconds();
-    if (now - this.lastErrorLogAt <= ERROR_LOG_SECONDS) return () => {};
-    this.lastErrorLogAt = now;
+    if (!this.throttle.allows()) return () => {};
     return (message) => this.parts.log('warning', message);
   }
 

@@ -35,7 +35,7 @@ export class CrossProtocolGuard {
 
   /** Closes the connection at the end of this turn, without a reply. */
   refuse(client: ClientApi): void {
-    if (this.throttle.allows('HTTP')) {
+    if (this.throttle.allows()) {
       const isUnix = (client.flags & ClientFlag.UnixSocket) !== 0;
       const from = isUnix ? '' : ` from ${client.addr.replace(/[[\]]/g, '')}`;
       this.log.warning(

@@ -2,6 +2,8 @@
  * Counts the queries that time out or reach `search-max-prefix-expansions`, for INFO, and reports them in the
  * server log. The query itself is not logged, because it can contain user data.
  */
+
+import { LogThrottle } from '../../../platform/log-throttle.js';
 import type { Log } from '../../../server/api/log.js';
 
 /** An overloaded server has many timeouts, so at most one query per directive is logged in this interval. */
@@ -11,7 +13,13 @@ const LOGGED_NAME_MAX = 128;
 export class IncompleteQueries {
   readonly timeouts = { error: 0, 'partial result': 0 };
   cutExpansions = 0;
-  private readonly loggedMs = new Map<string, number>();
+  private readonly throttles = {
+    'search-timeout': new LogThrottle(() => this.clock.monotonicNow(), LOG_INTERVAL_MS),
+    'search-max-prefix-expansions': new LogThrottle(
+      () => this.clock.monotonicNow(),
+      LOG_INTERVAL_MS,
+    ),
+  };
 
   constructor(
     private readonly clock: { monotonicNow(): number },
@@ -32,10 +40,8 @@ export class IncompleteQueries {
     this.warn(index, what, 'search-max-prefix-expansions');
   }
 
-  private warn(index: string, what: string, directive: string): void {
-    const now = this.clock.monotonicNow();
-    if (now - (this.loggedMs.get(directive) ?? -Infinity) < LOG_INTERVAL_MS) return;
-    this.loggedMs.set(directive, now);
+  private warn(index: string, what: string, directive: keyof IncompleteQueries['throttles']): void {
+    if (!this.throttles[directive].allows()) return;
     const name = JSON.stringify(index.slice(0, LOGGED_NAME_MAX));
     this.log.warning(`A query on index ${name} ${what}. See ${directive}.`);
   }
