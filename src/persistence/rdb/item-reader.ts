@@ -1,5 +1,5 @@
 /**
- * The driver for incremental RDB parsing, shared by the loader and the check tool.
+ * The driver for incremental RDB parsing. walker.ts knows what the items are.
  *
  *     read(chunk) ─> item, item, item … SHORT: the item is restarted when more bytes have arrived
  *

@@ -14,10 +14,8 @@
  * by mistake, are always skipped. Both are counted.
  */
 
-import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { restoredLfuClock, restoredLruClock } from '../../keyspace/access-clock.js';
 import type { Database } from '../../keyspace/database.js';
-import { DetachedValue } from '../../keyspace/detached-value.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { Kind } from '../../keyspace/kinds.js';
 import type { ModuleLoaders, ModuleValue } from '../../keyspace/module/module-value.js';
@@ -27,25 +25,17 @@ import { RdbFault, SHORT } from './fault.js';
 import {
   EXTRA_STATE_AUX,
   isLaterVersion,
-  ModuleOpcode,
   missingTypeText,
   moduleName,
-  NO_EXPIRY,
-  parseRdbHeader,
-  RDB_HEADER_BYTES,
+  type RdbHeader,
   RdbOpcode,
-  RdbVersion,
   versionRefusal,
 } from './format.js';
-import { RdbInput, StringSlot } from './input.js';
-import { ItemReader } from './item-reader.js';
-import { readLateOpcode } from './late-opcodes.js';
-import { isBlob } from './load-blob.js';
+import { type Checksum, RdbInput } from './input.js';
 import { LoadContext } from './load-context.js';
-import { skipModulePart } from './load-module.js';
-import { isValueType, loaderOf, readBlob } from './load-value.js';
+import { isValueType } from './load-value.js';
 import { MODULE_EXTRA_AUX, type ModuleData, ModuleDataWhen } from './module-data.js';
-import type { ValueLoader } from './value-loader.js';
+import { NONE, RdbWalker } from './walker.js';
 
 export interface RdbReaderOptions {
   readonly keyspace: Pick<Keyspace, 'databases'>;
@@ -86,16 +76,10 @@ export interface RdbReaderOptions {
   onFunctions?(code: Buffer): string | undefined;
 }
 
-const Stage = { Header: 0, Items: 1, Value: 2, Module: 3, Checksum: 4 } as const;
-
 /** Minimum encoded size of a key: type, name and value. */
 const KEY_BYTES = 3;
-/** An optional number that is absent. */
-const NONE = -1;
 
-export class RdbReader extends ItemReader {
-  /** The RDB version; 0 until the header has been read. */
-  version = 0;
+export class RdbReader extends RdbWalker {
   // Numbers of loaded keys and of skipped expired keys.
   keys = 0;
   expired = 0;
@@ -104,9 +88,6 @@ export class RdbReader extends ItemReader {
   /** Number of values by RDB type. */
   readonly types = new Float64Array(256);
 
-  private stage: number = Stage.Header;
-  private readonly context: LoadContext;
-  private readonly value = new DetachedValue();
   /** The module auxiliary data being read, and its bytes so far. */
   private moduleData: Omit<ModuleData, 'bytes'> | undefined = undefined;
   private moduleBytes: ChunkWriter | undefined = undefined;
@@ -115,25 +96,15 @@ export class RdbReader extends ItemReader {
   private hasLeftOut = false;
   private db: Database;
 
-  /** The key that is being read. */
-  private readonly key = new StringSlot();
-  private loader: ValueLoader | undefined = undefined;
-
-  // Attributes of the next key, from the opcodes that precede it.
-  private expiry = DOUBLE_FIELD;
-  private exactExpiry: bigint | undefined = undefined;
-  private hasExpiry = false;
-  private idle = DOUBLE_FIELD;
-  private uses = NONE;
-  private isBlessed = false;
+  // From the AUX fields that precede the next module data, and the next key.
   private readonly moduleExtras: string[] = [];
   private extraState: Buffer | undefined = undefined;
 
   constructor(private readonly options: RdbReaderOptions) {
-    super(new RdbInput(options.totalBytes, options.checksSum ?? true));
-    this.context = new LoadContext(options.moduleLoaders);
-    this.expiry = 0;
-    this.idle = NONE;
+    super(
+      new RdbInput(options.totalBytes, options.checksSum ?? true),
+      new LoadContext(options.moduleLoaders),
+    );
     this.db = options.keyspace.databases[0]!;
     this.context.db = this.db;
     this.context.isDeep = options.isDeep ?? false;
@@ -154,103 +125,30 @@ export class RdbReader extends ItemReader {
 
   protected override blame(fault: RdbFault): void {
     if (this.key.len > 0 || this.loader !== undefined) fault.key = Buffer.from(this.key.view());
-    this.loader?.drop();
-    this.loader = undefined;
+    super.blame(fault);
   }
 
-  protected override readItem(): void {
-    switch (this.stage) {
-      case Stage.Header:
-        this.readHeader();
-        this.stage = Stage.Items;
-        return;
-      case Stage.Items:
-        this.readOpcode();
-        return;
-      case Stage.Value:
-        this.loader!.read(this.input);
-        this.loader!.finish(this.value);
-        this.loader = undefined;
-        this.stage = Stage.Items;
-        this.store();
-        return;
-      case Stage.Module:
-        this.readModule();
-        return;
-      default:
-        this.readChecksum();
-        this.isDone = true;
-    }
+  protected override onEof(): void {
+    this.flush();
   }
 
-  private readHeader(): void {
-    const { input } = this;
-    const at = input.take(RDB_HEADER_BYTES);
-    const header = parseRdbHeader(input.buf.subarray(at));
+  protected override accept(header: RdbHeader | undefined): RdbHeader {
     if (header === undefined) throw new RdbFault('invalid RDB signature');
     const refusal = versionRefusal(header, this.options.isRelaxed ?? false);
-    if (refusal) throw header.isLater ? input.unsupported(refusal) : new RdbFault(refusal);
-    this.version = this.context.version = header.version;
-    this.context.isValkey = header.isValkey;
+    if (refusal) throw header.isLater ? this.input.unsupported(refusal) : new RdbFault(refusal);
+    return header;
   }
 
-  private readOpcode(): void {
-    const { input } = this;
-    const opcode = input.byte();
-    if (opcode < RdbOpcode.HashTemplate) {
-      if (opcode === RdbOpcode.NoEvict && !this.context.isValkey) this.isBlessed = true;
-      else this.readKey(opcode);
-      return;
-    }
-    this.key.len = 0;
-    switch (opcode) {
-      case RdbOpcode.ExpireTimeMs:
-        this.readExpiry();
-        return;
-      case RdbOpcode.ExpireTime:
-        this.expiry = input.int32() * 1000;
-        this.exactExpiry = undefined;
-        this.hasExpiry = true;
-        return;
-      case RdbOpcode.Freq:
-        this.uses = input.byte();
-        return;
-      case RdbOpcode.Idle:
-        this.idle = input.count();
-        return;
-      case RdbOpcode.SelectDb:
-        this.selectDatabase();
-        return;
-      case RdbOpcode.ResizeDb:
-        this.expectKeys();
-        return;
-      case RdbOpcode.SlotInfo:
-        for (let i = 0; i < 3; i++) input.words();
-        return;
-      case RdbOpcode.HashTemplate:
-      case RdbOpcode.KeyMeta:
-        this.leaveOut(readLateOpcode(opcode, input, this.context));
-        return;
-      case RdbOpcode.Aux:
-        this.readAux();
-        return;
-      case RdbOpcode.Function2:
-        this.readFunctions();
-        return;
-      case RdbOpcode.FunctionPreGa:
-        throw input.fault('functions in the pre-release format are not supported');
-      case RdbOpcode.ModuleAux:
-        this.beginModule();
-        return;
-      default:
-        this.flush();
-        if (this.version >= RdbVersion.Checksummed) this.stage = Stage.Checksum;
-        else this.isDone = true;
-    }
+  protected override refusal(opcode: number): RdbFault {
+    return this.input.fault(
+      opcode === RdbOpcode.ModuleAux
+        ? 'invalid header of module AUX data'
+        : 'functions in the pre-release format are not supported',
+    );
   }
 
-  private leaveOut(what: string | undefined): void {
-    if (what === undefined || this.hasLeftOut) return;
+  protected override onLeftOut(what: string): void {
+    if (this.hasLeftOut) return;
     this.hasLeftOut = true;
     this.options.onLeftOut?.(what);
   }
@@ -270,25 +168,12 @@ export class RdbReader extends ItemReader {
     return fault;
   }
 
-  private readExpiry(): void {
-    const { input } = this;
-    const before = input.at;
-    this.expiry = input.int64();
-    this.exactExpiry = undefined;
-    if (!Number.isSafeInteger(this.expiry)) {
-      input.at = before;
-      this.exactExpiry = input.int64Exact();
-    }
-    this.hasExpiry = this.expiry !== NO_EXPIRY;
-  }
-
-  private selectDatabase(): void {
-    const { input } = this;
-    const index = input.count();
+  protected override onDatabase(exactIndex: bigint): void {
+    const index = Number(exactIndex);
     const db = this.options.keyspace.databases[index];
     if (db === undefined) {
       const { length } = this.options.keyspace.databases;
-      throw input.fault(
+      throw this.input.fault(
         `the file uses database ${index}, but the number of databases is ${length} ` +
           "(set by 'databases', or by 'cluster-databases' in cluster mode)",
       );
@@ -298,39 +183,24 @@ export class RdbReader extends ItemReader {
     this.context.db = db;
   }
 
-  /** RESIZEDB: presizes the database, but not beyond the number of keys that the file can hold. */
-  private expectKeys(): void {
-    const { input } = this;
-    const keys = input.count();
-    input.count();
-    const most = Math.min(input.remaining / KEY_BYTES, 1 << 24);
+  /** Presizes the database, but not beyond the number of keys that the file can hold. */
+  protected override onKeyCount(keys: number): void {
+    const most = Math.min(this.input.remaining / KEY_BYTES, 1 << 24);
     if (keys > 0) this.db.dict.expand(Math.min(keys, most) + this.db.size);
   }
 
-  private readAux(): void {
-    const { first, second } = this.context;
-    this.input.string(first);
-    this.input.string(second);
-    const name = Buffer.from(first.view()).toString('latin1');
-    const value = Buffer.from(second.view());
+  protected override onAux(name: string, value: Buffer): void {
     if (name === EXTRA_STATE_AUX) this.extraState = value;
     else if (name === MODULE_EXTRA_AUX) this.moduleExtras.push(value.toString());
     else this.options.onAux?.(name, value.toString('latin1'));
   }
 
-  private readFunctions(): void {
-    const { first } = this.context;
-    this.input.string(first);
-    const wrong = this.options.onFunctions?.(Buffer.from(first.view()));
+  protected override onFunctions(code: Uint8Array): void {
+    const wrong = this.options.onFunctions?.(Buffer.from(code));
     if (wrong !== undefined) throw this.input.fault(`Failed loading library, ${wrong}`);
   }
 
-  private beginModule(): void {
-    const { input } = this;
-    const id = BigInt.asUintN(64, input.signedExact());
-    const opcode = input.count();
-    const when = input.count();
-    if (opcode !== ModuleOpcode.Uint) throw input.fault('invalid header of module AUX data');
+  protected override onModule(id: bigint, when: number): void {
     const isBehindKeys = when === ModuleDataWhen.BehindKeys;
     this.moduleData = {
       module: moduleName(id),
@@ -340,18 +210,14 @@ export class RdbReader extends ItemReader {
     };
     this.moduleBytes = new ChunkWriter(false);
     this.keepModuleBytes(this.moduleBytes);
-    this.stage = Stage.Module;
   }
 
-  private readModule(): void {
-    const { input, options } = this;
+  protected override onModulePart(isLast: boolean): void {
     const bytes = this.moduleBytes!;
-    const hasMore = skipModulePart(input, this.context);
     this.keepModuleBytes(bytes);
-    if (hasMore) return;
-    options.onModuleData?.({ ...this.moduleData!, bytes: bytes.take() });
+    if (!isLast) return;
+    this.options.onModuleData?.({ ...this.moduleData!, bytes: bytes.take() });
     this.moduleBytes = undefined;
-    this.stage = Stage.Items;
   }
 
   private keepModuleBytes(bytes: ChunkWriter): void {
@@ -359,26 +225,15 @@ export class RdbReader extends ItemReader {
     bytes.bytes(item, 0, item.length);
   }
 
-  private readKey(type: number): void {
-    const { input, key } = this;
+  protected override readKey(type: number): void {
     if (!isValueType(type, this.context)) throw this.unknownType(type);
-    input.string(key);
-    if (isBlob(type)) {
-      readBlob(type, input, this.context, this.value);
-      this.types[type]!++;
-      this.store();
-      return;
-    }
-    // Copy the key, since the value may span several chunks.
-    const copy = Buffer.from(key.view());
-    key.set(copy, 0, copy.length);
+    this.input.string(this.key);
+    this.readValue(type);
     this.types[type]!++;
-    this.loader = loaderOf(type, input, this.context);
-    this.stage = Stage.Value;
   }
 
   /** Stores the loaded value under its key, unless it is empty or expired. */
-  private store(): void {
+  protected override onValue(): void {
     const { db, extraState, options, value } = this;
     if (extraState !== undefined) {
       if (value.kind === Kind.Module) (value.object as ModuleValue).restoreExtraState(extraState);
@@ -396,10 +251,6 @@ export class RdbReader extends ItemReader {
       if (this.isSmall()) this.gather();
       else this.storeAlone();
     }
-    this.hasExpiry = false;
-    this.idle = NONE;
-    this.uses = NONE;
-    this.isBlessed = false;
   }
 
   /** Whether the key can be inserted as part of a batch. */
@@ -468,9 +319,8 @@ export class RdbReader extends ItemReader {
     return idle === NONE ? FRESH_CLOCK : restoredLruClock(idle, db.clock);
   }
 
-  private readChecksum(): void {
+  protected override onChecksum({ matches, found, expected }: Checksum): void {
     const { input, options } = this;
-    const { matches, found, expected } = input.checksum();
     if (matches || found === '0' || this.isCompressed || !(options.checksSum ?? true)) return;
     throw input.fault(`RDB CRC error: stored ${found}, computed ${expected}`);
   }

@@ -17,46 +17,23 @@
  * The behaviour follows redis-check-rdb.c of Redis 7.2.
  */
 
-import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import { DetachedValue } from '../../keyspace/detached-value.js';
 import { Keyspace } from '../../keyspace/keyspace.js';
 import { moduleLoaders } from '../../modules/loaders.js';
 import { RdbFault } from '../../persistence/rdb/fault.js';
 import {
   EXTRA_STATE_AUX,
-  ModuleOpcode,
   missingTypeText,
   moduleName,
-  NO_EXPIRY,
-  parseRdbHeader,
-  RDB_HEADER_BYTES,
+  type RdbHeader,
   RdbOpcode,
   RdbType,
-  RdbVersion,
 } from '../../persistence/rdb/format.js';
-import { RdbInput, StringSlot } from '../../persistence/rdb/input.js';
-import { ItemReader } from '../../persistence/rdb/item-reader.js';
-import { readLateOpcode } from '../../persistence/rdb/late-opcodes.js';
-import { isBlob } from '../../persistence/rdb/load-blob.js';
+import { type Checksum, RdbInput } from '../../persistence/rdb/input.js';
 import { LoadContext } from '../../persistence/rdb/load-context.js';
-import { skipModulePart } from '../../persistence/rdb/load-module.js';
-import { isValueType, loaderOf, readBlob } from '../../persistence/rdb/load-value.js';
-import type { ValueLoader } from '../../persistence/rdb/value-loader.js';
+import { isValueType } from '../../persistence/rdb/load-value.js';
+import { NONE, RdbWalker } from '../../persistence/rdb/walker.js';
 import { untilNul } from '../../text/c-string.js';
 import { ElementCounter } from './element-counter.js';
-
-/** The parser's state at an error, as redis-check-rdb names it after "While doing:". */
-export type Doing =
-  | 'start'
-  | 'read-type'
-  | 'read-expire'
-  | 'read-key'
-  | 'read-object-value'
-  | 'check-sum'
-  | 'read-len'
-  | 'read-aux'
-  | 'read-module-aux'
-  | 'read-functions';
 
 export interface RdbCheckOptions {
   readonly totalBytes: number;
@@ -89,43 +66,27 @@ export interface CheckedKey {
 /** An error outside of any value. Its message is printed without a prefix. */
 class PlainFault extends RdbFault {}
 
-const Stage = { Header: 0, Items: 1, Value: 2, ModuleAux: 3, ModuleValue: 4, Checksum: 5 } as const;
-
 /** Informational messages are truncated to this many bytes. */
 const INFO_MAX = 1023;
-/** No key is being read. */
-const NO_TYPE = -1;
-const NO_OFFSET = -1;
 
-export class RdbCheck extends ItemReader {
-  /** The RDB version; 0 until the header has been read. */
-  version = 0;
+export class RdbCheck extends RdbWalker {
   // Counts of the keys read so far.
   keys = 0;
   expires = 0;
   alreadyExpired = 0;
-  doing: Doing = 'start';
   /** The key being read, once its name is known. */
-  key: Buffer | undefined = undefined;
+  private name: Buffer | undefined = undefined;
   /** Its type. It is 0 before the first key, which redis-check-rdb also prints. */
   keyType = 0;
   /** The result of verifying the file's checksum. */
   checksum: 'none' | 'right' | 'wrong' | undefined = undefined;
 
-  private stage: number = Stage.Header;
-  private readonly context = new LoadContext(moduleLoaders);
-  private readonly value = new DetachedValue();
   private readonly counter = new ElementCounter();
-  private readonly name = new StringSlot();
-  private loader: ValueLoader | undefined = undefined;
-  private expiry = DOUBLE_FIELD;
-  private isVolatile = false;
   /** The offset of the key, including its preceding expiry, LFU or LRU opcodes. */
-  private keyAt = NO_OFFSET;
+  private keyAt = NONE;
 
   constructor(private readonly options: RdbCheckOptions) {
-    super(new RdbInput(options.totalBytes, true));
-    this.expiry = 0;
+    super(new RdbInput(options.totalBytes, true), new LoadContext(moduleLoaders));
     // Do not reject oversized counts early: a truncated file should fail where it ends.
     this.input.doubtsCounts = false;
     const keyspace = new Keyspace({ databases: 1, random: options.random });
@@ -152,42 +113,11 @@ export class RdbCheck extends ItemReader {
     return `Internal error in RDB reading offset ${fault.offset} -> ${fault.reason}`;
   }
 
-  protected override readItem(): void {
-    switch (this.stage) {
-      case Stage.Header:
-        this.readHeader();
-        this.stage = Stage.Items;
-        return;
-      case Stage.Items:
-        this.readOpcode();
-        return;
-      case Stage.Value:
-        this.loader!.read(this.input);
-        this.loader!.finish(this.value);
-        this.loader = undefined;
-        this.stage = Stage.Items;
-        this.countKey();
-        return;
-      case Stage.ModuleAux:
-        if (!skipModulePart(this.input, this.context)) this.stage = Stage.Items;
-        return;
-      case Stage.ModuleValue:
-        if (skipModulePart(this.input, this.context)) return;
-        this.stage = Stage.Items;
-        this.countKey();
-        return;
-      default:
-        this.readChecksum();
-        this.isDone = true;
-    }
-  }
-
   protected override blame(fault: RdbFault): void {
-    fault.key = this.key;
+    fault.key = this.name;
     // A key counts as read once its name has been.
-    if (this.key !== undefined) this.keys++;
-    this.loader?.drop();
-    this.loader = undefined;
+    if (this.name !== undefined) this.keys++;
+    super.blame(fault);
   }
 
   private info(text: string): void {
@@ -198,151 +128,67 @@ export class RdbCheck extends ItemReader {
     return new PlainFault(reason, this.input.offset);
   }
 
-  private readHeader(): void {
-    const { input } = this;
-    const at = input.take(RDB_HEADER_BYTES);
-    const header = parseRdbHeader(input.buf.subarray(at));
+  protected override accept(header: RdbHeader | undefined): RdbHeader {
     if (header === undefined) throw this.plain('Wrong signature trying to load DB from file');
     if (!header.isKnown) throw this.plain(`Can't handle RDB format version ${header.version}`);
-    this.version = this.context.version = header.version;
-    this.context.isValkey = header.isValkey;
+    return header;
   }
 
-  private readOpcode(): void {
-    const { input } = this;
-    this.doing = 'read-type';
-    const at = input.offset;
-    const opcode = input.byte();
-    switch (opcode) {
-      case RdbOpcode.ExpireTime:
-      case RdbOpcode.ExpireTimeMs:
-        this.doing = 'read-expire';
-        this.expiry = opcode === RdbOpcode.ExpireTimeMs ? input.int64() : input.int32() * 1000;
-        this.isVolatile = this.expiry !== NO_EXPIRY;
-        this.beginKey(at);
-        return;
-      case RdbOpcode.Freq:
-        input.byte();
-        this.beginKey(at);
-        return;
-      case RdbOpcode.Idle:
-        input.words();
-        this.beginKey(at);
-        return;
-      case RdbOpcode.NoEvict:
-        if (this.context.isValkey) this.readKey(opcode, at);
-        else this.beginKey(at);
-        return;
-      case RdbOpcode.SelectDb:
-        this.selectDatabase();
-        return;
-      case RdbOpcode.ResizeDb:
-        this.doing = 'read-len';
-        input.words();
-        input.words();
-        return;
-      case RdbOpcode.SlotInfo:
-        this.doing = 'read-len';
-        for (let i = 0; i < 3; i++) input.words();
-        return;
-      case RdbOpcode.HashTemplate:
-      case RdbOpcode.KeyMeta:
-        this.doing = 'read-aux';
-        readLateOpcode(opcode, input, this.context);
-        return;
-      case RdbOpcode.Aux:
-        this.readAuxField();
-        return;
-      case RdbOpcode.ModuleAux:
-        this.beginModule();
-        return;
-      case RdbOpcode.FunctionPreGa:
-        throw this.plain(`Pre-release function format not supported ${this.version}`);
-      case RdbOpcode.Function2:
-        this.doing = 'read-functions';
-        input.string(this.context.first);
-        this.options.onFunctions?.(this.context.first.view());
-        return;
-      case RdbOpcode.Eof:
-        if (this.version >= RdbVersion.Checksummed) this.stage = Stage.Checksum;
-        else this.isDone = true;
-        return;
-      default:
-        this.readKey(opcode, at);
-    }
+  protected override refusal(opcode: number): RdbFault {
+    if (opcode === RdbOpcode.ModuleAux) return this.plain('bad when_opcode');
+    return this.plain(`Pre-release function format not supported ${this.version}`);
   }
 
-  private selectDatabase(): void {
-    const { input } = this;
-    this.doing = 'read-len';
-    input.words();
-    const index = (BigInt(input.high) << 32n) | BigInt(input.low);
+  protected override onFunctions(code: Uint8Array): void {
+    this.options.onFunctions?.(code);
+  }
+
+  protected override onDatabase(index: bigint): void {
     this.info(`Selecting DB ID ${index}`);
     this.options.onDatabase?.(Number(index));
   }
 
-  private readAuxField(): void {
-    const { first, second } = this.context;
-    this.doing = 'read-aux';
-    this.input.string(first);
-    this.input.string(second);
-    const name = latin1(first);
+  protected override onAux(name: string, bytes: Buffer): void {
     if (name === EXTRA_STATE_AUX) return;
-    const value = latin1(second);
+    const value = bytes.toString('latin1');
     this.info(`AUX FIELD ${untilNul(name)} = '${untilNul(value)}'`);
     this.options.onAuxField?.(name, value);
   }
 
-  private beginModule(): void {
-    const { input } = this;
-    this.doing = 'read-module-aux';
-    const id = BigInt.asUintN(64, input.signedExact());
-    const opcode = input.count();
-    input.words();
-    if (opcode !== ModuleOpcode.Uint) throw this.plain('bad when_opcode');
+  protected override onModule(id: bigint): void {
     this.info(`MODULE AUX for: ${moduleName(id)}`);
-    this.stage = Stage.ModuleAux;
   }
 
-  private beginKey(at: number): void {
-    if (this.keyAt === NO_OFFSET) this.keyAt = at;
+  protected override onAttribute(): void {
+    if (this.keyAt === NONE) this.keyAt = this.input.offset - this.input.item().length;
   }
 
-  private readKey(type: number, at: number): void {
-    const { input, name } = this;
+  protected override readKey(type: number): void {
+    const { input, key } = this;
     const missing = missingTypeText(type, this.context);
     if (!missing && !isValueType(type, this.context))
       throw this.plain(`Invalid object type: ${type}`);
-    this.beginKey(at);
+    if (this.keyAt === NONE) this.keyAt = input.offset - 1;
     this.keyType = type;
     this.doing = 'read-key';
-    this.key = undefined;
-    input.string(name);
-    this.key = Buffer.from(name.view());
+    this.name = undefined;
+    input.string(key);
+    this.name = Buffer.from(key.view());
     this.doing = 'read-object-value';
     if (missing) {
-      this.keyType = NO_TYPE;
+      this.keyType = NONE;
       throw input.unsupported(missing);
     }
-    if (type === RdbType.Module2) {
-      input.words();
-      this.stage = Stage.ModuleValue;
-    } else if (isBlob(type)) {
-      readBlob(type, input, this.context, this.value);
-      this.countKey();
-    } else {
-      this.loader = loaderOf(type, input, this.context);
-      this.stage = Stage.Value;
-    }
+    if (type === RdbType.Module2) this.skipModuleValue();
+    else this.readValue(type);
   }
 
-  /** Called when a key and its value have been read. */
-  private countKey(): void {
+  protected override onValue(): void {
     const { context, input, options, value } = this;
-    const name = this.key!;
-    const isExpired = this.isVolatile && this.expiry < options.now;
+    const name = this.name!;
+    const isExpired = this.hasExpiry && this.expiry < options.now;
     this.keys++;
-    if (this.isVolatile) this.expires++;
+    if (this.hasExpiry) this.expires++;
     if (isExpired) this.alreadyExpired++;
     const isModule = this.keyType === RdbType.Module2;
     const elements = isModule ? 0 : this.counter.take(context.db, value);
@@ -351,19 +197,15 @@ export class RdbCheck extends ItemReader {
       name,
       elements,
       bytes: input.offset - this.keyAt,
-      isVolatile: this.isVolatile,
+      isVolatile: this.hasExpiry,
       isExpired,
     });
-    this.key = undefined;
-    this.keyType = NO_TYPE;
-    this.isVolatile = false;
-    this.keyAt = NO_OFFSET;
+    this.name = undefined;
+    this.keyType = NONE;
+    this.keyAt = NONE;
   }
 
-  private readChecksum(): void {
-    const { input } = this;
-    this.doing = 'check-sum';
-    const { matches, found } = input.checksum();
+  protected override onChecksum({ matches, found }: Checksum): void {
     if (this.isCompressed) {
       this.checksum = 'none';
       this.info('RDB file is compressed: the checksums of the compression replace the CRC64.');
@@ -378,8 +220,4 @@ export class RdbCheck extends ItemReader {
       throw this.plain('RDB CRC error');
     }
   }
-}
-
-function latin1(slot: StringSlot): string {
-  return Buffer.from(slot.view()).toString('latin1');
 }

@@ -15,8 +15,9 @@ import type { Disk } from '../../persistence/disk.js';
 import { RdbFault } from '../../persistence/rdb/fault.js';
 import { TYPE_NAMES } from '../../persistence/rdb/format.js';
 import { TORN_STREAM_ADVICE } from '../../persistence/rdb/torn-stream.js';
+import type { Doing } from '../../persistence/rdb/walker.js';
 import { untilNul } from '../../text/c-string.js';
-import { type Doing, RdbCheck } from './check.js';
+import { RdbCheck } from './check.js';
 import type { RdbSummary } from './summary.js';
 
 const CHUNK_BYTES = 1024 * 1024;
