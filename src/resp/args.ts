@@ -8,12 +8,12 @@
  *
  * Argument 0 is the command name. In a container command, argument 1 is the subcommand name.
  *
- * Only the methods that return a string, buffer, bigint or Args allocate.
+ * Only the methods that return a string, buffer, bigint, error or Args allocate.
  */
 import { parseDouble } from '../text/double.js';
 import { parseInt64, parseInteger } from '../text/int64.js';
 import { encodeWords } from './encode-request.js';
-import { NOT_A_FLOAT, NOT_AN_INT32, NOT_AN_INTEGER } from './errors.js';
+import { NOT_A_FLOAT, NOT_AN_INT32, NOT_AN_INTEGER, wrongArity } from './errors.js';
 import type { ReplyError } from './reply-error.js';
 
 export class Args {
@@ -115,6 +115,12 @@ export class Args {
     return true;
   }
 
+  /** The first argument from `from` on that is the keyword (see `is`); -1 if there is none. */
+  indexOf(word: string, from: number): number {
+    for (let i = from; i < this.count; i++) if (this.is(i, word)) return i;
+    return -1;
+  }
+
   /** Whether arguments `i` and `j` hold the same bytes. */
   same(i: number, j: number): boolean {
     const length = this.len(i);
@@ -172,6 +178,11 @@ export class Args {
     const value = parseDouble(this.buf, this.off(i), this.len(i));
     if (Number.isNaN(value)) throw error;
     return value;
+  }
+
+  /** The error for a wrong number of arguments. It names the command as it was called. */
+  arityError(): ReplyError {
+    return wrongArity(this.text(0).toLowerCase());
   }
 
   /** The arguments from `first` onwards, as a separate request that shares this one's buffer. */

@@ -1,7 +1,6 @@
 /** The BF.* commands. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
-import { arityError, findKeyword } from '../../../commands/declare/keywords.js';
 import { valueAt, valueChanged } from '../../../commands/declare/lookup.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
@@ -81,7 +80,7 @@ function create(call: Call, settings = configured(call)): BloomFilter {
 
 function reserve(call: Call): void {
   const { args } = call;
-  if (args.count > 7) throw arityError(call.args);
+  if (args.count > 7) throw call.args.arityError();
   const errorRate = args.double(2, new ReplyError('ERR bad error rate'));
   if (errorRate <= 0 || errorRate >= 1) throw RATE_RANGE;
   const capacity = args.intWithin(
@@ -91,9 +90,9 @@ function reserve(call: Call): void {
     CAPACITY_RANGE,
     new ReplyError('ERR bad capacity'),
   );
-  const isScaling = findKeyword(args, 'NONSCALING', 4) < 0;
+  const isScaling = args.indexOf('NONSCALING', 4) < 0;
   let { expansion } = configured(call);
-  const at = findKeyword(args, 'EXPANSION', 4) + 1;
+  const at = args.indexOf('EXPANSION', 4) + 1;
   if (at === args.count) throw new ReplyError('ERR no expansion');
   if (at > 0) {
     expansion = args.int(at, new ReplyError('ERR bad expansion'));
@@ -150,7 +149,7 @@ function insert(call: Call): void {
   let mayCreate = true;
   let at = 1;
   const next = () => {
-    if (++at >= args.count) throw arityError(call.args);
+    if (++at >= args.count) throw call.args.arityError();
     return at;
   };
   for (let word = args.text(next()); !/^i/i.test(word); word = args.text(next())) {
@@ -174,7 +173,7 @@ const read = (call: Call) => existing(call, call.read(1), BloomFilter, NOT_FOUND
 
 function info(call: Call): void {
   const { args, reply } = call;
-  if (args.count > 3) throw arityError(call.args);
+  if (args.count > 3) throw call.args.arityError();
   const filter = read(call);
   const fields = {
     Capacity: sumOf(filter.shapes, (shape) => shape.capacity),

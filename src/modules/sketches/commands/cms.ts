@@ -1,7 +1,6 @@
 /** The CMS.* commands. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
-import { arityError, findKeyword } from '../../../commands/declare/keywords.js';
 import { valueChanged } from '../../../commands/declare/lookup.js';
 import type { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
@@ -58,7 +57,7 @@ function cellBytesGiven(args: Args): number {
 }
 
 function create(call: Call, sizeOf: (args: Args) => Size): void {
-  if (call.args.count !== 4 && call.args.count !== 6) throw arityError(call.args);
+  if (call.args.count !== 4 && call.args.count !== 6) throw call.args.arityError();
   if (call.write(1) !== 0) throw error('key already exists');
   const [width, depth] = sizeOf(call.args);
   const bytes = allocate(cellBytesGiven(call.args) * width * depth, limitBytes(call));
@@ -89,7 +88,7 @@ function replyCount({ reply }: Call, count: number | bigint): void {
 
 function incrementBy(call: Call): void {
   const { args, reply } = call;
-  if (args.count % 2 !== 0) throw arityError(call.args);
+  if (args.count % 2 !== 0) throw call.args.arityError();
   const sketch = sketchForItems(call, call.write(1));
   let checks = isChecked(call, sketch);
   for (let i = 3; i < args.count; i += 2) {
@@ -134,7 +133,7 @@ function merge(call: Call): void {
   const target = existing(call, call.write(1), CountMin, MISSING);
   const keys = args.int(2, error('invalid numkeys'));
   if (keys <= 0) throw error('Number of keys must be positive');
-  const weightsAt = findKeyword(args, 'WEIGHTS', 3);
+  const weightsAt = args.indexOf('WEIGHTS', 3);
   if (weightsAt < 0 && args.count !== 3 + keys) throw error('wrong number of keys');
   if (weightsAt >= 0 && (weightsAt !== 3 + keys || args.count !== 4 + 2 * keys))
     throw error('wrong number of keys/weights');

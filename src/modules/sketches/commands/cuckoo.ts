@@ -1,7 +1,6 @@
 /** The CF.* commands. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
-import { arityError, findKeyword } from '../../../commands/declare/keywords.js';
 import { valueAt, valueChanged } from '../../../commands/declare/lookup.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
@@ -61,9 +60,9 @@ function create(call: Call, settings = configured(call)): CuckooFilter {
 
 function reserve(call: Call): void {
   const { args } = call;
-  if (args.count % 2 === 0) throw arityError(call.args);
+  if (args.count % 2 === 0) throw call.args.arityError();
   const option = (word: string, min: number, max: number) => {
-    const at = findKeyword(args, word, 3) + 1;
+    const at = args.indexOf(word, 3) + 1;
     if (at === 0) return undefined;
     const unreadable = new ReplyError(`Couldn't parse ${word}`);
     if (at === args.count) throw unreadable;
@@ -133,7 +132,7 @@ function insertOptions(call: Call) {
       );
     }
   }
-  if (at + 1 >= args.count) throw arityError(call.args);
+  if (at + 1 >= args.count) throw call.args.arityError();
   return { first: at + 1, mayCreate, settings };
 }
 

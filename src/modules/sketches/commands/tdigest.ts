@@ -1,7 +1,6 @@
 /** The TDIGEST.* commands. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
-import { arityError, findKeyword } from '../../../commands/declare/keywords.js';
 import { valueAt, valueChanged } from '../../../commands/declare/lookup.js';
 import { Kind } from '../../../keyspace/kinds.js';
 import { ReplyError } from '../../../resp/reply-error.js';
@@ -42,7 +41,7 @@ function numbers({ args }: Call, parse: (i: number) => number): number[] {
 
 function create(call: Call): void {
   const { args } = call;
-  if (args.count !== 2 && args.count !== 4) throw arityError(call.args);
+  if (args.count !== 2 && args.count !== 4) throw call.args.arityError();
   if (valueAt(call, call.write(1), TDigest) !== undefined) throw error('key already exists');
   if (args.count === 4 && !args.is(2, 'COMPRESSION')) throw WRONG_KEYWORD;
   const compression = args.count === 4 ? compressionAt(call, 3) : USUAL_COMPRESSION;
@@ -84,10 +83,10 @@ function mergeOptions(call: Call) {
   const keys = args.int(2, error('error parsing numkeys'));
   if (keys <= 0) throw error('numkeys needs to be a positive integer');
   const end = 3 + keys;
-  const at = findKeyword(args, 'COMPRESSION', end) + 1;
-  if (end > args.count || at === args.count) throw arityError(call.args);
+  const at = args.indexOf('COMPRESSION', end) + 1;
+  if (end > args.count || at === args.count) throw call.args.arityError();
   const compression = at > 0 ? compressionAt(call, at) : undefined;
-  const overrides = findKeyword(args, 'OVERRIDE', end) >= 0;
+  const overrides = args.indexOf('OVERRIDE', end) >= 0;
   if (end < args.count && at === 0 && !overrides) throw WRONG_KEYWORD;
   return { compression, keys, overrides };
 }

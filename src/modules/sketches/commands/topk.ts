@@ -1,7 +1,6 @@
 /** The TOPK.* commands. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
-import { arityError } from '../../../commands/declare/keywords.js';
 import { valueChanged } from '../../../commands/declare/lookup.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
@@ -33,7 +32,7 @@ const BAD_INCREMENT = error(
 
 function reserve(call: Call): void {
   const { args } = call;
-  if (args.count !== 3 && args.count !== 6) throw arityError(call.args);
+  if (args.count !== 3 && args.count !== 6) throw call.args.arityError();
   if (call.write(1) !== 0) throw error('key already exists');
   const size = (i: number, name: string) => {
     const wrong = error(`invalid ${name}`);
@@ -81,7 +80,7 @@ function add(call: Call): void {
 /** The item with an invalid increment, and every item after it, gets the error as its reply. */
 function incrementBy(call: Call): void {
   const { args, reply } = call;
-  if (args.count % 2 !== 0) throw arityError(call.args);
+  if (args.count % 2 !== 0) throw call.args.arityError();
   const topK = listForItems(call, call.write(1));
   let draws = 0;
   let end = 2;
@@ -110,7 +109,7 @@ function lookUp(call: Call, question: 'has' | 'count'): void {
 
 function list(call: Call): void {
   const { args, reply } = call;
-  if (args.count > 3) throw arityError(call.args);
+  if (args.count > 3) throw call.args.arityError();
   const withCount = args.count === 3;
   if (withCount && !args.is(2, 'WITHCOUNT')) throw new ReplyError('WITHCOUNT keyword expected');
   const all = existing(call, call.read(1), TopK, MISSING).list();

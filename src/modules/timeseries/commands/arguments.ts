@@ -3,7 +3,6 @@
  * anywhere in the command.
  */
 
-import { findKeyword } from '../../../commands/declare/keywords.js';
 import type { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { wordIn } from '../../../server/config/types/timeseries.js';
@@ -17,7 +16,7 @@ export function failure(text: string): ReplyError {
 
 /** The index of the argument after `keyword`; 0 if the keyword is absent. */
 export function afterKeyword(args: Args, keyword: string, first: number): number {
-  return findKeyword(args, keyword, first) + 1;
+  return args.indexOf(keyword, first) + 1;
 }
 
 /** @returns the exact value, or NaN if the argument is missing or not a 64-bit integer */

@@ -3,7 +3,6 @@
  * sample.
  */
 
-import { arityError } from '../../../commands/declare/keywords.js';
 import { valueChanged } from '../../../commands/declare/lookup.js';
 import { EventClass } from '../../../keyspace/events.js';
 import { keySlot } from '../../../keyspace/key-slot.js';
@@ -123,7 +122,7 @@ function propagateCreation(call: Call, { name, labels, timeline: { settings } }:
 
 export function createRule(call: Call): void {
   const { args } = call;
-  if (args.count > 7 || !args.is(3, 'AGGREGATION')) throw arityError(args);
+  if (args.count > 7 || !args.is(3, 'AGGREGATION')) throw args.arityError();
   const bucketMs = parseBucket(args, 5);
   const [aggregator, ...more] = parseAggregators(args, 4);
   const alignMs = args.count === 6 ? 0 : wholeAt(args, 6, 0, "Couldn't parse alignTimestamp");
@@ -182,7 +181,7 @@ function parseSeries(call: Call, first: number): Series {
 
 function parseEncoding(args: Args, first: number): Encoding | undefined {
   const at = afterKeyword(args, 'ENCODING', first);
-  if (at === args.count) throw arityError(args);
+  if (at === args.count) throw args.arityError();
   if (at > 0) return wordAt(args, at, ENCODINGS, 'unknown ENCODING parameter');
   return ENCODINGS.find((word) => afterKeyword(args, word.toUpperCase(), first) > 0);
 }

@@ -1,6 +1,5 @@
 /** TS.INFO: the settings, rules and sizes of a series, and with DEBUG its chunks. */
 
-import { arityError } from '../../../commands/declare/keywords.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
 import type { Chunk } from '../chunk.js';
@@ -12,7 +11,7 @@ import { beginEntry, beginNamed, replyLabels, replyTime } from './reply.js';
 
 export function info(call: Call): void {
   const { args, reply, server } = call;
-  if (args.count > 3) throw arityError(args);
+  if (args.count > 3) throw args.arityError();
   const series = existing(call, call.read(1));
   const { timeline } = series;
   const { lastTime, retainedFrom, settings, shownChunks } = timeline;

@@ -1,6 +1,5 @@
 /** Parses the arguments of the commands that select series by label. */
 
-import { arityError } from '../../../commands/declare/keywords.js';
 import type { Args } from '../../../resp/args.js';
 import { AGGREGATORS, type Aggregator } from '../../../server/config/types/timeseries.js';
 import { lowerAscii } from '../../../text/ascii-case.js';
@@ -58,7 +57,7 @@ export function parseQueryLabels(args: Args): LabelsQuery {
     'unknown subtype, must be one of LABELS|VALUES',
   );
   const at = subtype === 'labels' ? 2 : 3;
-  if (args.count < at) throw arityError(args);
+  if (args.count < at) throw args.arityError();
   if (args.count > at && !args.is(at, 'FILTER')) throw failure('unknown argument, expected FILTER');
   if (args.count === at + 1) throw failure('FILTER given with no filter expressions');
   const wanted = subtype === 'values' ? args.text(2) : undefined;
@@ -67,7 +66,7 @@ export function parseQueryLabels(args: Args): LabelsQuery {
 }
 
 export function parseGetMany(args: Args): GetQuery {
-  if (afterKeyword(args, 'FILTER', 1) === 0) throw arityError(args);
+  if (afterKeyword(args, 'FILTER', 1) === 0) throw args.arityError();
   const withLatest = afterKeyword(args, 'LATEST', 1) > 0;
   return { withLatest, labelsOf: parseShownLabels(args), filters: parseFilterOption(args) };
 }
@@ -101,7 +100,7 @@ function parseGrouping(args: Args, { aggregation }: RangeQuery): Grouping | unde
   if (at === 0) return undefined;
   if (at < afterKeyword(args, 'FILTER', 3))
     throw failure('GROUPBY should always come after filter');
-  if (at + 3 !== args.count || !args.is(at + 1, 'REDUCE')) throw arityError(args);
+  if (at + 3 !== args.count || !args.is(at + 1, 'REDUCE')) throw args.arityError();
   if (aggregation !== undefined && aggregation.aggregators[0]!.length > 1)
     throw failure('GROUPBY is not allowed when multiple aggregators are specified');
   return { label: args.text(at), reducer: wordAt(args, at + 2, REDUCERS, 'Invalid reducer type') };

@@ -1,6 +1,5 @@
 /** Parses the options that TS.RANGE, TS.MRANGE, TS.NRANGE and their reverse forms share. */
 
-import { arityError } from '../../../commands/declare/keywords.js';
 import type { Args } from '../../../resp/args.js';
 import { AGGREGATORS, type Aggregator, wordIn } from '../../../server/config/types/timeseries.js';
 import type { Grid } from '../aggregate.js';
@@ -95,7 +94,7 @@ function parseAggregation(args: Args, fromAt: number, keys: number): Aggregation
   const placeAt = afterKeyword(args, 'BUCKETTIMESTAMP', first);
   if (![0, end + 2, end + 3].includes(placeAt))
     throw failure('BUCKETTIMESTAMP flag should be the 3rd or 4th flag after AGGREGATION flag');
-  if (placeAt === args.count) throw arityError(args);
+  if (placeAt === args.count) throw args.arityError();
   const place =
     placeAt === 0 ? '-' : wordAt(args, placeAt, PLACES, 'unknown BUCKETTIMESTAMP parameter');
   const offsetMs = [0, quotient(bucketMs, 2), bucketMs][PLACES.indexOf(place) >> 1]!;
@@ -110,7 +109,7 @@ function parseAggregation(args: Args, fromAt: number, keys: number): Aggregation
 
 function parseAlign(args: Args, at: number, fromAt: number): Time {
   if (at === 0) return 0;
-  if (at === args.count) throw arityError(args);
+  if (at === args.count) throw args.arityError();
   for (const [i, side] of ['start', 'end'].entries()) {
     const sign = '-+'[i]!;
     if (wordIn([side, sign], args.text(at)) === undefined) continue;

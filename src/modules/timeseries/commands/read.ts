@@ -1,6 +1,5 @@
 /** The commands that read series by key: TS.GET, RANGE, REVRANGE, NRANGE, NREVRANGE and READ. */
 
-import { arityError } from '../../../commands/declare/keywords.js';
 import { valueAt } from '../../../commands/declare/lookup.js';
 import type { Work } from '../../../datastructs/work.js';
 import { atOnce } from '../../../datastructs/work.js';
@@ -52,7 +51,7 @@ function* reading<Result>(all: readonly Series[], work: Work<Result>): Work<Resu
 
 export function get(call: Call): void {
   const { args } = call;
-  if (args.count > 3) throw arityError(args);
+  if (args.count > 3) throw args.arityError();
   const series = existing(call, call.read(1));
   if (args.count === 3 && !args.is(2, 'LATEST')) throw failure('wrong 3rd argument');
   const latest = args.count === 3 ? openSample(call, series) : undefined;
@@ -72,7 +71,7 @@ function* answer(call: Call, series: Series, query: RangeQuery): Work {
 export function* rangeOfKeys(call: Call, direction: Direction): Work {
   const { args } = call;
   const keys = Number(wholeAt(args, 1, 1, 'numkeys must be a positive integer'));
-  if (keys + 4 > args.count) throw arityError(args);
+  if (keys + 4 > args.count) throw args.arityError();
   const query = parseRange(args, 2 + keys, direction, keys);
   const all = Array.from({ length: keys }, (_, k) => existing(call, call.read(2 + k)));
   const scans = all.map((series) => scanOf(call, series, query));
@@ -167,7 +166,7 @@ function parseFollow(args: Args): { count: number; least: number; timeoutMs: num
       least = Number(numberAt(args, ++i, 1, 'BLOCK min_count must be a positive integer'));
     } else if (args.is(i, 'MAX_COUNT') && !Number.isFinite(count) && i + 1 < args.count)
       count = Number(numberAt(args, ++i, 1, 'MAX_COUNT must be a positive integer'));
-    else throw arityError(args);
+    else throw args.arityError();
   }
   if (least > count) throw new ReplyError('TSDB: BLOCK min_count must be <= MAX_COUNT');
   return { count, least, timeoutMs };

@@ -3,7 +3,6 @@
  * bench -- series` guards it.
  */
 
-import { arityError } from '../../../commands/declare/keywords.js';
 import { valueChanged } from '../../../commands/declare/lookup.js';
 import { EventClass } from '../../../keyspace/events.js';
 import type { Args } from '../../../resp/args.js';
@@ -54,7 +53,7 @@ export function add(call: Call): void {
 
 export function addMany(call: Call): void {
   const { args, reply } = call;
-  if (args.count % 3 !== 1) throw arityError(args);
+  if (args.count % 3 !== 1) throw args.arityError();
   const stored: string[] = [];
   reply.array((args.count - 1) / 3);
   for (let i = 1; i < args.count; i += 3) {
