@@ -73,7 +73,7 @@ export function parseDefinition(tokens: Tokens): Definition {
 }
 
 export function parseFields(tokens: Tokens, { on }: Definition): FieldSpec[] {
-  if (!tokens.hasMore) throw new ReplyError('Fields arguments are missing');
+  if (!tokens.hasNext) throw new ReplyError('Fields arguments are missing');
   const first = new Tokens(tokens.texts(tokens.remaining), 'SCHEMA');
   const second = first.rewound();
   try {
@@ -97,7 +97,7 @@ function parseFieldsWith(
     checkLimit('fields', ++count);
     const path = tokens.text();
     const name = tokens.take('AS') ? tokens.text() : path;
-    if (!tokens.hasMore) throw new ReplyError(`Field \`${name}\` does not have a type`);
+    if (!tokens.hasNext) throw new ReplyError(`Field \`${name}\` does not have a type`);
     const type = FIELD_TYPES.find((each) => tokens.take(each));
     if (type === undefined) throw new ReplyError(`Invalid field type for field \`${name}\``);
     if (on === 'JSON' && jsonPathOf(path) === undefined)

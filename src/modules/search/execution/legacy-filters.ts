@@ -47,7 +47,7 @@ export function geoFilter(request: Request): Filter {
 
 function argumentsOf({ tokens }: Request, option: string, count: number): string[] {
   return Array.from({ length: count }, (_, i) => {
-    if (!tokens.hasMore) throw new ReplyError(`${option} requires ${count} arguments`);
+    if (!tokens.hasNext) throw new ReplyError(`${option} requires ${count} arguments`);
     return i === 0 ? tokens.property() : tokens.text();
   });
 }

@@ -315,7 +315,7 @@ export class Pipeline {
       case 'QUANTILE': {
         const [name, part] = [property(), list.number(0, 1)];
         // The resolution of Redis's estimate. This result is exact.
-        if (list.hasMore) list.integer(1, SAMPLE_MAX);
+        if (list.hasNext) list.integer(1, SAMPLE_MAX);
         return (budget) => new Quantile(name, part, budget);
       }
       case 'FIRST_VALUE': {

@@ -122,7 +122,7 @@ export class Request {
         this.hasDialect = true;
       },
       FORMAT: () => {
-        if (!tokens.hasMore) throw new ReplyError('Need an argument for FORMAT');
+        if (!tokens.hasNext) throw new ReplyError('Need an argument for FORMAT');
         const format = (['STRING', 'EXPAND'] as const).find((each) => tokens.take(each));
         if (format === undefined) throw new ReplyError(`FORMAT ${tokens.keyword} is not supported`);
         this.format = format;

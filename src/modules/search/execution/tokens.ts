@@ -1,6 +1,6 @@
 /**
  * A cursor over the arguments of a search command, or over a counted list within them, such as
- * `RETURN 2 a b`.
+ * `RETURN 2 a b`. Unlike ArgCursor it holds strings, because a query can outlive the read buffer.
  */
 import type { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
@@ -29,7 +29,7 @@ export class Tokens {
     return new Tokens(all, args.text(0));
   }
 
-  get hasMore(): boolean {
+  get hasNext(): boolean {
     return this.at < this.all.length;
   }
 
@@ -39,7 +39,7 @@ export class Tokens {
 
   /** The next argument in upper case, without consuming it. */
   get keyword(): string {
-    return this.hasMore ? this.all[this.at].slice(0, KEYWORD_MAX).toUpperCase() : '';
+    return this.hasNext ? this.all[this.at].slice(0, KEYWORD_MAX).toUpperCase() : '';
   }
 
   take(keyword: string): boolean {
@@ -65,11 +65,11 @@ export class Tokens {
   }
 
   end(): void {
-    if (this.hasMore) throw new ReplyError(`Unknown argument \`${this.text().slice(0, 128)}\``);
+    if (this.hasNext) throw new ReplyError(`Unknown argument \`${this.text().slice(0, 128)}\``);
   }
 
   text(): string {
-    if (!this.hasMore) throw this.bad('Expected an argument, but none provided');
+    if (!this.hasNext) throw this.bad('Expected an argument, but none provided');
     return this.all[this.at++];
   }
 
@@ -127,7 +127,7 @@ export class Tokens {
   /** Calls `read` until no argument is left. */
   each<T>(read: (tokens: Tokens) => T): T[] {
     const items: T[] = [];
-    while (this.hasMore) items.push(read(this));
+    while (this.hasNext) items.push(read(this));
     return items;
   }
 
