@@ -15,6 +15,7 @@ import { nodeFacts } from '../cluster/node-line.js';
 import type { ClusterNode } from '../cluster/state/cluster-node.js';
 import { keySlot } from '../keyspace/key-slot.js';
 import { clearInterval, setInterval, setTimeout } from '../platform/timers.js';
+import { redirectionOf } from '../resp/redirection.js';
 import type { TypedReply } from '../resp/reply-tagger.js';
 import type { Selector } from '../server/acl/selector.js';
 import { ClientGate } from '../server/api/client.js';
@@ -32,7 +33,6 @@ const UNCONFIRMED = 'CLOSED it does not answer on the cluster bus';
 const MAX_ATTEMPTS = 16;
 const TRYAGAIN_MS = 50;
 const UNUSABLE = NodeFlag.Handshake | NodeFlag.NoAddress;
-const REDIRECTION = /^(MOVED|ASK) (\d+) (.*):(\d+)$/;
 
 export type Credentials = readonly [user: string, password: string];
 
@@ -216,19 +216,18 @@ export class Connections {
       Object.assign(route, { node, isAsking });
       const isLast = attempt === MAX_ATTEMPTS || this.server.cluster === undefined;
       if (reply.type !== 'error' || isLast) return reply;
-      const text = String(reply.bytes);
-      const [, kind, slot, host, port] = REDIRECTION.exec(text) ?? [];
-      if (text.startsWith('TRYAGAIN ')) {
+      const target = redirectionOf(reply);
+      if (String(reply.bytes).startsWith('TRYAGAIN ')) {
         await new Promise((resolve) => setTimeout(resolve, TRYAGAIN_MS));
         node = first;
       } else {
-        if (kind === undefined) return reply;
+        if (target === undefined) return reply;
         const isOwn = node === undefined || this.isMyself(node);
-        const named = isOwn ? undefined : this.nodeAt(host!, Number(port));
-        node = named ?? this.targetOf(Number(slot), kind === 'ASK');
+        const named = isOwn ? undefined : this.nodeAt(target.host, target.port);
+        node = named ?? this.targetOf(target.slot, target.isAsk);
         if (node === undefined || (isOwn && this.isMyself(node))) return reply;
       }
-      isAsking = kind === 'ASK';
+      isAsking = target?.isAsk ?? false;
     }
   }
 

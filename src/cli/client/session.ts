@@ -2,13 +2,14 @@
  * The client's connection for commands. After a disconnect or a redirection it reconnects, as the
  * same user and to the same database.
  */
+
+import { redirectionOf } from '../../resp/redirection.js';
 import type { TypedReply } from '../../resp/reply-tagger.js';
 import { CommandError, Link } from '../../server/network/link.js';
 import type { ClientOptions } from './client-options.js';
 import { addressOf, dial, type Handshake, handshakeOf, shakeHands } from './connection.js';
 import { SUBSCRIPTION_COMMAND, Subscriptions } from './subscriptions.js';
 
-const REDIRECTION = /^(MOVED|ASK) (\d+) (.*):(\d+)$/;
 const MAX_REDIRECTIONS = 16;
 
 export interface SessionEvents {
@@ -16,7 +17,7 @@ export interface SessionEvents {
   onReply(reply: TypedReply, request?: readonly Buffer[]): void;
   /** Receives RESP3 pushes outside Pub/Sub. */
   onPush(message: TypedReply): void;
-  onRedirection?(slot: string, address: string): void;
+  onRedirection?(slot: number, address: string): void;
   /** If present, the connection stays in use after the server has refused a handshake command. */
   onRefusal?(error: CommandError): void;
 }
@@ -89,13 +90,12 @@ export class Session {
       if (isAsked) await link.command('ASKING');
       const reply = await this.ask(link, name, words);
       if (reply === undefined) return true;
-      const [, kind, slot, host, port] =
-        REDIRECTION.exec(reply.type === 'error' ? String(reply.bytes) : '') ?? [];
+      const target = redirectionOf(reply);
       const mayFollow =
         this.options.followsRedirections &&
         !this.isInTransaction &&
         redirections < MAX_REDIRECTIONS;
-      if (kind === undefined || !mayFollow) {
+      if (target === undefined || !mayFollow) {
         const hasWorked = reply.type !== 'error';
         this.note(name, words, hasWorked);
         this.events.onReply(reply, words);
@@ -103,9 +103,9 @@ export class Session {
           await this.sendHandshake(link);
         return hasWorked;
       }
-      isAsked = kind === 'ASK';
-      this.switchServer(host || this.options.host, Number(port));
-      this.events.onRedirection?.(slot!, this.address);
+      isAsked = target.isAsk;
+      this.switchServer(target.host || this.options.host, target.port);
+      this.events.onRedirection?.(target.slot, this.address);
     }
   }
 
