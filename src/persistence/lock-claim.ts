@@ -7,7 +7,7 @@ import { setTimeout } from '../platform/timers.js';
 import { systemErrorText } from '../text/system-error.js';
 import type { OpenedLock } from './kernel-lock.js';
 import { LEASE_MS, LockFile, type LockFileParts } from './lock-file.js';
-import { type Holder, parseHolder } from './lock-holder.js';
+import { type LockHolder, parseHolder } from './lock-holder.js';
 import { readSmallFile } from './small-file.js';
 
 const POLL_MS = 100;
@@ -16,7 +16,7 @@ const REOPENS_MAX = 2;
 
 export type Refusal =
   /** `asked`: the holder may be gone, which a later attempt can tell. */
-  | { readonly kind: 'taken' | 'asked'; readonly holder: Holder | undefined }
+  | { readonly kind: 'taken' | 'asked'; readonly holder: LockHolder | undefined }
   | { readonly kind: 'unusable'; readonly why: string };
 
 export class LockClaim {
@@ -34,7 +34,7 @@ export class LockClaim {
    * Like `attempt`, but waits for the holder's answer.
    * @param isAlive a quicker way to tell that of a local holder
    */
-  async acquire(isAlive?: (holder: Holder) => Promise<boolean>): Promise<LockFile | Refusal> {
+  async acquire(isAlive?: (holder: LockHolder) => Promise<boolean>): Promise<LockFile | Refusal> {
     for (let isFirst = true; ; isFirst = false) {
       const result = this.attempt();
       if (result instanceof LockFile || result.kind !== 'asked') return result;
@@ -102,7 +102,7 @@ export class LockClaim {
   }
 
   /** The holder of a kernel lock, where the system lets others read its file. */
-  private peek(): Holder | undefined {
+  private peek(): LockHolder | undefined {
     try {
       return parseHolder(readSmallFile(this.parts.disk, this.path).toString('latin1'));
     } catch {

@@ -18,7 +18,7 @@ import { processExists } from '../platform/processes.js';
 import { clearInterval, setInterval } from '../platform/timers.js';
 import type { Disk } from './disk.js';
 import type { OpenedLock } from './kernel-lock.js';
-import { type Holder, type HolderAddress, holderLine, parseHolder } from './lock-holder.js';
+import { type HolderAddress, holderLine, type LockHolder, parseHolder } from './lock-holder.js';
 
 /** These use real time rather than the server's clock, because the other side is another process. */
 export const LEASE_MS = 5000;
@@ -70,12 +70,12 @@ export class LockFile {
   // ---- for a rival
 
   /** @throws the disk's errors */
-  readHolder(): Holder | undefined {
+  readHolder(): LockHolder | undefined {
     return parseHolder(this.read());
   }
 
   /** What is certain about a holder without waiting. A PID that exists may have been reused. */
-  probe(holder: Holder): 'alive' | 'gone' | 'unknown' {
+  probe(holder: LockHolder): 'alive' | 'gone' | 'unknown' {
     const { disk } = this.parts;
     const { fd, isLocked } = this.opened;
     if (isLocked && holder.hasKernelLock) return 'gone';
@@ -90,7 +90,7 @@ export class LockFile {
   }
 
   /** Asks the holder to renew its line. @throws the disk's errors */
-  ask({ line }: Holder): void {
+  ask({ line }: LockHolder): void {
     this.write(`\n${QUESTION}`, line.length);
   }
 

@@ -15,7 +15,7 @@ export interface HolderAddress {
   readonly port: number;
 }
 
-export interface Holder extends HolderAddress {
+export interface LockHolder extends HolderAddress {
   readonly line: string;
   readonly pid: number;
   /** Whether it is known to be on this machine, in the same PID and network namespaces. */
@@ -44,7 +44,7 @@ export function holderLine(own: OwnFacts): string {
 }
 
 /** @param text the file's content, of which only the first line counts */
-export function parseHolder(text: string): Holder | undefined {
+export function parseHolder(text: string): LockHolder | undefined {
   const line = text.split('\n', 1)[0]!;
   const [pid, host = '', port, namespace = ownNamespace(), kind, token, , fd, fileId] =
     line.split(' ');

@@ -46,7 +46,7 @@ import { type Commit, Ledger } from './ledger.js';
 const NODE_SCOPE = new ReplyError('ERR cluster-query-scope is node');
 
 /** What the node provides. */
-interface Host {
+interface LocalNode {
   /** The ledger's lines in nodes.conf at startup. */
   readonly lines: string;
   save(lines: string): void;
@@ -64,11 +64,11 @@ export class Definitions implements DefinitionsApi {
 
   constructor(
     private readonly fanOut: FanOut,
-    private readonly host: Host,
+    private readonly localNode: LocalNode,
   ) {
     const { call, turn, view } = fanOut.parts;
     const store = call.server.modules.definitions();
-    const ledger = new Ledger(fanOut.parts, store, host.lines, () => {
+    const ledger = new Ledger(fanOut.parts, store, localNode.lines, () => {
       this.isUnsaved = true;
       turn.schedule();
     });
@@ -102,12 +102,12 @@ export class Definitions implements DefinitionsApi {
 
   beforeSleep(): void {
     const { exchanges, waits } = this.parts;
-    if (!this.host.isRunning()) return;
+    if (!this.localNode.isRunning()) return;
     exchanges.resume();
     waits.poll();
     if (!this.isUnsaved) return;
     this.isUnsaved = false;
-    this.host.save(this.lines);
+    this.localNode.save(this.lines);
     this.announce();
     exchanges.broadcast('replicas');
     exchanges.startPending();
@@ -195,7 +195,7 @@ export class Definitions implements DefinitionsApi {
     const { call, exchanges, lock, pauses } = this.parts;
     const { args, client, reply } = call;
     if (!exchanges.isEnabled) throw NODE_SCOPE;
-    if (pauses.has('loading') || !this.host.isRunning()) throw LOADING;
+    if (pauses.has('loading') || !this.localNode.isRunning()) throw LOADING;
     if (args.is(2, 'DEFINITIONS') && args.count === 4) {
       const answer = exchanges.answer(args.view(3));
       reply.bulk(answer, 0, answer.length);
@@ -217,7 +217,7 @@ export class Definitions implements DefinitionsApi {
   private runSynchronously(change: DefinitionChange): void {
     const { call, exchanges, ledger } = this.parts;
     for (const { id } of exchanges.otherHolders) {
-      const other = this.host.sibling(id)?.parts.exchanges;
+      const other = this.localNode.sibling(id)?.parts.exchanges;
       if (other?.isEnabled) other.pushTo(exchanges);
     }
     const siblings = change.deletesKeys() ? this.prepareSiblings() : [];
@@ -234,7 +234,7 @@ export class Definitions implements DefinitionsApi {
     return layout.holders
       .filter((node) => node !== view.myself)
       .map((node) => {
-        const sibling = this.host.sibling(node.id);
+        const sibling = this.localNode.sibling(node.id);
         if (!sibling?.parts.applier.mayWrite || !sibling.parts.view.myself.isMaster)
           throw new ReplyError(
             `CLUSTERDOWN ${shardName(node)} is not available to a synchronous call. Deleting documents needs all shards: send this command with a client`,
@@ -255,7 +255,7 @@ export class Definitions implements DefinitionsApi {
 
   private isFromClient({ client, isReplayed }: Call): boolean {
     const { applier, view } = this.parts;
-    if (!this.host.isRunning()) return false;
+    if (!this.localNode.isRunning()) return false;
     return !isReplayed && !isObeyed(client) && client !== applier.client && view.myself.isMaster;
   }
 

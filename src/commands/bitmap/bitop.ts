@@ -24,7 +24,7 @@ import { allKeys, oneKey } from '../key-specs.js';
 import {
   combineInto,
   FIRST_AGAINST_OTHERS,
-  isAmong,
+  isOneOf,
   OLD_OPERATIONS,
   OPERATIONS,
   type Operation,
@@ -72,14 +72,14 @@ function operationOf(args: Args): Operation {
   const operation = OPERATIONS.find((word) => args.is(1, word));
   if (operation === undefined) throw SYNTAX_ERROR;
   if (operation === 'NOT' && args.count !== SOURCES + 1) throw ONE_SOURCE;
-  if (args.count === SOURCES + 1 && isAmong(FIRST_AGAINST_OTHERS, operation)) {
+  if (args.count === SOURCES + 1 && isOneOf(FIRST_AGAINST_OTHERS, operation)) {
     throw new ReplyError(`ERR BITOP ${operation} must be called with at least two source keys.`);
   }
   return operation;
 }
 
 function isRewritten(call: Call, operation: Operation): boolean {
-  return call.propagating && !isAmong(OLD_OPERATIONS, operation);
+  return call.propagating && !isOneOf(OLD_OPERATIONS, operation);
 }
 
 /** Computes the result and stores it. */

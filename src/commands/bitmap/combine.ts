@@ -13,7 +13,7 @@ export const OPERATIONS = [...OLD_OPERATIONS, ...FIRST_AGAINST_OTHERS, 'ONE'] as
 
 export type Operation = (typeof OPERATIONS)[number];
 
-export function isAmong(some: readonly Operation[], operation: Operation): boolean {
+export function isOneOf(some: readonly Operation[], operation: Operation): boolean {
   return some.includes(operation);
 }
 
@@ -49,7 +49,7 @@ function combinePiece(
   }
   if (operation === 'ONE') copyBytes(left, 0, size, combiner.seen, 0);
   const ofFirst = operation === 'ANDOR' ? 'AND' : operation;
-  const ofOthers = isAmong(FIRST_AGAINST_OTHERS, operation) ? 'OR' : ofFirst;
+  const ofOthers = isOneOf(FIRST_AGAINST_OTHERS, operation) ? 'OR' : ofFirst;
   for (let i = sources.length - 2; i >= 0; i--) {
     load(right, sources[i]!, at, size);
     combiner.merge(i === 0 ? ofFirst : ofOthers, size);

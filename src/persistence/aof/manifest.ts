@@ -192,7 +192,7 @@ export function aofPartOf(
 }
 
 /** What exists on disk at startup. */
-export interface AofSurroundings {
+export interface AofFilesFound {
   /** Whether a file named `appendfilename` exists in the working directory. */
   readonly hasOldFile: boolean;
   readonly hasFolder: boolean;
@@ -207,7 +207,7 @@ export interface AofSurroundings {
 export function needsUpgrade(
   manifest: Manifest,
   appendFilename: string,
-  found: AofSurroundings,
+  found: AofFilesFound,
 ): boolean {
   if (!found.hasOldFile) return false;
   if (!found.hasFolder || manifest.isEmpty) return true;

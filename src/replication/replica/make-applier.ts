@@ -31,7 +31,7 @@ import {
 import { SyncedOffset } from './synced-offset.js';
 
 /** The server components that the applier needs. */
-export interface ApplierHost {
+export interface ApplierParts {
   readonly blocking: Blocking;
   readonly call: Call;
   readonly clients: Clients;
@@ -62,43 +62,43 @@ const ERROR_SHOWN = 4096;
 const UNRELATED_TO_KEYS = /^(OOM|ERR (syntax error|wrong number of arguments|unknown argument))/;
 
 export function makeApplier(
-  host: ApplierHost,
+  parts: ApplierParts,
   stream: ReplicationStream,
   dropReplicas: () => void,
   countRead: (bytes: number) => void,
 ): StreamApplier {
-  const { keyspace, propagation, persistence } = host;
+  const { keyspace, propagation, persistence } = parts;
   const synced = new SyncedOffset({
     offset: () => stream.history.offset,
     sequence: () => propagation.sequence,
     syncedSequence: () => persistence.appendOnly.file.syncedSequence,
   });
   const commandsParts: StreamCommandsParts = {
-    ...host,
-    waiting: () => host.blocking,
+    ...parts,
+    waiting: () => parts.blocking,
     onError(error, command = '<unknown>') {
-      if (isDivergence(host, error, command)) applier.diverge(command);
-      tellError(host, error, command);
+      if (isDivergence(parts, error, command)) applier.diverge(command);
+      tellError(parts, error, command);
     },
     onSkipped: (command) => applier.diverge(command),
   };
   const applier: StreamApplier = new StreamApplier({
-    clients: host.clients,
-    clock: host.clock,
+    clients: parts.clients,
+    clock: parts.clock,
     commands: new StreamCommands(commandsParts),
     disk: persistence.diskErrors,
-    divergence: new Divergence(host),
-    gate: host.gate,
-    log: host.log,
-    pauses: host.pauses,
+    divergence: new Divergence(parts),
+    gate: parts.gate,
+    log: parts.log,
+    pauses: parts.pauses,
     nested(work) {
       runNested(commandsParts, work);
-      host.turn.schedule();
+      parts.turn.schedule();
     },
-    slices: host.slices,
+    slices: parts.slices,
     stream,
     synced,
-    config: host.config,
+    config: parts.config,
     isAofOn: () => persistence.appendOnly.file.state === 'on',
     databases: keyspace.databases,
     dropReplicas,
@@ -108,7 +108,7 @@ export function makeApplier(
 }
 
 /** Whether an error shows that this replica's data now differs from its master's. */
-function isDivergence({ config }: ApplierHost, error: string, command: string): boolean {
+function isDivergence({ config }: ApplierParts, error: string, command: string): boolean {
   // Redis before 7 also replicates a script that failed after a write.
   if (command === 'eval' || command === 'evalsha') return /^(NOSCRIPT|OOM)/.test(error);
   if (config.values['replica-read-only']) return true;
@@ -118,7 +118,7 @@ function isDivergence({ config }: ApplierHost, error: string, command: string): 
 }
 
 /** Logs a failed command from the master, and applies `propagation-error-behavior`. */
-function tellError({ config, log, panic, stats }: ApplierHost, error: string, command: string) {
+function tellError({ config, log, panic, stats }: ApplierParts, error: string, command: string) {
   stats.unexpectedErrorReplies++;
   log.warning(
     '== CRITICAL == This replica is sending an error to its master: ' +

@@ -15,7 +15,7 @@ import { MasterLink } from './link.js';
 import { Takeover } from './receive-load.js';
 
 /** The server components that the link needs. */
-export interface LinkHost {
+export interface LinkParts {
   readonly call: Call;
   readonly clients: Clients;
   readonly clock: ServerClock;
@@ -36,15 +36,15 @@ export interface LinkHost {
  * @param failover decides whether PSYNC carries FAILOVER, and receives the result
  */
 export function makeLink(
-  host: LinkHost,
+  parts: LinkParts,
   applier: StreamApplier,
   dropReplicas: () => void,
   onRead: (bytes: number) => void,
   failover: { readonly state: FailoverState; answered(isAccepted: boolean): void },
 ): MasterLink {
-  const { clock, config, dial, log, persistence } = host;
+  const { clock, config, dial, log, persistence } = parts;
   const takeover = new Takeover({
-    ...host,
+    ...parts,
     onReplacing() {
       applier.divergence.hasData = false;
       applier.forgetPosition();
@@ -59,18 +59,18 @@ export function makeLink(
     commands: applier,
     fullSync: { config, disk: persistence.rdbLoading.disk, log, takeover, now: () => clock.now() },
     facts: () => ({
-      ...factsOf(host, applier),
+      ...factsOf(parts, applier),
       isFailover: failover.state === 'failover-in-progress',
     }),
     onAnswer: (isAccepted) => failover.answered(isAccepted),
-    makeId: () => host.randomHex(20),
+    makeId: () => parts.randomHex(20),
     onRead,
-    random: () => host.random(),
+    random: () => parts.random(),
   });
 }
 
 function factsOf(
-  { config, listeningPort }: LinkHost,
+  { config, listeningPort }: LinkParts,
   { position }: StreamApplier,
 ): Omit<ReplicaFacts, 'isFailover'> {
   const { masterauth, masteruser, 'tls-replication': isTls } = config.values;

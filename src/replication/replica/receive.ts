@@ -39,7 +39,7 @@ export type FullSyncEnd =
   /** The snapshot could not be stored or loaded. */
   | { readonly kind: 'refused'; readonly refusal: SnapshotRefusal };
 
-export interface FullSyncHost {
+export interface FullSyncOwner {
   /** Pauses or resumes reading from the connection. */
   setReading(isReading: boolean): void;
   onEnd(end: FullSyncEnd): void;
@@ -71,7 +71,7 @@ export class FullSync {
   constructor(
     private readonly parts: FullSyncParts,
     private readonly hasSameHistory: boolean,
-    private readonly host: FullSyncHost,
+    private readonly owner: FullSyncOwner,
   ) {}
 
   /** Processes bytes from the master. */
@@ -148,7 +148,7 @@ export class FullSync {
     });
     if (rest === undefined) return;
     this.isLoading = true;
-    this.host.setReading(false);
+    this.owner.setReading(false);
     destination.end(rest);
   }
 
@@ -185,7 +185,7 @@ export class FullSync {
         totalBytes,
         isAsync: way === 'beside' && this.hasSameHistory,
         onRoom: (hasRoom) => {
-          if (!this.isLoading) this.host.setReading(hasRoom);
+          if (!this.isLoading) this.owner.setReading(hasRoom);
         },
       },
     );
@@ -232,6 +232,6 @@ export class FullSync {
   private end(end: FullSyncEnd): void {
     if (this.hasEnded) return;
     this.hasEnded = true;
-    this.host.onEnd(end);
+    this.owner.onEnd(end);
   }
 }

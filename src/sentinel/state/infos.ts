@@ -39,15 +39,18 @@ export class Infos {
     if (isNew || nowMs - askedMs > Math.min(periodMs, periods['info-period'])) this.ask(server);
   }
 
-  /** @param isBrief asks only for the sections of the report, and keeps the text for SENTINEL INFO-CACHE */
-  ask(server: DataServer, isBrief = false): void {
+  /**
+   * @param isPartial asks only for the sections of the report, and keeps the text for SENTINEL
+   *   INFO-CACHE
+   */
+  ask(server: DataServer, isPartial = false): void {
     if (!this.links.canSend(server)) return;
     server.askedMs = this.view.nowMs;
-    this.links.send(server, isBrief ? ['INFO', 'server', 'replication'] : ['INFO'], (info) => {
+    this.links.send(server, isPartial ? ['INFO', 'server', 'replication'] : ['INFO'], (info) => {
       if (typeof info !== 'string' || server.isDropped) return;
       const report = info === server.info ? server.report : parseReport(info, server.report);
       if (report === undefined) return;
-      if (!isBrief) server.info = info;
+      if (!isPartial) server.info = info;
       this.take(server, report);
       if (server.kind === 'master') this.findReplicas(server);
       if (this.view.tilt.isOn) return;

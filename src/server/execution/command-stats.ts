@@ -81,13 +81,13 @@ export class CommandStats {
    * time. If so, the caller charges it with `estimate`.
    */
   isSampled(command: RegisteredCommand, args: Args): boolean {
-    if (command.sampleUsec < 0 || !this.isBrief(command, args)) return false;
+    if (command.sampleUsec < 0 || !this.canSample(command, args)) return false;
     if (--command.untilSample > 0) return true;
     command.untilSample = SAMPLE_EVERY;
     return false;
   }
 
-  private isBrief(command: RegisteredCommand, args: Args): boolean {
+  private canSample(command: RegisteredCommand, args: Args): boolean {
     if (command.subcommands !== undefined || args.span > SAMPLE_MAX_BYTES) return false;
     return !this.isTimedAlone(command, args);
   }
@@ -100,7 +100,7 @@ export class CommandStats {
 
   /** Stores a measured duration as the estimate for later untimed calls. */
   sample(command: RegisteredCommand, args: Args, usec: number): void {
-    if (this.isBrief(command, args)) command.setSample(usec);
+    if (this.canSample(command, args)) command.setSample(usec);
   }
 
   // ---- commands of a batch

@@ -7,7 +7,7 @@ import { AofError } from '../../persistence/aof/aof-error.js';
 import type { ManifestStore } from '../../persistence/aof/manifest-store.js';
 import { LockClaim, type Refusal, unusableLockText } from '../../persistence/lock-claim.js';
 import { LEASE_MS, LockFile, type LockFileParts } from '../../persistence/lock-file.js';
-import type { Holder } from '../../persistence/lock-holder.js';
+import type { LockHolder } from '../../persistence/lock-holder.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Config } from '../api/config.js';
 import type { Log } from '../api/log.js';
@@ -184,7 +184,7 @@ function takenOverText(folder: string): string {
   return `Another server has taken over the AOF in ${folder}. Exiting.`;
 }
 
-function describe(holder: Holder | undefined): string {
+function describe(holder: LockHolder | undefined): string {
   if (holder === undefined) return 'at an unknown address';
   const { host, isLocal, pid, port } = holder;
   const process = `process ${pid}${isLocal ? '' : ' in another container or machine'}`;

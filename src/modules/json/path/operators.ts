@@ -42,14 +42,14 @@ function ordered(holds: (order: number) => boolean): Relation {
   });
 }
 
-function* isAmong(value: Json, others: Values, budget: Budget): Work<boolean> {
+function* isOneOf(value: Json, others: Values, budget: Budget): Work<boolean> {
   if (budget.shouldYield(2)) yield;
   for (const other of elementsOf(others)) if (yield* isEqual(value, other, budget)) return true;
   return false;
 }
 
 const isIn: Relation = function* ([left, right], budget) {
-  for (const value of left!) if (yield* isAmong(value, right!, budget)) return YES;
+  for (const value of left!) if (yield* isOneOf(value, right!, budget)) return YES;
   return NO;
 };
 
@@ -57,13 +57,13 @@ const isIn: Relation = function* ([left, right], budget) {
  * A set relation, decided by how many elements of the left array are in the right one, and how many
  * are not.
  */
-function ofSets(holds: (inside: number, outside: number) => boolean): Relation {
+function ofSets(holds: (found: number, missing: number) => boolean): Relation {
   return function* ([left, right], budget) {
     for (const set of setsOf(left!)) {
       const counts: [number, number] = [0, 0];
       if (budget.shouldYield(2)) yield;
       for (const value of elementsOf(set))
-        counts[(yield* isAmong(value, right!, budget)) ? 0 : 1]++;
+        counts[(yield* isOneOf(value, right!, budget)) ? 0 : 1]++;
       if (holds(...counts)) return YES;
     }
     return NO;
@@ -89,7 +89,7 @@ function ofLength(holds: (length: number, right: Json) => boolean): Relation {
 const differs = anyPair(function* (a, b, budget) {
   return !(yield* isEqual(a, b, budget));
 });
-const intersects = ofSets((inside) => inside > 0);
+const intersects = ofSets((found) => found > 0);
 const hasSize = ofLength((length, n) => isNumber(n) && Math.trunc(doubleOf(n)) === length);
 
 export const RELATIONS: Readonly<Record<string, Operation>> = {
@@ -103,7 +103,7 @@ export const RELATIONS: Readonly<Record<string, Operation>> = {
   '=~': anyPair((text, pattern, budget) => matchesPattern(text, pattern, 'anywhere', budget)),
   in: isIn,
   nin: not(isIn),
-  subsetof: ofSets((_, outside) => outside === 0),
+  subsetof: ofSets((_, missing) => missing === 0),
   anyof: intersects,
   noneof: not(intersects),
   size: hasSize,

@@ -33,14 +33,14 @@ interface Change extends Pick<DefinitionChange, 'kind'> {
 }
 
 /** Finds an index that a command affects, for the ACL check. */
-type Subject = (call: Call) => Definition | undefined;
+type IndexLookup = (call: Call) => Definition | undefined;
 
-function named(i: number): Subject {
+function named(i: number): IndexLookup {
   return (call) => searchOf(call).find(call.args.text(i))?.definition;
 }
 
 /** Malformed arguments are left to the command itself, which reports its errors in another order. */
-function given(parse: (call: Call) => Definition): Subject {
+function given(parse: (call: Call) => Definition): IndexLookup {
   return (call) => {
     try {
       return parse(call);
@@ -51,12 +51,12 @@ function given(parse: (call: Call) => Definition): Subject {
   };
 }
 
-function editing(run: (call: Call) => void, ...subjects: Subject[]): Change {
+function editing(run: (call: Call) => void, ...lookups: IndexLookup[]): Change {
   return {
     kind: 'edits',
     run: (call) => void run(call),
     authorize(call) {
-      for (const definition of subjects.flatMap((subject) => subject(call) ?? []))
+      for (const definition of lookups.flatMap((lookup) => lookup(call) ?? []))
         checkAccess(call, definition);
     },
   };

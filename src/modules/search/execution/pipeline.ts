@@ -29,7 +29,7 @@ import { noSuchProperty, notLoaded, type Page, type Request, type Wanted } from 
 import type { Options, Tokens } from './tokens.js';
 
 /** Adjacent SORTBY and LIMIT form one step, so that the sort keeps only the rows of the page. */
-interface Arrangement {
+interface SortAndLimit {
   keys?: Tokens;
   page?: Page;
 }
@@ -57,7 +57,7 @@ export class Pipeline {
   /** The first property of the last SORTBY, for WITHSORTKEYS. */
   sortedBy: string | undefined = undefined;
   private readonly steps: (() => void)[] = [];
-  private arrangement: Arrangement | undefined = undefined;
+  private sortAndLimit: SortAndLimit | undefined = undefined;
   // The state after the last step so far, during `stages`.
   private resolved: Stage[] = [];
   private known = new Set<string>();
@@ -86,30 +86,30 @@ export class Pipeline {
       FILTER: () => {
         const text = tokens.text();
         this.add(() => this.filter(text));
-        this.arrangement = undefined;
+        this.sortAndLimit = undefined;
       },
       SORTBY: () => {
         // Without LIMIT or MAX, the first sort would silently keep only its default of ten rows.
-        if (this.arrangement?.keys && !this.arrangement.page)
+        if (this.sortAndLimit?.keys && !this.sortAndLimit.page)
           throw new ReplyError(
             'Multiple SORTBY steps are not allowed. Sort multiple fields in a single step',
           );
-        if (this.arrangement?.keys) this.arrangement = undefined;
+        if (this.sortAndLimit?.keys) this.sortAndLimit = undefined;
         this.hasSort = true;
-        const arrangement = this.arranged();
-        arrangement.keys = tokens.list();
+        const sortAndLimit = this.openSortAndLimit();
+        sortAndLimit.keys = tokens.list();
         if (!tokens.take('MAX')) return;
         const count = tokens.integer() || SORTED_ROWS;
         // LIMIT 0 0 asks only for the total, whatever follows it.
-        if (arrangement.page?.count !== 0)
-          arrangement.page = { offset: arrangement.page?.offset ?? 0, count };
+        if (sortAndLimit.page?.count !== 0)
+          sortAndLimit.page = { offset: sortAndLimit.page?.offset ?? 0, count };
       },
       LIMIT: () => this.limit(request.page('search-max-aggregate-results')),
     };
   }
 
   limit(page: Page): void {
-    this.arranged().page = page;
+    this.openSortAndLimit().page = page;
     this.hasLimit = true;
   }
 
@@ -144,16 +144,16 @@ export class Pipeline {
   private add(step: () => void): void {
     checkLimit('steps in a pipeline', this.steps.push(step));
     // A pending SORTBY stays open, because a later LIMIT still sets how many rows it keeps.
-    if (!this.arrangement?.keys) this.arrangement = undefined;
+    if (!this.sortAndLimit?.keys) this.sortAndLimit = undefined;
   }
 
-  private arranged(): Arrangement {
-    if (this.arrangement === undefined) {
-      const arrangement = {};
-      this.add(() => this.arrange(arrangement));
-      this.arrangement = arrangement;
+  private openSortAndLimit(): SortAndLimit {
+    if (this.sortAndLimit === undefined) {
+      const sortAndLimit = {};
+      this.add(() => this.arrange(sortAndLimit));
+      this.sortAndLimit = sortAndLimit;
     }
-    return this.arrangement;
+    return this.sortAndLimit;
   }
 
   private visit(cost: number, visit: Visit['visit'], copy?: Visit['copy']): void {
@@ -265,7 +265,7 @@ export class Pipeline {
     return list.each(() => ({ name: this.need(list.property()), direction: list.direction() }));
   }
 
-  private arrange({ keys, page }: Arrangement): void {
+  private arrange({ keys, page }: SortAndLimit): void {
     const by = keys ? this.sortKeys(keys.rewound()) : [];
     const { offset, count } = page ?? { offset: 0, count: by.length > 0 ? SORTED_ROWS : Infinity };
     const end = by.length > 0 ? Math.min(offset + count, this.maxRows) : offset + count;
@@ -295,7 +295,7 @@ export class Pipeline {
     }
     checkLimit('fields', names.length + reducers.size);
     for (const name of [...names, ...reducers.keys()]) this.named.add(name);
-    this.arrangement = undefined;
+    this.sortAndLimit = undefined;
     this.add(() => {
       for (const name of names) this.need(name, 'schema', noSuchProperty);
       const made = new Map([...reducers].map(([name, make]) => [name, make()]));

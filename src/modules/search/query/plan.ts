@@ -371,17 +371,17 @@ export class Plan {
     const parts = this.occurrences(Space.Words, [text], scope);
     if (isExact || isVerbatim) return this.union(parts);
     const expands = (by: string) => expander === by || expander === 'DEFAULT';
-    const among = (wanted: (field: Field) => boolean) => ({
+    const scopeWith = (wanted: (field: Field) => boolean) => ({
       ...scope,
       fields: fields.filter(wanted),
     });
     if (expands('SBSTEM')) {
       const stem = stemOf(text, this.language);
-      const stemmed = among(({ spec }) => !spec.options.has('NOSTEM'));
+      const stemmed = scopeWith(({ spec }) => !spec.options.has('NOSTEM'));
       parts.push(...this.occurrences(Space.Stems, [stem], stemmed));
       if (stem !== text) parts.push(...this.occurrences(Space.Words, [stem], stemmed));
     }
-    const sounding = among(({ spec }) => spec.options.has('PHONETIC'));
+    const sounding = scopeWith(({ spec }) => spec.options.has('PHONETIC'));
     if (phonetic && sounding.fields.length === 0)
       throw new ReplyError('field does not support phonetics');
     if (phonetic !== false && expands('PHONETIC') && sounding.fields.length > 0)
