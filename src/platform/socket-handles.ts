@@ -6,6 +6,7 @@
  * out, and callers use the public events of sockets.
  */
 import { type AddressInfo, type Server, Socket } from 'node:net';
+import { privateField } from './internals.js';
 import { IS_NODE } from './runtime.js';
 
 /** A method that returns a number returns 0, or a negative error code. */
@@ -36,7 +37,8 @@ interface ListeningHandle {
 /** libuv's result of a read after the peer has half-closed the connection. */
 export const END_OF_INPUT = -4095;
 
-const READ_MEMBERS = ['onread', 'useUserBuffer', 'readStart', 'readStop'];
+const SOCKET_MEMBERS = ['onread', 'useUserBuffer', 'readStart', 'readStop', 'close'];
+const TCP_MEMBERS = ['getpeername', 'getsockname', 'setKeepAlive', 'setNoDelay', 'unref'];
 
 /** A view of the number in which Node.js leaves the result of each read. */
 const readResult: Int32Array | undefined = findReadResult();
@@ -47,14 +49,14 @@ export function lastRead(): number {
 }
 
 function findReadResult(): Int32Array | undefined {
-  const { binding } = process as { binding?: (name: string) => Record<string, unknown> };
+  const binding = privateField<(name: string) => Record<string, unknown>>(process, 'binding');
   // Where its use would print a warning, as with --pending-deprecation, it has another name.
   if (!IS_NODE || binding?.name !== 'binding') return undefined;
   try {
     const { kReadBytesOrError: at, streamBaseState } = binding('stream_wrap');
     const { prototype } = binding('tcp_wrap')['TCP'] as { prototype: object };
-    if (typeof at !== 'number' || !READ_MEMBERS.every((name) => name in prototype))
-      return undefined;
+    const isComplete = [...SOCKET_MEMBERS, ...TCP_MEMBERS].every((name) => name in prototype);
+    if (typeof at !== 'number' || !isComplete) return undefined;
     return (streamBaseState as Int32Array).subarray(at, at + 1);
   } catch {
     // It has changed, or the permission model forbids it.
@@ -62,17 +64,16 @@ function findReadResult(): Int32Array | undefined {
   }
 }
 
-/** A socket's file descriptor, or -1 if it has none. */
+/** A socket's file descriptor, or -1 if it is unknown. */
 export function descriptorOf(socket: Socket): number {
-  return (socket as { _handle?: SocketHandle | null })._handle?.fd ?? -1;
+  return privateField<SocketHandle>(socket, '_handle')?.fd ?? -1;
 }
 
 /** Removes the handle from a socket that has not read anything. The socket must then be dropped. */
 export function takeHandle(socket: Socket): SocketHandle | undefined {
   if (readResult === undefined || descriptorOf(socket) < 0) return undefined;
-  const owner = socket as { _handle?: SocketHandle | null };
-  const handle = owner._handle!;
-  owner._handle = null;
+  const handle = privateField<SocketHandle>(socket, '_handle')!;
+  Reflect.set(socket, '_handle', null);
   handle.readStop();
   return handle;
 }
@@ -88,7 +89,7 @@ export function writerOfHandle(handle: SocketHandle): Socket {
 
 /** Delivers a listening server's connections to `onHandle` instead of its 'connection' event. */
 export function takeHandles(server: Server, onHandle: (handle: TcpHandle) => void): void {
-  const listening = (server as { _handle?: ListeningHandle })._handle;
+  const listening = privateField<ListeningHandle>(server, '_handle');
   const usual = listening?.onconnection;
   if (readResult === undefined || usual === undefined) return;
   listening!.onconnection = (error, accepted) => {

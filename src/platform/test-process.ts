@@ -1,3 +1,6 @@
+/** Recognizes test runners. */
+import { privateField } from './internals.js';
+
 /**
  * Whether this process is a test runner. Environment variables cannot answer that, because the
  * programs that a test starts inherit them.
@@ -7,7 +10,7 @@ export function isTestProcess(): boolean {
   return vitest !== undefined || typeof describe === 'function' || hasLoadedNodeTest();
 }
 
+/** No public API tells this. After a wrong "no", only a server left open delays the exit. */
 function hasLoadedNodeTest(): boolean {
-  const { moduleLoadList } = process as { moduleLoadList?: readonly string[] };
-  return moduleLoadList?.includes('NativeModule test') ?? false;
+  return privateField<string[]>(process, 'moduleLoadList')?.includes('NativeModule test') ?? false;
 }

@@ -62,12 +62,10 @@ export const STDERR_KEPT = 8192;
 
 /** The worker needs only a small heap. */
 const NODE_OPTIONS = ['--max-semi-space-size=1', '--max-old-space-size=64', '--v8-pool-size=0'];
-/**
- * Minimizes threads and malloc arenas. Of the server's variables, only RESPD_SIMD, TZ and
- * SystemRoot (for Windows) are kept.
- */
+/** Minimizes threads and malloc arenas. */
 const ENVIRONMENT = { UV_THREADPOOL_SIZE: '1', MALLOC_ARENA_MAX: '1' };
-const KEPT_VARIABLES = ['RESPD_SIMD', 'SystemRoot', 'TZ'];
+/** The only variables of the server that the worker gets. Windows needs SystemRoot. */
+const KEPT_VARIABLES = ['RESPD_INTERNALS', 'RESPD_SIMD', 'SystemRoot', 'TZ'];
 
 /**
  * The worker's working directory. Node.js cannot start in a deleted directory, which the server's

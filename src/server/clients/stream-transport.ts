@@ -7,8 +7,8 @@ import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { borrowCopy, returnBuffer, SPARE_MIN_BYTES } from '../../datastructs/memory/buffer-pool.js';
 import { IS_NODE } from '../../platform/runtime.js';
+import { shareReads } from '../../platform/shared-reads.js';
 import { nextTick } from '../../platform/timers.js';
-import { shareReads } from './shared-reads.js';
 import { newReadBuffer, type Transport, type TransportEvents } from './transport.js';
 
 /** The maximum size of one write. */

@@ -6,11 +6,8 @@
  * file sets the fields that the option sets. If they are missing, the socket stays as it is.
  */
 import type { Duplex } from 'node:stream';
-
-interface SocketInternals {
-  _handle?: { useUserBuffer?(buffer: Buffer): void } | null;
-  [field: symbol]: unknown;
-}
+import { privateField } from './internals.js';
+import type { SocketHandle } from './socket-handles.js';
 
 /**
  * Input that arrives while the socket is paused is still delivered by 'data' events, in order.
@@ -21,18 +18,18 @@ export function shareReads(
   buffer: Buffer,
   onData: (buf: Buffer, length: number) => void,
 ): void {
-  const internals = socket as unknown as SocketInternals;
+  const handle = privateField<Partial<SocketHandle>>(socket, '_handle');
   const fields = Object.getOwnPropertySymbols(socket);
   const bufferField = fields.find(({ description }) => description === 'kBuffer');
   const callbackField = fields.find(({ description }) => description === 'kBufferCb');
-  if (!bufferField || !callbackField || !internals._handle?.useUserBuffer) return;
-  internals[bufferField] = buffer;
-  internals[callbackField] = (length: number): boolean => {
+  if (!bufferField || !callbackField || !handle?.useUserBuffer) return;
+  Reflect.set(socket, bufferField, buffer);
+  Reflect.set(socket, callbackField, (length: number): boolean => {
     // TLS delivers the records that it has already received even after a pause.
     if (socket.isPaused() || socket.readableLength > 0)
       return socket.push(Buffer.from(buffer.subarray(0, length)));
     onData(buffer, length);
     return true;
-  };
-  internals._handle.useUserBuffer(buffer);
+  });
+  handle.useUserBuffer(buffer);
 }
