@@ -2,9 +2,10 @@
  * Jest's `setupFiles: ['respd/jest/isolate']`: gives each test file a new server from the host of `respd/jest` or
  * `respd run`. Jest reuses the process, so the connections that the file has left open are removed after it.
  */
-import { Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { createSibling } from '../library/remote/connection.js';
 import { currentDescriptor, type Descriptor, testVariables } from '../library/remote/descriptor.js';
+import { watchSockets } from '../platform/sockets.js';
 import { clearInterval, setInterval } from '../platform/timers.js';
 import { isTornDown, setFileVariables } from './jest-sandbox.js';
 
@@ -14,14 +15,15 @@ export default async function setup(): Promise<void> {
   if (isTornDown === undefined) throw new Error('respd/jest/isolate needs Jest 29.5 or later.');
   const { close, descriptor } = await createSibling(currentDescriptor());
   setFileVariables(testVariables(descriptor));
+  const watch = watchSockets();
   // An `afterAll` of a setup file would run before those of the test file, which may still use their clients.
-  const { _getActiveHandles: handles } = process as unknown as { _getActiveHandles(): unknown[] };
   const timer = setInterval(() => {
     if (!isTornDown!()) return;
-    const sockets = handles().filter((handle) => handle instanceof Socket);
+    const sockets = watch.list();
     for (const socket of sockets) if (isConnectedTo(descriptor, socket)) abandon(socket);
     if (sockets.some(({ connecting }) => connecting)) return;
     clearInterval(timer);
+    watch.stop();
     void close();
   }, POLL_MS).unref();
 }

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { connect, isIP, type Socket } from 'node:net';
 import { join } from 'node:path';
 import type { ConnectionOptions } from 'node:tls';
+import { readAfterBrokenPipe } from '../../platform/sockets.js';
 import { type Argument, CommandError, Link } from '../../server/network/link.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { ClientOptions } from './client-options.js';
@@ -124,22 +125,6 @@ export async function dial<T>(options: ClientOptions, wrap: (socket: Socket) => 
       : `Could not connect to ${server} at ${addressOf(options)}`;
     throw new ConnectError(error as Error, `${prefix}: ${systemErrorText(error).trim()}`);
   }
-}
-
-/**
- * A server that rejects its input sends an error and closes the connection. A failed write would
- * destroy the socket with that error unread, so it stays pending, and the reading side ends the link.
- */
-function readAfterBrokenPipe(socket: Socket): void {
-  const [write, writev] = [socket._write.bind(socket), socket._writev!.bind(socket)];
-  type Done = (error?: NodeJS.ErrnoException | null) => void;
-  const guarded =
-    (done: Done): Done =>
-    (error) => {
-      if (error?.code !== 'EPIPE' && error?.code !== 'ECONNRESET') done(error);
-    };
-  socket._write = (chunk, encoding, done) => write(chunk, encoding, guarded(done));
-  socket._writev = (chunks, done) => writev(chunks, guarded(done));
 }
 
 /** Applies -4 or -6. A host without such an address is resolved as usual. */

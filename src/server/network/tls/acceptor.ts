@@ -15,6 +15,7 @@
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket, type TlsOptions } from 'node:tls';
 import { descriptorOf } from '../../../platform/socket-handles.js';
+import { rawSocketOf } from '../../../platform/sockets.js';
 import { setImmediate } from '../../../platform/timers.js';
 import type { Clock, TimerHandle } from '../../api/clock.js';
 import type { Peer } from '../../clients/peers.js';
@@ -134,7 +135,8 @@ export class TlsAcceptor {
       socket.destroy();
       return;
     }
-    const handshake = this.take(rawSocket(socket));
+    const raw = rawSocketOf(socket, this.handshakes);
+    const handshake = raw && this.take(raw);
     if (handshake === undefined) {
       socket.destroy();
       return;
@@ -146,7 +148,8 @@ export class TlsAcceptor {
   }
 
   private failed(socket: TLSSocket, error: Error | undefined): void {
-    this.report(rawSocket(socket), failureMessage(socket, error));
+    const raw = rawSocketOf(socket, this.handshakes);
+    if (raw !== undefined) this.report(raw, failureMessage(socket, error));
   }
 
   /** Reports a failed handshake, at most once. */
@@ -168,11 +171,6 @@ export class TlsAcceptor {
 /** The server log message for a failed handshake. */
 export function handshakeFailure({ addr, laddr }: Peer, words: string): string {
   return `Error accepting a client connection: ${words} (addr=${addr} laddr=${laddr})`;
-}
-
-/** The underlying TCP socket, which Node.js does not expose publicly. */
-function rawSocket(socket: TLSSocket): Socket {
-  return (socket as unknown as { _parent: Socket })._parent;
 }
 
 /**
