@@ -9,7 +9,7 @@
 import zlib from 'node:zlib';
 import { decompressBlock } from 'lz4js';
 import { hash as xxh32 } from 'lz4js/xxh32.js';
-import type { ZlibInternals } from '../../keyspace/compression/deflate.js';
+import { zlibHandleOf } from '../../platform/zlib-handle.js';
 import { RdbInput } from './input.js';
 
 const ENVELOPE = { bytes: 7, lz4: 'VCS\x01\x01\x00\x01', zstd: 'VCS\x01\x02\x00\x01' } as const;
@@ -31,7 +31,12 @@ const NO_ZSTD =
   'instead, run: tail -c +8 FILE | zstd -d';
 
 /** Yields how many bytes it needs, and receives them. They are valid until the next yield. */
-type Parser = Generator<number, void, Buffer>;
+type Parser<Result = void> = Generator<number, Result, Buffer>;
+
+const { createZstdDecompress, zstdDecompressSync } = zlib as {
+  createZstdDecompress?(): zlib.Unzip;
+  zstdDecompressSync?(frame: Buffer): Buffer;
+};
 
 export class CompressedFile {
   readonly input = new RdbInput(undefined, false);
@@ -92,37 +97,53 @@ export class CompressedFile {
   }
 
   private *zstd(): Parser {
-    const { createZstdDecompress } = zlib as {
-      createZstdDecompress?(): zlib.Unzip & ZlibInternals;
-    };
     const stream = createZstdDecompress?.().on('error', () => {});
-    const handle = stream?._handle;
-    const unused = stream?._writeState;
-    if (!stream || !handle?.writeSync || !unused) throw this.input.unsupported(NO_ZSTD);
+    if (stream === undefined) throw this.input.unsupported(NO_ZSTD);
+    const handle = zlibHandleOf(stream);
+    if (handle === undefined) return this.emit(yield* this.zstdAtOnce());
+    const { native, unused } = handle;
     const out = Buffer.allocUnsafeSlow(ZSTD_OUTPUT_BYTES);
-    const decode = (bytes: Buffer): Buffer => {
-      let left = bytes.length;
-      do {
-        handle.writeSync!(0, bytes, bytes.length - left, left, out, 0, out.length);
-        if (stream.errored) throw this.input.fault(`Zstandard: ${stream.errored.message}`);
-        left = unused[1]!;
-        this.emit(out.subarray(0, out.length - unused[0]!));
-      } while (unused[0] === 0);
-      return bytes;
-    };
     try {
-      const flags = decode(yield 5)[4]!;
-      decode(yield zstdHeaderBytes(flags));
-      for (let isLast = false; !isLast; ) {
-        const word = decode(yield 3).readUIntLE(0, 3);
-        isLast = (word & 1) === 1;
-        decode(yield ((word >> 1) & 3) === ZSTD_RUN ? 1 : word >> 3);
-      }
-      if (flags & ZstdFlag.Checksum) decode(yield CHECKSUM_BYTES);
+      yield* zstdFrame((bytes) => {
+        let left = bytes.length;
+        do {
+          native.writeSync(0, bytes, bytes.length - left, left, out, 0, out.length);
+          if (stream.errored) throw this.input.fault(`Zstandard: ${stream.errored.message}`);
+          left = unused[1]!;
+          this.emit(out.subarray(0, out.length - unused[0]!));
+        } while (unused[0] === 0);
+      });
     } finally {
       stream.close();
     }
   }
+
+  /** The public API needs the frame and all of its content in memory. */
+  private *zstdAtOnce(): Parser<Buffer> {
+    const parts: Buffer[] = [];
+    yield* zstdFrame((bytes) => parts.push(Buffer.from(bytes)));
+    try {
+      return zstdDecompressSync!(Buffer.concat(parts));
+    } catch (error) {
+      throw this.input.fault(`Zstandard: ${(error as Error).message}`);
+    }
+  }
+}
+
+/** Reads to the end of a frame, and passes on each of its parts. */
+function* zstdFrame(onPart: (bytes: Buffer) => void): Parser {
+  const pass = (bytes: Buffer): Buffer => {
+    onPart(bytes);
+    return bytes;
+  };
+  const flags = pass(yield 5)[4]!;
+  pass(yield zstdHeaderBytes(flags));
+  for (let isLast = false; !isLast; ) {
+    const word = pass(yield 3).readUIntLE(0, 3);
+    isLast = (word & 1) === 1;
+    pass(yield ((word >> 1) & 3) === ZSTD_RUN ? 1 : word >> 3);
+  }
+  if (flags & ZstdFlag.Checksum) pass(yield CHECKSUM_BYTES);
 }
 
 /** The size of the fields after a frame's flags: window size, dictionary ID and content size. */
