@@ -1,6 +1,6 @@
 /**
  * TLS options of outgoing links, and OpenSSL error messages. TLS listeners are tested in
- * test/library/tls.test.ts.
+ * tls.test.ts.
  */
 import { readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';

@@ -1,10 +1,10 @@
 /** Clients that half-close the connection after their last request, as `nc` does with a file. */
 import { type AddressInfo, createServer as createSocketServer } from 'node:net';
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { RespdServer } from '../../src/index.js';
-import { overTcp } from '../support/connection.js';
-import { Opened } from '../support/opened.js';
-import { ask, type RespClient, showReply } from '../support/resp-client.js';
+import type { RespdServer } from '../../../src/index.js';
+import { overTcp } from '../../support/connection.js';
+import { Opened } from '../../support/opened.js';
+import { ask, type RespClient, showReply } from '../../support/resp-client.js';
 
 const opened = new Opened();
 let server: RespdServer;

@@ -1,11 +1,11 @@
 /** EXEC with IFEQ, IFNE, NX and XX. */
 import { createClient } from 'redis';
 import { expect, test } from 'vitest';
-import { Nodes } from '../cluster/nodes.js';
-import { describeReplies, type Row } from '../support/module-type.js';
-import { Opened } from '../support/opened.js';
-import { ask, run } from '../support/resp-client.js';
-import { seeded } from '../support/seeded.js';
+import { Nodes } from '../../cluster/nodes.js';
+import { describeReplies, type Row } from '../../support/module-type.js';
+import { Opened } from '../../support/opened.js';
+import { ask, run } from '../../support/resp-client.js';
+import { seeded } from '../../support/seeded.js';
 
 const opened = new Opened();
 const exec = (conditions: string, reply: string | RegExp, queued = 'INCR n'): Row[] => [

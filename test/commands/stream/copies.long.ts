@@ -1,10 +1,10 @@
 /** XINFO STREAM FULL is the same on a replica, after an AOF replay and after DUMP and RESTORE. */
 import { describe, expect, test } from 'vitest';
-import type { CreateServerOptions } from '../../src/index.js';
-import { Opened } from '../support/opened.js';
-import { ask, type RespClient, run } from '../support/resp-client.js';
-import { streamWorkload, withoutFields } from '../support/stream-workload.js';
-import { WaitingRig } from '../support/waiting-rig.js';
+import type { CreateServerOptions } from '../../../src/index.js';
+import { Opened } from '../../support/opened.js';
+import { ask, type RespClient, run } from '../../support/resp-client.js';
+import { streamWorkload, withoutFields } from '../../support/stream-workload.js';
+import { WaitingRig } from '../../support/waiting-rig.js';
 
 const opened = new Opened();
 const SEEDS = [1, 2, 3, 6];

@@ -1,8 +1,8 @@
 /** maxmemory as clients see it: evictions, OOM errors, and memory staying within the limit. */
 import { describe, expect, it } from 'vitest';
-import { infoNumber } from '../support/info.js';
-import { Opened } from '../support/opened.js';
-import { type RespClient, run, showReply, text } from '../support/resp-client.js';
+import { infoNumber } from '../../support/info.js';
+import { Opened } from '../../support/opened.js';
+import { type RespClient, run, showReply, text } from '../../support/resp-client.js';
 
 const opened = new Opened();
 

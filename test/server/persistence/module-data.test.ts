@@ -5,9 +5,9 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { CreateServerOptions } from '../../src/index.js';
-import { Opened } from '../support/opened.js';
-import { ask, type RespClient, run } from '../support/resp-client.js';
+import type { CreateServerOptions } from '../../../src/index.js';
+import { Opened } from '../../support/opened.js';
+import { ask, type RespClient, run } from '../../support/resp-client.js';
 
 const opened = new Opened();
 

@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, realpathSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { Opened } from '../support/opened.js';
+import { Opened } from '../../support/opened.js';
 
 const opened = new Opened();
 let before: string;

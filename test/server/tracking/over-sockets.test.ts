@@ -1,9 +1,9 @@
 /** Client-side caching over sockets, as a client library would use it. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { RespdServer } from '../../src/index.js';
-import { infoNumber } from '../support/info.js';
-import { Opened } from '../support/opened.js';
-import { showReply } from '../support/resp-client.js';
+import type { RespdServer } from '../../../src/index.js';
+import { infoNumber } from '../../support/info.js';
+import { Opened } from '../../support/opened.js';
+import { showReply } from '../../support/resp-client.js';
 
 let server: RespdServer;
 const opened = new Opened();

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
-import { createServer } from '../../src/index.js';
-import { Opened } from '../support/opened.js';
-import { TcpProcess } from '../support/tcp-process.js';
+import { createServer } from '../../../src/index.js';
+import { Opened } from '../../support/opened.js';
+import { TcpProcess } from '../../support/tcp-process.js';
 
 const opened = new Opened();
 const start = async (dir: string) =>

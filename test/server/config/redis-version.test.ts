@@ -1,8 +1,8 @@
 /** What `redis-version` changes besides the reported number. */
 import { expect, test } from 'vitest';
-import type { CreateServerOptions } from '../../src/index.js';
-import { Opened } from '../support/opened.js';
-import { ask, run, showReply } from '../support/resp-client.js';
+import type { CreateServerOptions } from '../../../src/index.js';
+import { Opened } from '../../support/opened.js';
+import { ask, run, showReply } from '../../support/resp-client.js';
 
 const opened = new Opened();
 

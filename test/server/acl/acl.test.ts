@@ -3,8 +3,8 @@ import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { describe, expect, test } from 'vitest';
-import { ConfigError, createServer, type RespdServer } from '../../src/index.js';
-import { Opened } from '../support/opened.js';
+import { ConfigError, createServer, type RespdServer } from '../../../src/index.js';
+import { Opened } from '../../support/opened.js';
 
 const opened = new Opened();
 

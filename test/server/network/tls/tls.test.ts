@@ -6,13 +6,21 @@ import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'n
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { type CreateServerOptions, type RespdServer, TlsConfigError } from '../../src/index.js';
-import { type Certificates, KEY_PASSWORD, makeCertificates } from '../support/certificates.js';
-import { Opened } from '../support/opened.js';
-import { freePort } from '../support/ports.js';
-import { lacks, type Requirement } from '../support/requirements.js';
-import { RespClient, showReply } from '../support/resp-client.js';
-import { spawnSync } from '../support/run-sync.js';
+import {
+  type CreateServerOptions,
+  type RespdServer,
+  TlsConfigError,
+} from '../../../../src/index.js';
+import {
+  type Certificates,
+  KEY_PASSWORD,
+  makeCertificates,
+} from '../../../support/certificates.js';
+import { Opened } from '../../../support/opened.js';
+import { freePort } from '../../../support/ports.js';
+import { lacks, type Requirement } from '../../../support/requirements.js';
+import { RespClient, showReply } from '../../../support/resp-client.js';
+import { spawnSync } from '../../../support/run-sync.js';
 
 const MIB = 1024 * 1024;
 const RELOAD_FAILED = 'Unable to update TLS configuration. Check server logs.';

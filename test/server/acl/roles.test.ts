@@ -2,10 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { describeReplies, type Row } from '../support/module-type.js';
-import { Opened } from '../support/opened.js';
-import { ask, run } from '../support/resp-client.js';
-import { seeded } from '../support/seeded.js';
+import { describeReplies, type Row } from '../../support/module-type.js';
+import { Opened } from '../../support/opened.js';
+import { ask, run } from '../../support/resp-client.js';
+import { seeded } from '../../support/seeded.js';
 
 const opened = new Opened();
 

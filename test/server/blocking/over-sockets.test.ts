@@ -3,9 +3,9 @@
 import { setTimeout } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { describe, expect, test } from 'vitest';
-import { createServer } from '../../src/index.js';
-import { Opened } from '../support/opened.js';
-import { turns } from '../support/wait.js';
+import { createServer } from '../../../src/index.js';
+import { Opened } from '../../support/opened.js';
+import { turns } from '../../support/wait.js';
 
 const opened = new Opened();
 

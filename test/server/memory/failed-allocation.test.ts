@@ -1,7 +1,7 @@
 /** A command whose buffer cannot be allocated replies with OOM and changes nothing. */
 import { describe, expect, test, vi } from 'vitest';
-import { Opened } from '../support/opened.js';
-import { showReply } from '../support/resp-client.js';
+import { Opened } from '../../support/opened.js';
+import { showReply } from '../../support/resp-client.js';
 
 const OFFSET = 100_000_000;
 const opened = new Opened();

@@ -1,9 +1,9 @@
 /** MONITOR, SLOWLOG and LATENCY, as clients see them. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { createServer, type RespdServer } from '../../src/index.js';
-import { infoField } from '../support/info.js';
-import { ask, RespClient, run, showReply, text } from '../support/resp-client.js';
-import { manualStopwatch } from '../support/work-time.js';
+import { createServer, type RespdServer } from '../../../src/index.js';
+import { infoField } from '../../support/info.js';
+import { ask, RespClient, run, showReply, text } from '../../support/resp-client.js';
+import { manualStopwatch } from '../../support/work-time.js';
 
 let server: RespdServer;
 let one: RespClient;

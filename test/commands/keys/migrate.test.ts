@@ -4,9 +4,9 @@ import { type AddressInfo, createServer as createSocketServer, type Socket } fro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { createServer } from '../../src/index.js';
-import { Opened } from '../support/opened.js';
-import { ask, RespClient, run, showReply } from '../support/resp-client.js';
+import { createServer } from '../../../src/index.js';
+import { Opened } from '../../support/opened.js';
+import { ask, RespClient, run, showReply } from '../../support/resp-client.js';
 
 const opened = new Opened();
 

@@ -1,7 +1,7 @@
 /** MULTI, EXEC, DISCARD and WATCH as clients see them, with a manual clock. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { createServer, type RespdServer } from '../../src/index.js';
-import { ask, RespClient, run, showReply } from '../support/resp-client.js';
+import { createServer, type RespdServer } from '../../../src/index.js';
+import { ask, RespClient, run, showReply } from '../../support/resp-client.js';
 
 let server: RespdServer;
 let one: RespClient;

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { Redis } from 'ioredis';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { createServer, type RespdServer } from '../../src/index.js';
+import { createServer, type RespdServer } from '../../../src/index.js';
 
 let server: RespdServer;
 let listener: Redis;

@@ -1,7 +1,7 @@
 /** HOTKEYS as an administrator uses it. */
 import { describe, expect, it } from 'vitest';
-import { Opened } from '../support/opened.js';
-import { run } from '../support/resp-client.js';
+import { Opened } from '../../support/opened.js';
+import { run } from '../../support/resp-client.js';
 
 const opened = new Opened();
 

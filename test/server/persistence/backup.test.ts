@@ -2,8 +2,8 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Opened } from '../support/opened.js';
-import { ask, text } from '../support/resp-client.js';
+import { Opened } from '../../support/opened.js';
+import { ask, text } from '../../support/resp-client.js';
 
 const opened = new Opened();
 

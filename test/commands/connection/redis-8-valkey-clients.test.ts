@@ -1,9 +1,9 @@
 /** Server features that Redis 8 and Valkey clients and tools rely on. */
 import { expect, test } from 'vitest';
-import type { CreateServerOptions } from '../../src/index.js';
-import { infoNumber } from '../support/info.js';
-import { Opened } from '../support/opened.js';
-import { text } from '../support/resp-client.js';
+import type { CreateServerOptions } from '../../../src/index.js';
+import { infoNumber } from '../../support/info.js';
+import { Opened } from '../../support/opened.js';
+import { text } from '../../support/resp-client.js';
 
 const opened = new Opened();
 const PATIENT = { timeout: 60_000 };

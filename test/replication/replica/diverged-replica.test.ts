@@ -1,11 +1,11 @@
 /** A replica that fails to apply a command of its master. */
 import { expect, test } from 'vitest';
-import type { CreateServerOptions } from '../../src/index.js';
-import { Args } from '../../src/resp/args.js';
-import { Nodes } from '../cluster/nodes.js';
-import { infoField } from '../support/info.js';
-import { Opened } from '../support/opened.js';
-import { ask, run, text } from '../support/resp-client.js';
+import type { CreateServerOptions } from '../../../src/index.js';
+import { Args } from '../../../src/resp/args.js';
+import { Nodes } from '../../cluster/nodes.js';
+import { infoField } from '../../support/info.js';
+import { Opened } from '../../support/opened.js';
+import { ask, run, text } from '../../support/resp-client.js';
 
 const opened = new Opened();
 const SOON = { interval: 5 };

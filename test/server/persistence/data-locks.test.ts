@@ -10,8 +10,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { type CreateServerOptions, createServer } from '../../src/index.js';
-import { Opened } from '../support/opened.js';
+import { type CreateServerOptions, createServer } from '../../../src/index.js';
+import { Opened } from '../../support/opened.js';
 
 const opened = new Opened();
 let dir: string;
