@@ -105,7 +105,7 @@ describe('a TLS port', () => {
   test('serves the same data as the plaintext port', async () => {
     const server = await start();
     const one = await client(server);
-    expect(await ask(one, 'SET', 'a', 'over TLS')).toBe(await ask(one, 'SET', 'a', 'over TLS'));
+    expect(await ask(one, 'SET', 'a', 'over TLS')).toBe('+OK');
     expect(await ask(await opened.client(server), 'GET', 'a')).toContain('over TLS');
     const info = await ask(one, 'INFO', 'server');
     expect(info).toContain(`listener0:name=tcp,bind=127.0.0.1,port=${server.port}`);
