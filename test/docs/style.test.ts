@@ -164,6 +164,15 @@ describe('The source', () => {
     ).toEqual([]);
   });
 
+  test("uses Node.js's private fields only in platform", () => {
+    const use =
+      /[\w)\]?!]\._[a-z]\w*|\{ _[a-z]\w*|\b(privateField|getOwnPropertySymbols|process\.binding)\b/g;
+    // Some commands of search have such names.
+    const uses = (path: string) => read(path).replaceAll("'ft._", '').match(use) ?? [];
+    const others = files.filter(({ path }) => !path.startsWith('src/platform/'));
+    expect(others.flatMap(({ path }) => withPath(path, uses(path)))).toEqual([]);
+  });
+
   test('opens each file with a header', () => {
     expect(files.filter(({ hasHeader }) => !hasHeader).map(({ path }) => path)).toEqual([]);
   });
