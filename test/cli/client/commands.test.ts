@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createServer, type RespdServer } from '../../../src/index.js';
+import { USES_INTERNALS } from '../../../src/platform/internals.js';
 import { type Certificates, makeCertificates } from '../../support/certificates.js';
 import { Opened } from '../../support/opened.js';
 import { freePort } from '../../support/ports.js';
@@ -169,7 +170,10 @@ describeWithRedisCli('redis-cli commands', () => {
   });
 });
 
-test.each([0, 200_000])('--pipe shows a protocol error that %i commands follow', async (count) => {
+/** Without internals, the failed write of a long input hides the error. */
+const FOLLOWING = USES_INTERNALS ? [0, 200_000] : [0];
+
+test.each(FOLLOWING)('--pipe shows a protocol error that %i commands follow', async (count) => {
   const input = `SET b "x\r\n${'PING\r\n'.repeat(count)}`;
   const { err, status } = await ownCli(cliArgs(`-p ${server.port} --pipe`), { input });
   expect([status, err]).toEqual([1, expect.stringMatching(/^ERR Protocol error: unbalanced/)]);

@@ -6,6 +6,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import { USES_INTERNALS } from '../../../src/platform/internals.js';
 import { socketTransport } from '../../../src/server/clients/handle-transport.js';
 import { StreamTransport } from '../../../src/server/clients/stream-transport.js';
 import { newReadBuffer, type Transport } from '../../../src/server/clients/transport.js';
@@ -39,7 +40,7 @@ function pair(make: (socket: Socket) => Transport): Promise<[Transport, Socket]>
   });
 }
 
-test('a write that fails with ENOBUFS is retried', async () => {
+test.runIf(USES_INTERNALS)('a write that fails with ENOBUFS is retried', async () => {
   const [transport, peer] = await pair(WAYS[0]![1]);
   const write = vi.spyOn(fs, 'writeSync').mockImplementationOnce(() => {
     throw Object.assign(new Error('no buffer space available'), { code: 'ENOBUFS' });

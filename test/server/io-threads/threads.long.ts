@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { USES_INTERNALS } from '../../../src/platform/internals.js';
 import { makeCertificates } from '../../support/certificates.js';
 import { distFile } from '../../support/dist.js';
 import { Opened } from '../../support/opened.js';
@@ -86,7 +87,8 @@ test.each([
     expect(await text(admin, 'INFO')).toMatch(
       /threads_active:1.*threaded_reads_processed:[1-9].*threaded_writes_processed:[1-9]/s,
     );
-    expect(new Set((await text(admin, 'CLIENT LIST')).match(/ fd=\d+/g)).size).toBe(17);
+    const descriptors = new Set((await text(admin, 'CLIENT LIST')).match(/ fd=\d+/g));
+    expect(descriptors.size).toBe(USES_INTERNALS ? 17 : 0);
   },
 );
 

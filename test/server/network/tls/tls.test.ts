@@ -11,6 +11,7 @@ import {
   type RespdServer,
   TlsConfigError,
 } from '../../../../src/index.js';
+import { USES_INTERNALS } from '../../../../src/platform/internals.js';
 import {
   type Certificates,
   KEY_PASSWORD,
@@ -111,7 +112,7 @@ describe('a TLS port', () => {
     expect(info).toContain(`listener0:name=tcp,bind=127.0.0.1,port=${server.port}`);
     expect(info).toContain(`listener2:name=tls,bind=127.0.0.1,port=${server.tlsPort}`);
     const list = await ask(one, 'CLIENT', 'LIST');
-    expect(list).toMatch(/addr=127\.0\.0\.1:\d+ laddr=127\.0\.0\.1:\d+ fd=\d+/);
+    if (USES_INTERNALS) expect(list).toMatch(/addr=127\.0\.0\.1:\d+ laddr=127\.0\.0\.1:\d+ fd=\d+/);
     expect(list).toContain(`laddr=127.0.0.1:${server.tlsPort}`);
   });
 
