@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { folder, run, TARBALL, write } from './project.js';
+import { folder, ROOT, run, TARBALL, write } from './project.js';
 
 /** These await at their top level, or are loaded by vitest, so nothing can `require` them. */
 const ES_MODULES = ['vitest', 'vitest/worker', 'node-test', 'isolate'];
@@ -19,6 +19,15 @@ test('publint and attw find no problem', () => {
     ['--entrypoints', ...ES_MODULES, '--ignore-rules', 'cjs-resolves-to-esm'],
   ])
     expect(run(`${bin}/attw`, TARBALL, ...options)).toContain('No problems found');
+});
+
+test('the package has no install script, and the clone keeps `prepare`', () => {
+  const installScripts = (root: string) =>
+    Object.keys(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).scripts).filter(
+      (name) => /^(pre|post)?(install|prepare)$/.test(name),
+    );
+  expect(installScripts(join(folder, 'node_modules/respd'))).toEqual([]);
+  expect(installScripts(ROOT)).toEqual(['prepare']);
 });
 
 test('the entry points have types under `moduleResolution: node`, which ts-jest uses', () => {
