@@ -19,7 +19,7 @@ export interface OwnConnection {
  * @param peer the address that the client appears to have
  * @param user authenticates the client as this user, without a password
  */
-export function connectInside(
+export function connectInProcess(
   { acl, clients }: Server,
   peer: Peer = IN_PROCESS,
   user?: User,

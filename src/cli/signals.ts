@@ -3,7 +3,7 @@
  *
  * SIGTERM and SIGINT act like SHUTDOWN, with the options in `shutdown-on-sigterm` and
  * `shutdown-on-sigint`. A SIGINT during a shutdown ends the process at once, unless it is a launcher's
- * copy of the first signal (insistence.ts).
+ * copy of the first signal (repeated-signal.ts).
  *
  * SIGHUP and SIGALRM are ignored. So are SIGQUIT and a few others, with a log line. They would end
  * a Redis server unless its parent had set them to be ignored. Node.js resets that disposition at
@@ -22,8 +22,8 @@ import { onDemand } from '../platform/on-demand.js';
 import { setInterval } from '../platform/timers.js';
 import type { Log } from '../server/api/log.js';
 import type { ShutdownWord } from '../server/lifecycle.js';
-import { COPY_WINDOW_MS, Insistence } from './insistence.js';
 import { onParentExit } from './parent-watch.js';
+import { COPY_WINDOW_MS, RepeatedSignal } from './repeated-signal.js';
 
 const IS_WINDOWS = process.platform === 'win32';
 const TERMINATING = IS_WINDOWS ? ['SIGTERM', 'SIGHUP', 'SIGBREAK'] : ['SIGTERM'];
@@ -45,15 +45,15 @@ export function exitWithParent({ config, lifecycle, log }: Server): void {
 
 export function handleSignals(server: Server, log: Log): void {
   const { config, lifecycle } = server;
-  const insistence = new Insistence();
+  const repeatedSignal = new RepeatedSignal();
   const shutDown = (name: string, words: readonly ShutdownWord[]) => {
     logSignal(name);
-    if (!lifecycle.isShutdownPending) insistence.begin();
+    if (!lifecycle.isShutdownPending) repeatedSignal.begin();
     lifecycle.shutdownBySignal(words);
   };
   process.on('SIGINT', () => {
     if (!lifecycle.isShutdownPending) shutDown('SIGINT', config.values['shutdown-on-sigint']);
-    else if (insistence.isSeparate) {
+    else if (repeatedSignal.isSeparate) {
       log.warning('You insist... exiting now.');
       lifecycle.abandon();
       process.exit(1);

@@ -9,7 +9,7 @@
 import { resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import type { Duplex } from 'node:stream';
-import { connectInside } from '../app/own-connection.js';
+import { connectInProcess } from '../app/own-connection.js';
 import type { Server } from '../app/server.js';
 import { onDemand } from '../platform/on-demand.js';
 import { readDirectives, writeDirectives } from '../sentinel/directives.js';
@@ -36,11 +36,11 @@ import type {
   Word,
 } from './server-types.js';
 import type { TemporaryCertificate } from './temporary-certificate.js';
+import { checkedCall } from './testing/checked-call.js';
 import { connectorTo } from './testing/connector.js';
 import { DataCopy, flush } from './testing/data-copy.js';
 import { DirectCommands } from './testing/direct-commands.js';
 import { CLIENT_KINDS, expectCounts, keepsData } from './testing/helper-arguments.js';
-import { callFromHost } from './testing/host-calls.js';
 import { Interception } from './testing/interception.js';
 import { nextTurn, until } from './until.js';
 
@@ -59,7 +59,7 @@ export class EmbeddedServer implements RespdServer {
   /** A `Connector` follows the server through its restarts. */
   readonly Connector = connectorTo(() => {
     if (this.awaitsRestart) return 'refused';
-    return this.core.isStopped ? 'closed' : connectInside(this.core).near;
+    return this.core.isStopped ? 'closed' : connectInProcess(this.core).near;
   }) as new () => never;
   private web: HttpPort = undefined!;
   private isKilled = false;
@@ -219,16 +219,16 @@ export class EmbeddedServer implements RespdServer {
   }
 
   keys(pattern = '*', db = 0): string[] {
-    const names = callFromHost(this.direct, { db }, ['KEYS', pattern]) as string[];
+    const names = checkedCall(this.direct, { db }, ['KEYS', pattern]) as string[];
     return names.sort();
   }
 
   call(command: string, ...args: Word[]): CallReply {
-    return callFromHost(this.direct, {}, [command, ...args]) as CallReply;
+    return checkedCall(this.direct, {}, [command, ...args]) as CallReply;
   }
 
   callWith(options: CallOptions, command: string, ...args: Word[]): ExactReply {
-    return callFromHost(this.direct, options, [command, ...args]);
+    return checkedCall(this.direct, options, [command, ...args]);
   }
 
   snapshot(): DataCopy {

@@ -1,15 +1,16 @@
 /**
- * Prevents errors in a server's background work from crashing the host process.
+ * Prevents errors in a server's background work from crashing the application.
  *
- * The event loop calls into a server through its clock (timers, the cron, the end of a turn), through
- * callbacks of the disk and of snapshot workers, and through the server's outgoing connections. Each of these
- * entry points is wrapped here. An error is logged and also emitted as a process warning, because most hosts
- * pass no logger, and the server keeps running. Errors in client commands are caught in server/clients.
+ * The event loop calls into a server through its clock (timers, the cron, the end of a turn),
+ * through callbacks of the disk and of snapshot workers, and through the server's outgoing
+ * connections. Each of these entry points is wrapped here. An error is logged and also emitted as a
+ * process warning, because most applications pass no logger, and the server keeps running. Errors
+ * in client commands are caught in server/clients.
  */
 
 import { type Disk, nodeDisk } from '../persistence/disk.js';
 import type { WorkerLauncher } from '../persistence/snapshot/worker-process.js';
-import { guarded, warnHost } from '../platform/guarded.js';
+import { guarded, warnApplication } from '../platform/guarded.js';
 import { LogThrottle } from '../platform/log-throttle.js';
 import { stackOf } from '../platform/stack-trace.js';
 import type { ServerLog } from '../server/log/log.js';
@@ -17,7 +18,7 @@ import type { Dial } from '../server/network/dial.js';
 import { LEVELS } from './caller-log.js';
 
 export class ErrorGuard {
-  /** The host's logger, wrapped so that its exceptions do not reach the server. */
+  /** The application's logger, wrapped so that its exceptions do not reach the server. */
   readonly log: ServerLog;
   private readonly throttle = new LogThrottle();
 
@@ -84,7 +85,7 @@ export class ErrorGuard {
   private warn(what: string, error: unknown): string | undefined {
     if (!this.throttle.allows(String(error))) return undefined;
     const text = `${what}, and the server keeps running: ${stackOf(error)}`;
-    warnHost(text);
+    warnApplication(text);
     return text;
   }
 }

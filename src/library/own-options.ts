@@ -141,6 +141,6 @@ export function expectOptions(options: unknown): void {
 
 /** A text that is the same for equal options. A reload creates new functions and loggers, so they are left out. */
 export function fingerprintOf(options: CreateServerOptions): string {
-  const whole = { depth: null, maxArrayLength: null, maxStringLength: null, sorted: true };
-  return inspect({ ...options, log: undefined, random: undefined }, whole);
+  const unabridged = { depth: null, maxArrayLength: null, maxStringLength: null, sorted: true };
+  return inspect({ ...options, log: undefined, random: undefined }, unabridged);
 }

@@ -33,9 +33,9 @@ export async function sharedServer(options: SharedServerOptions = {}): Promise<R
   if (typeof options !== 'object' || options === null)
     throw new TypeError("sharedServer() takes options: { name: 'cache' }");
   const { name, ...own } = options;
-  const host = globalThis as { [REGISTRY]?: Map<string | undefined, Entry> };
-  host[REGISTRY] ??= new Map();
-  const registry = host[REGISTRY];
+  const globals = globalThis as { [REGISTRY]?: Map<string | undefined, Entry> };
+  globals[REGISTRY] ??= new Map();
+  const registry = globals[REGISTRY];
   const fingerprint = fingerprintOf(own);
   const entry = registry.get(name) ?? {
     fingerprint,

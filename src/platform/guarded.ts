@@ -1,6 +1,6 @@
 /**
  * Catches the exceptions of event-loop callbacks, so that an embedded server does not crash its
- * host process.
+ * application.
  */
 
 /** Receives errors thrown by background work. If undefined, they become uncaught exceptions. */
@@ -21,7 +21,7 @@ export function guarded<Args extends unknown[]>(
   };
 }
 
-/** Tells the host process of an error that no caller can catch. */
-export function warnHost(message: string): void {
+/** Tells the application of an error that no caller can catch. */
+export function warnApplication(message: string): void {
   process.emitWarning(message, { code: 'RESPD_BACKGROUND_ERROR' });
 }

@@ -18,7 +18,7 @@
  * What queries hold (query-budget.ts) is kept apart from `liveBytes`, so it causes no eviction and no
  * rejected write. Queries fail when both together pass `Critical`.
  *
- * All servers in a process share the heap with their host program, so they also share the gauge.
+ * All servers in a process share the heap with their application, so they also share the gauge.
  */
 import { QueryBudget } from './query-budget.js';
 import { type Heap, v8Heap } from './v8-heap.js';

@@ -4,7 +4,7 @@
  *
  * Watchers see a violation before it is thrown, so that no `catch` can hide it. The standalone server
  * exits from its watcher (cli/crash.ts), and the simulation fails the run. An embedded server must not
- * end its host process, so there the error only aborts the operation, and is logged.
+ * end its application, so there the error only aborts the operation, and is logged.
  */
 
 export class InvariantError extends Error {

@@ -88,7 +88,7 @@ function flagBytes(flags: string, name: string): number | undefined {
   return value === undefined ? undefined : Number(value) * MIB;
 }
 
-/** V8's `gc` function. The flag that exposes it is set only for a moment, unless the host has set it. */
+/** V8's `gc` function. The flag that exposes it is set for a moment, unless it was on. */
 function exposedCollector(): Collect {
   const inNewContext = () => runInNewContext('globalThis.gc') as Collect | undefined;
   const existing = (globalThis as { gc?: Collect }).gc ?? inNewContext();
@@ -112,7 +112,7 @@ function isNearLimit(): boolean {
 function suspendAbortCheck(): void {
   const flagsBefore = cachedDataVersionTag();
   setFlagsFromString(`--no-${ABORT_CHECK_FLAG}`);
-  // The tag is a hash of the flags: the check was off already, by an earlier call or by the host.
+  // The tag is a hash of the flags: an earlier call or the application had turned the check off.
   if (cachedDataVersionTag() === flagsBefore) return;
   recheck = setInterval(restoreAbortCheck, RECHECK_MS).unref();
 }

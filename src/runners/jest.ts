@@ -19,10 +19,10 @@ export default async function setup(
   { setupFiles, testEnvironmentOptions }: ProjectConfig,
 ): Promise<void> {
   const isPerWorker = setupFiles.some((path) => path.endsWith('jest-worker.cjs'));
-  const arrangement = { isBesideTests: false, isPerWorker };
+  const layout = { isBesideTests: false, isPerWorker };
   // In watch mode the setup runs repeatedly, so existing servers are reused.
   process.env['RESPD_WORKER_1'] ??= JSON.stringify(
-    (await startForRunner(testEnvironmentOptions?.respd, arrangement)).descriptor,
+    (await startForRunner(testEnvironmentOptions?.respd, layout)).descriptor,
   );
   const first = JSON.parse(process.env['RESPD_WORKER_1']);
   for (let worker = 2; isPerWorker && worker <= maxWorkers; worker++)

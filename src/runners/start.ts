@@ -1,7 +1,7 @@
 /**
- * What the setups for vitest and Jest share: they start a server after rejecting the options that cannot work
- * in their arrangement of processes. The ES module entry points get all their imports from this file, which is
- * part of the CommonJS bundle.
+ * What the setups for vitest and Jest share: they start a server after rejecting the options that
+ * cannot work in their layout of processes. The ES module entry points get all their imports from
+ * this file, which is part of the CommonJS bundle.
  */
 import { type CreateServerOptions, expect, writerOf } from '../library/own-options.js';
 import type { Hosted } from '../library/remote/descriptor.js';
@@ -11,7 +11,7 @@ export { setVariables } from '../library/environment.js';
 export { testVariables } from '../library/remote/descriptor.js';
 export { isolate, setupTestServer } from '../library/remote/setup-test-server.js';
 
-interface Arrangement {
+interface RunnerLayout {
   /** Whether the setup runs in the same thread and context as the tests. */
   readonly isBesideTests: boolean;
   /** Whether other servers start with the same options. */
@@ -21,7 +21,7 @@ interface Arrangement {
 /** @throws the errors of `createServer` */
 export async function startForRunner(
   options: CreateServerOptions | undefined,
-  { isBesideTests, isPerWorker }: Arrangement,
+  { isBesideTests, isPerWorker }: RunnerLayout,
 ): Promise<Hosted> {
   expect(
     'clock',

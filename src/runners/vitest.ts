@@ -14,8 +14,8 @@ interface Project {
 }
 
 export async function setup({ config }: Project = { config: {} }): Promise<() => Promise<void>> {
-  const arrangement = { isBesideTests: false, isPerWorker: false };
-  const { descriptor, close } = await startForRunner(config.provide?.respd, arrangement);
+  const layout = { isBesideTests: false, isPerWorker: false };
+  const { descriptor, close } = await startForRunner(config.provide?.respd, layout);
   const variables = testVariables(descriptor);
   setVariables(variables);
   // The setups of all projects share `process.env`, so each project also gets its own copy.

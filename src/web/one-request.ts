@@ -4,7 +4,7 @@
  */
 import type { ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { connectInside } from '../app/own-connection.js';
+import { connectInProcess } from '../app/own-connection.js';
 import type { Server } from '../app/server.js';
 import type { TypedReply } from '../resp/reply-tagger.js';
 import type { User } from '../server/acl/user.js';
@@ -34,7 +34,7 @@ export class OneRequest {
     flags = 0,
   ) {
     const { socket } = response.req;
-    const { client, near } = connectInside(server, networkPeer(socket), user);
+    const { client, near } = connectInProcess(server, networkPeer(socket), user);
     if (client !== undefined) client.flags |= flags;
     this.client = client;
     this.stream = near;

@@ -8,7 +8,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { connectInside } from '../app/own-connection.js';
+import { connectInProcess } from '../app/own-connection.js';
 import type { Server } from '../app/server.js';
 import { ClientGate } from '../server/api/client.js';
 import type { Client } from '../server/clients/client.js';
@@ -88,7 +88,7 @@ export class Sessions {
    * `admit` if it succeeds.
    */
   begin(request: IncomingMessage, credentials?: Credentials): Session {
-    const { client, far, near } = connectInside(this.server, networkPeer(request.socket));
+    const { client, far, near } = connectInProcess(this.server, networkPeer(request.socket));
     if (client !== undefined) client.gate |= ClientGate.Uncounted;
     far.on('data', ({ length }) => {
       this.inBytes += length;
@@ -123,7 +123,7 @@ export class Sessions {
 
   /** Opens a connection for one scrape. It counts in the statistics, as an exporter's would. */
   connect({ socket }: IncomingMessage): Link {
-    const link = new Link(connectInside(this.server, networkPeer(socket)).near);
+    const link = new Link(connectInProcess(this.server, networkPeer(socket)).near);
     introduce(link);
     return link;
   }

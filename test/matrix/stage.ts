@@ -2,7 +2,7 @@
 
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { expect } from 'vitest';
-import { connectInside } from '../../src/app/own-connection.js';
+import { connectInProcess } from '../../src/app/own-connection.js';
 import type { CreateServerOptions, RespdServer } from '../../src/index.js';
 import { compressionFor } from '../support/compression.js';
 import { infoField } from '../support/info.js';
@@ -104,7 +104,7 @@ export class Stage {
   /** Starts all steps that have keys of their own, each on its own connection. */
   startAtOnce({ server }: Node): Promise<void>[] {
     return this.workload.ownSteps.map((step) =>
-      runStep(this.opened.keep(new RespClient(connectInside(server.core).near)), step),
+      runStep(this.opened.keep(new RespClient(connectInProcess(server.core).near)), step),
     );
   }
 

@@ -14,8 +14,8 @@ import { newNodeUser } from '../../server/acl/node-user.js';
 import { optionLines } from '../../server/config/option-lines.js';
 import { reachableAt } from '../../server/network/listeners.js';
 import { CLIENT_COMMAND } from '../banner.js';
-import { Insistence } from '../insistence.js';
 import { LAUNCHED } from '../launched.js';
+import { RepeatedSignal } from '../repeated-signal.js';
 import { UsageError } from '../usage-error.js';
 import { prepareFolder } from './cluster-folder.js';
 import {
@@ -66,7 +66,7 @@ class Nodes {
   private listening = 0;
   private ready = 0;
   private isEnding = false;
-  private readonly insistence = new Insistence();
+  private readonly repeatedSignal = new RepeatedSignal();
   private readonly credentials: string[][];
 
   constructor(
@@ -80,7 +80,7 @@ class Nodes {
   /** Resolves when all nodes have exited. */
   async run(): Promise<void> {
     process.on('SIGINT', () =>
-      this.isEnding && this.insistence.isSeparate ? this.killAll() : this.endAll(),
+      this.isEnding && this.repeatedSignal.isSeparate ? this.killAll() : this.endAll(),
     );
     for (const signal of ['SIGTERM', 'SIGHUP', 'SIGBREAK']) process.on(signal, () => this.endAll());
     process.stdout.on('error', () => this.endAll());
@@ -158,7 +158,7 @@ class Nodes {
   }
 
   private endAll(): void {
-    if (!this.isEnding) this.insistence.begin();
+    if (!this.isEnding) this.repeatedSignal.begin();
     this.isEnding = true;
     this.tell('end');
   }

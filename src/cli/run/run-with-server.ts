@@ -18,8 +18,8 @@ import {
 import { joinDirectory } from '../../library/remote/directory.js';
 import { clearTimeout, setTimeout } from '../../platform/timers.js';
 import { writeAddresses } from '../addresses-file.js';
-import { COPY_WINDOW_MS } from '../insistence.js';
 import { onParentExit } from '../parent-watch.js';
+import { COPY_WINDOW_MS } from '../repeated-signal.js';
 import { UsageError } from '../usage-error.js';
 import { exitLike, type Outcome, runChild, wasSignaled } from './child.js';
 import { likelyCauses, missedText } from './missed-server.js';

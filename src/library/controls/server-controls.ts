@@ -2,7 +2,7 @@
 
 import type { EmbeddedServer } from '../embedded-server.js';
 import { testVariables } from '../remote/descriptor.js';
-import { callFromHost } from '../testing/host-calls.js';
+import { checkedCall } from '../testing/checked-call.js';
 import { type Control, NODE } from './control.js';
 
 const MATCH = '[COMMAND name] [KEY pattern] [TIMES count]';
@@ -55,7 +55,7 @@ const DATA: readonly Control[] = [
       const { cursor, server } = request;
       const options = { db: cursor.int(), buffers: true, bigints: true };
       const words = request.rest(() => cursor.view());
-      return () => callFromHost(server.direct, options, words);
+      return () => checkedCall(server.direct, options, words);
     },
   },
   {

@@ -5,7 +5,7 @@
 import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { warnHost } from '../../platform/guarded.js';
+import { warnApplication } from '../../platform/guarded.js';
 import { isTestProcess } from '../../platform/test-process.js';
 import type { Log } from '../../server/api/log.js';
 import { logOfCaller } from '../caller-log.js';
@@ -40,17 +40,17 @@ export async function startThread(plan: Plan): Promise<Hosted> {
   const descriptor = await new Promise<Descriptor>((resolve, reject) => {
     worker.on('error', (error) => {
       failure = error;
-      warnHost(`The thread of a respd server has failed: ${error.stack}`);
+      warnApplication(`The thread of a respd server has failed: ${error.stack}`);
     });
     worker.on('message', (message: ThreadMessage) => {
       if ('descriptor' in message) resolve(message.descriptor);
       else if ('error' in message) failure = reviveError(message.error);
-      else if ('warning' in message) warnHost(message.warning.message);
+      else if ('warning' in message) warnApplication(message.warning.message);
       else {
         try {
           log[message.level](message.line);
         } catch (error) {
-          warnHost(`respd's logger threw an error: ${error}`);
+          warnApplication(`respd's logger threw an error: ${error}`);
         }
       }
     });

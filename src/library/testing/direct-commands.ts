@@ -1,6 +1,7 @@
 /**
- * Runs commands on behalf of the host program: synchronously and without a connection. They bypass the gate,
- * except for its heap limit check. Their changes reach replicas, the AOF and blocked clients like any others.
+ * Runs commands on behalf of the application: synchronously and without a connection. They bypass
+ * the gate, except for its heap limit check. Their changes reach replicas, the AOF and blocked
+ * clients like any others.
  */
 
 import Parser from 'redis-parser';

@@ -5,7 +5,7 @@
  * owner of their slot, and one without keys to every master. Each master then gets its share as one pipeline.
  * A command that fails, is dropped or would wait forever causes a ConfigError with its place.
  */
-import { connectInside } from '../../app/own-connection.js';
+import { connectInProcess } from '../../app/own-connection.js';
 import type { Server } from '../../app/server.js';
 import { keySlot } from '../../keyspace/key-slot.js';
 import { Args } from '../../resp/args.js';
@@ -111,7 +111,7 @@ function receiversOf(unit: readonly Step[], servers: readonly Server[]): readonl
 
 /** @returns the replies, up to a step that gets none. A string takes its place, and gives the reason. */
 async function send(server: Server, steps: readonly Step[]): Promise<(TypedReply | string)[]> {
-  const { client, near } = connectInside(server, IN_PROCESS, server.acl.superuser);
+  const { client, near } = connectInProcess(server, IN_PROCESS, server.acl.superuser);
   const link = new Link(near);
   const replies: (TypedReply | string)[] = [];
   const add = (reply: TypedReply | string) => replies.push(reply);

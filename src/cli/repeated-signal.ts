@@ -7,7 +7,7 @@ import { performance } from 'node:perf_hooks';
 /** Signals within this time of the first one count as copies of it. */
 export const COPY_WINDOW_MS = 2000;
 
-export class Insistence {
+export class RepeatedSignal {
   private firstMs = Number.NEGATIVE_INFINITY;
 
   /** Records the signal that starts a shutdown. */

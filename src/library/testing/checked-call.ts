@@ -12,7 +12,7 @@ import { converted, readCallOptions, wordBytes } from './call-values.js';
 import type { DirectCommands } from './direct-commands.js';
 
 /** @throws TypeError for an invalid option or argument, or CommandError */
-export function callFromHost(
+export function checkedCall(
   direct: DirectCommands,
   options: CallOptions,
   words: readonly unknown[],
