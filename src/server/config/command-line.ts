@@ -190,6 +190,18 @@ Options that Redis does not have:
   --replica-refuse-empty-master yes
                             keep a replica's data if its master comes back empty
   --cluster-one-host yes    redirect cluster clients to the host that they connected to
+  --cluster-query-scope node
+                            search only the node that receives a query; see also
+                            --cluster-query-timeout and --cluster-query-partial-results
+  --redis-version X.Y.Z     report this version, for clients that choose commands by it
+  --value-compression yes   compress idle strings in memory; see also --value-compression-cpu,
+                            --value-compression-idle-time and --value-compression-dictionary
+  --hit-ratio-estimation yes
+                            estimate the hit ratio at other values of maxmemory
+  --rdb-repair-streams yes  load files whose consumer groups are inconsistent
+  --json-max-write-steps N  limit the work of one JSON write
+  --json-replay-dialect D   choose whose meaning JSON commands from the AOF or master have
+For those that come from Valkey, see redis.conf.example and docs/hidden-directives.md.
 
 Examples:
        respd                         (port 6379; data is saved to ./dump.rdb)
