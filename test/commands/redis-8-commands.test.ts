@@ -3,10 +3,10 @@
  * sorted sets, bitmaps and GEO.
  */
 import { describe, expect, test } from 'vitest';
-import { describeReplies, say } from '../support/module-type.js';
+import { describeReplies } from '../support/module-type.js';
 import { Opened } from '../support/opened.js';
 import { Recorder } from '../support/recorder.js';
-import { showReply } from '../support/resp-client.js';
+import { say, showReply } from '../support/resp-client.js';
 import { seeded } from '../support/seeded.js';
 import { WaitingRig } from '../support/waiting-rig.js';
 

@@ -3,8 +3,8 @@ import { describe, expect, test, vi } from 'vitest';
 import type { Arena } from '../../src/datastructs/memory/arena.js';
 import { atOnce, type Work } from '../../src/datastructs/work.js';
 import type { ModuleValue } from '../../src/keyspace/module/module-value.js';
-import { say } from '../support/module-type.js';
 import { Opened } from '../support/opened.js';
+import { say } from '../support/resp-client.js';
 import { until } from '../support/wait.js';
 
 const opened = new Opened();

@@ -1,19 +1,9 @@
 /** Tests shared by all module data types: tables of expected replies, and generic key behavior. */
 import { describe, expect, test } from 'vitest';
-import { splitArgs } from '../../src/text/quote.js';
 import { MutationGuard } from './mutation-guard.js';
 import { Opened } from './opened.js';
-import { type RespClient, showReply } from './resp-client.js';
+import { type RespClient, say, showReply, wordsOf } from './resp-client.js';
 import { seeded } from './seeded.js';
-
-/** Sends a line, parsing quotes as redis-cli does. @returns the reply formatted by `showReply` */
-export async function say(client: RespClient, line: string): Promise<string> {
-  return showReply(await client.send(...wordsOf(line)));
-}
-
-function wordsOf(line: string): Buffer[] {
-  return splitArgs(Buffer.from(line))!.map((word) => Buffer.from(word));
-}
 
 type Wanted = string | RegExp;
 /** A bare line only has to succeed. The second reply is for RESP3, where it differs. */

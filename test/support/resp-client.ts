@@ -16,6 +16,7 @@
 import { createConnection } from 'node:net';
 import type { Duplex } from 'node:stream';
 import Denque from 'denque';
+import { splitArgs } from '../../src/text/quote.js';
 
 /** A reply, tagged with its RESP type. Simple strings are decoded as latin1, so no byte is lost. */
 export type Reply =
@@ -415,6 +416,15 @@ export class RespClient {
 /** Sends a space-separated command. @returns the reply formatted by `showReply` */
 export async function ask(client: RespClient, request: string): Promise<string> {
   return showReply(await client.send(...request.split(' ')));
+}
+
+/** Like `ask`, but parses quotes as redis-cli does. */
+export async function say(client: RespClient, line: string): Promise<string> {
+  return showReply(await client.send(...wordsOf(line)));
+}
+
+export function wordsOf(line: string): Buffer[] {
+  return splitArgs(Buffer.from(line))!.map((word) => Buffer.from(word));
 }
 
 /** Sends space-separated commands in sequence. @returns the last reply */

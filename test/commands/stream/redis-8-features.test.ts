@@ -1,7 +1,8 @@
 /** Stream features added in Redis 8. */
 import { expect, test } from 'vitest';
-import { describeReplies, type Row, say } from '../../support/module-type.js';
+import { describeReplies, type Row } from '../../support/module-type.js';
 import { Opened } from '../../support/opened.js';
+import { say } from '../../support/resp-client.js';
 
 const READ = 'XREADGROUP GROUP g';
 const FILLED = [

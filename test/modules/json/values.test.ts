@@ -11,9 +11,8 @@ import { Budget, JsonError } from '../../../src/modules/json/value/limits.js';
 import { JsonParser } from '../../../src/modules/json/value/parse.js';
 import { Printer } from '../../../src/modules/json/value/print.js';
 import { detach } from '../../../src/modules/json/value/rewriter.js';
-import { say } from '../../support/module-type.js';
 import { Opened } from '../../support/opened.js';
-import { showReply } from '../../support/resp-client.js';
+import { say, showReply } from '../../support/resp-client.js';
 import { seeded } from '../../support/seeded.js';
 import { until } from '../../support/wait.js';
 

@@ -2,8 +2,8 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { say } from '../../support/module-type.js';
 import { Opened } from '../../support/opened.js';
+import { say } from '../../support/resp-client.js';
 
 const opened = new Opened();
 const vector = (type: string, dimensions = 2) =>

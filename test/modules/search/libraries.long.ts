@@ -13,8 +13,8 @@ import {
   Schema,
   Tag,
 } from '../../libraries/search.js';
-import { say } from '../../support/module-type.js';
 import { Opened } from '../../support/opened.js';
+import { say } from '../../support/resp-client.js';
 
 const opened = new Opened();
 const start = () => opened.server({ 'search-timeout': 0 });

@@ -5,8 +5,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { say } from '../../support/module-type.js';
 import { Opened } from '../../support/opened.js';
+import { say } from '../../support/resp-client.js';
 
 const opened = new Opened();
 const HEADER_BYTES = 'REDIS0009'.length;

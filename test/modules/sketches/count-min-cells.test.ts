@@ -2,8 +2,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { murmur32 } from '../../../src/datastructs/hashing/murmur32.js';
-import { describeReplies, say } from '../../support/module-type.js';
+import { describeReplies } from '../../support/module-type.js';
 import { Opened } from '../../support/opened.js';
+import { say } from '../../support/resp-client.js';
 
 const opened = new Opened();
 const INT64_MAX = 2n ** 63n - 1n;

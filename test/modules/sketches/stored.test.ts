@@ -2,9 +2,9 @@
 import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { say } from '../../support/module-type.js';
 import { Opened } from '../../support/opened.js';
 import type { RespClient } from '../../support/resp-client.js';
+import { say } from '../../support/resp-client.js';
 
 const opened = new Opened();
 const numbers = (count: number) => Array.from({ length: count }, (_, i) => (i * i) % 997).join(' ');

@@ -2,9 +2,9 @@
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { describeReplies, type Row, say } from '../../support/module-type.js';
+import { describeReplies, type Row } from '../../support/module-type.js';
 import { Opened } from '../../support/opened.js';
-import { type RespClient, showReply } from '../../support/resp-client.js';
+import { type RespClient, say, showReply } from '../../support/resp-client.js';
 
 const opened = new Opened();
 const found = (keys: string): Row => ['TS.QUERYINDEX a=b', `[${keys}]`, `~[${keys}]`];

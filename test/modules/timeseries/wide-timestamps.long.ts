@@ -1,8 +1,8 @@
 /** Timestamps around 2^53 and 2^63: compares the commands with a naive model that uses bigints. */
 import { expect, test } from 'vitest';
 import { AGGREGATORS, ENCODINGS } from '../../../src/server/config/types/timeseries.js';
-import { say } from '../../support/module-type.js';
 import { Opened } from '../../support/opened.js';
+import { say } from '../../support/resp-client.js';
 import { seeded } from '../../support/seeded.js';
 
 type Point = readonly [time: bigint, value: number];

@@ -5,9 +5,9 @@ import { describe, expect, test } from 'vitest';
 import { Filter } from '../../../src/modules/vectorset/commands/filter.js';
 import { vectorSetCommands } from '../../../src/modules/vectorset/commands/index.js';
 import { ReplyError } from '../../../src/resp/reply-error.js';
-import { describeModuleType, describeReplies, type Row, say } from '../../support/module-type.js';
+import { describeModuleType, describeReplies, type Row } from '../../support/module-type.js';
 import { Opened } from '../../support/opened.js';
-import { type RespClient, showReply } from '../../support/resp-client.js';
+import { type RespClient, say, showReply } from '../../support/resp-client.js';
 import { seeded } from '../../support/seeded.js';
 
 const yes = (line: string): Row => [line, ':1', '#t'];
