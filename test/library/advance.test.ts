@@ -1,14 +1,13 @@
 /** `advance()` of a server, a cluster and a Sentinel deployment: its effects, and its cost in cron runs. */
 import { describe, expect, test } from 'vitest';
-import { createCluster, createSentinels, createServer } from '../../src/index.js';
+import { createCluster, createSentinels } from '../../src/index.js';
 import { infoNumber } from '../support/info.js';
 import { Opened } from '../support/opened.js';
 
 const DAY = 86_400_000;
 const YEAR = 365 * DAY;
 const opened = new Opened();
-const start = async (options = {}) =>
-  opened.keep(await createServer({ clock: 'manual', ...options }));
+const start = opened.serverStarter({ clock: 'manual', debugArena: false });
 const stat = (server, name) => infoNumber(server.call('INFO', 'everything'), name);
 
 async function expiredEvents(server) {

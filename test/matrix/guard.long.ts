@@ -2,7 +2,6 @@
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { commandsOf } from '../../src/app/mode.js';
-import type { CreateServerOptions } from '../../src/index.js';
 import { resizeString } from '../../src/keyspace/string-forms.js';
 import { formsOf } from '../differential/forms.js';
 import { MutationGuard } from '../support/mutation-guard.js';
@@ -25,17 +24,13 @@ const SLOT_CASES = [
   'CLUSTER DELSLOTS 3300; TRIMSLOTS RANGES 1 3300 3300',
 ];
 
-async function start(options: CreateServerOptions = {}) {
-  const server = await opened.server({
-    clock: 'manual',
-    startMs: START_MS,
-    'proto-max-bulk-len': '1mb',
-    databases: 5,
-    debugArena: false,
-    ...options,
-  });
-  return { server, client: await opened.client(server) };
-}
+const start = opened.starter({
+  clock: 'manual',
+  startMs: START_MS,
+  'proto-max-bulk-len': '1mb',
+  databases: 5,
+  debugArena: false,
+});
 
 test('every write command has a case that changes something, and announces each change', async () => {
   const propagated = new Set<string>();

@@ -29,12 +29,11 @@ const VALUES = {
 };
 
 async function start(lines: readonly string[]) {
-  const handle = await opened.server({ 'enable-debug-command': 'yes' });
-  const client = await opened.client(handle);
-  const run = async (...all: string[]) => {
-    for (const line of all) expect(await say(client, line)).not.toMatch(/^-/);
-  };
-  await run(...lines);
+  const {
+    client,
+    run,
+    server: handle,
+  } = await opened.start({ 'enable-debug-command': 'yes' }, lines);
   const { databases } = handle.core.keyspace;
   const [db] = databases;
   const value = () => db.objectOf(db.find(Buffer.from('k'), 0, 1, 0)) as ModuleValue;

@@ -16,11 +16,7 @@ const opened = new Opened();
 const CREATE = ['TDIGEST.CREATE {bar} COMPRESSION 10', 'TDIGEST.CREATE {bar}2 COMPRESSION 10'];
 const QUANTILES = 'TDIGEST.QUANTILE {bar} 0.1 0.3 0.5 0.7 0.9';
 
-async function start(options: CreateServerOptions = {}) {
-  const defaults = { 'enable-debug-command': 'yes', 'repl-diskless-sync-delay': 0 } as const;
-  const server = await opened.server({ ...defaults, ...options });
-  return Object.assign(await opened.client(server), { port: server.port });
-}
+const start = opened.starter({ 'enable-debug-command': 'yes' });
 
 function untilInfo(client: RespClient, info: RegExp): Promise<void> {
   return expect.poll(() => ask(client, 'INFO'), { interval: 5 }).toMatch(info);

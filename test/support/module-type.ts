@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { MutationGuard } from './mutation-guard.js';
 import { Opened } from './opened.js';
-import { type RespClient, say, showReply, wordsOf } from './resp-client.js';
+import { type RespClient, say, wordsOf } from './resp-client.js';
 import { seeded } from './seeded.js';
 
 type Wanted = string | RegExp;
@@ -82,12 +82,7 @@ export function describeModuleType({ type, category, build, changes, reads }: Mo
       return answers;
     };
     const look = (client: RespClient) => run(client, [...reads, 'DEBUG DIGEST-VALUE k']);
-    const start = async (options = {}, lines = build) => {
-      const server = await opened.server({ ...OPTIONS, ...options });
-      const client = await opened.client(server);
-      await run(client, lines);
-      return Object.assign(client, { server });
-    };
+    const start = opened.starter(OPTIONS, build);
     const dump = async (client: RespClient) =>
       ((await client.send('DUMP', 'k')) as { bytes: Buffer }).bytes;
 

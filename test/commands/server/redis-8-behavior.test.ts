@@ -2,23 +2,14 @@
 
 import { describe, expect, test } from 'vitest';
 import { createSentinels } from '../../../src/index.js';
-import { infoField, infoNumber } from '../../support/info.js';
+import { infoField } from '../../support/info.js';
 import { Opened } from '../../support/opened.js';
 import { ask, run, text } from '../../support/resp-client.js';
 
 const opened = new Opened();
 const REDIS_8 = { 'redis-version': '8.8.0' } as const;
 
-async function start(options = {}) {
-  const server = await opened.server({
-    clock: 'manual',
-    'enable-debug-command': 'yes',
-    ...options,
-  });
-  const client = await opened.client(server);
-  const info = () => text(client, 'INFO');
-  return { client, field: async (name: string) => infoNumber(await info(), name), info, server };
-}
+const start = opened.starter({ clock: 'manual', 'enable-debug-command': 'yes' });
 
 test.each([
   ['HEXPIREAT h 1800000000000 FIELDS 1 f', '[:1]', "invalid expire time in 'hexpireat'"],

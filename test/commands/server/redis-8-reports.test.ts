@@ -1,17 +1,11 @@
 /** What Redis 8 added to INFO, SLOWLOG, CLIENT and HOTKEYS. */
 import { expect, test } from 'vitest';
-import { infoNumber } from '../../support/info.js';
 import { Opened } from '../../support/opened.js';
 import { ask, run, text } from '../../support/resp-client.js';
 
 const opened = new Opened();
 
-async function start(options = {}) {
-  const server = await opened.server({ 'redis-version': '8.8.0', clock: 'manual', ...options });
-  const client = await opened.client(server);
-  const field = async (name: string) => infoNumber(await text(client, 'INFO'), name);
-  return { client, field, server };
-}
+const start = opened.starter({ 'redis-version': '8.8.0', clock: 'manual' });
 
 test.each(['7.2.6', '8.8.0'])('%s counts slow commands and hides user names', async (version) => {
   const { client, field } = await start({ 'redis-version': version, 'slowlog-log-slower-than': 0 });

@@ -1,6 +1,5 @@
 /** XINFO STREAM FULL is the same on a replica, after an AOF replay and after DUMP and RESTORE. */
 import { describe, expect, test } from 'vitest';
-import type { CreateServerOptions } from '../../../src/index.js';
 import { Opened } from '../../support/opened.js';
 import { ask, type RespClient, run } from '../../support/resp-client.js';
 import { streamWorkload, withoutFields } from '../../support/stream-workload.js';
@@ -45,15 +44,7 @@ describe('an AOF replay', () => {
 describe('a copy of a stream', () => {
   const look = async (client: RespClient) =>
     withoutFields(await ask(client, INFO), 'radix-tree-keys', 'radix-tree-nodes');
-  const start = async (options: CreateServerOptions) => {
-    const server = await opened.server({
-      'enable-debug-command': 'yes',
-      'repl-diskless-sync-delay': 0,
-      appendfsync: 'no',
-      ...options,
-    });
-    return Object.assign(await opened.client(server), { port: server.port });
-  };
+  const start = opened.starter({ 'enable-debug-command': 'yes', appendfsync: 'no' });
   const runAll = (client: RespClient, lines: string[]) =>
     client.pipeline(lines.map((line) => line.split(' ')));
 

@@ -82,15 +82,9 @@ describeReplies('idempotent XADD (IDMP)', [
 ]);
 
 const opened = new Opened();
-async function start(options: object, lines: readonly string[] = []) {
-  const server = await opened.server({ debugArena: true, ...options });
-  const client = await opened.client(server);
-  for (const line of lines) expect(await say(client, line), line).not.toMatch(/^-/);
-  return Object.assign(client, { server });
-}
 
 test('a blocked XREADGROUP CLAIM gets an entry once it is idle long enough or released by XNACK', async () => {
-  const client = await start({ clock: 'manual' }, [
+  const client = await opened.start({ clock: 'manual' }, [
     ...FILLED,
     'XGROUP SETID s g $',
     'XACK s g 2 3 4',
@@ -109,7 +103,9 @@ test('a blocked XREADGROUP CLAIM gets an entry once it is idle long enough or re
 
 test('an IDMP ID expires after stream-idmp-duration', async () => {
   const add = 'XADD s IDMP p m * f v';
-  const client = await start({ clock: 'manual', startMs: 1000, 'stream-idmp-duration': 1 }, [add]);
+  const client = await opened.start({ clock: 'manual', startMs: 1000, 'stream-idmp-duration': 1 }, [
+    add,
+  ]);
   await client.server.advance(999);
   expect(await say(client, add)).toBe('"1000-0"');
   await client.server.advance(1);
@@ -126,7 +122,7 @@ test.each(['log', 'commands', 'dump'])(
       'stream-idmp-duration': 9999,
     };
     const add = 'XADD s ACKED IDMPAUTO p MAXLEN 0 * f v';
-    const first = await start(options, [
+    const first = await opened.start(options, [
       ...FILLED,
       'XNACK s g FAIL IDS 2 3 1',
       'XACK s g 2',
@@ -144,7 +140,7 @@ test.each(['log', 'commands', 'dump'])(
       .not.toMatch(/aof_rewrite_(in_progress|scheduled):1/);
     const before = await look(first);
     await first.server.close();
-    const second = await start(options);
+    const second = await opened.start(options);
     expect(await look(second)).toEqual(before);
     expect(await say(second, `${READ} d CLAIM 1 COUNT 1 STREAMS s >`)).toContain('"3-0"');
   },

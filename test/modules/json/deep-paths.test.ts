@@ -6,7 +6,7 @@ import { ask } from '../../support/resp-client.js';
 import { seeded } from '../../support/seeded.js';
 
 const opened = new Opened();
-const start = () => opened.server({ 'json-auto-create-deep-paths': true });
+const start = opened.serverStarter({ 'json-auto-create-deep-paths': true });
 
 /** The document, a command, its reply, and the document afterwards if it changes. */
 const CASES: [string | null, string, string, string?][] = [

@@ -180,7 +180,7 @@ describe('JSON in DUMP payloads', () => {
     '86 d840420102 d84d42feff d854420001 d855440000c03f da00010000 42c03f d84f48ffffffffffffff7f';
 
   async function start() {
-    const client = await opened.client(await opened.server({ 'enable-debug-command': 'yes' }));
+    const client = await opened.start({ 'enable-debug-command': 'yes' });
     await say(client, 'DEBUG SET-SKIP-CHECKSUM-VALIDATION 1');
     const restore = async (bytes: Buffer) =>
       showReply(

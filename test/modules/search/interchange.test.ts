@@ -3,7 +3,6 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Opened } from '../../support/opened.js';
-import { say } from '../../support/resp-client.js';
 
 const opened = new Opened();
 const vector = (type: string, dimensions = 2) =>
@@ -12,18 +11,8 @@ const FLOATS = vector('FLOAT32');
 
 async function start(appendonly = false) {
   const dir = opened.folder();
-  const server = await opened.server({
-    dir,
-    appendonly,
-    rdbchecksum: false,
-    'enable-debug-command': 'yes',
-    'repl-diskless-sync-delay': 0,
-  });
-  const client = await opened.client(server);
-  const ask = (line: string) => say(client, line);
-  const run = async (...lines: string[]) => {
-    for (const line of lines) expect(await ask(line), line).not.toMatch(/^-/);
-  };
+  const options = { dir, appendonly, rdbchecksum: false, 'enable-debug-command': 'yes' };
+  const { server, ask, run } = await opened.start(options);
   const schema = async () => (await ask('FT.INFO i')).split('num_docs')[0];
   const aof = join(dir, 'appendonlydir', 'appendonly.aof.1.incr.aof');
   return { server, ask, run, schema, aof, rdb: join(dir, 'dump.rdb') };

@@ -17,7 +17,7 @@ import { Opened } from '../../support/opened.js';
 import { say } from '../../support/resp-client.js';
 
 const opened = new Opened();
-const start = () => opened.server({ 'search-timeout': 0 });
+const start = opened.serverStarter({ 'search-timeout': 0 });
 
 async function connect(RESP: 2 | 3 = 2) {
   return opened.keep(await createClient({ url: (await start()).url, RESP }).connect());

@@ -3,7 +3,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Opened } from '../../support/opened.js';
-import { say } from '../../support/resp-client.js';
 import { seeded } from '../../support/seeded.js';
 
 const opened = new Opened();
@@ -19,18 +18,8 @@ const BUILD = [
 ];
 
 async function start(options = {}, lines = BUILD) {
-  const server = await opened.server({
-    'enable-debug-command': 'yes',
-    'repl-diskless-sync-delay': 0,
-    'search-timeout': 0,
-    ...options,
-  });
-  const client = await opened.client(server);
-  const ask = (line: string) => say(client, line);
-  const run = async (...all: string[]) => {
-    for (const line of all) expect(await ask(line), line).not.toMatch(/^-/);
-  };
-  await run(...lines);
+  const all = { 'enable-debug-command': 'yes', 'search-timeout': 0, ...options };
+  const { server, client, ask, run } = await opened.start(all, lines);
   const look = async () => [
     await ask('FT.SEARCH other lad'),
     await ask('FT._LIST'),

@@ -9,16 +9,7 @@ import { say } from '../../support/resp-client.js';
 const opened = new Opened();
 const numbers = (count: number) => Array.from({ length: count }, (_, i) => (i * i) % 997).join(' ');
 
-async function start(lines: readonly string[], options = {}) {
-  const server = await opened.server({
-    'enable-debug-command': 'yes',
-    rdbcompression: false,
-    ...options,
-  });
-  const client = await opened.client(server);
-  for (const line of lines) expect(await say(client, line), line).not.toMatch(/^-/);
-  return Object.assign(client, { server });
-}
+const start = opened.starter({ 'enable-debug-command': 'yes', rdbcompression: false });
 
 /** Without version and checksum. */
 async function dump(client: RespClient, key: string): Promise<string> {
@@ -74,7 +65,7 @@ test.each([
     `4c3212f9360f1000 ${TWO} ${ONE} ${TWO} 0216 0202 0200 0201 ${TWO} ${ZERO} ${ONE} ${TWO} ${ONE} ${ONE}`,
   ],
 ])('%j is saved in the layout of Redis', async (lines, hex) => {
-  expect(await dump(await start(lines), 'k')).toBe(`0781${hex.replace(/\s/g, '')}00`);
+  expect(await dump(await start({}, lines), 'k')).toBe(`0781${hex.replace(/\s/g, '')}00`);
 });
 
 // Redis 7.4 with RedisBloom 2.8.20 wrote dump.rdb after commands.txt.
@@ -82,15 +73,15 @@ test('an RDB file from RedisBloom holds the same sketches as the same commands c
   const file = (name: string) => new URL(`./files/${name}`, import.meta.url);
   const dir = opened.folder();
   copyFileSync(file('dump.rdb'), join(dir, 'dump.rdb'));
-  const loaded = await start([], { dir });
-  const made = await start(readFileSync(file('commands.txt'), 'utf8').trim().split('\n'));
+  const loaded = await start({ dir });
+  const made = await start({}, readFileSync(file('commands.txt'), 'utf8').trim().split('\n'));
   for (const key of ['bloom', 'cuckoo', 'cms', 'topk', 'single', 'digest', 'merged'])
     expect(await dump(loaded, key), key).toBe(await dump(made, key));
   expect(await say(loaded, 'BF.MEXISTS bloom 1 40 x')).toBe('[:1 :1 :0]');
 });
 
 test('the chunks of a Bloom filter are those of Redis', async () => {
-  const all = await chunks(await start(SMALL_BLOOM), 'BF');
+  const all = await chunks(await start({}, SMALL_BLOOM), 'BF');
   expect(all.map(([at, bytes]) => `${at} ${bytes.toString('hex')}`)).toEqual([
     '1 0100000000000000010000000d00000002000000080000000000000040000000000000000100000000000000' +
       '7b14ae47e17a843f88168ac58c2b234007000000010000000000000000',
@@ -101,10 +92,13 @@ test('the chunks of a Bloom filter are those of Redis', async () => {
 test.each(['BF', 'CF'])(
   '%s.LOADCHUNK restores a filter, and a corrupt header causes no internal error',
   async (family) => {
-    const client = await start([`${family}.INSERT k CAPACITY 16 ITEMS ${numbers(30)}`], {
-      'proto-max-bulk-len': '1mb',
-      maxmemory: '2mb',
-    });
+    const client = await start(
+      {
+        'proto-max-bulk-len': '1mb',
+        maxmemory: '2mb',
+      },
+      [`${family}.INSERT k CAPACITY 16 ITEMS ${numbers(30)}`],
+    );
     const all = await chunks(client, family);
     for (const chunk of all) await client.send(`${family}.LOADCHUNK`, 'copy', ...chunk);
     expect(await dump(client, 'copy')).toBe(await dump(client, 'k'));
@@ -125,29 +119,26 @@ test.each(['BF', 'CF'])(
 
 test('an AOF replay gives the same sketches despite other directives, refused growth, reads and randomness', async () => {
   const options = { dir: opened.folder(), appendonly: true };
-  const first = await start(
-    [
-      'CONFIG SET bf-initial-size 7 cf-bucket-size 1 proto-max-bulk-len 1mb maxmemory 2000000',
-      'BF.ADD a x',
-      'BF.MADD b x y',
-      'CF.ADD c x',
-      'CF.INSERT d CAPACITY 2 ITEMS x y z',
-      'CF.RESERVE e 64 EXPANSION 32768',
-      'TOPK.RESERVE g 3',
-      `TOPK.ADD g ${numbers(200)}`,
-      'TDIGEST.CREATE h',
-      `TDIGEST.ADD h ${numbers(200)}`,
-      'TDIGEST.CDF h 5',
-      `TDIGEST.ADD h ${numbers(100)}`,
-    ],
-    options,
-  );
+  const first = await start(options, [
+    'CONFIG SET bf-initial-size 7 cf-bucket-size 1 proto-max-bulk-len 1mb maxmemory 2000000',
+    'BF.ADD a x',
+    'BF.MADD b x y',
+    'CF.ADD c x',
+    'CF.INSERT d CAPACITY 2 ITEMS x y z',
+    'CF.RESERVE e 64 EXPANSION 32768',
+    'TOPK.RESERVE g 3',
+    `TOPK.ADD g ${numbers(200)}`,
+    'TDIGEST.CREATE h',
+    `TDIGEST.ADD h ${numbers(200)}`,
+    'TDIGEST.CDF h 5',
+    `TDIGEST.ADD h ${numbers(100)}`,
+  ]);
   for (const line of ['CF.INSERT e', 'BF.INSERT f CAPACITY 50 EXPANSION 32768'])
     expect(await say(first, `${line} ITEMS ${numbers(80)}`)).toContain('cannot grow');
   const line = 'DEBUG DIGEST-VALUE a b c d e f g h';
   const before = await say(first, line);
   await first.server.close();
-  expect(await say(await start([], options), line)).toBe(before);
+  expect(await say(await start(options), line)).toBe(before);
 });
 
 test.each([
@@ -156,7 +147,7 @@ test.each([
   'CMS.INITBYDIM k 1000000 3',
   'TOPK.RESERVE k 10 500000 3 0.9',
 ])('%s may exceed proto-max-bulk-len, but then not maxmemory', async (line) => {
-  const client = await start([], { 'proto-max-bulk-len': '1mb', maxmemory: '8mb' });
+  const client = await start({ 'proto-max-bulk-len': '1mb', maxmemory: '8mb' });
   expect(await say(client, line)).toMatch(/Insufficient memory.*maxmemory/);
   await say(client, 'CONFIG SET maxmemory 0');
   expect(await say(client, line)).toBe('+OK');

@@ -10,10 +10,7 @@ const opened = new Opened();
 const found = (keys: string): Row => ['TS.QUERYINDEX a=b', `[${keys}]`, `~[${keys}]`];
 const RULE = ['TS.CREATE s LABELS a b', 'TS.CREATE d', 'TS.CREATERULE s d AGGREGATION sum 10'];
 
-async function start(options = {}) {
-  const server = await opened.server({ 'enable-debug-command': 'yes', ...options });
-  return Object.assign(await opened.client(server), { server });
-}
+const start = opened.starter({ 'enable-debug-command': 'yes' });
 
 /** @returns the last answer */
 async function run(client: RespClient, ...lines: string[]): Promise<string> {

@@ -230,7 +230,7 @@ describeModuleType({
 });
 
 const opened = new Opened();
-const start = async () => opened.client(await opened.server({ 'enable-debug-command': 'yes' }));
+const start = opened.starter({ 'enable-debug-command': 'yes' });
 
 describe('the DUMP payload of a vector set', () => {
   const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex');

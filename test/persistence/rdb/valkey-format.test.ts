@@ -13,10 +13,8 @@ import { ask, type RespClient, run } from '../../support/resp-client.js';
 const AT = 4_000_000_000_000;
 const opened = new Opened();
 
-async function start(options = {}, dir = opened.folder()) {
-  const client = await opened.client(await opened.server({ dir, ...options }));
-  return { client, dir, file: (name: string) => readFileSync(join(dir, name)) };
-}
+const start = opened.starter(() => ({ dir: opened.folder() }));
+const file = (dir: string, name: string) => readFileSync(join(dir, name));
 
 /** A hash whose field `f0` has a TTL. */
 async function addHash(client: RespClient, fields: number): Promise<void> {
@@ -32,13 +30,13 @@ const versionOf = (payload: Buffer) => payloadVersion(payload, payload.length);
 
 describe('rdb-version 80', () => {
   test.each([2, 1000])('saves and dumps the field TTLs of a hash of %i fields', async (fields) => {
-    const { client, dir, file } = await start({ 'rdb-version': '80' });
+    const { client, dir } = await start({ 'rdb-version': '80' });
     await addHash(client, fields);
     await run(client, 'SET s v', 'SAVE');
-    expect(file('dump.rdb').toString('latin1', 0, 9)).toBe('VALKEY080');
+    expect(file(dir, 'dump.rdb').toString('latin1', 0, 9)).toBe('VALKEY080');
     const payload = await dump(client, 'h');
     expect([versionOf(payload), versionOf(await dump(client, 's'))]).toEqual([80, 9]);
-    const { client: reader } = await start({}, dir);
+    const { client: reader } = await start({ dir });
     await reader.send('RESTORE', 'copy', 0, payload);
     for (const key of ['h', 'copy']) {
       expect(await ask(reader, `HLEN ${key}`)).toBe(`:${fields}`);
@@ -49,19 +47,19 @@ describe('rdb-version 80', () => {
   });
 
   test("falls back to Redis's format for an array, which 80 cannot hold", async () => {
-    const { client, dir, file } = await start({ 'rdb-version': '80' });
+    const { client, dir } = await start({ 'rdb-version': '80' });
     await addHash(client, 2);
     await run(client, 'ARSET a 0 x', 'SAVE');
-    expect(file('dump.rdb').toString('latin1', 0, 9)).toBe('REDIS0014');
-    expect(await ask((await start({}, dir)).client, 'DBSIZE')).toBe(':2');
+    expect(file(dir, 'dump.rdb').toString('latin1', 0, 9)).toBe('REDIS0014');
+    expect(await ask((await start({ dir })).client, 'DBSIZE')).toBe(':2');
   });
 });
 
 describe('the propagation of RESTORE', () => {
   async function propagated(...request: (string | number | Buffer)[]): Promise<Buffer[][]> {
-    const { client, file } = await start({ appendonly: true, appendfsync: 'always' });
+    const { client, dir } = await start({ appendonly: true, appendfsync: 'always' });
     expect(await client.send('RESTORE', ...request)).toMatchObject({ text: 'OK' });
-    return readCommands(file('appendonlydir/appendonly.aof.1.incr.aof')).commands.filter(
+    return readCommands(file(dir, 'appendonlydir/appendonly.aof.1.incr.aof')).commands.filter(
       ([name]) => !/^(SELECT|MULTI|EXEC)$/.test(String(name)),
     );
   }

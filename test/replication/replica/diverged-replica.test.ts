@@ -12,15 +12,14 @@ const SOON = { interval: 5 };
 
 async function start(options: CreateServerOptions = {}) {
   const warnings: string[] = [];
-  const server = await opened.server({
+  const client = await opened.start({
     'enable-debug-command': 'yes',
     'repl-diskless-sync-delay': 0,
     log: { warning: (line: string) => void warnings.push(line) },
     ...options,
   });
-  const client = await opened.client(server);
   const info = async (field: string) => infoField(await text(client, 'INFO'), field);
-  return Object.assign(client, { server, info, warnings });
+  return Object.assign(client, { info, warnings });
 }
 
 async function pair(options: CreateServerOptions = {}) {

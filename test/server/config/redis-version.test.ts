@@ -7,7 +7,7 @@ import { ask, run, showReply } from '../../support/resp-client.js';
 const opened = new Opened();
 
 async function start(version: string, options: CreateServerOptions = {}) {
-  const client = await opened.client(await opened.server({ 'redis-version': version, ...options }));
+  const client = await opened.start({ 'redis-version': version, ...options });
   const lua = async (script: string) => showReply(await client.send('EVAL', script, 0));
   return { client, lua };
 }

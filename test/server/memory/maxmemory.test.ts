@@ -6,15 +6,7 @@ import { type RespClient, run, showReply, text } from '../../support/resp-client
 
 const opened = new Opened();
 
-async function start(): Promise<{
-  client: RespClient;
-  port: number;
-  ask: (line: string) => Promise<string>;
-}> {
-  const server = await opened.server({ debugArena: false });
-  const client = await opened.client(server);
-  return { client, port: server.port, ask: (line) => run(client, line) };
-}
+const start = opened.starter({ debugArena: false });
 
 async function info(client: RespClient, field: string): Promise<number> {
   return infoNumber(await text(client, 'INFO everything'), field);

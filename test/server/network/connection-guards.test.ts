@@ -5,7 +5,6 @@
 import { connect, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { afterEach, describe, expect, test } from 'vitest';
-import type { CreateServerOptions, RespdServer } from '../../../src/index.js';
 import { networkPeer } from '../../../src/server/clients/peers.js';
 import { Config } from '../../../src/server/config/config.js';
 import { nodeFiles } from '../../../src/server/config/node-files.js';
@@ -27,13 +26,7 @@ afterEach(() => {
   log = [];
 });
 
-async function start(options: CreateServerOptions = {}): Promise<RespdServer> {
-  const note = (line: string) => void log.push(line);
-  return opened.server({
-    log: { debug() {}, verbose() {}, notice() {}, warning: note },
-    ...options,
-  });
-}
+const start = opened.serverStarter({ log: { warning: (line: string) => void log.push(line) } });
 
 async function ask(client: RespClient, ...words: string[]): Promise<string> {
   return showReply(await client.send(...words));

@@ -1,18 +1,14 @@
 /** `cluster-compatibility-sample-ratio`. */
 import { expect, test } from 'vitest';
-import { infoField, infoNumber } from '../../support/info.js';
+import { infoField } from '../../support/info.js';
 import { Opened } from '../../support/opened.js';
 import { ask, run, text } from '../../support/resp-client.js';
 
 const opened = new Opened();
 
 async function start(percent: number) {
-  const client = await opened.client(
-    await opened.server({ 'cluster-compatibility-sample-ratio': percent }),
-  );
-  const count = async () =>
-    infoNumber(await text(client, 'INFO stats'), 'cluster_incompatible_ops');
-  return { client, count };
+  const { client, field } = await opened.start({ 'cluster-compatibility-sample-ratio': percent });
+  return { client, count: () => field('cluster_incompatible_ops') };
 }
 
 test.each([

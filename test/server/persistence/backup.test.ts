@@ -7,14 +7,15 @@ import { ask, text } from '../../support/resp-client.js';
 
 const opened = new Opened();
 
-async function start(options = {}) {
-  const dir = opened.folder();
-  const server = await opened.server({ dir, save: '', 'enable-debug-command': 'yes', ...options });
-  return { client: await opened.client(server), dir, folder: join(dir, 'backupdir'), server };
-}
+const start = opened.starter(() => ({
+  dir: opened.folder(),
+  save: '',
+  'enable-debug-command': 'yes',
+}));
 
 test('a backup contains the data as of BACKUP SEAL, and is removed after backup-sealed-ttl', async () => {
-  const { client, dir, folder, server } = await start({ clock: 'manual', 'backup-sealed-ttl': 5 });
+  const { client, dir, server } = await start({ clock: 'manual', 'backup-sealed-ttl': 5 });
+  const folder = join(dir, 'backupdir');
   for (const request of ['SELECT 3', 'MULTI', 'INCR n', 'BACKUP START', 'INCR n', 'EXEC'])
     await ask(client, request);
   server.advance(200);
@@ -36,7 +37,8 @@ test('a backup contains the data as of BACKUP SEAL, and is removed after backup-
 });
 
 test('BACKUP ABORT leaves no files, and START and CLEANUP do not touch unrelated files', async () => {
-  const { client, folder } = await start();
+  const { client, dir } = await start();
+  const folder = join(dir, 'backupdir');
   expect(await ask(client, 'BACKUP SEAL')).toBe('-ERR No backup ready to seal');
   await ask(client, 'BACKUP START');
   for (const step of ['START', 'CLEANUP'])
@@ -50,7 +52,8 @@ test('BACKUP ABORT leaves no files, and START and CLEANUP do not touch unrelated
 });
 
 test('a directory with only the files of Finder and Explorer counts as empty', async () => {
-  const { client, folder } = await start();
+  const { client, dir } = await start();
+  const folder = join(dir, 'backupdir');
   mkdirSync(folder);
   for (const name of ['.DS_Store', '._.DS_Store', 'Thumbs.db'])
     writeFileSync(join(folder, name), '');

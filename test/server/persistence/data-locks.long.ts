@@ -8,8 +8,7 @@ import { Opened } from '../../support/opened.js';
 import { TcpProcess } from '../../support/tcp-process.js';
 
 const opened = new Opened();
-const start = async (dir: string) =>
-  opened.keep(await createServer({ dir, appendonly: true, 'enable-protected-configs': 'yes' }));
+const start = opened.serverStarter({ appendonly: true, 'enable-protected-configs': 'yes' });
 
 afterEach(() => void vi.unstubAllEnvs());
 
@@ -18,12 +17,12 @@ test.each(['with', 'without'])('%s flock, a process has the AOF until kill -9', 
   if (kind === 'without') vi.stubEnv('PATH', opened.folder());
   const { child } = holder.process;
   await holder.text('SET k v');
-  await expect(start(holder.dir)).rejects.toThrow(`(process ${child.pid}, at 127.0.0.1:`);
-  const other = await start(opened.folder());
+  await expect(start({ dir: holder.dir })).rejects.toThrow(`(process ${child.pid}, at 127.0.0.1:`);
+  const other = await start({ dir: opened.folder() });
   expect(() => other.call('CONFIG', 'SET', 'dir', holder.dir)).toThrow('in use');
   child.kill('SIGKILL');
   await once(child, 'exit');
-  expect((await start(holder.dir)).call('GET', 'k')).toBe('v');
+  expect((await start({ dir: holder.dir })).call('GET', 'k')).toBe('v');
 });
 
 test("a server stops when its lease is taken over, and a dead container's lease expires", async () => {
@@ -34,7 +33,7 @@ test("a server stops when its lease is taken over, and a dead container's lease 
   const line = '1 127.0.0.1 0 elsewhere lease token 1\n';
   writeFileSync(join(dir, 'appendonlydir', 'appendonly.aof.lock'), line);
   await expect.poll(() => lines.join()).toContain('has taken over');
-  expect((await start(dir)).call('GET', 'k')).toBe('v');
+  expect((await start({ dir })).call('GET', 'k')).toBe('v');
 });
 
 test('without flock, a frozen server whose AOF was taken over acknowledges no write', async () => {
@@ -43,7 +42,7 @@ test('without flock, a frozen server whose AOF was taken over acknowledges no wr
   await frozen.text('SET before 1');
   frozen.process.child.kill('SIGSTOP');
   const late = frozen.text('SET late 1');
-  const other = await start(frozen.dir);
+  const other = await start({ dir: frozen.dir });
   const client = opened.redis(other);
   await client.bgrewriteaof();
   await expect.poll(() => client.info('persistence')).toContain('aof_rewrite_in_progress:0');
@@ -51,15 +50,15 @@ test('without flock, a frozen server whose AOF was taken over acknowledges no wr
   frozen.process.child.kill('SIGCONT');
   await expect(late).rejects.toThrow();
   expect(await frozen.process.ended).toEqual({ code: 1, signal: null });
-  expect((await start(frozen.dir)).keys()).toEqual(['before']);
+  expect((await start({ dir: frozen.dir })).keys()).toEqual(['before']);
 });
 
 test('after CONFIG SET dir, the old AOF is locked until a rewrite has replaced it', async () => {
   const dir = opened.folder();
-  const client = opened.redis(await start(dir));
+  const client = opened.redis(await start({ dir }));
   await client.config('SET', 'dir', opened.folder());
-  await expect(start(dir)).rejects.toThrow('in use');
+  await expect(start({ dir })).rejects.toThrow('in use');
   await client.bgrewriteaof();
   await expect.poll(() => client.info('persistence')).toContain('aof_rewrite_in_progress:0');
-  await start(dir);
+  await start({ dir });
 });

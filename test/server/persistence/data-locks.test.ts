@@ -10,7 +10,6 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { type CreateServerOptions, createServer } from '../../../src/index.js';
 import { Opened } from '../../support/opened.js';
 
 const opened = new Opened();
@@ -23,10 +22,11 @@ beforeEach(() => {
 });
 afterEach(() => void vi.unstubAllEnvs());
 
-const start = async (options: CreateServerOptions = {}) =>
-  opened.keep(
-    await createServer({ dir, appendonly: true, 'enable-protected-configs': 'yes', ...options }),
-  );
+const start = opened.serverStarter(() => ({
+  dir,
+  appendonly: true,
+  'enable-protected-configs': 'yes',
+}));
 const holderAt = (port: number) => `(process ${process.pid}, at 127.0.0.1:${port})`;
 
 describe.each(['with', 'without'])('%s flock', (kind) => {

@@ -5,7 +5,6 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { CreateServerOptions } from '../../../src/index.js';
 import { Opened } from '../../support/opened.js';
 import { ask, type RespClient, run } from '../../support/resp-client.js';
 
@@ -31,13 +30,11 @@ const DUMP = Buffer.concat([
 
 let lines: string[] = [];
 
-async function start(dir: string, options: CreateServerOptions = {}): Promise<RespClient> {
+const start = opened.starter(() => {
   lines = [];
-  const drop = (): void => {};
   const keep = (line: string) => void lines.push(line);
-  const log = { debug: drop, verbose: drop, notice: keep, warning: keep };
-  return opened.client(await opened.server({ dir, log, ...options }));
-}
+  return { log: { notice: keep, warning: keep } };
+});
 
 function folderWithDump(): string {
   const dir = opened.folder();
@@ -70,7 +67,7 @@ const base = (dir: string): string => {
 
 test('SAVE and BGSAVE preserve module aux data in order, and loading it is logged once', async () => {
   const dir = folderWithDump();
-  const client = await start(dir);
+  const client = await start({ dir });
   expect(lines.filter((line) => /'AQIDBAUGB'/.test(line))).toHaveLength(1);
   expect(await ask(client, 'SAVE')).toBe('+OK');
   expectAll(join(dir, 'dump.rdb'));
@@ -78,7 +75,7 @@ test('SAVE and BGSAVE preserve module aux data in order, and loading it is logge
   await ask(client, 'BGSAVE');
   await untilSaved(client);
   expectAll(join(dir, 'dump.rdb'));
-  expect(await ask(await start(dir), 'GET k')).toBe('"v"');
+  expect(await ask(await start({ dir }), 'GET k')).toBe('"v"');
   expect(lines.join()).toMatch(/nothing is lost/);
 });
 
@@ -87,7 +84,7 @@ test.each(['yes', 'no'] as const)(
   async (preamble) => {
     const dir = folderWithDump();
     const options = { appendonly: true, 'aof-use-rdb-preamble': preamble === 'yes' };
-    const client = await start(dir, options);
+    const client = await start({ dir, ...options });
     expectAll(base(dir));
     const first = base(dir);
     await run(client, 'SET other 1', 'BGREWRITEAOF');
@@ -100,12 +97,12 @@ test.each(['yes', 'no'] as const)(
 
 test('FLUSHALL removes module aux data, also when replayed from the AOF', async () => {
   const dir = folderWithDump();
-  const client = await start(dir, { appendonly: true });
+  const client = await start({ dir, appendonly: true });
   expect(await run(client, 'FLUSHALL', 'SET k v', 'SAVE')).toBe('+OK');
   expect(places(join(dir, 'dump.rdb')).filter((at) => at >= 0)).toHaveLength(1);
   await opened.closeLast();
   await opened.closeLast();
-  expect(await run(await start(dir, { appendonly: true }), 'SAVE')).toBe('+OK');
+  expect(await run(await start({ dir, appendonly: true }), 'SAVE')).toBe('+OK');
   expect(places(join(dir, 'dump.rdb')).filter((at) => at >= 0)).toHaveLength(1);
 });
 
@@ -116,7 +113,7 @@ test('Keys of an unknown module type are preserved, and the server log names one
     join(dir, 'dump.rdb'),
     Buffer.concat([DUMP.subarray(0, 9), KEY, key, DUMP.subarray(-9)]),
   );
-  const client = await start(dir, { appendonly: true, 'aof-use-rdb-preamble': false });
+  const client = await start({ dir, appendonly: true, 'aof-use-rdb-preamble': false });
   expect(lines.join()).toContain(`'AQIDBAUGB' (version 769), such as "m"`);
   expect(await run(client, 'COPY m n', 'RENAME n m', 'SAVE', 'TYPE m')).toBe('+AQIDBAUGB');
   const first = base(dir);

@@ -41,11 +41,11 @@ function field(server: RespdServer, name: string): number {
 }
 
 /** A server whose save stays at its first key until the clock moves. */
-async function start(options = {}) {
-  const dir = opened.folder();
-  const server = await opened.server({ ...OPTIONS, dir, 'rdb-key-save-delay': 1e6, ...options });
-  return { dir, server, client: await opened.client(server) };
-}
+const start = opened.starter(() => ({
+  ...OPTIONS,
+  dir: opened.folder(),
+  'rdb-key-save-delay': 1e6,
+}));
 
 function fill(server: RespdServer, key: string): void {
   server.call('SET', 'first', 'v');

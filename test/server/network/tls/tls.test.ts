@@ -6,11 +6,7 @@ import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'n
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import {
-  type CreateServerOptions,
-  type RespdServer,
-  TlsConfigError,
-} from '../../../../src/index.js';
+import { type RespdServer, TlsConfigError } from '../../../../src/index.js';
 import { USES_INTERNALS } from '../../../../src/platform/internals.js';
 import {
   type Certificates,
@@ -37,18 +33,14 @@ afterEach(() => {
   log = [];
 });
 
-async function start(options: CreateServerOptions = {}): Promise<RespdServer> {
-  const note = (line: string) => void log.push(line);
-  return opened.server({
-    port: 0,
-    'tls-port': 'any',
-    'tls-cert-file': files.path('server.crt'),
-    'tls-key-file': files.path('server.key'),
-    'tls-ca-cert-file': files.path('ca.crt'),
-    log: { debug() {}, verbose() {}, notice() {}, warning: note },
-    ...options,
-  });
-}
+const start = opened.serverStarter(() => ({
+  port: 0,
+  'tls-port': 'any',
+  'tls-cert-file': files.path('server.crt'),
+  'tls-key-file': files.path('server.key'),
+  'tls-ca-cert-file': files.path('ca.crt'),
+  log: { warning: (line: string) => void log.push(line) },
+}));
 
 /** Connection options with the named client certificate, or none for `null`. */
 function clientFiles(name: string | null = 'client'): ConnectionOptions {
