@@ -9,8 +9,7 @@
  */
 import type { Socket } from 'node:net';
 import { setImmediate } from '../../platform/timers.js';
-import { socketTransport } from '../clients/handle-transport.js';
-import type { Transport } from '../clients/transport.js';
+import { HandleTransport, socketTransport } from '../clients/handle-transport.js';
 import { type OnRecord, Ring } from './ring.js';
 
 export const NO_BYTES = Buffer.alloc(0);
@@ -29,7 +28,7 @@ export interface ChannelParts {
 export class Channel {
   private readonly input: Ring;
   private readonly output: Ring;
-  private wakeSocket: Transport | undefined = undefined;
+  private wakeSocket: HandleTransport | undefined = undefined;
   /** Records from `send` that are waiting for free space. */
   private readonly unsent: { id: number; kind: number; bytes: Buffer }[] = [];
   private isOutputFull = false;
@@ -50,7 +49,8 @@ export class Channel {
       onDrain() {},
       onClose() {},
     });
-    this.wakeSocket = transport;
+    // A stream writes only in the next tick, which a thread in `sendBlocking` never reaches.
+    if (transport instanceof HandleTransport) this.wakeSocket = transport;
   }
 
   /** Sends a record if it fits. @returns false if the ring is full */
