@@ -21,7 +21,6 @@ import {
 } from './scripts/bundle-plugins.mjs';
 import {
   chunksOf,
-  editMap,
   replaceInChunk,
   SOURCE_MAP_OPTIONS,
   sourceMaps,
@@ -50,14 +49,14 @@ const licenses = {
   },
 };
 
-/** Minifies the chunks of the bundled packages, which have next to no code of respd. */
+/** Minifies the chunks of the bundled packages, which have next to no code of respd, and no map. */
 const minifiedPackages = {
   name: 'minified-packages',
   generateBundle(_options, bundle) {
     const isBundled = (id) => BUNDLED.some((name) => id.includes(join('node_modules', name)));
     for (const chunk of chunksOf(bundle).filter(({ moduleIds }) => moduleIds.some(isBundled))) {
       chunk.code = minifySync(chunk.fileName, chunk.code, { compress: false }).code;
-      editMap(bundle, chunk, () => []);
+      delete bundle[`${chunk.fileName}.map`];
     }
   },
 };

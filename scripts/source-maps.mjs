@@ -73,9 +73,9 @@ function dropColumns(segments) {
   return kept;
 }
 
-export function editMap(bundle, chunk, edit) {
+function editMap(bundle, chunk, edit) {
   const asset = bundle[`${chunk.fileName}.map`];
-  // A chunk that only re-exports has no map.
+  // A chunk that is minified or only re-exports has no map.
   if (asset === undefined) return;
   const map = JSON.parse(asset.source);
   const mappings = encode(edit(decode(map.mappings), map.sources));
