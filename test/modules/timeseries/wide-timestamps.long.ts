@@ -282,7 +282,10 @@ test.each(ENCODINGS)(
     const times = [1n, 2n ** 53n - 1n, 2n ** 53n, 2n ** 53n + 1n, 2n ** 62n + 1n, MAX - 1n, MAX];
     call('RESTORE k 0', payloadOf(encoding, times));
     expect(rows(call('TS.RANGE k - +'))).toEqual(times.map((time) => [time, 0]));
-    for (const wrong of [MAX, MAX + 1n])
-      expect(() => call('RESTORE l 0', payloadOf(encoding, [1n, wrong, MAX]))).toThrow('Bad data');
+    const beyond = payloadOf(encoding, [1n, MAX + 1n, MAX]);
+    expect(() => call('RESTORE l 0', beyond)).toThrow('Bad data');
+    // RedisTimeSeries can write a timestamp twice.
+    call('RESTORE l 0', payloadOf(encoding, [1n, MAX, MAX]));
+    expect(rows(call('TS.RANGE l - +'))).toEqual([1n, MAX].map((time) => [time, 0]));
   },
 );
