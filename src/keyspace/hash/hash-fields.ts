@@ -44,6 +44,7 @@ import { ListpackFinder } from '../../datastructs/listpack-finder.js';
 import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { writeUint32 } from '../../datastructs/memory/uint32.js';
+import { NO_SLOT } from '../content.js';
 import type { Database } from '../database.js';
 import { InlineValue } from '../inline-value.js';
 import { isObject, isTimedSet, isWide, Kind } from '../kinds.js';
@@ -58,7 +59,6 @@ const PAIR = 2;
 const TRIPLET = 3;
 /** Size of the prefix of a HashListpackEx, which holds its slot in `Content.fieldExpires`. */
 export const FIELD_SLOT_BYTES = 4;
-const NO_SLOT = -1;
 /** The latest expiry time of a field, in Unix ms. It is the limit of Redis's RDB format. */
 export const MAX_FIELD_EXPIRY_MS = 2 ** 48 - 2;
 const NEVER = Number.POSITIVE_INFINITY;
