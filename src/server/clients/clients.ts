@@ -323,6 +323,7 @@ export class Clients implements ClientRegistry, ClientOwner, GatheredReadsHost<C
 
   /** Runs a client's buffered requests, unless it is blocked, held or closing. */
   private runBuffered(client: Client): void {
+    this.eviction.evictClients();
     if (client.closed) return;
     try {
       if (client.blockedBy === undefined && (client.flags & NOT_RUN) === 0) {
@@ -330,6 +331,7 @@ export class Clients implements ClientRegistry, ClientOwner, GatheredReadsHost<C
         if (client.hasEnded) this.closeEnded(client);
       }
       this.output.followInput(client);
+      if (this.eviction.isOn) this.touch(client);
     } catch (error) {
       this.failed(client, error);
     }
@@ -461,8 +463,9 @@ export class Clients implements ClientRegistry, ClientOwner, GatheredReadsHost<C
   private takeCounted(client: Client, buf: Buffer, length: number): void {
     this.eviction.evictClients();
     if (client.closed) return;
-    this.take(client, buf, 0, length);
+    // First, because a large reply ends the turn within `take`, and other clients run then.
     this.touch(client);
+    this.take(client, buf, 0, length);
   }
 
   /** @param length the size of the read. If it went into the query buffer, the range is empty. */

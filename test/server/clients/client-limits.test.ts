@@ -268,6 +268,21 @@ describe('when clients exceed maxmemory-clients', () => {
     expect(rig.server.info.render(['stats'])).toContain('evicted_clients:1\r\n');
   });
 
+  test.each([
+    ['new', ''],
+    ['buffered', 'BLPOP go 0\r\n'],
+  ])('the replies to %s requests are counted before the next client runs', async (_, wait) => {
+    rig = new SlowRig({ 'maxmemory-clients': 2000 * KB });
+    const [greedy, other, writer] = [rig.connect(), rig.connect(), rig.connect()];
+    await rig.ask(writer, `SETRANGE k ${3000 * KB} v`);
+    greedy.stopReading();
+    greedy.send(`${wait}GET k\r\n`);
+    other.send(`${wait}CLIENT KILL ID 1\r\n`);
+    await rig.settle();
+    await rig.ask(writer, 'RPUSH go a b');
+    expect(rig.logged.at(-1)).toMatch(/^Evicting client: id=1 /);
+  });
+
   test('a client with CLIENT NO-EVICT ON is spared until it turns that off', async () => {
     rig = new SlowRig({ 'maxmemory-clients': 500 * KB });
     const client = rig.connect();
