@@ -36,7 +36,9 @@ test('every write command has a case that changes something, and announces each 
   const propagated = new Set<string>();
   const violations: string[] = [];
   for (const line of Object.values(CASES).flat()) {
-    const { server, client } = await start();
+    const { server, client } = await start({
+      'json-auto-create-deep-paths': CASES.deepPaths.includes(line),
+    });
     const workload = new Workload({ seed: 1, cases: [line], samples, randomSteps: 0 });
     await workload.prepare(client);
     const guard = new MutationGuard(server.core);

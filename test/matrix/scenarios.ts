@@ -8,7 +8,7 @@
 import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { createCluster } from '../../src/index.js';
+import { type CreateServerOptions, createCluster } from '../../src/index.js';
 import { Opened } from '../support/opened.js';
 import { START_MS } from './fixtures.js';
 import { readBack, textOf } from './read-back.js';
@@ -31,8 +31,8 @@ const REPLAYED = { ignored: ['seen-time'] };
 
 /** What a flush is to remove. */
 const SOME_OF_EACH = ['RPUSH @list a', 'XADD @stream * f v', 'FT.ALTER @index SCHEMA ADD more TAG'];
-/** Core cases whose keys no command can rebuild: with them, a rewrite always writes an RDB preamble. */
-const NEEDS_PREAMBLE = /@(array|json|tdigest|source)/;
+/** Cases whose keys no command can rebuild: with them, a rewrite always writes an RDB preamble. */
+const NEEDS_PREAMBLE = /@(array|json|tdigest|source)|^JSON/;
 
 interface Shape {
   /** The cases to run; by default all. */
@@ -52,10 +52,12 @@ interface Matrix {
   readonly randomSteps: number;
   /** Each scenario runs one of this many parts of the cases, and the next scenario the next part. */
   readonly parts?: number;
+  /** Directives that the cases need. */
+  readonly settings?: CreateServerOptions;
 }
 
 /** Defines one test for each scenario. */
-export function testScenarios({ cases, randomSteps, parts = 1 }: Matrix): void {
+export function testScenarios({ cases, randomSteps, parts = 1, settings }: Matrix): void {
   const opened = new Opened();
   let samples: Samples;
   beforeAll(async () => {
@@ -70,6 +72,7 @@ export function testScenarios({ cases, randomSteps, parts = 1 }: Matrix): void {
   function scenario(title: string, play: (stage: Stage) => Promise<void>, shape: Shape = {}) {
     const { oneDatabase, oneSlot, only = cases } = shape;
     const seed = SEED * 100 + runs++;
+    if (only.length === 0 && !flushes) return;
     const part = only.filter((_, i) => i % parts === seed % parts);
     const beside = flushes ? SOME_OF_EACH : oneDatabase ? [] : CASES.databases;
     test(`${title} (seed ${seed})`, async () => {
@@ -77,7 +80,7 @@ export function testScenarios({ cases, randomSteps, parts = 1 }: Matrix): void {
       const workload = new Workload({ seed, cases: all, samples, randomSteps, oneSlot });
       // After a flush, the other cases find no keys.
       if (flushes) for (const step of workload.steps) step.mayFail ||= beside.includes(step.line);
-      await play(new Stage(opened, workload, seed));
+      await play(new Stage(opened, workload, seed, settings));
     });
   }
 
@@ -218,6 +221,7 @@ export function testScenarios({ cases, randomSteps, parts = 1 }: Matrix): void {
     const [first, second] = halves(stage.workload.steps);
     const old = await stage.startPrepared();
     const promoted = await startReplica(stage, old, {
+      ...settings,
       'ts-retention-policy': 0,
       startMs: stage.nowMs,
     });
@@ -304,6 +308,7 @@ export function testScenarios({ cases, randomSteps, parts = 1 }: Matrix): void {
       async (stage) => {
         const options = {
           ...COMMON,
+          ...settings,
           startMs: START_MS,
           'cluster-node-timeout': 600_000,
           'cluster-allow-replica-migration': false,

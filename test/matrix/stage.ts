@@ -31,6 +31,7 @@ export const COMMON: CreateServerOptions = {
 export const OTHER_DEFAULTS: CreateServerOptions = {
   'stream-idmp-duration': 50_000,
   'stream-idmp-maxsize': 2,
+  'json-auto-create-deep-paths': false,
   'ts-retention-policy': 50,
   'ts-chunk-size-bytes': 128,
   'ts-duplicate-policy': 'min',
@@ -55,11 +56,13 @@ export class Stage {
     readonly opened: Opened,
     readonly workload: Workload,
     private readonly seed = 0,
+    private readonly settings: CreateServerOptions = {},
   ) {}
 
   async start(options: CreateServerOptions = {}): Promise<Node> {
     const all = {
       ...COMMON,
+      ...this.settings,
       ...compressionFor(this.seed + this.servers.size),
       debugArena: false,
       startMs: this.nowMs,

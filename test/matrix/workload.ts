@@ -16,7 +16,7 @@ import { splitArgs } from '../../src/text/quote.js';
 import { Random } from '../differential/random.js';
 import { type Arg, RespClient, showReply } from '../support/resp-client.js';
 import { CORE_CASES, DATABASE_CASES, FLUSH_CASES } from './cases/core.js';
-import { MODULE_CASES } from './cases/modules.js';
+import { DEEP_PATH_CASES, MODULE_CASES } from './cases/modules.js';
 import {
   BUILT,
   COPIED,
@@ -32,6 +32,7 @@ const linesOf = (text: string) => text.split('\n').filter((line) => line !== '')
 export const CASES = {
   core: linesOf(CORE_CASES),
   modules: linesOf(MODULE_CASES),
+  deepPaths: linesOf(DEEP_PATH_CASES),
   databases: linesOf(DATABASE_CASES),
   flushes: linesOf(FLUSH_CASES),
 };

@@ -22,6 +22,18 @@ JSON.ARRTRIM @json $.* -2 -1
 JSON.CLEAR @json $.*
 `;
 
+/** They need `json-auto-create-deep-paths`. */
+export const DEEP_PATH_CASES = `
+JSON.SET @json $.p.q.r %n
+JSON.SET @new $.p.q %n
+JSON.MSET @json $..p.q %n @new $.p.q []
+JSON.MERGE @json $.o.p.q '{"y":%n}'
+JSON.NUMINCRBY @json $.p.n 0.1
+JSON.STRAPPEND @json $.*.p.s '"%n"'
+JSON.ARRAPPEND @json $.p.a %n
+JSON.ARRINSERT @json $.p.a 0 %n
+`;
+
 const SKETCHES = `
 BF.RESERVE @new 0.01 2; BF.MADD @new a b c d e f g
 BF.ADD @bloom a%n

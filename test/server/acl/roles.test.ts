@@ -1,6 +1,7 @@
 /** ACL roles: their commands, their effect on clients, and the files that declare them. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createClient } from 'redis';
 import { expect, test } from 'vitest';
 import { describeReplies, type Row } from '../../support/module-type.js';
 import { Opened } from '../../support/opened.js';
@@ -62,6 +63,18 @@ test('a connected client may do what any of its roles allows, and their memory c
   await admin.acl('SETUSER', 'u', 'resetroles');
   await admin.call('ACL', 'DELROLE', 'p', 'q');
   expect(server.core.acl.bytes).toBe(bytes);
+});
+
+test.each([2, 3] as const)('node-redis manages and uses a role over RESP%i', async (RESP) => {
+  const { url } = await opened.server();
+  const redis = await createClient({ url, RESP }).connect();
+  opened.keep({ close: () => redis.destroy() });
+  await redis.sendCommand(['ACL', 'SETROLE', 'r', '~a', '+get']);
+  await redis.aclSetUser('u', ['on', '>pw', 'role=r']);
+  expect(await redis.aclGetUser('u')).toMatchObject({ commands: '-@all', selectors: [] });
+  await redis.auth({ username: 'u', password: 'pw' });
+  expect(await redis.get('a')).toBeNull();
+  await expect(redis.get('b')).rejects.toThrow('NOPERM');
 });
 
 test('a role counts for the keys that a command does not name', async () => {
