@@ -26,7 +26,6 @@ const BAD_NUMBER = new ReplyError('ERR Number of members must be a positive inte
 const WRONG_NUMBER = new ReplyError(
   'ERR The `num-members` parameter must match the number of arguments',
 );
-const NO_MEMBERS = new ReplyError('ERR Mandatory argument MEMBERS is missing');
 
 const SOURCE = 1;
 const DESTINATION = 2;
@@ -110,11 +109,12 @@ interface MembersRequest {
   xx: boolean;
 }
 
+/** The command's arity leaves no request without MEMBERS, since no option may be repeated. */
 function parseMembers(args: Args): MembersRequest {
   const request = { first: 0, end: 0, nx: false, xx: false };
   for (let cursor = new ArgCursor(args, 3); cursor.hasNext; ) {
-    if (cursor.take('NX')) request.nx = true;
-    else if (cursor.take('XX')) request.xx = true;
+    if (!request.nx && cursor.take('NX')) request.nx = true;
+    else if (!request.xx && cursor.take('XX')) request.xx = true;
     else if (request.first === 0 && cursor.take('MEMBERS')) {
       const at = cursor.next();
       request.first = at + 1;
@@ -123,7 +123,6 @@ function parseMembers(args: Args): MembersRequest {
       cursor = new ArgCursor(args, request.end);
     } else throw SYNTAX_ERROR;
   }
-  if (request.first === 0) throw NO_MEMBERS;
   if (request.nx && request.xx) throw NX_AND_XX;
   return request;
 }
@@ -160,7 +159,7 @@ function moveScores(call: Call): boolean {
   if (count === 0) return false;
   const move = new Move(call, e);
   move.ranks(zset.rank(zset.from), count, false);
-  move.signal('zremrangebyscore');
+  move.signal('zrem');
   return true;
 }
 

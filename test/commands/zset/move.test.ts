@@ -28,7 +28,8 @@ describeReplies('requests that move nothing', [
   ['ZMOVEMEMBER due running MEMBERS 0 mail', /positive integer/],
   ['ZMOVEMEMBER due running MEMBERS 2 mail', /must match/],
   ['ZMOVEMEMBER due running MEMBERS 1 mail more', SYNTAX],
-  ['ZMOVEMEMBER due running NX NX NX', /MEMBERS is missing/],
+  ['ZMOVEMEMBER due running NX XX NX', SYNTAX],
+  ['ZMOVEMEMBER due running XX MEMBERS 1 mail XX', SYNTAX],
   ['ZMOVEMEMBER due running NX MEMBERS 1 mail XX', /not compatible/],
   ['ZCARD due', ':1'],
   ['EXISTS running', ':0'],
@@ -100,5 +101,5 @@ test('the destination gets an event only if it changes', async () => {
   await redis.call('ZMOVE', 's', 'd', 'BYSCORE', 2, 9, 'COUNT', 1);
   await redis.call('ZMOVEMEMBER', 's', 'd', 'MEMBERS', 1, 'z');
   await listener.ping();
-  expect(events.join()).toBe('s zpopmin,s zremrangebyscore,d zadd,s zrem,s del,d zadd');
+  expect(events.join()).toBe('s zpopmin,s zrem,d zadd,s zrem,s del,d zadd');
 });
