@@ -4,15 +4,14 @@ import type { InfoSection } from './context.js';
 export const keyspaceSection: InfoSection = {
   name: 'keyspace',
   shown: 'default',
-  write(out, { keyspace }): void {
+  write(out, { config, keyspace }): void {
     for (const db of keyspace.databases) {
       if (db.size === 0) continue;
       const averageTtl = Math.floor(db.content.avgTtlMs);
       const counts = `keys=${db.size},expires=${db.content.expires.size},avg_ttl=${averageTtl}`;
-      // A field of later Redis versions, shown only when it is not zero.
-      const hashes =
-        db.content.fieldExpires.size > 0 ? `,subexpiry=${db.content.fieldExpires.size}` : '';
-      out.add(`db${db.index}`, counts + hashes);
+      const timed = db.content.fieldExpires.size;
+      const showsTimed = timed > 0 || config.follows.subexpiryField;
+      out.add(`db${db.index}`, showsTimed ? `${counts},subexpiry=${timed}` : counts);
     }
   },
 };

@@ -23,6 +23,7 @@ import { EXPIRATION, propagateAsItself } from '../hash/set-ex.js';
 import { oneKey } from '../key-specs.js';
 import { MEMBERS_ARG, removedMembers } from './expire.js';
 import { createSet, holds, openNamed, setExpiry } from './open.js';
+import { addExpiredAgain } from './replayed-add.js';
 
 const { MNX, MXX, KEEPTTL } = FieldOption;
 
@@ -81,7 +82,7 @@ function addAll(call: Call, opened: StoredSet, request: FieldRequest): void {
   set.expectLookups(end - first);
   // A listpack takes no new member while others wait for their expiry time.
   if (atMs !== 0) for (let i = first; i < end; i++) add(i);
-  const changed: number[] = [];
+  let changed: number[] = [];
   for (let i = first; i < end; i++) {
     if (add(i)) changed.push(i);
     else if (set.expiresAt !== atMs && (bits & KEEPTTL) === 0) {
@@ -89,6 +90,8 @@ function addAll(call: Call, opened: StoredSet, request: FieldRequest): void {
       changed.push(i);
     }
   }
+  if (changed.length === 0 && (bits & KEEPTTL) !== 0 && call.isReplayed)
+    changed = addExpiredAgain(call, set, first, end);
   set.commitChanges();
   if (changed.length === 0) return;
   changedFields(call, changed, 'sadd');

@@ -49,7 +49,7 @@ export const sunionstore: CommandSpec = {
   reply: 'integer',
   run(call: Call) {
     const { sets } = openSources(call, 2, call.args.count);
-    storeResult(call, union(call, sets), sets, 'sunionstore');
+    storeResult(call, union(call, sets), sets, 'sunionstore', Math.max);
   },
 };
 

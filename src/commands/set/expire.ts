@@ -79,7 +79,8 @@ function expireMembers(call: Call, unitMs: number, fromMs: number): void {
   reply.array(end - first);
   for (let i = first; i < end; i++) {
     if (set === undefined || !holds(call, set, i)) reply.int(NO_FIELD);
-    else if (!isMet(bits, set.expiresAt, atMs)) reply.int(UNMET);
+    // Only the members that met the condition are propagated.
+    else if (!call.isReplayed && !isMet(bits, set.expiresAt, atMs)) reply.int(UNMET);
     else {
       if (isPast) set.remove(args.buf, args.off(i), args.len(i));
       else set = setExpiry(call, set, i, atMs);

@@ -7,6 +7,7 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { createSet, Expire, holds, openNamed, readSet, setExpiry, view, writeSet } from './open.js';
+import { addExpiredAgain } from './replayed-add.js';
 
 const FROM_SECOND = { first: 2, step: 1 };
 
@@ -34,6 +35,7 @@ export const sadd: CommandSpec = {
     for (let i = 2; i < args.count; i++) {
       if (set.add(args.buf, args.off(i), args.len(i), args.hash(i))) added++;
     }
+    if (added === 0 && call.isReplayed) added = addExpiredAgain(call, set, 2, args.count).length;
     set.commitChanges();
     if (added > 0) {
       call.changed(1, EventClass.Set, 'sadd');

@@ -97,15 +97,19 @@ export function openSources(call: Call, from: number, end: number): Sources {
   };
 }
 
+type PickTime = (aMs: number, bMs: number) => number;
+
 /**
  * Stores the result at argument 1, or deletes that key if the result is empty, and replies with its
- * size. A member gets the earliest expiry time that it has in any of `sets`.
+ * size.
+ * @param pick chooses the expiry time of a member that has one in several of `sets`
  */
 export function storeResult(
   call: Call,
   result: FreeSet,
   sets: readonly Source[],
   event: string,
+  pick: PickTime = Math.min,
 ): void {
   const { size } = result;
   if (size === 0) {
@@ -114,7 +118,7 @@ export function storeResult(
     return;
   }
   const { buf, off, len } = result.bytes.range;
-  const timed = sets.some((set) => set.isTimed) ? withTtls(call.db, result, sets) : undefined;
+  const timed = sets.some((set) => set.isTimed) ? withTtls(call.db, result, sets, pick) : undefined;
   if (timed !== undefined) putTimed(call, result, timed);
   else if (result.kind === Kind.SetDict) call.putObject(1, Kind.SetDict, result.table!);
   else call.putRaw(1, result.kind, buf, off, len);
@@ -123,7 +127,12 @@ export function storeResult(
 }
 
 /** A copy of the result with the TTLs of its members; undefined if none has one. */
-function withTtls(db: Database, result: FreeSet, sets: readonly Source[]): HashTable | undefined {
+function withTtls(
+  db: Database,
+  result: FreeSet,
+  sets: readonly Source[],
+  pick: PickTime,
+): HashTable | undefined {
   const table = emptyTable(SET_MEMBERS, db, result.size);
   for (result.rewind(); result.next(); ) {
     const { buf, off, len, hash } = result;
@@ -136,7 +145,8 @@ function withTtls(db: Database, result: FreeSet, sets: readonly Source[]): HashT
       const { buf, off, len, hash } = smaller;
       if ((smaller !== set && !set.has(buf, off, len, hash)) || set.expiresAt === 0) continue;
       const f = table.find(buf, off, len, hash);
-      if (f !== 0) table.setFieldExpiry(f, Math.min(set.expiresAt, table.expiresAt(f) || Infinity));
+      if (f !== 0)
+        table.setFieldExpiry(f, pick(set.expiresAt, table.expiresAt(f) || set.expiresAt));
     }
   }
   if (table.hasFieldTtls) return table;

@@ -143,7 +143,7 @@ function expireSome(keyspace: Keyspace, db: Database, e: number, now: number): n
 
 function dropSome(keyspace: Keyspace, fields: HashFields, now: number): number {
   const count = fields.collectExpired(now, EXPIRED);
-  for (let i = count - 1; i >= 0; i--) beforeDrop(keyspace, fields, EXPIRED[i]!);
+  for (let i = 0; i < count; i++) beforeDrop(keyspace, fields, EXPIRED[i]!);
   if (count > 0) fields.removeCollected(EXPIRED, count);
   return count;
 }

@@ -9,6 +9,7 @@ import { isAtLeast, REDIS_VERSION } from '../../platform/version.js';
 export const BEHAVIORS = {
   clientWatchField: ['7.4', 'CLIENT INFO and ACL LOG have `watch`.'],
   luaOsClock: ['7.4', 'Scripts have `os.clock`.'],
+  subexpiryField: ['7.4', 'INFO has `subexpiry` for a database even if it is 0.'],
   clientThreadField: ['8.0', 'CLIENT INFO and ACL LOG have `io-thread`.'],
   luaJsonArrays: ['8.0', 'Scripts have `cjson.decode_array_with_array_mt`.'],
   luaAclArity: ['8.0', '`redis.acl_check_cmd` rejects a wrong number of arguments.'],

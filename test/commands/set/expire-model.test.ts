@@ -145,9 +145,11 @@ class Trial {
     expect(this.run(`${command} ${key} ${other}`).sort()).toEqual(names.sort());
     this.expectInts(`${command}CARD 2 ${key} ${other}`, [names.length]);
     this.expectInts(`${command}STORE ${target} ${key} ${other}`, [names.length]);
-    this.model[target] = new Map(
-      names.map((name) => [name, Math.min(a.get(name) ?? Infinity, b.get(name) ?? Infinity)]),
-    );
+    const timeOf = (name: string) => {
+      const times = [a.get(name), b.get(name)].filter(Number.isFinite);
+      return command === 'SUNION' && times.length > 0 ? Math.max(...times) : Math.min(...times);
+    };
+    this.model[target] = new Map(names.map((name) => [name, timeOf(name)]));
   }
 
   check(key: string): void {

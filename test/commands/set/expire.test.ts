@@ -70,6 +70,29 @@ describe('a handler', () => {
   it("trusts a master's condition", () => {
     rig.call.isReplayed = true;
     expect(rig.run(`SADDEX s MNX PXAT ${AT} MEMBERS 1 gone`)).toBe(':1\r\n');
+    expect(rig.run(`SPEXPIREAT s ${AT} NX MEMBERS 1 soon`)).toBe('*1\r\n:1\r\n');
+  });
+
+  describe.each([1, 200])('in a set with %i more members', (more) => {
+    it.each([
+      ['SADD s gone', -1],
+      ['SADD s kept soon gone gone', -1],
+      ['SADDEX s KEEPTTL MEMBERS 2 soon gone', -1],
+      ['SADD s gone new', -2],
+      ['SADD s kept', -2],
+    ])('a replayed %s replaces only what must have expired', (request, ttl) => {
+      rig.run(['SADD', 's', ...numbered(more)]);
+      rig.call.isReplayed = true;
+      rig.run(request);
+      rig.call.isReplayed = false;
+      expect(rig.run('STTL s MEMBERS 2 gone soon')).toBe(`*2\r\n:${ttl}\r\n:1\r\n`);
+    });
+  });
+
+  it('removes the members of a listpack in the order of their expiry', () => {
+    rig.now += 2000;
+    rig.run('SRANDMEMBER s');
+    expect(rig.expiredFields).toEqual(['SREM s gone', 'SREM s soon']);
   });
 
   it('changes the encoding only for a TTL, and by the limits of sets', () => {

@@ -34,6 +34,14 @@ test.each([
   },
 );
 
+test.each([
+  ['7.2.6', false],
+  ['7.4.0', true],
+])('INFO of %s has a subexpiry of 0: %s', async (version, isShown) => {
+  const { client } = await start(version);
+  expect((await run(client, 'SET k v', 'INFO keyspace')).includes('subexpiry=0')).toBe(isShown);
+});
+
 test('the pipeline fields count requests, and the reads that ran them', async () => {
   const { client } = await start('8.8.0');
   await client.pipeline([['PING'], ['PING'], ['PING']]);
