@@ -3,7 +3,8 @@
  * by time. The fields are collected first, and then move together.
  *
  * The order is the one that Redis gets by moving them one by one: a field goes before the others
- * with its time, or to the end if it loses its TTL.
+ * with its time, or to the end if it loses its TTL. Where Redis has a hash table, fields with one
+ * time expire in the order in which they got it, so there a field goes after the others.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import {
@@ -61,17 +62,21 @@ export class ExpiryChanges {
     if (this.highest > p) this.highest += bytes;
   }
 
-  /** Carries out the changes. @param store the listpack's */
-  apply(store: ByteStore): void {
+  /**
+   * Carries out the changes.
+   * @param store the listpack's
+   * @param isWide whether Redis would have a hash table
+   */
+  apply(store: ByteStore, isWide: boolean): void {
     const { pack } = this;
     const { count, byteLength: before } = pack;
-    const kept = before - this.encodeMoved();
+    const kept = before - this.encodeMoved(!isWide && this.atMs !== 0);
     const moved = MOVED.byteLength - EMPTY_LISTPACK_BYTES;
     // Grow before anything is changed, because that may fail.
     store.resize(Math.max(before, kept + moved));
     this.closeGaps(before, kept);
     const { buf, off } = pack.range;
-    const at = off + this.destination(kept - 1);
+    const at = off + this.destination(kept - 1, isWide);
     moveBytes(buf, at + moved, at, off + kept);
     copyBytes(MOVED.range.buf, LISTPACK_HEADER_BYTES, moved, buf, at);
     store.resize(kept + moved);
@@ -84,14 +89,14 @@ export class ExpiryChanges {
   }
 
   /** Fills MOVED with the changed fields in their new order. @returns their former size */
-  private encodeMoved(): number {
+  private encodeMoved(isReversed: boolean): number {
     const { atMs, places } = this;
     const { buf, off, len } = this.pack.range;
     let former = 0;
     Listpack.init(MOVED_BYTES);
     MOVED.beginAppend(len + places.length * LISTPACK_INTEGER_BYTES);
     for (let i = 0; i < places.length; i++) {
-      const at = off + places[atMs === 0 ? i : places.length - 1 - i]!;
+      const at = off + places[isReversed ? places.length - 1 - i : i]!;
       const size = pairBytes(buf, at);
       MOVED.putEncoded(buf, at, size, 2);
       MOVED.putInteger(atMs);
@@ -121,14 +126,14 @@ export class ExpiryChanges {
     }
   }
 
-  /** The position of the first field that expires no earlier than the changed ones, or `end`. */
-  private destination(end: number): number {
+  /** The position of the first field that is to follow the changed ones, or `end`. */
+  private destination(end: number, isWide: boolean): number {
     const { atMs, pack } = this;
     if (atMs === 0) return end;
     for (let p = pack.first(); p !== 0; ) {
       const t = pack.skip(p, 2);
       const time = pack.integer(t);
-      if (time === 0 || time >= atMs) return p;
+      if (time === 0 || time > atMs || (time === atMs && !isWide)) return p;
       p = pack.next(t);
     }
     return end;

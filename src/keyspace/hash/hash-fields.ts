@@ -563,7 +563,7 @@ export class HashFields {
 
   private applyExpiryChanges(): void {
     if (this.expiryChanges.isEmpty) return;
-    this.expiryChanges.apply(this.inline);
+    this.expiryChanges.apply(this.inline, isWide(this.kind));
     this.finder.reset();
     this.reschedule();
   }

@@ -95,6 +95,18 @@ describe('a handler', () => {
     expect(rig.expiredFields).toEqual(['SREM s gone', 'SREM s soon']);
   });
 
+  it.each([
+    ['listpackex', 64, 'cba'],
+    ['hashtable', 0, 'abc'],
+  ])("removes members with one time in the order of Redis's %s", (encoding, limit, order) => {
+    rig.keyspace.limits.setMaxListpackValue = limit;
+    for (const members of ['2 a b', '1 c']) rig.run(`SADDEX t EX 1 MEMBERS ${members}`);
+    expect(rig.encoding('t')).toBe(encoding);
+    rig.now += 2000;
+    rig.run('SRANDMEMBER t');
+    expect(rig.expiredFields).toEqual([...order].map((member) => `SREM t ${member}`));
+  });
+
   it('changes the encoding only for a TTL, and by the limits of sets', () => {
     const encodingAfter = (request: string) => rig.run(request) && rig.encoding('t');
     rig.keyspace.limits.hashMaxListpackEntries = 1;
