@@ -139,14 +139,15 @@ function readNode(words: readonly string[], usesTls: boolean): NodeRecord {
   const slots: SlotRange[] = [];
   const open: NodeRecord['open'][number][] = [];
   for (const word of words.slice(FIELDS)) {
-    const [, slot, direction, other] = OPEN_SLOT.exec(word) ?? [];
-    if (slot !== undefined) {
-      open.push({ slot: slotNumber(slot), isMigrating: direction === '>', id: nodeId(other!) });
+    const range = SLOTS.exec(word);
+    if (range !== null) {
+      const from = slotNumber(range[1]!);
+      slots.push({ from, to: range[2] === undefined ? from : slotNumber(range[2]) });
       continue;
     }
-    const [, from, to] = SLOTS.exec(word) ?? [];
-    if (from === undefined) throw new NodesFileError(`invalid slot '${word}'`);
-    slots.push({ from: slotNumber(from), to: slotNumber(to ?? from) });
+    const [, slot, direction, other] = OPEN_SLOT.exec(word) ?? [];
+    if (slot === undefined) throw new NodesFileError(`invalid slot '${word}'`);
+    open.push({ slot: slotNumber(slot), isMigrating: direction === '>', id: nodeId(other!) });
   }
   return {
     id: nodeId(id!),

@@ -26,6 +26,8 @@ export class SlotTable {
   readonly unclaimed = new Set<number>();
   /** How many slots have an owner. */
   assigned = 0;
+  /** The bitmap of those slots. It saves asking each holder about a free one. */
+  private readonly owned = new Uint8Array(SLOT_COUNT / 8);
   /** Nodes that have slots. */
   private holders: readonly ClusterNode[] = [];
   /** Cache for `rangesOf`, which each save of nodes.conf needs. */
@@ -36,28 +38,38 @@ export class SlotTable {
    * The owner of each slot, for per-request lookups. Built on first use and then kept up to date.
    */
   get owners(): readonly (ClusterNode | undefined)[] {
-    return (this.index ??= Array.from({ length: SLOT_COUNT }, (_, slot) => this.ownerOf(slot)));
+    return (this.index ??= this.buildIndex());
+  }
+
+  private buildIndex(): (ClusterNode | undefined)[] {
+    const index = new Array<ClusterNode | undefined>(SLOT_COUNT).fill(undefined);
+    for (const node of this.holders)
+      for (const range of this.rangesOf(node)) fillRange(index, range, node);
+    return index;
   }
 
   ownerOf(slot: number): ClusterNode | undefined {
-    for (const node of this.holders) if (hasSlot(node.slots, slot)) return node;
-    return undefined;
+    if (!hasSlot(this.owned, slot)) return undefined;
+    return this.index?.[slot] ?? this.holders.find((node) => hasSlot(node.slots, slot));
   }
 
   /** Splits ranges wherever the owner or the claim status changes. */
   holdings(ranges: readonly SlotRange[]): Holding[] {
     const found: Holding[] = [];
     for (const { from, to } of ranges) {
-      for (let at = from; at <= to; at = found.at(-1)!.to + 1) found.push(this.holdingAt(at, to));
+      for (let at = from; at <= to; ) {
+        const holding = this.holdingAt(at, to);
+        found.push(holding);
+        at = holding.to + 1;
+      }
     }
     return found;
   }
 
   private holdingAt(from: number, last: number): Holding {
-    const { holders, unclaimed } = this;
+    const { unclaimed } = this;
     const owner = this.ownerOf(from);
-    let end = last + 1;
-    for (const { slots } of owner === undefined ? holders : [owner]) end = runEnd(slots, from, end);
+    const end = runEnd(owner?.slots ?? this.owned, from, last + 1);
     const isLeft = unclaimed.has(from);
     let to = unclaimed.size === 0 ? end - 1 : from;
     while (to + 1 < end && unclaimed.has(to + 1) === isLeft) to++;
@@ -66,22 +78,31 @@ export class SlotTable {
 
   /** @param node undefined to unassign the slots */
   set(ranges: readonly SlotRange[], node: ClusterNode | undefined): void {
+    const { index } = this;
+    if (node !== undefined) this.ranges.delete(node);
     for (const range of ranges) {
-      for (const holding of this.holdings([range])) {
-        const { from, isClaimed, owner, to } = holding;
-        if (owner === undefined) continue;
-        this.count(owner, holding, -1);
-        if (!isClaimed) for (let slot = from; slot <= to; slot++) this.unclaimed.delete(slot);
-      }
+      this.free(range);
       if (node !== undefined) this.count(node, range, 1);
-      this.index?.fill(node, range.from, range.to + 1);
+      if (index !== undefined) fillRange(index, range, node);
+    }
+  }
+
+  private free({ from, to }: SlotRange): void {
+    for (let at = from, end = from; at <= to; at = end) {
+      const owner = this.ownerOf(at);
+      end = runEnd(owner?.slots ?? this.owned, at, to + 1);
+      if (owner === undefined) continue;
+      this.ranges.delete(owner);
+      this.count(owner, { from: at, to: end - 1 }, -1);
+      const { unclaimed } = this;
+      for (let slot = at; slot < end && unclaimed.size > 0; slot++) unclaimed.delete(slot);
     }
   }
 
   private count(node: ClusterNode, range: SlotRange, sign: 1 | -1): void {
     const change = sign * (range.to - range.from + 1);
     flipRange(node.slots, range);
-    this.ranges.delete(node);
+    flipRange(this.owned, range);
     if (node.slotCount === 0) this.holders = [...this.holders, node];
     node.slotCount += change;
     if (node.slotCount === 0) this.holders = this.holders.filter((holder) => holder !== node);
@@ -135,6 +156,12 @@ export class SlotTable {
       for (const [slot, other] of open) if (other === node) open.delete(slot);
     }
   }
+}
+
+/** Most ranges of a fragmented cluster are single slots, for which `fill` is slow. */
+function fillRange<T>(index: T[], { from, to }: SlotRange, value: T): void {
+  if (from === to) index[from] = value;
+  else index.fill(value, from, to + 1);
 }
 
 /** The slots of a bitmap, as an array that is unaffected by later changes. */
