@@ -17,19 +17,26 @@ export interface LabelFilter {
   readonly isWanted: boolean;
 }
 
+/**
+ * The series with one label. A label such as an ID has only one, which needs no collection. Several
+ * are not in a Set, because TS.ALTER removes and adds the same series repeatedly.
+ */
+type Holders<Item extends Labelled> = Item | SteadyMap<Item, Item>;
+
 export class LabelIndex<Item extends Labelled> {
   /** Increases when a series loses its labels. */
   version = 0;
   /** All series that have at least one label. */
-  private readonly all = new Set<Item>();
-  private readonly byName = new Map<string, SteadyMap<string, Set<Item>>>();
+  private readonly all = new SteadyMap<Item, Item>();
+  private readonly byName = new SteadyMap<string, SteadyMap<string, Holders<Item>>>();
 
   add(item: Item): void {
+    if (item.labels.length > 0) this.all.set(item, item);
     for (const [name, value] of item.labels) {
-      const byValue = this.byName.get(name) ?? new SteadyMap<string, Set<Item>>();
-      byValue.set(value, (byValue.get(value) ?? new Set<Item>()).add(item));
+      const byValue = this.byName.get(name) ?? new SteadyMap<string, Holders<Item>>();
+      const holders = byValue.get(value);
+      byValue.set(value, holders === undefined ? item : asMap(holders).set(item, item));
       this.byName.set(name, byValue);
-      this.all.add(item);
     }
   }
 
@@ -38,8 +45,12 @@ export class LabelIndex<Item extends Labelled> {
     this.all.delete(item);
     for (const [name, value] of item.labels) {
       const byValue = this.byName.get(name);
-      const items = byValue?.get(value);
-      if (items?.delete(item) && items.size === 0) byValue!.delete(value);
+      const holders = byValue?.get(value);
+      const wasLast =
+        holders instanceof SteadyMap
+          ? holders.delete(item) && holders.size === 0
+          : holders === item;
+      if (wasLast) byValue!.delete(value);
       if (byValue?.size === 0) this.byName.delete(name);
     }
   }
@@ -55,15 +66,20 @@ export class LabelIndex<Item extends Labelled> {
     for (const filter of filters) {
       const { name, values, isWanted } = filter;
       if (!isWanted || values === undefined) continue;
-      const sets = [...values].flatMap((value) => this.byName.get(name)?.get(value) ?? []);
+      const byValue = this.byName.get(name);
+      const sets = [...values].flatMap((value) => byValue?.get(value) ?? []).map(asMap<Item>);
       const count = sets.reduce((sum, { size }) => sum + size, 0);
       if (count <= fewest) [best, fewest, passed] = [sets, count, filter];
     }
     return {
-      lists: best.map((items) => [...items]),
+      lists: best.map((items) => [...items.values()]),
       others: filters.filter((filter) => filter !== passed),
     };
   }
+}
+
+function asMap<Item extends Labelled>(holders: Holders<Item>): SteadyMap<Item, Item> {
+  return holders instanceof SteadyMap ? holders : new SteadyMap<Item, Item>().set(holders, holders);
 }
 
 export function passes({ labels }: Labelled, { name, values, isWanted }: LabelFilter): boolean {
