@@ -41,6 +41,7 @@ import { benchReplay } from './replay.mjs';
 import { benchSearch } from './search.mjs';
 import { benchSeries } from './series.mjs';
 import { benchShapes } from './shapes.mjs';
+import { benchSlowPaths } from './slow-paths.mjs';
 import { benchSmallKeys } from './small-keys.mjs';
 import { benchSoak } from './soak.mjs';
 import { benchSpeed } from './speed.mjs';
@@ -82,6 +83,7 @@ const MODES = {
   accesses: benchAccesses,
   'large-values': benchLargeValues,
   growth: benchGrowth,
+  'slow-paths': benchSlowPaths,
   bitmaps: benchBitmaps,
   bloom: benchBloom,
   memory: ({ keys = 2_000_000 }) => benchMemory({ keys }),

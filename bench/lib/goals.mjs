@@ -34,6 +34,8 @@ export const GOALS = {
   commands: { worstRatio: 1.3, medianRatio: 1 },
   /** With ten times as many of something: the ratio of CPU time, and of its growth factors. */
   growth: { ratio: 3, factor: 2 },
+  /** CPU time of an error or a new script. */
+  slowPathRatio: 3,
   /**
    * A connection burst: the longest wait to connect, the last first reply relative to the bare
    * server, and memory.
