@@ -24,7 +24,7 @@ import {
   roundToFormat,
   type Scaled,
 } from './binary-rounding.js';
-import { spellNumber } from './number-syntax.js';
+import { mayBeNumber, spellNumber } from './number-syntax.js';
 
 /** A long double; zero has significand 0. */
 export interface LongDouble {
@@ -95,7 +95,7 @@ function decimalToExtended(digits: string, exponent: number): Scaled | undefined
 
 /** Like `parseLongDouble`, for bytes. */
 export function readLongDouble(buf: Uint8Array, off: number, len: number): LongDouble | undefined {
-  if (len > MAX_LONG_DOUBLE_TEXT_LENGTH) return undefined;
+  if (len > MAX_LONG_DOUBLE_TEXT_LENGTH || !mayBeNumber(buf, off, off + len)) return undefined;
   return parseLongDouble(Buffer.from(buf.buffer, buf.byteOffset + off, len).toString('latin1'));
 }
 

@@ -74,3 +74,15 @@ function trailingZeros(digits: string, from: number): number {
   while (end > from && digits.charCodeAt(end - 1) === 48) end--;
   return digits.length - end;
 }
+
+/** A quick test that most text fails: the first letter must be that of `1e5`, `0x` or `inf`. */
+export function mayBeNumber(buf: Uint8Array, from: number, end: number): boolean {
+  for (let at = from; at < end; at++) {
+    const byte = buf[at]!;
+    const isSign = at === from && (byte === 0x2b || byte === 0x2d);
+    if (isSign || byte === 0x2e || (byte >= 0x30 && byte <= 0x39)) continue;
+    const letter = byte | 0x20;
+    return letter === 0x65 || letter === 0x78 || letter === 0x69;
+  }
+  return true;
+}
