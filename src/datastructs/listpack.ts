@@ -219,6 +219,12 @@ export class Listpack {
     return integerAt(this.range.buf, this.range.off + p);
   }
 
+  /** The exact value of an integer element minus `nearest`, the result of `integer`. */
+  roundingError(p: number, nearest: number): number {
+    const { buf, off } = this.range;
+    return buf[off + p] === INT64 ? (readUint32(buf, off + p + 1) - (nearest | 0)) | 0 : 0;
+  }
+
   /** The exact value of an integer element. */
   integer64(p: number): bigint {
     const { buf, off } = this.range;

@@ -1,12 +1,12 @@
 /** Argument parsing, lookup and replies shared by the array commands. */
 
-import type { ArrayElement } from '../../keyspace/array/sparse-array.js';
-import { INDEX_MAX, SparseArray } from '../../keyspace/array/sparse-array.js';
+import { type ArrayIndex, INDEX_MAX } from '../../keyspace/array/array-index.js';
+import { SparseArray } from '../../keyspace/array/sparse-array.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
-import { INT64_MAX, parseInteger } from '../../text/int64.js';
+import { INT64_MAX, narrow, parseInteger } from '../../text/int64.js';
 import { parseUint64 } from '../../text/uint64.js';
 import { valueAt } from '../declare/lookup.js';
 
@@ -14,24 +14,24 @@ const BAD_INDEX = new ReplyError('ERR invalid array index');
 const BAD_LIMIT = new ReplyError('ERR LIMIT must be positive');
 const INDEX_TEXT_MAX = 127;
 
-export function parseIndex(args: Args, i: number, max = INDEX_MAX): bigint {
+export function parseIndex(args: Args, i: number, max = INDEX_MAX): ArrayIndex {
   const small = parseInteger(args.buf, args.off(i), args.len(i));
-  if (small >= 0 && Number.isSafeInteger(small)) return BigInt(small);
+  if (small >= 0 && Number.isSafeInteger(small)) return small;
   const index =
     args.len(i) > INDEX_TEXT_MAX ? undefined : parseUint64(args.buf, args.off(i), args.len(i));
   if (index === undefined || index > max) throw BAD_INDEX;
-  return index;
+  return narrow(index);
 }
 
 /** Parses every `step`-th argument after the key as an index. */
-export function parseIndexes(args: Args, step = 1): bigint[] {
-  const indexes: bigint[] = [];
+export function parseIndexes(args: Args, step = 1): ArrayIndex[] {
+  const indexes: ArrayIndex[] = [];
   for (let i = 2; i < args.count; i += step) indexes.push(parseIndex(args, i));
   return indexes;
 }
 
 /** Parses arguments 2 and 3 as the bounds of a range. */
-export function parseEnds(args: Args): [from: bigint, to: bigint] {
+export function parseEnds(args: Args): [from: ArrayIndex, to: ArrayIndex] {
   return [parseIndex(args, 2), parseIndex(args, 3)];
 }
 
@@ -47,18 +47,8 @@ export function readArray(call: Call): SparseArray {
 }
 
 /** RESP integers are signed, so indexes from 2^63 on are sent as big numbers. */
-export function replyIndex(reply: ReplyWriter, index: bigint): void {
-  if (index > INT64_MAX) reply.bigNumber(String(index));
+export function replyIndex(reply: ReplyWriter, index: ArrayIndex): void {
+  if (typeof index === 'number') reply.int(index);
+  else if (index > INT64_MAX) reply.bigNumber(String(index));
   else reply.int64(index);
-}
-
-export function replyValue(reply: ReplyWriter, value: Uint8Array | undefined): void {
-  if (value === undefined) reply.nil();
-  else reply.bulk(value, 0, value.length);
-}
-
-export function replyElement(reply: ReplyWriter, [index, value]: ArrayElement): void {
-  reply.array(2);
-  replyIndex(reply, index);
-  replyValue(reply, value);
 }

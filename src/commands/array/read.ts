@@ -1,8 +1,8 @@
 /** The commands that read an array by its indexes. */
 
+import type { ByteRange } from '../../datastructs/memory/byte-store.js';
+import { distance, isBeyondMax, shifted } from '../../keyspace/array/array-index.js';
 import { SLICE_ELEMENTS } from '../../keyspace/array/slice.js';
-import type { SparseArray } from '../../keyspace/array/sparse-array.js';
-import { INDEX_MAX } from '../../keyspace/array/sparse-array.js';
 import { NO_SUCH_KEY, SYNTAX_ERROR, wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -13,9 +13,7 @@ import {
   parseIndexes,
   parseLimit,
   readArray,
-  replyElement,
   replyIndex,
-  replyValue,
 } from './lookup.js';
 
 /** ARGETRANGE replies with a nil for each empty slot, so the range is limited, as in Redis. */
@@ -29,12 +27,15 @@ export const arrayReads: Record<string, Handler> = {
   arcount: (call) => call.reply.int(readArray(call).count),
 
   armget(call) {
-    replyValues(call.reply, readArray(call), parseIndexes(call.args));
+    const array = readArray(call);
+    const indexes = parseIndexes(call.args);
+    call.reply.array(indexes.length);
+    for (const index of indexes) replyValue(call.reply, array.get(index));
   },
 
   arnext(call) {
     const { next } = readArray(call);
-    if (next > INDEX_MAX) call.reply.nil();
+    if (isBeyondMax(next)) call.reply.nil();
     else replyIndex(call.reply, next);
   },
 
@@ -42,14 +43,13 @@ export const arrayReads: Record<string, Handler> = {
     const { reply } = call;
     const [from, to] = parseEnds(call.args);
     const array = readArray(call);
-    const width = Math.abs(Number(to - from)) + 1;
+    const width = distance(from, to) + 1;
     if (width > RANGE_MAX) throw TOO_WIDE;
     reply.array(width);
     let done = 0;
-    for (const [index, value] of array.elements(from, to)) {
-      for (const place = Math.abs(Number(index - from)); done < place; done++) reply.nil();
-      replyValue(reply, value);
-      done++;
+    for (const cursor = array.cursor(from, to); cursor.next(); done++) {
+      for (const place = distance(from, cursor.index); done < place; done++) reply.nil();
+      replyValue(reply, cursor.value());
     }
     for (; done < width; done++) reply.nil();
   },
@@ -63,9 +63,10 @@ export const arrayReads: Record<string, Handler> = {
     const array = readArray(call);
     const begun = reply.beginDeferred();
     let n = 0;
-    for (const element of array.elements(from, to)) {
-      replyElement(reply, element);
-      if (++n === limit) break;
+    for (const cursor = array.cursor(from, to); n !== limit && cursor.next(); n++) {
+      reply.array(2);
+      replyIndex(reply, cursor.index);
+      replyValue(reply, cursor.value());
     }
     reply.endDeferred(begun, 'array', n);
   },
@@ -78,11 +79,12 @@ export const arrayReads: Record<string, Handler> = {
     if (args.count === 4 && !args.is(3, 'REV')) throw SYNTAX_ERROR;
     const array = readArray(call);
     const { count, length, next } = array;
-    const indexes = Array.from({ length: Math.min(wanted, count) }, (_, age) => {
-      const index = next - BigInt(age + 1);
-      return index < 0n ? index + length : index;
-    });
-    replyValues(reply, array, args.count === 4 ? indexes : indexes.reverse());
+    const n = Math.min(wanted, count);
+    reply.array(n);
+    for (let i = 0; i < n; i++) {
+      const index = shifted(next, args.count === 4 ? -1 - i : i - n);
+      replyValue(reply, array.get(index < 0 ? shifted(index, length) : index));
+    }
   },
 
   /**
@@ -97,7 +99,7 @@ export const arrayReads: Record<string, Handler> = {
     const integers = Object.entries({
       count,
       len: length,
-      'next-insert-index': next > INDEX_MAX ? 0 : next,
+      'next-insert-index': isBeyondMax(next) ? 0 : next,
       slices: slices.length,
       'directory-size': slices.length,
       'super-dir-entries': 0,
@@ -114,7 +116,7 @@ export const arrayReads: Record<string, Handler> = {
     reply.map(integers.length + averages.length);
     for (const [name, n] of integers) {
       reply.bulkText(name);
-      replyIndex(reply, BigInt(n));
+      replyIndex(reply, n);
     }
     for (const [name, n] of averages) {
       reply.bulkText(name);
@@ -123,7 +125,7 @@ export const arrayReads: Record<string, Handler> = {
   },
 };
 
-function replyValues(reply: ReplyWriter, array: SparseArray, indexes: readonly bigint[]): void {
-  reply.array(indexes.length);
-  for (const index of indexes) replyValue(reply, array.get(index));
+function replyValue(reply: ReplyWriter, value: ByteRange | undefined): void {
+  if (value === undefined) reply.nil();
+  else reply.bulk(value.buf, value.off, value.len);
 }

@@ -3,6 +3,7 @@
  * (Thompson, 1968), and all of its active states advance together, one byte at a time. So the time
  * is linear in the length of the value, and a long match can yield between two bytes.
  */
+import type { ByteRange } from '../../datastructs/memory/byte-store.js';
 import type { Work } from '../../datastructs/work.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { Re2Parser } from './re2-parser.js';
@@ -42,8 +43,8 @@ class State {
 
 export function regexTest(
   pattern: Buffer,
-  { nocase }: { nocase: boolean },
-): (value: Buffer) => Work<boolean> {
+  nocase: boolean,
+): (value: ByteRange) => boolean | Work<boolean> {
   if (pattern.length === 0) throw EMPTY;
   if (pattern.length > SIZE_MAX) throw TOO_LONG;
   const automaton = new Automaton(parseRegex(pattern.toString('latin1'), nocase));
@@ -67,6 +68,10 @@ function parseRegex(source: string, nocase: boolean): Regex {
 
 class Automaton {
   private readonly start: State;
+  private readonly firstBytes: Uint8Array;
+  private readonly beginsInside: boolean;
+  /** The position in the value. */
+  private at = 0;
   private nodes = 0;
   private step = 0;
   private visits = 0;
@@ -77,24 +82,50 @@ class Automaton {
 
   constructor(regex: Regex) {
     this.start = this.compile(regex, new State(undefined));
+    this.firstBytes = firstBytesOf(this.start);
+    this.beginsInside = this.firstBytes.includes(1);
   }
 
-  /** Whether the pattern matches anywhere in the value. */
-  *finds(value: Buffer): Work<boolean> {
-    for (let at = 0; at <= value.length; at++) {
-      if (this.acceptsAt(value, at)) return true;
-      if (this.visits < STEP_VISITS) continue;
-      this.visits = 0;
+  /** Whether the pattern matches anywhere in the value. A match that must yield copies the value. */
+  finds(value: ByteRange): boolean | Work<boolean> {
+    const { buf, off, len } = value;
+    this.at = 0;
+    return this.advance(value) ?? this.finish(new Uint8Array(buf.subarray(off, off + len)));
+  }
+
+  private *finish(buf: Uint8Array): Work<boolean> {
+    for (;;) {
       yield;
+      this.visits = 0;
+      const result = this.advance({ buf, off: 0, len: buf.length });
+      if (result !== undefined) return result;
     }
-    return false;
+  }
+
+  /** @returns undefined if it is time to yield */
+  private advance(value: ByteRange): boolean | undefined {
+    const { buf, off, len } = value;
+    const { firstBytes } = this;
+    let { at } = this;
+    for (; at <= len && this.visits < STEP_VISITS; at++) {
+      if (at > 0 && this.pending.length === 0) {
+        if (!this.beginsInside) return false;
+        const from = at;
+        const end = Math.min(len, at + STEP_VISITS);
+        while (at < end && firstBytes[buf[off + at]!] === 0) at++;
+        this.visits += (at - from) >> 3;
+      }
+      if (this.acceptsAt(value, at)) return true;
+    }
+    this.at = at;
+    return at > len ? false : undefined;
   }
 
   /** Visits the states that are active before byte `at`, and advances those that consume it. */
-  private acceptsAt(value: Buffer, at: number): boolean {
+  private acceptsAt(value: ByteRange, at: number): boolean {
     const { advanced, pending } = this;
     const step = ++this.step;
-    const byte = at < value.length ? value[at]! : -1;
+    const byte = at < value.len ? value.buf[value.off + at]! : -1;
     for (let state: State | undefined = this.start; state; state = pending.pop()) {
       if (state.reachedIn === step) continue;
       state.reachedIn = step;
@@ -147,15 +178,28 @@ class Automaton {
   }
 }
 
+/** Marks each byte before which a match may begin, other than at the start of the value. */
+function firstBytesOf(start: State): Uint8Array {
+  const bytes = Buffer.allocUnsafe(256).fill(0);
+  const states = new Set([start]);
+  for (const { assertion, next, other, set } of states) {
+    if (next === undefined) return bytes.fill(1);
+    if (set !== undefined) for (let b = 0; b < bytes.length; b++) bytes[b]! |= set[b]!;
+    else if (assertion !== '^') states.add(next);
+    if (other !== undefined) states.add(other);
+  }
+  return bytes;
+}
+
 /** As in Redis, both ends of the value are word boundaries for `b` and `B`. */
-function holds(assertion: Assertion, value: Buffer, at: number): boolean {
-  const isEnd = at === value.length;
+function holds(assertion: Assertion, { buf, off, len }: ByteRange, at: number): boolean {
+  const isEnd = at === len;
   if (assertion === '^') return at === 0;
   if (assertion === '$') return isEnd;
-  if (assertion === 'lineStart') return at === 0 || value[at - 1] === NEWLINE;
-  if (assertion === 'lineEnd') return isEnd || value[at] === NEWLINE;
-  const before = at === 0 ? 0 : WORD_BYTES[value[at - 1]!]!;
-  const after = isEnd ? 0 : WORD_BYTES[value[at]!]!;
+  if (assertion === 'lineStart') return at === 0 || buf[off + at - 1] === NEWLINE;
+  if (assertion === 'lineEnd') return isEnd || buf[off + at] === NEWLINE;
+  const before = at === 0 ? 0 : WORD_BYTES[buf[off + at - 1]!]!;
+  const after = isEnd ? 0 : WORD_BYTES[buf[off + at]!]!;
   if (assertion === '<') return before < after;
   if (assertion === '>') return before > after;
   if (assertion === 'noWordEdge') return before === after;

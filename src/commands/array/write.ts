@@ -1,11 +1,13 @@
 /** The commands that change an array. */
 
-import { INDEX_MAX, SparseArray } from '../../keyspace/array/sparse-array.js';
+import { INDEX_MAX, isBeyondMax, shifted, wrapped } from '../../keyspace/array/array-index.js';
+import { SparseArray } from '../../keyspace/array/sparse-array.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
+import { narrow } from '../../text/int64.js';
 import type { Handler } from '../declare/declare.js';
 import { valueAt } from '../declare/lookup.js';
 import { parseIndex, parseIndexes, replyIndex } from './lookup.js';
@@ -18,11 +20,12 @@ const NO_SIZE = new ReplyError('ERR size must be positive');
 export const arrayWrites: Record<string, Handler> = {
   arset(call) {
     const { args } = call;
-    let index = parseIndex(args, 2);
-    if (index + BigInt(args.count - 4) > INDEX_MAX) throw OVERFLOW;
+    const first = parseIndex(args, 2);
+    if (isBeyondMax(shifted(first, args.count - 4))) throw OVERFLOW;
     fill(call, args.count - 3, (array) => {
       const { count } = array;
-      for (let i = 3; i < args.count; i++) array.set(index++, args.buf, args.off(i), args.len(i));
+      for (let i = 3; i < args.count; i++)
+        array.set(shifted(first, i - 3), args.buf, args.off(i), args.len(i));
       call.reply.int(array.count - count);
     });
   },
@@ -42,24 +45,23 @@ export const arrayWrites: Record<string, Handler> = {
   arinsert(call) {
     const { args } = call;
     fill(call, args.count - 2, (array) => {
-      if (array.next + BigInt(args.count - 3) > INDEX_MAX) throw INSERT_OVERFLOW;
-      for (let i = 2; i < args.count; i++)
-        array.set(array.next++, args.buf, args.off(i), args.len(i));
-      replyIndex(call.reply, array.next - 1n);
+      if (isBeyondMax(shifted(array.next, args.count - 3))) throw INSERT_OVERFLOW;
+      for (let i = 2; i < args.count; i++) array.setNext(args.buf, args.off(i), args.len(i));
+      replyIndex(call.reply, shifted(array.next, -1));
     });
   },
 
   arring(call) {
     const { args } = call;
-    const size = args.int64(2, BAD_SIZE);
-    if (size < 1n) throw NO_SIZE;
+    const size = narrow(args.int64(2, BAD_SIZE));
+    if (size < 1) throw NO_SIZE;
     fill(call, args.count - 3, (array) => {
       array.fitRing(size);
       for (let i = 3; i < args.count; i++) {
-        array.next %= size;
-        array.set(array.next++, args.buf, args.off(i), args.len(i));
+        if (array.next >= size) array.next = wrapped(array.next, size);
+        array.setNext(args.buf, args.off(i), args.len(i));
       }
-      replyIndex(call.reply, array.next - 1n);
+      replyIndex(call.reply, shifted(array.next, -1));
     });
   },
 

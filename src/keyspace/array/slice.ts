@@ -14,13 +14,20 @@ import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { scratch } from '../../datastructs/memory/scratch.js';
 import { readUint32, writeUint32 } from '../../datastructs/memory/uint32.js';
 import { type Piece, type PieceStore, TINY_BYTES } from '../module/pieces.js';
+import type { ArrayIndex } from './array-index.js';
 
 export const SLICE_ELEMENTS = 128;
 const SLICE_BYTES = 8192;
 /** Measured heap sizes: of a slice, and of the buffer of one that is outside the arena. */
-const OBJECT_BYTES = 128;
+const OBJECT_BYTES = 136;
 export const BUFFER_BYTES = 200;
+/** V8 allocates a larger index. */
+const MAX_UNBOXED = 2 ** 31 - 1;
+const BOXED_BYTES = 24;
 const INDEX_BYTES = 8;
+const WORD = 2 ** 32;
+/** The upper word of a safe integer has this many bits. */
+const SAFE_HIGH_BITS = 21;
 const FIRST_INDEXES = 2;
 /** A listpack may have this much spare capacity beyond its own length. */
 const SPARE_BYTES = 256;
@@ -34,6 +41,8 @@ export class Slice implements Piece, ByteStore {
   address = 0;
   capacityBytes = 0;
   count = 0;
+  /** A copy of the highest index, so that a search among slices need not read their blocks. */
+  last: ArrayIndex = 0;
   /** The listpack. */
   readonly range = new ByteRange();
   /** Where the block starts in `range.buf`. */
@@ -51,6 +60,7 @@ export class Slice implements Piece, ByteStore {
       return;
     }
     this.count = original.count;
+    this.last = original.last;
     this.start = original.start;
     Object.assign(this.range, original.range);
     this.reserve(original.indexCapacity, this.range.len);
@@ -58,21 +68,18 @@ export class Slice implements Piece, ByteStore {
 
   /** As if it were outside the arena. */
   get memoryBytes(): number {
-    return OBJECT_BYTES + BUFFER_BYTES + this.capacityBytes;
+    const boxed = this.last > MAX_UNBOXED ? BOXED_BYTES : 0;
+    return OBJECT_BYTES + BUFFER_BYTES + boxed + this.capacityBytes;
   }
 
-  get first(): bigint {
-    return this.indexAt(0);
-  }
-
-  get last(): bigint {
-    return this.indexAt(this.count - 1);
-  }
-
-  indexAt(rank: number): bigint {
+  indexAt(rank: number): ArrayIndex {
     const at = this.start + INDEX_BYTES * rank;
-    INDEX_WORDS[LOW] = readUint32(this.range.buf, at);
-    INDEX_WORDS[HIGH] = readUint32(this.range.buf, at + 4);
+    const low = readUint32(this.range.buf, at) >>> 0;
+    const high = readUint32(this.range.buf, at + 4);
+    if (high === 0) return low;
+    if (high >>> SAFE_HIGH_BITS === 0) return high * WORD + low;
+    INDEX_WORDS[LOW] = low;
+    INDEX_WORDS[HIGH] = high;
     return INDEX[0]!;
   }
 
@@ -86,26 +93,36 @@ export class Slice implements Piece, ByteStore {
   }
 
   /** The position of the first slice whose last index is >= `index`; `slices.length` if none. */
-  static placeOf(slices: readonly Slice[], index: bigint): number {
-    INDEX[0] = index;
+  static placeOf(slices: readonly Slice[], index: ArrayIndex): number {
     let low = 0;
     // The last one comes first, for appending.
     for (let high = slices.length, at = high - 1; low < high; at = (low + high) >>> 1) {
-      if (slices[at]!.compare(slices[at]!.count - 1) < 0) low = at + 1;
+      if (slices[at]!.last < index) low = at + 1;
       else high = at;
     }
     return low;
   }
 
   /** The number of elements whose index is less than `index`. */
-  rank(index: bigint): number {
-    INDEX[0] = index;
+  rank(index: ArrayIndex): number {
+    const found = this.find(index);
+    return found < 0 ? ~found : found;
+  }
+
+  /** The rank of the element with this index. If there is none, the complement of `rank`. */
+  find(index: ArrayIndex): number {
+    setIndex(index);
     let low = 0;
-    for (let high = this.count, at = high - 1; low < high; at = (low + high) >>> 1) {
-      if (this.compare(at) < 0) low = at + 1;
+    let high = this.count;
+    // The first guess is right for a slice without gaps, and for an index outside it.
+    const ahead = (INDEX_WORDS[LOW]! - readUint32(this.range.buf, this.start)) | 0;
+    for (let at = Math.max(0, Math.min(ahead, high - 1)); low < high; at = (low + high) >>> 1) {
+      const order = this.compare(at);
+      if (order === 0) return at;
+      if (order < 0) low = at + 1;
       else high = at;
     }
-    return low;
+    return ~low;
   }
 
   /** Compares an element's index with INDEX: negative, 0 or positive. */
@@ -119,50 +136,39 @@ export class Slice implements Piece, ByteStore {
   }
 
   /** The result is valid until the next call on any slice. */
-  valueAt(rank: number): Uint8Array {
-    lp.read(lp.attach(this).seek(rank));
-    return lp.buf.subarray(lp.off, lp.off + lp.len);
+  valueAt(rank: number): ByteRange {
+    lp.read(this.seek(rank));
+    return lp;
   }
 
-  allValues(): Buffer[] {
-    return lp.attach(this).copies();
-  }
-
-  /** Visits each element in place, without copying. `visit` must not use any slice. */
-  forEach(visit: (index: bigint, buf: Uint8Array, off: number, len: number) => void): void {
-    let rank = 0;
-    for (let p = lp.attach(this).first(); p !== 0; p = lp.next(p)) {
-      lp.read(p);
-      visit(this.indexAt(rank++), lp.buf, lp.off, lp.len);
-    }
-  }
-
-  set(index: bigint, buf: Uint8Array, off = 0, len = buf.length): void {
+  set(index: ArrayIndex, buf: Uint8Array, off: number, len: number): void {
     const { count } = this;
-    const rank = this.rank(index);
-    lp.attach(this);
-    if (rank < count && this.compare(rank) === 0) {
-      lp.replace(lp.seek(rank), buf, off, len);
+    const found = this.find(index);
+    if (found >= 0) {
+      lp.replace(this.seek(found), buf, off, len);
       this.shrinkToFit();
       return;
     }
-    if (rank === count) lp.append(buf, off, len);
-    else lp.insertBefore(lp.seek(rank), buf, off, len);
+    const rank = ~found;
+    if (rank === count) lp.attach(this).append(buf, off, len);
+    else lp.insertBefore(this.seek(rank), buf, off, len);
     if (count === this.indexCapacity) this.reserve(moreIndexes(count), this.valueCapacity);
     if (rank < count) this.shiftIndexes(rank, rank + 1);
+    else this.last = index;
     const at = this.start + INDEX_BYTES * rank;
-    INDEX[0] = index;
+    setIndex(index);
     writeUint32(this.range.buf, at, INDEX_WORDS[LOW]!);
     writeUint32(this.range.buf, at + 4, INDEX_WORDS[HIGH]!);
     this.count++;
   }
 
-  /** Removes the elements with ranks in [from, to). */
+  /** Removes the elements with ranks in [from, to). At least one must remain. */
   remove(from: number, to: number): void {
     if (from === to) return;
-    lp.attach(this).removeRange(from, to - from);
+    lp.remove(this.seek(from), to - from);
     this.shiftIndexes(to, from);
     this.count -= to - from;
+    if (from === this.count) this.last = this.indexAt(from - 1);
     this.shrinkToFit();
   }
 
@@ -201,6 +207,21 @@ export class Slice implements Piece, ByteStore {
     return this.capacityBytes - INDEX_BYTES * this.indexCapacity;
   }
 
+  /**
+   * Attaches `lp`, and returns the position of a value. Every change except an append starts here,
+   * and moves only later values, so `recent` stays true.
+   */
+  private seek(rank: number): number {
+    const ahead = rank - recent.rank;
+    lp.attach(this);
+    if (recent.slice !== this || ahead < -1 || ahead > this.count - rank) {
+      recent.slice = this;
+      recent.position = lp.seek(rank);
+    } else recent.position = ahead < 0 ? lp.prev(recent.position) : lp.skip(recent.position, ahead);
+    recent.rank = rank;
+    return recent.position;
+  }
+
   /** Moves the indexes that start at one rank to another. */
   private shiftIndexes(from: number, to: number): void {
     const { count, range, start } = this;
@@ -222,6 +243,14 @@ export class Slice implements Piece, ByteStore {
   }
 }
 
+function setIndex(index: ArrayIndex): void {
+  if (typeof index === 'bigint') INDEX[0] = index;
+  else {
+    INDEX_WORDS[LOW] = index;
+    INDEX_WORDS[HIGH] = index / WORD;
+  }
+}
+
 /** A slice exceeds SLICE_ELEMENTS by one just before it is split. */
 function moreIndexes(count: number): number {
   return Math.max(Math.min(count + (count >>> 1) + 1, SLICE_ELEMENTS), count + 1);
@@ -229,3 +258,5 @@ function moreIndexes(count: number): number {
 
 // Scratch listpack, shared by all slices.
 const lp = scratch(new Listpack(new HeapBytes()));
+/** The value that was sought last. A command often goes on with its neighbour. */
+const recent = scratch({ slice: undefined as Slice | undefined, rank: 0, position: 0 });

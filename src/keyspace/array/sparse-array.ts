@@ -5,21 +5,19 @@
  *
  * Invariant: no slice is empty, and indexes increase from one slice to the next.
  *
- * While `elements` is being iterated, the list and its slices are copied on write.
+ * During a `longRead`, the list and its slices are copied on write.
  */
 
 import type { Arena } from '../../datastructs/memory/arena.js';
+import type { ByteRange } from '../../datastructs/memory/byte-store.js';
 import type { Work } from '../../datastructs/work.js';
-import { UINT64_MAX } from '../../text/uint64.js';
 import type { ModuleWriter } from '../module/module-value.js';
 import { PiecedValue } from '../module/pieced-value.js';
 import { PieceStore } from '../module/pieces.js';
 import { ARRAY_TYPE } from '../type-of.js';
+import { type ArrayIndex, INDEX_MAX, shifted, wrapped } from './array-index.js';
+import { ArrayCursor } from './cursor.js';
 import { BUFFER_BYTES, Slice } from './slice.js';
-
-export const INDEX_MAX = UINT64_MAX - 1n;
-
-export type ArrayElement = readonly [index: bigint, value: Buffer];
 
 /** Measured heap size of an array without its slices. */
 const ARRAY_BYTES = 256;
@@ -28,7 +26,7 @@ export class SparseArray extends PiecedValue {
   totalBytes = ARRAY_BYTES;
   count = 0;
   /** The index at which ARINSERT and ARRING write next; at most INDEX_MAX + 1. */
-  next = 0n;
+  next: ArrayIndex = 0;
   slices: Slice[] = [];
   /** The slices that no reader has. Undefined until the list itself has been copied. */
   private unshared: WeakSet<Slice> | undefined = undefined;
@@ -61,19 +59,19 @@ export class SparseArray extends PiecedValue {
   }
 
   /** The highest index plus one. */
-  get length(): bigint {
-    return (this.slices.at(-1)?.last ?? -1n) + 1n;
+  get length(): ArrayIndex {
+    return shifted(this.slices.at(-1)?.last ?? -1, 1);
   }
 
   /** The result is valid until the next call on any array. */
-  get(index: bigint): Uint8Array | undefined {
+  get(index: ArrayIndex): ByteRange | undefined {
     const slice = this.slices[Slice.placeOf(this.slices, index)];
     if (slice === undefined) return undefined;
-    const rank = slice.rank(index);
-    return slice.indexAt(rank) === index ? slice.valueAt(rank) : undefined;
+    const rank = slice.find(index);
+    return rank < 0 ? undefined : slice.valueAt(rank);
   }
 
-  set(index: bigint, buf: Uint8Array, off = 0, len = buf.length): void {
+  set(index: ArrayIndex, buf: Uint8Array, off = 0, len = buf.length): void {
     const slices = this.writableSlices();
     let place = Slice.placeOf(this.slices, index);
     if (place === slices.length) {
@@ -87,10 +85,16 @@ export class SparseArray extends PiecedValue {
     this.tally(slice, 1);
   }
 
+  /** Writes at `next`, and advances it. */
+  setNext(buf: Uint8Array, off: number, len: number): void {
+    this.set(this.next, buf, off, len);
+    this.next = shifted(this.next, 1);
+  }
+
   /** Deletes an inclusive range. The bounds may be given in either order. */
-  delete(from: bigint, to: bigint): void {
+  delete(from: ArrayIndex, to: ArrayIndex): void {
     const low = from <= to ? from : to;
-    const end = (from <= to ? to : from) + 1n;
+    const end = shifted(from <= to ? to : from, 1);
     const slices = this.writableSlices();
     const first = Slice.placeOf(slices, low);
     let kept = first;
@@ -114,29 +118,17 @@ export class SparseArray extends PiecedValue {
     if (first > 0) this.joinIfSmall(first - 1);
   }
 
-  /**
-   * Iterates over an inclusive range, in descending order if `from` > `to`. It sees the array as it
-   * was at the first step, even if the array is modified meanwhile.
-   */
-  *elements(from = 0n, to = INDEX_MAX): Generator<ArrayElement> {
-    const { slices } = this;
-    const isUp = from <= to;
-    const [low, high] = isUp ? [from, to] : [to, from];
-    let place = Slice.placeOf(this.slices, from);
-    if (!isUp && (slices[place]?.first ?? UINT64_MAX) > high) place--;
+  /** For a reader that sees no write before it ends. */
+  cursor(from: ArrayIndex = 0, to: ArrayIndex = INDEX_MAX): ArrayCursor {
+    return new ArrayCursor(this.slices, from, to);
+  }
+
+  /** Runs a reader that yields. It sees the array as it was at the first step. */
+  *longRead(from: ArrayIndex, to: ArrayIndex, read: (cursor: ArrayCursor) => Work): Work {
     this.store.addReaders(1);
     this.unshared = undefined;
     try {
-      for (; ; place += isUp ? 1 : -1) {
-        const slice = slices[place];
-        if (slice === undefined || slice.first > high || slice.last < low) return;
-        const values = slice.allValues();
-        const [start, end] = [slice.rank(low), slice.rank(high + 1n)];
-        for (let i = start; i < end; i++) {
-          const rank = isUp ? i : start + end - 1 - i;
-          yield [slice.indexAt(rank), values[rank]!];
-        }
-      }
+      yield* read(this.cursor(from, to));
     } finally {
       this.store.addReaders(-1);
       if (this.store.readers === 0) this.unshared = undefined;
@@ -148,20 +140,21 @@ export class SparseArray extends PiecedValue {
    * after it has wrapped around, is rebuilt from index 0 with its newest elements, back to the
    * first gap.
    */
-  fitRing(size: bigint): void {
+  fitRing(size: ArrayIndex): void {
     const { length, next } = this;
-    const hasComeRound = next > 0n && next < length;
+    const hasComeRound = next > 0 && next < length;
     if (size === length || (size > length && !hasComeRound)) return;
-    const newest = (next + length - 1n) % length;
     const values: Buffer[] = [];
-    for (let age = 0n; age < size && age < length; age++) {
-      const value = this.get((newest + length - age) % length);
+    let index = wrapped(next, length);
+    while (values.length < size && values.length < length) {
+      index = shifted(index === 0 ? length : index, -1);
+      const value = this.get(index);
       if (value === undefined) break;
-      values.push(Buffer.from(value));
+      values.push(Buffer.from(value.buf.subarray(value.off, value.off + value.len)));
     }
-    this.delete(0n, INDEX_MAX);
-    this.next = 0n;
-    for (const value of values.reverse()) this.set(this.next++, value);
+    this.delete(0, INDEX_MAX);
+    this.next = values.length;
+    for (const [i, value] of values.reverse().entries()) this.set(i, value);
   }
 
   copy(arena: Arena): SparseArray {
@@ -174,10 +167,12 @@ export class SparseArray extends PiecedValue {
   /** Used only for the digest: arrays have their own type in RDB files. */
   *save(out: ModuleWriter): Work {
     out.unsigned(this.next);
-    for (const [index, value] of this.elements()) {
-      out.unsigned(index);
-      yield* out.longString(value);
-    }
+    yield* this.longRead(0, INDEX_MAX, function* (cursor) {
+      while (cursor.next()) {
+        out.unsigned(cursor.index);
+        yield* out.longString(cursor.copyValue());
+      }
+    });
   }
 
   private writableSlices(): Slice[] {
@@ -207,7 +202,10 @@ export class SparseArray extends PiecedValue {
     this.tally(slices[place]!, -1);
     this.tally(next, -1);
     const slice = this.writableAt(place);
-    for (const [rank, value] of next.allValues().entries()) slice.set(next.indexAt(rank), value);
+    for (const cursor = new ArrayCursor([next], 0, next.last); cursor.next(); ) {
+      const { buf, off, len } = cursor.value();
+      slice.set(cursor.index, buf, off, len);
+    }
     slices.splice(place + 1, 1);
     this.store.drop(next);
     this.tally(slice, 1);

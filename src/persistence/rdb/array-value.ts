@@ -5,10 +5,12 @@
  */
 
 import type { Work } from '../../datastructs/work.js';
-import { INDEX_MAX, SparseArray } from '../../keyspace/array/sparse-array.js';
+import { type ArrayIndex, INDEX_MAX, shifted } from '../../keyspace/array/array-index.js';
+import { SparseArray } from '../../keyspace/array/sparse-array.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { formatDouble } from '../../text/double.js';
+import { narrow } from '../../text/int64.js';
 import type { ChunkWriter } from './chunk-writer.js';
 import type { RdbInput } from './input.js';
 import type { LoadContext } from './load-context.js';
@@ -21,14 +23,13 @@ const ELEMENT_BYTES = 3;
 
 export function* writeArray(out: ChunkWriter, limit: StepLimit, array: SparseArray): Work {
   out.count(array.count);
-  out.count(array.next === 0n ? 0 : 1);
-  if (array.next > 0n) out.countSigned(array.next - 1n);
-  for (const slice of array.slices) {
-    slice.forEach((index, buf, off, len) => {
-      out.countSigned(index <= Number.MAX_SAFE_INTEGER ? Number(index) : index);
-      out.count(Tag.String);
-      out.string(buf, off, len);
-    });
+  out.count(array.next === 0 ? 0 : 1);
+  if (array.next > 0) out.countSigned(shifted(array.next, -1));
+  for (const cursor = array.cursor(); cursor.next(); ) {
+    const { buf, off, len } = cursor.value();
+    out.countSigned(cursor.index);
+    out.count(Tag.String);
+    out.string(buf, off, len);
     if (out.length >= limit.at) yield;
   }
 }
@@ -48,7 +49,7 @@ export class ArrayLoader implements ValueLoader {
       const count = input.elements(ELEMENT_BYTES);
       const flag = input.count();
       if (flag > 1) throw input.fault(`unknown array flag ${flag}`);
-      if (flag === 1) array.next = readIndex(input) + 1n;
+      if (flag === 1) array.next = shifted(readIndex(input), 1);
       this.left = count;
     }
     for (; this.left > 0; this.left--) {
@@ -82,8 +83,8 @@ export class ArrayLoader implements ValueLoader {
   }
 }
 
-function readIndex(input: RdbInput): bigint {
+function readIndex(input: RdbInput): ArrayIndex {
   const index = BigInt.asUintN(64, input.signedExact());
   if (index > INDEX_MAX) throw input.fault('invalid array index');
-  return index;
+  return narrow(index);
 }

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { arrayCommands } from '../../../src/commands/array/index.js';
 import { Arena } from '../../../src/datastructs/memory/arena.js';
 import { SparseArray } from '../../../src/keyspace/array/sparse-array.js';
+import { narrow } from '../../../src/text/int64.js';
 import { describeModuleType, describeReplies } from '../../support/module-type.js';
 
 const LAST = 2n ** 64n - 2n;
@@ -54,6 +55,9 @@ describeReplies(
     ['ARINSERT k y z', '-ERR insert index overflow'],
     ['ARINSERT k z', `"${LAST}"`, `(${LAST}`],
     ['ARNEXT k', 'null-bulk'],
+    [`AROP k ${LAST} 0 USED`, ':3'],
+    [`ARGETRANGE k ${LAST - 1n} ${LAST}`, '[null-bulk "z"]'],
+    ['ARLASTITEMS k 2 REV', '["z" null-bulk]'],
   ],
   arrayCommands,
 );
@@ -81,8 +85,27 @@ describeModuleType({
   ],
 });
 
-test('SparseArray matches a Map model under random writes and deletions', () => {
-  const index = fc.bigInt(0n, 900n);
+function* elements(array: SparseArray, from: bigint, to: bigint) {
+  let element: unknown;
+  const steps = array.longRead(narrow(from), narrow(to), function* (cursor) {
+    while (cursor.next()) {
+      element = [cursor.index, cursor.copyValue()];
+      yield;
+    }
+  });
+  while (!steps.next().done) yield element;
+}
+
+function textAt(array: SparseArray, index: bigint) {
+  const value = array.get(narrow(index));
+  return value && String(Buffer.from(value.buf.subarray(value.off, value.off + value.len)));
+}
+
+/** Indexes change their representation at each of these powers. */
+const BASES = [0n, 2n ** 31n - 500n, 2n ** 32n - 500n, 2n ** 53n - 500n, LAST - 1099n];
+
+test.each(BASES)('SparseArray matches a Map under random changes from index %s', (base) => {
+  const index = fc.bigInt(base, base + 900n);
   const step = fc.tuple(
     index,
     fc.nat(200),
@@ -99,22 +122,24 @@ test('SparseArray matches a Map model under random writes and deletions', () => 
       const unfinished: [rest: Iterable<unknown>, expected: string][] = [];
       for (const [first, count, text, from, to, deletes] of steps) {
         for (let i = first; i < first + BigInt(count); i++) {
-          array.set(i, Buffer.from(text + i));
+          array.set(narrow(i), Buffer.from(text + i));
           model.set(i, text + i);
         }
         const within = [...model]
           .filter(([i]) => (i - from) * (i - to) <= 0n)
           .sort(([a], [b]) => Number((a - b) * (to - from)));
-        expect([...array.elements(from, to)].join()).toBe(within.join());
+        expect([...elements(array, from, to)].join()).toBe(within.join());
         if (count % 3 === 0) {
-          const rest = array.elements(from, to);
+          const rest = elements(array, from, to);
           rest.next();
           unfinished.push([rest, within.slice(1).join()]);
         }
         if (deletes) {
-          array.delete(from, to);
+          array.delete(narrow(from), narrow(to));
           for (const [i] of within) model.delete(i);
         }
+        const near = [from, to, first].flatMap((i) => [i, i + 2n, i + 1n, i + 1n, i + 70n]);
+        expect(near.map((i) => textAt(array, i))).toEqual(near.map((i) => model.get(i)));
         expect(array.count).toBe(model.size);
       }
       array.delete(0n, LAST);

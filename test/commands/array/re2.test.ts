@@ -20,8 +20,11 @@ const ELEMENTS = String.raw`a b . ^ $ | a* (b|)+? .{2} (?i) (?-s) (?m) (?U) \A \
   \pL \xe9 [\d] [^\]a] \Qa.\E? a{,2}`.split(/\s+/);
 
 function found(source: string, nocase = false): string[] {
-  const matches = regexTest(Buffer.from(source, 'latin1'), { nocase });
-  return VALUES.filter((value) => atOnce(matches(Buffer.from(value, 'latin1'))));
+  const matches = regexTest(Buffer.from(source, 'latin1'), nocase);
+  return VALUES.filter((value) => {
+    const result = matches({ buf: Buffer.from(`a${value}b`, 'latin1'), off: 1, len: value.length });
+    return typeof result === 'boolean' ? result : atOnce(result);
+  });
 }
 
 function expectRe2Meaning(source: string, nocase: boolean): void {
