@@ -113,12 +113,10 @@ function deleteAndReply(call: Call, e: number): void {
   call.reply.int(e === 0 ? 0 : 1);
 }
 
-let hash: ((bytes: Uint8Array) => bigint) | undefined;
+let hash: ((buf: Uint8Array, off: number, len: number) => bigint) | undefined;
 
 function digestOf(db: Database, e: number): string {
   hash ??= onDemand(xxh3);
   db.open(e);
-  return hash(db.buf.subarray(db.off, db.off + db.len))
-    .toString(16)
-    .padStart(DIGEST_LENGTH, '0');
+  return hash(db.buf, db.off, db.len).toString(16).padStart(DIGEST_LENGTH, '0');
 }

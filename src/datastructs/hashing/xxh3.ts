@@ -4,17 +4,19 @@
  *
  * Source: https://github.com/Cyan4973/xxHash/blob/dev/doc/xxhash_spec.md
  */
-const SECRET = viewOf(
-  Buffer.from(
-    'b8fe6c3923a44bbe7c01812cf721ad1cded46de9839097db7240a4a4b7b3671f' +
-      'cb79e64eccc0e578825ad07dccff7221b8084674f743248ee03590e6813a264c' +
-      '3c2852bb91c300cb88d0658b1b532ea371644897a20df94e3819ef46a9deacd8' +
-      'a8fa763fe39c343ff9dcbbc7c70b4f1d8a51e04bcdb45931c89f7ec9d9787364' +
-      'eac5ac8334d3ebc3c581a0fffa1363eb170ddd51b7f0da49d316552629d4689e' +
-      '2b16be587d47a1fc8ff8b8d17ad031ce45cb3a8f95160428afd7fbcabb4b407e',
-    'hex',
-  ),
+import { LazyKernels } from '../simd/lazy-kernels.js';
+import { startXxh3Kernels } from '../simd/xxh3.js';
+
+const SECRET_BYTES = Buffer.from(
+  'b8fe6c3923a44bbe7c01812cf721ad1cded46de9839097db7240a4a4b7b3671f' +
+    'cb79e64eccc0e578825ad07dccff7221b8084674f743248ee03590e6813a264c' +
+    '3c2852bb91c300cb88d0658b1b532ea371644897a20df94e3819ef46a9deacd8' +
+    'a8fa763fe39c343ff9dcbbc7c70b4f1d8a51e04bcdb45931c89f7ec9d9787364' +
+    'eac5ac8334d3ebc3c581a0fffa1363eb170ddd51b7f0da49d316552629d4689e' +
+    '2b16be587d47a1fc8ff8b8d17ad031ce45cb3a8f95160428afd7fbcabb4b407e',
+  'hex',
 );
+const SECRET = viewOf(SECRET_BYTES);
 const P32_1 = 0x9e3779b1n;
 const P32_2 = 0x85ebca77n;
 const P32_3 = 0xc2b2ae3dn;
@@ -28,8 +30,17 @@ const MIX_2 = 0x9fb21c651e98df25n;
 const LANES = 8;
 const STRIPE_BYTES = 64;
 const BLOCK_BYTES = 1024;
+const FIRST_LANES = BigUint64Array.of(P32_3, P64_1, P64_2, P64_3, P64_4, P32_2, P64_5, P32_1);
+const SCALAR_BYTES = 16_384;
 
-export function xxh3(bytes: Uint8Array): bigint {
+const kernels = new LazyKernels(() => startXxh3Kernels(SECRET_BYTES, FIRST_LANES), SCALAR_BYTES);
+
+export function xxh3(buf: Uint8Array, off = 0, len = buf.length): bigint {
+  const kernel = len > 16 ? kernels.for(len) : undefined;
+  return kernel?.(buf, off, len) ?? scalarXxh3(buf.subarray(off, off + len));
+}
+
+export function scalarXxh3(bytes: Uint8Array): bigint {
   const { length } = bytes;
   const input = viewOf(bytes);
   if (length === 0) return avalancheOf64(secret(56) ^ secret(64));
@@ -78,7 +89,7 @@ function upTo240(input: DataView, length: number): bigint {
 }
 
 function inBlocks(input: DataView, length: number): bigint {
-  const lanes = BigUint64Array.of(P32_3, P64_1, P64_2, P64_3, P64_4, P32_2, P64_5, P32_1);
+  const lanes = FIRST_LANES.slice();
   const sums = new Float64Array(2 * LANES);
   const lastStripe = length - STRIPE_BYTES;
   for (let block = 0; block < length; block += BLOCK_BYTES) {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { xxh3 } from '../../../src/datastructs/hashing/xxh3.js';
+import { scalarXxh3, xxh3 } from '../../../src/datastructs/hashing/xxh3.js';
 
 test('XXH3 gives what libxxhash 0.8.1 gives, at every length up to the third block', () => {
   const bytes = Uint8Array.from({ length: 2200 }, (_, i) => (i * i + i * 131 + 7) % 251);
@@ -7,4 +7,12 @@ test('XXH3 gives what libxxhash 0.8.1 gives, at every length up to the third blo
   for (let length = 0; length < bytes.length; length++) all ^= xxh3(bytes.subarray(0, length));
   expect(all).toBe(0x4b4287397ce699fan);
   expect(xxh3(Buffer.alloc(5001, 0xff).subarray(1))).toBe(0xeecab76e201cf173n);
+});
+
+test('the kernels equal their twins, also where the input is cut into pieces', () => {
+  const bytes = Uint8Array.from({ length: 50_000 }, (_, i) => (i * i + i * 131 + 7) % 65_521);
+  // The first length starts the kernels.
+  for (const first of [49_100, 32_700, 16_300, 900, 0])
+    for (let len = first; len < first + 260; len++)
+      expect(xxh3(bytes, 3, len)).toBe(scalarXxh3(bytes.subarray(3, 3 + len)));
 });

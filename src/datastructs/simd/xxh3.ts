@@ -1,0 +1,49 @@
+/**
+ * Runs the kernels of ./assembly/xxh3.ts. The input is copied to their memory in pieces that stay in the CPU's
+ * cache.
+ *
+ *     memory   [ secret | lanes | piece ]
+ */
+import { embeddedFile } from '../../platform/embedded.js';
+import { copyBytes } from '../memory/move-bytes.js';
+import { Program } from './program.js';
+
+interface Kernels {
+  hashShort(input: number, n: number): bigint;
+  addBlocks(input: number, n: number): void;
+  finish(input: number, n: number, length: number): bigint;
+}
+
+const LANES_AT = 192;
+const PIECE_AT = 256;
+const PIECE_BYTES = 16_384;
+/** The last piece must have a whole stripe, so it may be that much longer. */
+const LAST_PIECE_BYTES = PIECE_BYTES + 64;
+const SHORT_BYTES = 240;
+
+/** Hashes more than 16 bytes. */
+type Hash = (buf: Uint8Array, off: number, len: number) => bigint;
+
+export function startXxh3Kernels(secret: Uint8Array, lanes: BigUint64Array): Hash | undefined {
+  const program = new Program<Kernels>(() => embeddedFile('build/kernels/xxh3.txt'));
+  const instance = program.start(PIECE_AT + LAST_PIECE_BYTES);
+  if (instance === undefined) return undefined;
+  const { buffer, kernels } = instance;
+  const memory = new Uint8Array(buffer);
+  const firstLanes = Buffer.alloc(lanes.byteLength);
+  for (const [i, lane] of lanes.entries()) firstLanes.writeBigUInt64LE(lane, 8 * i);
+  memory.set(secret);
+  return (buf, off, len) => {
+    let at = off;
+    let rest = len;
+    memory.set(firstLanes, LANES_AT);
+    for (; rest > LAST_PIECE_BYTES; at += PIECE_BYTES, rest -= PIECE_BYTES) {
+      copyBytes(buf, at, PIECE_BYTES, memory, PIECE_AT);
+      kernels.addBlocks(PIECE_AT, PIECE_BYTES);
+    }
+    copyBytes(buf, at, rest, memory, PIECE_AT);
+    const hash =
+      len <= SHORT_BYTES ? kernels.hashShort(PIECE_AT, len) : kernels.finish(PIECE_AT, rest, len);
+    return BigInt.asUintN(64, hash);
+  };
+}
