@@ -5,7 +5,8 @@
  * cause of a failure: the given password is always hashed, and compared with all of the user's
  * digests.
  */
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { timingSafeEqual } from 'node:crypto';
+import { hashOnce } from '../../platform/hash-once.js';
 import { USER_FLAGS, type UserFlag } from '../api/acl.js';
 import type { AclUser } from '../api/client.js';
 import { RULE_BYTES, RuleSet } from './rule-set.js';
@@ -105,17 +106,22 @@ export class User extends RuleSet implements AclUser {
   }
 }
 
+const DIGEST_BYTES = 32;
+
 /** The stored form of a password. */
-export function passwordDigest(password: Uint8Array): Buffer {
-  return createHash('sha256').update(password).digest();
+export function passwordDigest(password: Uint8Array, digest = Buffer.alloc(DIGEST_BYTES)): Buffer {
+  digest.write(hashOnce('sha256', password), 'latin1');
+  return digest;
 }
 
+/** Receives the digest of each login. */
+const ATTEMPT = Buffer.alloc(DIGEST_BYTES);
 /** A dummy digest for unknown users and users without a password, to keep the timing equal. */
-const NO_DIGESTS = [Buffer.alloc(32)];
+const NO_DIGESTS = [Buffer.alloc(DIGEST_BYTES)];
 
 /** Whether this password authenticates this user. */
 export function mayLogIn(user: User | undefined, password: Uint8Array): boolean {
-  const digest = passwordDigest(password);
+  const digest = passwordDigest(password, ATTEMPT);
   const known = user !== undefined && user.passwords.length > 0 ? user.passwords : NO_DIGESTS;
   let isEqual = false;
   for (const other of known) if (timingSafeEqual(digest, other)) isEqual = true;

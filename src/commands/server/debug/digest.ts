@@ -6,7 +6,7 @@
  *
  * Source: the comments on xorDigest and mixDigest in Redis's debug.c
  */
-import crypto from 'node:crypto';
+import { hashOnce } from '../../../platform/hash-once.js';
 
 const SIZE = 20;
 
@@ -15,14 +15,14 @@ export class Digest {
 
   /** Adds data or another digest, independently of order. */
   add(data: Uint8Array | Digest): void {
-    const hash = sha1(data instanceof Digest ? data.bytes : data);
+    const hash = hashOnce('sha1', data instanceof Digest ? data.bytes : data);
     for (let i = 0; i < SIZE; i++) this.bytes[i]! ^= hash.charCodeAt(i);
   }
 
   /** Adds data so that the result depends on the order. */
   mix(data: Uint8Array): void {
     this.add(data);
-    const hash = sha1(this.bytes);
+    const hash = hashOnce('sha1', this.bytes);
     for (let i = 0; i < SIZE; i++) this.bytes[i] = hash.charCodeAt(i);
   }
 
@@ -35,13 +35,4 @@ export class Digest {
   toString(): string {
     return this.bytes.toString('hex');
   }
-}
-
-/** The faster crypto.hash exists since Node.js 20.12. */
-const hasOneShot = typeof crypto.hash === 'function';
-
-/** @returns the bytes as a latin1 string, since allocating a Buffer takes longer than a short hash */
-function sha1(data: Uint8Array): string {
-  if (hasOneShot) return crypto.hash('sha1', data, 'binary');
-  return crypto.createHash('sha1').update(data).digest('binary');
 }
