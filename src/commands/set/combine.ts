@@ -124,6 +124,7 @@ function isWithoutRepeats(set: Source): boolean {
 }
 
 function addAll(result: FreeSet, set: StoredSet): void {
+  if (set.kind !== Kind.SetIntset) result.expectAdds(result.size + set.size);
   for (set.rewind(); set.next(); ) result.add(set.buf, set.off, set.len, set.hash);
 }
 

@@ -12,6 +12,9 @@ import { Kind } from '../kinds.js';
 import type { DictSet } from './dict-set.js';
 import { maxIntset, SetValue } from './set-value.js';
 
+/** With fewer members, linear searches take less time than allocating the finder's table. */
+const MIN_INDEXED = 64;
+
 export class FreeSet extends SetValue {
   /** Bytes of the intset or listpack. */
   bytes: HeapBytes;
@@ -30,6 +33,11 @@ export class FreeSet extends SetValue {
     else Listpack.init(bytes);
   }
 
+  /** Prepares for this many calls of `add`, some of which may repeat a member. */
+  expectAdds(count: number): void {
+    if (count >= MIN_INDEXED) this.finder.expect(count);
+  }
+
   /** Converts to an intset if the size allows it. All members must be integers. */
   preferIntset(): void {
     if (this.kind === Kind.SetIntset || this.size > maxIntset(this.db)) return;
@@ -41,6 +49,7 @@ export class FreeSet extends SetValue {
       intset.add();
     }
     this.dispose();
+    this.finder.reset();
     this.kind = Kind.SetIntset;
     this.take(bytes);
   }
@@ -59,6 +68,11 @@ export class FreeSet extends SetValue {
   dispose(): void {
     if (this.table !== undefined) this.db.discarded.add(this.table.dispose());
     this.table = undefined;
+  }
+
+  /** Every member came through `add`. */
+  protected override hasDuplicates(): boolean {
+    return false;
   }
 
   protected adoptListpack(kind: number, bytes: HeapBytes): void {
