@@ -38,7 +38,9 @@ export function parseId(args: Args, i: number, id = new StreamId()): StreamId {
 }
 
 export function parseIdList(args: Args, first: number, count: number): StreamId[] {
-  return Array.from({ length: count }, (_, k) => parseId(args, first + k));
+  const ids: StreamId[] = [];
+  for (let i = first; i < first + count; i++) ids.push(parseId(args, i));
+  return ids;
 }
 
 /** Parses argument `i` into `id`. @returns whether it is a valid ID */

@@ -26,11 +26,11 @@ const NO_IDS = new ReplyError('ERR syntax error, expected IDS keyword');
 const BAD_RETRY_COUNT = new ReplyError('ERR Invalid RETRYCOUNT value, must be >= 0');
 
 /** How each mode changes the delivery count. */
-const MODES = new Map<string, (count: Counter) => Counter>([
-  ['SILENT', (count) => (count > 0 ? minus(count, 1) : 0)],
-  ['FAIL', (count) => count],
-  ['FATAL', () => INT64_MAX],
-]);
+const MODES = Object.entries<(count: Counter) => Counter>({
+  SILENT: (count) => (count > 0 ? minus(count, 1) : 0),
+  FAIL: (count) => count,
+  FATAL: () => INT64_MAX,
+});
 
 export const xnack: CommandSpec = {
   name: 'xnack',
@@ -69,7 +69,7 @@ export const xnack: CommandSpec = {
 };
 
 function parseOptions(args: Args) {
-  let recount = [...MODES].find(([word]) => args.is(3, word))?.[1];
+  let recount = MODES.find(([word]) => args.is(3, word))?.[1];
   if (recount === undefined) throw BAD_MODE;
   let first = 0;
   let count = 0;

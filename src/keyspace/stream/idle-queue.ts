@@ -14,6 +14,7 @@ import { Rax } from '../../datastructs/rax/rax.js';
 import type { StreamHome } from './home.js';
 import {
   deliveryTime,
+  NEVER_QUEUED,
   NO_CONSUMER,
   pendingConsumer,
   pendingSequence,
@@ -38,6 +39,7 @@ export class IdleQueue {
   add(id: Uint8Array, address: number): void {
     if (!this.hasAll && this.isOwned(address)) return;
     this.sequence = (this.sequence + 1) | 0;
+    if (this.sequence === NEVER_QUEUED) this.sequence++;
     setPendingSequence(this.home.arena, address, this.sequence);
     this.rax.set(this.keyOf(id, address), 0, KEY_BYTES, 0);
   }
@@ -53,6 +55,7 @@ export class IdleQueue {
   }
 
   remove(id: Uint8Array, address: number): void {
+    if (pendingSequence(this.home.arena, address) === NEVER_QUEUED) return;
     this.rax.remove(this.keyOf(id, address), 0, KEY_BYTES);
   }
 

@@ -25,6 +25,8 @@ const CONSUMER = 4;
 const SEQUENCE = 5;
 /** The consumer index of an entry without an owner. */
 export const NO_CONSUMER = -1;
+/** The sequence number of an entry that has not been in an IdleQueue. */
+export const NEVER_QUEUED = 0;
 
 /** Allocates a PEL entry with one delivery, at `nowMs`. @returns its address */
 export function addPending(arena: Arena, consumer: number, nowMs: number): number {
@@ -32,6 +34,7 @@ export function addPending(arena: Arena, consumer: number, nowMs: number): numbe
   setDeliveryTime(arena, address, nowMs);
   setDeliveries(arena, address, 1);
   setPendingConsumer(arena, address, consumer);
+  setPendingSequence(arena, address, NEVER_QUEUED);
   return address;
 }
 
@@ -49,7 +52,7 @@ export function deliveryTime(arena: Arena, address: number): number {
 export function setDeliveryTime(arena: Arena, address: number, ms: number): void {
   const words = arena.words[address >>> SEGMENT_SHIFT]!;
   const at = ((address & SEGMENT_MASK) << 1) + TIME;
-  words[at] = ms % WORD;
+  words[at] = ms;
   words[at + 1] = Math.floor(ms / WORD);
 }
 
@@ -67,7 +70,7 @@ export function setDeliveries(arena: Arena, address: number, count: Counter): vo
   const words = arena.words[address >>> SEGMENT_SHIFT]!;
   const at = ((address & SEGMENT_MASK) << 1) + COUNT;
   if (typeof count === 'number') {
-    words[at] = count % WORD;
+    words[at] = count;
     words[at + 1] = Math.floor(count / WORD);
   } else {
     words[at] = Number(BigInt.asIntN(32, count));
