@@ -197,7 +197,9 @@ export function requestOf(command, family, size, reach, repeated = []) {
       return Array.from({ length: times }, (_, n) => [...tokenAt(n), ...wordsOf(arg, n)]).flat();
     });
 
-  return [...command.name.split('|'), ...spell(command.args)];
+  // Redis runs each VSIM in a new thread, and the CPU time of a thread that has ended is not counted.
+  const options = command.name.toLowerCase() === 'vsim' ? ['NOTHREAD'] : [];
+  return [...command.name.split('|'), ...spell(command.args), ...options];
 }
 
 /**

@@ -129,17 +129,24 @@ class Search {
   *run(): Work<Match[]> {
     const { elements, options } = this;
     const { changes } = elements;
-    const matches = new Map<string, Match>();
-    for (const { id } of yield* this.candidates()) {
-      if (matches.size === options.count) break;
+    const maxDistance = 2 * Math.fround(options.epsilon);
+    const matches: Match[] = [];
+    // After a change, an ID may belong to another element, and an element may have had two IDs.
+    let names: Set<string> | undefined;
+    for (let { id, distance } of yield* this.candidates()) {
+      if (matches.length === options.count) break;
       if (this.mustYield()) yield;
-      if (changes !== elements.changes && !this.accepts(id)) continue;
+      if (changes !== elements.changes) {
+        names ??= new Set(matches.map(({ name }) => name));
+        if (!this.accepts(id) || names.has(elements.byId[id]!.name)) continue;
+        distance = this.query.distanceTo(id);
+      }
+      if (distance > maxDistance) continue;
       const { name, attribute } = elements.byId[id]!;
-      const distance = this.query.distanceTo(id);
-      if (distance / 2 <= Math.fround(options.epsilon))
-        matches.set(name, { name, attribute, distance });
+      matches.push({ name, attribute, distance });
+      names?.add(name);
     }
-    return [...matches.values()].sort((a, b) => a.distance - b.distance);
+    return names === undefined ? matches : matches.sort((a, b) => a.distance - b.distance);
   }
 
   private *candidates(): Work<Neighbour[]> {
