@@ -7,7 +7,7 @@
  * It keeps no typed array of the block, because that would take more memory than a small slice.
  */
 import { endianness } from 'node:os';
-import { Listpack } from '../../datastructs/listpack.js';
+import { LISTPACK_HEADER_BYTES, Listpack } from '../../datastructs/listpack.js';
 import { blockBytes } from '../../datastructs/memory/arena.js';
 import { ByteRange, type ByteStore, HeapBytes } from '../../datastructs/memory/byte-store.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
@@ -150,7 +150,7 @@ export class Slice implements Piece, ByteStore {
       return;
     }
     const rank = ~found;
-    if (rank === count) lp.attach(this).append(buf, off, len);
+    if (rank === count) this.attach().append(buf, off, len);
     else lp.insertBefore(this.seek(rank), buf, off, len);
     if (count === this.indexCapacity) this.reserve(moreIndexes(count), this.valueCapacity);
     if (rank < count) this.shiftIndexes(rank, rank + 1);
@@ -207,17 +207,22 @@ export class Slice implements Piece, ByteStore {
     return this.capacityBytes - INDEX_BYTES * this.indexCapacity;
   }
 
+  private attach(): Listpack {
+    if (lp.range === this.range) return lp;
+    recent.rank = 0;
+    recent.position = LISTPACK_HEADER_BYTES;
+    return lp.attach(this);
+  }
+
   /**
    * Attaches `lp`, and returns the position of a value. Every change except an append starts here,
    * and moves only later values, so `recent` stays true.
    */
   private seek(rank: number): number {
+    this.attach();
     const ahead = rank - recent.rank;
-    lp.attach(this);
-    if (recent.slice !== this || ahead < -1 || ahead > this.count - rank) {
-      recent.slice = this;
-      recent.position = lp.seek(rank);
-    } else recent.position = ahead < 0 ? lp.prev(recent.position) : lp.skip(recent.position, ahead);
+    if (ahead < -1 || ahead > this.count - rank) recent.position = lp.seek(rank);
+    else recent.position = ahead < 0 ? lp.prev(recent.position) : lp.skip(recent.position, ahead);
     recent.rank = rank;
     return recent.position;
   }
@@ -258,5 +263,5 @@ function moreIndexes(count: number): number {
 
 // Scratch listpack, shared by all slices.
 const lp = scratch(new Listpack(new HeapBytes()));
-/** The value that was sought last. A command often goes on with its neighbour. */
-const recent = scratch({ slice: undefined as Slice | undefined, rank: 0, position: 0 });
+/** The value of `lp` that was sought last. A command often goes on with its neighbour. */
+const recent = { rank: 0, position: LISTPACK_HEADER_BYTES };
