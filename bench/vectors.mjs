@@ -3,7 +3,7 @@
  * of a search index takes. Both servers get the same vectors in paired rounds, so their sets grow together.
  */
 import { Redis } from 'ioredis';
-import { cpuNsWhenIdle, embeddings } from './lib/embeddings.mjs';
+import { cpuNsWhenIdle, embeddings, uniformVectors } from './lib/embeddings.mjs';
 import { GOALS } from './lib/goals.mjs';
 import { medianInterval, paired, ratioCells } from './lib/paired.mjs';
 import { cpuTimeNs, lifetimeCpuNs } from './lib/process-stats.mjs';
@@ -69,7 +69,8 @@ async function send({ pid, redis }, commands) {
 
 /** @param {Side[]} sides @param {string} quantization also the key */
 async function compareSets(sides, quantization) {
-  const next = embeddings(seeded(1), SET.dimensions);
+  const generator = process.env.VECTORS === 'uniform' ? uniformVectors : embeddings;
+  const next = generator(seeded(1), SET.dimensions);
   /** @type {number[][]} */
   const [ours, theirs] = [[], []];
   for (let from = 0; from < SET.vectors; from += BATCH) {

@@ -37,6 +37,10 @@ export function embeddings(random, dimensions) {
   };
 }
 
+/** Vectors without any structure. @type {typeof embeddings} */
+export const uniformVectors = (random, dimensions) => () =>
+  Buffer.from(new Float32Array(dimensions).map(() => random() - 0.5).buffer);
+
 /** @param {number} pid */
 export async function cpuNsWhenIdle(pid) {
   for (;;) {
