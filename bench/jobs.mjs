@@ -5,11 +5,12 @@
 import { GOALS } from './lib/goals.mjs';
 import { paired, ratioCells } from './lib/paired.mjs';
 import { cpuTimeNs } from './lib/process-stats.mjs';
-import { machine, machineLine, misses, table } from './lib/report.mjs';
+import { machine, machineLine, misses, table, thousands } from './lib/report.mjs';
 import { fill } from './lib/run.mjs';
 import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
 import { drive, Template } from './lib/wire.mjs';
 
+const JOB_ROW = 'BullMQ job';
 const JOBS = 1000;
 const AT_ONCE = 50;
 /** Jobs until V8 has optimized the scripts. */
@@ -86,9 +87,9 @@ export async function benchJobs({ rounds, requests = JOBS }) {
       )),
     });
   };
-  await measure('BullMQ job', GOALS.jobRatio, (server) => runJobs(server, requests), {
+  const coldRatio = chosen.test(JOB_ROW) ? await warmUpJobs(respd, redis, requests) : undefined;
+  await measure(JOB_ROW, GOALS.jobRatio, (server) => runJobs(server, requests), {
     seconds: 4 * rounds,
-    warmRounds: Math.ceil(WARM_JOBS / requests),
   });
   for (const [row, command] of Object.entries(COMMANDS)) {
     await measure(row, GOALS.commands.worstRatio, (server) => runCommand(server, command), {
@@ -104,10 +105,25 @@ export async function benchJobs({ rounds, requests = JOBS }) {
     ...ratioCells(own, own.goal),
   ]);
   console.log(table(['CPU time', 'respd us', 'Redis us', 'ratio', '95% interval'], cells));
+  if (coldRatio !== undefined)
+    console.log(`\nRatio for the first ${thousands(WARM_JOBS)} jobs: ${coldRatio.toFixed(2)}`);
   const broken = rows
     .filter(({ ratio, goal }) => misses(ratio, goal))
     .map(({ row, ratio }) => `${row} costs ${ratio.toFixed(2)} times Redis's CPU time`);
-  return { name: 'jobs', rows, broken };
+  return { name: 'jobs', rows, coldRatio, broken };
+}
+
+/**
+ * @param {BenchServer} respd @param {BenchServer} redis @param {number} perRound
+ * @returns {Promise<number>} the ratio of their CPU time
+ */
+async function warmUpJobs(respd, redis, perRound) {
+  let [ours, theirs] = [0, 0];
+  for (let jobs = 0; jobs < WARM_JOBS; jobs += perRound) {
+    ours += await runJobs(respd, perRound);
+    theirs += await runJobs(redis, perRound);
+  }
+  return ours / theirs;
 }
 
 /**
