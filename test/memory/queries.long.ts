@@ -32,6 +32,9 @@ async function head(client: RespClient, line: string): Promise<string> {
   return raw.toString('latin1', 0, 200);
 }
 
+const ARRAY_VALUES =
+  "local t = {} for j = 1, 1000 do t[j] = 'value' end redis.call('ARSET', 'a', i * 1000, unpack(t))";
+
 describe('the query budget', () => {
   test('fails queries and cursors that do not fit, and nothing else', async () => {
     const [client, server] = await start(48, '--maxmemory-policy', 'allkeys-lru');
@@ -75,9 +78,15 @@ describe('the query budget', () => {
 
   test.each([
     {
-      count: 300,
-      fill: "local t = {} for j = 1, 1000 do t[j] = 'value' end redis.call('ARSET', 'a', i * 1000, unpack(t))",
+      count: 4000,
+      fill: ARRAY_VALUES,
       query: 'ARGREP a - + MATCH v',
+      limit: ' LIMIT 5',
+    },
+    {
+      count: 300,
+      fill: ARRAY_VALUES,
+      query: 'ARGREP a - + MATCH v WITHVALUES',
       limit: ' LIMIT 5',
     },
     {

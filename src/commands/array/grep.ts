@@ -6,6 +6,7 @@ import type { ArrayCursor } from '../../keyspace/array/cursor.js';
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
+import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
 import { parseIndex, parseLimit, readArray, replyIndex } from './lookup.js';
 import { PREDICATES, type Test } from './predicates.js';
@@ -17,6 +18,7 @@ const TOO_MANY = new ReplyError(`ERR too many predicates, maximum is ${PREDICATE
  */
 const STEP_BYTES = 4096;
 const TEST_BYTES = 16;
+const CHUNK_MATCHES = 256;
 
 class Query {
   /** Compiled only after all options are parsed, because NOCASE may follow a predicate. */
@@ -27,6 +29,33 @@ class Query {
   withValues = false;
   nocase = false;
   limit = Number.POSITIVE_INFINITY;
+}
+
+/** Kept in chunks, so that the heap grows little between two checks of the query budget. */
+class Matches {
+  count = 0;
+  private readonly chunks: { indexes: ArrayIndex[]; values: Buffer[] }[] = [];
+
+  constructor(private readonly withValues: boolean) {}
+
+  add(element: ArrayCursor): void {
+    const { chunks } = this;
+    if (this.count++ % CHUNK_MATCHES === 0) chunks.push({ indexes: [], values: [] });
+    const { indexes, values } = chunks[chunks.length - 1]!;
+    indexes.push(element.index);
+    if (this.withValues) values.push(element.copyValue());
+  }
+
+  answer(reply: ReplyWriter): void {
+    reply.array(this.count);
+    for (const { indexes, values } of this.chunks) {
+      for (let i = 0; i < indexes.length; i++) {
+        if (this.withValues) reply.array(2);
+        replyIndex(reply, indexes[i]!);
+        if (this.withValues) reply.bulk(values[i]!, 0, values[i]!.length);
+      }
+    }
+  }
 }
 
 export function argrep(call: Call): void {
@@ -49,10 +78,9 @@ function* search(call: Call): Work {
 
 function* filter(call: Call, cursor: ArrayCursor, query: Query, tests: readonly Test[]): Work {
   const { needsAll, withValues, limit } = query;
-  const indexes: ArrayIndex[] = [];
-  const values: Buffer[] = [];
+  const matches = new Matches(withValues);
   let bytes = 0;
-  while (indexes.length < limit && cursor.next()) {
+  while (matches.count < limit && cursor.next()) {
     let value = cursor.value();
     let passes = needsAll;
     for (let i = 0; i < tests.length && passes === needsAll; i++) {
@@ -65,17 +93,9 @@ function* filter(call: Call, cursor: ArrayCursor, query: Query, tests: readonly 
       yield;
       value = cursor.value();
     }
-    if (!passes) continue;
-    indexes.push(cursor.index);
-    if (withValues) values.push(cursor.copyValue());
+    if (passes) matches.add(cursor);
   }
-  const { reply } = call;
-  reply.array(indexes.length);
-  for (let i = 0; i < indexes.length; i++) {
-    if (withValues) reply.array(2);
-    replyIndex(reply, indexes[i]!);
-    if (withValues) reply.bulk(values[i]!, 0, values[i]!.length);
-  }
+  matches.answer(call.reply);
 }
 
 /** @returns undefined for `+`, the last element */

@@ -263,5 +263,5 @@ function moreIndexes(count: number): number {
 
 // Scratch listpack, shared by all slices.
 const lp = scratch(new Listpack(new HeapBytes()));
-/** The value of `lp` that was sought last. A command often goes on with its neighbour. */
+/** The value of `lp` that was sought last. A command often continues with its neighbour. */
 const recent = { rank: 0, position: LISTPACK_HEADER_BYTES };
