@@ -158,8 +158,19 @@ export const DATA_SETS = {
     words: { value: (p) => scattered(p.at), quantile: () => 0.5, low_cut_quantile: () => 0.1 },
   },
   array: {
-    fill: (key, numbers) => [['ARINSERT', key, ...numbers.map(String)]],
+    fill: (key, numbers) => [
+      ['ARINSERT', key, ...numbers.map(String)],
+      ['ARSET', 'times', '0', ...numbers.map((i) => `${17n * 10n ** 17n + BigInt(scattered(i))}`)],
+      ['ARSET', 'prices', '0', ...numbers.map((i) => `${scattered(i) / 100}`)],
+      [
+        'ARSET',
+        'lines',
+        '0',
+        ...numbers.map((i) => `${member(i)} request completed after a cache miss`),
+      ],
+    ],
     words: { index: (p) => p.at, end: (p) => p.last, size: () => 1e9 },
+    more: ['AROP times 0 9999 SUM', 'AROP prices 0 9999 SUM', 'ARGREP lines - + RE error|fatal'],
   },
   stream: {
     fill: (key, numbers) => [
