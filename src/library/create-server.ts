@@ -39,6 +39,9 @@ export async function startServer(
     throw error;
   }
   warnIfNothingIsSaved(options);
+  const { warning } = server.core.loading;
+  if (warning !== undefined && !context?.writesLog)
+    process.emitWarning(warning, { code: 'RESPD_CHECK_DATA' });
   return server;
 }
 

@@ -14,6 +14,7 @@ import type { Disk } from '../disk.js';
 import { isCompressedRdb, parseRdbHeader, RDB_HEADER_BYTES } from '../rdb/format.js';
 import { AofExecLookahead } from './exec-lookahead.js';
 import { hidesCommands } from './hidden-commands.js';
+import { annotationKind } from './position-annotations.js';
 import { AofReader, type AofVerdict, type ReadAt } from './reader.js';
 
 /** A consumer of RDB data: RdbReader, or the check tool's reader. */
@@ -63,6 +64,9 @@ export class AofFileReader {
   private lookahead: AofExecLookahead | undefined = undefined;
   /** Whether the current command is a MULTI whose EXEC has not been found yet. */
   private isLookingAhead = false;
+  /** For `isBetweenPositions`: a second reader, and the annotations that it has found ahead. */
+  private scout: AofReader | undefined = undefined;
+  private readonly ahead: { at: number; isPosition: boolean }[] = [];
 
   /**
    * Opens the file.
@@ -113,6 +117,19 @@ export class AofFileReader {
       if (!reader.opensTransaction) return 'command';
     }
     return this.lookAhead(reader.offset);
+  }
+
+  /** Reads ahead to see whether the next annotation of respd continues a history that was named earlier. */
+  get isBetweenPositions(): boolean {
+    const { ahead, offset } = this;
+    this.scout ??= new AofReader(this.readAt, this.commands.validUpTo, this.size, (line, at) => {
+      const kind = annotationKind(line);
+      if (kind !== undefined) ahead.push({ at, isPosition: kind === 'position' });
+    });
+    for (let hasMore = true; ; hasMore = this.scout.next()) {
+      while (ahead.length > 0 && ahead[0]!.at < offset) ahead.shift();
+      if (ahead.length > 0 || !hasMore) return ahead[0]?.isPosition ?? false;
+    }
   }
 
   /** Whether RDB data are still being read. */

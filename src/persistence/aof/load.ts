@@ -20,7 +20,7 @@ import { AofFileReader, type FileStep, type PreambleReader } from './file-reader
 import { cutBack, judgeLoad, type LogMessage, type PartSizes, partSizes } from './load-outcome.js';
 import type { AofFile, Manifest } from './manifest.js';
 import type { ManifestStore } from './manifest-store.js';
-import { isWorthDigesting, PositionReader } from './position-annotations.js';
+import { annotationKind, isWorthDigesting, PositionReader } from './position-annotations.js';
 import type { AofReader } from './reader.js';
 
 export interface AofLoadParts {
@@ -63,6 +63,7 @@ export class AofLoad {
   /** Total size of the files already loaded. */
   private passed = 0;
   private wasTruncated = false;
+  private hasAnnotations = false;
   /** Offset of the last command in the current file; 0 if it has only RDB data so far. */
   private lastDataAt = NONE;
 
@@ -83,6 +84,11 @@ export class AofLoad {
   /** The reader, positioned at the current command until the next step. */
   get commands(): AofReader {
     return this.reader!.commands;
+  }
+
+  /** Whether one respd process has recorded replication positions before and after the current command. */
+  get isBetweenPositions(): boolean {
+    return this.hasAnnotations && this.reader!.isBetweenPositions;
   }
 
   /** The file that is being read. */
@@ -131,7 +137,10 @@ export class AofLoad {
     this.file = file;
     this.began = this.parts.micros();
     try {
-      const onAnnotation = (line: string, at: number) => this.positions.take(line, at);
+      const onAnnotation = (line: string, at: number) => {
+        this.hasAnnotations ||= annotationKind(line) !== undefined;
+        this.positions.take(line, at);
+      };
       this.reader = new AofFileReader(files, store.path(file.name), newPreamble, onAnnotation);
     } catch (error) {
       this.fail(new AofError(openFailure(file.name, error)));

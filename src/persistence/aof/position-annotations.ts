@@ -37,6 +37,15 @@ const FOLLOW_BYTES = 256 * 1024;
 /** How much of the AOF's end is searched for a position. */
 const TAIL_BYTES = 4096;
 
+/**
+ * Whether an annotation is a position or names a history, in either version. Each process that writes
+ * positions first names its history.
+ */
+export function annotationKind(line: string): 'position' | 'history' | undefined {
+  if (/^#(POS|AT):\d/.test(line)) return 'position';
+  return /^#(REPL|HISTORY):/.test(line) ? 'history' : undefined;
+}
+
 export class PositionWriter {
   /** Of the current file and the first `digested` bytes of the buffer; undefined if unknown. */
   private digest: FileDigest | undefined = undefined;

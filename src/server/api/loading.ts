@@ -1,7 +1,24 @@
 /**
  * The loading interface for commands: whether the dataset is loading, and reloading it from disk.
  */
+import type { Database } from '../../keyspace/database.js';
+import type { JsonDialect } from './config.js';
+
+/** What servers disagree on: whether an emptied document is deleted, a value, or the key's TTL. */
+export type JsonDispute = 'emptied' | 'value' | 'ttl';
+
+export interface JsonWritersApi {
+  /** Whose meaning the running command has. Ask only if the meanings give different results. */
+  writerOf(db: Database, key: string, dispute: JsonDispute): JsonDialect;
+  /** Only Valkey can have logged the running command. */
+  foundValkey(): void;
+}
+
 export interface LoadingApi {
+  /** Set while the AOF is being loaded. */
+  readonly jsonWriters: JsonWritersApi | undefined;
+  /** What the user must check in the data that was loaded at startup. It has been logged. */
+  readonly warning: string | undefined;
   /** Whether the dataset is being loaded. */
   readonly isActive: boolean;
   /**

@@ -35,7 +35,7 @@ export type BackgroundSave =
 
 export interface PersistenceApi {
   /** Which server wrote the commands that are replayed, as far as the last load has shown. */
-  jsonDialect: JsonDialect;
+  readonly jsonDialect: JsonDialect;
 
   /** The time of the last successful save, or of the server's start; Unix ms. */
   readonly lastSaveMs: number;

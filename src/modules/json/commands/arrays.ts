@@ -10,7 +10,7 @@ import { Json } from '../value/json.js';
 import { Budget, MAX_DEPTH } from '../value/limits.js';
 import { detach, sliceOf, withChild, withElements } from '../value/rewriter.js';
 import { checkCount, formatAt, parserAt, pathAt } from './arguments.js';
-import { dialectOf } from './dialects.js';
+import { hasOtherMeaning } from './dialects.js';
 import { FORMAT_OF_LEGACY, NO_ARRAY, NOT_INTEGER, OUT_OF_BOUNDS, TOO_DEEP } from './errors.js';
 import { JsonReply, replySmallText } from './json-reply.js';
 import { replyEach, resize, update } from './write.js';
@@ -45,21 +45,30 @@ export function arrtrim(call: Call): void {
   const { args } = call;
   const start = args.int(3, NOT_INTEGER);
   const stop = args.int(4, NOT_INTEGER);
-  const isValkey = dialectOf(call) === 'valkey';
   const { dirty } = call;
   /** What negative indexes come to in the arrays, as other arguments for this command. */
   const ranges = new Set<string>();
   const needsEffect = () => ranges.size > 1;
   resize(call, pathAt(args, 2), ARRAY, { needsEffect }, (array, budget) => {
     const count = array.count();
-    const first = isValkey && start < 0 ? 0 : clampIndex(start, count);
-    const end = isValkey && stop < 0 ? 0 : clampIndex(stop, count) + 1;
-    if (start < 0 || stop < 0) ranges.add(first < end ? `${first} ${end - 1}` : '1 0');
+    let first = clampIndex(start, count);
+    let end = clampIndex(stop, count) + 1;
+    if (start < 0 || stop < 0) {
+      const inValkey = [start < 0 ? 0 : first, stop < 0 ? 0 : end] as const;
+      const differs = count > 0 && rangeText(first, end) !== rangeText(...inValkey);
+      if (differs && hasOtherMeaning(call, 1, 'value')) [first, end] = inValkey;
+      ranges.add(rangeText(first, end));
+    }
     if (first === 0 && end >= count) return array;
     return sliceOf(array, first, Math.min(end, count), budget);
   });
   if (ranges.size === 1 && call.dirty > dirty)
     call.propagateAs('JSON.ARRTRIM', args.view(1), args.view(2), ...[...ranges][0]!.split(' '));
+}
+
+/** The start and stop of a JSON.ARRTRIM that keeps the elements from `first` up to `end`. */
+function rangeText(first: number, end: number): string {
+  return first < end ? `${first} ${end - 1}` : '1 0';
 }
 
 /** Redis and respd 0.6 take an index that is not an integer for -1, and propagate it unchanged. */

@@ -9,7 +9,7 @@ import { BOOLEAN, DOUBLE, STRING } from '../value/item.js';
 import { Json } from '../value/json.js';
 import { doubleOf, isNumber, isTrue, JSON_FALSE, jsonNumber } from '../value/scalars.js';
 import { checkCount, documentAt, pathAt } from './arguments.js';
-import { dialectOf, effectOf, propagateAll } from './dialects.js';
+import { effectOf, hasOtherMeaning, propagateAll } from './dialects.js';
 import { NO_KEY } from './errors.js';
 import { store, writeBudget } from './write.js';
 
@@ -38,7 +38,7 @@ export function del(call: Call): void {
   call.reply.int(count);
   if (count === 0) return;
   if (root !== undefined && root.size > 0) store(call, 1, document, root, 'json.del');
-  else if (root !== undefined && ['valkey', 'redisjson-2'].includes(dialectOf(call))) {
+  else if (root !== undefined && hasOtherMeaning(call, 1, 'emptied')) {
     store(call, 1, document, root, 'json.del');
     call.propagateAs('JSON.CLEAR', call.args.view(1), '$');
   } else {
@@ -52,21 +52,14 @@ export function clear(call: Call): void {
   checkCount(call, 2, 3);
   const document = documentAt(call, call.write(1));
   if (document === undefined) throw NO_KEY;
-  const isValkey = dialectOf(call) === 'valkey';
-  let edit = editAtPath(call, document, isValkey ? clearedInValkey : cleared);
+  let edit = editAtPath(call, document, cleared);
   const isDisputed = edit.matches.some(
     (match) => !match.isContainer && clearedInValkey(match) !== cleared(match),
   );
-  if (
-    edit.count === 0 &&
-    isDisputed &&
-    call.isReplayed &&
-    !call.inScript &&
-    call.server.loading.isActive
-  ) {
-    // Other servers log only a JSON.CLEAR that changed something, so this AOF is Valkey's.
-    call.server.persistence.jsonDialect = 'valkey';
-    if (dialectOf(call) === 'valkey') edit = editAtPath(call, document, clearedInValkey);
+  if (isDisputed && call.isReplayed) {
+    // Other servers log only a JSON.CLEAR that changed something.
+    if (edit.count === 0 && !call.inScript) call.server.loading.jsonWriters?.foundValkey();
+    if (hasOtherMeaning(call, 1, 'value')) edit = editAtPath(call, document, clearedInValkey);
   }
   const { count, matches, root } = edit;
   if (count > 0) {

@@ -14,6 +14,7 @@ import { atOnce } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
 import { ClientGate } from '../../../server/api/client.js';
 import type { JsonDialect } from '../../../server/api/config.js';
+import type { JsonDispute } from '../../../server/api/loading.js';
 import { MAX_PATH_LENGTH } from '../path/compile.js';
 import type { Key } from '../path/tree.js';
 import { ARRAY, viewOf } from '../value/item.js';
@@ -23,10 +24,22 @@ import { Printer } from '../value/print.js';
 
 export type Requests = (string | Uint8Array)[][];
 
-export function dialectOf({ client, isReplayed, server }: Call): JsonDialect {
+function dialectOf({ client, isReplayed, server }: Call): JsonDialect {
   if (!isReplayed || (client.gate & ClientGate.SlotSource) !== 0) return 'respd';
   const given = server.config.values['json-replay-dialect'];
   return given === 'auto' ? server.persistence.jsonDialect : given;
+}
+
+/**
+ * Whether a write to the key at argument `i` has another meaning than respd's. Ask only if that gives
+ * another result, because the user is told of the key if its writer is unknown.
+ */
+export function hasOtherMeaning(call: Call, i: number, dispute: JsonDispute): boolean {
+  if (!call.isReplayed) return false;
+  const { config, loading } = call.server;
+  const writers = config.values['json-replay-dialect'] === 'auto' ? loading.jsonWriters : undefined;
+  const dialect = writers?.writerOf(call.db, call.args.text(i), dispute) ?? dialectOf(call);
+  return dialect === 'valkey' || (dialect === 'redisjson-2' && dispute === 'emptied');
 }
 
 export function createsDeepPaths(call: Call): boolean {
@@ -71,7 +84,7 @@ export function effectOf(
 /** Keeps or removes the TTL after the root was set. @returns the request with that effect */
 export function applyTtlRule(call: Call, i: number): Requests {
   const kept = keptTtl(call, i);
-  if (kept.length === 0 || dialectOf(call) !== 'valkey') return kept;
+  if (kept.length === 0 || !hasOtherMeaning(call, i, 'ttl')) return kept;
   call.db.persist(call.write(i));
   return [['PERSIST', call.args.view(i)]];
 }

@@ -75,7 +75,7 @@ export const encodingDirectives = {
   'json-replay-dialect': oneOf(['auto', ...JSON_DIALECTS], 'auto', {
     about:
       'The server whose meaning the JSON commands from the AOF or the master have. With auto, the ' +
-      'snapshot before them decides. See docs/json.md.',
+      'files or the full sync decide. See docs/json.md.',
   }),
   'stream-idmp-duration': integer({ min: 1, max: IDMP_DURATION_MAX_S }, 100, {
     about: 'Seconds for which XADD IDMP remembers a message, to detect duplicates.',

@@ -30,6 +30,11 @@ export interface AofReplayParts {
 export class AofReplay {
   constructor(private readonly parts: AofReplayParts) {}
 
+  /** Inside `within`, a counter that each change of the data increases. */
+  get changes(): number {
+    return this.parts.call.dirty;
+  }
+
   /**
    * Runs `work` in replay mode.
    * @param tally receives the number of changes, which are not added to `dirty`

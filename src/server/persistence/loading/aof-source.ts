@@ -15,6 +15,7 @@ import type { Manifest } from '../../../persistence/aof/manifest.js';
 import type { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import type { AofReader } from '../../../persistence/aof/reader.js';
 import type { Disk } from '../../../persistence/disk.js';
+import { Args } from '../../../resp/args.js';
 import type { Call } from '../../api/call.js';
 import { ClientFlag } from '../../api/client.js';
 import { fitsArity } from '../../api/command-table.js';
@@ -25,6 +26,7 @@ import type { CommandTable, RegisteredCommand } from '../../command-table/comman
 import { Batch } from '../../execution/batch.js';
 import { userData } from '../../log/user-data.js';
 import type { AofReplay } from '../aof/replay.js';
+import { JsonWriters } from './json-writers.js';
 import type { LoadOutcome, LoadSource } from './loading.js';
 import { needsCodeGeneration, RdbIntake, type RdbLoadParts } from './rdb-source.js';
 
@@ -68,6 +70,7 @@ export class AofSource implements LoadSource {
   itemsRead = 0;
   /** Number of changes that the replayed commands have made. */
   changes = 0;
+  readonly writers: JsonWriters;
   private readonly load: AofLoad;
   private intake: RdbIntake | undefined = undefined;
   private readonly client: Client;
@@ -78,12 +81,11 @@ export class AofSource implements LoadSource {
   /** The reason for a failure: the last warning logged. */
   private reason = '';
   private hasHadError = false;
-  /** Whether the current file is a single-file AOF from before Redis 7. respd never writes one. */
-  private isOldFile = false;
 
   constructor(
     private readonly parts: AofLoadingParts,
-    { files, store, manifest }: AofOnDisk,
+    { changedMs, files, store, manifest }: AofOnDisk,
+    private readonly onClosed: () => void,
   ) {
     const { config, clock } = parts.rdb;
     this.client = parts.makeClient();
@@ -99,6 +101,7 @@ export class AofSource implements LoadSource {
       log: (level, message) => this.log(level, message),
       micros: () => clock.micros(),
     });
+    this.writers = new JsonWriters(parts.rdb, this.load, changedMs);
   }
 
   get totalBytes(): number {
@@ -121,7 +124,7 @@ export class AofSource implements LoadSource {
   }
 
   private get isExact(): boolean {
-    return !this.hasHadError && this.intake?.isRepaired !== true;
+    return !this.hasHadError && !this.writers.isUncertain && this.intake?.isRepaired !== true;
   }
 
   get result(): LoadResult | undefined {
@@ -180,6 +183,7 @@ export class AofSource implements LoadSource {
     this.parts.dropTransaction(this.client);
     if (this.load.result === undefined) this.load.abort();
     this.client.transport.destroy();
+    this.onClosed();
   }
 
   private outcome(): LoadOutcome {
@@ -188,17 +192,17 @@ export class AofSource implements LoadSource {
         return { kind: 'failed', reason: this.reason };
       case 'empty':
         return { kind: 'nothing' };
-      default:
+      default: {
+        const { warning } = this.writers;
+        if (warning !== undefined) this.parts.rdb.log.warning(warning);
         return { kind: 'loaded' };
+      }
     }
   }
 
   private beginFile(): void {
-    const { keyspace, onDialect } = this.parts.rdb;
-    this.client.db = keyspace.databases[0]!;
-    if (this.isOldFile) onDialect('respd');
-    this.isOldFile = this.load.isOldStyle;
-    if (this.isOldFile) onDialect('redisjson-2');
+    this.client.db = this.parts.rdb.keyspace.databases[0]!;
+    this.writers.beginFile(this.load.isOldStyle);
   }
 
   /**
@@ -211,7 +215,7 @@ export class AofSource implements LoadSource {
       replaces: false,
     });
     this.intake = intake;
-    return new LoggedPreamble(intake, this.parts.rdb.log);
+    return new LoggedPreamble(intake, this.writers, this.parts.rdb.log);
   }
 
   private runCommand(reader: AofReader): void {
@@ -241,7 +245,25 @@ export class AofSource implements LoadSource {
       );
       return;
     }
-    this.finishCommand(command, parts.replay.run(client, command, args));
+    if (this.writers.isUncertain) this.runObserved(command, args);
+    else this.finishCommand(command, parts.replay.run(client, command, args));
+  }
+
+  private runObserved(command: RegisteredCommand, args: Args): void {
+    const { client } = this;
+    const { commands, replay } = this.parts;
+    let error: string | undefined;
+    const run = (): boolean => {
+      const { changes } = replay;
+      error = replay.run(client, command, args);
+      return replay.changes > changes;
+    };
+    const deleted = this.writers.replay(client.db, command, args, run).map((i) => args.view(i));
+    if (deleted.length > 0) {
+      replay.run(client, commands.byOriginalName('del')!, Args.from(['DEL', ...deleted]));
+      run();
+    }
+    this.finishCommand(command, error);
   }
 
   /** Resumes a suspended script. */
@@ -288,6 +310,7 @@ export class AofSource implements LoadSource {
 class LoggedPreamble implements PreambleReader {
   constructor(
     private readonly intake: RdbIntake,
+    private readonly writers: JsonWriters,
     private readonly log: Log,
   ) {}
 
@@ -309,7 +332,10 @@ class LoggedPreamble implements PreambleReader {
 
   private told(progress: 'more' | 'done' | 'fault') {
     const { fault } = this;
-    if (progress === 'done') this.intake.done(true);
+    if (progress === 'done') {
+      this.intake.done();
+      this.writers.baseLoaded(this.intake.dialects);
+    }
     if (fault !== undefined && !needsCodeGeneration(fault)) {
       this.log.warning(`Internal error in RDB reading ${this.intake.describe(fault)}`);
     }

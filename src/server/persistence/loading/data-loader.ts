@@ -14,7 +14,7 @@ import { Manifest } from '../../../persistence/aof/manifest.js';
 import { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import type { Disk } from '../../../persistence/disk.js';
 import { fileErrorText } from '../../../text/system-error.js';
-import type { LoadingApi } from '../../api/loading.js';
+import type { JsonWritersApi, LoadingApi } from '../../api/loading.js';
 import type { LoadedHistory } from '../../api/replication.js';
 import { FirstBase } from '../aof/first-base.js';
 import { type AofLoadingParts, type AofOnDisk, AofSource } from './aof-source.js';
@@ -64,6 +64,9 @@ export class LoadError extends Error {
 }
 
 export class DataLoader implements LoadingApi {
+  jsonWriters: JsonWritersApi | undefined = undefined;
+  warning: string | undefined = undefined;
+
   constructor(private readonly parts: DataLoaderParts) {}
 
   get isActive(): boolean {
@@ -131,7 +134,13 @@ export class DataLoader implements LoadingApi {
     const onDisk = this.find(true);
     if (!('manifest' in onDisk) || onDisk.manifest.isEmpty) return false;
     this.parts.forgetChanges();
-    return this.reload(new AofSource(this.parts, onDisk), mayWait, ['loaded', 'nothing']);
+    return this.reload(this.aofSource(onDisk), mayWait, ['loaded', 'nothing']);
+  }
+
+  private aofSource(onDisk: AofOnDisk): AofSource {
+    const source = new AofSource(this.parts, onDisk, () => (this.jsonWriters = undefined));
+    this.jsonWriters = source.writers;
+    return source;
   }
 
   /** @returns whether the outcome is one of `good` */
@@ -156,10 +165,11 @@ export class DataLoader implements LoadingApi {
   private async loadAof(onDisk: AofOnDisk): Promise<LoadOutcome | undefined> {
     const { loading, rdb } = this.parts;
     const began = rdb.clock.micros();
-    const source = new AofSource(this.parts, onDisk);
+    const source = this.aofSource(onDisk);
     const outcome = await loading.run(source);
     if (outcome === undefined || outcome.kind === 'failed') return outcome;
     this.parts.countChanges(source.changes);
+    this.warning = source.writers.warning;
     if (source.position !== undefined) this.parts.history().isAt(source.position);
     const seconds = (rdb.clock.micros() - began) / 1e6;
     rdb.log.notice(`DB loaded from append only file: ${seconds.toFixed(3)} seconds`);

@@ -75,7 +75,7 @@ export class RdbIntake {
   /** Whether `rdb-repair-streams` has changed the data. */
   isRepaired = false;
   private empty = 0;
-  private readonly dialects = new DialectReader();
+  readonly dialects = new DialectReader();
   private odd = 0;
   private readonly unreadTypes = new Set<string>();
   private readonly moduleData: ModuleData[] = [];
@@ -114,7 +114,7 @@ export class RdbIntake {
    * Finishes a successful load: logs it, and passes on the module data and the replication
    * position.
    */
-  done(isInAof = false): void {
+  done(): void {
     const { keys, expired } = this.reader;
     const skipped = this.empty > 0 ? `, empty keys skipped: ${this.empty}` : '';
     this.parts.log.notice(
@@ -125,7 +125,7 @@ export class RdbIntake {
         `${this.odd - ODD_KEYS_LOGGED} more warnings about keys were not logged.`,
       );
     this.parts.moduleKeep.add(this.moduleData);
-    this.parts.onDialect(this.dialects.dialect(isInAof));
+    this.parts.onDialect(this.dialects.dialect(false));
     this.reportPosition();
   }
 

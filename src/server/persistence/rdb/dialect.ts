@@ -2,6 +2,9 @@
  * Tells from the AUX fields of a snapshot which server writes the commands that follow it, in an
  * AOF or a replication stream. Some JSON commands mean different things on different servers.
  */
+import type { Disk } from '../../../persistence/disk.js';
+import { RDB_HEADER_BYTES, RdbOpcode } from '../../../persistence/rdb/format.js';
+import { RdbInput, StringSlot } from '../../../persistence/rdb/input.js';
 import { isAtLeast } from '../../../platform/version.js';
 import { JSON_DIALECTS, type JsonDialect } from '../../config/directives/encoding.js';
 
@@ -9,19 +12,46 @@ import { JSON_DIALECTS, type JsonDialect } from '../../config/directives/encodin
 const FIELD = 'respd-json-dialect';
 /** The `redis-ver` in respd's files, whatever `redis-version` is. */
 const OWN_VERSION = '7.2.6';
+/** More than the header and AUX fields of respd's files. */
+const HEAD_BYTES = 1024;
 
 export function dialectAuxFields(dialect: JsonDialect): [string, string][] {
   return dialect === 'respd' ? [] : [[FIELD, dialect]];
 }
 
 export class DialectReader {
+  /** When the snapshot was taken; NaN if it does not say. */
+  createdMs = Number.NaN;
   private writer: JsonDialect = 'respd';
   private passedOn: JsonDialect | undefined = undefined;
   private isAofBase = false;
 
+  /** Reads the AUX fields at the start of an RDB file. A missing or damaged file has none. */
+  static ofFile(disk: Disk, path: string): DialectReader {
+    const reader = new DialectReader();
+    const head = Buffer.alloc(HEAD_BYTES);
+    const slot = new StringSlot();
+    let fd: number | undefined;
+    try {
+      fd = disk.open(path, 'read');
+      const input = RdbInput.of(head, 0, disk.read(fd, head, 0, HEAD_BYTES, RDB_HEADER_BYTES));
+      const text = (): string => {
+        input.string(slot);
+        return Buffer.from(slot.view()).toString('latin1');
+      };
+      while (input.byte() === RdbOpcode.Aux) reader.take(text(), text());
+      return reader;
+    } catch {
+      return new DialectReader();
+    } finally {
+      if (fd !== undefined) disk.close(fd);
+    }
+  }
+
   take(name: string, value: string): void {
     if (name === FIELD) this.passedOn = JSON_DIALECTS.find((dialect) => dialect === value);
     else if (name === 'aof-base' || name === 'aof-preamble') this.isAofBase = value !== '0';
+    else if (name === 'ctime') this.createdMs = Number(value) * 1000;
     else if (name === 'valkey-ver') this.writer = 'valkey';
     else if (name === 'redis-ver' && value !== OWN_VERSION && this.writer !== 'valkey')
       this.writer = isAtLeast(value, '8.0') ? 'redis-8' : 'redisjson-2';
