@@ -1,7 +1,7 @@
 /** Servers and deployments in threads of their own. */
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { spawnCluster, spawnSentinels, spawnServer } from '../../src/index.js';
+import { createServer, spawnCluster, spawnSentinels, spawnServer } from '../../src/index.js';
 import { Opened } from '../support/opened.js';
 import { execFileSync } from '../support/run-sync.js';
 
@@ -65,4 +65,26 @@ test('spawned Sentinels fail over and reset, and their certificate is deleted', 
   expect(existsSync(old.caFile)).toBe(true);
   await sentinels.close();
   expect(existsSync(old.caFile)).toBe(false);
+});
+
+test.each([createServer, spawnServer])('a binary argument in a recording of %o', async (start) => {
+  const server = opened.keep(await start());
+  const bytes = Buffer.of(0x61, 0x80);
+  const redis = opened.redis(server);
+  const recording = await server.record();
+  await redis.set('ab', bytes);
+  await server.call('CONFIG', 'SET', 'test-record-as-text', 'yes');
+  await redis.set('c', bytes);
+  const words = (Array.isArray(recording) ? recording : await recording.commands()).flat();
+  expect(words.filter((word) => word.startsWith('a'))).toStrictEqual(['ab', bytes, 'a\ufffd']);
+  expect(words[2].toUpperCase()).toBe('A\ufffd');
+});
+
+test('reset() keeps function libraries with test-reset-keeps-functions', async () => {
+  const server = opened.keep(await spawnServer({ 'test-reset-keeps-functions': true }));
+  const code = "#!lua name=a\nredis.register_function('f', function() return 1 end)";
+  await server.call('FUNCTION', 'LOAD', code);
+  await server.call('SET', 'k', 'v');
+  await server.reset();
+  expect([await server.call('FCALL', 'f', 0), await server.keys()]).toEqual([1, []]);
 });

@@ -109,9 +109,11 @@ export class Controller {
     for (const id of this.slotMoves.keys()) await this.finishSlotMove(id);
     if (initial !== undefined) return this.restore(initial);
     this.target.flush();
-    for (const { direct } of this.masters)
+    for (const { core, direct } of this.masters) {
+      if (core.config.values['test-reset-keeps-functions']) continue;
       if ((direct.run(['FUNCTION', 'LIST']) as unknown[]).length > 0)
         direct.run(['FUNCTION', 'FLUSH']);
+    }
   }
 }
 

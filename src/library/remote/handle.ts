@@ -14,6 +14,7 @@ import {
   type FaultKind,
   keepsData,
 } from '../testing/helper-arguments.js';
+import { recordedWord } from '../testing/recorded-word.js';
 import { ControlConnection } from './connection.js';
 import type { Descriptor } from './descriptor.js';
 import type { DataControls, NodeControls, TestFault, TestServer } from './types.js';
@@ -98,8 +99,12 @@ export function nodeControls(send: Send, node: readonly Argument[]): NodeControl
     callWith: (options, ...words) => call(options, words),
     async record() {
       const id = String(await send('RECORD', node));
-      const commands = async () => converted(await send('RECORDED', [id]), false, false);
-      return { commands: commands as () => Promise<string[][]> };
+      return {
+        async commands() {
+          const commands = (await send('RECORDED', [id])) as Buffer[][];
+          return commands.map((words) => words.map(recordedWord));
+        },
+      };
     },
     fail: (options) => inject('fail', options),
     hang: (options) => inject('hang', options),

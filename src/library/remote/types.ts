@@ -17,7 +17,7 @@ export interface TestServer
   extends Pick<RespdServer, 'url' | 'port' | 'tlsPort' | 'httpPort' | 'caFile'> {
   /**
    * Ends all faults and outages, and deletes all keys and functions. If the setup has `data` or
-   * `dataFile`, it restores the initial data.
+   * `dataFile`, it restores the initial data. Otherwise `test-reset-keeps-functions` keeps the functions.
    */
   reset(): Promise<void>;
   /** Deletes the keys of all databases, and all search indexes. */

@@ -3,7 +3,6 @@
  * command processor. The interceptor is installed only while one of them is active, so it costs nothing
  * otherwise. The recording and the faults outlive a restart: `attach` moves them to the new server.
  */
-import { isUtf8 } from 'node:buffer';
 import type { Server } from '../../app/server.js';
 import type { Args } from '../../resp/args.js';
 import type { ReplyError } from '../../resp/reply-error.js';
@@ -17,6 +16,7 @@ import type { Fault } from '../server-types.js';
 import { FaultRule } from './fault-rule.js';
 import { type Cause, HeldReplies } from './held-replies.js';
 import type { AnyFaultOptions, FaultKind } from './helper-arguments.js';
+import { recordedWord } from './recorded-word.js';
 
 const PAUSE: Cause = { ms: Number.POSITIVE_INFINITY };
 
@@ -86,8 +86,11 @@ export class Interception implements Interceptor {
     if (this.isPaused) return 'postponed';
     if (command.has(Trait.TestControl)) return pass();
     const isRecorded = this.recorded !== undefined && !command.has(Trait.Handshake);
+    const asText = this.server.config.values['test-record-as-text'];
     const words = isRecorded
-      ? Array.from({ length: args.count }, (_, i) => recordedWord(args, i))
+      ? Array.from({ length: args.count }, (_, i) =>
+          asText ? args.utf8(i) : recordedWord(args.view(i)),
+        )
       : undefined;
     const rules = [...this.rules];
     if (rules.some(({ hanging }) => hanging.has(client))) return 'postponed';
@@ -135,12 +138,6 @@ export class Interception implements Interceptor {
     this.rules.delete(rule);
     this.update();
   }
-}
-
-/** As in the replies of `call`, a string that is not valid UTF-8 is a Buffer. */
-function recordedWord(args: Args, i: number): string {
-  const bytes = args.view(i);
-  return (isUtf8(bytes) ? String(bytes) : Buffer.from(bytes)) as string;
 }
 
 /** Replication links are exempt, and so are the server's internal clients, whose ID is 0. */

@@ -65,7 +65,7 @@ export class AofFileReader {
   /** Whether the current command is a MULTI whose EXEC has not been found yet. */
   private isLookingAhead = false;
   /** For `isBetweenPositions`: a second reader, and the annotations that it has found ahead. */
-  private scout: AofReader | undefined = undefined;
+  private annotationReader: AofReader | undefined = undefined;
   private readonly ahead: { at: number; isPosition: boolean }[] = [];
 
   /**
@@ -122,11 +122,16 @@ export class AofFileReader {
   /** Reads ahead to see whether the next annotation of respd continues a history that was named earlier. */
   get isBetweenPositions(): boolean {
     const { ahead, offset } = this;
-    this.scout ??= new AofReader(this.readAt, this.commands.validUpTo, this.size, (line, at) => {
-      const kind = annotationKind(line);
-      if (kind !== undefined) ahead.push({ at, isPosition: kind === 'position' });
-    });
-    for (let hasMore = true; ; hasMore = this.scout.next()) {
+    this.annotationReader ??= new AofReader(
+      this.readAt,
+      this.commands.validUpTo,
+      this.size,
+      (line, at) => {
+        const kind = annotationKind(line);
+        if (kind !== undefined) ahead.push({ at, isPosition: kind === 'position' });
+      },
+    );
+    for (let hasMore = true; ; hasMore = this.annotationReader.next()) {
       while (ahead.length > 0 && ahead[0]!.at < offset) ahead.shift();
       if (ahead.length > 0 || !hasMore) return ahead[0]?.isPosition ?? false;
     }

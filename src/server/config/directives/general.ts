@@ -139,6 +139,15 @@ export const generalDirectives = {
       'The SHUTDOWN flags to use on SIGTERM: default, or any of save, nosave, now, force, ' +
       'safe and failover.',
   }),
+  'test-record-as-text': yesNo('no', {
+    about:
+      'A recording of commands in a test holds only text. Bytes that are not valid UTF-8 become U+FFFD.',
+    hidden: true,
+  }),
+  'test-reset-keeps-functions': yesNo('no', {
+    about: 'RESPD RESET and reset() keep function libraries, unless they restore initial data.',
+    hidden: true,
+  }),
   'ignore-warnings': text('', {
     inert: true,
     about: 'In Redis, a space-separated list of startup warnings that should not stop the server.',
