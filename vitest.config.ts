@@ -3,6 +3,7 @@
  * loaded once, which halves the run time. Files that patch Node.js, measure their process's heap or
  * timing, or depend on a process-wide cache are listed in ALONE and run isolated.
  */
+import { availableParallelism, totalmem } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { builtSources } from './test/support/built-sources.js';
 import { skipReporter } from './test/support/skip-reporter.js';
@@ -42,6 +43,12 @@ export const NOT_TESTS = ['**/node_modules/**', '**/.*'];
 
 export const SETUP = ['test/support/background-errors.ts', 'test/support/seed.ts'];
 
+/** Many tests start servers of their own, so a worker gets two cores and 4 GB. There are ports for four. */
+const WORKERS = Math.max(
+  2,
+  Math.floor(Math.min(availableParallelism() / 2, totalmem() / 2 ** 32, 4)),
+);
+
 export default defineConfig({
   test: {
     reporters: ['default', skipReporter],
@@ -49,7 +56,7 @@ export default defineConfig({
     testTimeout: 60_000,
     hookTimeout: 60_000,
     expect: { poll: { timeout: 50_000 } },
-    maxWorkers: 2,
+    maxWorkers: WORKERS,
     coverage: {
       include: ['src/**/*.ts'],
       // These run in the browser and in WebAssembly.

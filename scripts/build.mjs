@@ -1,6 +1,7 @@
 /**
  * Builds dist, one process for each step. With `--if-changed` it does nothing if dist is complete and no
- * input has changed.
+ * input has changed. `--no-types` leaves out the type declarations, which take most of the time, and which
+ * only the users of the package need.
  *
  * npm runs that form before `npm start`, the tests and the benchmarks, and as `prepare`: after
  * `npm install` in a clone, and when another project installs respd from git. So this file imports no
@@ -16,13 +17,16 @@ import { BUNDLE_STEPS, DECLARATIONS_STEP, ROLLDOWN } from './build-steps.mjs';
 const { env } = process;
 const isPrepare = env['npm_lifecycle_event'] === 'prepare';
 const isForced = !process.argv.includes('--if-changed');
+const typeSteps = process.argv.includes('--no-types') ? [] : [DECLARATIONS_STEP];
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 if (!existsSync(ROLLDOWN)) {
   if (isForced || !existsSync('dist/main.js')) reportMissingTools();
 } else if (isForced || !isBuilt()) {
   checkNodeVersion();
-  stamped(build);
+  stamped(() => build([...BUNDLE_STEPS, ...typeSteps]));
+} else if (typeSteps.length > 0 && !existsSync('dist/index.d.ts')) {
+  stamped(() => build(typeSteps));
 }
 
 function fail(message) {
@@ -52,8 +56,8 @@ function checkNodeVersion() {
   fail(installHelp(reason, 'npx --yes --package node@24 --call "npm ci && npm pack"'));
 }
 
-function build() {
-  const steps = [...BUNDLE_STEPS, DECLARATIONS_STEP];
+/** @param {{ title: string, args: string[] }[]} steps */
+function build(steps) {
   for (const [i, { title, args }] of steps.entries()) {
     showProgress(`Building respd (${i + 1}/${steps.length}): ${title}`);
     const result = spawnSync(process.execPath, args, { stdio: ['ignore', 'ignore', 'inherit'] });

@@ -21,6 +21,9 @@ jobs:
       options: --init --privileged
     steps:
       - uses: actions/checkout@v7
+        with:
+          # The full run takes earlier releases from the history.
+          fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
@@ -32,6 +35,15 @@ jobs:
       - name: Full run
         if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         run: .ci/full
+
+  container:
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v7
+      - run: docker build --tag respd .
+      - run: docker run --detach --name respd respd
+      - run: timeout 60 sh -c 'until docker exec respd redis-cli PING | grep PONG; do sleep 1; done'
 
   smoke-test:
     strategy:
