@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
+import { orNone } from './or-none.js';
 
 const QUERY_TIMEOUT_MS = 3000;
 const TCP_LISTEN = '0A';
@@ -76,13 +77,4 @@ function outputOf(program: string, ...args: string[]): string {
     timeout: QUERY_TIMEOUT_MS,
     windowsHide: true,
   });
-}
-
-/** A process can end, or deny access, at any step. */
-function orNone<T>(list: () => T[]): T[] {
-  try {
-    return list();
-  } catch {
-    return [];
-  }
 }

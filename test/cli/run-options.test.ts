@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseRunOptions } from '../../src/cli/run/options.js';
 import { Opened } from '../support/opened.js';
+import { lacks } from '../support/requirements.js';
 
 const opened = new Opened();
 const parse = (line: string) => parseRunOptions(line.split(' ')).plan;
@@ -42,10 +43,37 @@ test.each([
   ['missing.conf', "can't open config file"],
   ['a.conf b.conf', 'not an option'],
   ['--maxmemory 1.5gb', 'Write: --maxmemory 1536mb'],
+  ['--private', 'needs --dir'],
   ['--env URL', 'NAME=VALUE'],
 ])('%s is rejected', (line, message) => {
   expect(() => parse(line)).toThrow(message);
 });
+
+test.each([
+  ['--test-controls', true],
+  ['--test-controls --appendonly no', false],
+  ['--test-controls --appendonly no --save 60 1', true],
+  ['--appendonly no', true],
+  ['--appendonly yes --private', false],
+])('with %s, whether a folder is shared is %s', (line, isShared) => {
+  const plan = parse(`--dir d ${line}`);
+  expect([plan.isShared, plan.keepsData]).toEqual([isShared, undefined]);
+});
+
+test.skipIf(lacks({ isMet: process.platform === 'linux', needs: 'Linux' }))(
+  'a read-only folder is private, unless the server is meant to save',
+  () => {
+    // Not even root may write there.
+    const isShared = (line: string) => parse(`--dir /proc/self ${line}`).isShared;
+    const lines = [
+      '--test-controls',
+      '--appendonly no',
+      '--test-controls --appendonly yes',
+      '--ui',
+    ];
+    expect(lines.map(isShared)).toEqual([false, false, true, true]);
+  },
+);
 
 test('repeated options add up, as in a file', () => {
   expect(parse('--dir d --save 60 1 --save 10 5').options.save).toBe('60 1 10 5');
@@ -59,7 +87,7 @@ test('a file for production gives what can apply, and a warning for the rest', (
   expect(plan.options).toEqual({ hz: '5' });
   expect(warnings.join()).toMatch(/Ignoring pidfile.*Ignoring appendonly, which needs --dir/);
   writeFileSync(file, 'dir /no/such/volume\nappendonly no');
-  expect(parseRunOptions([file, '--dir', 'd'])).toMatchObject({
+  expect(parseRunOptions([file, '--dir', 'd', '--save', ''])).toMatchObject({
     plan: { options: { dir: 'd' } },
     warnings: [expect.stringContaining('Nothing is saved in d')],
   });

@@ -1,9 +1,10 @@
 /** What `respd run` does for a project: its folder, its variables, its workers and its warnings. */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { likelyCauses } from '../../src/cli/run/missed-server.js';
 import { Opened } from '../support/opened.js';
+import { isPortFree } from '../support/ports.js';
 import { launch, RESPD } from './launch.js';
 
 const opened = new Opened();
@@ -36,16 +37,64 @@ test('only a new folder is seeded, and RESET returns to the file', async () => {
   );
 });
 
-test.each([[[]], [['--dir', 'd']]])('a worker is served after Ctrl-C: %j', async (options) => {
-  const { awaitOutput, child, ended, url } = await startApp(opened.folder(), ...options);
-  const worker = opened.redis({ url });
-  await worker.ping();
+test.each(['--appendonly no', '--private'])(
+  'each server has its own fixture: %s',
+  async (option) => {
+    const cwd = opened.folder();
+    const writer = await opened.server({ dir: join(cwd, 'd'), save: '60 1', data: { fixed: 1 } });
+    await writer.close();
+    writeFileSync(join(cwd, 'seed'), 'INCR seeded');
+    const args = `--test-controls --port any --dir d --data-file seed ${option}`.split(' ');
+    for (const { awaitOutput } of [launch(cwd, args), launch(cwd, args)]) {
+      const port = await awaitOutput(/respd: Ready to accept connections on port (\d+)\n/);
+      const redis = opened.redis({ url: `redis://127.0.0.1:${port}` });
+      const increment = () => Promise.all([redis.incr('fixed'), redis.incr('seeded')]);
+      expect(await increment()).toEqual([2, 2]);
+      await redis.call('RESPD', 'RESET');
+      expect(await increment()).toEqual([2, 2]);
+      await redis.quit();
+    }
+    expect(readdirSync(join(cwd, 'd'))).toEqual(['dump.rdb']);
+  },
+);
+
+test('a stock redis.conf keeps the data of a folder', async () => {
+  const cwd = opened.folder();
+  writeFileSync(join(cwd, 'redis.conf'), 'dir ./\ndbfilename dump.rdb\nappendonly no');
+  for (const count of ['1\n', '2\n'])
+    expect(await cli(cwd, 'redis.conf --dir d', 'INCR n')).toBe(count);
+});
+
+/** Ignores Ctrl-C, and ends when it gets a job. */
+const WORKER = `process.on('SIGINT', () => {});
+  const socket = require('net').connect(process.argv[1], '127.0.0.1', () => console.log('at', process.argv[1]));
+  socket.on('data', () => socket.end(() => console.log('finished'))).write('BLPOP jobs 0\\r\\n');`;
+
+test.each([
+  ['in its own process group', [], '{ detached: true }'],
+  ['without our variables, of a shared server', ['--dir', 'd'], '{ env: {} }'],
+])('after Ctrl-C, a worker is served until it ends: %s', async (_title, options, how) => {
+  const parent = `child_process.spawn(process.execPath, ['-e', process.argv[1], process.env.REDIS_PORT],
+    { stdio: 'inherit', ...${how} })`;
+  const args = ['run', ...options, '--', process.execPath, '-e', parent, WORKER];
+  const { awaitOutput, child, ended } = launch(opened.folder(), args);
+  const other = opened.redis({ url: `redis://127.0.0.1:${await awaitOutput(/^at (\d+)\n/m)}` });
   process.kill(-child.pid!, 'SIGINT');
   await awaitOutput(/Serving the open connections/);
-  expect([await worker.rpush('jobs', 'unfinished'), await worker.quit()]).toEqual([1, 'OK']);
-  await ended;
+  await other.rpush('jobs', 'last');
+  expect(await ended).toContain('finished');
   expect(child.signalCode).toBe('SIGINT');
 });
+
+test.each([[[]], [['--dir', 'd']]])(
+  'another client does not delay the end: %j',
+  async (options) => {
+    const { stop, url } = await startApp(opened.folder(), ...options);
+    await opened.redis({ url }).ping();
+    expect(await stop()).not.toContain('Serving the open connections');
+    expect(await isPortFree(Number(new URL(url).port))).toBe(true);
+  },
+);
 
 test('a shared server has a log, opens its UI later, and comes back after SHUTDOWN', async () => {
   const cwd = opened.folder();

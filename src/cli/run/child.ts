@@ -15,6 +15,7 @@ import { inheritedStdio } from '../../platform/inherited-stdio.js';
 import { onDemand } from '../../platform/on-demand.js';
 import { systemErrorText } from '../../text/system-error.js';
 import { say } from './say.js';
+import type { Workers } from './workers.js';
 
 const IS_WINDOWS = process.platform === 'win32';
 const SIGNALS: readonly NodeJS.Signals[] = IS_WINDOWS
@@ -33,7 +34,10 @@ export function wasSignaled(): boolean {
   return SIGNALS.some((signal) => received.has(signal) && !signal.startsWith('SIGUSR'));
 }
 
-export async function runChild([program, ...args]: readonly string[]): Promise<Outcome> {
+export async function runChild(
+  [program, ...args]: readonly string[],
+  workers: Workers,
+): Promise<Outcome> {
   let child: ChildProcess | undefined;
   let askWitness = startWitness();
   for (const signal of SIGNALS) {
@@ -61,7 +65,8 @@ export async function runChild([program, ...args]: readonly string[]): Promise<O
   try {
     // On Windows, `npm` and many other commands are batch files, which need cmd.exe and its quoting.
     const start = IS_WINDOWS ? onDemand(crossSpawn) : spawn;
-    child = start(program!, args, { stdio: inheritedStdio() });
+    child = start(program!, args, { stdio: inheritedStdio(), env: workers.environment });
+    if (child.pid !== undefined) workers.onCommandStarted(child.pid);
     const [code, signal] = await once(child, 'exit');
     return signal ?? code;
   } catch (error) {

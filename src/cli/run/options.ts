@@ -1,4 +1,5 @@
 /** Parses the arguments of `respd run`, and of a server with `--test-controls`. */
+import { accessSync, constants } from 'node:fs';
 import { resolve } from 'node:path';
 import {
   type CreateServerOptions,
@@ -26,7 +27,8 @@ Both have the command RESPD, for the clock, faults and resets: send RESPD HELP.
                            stand for those of the server
   --dir DIRECTORY          keep the data in DIRECTORY, and share the server with all other
                            commands that name it; without it, nothing is persisted
-  --data-file FILE         run the commands in FILE first, unless DIRECTORY has data;
+  --private                only load DIRECTORY, as a fixture, and share nothing
+  --data-file FILE         run the commands in FILE first, unless DIRECTORY keeps data already;
                            RESPD RESET returns to the data of FILE
   --clock manual           time stands still until RESPD ADVANCE
   --start-ms N             the Unix time in milliseconds at which a manual clock starts
@@ -49,7 +51,7 @@ Examples:
        respd run --cluster -- go test ./...
 `;
 
-const FLAGS = ['ui', 'cluster', 'tls', 'exit-with-parent', 'test-controls'];
+const FLAGS = ['ui', 'cluster', 'tls', 'private', 'exit-with-parent', 'test-controls'];
 const DEPLOYMENT_OPTIONS: Readonly<Record<string, readonly Plan['kind'][]>> = {
   masters: ['cluster'],
   replicas: ['cluster', 'sentinels'],
@@ -92,10 +94,14 @@ export function parseRunOptions(args: readonly string[]): RunOptions {
     throw new UsageError(
       '--dir applies only to a single server; respd cluster --dir keeps the data of a cluster.',
     );
+  if (has('private') && directives.dir === undefined)
+    throw new UsageError('--private needs --dir.');
+  const folderUse = directives.dir === undefined ? {} : useOfFolder(directives, has, warnings);
 
   const options = Object.entries({
     'http-port': has('ui') ? 'any' : undefined,
     ...directives,
+    files: folderUse.isShared === false || undefined,
     clock,
     startMs: list.number('start-ms', 0, Number.MAX_SAFE_INTEGER),
     dataFile: list.text('data-file'),
@@ -106,7 +112,7 @@ export function parseRunOptions(args: readonly string[]): RunOptions {
     name: list.text('name'),
   }).filter(([, value]) => value !== undefined);
   return {
-    plan: { kind, options: Object.fromEntries(options), hasCommand: true },
+    plan: { kind, options: Object.fromEntries(options), hasCommand: true, ...folderUse },
     addressesFile: list.text('addresses-file'),
     exitsWithParent: has('exit-with-parent'),
     variables: list.all
@@ -139,10 +145,44 @@ function readDirectives(
   if (options.dir === undefined) {
     for (const name of ['appendonly', 'save'] as const) drop(name, 'needs --dir');
     if (!isOption('dbfilename')) options.dbfilename = undefined;
-  } else if (options.appendonly === 'no' && writerOf(options) === undefined)
-    warnings.push(`Nothing is saved in ${options.dir}. To keep the data, add --appendonly yes.`);
+  }
   options.logfile ||= undefined;
   return { directives: options, warnings };
+}
+
+/** Decides whether the server of a folder is shared, and whether it saves without being told to. */
+function useOfFolder(
+  directives: CreateServerOptions,
+  has: (option: string) => boolean,
+  warnings: string[],
+): Pick<Plan, 'isShared' | 'keepsData'> {
+  if (has('private')) return { isShared: false };
+  const { appendonly, dir, save } = directives;
+  const isForTests = has('test-controls');
+  const canWrite = isWritable(dir!);
+  if (writerOf(directives) || (appendonly === undefined && (canWrite || !isForTests))) {
+    if (isForTests)
+      warnings.push(
+        `The server of ${dir} is shared, keeps its data, and is seeded only once. For a fixture, add --private.`,
+      );
+    return { isShared: true };
+  }
+  const isShared = canWrite && !isForTests;
+  // A stock redis.conf has `appendonly no`, and relies on Redis's default save points.
+  if (isShared && save === undefined && !has('appendonly')) return { isShared, keepsData: true };
+  const advice = canWrite ? 'To keep the data, add --appendonly yes.' : 'It is read-only.';
+  warnings.push(`Nothing is saved in ${dir}. ${advice}`);
+  return { isShared };
+}
+
+/** A missing folder counts, because it is created. */
+function isWritable(dir: string): boolean {
+  try {
+    accessSync(dir, constants.W_OK);
+    return true;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ENOENT';
+  }
 }
 
 /** A value may be one argument or several. */

@@ -1,9 +1,11 @@
 /**
  * `respd run -- COMMAND`, and `respd --test-controls`, which is the same without a command. The server
  * runs in this process, so it cannot outlive it. The exception is the server of a `--dir`, which is
- * shared (library/remote/directory.ts).
+ * shared (library/remote/directory.ts) unless it is private.
  */
 import { resolve } from 'node:path';
+import { performance } from 'node:perf_hooks';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { startControlled } from '../../library/controls/controlled-server.js';
 import { setVariables } from '../../library/environment.js';
@@ -25,9 +27,11 @@ import { exitLike, type Outcome, runChild, wasSignaled } from './child.js';
 import { likelyCauses, missedText } from './missed-server.js';
 import { parseRunOptions, RUN_HELP, type RunOptions } from './options.js';
 import { say } from './say.js';
+import { Workers } from './workers.js';
 
 /** A command that has not connected by then gets its warning early, if there is a likely cause. */
 const FIRST_CLIENT_MS = 10_000;
+const WORKERS_POLL_MS = 100;
 
 /** @param hasCommand false for `--test-controls` @throws UsageError */
 export async function runWithServer(args: readonly string[], hasCommand: boolean): Promise<number> {
@@ -71,14 +75,14 @@ async function start(given: RunOptions, hasCommand: boolean): Promise<RunServer>
   if (given.exitsWithParent) onParentExit(() => process.emit('SIGTERM') || process.exit(1));
   let server: RunServer | undefined;
   try {
-    server = await (dir === undefined
-      ? startControlled(plan, { writesLog })
-      : joinDirectory(plan, say));
+    server = await (plan.isShared
+      ? joinDirectory(plan, say)
+      : startControlled(plan, { writesLog }));
     const { descriptor } = server;
     if (hasCommand && isatty(2))
       say(`The server is at ${descriptor.url.replace(/\w+:[^/]*@|\?.*/, '')}`);
-    if (dir !== undefined && writesLog)
-      say(`The server log is in ${resolve(dir, logfile ?? FORM_DEFAULTS.shared.logfile)}`);
+    if (plan.isShared && writesLog)
+      say(`The server log is in ${resolve(dir!, logfile ?? FORM_DEFAULTS.shared.logfile)}`);
     if (descriptor.webUrl) say(`The web UI is at ${descriptor.webUrl}`);
     if (given.addressesFile !== undefined)
       writeAddresses(given.addressesFile, { ...descriptor, controlUrl: controlUrl(descriptor) });
@@ -108,20 +112,32 @@ async function runCommand(
     if (isLast || causes.length > 0) say(missedText(port, causes));
   };
   const timer = setTimeout(() => warnIfMissed(false), FIRST_CLIENT_MS);
-  const outcome = await runChild(command);
+  const workers = new Workers();
+  const outcome = await runChild(command, workers);
   clearTimeout(timer);
   // A shell uses these two for a command that did not start.
   if (outcome !== 126 && outcome !== 127) await warnIfMissed(true);
-  if (wasSignaled() || typeof outcome === 'string') await drain(server, outcome);
+  if (wasSignaled() || typeof outcome === 'string') await drain(server, workers, outcome);
   return outcome;
 }
 
 /** A shell ends at a signal, while the workers that it has started are still finishing their jobs. */
-async function drain(server: RunServer, outcome: Outcome): Promise<void> {
+async function drain(server: RunServer, workers: Workers, outcome: Outcome): Promise<void> {
   const timer = setTimeout(() => {
     say(`Serving the open connections for up to ${DRAIN_MS / 1000} seconds. Ctrl-C ends the wait.`);
     for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => exitLike(outcome));
   }, COPY_WINDOW_MS);
-  await server.drain();
+  const endMs = performance.now() + DRAIN_MS;
+  // A list of processes can miss one that is being started, or that is between two connections.
+  const hasWorkers = async () =>
+    workers.mayBeConnected() || sleep(WORKERS_POLL_MS).then(() => workers.mayBeConnected());
+  while (performance.now() < endMs && (await hasWorkers())) {
+    if (await server.isDrained()) {
+      // A shared server then waits for these workers itself, if its other users leave first.
+      await server.drain();
+      break;
+    }
+    await sleep(WORKERS_POLL_MS);
+  }
   clearTimeout(timer);
 }

@@ -17,6 +17,7 @@ export interface ControlOwner {
   connections(): Promise<number>;
   hold(lease: Lease): Promise<void>;
   drain(lease: Lease): Promise<void>;
+  isDrained(lease: Lease): Promise<boolean>;
   release(lease: Lease): Promise<void>;
   create(lease: Lease): Promise<Descriptor>;
 }

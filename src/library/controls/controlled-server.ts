@@ -125,6 +125,18 @@ export class ControlledServer implements ControlOwner, RunServer {
     return until(() => (waits() ? 'draining' : undefined), Number.POSITIVE_INFINITY);
   }
 
+  async isDrained(own?: Lease): Promise<boolean> {
+    return (own !== undefined && this.isHeld(own)) || !this.hasClients;
+  }
+
+  /** Closes the server once its clients have left, or after DRAIN_MS. The last user's release closes it sooner. */
+  async closeWhenIdle(): Promise<void> {
+    const endMs = performance.now() + DRAIN_MS;
+    const waits = () => !this.stopping && this.hasClients && performance.now() < endMs;
+    await until(() => (waits() ? 'serving' : undefined), Number.POSITIVE_INFINITY);
+    if (this.stopping === undefined) await this.close();
+  }
+
   async release(lease: Lease): Promise<void> {
     this.leases.delete(lease);
     if (this.watch === undefined || this.isHeld() || this.isDraining) return;
@@ -145,7 +157,8 @@ export class ControlledServer implements ControlOwner, RunServer {
     if (exclusive)
       throw new Error(`A second server cannot have the same ${exclusive}. Remove that option.`);
     for (const name of PORTS) if (Number(options[name]) > 0) options[name] = 'any';
-    const server = await new ControlledServer({ ...plan, options }, context, root).start();
+    const reading = { ...plan, options, keepsData: false };
+    const server = await new ControlledServer(reading, context, root).start();
     root.created.add(server);
     root.createdCount++;
     server.closeAfter(lease);
@@ -162,7 +175,10 @@ export class ControlledServer implements ControlOwner, RunServer {
   }
 
   private get isDraining(): boolean {
-    if (this.root === undefined && performance.now() > this.drainEndMs) return false;
+    return (this.root !== undefined || performance.now() <= this.drainEndMs) && this.hasClients;
+  }
+
+  private get hasClients(): boolean {
     const servers = [this, ...this.created].flatMap(({ controller }) => controller.dataServers);
     return servers.some(({ hasClients }) => hasClients);
   }

@@ -79,8 +79,7 @@ async function serve({ dir, fingerprint, plan }: DirectoryData): Promise<void> {
   writeFileSync(`${path}.tmp`, JSON.stringify(file), { mode: 0o600, flag: 'wx' });
   renameSync(`${path}.tmp`, path);
   // A service manager signals all processes at once, so the users may still be shutting down.
-  for (const signal of ['SIGTERM', 'SIGINT'])
-    process.on(signal, () => server.drain().then(() => server.close()));
+  for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => server.closeWhenIdle());
   // The IPC channel holds the server until the parent has joined.
   const lease = { closed: !process.connected };
   server.closeAfter(lease);

@@ -175,6 +175,12 @@ const LIFETIME: readonly Control[] = [
     parse: (request) => () => request.owner.drain(request.client),
   },
   {
+    syntax: 'DRAINED',
+    summary: 'Returns 1 if DRAIN would reply at once, and otherwise 0.',
+    needsControlPort: true,
+    parse: (request) => () => request.owner.isDrained(request.client).then(Number),
+  },
+  {
     syntax: 'CONNECTIONS',
     summary: 'Returns the number of connections accepted so far.',
     needsControlPort: true,

@@ -1,17 +1,14 @@
 /** Starts the server or deployment of a plan, and keeps its initial data for RESPD RESET. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-import { manifestName } from '../../persistence/aof/manifest.js';
 import { onDemand } from '../../platform/on-demand.js';
-import { DIRECTIVES } from '../../server/config/directives/index.js';
 import { startServer } from '../create-server.js';
 import { startCluster } from '../deployments/cluster.js';
 import { startSentinels } from '../deployments/sentinels.js';
 import type { ServerContext } from '../embedded-boot.js';
-import type { CreateServerOptions } from '../own-options.js';
+import { type CreateServerOptions, isOn, writerOf } from '../own-options.js';
 import type { Plan } from '../remote/descriptor.js';
 import type { DataCopy } from '../testing/data-copy.js';
 import { Controller } from './controller.js';
+import { StoredData } from './stored-data.js';
 
 const START = {
   server: () => startServer,
@@ -25,33 +22,49 @@ const EXCLUSIVE =
 const UNSAVED = /^(acl|config|ft\.config|script)\b/i;
 /** All commands but those that could make a temporary server use files or ports. */
 const NO_SETTINGS = /^(?!(acl|config)\b)/i;
+const NOT_SEEDED =
+  'The initial data is skipped, because the folder has an RDB file. If that is a fixture, set appendonly to no.';
 
 /** @throws the errors of `createServer` */
 export async function startTarget(plan: Plan, context: ServerContext): Promise<Controller> {
-  const { isShared, kind, options } = plan;
-  const hasData = options.data !== undefined || options.dataFile !== undefined;
-  const seedsOnce = hasData && isShared;
-  if (seedsOnce && dataPaths(options).some(existsSync)) {
+  if (!plan.isShared || !(plan.keepsData || writerOf(plan.options)))
+    return startSeeded(plan, context);
+  const stored = new StoredData(plan.options);
+  const controller = await stored.open(() => startStored(plan, stored, context));
+  for (const warning of stored.warnings) controller.servers[0]!.core.log.warning(warning);
+  return controller;
+}
+
+/** A folder that keeps its data gets the initial data only once. */
+async function startStored(
+  plan: Plan,
+  stored: StoredData,
+  context: ServerContext,
+): Promise<Controller> {
+  const { hasAof, hasRdb, options } = stored;
+  if (hasData(options) && (hasAof || hasRdb)) {
+    if (!hasAof && isOn(options.appendonly)) stored.warnings.push(NOT_SEEDED);
     const controller = new Controller(await startServer(options, context, UNSAVED));
     let initial: DataCopy | undefined;
     controller.initial = async () => (initial ??= await initialData(options));
     return controller;
   }
   // A mistake in the data must not leave a folder that counts as seeded.
-  if (seedsOnce) await initialData(options);
+  if (hasData(options)) await initialData(options);
+  return startSeeded({ ...plan, options }, context);
+}
+
+async function startSeeded(plan: Plan, context: ServerContext): Promise<Controller> {
+  const { kind, options } = plan;
   const controller = new Controller(await START[kind]()(options, context));
   controller.failsBack = plan.hasCommand === true;
-  const initial = hasData ? controller.snapshot() : undefined;
+  const initial = hasData(options) ? controller.snapshot() : undefined;
   controller.initial = initial && (async () => initial);
   return controller;
 }
 
-/** The files that a server would load. */
-function dataPaths(options: CreateServerOptions): string[] {
-  const [rdb, folder, aof] = (['dbfilename', 'appenddirname', 'appendfilename'] as const).map(
-    (name) => options[name] ?? DIRECTIVES[name].default,
-  );
-  return [rdb!, aof!, join(folder!, manifestName(aof!))].map((name) => join(options.dir!, name));
+function hasData({ data, dataFile }: CreateServerOptions): boolean {
+  return data !== undefined || dataFile !== undefined;
 }
 
 /** Builds the initial data on a temporary server. */

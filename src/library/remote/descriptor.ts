@@ -22,8 +22,10 @@ export interface Plan {
   readonly options: CreateClusterOptions & CreateSentinelsOptions;
   /** Whether the servers have the RESPD command on their own ports too. */
   readonly hasCommand?: boolean;
-  /** Whether it is the server of a shared folder, which gets its initial data only once. */
+  /** Whether it is the server of a shared folder. */
   readonly isShared?: boolean;
+  /** Whether the shared folder keeps its data even without `appendonly` and `save`. */
+  readonly keepsData?: boolean;
 }
 
 export type ServerAddresses = Pick<RespdServer, 'url' | 'port' | 'tlsPort' | 'httpPort' | 'caFile'>;
@@ -53,6 +55,8 @@ export interface RunServer extends Hosted {
   connections(): Promise<number>;
   /** Waits up to DRAIN_MS for all clients to leave, unless another user holds the server. */
   drain(): Promise<void>;
+  /** Whether `drain` would return at once. */
+  isDrained(): Promise<boolean>;
 }
 
 export function controlUrl({ controlPort, secret }: Descriptor): string {

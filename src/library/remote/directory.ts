@@ -74,7 +74,7 @@ export async function joinDirectory(
   for (const warning of file.warnings ?? []) warn(warning);
   const { link } = connection;
   let { descriptor } = file;
-  // A server that has ended, or is of 0.5.0, does not answer these.
+  // A server that has ended, or is of an earlier release, does not answer these.
   const ask = (name: string) => connection.request([name]).catch(() => undefined);
   if (wantsUi && !descriptor.webUrl) {
     const webUrl = String((await ask('UI')) ?? '');
@@ -87,6 +87,7 @@ export async function joinDirectory(
     descriptor,
     connections: () => ask('CONNECTIONS').then(Number),
     drain: async () => void (await ask('DRAIN')),
+    isDrained: async () => Number(await ask('DRAINED')) !== 0,
     async close() {
       link.onClose = () => {};
       if (link.isOpen) closing ??= connection.request(['RELEASE']).finally(() => link.close());

@@ -18,18 +18,23 @@ export interface FoundData {
 const SAME_TIME_MS = 100;
 const COARSE_TIME_MS = 2000;
 
+/** Whether one file was changed clearly later than another. */
+export function isNewer(changedMs: number, otherMs: number): boolean {
+  const isCoarse = changedMs % 1000 === 0 && otherMs % 1000 === 0;
+  return changedMs > otherMs + (isCoarse ? COARSE_TIME_MS : SAME_TIME_MS);
+}
+
 /** @param appendonly whether the AOF was loaded @returns undefined if no warning is needed */
 export function leftOutText(appendonly: boolean, found: FoundData): string | undefined {
   const { rdbFile, rdbMs, aof, aofMs } = found;
-  const toleranceMs = aofMs % 1000 === 0 && rdbMs % 1000 === 0 ? COARSE_TIME_MS : SAME_TIME_MS;
   if (appendonly) {
-    if (rdbMs <= aofMs + toleranceMs) return undefined;
+    if (!isNewer(rdbMs, aofMs)) return undefined;
     return (
       `${rdbFile} is newer than the append only file (${aof}), which was loaded, and will be overwritten by ` +
       `the next save. To load ${rdbFile} instead: SHUTDOWN NOSAVE, move ${aof} away, and start again.`
     );
   }
-  if (aofMs <= rdbMs + toleranceMs) return undefined;
+  if (!isNewer(aofMs, rdbMs)) return undefined;
   const loaded = rdbMs === 0 ? 'nothing was loaded' : `${rdbFile} was loaded, which is older`;
   return (
     `There is an append only file (${aof}), but appendonly is off: ${loaded}. To load the append only file ` +
