@@ -1,7 +1,7 @@
 /**
  * Bootstraps a whole, empty cluster at once. Each node gets a nodes.conf that already lists all
- * nodes, so no CLUSTER MEET is needed. Such a node is called "newborn" until its cluster state is
- * first ok. It has never served a client and cannot have been replaced in a failover, so it skips
+ * nodes, so no CLUSTER MEET is needed. Until its cluster state is first ok, such a node
+ * has never served a client and cannot have been replaced in a failover, so it skips
  * the startup delays that guard against that (state/health.ts).
  */
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
@@ -17,7 +17,7 @@ export interface PlannedNode {
 }
 
 /** A respd-specific nodes.conf variable, which Redis ignores. The node's first save drops it. */
-export const NEWBORN_LINE = 'vars newborn 1\n';
+export const NEVER_SERVED_LINE = 'vars newborn 1\n';
 
 /**
  * Generates the initial nodes.conf of each node.
@@ -35,12 +35,12 @@ export function firstNodesFiles(nodes: readonly PlannedNode[], masters: number):
       const slots = i < masters ? ` ${firstSlot(shard)}-${firstSlot(shard + 1) - 1}` : '';
       return `${id} ${address} ${role} 0 0 ${shard + 1} connected${slots}\n`;
     });
-    return `${lines.join('')}vars currentEpoch ${masters} lastVoteEpoch 0\n${NEWBORN_LINE}`;
+    return `${lines.join('')}vars currentEpoch ${masters} lastVoteEpoch 0\n${NEVER_SERVED_LINE}`;
   });
 }
 
 /**
- * Speeds up the first sync of a newborn node. CLUSTER SLOTS lists a replica only once its
+ * Speeds up the first sync of a bootstrapped node. CLUSTER SLOTS lists a replica only once its
  * replication offset is above 0, which normally takes the master's first PING plus some gossip: 10
  * s or more. Here the master sends that PING as soon as a replica is online, and the replica
  * broadcasts its offset immediately.

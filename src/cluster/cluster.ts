@@ -159,7 +159,7 @@ export class Cluster implements ClusterApi, ServerPart {
   }
 
   begin(): void {
-    if (this.state.view.isNewborn)
+    if (this.state.view.hasNeverServed)
       this.firstSync = new FirstSync(this.parts.replication, this.state);
     this.moves.strays.removeAll();
     this.state.command(this.nowMs, (admin) => admin.adoptKeys());

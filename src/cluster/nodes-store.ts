@@ -13,7 +13,7 @@ import { hasFile, readSmallFile, replaceSmallFile } from '../persistence/small-f
 import { LoadError } from '../server/persistence/loading/data-loader.js';
 import { plainFile } from '../text/plain-file.js';
 import { systemErrorText } from '../text/system-error.js';
-import { NEWBORN_LINE } from './bootstrap.js';
+import { NEVER_SERVED_LINE } from './bootstrap.js';
 import { NodesFileError, readNodes, writeNodes } from './nodes-file.js';
 import { NodesJournal } from './nodes-journal.js';
 import type { NodesLock } from './nodes-lock.js';
@@ -72,7 +72,7 @@ export class NodesStore {
       }
       if (EPOCHS.test(text)) readNodes(text, view);
       else this.readTorn(text);
-      view.isNewborn = text.endsWith(NEWBORN_LINE);
+      view.hasNeverServed = text.endsWith(NEVER_SERVED_LINE);
       this.strays.restore(STRAYS.exec(text)?.[1] ?? '');
       this.definitions = text.match(DEFINITIONS)?.join('') ?? '';
       log.notice(`Node configuration loaded, I'm ${view.myself.id}`);

@@ -28,9 +28,9 @@ const ORDINARY_BELOW = 1e15;
 /** Half the distance between doubles, relative to their first bit. */
 const HALF_BIT = 2 ** -53;
 /** Grisu2 is off by at most 2 units, where half the distance between doubles has 512 or more. */
-const GRISU_DOUBT = 1 / 250;
+const GRISU_ERROR_BOUND = 1 / 250;
 /** A bound on the rounding error of `rest`. */
-const REST_DOUBT = 1e-7;
+const REST_ERROR_BOUND = 1e-7;
 
 const ZERO = 48;
 const FOUR_ZEROS = 0x30303030;
@@ -59,7 +59,7 @@ export class DecimalDigits implements Digits {
     if (!this.scale(value)) return false;
     const nearest = Math.floor(this.rest + 0.5);
     this.setTail(nearest | 0);
-    return Math.abs(nearest - this.rest) < 0.5 - REST_DOUBT;
+    return Math.abs(nearest - this.rest) < 0.5 - REST_ERROR_BOUND;
   }
 
   /**
@@ -103,15 +103,15 @@ export class DecimalDigits implements Digits {
   private shorten(value: number): boolean {
     const { rest } = this;
     const reach = firstBit(value) * HALF_BIT * POWERS_OF_TEN[-this.exponent]!;
-    const doubt = reach * GRISU_DOUBT;
+    const maxError = reach * GRISU_ERROR_BOUND;
     // The reach is above one half, so the nearest integer ends the loop.
     for (let zeros = 2; ; zeros--) {
       const unit = POWERS_OF_TEN[zeros]!;
       const nearest = Math.floor(rest * UNIT_INVERSES[zeros]! + 0.5) * unit;
       const distance = Math.abs(nearest - rest);
-      if (distance > reach + doubt) continue;
+      if (distance > reach + maxError) continue;
       this.setTail(nearest | 0);
-      return distance + doubt < reach && distance + doubt < unit / 2;
+      return distance + maxError < reach && distance + maxError < unit / 2;
     }
   }
 

@@ -29,7 +29,7 @@ export const SCALE_MAX = 22;
 const SPLITTER = 2 ** 27 + 1;
 const HALF_OF_HIGH = 2 ** 25;
 /** A generous bound on the relative error of `rest`. */
-const DOUBT = 2 ** -48;
+const ERROR_BOUND = 2 ** -48;
 
 /** 10^0 to 10^22, all exact. */
 export const POWERS_OF_TEN = Float64Array.from({ length: SCALE_MAX + 1 }, (_, i) =>
@@ -61,9 +61,9 @@ export function decimalQuotient(
 
   const quotient = digits / POWERS_OF_TEN[scale]!;
   const rest = quotientError(digits, lost, scale);
-  const doubt = rest * DOUBT;
-  const nearest = quotient + (rest - doubt);
-  return nearest === quotient + (rest + doubt) ? nearest : Number.NaN;
+  const maxError = rest * ERROR_BOUND;
+  const nearest = quotient + (rest - maxError);
+  return nearest === quotient + (rest + maxError) ? nearest : Number.NaN;
 }
 
 /** The exact (digits + lost) / 10^scale minus the double `digits / 10^scale`, to 50 bits. */

@@ -11,7 +11,7 @@ import {
   LOWER_DIGITS,
   LOWER_LIMIT,
   ROUNDER,
-  SURE,
+  SAFE_ROUNDING_DISTANCE,
   sumError,
   WHOLE_DIGITS_MAX,
 } from './double-pair.js';
@@ -67,7 +67,7 @@ export class DecimalSum {
     let upper = Math.floor(scaled);
     const rest = (scaled - upper + lost) * LOWER_LIMIT;
     let lower = rest + ROUNDER - ROUNDER;
-    if (Math.abs(rest - lower) >= SURE) return 0;
+    if (Math.abs(rest - lower) >= SAFE_ROUNDING_DISTANCE) return 0;
     const carry = Math.floor(lower / LOWER_LIMIT);
     lower -= carry * LOWER_LIMIT;
     upper += carry;

@@ -16,7 +16,7 @@ export const DECIMALS = 17;
 export const LOWER_DIGITS = 9;
 export const LOWER_LIMIT = 1e9;
 /** A value at least this far from an integer is too close to the midpoint to round safely. */
-export const SURE = 0.49999;
+export const SAFE_ROUNDING_DISTANCE = 0.49999;
 /** Adding and subtracting this rounds a number below 2^51 to an integer, ties to even. */
 export const ROUNDER = 1.5 * 2 ** 52;
 /** The weight of a long double's last bit, relative to its first. */
@@ -134,7 +134,7 @@ export class DoublePair {
     const units = low / unit;
     const rounded = units + ROUNDER - ROUNDER;
     this.low = rounded * unit;
-    return Math.abs(units - rounded) < SURE;
+    return Math.abs(units - rounded) < SAFE_ROUNDING_DISTANCE;
   }
 }
 

@@ -75,18 +75,25 @@ export class Freezes {
     }
   }
 
+  /**
+   * Wakes the waiting migrations, and keeps new queries out until they have had a chance to start. One that
+   * has started keeps them out by itself (see `poll`). One that comes too late asks `holdsMigration` again and
+   * waits, so the timing here decides only whether migrations make progress.
+   */
   private letMigrationRun(): void {
     const { clock, pauses } = this.parts;
     this.migration = 'may run';
     this.hadTurn = false;
+    // A postponed MIGRATE runs at the end of the turn (`Turn.schedule`).
     pauses.release();
+    // An atomic migration continues in `SlotExport.runSoon`.
     this.moves.tick();
-    // Both of those resume their work in a deferred call.
-    clock.defer(() =>
-      clock.defer(() => {
-        this.migration = 'none';
-        this.poll();
-      }),
-    );
+    // Each of those is one deferred call away. Deferring twice comes after both, in whatever order they run.
+    clock.defer(() => clock.defer(() => this.letQueriesRun()));
+  }
+
+  private letQueriesRun(): void {
+    this.migration = 'none';
+    this.poll();
   }
 }

@@ -108,6 +108,7 @@ export class SlotExport extends Move {
 
   // ---- the steps
 
+  /** `Freezes.letMigrationRun` holds queries back only long enough for one deferred call. */
   private runSoon(): void {
     if (this.isScheduled) return;
     this.isScheduled = true;

@@ -10,7 +10,7 @@ import type { ClusterView } from './view.js';
 /**
  * The host name is tried after the IP has been silent for this long, and at most at this interval.
  */
-const NAME_TURN_MS = 1000;
+const HOSTNAME_RETRY_MS = 1000;
 
 export type Address = Pick<GossipEntry, 'ip' | 'port' | 'otherPort' | 'busPort'>;
 
@@ -28,9 +28,10 @@ export class Addresses {
     const { nowMs, outputs } = this.view;
     node.pingSentMs ||= nowMs;
     const hasAddress = !node.is(NodeFlag.NoAddress);
-    const isDoubted = !hasAddress || (!node.isDialedByName && node.silentMs(nowMs) > NAME_TURN_MS);
+    const mayHaveMoved =
+      !hasAddress || (!node.isDialedByName && node.silentMs(nowMs) > HOSTNAME_RETRY_MS);
     const hasName = node.hostname !== '' && node.busPort !== 0;
-    node.isDialedByName = isDoubted && hasName && nowMs - node.nameDialedMs >= NAME_TURN_MS;
+    node.isDialedByName = mayHaveMoved && hasName && nowMs - node.nameDialedMs >= HOSTNAME_RETRY_MS;
     if (node.isDialedByName) {
       node.nameDialedMs = nowMs;
       node.link = outputs.connect(node, node.hostname);

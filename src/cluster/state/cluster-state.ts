@@ -219,7 +219,7 @@ export class ClusterState {
   private commitChanges(): void {
     const { view } = this;
     this.ties.review();
-    if (view.isChanged || view.isNewborn) this.health.update();
+    if (view.isChanged || view.hasNeverServed) this.health.update();
     const { unsaved } = view;
     view.unsaved = 'no';
     if (unsaved === 'now') view.save();

@@ -32,7 +32,7 @@ export class Health {
   private firstLookMs: number | undefined = undefined;
   private minorityMs = Number.NEGATIVE_INFINITY;
   /** Since when this master has been waiting for PONGs from a majority of masters. */
-  private doubtedMs: number | undefined = undefined;
+  private waitingSinceMs: number | undefined = undefined;
 
   constructor(private readonly view: ClusterView) {}
 
@@ -42,13 +42,13 @@ export class Health {
    */
   awaitMajority(): void {
     const { myself, nowMs, size } = this.view;
-    if (myself.isVoter && size > 1) this.doubtedMs = nowMs;
+    if (myself.isVoter && size > 1) this.waitingSinceMs = nowMs;
   }
 
   /** Called on each tick: stops serving if this master is cut off from the majority. */
   checkTouch(): void {
     const { myself, nowMs, settings } = this.view;
-    if (!myself.isVoter || this.doubtedMs !== undefined) return;
+    if (!myself.isVoter || this.waitingSinceMs !== undefined) return;
     const timeoutMs = Math.max(settings.nodeTimeoutMs, MIN_REJOIN_MS);
     const isInTouch = this.holdsForMajority(
       (node) =>
@@ -66,17 +66,17 @@ export class Health {
       this.firstLookMs = nowMs;
       this.awaitMajority();
     }
-    const mayBeReplaced = myself.isMaster && !view.isUp && !view.isNewborn;
+    const mayBeReplaced = myself.isMaster && !view.isUp && !view.hasNeverServed;
     if (mayBeReplaced && nowMs - this.firstLookMs < START_DELAY_MS) return;
     const reachesMajority = this.holdsForMajority((node) => node.isWorking);
     if (!reachesMajority && view.slots.assigned > 0) this.minorityMs = nowMs;
-    if (this.doubtedMs !== undefined && this.hasMajorityAnswered(this.doubtedMs))
-      this.doubtedMs = undefined;
-    const isUp = reachesMajority && this.doubtedMs === undefined && this.isCovered();
+    if (this.waitingSinceMs !== undefined && this.hasMajorityAnswered(this.waitingSinceMs))
+      this.waitingSinceMs = undefined;
+    const isUp = reachesMajority && this.waitingSinceMs === undefined && this.isCovered();
     if (isUp === view.isUp) return;
     if (mayBeReplaced && nowMs - this.minorityMs < this.rejoinMs) return;
     view.isUp = isUp;
-    view.isNewborn = false;
+    view.hasNeverServed = false;
     view.isChanged = true;
     view.log(isUp ? 'notice' : 'warning', `Cluster state changed: ${isUp ? 'ok' : 'fail'}`);
   }
@@ -95,12 +95,14 @@ export class Health {
     );
   }
 
-  private hasMajorityAnswered(doubtedMs: number): boolean {
-    const { isNewborn, myself, nowMs } = this.view;
+  private hasMajorityAnswered(waitingSinceMs: number): boolean {
+    const { hasNeverServed, myself, nowMs } = this.view;
     if (!myself.isVoter) return true;
     // Wait for a possible UPDATE: Redis sends it after the PONG, and over its own outbound link.
-    if (!isNewborn && nowMs - doubtedMs < MIN_REJOIN_MS) return false;
-    return this.holdsForMajority((node) => node === myself || node.pongReceivedMs >= doubtedMs);
+    if (!hasNeverServed && nowMs - waitingSinceMs < MIN_REJOIN_MS) return false;
+    return this.holdsForMajority(
+      (node) => node === myself || node.pongReceivedMs >= waitingSinceMs,
+    );
   }
 
   /** Whether `holds` is true for a majority of the masters with slots. */

@@ -46,7 +46,7 @@ export class ClusterView {
   /**
    * Whether the node was bootstrapped with the whole cluster and has never served (bootstrap.ts).
    */
-  isNewborn = false;
+  hasNeverServed = false;
   /** Whether this node shares definitions with the others. Its packets announce that. */
   hasDefinitions = false;
 

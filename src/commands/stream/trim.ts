@@ -143,7 +143,7 @@ export const xsetid: CommandSpec = {
       if (added !== undefined && added < stream.length) throw ADDED_BELOW_LENGTH;
     }
     stream.lastId.copyFrom(id);
-    stream.lastIdIsThere = false;
+    stream.isLastIdKnownLive = false;
     if (added !== undefined) {
       stream.entriesAdded = added;
       for (const group of stream.groups?.inAnyOrder() ?? [])

@@ -34,7 +34,7 @@ export function updateFirstId(stream: Stream): void {
 /** Whether the stream has an entry with an ID greater than `id`. */
 export function hasEntryAfter(stream: Stream, id: StreamId): boolean {
   if (stream.length === 0 || stream.lastId.compare(id) <= 0) return false;
-  return stream.lastIdIsThere || lastEntryId(stream, lastEntry).compare(id) > 0;
+  return stream.isLastIdKnownLive || lastEntryId(stream, lastEntry).compare(id) > 0;
 }
 
 /** Whether an entry with this ID is in the stream. */
@@ -48,7 +48,7 @@ export function hasEntry(stream: Stream, id: StreamId): boolean {
  */
 export function deleteEntry(stream: Stream, id: StreamId): boolean {
   if (!hasEntry(stream, id)) return false;
-  if (id.compare(stream.lastId) === 0) stream.lastIdIsThere = false;
+  if (id.compare(stream.lastId) === 0) stream.isLastIdKnownLive = false;
   stream.markDeleted(cursor.address, cursor.key, cursor.flagsAt);
   if (id.compare(stream.maxDeletedId) > 0) stream.maxDeletedId.copyFrom(id);
   return true;

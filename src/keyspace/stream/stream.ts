@@ -71,7 +71,7 @@ export class Stream implements OwnedObject, NodeOwner {
   /** The greatest ID that was ever added. */
   readonly lastId = new StreamId();
   /** True if `lastId` is known to be the ID of the last live entry; false if that is unknown. */
-  lastIdIsThere = false;
+  isLastIdKnownLive = false;
   /** The first entry's ID; 0-0 if there is none. */
   readonly firstId = new StreamId();
   /**
@@ -130,7 +130,7 @@ export class Stream implements OwnedObject, NodeOwner {
     this.length++;
     this.entriesAdded = plus(this.entriesAdded, 1);
     this.lastId.copyFrom(id);
-    this.lastIdIsThere = true;
+    this.isLastIdKnownLive = true;
     if (this.length === 1) this.firstId.copyFrom(id);
   }
 
@@ -271,7 +271,7 @@ export class Stream implements OwnedObject, NodeOwner {
     const copy = new Stream(home.arena, nodes, home);
     copy.length = this.length;
     copy.lastId.copyFrom(this.lastId);
-    copy.lastIdIsThere = this.lastIdIsThere;
+    copy.isLastIdKnownLive = this.isLastIdKnownLive;
     copy.firstId.copyFrom(this.firstId);
     copy.maxDeletedId.copyFrom(this.maxDeletedId);
     copy.entriesAdded = this.entriesAdded;

@@ -90,7 +90,7 @@ export function trimEach(
     if (isLast) break;
   }
   if (removed.length > 0) {
-    stream.lastIdIsThere = false;
+    stream.isLastIdKnownLive = false;
     updateFirstId(stream);
   }
   return removed;

@@ -13,6 +13,8 @@ import { asReplyError } from './errors.js';
 
 /** A few seconds of work. */
 const MAX_READ_STEPS = 100_000_000;
+/** What the budget is charged for writing one value or piece to the reply. Visiting a value costs 1. */
+const WRITE_STEPS = 3;
 const PIECE_BYTES = 64 * 1024;
 /** Scratch space for the text of one small value. */
 const TEXT = Buffer.allocUnsafeSlow(maxTextBytes(PART_BYTES) + 2);
@@ -57,7 +59,7 @@ export class JsonReply {
     const { reply } = this;
     const { isContainer, type } = value;
     checkReplyBytes(reply.size, this.maxBytes);
-    if (this.budget.shouldYield(3)) yield;
+    if (this.budget.shouldYield(WRITE_STEPS)) yield;
     if (format === 'STRINGS' || (isContainer && format === 'EXPAND1')) yield* this.text(value);
     else if (isContainer) yield* this.container(value, format);
     else if (type === STRING) yield* this.string(value);
@@ -99,7 +101,7 @@ export class JsonReply {
   private append(bytes: Uint8Array): boolean {
     this.reply.raw(bytes, 0, bytes.length);
     checkReplyBytes(this.reply.size, this.maxBytes);
-    return this.budget.shouldYield(3, bytes.length);
+    return this.budget.shouldYield(WRITE_STEPS, bytes.length);
   }
 }
 

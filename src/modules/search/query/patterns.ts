@@ -15,11 +15,22 @@ import type { Pattern, QueryOptions } from './tree.js';
 
 /** A word or a `$param`: letters, digits, `_`, non-ASCII bytes and escapes. */
 export const TERM = /\$?(?:[\w\x80-\xff]|\\[\t-\r -/:-@[-`{-~])+/y;
+/** What starts a fuzzy term, a group, a field, a range, an optional term or a quoted string. */
+const OPERATOR = /[%(@[~']/;
+/** A minus before anything but a number, such as `-1`, `-.5` or `-inf`. */
+const NEGATION = /-(?!\.?\d|inf\b)./;
+/** Anything but whitespace, a backslash, and the characters that end a part of a tag. */
+const TAG_CHARACTER = /[^\t-\r \\|{}*"]/;
+const TAG_ESCAPE = /\\[^A-Za-z0-9]/;
 /**
+ * Characters and escapes that do not start like an operator, a negation or `w'glob'`.
  * Redis requires an escape before all punctuation in a tag. Here it is optional where the character
  * cannot be meant as syntax, as in `ab-12`.
  */
-const TAG_PART = /(?![%(@[~']|-(?!\.?\d|inf\b).|w')(?:[^\t-\r \\|{}*"]|\\[^A-Za-z0-9])+/sy;
+const TAG_PART = new RegExp(
+  `(?!${OPERATOR.source}|${NEGATION.source}|w')(?:${TAG_CHARACTER.source}|${TAG_ESCAPE.source})+`,
+  'sy',
+);
 const WILDCARD = new RegExp(`w(?:${QUOTED.source})`, 'sy');
 
 export class PatternScanner extends QueryScanner {

@@ -15,25 +15,15 @@ import { decodePickle, isPickle } from './pickle.js';
 const CELL_MAX_CHARACTERS = 10_000;
 
 /** The start of a value, with a button that opens it if there is more to see. */
-export function previewCell(
-  editing: Editing,
-  ref: Ref,
-  { compression, isCut, size, start }: Preview,
-) {
-  const packed = isCut ? undefined : decodeMsgpack(start ?? '');
-  const indented = packed?.isLikely ? packed.text : format.json(start);
-  const text = indented === undefined ? bytesElement(start ?? '') : el('pre', {}, indented);
-  if (!isCut && (indented !== undefined || typeof start === 'string'))
-    text.replaceChildren(...withDates(text.textContent ?? ''));
-  if (start === '') text.append(el('span', { class: 'note' }, '(empty)'));
+export function previewCell(editing: Editing, ref: Ref, preview: Preview) {
+  const { compression, isCut, size, start } = preview;
+  const msgpack = isCut ? undefined : decodeMsgpack(start ?? '');
+  const isMsgpack = msgpack?.isLikely;
+  const text = previewText(preview, isMsgpack ? msgpack.text : format.json(start));
   if (!isCut && typeof start === 'string') return text;
-  if (!packed?.isLikely) text.classList.add('cut');
-  if (!isCut && isPickle(start)) {
-    decodePickle(start, CELL_MAX_CHARACTERS).then((pickled) => {
-      if (pickled.text !== undefined) text.replaceWith(el('pre', {}, ...withDates(pickled.text)));
-    });
-  }
-  const kind = compression ?? (isPickle(start) ? 'pickle' : packed?.isLikely && 'msgpack');
+  if (!isMsgpack) text.classList.add('cut');
+  if (!isCut && isPickle(start)) replaceWithPickle(text, start);
+  const kind = compression ?? (isPickle(start) ? 'pickle' : isMsgpack && 'msgpack');
   const open = linkButton(`Open ${kind ? `${kind} ` : ''}(${format.bytes(size)})`, () =>
     expand(editing, open, async (close) => [
       await contentView(editing, ref, false),
@@ -41,6 +31,22 @@ export function previewCell(
     ]),
   );
   return el('div', {}, start !== undefined && text, open);
+}
+
+/** @param decoded the indented text of a msgpack or JSON value, which is shown in place of its bytes */
+function previewText({ isCut, start }: Preview, decoded: string | undefined): HTMLElement {
+  const text = decoded === undefined ? bytesElement(start ?? '') : el('pre', {}, decoded);
+  const isWholeText = !isCut && (decoded !== undefined || typeof start === 'string');
+  if (isWholeText) text.replaceChildren(...withDates(text.textContent ?? ''));
+  if (start === '') text.append(el('span', { class: 'note' }, '(empty)'));
+  return text;
+}
+
+/** The decoder is loaded on first use, so the bytes are shown until it has a result. */
+function replaceWithPickle(bytes: HTMLElement, pickle: { hex: string }): void {
+  decodePickle(pickle, CELL_MAX_CHARACTERS).then(({ text }) => {
+    if (text !== undefined) bytes.replaceWith(el('pre', {}, ...withDates(text)));
+  });
 }
 
 /**
