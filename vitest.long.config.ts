@@ -21,6 +21,9 @@ const INTERCHANGE = [
   'test/cluster/interchange/*.{long,test}.ts',
 ];
 
+/** These take earlier releases from git history. */
+const RELEASES = ['test/releases/*.long.ts'];
+
 const GENERAL = [
   'test/**/*.long.ts',
   ...LONG,
@@ -74,7 +77,8 @@ export default defineConfig({
     projects: [
       project('deterministic', DETERMINISTIC, [SPYING], { isolate: true }),
       project('interchange', INTERCHANGE, []),
-      project('general', GENERAL, [DETERMINISTIC, INTERCHANGE, ISOLATED, SPYING]),
+      project('releases', RELEASES, []),
+      project('general', GENERAL, [DETERMINISTIC, INTERCHANGE, ISOLATED, RELEASES, SPYING]),
       project('general-isolated', ISOLATED, [], { isolate: true, execArgv: [] }),
       { extends: true, test: { name: 'general-spying', include: SPYING } },
     ],

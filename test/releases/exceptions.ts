@@ -1,0 +1,59 @@
+/**
+ * The tests of earlier releases that fail with today's package, each with the reason why. A name is a
+ * file under `test`, followed by the test's title unless the whole file cannot be loaded.
+ */
+
+const INTERNAL = 'It calls an internal module, which has changed.';
+const PRIVATE_FIELD = 'It reads a private field of the server object.';
+const SPY = 'It spies on an internal class, of which the package has its own copy.';
+const OUTSIDE_CLIENT =
+  'Its worker is no process of the command. That any client delayed the end was a bug of 0.6.0.';
+
+const SPYING = {
+  'web/values.test.ts: reading browses a large JSON document without serializing it': SPY,
+  'web/values.test.ts: editing keeps the TTL of a binary hash field, and detects a concurrent write':
+    SPY,
+  'web/values.test.ts: editing does not overwrite a key that is created at the same time': SPY,
+  'web/values.test.ts: renaming across slots loses no concurrent write to either name': SPY,
+  'web/values.test.ts: renaming across slots keeps the copy if the connection to the old node is lost':
+    SPY,
+};
+
+export const EXCEPTIONS: Record<string, Record<string, string>> = {
+  '0.5.0': {
+    ...SPYING,
+    'cli/insistence.test.ts': INTERNAL,
+    'cli/run-options.test.ts': INTERNAL,
+    'cli/sentinel-start.test.ts: a Sentinel ignores appendonly and io-threads, with a warning':
+      INTERNAL,
+    'library/host-guard.test.ts': INTERNAL,
+    'library/advance.test.ts: a cluster skips a year at rest without a warning or a reconnection':
+      PRIVATE_FIELD,
+    'library/advance.test.ts: a Sentinel deployment skips a year at rest without a warning or a reconnection':
+      PRIVATE_FIELD,
+    'library/data-locks.test.ts: a deleted lock file is replaced, unless another server has been quicker':
+      PRIVATE_FIELD,
+    'library/diverged-replica.test.ts: a writable replica diverges on a command whose syntax it rejects':
+      PRIVATE_FIELD,
+    'library/observability.test.ts: the slow log records only commands above the threshold, and is disabled by -1':
+      PRIVATE_FIELD,
+    'library/observability.test.ts: latency monitoring records slow commands as events, and LATENCY RESET clears them':
+      PRIVATE_FIELD,
+    'library/eviction.test.ts: maxmemory under noeviction rejects writes and queuing in MULTI with OOM, but allows GET and DEL':
+      'A corrected result: a transaction that adds no data runs above maxmemory.',
+    'package/projects.long.ts: respd run users of a directory share a server, which ends with the last one and keeps its data':
+      'It lists the folder, which now also has the server log.',
+    'cli/client/commands.test.ts: respd cli has the line commands of redis-cli':
+      'It expects BZMPOP to come first in the help, where the new BZMOVE is.',
+  },
+  '0.6.0': {
+    ...SPYING,
+    'cli/run.test.ts: a worker is served after Ctrl-C: []': OUTSIDE_CLIENT,
+    'cli/run.test.ts: a worker is served after Ctrl-C: ["--dir","d"]': OUTSIDE_CLIENT,
+    'cli/run-options.test.ts: a file for production gives what can apply, and a warning for the rest':
+      'A corrected result: it expects that a stock redis.conf saves nothing.',
+  },
+};
+
+/** These files of test/package are not run. They measure or install the package, and use no interface. */
+export const NOT_INTERFACES = ['contents', 'installs', 'little-cpu', 'size', 'source-maps'];
