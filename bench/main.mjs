@@ -44,6 +44,7 @@ import { benchShapes } from './shapes.mjs';
 import { benchSlowPaths } from './slow-paths.mjs';
 import { benchSmallKeys } from './small-keys.mjs';
 import { benchSoak } from './soak.mjs';
+import { benchSpec, writeSpecTable } from './spec.mjs';
 import { benchSpeed } from './speed.mjs';
 import { benchStartup } from './startup.mjs';
 import { benchStorm } from './storm.mjs';
@@ -68,6 +69,7 @@ import { benchWeb } from './web.mjs';
  * @property {number} maxmemoryMb
  * @property {number} seed for shapes
  * @property {number} rateMb what soak writes per second
+ * @property {string | undefined} checkout of redis-benchmarks-specification
  * @property {string[]} rivals the programs to compare with
  */
 /** @typedef {{ name: string, broken: string[] }} Result `broken` lists the missed goals */
@@ -78,6 +80,7 @@ import { benchWeb } from './web.mjs';
  * @type {Record<string, (options: Options) => Promise<Result>>}
  */
 const MODES = {
+  spec: benchSpec,
   jobs: benchJobs,
   json: benchJson,
   accesses: benchAccesses,
@@ -160,15 +163,18 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --scale 1            multiplies maxmemory and the data written in full-cache and traces
   --minutes 20         the duration of soak
   --rate 5             MB that soak writes per second
+  --checkout PATH      a checkout of redis-benchmarks-specification, for spec
   --docs               run what docs/performance.md shows, and rewrite its tables and chart.
-                       Only full-cache runs against more than the first server
+                       Only full-cache runs against more than the first server.
+                       The table of spec is written only by: spec --docs
   --json FILE          also write all results to FILE
   --max-ratio          exit 1 when a goal of bench/lib/goals.mjs is missed
 
 REDIS_SERVER or REDIS_8_SERVER: the default for --against. REDIS_BENCHMARK: overrides the one in PATH.
-ROWS: a pattern that selects rows of jobs, small-keys, large-values, growth, full-cache, shapes, such as '^GET,' or usual.
+ROWS: a pattern that selects rows of spec, jobs, small-keys, large-values, growth, full-cache, shapes, such as '^GET,' or usual.
 SERVERS: a pattern that selects servers of full-cache, such as respd.
 TRACES: a directory of files with lines of "key size", for traces.
+MEMTIER_BENCHMARK: overrides the one in PATH, for spec.
 RESPD: overrides the command line node dist/main.js.
 `;
 
@@ -190,6 +196,7 @@ function parseCommandLine() {
       minutes: { type: 'string', default: '20' },
       rate: { type: 'string', default: '5' },
       profile: { type: 'string' },
+      checkout: { type: 'string' },
       json: { type: 'string' },
       docs: { type: 'boolean', default: false },
       'max-ratio': { type: 'boolean', default: false },
@@ -257,19 +264,23 @@ async function main() {
     minutes: positive('minutes', values.minutes),
     maxmemoryMb: positive('maxmemory', values.maxmemory),
     rateMb: positive('rate', values.rate),
+    checkout: values.checkout,
     rivals: rivalPrograms(values.against),
   };
   if (values.profile !== undefined) return profile(values.profile, options);
-  if (values.docs && (positionals.length > 0 || values.pipeline !== DEPTHS))
+  if (values.docs && process.env.ROWS) throw new Error('--docs needs all rows. Unset ROWS.');
+  const writesOwnTables = values.docs && positionals.join() !== 'spec';
+  if (writesOwnTables && (positionals.length > 0 || values.pipeline !== DEPTHS))
     throw new Error('--docs selects the benchmarks and pipeline depths itself.');
   const what =
     positionals.length > 0
       ? positionals.map((name) => ALIASES[name] ?? name)
       : [...USUAL_TESTS, 'jobs'];
-  const results = await (values.docs ? measureForManual(options) : measure(what, options));
+  const results = await (writesOwnTables ? measureForManual(options) : measure(what, options));
   if (values.json !== undefined)
     writeFileSync(values.json, `${JSON.stringify(results, null, 2)}\n`);
-  if (values.docs) writeManual(results);
+  if (writesOwnTables) writeManual(results);
+  else if (values.docs) writeSpecTable(results[0]);
   const broken = results.flatMap((result) => result.broken);
   console.log(`\n${LEGEND}`);
   if (broken.length > 0) console.log(`\nMissed goals:\n- ${broken.join('\n- ')}`);

@@ -2,11 +2,11 @@
  * Writes the tables and the chart of docs/performance.md from the results of one run (`--docs`).
  * Each function in SECTIONS fills the page between `<!-- name -->` and `<!-- /name -->`.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { ratioChart } from './chart.mjs';
-import { median, table, thousands } from './report.mjs';
+import { measuredOn, median, table, thousands } from './report.mjs';
+import { rewriteSection } from './sections.mjs';
 
-const PAGE = new URL('../../docs/performance.md', import.meta.url);
 const CHART = new URL('../../docs/performance.svg', import.meta.url);
 const MB = 2 ** 20;
 
@@ -35,8 +35,7 @@ const PHASES = {
 
 /** @type {Record<string, (results: Record<string, any>) => string>} */
 const SECTIONS = {
-  machine: ({ speed: { machine: m } }) =>
-    `Measured on ${m.date.slice(0, 10)}: respd ${m.respd} on Node.js ${m.node.slice(1)}, ${m.redis}, ${m.cores} cores (${m.cpu}).`,
+  machine: ({ speed }) => measuredOn(speed.machine),
   cpu: cpuTable,
   memory: memoryTable,
   'full-cache': fullCacheTable,
@@ -48,13 +47,8 @@ const SECTIONS = {
 /** @param {{ name: string }[]} list the results of a run */
 export function writeManual(list) {
   const results = Object.fromEntries(list.map((result) => [result.name, result]));
-  let page = readFileSync(PAGE, 'utf8');
-  for (const [name, section] of Object.entries(SECTIONS)) {
-    const place = new RegExp(`(?<=<!-- ${name} -->\n).*?(?=<!-- /${name} -->)`, 's');
-    if (!place.test(page)) throw new Error(`docs/performance.md has no <!-- ${name} --> section.`);
-    page = page.replace(place, () => `${section(results)}\n`);
-  }
-  writeFileSync(PAGE, page);
+  const texts = Object.entries(SECTIONS).map(([name, section]) => [name, section(results)]);
+  for (const [name, text] of texts) rewriteSection('performance.md', name, () => text);
   writeFileSync(CHART, chart(results));
 }
 

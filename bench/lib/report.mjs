@@ -22,6 +22,11 @@ export function machineLine(m) {
   return `${m.date} UTC; ${m.cpu}, ${m.cores} cores, ${m.system}; respd ${m.respd} on Node ${m.node}; ${m.redis}`;
 }
 
+/** The same as a sentence of the manual. @param {ReturnType<typeof machine>} m */
+export function measuredOn(m) {
+  return `Measured on ${m.date.slice(0, 10)}: respd ${m.respd} on Node.js ${m.node.slice(1)}, ${m.redis}, ${m.cores} cores (${m.cpu}).`;
+}
+
 /**
  * A Markdown table, its columns aligned for reading as plain text: the first left, others right.
  * @param {string[]} head
