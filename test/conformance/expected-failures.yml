@@ -284,3 +284,76 @@
     integration/replication-buffer:
       - All replicas share one global replication buffer rdbchannel=yes
       - Replication buffer will become smaller when no replica uses rdbchannel=yes
+    integration/replication-rdbchannel:
+      - Test replication with multiple replicas (rdbchannel enabled on one of them)
+
+- reason: These blocks test the RDB channel, and wait for states that respd never has.
+  suite: 8.8
+  mode: skip
+  tests:
+    integration/replication-rdbchannel:
+      - line 137
+      - line 230
+      - line 310
+      - line 404
+      - line 462
+      - line 560
+      - line 644
+      - line 707
+      - line 768
+      - line 828
+
+- reason: These tests control Redis's protocol for atomic slot migration with DEBUG commands. respd has a protocol of its
+    own.
+  suite: 8.8
+  mode: skip
+  tests:
+    unit/cluster/atomic-slot-migration:
+      - line 213
+      - line 1526
+      - line 1746
+      - Simple slot migration with write load
+      - Destination node rdb channel basic error-handling tests
+      - Source node rdb channel basic error-handling tests
+      - Migration will be successful after fail points are cleared
+      - Client output buffer limit is reached on source side
+      - Source write pause timeout
+      - Sync buffer drain timeout
+      - Cluster implementation cannot start migrate task temporarily
+
+- reason: The test loads a native module.
+  suite: 8.8
+  mode: skip
+  tests:
+    unit/cluster/atomic-slot-migration:
+      - line 3053
+
+- reason: respd has no DEBUG ASM-FAILPOINT.
+  suite: 8.8
+  tests:
+    unit/cluster/atomic-slot-migration:
+      - Destination node main channel basic error-handling tests
+      - Source node main channel basic error-handling tests
+
+- reason: These tests build on the skipped ones. They find slots on the wrong node, or a client that an earlier error has
+    left with unread replies.
+  suite: 8.8
+  tests:
+    unit/cluster/atomic-slot-migration:
+      - Verify expire time is migrated correctly
+      - Slot migration with complex data types can work well
+      - Full sync buffer limit is reached on destination side
+      - Expired key is not deleted and SCAN/KEYS/RANDOMKEY/CLUSTER GETKEYSINSLOT filter keys in importing slots
+      - Eviction does not evict keys in importing slots
+      - Failover will cancel slot migration tasks
+      - Flush-like command can cancel slot migration task
+      - CLUSTER SETSLOT command when there is a slot migration task
+      - CLUSTER DELSLOTSRANGE command cancels a slot migration task
+      - CLUSTER FORGET command cancels a slot migration task
+      - CLIENT PAUSE can cancel slot migration task
+      - Server shutdown can cancel slot migration task, exit with success
+      - Cancel import task when streaming buffer into db
+      - Destination node main channel timeout when waiting stream EOF
+      - Destination node rdb channel timeout when transferring slots snapshot
+      - Source node rdb channel timeout when transferring slots snapshot
+      - Source node main channel timeout when sending incremental stream
