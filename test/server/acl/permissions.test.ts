@@ -5,7 +5,7 @@ import { coreCommands } from '../../../src/commands/index.js';
 import { Args } from '../../../src/resp/args.js';
 import { AclLog } from '../../../src/server/acl/acl-log.js';
 import { CommandIndex } from '../../../src/server/acl/command-index.js';
-import { Pattern, Permission } from '../../../src/server/acl/patterns.js';
+import { KeyPattern, Pattern, Permission } from '../../../src/server/acl/patterns.js';
 import { Permissions } from '../../../src/server/acl/permissions.js';
 import { applyRule, joinSelectors, newSelector } from '../../../src/server/acl/rules.js';
 import { User } from '../../../src/server/acl/user.js';
@@ -65,6 +65,8 @@ describe('the ACL check', () => {
     ['+@all ~a', 'OBJECT ENCODING b', 'key b'],
     ['+select|0', 'SELECT 0', 'ok'],
     ['+select|0', 'SELECT 1', 'command select'],
+    ['+select|0 -select', 'SELECT 0', 'command select'],
+    ['+select|0 -@connection', 'SELECT 0', 'command select'],
     ['+client -client|kill', 'CLIENT ID', 'ok'],
     ['+client -client|kill', 'CLIENT KILL x', 'command client|kill'],
     ['+@all &a*', 'PUBLISH ab x', 'ok'],
@@ -100,6 +102,17 @@ describe('an ACL pattern', () => {
         expect(new Pattern(pattern).matchesText(name)).toBe(globMatchText(pattern, name));
       }),
       { numRuns: 2000, seed: 3 },
+    );
+  });
+
+  it('covers a prefix only if it matches every name with that prefix', () => {
+    const name = fc.stringMatching(/^[ab]{0,2}$/);
+    fc.assert(
+      fc.property(fc.stringMatching(/^[ab*?]{1,3}$/), name, name, (text, prefix, rest) => {
+        fc.pre(new KeyPattern(text, Permission.All).covers(prefix));
+        expect(globMatchText(text, `${prefix}${rest}c`)).toBe(true);
+      }),
+      { numRuns: 200, seed: 4 },
     );
   });
 });

@@ -1,4 +1,5 @@
 /** ACL rules: the effect of each rule on a user, and the round trip through the ACL LIST format. */
+import { deepStrictEqual } from 'node:assert';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
@@ -127,7 +128,7 @@ describe('an ACL user', () => {
   const other = fc.constantFrom(
     ...['on', 'off', 'nopass', '>pw', 'resetpass', '~a*', '%R~b', '%W~b', 'resetkeys', '&x'],
     ...['resetchannels', '+select|1', '(+get ~k)', '(+@read %R~*)', 'clearselectors', 'reset'],
-    ...['allkeys', 'allchannels'],
+    ...['allkeys', 'allchannels', '+select|2', '-select', 'db=1,2', 'resetdbs', 'alldbs', '(db=3)'],
   );
   const rules = fc.array(fc.oneof(command, category, other), { maxLength: 20 });
 
@@ -147,6 +148,7 @@ describe('an ACL user', () => {
           const before = user.selectors[i]!;
           expect(Buffer.from(selector.allowed).equals(before.allowed)).toBe(true);
           expect(selector.firstArgs).toEqual(before.firstArgs);
+          expect(selector.databases).toEqual(before.databases);
         });
       }),
       { numRuns: 200, seed: 7 },
@@ -166,6 +168,45 @@ describe('an ACL user', () => {
         expect(user.toRules()).toBe(draft.toRules());
       }),
       { numRuns: 100, seed: 8 },
+    );
+  });
+
+  it('has the same permissions whether its rules come at once or one at a time', () => {
+    fc.assert(
+      fc.property(rules, (words) => {
+        const [atOnce, inSteps] = [userOf(), userOf()];
+        for (const word of words) {
+          applyRule(context, atOnce, word);
+          const draft = inSteps.draft();
+          applyRule(context, draft, word);
+          inSteps.become(draft);
+        }
+        expect(inSteps.toRules()).toBe(atOnce.toRules());
+        deepStrictEqual(inSteps.selectors, atOnce.selectors);
+      }),
+      { numRuns: 100, seed: 9 },
+    );
+  });
+
+  it('gains no first argument from a draft that is discarded', () => {
+    const user = userOf('+select|1');
+    applyRule(context, user.draft(), '+select|2');
+    expect(user.root).toEqual(userOf('+select|1').root);
+  });
+
+  it('counts a revocation exactly when a password stops working', () => {
+    const change = fc.constantFrom('on', 'off', 'nopass', 'resetpass', '>b', '<a', '~k');
+    const passwords = ['a', 'b', 'other'].map((text) => Buffer.from(text));
+    fc.assert(
+      fc.property(fc.constantFrom('nopass', '>a'), fc.array(change), (first, words) => {
+        const user = userOf('on', first);
+        const working = passwords.filter((password) => mayLogIn(user, password));
+        const draft = user.draft();
+        for (const word of words) applyRule(context, draft, word);
+        user.become(draft);
+        expect(user.revocations).toBe(working.every((old) => mayLogIn(user, old)) ? 0 : 1);
+      }),
+      { numRuns: 100, seed: 10 },
     );
   });
 });
