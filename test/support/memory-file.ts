@@ -39,7 +39,7 @@ export class MemoryFile {
   /** @param size the length of the prefix that becomes durable */
   sync(size = this.size): void {
     this.before = undefined;
-    this.syncedSize = Math.min(size, this.size);
+    this.syncedSize = Math.max(this.syncedSize, Math.min(size, this.size));
   }
 
   /** @param kept given a number of unsynced bytes, returns how many survive */

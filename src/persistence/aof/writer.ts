@@ -255,7 +255,7 @@ export class AofWriter {
     if (fd === NONE) return;
     this.flush(true);
     try {
-      parts.files.sync(fd);
+      this.syncFiles();
       this.lastSyncAt = parts.clock.seconds();
       this.syncedSequence = parts.sequence();
     } catch (error) {
@@ -425,7 +425,9 @@ export class AofWriter {
 
   /** @returns false if the fsync required by `always` failed */
   private syncIfDue(): boolean {
-    if (this.syncedSize === this.incrSize || this.fsyncPolicy === 'no') return true;
+    if (this.syncedSize === this.incrSize) return true;
+    // Only a successful fsync ends the failure of an earlier one.
+    if (this.fsyncPolicy === 'no' && this.syncError === undefined) return true;
     if (this.skipsFsyncOnRewrite && this.parts.isSaving()) return true;
     if (this.fsyncPolicy === 'always') return this.syncNow();
     const now = this.parts.clock.seconds();
@@ -440,7 +442,7 @@ export class AofWriter {
     const { parts } = this;
     const began = parts.clock.micros();
     try {
-      parts.files.sync(this.fd);
+      this.syncFiles();
     } catch (error) {
       const why = systemErrorText(error);
       parts.fatal(
@@ -452,7 +454,15 @@ export class AofWriter {
     this.syncedSize = this.incrSize;
     this.lastSyncAt = parts.clock.seconds();
     this.syncedSequence = parts.sequence();
+    this.syncError = undefined;
     return true;
+  }
+
+  /** Fsyncs the file, and before it any older incr file whose background fsync has not finished. */
+  private syncFiles(): void {
+    const { files } = this.parts;
+    for (const job of this.syncs) if (job.closes) files.sync(job.fd);
+    files.sync(this.fd);
   }
 
   /** Starts a background fsync of the current file. */

@@ -45,8 +45,8 @@ function set(): void {
   offset += SET.length;
 }
 
-function onDisk(): string {
-  return disk.synced(PATH)!.toString('latin1');
+function onDisk(path = PATH): string {
+  return disk.synced(path)!.toString('latin1');
 }
 
 describe('appendfsync always', () => {
@@ -217,6 +217,14 @@ describe('a failed AOF write', () => {
     expect(writer.incrSize).toBe((SELECT + SET + SET).length);
   });
 
+  test("is truncated to the incr file's size, whatever the size of the other files", () => {
+    writer.totalSize = 5;
+    disk.nextWrites.push(7, 'ENOSPC');
+    set();
+    writer.flush();
+    expect(disk.text(PATH)).toBe('');
+  });
+
   test('that cannot be truncated is resumed where it stopped, in the same file', () => {
     disk.before = (name) => {
       if (name === 'truncate') throw failure('EIO');
@@ -262,6 +270,23 @@ describe('the AOF writer', () => {
     expect(onDisk()).toBe(SELECT + SET + SET);
     expect(writer.syncedSequence).toBe(offset);
   });
+
+  test.each(['everysec', 'always', 'no'] as const)(
+    'recovers from a failed background fsync after appendfsync is set to %s',
+    (policy) => {
+      set();
+      seconds++;
+      writer.flush();
+      disk.laterSyncs.shift()!(failure('EIO'));
+      expect(writer.isFailing).toBe(true);
+      writer.policy = policy;
+      seconds++;
+      writer.flush();
+      disk.finishSyncs();
+      expect(writer.isFailing).toBe(false);
+      expect(onDisk()).toBe(SELECT + SET);
+    },
+  );
 
   test('writes and fsyncs its buffer on close', () => {
     set();
@@ -343,6 +368,31 @@ describe('under random disk behaviour', () => {
         },
       ),
       { numRuns: 100, seed: 5 },
+    );
+  });
+
+  test('`syncedSequence` counts only commands that are on disk, and in the end all of them', () => {
+    const policy = fc.constantFrom<FsyncPolicy>('everysec', 'everysec', 'always', 'no');
+    const event = fc.constantFrom('set', 'flush', 'second', 'sync', 'switch');
+    const events = fc.array(fc.oneof(event, event, policy), { maxLength: 40, size: 'max' });
+    fc.assert(
+      fc.property(events, (steps) => {
+        open('everysec');
+        const durable = () =>
+          disk.paths().reduce((sum, path) => sum + onDisk(path).replace(SELECT, '').length, 0);
+        for (const [i, one] of steps.entries()) {
+          if (one === 'set') set();
+          else if (one === 'flush') writer.flush();
+          else if (one === 'second') seconds++;
+          else if (one === 'sync') disk.laterSyncs.shift()?.();
+          else if (one === 'switch') writer.open(disk.open(`/a.${i + 2}.incr.aof`, 'fresh'), 0);
+          else writer.policy = one;
+          expect(writer.syncedSequence).toBeLessThanOrEqual(durable());
+        }
+        writer.close();
+        expect([writer.syncedSequence, durable()]).toEqual([offset, offset]);
+      }),
+      { numRuns: 300, seed: 6 },
     );
   });
 
