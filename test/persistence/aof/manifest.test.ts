@@ -251,10 +251,18 @@ describe('the manifest on disk', () => {
     expect(refused).toThrow('The AOF manifest file a.manifest is missing, but a.2.base.rdb exists');
     disk.put('/dir/a.manifest', text);
     expect(refused).not.toThrow();
+    disk.put('/dir/a.5.incr.aof', 'data');
+    expect(refused).toThrow('is incomplete, but a.5.incr.aof exists');
     disk.put('/dir/a.manifest', text.slice(0, text.indexOf('\n') + 1));
     expect(refused).toThrow(
       'The AOF manifest file a.manifest is incomplete, but a.3.incr.aof exists',
     );
+  });
+
+  test('gets a directory whose own name is fsynced', () => {
+    const disk = new FakeDisk();
+    new ManifestStore(disk, '/data', 'dir', 'a').makeFolder();
+    expect(disk.log).toEqual(['mkdir /data/dir', 'syncFolder /data']);
   });
 
   test('may be missing after an interrupted first start', () => {

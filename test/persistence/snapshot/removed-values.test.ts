@@ -7,6 +7,7 @@ import { DictSet } from '../../../src/keyspace/set/dict-set.js';
 import type { ChunkWriter } from '../../../src/persistence/rdb/chunk-writer.js';
 import { RdbFormat } from '../../../src/persistence/snapshot/rdb-format.js';
 import { Snapshot } from '../../../src/persistence/snapshot/snapshot.js';
+import { readRdb } from '../../support/rdb-file.js';
 
 const MEMBERS = 30_000;
 
@@ -19,7 +20,9 @@ class Sink {
     this.chunks.push(Buffer.from(out.take()));
   }
 
-  end(): void {}
+  end(header: Uint8Array): void {
+    this.chunks.unshift(Buffer.from(header));
+  }
 
   get bytes(): Buffer {
     return Buffer.concat(this.chunks);
@@ -40,12 +43,7 @@ function addSet(db: Database, name: string): number {
   return db.addObjectKey(Buffer.from(name), 0, name.length, 0, Kind.SetDict, set);
 }
 
-function setup() {
-  const keyspace = new Keyspace({ databases: 1, random: () => 0.5, debugArena: true });
-  const db = keyspace.databases[0]!;
-  addString(db, 'first');
-  const big = addSet(db, 'big');
-  addString(db, 'last');
+function snapshotOf(keyspace: Keyspace) {
   const sink = new Sink();
   const snapshot = new Snapshot({
     keyspace,
@@ -55,7 +53,16 @@ function setup() {
     entriesPerLook: 1,
     micros: () => 0,
   });
-  return { big, db, sink, snapshot };
+  return { sink, snapshot };
+}
+
+function setup() {
+  const keyspace = new Keyspace({ databases: 1, random: () => 0.5, debugArena: true });
+  const db = keyspace.databases[0]!;
+  addString(db, 'first');
+  const big = addSet(db, 'big');
+  addString(db, 'last');
+  return { big, db, ...snapshotOf(keyspace) };
 }
 
 /** The blocks that remain once all deleted values have been freed. */
@@ -152,4 +159,20 @@ describe('a large value that is removed during a snapshot', () => {
     while (snapshot.step(0) === 'more');
     expectAll(sink, 'big');
   });
+});
+
+it('a key that is removed while a large value waits to be written stays in its database', () => {
+  const [saved, loaded] = [0, 1].map(() => new Keyspace({ databases: 2, random: () => 0.5 }));
+  const db = saved.databases[1]!;
+  const big = addSet(db, 'big');
+  addString(db, 'k');
+  const { sink, snapshot } = snapshotOf(saved);
+  db.cut!.beforeChange(big);
+  db.remove(db.find(Buffer.from('k'), 0, 1, 0));
+  while (snapshot.step(0) === 'more');
+  const noChecksum = Buffer.alloc(8);
+  expect(
+    readRdb(loaded, Buffer.concat([sink.bytes, noChecksum]), { now: 0 }).fault,
+  ).toBeUndefined();
+  expect(loaded.databases.map(({ size }) => size)).toEqual([0, 2]);
 });

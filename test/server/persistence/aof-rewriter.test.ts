@@ -1,6 +1,7 @@
 /** AOF rewrites: when they start, and what is on disk at each step. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { Manifest } from '../../../src/persistence/aof/manifest.js';
+import { ManifestStore } from '../../../src/persistence/aof/manifest-store.js';
 import { Args } from '../../../src/resp/args.js';
 import type { RewriteRequest } from '../../../src/server/api/append-only.js';
 import { ManualClock } from '../../../src/server/clock/clock.js';
@@ -55,7 +56,7 @@ let clock: ManualClock;
 let config: Config;
 let base: StubBase;
 let log: string[];
-let unit: { isInUnit: boolean; offset: number; isFed: boolean };
+let unit: { isInUnit: boolean; sequence: number; isFed: boolean };
 let appendOnly: AppendOnly;
 
 function make(directives: DirectiveOptions = {}): void {
@@ -63,7 +64,7 @@ function make(directives: DirectiveOptions = {}): void {
   clock = new ManualClock(1_700_000_000_000);
   base = new StubBase();
   log = [];
-  unit = { isInUnit: false, offset: 0, isFed: false };
+  unit = { isInUnit: false, sequence: 0, isFed: false };
   config = new Config({ workingDirectory: DIR, directories: nodeFiles() });
   for (const [name, value] of Object.entries(directives)) {
     setDirective(config, name, value);
@@ -80,8 +81,8 @@ function make(directives: DirectiveOptions = {}): void {
       get isInUnit() {
         return unit.isInUnit;
       },
-      get offset() {
-        return unit.offset;
+      get sequence() {
+        return unit.sequence;
       },
       feed: (_sink: unknown, isFed: boolean) => {
         unit.isFed = isFed;
@@ -120,7 +121,7 @@ function cron(): void {
 }
 
 function append(word: string): void {
-  unit.offset++;
+  unit.sequence++;
   appendOnly.file.command(0, Args.from(['SET', 'k', word]));
   appendOnly.flush();
 }
@@ -135,6 +136,15 @@ function files(): string[] {
 
 const LOCAL = { isLocal: true };
 const WRITTEN: BaseOutcome = { kind: 'written', path: TEMP };
+
+it('a start fsyncs an older incr file, which a killed process may have left unsynced', () => {
+  make({ appendonly: true });
+  const older = `${FOLDER}/appendonly.aof.1.incr.aof`;
+  disk.write(disk.open(older, 'fresh'), Buffer.from('data'), 0, 4);
+  const found = Manifest.EMPTY.withNextIncr('appendonly.aof').withNextIncr('appendonly.aof');
+  appendOnly.file.begin(found, { total: 4, base: 0 });
+  expect(String(disk.synced(older))).toBe('data');
+});
 
 describe('an AOF rewrite', () => {
   beforeEach(() => {
@@ -377,8 +387,12 @@ describe('appendonly at run time', () => {
     expect(appendOnly.file.state).toBe('waiting');
     append('meanwhile');
     expect(files()).toEqual(['temp-appendonly.aof.incr']);
+    clock.advance(1000);
+    appendOnly.flush();
+    disk.finishSyncs();
     expect(appendOnly.file.syncedSequence).toBe(0);
     base.end(WRITTEN);
+    expect(appendOnly.file.syncedSequence).toBe(1);
     expect(appendOnly.file.state).toBe('on');
     expect(manifest()).toEqual([
       'file appendonly.aof.1.base.rdb seq 1 type b',
@@ -407,6 +421,41 @@ describe('appendonly at run time', () => {
     expect(log).toContain(
       'Removing the temp incr aof file temp-appendonly.aof.incr in the background',
     );
+  });
+
+  it('discards what it could not write before a retry, whose base has those commands', () => {
+    set('yes');
+    disk.before = (operation) => {
+      if (operation === 'write') throw failure('ENOSPC');
+    };
+    append('first');
+    base.end({ kind: 'failed' });
+    cron();
+    disk.before = () => {};
+    append('second');
+    base.end(WRITTEN);
+    const text = disk.text(`${FOLDER}/appendonly.aof.1.incr.aof`)!;
+    expect(text.match(/first|second/g)).toEqual(['second']);
+  });
+
+  it('leaves a directory that a restart accepts, at whatever step the process is killed', () => {
+    set('yes');
+    append('meanwhile');
+    const copies: FakeDisk[] = [];
+    disk.before = () => {
+      const copy = new FakeDisk();
+      copy.makeFolder(FOLDER);
+      for (const path of disk.paths()) copy.put(path, disk.get(path)!);
+      copies.push(copy);
+    };
+    base.end(WRITTEN);
+    const fileCounts = copies.map((copy) => {
+      const store = new ManifestStore(copy, DIR, 'appendonlydir', 'appendonly.aof');
+      const found = store.finishSwitch(store.load());
+      store.refuseOrphans(found);
+      return found.parts.length;
+    });
+    expect([...new Set(fileCounts)]).toEqual([0, 2]);
   });
 
   it('is refused if the rewrite cannot start', async () => {
@@ -451,6 +500,16 @@ describe('appendonly at run time', () => {
       'file appendonly.aof.2.base.rdb seq 2 type b',
       'file appendonly.aof.2.incr.aof seq 2 type i',
     ]);
+  });
+
+  it('has its last incr file replaced by a rewrite after it is turned off', async () => {
+    set('yes');
+    base.end(WRITTEN);
+    append('x');
+    set('no');
+    await rewrite();
+    base.end(WRITTEN);
+    expect(manifest()).toEqual(['file appendonly.aof.2.base.rdb seq 2 type b']);
   });
 
   it('stays off after BGREWRITEAOF, which writes only a base file', async () => {

@@ -181,14 +181,19 @@ describe('a failed AOF fsync', () => {
     expect(await ask(one, 'SET a 2')).toBe('+OK');
   });
 
-  it('with appendfsync always exits the server before the write is acknowledged', async () => {
+  it('with appendfsync always exits the server before the write is acknowledged or replicated', async () => {
     await begin({ appendfsync: 'always' });
-    const one = connect();
+    const [one, replica] = [connect(), connect()];
+    const { history, stream } = server.replication;
+    stream.open();
+    await ask(replica, `PSYNC ${history.id} ${history.offset + 1}`);
     expect(await ask(one, 'SET a 1')).toBe('+OK');
+    expect(replica.taken()).toContain('SET');
     disk.before = (operation) => {
       if (operation === 'sync') throw Object.assign(new Error('bad'), { code: 'EIO' });
     };
     expect(await ask(one, 'SET a 2')).toBe('');
+    expect(replica.taken()).toBe('');
     expect(exitCode).toBe(1);
   });
 });

@@ -10,6 +10,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { LEASE_MS } from '../../../src/persistence/lock-file.js';
 import { Opened } from '../../support/opened.js';
 
 const opened = new Opened();
@@ -110,4 +111,16 @@ it('a deleted lock file is replaced, unless another server has been quicker', as
   await start();
   twoSeconds();
   expect(first.core.isStopped).toBe(true);
+});
+
+it('a server that was frozen while its lease was taken over appends nothing more', async () => {
+  const server = await start();
+  writeFileSync(lock, '1 127.0.0.1 0 elsewhere lease token 1\n');
+  // No timer runs between the freeze and the write.
+  const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + LEASE_MS);
+  opened.keep({ close: () => now.mockRestore() });
+  server.call('SET', 'late', '1');
+  server.core.turn.beforeSleep();
+  const incr = join(dir, 'appendonlydir', 'appendonly.aof.1.incr.aof');
+  expect(readFileSync(incr, 'latin1')).not.toContain('late');
 });

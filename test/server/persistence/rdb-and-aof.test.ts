@@ -139,3 +139,11 @@ describe('with both an RDB file and an AOF', () => {
     expect(told()).toEqual([]);
   });
 });
+
+it.each([1, 7, 1000])('SAVE survives a power failure, with writes of %i bytes', async (bytes) => {
+  const [dir, disk] = [opened.folder(), new FakeDisk()];
+  disk.nextWrites.push(...Array(1000).fill(bytes));
+  expect(await once(dir, {}, ['SET k v', 'SAVE'], disk)).toBe('+OK +OK');
+  disk.crash();
+  expect(await once(dir, {}, ['GET k'], disk)).toBe('$1 v');
+});
