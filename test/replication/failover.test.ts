@@ -83,6 +83,26 @@ describe('FAILOVER', () => {
     expect(await ask(0, 'SET k 4')).toMatch(/^-READONLY/);
   });
 
+  test('there and back leaves each write in its database', async () => {
+    for (const i of [0, 1]) await ask(i, `SELECT ${i + 1}`);
+    for (const from of [0, 1]) {
+      const to = 1 - from;
+      await ask(from, `SET k ${from}`);
+      await ask(from, `FAILOVER TO host ${PORTS[to]}`);
+      await advanceUntil(() => isOver(from) && info(to, 'role') === 'master');
+    }
+    await ask(0, 'SET k 2');
+    await advanceUntil(() => info(0, 'master_repl_offset') === info(1, 'master_repl_offset'));
+    expect(await ask(1, 'GET k')).toBe('$1 1');
+    await ask(1, 'SELECT 1');
+    expect(await ask(1, 'GET k')).toBe('$1 2');
+  });
+
+  test('does not promote a replica of another history', async () => {
+    expect(await ask(1, `PSYNC ${'a'.repeat(40)} 1 FAILOVER`)).toMatch(/replid must match/);
+    expect(info(1, 'role')).toBe('slave');
+  });
+
   test('without a target promotes a replica that has caught up', async () => {
     await ask(0, 'FAILOVER');
     await advanceUntil(() => isOver(0) && info(0, 'role') === 'slave');
@@ -106,9 +126,11 @@ describe('FAILOVER', () => {
     expect(await ask(0, 'REPLICAOF host 7001')).toMatch(/not allowed while failing over/);
     expect(await ask(0, 'FAILOVER ABORT')).toBe('+OK');
     expect(isOver(0)).toBe(true);
-    await ask(0, 'FAILOVER TIMEOUT 500');
-    await advanceUntil(() => isOver(0));
-    expect(info(0, 'role')).toBe('master');
+    for (const target of ['', 'TO host 7001']) {
+      await ask(0, `FAILOVER ${target} TIMEOUT 500`);
+      await advanceUntil(() => isOver(0));
+      expect(info(0, 'role')).toBe('master');
+    }
     await ask(0, 'FAILOVER TO host 7001 TIMEOUT 500 FORCE');
     await advanceUntil(() => info(0, 'role') === 'slave');
   });

@@ -16,3 +16,10 @@ test('a promoted replica gets a new replication ID, and keeps the old one as its
   history.renew();
   expect(history).toMatchObject({ id: '3'.repeat(40), id2: NO_ID, end2: -1, offset: 100 });
 });
+
+test('a full sync ends the secondary ID, whose data it replaces', () => {
+  const history = make();
+  history.shift();
+  history.adopt('a'.repeat(40), 100);
+  expect(history).toMatchObject({ id2: NO_ID, end2: -1 });
+});

@@ -76,7 +76,7 @@ test('a master propagates DEL for expired keys in its RDB file, and a replica ke
   await startReplica();
   const client = rig.connect();
   await rig.ask(client, 'CONFIG SET replica-read-only no');
-  await rig.ask(client, 'SET b 1 PX 100', 'SET c 1 PX 100');
+  await rig.ask(client, 'SELECT 1', 'SET b 1 PX 100', 'SET c 1 PX 100');
   await save();
   const startLater = async (isReplica: boolean) => {
     rig = new WaitingRig({ dir });
@@ -85,7 +85,7 @@ test('a master propagates DEL for expired keys in its RDB file, and a replica ke
     await rig.server.load();
   };
   await startLater(true);
-  expect(rig.server.keyspace.databases[0]!.size).toBe(2);
+  expect(rig.server.keyspace.databases[1]!.size).toBe(2);
   await rig.close();
   await startLater(false);
   const { backlog } = rig.server.replication;
@@ -97,6 +97,7 @@ test('a master propagates DEL for expired keys in its RDB file, and a replica ke
       return to;
     },
   });
+  expect(sent).toContain('SELECT\r\n$1\r\n1\r\n');
   expect(sent.match(/DEL\r\n\$1\r\n[bc]/g)).toHaveLength(2);
   expect(rig.info('persistence', 'rdb_last_load_keys_expired')).toBe('2');
 });

@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Keyspace } from '../../src/keyspace/keyspace.js';
 import { nodeFiles } from '../../src/server/config/node-files.js';
 import { configRewriter } from '../../src/server/config/rewrite.js';
@@ -88,4 +88,37 @@ test('REPLICAOF to the current master changes nothing, and an invalid port is re
   expect(master.connections).toHaveLength(1);
   expect(await rig.ask(client, 'REPLICAOF master 65536')).toBe('-ERR Invalid master port');
   expect(await rig.ask(client, 'CONFIG GET replicaof')).toBe('*2 $9 replicaof $11 master 6379');
+});
+
+describe("a replica's own replica", () => {
+  beforeEach(async () => {
+    await rig.ask(client, 'REPLICAOF master 6379');
+    await sync();
+    expect(await rig.ask(client, `PSYNC ${ID} 101`)).toBe('+CONTINUE');
+  });
+
+  test("gets the master's stream and no other PING", async () => {
+    for (let second = 0; second < 12; second++) await rig.advance(1000);
+    master.send('DEL k');
+    await rig.settle();
+    expect(client.taken()).toBe('*2 $3 DEL $1 k');
+  });
+
+  test('cannot attach while the link to the master is down', async () => {
+    master.hangUp();
+    await rig.settle();
+    expect(await rig.ask(rig.connect(), `PSYNC ${ID} 101`)).toMatch(/^-NOMASTERLINK/);
+  });
+
+  test.each([
+    ['stays with the same', ID, '1'],
+    ['is disconnected to learn a new', 'b'.repeat(40), '0'],
+  ])('%s replication ID', async (_, id, replicas) => {
+    master.hangUp();
+    await rig.settle();
+    await master.shakeHands();
+    await master.say(`+CONTINUE ${id}\r\n`);
+    expect(rig.info('replication', 'master_link_status')).toBe('up');
+    expect(rig.info('replication', 'connected_slaves')).toBe(replicas);
+  });
 });

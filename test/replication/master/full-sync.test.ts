@@ -162,9 +162,11 @@ describe('a replica with capa eof (diskless sync)', () => {
       await fill(client);
       await rig.ask(client, 'SAVE');
       const saved = readFileSync(join(dir, 'dump.rdb'));
+      await rig.ask(client, 'SET unsaved 1');
       const replica = await follow(CAPABLE);
       await expect.poll(() => replica.text, { interval: 5 }).toContain('REDIS0010');
       expect(readFileSync(join(dir, 'dump.rdb'))).toEqual(saved);
+      expect(await rig.ask(client, 'INFO persistence')).toContain('changes_since_last_save:1\r');
       expect(readdirSync(dir)).toEqual(['dump.rdb']);
     });
 
@@ -175,6 +177,29 @@ describe('a replica with capa eof (diskless sync)', () => {
       await rig.ask(client, 'SAVE');
       expect(logged('set rdb-version auto')).toBe(1);
     });
+  });
+
+  test('gets a SELECT before its first write, even if the database has not changed', async () => {
+    const client = setUp();
+    rig.server.replication.stream.open();
+    for (const request of ['SELECT 3', 'SET before 1']) await rig.ask(client, request);
+    const replica = await follow(CAPABLE);
+    await until(() => MARKED.test(replica.text));
+    replica.text = '';
+    replica.send('REPLCONF ACK 0\r\n');
+    await rig.ask(client, 'SET after 1');
+    await until(() => replica.text.includes('after'));
+    expect(replica.text).toContain('SELECT\r\n$1\r\n3\r\n');
+  });
+
+  test('gets all keys, even if it has waited with a replica that wants none', async () => {
+    const client = setUp({ 'repl-diskless-sync-delay': 1 });
+    await rig.ask(client, 'SET k v');
+    await follow(CAPABLE, 'REPLCONF rdb-only 1 rdb-filter-only functions');
+    const replica = await follow(CAPABLE);
+    const snapshot = () => MARKED.exec(replica.text.trimStart())?.[4];
+    await until(() => snapshot() !== undefined, { step: () => rig.advance(100) });
+    expect(digestOf(snapshot()!)).toBe(digestHere());
   });
 
   test('gets only functions, or nothing, with rdb-filter-only', async () => {

@@ -68,6 +68,23 @@ describe('REPLCONF', () => {
 });
 
 describe('a replica that sends PSYNC', () => {
+  test('counts for neither WAIT nor min-replicas-to-write until its full sync is over', async () => {
+    const replica = rig.connect();
+    await rig.ask(replica, 'REPLCONF capa eof');
+    await rig.ask(replica, 'PSYNC ? -1', 'REPLCONF ACK 1000');
+    expect(info('slave0')).toContain('state=wait_bgsave');
+    expect(await rig.ask(client, 'WAIT 0 0')).toBe(':0');
+    await rig.ask(client, 'CONFIG SET min-replicas-to-write 1');
+    expect(await rig.ask(client, 'SET k v')).toMatch(/^-NOREPLICAS/);
+  });
+
+  test('starts a new history if there was no backlog to record earlier writes', async () => {
+    const id = info('master_replid');
+    await rig.ask(client, 'SET k v', 'REPLCONF capa eof');
+    await rig.ask(client, 'PSYNC ? -1');
+    expect(info('master_replid')).not.toBe(id);
+  });
+
   test('gets the missed writes from the backlog, and then new ones', async () => {
     const { history, stream } = rig.server.replication;
     stream.open();
