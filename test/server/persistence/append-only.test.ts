@@ -184,16 +184,17 @@ describe('a failed AOF fsync', () => {
   it('with appendfsync always exits the server before the write is acknowledged or replicated', async () => {
     await begin({ appendfsync: 'always' });
     const [one, replica] = [connect(), connect()];
-    const { history, stream } = server.replication;
+    const { counters, history, stream } = server.replication;
     stream.open();
     await ask(replica, `PSYNC ${history.id} ${history.offset + 1}`);
     expect(await ask(one, 'SET a 1')).toBe('+OK');
     expect(replica.taken()).toContain('SET');
+    const { outputBytes } = counters;
     disk.before = (operation) => {
       if (operation === 'sync') throw Object.assign(new Error('bad'), { code: 'EIO' });
     };
     expect(await ask(one, 'SET a 2')).toBe('');
-    expect(replica.taken()).toBe('');
+    expect(counters.outputBytes).toBe(outputBytes);
     expect(exitCode).toBe(1);
   });
 });
