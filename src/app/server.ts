@@ -339,14 +339,14 @@ export class Server implements ServerApi {
       if (exitCode === 0) this.replication.applyHeldInput();
       for (const part of this.parts) part.stop?.();
       const closed = this.network.close();
-      this.persistence.finish();
+      const isComplete = this.persistence.finish();
       this.cluster?.lock.release();
       this.directory.close();
       this.turn.finish();
       this.clients.closeAll();
       await closed;
       if (this.sentinel !== undefined) await this.sentinel.store.finish();
-      this.onStopped(exitCode);
+      this.onStopped(isComplete ? exitCode : 1);
     })();
     return this.stopping;
   }

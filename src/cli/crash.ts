@@ -4,8 +4,9 @@
  * violated invariant, even inside a command.
  *
  * An exception from inside the server has left some operation half done. But an error that Node.js
- * raises by itself (a socket, a child process, a full disk) has no server code on its stack, and is
- * no reason to lose the data. Exceptions of commands are caught earlier, in
+ * raises by itself has no server code on its stack, and is no reason to lose the data. Nor is a failed
+ * call for a socket or a child process, which affects only that one.
+ * Exceptions of commands are caught earlier, in
  * server/execution/command-runner.ts. JavaScript can catch SIGABRT, but not a segmentation fault.
  */
 
@@ -57,10 +58,14 @@ export function endBySignal(signal: CrashSignal, log: OpenLog): void {
   process.kill(process.pid, signal);
 }
 
-/** Whether the error comes from a system call, or from Node.js with no server code on the stack. */
+const CONNECTION_CALL = /^(accept|bind|connect|getaddrinfo|kill|listen|shutdown|spawn)/;
+const CONNECTION_CODE = /^E(PIPE|CONN|NOTCONN|HOST|NET|TIMEDOUT)/;
+
+/** Whether the error concerns a socket or a child process, or has no server code on its stack. */
 export function isOfSystem(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
-  if (typeof (error as NodeJS.ErrnoException).syscall === 'string') return true;
+  const { code = '', syscall = '' } = error as NodeJS.ErrnoException;
+  if (CONNECTION_CALL.test(syscall) || CONNECTION_CODE.test(code)) return true;
   const frames = (error.stack ?? '').split('\n').filter((line) => line.startsWith('    at '));
-  return frames.length > 0 && frames.every((line) => /[ (]node:/.test(line));
+  return (frames.length > 0 || syscall !== '') && frames.every((line) => /[ (]node:/.test(line));
 }

@@ -38,6 +38,7 @@ export class ErrorGuard {
     return {
       ...nodeDisk,
       syncLater: (fd, done) => nodeDisk.syncLater(fd, guarded(done, onError)),
+      statLater: (path, done) => nodeDisk.statLater(path, guarded(done, onError)),
       syncFolderLater: (path, done) => nodeDisk.syncFolderLater(path, guarded(done, onError)),
       removeLater: (path, done) => nodeDisk.removeLater(path, guarded(done, onError)),
     };

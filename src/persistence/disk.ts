@@ -6,7 +6,7 @@
  * a `code` such as 'ENOSPC'; `systemErrorText` gives the text for users.
  */
 import {
-  closeSync,
+  type BigIntStats,
   constants,
   fdatasync,
   fdatasyncSync,
@@ -18,6 +18,7 @@ import {
   renameSync,
   rmdirSync,
   rmSync,
+  stat,
   statSync,
   utimesSync,
   writeSync,
@@ -26,6 +27,7 @@ import { fileError } from '../text/system-error.js';
 import {
   type Appending,
   appendingOn,
+  closeFile,
   type Done,
   removeLater,
   syncFolder,
@@ -47,6 +49,12 @@ export type OpenMode =
   /** For `writeAt`; empties the file first. */
   | 'whole';
 
+export interface FileStat {
+  /** As from `fileId`. */
+  readonly id: string | undefined;
+  readonly size: number;
+}
+
 export interface Disk {
   /** Creates a directory unless it exists. */
   makeFolder(path: string): void;
@@ -57,6 +65,8 @@ export interface Disk {
   isFile(path: string): boolean;
   /** Size of a file in bytes. */
   sizeOf(path: string): number;
+  /** Looks up a file or directory in the thread pool. `done` gets undefined after any error. */
+  statLater(path: string, done: (stat: FileStat | undefined) => void): void;
   /** When a file was last written or renamed (its ctime), in Unix ms; 0 if it does not exist. */
   changedMs(path: string): number;
   /** Sets a file's timestamps to now. */
@@ -83,6 +93,7 @@ export interface Disk {
   locate?(path: string): string;
   /** Removes a directory if it is empty. Never throws. */
   removeIfEmpty?(path: string): void;
+  /** Never fails: see `closeFile`. */
   close(fd: number): void;
   rename(from: string, to: string): void;
   /** Fsyncs a directory, which makes new and renamed entries durable. */
@@ -124,6 +135,10 @@ export function diskWith(appending: Appending): Disk {
     list: (path) => readdirSync(path),
     isFile: (path) => statSync(path, { throwIfNoEntry: false })?.isFile() ?? false,
     sizeOf: (path) => statSync(path).size,
+    statLater: (path, done) =>
+      stat(path, { bigint: true }, (error, stats) =>
+        done(error ? undefined : { id: idOf(stats), size: Number(stats.size) }),
+      ),
     changedMs: (path) => statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0,
     touch(path) {
       const now = new Date();
@@ -143,7 +158,7 @@ export function diskWith(appending: Appending): Disk {
     openLock,
     removeIfEmpty,
     fileId,
-    close: (fd) => closeSync(fd),
+    close: closeFile,
     rename: (from, to) => renameSync(from, to),
     syncFolder,
     syncFolderLater,
@@ -160,13 +175,17 @@ function removeIfEmpty(path: string): void {
   }
 }
 
+function idOf({ dev, ino }: BigIntStats): string {
+  return `${dev}:${ino}`;
+}
+
 function fileId(file: number | string): string | undefined {
   try {
-    const { dev, ino } =
+    return idOf(
       typeof file === 'number'
         ? fstatSync(file, { bigint: true })
-        : statSync(file, { bigint: true });
-    return `${dev}:${ino}`;
+        : statSync(file, { bigint: true }),
+    );
   } catch {
     return undefined;
   }

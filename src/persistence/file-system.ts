@@ -29,6 +29,14 @@ import { setImmediate } from '../platform/timers.js';
 /** The callback of a background operation. `error` is null on success. */
 export type Done = (error: unknown) => void;
 
+/**
+ * Closes a file, and ignores errors. The descriptor is released even then, and a file that must be durable
+ * has been fsynced before, which reports the same errors.
+ */
+export function closeFile(fd: number): void {
+  isPossible(() => closeSync(fd));
+}
+
 const CANT_SYNC_FOLDERS = process.platform === 'win32';
 /** Errors from open or fsync that mean "directories cannot be fsynced here". */
 const NO_FOLDER_SYNC = new Set([
@@ -55,7 +63,7 @@ export function syncFolder(path: string): void {
   } catch (error) {
     if (!isFolderSyncUnknown(error)) throw error;
   } finally {
-    if (fd >= 0) closeSync(fd);
+    if (fd >= 0) closeFile(fd);
   }
 }
 

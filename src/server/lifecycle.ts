@@ -12,7 +12,8 @@
  * The DataKeeper then stops background saves and rewrites, and saves a final snapshot if save
  * points are configured. That save runs in slices, so that signals are still handled, but all
  * clients are paused, since their changes would be missing from it. If it fails, the server keeps
- * running unless the shutdown is forced.
+ * running unless the shutdown is forced. The same holds if the AOF can be neither fsynced nor rewritten,
+ * except with NOSAVE.
  *
  * Finally the server stops listening, fsyncs the AOF, flushes pending output, closes all
  * connections and notifies its owner. The command line then exits the process, while a library's
@@ -21,7 +22,9 @@
  * Source: prepareForShutdown and finishShutdown in Redis 7.2's server.c.
  */
 
+import { stackOf } from '../platform/stack-trace.js';
 import { setImmediate } from '../platform/timers.js';
+import { fileErrorText } from '../text/system-error.js';
 import type { ClientApi } from './api/client.js';
 import type { Clock } from './api/clock.js';
 import type { Log } from './api/log.js';
@@ -44,6 +47,9 @@ export interface DataKeeper {
   readonly hasSavePoints: boolean;
   /** Saves a snapshot in slices. @returns whether it succeeded; a failure is logged */
   save(): Promise<boolean>;
+  readonly hasAof: boolean;
+  /** Fsyncs the AOF, or else rewrites it. @returns false if only the memory has all writes */
+  secureAof(): Promise<boolean>;
   /** Removes the partial output of `save`, before the process exits immediately. */
   abandonSave(): void;
 }
@@ -204,17 +210,37 @@ export class ServerLifecycle implements Lifecycle {
       return false;
     }
     replicas().report();
-    if (
-      !this.isSafe(options) ||
-      !this.endWork(options.force) ||
-      !(await this.saveIfNeeded(options))
-    ) {
+    if (!(await this.prepare(options))) {
       log.warning('Errors trying to shut down the server. Check the logs for more information.');
       return false;
     }
     if (options.failover && ownsSlots()) replicas().handOver();
     await stop();
     return true;
+  }
+
+  /** @returns false if the shutdown must be cancelled */
+  private async prepare(options: ShutdownOptions): Promise<boolean> {
+    try {
+      if (!this.isSafe(options) || !this.endWork(options.force)) return false;
+      return (await this.saveIfNeeded(options)) && (await this.secureAof(options));
+    } catch (error) {
+      // The next request must find no shutdown in progress.
+      this.parts.log.warning(fileErrorText(error) ?? stackOf(error));
+      return options.force;
+    }
+  }
+
+  /** @returns false if the shutdown must be cancelled */
+  private async secureAof({ force, save }: ShutdownOptions): Promise<boolean> {
+    const { data, log, pauses } = this.parts;
+    if (!data.hasAof || force) return true;
+    this.parts.applyHeldInput();
+    pauses.set('shutdown', { waits: 'all' });
+    if (await data.secureAof()) return true;
+    const exits = save === false;
+    log.warning(`Error trying to write the AOF${exits ? '. Exit anyway.' : ", can't exit."}`);
+    return exits;
   }
 
   /** Resumes normal operation after a failed or aborted shutdown. */

@@ -14,8 +14,7 @@ const thrownBy = (run: () => unknown) => {
   throw new Error('it did not fail');
 };
 
-it('an error from a system call, or with only Node.js frames, is a system error', async () => {
-  expect(isOfSystem(thrownBy(() => readFileSync('/no/such/file')))).toBe(true);
+it('an error from a socket, or with only Node.js frames, is a system error', async () => {
   const [error] = await once(createServer().listen('/no/such/folder/s'), 'error').catch((e) => [e]);
   expect(isOfSystem(error)).toBe(true);
   const inside = Object.assign(new TypeError('x'), {
@@ -26,5 +25,6 @@ it('an error from a system call, or with only Node.js frames, is a system error'
 
 it("an error from the server's own code is not a system error", () => {
   expect(isOfSystem(thrownBy(() => (undefined as unknown as string).length))).toBe(false);
+  expect(isOfSystem(thrownBy(() => readFileSync('/no/such/file')))).toBe(false);
   expect(isOfSystem('text')).toBe(false);
 });

@@ -24,6 +24,8 @@ const PIPELINE_LENGTH = 3;
 export class Account {
   sent = 0;
   answered = 0;
+  /** The highest number that WAITAOF has confirmed. */
+  confirmed = 0;
   /** The acknowledged numbers and their times in µs, both increasing. */
   private readonly acks: { readonly value: number; readonly atUs: number }[] = [];
 
@@ -47,6 +49,7 @@ export class Account {
   /** Forgets acknowledgments above the stored value, whether or not their loss was allowed. */
   settle(stored: number): void {
     while (this.acknowledged > stored) this.acks.pop();
+    this.confirmed = Math.min(this.confirmed, stored);
   }
 }
 
@@ -55,6 +58,8 @@ export interface Habits {
   readonly gapUs: number;
   /** The maximum value length. */
   readonly valueBytes: number;
+  /** The probability that WAITAOF follows the reply to a write. */
+  readonly waitsForAof?: number;
 }
 
 export class AccountingClient {
@@ -85,11 +90,23 @@ export class AccountingClient {
     const stream = network.connect(host, server, SERVER_PORT, () => this.write(account, stream));
     this.stream = stream;
     let rest = '';
+    let waitReply: string[] | undefined;
     stream.on('data', (bytes: Buffer) => {
       const lines = (rest + bytes.toString('latin1')).split('\r\n');
       rest = lines.pop()!;
-      for (const line of lines) account.answer(line, network.world.nowUs);
-      if (account.answered < account.sent) return;
+      if (waitReply !== undefined) {
+        if (waitReply.push(...lines) < 3) return;
+        if (waitReply[1] === ':1') account.confirmed = account.acknowledged;
+        waitReply = undefined;
+      } else {
+        for (const line of lines) account.answer(line, network.world.nowUs);
+        if (account.answered < account.sent) return;
+        if (this.habits.waitsForAof && this.draws.chance(this.habits.waitsForAof)) {
+          waitReply = [];
+          stream.write(`WAITAOF 1 0 ${PATIENCE_MS}\r\n`);
+          return;
+        }
+      }
       this.after(this.draws.about(this.habits.gapUs), () => this.write(account, stream));
     });
     stream.on('error', () => {});

@@ -1,5 +1,5 @@
 /**
- * A simulated disk: syncs take time, it can fill up, and a power failure keeps a random part of the
+ * A simulated disk: syncs take time, it can fill up or fail, and a power failure keeps a random part of the
  * unsynced data.
  */
 import type { Done } from '../../src/persistence/disk.js';
@@ -13,8 +13,10 @@ export class SimulatedDisk extends MemoryDisk {
   freeBytes = Number.POSITIVE_INFINITY;
   /** How long a sync takes, in µs. */
   syncUs = SYNC_US;
-  /** The time of the first write that failed with a full disk. */
+  /** The time of the first write that failed. */
   fullAtUs = Number.POSITIVE_INFINITY;
+  /** The operations that fail with EIO, and how likely that is. */
+  errors: { operations: RegExp; chance: number } | undefined = undefined;
   /** Called before each operation. What it throws is that operation's failure. */
   onOperation: (path: string) => void = () => {};
 
@@ -28,6 +30,7 @@ export class SimulatedDisk extends MemoryDisk {
   heal(): void {
     this.freeBytes = Number.POSITIVE_INFINITY;
     this.syncUs = SYNC_US;
+    this.errors = undefined;
   }
 
   powerFails(): void {
@@ -38,6 +41,14 @@ export class SimulatedDisk extends MemoryDisk {
   protected override begin(operation: string, path: string): void {
     this.onOperation(path);
     if (operation.startsWith('sync')) this.host.world.spentUs += this.syncUs;
+    if (!this.fails(operation)) return;
+    if (operation === 'write') this.fullAtUs = Math.min(this.fullAtUs, this.host.world.nowUs);
+    throw failure('EIO');
+  }
+
+  private fails(operation: string): boolean {
+    const { draws, errors } = this;
+    return errors?.operations.test(operation) === true && draws.chance(errors.chance);
   }
 
   protected override room(len: number): number {
@@ -48,9 +59,10 @@ export class SimulatedDisk extends MemoryDisk {
     return taken;
   }
 
-  protected override later(_operation: string, _path: string, sync: () => void, done: Done): void {
+  protected override later(operation: string, _path: string, sync: () => void, done: Done): void {
     const { draws, host, syncUs } = this;
     host.world.after(syncUs * (1 + 2 * draws.fraction()), host, 'synced', () => {
+      if (this.fails(operation)) return done(failure('EIO'));
       sync();
       done(null);
     });

@@ -33,6 +33,14 @@ export type FaultKind =
   | 'fill'
   /** A sync takes up to half a second. */
   | 'lag'
+  /** Some fsyncs fail, and the data that they should have written never reaches the disk. */
+  | 'unsynced'
+  /** Other file operations fail. */
+  | 'eio'
+  /** One file of the AOF is deleted, or all are. */
+  | 'delete'
+  /** The server is asked to shut down. If it does, the power fails. */
+  | 'stop'
   /** This server is promoted to master. */
   | 'lead'
   /** The power fails during the next save. */
@@ -224,6 +232,12 @@ export class Faults {
       case 'lead':
         target.leads?.();
         return () => {};
+      case 'unsynced':
+      case 'eio':
+        target.undergoes?.(fault);
+        return () => disk.heal();
+      case 'delete':
+      case 'stop':
       case 'torn':
       case 'fill':
       case 'move':

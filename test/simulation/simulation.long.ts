@@ -9,7 +9,7 @@ import { runScenario } from './scenario.js';
 import { shorten } from './shorten.js';
 
 describe.each([
-  { scenario: persistence, name: persistence.name, first: 8, bugSeeds: 10 },
+  { scenario: persistence, name: persistence.name, first: 8, bugSeeds: 200 },
   { scenario: replication, name: replication.name, first: 5, bugSeeds: 30 },
 ])('The simulation of $name', ({ scenario, first, bugSeeds }) => {
   it('violates no invariant in its first seeds, which exercise every counted event', async () => {

@@ -43,6 +43,8 @@ export class WholeServer {
   server!: Server;
   /** Whether it has loaded its data and serves. */
   isReady = false;
+  /** Set if it has exited by itself. */
+  exitCode: number | undefined = undefined;
   /** The master that it replicates from startup. */
   master: Host | undefined = undefined;
   /** Called when it is to be the master. */
@@ -77,6 +79,7 @@ export class WholeServer {
     const { host, network } = this;
     const { world } = host;
     host.starts();
+    this.exitCode = undefined;
     const server = this.makeServer();
     this.server = server;
     this.onMade();
@@ -127,8 +130,9 @@ export class WholeServer {
   }
 
   /** The server exited by itself, for example after an AOF write error. */
-  private ended(): void {
+  private ended(code: number): void {
     const { world } = this.host;
+    this.exitCode = code;
     this.dies(false);
     world.after(SUPERVISOR_MS * 1000, undefined, 'supervisor', () => {
       if (!this.host.isUp && this.host.hasPower) this.start();
@@ -176,7 +180,7 @@ export class WholeServer {
         defer: (run) => void clock.setTimer(run, WORKER_MS),
       }),
       outputBudgetBytes: OUTPUT_BUDGET_BYTES,
-      onStopped: () => clock.defer(() => this.ended()),
+      onStopped: (code) => clock.defer(() => this.ended(code)),
     });
   }
 

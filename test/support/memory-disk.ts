@@ -10,7 +10,7 @@
  * bytes. The argument of `crash` decides how much.
  */
 import { dirname } from 'node:path';
-import type { Disk, Done, OpenMode } from '../../src/persistence/disk.js';
+import type { Disk, Done, FileStat, OpenMode } from '../../src/persistence/disk.js';
 import { MemoryFile } from './memory-file.js';
 
 /** A directory entry that was created, replaced or removed. */
@@ -75,6 +75,11 @@ export abstract class MemoryDisk implements Disk {
     this.savedNames.set(path, file);
   }
 
+  /** Deletes a file behind the server's back. */
+  delete(path: string): void {
+    if (this.names.has(path)) this.change({ path, file: undefined });
+  }
+
   get(path: string): Buffer | undefined {
     return this.names.get(path)?.content;
   }
@@ -121,6 +126,11 @@ export abstract class MemoryDisk implements Disk {
   sizeOf(path: string): number {
     this.begin('stat', path);
     return this.find(path).size;
+  }
+
+  statLater(path: string, done: (stat: FileStat | undefined) => void): void {
+    const file = this.names.get(path);
+    done(file && { id: undefined, size: file.size });
   }
 
   changedMs(_path: string): number {
@@ -172,14 +182,27 @@ export abstract class MemoryDisk implements Disk {
 
   sync(fd: number): void {
     const { path, file } = this.at(fd);
-    this.begin('sync', path);
+    try {
+      this.begin('sync', path);
+    } catch (error) {
+      file.failSync();
+      throw error;
+    }
     file.sync();
   }
 
   syncLater(fd: number, done: Done): void {
     const { path, file } = this.at(fd);
     const { size } = file;
-    this.later('sync', path, () => file.sync(size), done);
+    this.later(
+      'sync',
+      path,
+      () => file.sync(size),
+      (error) => {
+        if (error !== null) file.failSync();
+        done(error);
+      },
+    );
   }
 
   close(fd: number): void {
@@ -205,7 +228,7 @@ export abstract class MemoryDisk implements Disk {
 
   remove(path: string): void {
     this.begin('remove', path);
-    if (this.names.has(path)) this.change({ path, file: undefined });
+    this.delete(path);
   }
 
   removeLater(path: string, done: Done): void {

@@ -8,6 +8,8 @@ export class MemoryFile {
   private syncedSize = 0;
   /** The durable content, if it has been overwritten or truncated since the last sync. */
   private before: Buffer | undefined = undefined;
+  /** The first byte that a failed fsync has left unwritten. No later fsync writes it. */
+  private holeAt = Number.POSITIVE_INFINITY;
 
   get content(): Buffer {
     return this.data.subarray(0, this.size);
@@ -31,6 +33,7 @@ export class MemoryFile {
 
   truncate(size: number): void {
     if (size < this.syncedSize) this.keepSynced();
+    if (size <= this.holeAt) this.holeAt = Number.POSITIVE_INFINITY;
     // A hole left by a later write must read as zeros.
     this.data.fill(0, size, this.size);
     this.size = size;
@@ -39,7 +42,12 @@ export class MemoryFile {
   /** @param size the length of the prefix that becomes durable */
   sync(size = this.size): void {
     this.before = undefined;
-    this.syncedSize = Math.max(this.syncedSize, Math.min(size, this.size));
+    this.syncedSize = Math.min(Math.max(size, this.syncedSize), this.size, this.holeAt);
+  }
+
+  /** What lies behind a hole is useless, so a power failure ends the file there. */
+  failSync(): void {
+    if (this.size > this.syncedSize) this.holeAt = this.syncedSize;
   }
 
   /** @param kept given a number of unsynced bytes, returns how many survive */
@@ -50,7 +58,8 @@ export class MemoryFile {
       this.before = undefined;
       this.syncedSize = 0;
       this.write(before, 0, before.length, 0);
-    } else this.truncate(syncedSize + kept(size - syncedSize));
+    } else this.truncate(Math.min(this.holeAt, syncedSize + kept(size - syncedSize)));
+    this.holeAt = Number.POSITIVE_INFINITY;
     this.sync();
   }
 

@@ -59,7 +59,11 @@ function appendOnlyLines(out: InfoLines, { file, rewriter }: AppendOnly): void {
   out.add('aof_pending_rewrite', rewriter.isScheduled ? 1 : 0);
   out.add('aof_buffer_length', writer.pendingBytes);
   out.add('aof_pending_bio_fsync', writer.pendingSyncs);
-  out.add('aof_delayed_fsync', writer.delayedSyncs);
+  out.add('aof_delayed_fsync', writer.slowSyncs.delayed);
+  out.add('aof_fsync_waits', writer.slowSyncs.waits);
+  out.add('aof_health', writer.health.state);
+  out.add('aof_faults', writer.health.faults);
+  out.add('aof_rebuilds', writer.health.rebuilds);
 }
 
 /** The progress of a load, and the time left at its current rate. */

@@ -35,6 +35,11 @@ export class ManifestStore {
     return join(this.dir, this.dirname);
   }
 
+  /** An empty file that tells the next start not to trust the files, although they can be read. */
+  get distrustMark(): string {
+    return this.path(`${this.filename}.distrusted`);
+  }
+
   /**
    * Reads the manifest. Returns the empty manifest if there is none.
    * @throws AofError if it is unreadable or malformed, or the file system's error if its path

@@ -8,21 +8,20 @@
  *     everysec      once a second, in the thread pool        is in the OS cache, and survives a process crash
  *     no            left to the operating system             is in the OS cache
  *
- * With `everysec`, a write may block while an fsync of the file is running. The flush is therefore
- * postponed for up to 2 s (`flush` returns false). After that it proceeds anyway, and counts in
- * `aof_delayed_fsync`.
+ * With `everysec`, a flush may be postponed while an fsync is running (slow-fsyncs.ts).
  *
  * After a failed or short write the file is truncated, so that it ends with a complete command. The
- * bytes stay in the buffer for a retry, and `isFailing` makes the server refuse writes meanwhile.
- * With `always` the server exits instead, because the change has been made and its reply would
- * promise durability.
+ * bytes stay in the buffer for a retry. A failed fsync is never retried. health.ts has these states.
+ * With `always` the server exits after either error, because the change has been made and its reply
+ * would promise durability.
  *
- * Invariant: the file's first `incrSize` bytes are all appended commands except those still in the
- * buffer.
+ * Invariant: while the file is trusted, its first `incrSize` bytes are all appended commands except
+ * those still in the buffer.
  *
  * Source: `flushAppendOnlyFile` in Redis 7.2's aof.c, and bio.c.
  */
 
+import { invariant } from '../../platform/invariant.js';
 import { LogThrottle } from '../../platform/log-throttle.js';
 import type { Args } from '../../resp/args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
@@ -30,7 +29,9 @@ import { systemErrorText } from '../../text/system-error.js';
 import type { Disk } from '../disk.js';
 import { CommandBuffer } from './command-buffer.js';
 import { FileDigest } from './file-digest.js';
+import { type AofFault, AofHealth } from './health.js';
 import { type AofPosition, PositionWriter } from './position-annotations.js';
+import { SlowFsyncs } from './slow-fsyncs.js';
 
 export type FsyncPolicy = 'always' | 'everysec' | 'no';
 
@@ -67,19 +68,16 @@ export interface AofWriterParts {
   beforeWrite?(): void;
   /** A background fsync has finished. */
   onSynced?(): void;
+  /** The state of `health` has changed. */
+  onHealth?(): void;
 }
 
-/** How long a flush may be postponed during an fsync. */
-const POSTPONE_MAX_SECONDS = 2;
 /** Minimum interval between log messages about write errors. */
 const ERROR_LOG_MS = 30_000;
 /** A buffer of this size is flushed before the end of the turn. */
 const EARLY_BYTES = 32 * 1024 * 1024;
 const NONE = -1;
 
-const TOO_SLOW =
-  'Asynchronous AOF fsync is taking too long (disk is busy?). Writing the AOF buffer without ' +
-  'waiting for fsync to complete, this may slow down Redis.';
 const CANNOT_RECOVER =
   "Can't recover from AOF write error when the AOF fsync policy is 'always'. Exiting...";
 
@@ -90,15 +88,19 @@ export class AofWriter {
   totalSize = 0;
   /** Size of the current incr file. */
   incrSize = 0;
-  /** `aof_delayed_fsync`: the number of writes that could no longer wait for an fsync. */
-  delayedSyncs = 0;
+  readonly health = new AofHealth(() => this.parts.onHealth?.());
+  readonly slowSyncs: SlowFsyncs;
+  /** Whether a flush is waiting for an fsync, and should be retried soon. */
+  isPostponed = false;
+  /** Whether the last failed write lacked space, which a new file would lack too. */
+  isDiskFull = false;
+  fd = NONE;
   /** All commands up to this `sequence` are fsynced. WAITAOF waits on it. */
   syncedSequence = 0;
 
   private readonly buffer = new CommandBuffer();
   private readonly positions = new PositionWriter(this.buffer);
   private fsyncPolicy: FsyncPolicy = 'everysec';
-  private fd = NONE;
   /** The file size when the last fsync was started. */
   private syncedSize = 0;
   private lastSyncAt = 0;
@@ -106,10 +108,8 @@ export class AofWriter {
   private readonly syncs: SyncJob[] = [];
   /** The queued or running fsync of the current file. */
   private pendingSync: SyncJob | undefined = undefined;
-  /** Since when the flush has been postponed; 0 if it is not. */
-  private postponedSince = 0;
-  private writeError: unknown = undefined;
-  private syncError: unknown = undefined;
+  /** During a rebuild, the bytes at the start of the buffer that the new base file will cover. */
+  private rebuiltBytes = 0;
   private readonly throttle = new LogThrottle(
     () => this.parts.clock.seconds() * 1000,
     ERROR_LOG_MS,
@@ -117,7 +117,9 @@ export class AofWriter {
   /** Whether the file ends with a partial write that could not be truncated. */
   private isTorn = false;
 
-  constructor(private readonly parts: AofWriterParts) {}
+  constructor(private readonly parts: AofWriterParts) {
+    this.slowSyncs = new SlowFsyncs(parts.clock, (message) => parts.log('notice', message));
+  }
 
   // ---------------------------------------------------------------------------------------- state
 
@@ -140,27 +142,9 @@ export class AofWriter {
     return this.pendingSync === undefined ? 0 : 1;
   }
 
-  /** Whether a flush is waiting for an fsync, and should be retried soon. */
-  get isPostponed(): boolean {
-    return this.postponedSince !== 0;
-  }
-
-  /**
-   * Whether the last write or fsync failed. Writes are then refused, and the flush is retried every
-   * second.
-   */
-  get isFailing(): boolean {
-    return this.writeError !== undefined || this.syncError !== undefined;
-  }
-
-  /** Whether the failure is that of a write rather than an fsync. */
-  get isWriteFailing(): boolean {
-    return this.writeError !== undefined;
-  }
-
-  /** The system error text of the failure. */
-  get failure(): string {
-    return systemErrorText(this.syncError ?? this.writeError ?? new Error());
+  /** Whether a background fsync of any file has yet to report its result. */
+  get isSyncing(): boolean {
+    return this.syncs.length > 0;
   }
 
   get policy(): FsyncPolicy {
@@ -170,8 +154,6 @@ export class AofWriter {
   /** `appendfsync` */
   set policy(policy: FsyncPolicy) {
     this.fsyncPolicy = policy;
-    // The background fsync has not finished, so force a synchronous one on the next flush.
-    if (policy === 'always' && this.pendingSync !== undefined) this.syncedSize = NONE;
   }
 
   /** `aof-timestamp-enabled` */
@@ -202,7 +184,8 @@ export class AofWriter {
    * @param files the combined digest of the AOF's earlier files, if known
    */
   recordPosition(position: AofPosition | undefined, files: string | undefined): void {
-    if (this.fd !== NONE) this.positions.record(position, files, this.parts.sequence());
+    if (this.fd !== NONE && this.health.isOk)
+      this.positions.record(position, files, this.parts.sequence());
   }
 
   /** See `PositionWriter.stop`. */
@@ -241,7 +224,7 @@ export class AofWriter {
     this.incrSize = size;
     this.syncedSize = size;
     this.lastSyncAt = this.parts.clock.seconds();
-    this.postponedSince = 0;
+    this.isPostponed = false;
     this.buffer.beginFile();
     this.positions.beginFile(
       size === 0 ? FileDigest.of() : digest?.size === size ? digest : undefined,
@@ -249,46 +232,63 @@ export class AofWriter {
     return true;
   }
 
+  /** Flushes and fsyncs the file, whatever the policy. `health` tells the result. */
+  sync(): void {
+    if (this.fd === NONE || !this.health.isTrusted) return;
+    if (this.buffer.length > 0) this.write();
+    const error = this.syncNow();
+    if (error !== undefined) this.failSync(error);
+  }
+
   /** Flushes, fsyncs and closes the file, when the AOF is disabled or the server shuts down. */
   close(): void {
-    const { fd, parts } = this;
-    if (fd === NONE) return;
-    this.flush(true);
-    try {
-      this.syncFiles();
-      this.lastSyncAt = parts.clock.seconds();
-      this.syncedSequence = parts.sequence();
-    } catch (error) {
-      parts.log('warning', `Fail to fsync the AOF file: ${systemErrorText(error)}`);
-    }
-    // A pending fsync still needs the descriptor, so queue the close after it.
-    if (this.syncs.some((job) => job.fd === fd)) this.retire();
-    else parts.files.close(fd);
+    this.sync();
+    this.release();
+    this.buffer.clear();
+  }
+
+  /** Gives up the file, with its buffered commands and its faults. */
+  drop(): void {
+    this.release();
+    this.buffer.clear();
+    this.health.reset();
+  }
+
+  /** Closes the file. The results of pending fsyncs no longer matter. */
+  private release(): void {
+    for (const job of this.syncs) job.isObsolete = true;
+    // A pending fsync still needs the descriptor.
+    if (this.pendingSync !== undefined) this.pendingSync.closes = true;
+    else if (this.fd !== NONE) this.parts.files.close(this.fd);
     this.fd = NONE;
+    this.pendingSync = undefined;
     this.incrSize = 0;
     this.syncedSize = 0;
-    this.postponedSince = 0;
-    this.drop();
-  }
-
-  /** Discards the buffer, for example when the rewrite that enables the AOF has failed. */
-  drop(): void {
-    this.buffer.clear();
-    this.positions.stop(false);
+    this.isPostponed = false;
     this.isTorn = false;
+    this.positions.stop(false);
   }
 
-  /** Clears the error state when the AOF is enabled again. */
-  forgetErrors(): void {
-    const { parts } = this;
-    if (this.syncError !== undefined) {
-      parts.log('warning', 'AOF reopen, just ignore the AOF fsync error in bio job');
-    }
-    if (this.writeError !== undefined) {
-      parts.log('warning', 'AOF reopen, just ignore the last error.');
-    }
-    this.syncError = undefined;
-    this.writeError = undefined;
+  /** Records a fault that ends the use of the file. */
+  fail(fault: AofFault, reason: string): void {
+    // The clients of this turn get their replies, so a killed process must not lose their writes.
+    if (this.health.isOk && this.isOpen && this.buffer.length > 0) this.write();
+    this.health.fail(fault, reason);
+  }
+
+  /** A snapshot for new files starts now. The old file and the buffer are kept, in case it fails. */
+  beginRebuild(): void {
+    this.rebuiltBytes = this.buffer.length;
+    this.buffer.forgetDatabase();
+    this.health.beginRebuild();
+  }
+
+  /** Continues in the empty incr file that follows that snapshot. */
+  finishRebuild(fd: number): void {
+    this.release();
+    this.buffer.drop(this.rebuiltBytes);
+    this.open(fd, 0);
+    this.health.endRebuild(true);
   }
 
   // ---------------------------------------------------------------------------------------- flush
@@ -303,25 +303,31 @@ export class AofWriter {
    */
   flush(force = false): boolean {
     if (this.fd === NONE) return true;
-    if (this.buffer.length > 0) {
-      if (!force && this.mustWait()) return false;
-      if (!this.write()) return false;
-    } else if (this.isAllSynced) {
-      // Commands that were propagated only to replicas need no fsync.
-      this.syncedSequence = this.parts.sequence();
+    if (!this.health.isTrusted) {
+      if (!this.health.isRebuilding) this.buffer.clear();
+      this.isPostponed = false;
+      return false;
     }
-    return this.syncIfDue();
+    const size = this.incrSize;
+    if (this.buffer.length > 0) {
+      this.isPostponed = !force && this.mustWait();
+      if (this.isPostponed) return false;
+      if (!this.write()) {
+        // Earlier writes are still owed their fsync.
+        if (this.fsyncPolicy === 'everysec') this.syncIfDue(size);
+        return false;
+      }
+    } else if (this.syncedSize === size && !this.isSyncing) {
+      // Commands that were propagated only to replicas need no fsync.
+      this.confirm(this.parts.sequence());
+    }
+    return this.syncIfDue(size);
   }
 
-  /** Whether to postpone the write because an fsync is running. */
   private mustWait(): boolean {
-    if (this.fsyncPolicy !== 'everysec' || this.pendingSync === undefined) return false;
-    const now = this.parts.clock.seconds();
-    if (this.postponedSince === 0) this.postponedSince = now;
-    if (now - this.postponedSince < POSTPONE_MAX_SECONDS) return true;
-    this.delayedSyncs++;
-    this.parts.log('notice', TOO_SLOW);
-    return false;
+    return (
+      this.fsyncPolicy === 'everysec' && this.pendingSync !== undefined && this.slowSyncs.mustWait()
+    );
   }
 
   /** Writes the buffer. @returns whether all of it was written */
@@ -329,7 +335,7 @@ export class AofWriter {
     const { parts, buffer } = this;
     const expected = buffer.length;
     parts.beforeWrite?.();
-    const isTimed = parts.timesWrites?.() ?? false;
+    const isTimed = this.pendingSync !== undefined || parts.timesWrites?.() === true;
     const began = isTimed ? parts.clock.micros() : 0;
     let written = 0;
     let error: unknown;
@@ -343,11 +349,10 @@ export class AofWriter {
       error = thrown;
     }
     if (isTimed) this.reportWrite(parts.clock.micros() - began);
-    this.postponedSince = 0;
     if (written < expected) return this.failWrite(written, expected, error);
-    if (this.writeError !== undefined) {
+    if (!this.health.isOk) {
       parts.log('notice', 'AOF write error looks solved, Redis can write again.');
-      this.writeError = undefined;
+      this.health.written();
     }
     this.isTorn = false;
     this.account(written);
@@ -364,7 +369,8 @@ export class AofWriter {
 
   private reportWrite(micros: number): void {
     const { parts } = this;
-    if (parts.onLatency === undefined) return;
+    if (this.pendingSync !== undefined) this.slowSyncs.wrote(micros);
+    if (parts.onLatency === undefined || parts.timesWrites?.() !== true) return;
     if (this.pendingSync !== undefined) parts.onLatency('aof-write-pending-fsync', micros);
     else if (parts.isSaving()) parts.onLatency('aof-write-active-child', micros);
     else parts.onLatency('aof-write-alone', micros);
@@ -380,11 +386,12 @@ export class AofWriter {
     const log = this.errorLog();
     if (written === 0 && error !== undefined) {
       log(`Error writing to the AOF file: ${systemErrorText(error)}`);
-      this.writeError = error;
     } else {
       log(`Short write while writing to the AOF file: (nwritten=${written}, expected=${expected})`);
-      this.writeError = NO_SPACE;
     }
+    const cause = (error ?? NO_SPACE) as NodeJS.ErrnoException;
+    this.isDiskFull = cause.code === 'ENOSPC' || cause.code === 'EDQUOT';
+    this.health.fail('unwritable', systemErrorText(cause));
     const kept = written > 0 && !this.cutBack(log) ? written : 0;
     if (this.fsyncPolicy === 'always') {
       parts.fatal(CANNOT_RECOVER);
@@ -419,17 +426,12 @@ export class AofWriter {
 
   // ----------------------------------------------------------------------------------------- sync
 
-  private get isAllSynced(): boolean {
-    return this.syncedSize === this.incrSize && this.syncs.length === 0 && !this.isFailing;
-  }
-
-  /** @returns false if the fsync required by `always` failed */
-  private syncIfDue(): boolean {
+  /** @param size of the file before this flush @returns false if `always` cannot be met yet */
+  private syncIfDue(size: number): boolean {
+    if (this.fsyncPolicy === 'no' || (this.skipsFsyncOnRewrite && this.parts.isSaving()))
+      return true;
+    if (this.fsyncPolicy === 'always') return this.syncAlways(size);
     if (this.syncedSize === this.incrSize) return true;
-    // Only a successful fsync ends the failure of an earlier one.
-    if (this.fsyncPolicy === 'no' && this.syncError === undefined) return true;
-    if (this.skipsFsyncOnRewrite && this.parts.isSaving()) return true;
-    if (this.fsyncPolicy === 'always') return this.syncNow();
     const now = this.parts.clock.seconds();
     if (now > this.lastSyncAt) {
       if (this.pendingSync === undefined) this.syncLater();
@@ -438,35 +440,58 @@ export class AofWriter {
     return true;
   }
 
-  private syncNow(): boolean {
+  private syncAlways(size: number): boolean {
+    // The kernel reports an error only once, so the result of an earlier policy's fsync comes first.
+    if (this.isSyncing) return false;
+    if (this.syncedSize === this.incrSize) return true;
     const { parts } = this;
     const began = parts.clock.micros();
-    try {
-      this.syncFiles();
-    } catch (error) {
-      const why = systemErrorText(error);
-      parts.fatal(
-        `Can't persist AOF for fsync error when the AOF fsync policy is 'always': ${why}. Exiting...`,
-      );
-      return false;
+    const error = this.syncNow();
+    if (error === undefined) {
+      parts.onLatency?.('aof-fsync-always', parts.clock.micros() - began);
+      return true;
     }
-    parts.onLatency?.('aof-fsync-always', parts.clock.micros() - began);
-    this.syncedSize = this.incrSize;
-    this.lastSyncAt = parts.clock.seconds();
-    this.syncedSequence = parts.sequence();
-    this.syncError = undefined;
-    return true;
+    // No client knows of the last write. Without it, the next start does not append behind a hole.
+    this.incrSize = size;
+    const isWhole = this.cutBack(this.errorLog()) && size === this.syncedSize;
+    const why = systemErrorText(error);
+    this.health.fail(isWhole ? 'unwritable' : 'distrusted', why);
+    parts.fatal(
+      `Can't persist AOF for fsync error when the AOF fsync policy is 'always': ${why}. Exiting...`,
+    );
+    this.release();
+    return false;
   }
 
-  /** Fsyncs the file, and before it any older incr file whose background fsync has not finished. */
-  private syncFiles(): void {
-    const { files } = this.parts;
-    for (const job of this.syncs) if (job.closes) files.sync(job.fd);
-    files.sync(this.fd);
+  /** Fsyncs the file, and those before it that are still open. @returns the error, if any */
+  private syncNow(): unknown {
+    const { parts } = this;
+    try {
+      for (const job of this.syncs) if (job.closes && !job.isObsolete) parts.files.sync(job.fd);
+      parts.files.sync(this.fd);
+    } catch (error) {
+      return error;
+    }
+    this.syncedSize = this.incrSize;
+    this.lastSyncAt = parts.clock.seconds();
+    if (this.buffer.length === 0 && !this.isSyncing) this.confirm(parts.sequence());
+    return undefined;
+  }
+
+  private confirm(sequence: number): void {
+    invariant(this.health.isTrusted, 'only a trusted AOF confirms writes');
+    this.syncedSequence = Math.max(this.syncedSequence, sequence);
+  }
+
+  private failSync(error: unknown): void {
+    const why = systemErrorText(error);
+    this.parts.log('warning', `Fail to fsync the AOF file: ${why}`);
+    this.fail('distrusted', why);
   }
 
   /** Starts a background fsync of the current file. */
   private syncLater(): void {
+    this.slowSyncs.began();
     this.pendingSync = this.enqueue(false);
     this.syncedSize = this.incrSize;
   }
@@ -474,11 +499,13 @@ export class AofWriter {
   /** Fsyncs the current file in the background, and then closes it. */
   private retire(): void {
     this.pendingSync = undefined;
-    this.enqueue(true);
+    if (this.syncedSize === this.incrSize && !this.isSyncing) this.parts.files.close(this.fd);
+    else this.enqueue(true);
   }
 
   private enqueue(closes: boolean): SyncJob {
-    const job = { fd: this.fd, sequence: this.parts.sequence(), closes };
+    const sequence = this.buffer.length === 0 ? this.parts.sequence() : 0;
+    const job = { fd: this.fd, sequence, closes, isObsolete: false };
     this.syncs.push(job);
     if (this.syncs.length === 1) this.runSync();
     return job;
@@ -492,26 +519,23 @@ export class AofWriter {
 
   private finishSync(job: SyncJob, error: unknown): void {
     this.syncs.shift();
-    if (this.pendingSync === job) this.pendingSync = undefined;
+    if (this.pendingSync === job) {
+      this.pendingSync = undefined;
+      this.slowSyncs.ended();
+    }
     if (job.closes) this.parts.files.close(job.fd);
-    this.noteSync(error, job.sequence);
     if (this.syncs.length > 0) this.runSync();
+    if (!job.isObsolete) this.noteSync(error, job.sequence);
     if (this.isPostponed) this.flush();
     this.parts.onSynced?.();
   }
 
   private noteSync(error: unknown, sequence: number): void {
     if (error === null || error === undefined) {
-      this.syncError = undefined;
-      this.syncedSequence = Math.max(this.syncedSequence, sequence);
+      if (this.health.isTrusted) this.confirm(sequence);
       return;
     }
-    if (this.syncError === undefined) {
-      this.parts.log('warning', `Fail to fsync the AOF file: ${systemErrorText(error)}`);
-    }
-    this.syncError = error;
-    // Retry the fsync, even if nothing more is written.
-    this.syncedSize = NONE;
+    this.failSync(error);
   }
 }
 
@@ -521,7 +545,9 @@ interface SyncJob {
   /** The `sequence` up to which commands are durable once it succeeds. */
   readonly sequence: number;
   /** Whether to close the file afterwards. */
-  readonly closes: boolean;
+  closes: boolean;
+  /** Whether the file has been given up since. */
+  isObsolete: boolean;
 }
 
 const MULTI = encodeRequest('MULTI');

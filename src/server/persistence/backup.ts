@@ -224,7 +224,7 @@ class Increment implements PropagationSink {
   command(db: number, args: Args): void {
     const { writer } = this;
     writer.append(db, args);
-    if (writer.pendingBytes > PENDING_BYTES_MAX && !writer.isFailing) writer.flush();
+    if (writer.pendingBytes > PENDING_BYTES_MAX && writer.health.isOk) writer.flush();
   }
 
   multi(): void {
@@ -237,7 +237,7 @@ class Increment implements PropagationSink {
 
   /** @throws AofError */
   flush(): void {
-    if (this.writer.isFailing) throw new AofError(this.writer.failure);
+    if (!this.writer.health.isOk) throw new AofError(this.writer.health.reason);
     this.writer.flush();
   }
 

@@ -13,6 +13,8 @@ export interface DataKeeperParts {
   readonly disk: Disk;
   readonly finalSave: FinalSave;
   readonly snapshots: Snapshots;
+  /** Whether the data set may be saved. */
+  isWhole(): boolean;
   endBackup(): void;
 }
 
@@ -45,6 +47,14 @@ export class ServerDataKeeper implements DataKeeper {
 
   save(): Promise<boolean> {
     return this.parts.finalSave.run();
+  }
+
+  get hasAof(): boolean {
+    return this.parts.appendOnly.isOn;
+  }
+
+  secureAof(): Promise<boolean> {
+    return this.parts.appendOnly.supervisor.secure(this.parts.isWhole);
   }
 
   abandonSave(): void {

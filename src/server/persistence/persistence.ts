@@ -159,6 +159,7 @@ export class Persistence implements PersistenceApi {
     this.payloads = new DumpPayloads({ config, log, moduleLoaders: parts.moduleLoaders });
     const { appendOnly, finalSave, snapshots } = this;
     this.keeper = new ServerDataKeeper({
+      isWhole: () => this.isWhole,
       endBackup: () => this.endBackup(SHUTTING_DOWN),
       appendOnly,
       config,
@@ -260,9 +261,11 @@ export class Persistence implements PersistenceApi {
     this.snapshots.stop();
   }
 
-  finish(): void {
-    this.appendOnly.file.finish();
+  /** @returns false if the AOF lacks writes */
+  finish(): boolean {
+    const isComplete = this.appendOnly.file.finish();
     this.appendOnly.locks.release();
+    return isComplete;
   }
 
   private makeSnapshots(): Snapshots {

@@ -149,6 +149,9 @@ export const GAUGES: Readonly<Record<string, string>> = {
 
 /** INFO field -> name of a Prometheus counter. */
 export const COUNTERS: Readonly<Record<string, string>> = {
+  aof_fsync_waits: 'aof_fsync_waits_total',
+  aof_faults: 'aof_faults_total',
+  aof_rebuilds: 'aof_rebuilds_total',
   decompressions: 'decompressions_total',
   total_connections_received: 'connections_received_total',
   total_commands_processed: 'commands_processed_total',

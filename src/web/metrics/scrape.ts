@@ -69,6 +69,9 @@ function addInstance(metrics: Metrics, info: InfoFields): void {
   const labels: Record<string, string> = {};
   for (const name of INSTANCE_LABELS) labels[name] = infoField(info, name) ?? '';
   metrics.add('gauge', 'instance_info', 'Version, role and identity of the server.', [[labels, 1]]);
+  const state = infoField(info, 'aof_health');
+  if (state !== undefined)
+    metrics.add('gauge', 'aof_health', 'The state of the AOF, as a label.', [[{ state }, 1]]);
   const forkUsec = numberOf(infoField(info, 'latest_fork_usec') ?? '');
   metrics.gauge('latest_fork_seconds', 'Time of the last fork.', forkUsec / 1e6);
   const uptime = numberOf(infoField(info, 'uptime_in_seconds') ?? '');

@@ -28,7 +28,7 @@ function open(policy: FsyncPolicy): void {
   ended = [];
   writer = new AofWriter({
     files: disk,
-    clock: { unixSeconds: () => 0, seconds: () => seconds, micros: () => 0 },
+    clock: { unixSeconds: () => 0, seconds: () => seconds, micros: () => seconds * 1e6 },
     log: (_level, message) => logged.push(message),
     fatal: (message) => ended.push(message),
     isSaving: () => saving,
@@ -43,6 +43,18 @@ function open(policy: FsyncPolicy): void {
 function set(): void {
   writer.append(0, Args.from(['SET', 'k', 'v']));
   offset += SET.length;
+}
+
+/** One fsync of a second, during which the kernel blocks a write. */
+function blockOneWrite(): void {
+  set();
+  seconds++;
+  writer.flush();
+  disk.before = () => void seconds++;
+  set();
+  writer.flush();
+  disk.before = () => {};
+  disk.finishSyncs();
 }
 
 function onDisk(path = PATH): string {
@@ -85,13 +97,15 @@ describe('appendfsync always', () => {
     ]);
   });
 
-  test('set at run time fsyncs what a background fsync has not finished yet', () => {
+  test('set at run time waits for the result of a background fsync', () => {
     open('everysec');
     set();
     seconds++;
     writer.flush();
     expect(writer.pendingSyncs).toBe(1);
     writer.policy = 'always';
+    expect(writer.flush()).toBe(false);
+    disk.finishSyncs();
     expect(writer.flush()).toBe(true);
     expect(onDisk()).toBe(SELECT + SET);
   });
@@ -125,51 +139,56 @@ describe('appendfsync everysec', () => {
     expect(disk.laterSyncs.length).toBe(1);
   });
 
-  test('postpones writes for 2 s during a slow fsync, then writes and counts a delayed fsync', () => {
-    set();
-    seconds++;
-    writer.flush();
-    set();
-    expect(writer.flush()).toBe(false);
-    expect(writer.isPostponed).toBe(true);
-    seconds++;
-    expect(writer.flush()).toBe(false);
-    expect(disk.text(PATH)).toBe(SELECT + SET);
-    seconds++;
-    expect(writer.flush()).toBe(true);
-    expect(writer.isPostponed).toBe(false);
-    expect(disk.text(PATH)).toBe(SELECT + SET + SET);
-    expect(writer.delayedSyncs).toBe(1);
+  test('writes during a slow fsync, and counts a delayed fsync every 2 s', () => {
+    for (let i = 0; i < 5; i++) {
+      set();
+      seconds++;
+      expect(writer.flush()).toBe(true);
+    }
+    disk.finishSyncs();
+    expect(writer.syncedSequence).toBe(SET.length);
+    expect(writer.slowSyncs).toMatchObject({ delayed: 2, waits: 0 });
     expect(logged[0]).toMatch(/^Asynchronous AOF fsync is taking too long/);
   });
 
-  test('writes postponed bytes when the fsync finishes, or at once on a forced flush', () => {
-    set();
+  test.each([
+    ['it finishes', () => disk.laterSyncs.shift()!()],
+    ['the flush is forced', () => writer.flush(true)],
+    [
+      '2 s have passed',
+      () => {
+        seconds += 2;
+        writer.flush();
+      },
+    ],
+  ])('after a blocked write, postpones writes during the next fsync until %s', (_, end) => {
+    blockOneWrite();
+    expect(logged[0]).toMatch(/blocked for 1000 ms/);
     seconds++;
     writer.flush();
     set();
-    writer.flush();
-    disk.laterSyncs[0]!();
-    expect(disk.text(PATH)).toBe(SELECT + SET + SET);
+    expect([writer.flush(), writer.isPostponed]).toEqual([false, true]);
+    end();
+    expect([disk.text(PATH), writer.isPostponed]).toEqual([SELECT + SET.repeat(3), false]);
+    disk.finishSyncs();
+    expect(writer.slowSyncs.waits).toBe(2);
     seconds++;
     writer.flush();
     set();
-    expect(writer.flush(true)).toBe(true);
-    expect(writer.delayedSyncs).toBe(0);
+    expect([writer.pendingSyncs, writer.flush()]).toEqual([1, true]);
   });
 
-  test('reports a failed fsync until one succeeds', () => {
+  test('never retries a failed fsync', () => {
     set();
     seconds++;
     writer.flush();
-    disk.laterSyncs[0]!(failure('EIO'));
-    expect(writer.isFailing).toBe(true);
-    expect(writer.failure).toBe('Input/output error');
-    expect(logged).toEqual(['Fail to fsync the AOF file: Input/output error']);
+    disk.laterSyncs.shift()!(failure('EIO'));
     seconds++;
     writer.flush();
-    disk.laterSyncs[1]!();
-    expect(writer.isFailing).toBe(false);
+    writer.close();
+    expect(writer.health).toMatchObject({ state: 'distrusted', reason: 'Input/output error' });
+    expect(logged).toEqual(['Fail to fsync the AOF file: Input/output error']);
+    expect([disk.laterSyncs, writer.syncedSequence]).toEqual([[], 0]);
   });
 
   test('does not fsync during a background save with no-appendfsync-on-rewrite', () => {
@@ -192,12 +211,12 @@ describe('a failed AOF write', () => {
     disk.nextWrites.push('ENOSPC', 'ENOSPC');
     set();
     expect(writer.flush()).toBe(false);
-    expect(writer.isWriteFailing).toBe(true);
+    expect(writer.health.state).toBe('unwritable');
     seconds += 5;
     writer.flush();
     expect(logged).toEqual(['Error writing to the AOF file: No space left on device']);
     expect(writer.flush()).toBe(true);
-    expect(writer.isFailing).toBe(false);
+    expect(writer.health.state).toBe('ok');
     expect(logged[1]).toBe('AOF write error looks solved, Redis can write again.');
     expect(disk.text(PATH)).toBe(SELECT + SET);
   });
@@ -272,19 +291,18 @@ describe('the AOF writer', () => {
   });
 
   test.each(['everysec', 'always', 'no'] as const)(
-    'recovers from a failed background fsync after appendfsync is set to %s',
+    'confirms nothing after a failed fsync, also if appendfsync is then set to %s',
     (policy) => {
       set();
       seconds++;
       writer.flush();
       disk.laterSyncs.shift()!(failure('EIO'));
-      expect(writer.isFailing).toBe(true);
       writer.policy = policy;
       seconds++;
       writer.flush();
       disk.finishSyncs();
-      expect(writer.isFailing).toBe(false);
-      expect(onDisk()).toBe(SELECT + SET);
+      writer.sync();
+      expect([writer.health.state, writer.syncedSequence]).toEqual(['distrusted', 0]);
     },
   );
 
@@ -318,7 +336,9 @@ describe('under random disk behaviour', () => {
         open(how);
         let appended = 0;
         let files = 1;
-        const paths = [PATH];
+        /** The commands that the base file of the last rebuild has. */
+        let inBase = 0;
+        let paths = [PATH];
         const endSync = (error?: unknown) => disk.laterSyncs.shift()?.(error);
         for (const one of steps) {
           if (typeof one === 'number' || one === 'ENOSPC' || one === 'EIO')
@@ -328,6 +348,13 @@ describe('under random disk behaviour', () => {
           if (one === 'second') seconds++;
           if (one === 'sync') endSync();
           if (one === 'badsync') endSync(failure('EIO'));
+          if (!writer.health.isTrusted) {
+            writer.beginRebuild();
+            inBase = appended;
+            writer.append(0, Args.from(['INCRBY', 'k', String(appended++)]));
+            paths = [`/a.${++files}.incr.aof`];
+            writer.finishRebuild(disk.open(paths[0], 'fresh'));
+          }
           if (one === 'switch') {
             const path = `/a.${++files}.incr.aof`;
             expect(writer.open(disk.open(path, 'fresh'), 0)).toBe(true);
@@ -337,7 +364,9 @@ describe('under random disk behaviour', () => {
         }
         disk.nextWrites.length = 0;
         writer.flush(true);
-        expect(paths.flatMap(numbers)).toEqual(Array.from({ length: appended }, (_, i) => i));
+        expect(paths.flatMap(numbers)).toEqual(
+          Array.from({ length: appended }, (_, i) => i).slice(inBase),
+        );
         expect(writer.incrSize).toBe(disk.get(paths.at(-1)!)!.length);
       }),
       { numRuns: 200, seed: 4 },
@@ -389,8 +418,12 @@ describe('under random disk behaviour', () => {
           else writer.policy = one;
           expect(writer.syncedSequence).toBeLessThanOrEqual(durable());
         }
+        writer.sync();
+        expect(durable()).toBe(offset);
+        // A running fsync may be the one to which the kernel reports an error.
+        disk.finishSyncs();
         writer.close();
-        expect([writer.syncedSequence, durable()]).toEqual([offset, offset]);
+        expect(writer.syncedSequence).toBe(offset);
       }),
       { numRuns: 300, seed: 6 },
     );

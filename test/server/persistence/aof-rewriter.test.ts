@@ -290,14 +290,27 @@ describe('an AOF rewrite', () => {
     expect(disk.text(`${FOLDER}/appendonly.aof.1.incr.aof`)).toContain('waits');
   });
 
-  it('does not start while the AOF buffer cannot be flushed, as the base would duplicate its commands', async () => {
-    disk.nextWrites.push('ENOSPC');
+  it('of an unwritable AOF appends only the commands that its base lacks', async () => {
+    disk.nextWrites.push('ENOSPC', 'ENOSPC');
     append('waits');
-    disk.nextWrites.push('ENOSPC');
-    expect(await rewrite()).toBe('failed');
-    expect(manifest()).toHaveLength(2);
     expect(await rewrite()).toBe('started');
-    expect(disk.text(`${FOLDER}/appendonly.aof.1.incr.aof`)).toContain('waits');
+    append('during');
+    base.end(WRITTEN);
+    append('later');
+    const incr = disk.text(`${FOLDER}/appendonly.aof.2.incr.aof`)!;
+    expect(incr.match(/waits|during|later/g)).toEqual(['during', 'later']);
+    expect(incr).toMatch(/SELECT.*during/s);
+    expect(manifest()).toHaveLength(2);
+  });
+
+  it('of an unwritable AOF can fail, and the old file still gets all commands', async () => {
+    disk.nextWrites.push('ENOSPC', 'ENOSPC');
+    append('waits');
+    await rewrite();
+    append('during');
+    base.end({ kind: 'failed' });
+    append('later');
+    expect(disk.text(`${FOLDER}/appendonly.aof.1.incr.aof`)).toMatch(/waits.*during.*later/s);
   });
 
   it('does not start twice, and is scheduled while a snapshot is running', async () => {

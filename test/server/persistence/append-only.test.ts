@@ -84,6 +84,16 @@ describe('a reply to a client that has written', () => {
     one = connect();
   });
 
+  async function startBlockingSync(): Promise<void> {
+    await ask(one, 'SET a 1');
+    await advance(1100);
+    server.appendOnly.file.writer.slowSyncs.wrote(1e9);
+    disk.finishSyncs();
+    await ask(one, 'SET a 1');
+    await advance(1100);
+    expect(disk.laterSyncs).toHaveLength(1);
+  }
+
   it('is sent after the write has reached the AOF', async () => {
     disk.before = (operation) => {
       if (operation === 'write') expect(one.taken()).toBe('');
@@ -93,10 +103,16 @@ describe('a reply to a client that has written', () => {
     expect(disk.log.filter((line) => line.startsWith('write'))).toHaveLength(1);
   });
 
-  it('waits during an fsync, but replies to other clients do not', async () => {
+  it('is not delayed by a slow fsync', async () => {
     await ask(one, 'SET a 1');
     await advance(1100);
     expect(disk.laterSyncs).toHaveLength(1);
+    expect(await ask(one, 'SET a 2')).toBe('+OK');
+    expect(appended()).toContain('\r\n2\r\n');
+  });
+
+  it('waits during an fsync that blocks writes, but replies to other clients do not', async () => {
+    await startBlockingSync();
     const reader = connect();
     expect(await ask(one, 'SET a 2', 'GET a')).toBe('');
     expect(await ask(reader, 'GET a', 'PING')).toBe('$1 2 +PONG');
@@ -117,12 +133,11 @@ describe('a reply to a client that has written', () => {
   });
 
   it('is sent after two seconds of a stalled fsync, which counts as a delayed fsync', async () => {
-    await ask(one, 'SET a 1');
-    await advance(1100);
+    await startBlockingSync();
     expect(await ask(one, 'SET a 2')).toBe('');
     await advance(2100);
     expect(one.taken()).toBe('+OK');
-    expect(server.appendOnly.file.writer.delayedSyncs).toBe(1);
+    expect(server.appendOnly.file.writer.slowSyncs.delayed).toBe(1);
   });
 
   it('is sent during an fsync if the client has written nothing since it began', async () => {
@@ -166,21 +181,6 @@ describe('a full disk under the AOF', () => {
 });
 
 describe('a failed AOF fsync', () => {
-  it('makes writes fail with -MISCONF until an fsync succeeds', async () => {
-    await begin({});
-    const one = connect();
-    await ask(one, 'SET a 1');
-    await advance(1100);
-    disk.laterSyncs.shift()!(Object.assign(new Error('bad'), { code: 'EIO' }));
-    expect(await ask(one, 'SET a 2')).toBe(
-      '-MISCONF Errors writing to the AOF file: Input/output error',
-    );
-    await advance(1100);
-    disk.laterSyncs.shift()!();
-    await settle();
-    expect(await ask(one, 'SET a 2')).toBe('+OK');
-  });
-
   it('with appendfsync always exits the server before the write is acknowledged or replicated', async () => {
     await begin({ appendfsync: 'always' });
     const [one, replica] = [connect(), connect()];

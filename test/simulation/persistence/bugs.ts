@@ -20,6 +20,24 @@ export const persistenceBugs: Readonly<Record<string, Bug>> = {
     disk.syncFolderLater = (_path, done) => done(null);
   },
 
+  /** A finished fsync also counts for the writes that were made while it ran. */
+  syncCoversLater({ server: { appendOnly, propagation } }) {
+    const { writer } = appendOnly.file;
+    const noteSync = writer['noteSync'].bind(writer);
+    writer['noteSync'] = (error) => noteSync(error, propagation.sequence);
+  },
+
+  /** A file is still trusted after a failed fsync. */
+  trustsFailedSync({ server: { appendOnly } }) {
+    appendOnly.file.writer['failSync'] = () => {};
+  },
+
+  /** A shutdown reports success whatever the state of the AOF. */
+  stopsRegardless({ server: { persistence } }) {
+    persistence.keeper.secureAof = async () => true;
+    persistence.finish = () => true;
+  },
+
   /** fsync reports success but does nothing. */
   noSync({ disk }) {
     disk.sync = () => {};

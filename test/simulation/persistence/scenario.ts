@@ -6,10 +6,13 @@
  *     W1  Everything stored was sent.
  *     W2  No acknowledged write is lost by a kill, or by a power failure with `always`.
  *     W3  With `everysec`, a power failure loses at most two seconds, plus any fsync delay.
- *     W4  After the faults end, all servers serve again.
+ *     W4  After the faults end, all servers serve again, with a healthy AOF.
+ *     W5  No write that WAITAOF has confirmed is lost.
+ *     W6  After an exit with status 0, a power failure loses nothing.
  *
  * Clients learn of a full disk only with their next request, so with `everysec` the writes of the
- * moment when it filled up may be lost.
+ * moment when it filled up may be lost. W3 counts from a failed fsync, and nothing is promised for a
+ * deleted AOF, until the server has had the time to rebuild it.
  */
 import type { DirectiveOptions } from '../../../src/server/config/directives/index.js';
 import { AccountingClient } from '../client.js';
@@ -33,13 +36,19 @@ const FAULT_KINDS: readonly FaultKind[] = [
   'jump',
   'full',
   'lag',
+  'unsynced',
+  'eio',
+  'delete',
+  'stop',
 ];
+const OTHER_OPERATIONS = /^(write|open|rename|truncate|stat|mkdir)$/;
 /** Values for auto-aof-rewrite-min-size. */
 const REWRITE_BYTES = [10_000, 64 * 1024 * 1024];
 /** The start time of clients and faults, in µs. */
 const BEGIN_US = 5000;
 /** The recovery time allowed after the faults end, in ms. */
 const HEALED_MS = 3000;
+const REBUILT_MS = 8000;
 /**
  * `everysec` may lose this much plus two fsyncs, in µs: it syncs every second, once the previous
  * fsync has finished.
@@ -91,13 +100,16 @@ class PersistenceRun {
         const habits = {
           gapUs: setup.pick([2000, 10_000, 50_000]),
           valueBytes: setup.pick([4, 300]),
+          waitsForAof: setup.pick([0, 0.01, 0.3]),
         };
         const draws = world.draws(client.name);
         return new AccountingClient(this.network, client, host.address, habits, draws);
       });
       this.pairs.push(new ServedClients(server, own, appendfsync === 'always'));
     }
-    const targets = this.pairs.map(({ server }) => server);
+    const targets = this.pairs.map((pair) =>
+      Object.assign(pair.server, { undergoes: (fault: Fault) => pair.undergoes(fault) }),
+    );
     this.faults = new Faults(this.network, targets, world.hosts);
   }
 
@@ -108,6 +120,7 @@ class PersistenceRun {
       acknowledged: sum(({ clients }) => clients.reduce((n, each) => n + each.acknowledged, 0)),
       lost: sum(({ lost }) => lost),
       restarts: sum(({ restarts }) => restarts),
+      rebuilds: sum(({ rebuilds }) => rebuilds),
       rewrites: sum(({ rewrites }) => rewrites),
     };
   }
@@ -126,9 +139,15 @@ class PersistenceRun {
     this.faults.heal();
     world.milestone(undefined, '=== all is well from here on');
     const awakeUs = Math.max(...pairs.map(({ server }) => server.host.busyUntilUs));
-    await world.run(Math.max(awakeUs, world.nowUs) + HEALED_MS * 1000);
+    const fromUs = Math.max(awakeUs, world.nowUs);
+    await world.run(fromUs + HEALED_MS * 1000);
     for (const { server } of pairs) {
       if (!server.isReady) world.fail(new Violation(`W4: ${server.host.name} does not serve`));
+    }
+    if (pairs.every(({ isHealthy }) => isHealthy)) return;
+    await world.run(fromUs + REBUILT_MS * 1000);
+    for (const { isHealthy, server } of pairs) {
+      if (!isHealthy) world.fail(new Violation(`W4: ${server.host.name} has no healthy AOF`));
     }
   }
 }
@@ -138,10 +157,17 @@ class ServedClients {
   restarts = -1;
   /** The number of AOF rewrites. */
   rewrites = 0;
+  rebuilds = 0;
   /** Acknowledged writes whose loss was allowed. */
   lost = 0;
   /** Until when acknowledged writes can't be lost. */
   private safeUntilUs = Number.POSITIVE_INFINITY;
+  /** Since when the AOF has been distrusted, also across restarts. */
+  private distrustedUs = Number.POSITIVE_INFINITY;
+  /** Whether files have been deleted, and not been replaced since. */
+  private isDeleted = false;
+  private readonly deletedKeys = new Set<string>();
+  private hasStoppedWell = false;
 
   constructor(
     readonly server: WholeServer,
@@ -150,16 +176,79 @@ class ServedClients {
   ) {
     server.onDeath = (isPowerFailure) => this.died(isPowerFailure);
     server.onReady = () => this.check();
+    server.onLog = (line) => {
+      if (line.includes("is 'distrusted'"))
+        this.distrustedUs = Math.min(this.distrustedUs, this.syncedUntilUs);
+      if (line.includes('rewrite finished successfully') && this.hasAllFiles && this.health.isOk) {
+        this.distrustedUs = Number.POSITIVE_INFINITY;
+        this.isDeleted = false;
+      }
+    };
+  }
+
+  get isHealthy(): boolean {
+    return this.health.isOk && this.hasAllFiles;
+  }
+
+  private get health() {
+    return this.server.server.appendOnly.file.writer.health;
+  }
+
+  private get hasAllFiles(): boolean {
+    const { manifest, store } = this.server.server.appendOnly.file;
+    const names = ['appendonly.aof.manifest', ...manifest.parts.map(({ name }) => name)];
+    return names.every((name) => this.server.disk.isFile(store.path(name)));
+  }
+
+  /** Until when `everysec` has fsynced all writes, if no fsync has failed. */
+  private get syncedUntilUs(): number {
+    const { host } = this.server;
+    return host.awakeSince(host.world.nowUs, LOSS_US + LONGEST_SYNCS_US);
+  }
+
+  undergoes({ atMs, kind, size }: Fault): void {
+    const { disk, host, isReady, server } = this.server;
+    if (!isReady || server.isStopped) return;
+    if (kind === 'stop') {
+      host.world.after(
+        0,
+        host,
+        'stop',
+        () => void server.lifecycle.end({ now: true, force: false }),
+      );
+    } else if (kind === 'delete') {
+      const paths = disk.paths().filter((path) => !/temp-|distrusted/.test(path));
+      for (const path of size < 0.5 ? paths : [paths[atMs % paths.length]]) disk.delete(path);
+      this.isDeleted = true;
+    } else disk.errors = { operations: kind === 'eio' ? OTHER_OPERATIONS : /^sync/, chance: size };
   }
 
   private died(isPowerFailure: boolean): void {
-    const { disk, host, server } = this.server;
+    const { disk, exitCode, server } = this.server;
     this.rewrites += server.persistence.snapshots.started;
+    this.rebuilds += this.health.rebuilds;
+    // A server does not start on a disk with errors.
+    disk.errors = undefined;
+    this.hasStoppedWell = exitCode === 0;
+    if (this.hasStoppedWell) {
+      this.isDeleted = false;
+      disk.powerFails();
+      return;
+    }
+    if (this.isDeleted) {
+      // The operator starts over.
+      for (const { accounts } of this.clients)
+        for (const { key } of accounts) this.deletedKeys.add(key);
+      for (const path of disk.paths()) disk.delete(path);
+      disk.heal();
+      disk.crash((count) => count);
+      disk.put('/appendonlydir/appendonly.aof.manifest', 'file empty seq 1 type i\n');
+      disk.put('/appendonlydir/empty', '');
+    }
     if (this.syncsAlways) return;
     this.safeUntilUs = Math.min(this.safeUntilUs, disk.fullAtUs);
     if (!isPowerFailure) return;
-    const lossUs = LOSS_US + LONGEST_SYNCS_US;
-    this.safeUntilUs = Math.min(this.safeUntilUs, host.awakeSince(host.world.nowUs, lossUs));
+    this.safeUntilUs = Math.min(this.safeUntilUs, this.syncedUntilUs, this.distrustedUs);
   }
 
   private check(): void {
@@ -168,10 +257,17 @@ class ServedClients {
     for (const account of clients.flatMap(({ accounts }) => accounts)) {
       const { acknowledged, key, sent } = account;
       const stored = server.stored(key);
+      if (this.deletedKeys.has(key)) continue;
+      if (stored < account.confirmed)
+        throw new Violation(`W5: ${name} has ${key} ${stored} of ${account.confirmed}`);
       const promised = account.acknowledgedBy(safeUntilUs);
       if (stored > sent) throw new Violation(`W1: ${name} has ${key} ${stored}, sent were ${sent}`);
       if (stored < promised) {
-        const rule = safeUntilUs === Number.POSITIVE_INFINITY ? 'W2' : 'W3';
+        const rule = this.hasStoppedWell
+          ? 'W6'
+          : safeUntilUs === Number.POSITIVE_INFINITY
+            ? 'W2'
+            : 'W3';
         const policy = syncsAlways ? 'always' : 'everysec';
         throw new Violation(`${rule}: ${name} has ${key} ${stored} of ${promised} (${policy})`);
       }
@@ -179,6 +275,7 @@ class ServedClients {
       account.settle(stored);
     }
     this.restarts++;
+    this.isDeleted = false;
     this.safeUntilUs = Number.POSITIVE_INFINITY;
     server.disk.fullAtUs = Number.POSITIVE_INFINITY;
   }

@@ -14,9 +14,9 @@
  * another change first completes the pending one with `finishPendingWrites`.
  *
  * Guarantee: a write's reply is sent only after its commands are in the file, and with `appendfsync
- * always` on disk. Under `everysec`, Redis replies even while a flush is postponed by a slow fsync.
- * respd holds back the replies of the clients that have written, and serves the others. Only if the
- * file cannot be written at all are replies sent regardless, and further writes refused.
+ * always` on disk. Only if the file cannot be written at all are the pending replies of other policies sent
+ * regardless, and further writes refused. A rewrite of such an AOF is a rebuild (health.ts): it needs
+ * nothing of the old files, and its incr file is created at its end.
  *
  * Source: Redis 7.2's aof.c.
  */
@@ -26,7 +26,12 @@ import { DOUBLE_FIELD } from '../../../datastructs/double-field.js';
 import { AofError } from '../../../persistence/aof/aof-error.js';
 import { type Digests, FileDigest } from '../../../persistence/aof/file-digest.js';
 import type { PartSizes } from '../../../persistence/aof/load-outcome.js';
-import { type BaseFormat, Manifest, tempIncrName } from '../../../persistence/aof/manifest.js';
+import {
+  type BaseFormat,
+  Manifest,
+  manifestName,
+  tempIncrName,
+} from '../../../persistence/aof/manifest.js';
 import { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import type { Storing } from '../../../persistence/aof/storing.js';
 import {
@@ -36,7 +41,7 @@ import {
 } from '../../../persistence/aof/writer.js';
 import type { Disk } from '../../../persistence/disk.js';
 import type { Args } from '../../../resp/args.js';
-import { systemErrorText } from '../../../text/system-error.js';
+import { fileErrorText, systemErrorText } from '../../../text/system-error.js';
 import type { Clock } from '../../api/clock.js';
 import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
@@ -45,6 +50,7 @@ import type { StreamPosition } from '../../api/replication.js';
 import type { ServerClock } from '../../clock/clock.js';
 import type { Propagation, PropagationSink } from '../../propagation/propagation.js';
 import type { DataLocks } from '../data-locks.js';
+import type { WatchedFiles } from './file-watch.js';
 import { FirstBase } from './first-base.js';
 
 /** 'waiting' is Redis's AOF_WAIT_REWRITE: enabled, but without a base file yet. */
@@ -72,8 +78,10 @@ export interface AppendOnlyParts {
   sleep(ms: number): void;
   /** Durability can no longer be guaranteed: the server must exit with code 1. */
   onFatal(): void;
-  /** The error state (`failure`) may have changed. */
+  /** The writer's health has changed. */
   onHealth(): void;
+  /** The AOF now consists of these files, or of none. */
+  onFiles(files: WatchedFiles | undefined): void;
   /** A write or fsync has completed, which may release held replies and WAITAOF clients. */
   onProgress(): void;
   /**
@@ -104,7 +112,6 @@ export class AppendOnlyFile implements PropagationSink {
    * runs.
    */
   isFed = false;
-  private wasFailing = false;
   /** Whether `resume` has failed or waits for a load, and the monotonic time of the last attempt. */
   private needsResume = false;
   private triedMs = DOUBLE_FIELD;
@@ -128,7 +135,8 @@ export class AppendOnlyFile implements PropagationSink {
       beforeWrite: () => {
         if (this.flushSleepMicros > 0) parts.sleep(this.flushSleepMicros / 1000);
       },
-      onSynced: () => this.synced(),
+      onSynced: () => parts.onProgress(),
+      onHealth: () => parts.onHealth(),
     });
     this.triedMs = 0;
     this.followConfig(config);
@@ -162,17 +170,18 @@ export class AppendOnlyFile implements PropagationSink {
     return this.state !== 'off';
   }
 
-  /** The system error text if the AOF cannot be written or fsynced. */
+  /** Why the AOF is not healthy, if it is not. */
   get failure(): string | undefined {
-    return this.isOn && this.writer.isFailing ? this.writer.failure : undefined;
+    const { isOk, reason } = this.writer.health;
+    return isOk ? undefined : reason;
   }
 
   /**
    * The sequence number up to which commands are fsynced, for WAITAOF. 0 while there is no base
-   * file.
+   * file, or the files are not trusted.
    */
   get syncedSequence(): number {
-    return this.state === 'on' ? this.writer.syncedSequence : 0;
+    return this.state === 'on' && this.writer.health.isTrusted ? this.writer.syncedSequence : 0;
   }
 
   /** A ManifestStore for the currently configured directory and file name. */
@@ -205,15 +214,15 @@ export class AppendOnlyFile implements PropagationSink {
   flush(): number {
     if (!this.mayWrite) return this.writtenSequence;
     this.recordPosition();
-    const isWritten = this.writer.flush();
-    if (this.writer.isFailing !== this.wasFailing) this.tellHealth();
-    if (!this.mayWrite || !(isWritten || this.writer.isFailing)) return this.writtenSequence;
+    const { writer } = this;
+    const mayReply = writer.flush() || (!writer.health.isOk && writer.policy !== 'always');
+    if (!this.mayWrite || !mayReply) return this.writtenSequence;
     this.writtenSequence = this.parts.propagation.sequence;
     return Number.POSITIVE_INFINITY;
   }
 
   /** False after a fatal error, or once another server has taken over the files. */
-  private get mayWrite(): boolean {
+  get mayWrite(): boolean {
     return this.parts.locks.areHeld && !this.isDoomed;
   }
 
@@ -237,6 +246,15 @@ export class AppendOnlyFile implements PropagationSink {
     this.earlierFiles = FileDigest.combine(earlier, this.digests);
   }
 
+  /** Reports the files of `manifest`, which is on disk in the current `dir`. */
+  private watchFiles(): void {
+    const { manifest, store } = this;
+    const { fd } = this.writer;
+    const names = [manifestName(store.filename), ...manifest.parts.map(({ name }) => name)];
+    const paths = names.map((name) => store.path(name));
+    this.parts.onFiles({ id: this.parts.files.fileId?.(fd), paths });
+  }
+
   /** Called on each cron run, and once a second with `isSecond`. */
   cron(isSecond: boolean): void {
     const { writer } = this;
@@ -250,25 +268,22 @@ export class AppendOnlyFile implements PropagationSink {
     }
   }
 
-  /** Flushes, fsyncs and closes the file at shutdown. */
-  finish(): void {
+  /** Flushes, fsyncs and closes the file at shutdown. @returns false if it lacks writes */
+  finish(): boolean {
     this.finishPendingWrites();
-    if (!this.writer.isOpen || !this.mayWrite) return;
+    this.parts.onFiles(undefined);
+    if (!this.writer.isOpen || !this.mayWrite) return true;
     this.parts.log.notice('Calling fsync() on the AOF file.');
     this.parts.propagation.propagatePending();
     this.recordPosition();
     this.writer.close();
-    this.writtenSequence = this.parts.propagation.sequence;
-  }
-
-  private synced(): void {
-    if (this.writer.isFailing !== this.wasFailing) this.tellHealth();
-    this.parts.onProgress();
-  }
-
-  private tellHealth(): void {
-    this.wasFailing = this.writer.isFailing;
-    this.parts.onHealth();
+    if (this.failure === undefined) {
+      this.writtenSequence = this.parts.propagation.sequence;
+      return true;
+    }
+    this.isDoomed = true;
+    this.parts.log.warning(`Exiting although the AOF may lack writes: ${this.failure}.`);
+    return false;
   }
 
   /** Stops writing to the AOF, and makes the server exit. */
@@ -295,11 +310,11 @@ export class AppendOnlyFile implements PropagationSink {
     try {
       this.openFirst();
     } catch (error) {
-      this.logError(error);
-      return (error as AofError).message;
+      return this.logError(error);
     }
     this.state = 'on';
     this.feed(true);
+    this.watchFiles();
     this.collectHistoryNow();
     return undefined;
   }
@@ -321,32 +336,46 @@ export class AppendOnlyFile implements PropagationSink {
       this.noteDigest(name, FileDigest.ofFile(files, store.path(name)));
     }
     if (!hasIncr) manifest = manifest.withNextIncr(store.filename);
-    this.syncOlder(manifest);
+    const isMarked = hasIncr && files.isFile(store.distrustMark);
+    const doubt = isMarked ? MARKED : this.syncLoaded();
     const { name } = manifest.lastIncr!;
     const fd = this.openFile(name, hasIncr ? 'append' : 'fresh');
-    const size = files.size(fd);
-    if (manifest !== this.manifest) store.store(manifest);
-    this.writer.open(fd, size, this.digests.get(name));
+    try {
+      if (manifest !== this.manifest) store.store(manifest);
+      this.writer.open(fd, files.size(fd), this.digests.get(name));
+    } catch (error) {
+      files.close(fd);
+      throw error;
+    }
+    if (doubt !== undefined) this.writer.fail('distrusted', doubt);
     this.appendTo(manifest);
     const verb = hasIncr ? 'Opening' : 'Creating';
     log.notice(`${verb} AOF incr file ${name} on server start`);
   }
 
   /**
-   * Fsyncs all incr files but the last, which a killed process may not have done. A later power
-   * failure would otherwise truncate one of them, and make the files after it unusable.
+   * Fsyncs the incr files and their names, which a killed process may not have done. A later power
+   * failure would otherwise also take away the writes that follow them.
+   * @returns the error's text if that fails
    * @throws AofError
    */
-  private syncOlder({ incr }: Manifest): void {
+  private syncLoaded(): string | undefined {
     const { files } = this.parts;
-    for (const { name } of incr.slice(0, -1)) {
-      const fd = this.openFile(name, 'append');
-      files.sync(fd);
-      files.close(fd);
+    for (const file of this.manifest.incr) {
+      const fd = this.openFile(file.name, 'append');
+      try {
+        files.sync(fd);
+        if (file === this.manifest.lastIncr) files.syncFolder(this.store.folder);
+      } catch (error) {
+        return systemErrorText(error);
+      } finally {
+        files.close(fd);
+      }
     }
+    return undefined;
   }
 
-  /** Flushes everything before the files are loaded again (DEBUG LOADAOF). */
+  /** Writes all that is pending, before the files are read again or replaced. */
   flushAll(): void {
     this.finishPendingWrites();
     this.parts.propagation.propagatePending();
@@ -403,15 +432,13 @@ export class AppendOnlyFile implements PropagationSink {
     if (!this.reread() || !this.parts.onSwitched(true)) {
       this.state = 'off';
       this.feed(false);
-      this.writer.close();
+      this.writer.drop();
       this.parts.log.warning(
         "Redis needs to enable the AOF but can't trigger a background AOF rewrite operation. Check " +
           'the above logs for more info about the error.',
       );
       return false;
     }
-    this.writer.forgetErrors();
-    this.tellHealth();
     return true;
   }
 
@@ -422,9 +449,9 @@ export class AppendOnlyFile implements PropagationSink {
     this.feed(false);
     this.state = 'off';
     this.writtenSequence = this.parts.propagation.sequence;
-    this.writer.forgetErrors();
+    this.parts.onFiles(undefined);
     this.parts.onSwitched(false);
-    this.tellHealth();
+    this.writer.drop();
     this.parts.onProgress();
   }
 
@@ -455,15 +482,19 @@ export class AppendOnlyFile implements PropagationSink {
 
   /**
    * Switches to a new incr file at the start of a rewrite. If there is no base file yet, it is a
-   * temporary one.
+   * temporary one. If the AOF is not healthy, a rebuild begins instead.
    * @param then called, possibly synchronously, with whether it succeeded. A failure has been
    *   logged.
    */
   beginIncr(then: (hasBegun: boolean) => void): void {
-    this.finishPendingWrites();
+    this.flushAll();
     if (this.state === 'off') then(this.reread());
     else if (this.state === 'waiting') then(this.beginTempIncr());
-    else this.beginNamedIncr(then);
+    else if (this.writer.health.isOk) this.beginNamedIncr(then);
+    else {
+      this.writer.beginRebuild();
+      then(true);
+    }
   }
 
   private beginTempIncr(): boolean {
@@ -484,7 +515,6 @@ export class AppendOnlyFile implements PropagationSink {
     const { name } = manifest.lastIncr!;
     let fd: number;
     try {
-      this.writeAll();
       fd = this.openFile(name, 'fresh');
     } catch (error) {
       this.logError(error);
@@ -501,10 +531,10 @@ export class AppendOnlyFile implements PropagationSink {
         const digest = this.switchIncr(name, fd);
         this.noteDigest(this.manifest.lastIncr!.name, digest);
         this.appendTo(manifest);
+        this.watchFiles();
       } catch (error) {
         this.logError(error);
-        this.restoreManifest();
-        then(false);
+        this.restoreManifest(() => then(false));
         return;
       }
       then(true);
@@ -517,7 +547,8 @@ export class AppendOnlyFile implements PropagationSink {
    */
   private writeAll(): void {
     this.parts.propagation.propagatePending();
-    if (this.state === 'on' && !this.writer.flush(true)) throw new AofError(UNWRITTEN);
+    this.writer.flush(true);
+    if (!this.writer.health.isOk) throw new AofError(UNWRITTEN);
   }
 
   /**
@@ -561,11 +592,15 @@ export class AppendOnlyFile implements PropagationSink {
     let manifest = this.manifest.withNextBase(store.filename, format);
     const base = store.path(manifest.base!.name);
     const made: string[] = [];
+    let baseSize: number;
+    let rebuiltIncr: number | undefined;
     const failed = () => {
+      if (rebuiltIncr !== undefined) files.close(rebuiltIncr);
       for (const path of made) files.removeLater(path, () => {});
       then(false);
     };
     try {
+      baseSize = files.sizeOf(temp);
       this.rename(temp, base, 'base');
       made.push(base);
       log.notice(
@@ -579,6 +614,9 @@ export class AppendOnlyFile implements PropagationSink {
         this.rename(store.path(tempIncr), store.path(incr), 'incr');
         made.unshift(store.path(incr));
         log.notice(`Successfully renamed the temporary AOF incr file ${tempIncr} into ${incr}`);
+      } else if (this.writer.health.isRebuilding) {
+        manifest = manifest.withNextIncr(store.filename);
+        rebuiltIncr = this.openFile(manifest.lastIncr!.name, 'fresh');
       }
     } catch (error) {
       this.logError(error);
@@ -592,7 +630,8 @@ export class AppendOnlyFile implements PropagationSink {
         return;
       }
       this.noteDigest(manifest.base!.name, written.digest);
-      this.adopt(manifest, files.sizeOf(base));
+      if (rebuiltIncr !== undefined) this.writer.finishRebuild(rebuiltIncr);
+      this.adopt(manifest, baseSize);
       this.collectHistory(() => then(true));
     });
   }
@@ -602,15 +641,18 @@ export class AppendOnlyFile implements PropagationSink {
     if (this.state !== 'off') {
       this.writer.totalSize = baseSize + this.writer.incrSize;
       this.rewriteBaseSize = this.writer.totalSize;
+      this.watchFiles();
     }
     if (this.state === 'waiting') this.state = 'on';
   }
 
   /**
-   * Discards the temporary incr file after the first rewrite has failed. It is useless without a
-   * base.
+   * Cleans up after a rewrite, if it has not replaced the base file. A temporary incr file is useless
+   * without one.
    */
-  dropIncr(): void {
+  endRewrite(): void {
+    const { health } = this.writer;
+    if (health.isRebuilding) health.endRebuild(false);
     if (this.state !== 'waiting') return;
     const { log, files } = this.parts;
     const { store } = this;
@@ -654,6 +696,10 @@ export class AppendOnlyFile implements PropagationSink {
 
   // ---- the manifest
 
+  get isStoring(): boolean {
+    return this.storing !== undefined;
+  }
+
   /** Completes any pending manifest replacement synchronously. */
   finishPendingWrites(): void {
     while (this.storing !== undefined) this.storing.finish();
@@ -666,27 +712,26 @@ export class AppendOnlyFile implements PropagationSink {
   private storeLater(manifest: Manifest, then: (isStored: boolean) => void): void {
     const storing = this.store.storeLater(manifest, (error, isNamed) => {
       this.storing = undefined;
-      if (error === undefined) then(true);
-      else {
-        this.logError(error);
-        then(isNamed && !this.restoreManifest());
-      }
+      if (error === undefined) return then(true);
+      this.logError(error);
+      if (isNamed) this.restoreManifest((isRestored) => then(!isRestored));
+      else then(false);
     });
     if (!storing.isOver) this.storing = storing;
   }
 
   /**
-   * Writes `this.manifest` back, after a failed operation has left another one on disk. @returns
-   * whether that succeeded
+   * Writes `this.manifest` back, after a failed operation has left another one on disk. If that fails
+   * too, nobody knows which of them a power failure would leave.
+   * @param then called synchronously, with whether it is in effect
    */
-  private restoreManifest(): boolean {
-    let isRepaired = false;
+  private restoreManifest(then: (isRestored: boolean) => void): void {
     const storing = this.store.storeLater(this.manifest, (error, isNamed) => {
       if (error !== undefined) this.logError(error);
-      isRepaired = isNamed;
+      then(isNamed);
+      if (error !== undefined && this.state === 'on') this.writer.fail('distrusted', NOT_STORED);
     });
     storing.finish();
-    return isRepaired;
   }
 
   // ---- files
@@ -720,9 +765,15 @@ export class AppendOnlyFile implements PropagationSink {
     onLatency('aof-rename', clock.micros() - began);
   }
 
-  private logError(error: unknown): void {
-    if (!(error instanceof AofError)) throw error;
-    for (const message of error.messages) this.parts.log.warning(message);
+  /** Logs an AofError or an error of the file system, and rethrows any other. @returns its text */
+  private logError(error: unknown): string {
+    const isOwn = error instanceof AofError;
+    if (!isOwn && (error as NodeJS.ErrnoException).code === undefined) throw error;
+    const text = isOwn
+      ? error.message
+      : (fileErrorText(error) ?? `Can't access the AOF: ${systemErrorText(error)}`);
+    for (const message of isOwn ? error.messages : [text]) this.parts.log.warning(message);
+    return text;
   }
 }
 
@@ -735,9 +786,11 @@ export function writerClock(clock: Clock): AofWriterParts['clock'] {
 }
 
 /** The retry interval after `resume` has failed. */
-const RETRY_MS = 10_000;
+const RETRY_MS = 3000;
 const CANT_SWITCH_ON = 'Unable to turn on AOF. Check server logs.';
 const BASE_FAILED = 'The AOF base file could not be written.';
+const MARKED = 'An fsync failed before the last exit';
+const NOT_STORED = 'The manifest could not be fsynced';
 const UNWRITTEN = "The AOF can't be rewritten while writes to it are failing.";
 const TORN =
   'The AOF ends with a partial command that could not be truncated. It can only be ' +

@@ -1,4 +1,4 @@
-/** Combines the AOF itself (aof.ts) with its rewrites (rewriter.ts), behind `AppendOnlyApi`. */
+/** Combines the AOF itself (aof.ts), its rewrites (rewriter.ts) and its supervisor, behind `AppendOnlyApi`. */
 import { randomBytes } from 'node:crypto';
 import type { LockFileParts } from '../../../persistence/lock-file.js';
 import type { AppendOnlyApi, RewriteRequest } from '../../api/append-only.js';
@@ -6,9 +6,10 @@ import type { ClientApi } from '../../api/client.js';
 import { DataLocks } from '../data-locks.js';
 import { AppendOnlyFile, type AppendOnlyParts } from './aof.js';
 import { AofRewriter, type BaseWriter } from './rewriter.js';
+import { AofSupervisor } from './supervisor.js';
 
 export interface AppendOnlyServiceParts
-  extends Omit<AppendOnlyParts, 'isSaving' | 'locks' | 'onProgress' | 'onSwitched'>,
+  extends Omit<AppendOnlyParts, 'isSaving' | 'locks' | 'onFiles' | 'onProgress' | 'onSwitched'>,
     Pick<LockFileParts, 'address'> {
   readonly base: BaseWriter;
   /** Schedules the end-of-turn processing. */
@@ -18,6 +19,7 @@ export interface AppendOnlyServiceParts
 export class AppendOnly implements AppendOnlyApi {
   readonly file: AppendOnlyFile;
   readonly rewriter: AofRewriter;
+  readonly supervisor: AofSupervisor;
   readonly locks: DataLocks;
 
   constructor(private readonly parts: AppendOnlyServiceParts) {
@@ -38,7 +40,16 @@ export class AppendOnly implements AppendOnlyApi {
       ...parts,
       locks: this.locks,
       isSaving: () => base.isBusy,
-      onProgress: () => parts.scheduleTurn(),
+      onFiles: (files) => (this.supervisor.watch.watched = files),
+      onHealth: () => {
+        this.supervisor.healthChanged();
+        parts.onHealth();
+        parts.scheduleTurn();
+      },
+      onProgress: () => {
+        this.supervisor.progressed();
+        parts.scheduleTurn();
+      },
       onSwitched: (isOn) => this.switched(isOn),
     });
     this.rewriter = new AofRewriter({
@@ -47,6 +58,7 @@ export class AppendOnly implements AppendOnlyApi {
       locks: this.locks,
       isInUnit: () => propagation.isInUnit,
     });
+    this.supervisor = new AofSupervisor({ ...parts, aof: this.file, rewriter: this.rewriter });
     config.onChange(['appendonly'], () => void this.unlockIfUnused());
   }
 
@@ -81,6 +93,7 @@ export class AppendOnly implements AppendOnlyApi {
     if (!isSecond) return;
     this.unlockIfUnused();
     this.locks.check();
+    this.supervisor.check();
   }
 
   /**
@@ -88,8 +101,8 @@ export class AppendOnly implements AppendOnlyApi {
    * for the older file.
    */
   touch(): void {
-    const { lastFile, state } = this.file;
-    if (state !== 'on' || lastFile === undefined) return;
+    const { failure, lastFile, state } = this.file;
+    if (state !== 'on' || failure !== undefined || lastFile === undefined) return;
     try {
       this.parts.files.touch(lastFile);
     } catch {
@@ -100,7 +113,8 @@ export class AppendOnly implements AppendOnlyApi {
   /** CONFIG RESETSTAT. */
   resetCounters(): void {
     this.rewriter.resetCounters();
-    this.file.writer.delayedSyncs = 0;
+    const { health, slowSyncs } = this.file.writer;
+    health.faults = health.rebuilds = slowSyncs.delayed = slowSyncs.waits = 0;
   }
 
   private switched(isOn: boolean): boolean {

@@ -8,7 +8,7 @@
  *         open a new incr file, snapshot the keys to a temporary file ──> new base file
  *
  * After three consecutive failures, automatic rewrites back off for 1, 2, 4 … 60 minutes.
- * BGREWRITEAOF is not affected.
+ * BGREWRITEAOF is not affected. Nor is a rewrite without which there is no usable AOF.
  *
  * A BaseWriter writes the snapshot, and aof.ts manages the files.
  * Source: aof.c and `serverCron` in Redis 7.2.
@@ -69,11 +69,15 @@ export interface AofRewriterParts {
   readonly locks: DataLocks;
   /** Whether a transaction or script is running. */
   isInUnit(): boolean;
+  /** As in AppendOnlyParts. */
+  saveBase(path: string, format: BaseFormat): boolean;
 }
 
 const FAILURES_FREE = 3;
 const DELAY_MAX_MINUTES = 60;
 const MINUTE_MS = 60_000;
+/** A required rewrite is retried after 1, 2 … seconds up to this, or after as long as the attempt took. */
+const REQUIRED_DELAY_MAX_SECONDS = 4;
 
 export class AofRewriter {
   /** aof_rewrite_scheduled */
@@ -99,6 +103,9 @@ export class AofRewriter {
   private delayMinutes = 0;
   /** Monotonic time of the next attempt during backoff; otherwise 0. */
   private retryMs = 0;
+  /** The attempts at a required rewrite so far, and the monotonic time of the next one. */
+  private requiredAttempts = 0;
+  private requiredAtMs = 0;
 
   constructor(private readonly parts: AofRewriterParts) {}
 
@@ -172,11 +179,17 @@ export class AofRewriter {
     job.stop();
     this.job = undefined;
     this.phase = 'none';
+    if (this.parts.aof.state === 'on') this.parts.aof.endRewrite();
   }
 
   /** Called on each cron run: starts scheduled and automatic rewrites. */
   cron(): void {
     if (this.mustWait) return;
+    if (this.isRequired) {
+      this.startRequired();
+      return;
+    }
+    this.requiredAttempts = 0;
     if (this.isScheduled) {
       if (!this.isLimited()) this.start();
       return;
@@ -193,12 +206,57 @@ export class AofRewriter {
     return this.isRunning || this.parts.base.isBusy || this.parts.isInUnit();
   }
 
+  /** Whether there is no usable AOF without a rewrite. On a full disk, appending is likelier to succeed. */
+  private get isRequired(): boolean {
+    const { state, writer } = this.parts.aof;
+    const health = writer.health.state;
+    return (
+      state === 'waiting' ||
+      health === 'distrusted' ||
+      (health === 'unwritable' && !writer.isDiskFull)
+    );
+  }
+
+  private startRequired(): void {
+    const { aof, clock, config } = this.parts;
+    const now = clock.monotonicNow();
+    if (config.isLoading() || (this.requiredAttempts > 0 && now < this.requiredAtMs)) return;
+    // A write gets another try first.
+    aof.flushAll();
+    if (!this.isRequired || !aof.mayWrite) return;
+    this.requiredAttempts++;
+    this.startedMs = now;
+    this.start();
+    this.delayRequired();
+  }
+
+  private delayRequired(): void {
+    const seconds = Math.min(this.requiredAttempts, REQUIRED_DELAY_MAX_SECONDS);
+    this.requiredAtMs =
+      this.parts.clock.monotonicNow() + 1000 * Math.max(seconds, this.secondsSinceStart);
+  }
+
+  /** A rewrite that blocks the server, for a shutdown with no usable AOF. None may be running. */
+  rewriteNow(): void {
+    const { aof, saveBase } = this.parts;
+    if (!this.prepareFolder()) return;
+    this.startedMs = this.parts.clock.monotonicNow();
+    aof.beginIncr((hasBegun) => {
+      const path = aof.store.path(`temp-rewriteaof-${process.pid}.aof`);
+      this.ended(
+        'rdb',
+        hasBegun && saveBase(path, 'rdb') ? { kind: 'written', path } : { kind: 'failed' },
+      );
+    });
+    aof.finishPendingWrites();
+  }
+
   /** The AOF's growth in percent, if it calls for an automatic rewrite. */
   private growth(): number | undefined {
     const { aof, config } = this.parts;
     const percentage = config.values['auto-aof-rewrite-percentage'];
     const { totalSize } = aof.writer;
-    if (aof.state !== 'on' || percentage === 0) return undefined;
+    if (aof.state !== 'on' || aof.failure !== undefined || percentage === 0) return undefined;
     if (totalSize <= config.values['auto-aof-rewrite-min-size']) return undefined;
     const growth = Math.floor((totalSize * 100) / (aof.rewriteBaseSize || 1)) - 100;
     return growth >= percentage ? growth : undefined;
@@ -261,7 +319,7 @@ export class AofRewriter {
       this.ended(format, outcome),
     );
     if (job === undefined) {
-      aof.dropIncr();
+      aof.endRewrite();
       return 'failed';
     }
     this.job = job;
@@ -319,10 +377,9 @@ export class AofRewriter {
   private over(): void {
     const { aof } = this.parts;
     this.phase = 'none';
-    if (aof.state === 'waiting') {
-      aof.dropIncr();
-      this.isScheduled = true;
-    }
+    aof.endRewrite();
+    if (aof.state === 'waiting') this.isScheduled = true;
+    this.delayRequired();
     this.lastSeconds = this.secondsSinceStart;
   }
 

@@ -1,0 +1,268 @@
+/** After each fault of the disk, the AOF is rebuilt from memory, and nothing is confirmed before that. */
+import { copyFileSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { Server } from '../../../src/app/server.js';
+import { ManualClock } from '../../../src/server/clock/clock.js';
+import { Config } from '../../../src/server/config/config.js';
+import { nodeFiles } from '../../../src/server/config/node-files.js';
+import { silentLog } from '../../../src/server/log/silent-log.js';
+import { FakeDisk, failure } from '../../persistence/aof/fake-disk.js';
+import { pair } from '../../support/connection.js';
+import { InProcessLauncher } from '../../support/in-process-worker.js';
+import { Opened } from '../../support/opened.js';
+import { setDirective } from '../../support/set-directive.js';
+import { turns, until } from '../../support/wait.js';
+import { RigClient } from '../../support/waiting-rig.js';
+
+const INCR = '/appendonlydir/appendonly.aof.1.incr.aof';
+const MANIFEST = '/appendonlydir/appendonly.aof.manifest';
+
+describe('on a disk with faults', () => {
+  let disk: FakeDisk;
+  let clock: ManualClock;
+  let server: Server;
+  let client: RigClient;
+  let exitCode: number | undefined;
+
+  /** Also stands for a kill: the server before it is left as it is, and its clock never moves again. */
+  async function start(directives = {}): Promise<void> {
+    clock = new ManualClock(1_700_000_000_000);
+    exitCode = undefined;
+    disk.before = () => {};
+    const config = new Config({ workingDirectory: '/', directories: nodeFiles() });
+    for (const [name, value] of Object.entries({ save: [], appendonly: true, ...directives }))
+      setDirective(config, name, value);
+    const workers = new InProcessLauncher({ disk, defer: (run) => void setImmediate(run) });
+    const onStopped = (code: number) => (exitCode = code);
+    server = new Server({ clock, config, disk, log: silentLog, onStopped, workers });
+    await server.load();
+    server.begin();
+    const [mine, its] = pair();
+    server.attach(its);
+    client = new RigClient(mine);
+  }
+
+  async function ask(...requests: string[]): Promise<string> {
+    client.send(...requests);
+    await turns(6);
+    return client.taken();
+  }
+
+  const health = () => server.appendOnly.file.writer.health;
+
+  async function pass(seconds: number, isOver = () => false): Promise<void> {
+    for (let i = 0; i < 10 * seconds && !isOver(); i++) {
+      clock.advance(100);
+      await turns(6);
+      disk.finishSyncs();
+    }
+  }
+
+  /** @param pattern is matched against `operation path` */
+  function fail(pattern: RegExp, code = 'EIO', times = Number.POSITIVE_INFINITY): void {
+    let left = times;
+    disk.before = (operation, path) => {
+      if (pattern.test(`${operation} ${path}`) && left-- > 0) throw failure(code);
+    };
+  }
+
+  async function afterPowerCut(request: string): Promise<string> {
+    disk.laterSyncs.length = 0;
+    disk.crash();
+    await start();
+    return ask(request);
+  }
+
+  /** Within 6 seconds, the counter can be incremented to `value`, and that is durable. */
+  async function expectRecovery(value: number): Promise<void> {
+    await pass(6);
+    client.taken();
+    expect(await ask('INCR n')).toBe(`:${value}`);
+    await pass(2);
+    expect(await ask('WAITAOF 1 0 0')).toBe('*2 :1 :0');
+    expect(server.appendOnly.rewriter.isRunning).toBe(false);
+    expect(await afterPowerCut('GET n')).toBe(`$1 ${value}`);
+    expect(health().state).toBe('ok');
+  }
+
+  beforeEach(() => {
+    disk = new FakeDisk();
+  });
+  afterEach(() => server.stop());
+
+  test('a failed fsync refuses writes and WAITAOF until a rebuild, however long that fails', async () => {
+    await start();
+    await ask('INCR n');
+    fail(/^sync/);
+    await pass(60);
+    expect(await ask('INCR n', 'GET n', 'WAITAOF 1 0 0')).toBe(
+      '-MISCONF Errors writing to the AOF file: Input/output error $1 1',
+    );
+    disk.before = () => {};
+    await pass(6);
+    expect(client.taken()).toBe('*2 :1 :0');
+    expect(server.info.render(['persistence'])).toMatch(
+      /aof_health:ok\s+aof_faults:1\s+aof_rebuilds:1/,
+    );
+    await expectRecovery(2);
+  });
+
+  test('a server that is killed after a failed fsync rebuilds at its next start', async () => {
+    await start();
+    await ask('INCR n');
+    fail(/^sync/);
+    await pass(3, () => !health().isOk);
+    await start();
+    await expectRecovery(2);
+  });
+
+  test.each([
+    [/^sync /, 2],
+    [/^(sync|truncate) /, 3],
+  ])(
+    'with always and errors in %s, a restart does not append behind a hole',
+    async (pattern, value) => {
+      await start({ appendfsync: 'always' });
+      await ask('INCR n');
+      fail(pattern);
+      expect([await ask('INCR n'), exitCode]).toEqual(['', 1]);
+      await start({ appendfsync: 'always' });
+      await expectRecovery(value);
+    },
+  );
+
+  test.each([INCR, MANIFEST, '/appendonlydir/appendonly.aof.1.base.rdb'])(
+    '%s is deleted',
+    async (path) => {
+      await start({ appendfsync: 'always' });
+      await ask('INCR n');
+      disk.delete(path);
+      disk.syncFolder('/appendonlydir');
+      await expectRecovery(2);
+    },
+  );
+
+  test.each(['EIO', 'EFBIG', 'EPERM'])(
+    'an incr file that fails with %s is replaced',
+    async (code) => {
+      await start();
+      fail(/^write .*1.incr/, code);
+      await ask('INCR n');
+      await expectRecovery(2);
+    },
+  );
+
+  test('one error at any step of a rewrite leaves a working server', async () => {
+    for (let step = 0, seen = 1; seen > step; step++) {
+      disk = new FakeDisk();
+      await start();
+      await ask('INCR n');
+      seen = 0;
+      disk.before = (operation) => {
+        if (operation !== 'remove' && seen++ === step) throw failure('EIO');
+      };
+      await ask('BGREWRITEAOF');
+      await pass(3);
+      disk.before = () => {};
+      await expectRecovery(2);
+    }
+  });
+
+  test('an AOF that could not be enabled is retried every few seconds', async () => {
+    await start({ appendonly: false });
+    fail(/^write/, 'ENOSPC');
+    await ask('INCR n', 'CONFIG SET appendonly yes');
+    await pass(30);
+    disk.before = () => {};
+    await expectRecovery(2);
+  });
+
+  describe('a shutdown with a write that is not in the AOF', () => {
+    const shutdown = (options = {}) =>
+      server.lifecycle.end({ now: false, force: false, ...options });
+
+    beforeEach(async () => {
+      await start();
+      fail(/^write/, 'ENOSPC');
+      expect(await ask('INCR n', 'WAITAOF 1 0 0')).toBe(':1');
+    });
+
+    test.each([/^nothing/, /^write .*1.incr/])(
+      'is refused until only %s fails',
+      async (pattern) => {
+        expect([await shutdown(), exitCode]).toEqual([false, undefined]);
+        fail(pattern, 'ENOSPC');
+        expect([await shutdown(), exitCode]).toEqual([true, 0]);
+        expect(await afterPowerCut('GET n')).toBe('$1 1');
+      },
+    );
+
+    test.each([{ force: true }, { save: false }])(
+      'with %j exits with 1, and confirms nothing',
+      async (options) => {
+        await shutdown(options);
+        await turns(6);
+        expect([client.taken(), exitCode]).toEqual(['', 1]);
+      },
+    );
+  });
+});
+
+describe('on the real disk', () => {
+  const opened = new Opened();
+
+  async function start(dir = opened.folder()) {
+    const server = await opened.server({
+      dir,
+      appendonly: true,
+      save: '',
+      clock: 'manual',
+      'http-port': 'any',
+    });
+    const shows = (text: string) =>
+      until(() => {
+        server.advance(100);
+        return String(server.call('INFO', 'persistence')).includes(text);
+      });
+    return { count: server.call('INCR', 'n'), dir, server, shows };
+  }
+
+  test.each([true, false])(
+    'a deleted AOF directory comes back (before the shutdown: %s)',
+    async (waits) => {
+      const { dir, server, shows } = await start();
+      rmSync(join(dir, 'appendonlydir'), { recursive: true });
+      if (waits) await shows('aof_rebuilds:1');
+      await server.close();
+      expect((await start(dir)).count).toBe(2);
+    },
+  );
+
+  test('a deleted data directory makes writes fail, but not the shutdown', async () => {
+    const { dir, server, shows } = await start();
+    rmSync(dir, { recursive: true });
+    await shows('aof_health:distrusted');
+    await expect(opened.redis(server).incr('n')).rejects.toThrow(/MISCONF.*has been deleted/);
+    const metrics = await (await fetch(`http://127.0.0.1:${server.httpPort}/metrics`)).text();
+    expect(metrics).toContain('redis_aof_health{state="distrusted"} 1');
+    await server.close();
+  });
+
+  test.each([false, true])(
+    'a replaced file is overwritten only on request: %s',
+    async (isAsked) => {
+      const { dir, server, shows } = await start();
+      const [incr, copy] = [join(dir, INCR), join(dir, 'copy')];
+      await until(() => readFileSync(incr).includes('INCR'));
+      copyFileSync(incr, copy);
+      server.call('INCR', 'n');
+      renameSync(copy, incr);
+      await shows('aof_health:replaced');
+      if (isAsked) await opened.redis(server).bgrewriteaof();
+      await shows(`aof_rebuilds:${Number(isAsked)}`);
+      await server.close();
+      expect((await start(dir)).count).toBe(isAsked ? 3 : 2);
+    },
+  );
+});
