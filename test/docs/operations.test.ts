@@ -1,4 +1,4 @@
-/** Runs the commands of docs/operations.md as they stand there, on folders and a service of the test's own. */
+/** Runs the commands of docs/operations.md and docs/backups.md on folders and a service of the test's own. */
 import {
   appendFileSync,
   existsSync,
@@ -16,9 +16,11 @@ import { findRedisServer, redisRequirement } from '../support/real-redis.js';
 import { lacks } from '../support/requirements.js';
 import { execFileSync } from '../support/run-sync.js';
 
-const PAGE = readFileSync(new URL('../../docs/operations.md', import.meta.url), 'utf8');
+const PAGES = ['operations', 'backups']
+  .map((name) => readFileSync(new URL(`../../docs/${name}.md`, import.meta.url), 'utf8'))
+  .join('');
 const BLOCK = /<!-- commands: (.*?) -->\n```sh\n([\s\S]*?)```/g;
-const BLOCKS = new Map([...PAGE.matchAll(BLOCK)].map(([, name, code]) => [name!, code!]));
+const BLOCKS = new Map([...PAGES.matchAll(BLOCK)].map(([, name, code]) => [name!, code!]));
 const HOUR_SECONDS = 3600;
 
 const opened = new Opened();
@@ -53,7 +55,7 @@ function configure(...lines: string[]): void {
   writeFileSync(join(root, 'conf'), `${all.join('\n')}\n`);
 }
 
-describeWithProgram('redis-cli', 'the commands of docs/operations.md', () => {
+describeWithProgram('redis-cli', 'the shell commands of the manual', () => {
   beforeEach(() => {
     root = opened.folder();
     for (const name of ['bin', 'backup', 'var/lib/respd', 'var/log/respd']) {
