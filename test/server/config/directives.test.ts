@@ -44,6 +44,7 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'rdb-stream-backlen': 'Redis 7 and Redis 8.8 each read only their own form',
   'rdb-version-check': 'of Valkey 8.1',
   'tls-groups': 'of Redis 8.12',
+  'aof-checksum': 'Redis loads an AOF with a flipped bit',
   'rdb-repair-streams': 'loads a file whose consumer group an earlier release tore',
   'rdb-version': 'files for an older server, which Redis 7.2 can only write in its own version',
   backupdirname: 'of Redis 8.10',

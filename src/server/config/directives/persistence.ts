@@ -151,6 +151,12 @@ export const appendOnlyDirectives = {
       'they are discarded at startup with a warning. Otherwise the server refuses to start.',
     since: '8.4',
   }),
+  'aof-checksum': yesNo('yes', {
+    about:
+      'Keeps checksums of the AOF in files beside it, and refuses to start if they show damage. ' +
+      'With no, they are ignored and deleted.',
+    immutable: true,
+  }),
   'aof-use-rdb-preamble': yesNo('yes', {
     about:
       'Writes the AOF base file in RDB format, which is smaller and loads faster than commands.',
