@@ -13,17 +13,18 @@ import {
   fstatSync,
   ftruncateSync,
   mkdirSync,
+  read,
   readdirSync,
   readSync,
   renameSync,
   rmdirSync,
   rmSync,
-  stat,
   statSync,
   utimesSync,
   writeSync,
 } from 'node:fs';
 import { fileError } from '../text/system-error.js';
+import { statInBackground } from './background-stat.js';
 import {
   type Appending,
   appendingOn,
@@ -87,6 +88,8 @@ export interface Disk {
   syncLater(fd: number, done: Done): void;
   /** See kernel-lock.ts. Absent on a disk that no other process can see, like all optional methods. */
   openLock?(path: string): OpenedLock | 'busy';
+  /** Reads the start of a file in the thread pool. */
+  readLater?(fd: number, buf: Uint8Array, done: (error: unknown, count: number) => void): void;
   /** The device and inode of a path or an open file; undefined if there is none. */
   fileId?(file: number | string): string | undefined;
   /** Where a path leads now, if its directory has been moved. For paths that go to another process. */
@@ -136,8 +139,8 @@ export function diskWith(appending: Appending): Disk {
     isFile: (path) => statSync(path, { throwIfNoEntry: false })?.isFile() ?? false,
     sizeOf: (path) => statSync(path).size,
     statLater: (path, done) =>
-      stat(path, { bigint: true }, (error, stats) =>
-        done(error ? undefined : { id: idOf(stats), size: Number(stats.size) }),
+      statInBackground(path, (stats) =>
+        done(stats && { id: idOf(stats), size: Number(stats.size) }),
       ),
     changedMs: (path) => statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0,
     touch(path) {
@@ -156,6 +159,7 @@ export function diskWith(appending: Appending): Disk {
     sync: (fd) => fdatasyncSync(fd),
     syncLater: (fd, done) => fdatasync(fd, done),
     openLock,
+    readLater: (fd, buf, done) => read(fd, buf, 0, buf.length, 0, done),
     removeIfEmpty,
     fileId,
     close: closeFile,

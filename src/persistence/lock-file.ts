@@ -5,7 +5,7 @@
  * (lock-holder.ts). Where that does not settle whether it is alive, a rival asks:
  *
  *     rival    appends a question mark, and takes over if the line stays the same for LEASE_MS
- *     holder   reads the file every second, and rewrites its line only if it has been asked
+ *     holder   reads the file every second in the thread pool, and rewrites its line if it has been asked
  *
  * A holder that has stalled finds another token in the file, and must exit. Since a rival waits for
  * LEASE_MS, a read is good for TRUSTED_MS, and `isHeld` reads again only after that.
@@ -38,11 +38,13 @@ export interface LockFileParts {
 export class LockFile {
   readonly token: string;
   /** As seen through its path. On some systems, its descriptor gives another ID. */
-  private readonly fileId: string | undefined;
+  readonly fileId: string | undefined;
   private isOpen = true;
   private isLost = false;
-  /** The number of lines written. */
+  private isPolling = false;
+  /** The number of lines written, and the last one. */
   private renewals = 0;
+  private line: string | undefined = undefined;
   private checkedMs = Number.NEGATIVE_INFINITY;
   private timer: NodeJS.Timeout | undefined = undefined;
   private onLost: (() => void) | undefined = undefined;
@@ -99,7 +101,7 @@ export class LockFile {
   /** Becomes the holder. @param onLost called once if another server takes the lock over */
   hold(onLost: () => void): void {
     this.onLost = onLost;
-    this.timer = setInterval(() => this.check(false), CHECK_MS).unref();
+    this.timer = setInterval(() => this.poll(), CHECK_MS).unref();
     this.renew();
   }
 
@@ -139,8 +141,26 @@ export class LockFile {
       attempt(step);
   }
 
+  private get needsChecks(): boolean {
+    return this.isOpen && !this.isLost && this.opened.isWritable;
+  }
+
+  /** Like `check`, but blocks only if the file has changed. */
+  private poll(): void {
+    if (this.isPolling || !this.needsChecks) return;
+    const beganMs = performance.now();
+    const bytes = Buffer.allocUnsafe(READ_BYTES);
+    this.isPolling = true;
+    this.parts.disk.readLater?.(this.opened.fd, bytes, (error, count) => {
+      this.isPolling = false;
+      if (error && !isRemovedOnNfs(error)) return;
+      if (error || bytes.toString('latin1', 0, count) !== this.line) this.check(false);
+      else this.checkedMs = Math.max(this.checkedMs, beganMs);
+    });
+  }
+
   private check(mustWrite: boolean): void {
-    if (!this.isOpen || this.isLost || !this.opened.isWritable) return;
+    if (!this.needsChecks) return;
     const beganMs = performance.now();
     try {
       const text = this.read();
@@ -152,8 +172,8 @@ export class LockFile {
       if (this.renewals > 0) this.checkedMs = beganMs;
       if (mustWrite || holder === undefined || text.includes(`\n${QUESTION}`)) this.writeLine();
     } catch (error) {
-      // On NFS, a rival has removed the file. Other errors are reported when data is saved.
-      if ((error as NodeJS.ErrnoException).code === 'ESTALE') this.lose();
+      // Other errors are reported when data is saved.
+      if (isRemovedOnNfs(error)) this.lose();
     }
   }
 
@@ -171,6 +191,7 @@ export class LockFile {
     const line = holderLine({ ...address(), hasKernelLock, token, renewals, fd, fileId });
     this.write(line, 0);
     this.renewals = renewals;
+    this.line = line;
     disk.truncate(fd, line.length);
   }
 
@@ -185,4 +206,8 @@ export class LockFile {
     for (let at = 0; at < bytes.length; )
       at += this.parts.disk.writeAt(this.opened.fd, bytes, at, bytes.length - at, position + at);
   }
+}
+
+function isRemovedOnNfs(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === 'ESTALE';
 }

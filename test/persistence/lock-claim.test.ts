@@ -123,3 +123,20 @@ test('a locked file is read through no other descriptor, which SMB would refuse'
   holder.release();
   expect(existsSync(path)).toBe(false);
 });
+
+test('a holder reads in the background, and trusts a read from when it began', async () => {
+  const read = vi.fn(nodeDisk.read);
+  let holder!: LockFile;
+  await new Promise<void>((resolve) => {
+    const readLater: Disk['readLater'] = (fd, buf, done) => {
+      pass(1500);
+      done(null, nodeDisk.read(fd, buf, 0, buf.length, 0));
+      resolve();
+    };
+    holder = take(claim('a', { read, readLater }));
+    read.mockClear();
+  });
+  expect([holder.isHeld, read.mock.calls.length]).toEqual([true, 0]);
+  pass(1000);
+  expect([holder.isHeld, read.mock.calls.length]).toEqual([true, 1]);
+});

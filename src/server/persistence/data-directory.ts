@@ -5,28 +5,46 @@
  * The directory is held open, and each use of a path first checks that `dir` still names it. If not, its
  * new path comes from /proc on Linux, or from the working directory, which the program sets to `dir`.
  * `dir` is updated, and paths that were built earlier are translated. A deleted directory is not followed.
+ *
+ * On Linux the check reads a link in /proc, which never waits for the volume. Elsewhere it takes a `stat`.
  */
 
-import { closeSync, openSync, realpathSync } from 'node:fs';
+import { openSync, readlinkSync, realpathSync } from 'node:fs';
 import { sep } from 'node:path';
 import type { Disk } from '../../persistence/disk.js';
+import { closeFile } from '../../persistence/file-system.js';
+import { orNone } from '../../platform/or-none.js';
 import type { Log } from '../api/log.js';
 import type { Config } from '../config/config.js';
 import type { Cron } from '../cron.js';
 
+interface Watched {
+  path: string;
+  /** As from `linkOf`, while the directory was at `path`. */
+  link: string | undefined;
+  readonly fd: number;
+  readonly id: string;
+}
+
 export class DataDirectory {
   /** The server's disk, with paths that follow the directory if it is a real one. */
   readonly disk: Disk;
-  private watched: { path: string; readonly fd: number; readonly id: string } | undefined =
-    undefined;
+  private watched: Watched | undefined = undefined;
   private formerPaths: string[] = [];
+  private isPolling = false;
 
   constructor(
     private readonly config: Config,
     private readonly log: Log,
     private readonly plain: Disk,
   ) {
-    this.disk = plain.fileId ? translating(plain, (path) => this.locate(path)) : plain;
+    this.disk = plain.fileId
+      ? translating(
+          plain,
+          (path) => this.locate(path),
+          (path) => this.translate(path),
+        )
+      : plain;
   }
 
   /** Starts to follow the current `dir`, and later values of it. */
@@ -37,20 +55,36 @@ export class DataDirectory {
   }
 
   close(): void {
-    if (this.watched !== undefined) closeSync(this.watched.fd);
+    if (this.watched !== undefined) closeFile(this.watched.fd);
     this.watched = undefined;
   }
 
   /** Keeps `dir` current for code that does not use `disk`. */
   schedule(cron: Cron): void {
-    cron.every(1000, () => this.follow());
+    cron.every(1000, () => this.poll());
+  }
+
+  private poll(): void {
+    const { watched } = this;
+    if (watched === undefined || this.isPolling) return;
+    if (watched.link !== undefined) {
+      this.follow();
+      return;
+    }
+    this.isPolling = true;
+    this.plain.statLater(watched.path, (stat) => {
+      this.isPolling = false;
+      if (stat?.id !== watched.id) this.follow();
+    });
   }
 
   /** Updates `dir` if the directory has moved. */
   private follow(): void {
     const { config, watched } = this;
-    if (watched?.path !== config.values.dir || this.plain.fileId!(watched.path) === watched.id)
-      return;
+    if (watched?.path !== config.values.dir) return;
+    const link = watched.link && linkOf(watched.fd);
+    if (link !== undefined && link === watched.link) return;
+    if (this.plain.fileId!(watched.path) === watched.id) return;
     const path = [`/proc/self/fd/${watched.fd}`, '.']
       .map(realPathOf)
       .find((candidate) => candidate !== undefined && this.plain.fileId!(candidate) === watched.id);
@@ -58,6 +92,7 @@ export class DataDirectory {
     this.log.notice(`The data directory ${watched.path} has been moved to ${path}.`);
     this.formerPaths = [...this.formerPaths.filter((former) => former !== path), watched.path];
     watched.path = path;
+    watched.link = link;
     config.force('dir', path);
   }
 
@@ -68,7 +103,7 @@ export class DataDirectory {
     this.formerPaths = [];
     try {
       const fd = openSync(path, 'r');
-      this.watched = { path, fd, id: this.plain.fileId!(fd) ?? '' };
+      this.watched = { path, link: linkOf(fd), fd, id: this.plain.fileId!(fd) ?? '' };
     } catch {
       // An unreadable directory is used by its path.
     }
@@ -76,10 +111,20 @@ export class DataDirectory {
 
   private locate(path: string): string {
     this.follow();
+    return this.translate(path);
+  }
+
+  /** Applies the moves that are already known. */
+  private translate(path: string): string {
     const { dir } = this.config.values;
     const former = this.formerPaths.findLast((each) => isInside(path, each));
     return former === undefined || isInside(path, dir) ? path : dir + path.slice(former.length);
   }
+}
+
+/** The kernel's name for an open file; undefined without /proc. */
+function linkOf(fd: number): string | undefined {
+  return orNone(() => [readlinkSync(`/proc/self/fd/${fd}`)])[0];
 }
 
 function realPathOf(path: string): string | undefined {
@@ -94,7 +139,11 @@ function isInside(path: string, folder: string): boolean {
   return path === folder || path.startsWith(folder + sep);
 }
 
-function translating(disk: Disk, locate: (path: string) => string): Disk {
+function translating(
+  disk: Disk,
+  locate: (path: string) => string,
+  translate: (path: string) => string,
+): Disk {
   return {
     ...disk,
     locate,
@@ -103,6 +152,7 @@ function translating(disk: Disk, locate: (path: string) => string): Disk {
     list: (path) => disk.list(locate(path)),
     isFile: (path) => disk.isFile(locate(path)),
     sizeOf: (path) => disk.sizeOf(locate(path)),
+    statLater: (path, done) => disk.statLater(translate(path), done),
     changedMs: (path) => disk.changedMs(locate(path)),
     touch: (path) => disk.touch(locate(path)),
     open: (path, mode, like) => disk.open(locate(path), mode, like && locate(like)),

@@ -35,6 +35,7 @@ export class DataLocks {
   /** Kept between attempts, because it remembers when the holder was asked. */
   private claim: LockClaim | undefined = undefined;
   private wasMissing = false;
+  private isChecking = false;
 
   constructor(private readonly parts: DataLocksParts) {}
 
@@ -88,13 +89,21 @@ export class DataLocks {
 
   /** Called once a second: replaces a lock file that somebody has deleted. */
   check(): void {
-    if (this.held.length === 0) return;
+    if (this.held.length === 0 || this.isChecking) return;
+    this.isChecking = true;
+    this.parts.disk.statLater(this.path, (stat) => {
+      const { held, wasMissing } = this;
+      this.isChecking = false;
+      this.wasMissing = held.length > 0 && !held.some(({ file }) => file.fileId === stat?.id);
+      // The first time, the whole directory may be in the middle of being deleted.
+      if (wasMissing && this.wasMissing) this.replaceMissing();
+    });
+  }
+
+  private replaceMissing(): void {
     const { disk, onLost, store } = this.parts;
-    const { wasMissing } = this;
-    this.wasMissing = this.current() === undefined;
-    // The first time, the whole directory may be in the middle of being deleted.
-    if (!wasMissing || !this.wasMissing || !disk.isFolder(store().folder)) return;
     try {
+      if (this.current() !== undefined || !disk.isFolder(store().folder)) return;
       const result = this.currentClaim().attempt();
       if (result instanceof LockFile)
         this.held.push({ file: result, newFolder: undefined, isUsed: true });

@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { LEASE_MS } from '../../../src/persistence/lock-file.js';
 import { Opened } from '../../support/opened.js';
+import { passSeconds } from './pass-seconds.js';
 
 const opened = new Opened();
 let dir: string;
@@ -103,13 +104,12 @@ it("CONFIG SET dir accepts the new name of the server's own directory", async ()
 
 it('a deleted lock file is replaced, unless another server has been quicker', async () => {
   const first = await start({ clock: 'manual' });
-  const twoSeconds = () => [first.advance(1000), first.advance(1000)];
   rmSync(lock);
-  twoSeconds();
+  await passSeconds(first, 2);
   await expect(start()).rejects.toThrow(holderAt(first.port));
   rmSync(lock);
   await start();
-  twoSeconds();
+  await passSeconds(first, 2);
   expect(first.core.isStopped).toBe(true);
 });
 

@@ -1,8 +1,10 @@
 /** A server follows its directory when that is renamed. Only Linux can tell a library where it went. */
 import { mkdirSync, readdirSync, realpathSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
+import { nodeDisk } from '../../../src/persistence/disk.js';
 import { Opened } from '../../support/opened.js';
+import { passSeconds } from './pass-seconds.js';
 
 const opened = new Opened();
 let before: string;
@@ -45,6 +47,21 @@ describe.runIf(process.platform === 'linux')('after its directory has been moved
     expect(readdirSync(before)).toEqual([]);
     await server.close();
     expect((await opened.server({ dir: after, appendonly })).call('GET', 'k')).toBe('v');
+  });
+
+  test('finds its AOF and its lock there, without a lookup on the event loop', async () => {
+    const { ask, info, server } = await opened.start({
+      dir: before,
+      appendonly: true,
+      clock: 'manual',
+    });
+    const isFile = vi.spyOn(nodeDisk, 'isFile');
+    opened.keep({ close: () => isFile.mockRestore() });
+    renameSync(before, after);
+    await passSeconds(server, 20);
+    expect(await info()).toMatch(/aof_health:ok\s+aof_faults:0/);
+    expect(isFile).not.toHaveBeenCalled();
+    expect(await ask('SET k v')).toBe('+OK');
   });
 
   test('saves nodes.conf there', async () => {

@@ -1,7 +1,8 @@
 /** Detects certificate files that were replaced on disk, as tools such as certbot do on renewal. */
-import { statSync } from 'node:fs';
+import { type BigIntStats, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { systemErrorText } from '../../../text/system-error.js';
+import { statInBackground } from '../../../persistence/background-stat.js';
+import { orNone } from '../../../platform/or-none.js';
 import type { DirectiveName, DirectiveValues } from '../../config/directives/index.js';
 
 const FILES = [
@@ -16,10 +17,11 @@ const FILES = [
 
 export class CertificateFiles {
   private seen = '';
+  private isPolling = false;
 
   /** Records the current state of the files. */
   see(values: DirectiveValues): void {
-    this.seen = stateOf(values);
+    this.seen = stateOf(pathsOf(values).map(statOf));
   }
 
   /** Whether the files have changed since the last call. Records their new state. */
@@ -28,20 +30,28 @@ export class CertificateFiles {
     this.see(values);
     return this.seen !== before;
   }
-}
 
-function stateOf(values: DirectiveValues): string {
-  return FILES.map((name) =>
-    values[name] ? fileState(resolve(values.dir, values[name])) : '',
-  ).join();
-}
-
-function fileState(path: string): string {
-  try {
-    const { ino, mtimeMs, size } = statSync(path);
-    return `${ino} ${size} ${mtimeMs}`;
-  } catch (error) {
-    // The error is reported when the file is loaded.
-    return systemErrorText(error);
+  /** Looks the files up in the thread pool, and calls `onDifference` if they seem to have changed. */
+  async poll(values: DirectiveValues, onDifference: () => void): Promise<void> {
+    if (this.isPolling) return;
+    this.isPolling = true;
+    const found: (BigIntStats | undefined)[] = [];
+    for (const path of pathsOf(values))
+      found.push(await new Promise((done) => statInBackground(path, done)));
+    this.isPolling = false;
+    if (stateOf(found) !== this.seen) onDifference();
   }
+}
+
+function pathsOf(values: DirectiveValues): string[] {
+  return FILES.flatMap((name) => (values[name] ? resolve(values.dir, values[name]) : []));
+}
+
+/** An error is reported when the file is loaded. */
+function statOf(path: string): BigIntStats | undefined {
+  return orNone(() => [statSync(path, { bigint: true })])[0];
+}
+
+function stateOf(files: readonly (BigIntStats | undefined)[]): string {
+  return files.map((file) => file && `${file.ino} ${file.size} ${file.mtimeNs}`).join();
 }

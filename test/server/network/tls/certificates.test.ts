@@ -3,7 +3,9 @@ import { X509Certificate } from 'node:crypto';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
+import type { DirectiveValues } from '../../../../src/server/config/directives/index.js';
+import { CertificateFiles } from '../../../../src/server/network/tls/certificate-files.js';
 import { makeCertificates } from '../../../support/certificates.js';
 import { infoField, infoNumber } from '../../../support/info.js';
 import { Opened } from '../../../support/opened.js';
@@ -93,3 +95,17 @@ test.each([
     expect(infoField(info(), 'tls_client_cert_serial')).toBe('none');
   },
 );
+
+test('the background check reports only a change, and runs once at a time', async () => {
+  const dir = opened.folder();
+  const values = { dir, 'tls-cert-file': 'server.crt' } as DirectiveValues;
+  const files = new CertificateFiles();
+  const onDifference = vi.fn();
+  cpSync(certificates.path('server.crt'), join(dir, 'server.crt'));
+  files.see(values);
+  await files.poll(values, onDifference);
+  expect(onDifference).not.toHaveBeenCalled();
+  cpSync(certificates.path('server.key'), join(dir, 'server.crt'));
+  await Promise.all([files.poll(values, onDifference), files.poll(values, onDifference)]);
+  expect(onDifference).toHaveBeenCalledOnce();
+});
