@@ -13,11 +13,20 @@ import { dirname } from 'node:path';
 import type { Disk } from '../persistence/disk.js';
 import { readSmallFile, writeAll } from '../persistence/small-file.js';
 
-const RECORD_END = /^end (\w+)\n/m;
+const RECORD_END = /end ([\da-f]{40})([\da-f]{40})\n/g;
+
+interface Recovered {
+  /** The newest intact version of nodes.conf. */
+  readonly text: string;
+  /** What follows it: a record without its end, as a crash leaves it, or a complete one that is wrong. */
+  readonly fault?:
+    | { readonly kind: 'torn'; readonly content: string }
+    | { readonly kind: 'damaged'; readonly offset: number };
+}
 
 /** All methods throw the disk's errors. */
 export class NodesJournal {
-  private readonly path: string;
+  readonly path: string;
   private fd: number | undefined = undefined;
   private length = 0;
   /** The checksum of the nodes.conf that the open journal belongs to. */
@@ -37,15 +46,25 @@ export class NodesJournal {
     return this.fd !== undefined;
   }
 
-  /** @param base the content of nodes.conf @returns the newest version, which may be `base` */
-  recover(base: string): string {
-    if (!this.disk.isFile(this.path)) return base;
-    const parts = readSmallFile(this.disk, this.path).toString('latin1').split(RECORD_END);
+  /** @param base the content of nodes.conf */
+  recover(base: string): Recovered {
+    if (!this.disk.isFile(this.path)) return { text: base };
+    const content = readSmallFile(this.disk, this.path).toString('latin1');
     const baseSum = checksum(base);
-    for (let i = parts.length - 3; i >= 0; i -= 2) {
-      if (parts[i + 1] === baseSum + checksum(parts[i]!)) return parts[i]!;
+    const ends = [...content.matchAll(RECORD_END)];
+    if (ends.length > 0 && !ends.some((end) => end[1] === baseSum)) return { text: base };
+    let text = base;
+    let start = 0;
+    let intactEnd = 0;
+    for (const end of ends) {
+      const record = content.slice(start, end.index);
+      start = end.index + end[0].length;
+      if (end[1] !== baseSum || end[2] !== checksum(record)) continue;
+      text = record;
+      intactEnd = start;
     }
-    return base;
+    if (intactEnd < start) return { text, fault: { kind: 'damaged', offset: intactEnd } };
+    return start < content.length ? { text, fault: { kind: 'torn', content } } : { text };
   }
 
   /** @param isDurable whether the record must survive a power failure */

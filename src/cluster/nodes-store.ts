@@ -13,6 +13,7 @@ import { hasFile, readSmallFile, replaceSmallFile } from '../persistence/small-f
 import { LoadError } from '../server/persistence/loading/data-loader.js';
 import { plainFile } from '../text/plain-file.js';
 import { systemErrorText } from '../text/system-error.js';
+import { zeroedPlace } from '../text/zeroed-text.js';
 import { NEVER_SERVED_LINE } from './bootstrap.js';
 import { NodesFileError, readNodes, writeNodes } from './nodes-file.js';
 import { NodesJournal } from './nodes-journal.js';
@@ -77,10 +78,11 @@ export class NodesStore {
       this.definitions = text.match(DEFINITIONS)?.join('') ?? '';
       log.notice(`Node configuration loaded, I'm ${view.myself.id}`);
     } catch (error) {
+      if (error instanceof LoadError) throw error;
       throw cannotStart(
         error instanceof NodesFileError
           ? `Unrecoverable error: corrupted cluster config file ${path}, ${error.message}. ` +
-              'Correct it, or remove the file to start as a new node.'
+              'Correct it, restore it from a backup, or remove the file to start as a new node.'
           : `Can't read the cluster config file ${path}: ${systemErrorText(error)}`,
       );
     }
@@ -96,25 +98,43 @@ export class NodesStore {
     // The last field may be a truncated number. A line is still valid without some of its slots.
     const kept = /^.*connected(?: \S+(?= ))*/.exec(lastLine)?.[0] ?? '';
     const whole = text.slice(0, text.length - lastLine.length) + kept;
-    const knowsItself = MYSELF.test(whole);
-    if (knowsItself) readNodes(whole, view);
-    else if (!/^[0-9a-z]{40} /.test(text))
-      throw new NodesFileError('line 1: the file lists no nodes');
+    if (!MYSELF.test(whole)) {
+      const line = text.split('\n').length;
+      throw new NodesFileError(`line ${line}: the file ends without an entry for 'myself'`);
+    }
+    readNodes(whole, view);
     view.lastVoteEpoch = view.currentEpoch;
-    replaceSmallFile(this.parts.disk!, `${this.path}.torn`, Buffer.from(text, 'latin1'));
-    const outcome = knowsItself
-      ? 'The missing entries will be learned from the other nodes.'
-      : "This node's own entry is lost, so it starts as a new node: send it CLUSTER MEET.";
-    this.parts.log.warning(`${this.path} is truncated. A copy is kept as *.torn. ${outcome}`);
+    this.keepTorn(this.path, text, 'The missing entries will be learned from the other nodes.');
+  }
+
+  private keepTorn(path: string, text: string, outcome: string): void {
+    replaceSmallFile(this.parts.disk!, `${path}.torn`, Buffer.from(text, 'latin1'));
+    this.parts.log.warning(`${path} is truncated. A copy is kept as *.torn. ${outcome}`);
   }
 
   /** Returns '' if the file does not exist. */
   private textOf(path: string): string {
     const { disk } = this.parts;
     if (disk === undefined || !hasFile(disk, path)) return '';
-    // After a power failure, unwritten blocks may read as zeros.
     const text = plainFile(readSmallFile(disk, path)).toString('latin1');
-    return this.journal!.recover(text.split('\0', 1)[0]!);
+    // The file is fsynced before it gets its name, so a power failure leaves no zeros in it.
+    const damage = zeroedPlace(text);
+    if (damage !== undefined) throw new NodesFileError(damage);
+    return this.withJournal(text.replace(/\0$/, ''));
+  }
+
+  private withJournal(base: string): string {
+    const { path } = this.journal!;
+    const { fault, text } = this.journal!.recover(base);
+    if (fault?.kind === 'damaged') {
+      throw cannotStart(
+        `Unrecoverable error: ${path} is damaged after byte ${fault.offset}. Remove it to start ` +
+          'without the last second of slot changes, and then run redis-cli --cluster check.',
+      );
+    }
+    if (fault !== undefined)
+      this.keepTorn(path, fault.content, 'The last slot changes may be missing.');
+    return text;
   }
 
   // ---- writing

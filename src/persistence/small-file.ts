@@ -20,7 +20,10 @@ export function readSmallFile(disk: Disk, path: string): Buffer {
   const fd = disk.open(path, 'read');
   try {
     const bytes = Buffer.alloc(disk.size(fd));
-    return bytes.subarray(0, disk.read(fd, bytes, 0, bytes.length, 0));
+    let length = 0;
+    for (let count = -1; count !== 0 && length < bytes.length; length += count)
+      count = disk.read(fd, bytes, length, bytes.length - length, length);
+    return bytes.subarray(0, length);
   } finally {
     disk.close(fd);
   }

@@ -12,7 +12,7 @@ import type { Log } from '../server/api/log.js';
 import type { Config } from '../server/config/config.js';
 import { fileText } from '../server/config/config-lines.js';
 import { bytesFromText } from '../server/config/config-text.js';
-import { rewriteConfigText } from '../server/config/rewrite.js';
+import { damageOf, rewriteConfigText } from '../server/config/rewrite.js';
 import { quoteBytes } from '../text/quote.js';
 import { systemErrorText } from '../text/system-error.js';
 import { DIRECTIVE_NAMES, writeDirectives } from './directives.js';
@@ -63,10 +63,12 @@ export class ConfigStore {
   }
 
   private async write(): Promise<boolean> {
-    const { clock, configFile: path, disk, log } = this.parts;
+    const { configFile: path, disk, log } = this.parts;
     if (path === undefined) return true;
     try {
       const old = disk.isFile(path) ? fileText(readSmallFile(disk, path)) : '';
+      const damage = damageOf(path, old);
+      if (damage !== undefined) return this.failed(damage.reason);
       const how = await replaceSmallFileLater(disk, path, bytesFromText(this.rewritten(old)));
       if (how === 'in place') {
         this.warn(
@@ -76,12 +78,16 @@ export class ConfigStore {
       log.notice('Sentinel new configuration saved on disk');
       return true;
     } catch (error) {
-      this.retryMs = clock.monotonicNow() + RETRY_MS;
-      this.warn(
-        `WARNING: Sentinel was not able to save the new configuration on disk!!!: ${systemErrorText(error)}. It cannot vote until the file is writable.`,
-      );
-      return false;
+      return this.failed(systemErrorText(error));
     }
+  }
+
+  private failed(why: string): false {
+    this.retryMs = this.parts.clock.monotonicNow() + RETRY_MS;
+    this.warn(
+      `WARNING: Sentinel was not able to save the new configuration on disk!!!: ${why}. It cannot vote until the file is writable.`,
+    );
+    return false;
   }
 
   private warn(text: string): void {

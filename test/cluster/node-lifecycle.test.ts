@@ -48,10 +48,32 @@ test.each([
   ['CRLF and a byte order mark', `\ufeff${FILE.replaceAll('\n', '\r\n\r\n')}`, '0-99 10923-16383'],
   ['UTF-16', Buffer.from(`\ufeff${FILE}`, 'utf16le'), '0-99 10923-16383'],
   ['half of its last line', FILE.slice(0, -9), '0-99 10923-16383'],
-  ['half of a slot, then zeros', FILE.slice(0, FILE.indexOf('23-')).padEnd(200, '\0'), '0-99'],
+  ['half of a slot', FILE.slice(0, FILE.indexOf('23-')), '0-99'],
 ])('nodes.conf with %s is read', async (_, content, slots) => {
   const node = await startWith(content);
   expect(await node.text('CLUSTER NODES')).toMatch(new RegExp(`^${ID} .* connected ${slots}\n$`));
+});
+
+test.each([
+  ['only zeros', '\0'.repeat(200), 'line 1: zero bytes'],
+  ['a zeroed first sector', '\0'.repeat(512) + FILE, 'line 1: zero bytes'],
+  ['a zeroed sector inside', FILE.replace('\n', `\n${'\0'.repeat(512)}`), 'line 2: zero bytes'],
+  ['a tail of zeros', FILE.slice(0, FILE.indexOf('23-')).padEnd(200, '\0'), 'line 1: zero bytes'],
+  ['one zero byte', FILE.replace('99 ', '99\0'), 'line 1: invalid slot'],
+  ['only other nodes', FILE.replace('myself,', ''), "no node is 'myself'"],
+  ['half of its own line', FILE.slice(0, 50), 'line 1: the file ends without'],
+])('nodes.conf with %s is refused and left alone', async (_, content, place) => {
+  const dir = opened.folder();
+  const path = join(dir, 'nodes.conf');
+  writeFileSync(path, content);
+  await expect(nodes.start({ dir })).rejects.toThrow(
+    new RegExp(`nodes.conf, ${place}.*remove the file`),
+  );
+  expect(readFileSync(path, 'latin1')).toBe(content);
+});
+
+test('an empty nodes.conf makes a new node', async () => {
+  expect((await startWith('')).id).toMatch(/^[\da-f]{40}$/);
 });
 
 test('an invalid line in nodes.conf is reported by number', async () => {
@@ -143,7 +165,7 @@ test('a crash during a resharding loses no SETSLOT, and epochs are in nodes.conf
     const lines = await node.text('CLUSTER NODES');
     await nodes.stop(node);
     expect(existsSync(join(dir, journal))).toBe(false);
-    return lines;
+    return lines + node.log.filter((line) => line.includes('.torn')).join();
   };
   for (const slot of [9000, 9001]) {
     await a.ask(`CLUSTER SETSLOT ${slot} IMPORTING ${b.id}`);
@@ -154,6 +176,14 @@ test('a crash during a resharding loses no SETSLOT, and epochs are in nodes.conf
   const torn = (dir: string) => appendFileSync(join(dir, journal), 'half a record\nend 12\n');
   expect(await afterCrash(torn)).toContain(`0-8191 9000-9001 [9002-<-${b.id}]`);
   expect(await afterCrash((dir) => writeFileSync(join(dir, file), FILE))).not.toContain(b.id);
+  const sound = readFileSync(join(dirs[0]!, journal));
+  const zeroed = (from: number, to?: number) => (dir: string) =>
+    writeFileSync(join(dir, journal), Buffer.from(sound).fill(0, from, to));
+  expect(await afterCrash(zeroed(0, 50))).toContain('[9002');
+  expect(await afterCrash(zeroed(sound.length - 50))).toMatch(/9000-9001\n.*journal is truncated/s);
+  await expect(afterCrash(zeroed(sound.length - 150, sound.length - 100))).rejects.toThrow(
+    'journal is damaged after byte',
+  );
   a.server.advance(1100);
   expect(readFileSync(join(dirs[0]!, file), 'latin1')).toContain('9000-9001 [9002');
   expect(existsSync(join(dirs[0]!, journal))).toBe(false);

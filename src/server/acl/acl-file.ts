@@ -12,6 +12,7 @@
 
 import { isDoubtful, lookalikeAdvice, withPlainBlanks } from '../../text/lookalikes.js';
 import { ownString } from '../../text/own-string.js';
+import { ZEROED_ADVICE, zeroedPlace } from '../../text/zeroed-text.js';
 import { fromLatin1, toLatin1 } from '../config/config-text.js';
 import { RuleSet } from './rule-set.js';
 import type { RuleContext } from './rules.js';
@@ -41,6 +42,9 @@ interface AclFile {
  * @returns the users and roles by name, or the error messages
  */
 export function readAclFile(text: string, file: string, server: RuleContext): AclFile | string {
+  const damage = zeroedPlace(text);
+  if (damage !== undefined)
+    return `${file} is damaged at ${damage}. ${ZEROED_ADVICE} ${NOTHING_CHANGED}`;
   const found: AclFile = { users: new Map(), roles: new Map() };
   const context = { ...server, role: (name: string) => found.roles.get(name) };
   const lines = text.split('\n').map((line) => line.replace(AROUND_LINE, ''));

@@ -8,9 +8,9 @@ export type ConfigErrorCode =
   | 'UNKNOWN_DIRECTIVE'
   /** The value is invalid for the directive. */
   | 'BAD_VALUE'
-  /** The line cannot be split into arguments, because its quotes are unbalanced. */
+  /** The line cannot be split into arguments, because its quotes are unbalanced or it has a zero byte. */
   | 'BAD_LINE'
-  /** A file cannot be read. */
+  /** A file cannot be read, or is damaged. */
   | 'UNREADABLE_FILE'
   /** Includes are nested too deeply, probably in a cycle. */
   | 'TOO_MANY_INCLUDES'

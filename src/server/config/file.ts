@@ -15,6 +15,7 @@
 import { basename, isAbsolute, resolve } from 'node:path';
 import { lowerAscii } from '../../text/ascii-case.js';
 import { isDoubtful, lookalikeIn } from '../../text/lookalikes.js';
+import { ZEROED_ADVICE, zeroedPlace } from '../../text/zeroed-text.js';
 import type { Config } from './config.js';
 import { ConfigError, type ConfigErrorCode } from './config-error.js';
 import { fileText, isBlankOrComment, linesOf, lineWords, SIGNATURE } from './config-lines.js';
@@ -87,6 +88,8 @@ const INCLUDE_DEPTH_LIMIT = 32;
 const PORT = /^(tls-|http-)?port$/;
 const BAD_DIRECTIVE = 'Bad directive or wrong number of arguments';
 const UNBALANCED = 'Unbalanced quotes in configuration line';
+const ZERO_BYTE =
+  'A zero byte hides the rest of this line. Remove it, or write \\x00 inside double quotes';
 /** Obsolete directives, which are accepted with one argument and ignored. */
 const FORGOTTEN: ReadonlySet<string> = new Set([
   'list-max-ziplist-entries',
@@ -162,6 +165,11 @@ class ConfigReader {
   }
 
   private readText(text: string, file: string | undefined, depth: number): void {
+    const damage = file && zeroedPlace(text);
+    if (damage !== undefined) {
+      const reason = `Fatal error, config file '${file}' is damaged at ${damage}`;
+      throw new ConfigError('UNREADABLE_FILE', reason, { file, hint: ZEROED_ADVICE });
+    }
     const lines = linesOf(text);
     // A trailing newline does not start another line.
     if (lines.at(-1) === '') lines.pop();
@@ -220,6 +228,7 @@ class ConfigReader {
   }
 
   private tryLine(text: string, place: Place, depth: number): Complaint | undefined {
+    if (/\0[^\0]/.test(text)) return { code: 'BAD_LINE', reason: ZERO_BYTE };
     const words = lineWords(text);
     if (words === undefined) return { code: 'BAD_LINE', reason: UNBALANCED };
     return this.tryWords(words, place, depth);

@@ -17,6 +17,7 @@
  * The rules follow rewriteConfig in Redis's config.c.
  */
 import { quoteBytes } from '../../text/quote.js';
+import { ZEROED_ADVICE, zeroedPlace } from '../../text/zeroed-text.js';
 import type { Config } from './config.js';
 import { fileText, isBlankOrComment, linesOf, lineWords, SIGNATURE } from './config-lines.js';
 import { bytesFromText } from './config-text.js';
@@ -213,6 +214,14 @@ function isLeftOut(name: string, config: Config, isSentinel: boolean): boolean {
   return name === 'replicaof' && config.values['cluster-enabled'];
 }
 
+/** A rewrite would hide damage without restoring lines such as `include` and `rename-command`. */
+export function damageOf(path: string, oldText: string): FileFailure | undefined {
+  const place = zeroedPlace(oldText);
+  if (place === undefined) return undefined;
+  const advice = `${ZEROED_ADVICE} If you move it away, it is recreated from the current settings`;
+  return new FileFailure('EIO', `${path} is damaged at ${place}. ${advice}`);
+}
+
 /**
  * Rewrites the file at `path`, or creates it.
  * @returns the failure, if any
@@ -226,7 +235,10 @@ export function rewriteConfigFile(
   const old = files.read(path);
   if (old instanceof FileFailure && old.code !== 'ENOENT') return old;
   const oldText = old instanceof FileFailure ? '' : fileText(old);
-  return files.replace(path, bytesFromText(rewriteConfigText(oldText, config, options)));
+  return (
+    damageOf(path, oldText) ??
+    files.replace(path, bytesFromText(rewriteConfigText(oldText, config, options)))
+  );
 }
 
 /**
