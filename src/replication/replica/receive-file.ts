@@ -32,6 +32,9 @@ export class ReceivedFile {
   private size = 0;
   private unsynced = 0;
   private syncs = 0;
+  /** The first error of any fsync. The kernel reports it only once, and drops the pages. */
+  private syncError: unknown = null;
+  private onSynced: (() => void) | undefined = undefined;
   private isOpen = true;
 
   /** @throws SnapshotRefusal */
@@ -68,25 +71,27 @@ export class ReceivedFile {
     if (this.header.length === RDB_HEADER_BYTES) checkVersion(this.header, this.isRelaxed);
   }
 
-  /** Starts a background fsync unless one is running. Errors are left to the final fsync. */
+  /** Starts a background fsync unless one is running. `finish` reports its error. */
   private syncSome(): void {
     if (this.syncs > 0) return;
     this.unsynced = 0;
-    this.sync(() => {});
+    this.sync();
   }
 
-  private sync(done: (error: unknown) => void): void {
+  private sync(): void {
     this.syncs++;
     this.disk.syncLater(this.fd, (error) => {
-      this.syncs--;
-      if (this.isOpen) done(error);
-      else if (this.syncs === 0) this.disk.close(this.fd);
+      this.syncError ??= error;
+      if (--this.syncs > 0) return;
+      if (this.isOpen) this.onSynced?.();
+      else this.disk.close(this.fd);
     });
   }
 
   /** Runs the final fsync. @param done receives an error message, or undefined on success */
   finish(done: (failure: string | undefined) => void): void {
-    this.sync((error) => done(error ? this.failed(error) : undefined));
+    this.onSynced = () => done(this.syncError ? this.failed(this.syncError) : undefined);
+    this.sync();
   }
 
   /** Renames the file to `dbfilename`. @returns an error message, or undefined on success */
