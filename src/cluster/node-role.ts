@@ -64,7 +64,8 @@ export class NodeRole implements ServerFacts {
 
   /** Flushes the data set. Must be called within a command. */
   dropData(): void {
-    const { keyspace, propagation, replication } = this.parts;
+    const { call, keyspace, propagation, replication } = this.parts;
+    call.server.persistence.keepFilesBefore('flushall', keyspace.databases);
     if (keyspace.observed) keyspace.observers.flushed(undefined);
     for (const db of keyspace.databases) db.clear();
     propagation.also(keyspace.databases[0]!, Args.from(['FLUSHALL']), PropagateTo.All);

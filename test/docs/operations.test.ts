@@ -9,6 +9,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
+import { isNewer } from '../../src/server/persistence/loading/left-out.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
 import { describeWithProgram, findProgram } from '../support/programs.js';
@@ -28,7 +29,9 @@ let root: string;
 
 /** Runs shell commands in which the folders of the page are the test's. */
 function run(commands: string): string {
-  const own = commands.replace(/\/(var\/lib\/respd|var\/log\/respd|backup)/g, `${root}/$1`);
+  const own = commands
+    .replaceAll('/etc/respd/respd.conf', `${root}/conf`)
+    .replace(/\/(var\/lib\/respd|var\/log\/respd|backup)/g, `${root}/$1`);
   const env = { ...process.env, PATH: `${root}/bin:${process.env['PATH']}` };
   return execFileSync('sh', ['-ec', own], { encoding: 'utf8', env });
 }
@@ -53,6 +56,19 @@ function configure(...lines: string[]): void {
     ...lines,
   ];
   writeFileSync(join(root, 'conf'), `${all.join('\n')}\n`);
+}
+
+/** The production example, on the test's folder. */
+function configureProduction(...lines: string[]): void {
+  const example = new URL('../../deploy/respd.conf', import.meta.url);
+  configure(readFileSync(example, 'utf8').replace('/var/lib', `${root}/var/lib`), ...lines);
+}
+
+function expectWayBack(lastBlock: string): void {
+  expect(run('redis-cli GET a')).not.toBe('good\n');
+  run(`generation=$(echo /var/lib/respd/dump.rdb.kept/0001-*)\n${BLOCKS.get('exchange')}`);
+  block(lastBlock);
+  expect(run('redis-cli GET a; redis-cli SET b 1')).toBe('good\nOK\n');
 }
 
 describeWithProgram('redis-cli', 'the shell commands of the manual', () => {
@@ -103,6 +119,43 @@ describeWithProgram('redis-cli', 'the shell commands of the manual', () => {
     expect(run('redis-cli DBSIZE')).toBe('0\n');
     block('point in time');
     expect(run('redis-cli GET a')).toBe('before\n');
+  });
+
+  test.each(['yes', 'no'])('undo two flushes, with appendonly %s', (appendonly) => {
+    configureProduction(`appendonly ${appendonly}`);
+    run('systemctl start respd; redis-cli SET a good; redis-cli SAVE');
+    run('redis-cli FLUSHALL; redis-cli SET a bad; redis-cli FLUSHALL');
+    expectWayBack('after a flush');
+  });
+
+  test('undo a full sync from an empty master', async () => {
+    const master = await opened.server({ 'repl-diskless-sync-delay': 0 });
+    configureProduction();
+    run(
+      `systemctl start respd; redis-cli SET a good; redis-cli REPLICAOF 127.0.0.1 ${master.port}`,
+    );
+    run('redis-cli CONFIG REWRITE');
+    await expect.poll(() => run('redis-cli DBSIZE')).toBe('0\n');
+    expectWayBack('on a replica');
+  });
+
+  test.each([
+    ['AOF', 'yes', 'no'],
+    ['RDB file', 'no', 'yes'],
+  ])('undo a start from a stale %s', async (stale, usually, once) => {
+    configureProduction(`appendonly ${usually}`);
+    run('systemctl start respd; redis-cli SET a stale; systemctl stop respd');
+    const stoppedMs = Date.now();
+    await expect.poll(() => isNewer(Date.now(), stoppedMs)).toBe(true);
+    configureProduction(
+      `appendonly ${once}`,
+      'keep-previous-files no',
+      once === 'yes' ? 'save ""' : '',
+    );
+    run('systemctl start respd; redis-cli SET a good; systemctl stop respd');
+    configureProduction(`appendonly ${usually}`);
+    run('systemctl start respd; redis-cli SAVE; redis-cli BGREWRITEAOF');
+    expectWayBack(`after a stale ${stale}`);
   });
 
   test.skipIf(lacks(redisRequirement()))('replace Redis, and go back', () => {

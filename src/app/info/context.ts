@@ -56,6 +56,7 @@ export interface InfoContext {
   readonly tracking: TrackingCounts;
   readonly watches: { readonly clientCount: number; readonly keyCount: number };
   isBackingUp(): boolean;
+  keepFailures(): number;
   scripting(): ScriptCounts;
   readonly stats: Stats;
   readonly expireCycle: ExpireCycle;

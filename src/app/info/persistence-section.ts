@@ -6,7 +6,10 @@ import { fixed2 } from './section-text.js';
 export const persistenceSection: InfoSection = {
   name: 'persistence',
   shown: 'default',
-  write(out, { appendOnly, config, isBackingUp, loading, rdbSaves, snapshots }): void {
+  write(
+    out,
+    { appendOnly, config, isBackingUp, keepFailures, loading, rdbSaves, snapshots },
+  ): void {
     const { file, rewriter } = appendOnly;
     const { copiedBytes, processed, total } = snapshots;
     out.add('loading', loading.isActive && !loading.isAsync ? 1 : 0);
@@ -43,6 +46,8 @@ export const persistenceSection: InfoSection = {
     out.add('aof_last_cow_size', 0);
     out.add('module_fork_in_progress', 0);
     out.add('module_fork_last_cow_size', 0);
+    if (config.values['keep-previous-files'])
+      out.add('keep_previous_files_failures', keepFailures());
     if (config.values.appendonly) appendOnlyLines(out, appendOnly);
     if (loading.isActive) progress(out, loading);
   },

@@ -83,6 +83,7 @@ export function makeInfo(server: WiredServer, options: ServerOptions): Info {
     },
     listeners: () => server.network.listeners(),
     certificates: () => server.network.expiries,
+    keepFailures: () => server.persistence.keepFailures,
     isBackingUp: () => server.persistence.isBackingUp,
     shutdownAtMs: () => server.lifecycle.waitsUntilMs,
   });

@@ -20,6 +20,9 @@ const FLUSH_HISTORY = [
 ] as const;
 const FLUSH_TIPS = ['request_policy:all_shards', 'response_policy:all_succeeded'] as const;
 
+const FILES_NOT_KEPT = new ReplyError(
+  "ERR Nothing was flushed, because the previous data files can't be kept. Check the server log, or set keep-previous-files to no.",
+);
 const NO_SWAP_IN_CLUSTER = new ReplyError('ERR SWAPDB is not allowed in cluster mode');
 const BAD_FIRST_INDEX = new ReplyError('ERR invalid first DB index');
 const BAD_SECOND_INDEX = new ReplyError('ERR invalid second DB index');
@@ -83,7 +86,10 @@ function flush(call: Call, databases: readonly Database[], told: Database | unde
   const { keyspace } = call;
   checkFlushType(call);
   const isLazy = flushesLazily(call);
-  const { cluster, modules } = call.server;
+  const { cluster, modules, persistence } = call.server;
+  const failure = persistence.keepFilesBefore(told ? 'flushdb' : 'flushall', databases);
+  // A replica must follow its master.
+  if (failure !== undefined && !call.isReplayed) throw FILES_NOT_KEPT;
   const notify = () => keyspace.observed && keyspace.observers.flushed(told);
   if (cluster === undefined || modules.isEmpty) notify();
   else cluster.definitions.flush(notify);

@@ -60,8 +60,8 @@ export type TakeoverEnd =
 /** The steps of a diskless load that differ between 'stream' and 'beside'. */
 interface StreamedData {
   begin(): void;
-  /** After loading: `isRefused` may reject the new data, and otherwise `adopt` activates it. */
-  isRefused(): boolean;
+  /** After loading: `refusal` may reject the new data, and otherwise `adopt` activates it. */
+  refusal(): TakeoverEnd | undefined;
   adopt(): void;
   /** Discards what was loaded, after a failure or refusal. */
   drop(): void;
@@ -153,6 +153,11 @@ export class Takeover {
     await this.idle();
     // No await from here until the file is open: a save of the old data could replace it.
     this.endSaving();
+    const refused = this.keepFiles();
+    if (refused !== undefined) {
+      received.drop();
+      return refused;
+    }
     const failure = received.install();
     if (failure !== undefined) return this.refuse(failure);
     this.replacing();
@@ -191,7 +196,7 @@ export class Takeover {
       this.flush();
     };
     const drop = () => this.flush();
-    return [source, this.load(source, { begin, isRefused: () => false, adopt() {}, drop })];
+    return [source, this.load(source, { begin, refusal: () => undefined, adopt() {}, drop })];
   }
 
   private beside(options: StreamedSnapshotOptions): [StreamedSnapshot, Promise<TakeoverEnd>] {
@@ -210,7 +215,8 @@ export class Takeover {
     );
     const done = this.load(source, {
       begin() {},
-      isRefused: () => this.keepsKeys && source.keysLoaded === 0,
+      refusal: () =>
+        this.keepsKeys && source.keysLoaded === 0 ? this.refuse(EMPTY_MASTER) : this.keepFiles(),
       adopt: () => {
         this.endSaving();
         this.replacing();
@@ -237,9 +243,10 @@ export class Takeover {
     const outcome = await this.run(source);
     if (outcome?.kind !== 'loaded') return this.failed(outcome, 'socket', () => data.drop());
     await this.idle();
-    if (data.isRefused()) {
+    const refused = data.refusal();
+    if (refused !== undefined) {
       data.drop();
-      return this.refuse(EMPTY_MASTER);
+      return refused;
     }
     data.adopt();
     // The new data set is not on disk yet.
@@ -276,6 +283,13 @@ export class Takeover {
   }
 
   // ---- the old data set
+
+  /** Applies `keep-previous-files`. @returns the end of the sync if that fails */
+  private keepFiles(): TakeoverEnd | undefined {
+    const { keyspace, persistence } = this.parts;
+    const why = persistence.keepFilesBefore('sync', keyspace.databases);
+    return why === undefined ? undefined : { kind: 'failed', refusal: new SnapshotRefusal(why) };
+  }
 
   /** Stops the AOF and any backup of the old data set, which is about to be replaced. */
   private replacing(): void {

@@ -56,6 +56,15 @@ export interface PersistenceApi {
   /** BGSAVE CANCEL. @returns which save was cancelled, if there was one */
   cancelSave(): 'running' | 'scheduled' | undefined;
 
+  /**
+   * Applies `keep-previous-files` before all keys of `databases` are deleted.
+   * @returns an error message, which has been logged, if the files could not be kept
+   */
+  keepFilesBefore(
+    cause: 'flushall' | 'flushdb' | 'sync',
+    databases: readonly Database[],
+  ): string | undefined;
+
   /** Called after all keys were flushed; updates the RDB file if save points are configured. */
   flushed(): void;
 }

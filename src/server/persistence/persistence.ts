@@ -8,9 +8,11 @@
  *     DiskErrors                              refuses writes while saving fails
  */
 
+import type { Database } from '../../keyspace/database.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
 import type { Disk } from '../../persistence/disk.js';
+import type { Occasion } from '../../persistence/generations.js';
 import type { HolderAddress } from '../../persistence/lock-holder.js';
 import type { WorkerLauncher } from '../../persistence/snapshot/worker-process.js';
 import { onDemand } from '../../platform/on-demand.js';
@@ -46,6 +48,7 @@ import { DataLoader, type DataLoaderParts } from './loading/data-loader.js';
 import { Loading } from './loading/loading.js';
 import type { RdbLoadParts } from './loading/rdb-source.js';
 import { ModuleKeep } from './module-keep.js';
+import { keepPreviousFiles } from './previous-files.js';
 import { FinalSave } from './rdb/final-save.js';
 import { RdbSaves } from './rdb/saves.js';
 import { Snapshots } from './snapshots.js';
@@ -129,6 +132,8 @@ export class Persistence implements PersistenceApi {
   readonly payloads: DumpPayloads;
   /** The persistence operations for shutdown. */
   readonly keeper: DataKeeper;
+  /** How often `keep-previous-files` has failed. */
+  keepFailures = 0;
   /** Created on first use. */
   private usedBackup: Backup | undefined = undefined;
 
@@ -189,10 +194,30 @@ export class Persistence implements PersistenceApi {
     return this.rdbSaves.cancel();
   }
 
+  keepFilesBefore(
+    cause: 'flushall' | 'flushdb' | 'sync',
+    databases: readonly Database[],
+  ): string | undefined {
+    const { config, keyspace } = this.parts;
+    if (!config.values['keep-previous-files'] || this.isLoadingInPlace) return undefined;
+    if (databases.every(({ size }) => size === 0)) return undefined;
+    const keys = keyspace.databases.reduce((sum, { size }) => sum + size, 0);
+    return this.keepFiles(`${cause}-${keys}-keys`);
+  }
+
+  private keepFiles(occasion: Occasion): string | undefined {
+    const unsavedChanges = this.rdbSaves.changesSinceSave;
+    const parts = { ...this.parts, aof: this.appendOnly.file, unsavedChanges };
+    const failure = onDemand(keepPreviousFiles)(parts, occasion);
+    if (failure !== undefined) this.keepFailures++;
+    return failure;
+  }
+
   flushed(): void {
     // This comes first, because `rdbSaves.flushed` saves at once.
     this.moduleKeep.flushed();
-    this.rdbSaves.flushed();
+    // A FLUSHALL in the AOF is history, and the RDB file may have later data.
+    if (!this.isLoadingInPlace) this.rdbSaves.flushed();
   }
 
   /** Registers the periodic tasks. */
@@ -213,6 +238,7 @@ export class Persistence implements PersistenceApi {
 
   resetStats(): void {
     this.appendOnly.resetCounters();
+    this.keepFailures = 0;
   }
 
   get backup(): Backup {
@@ -249,8 +275,11 @@ export class Persistence implements PersistenceApi {
    * being loaded.
    */
   get isWhole(): boolean {
-    const { isActive, isAsync } = this.dataLoading;
-    return !this.isScripting && (!isActive || isAsync);
+    return !this.isScripting && !this.isLoadingInPlace;
+  }
+
+  private get isLoadingInPlace(): boolean {
+    return this.dataLoading.isActive && !this.dataLoading.isAsync;
   }
 
   /** Stops all background work at shutdown. `finish` flushes the AOF afterwards. */
@@ -372,6 +401,7 @@ export class Persistence implements PersistenceApi {
         resume: () => this.appendOnly.file.resume(),
       },
       history: this.parts.history,
+      keepFiles: () => this.keepFiles('startup'),
       scripts,
       makeClient,
       dropTransaction,

@@ -124,6 +124,27 @@ describe.each(['disabled', 'swapdb'] as const)('with repl-diskless-load %s', (wa
     expect(await rig.ask(client, 'INFO replication')).not.toContain('master_sync_error');
   });
 
+  test('keep-previous-files refuses the sync until the old file has been kept', async () => {
+    await start({ 'repl-diskless-load': way, 'keep-previous-files': true });
+    await rig.ask(client, 'SAVE');
+    const old = readFileSync(join(dir, 'dump.rdb'));
+    const kept = join(dir, 'dump.rdb.kept');
+    writeFileSync(kept, '');
+    await send(dataOf());
+    expect(await rig.ask(client, 'KEYS *')).toBe('*1 $3 old');
+    expect(readdirSync(dir).sort()).toEqual(['dump.rdb', 'dump.rdb.kept']);
+    rmSync(kept);
+    for (let i = 0; i < 2; i++) {
+      await rig.advance(1500);
+      await master.shakeHands();
+      await send(dataOf());
+      expect(await rig.ask(client, 'KEYS *', 'CLIENT KILL TYPE master')).toBe('*0 :1');
+    }
+    expect(readdirSync(kept).map((name) => readFileSync(join(kept, name, 'dump.rdb')))).toEqual([
+      old,
+    ]);
+  });
+
   test('replica-refuse-empty-master keeps the dataset when the master has no keys', async () => {
     await start({ 'repl-diskless-load': way, 'replica-refuse-empty-master': true });
     await send(dataOf());

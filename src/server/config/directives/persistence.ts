@@ -124,6 +124,11 @@ export const appendOnlyDirectives = {
     unit: 'seconds',
     about: 'Seconds after which a sealed backup is deleted. 0 keeps it until BACKUP CLEANUP.',
   }),
+  'keep-previous-files': yesNo('no', {
+    about:
+      'Sets the RDB file and the AOF aside, in the directory <dbfilename>.kept, before FLUSHALL, FLUSHDB, ' +
+      'a full sync, or a start that loads the older of the two. Up to four generations are kept.',
+  }),
   appendfsync: oneOf(['everysec', 'always', 'no'], 'everysec', {
     about:
       'When to fsync the AOF: always (before replying to a write), everysec (once per second), ' +

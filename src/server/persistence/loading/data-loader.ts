@@ -40,6 +40,8 @@ export interface DataLoaderParts extends AofLoadingParts {
   readonly loading: Loading;
   readonly aof: AofToLoad;
   history(): LoadedHistory;
+  /** Sets the data files aside. @returns an error message, which has been logged, or undefined */
+  keepFiles(): string | undefined;
   /** Counts the changes replayed from the AOF as unsaved, since no RDB file has them. */
   countChanges(changes: number): void;
   /** Resets the count of unsaved changes. */
@@ -90,15 +92,18 @@ export class DataLoader implements LoadingApi {
   }
 
   private async findAndLoad(): Promise<boolean> {
-    const { appendonly } = this.parts.rdb.config.values;
+    const { config, log } = this.parts.rdb;
+    const { appendonly, 'keep-previous-files': keepsFiles } = config.values;
     // A corrupt manifest is reported even if the AOF is disabled.
     const onDisk = this.find(appendonly);
     if (!('manifest' in onDisk)) throw new LoadError(onDisk.reason, undefined);
-    const rdbMs = onDisk.files.changedMs(this.rdbPath);
+    const leftOut = this.leftOut(onDisk);
+    const failure = leftOut !== undefined && keepsFiles ? this.parts.keepFiles() : undefined;
+    if (failure !== undefined) throw new LoadError(failure, undefined);
     const outcome = await this.loadFirst(onDisk);
     if (outcome?.kind === 'failed') throw new LoadError(outcome.reason, outcome.lastWords);
     if (outcome === undefined) return false;
-    this.tellLeftOut(appendonly, rdbMs, onDisk);
+    if (leftOut !== undefined) log.warning(leftOut);
     this.parts.aof.resume();
     return true;
   }
@@ -108,17 +113,13 @@ export class DataLoader implements LoadingApi {
     return onDisk.manifest.isEmpty ? this.createAof(onDisk) : this.loadAof(onDisk);
   }
 
-  private tellLeftOut(
-    appendonly: boolean,
-    rdbMs: number,
-    { changedMs: aofMs, manifest }: AofOnDisk,
-  ): void {
-    const { config, log } = this.parts.rdb;
-    const { appenddirname, appendfilename, dbfilename: rdbFile } = config.values;
-    if (appendonly && manifest.isEmpty) return;
-    const found = manifest.isEmpty ? appendfilename : appenddirname;
-    const text = leftOutText(appendonly, { rdbFile, aof: found, rdbMs, aofMs });
-    if (text !== undefined) log.warning(text);
+  /** The warning if the older of the RDB file and the AOF is to be loaded. */
+  private leftOut({ changedMs: aofMs, files, manifest }: AofOnDisk): string | undefined {
+    const { appenddirname, appendfilename, appendonly, dbfilename } = this.parts.rdb.config.values;
+    const rdbMs = files.changedMs(this.rdbPath);
+    if (appendonly && manifest.isEmpty) return undefined;
+    const aof = manifest.isEmpty ? appendfilename : appenddirname;
+    return leftOutText(appendonly, { rdbFile: dbfilename, aof, rdbMs, aofMs });
   }
 
   reloadRdb(replaces: boolean, mayWait: boolean): boolean | Promise<boolean> {

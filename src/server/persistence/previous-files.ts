@@ -1,0 +1,92 @@
+/**
+ * `keep-previous-files`: sets the RDB file and the AOF aside (persistence/generations.ts) before a flush,
+ * a full sync or a start from the older of the two destroys their data. It blocks the server meanwhile.
+ */
+import { join } from 'node:path';
+import { aofPartOf, type Manifest } from '../../persistence/aof/manifest.js';
+import { ManifestStore } from '../../persistence/aof/manifest-store.js';
+import type { Disk } from '../../persistence/disk.js';
+import { Generations, type KeptFile, type Occasion } from '../../persistence/generations.js';
+import { systemErrorText } from '../../text/system-error.js';
+import type { Clock } from '../api/clock.js';
+import type { Config } from '../api/config.js';
+import type { Log } from '../api/log.js';
+import type { AppendOnlyFile } from './aof/aof.js';
+import { isNewer } from './loading/left-out.js';
+
+export interface PreviousFilesParts {
+  readonly aof: AppendOnlyFile;
+  readonly clock: Clock;
+  readonly config: Config;
+  readonly disk: Disk;
+  readonly log: Log;
+  /** The number of changes that the RDB file lacks. */
+  readonly unsavedChanges: number;
+}
+
+/** What follows `appendfilename` in the name of the manifest, of a part, or of a file beside one. */
+const AOF_SUFFIX = /^($|\.)(?!(.*\.)?(lock|tmp|distrusted)$)/;
+
+/** @returns an error message, which has been logged, or undefined */
+export function keepPreviousFiles(
+  parts: PreviousFilesParts,
+  occasion: Occasion,
+): string | undefined {
+  const { aof, clock, config, disk, log, unsavedChanges } = parts;
+  const dir = disk.locate?.(config.values.dir) ?? config.values.dir;
+  const generations = new Generations(disk, dir, config.values.dbfilename);
+  // Not `flushAll`, which could start a rewrite's snapshot in the middle of a transaction.
+  if (aof.isOn && aof.mayWrite) aof.writer.flush(true);
+  try {
+    const files = dataFiles(parts, dir);
+    if (files.length === 0) {
+      log.warning('keep-previous-files has nothing to keep: there is no RDB file and no AOF.');
+      return undefined;
+    }
+    const path = generations.add(files, occasion, clock.now());
+    const isCurrent = unsavedChanges === 0 || (aof.state === 'on' && aof.failure === undefined);
+    const lack = isCurrent ? '' : `, without up to ${unsavedChanges} unsaved changes`;
+    log.warning(`The previous data files are kept in ${path}${lack}`);
+  } catch (error) {
+    const message =
+      `Can't keep the previous data files in ${generations.folder}: ${systemErrorText(error)}. ` +
+      'Correct that, or set keep-previous-files to no.';
+    log.warning(message);
+    return message;
+  }
+  try {
+    generations.prune(clock.now());
+  } catch (error) {
+    log.warning(`Can't delete old files in ${generations.folder}: ${systemErrorText(error)}`);
+  }
+  return undefined;
+}
+
+function dataFiles({ config, disk }: PreviousFilesParts, dir: string): KeptFile[] {
+  const { appenddirname, appendfilename, appendonly, dbfilename } = config.values;
+  const store = new ManifestStore(disk, dir, appenddirname, appendfilename);
+  const manifest = store.load();
+  // A new link changes the ctime, by which the next start tells whether an unused AOF is newer.
+  const mayLookNewer =
+    appendonly || isNewer(disk.changedMs(join(dir, dbfilename)), store.changedMs(manifest));
+  return [
+    { path: dbfilename, needsCopy: !mayLookNewer },
+    // The single AOF of Redis before 7.0.
+    { path: appendfilename, needsCopy: true },
+  ]
+    .filter(({ path }) => disk.isFile(join(dir, path)))
+    .concat(manifest.isEmpty ? [] : aofFiles(disk, store, manifest));
+}
+
+/** Leaves out the parts that a rewrite has replaced, or has not yet put into the manifest. */
+function aofFiles(disk: Disk, store: ManifestStore, manifest: Manifest): KeptFile[] {
+  const { dirname, filename, folder } = store;
+  const others = disk
+    .list(folder)
+    .filter((name) => name.startsWith(filename) && AOF_SUFFIX.test(name.slice(filename.length)))
+    .filter((name) => aofPartOf(name, filename) === undefined && disk.isFile(store.path(name)));
+  // Any other file may still be appended to or repaired, and a link would show that.
+  const finished = manifest.incr.length > 0 ? manifest.base?.name : undefined;
+  const names = new Set([...manifest.parts.map(({ name }) => name), ...others]);
+  return [...names].map((name) => ({ path: join(dirname, name), needsCopy: name !== finished }));
+}
