@@ -17,6 +17,7 @@ import { Duplex, Writable } from 'node:stream';
 import { Server } from '../app/server.js';
 import { beginCollection } from '../datastructs/memory/collector-release.js';
 import { abandon } from '../datastructs/memory/scratch.js';
+import { nodeDisk } from '../persistence/disk.js';
 import { FrameKind } from '../persistence/snapshot/frames.js';
 import type { WorkerEvents, WorkerLauncher } from '../persistence/snapshot/worker-process.js';
 import { setImmediate } from '../platform/timers.js';
@@ -100,7 +101,15 @@ function run(workingDirectory: string, done: () => void): void {
   const config = new Config({ workingDirectory, directories: nodeFiles() });
   // It shares the real server's directory, so it must never save by itself.
   config.force('save', []);
-  const server = new Server({ config, clock: new RealClock(), log: silentLog, workers: NOWHERE });
+  // Its snapshots leave no file to remove, and the volume may be slow.
+  const disk = { ...nodeDisk, remove() {} };
+  const server = new Server({
+    config,
+    clock: new RealClock(),
+    disk,
+    log: silentLog,
+    workers: NOWHERE,
+  });
   const stream = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
   server.attach(stream);
   const end = performance.now() + LIMIT_MS;

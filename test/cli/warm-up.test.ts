@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { Server } from '../../src/app/server.js';
 import { USED_COMMANDS, warmUp } from '../../src/cli/warm-up.js';
+import { nodeDisk } from '../../src/persistence/disk.js';
 import { RealClock } from '../../src/server/clock/clock.js';
 import { Config } from '../../src/server/config/config.js';
 import { nodeFiles } from '../../src/server/config/node-files.js';
@@ -38,8 +39,11 @@ test('the JIT warm-up starts only after real traffic, and writes nothing to the 
   await expect.poll(() => server.cron.runs).toBeGreaterThan(10);
   expect(attach).not.toHaveBeenCalled();
 
+  const remove = vi.spyOn(nodeDisk, 'remove');
+  opened.keep({ close: () => remove.mockRestore() });
   server.stats.commandsProcessed++;
   await warmed;
+  expect(remove).not.toHaveBeenCalled();
   expect(attach).toHaveBeenCalledOnce();
   expect(readdirSync(folder)).toEqual([]);
 });
