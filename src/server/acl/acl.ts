@@ -650,7 +650,12 @@ export class Acl implements AclApi {
     const read = readAclFile(plainFile(content).toString('latin1'), name, this.context);
     if (typeof read === 'string') return read;
     const { roles, users } = read;
-    if (!users.has(DEFAULT_USER)) users.set(DEFAULT_USER, this.makeUser(DEFAULT_USER));
+    if (!users.has(DEFAULT_USER)) {
+      this.parts.log.warning(
+        `WARNING: '${name}' lacks the default user, who therefore has all permissions and no password.`,
+      );
+      users.set(DEFAULT_USER, this.makeUser(DEFAULT_USER));
+    }
     for (const user of this.users.values()) {
       const loaded = users.get(user.name);
       if (loaded === undefined) this.endClientsOf(user, by);

@@ -53,6 +53,16 @@ describe.each<[string, (path: string) => Promise<unknown>]>([
   });
 });
 
+test.each([
+  ['user default on >secret\n', false],
+  ['user eefault on >secret\n', true],
+  ['', true],
+])('the ACL file %j causes a warning about the default user: %s', async (text, warns) => {
+  const lines: string[] = [];
+  await opened.server({ aclfile: fileWith(text), log: { warning: (line) => lines.push(line) } });
+  expect(lines.join().includes('lacks the default user')).toBe(warns);
+});
+
 test('a single zero byte is refused only where it hides something', async () => {
   await expect(load(fileWith('user alice +@all\0-flushall\n'))).rejects.toThrow('zero byte');
   expect(await load(fileWith('# a\0b\nuser alice on\n\0'))).toEqual(['alice']);
