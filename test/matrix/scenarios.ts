@@ -136,7 +136,9 @@ export function testScenarios({ cases, randomSteps, parts = 1, settings }: Matri
         const options = { dir, appendonly: true, 'aof-use-rdb-preamble': preamble };
         const node = await stage.startPrepared({ ...options, ...SLOW_SNAPSHOT });
         await rewriteDuring(stage, node, () => stage.play(node));
-        const base = readdirSync(join(dir, 'appendonlydir')).findLast((name) => /base/.test(name));
+        const base = readdirSync(join(dir, 'appendonlydir')).findLast((name) =>
+          /base\.\w+$/.test(name),
+        );
         if (!flushes) expect(base).toMatch(preamble ? /rdb$/ : /aof$/);
         const restarted = await restartFrom(stage, dir, { appendonly: true });
         expect(info(restarted, 'unexpected_error_replies')).toBe('0');

@@ -7,7 +7,7 @@
  *     saved   … after a power failure     synced    … after a power failure
  *
  * Unsynced changes may also survive: a prefix of the directory changes and a prefix of the new
- * bytes. The argument of `crash` decides how much.
+ * bytes, which zeros may follow. The argument of `crash` decides how much.
  */
 import { dirname } from 'node:path';
 import type { Disk, Done, FileStat, OpenMode } from '../../src/persistence/disk.js';

@@ -58,7 +58,11 @@ export class MemoryFile {
       this.before = undefined;
       this.syncedSize = 0;
       this.write(before, 0, before.length, 0);
-    } else this.truncate(Math.min(this.holeAt, syncedSize + kept(size - syncedSize)));
+    } else {
+      this.truncate(Math.min(this.holeAt, syncedSize + kept(size - syncedSize)));
+      // The size may have reached the disk before the data.
+      this.size += kept(size - this.size);
+    }
     this.holeAt = Number.POSITIVE_INFINITY;
     this.sync();
   }

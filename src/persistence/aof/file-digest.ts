@@ -1,37 +1,49 @@
-/** The size and CRC-32 of an AOF file, by which a change to it is detected (position-annotations.ts). */
-import { crc32 } from 'node:zlib';
+/**
+ * The size and running CRC-32 of an AOF file, and the CRC's value at the end of each block. One digest
+ * serves both the checksum file (sums-file.ts) and the replication positions (position-annotations.ts).
+ */
 import { bufferPool } from '../../datastructs/memory/buffer-pool.js';
-import { onDemand } from '../../platform/on-demand.js';
+import { crc32 } from '../crc32.js';
 import type { Disk } from '../disk.js';
+import type { ReadAt } from './reader.js';
 
 /** By file name. A file whose digest is unknown has no entry. */
 export type Digests = Map<string, FileDigest>;
 
-/** An AOF up to this size is digested even without replication, since a replica may attach later. */
-export const ALWAYS_DIGESTED_BYTES = 16 * 1024 * 1024;
+export interface DigestData {
+  readonly size: number;
+  readonly crc: number;
+  readonly blockBytes: number;
+  /** Element i is the CRC of the first i + 1 blocks. */
+  readonly marks: readonly number[];
+}
+
+export const BLOCK_BYTES = 4096;
+/** A finished file gets larger blocks rather than more, so that its digest fits a worker's answer. */
+const FINISHED_BLOCKS_MAX = 1024;
 const READ_BYTES = 256 * 1024;
 
-let compute: typeof crc32 | undefined;
+export class FileDigest implements DigestData {
+  size = 0;
+  crc = 0;
+  marks: number[] = [];
+  /** False if loading the file may not give the data that was served. It then backs no position. */
+  isExact = true;
 
-export class FileDigest {
-  private constructor(
-    public size: number,
-    public crc: number,
-  ) {}
+  constructor(readonly blockBytes = BLOCK_BYTES) {}
 
-  /** @returns undefined on Node.js before 20.15, which has no CRC-32 */
-  static of(size = 0, crc = 0): FileDigest | undefined {
-    compute ??= onDemand(crc32);
-    return compute === undefined ? undefined : new FileDigest(size, crc);
+  static from({ blockBytes, crc, marks, size }: DigestData): FileDigest {
+    return Object.assign(new FileDigest(blockBytes), { crc, marks: [...marks], size });
   }
 
-  /** Reads a whole file. @returns undefined if that fails */
+  /** Reads a finished file. @returns undefined if that fails */
   static ofFile(disk: Disk, path: string): FileDigest | undefined {
-    const digest = FileDigest.of();
     let fd: number | undefined;
     try {
       fd = disk.open(path, 'read');
-      return digest?.readUpTo(disk, fd, disk.size(fd)) ? digest : undefined;
+      const size = disk.size(fd);
+      const scale = Math.ceil(size / (BLOCK_BYTES * FINISHED_BLOCKS_MAX)) || 1;
+      return new FileDigest(BLOCK_BYTES * scale).resized(readerOf(disk, fd), size);
     } catch {
       return undefined;
     } finally {
@@ -39,44 +51,81 @@ export class FileDigest {
     }
   }
 
-  /** One CRC of a sequence of files, as text. @returns undefined if any digest is unknown */
+  /** One CRC of a sequence of files, as text. @returns undefined if any digest is unknown or inexact */
   static combine(
     files: readonly { readonly name: string }[],
     digests: Digests,
   ): string | undefined {
-    const all = FileDigest.of();
+    const all = new FileDigest();
     for (const { name } of files) {
       const digest = digests.get(name);
-      if (digest === undefined) return undefined;
-      all?.update(Buffer.from(`${digest.size}:${digest.crc} `));
+      if (!digest?.isExact) return undefined;
+      all.update(Buffer.from(`${digest.size}:${digest.crc >>> 0} `));
     }
-    return all?.hex;
+    return all.hex;
   }
 
   get hex(): string {
-    return this.crc.toString(16);
+    return (this.crc >>> 0).toString(16);
   }
 
-  update(bytes: Uint8Array): void {
-    // zlib takes an empty buffer as a request for the initial value.
-    if (bytes.length === 0) return;
-    this.crc = compute!(bytes, this.crc);
-    this.size += bytes.length;
-  }
-
-  /** Extends the digest to the file's first `end` bytes. @returns whether it covers exactly those */
-  readUpTo(disk: Disk, fd: number, end: number): boolean {
-    const chunk = bufferPool.take(READ_BYTES);
-    try {
-      while (this.size < end) {
-        const got = disk.read(fd, chunk, 0, Math.min(chunk.length, end - this.size), this.size);
-        if (got === 0) break;
-        this.update(chunk.subarray(0, got));
-      }
-    } catch {
-      // The caller treats the digest as unknown.
+  update(bytes: Uint8Array, from = 0, to = bytes.length): void {
+    for (let at = from; at < to; ) {
+      const capacity = (this.marks.length + 1) * this.blockBytes - this.size;
+      const count = Math.min(capacity, to - at);
+      this.crc = crc32(bytes, at, at + count, this.crc);
+      this.size += count;
+      at += count;
+      if (count === capacity) this.marks.push(this.crc);
     }
+  }
+
+  /** Like `update`, but faster if the bytes have the expected marks: only the last one is computed. */
+  updateExpecting(bytes: Uint8Array, expected: readonly number[]): void {
+    const { blockBytes, marks, size } = this;
+    const blocks = Math.min(expected.length, Math.floor((size + bytes.length) / blockBytes));
+    const count = blocks * blockBytes - size;
+    if (count > 0 && crc32(bytes, 0, count, this.crc) === expected[blocks - 1]) {
+      while (marks.length < blocks) marks.push(expected[marks.length]!);
+      this.crc = expected[blocks - 1]!;
+      this.size += count;
+    }
+    this.update(bytes, this.size - size);
+  }
+
+  /** The digest of the same file's first `size` bytes. @throws the file system's error */
+  resized(read: ReadAt, size: number): FileDigest {
+    if (size === this.size) return this;
+    const digest = new FileDigest(this.blockBytes);
+    digest.marks = this.marks.slice(0, Math.floor(size / this.blockBytes));
+    digest.size = digest.marks.length * this.blockBytes;
+    digest.crc = digest.marks.at(-1) ?? 0;
+    readRange(read, digest.size, size, (bytes) => digest.update(bytes));
+    return digest;
+  }
+}
+
+export function readerOf(disk: Disk, fd: number): ReadAt {
+  return (buf, off, len, position) => disk.read(fd, buf, off, len, position);
+}
+
+/** Passes the part of a range that the file has to `take`, in chunks. */
+export function readRange(
+  read: ReadAt,
+  from: number,
+  to: number,
+  take: (bytes: Buffer) => void,
+): void {
+  if (from >= to) return;
+  const chunk = bufferPool.take(READ_BYTES);
+  try {
+    for (let at = from; at < to; ) {
+      const got = read(chunk, 0, Math.min(chunk.length, to - at), at);
+      if (got === 0) break;
+      take(chunk.subarray(0, got));
+      at += got;
+    }
+  } finally {
     bufferPool.give(chunk);
-    return this.size === end;
   }
 }

@@ -7,15 +7,20 @@
  *
  * The format is detected from the first bytes, never from the name. RDB data goes to a reader that
  * the caller supplies. A MULTI is returned only if its EXEC follows, so a truncated transaction is
- * not replayed. Reading proceeds in steps, between which the caller can do other work.
+ * not replayed. Zeros after the last command count as a truncation. Reading proceeds in steps, between
+ * which the caller can do other work.
  */
 
 import type { Disk } from '../disk.js';
 import { isCompressedRdb, parseRdbHeader, RDB_HEADER_BYTES } from '../rdb/format.js';
 import { AofExecLookahead } from './exec-lookahead.js';
+import { readerOf } from './file-digest.js';
 import { hidesCommands } from './hidden-commands.js';
 import { annotationKind } from './position-annotations.js';
 import { AofReader, type AofVerdict, type ReadAt } from './reader.js';
+import type { Sums } from './sums-file.js';
+import { FileVerifier } from './verifier.js';
+import { sizeBeforeZeros } from './zeros.js';
 
 /** A consumer of RDB data: RdbReader, or the check tool's reader. */
 export interface PreambleReader {
@@ -56,7 +61,12 @@ export class AofFileReader {
   /** The verdict on the file, once `step` has returned 'end'. */
   verdict: FileVerdict | undefined = undefined;
 
-  readonly fd: number;
+  readonly verifier: FileVerifier | undefined;
+
+  private readonly fd: number;
+  private readonly readAt: ReadAt;
+  /** Where the commands end: before any tail of zeros. */
+  private end: number;
   private preamble: PreambleReader | undefined = undefined;
   private chunk = Buffer.alloc(0);
   private position = 0;
@@ -71,6 +81,7 @@ export class AofFileReader {
   /**
    * Opens the file.
    * @param newPreamble called if the file begins with RDB data
+   * @param digested if given, the file is digested, and compared with any checksums
    * @throws the file system's error
    */
   constructor(
@@ -78,11 +89,17 @@ export class AofFileReader {
     path: string,
     newPreamble: (size: number) => PreambleReader,
     private readonly onAnnotation?: (line: string, at: number) => void,
+    digested?: { readonly sums: Sums | undefined },
   ) {
     this.fd = files.open(path, 'read');
     try {
       this.size = files.size(this.fd);
       this.hasPreamble = beginsWithRdb(files, this.fd);
+      const read = readerOf(files, this.fd);
+      this.end = sizeBeforeZeros(read, this.size);
+      this.verifier =
+        digested && new FileVerifier(read, this.size, this.hasPreamble, digested.sums);
+      this.readAt = this.verifier?.read ?? read;
     } catch (error) {
       files.close(this.fd);
       throw error;
@@ -125,7 +142,7 @@ export class AofFileReader {
     this.annotationReader ??= new AofReader(
       this.readAt,
       this.commands.validUpTo,
-      this.size,
+      this.end,
       (line, at) => {
         const kind = annotationKind(line);
         if (kind !== undefined) ahead.push({ at, isPosition: kind === 'position' });
@@ -148,7 +165,7 @@ export class AofFileReader {
 
   /** Returns the MULTI at this offset only once its EXEC has been found. */
   private lookAhead(multi: number): FileStep {
-    this.lookahead ??= new AofExecLookahead(this.readAt, this.size);
+    this.lookahead ??= new AofExecLookahead(this.readAt, this.end);
     const exec = this.lookahead.find(multi);
     this.isLookingAhead = exec === 'unknown';
     if (exec === 'missing') return this.finish(this.lookahead.verdict);
@@ -156,7 +173,17 @@ export class AofFileReader {
   }
 
   private finish(verdict: AofVerdict): FileStep {
-    this.verdict = this.doubted(verdict);
+    const { end } = this;
+    this.verdict =
+      verdict.kind === 'whole' && end < this.size
+        ? {
+            kind: 'torn',
+            validUpTo: end,
+            offset: end,
+            reason: 'the file ends with zeros',
+            lacksExec: false,
+          }
+        : this.doubted(verdict);
     return 'end';
   }
 
@@ -164,7 +191,7 @@ export class AofFileReader {
     if (this.chunk.length === 0) this.chunk = Buffer.allocUnsafeSlow(CHUNK_BYTES);
     let got: number;
     try {
-      got = this.files.read(this.fd, this.chunk, 0, CHUNK_BYTES, this.position);
+      got = this.readAt(this.chunk, 0, CHUNK_BYTES, this.position);
     } catch (error) {
       this.verdict = { kind: 'unreadable', offset: this.position, error };
       return 'end';
@@ -183,18 +210,16 @@ export class AofFileReader {
 
   private beginCommands(from: number): void {
     this.chunk = Buffer.alloc(0);
-    this.reader = new AofReader(this.readAt, from, this.size, this.onAnnotation);
+    this.end = Math.max(from, this.end);
+    this.reader = new AofReader(this.readAt, from, this.end, this.onAnnotation);
   }
-
-  private readonly readAt: ReadAt = (buf, off, len, position) =>
-    this.files.read(this.fd, buf, off, len, position);
 
   /** Turns 'torn' into 'bad' if the part that would be truncated contains complete commands. */
   private doubted(verdict: AofVerdict): AofVerdict {
     if (verdict.kind !== 'torn' || verdict.lacksExec) return verdict;
     const { validUpTo, offset } = verdict;
     try {
-      if (!hidesCommands(this.readAt, offset, this.size)) return verdict;
+      if (!hidesCommands(this.readAt, offset, this.end)) return verdict;
     } catch (error) {
       return { kind: 'unreadable', offset, error };
     }

@@ -2,8 +2,8 @@
  * Decides what happens after an AOF file has been read: it is accepted, is truncated first, or
  * aborts startup. Also provides Redis's log messages for each case.
  *
- * A crash can leave only the last file torn, since the server writes to no other. That file is
- * truncated if `aof-load-truncated` allows it, and so is a malformed one within
+ * A crash can leave only the last file with data torn, since all before it are fsynced. That file is
+ * truncated if `aof-load-truncated` allows it, and so is a malformed or damaged one within
  * `aof-load-corrupt-tail-max-size`. An earlier file needs an operator.
  * (Redis truncates an earlier file too, and then exits.)
  * Source: `loadSingleAppendOnlyFile` and `loadAppendOnlyFiles` in Redis 7.2's aof.c.
@@ -13,6 +13,8 @@ import type { Disk } from '../disk.js';
 import { AofError } from './aof-error.js';
 import type { FileVerdict } from './file-reader.js';
 import type { Manifest } from './manifest.js';
+import { damageText, type Mismatch } from './mismatch.js';
+import { SUMS_SUFFIX } from './sums-file.js';
 
 export interface LogMessage {
   readonly level: 'notice' | 'warning';
@@ -30,6 +32,7 @@ export interface LoadOutcome {
 export interface LoadedFile {
   readonly name: string;
   readonly size: number;
+  /** Whether it ends the AOF, so that truncating it leaves no gap. */
   readonly isLast: boolean;
   /** Whether it is the single AOF of Redis before 7.0, named `appendfilename`. */
   readonly isOldStyle: boolean;
@@ -84,21 +87,47 @@ export function judgeLoad(
   }
 }
 
+/** Like `judgeLoad`, for a file that has been read up to its damage. */
+export function judgeDamage(
+  damage: Mismatch,
+  verdict: FileVerdict,
+  file: LoadedFile,
+  corruptTailMaxBytes: number,
+): LoadOutcome {
+  const { isLast, name, size } = file;
+  const ways = ['Restore the data from a replica or a backup.'];
+  if (isLast && 'validUpTo' in verdict && verdict.validUpTo <= damage.from) {
+    const { validUpTo } = verdict;
+    if (size - validUpTo <= corruptTailMaxBytes)
+      return discardTail(damageText(name, damage), file, validUpTo);
+    ways.push(
+      `Discard its last ${size - validUpTo} bytes: make a copy, then use respd-check-aof --fix ` +
+        "<filename.manifest>, or set 'aof-load-corrupt-tail-max-size' to that number.",
+    );
+  }
+  ways.push(`Accept the file as it is: delete ${name}${SUMS_SUFFIX}, or set 'aof-checksum' to no.`);
+  const list = ways.map((way, i) => `${i + 1}) ${way}`).join(' ');
+  return failed(`${damageText(name, damage)} You can: ${list}`);
+}
+
+function discardTail(why: string, { name, size }: LoadedFile, validUpTo: number): LoadOutcome {
+  const messages = [
+    why,
+    '!!! Warning: corrupt AOF file tail!!!',
+    `!!! Truncating the AOF ${name} at offset ${validUpTo} (remaining ${size - validUpTo}) !!!`,
+  ];
+  return { kind: 'cut back', size: validUpTo, messages: messages.map(warning) };
+}
+
 function judgeCorrupt(
   { offset, reason, validUpTo }: FileVerdict & { kind: 'bad' },
-  { isLast, name, size }: LoadedFile,
+  file: LoadedFile,
   maxBytes: number,
 ): LoadOutcome {
+  const { isLast, name, size } = file;
   const where = `At offset ${offset} of ${name}: ${reason}`;
   const tailBytes = size - validUpTo;
-  if (isLast && tailBytes <= maxBytes) {
-    const messages = [
-      where,
-      '!!! Warning: corrupt AOF file tail!!!',
-      `!!! Truncating the AOF ${name} at offset ${validUpTo} (remaining ${tailBytes}) !!!`,
-    ];
-    return { kind: 'cut back', size: validUpTo, messages: messages.map(warning) };
-  }
+  if (isLast && tailBytes <= maxBytes) return discardTail(where, file, validUpTo);
   if (tailBytes <= maxBytes)
     return failed(where, 'Fatal error: the corrupt file is not the last file');
   const alternative = isLast

@@ -17,11 +17,20 @@ import { systemErrorText } from '../../text/system-error.js';
 import type { Disk } from '../disk.js';
 import { AofError } from './aof-error.js';
 import { AofFileReader, type FileStep, type PreambleReader } from './file-reader.js';
-import { cutBack, judgeLoad, type LogMessage, type PartSizes, partSizes } from './load-outcome.js';
+import {
+  cutBack,
+  judgeDamage,
+  judgeLoad,
+  type LoadOutcome,
+  type LogMessage,
+  type PartSizes,
+  partSizes,
+} from './load-outcome.js';
 import type { AofFile, Manifest } from './manifest.js';
 import type { ManifestStore } from './manifest-store.js';
 import { annotationKind, isWorthDigesting, PositionReader } from './position-annotations.js';
 import type { AofReader } from './reader.js';
+import { hasOwnChecksum, readSums, type Sums } from './sums-file.js';
 
 export interface AofLoadParts {
   readonly files: Disk;
@@ -31,6 +40,9 @@ export interface AofLoadParts {
   readonly loadTruncated: boolean;
   /** `aof-load-corrupt-tail-max-size` */
   readonly corruptTailMaxBytes: number;
+  /** `aof-checksum` and `rdbchecksum` */
+  readonly checksAof: boolean;
+  readonly checksRdb: boolean;
   /** Creates a reader that loads up to `size` bytes of RDB data into the keyspace. */
   newPreamble(size: number): PreambleReader;
   log(level: LogMessage['level'], message: string): void;
@@ -57,6 +69,8 @@ export class AofLoad {
   readonly positions: PositionReader;
 
   private readonly todo: AofFile[];
+  /** Whether files that need no checksums are digested too, for replication positions. */
+  private readonly digestsAll: boolean;
   private file: AofFile | undefined = undefined;
   private reader: AofFileReader | undefined = undefined;
   private began = 0;
@@ -78,7 +92,8 @@ export class AofLoad {
       this.fail(error);
     }
     const paths = manifest.parts.map(({ name }) => store.path(name));
-    this.positions = new PositionReader(files, isWorthDigesting(files, paths, this.sizes.total));
+    this.digestsAll = isWorthDigesting(files, paths, this.sizes.total);
+    this.positions = new PositionReader(this.warn);
   }
 
   /** The reader, positioned at the current command until the next step. */
@@ -107,7 +122,6 @@ export class AofLoad {
     if (reader === undefined) return this.openNext();
     const step = reader.step();
     if (step === 'command') this.lastDataAt = reader.offset;
-    if (step !== 'end') this.positions.follow(reader.offset);
     if (step === 'command' || step === 'ahead') return step;
     if (step === 'preamble') {
       if (!reader.isInPreamble && this.isOldStyle) {
@@ -141,12 +155,13 @@ export class AofLoad {
         this.hasAnnotations ||= annotationKind(line) !== undefined;
         this.positions.take(line, at);
       };
-      this.reader = new AofFileReader(files, store.path(file.name), newPreamble, onAnnotation);
+      const path = store.path(file.name);
+      this.reader = new AofFileReader(files, path, newPreamble, onAnnotation, this.digested(path));
     } catch (error) {
       this.fail(new AofError(openFailure(file.name, error)));
       return 'end';
     }
-    this.positions.beginFile(this.reader.fd);
+    this.positions.beginFile();
     this.lastDataAt = this.reader.hasPreamble ? 0 : NONE;
     if (this.reader.hasPreamble) {
       this.parts.log(
@@ -163,15 +178,47 @@ export class AofLoad {
     return this.fileName === this.parts.store.filename;
   }
 
-  private finishFile(reader: AofFileReader): void {
-    const { files, store, loadTruncated, corruptTailMaxBytes, log } = this.parts;
-    const name = this.fileName;
-    const isLast = this.todo.length === 0;
+  private readonly warn = (text: string): void => this.parts.log('warning', text);
+
+  private digested(path: string): { sums: Sums | undefined } | undefined {
+    const { checksAof, checksRdb, files } = this.parts;
+    if (checksAof && !(checksRdb && hasOwnChecksum(files, path)))
+      return { sums: readSums(files, path, this.warn) };
+    return this.digestsAll ? { sums: undefined } : undefined;
+  }
+
+  /** A rewrite lists its empty incr file before the previous one is complete. A base is never left torn. */
+  private isLast(reader: AofFileReader): boolean {
+    if (this.file!.type === 'i') return this.passed + reader.size >= this.sizes.total;
+    return this.todo.length === 0 && (reader.hasPreamble || !this.fileName.endsWith('.rdb'));
+  }
+
+  private judge(reader: AofFileReader): LoadOutcome {
+    const { loadTruncated, corruptTailMaxBytes } = this.parts;
+    const { fileName: name, isOldStyle } = this;
+    const { size, verifier } = reader;
     const verdict = reader.verdict!;
-    const file = { name, size: reader.size, isLast, isOldStyle: this.isOldStyle };
-    const outcome = judgeLoad(verdict, file, loadTruncated, corruptTailMaxBytes);
-    const size = outcome.kind === 'cut back' ? outcome.size : reader.size;
-    if (outcome.kind !== 'failed') this.positions.endFile(this.file!, size, this.lastDataAt);
+    const file = { name, size, isLast: this.isLast(reader), isOldStyle };
+    try {
+      const doubt = verifier?.finish(name);
+      if (doubt !== undefined) this.warn(doubt);
+      const outcome =
+        verifier?.damage === undefined
+          ? judgeLoad(verdict, file, loadTruncated, corruptTailMaxBytes)
+          : judgeDamage(verifier.damage, verdict, file, corruptTailMaxBytes);
+      const kept = outcome.kind === 'cut back' ? outcome.size : size;
+      if (outcome.kind !== 'failed')
+        this.positions.endFile(this.file!, verifier, kept, this.lastDataAt);
+      return outcome;
+    } catch (error) {
+      return judgeLoad({ kind: 'unreadable', offset: reader.offset, error }, file, loadTruncated);
+    }
+  }
+
+  private finishFile(reader: AofFileReader): void {
+    const { files, store, log } = this.parts;
+    const name = this.fileName;
+    const outcome = this.judge(reader);
     reader.close();
     this.reader = undefined;
     this.passed += reader.size;
@@ -183,8 +230,8 @@ export class AofLoad {
     if (outcome.kind === 'cut back') {
       try {
         cutBack(files, store.path(name), name, outcome.size);
-        const directive =
-          verdict.kind === 'torn' ? 'aof-load-truncated' : 'aof-load-corrupt-tail-max-size';
+        const isTorn = reader.verdict!.kind === 'torn' && reader.verifier?.damage === undefined;
+        const directive = isTorn ? 'aof-load-truncated' : 'aof-load-corrupt-tail-max-size';
         log('warning', `AOF ${name} loaded anyway because ${directive} is enabled`);
         this.wasTruncated = true;
       } catch (error) {

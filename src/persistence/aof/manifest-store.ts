@@ -9,6 +9,7 @@ import type { Disk } from '../disk.js';
 import { hasFile } from '../small-file.js';
 import { AofError } from './aof-error.js';
 import { aofPartOf, Manifest, manifestName, needsUpgrade, tempManifestName } from './manifest.js';
+import { manifestDamage } from './mismatch.js';
 import { MANIFEST_MAX_BYTES, ManifestFault, parseManifest } from './parse-manifest.js';
 import { Storing, type StoringEnd } from './storing.js';
 
@@ -55,6 +56,12 @@ export class ManifestStore {
     return manifest;
   }
 
+  /** Compares the manifest with its checksum. @throws AofError if it is damaged */
+  verify(): void {
+    const damage = manifestDamage(this.files, this.path(manifestName(this.filename)));
+    if (damage !== undefined) throw new AofError(damage);
+  }
+
   /**
    * Refuses to start if there are AOF files with data that a missing or truncated manifest does not
    * name. The server would otherwise start without that data and eventually overwrite it, as Redis
@@ -86,14 +93,17 @@ export class ManifestStore {
   /**
    * Creates the temporary manifest as a marker while the AOF is being enabled. The new base and
    * incr files get their final names before any manifest lists them, and the marker distinguishes
-   * them from orphans.
+   * them from orphans. It and the base file's name must be on disk before the incr file's name is.
    * @throws AofError
    */
   announceSwitch(): void {
     const name = tempManifestName(this.filename);
     this.attempt(
       (why) => `Can't open the AOF manifest file ${name}: ${why}`,
-      (files) => files.close(files.open(this.path(name), 'fresh')),
+      (files) => {
+        files.close(files.open(this.path(name), 'fresh'));
+        files.syncFolder(this.folder);
+      },
     );
   }
 

@@ -16,8 +16,9 @@
  */
 import type { Disk } from '../disk.js';
 import type { CommandBuffer } from './command-buffer.js';
-import { ALWAYS_DIGESTED_BYTES, type Digests, FileDigest } from './file-digest.js';
+import { type Digests, FileDigest } from './file-digest.js';
 import type { AofFile } from './manifest.js';
+import type { FileVerifier } from './verifier.js';
 
 /** A replication position: ID, offset and selected database. */
 export interface AofPosition {
@@ -32,8 +33,8 @@ const NOWHERE = -1;
 const POSITION_PREFIX = '#POS:';
 const HISTORY = /^#REPL:2:([0-9a-f]{40}):([0-9a-f]{1,8})\r\n$/;
 const POSITION = /^(#POS:(\d{1,16}):(\d{1,9}):)([0-9a-f]{1,8})\r\n$/;
-/** The reader's digest follows the load at this distance, so that it reads from the OS cache. */
-const FOLLOW_BYTES = 256 * 1024;
+/** An AOF up to this size is digested even without replication, since a replica may attach later. */
+const ALWAYS_DIGESTED_BYTES = 16 * 1024 * 1024;
 /** How much of the AOF's end is searched for a position. */
 const TAIL_BYTES = 4096;
 
@@ -48,10 +49,8 @@ export function annotationKind(line: string): 'position' | 'history' | undefined
 
 export class PositionWriter {
   /** Of the current file and the first `digested` bytes of the buffer; undefined if unknown. */
-  private digest: FileDigest | undefined = undefined;
+  digest: FileDigest | undefined = undefined;
   private digested = 0;
-  /** Whether the server has a replication position. Without one, only a small file is digested. */
-  private isNeeded = false;
   // What the file's annotations say so far.
   private id = '';
   private files = '';
@@ -59,11 +58,6 @@ export class PositionWriter {
   private sequence = NOWHERE;
 
   constructor(private readonly buffer: CommandBuffer) {}
-
-  /** The digest of the current file, if it is known and nothing is left to write. */
-  get fileDigest(): FileDigest | undefined {
-    return this.buffer.length === 0 ? this.digest : undefined;
-  }
 
   /** @param digest of the file's present content, if known */
   beginFile(digest: FileDigest | undefined): void {
@@ -76,10 +70,6 @@ export class PositionWriter {
   written(count: number): void {
     const { digest } = this;
     if (digest === undefined) return;
-    if (!this.isNeeded && digest.size + count > ALWAYS_DIGESTED_BYTES) {
-      this.digest = undefined;
-      return;
-    }
     this.digestBuffer(digest);
     this.digested -= count;
   }
@@ -91,8 +81,7 @@ export class PositionWriter {
    */
   record(position: AofPosition | undefined, files: string | undefined, sequence: number): void {
     const { buffer, digest } = this;
-    this.isNeeded = position !== undefined;
-    if (position === undefined || digest === undefined || files === undefined) return;
+    if (position === undefined || !digest?.isExact || files === undefined) return;
     const { db, id, offset } = position;
     const isSame = id === this.id && files === this.files;
     if (isSame && offset === this.offset && sequence === this.sequence) return;
@@ -108,40 +97,31 @@ export class PositionWriter {
 
   /** Records no more positions in this file. @param cancelsLast whether one may have been recorded */
   stop(cancelsLast: boolean): void {
-    if (cancelsLast && this.digest !== undefined)
-      this.buffer.annotate(`${POSITION_PREFIX}none\r\n`);
-    this.digest = undefined;
+    if (!this.digest?.isExact) return;
+    if (cancelsLast) this.buffer.annotate(`${POSITION_PREFIX}none\r\n`);
+    this.digest.isExact = false;
   }
 
   private digestBuffer(digest: FileDigest): void {
     const { bytes, length } = this.buffer;
-    digest.update(bytes.subarray(this.digested, length));
+    digest.update(bytes, this.digested, length);
     this.digested = length;
   }
 }
 
-/** Finds and verifies the last position of an AOF while it is loaded, and digests its files. */
+/** Finds and verifies the last position of an AOF while it is loaded, and collects its digests. */
 export class PositionReader {
   /** The position at the end of the files that have been read, if it is recorded and valid. */
   position: AofPosition | undefined = undefined;
   readonly digests: Digests = new Map();
   private readonly files: AofFile[] = [];
   // The state of the current file.
-  private digest: FileDigest | undefined = undefined;
-  private fd = NOWHERE;
   private history = '';
   private last: { line: string; history: string; at: number } | undefined = undefined;
 
-  /** @param isWanted false if the AOF is not worth digesting: see `isWorthDigesting` */
-  constructor(
-    private readonly disk: Disk,
-    private readonly isWanted: boolean,
-  ) {}
+  constructor(private readonly warn: (text: string) => void) {}
 
-  /** @param fd stays open until `endFile` */
-  beginFile(fd: number): void {
-    this.digest = this.isWanted ? FileDigest.of() : undefined;
-    this.fd = fd;
+  beginFile(): void {
     this.history = '';
     this.last = undefined;
   }
@@ -152,38 +132,45 @@ export class PositionReader {
     else if (line.startsWith('#REPL:')) this.history = line;
   }
 
-  /** @param offset how far the load has got in the current file */
-  follow(offset: number): void {
-    if (this.digest !== undefined && offset - this.digest.size > 2 * FOLLOW_BYTES)
-      this.digestUpTo(offset - FOLLOW_BYTES);
-  }
-
   /**
+   * @param verifier undefined if the file has not been digested
    * @param size the file's size after any truncation
    * @param lastDataAt the offset of its last command or RDB data, negative if it has neither
+   * @throws the file system's error
    */
-  endFile(file: AofFile, size: number, lastDataAt: number): void {
+  endFile(
+    file: AofFile,
+    verifier: FileVerifier | undefined,
+    size: number,
+    lastDataAt: number,
+  ): void {
     const { last } = this;
     if (lastDataAt >= 0 || last !== undefined) this.position = undefined;
-    if (last !== undefined && last.at > lastDataAt && last.at + last.line.length <= size)
-      this.position = this.verified(last.line, last.history, last.at);
-    const digest = this.digestUpTo(size);
-    if (digest !== undefined) this.digests.set(file.name, digest);
+    if (verifier !== undefined) {
+      if (last !== undefined && last.at + last.line.length <= size) {
+        const position = this.verifyLast(file, verifier);
+        if (last.at > lastDataAt) this.position = position;
+      }
+      this.digests.set(file.name, verifier.digestOf(size));
+    }
     this.files.push(file);
   }
 
-  private verified(line: string, history: string, at: number): AofPosition | undefined {
+  private verifyLast({ name }: AofFile, verifier: FileVerifier): AofPosition | undefined {
+    const { at, history, line } = this.last!;
     const [, id, files] = HISTORY.exec(history) ?? [];
     const [, covered, offset, db, crc] = POSITION.exec(line) ?? [];
-    if (id === undefined || covered === undefined) return undefined;
-    if (files !== FileDigest.combine(this.files, this.digests)) return undefined;
-    if (crc !== this.digestUpTo(at + covered.length)?.hex) return undefined;
+    if (covered === undefined) return undefined;
+    if (crc !== verifier.digestOf(at + covered.length).hex) {
+      this.warn(
+        `The first ${at} bytes of the AOF file ${name} do not match the checksum of its replication ` +
+          'position. Unless the file has been edited, it is damaged, and a full sync will copy the damage to the replicas.',
+      );
+      return undefined;
+    }
+    if (id === undefined || files !== FileDigest.combine(this.files, this.digests))
+      return undefined;
     return { id, offset: Number(offset), db: Number(db) };
-  }
-
-  private digestUpTo(end: number): FileDigest | undefined {
-    if (this.digest?.readUpTo(this.disk, this.fd, end) === false) this.digest = undefined;
-    return this.digest;
   }
 }
 

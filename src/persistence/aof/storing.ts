@@ -1,8 +1,11 @@
 /**
  * Replaces the AOF manifest atomically (Redis: `writeAofManifestFile`).
  *
- *     write a temporary file ── fsync ── rename ── fsync the directory
- *                             (thread)                  (thread)
+ *     write a temporary file ── fsync ── fsync the directory ── rename ── fsync the directory
+ *                             (thread)        (thread)                         (thread)
+ *
+ * Without the first fsync of the directory, a power failure could keep the new manifest but lose the name
+ * of a file that it lists.
  *
  * The old manifest is in effect until the rename. The fsyncs take milliseconds, so they run in the
  * thread pool. A caller that cannot wait completes the remaining steps synchronously with `finish`.
@@ -35,7 +38,7 @@ export class Storing {
    * @param folder the AOF directory
    * @param filename `appendfilename`
    * @param onEnd called once, with the error if any, and whether the new manifest is in effect. It
-   *   is if only the directory's fsync failed.
+   *   is if only the directory's last fsync failed.
    */
   constructor(
     private readonly files: Disk,
@@ -48,6 +51,11 @@ export class Storing {
     const tempName = tempManifestName(filename);
     const path = join(folder, name);
     const temp = join(folder, tempName);
+    const syncFolder: Step = {
+      now: () => files.syncFolder(folder),
+      later: (done) => files.syncFolderLater(folder, done),
+      complaint: (why) => `Fail to fsync AOF directory ${path}: ${why}.`,
+    };
     this.steps = [
       {
         now: () => {
@@ -65,6 +73,7 @@ export class Storing {
         later: (done) => files.syncLater(this.fd, done),
         complaint: (why) => `Fail to fsync the temp AOF file ${tempName}: ${why}.`,
       },
+      syncFolder,
       {
         now: () => {
           this.close();
@@ -74,11 +83,7 @@ export class Storing {
         complaint: (why) =>
           `Error trying to rename the temporary AOF manifest file ${tempName} into ${name}: ${why}`,
       },
-      {
-        now: () => files.syncFolder(folder),
-        later: (done) => files.syncFolderLater(folder, done),
-        complaint: (why) => `Fail to fsync AOF directory ${path}: ${why}.`,
-      },
+      syncFolder,
     ];
   }
 

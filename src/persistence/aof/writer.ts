@@ -8,7 +8,8 @@
  *     everysec      once a second, in the thread pool        is in the OS cache, and survives a process crash
  *     no            left to the operating system             is in the OS cache
  *
- * With `everysec`, a flush may be postponed while an fsync is running (slow-fsyncs.ts).
+ * With `everysec`, a flush may be postponed while an fsync is running (slow-fsyncs.ts). With any policy,
+ * the first write to a new file waits for the last fsync of the old one, or a power failure could leave a gap.
  *
  * After a failed or short write the file is truncated, so that it ends with a complete command. The
  * bytes stay in the buffer for a retry. A failed fsync is never retried. health.ts has these states.
@@ -88,6 +89,8 @@ export class AofWriter {
   totalSize = 0;
   /** Size of the current incr file. */
   incrSize = 0;
+  /** How much of it is known to be on disk. */
+  durableSize = 0;
   readonly health = new AofHealth(() => this.parts.onHealth?.());
   readonly slowSyncs: SlowFsyncs;
   /** Whether a flush is waiting for an fsync, and should be retried soon. */
@@ -108,6 +111,8 @@ export class AofWriter {
   private readonly syncs: SyncJob[] = [];
   /** The queued or running fsync of the current file. */
   private pendingSync: SyncJob | undefined = undefined;
+  /** The queued or running fsync that completes the previous file. */
+  private retiring: SyncJob | undefined = undefined;
   /** During a rebuild, the bytes at the start of the buffer that the new base file will cover. */
   private rebuiltBytes = 0;
   private readonly throttle = new LogThrottle(
@@ -193,9 +198,9 @@ export class AofWriter {
     this.positions.stop(cancelsLast && this.fd !== NONE);
   }
 
-  /** The digest of the current file, if it is known and nothing is left to write. */
+  /** The digest of the current file, if it is known. It may include buffered commands. */
   get digest(): FileDigest | undefined {
-    return this.positions.fileDigest;
+    return this.positions.digest;
   }
 
   /** Forces a SELECT before the next command. */
@@ -223,11 +228,12 @@ export class AofWriter {
     this.fd = fd;
     this.incrSize = size;
     this.syncedSize = size;
+    this.durableSize = size;
     this.lastSyncAt = this.parts.clock.seconds();
     this.isPostponed = false;
     this.buffer.beginFile();
     this.positions.beginFile(
-      size === 0 ? FileDigest.of() : digest?.size === size ? digest : undefined,
+      size === 0 ? new FileDigest() : digest?.size === size ? digest : undefined,
     );
     return true;
   }
@@ -235,14 +241,19 @@ export class AofWriter {
   /** Flushes and fsyncs the file, whatever the policy. `health` tells the result. */
   sync(): void {
     if (this.fd === NONE || !this.health.isTrusted) return;
+    if (!this.syncRetiring()) return;
     if (this.buffer.length > 0) this.write();
     const error = this.syncNow();
     if (error !== undefined) this.failSync(error);
   }
 
-  /** Flushes, fsyncs and closes the file, when the AOF is disabled or the server shuts down. */
-  close(): void {
+  /**
+   * Flushes, fsyncs and closes the file, when the AOF is disabled or the server shuts down.
+   * @param onSynced called before the file is closed
+   */
+  close(onSynced?: () => void): void {
     this.sync();
+    onSynced?.();
     this.release();
     this.buffer.clear();
   }
@@ -262,11 +273,12 @@ export class AofWriter {
     else if (this.fd !== NONE) this.parts.files.close(this.fd);
     this.fd = NONE;
     this.pendingSync = undefined;
+    this.retiring = undefined;
     this.incrSize = 0;
     this.syncedSize = 0;
     this.isPostponed = false;
     this.isTorn = false;
-    this.positions.stop(false);
+    this.positions.beginFile(undefined);
   }
 
   /** Records a fault that ends the use of the file. */
@@ -311,7 +323,7 @@ export class AofWriter {
     const size = this.incrSize;
     if (this.buffer.length > 0) {
       this.isPostponed = !force && this.mustWait();
-      if (this.isPostponed) return false;
+      if (this.isPostponed || !this.syncRetiring()) return false;
       if (!this.write()) {
         // Earlier writes are still owed their fsync.
         if (this.fsyncPolicy === 'everysec') this.syncIfDue(size);
@@ -325,6 +337,12 @@ export class AofWriter {
   }
 
   private mustWait(): boolean {
+    if (this.retiring !== undefined) {
+      if (this.isPostponed) return true;
+      this.slowSyncs.waits++;
+      this.parts.log('notice', 'Writes wait for the last fsync of the previous AOF incr file.');
+      return true;
+    }
     return (
       this.fsyncPolicy === 'everysec' && this.pendingSync !== undefined && this.slowSyncs.mustWait()
     );
@@ -463,16 +481,29 @@ export class AofWriter {
     return false;
   }
 
-  /** Fsyncs the file, and those before it that are still open. @returns the error, if any */
+  /** Completes the previous file without waiting for its background fsync. @returns false on failure */
+  private syncRetiring(): boolean {
+    if (this.retiring === undefined) return true;
+    try {
+      this.parts.files.sync(this.retiring.fd);
+    } catch (error) {
+      this.failSync(error);
+      return false;
+    }
+    this.retiring = undefined;
+    return true;
+  }
+
+  /** Fsyncs the file. @returns the error, if any */
   private syncNow(): unknown {
     const { parts } = this;
     try {
-      for (const job of this.syncs) if (job.closes && !job.isObsolete) parts.files.sync(job.fd);
       parts.files.sync(this.fd);
     } catch (error) {
       return error;
     }
     this.syncedSize = this.incrSize;
+    if (!this.isSyncing) this.durableSize = this.incrSize;
     this.lastSyncAt = parts.clock.seconds();
     if (this.buffer.length === 0 && !this.isSyncing) this.confirm(parts.sequence());
     return undefined;
@@ -489,6 +520,11 @@ export class AofWriter {
     this.fail('distrusted', why);
   }
 
+  /** Starts an fsync ahead of a switch to a new file, so that writes wait less for the last one. */
+  prepareSwitch(): void {
+    if (!this.isSyncing && this.syncedSize < this.incrSize) this.syncLater();
+  }
+
   /** Starts a background fsync of the current file. */
   private syncLater(): void {
     this.slowSyncs.began();
@@ -500,12 +536,13 @@ export class AofWriter {
   private retire(): void {
     this.pendingSync = undefined;
     if (this.syncedSize === this.incrSize && !this.isSyncing) this.parts.files.close(this.fd);
-    else this.enqueue(true);
+    else if (this.durableSize === this.incrSize) this.enqueue(true);
+    else this.retiring = this.enqueue(true);
   }
 
   private enqueue(closes: boolean): SyncJob {
     const sequence = this.buffer.length === 0 ? this.parts.sequence() : 0;
-    const job = { fd: this.fd, sequence, closes, isObsolete: false };
+    const job = { fd: this.fd, size: this.incrSize, sequence, closes, isObsolete: false };
     this.syncs.push(job);
     if (this.syncs.length === 1) this.runSync();
     return job;
@@ -522,7 +559,9 @@ export class AofWriter {
     if (this.pendingSync === job) {
       this.pendingSync = undefined;
       this.slowSyncs.ended();
+      if (!error) this.durableSize = job.size;
     }
+    if (this.retiring === job) this.retiring = undefined;
     if (job.closes) this.parts.files.close(job.fd);
     if (this.syncs.length > 0) this.runSync();
     if (!job.isObsolete) this.noteSync(error, job.sequence);
@@ -542,6 +581,7 @@ export class AofWriter {
 /** A background fsync, running or queued. */
 interface SyncJob {
   readonly fd: number;
+  readonly size: number;
   /** The `sequence` up to which commands are durable once it succeeds. */
   readonly sequence: number;
   /** Whether to close the file afterwards. */

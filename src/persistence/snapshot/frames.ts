@@ -12,6 +12,7 @@
  * answers with lines on stdout: READY once its file is open, and a SaveAnswer in JSON before it
  * exits. If the pipe closes before `End`, the worker deletes its file.
  */
+import type { DigestData } from '../aof/file-digest.js';
 export const READY = 'ready';
 
 export const FrameKind = { Job: 1, Data: 2, End: 3 } as const;
@@ -40,7 +41,7 @@ export interface SaveJob {
   readonly sums: boolean;
   /** Whether to fsync the file incrementally (`rdb-save-incremental-fsync`). */
   readonly syncs: boolean;
-  /** Whether the answer should have the file's CRC-32 (aof/file-digest.ts). */
+  /** Whether the answer should have the file's digest. */
   readonly digests?: boolean;
   /** See SnapshotFormat. */
   readonly headerBytes: number;
@@ -53,6 +54,6 @@ export interface SaveJob {
 export type SaveStep = 'open' | 'write' | 'fsync' | 'close' | 'rename' | 'directory';
 
 export type SaveAnswer =
-  | { readonly bytes: number; readonly crc?: number }
+  | { readonly bytes: number; readonly digest?: DigestData }
   /** `why` is the system error text. */
   | { readonly step: SaveStep; readonly why: string };

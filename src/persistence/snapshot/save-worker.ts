@@ -87,7 +87,7 @@ export class SaveWorker {
       this.attempt('rename', () => disk.rename(this.path, join(directory, name)));
       this.attempt('directory', () => disk.syncFolder(directory));
     }
-    return this.failure ?? { bytes: this.position, ...(digest && { crc: digest.crc }) };
+    return this.failure ?? { bytes: this.position, ...(digest && { digest }) };
   }
 
   /** Closes and deletes the temporary file. */

@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { AofError } from '../../persistence/aof/aof-error.js';
 import { Manifest, manifestName } from '../../persistence/aof/manifest.js';
 import { ManifestStore } from '../../persistence/aof/manifest-store.js';
+import { SUMS_SUFFIX } from '../../persistence/aof/sums-file.js';
 import { AofWriter } from '../../persistence/aof/writer.js';
 import type { Disk } from '../../persistence/disk.js';
 import type { Args } from '../../resp/args.js';
@@ -196,7 +197,9 @@ export class Backup implements BackupApi {
   }
 
   private removeFiles(): void {
-    for (const path of this.paths.reverse()) this.parts.disk.removeLater(path, () => {});
+    // A server that was started on the backup has added checksum files.
+    for (const path of this.paths.reverse())
+      for (const suffix of ['', SUMS_SUFFIX]) this.parts.disk.removeLater(path + suffix, () => {});
   }
 }
 

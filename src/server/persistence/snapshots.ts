@@ -10,8 +10,10 @@
  * is encoded (execution/snapshot-wait.ts). After the walk, commands pay nothing, even if the worker
  * is still busy.
  */
+
 import { join } from 'node:path';
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { DigestData } from '../../persistence/aof/file-digest.js';
 import type { Disk } from '../../persistence/disk.js';
 import type { SnapshotFormat } from '../../persistence/snapshot/format.js';
 import { FrameSink } from '../../persistence/snapshot/frame-sink.js';
@@ -74,8 +76,8 @@ interface Saved {
   /** The file's path and size. */
   readonly path: string;
   readonly bytes: number;
-  /** The CRC-32 of an AOF base file, if it could be computed. */
-  readonly crc?: number;
+  /** The digest of an AOF base file, if it could be computed. */
+  readonly digest?: DigestData;
 }
 
 /** The worker could not write the file. */

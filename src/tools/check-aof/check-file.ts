@@ -13,6 +13,7 @@ import { untilNul } from '../../text/c-string.js';
 import { systemErrorText } from '../../text/system-error.js';
 import { utf8Of } from '../texts.js';
 import { CFile, LONG_MAX, parseLong } from './c-file.js';
+import { FileSums } from './file-sums.js';
 import type { CommandSummary } from './summary.js';
 
 export type FileResult = 'ok' | 'empty' | 'truncated' | 'truncated to timestamp';
@@ -76,7 +77,8 @@ export function checkFile(session: CheckSession, file: CheckedFile): FileResult 
   }
   try {
     const input = new CFile(files, fd, session.onProgress);
-    return new FileCheck(session, file, input).run(fd);
+    const sums = new FileSums(files, fd, file, session.print);
+    return new FileCheck(session, file, input, sums).run(fd);
   } catch (error) {
     if (error instanceof CheckEnd) throw error;
     return stop(session, `Failed to read from AOF ${file.name}, aborting...\n`);
@@ -103,6 +105,7 @@ class FileCheck {
     private readonly session: CheckSession,
     private readonly file: CheckedFile,
     private readonly input: CFile,
+    private readonly sums: FileSums,
   ) {}
 
   run(fd: number): FileResult {
@@ -120,7 +123,8 @@ class FileCheck {
   private passPreamble(fd: number): void {
     const { session, input } = this;
     const size = session.checkRdb(fd, this.file.path);
-    if (size === undefined) stop(session, 'RDB preamble of AOF file is not sane, aborting.\n');
+    if (size === undefined || size > this.sums.damagedAt)
+      stop(session, 'RDB preamble of AOF file is not sane, aborting.\n');
     session.print('RDB preamble is OK, proceeding with AOF tail...\n');
     input.position = size;
   }
@@ -129,6 +133,7 @@ class FileCheck {
   private readAll(): boolean {
     const { input } = this;
     for (;;) {
+      if (input.position > this.sums.damagedAt) return true;
       if (this.multi === 0) this.okUpTo = input.position;
       const byte = input.peek();
       if (byte < 0) return true;
@@ -149,6 +154,7 @@ class FileCheck {
     this.readAt = input.position;
     const line = input.line(ANNOTATION_LINE)!;
     const limit = session.timestamp;
+    if (input.position > this.sums.damagedAt) return true;
     if (limit === 0n || line.toString('latin1', 0, 4) !== '#TS:') return true;
     const time = parseLong(line, 4);
     if (time.isOutOfRange || line[time.end] !== 13) {
@@ -314,6 +320,7 @@ class FileCheck {
     } catch {
       stop(this.session, failure);
     }
+    this.sums.truncated(size);
   }
 }
 

@@ -4,13 +4,15 @@
  *
  *     respd-check-aof [--fix|--truncate-to-timestamp SECONDS] [--summary] FILE
  *
- * The output and exit codes (0 if valid or repaired, otherwise 1) match redis-check-aof 7.2.
+ * The output and exit codes (0 if valid or repaired, otherwise 1) match redis-check-aof 7.2, except for
+ * what only the checksum files show.
  * `--summary` adds statistics per command, and is the default on a terminal.
  */
 import { dirname } from 'node:path';
 import { AofError } from '../../persistence/aof/aof-error.js';
 import { beginsWithRdb } from '../../persistence/aof/file-reader.js';
 import { readManifest } from '../../persistence/aof/manifest-store.js';
+import { manifestDamage } from '../../persistence/aof/mismatch.js';
 import { MANIFEST_LINE_MAX, ManifestFault } from '../../persistence/aof/parse-manifest.js';
 import type { Disk } from '../../persistence/disk.js';
 import { systemErrorText } from '../../text/system-error.js';
@@ -114,6 +116,8 @@ function checkPath(session: CheckSession, path: string, host: CheckHost): void {
 
 function checkMultiPart(session: CheckSession, path: string, host: CheckHost): void {
   session.print('Start checking Multi Part AOF\n');
+  const damage = manifestDamage(session.files, utf8Of(path));
+  if (damage !== undefined) stop(session, `${latin1Of(damage)}\n`);
   const manifest = loadManifest(session, utf8Of(path), host);
   const { base, incr } = manifest;
   let left = manifest.parts.length;

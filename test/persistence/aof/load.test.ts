@@ -41,6 +41,8 @@ function load(
     manifest,
     loadTruncated,
     corruptTailMaxBytes,
+    checksAof: true,
+    checksRdb: true,
     newPreamble,
     log: (_level, message) => logged.push(message),
     micros: () => 0,
@@ -103,6 +105,27 @@ describe('loading an AOF', () => {
     expect(load(files).result).toBe('truncated');
     expect(files.text(LAST)).toBe(set);
     expect(load(files).result).toBe('loaded');
+  });
+
+  test.each([
+    '',
+    '*3\r\n$3',
+    '*2\r\n$3\r\nDEL\r\n$99\r\nke',
+    '#TS:1',
+    `*1\r\n$5\r\nMULTI\r\n${set}`,
+  ])('takes a tail of zeros after %j for a truncation', (part) => {
+    for (const zeros of [1, 99, 10_000]) {
+      const files = disk('REDIS0011', ping, set + part + '\0'.repeat(zeros));
+      expect(load(files, false).result).toBe('failed');
+      expect([load(files).result, files.text(LAST)]).toEqual(['truncated', set]);
+    }
+  });
+
+  test('truncates an incr file that only empty files follow, but never a zeroed base', () => {
+    const files = disk('REDIS0011', `${set}*3\0\0`, '');
+    expect([load(files).result, files.text(FIRST)]).toEqual(['truncated', set]);
+    for (const manifest of [MANIFEST, MANIFEST.withIncrRewritten(0)])
+      expect(load(disk('\0'.repeat(88), '', ''), true, manifest).result).toBe('failed');
   });
 
   test('fails without truncating if aof-load-truncated is off or the torn file is not the last', () => {

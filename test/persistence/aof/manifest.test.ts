@@ -179,7 +179,7 @@ describe('the manifest on disk', () => {
   const old = Manifest.EMPTY.withNextBase(NAME, 'rdb').withNextIncr(NAME);
   const next = old.withNextIncr(NAME);
 
-  test('is written to a temporary file, fsynced and renamed, and then the directory is fsynced', () => {
+  test('is written to a temporary file, fsynced, and renamed between two fsyncs of the directory', () => {
     const disk = new FakeDisk();
     store(disk).store(old);
     const temp = `/appendonlydir/temp-${NAME}.manifest`;
@@ -187,6 +187,7 @@ describe('the manifest on disk', () => {
       `open ${temp}`,
       `write ${temp}`,
       `sync ${temp}`,
+      'syncFolder /appendonlydir',
       `close ${temp}`,
       `rename ${path}`,
       'syncFolder /appendonlydir',

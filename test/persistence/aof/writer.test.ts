@@ -267,14 +267,22 @@ describe('the AOF writer', () => {
     writer.open(fd, 0);
     set();
     writer.flush();
-    expect(disk.text('/a.2.incr.aof')).toBe(SELECT + SET);
     expect(disk.log).not.toContain(`close ${PATH}`);
     disk.laterSyncs[0]!();
+    expect(disk.text('/a.2.incr.aof')).toBe(SELECT + SET);
     expect(disk.log).toContain(`close ${PATH}`);
     expect(onDisk()).toBe(SELECT + SET);
   });
 
-  test("writes to a new incr file without waiting for the old one's fsync", () => {
+  test('fsyncs the old incr file itself if a write to the new one cannot wait', () => {
+    set();
+    writer.open(disk.open('/a.2.incr.aof', 'fresh'), 0);
+    set();
+    expect(writer.flush(true)).toBe(true);
+    expect(disk.log.slice(-2)).toEqual([`sync ${PATH}`, 'write /a.2.incr.aof']);
+  });
+
+  test("writes to a new incr file only after the old one's fsync, so that no gap can arise", () => {
     set();
     seconds++;
     writer.flush();
@@ -283,7 +291,8 @@ describe('the AOF writer', () => {
     expect(disk.text(PATH)).toBe(SELECT + SET + SET);
     set();
     seconds++;
-    expect(writer.flush()).toBe(true);
+    expect([writer.flush(), writer.flush(), writer.slowSyncs.waits]).toEqual([false, false, 1]);
+    expect(disk.text('/a.2.incr.aof')).toBe('');
     for (let i = 0; i < disk.laterSyncs.length; i++) disk.laterSyncs[i]!();
     expect(disk.laterSyncs.length).toBe(3);
     expect(onDisk()).toBe(SELECT + SET + SET);

@@ -169,7 +169,9 @@ describe('an AOF rewrite', () => {
     expect(files()).toEqual([
       'appendonly.aof.2.base.rdb',
       'appendonly.aof.2.incr.aof',
+      'appendonly.aof.2.incr.aof.sums',
       'appendonly.aof.manifest',
+      'appendonly.aof.manifest.sums',
     ]);
     expect(disk.text(`${FOLDER}/appendonly.aof.2.incr.aof`)).toContain('meanwhile');
     const { writer } = appendOnly.file;
@@ -280,7 +282,8 @@ describe('an AOF rewrite', () => {
 
   it('that fails to start after the manifest names the new incr file rolls the manifest back', async () => {
     const answer = appendOnly.rewrite();
-    disk.nextWrites.push('ENOSPC', 'ENOSPC');
+    // The second write is that of the manifest's checksum.
+    disk.nextWrites.push('ENOSPC', 'ENOSPC', 'ENOSPC');
     append('waits');
     disk.finishSyncs();
     expect(await answer).toBe('failed');

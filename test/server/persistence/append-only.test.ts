@@ -100,7 +100,7 @@ describe('a reply to a client that has written', () => {
     };
     expect(await ask(one, 'SET a 1', 'SET b 2')).toBe('+OK +OK');
     expect(appended()).toBe('SELECT\r\n0\r\nSET\r\na\r\n1\r\nSET\r\nb\r\n2\r\n');
-    expect(disk.log.filter((line) => line.startsWith('write'))).toHaveLength(1);
+    expect(disk.log.filter((line) => line === `write ${INCR}`)).toHaveLength(1);
   });
 
   it('is not delayed by a slow fsync', async () => {

@@ -94,8 +94,8 @@ describe('on a file system that cannot fsync directories', () => {
       const { rig } = await begin();
       const before = sync.refused;
       await replaceAll(rig);
-      // SAVE, BGSAVE, CONFIG REWRITE, ACL SAVE, and the manifest at each step of a rewrite.
-      expect(sync.refused - before).toBe(7);
+      // SAVE, BGSAVE, CONFIG REWRITE, ACL SAVE, and the manifest twice at each step of a rewrite.
+      expect(sync.refused - before).toBe(10);
     },
   );
 
@@ -122,8 +122,8 @@ describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
     await replaceAll(rig);
     for (const [path] of modes(dir)) chmodSync(path, 0o600);
     await replaceAll(rig);
-    // The config, ACL and RDB files, and the AOF's manifest, base, incr and lock files.
-    expect(modes(dir).map(([, mode]) => mode)).toEqual(Array(7).fill(0o600));
+    // The config, ACL and RDB files, and the AOF's manifest, base, incr, lock and two checksum files.
+    expect(modes(dir).map(([, mode]) => mode)).toEqual(Array(9).fill(0o600));
   });
 
   it('obeys the umask when it is new', async () => {
@@ -132,7 +132,7 @@ describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
       const { dir, rig } = await begin();
       rmSync(join(dir, 'users.acl'));
       await replaceAll(rig);
-      expect(modes(dir).map(([, mode]) => mode)).toEqual(Array(7).fill(0o640));
+      expect(modes(dir).map(([, mode]) => mode)).toEqual(Array(9).fill(0o640));
     } finally {
       process.umask(before);
     }

@@ -50,6 +50,7 @@ import type { StreamPosition } from '../../api/replication.js';
 import type { ServerClock } from '../../clock/clock.js';
 import type { Propagation, PropagationSink } from '../../propagation/propagation.js';
 import type { DataLocks } from '../data-locks.js';
+import { AofChecksums } from './checksums.js';
 import type { WatchedFiles } from './file-watch.js';
 import { FirstBase } from './first-base.js';
 
@@ -117,9 +118,7 @@ export class AppendOnlyFile implements PropagationSink {
   private triedMs = DOUBLE_FIELD;
   /** The manifest replacement in progress, if any. */
   private storing: Storing | undefined = undefined;
-  /** Of the files that are complete, and their combination for those before the current one. */
-  private digests: Digests = new Map();
-  private earlierFiles: string | undefined = undefined;
+  private readonly checksums: AofChecksums;
 
   constructor(private readonly parts: AppendOnlyParts) {
     const { clock, config, files, log, propagation } = parts;
@@ -138,6 +137,7 @@ export class AppendOnlyFile implements PropagationSink {
       onSynced: () => parts.onProgress(),
       onHealth: () => parts.onHealth(),
     });
+    this.checksums = new AofChecksums(parts, this.writer);
     this.triedMs = 0;
     this.followConfig(config);
   }
@@ -217,6 +217,7 @@ export class AppendOnlyFile implements PropagationSink {
     const { writer } = this;
     const mayReply = writer.flush() || (!writer.health.isOk && writer.policy !== 'always');
     if (!this.mayWrite || !mayReply) return this.writtenSequence;
+    this.checksums.flushed();
     this.writtenSequence = this.parts.propagation.sequence;
     return Number.POSITIVE_INFINITY;
   }
@@ -228,7 +229,7 @@ export class AppendOnlyFile implements PropagationSink {
 
   /** Records the replication position, so that a restart can do a partial resync. */
   private recordPosition(): void {
-    this.writer.recordPosition(this.parts.position(), this.earlierFiles);
+    this.writer.recordPosition(this.parts.position(), this.checksums.earlierFiles);
   }
 
   /** Loading the AOF would no longer give the data set, so no position is valid until a rewrite. */
@@ -238,12 +239,8 @@ export class AppendOnlyFile implements PropagationSink {
 
   /** Makes `manifest` the one whose last file is being appended to. */
   private appendTo(manifest: Manifest): void {
-    const earlier = manifest.parts.slice(0, -1);
     this.manifest = manifest;
-    this.digests = new Map(
-      [...this.digests].filter(([name]) => earlier.some((file) => file.name === name)),
-    );
-    this.earlierFiles = FileDigest.combine(earlier, this.digests);
+    this.checksums.follow(this.store, manifest);
   }
 
   /** Reports the files of `manifest`, which is on disk in the current `dir`. */
@@ -266,6 +263,7 @@ export class AppendOnlyFile implements PropagationSink {
       this.flush();
       this.parts.onProgress();
     }
+    if (this.mayWrite) this.checksums.cron();
   }
 
   /** Flushes, fsyncs and closes the file at shutdown. @returns false if it lacks writes */
@@ -276,7 +274,7 @@ export class AppendOnlyFile implements PropagationSink {
     this.parts.log.notice('Calling fsync() on the AOF file.');
     this.parts.propagation.propagatePending();
     this.recordPosition();
-    this.writer.close();
+    this.closeWriter();
     if (this.failure === undefined) {
       this.writtenSequence = this.parts.propagation.sequence;
       return true;
@@ -284,6 +282,13 @@ export class AppendOnlyFile implements PropagationSink {
     this.isDoomed = true;
     this.parts.log.warning(`Exiting although the AOF may lack writes: ${this.failure}.`);
     return false;
+  }
+
+  private closeWriter(): void {
+    this.writer.close(() => {
+      this.checksums.update();
+      this.checksums.close();
+    });
   }
 
   /** Stops writing to the AOF, and makes the server exit. */
@@ -304,11 +309,10 @@ export class AppendOnlyFile implements PropagationSink {
    */
   begin(manifest: Manifest, sizes: PartSizes, digests: Digests = new Map()): string | undefined {
     this.manifest = manifest;
-    this.digests = digests;
     this.writer.totalSize = sizes.total;
     this.rewriteBaseSize = sizes.base;
     try {
-      this.openFirst();
+      this.openFirst(digests);
     } catch (error) {
       return this.logError(error);
     }
@@ -319,7 +323,7 @@ export class AppendOnlyFile implements PropagationSink {
     return undefined;
   }
 
-  private openFirst(): void {
+  private openFirst(digests: Digests): void {
     const { store } = this;
     const { files, log } = this.parts;
     store.makeFolder();
@@ -333,21 +337,23 @@ export class AppendOnlyFile implements PropagationSink {
       log.notice(`Creating AOF base file ${name} on server start`);
       this.writer.totalSize = files.sizeOf(store.path(name));
       this.rewriteBaseSize = this.writer.totalSize;
-      this.noteDigest(name, FileDigest.ofFile(files, store.path(name)));
+      this.checksums.addFile(store, name, FileDigest.ofFile(files, store.path(name)));
     }
+    this.checksums.sweep(store, manifest);
     if (!hasIncr) manifest = manifest.withNextIncr(store.filename);
     const isMarked = hasIncr && files.isFile(store.distrustMark);
-    const doubt = isMarked ? MARKED : this.syncLoaded();
+    const doubt = isMarked ? MARKED : this.syncLoaded(digests);
     const { name } = manifest.lastIncr!;
     const fd = this.openFile(name, hasIncr ? 'append' : 'fresh');
     try {
       if (manifest !== this.manifest) store.store(manifest);
-      this.writer.open(fd, files.size(fd), this.digests.get(name));
+      this.writer.open(fd, files.size(fd), digests.get(name));
     } catch (error) {
       files.close(fd);
       throw error;
     }
     if (doubt !== undefined) this.writer.fail('distrusted', doubt);
+    this.checksums.addManifest(store);
     this.appendTo(manifest);
     const verb = hasIncr ? 'Opening' : 'Creating';
     log.notice(`${verb} AOF incr file ${name} on server start`);
@@ -355,17 +361,22 @@ export class AppendOnlyFile implements PropagationSink {
 
   /**
    * Fsyncs the incr files and their names, which a killed process may not have done. A later power
-   * failure would otherwise also take away the writes that follow them.
+   * failure would otherwise also take away the writes that follow them. Renews the checksums in between,
+   * so that it cannot bring back those of a file that has been edited.
    * @returns the error's text if that fails
    * @throws AofError
    */
-  private syncLoaded(): string | undefined {
+  private syncLoaded(digests: Digests): string | undefined {
+    const { checksums, manifest, store } = this;
     const { files } = this.parts;
-    for (const file of this.manifest.incr) {
+    const { base } = manifest;
+    if (base !== undefined) checksums.addFile(store, base.name, digests.get(base.name));
+    for (const file of manifest.incr) {
       const fd = this.openFile(file.name, 'append');
       try {
         files.sync(fd);
-        if (file === this.manifest.lastIncr) files.syncFolder(this.store.folder);
+        checksums.addFile(store, file.name, digests.get(file.name));
+        if (file === manifest.lastIncr) files.syncFolder(store.folder);
       } catch (error) {
         return systemErrorText(error);
       } finally {
@@ -428,7 +439,7 @@ export class AppendOnlyFile implements PropagationSink {
   private switchOn(): boolean {
     this.finishPendingWrites();
     this.state = 'waiting';
-    this.earlierFiles = undefined;
+    this.checksums.earlierFiles = undefined;
     if (!this.reread() || !this.parts.onSwitched(true)) {
       this.state = 'off';
       this.feed(false);
@@ -445,7 +456,7 @@ export class AppendOnlyFile implements PropagationSink {
   private switchOff(): void {
     this.finishPendingWrites();
     this.parts.propagation.propagatePending();
-    this.writer.close();
+    this.closeWriter();
     this.feed(false);
     this.state = 'off';
     this.writtenSequence = this.parts.propagation.sequence;
@@ -521,6 +532,7 @@ export class AppendOnlyFile implements PropagationSink {
       then(false);
       return;
     }
+    this.writer.prepareSwitch();
     this.storeLater(manifest, (isStored) => {
       if (!isStored) {
         this.parts.files.close(fd);
@@ -528,8 +540,7 @@ export class AppendOnlyFile implements PropagationSink {
         return;
       }
       try {
-        const digest = this.switchIncr(name, fd);
-        this.noteDigest(this.manifest.lastIncr!.name, digest);
+        this.switchIncr(name, fd);
         this.appendTo(manifest);
         this.watchFiles();
       } catch (error) {
@@ -553,17 +564,15 @@ export class AppendOnlyFile implements PropagationSink {
 
   /**
    * Switches appending to this file.
-   * @returns the digest of the previous one, if known
    * @throws AofError on failure, after closing `fd`
    */
-  private switchIncr(name: string, fd: number): FileDigest | undefined {
+  private switchIncr(name: string, fd: number): void {
     const { files, log } = this.parts;
     try {
       this.writeAll();
       log.notice(`Creating AOF incr file ${name} on background rewrite`);
-      const { digest } = this.writer;
+      this.checksums.update();
       if (!this.writer.open(fd, 0)) throw new AofError(TORN);
-      return digest;
     } catch (error) {
       files.close(fd);
       throw error;
@@ -603,6 +612,8 @@ export class AppendOnlyFile implements PropagationSink {
       baseSize = files.sizeOf(temp);
       this.rename(temp, base, 'base');
       made.push(base);
+      this.checksums.sweep(store, this.manifest);
+      this.checksums.addFile(store, manifest.base!.name, written.digest);
       log.notice(
         `Successfully renamed the temporary AOF base file ${basename(temp)} into ${basename(base)}`,
       );
@@ -629,7 +640,6 @@ export class AppendOnlyFile implements PropagationSink {
         failed();
         return;
       }
-      this.noteDigest(manifest.base!.name, written.digest);
       if (rebuiltIncr !== undefined) this.writer.finishRebuild(rebuiltIncr);
       this.adopt(manifest, baseSize);
       this.collectHistory(() => then(true));
@@ -679,6 +689,7 @@ export class AppendOnlyFile implements PropagationSink {
     this.storeLater(rest, (isStored) => {
       if (isStored) {
         this.manifest = rest;
+        this.checksums.sweep(store, rest);
         for (const name of manifest.deletable) {
           log.notice(`Removing the history file ${name} in the background`);
           files.removeLater(store.path(name), () => {});
@@ -710,9 +721,13 @@ export class AppendOnlyFile implements PropagationSink {
    *   than the old one
    */
   private storeLater(manifest: Manifest, then: (isStored: boolean) => void): void {
-    const storing = this.store.storeLater(manifest, (error, isNamed) => {
+    const { store } = this;
+    const storing = store.storeLater(manifest, (error, isNamed) => {
       this.storing = undefined;
-      if (error === undefined) return then(true);
+      if (error === undefined) {
+        this.checksums.addManifest(store);
+        return then(true);
+      }
       this.logError(error);
       if (isNamed) this.restoreManifest((isRestored) => then(!isRestored));
       else then(false);
@@ -735,11 +750,6 @@ export class AppendOnlyFile implements PropagationSink {
   }
 
   // ---- files
-
-  private noteDigest(name: string, digest: FileDigest | undefined): void {
-    if (digest === undefined) this.digests.delete(name);
-    else this.digests.set(name, digest);
-  }
 
   private openFile(name: string, mode: 'append' | 'fresh'): number {
     this.parts.locks.markUsed();

@@ -77,7 +77,7 @@ export class AofBase implements BaseWriter {
         return {
           kind: 'written',
           path: end.path,
-          digest: end.crc === undefined ? undefined : FileDigest.of(end.bytes, end.crc),
+          digest: end.digest && FileDigest.from(end.digest),
         };
       case 'failed':
         log.warning(`Write error writing append only file on disk: ${end.why}`);

@@ -28,7 +28,7 @@ export class FirstBase {
   hasFailed = false;
   private fd = -1;
   private unsynced = 0;
-  private readonly digest = FileDigest.of();
+  private readonly digest = new FileDigest();
 
   /**
    * The file is created by the first `write`.
@@ -56,7 +56,7 @@ export class FirstBase {
   }
 
   get digests(): Digests {
-    return new Map(this.digest && [[this.name, this.digest]]);
+    return new Map([[this.name, this.digest]]);
   }
 
   /** Appends the next bytes of the RDB file. @throws AofError */
@@ -67,7 +67,7 @@ export class FirstBase {
         at += this.files.write(this.fd, bytes, at, bytes.length - at);
       }
       this.size += bytes.length;
-      this.digest?.update(bytes);
+      this.digest.update(bytes);
       this.unsynced += bytes.length;
       if (this.unsynced >= SYNC_BYTES) this.sync();
     });

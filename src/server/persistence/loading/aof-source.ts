@@ -97,6 +97,8 @@ export class AofSource implements LoadSource {
       manifest,
       loadTruncated: config.values['aof-load-truncated'],
       corruptTailMaxBytes: config.values['aof-load-corrupt-tail-max-size'],
+      checksAof: config.values['aof-checksum'],
+      checksRdb: config.values.rdbchecksum,
       newPreamble: (totalBytes) => this.newPreamble(totalBytes),
       log: (level, message) => this.log(level, message),
       micros: () => clock.micros(),
@@ -118,9 +120,11 @@ export class AofSource implements LoadSource {
     return this.isExact ? this.load.positions.position : undefined;
   }
 
-  /** The digests of the files, if loading them is certain to give the same data again. */
+  /** The digests of the files. They are exact if loading them is certain to give the same data again. */
   get digests(): Digests {
-    return this.isExact ? this.load.positions.digests : new Map();
+    const { digests } = this.load.positions;
+    for (const digest of digests.values()) digest.isExact = this.isExact;
+    return digests;
   }
 
   private get isExact(): boolean {

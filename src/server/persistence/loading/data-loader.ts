@@ -210,6 +210,7 @@ export class DataLoader implements LoadingApi {
     const { appenddirname, appendfilename, dir } = config.values;
     const store = new ManifestStore(files, dir, appenddirname, appendfilename);
     try {
+      if (upgrades && config.values['aof-checksum']) store.verify();
       const manifest = upgrades ? store.finishSwitch(store.load()) : store.load();
       const changedMs = store.changedMs(manifest);
       if (!upgrades || !store.needsUpgrade(manifest)) {

@@ -1,0 +1,109 @@
+/**
+ * Digests a file of the AOF while it is read, and compares it with its checksums. To its reader, the file
+ * seems to end where damage begins, so no damaged command is executed. Methods throw the disk's errors.
+ */
+import { BLOCK_BYTES, FileDigest, readRange } from './file-digest.js';
+import { type Mismatch, MismatchSearch } from './mismatch.js';
+import type { ReadAt } from './reader.js';
+import type { Sums } from './sums-file.js';
+import { findZeroSector, sizeBeforeZeros } from './zeros.js';
+
+export class FileVerifier {
+  /** The first damage that has been found so far. */
+  damage: Mismatch | undefined = undefined;
+  private edit: Mismatch | undefined = undefined;
+  private readonly digest: FileDigest;
+  /** Without a tail of zeros. */
+  private readonly size: number;
+  /** The checksums, while the file has matched them and has not reached their end. */
+  private pending: Sums | undefined;
+  /** Their marks, if none is missing. */
+  private readonly marks: readonly number[];
+  private verified = 0;
+
+  /** @param isRdb whether the file begins with RDB data, which may end with zeros */
+  constructor(
+    private readonly source: ReadAt,
+    size: number,
+    isRdb: boolean,
+    private readonly sums: Sums | undefined,
+  ) {
+    this.digest = new FileDigest(sums?.blockBytes);
+    this.size = isRdb ? size : sizeBeforeZeros(source, size);
+    this.pending = sums?.size === 0 ? undefined : sums;
+    this.marks = sums?.marks.includes(undefined) === false ? (sums.marks as number[]) : [];
+    if (sums !== undefined && this.size < sums.syncedSize && size >= sums.syncedSize)
+      this.damage = { kind: 'damage', from: this.size, to: size };
+  }
+
+  readonly read: ReadAt = (buf, off, len, position) => {
+    const { digest } = this;
+    this.readUpTo(position);
+    const end = position + this.source(buf, off, len, position);
+    const last = Math.min(end, this.size);
+    if (last > digest.size && digest.size >= position)
+      this.take(buf.subarray(off + digest.size - position, off + last - position));
+    if (this.pending !== undefined) this.readUpTo(Math.ceil(end / BLOCK_BYTES) * BLOCK_BYTES);
+    return Math.max(0, Math.min(end, this.damage?.from ?? end) - position);
+  };
+
+  /** Verifies what has not been read. @returns a warning, if a part is in doubt but not known to be damaged */
+  finish(name: string): string | undefined {
+    const { size, source, sums } = this;
+    if (sums === undefined) return undefined;
+    if (this.pending !== undefined) this.readUpTo(sums.size);
+    this.explain();
+    if (this.damage !== undefined) return undefined;
+    if (this.edit !== undefined) {
+      const { from, to } = this.edit;
+      return (
+        `The AOF file ${name} has been truncated, edited or replaced: it has ${size} bytes, and had ` +
+        `${sums.size}. Its checksums cannot verify the ${to - from} bytes from offset ${from}.`
+      );
+    }
+    const zeros = findZeroSector(source, sums.size, size);
+    if (zeros === undefined) return undefined;
+    return (
+      `The AOF file ${name} has a sector of zeros at offset ${zeros}, which no checksum covers. ` +
+      'Unless a value has such zeros, a power failure has damaged it.'
+    );
+  }
+
+  /** The digest of the file's first `size` bytes. */
+  digestOf(size: number): FileDigest {
+    return this.digest.resized(this.source, size);
+  }
+
+  private readUpTo(end: number): void {
+    readRange(this.source, this.digest.size, Math.min(end, this.size), (bytes) => this.take(bytes));
+  }
+
+  private take(bytes: Uint8Array): void {
+    const { digest, pending } = this;
+    const covered = pending === undefined ? 0 : pending.size - digest.size;
+    if (pending !== undefined && !this.matches(bytes.subarray(0, covered), pending)) this.explain();
+    digest.update(bytes, covered);
+  }
+
+  private matches(bytes: Uint8Array, sums: Sums): boolean {
+    const { digest } = this;
+    const first = digest.marks.length;
+    digest.updateExpecting(bytes, this.marks);
+    for (let i = first; i < digest.marks.length; i++) {
+      if (sums.marks[i] === digest.marks[i]) this.verified = (i + 1) * sums.blockBytes;
+      else if (sums.marks[i] !== undefined) return false;
+    }
+    if (digest.size < sums.size) return true;
+    if (this.verified < sums.size && digest.crc !== sums.crc) return false;
+    this.pending = undefined;
+    return true;
+  }
+
+  private explain(): void {
+    if (this.pending === undefined) return;
+    const found = new MismatchSearch(this.source, this.size, this.pending).explain(this.verified);
+    this.pending = undefined;
+    if (found.kind === 'damage') this.damage = found;
+    else this.edit = found;
+  }
+}
