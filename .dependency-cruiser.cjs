@@ -332,8 +332,9 @@ module.exports = {
       to: {
         dependencyTypes: ['npm-dev'],
         // @types packages are needed to compile only; import type is all they can give.
-        // The build copies the stemmers, msgpackr, pickleparser, re2js and uPlot into dist.
-        pathNot: '^node_modules/(@types|@orama/stemmers|msgpackr|pickleparser|re2js|uplot)/',
+        // The build copies the others into dist.
+        pathNot:
+          '^node_modules/(@types|@orama/stemmers|cross-spawn|double-metaphone|msgpackr|pickleparser|pino|porter2|re2js|uplot|xxhashjs)/',
       },
     },
     {

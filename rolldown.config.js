@@ -1,13 +1,14 @@
 /**
  * Bundles the transpiled sources (build) into dist. Startup then reads a few files instead of hundreds, which
- * cuts the time to the first PONG by a third. Dependencies are not bundled.
+ * cuts the time to the first PONG by a third.
  *
  * To add an entry point of the library, list it in INPUTS, which gives dist/NAME.cjs, or add an `entry` for
  * an ES module. Then add it to `exports` and `typesVersions` in package.json.
  */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, readFileSync } from 'node:fs';
-import { isAbsolute, join, resolve } from 'node:path';
+import { chmodSync, readdirSync, readFileSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
+import { isAbsolute, join, relative, resolve } from 'node:path';
 import { defineConfig } from 'rolldown';
 import { minifySync } from 'rolldown/utils';
 import {
@@ -25,37 +26,53 @@ import {
   SOURCE_MAP_OPTIONS,
   sourceMaps,
 } from './scripts/source-maps.mjs';
+import { ID, knownId, sealed, standIns } from './scripts/upgrade-plugins.mjs';
 
-const STEMMERS = '@orama/stemmers';
-/** The packages whose code is bundled, because they take several times as much space when they are installed. */
-const BUNDLED = [STEMMERS, 're2js'];
-const isPackage = (id) =>
-  !/^[.\0]/.test(id) && !isAbsolute(id) && !BUNDLED.some((name) => id.startsWith(name));
+const isPackage = (id) => !/^[.\0]/.test(id) && !isAbsolute(id);
+/** The folder and the name of the package that a bundled or embedded file belongs to. */
+const PACKAGE_FILE = /^(?:\0embedded:)?(.*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+))/;
+const packageOf = (id) => (isAbsolute(id) ? PACKAGE_FILE.exec(relative('.', id))?.[2] : undefined);
 
-/** The licenses of the packages that are copied into dist. */
-const LICENSES = {
-  'msgpackr.LICENSE.md': 'node_modules/msgpackr/LICENSE',
-  'orama-stemmers.LICENSE.md': `node_modules/${STEMMERS}/LICENSE.md`,
-  'pickleparser.LICENSE.md': 'node_modules/pickleparser/LICENSE',
-  're2js.LICENSE.md': 'node_modules/re2js/LICENSE',
-  'uplot.LICENSE.md': 'node_modules/uplot/LICENSE',
-};
-
+/** Collects the licenses of the packages that are copied into dist. */
 const licenses = {
   name: 'licenses',
   generateBundle() {
-    for (const [fileName, path] of Object.entries(LICENSES))
-      this.emitFile({ type: 'asset', fileName, source: readFileSync(path) });
+    const paths = [...this.getModuleIds()].map((id) => (isAbsolute(id) ? relative('.', id) : id));
+    const folders = new Set(paths.flatMap((path) => PACKAGE_FILE.exec(path)?.[1] ?? []));
+    const sections = [...folders].sort().map((folder) => {
+      const read = (file) => readFileSync(join(folder, file), 'utf8');
+      const { author, license, name, version } = JSON.parse(read('package.json'));
+      const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
+      const text = file ? read(file) : `By ${author.name ?? author}, under the ${license} license.`;
+      return `# ${name} ${version}\n\n${text.trim()}\n`;
+    });
+    this.emitFile({ type: 'asset', fileName: 'LICENSES.txt', source: sections.join('\n') });
   },
 };
 
-/** Minifies the chunks of the bundled packages, which have next to no code of respd, and no map. */
+/** A code-splitting group: each package has its own chunk. */
+const packageChunks = {
+  debugName: 'packages',
+  name: (id) => packageOf(id)?.replace(/^@?/, 'npm-').replace(/\W/g, '-'),
+  priority: 1,
+};
+
+/** Leaves out pino's transports, which respd does not use. Turbopack fails on the way that they start a thread. */
+const noPinoTransports = {
+  name: 'no-pino-transports',
+  load: {
+    filter: { id: /pino[\\/]lib[\\/]transport\.js$/ },
+    handler: () => 'module.exports = {};',
+  },
+};
+
+/** Minifies the chunks of the bundled packages, which need no map. */
 const minifiedPackages = {
   name: 'minified-packages',
   generateBundle(_options, bundle) {
-    const isBundled = (id) => BUNDLED.some((name) => id.includes(join('node_modules', name)));
-    for (const chunk of chunksOf(bundle).filter(({ moduleIds }) => moduleIds.some(isBundled))) {
-      chunk.code = minifySync(chunk.fileName, chunk.code, { compress: false }).code;
+    for (const chunk of chunksOf(bundle).filter(({ moduleIds }) => moduleIds.some(packageOf))) {
+      const options = { compress: false, mangle: { keepNames: true } };
+      chunk.code = minifySync(chunk.fileName, chunk.code, options).code;
       delete bundle[`${chunk.fileName}.map`];
     }
   },
@@ -108,15 +125,19 @@ const INPUTS = {
 
 /**
  * The server is bundled as CommonJS, the only format that every Node.js 20 can load synchronously on
- * demand. The code that every server needs goes into one file, server.cjs.
+ * demand. The code that every server needs goes into one chunk, `server`. Packages are bundled too,
+ * because node_modules may have changed by the time that a server first needs one.
  */
 const server = {
   input: INPUTS,
-  external: isPackage,
+  external: (id) => isBuiltin(id),
   platform: 'node',
+  // Removes the AMD branch of a package, which webpack would take for an export of the whole chunk.
+  transform: { define: { 'typeof define': '"undefined"' } },
   checks: { pluginTimings: false },
   plugins: [
     sourceMaps,
+    noPinoTransports,
     embedded,
     onDemand,
     constantImports,
@@ -124,6 +145,8 @@ const server = {
     licenses,
     minifiedPackages,
     asciiOnly,
+    sealed,
+    standIns,
     cachedCode,
   ],
   output: {
@@ -134,8 +157,8 @@ const server = {
     cleanDir: true,
     comments: false,
     entryFileNames: '[name].cjs',
-    chunkFileNames: '[name].cjs',
-    codeSplitting: { groups: [chunkFrom(resolve('build/app/server.js'), 'server')] },
+    chunkFileNames: `[name]-${ID}.cjs`,
+    codeSplitting: { groups: [packageChunks, chunkFrom(resolve('build/app/server.js'), 'server')] },
   },
 };
 
@@ -183,7 +206,7 @@ const entry = (name, source, fileOf = () => 'index.cjs') => ({
   input: { [name]: `build/${source}` },
   external: isPackage,
   platform: 'node',
-  plugins: [sourceMaps, fromCommonJs(fileOf), executable],
+  plugins: [sourceMaps, fromCommonJs(fileOf), knownId, executable],
   output: { ...SOURCE_MAP_OPTIONS, dir: 'dist', format: 'esm', cleanDir: false, comments: false },
 });
 
@@ -221,7 +244,7 @@ export default defineConfig([
   // This step empties dist.
   server,
   client,
-  apart('preload', { preload: 'build/cli/preload.js' }),
+  apart('preload', { preload: 'build/cli/preload.js' }, [knownId]),
   entry('main', 'main.js', (path) => MAIN_IMPORTS[path]),
   entry('index', 'index.js'),
   unmapped(entry('vitest', 'runners/vitest.js', () => 'runners.cjs')),

@@ -8,6 +8,7 @@ import { relative } from 'node:path';
 import { RolldownMagicString } from 'rolldown';
 import { embeddedFile, embeddedFolder } from '../build/platform/embedded.js';
 import { chunksOf, replaceInChunk } from './source-maps.mjs';
+import { ID } from './upgrade-plugins.mjs';
 
 const NAMED_IMPORT = /^(import|export) \{([^}]*)\} from ['"](\.[^'"]*)['"];$/gm;
 const AWAITED_IMPORT = /await import\(['"](\.[^'"]*)['"]\)/g;
@@ -18,7 +19,7 @@ const STUBBED_IMPORT = /(?<=^let \w+ = )require\(("node:(?:child_process|crypto|
 /** The prefixes of generated modules' IDs. */
 const PACKAGE = '\0package:';
 const EMBEDDED = '\0embedded:';
-const LOADER = 'chunk-loader.cjs';
+const LOADER = `chunk-loader-${ID}.cjs`;
 /** The module of each lazily loaded chunk, by chunk name. */
 const sources = new Map();
 
@@ -126,7 +127,7 @@ export function ownRegistry(inputs) {
     name: 'own-registry',
     outputOptions: (options) => ({
       ...options,
-      entryFileNames: ({ name }) => (name in inputs ? '[name]-entry.cjs' : '[name].cjs'),
+      entryFileNames: ({ name }) => `[name]${name in inputs ? '-entry' : ''}-${ID}.cjs`,
     }),
     generateBundle(_options, bundle) {
       const emit = (fileName, source) => this.emitFile({ type: 'asset', fileName, source });
@@ -145,7 +146,7 @@ export function ownRegistry(inputs) {
         chunk.code = chunk.code
           .replace('\n', ' module.exports = (function (module, exports, $load) {\n')
           .replace(/(\n\/\/# sourceMappingURL=.*)?$/, '\n});$1');
-        if (!chunk.fileName.endsWith('-entry.cjs')) continue;
+        if (!chunk.fileName.endsWith(`-entry-${ID}.cjs`)) continue;
         const names = chunk.exports.filter((name) => name !== 'default');
         const lines = [
           '"use strict";',
@@ -156,11 +157,9 @@ export function ownRegistry(inputs) {
           // Node.js reads the names for `import { … }` from this statement.
           `0 && (module.exports = { ${names.join(', ')} });\n`,
         ];
-        if (`${chunk.name}.cjs` in bundle)
-          this.error(`A chunk has the name of the input ${chunk.name}`);
         emit(`${chunk.name}.cjs`, lines.join('\n'));
       }
-      emit(LOADER, readFileSync(new URL(LOADER, import.meta.url)));
+      emit(LOADER, readFileSync(new URL('chunk-loader.cjs', import.meta.url), 'utf8'));
     },
   };
 }

@@ -1,10 +1,12 @@
-/** Build step: starts a server once and writes V8's code cache for server.cjs (src/platform/code-cache.ts). */
+/** Build step: starts a server once and writes V8's code cache for its chunk (src/platform/code-cache.ts). */
+import { readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { writeCache } from '../build/platform/code-cache.js';
 
 const require = createRequire(import.meta.url);
+const chunk = readdirSync('dist').find((name) => /^server-\w+\.cjs$/.test(name));
 
-await writeCache(require.resolve('../dist/server.cjs'), async () => {
+await writeCache(require.resolve(`../dist/${chunk}`), async () => {
   try {
     const server = await require('../dist/index.cjs').createServer({ data: { key: 'value' } });
     await server.close();

@@ -7,9 +7,17 @@
  * keeps the result, so a server still gets the chunks of its own copy of respd after the host has cleared
  * its module registry, as `jest.resetModules()` does. A copy that is loaded afterwards has a new instance
  * of this module, and so its own chunks.
+ *
+ * The package may be deleted or upgraded while a server runs. A chunk's name contains the ID of its build
+ * (upgrade-plugins.mjs), so its file is then missing or incomplete, but never that of another build. Such a
+ * chunk comes from a compressed archive, which is read at startup. An open descriptor would not do, because
+ * `cp` overwrites a file in place.
  */
 const modules = new Map();
 const hasRequire = canRequire();
+const archive = readArchive();
+/** A WeakRef to the decompressed archive, which takes megabytes. */
+let unpacked;
 
 /** @param read returns the chunk's function, with a `require` call that bundlers can follow */
 function loadChunk(name, read) {
@@ -19,7 +27,7 @@ function loadChunk(name, read) {
     // Registered first, because chunks may import each other.
     modules.set(name, loaded);
     try {
-      withRequire(() => read()(loaded, loaded.exports, loadChunk));
+      withRequire(() => functionOf(name, read)(loaded, loaded.exports, loadChunk));
     } catch (error) {
       modules.delete(name);
       throw error;
@@ -41,6 +49,61 @@ loadChunk.builtin = (name, read) => {
   }
   return modules.get(name).exports;
 };
+
+function functionOf(name, read) {
+  let cause;
+  try {
+    const chunk = read();
+    if (typeof chunk === 'function') return chunk;
+  } catch (error) {
+    cause = error;
+  }
+  try {
+    return fromArchive(name);
+  } catch {
+    const advice = 'If its package was changed or removed, reinstall it and restart the server.';
+    throw new Error(`respd can't load its file ${name}. ${advice}`, { cause });
+  }
+}
+
+function readArchive() {
+  try {
+    const fs = process.getBuiltinModule?.('node:fs') ?? require('node:fs');
+    return fs.readFileSync(`${__dirname}/chunks-BUILD_ID.br`);
+  } catch {
+    // Another bundler has moved this code, and has put the chunks into its own output.
+    return undefined;
+  }
+}
+
+function fromArchive(name) {
+  const zlib = loadChunk.builtin('node:zlib', () => require('node:zlib'));
+  const path = loadChunk.builtin('node:path', () => require('node:path'));
+  const loader = loadChunk.builtin('node:module', () => require('node:module'));
+  const bytes = unpacked?.deref() ?? zlib.brotliDecompressSync(archive);
+  unpacked = new WeakRef(bytes);
+  const first = bytes.indexOf('\n') + 1;
+  const [start, end] = JSON.parse(bytes.toString('latin1', 0, first))[name];
+  const source = bytes.toString('latin1', first + start, first + end);
+  const file = path.join(path.dirname(__filename), name);
+  // The chunks that this one imports come from the archive too.
+  const builtinOnly = (id) => (loader.isBuiltin(id) ? loader.createRequire(file)(id) : undefined);
+  const chunk = {};
+  evaluate(`(function (module, require, __filename) {${source}\n})`, file)(
+    chunk,
+    builtinOnly,
+    file,
+  );
+  return chunk.exports;
+}
+
+/** Runs code with the globals of this module. Only `eval` reaches those of a sandbox such as Jest's. */
+function evaluate(code, filename) {
+  const vm = loadChunk.builtin('node:vm', () => require('node:vm'));
+  if (vm.runInThisContext('Object') === Object) return vm.runInThisContext(code, { filename });
+  // biome-ignore lint/security/noGlobalEval: the code is respd's own
+  return globalThis.eval(`${code}\n//# sourceURL=${filename}`);
+}
 
 function canRequire() {
   try {

@@ -17,6 +17,8 @@ import { IS_NODE, isDebuggerRequested } from './runtime.js';
 
 const HEAD = '(function (exports, require, module, __filename, __dirname) {';
 const DIGEST_BYTES = 20;
+/** The build fills in its ID (scripts/upgrade-plugins.mjs). */
+const SERVER_CHUNK = 'server-BUILD_ID.cjs';
 
 /**
  * Loads the server's bundle, in a thread that belongs to respd. The build's cache fits only the Node.js version
@@ -26,7 +28,7 @@ const DIGEST_BYTES = 20;
 export function preloadServer(): void {
   // Node.js and debuggers find a source map only for a file that Node.js has loaded itself.
   if (!IS_NODE || process.sourceMapsEnabled || isDebuggerRequested()) return;
-  if (loadCached(builtFile('server.cjs'))) return;
+  if (loadCached(builtFile(SERVER_CHUNK))) return;
   const newer = Module as { enableCompileCache?(folder: string): void };
   newer.enableCompileCache?.(builtFile('../node_modules/.cache/respd'));
 }
@@ -65,7 +67,9 @@ function load(filename: string, source: Buffer, cachedData: Buffer | undefined):
   // Concatenated as bytes. As strings, the source would be in memory twice.
   const code = Buffer.concat([Buffer.from(HEAD), source, Buffer.from('\n})')]);
   // The cache stores the script's name. A full path would put the build's directory into stack traces.
-  const script = new Script(code.toString('latin1'), { filename: basename(filename), cachedData });
+  // The name is copied, because V8 would store a substring together with the whole path.
+  const name = Buffer.from(basename(filename)).toString();
+  const script = new Script(code.toString('latin1'), { filename: name, cachedData });
   const require = createRequire(filename);
   const module = new Module(filename);
   require.cache[filename] = module;

@@ -1,7 +1,7 @@
 /**
  * Stack traces that name the TypeScript source instead of the bundle:
  *
- *     at Executor.run (/opt/respd/dist/server.cjs:43978:12)  ->  at Executor.run (src/server/….ts:120)
+ *     at Executor.run (/opt/respd/dist/server-….cjs:43978:12)  ->  at Executor.run (src/server/….ts:120)
  *
  * The build writes a source map beside each file of the bundle (scripts/source-maps.mjs). A map is read
  * only when a stack trace is printed, and only the printed text is rewritten. Error.prepareStackTrace is

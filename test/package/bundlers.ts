@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
 import { folder, ROOT, run, TARBALL, write } from './project.js';
+import { CHANGES, featuresAfter, installInto } from './upgraded.js';
 
 const opened = new Opened();
 const HOME = join(folder, 'bundlers');
@@ -49,6 +50,15 @@ describe('bundlers and hosts:', () => {
       }, 120_000);`,
     );
     run('npx', 'jest', 'bundlers/reset');
+  });
+
+  test.each(CHANGES)('every feature works under Jest with the package %s', (change) => {
+    const warnings = featuresAfter(change, installInto(opened.folder()));
+    write(
+      'bundlers/upgrade.test.js',
+      `test('upgrade', async () => expect(await ${warnings}).toEqual([]), 120_000);`,
+    );
+    run('npx', 'jest', 'bundlers/upgrade');
   });
 
   test('a server survives vi.resetModules() and an emptied require.cache', () => {
@@ -97,7 +107,7 @@ describe('bundlers and hosts:', () => {
     expect(runAlone('vite', 'import.mjs')).toBe(NO_WARNINGS);
   });
 
-  test('Next.js bundles it into a route handler', () => {
+  test.each(['--turbopack', '--webpack'])('Next.js %s bundles it into a route handler', (flag) => {
     write('bundlers/next/package.json', '{"private": true}');
     const config = JSON.stringify({ turbopack: { root: folder } });
     write('bundlers/next/next.config.mjs', `export default ${config};`);
@@ -107,7 +117,14 @@ describe('bundlers and hosts:', () => {
       `${IMPORTS.replace('./', '../../../')}export const dynamic = 'force-static';
       export const GET = async () => Response.json((await everyFeature(respd)).warnings);`,
     );
-    run('env', 'NEXT_TELEMETRY_DISABLED=1', 'node_modules/.bin/next', 'build', 'bundlers/next');
+    run(
+      'env',
+      'NEXT_TELEMETRY_DISABLED=1',
+      'node_modules/.bin/next',
+      'build',
+      flag,
+      'bundlers/next',
+    );
     expect(readFileSync(join(HOME, 'next/.next/server/app/features.body'), 'utf8')).toBe('[]');
   });
 

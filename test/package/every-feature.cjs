@@ -11,6 +11,9 @@ const net = process.getBuiltinModule('node:net');
 const os = process.getBuiltinModule('node:os');
 const tls = process.getBuiltinModule('node:tls');
 
+const { bun, deno, node } = process.versions;
+const HAS_IO_THREADS = !bun && !deno && Number(node.split('.')[0]) >= 26;
+
 /** Inline commands that write, in order. */
 const WRITES = [
   'BF.ADD bloom a',
@@ -85,6 +88,13 @@ async function get({ httpPort }, path) {
   return `${response.statusCode} ${Buffer.concat(await response.toArray())}`;
 }
 
+async function write(server, between = () => {}) {
+  for (const command of WRITES) {
+    between();
+    match(`${await send(server, command)}${command}`, /^[^-]/);
+  }
+}
+
 async function read(server) {
   for (const [command, wanted] of READS) {
     match(await send(server, command), wanted);
@@ -136,14 +146,11 @@ module.exports = async function everyFeature(respd, between = () => {}) {
         ...files,
         'repl-diskless-sync': false,
         'http-port': 'any',
-        'io-threads': Number(process.versions.node.split('.')[0]) >= 26 ? 2 : 1,
+        'io-threads': HAS_IO_THREADS ? 2 : 1,
         log: { warning: (text) => warnings.push(text) },
       }),
     );
-    for (const command of WRITES) {
-      between();
-      match(`${await send(server, command)}${command}`, /^[^-]/);
-    }
+    await write(server, between);
     between();
     await read(server);
     match(await get(server, '/'), /^200 <!doctype html>/i);
@@ -161,3 +168,4 @@ module.exports = async function everyFeature(respd, between = () => {}) {
     fs.rmSync(dir, { recursive: true, force: true });
   }
 };
+Object.assign(module.exports, { read, write });

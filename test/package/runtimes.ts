@@ -1,6 +1,10 @@
 /** The package on Bun and Deno. */
 import { beforeAll, describe, expect, test } from 'vitest';
+import { Opened } from '../support/opened.js';
 import { run, write } from './project.js';
+import { CHANGES, featuresAfter, installInto } from './upgraded.js';
+
+const opened = new Opened();
 
 describe.each([
   ['bun', '1.5.0', ''],
@@ -34,6 +38,12 @@ describe.each([
     process.exit();`,
     );
     expect(runFile('runtime.mjs')).toBe('OK OK\n');
+  });
+
+  test.each(CHANGES)('every feature works with the package %s', (change) => {
+    const warnings = featuresAfter(change, installInto(opened.folder()));
+    write('upgrade.cjs', `${warnings}.then(console.log);`);
+    expect(runFile('upgrade.cjs')).toBe('[]\n');
   });
 
   test('a server accepts again after the process has run out of descriptors', () => {

@@ -47,7 +47,7 @@ function sourceLine(file: string, line: number): string {
 /** The source lines that a stack trace names, innermost first. Fails if a frame names the bundle. */
 function linesOf(output: string): string[] {
   expect(output).not.toContain(ROOT);
-  expect(output).not.toMatch(/ {4}at .*(?:server\.cjs|dist\/)/);
+  expect(output).not.toMatch(/ {4}at .*(?:server-\w+\.cjs|dist\/)/);
   const frames = [...output.matchAll(/ {4}at .*?\b(src\/[\w/-]+\.ts):(\d+)/g)];
   return frames.map(([, file, line]) => sourceLine(file!, Number(line)));
 }
@@ -57,7 +57,7 @@ describe('source maps', () => {
     const files = readdirSync(PACKAGE, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name));
-    expect(files).toContain(join(PACKAGE, 'dist/server.cjs.cache'));
+    expect(files).toContainEqual(expect.stringMatching(/dist\/server-\w+\.cjs\.cache$/));
     expect(files.filter((file) => readFileSync(file).includes(join(ROOT, 'dist')))).toEqual([]);
     for (const file of files.filter((name) => name.endsWith('.map'))) {
       expect(readFileSync(file, 'utf8')).not.toContain(ROOT);

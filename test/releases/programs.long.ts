@@ -2,7 +2,7 @@
  * Uses of earlier releases that their own tests do not cover. Each release is built from git history. A
  * program runs on it first, which shows that it worked there, and then on today's package.
  */
-import { writeFileSync } from 'node:fs';
+import { cpSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { distFile } from '../support/dist.js';
@@ -102,6 +102,33 @@ describe.each(RELEASES)('release $version', ({ commit, version }) => {
       counts.push(node(distFile('main.js'), 'run', ...args, ...increment));
     expect(counts.map(Number)).toEqual([1, 2, 3, 4]);
   });
+
+  test.each(['copied', 'installed'])(
+    "it saves after today's package is %s over it",
+    async (how) => {
+      const root = opened.folder();
+      const dist = join(root, 'dist');
+      cpSync(path('dist'), dist, { recursive: true });
+      for (const name of ['package.json', 'node_modules'])
+        symlinkSync(path(name), join(root, name));
+      const command = [process.execPath, join(dist, 'main.js')];
+      const [client, server] = await opened.process(ServerProcess.other(command, opened.folder()));
+      if (how === 'installed') rmSync(dist, { recursive: true });
+      cpSync(distFile(''), dist, { recursive: true });
+      for (const line of ['SETRANGE a 20000000 x', 'BITCOUNT a', 'BGSAVE'])
+        expect(await ask(client, line)).not.toMatch(/^-/);
+      await server.logs(/Background saving terminated with success/);
+      await ask(client, 'CONFIG SET appendonly yes');
+      await server.logs(/AOF rewrite finished successfully/);
+      const reply = await ask(client, 'JSON.SET doc $ 1');
+      expect(reply).toMatch(how === 'copied' ? /^\+OK/ : /^(\+OK|-ERR)/);
+      expect(await server.kill('SIGTERM')).toEqual({ code: 0, signal: null });
+      expect(await repliesOf(ServerProcess.respd(server.dir), ['STRLEN a', 'EXISTS doc'])).toEqual([
+        ':20000001',
+        reply === '+OK' ? ':1' : ':0',
+      ]);
+    },
+  );
 
   const peers = ['VALKEY_SERVER', 'REDIS_7_2_SERVER'] as const;
   test.skipIf(lacksSuccessors(peers)).each(peers)(

@@ -3,11 +3,13 @@ import { existsSync } from 'node:fs';
 import { builtFile } from '../../platform/built-file.js';
 import { type CreateServerOptions, expect, expectOptions } from '../own-options.js';
 
-/** @throws Error if another bundler has moved respd's code */
+/** @throws Error if another bundler has moved respd's code, or the package is gone */
 export function hostProgram(): string {
   const file = builtFile('respd-host.js');
   if (existsSync(file)) return file;
-  throw new Error(`${file} is missing. If respd is bundled, mark it as an external package.`);
+  throw new Error(
+    `${file} is missing. If respd is bundled, mark it as an external package. If it was removed, reinstall it.`,
+  );
 }
 
 /** The caller's preloads, such as a test setup, must not run in the host. Yarn PnP cannot do without its own. */

@@ -8,7 +8,7 @@
  *
  *     server                      shell              child
  *       |<------ pid 4711 ----------|                  |  waits
- *       |------- go -----------------------------------|  becomes the worker
+ *       |------- path of Node.js ----------------------|  becomes the worker
  *       |======= script ===============================|
  *       |<------ ready --------------------------------|
  *       |======= frames ===============================|
@@ -30,7 +30,7 @@ import {
   WORKER_FOLDER,
   type WorkerEvents,
   type WorkerProcess,
-  workerCommand,
+  workerArguments,
   workerEnvironment,
   workerScript,
 } from './worker-process.js';
@@ -40,13 +40,13 @@ const GONE = 77;
 /** A shell reports death by a signal as this plus the signal number. */
 const SIGNALLED = 128;
 /**
- * File descriptor 3 carries the "go" line, and 4 is the workers' stdin. A worker's stderr goes to stdout, so
+ * File descriptor 3 carries the path of Node.js, and 4 is the workers' stdin. A worker's stderr goes to stdout, so
  * that it arrives before the "end" line, which the empty `echo` keeps on a line of its own.
  */
 const SCRIPT = `
 exec 4<&0
 while :; do
-  ( read -r go <&3 || exit ${GONE}; exec "$@" <&4 2>&1 3<&- 4<&- ) &
+  ( IFS= read -r node <&3 || exit ${GONE}; exec "$node" "$@" <&4 2>&1 3<&- 4<&- ) &
   echo "pid $!"
   wait $!
   s=$?
@@ -72,7 +72,7 @@ export class LauncherShell {
   static start(path: string): LauncherShell | undefined {
     let shell: ChildProcess;
     try {
-      shell = spawn(path, ['-c', SCRIPT, 'respd-launcher', ...workerCommand()], {
+      shell = spawn(path, ['-c', SCRIPT, 'respd-launcher', ...workerArguments()], {
         stdio: ['pipe', 'pipe', 'ignore', 'pipe'],
         env: workerEnvironment(),
         cwd: WORKER_FOLDER,
@@ -104,13 +104,13 @@ export class LauncherShell {
   }
 
   /** Starts a worker. Requires `isReady`. */
-  launch(events: WorkerEvents): WorkerProcess {
+  launch(node: string, events: WorkerEvents): WorkerProcess {
     const pid = this.waiting;
     this.waiting = 0;
     this.running = events;
     this.answer = undefined;
     this.stderr = '';
-    this.commands.write('go\n');
+    this.commands.write(`${node}\n`);
     this.input.write(workerScript());
     return { pid, input: this.input, kill: () => this.kill(pid) };
   }

@@ -3,6 +3,7 @@
  * that was started before it grew. supervised-worker.ts handles their failures.
  */
 import { LauncherShell } from './launcher-shell.js';
+import { nodeProgram } from './node-program.js';
 import { SupervisedWorker, type SupervisionParts } from './supervised-worker.js';
 import {
   spawnWorker,
@@ -26,9 +27,7 @@ export class ProcessLauncher implements WorkerLauncher {
 
   launch(events: WorkerEvents): WorkerProcess {
     this.mayPrepare = true;
-    const { shell } = this;
-    const launch = shell?.isReady ? shell.launch.bind(shell) : spawnWorker;
-    return new SupervisedWorker(launch, events, this.parts);
+    return new SupervisedWorker((watched) => this.start(watched), events, this.parts);
   }
 
   prepare(): void {
@@ -42,5 +41,14 @@ export class ProcessLauncher implements WorkerLauncher {
   stop(): void {
     this.shell?.close();
     this.shell = undefined;
+  }
+
+  private start(events: WorkerEvents): WorkerProcess | undefined {
+    const node = nodeProgram();
+    if (node === undefined) {
+      events.onFailed(`${process.execPath} was removed or replaced, so restart the server`);
+      return undefined;
+    }
+    return this.shell?.isReady ? this.shell.launch(node, events) : spawnWorker(node, events);
   }
 }

@@ -87,10 +87,10 @@ export function workerScript(): string {
   return embeddedFile('build/workers/snapshot.cjs');
 }
 
-/** The worker's command line. */
-export function workerCommand(): readonly [string, ...string[]] {
+/** The arguments for the worker's Node.js. */
+export function workerArguments(): string[] {
   const length = String(Buffer.byteLength(workerScript()));
-  return [process.execPath, ...NODE_OPTIONS, '-e', BOOTSTRAP, length];
+  return [...NODE_OPTIONS, '-e', BOOTSTRAP, length];
 }
 
 export function workerEnvironment(): NodeJS.ProcessEnv {
@@ -103,11 +103,10 @@ export function workerEnvironment(): NodeJS.ProcessEnv {
 }
 
 /** Starts a worker as a child of the server. */
-export function spawnWorker(events: WorkerEvents): WorkerProcess | undefined {
-  const [node, ...args] = workerCommand();
+export function spawnWorker(node: string, events: WorkerEvents): WorkerProcess | undefined {
   let child: ChildProcess;
   try {
-    child = spawn(node, args, {
+    child = spawn(node, workerArguments(), {
       stdio: 'pipe',
       env: workerEnvironment(),
       cwd: WORKER_FOLDER,

@@ -1,0 +1,31 @@
+/**
+ * Finds the Node.js that runs snapshot workers. An upgrade may remove or replace the server's own while it
+ * runs. The new file is never started: it may be half written, or a version that respd does not support.
+ */
+import { realpathSync, statSync } from 'node:fs';
+import { IS_NODE } from '../../platform/runtime.js';
+
+const original = { path: process.execPath, identity: identityOf(process.execPath) };
+
+/** @returns undefined if the server's Node.js can no longer be started */
+export function nodeProgram(): string | undefined {
+  const path = process.execPath;
+  // A host program may have assigned another path.
+  if (path !== original.path || identityOf(path) === original.identity) return path;
+  if (!IS_NODE || process.platform !== 'linux') return undefined;
+  try {
+    // This link works even if the file is deleted. For the launcher shell, "self" would be the shell.
+    return `${realpathSync('/proc/self')}/exe`;
+  } catch {
+    return undefined;
+  }
+}
+
+function identityOf(path: string): string | undefined {
+  try {
+    const { ino, mtimeMs, size } = statSync(path);
+    return `${ino} ${size} ${mtimeMs}`;
+  } catch {
+    return undefined;
+  }
+}
