@@ -113,7 +113,9 @@ export class AofLoad {
 
   /** Bytes read so far, across all files. */
   get bytesRead(): number {
-    return this.passed + (this.reader?.offset ?? 0);
+    const { passed, reader } = this;
+    // This runs for each command, and is slower with `?.`.
+    return reader === undefined ? passed : passed + reader.offset;
   }
 
   step(): LoadStep {

@@ -43,7 +43,8 @@ export type AofVerdict =
     }
   | { readonly kind: 'unreadable'; readonly offset: number; readonly error: unknown };
 
-const BLOCK_BYTES = 1024 * 1024;
+/** Small enough to stay in the CPU's cache between reading, verifying and parsing. */
+const BLOCK_BYTES = 256 * 1024;
 /** Up to this size the buffer only doubles, so that large commands leave little garbage. */
 const KEPT_BYTES = 32 * 1024 * 1024;
 /** Limits of a batch: commands, and approximate number of arguments. */
