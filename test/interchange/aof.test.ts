@@ -58,6 +58,17 @@ describeWithRedis('data directories shared by respd and redis-server', () => {
     },
   );
 
+  it('respd and Redis take turns at appending to one incr file, whose checksums stay valid', async () => {
+    const dir = opened.folder();
+    const { redis, respd } = ServerProcess;
+    for (const [i, start] of [respd, redis, respd, redis, respd].entries()) {
+      const [client, server] = await opened.process(start(dir, ...AOF));
+      expect(await ask(client, 'INCR n')).toBe(`:${i + 1}`);
+      await server.kill('SIGTERM');
+      checkAof(join(dir, 'appendonlydir', 'appendonly.aof.manifest'));
+    }
+  });
+
   it('Redis loads an AOF that respd created from a Redis RDB file', async () => {
     const dir = opened.folder();
     const [client, redis] = await opened.process(ServerProcess.redis(dir, ...DEBUG));

@@ -179,6 +179,13 @@ describe('the manifest on disk', () => {
   const old = Manifest.EMPTY.withNextBase(NAME, 'rdb').withNextIncr(NAME);
   const next = old.withNextIncr(NAME);
 
+  test('has a marker for enabling the AOF, which survives a power failure', () => {
+    const disk = new FakeDisk();
+    store(disk).announceSwitch();
+    disk.crash();
+    expect(disk.paths()).toEqual([`/appendonlydir/temp-${NAME}.manifest`]);
+  });
+
   test('is written to a temporary file, fsynced, and renamed between two fsyncs of the directory', () => {
     const disk = new FakeDisk();
     store(disk).store(old);
