@@ -99,11 +99,12 @@ export class SumsWriter {
     readonly digest: DigestData,
   ) {}
 
-  /** Writes the checksums of a file that is fsynced and does not grow. */
-  static store(disk: Disk, path: string, digest: DigestData): void {
+  /** Writes the checksums of a file that is fsynced. @returns a closed writer, which can continue them */
+  static store(disk: Disk, path: string, digest: DigestData): SumsWriter {
     const writer = new SumsWriter(disk, path, digest);
     try {
       writer.write(digest.size);
+      return writer;
     } finally {
       writer.close();
     }
@@ -112,7 +113,8 @@ export class SumsWriter {
   write(syncedSize: number): void {
     const { digest, disk, header } = this;
     if (digest.size === this.size && syncedSize === this.syncedSize) return;
-    if (this.fd < 0) this.open();
+    if (this.fd < 0 && this.size < 0) this.open();
+    else if (this.fd < 0) this.fd = disk.open(this.path + SUMS_SUFFIX, 'repair');
     if (this.marks < digest.marks.length) this.writeMarks();
     header.writeUInt32LE(digest.blockBytes, BLOCK_AT);
     header.writeInt32LE(digest.crc, CRC_AT);

@@ -353,8 +353,8 @@ export class AppendOnlyFile implements PropagationSink {
       throw error;
     }
     if (doubt !== undefined) this.writer.fail('distrusted', doubt);
-    this.checksums.addManifest(store);
     this.appendTo(manifest);
+    this.checksums.addManifest(store);
     const verb = hasIncr ? 'Opening' : 'Creating';
     log.notice(`${verb} AOF incr file ${name} on server start`);
   }

@@ -33,6 +33,8 @@ export class AofChecksums {
   earlierFiles: string | undefined = undefined;
   private digests: Digests = new Map();
   private current: SumsWriter | undefined = undefined;
+  /** At startup, continuing this one saves reading its file again. */
+  private lastStored: SumsWriter | undefined = undefined;
   /** The writes since the last cron run, and the file's size after the last one. */
   private writes = 0;
   private size = 0;
@@ -57,7 +59,7 @@ export class AofChecksums {
       const isNeeded = this.isOn && !(config.values.rdbchecksum && hasOwnChecksum(files, path));
       const stored = isNeeded ? (digest ?? FileDigest.ofFile(files, path)) : undefined;
       if (stored === undefined) files.remove(path + SUMS_SUFFIX);
-      else SumsWriter.store(files, path, stored);
+      else this.lastStored = SumsWriter.store(files, path, stored);
     });
   }
 
@@ -79,7 +81,8 @@ export class AofChecksums {
     if (digest === undefined) return;
     const { name } = manifest.lastIncr!;
     this.digests.set(name, digest);
-    if (this.isOn) this.current = new SumsWriter(this.parts.files, store.path(name), digest);
+    if (this.lastStored?.digest === digest) this.current = this.lastStored;
+    else if (this.isOn) this.current = new SumsWriter(this.parts.files, store.path(name), digest);
     this.update();
   }
 
