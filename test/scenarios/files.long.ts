@@ -56,6 +56,8 @@ onBoth((servers) => {
     const both = await pair();
     await stop(both[who]);
     edit(incrFile(both[who]), 'value:7', 'valve:7');
+    // With its checksums, respd takes this edit for damage.
+    rmSync(`${incrFile(both[who])}.sums`, { force: true });
     await both[who].run();
     await expectSame(both.master, both.replica, 100);
   });
