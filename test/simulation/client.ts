@@ -64,6 +64,8 @@ export interface Habits {
 
 export class AccountingClient {
   readonly accounts: Account[] = [];
+  /** Called when WAITAOF has confirmed a write. */
+  onConfirmed: (() => void) | undefined = undefined;
   private stream: Duplex | undefined = undefined;
   private isOver = false;
 
@@ -96,7 +98,10 @@ export class AccountingClient {
       rest = lines.pop()!;
       if (waitReply !== undefined) {
         if (waitReply.push(...lines) < 3) return;
-        if (waitReply[1] === ':1') account.confirmed = account.acknowledged;
+        if (waitReply[1] === ':1') {
+          account.confirmed = account.acknowledged;
+          this.onConfirmed?.();
+        }
         waitReply = undefined;
       } else {
         for (const line of lines) account.answer(line, network.world.nowUs);

@@ -41,6 +41,8 @@ export type FaultKind =
   | 'delete'
   /** The server is asked to shut down. If it does, the power fails. */
   | 'stop'
+  /** Syncs are slow, and the power fails as soon as WAITAOF has confirmed a write. */
+  | 'confirmed'
   /** This server is promoted to master. */
   | 'lead'
   /** The power fails during the next save. */
@@ -236,6 +238,7 @@ export class Faults {
       case 'eio':
         target.undergoes?.(fault);
         return () => disk.heal();
+      case 'confirmed':
       case 'delete':
       case 'stop':
       case 'torn':

@@ -40,6 +40,7 @@ const FAULT_KINDS: readonly FaultKind[] = [
   'eio',
   'delete',
   'stop',
+  'confirmed',
 ];
 const OTHER_OPERATIONS = /^(write|open|rename|truncate|stat|mkdir)$/;
 /** Values for auto-aof-rewrite-min-size. */
@@ -54,7 +55,8 @@ const REBUILT_MS = 8000;
  * fsync has finished.
  */
 const LOSS_US = 2_000_000;
-const LONGEST_SYNCS_US = 2 * 3 * 500_000;
+const SLOW_SYNC_US = 500_000;
+const LONGEST_SYNCS_US = 2 * 3 * SLOW_SYNC_US;
 
 export const persistence: Scenario = {
   name: 'persistence',
@@ -136,6 +138,7 @@ class PersistenceRun {
   async heal(): Promise<void> {
     const { pairs, world } = this;
     if (world.failure !== undefined) return;
+    for (const pair of pairs) pair.disarm();
     this.faults.heal();
     world.milestone(undefined, '=== all is well from here on');
     const awakeUs = Math.max(...pairs.map(({ server }) => server.host.busyUntilUs));
@@ -216,11 +219,30 @@ class ServedClients {
         'stop',
         () => void server.lifecycle.end({ now: true, force: false }),
       );
+    } else if (kind === 'confirmed') {
+      disk.syncUs = size * SLOW_SYNC_US;
+      for (const client of this.clients) client.onConfirmed = () => this.cutPower();
     } else if (kind === 'delete') {
       const paths = disk.paths().filter((path) => !/temp-|distrusted/.test(path));
       for (const path of size < 0.5 ? paths : [paths[atMs % paths.length]]) disk.delete(path);
       this.isDeleted = true;
     } else disk.errors = { operations: kind === 'eio' ? OTHER_OPERATIONS : /^sync/, chance: size };
+  }
+
+  /** Ends the fault 'confirmed'. */
+  disarm(): void {
+    for (const client of this.clients) client.onConfirmed = undefined;
+    this.server.disk.heal();
+  }
+
+  private cutPower(): void {
+    const { server } = this;
+    this.disarm();
+    server.host.world.after(0, undefined, 'power', () => {
+      if (!server.host.isUp) return;
+      server.dies(true);
+      server.start();
+    });
   }
 
   private died(isPowerFailure: boolean): void {
