@@ -178,6 +178,14 @@ describe('on a disk with faults', () => {
     await expectRecovery(2);
   });
 
+  test('the commands in a leftover incr file do not come back in a power failure', async () => {
+    await start({ appendonly: false });
+    disk.put('/appendonlydir/temp-appendonly.aof.incr', '*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n');
+    await ask('INCR n', 'CONFIG SET appendonly yes');
+    await pass(3);
+    expect(await afterPowerCut('GET n')).toBe('$1 1');
+  });
+
   describe('a shutdown with a write that is not in the AOF', () => {
     const shutdown = (options = {}) =>
       server.lifecycle.end({ now: false, force: false, ...options });

@@ -754,7 +754,10 @@ export class AppendOnlyFile implements PropagationSink {
   private openFile(name: string, mode: 'append' | 'fresh'): number {
     this.parts.locks.markUsed();
     try {
-      return this.parts.files.open(this.store.path(name), mode, this.lastFile);
+      const path = this.store.path(name);
+      // A leftover that is only truncated gets its commands back in a power failure.
+      if (mode === 'fresh') this.parts.files.remove(path);
+      return this.parts.files.open(path, mode, this.lastFile);
     } catch (error) {
       throw new AofError(`Can't open the append-only file ${name}: ${systemErrorText(error)}`);
     }
