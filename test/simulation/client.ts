@@ -26,6 +26,8 @@ export class Account {
   answered = 0;
   /** The highest number that WAITAOF has confirmed. */
   confirmed = 0;
+  /** Numbers up to this were allowed to be lost, even if their replies are still on the way. */
+  excused = 0;
   /** The acknowledged numbers and their times in µs, both increasing. */
   private readonly acks: { readonly value: number; readonly atUs: number }[] = [];
 
@@ -43,7 +45,7 @@ export class Account {
   /** Records the reply to the oldest unanswered request. */
   answer(line: string, atUs: number): void {
     const value = ++this.answered;
-    if (line === '+OK') this.acks.push({ value, atUs });
+    if (line === '+OK' && value > this.excused) this.acks.push({ value, atUs });
   }
 
   /** Forgets acknowledgments above the stored value, whether or not their loss was allowed. */

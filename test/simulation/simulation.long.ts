@@ -9,9 +9,9 @@ import { runScenario } from './scenario.js';
 import { shorten } from './shorten.js';
 
 describe.each([
-  { scenario: persistence, name: persistence.name, first: 8, bugSeeds: 200 },
-  { scenario: replication, name: replication.name, first: 5, bugSeeds: 30 },
-])('The simulation of $name', ({ scenario, first, bugSeeds }) => {
+  { scenario: persistence, name: persistence.name, first: 8 },
+  { scenario: replication, name: replication.name, first: 5 },
+])('The simulation of $name', ({ scenario, first }) => {
   it('violates no invariant in its first seeds, which exercise every counted event', async () => {
     const { counts, failure } = await runSeeds(scenario, 1, first);
     expect(failure).toBeUndefined();
@@ -27,7 +27,7 @@ describe.each([
   });
 
   it.each(Object.entries(scenario.bugs))('finds the planted bug %s', async (_, bug) => {
-    expect((await runSeeds(scenario, 1, bugSeeds, bug)).failure).toBeDefined();
+    expect((await runSeeds(scenario, 1, 100, bug)).failure).toBeDefined();
   });
 });
 

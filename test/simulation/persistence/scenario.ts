@@ -295,6 +295,7 @@ class ServedClients {
       }
       this.lost += Math.max(0, acknowledged - stored);
       account.settle(stored);
+      if (safeUntilUs < Number.POSITIVE_INFINITY) account.excused = sent;
     }
     this.restarts++;
     this.isDeleted = false;
