@@ -247,6 +247,23 @@ describe('on the real disk', () => {
     },
   );
 
+  test("a replica applies its master's writes during a rebuild, and stores each of them once", async () => {
+    const master = await opened.server({ 'repl-diskless-sync-delay': 0 });
+    const dir = opened.folder();
+    const replica = await opened.server({ dir, appendonly: true, appendfsync: 'always', save: '' });
+    const writer = opened.redis(master);
+    await opened.redis(replica).replicaof('127.0.0.1', master.port);
+    const confirmed = () => writer.call('WAITAOF', 0, 1, 0);
+    let count = await writer.incr('n');
+    await confirmed();
+    rmSync(join(dir, 'appendonlydir'), { recursive: true });
+    while (!String(replica.call('INFO', 'persistence')).includes('aof_rebuilds:1'))
+      count = await writer.incr('n');
+    expect(await confirmed()).toEqual([0, 1]);
+    await replica.close();
+    expect((await start(dir)).count).toBe(count + 1);
+  });
+
   test('a deleted data directory makes writes fail, but not the shutdown', async () => {
     const { dir, server, shows } = await start();
     rmSync(dir, { recursive: true });
