@@ -20,6 +20,7 @@ import {
   rmdirSync,
   rmSync,
   statSync,
+  utimes,
   utimesSync,
   writeSync,
 } from 'node:fs';
@@ -88,6 +89,8 @@ export interface Disk {
   syncLater(fd: number, done: Done): void;
   /** See kernel-lock.ts. Absent on a disk that no other process can see, like all optional methods. */
   openLock?(path: string): OpenedLock | 'busy';
+  /** Like `touch`, in the thread pool. It ignores errors. */
+  touchLater?(path: string): void;
   /** Reads the start of a file in the thread pool. */
   readLater?(fd: number, buf: Uint8Array, done: (error: unknown, count: number) => void): void;
   /** The device and inode of a path or an open file; undefined if there is none. */
@@ -147,6 +150,7 @@ export function diskWith(appending: Appending): Disk {
       const now = new Date();
       utimesSync(path, now, now);
     },
+    touchLater: (path) => utimes(path, new Date(), new Date(), () => {}),
     open(path, mode, like) {
       if (mode === 'whole') return openNewFile(path, flags.whole, { mode: RDB_MODE, like });
       return openNewFile(path, flags[mode], { mode: AOF_MODE, like, needs: OWNER_MODE });

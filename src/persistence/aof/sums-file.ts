@@ -110,9 +110,13 @@ export class SumsWriter {
     }
   }
 
+  isBehind(syncedSize: number): boolean {
+    return this.digest.size !== this.size || syncedSize !== this.syncedSize;
+  }
+
   write(syncedSize: number): void {
     const { digest, disk, header } = this;
-    if (digest.size === this.size && syncedSize === this.syncedSize) return;
+    if (!this.isBehind(syncedSize)) return;
     if (this.fd < 0 && this.size < 0) this.open();
     else if (this.fd < 0) this.fd = disk.open(this.path + SUMS_SUFFIX, 'repair');
     if (this.marks < digest.marks.length) this.writeMarks();

@@ -155,6 +155,7 @@ function translating(
     statLater: (path, done) => disk.statLater(translate(path), done),
     changedMs: (path) => disk.changedMs(locate(path)),
     touch: (path) => disk.touch(locate(path)),
+    touchLater: (path) => disk.touchLater!(translate(path)),
     open: (path, mode, like) => disk.open(locate(path), mode, like && locate(like)),
     openLock: (path) => disk.openLock!(locate(path)),
     fileId: (file) => disk.fileId!(typeof file === 'string' ? locate(file) : file),

@@ -141,8 +141,8 @@ export class Persistence implements PersistenceApi {
     const { config, gate, log } = parts;
     this.snapshots = this.makeSnapshots();
     this.moduleKeep = new ModuleKeep(log, parts.modules);
-    const onSaved = () => {
-      this.appendOnly.touch();
+    const onSaved = (inBackground = false) => {
+      this.appendOnly.touch(inBackground);
       config.fileGuard?.afterSave();
     };
     this.rdbSaves = new RdbSaves({

@@ -7,6 +7,7 @@ import type { DirectiveOptions } from '../../../src/server/config/directives/ind
 import { InProcessLauncher } from '../../support/in-process-worker.js';
 import { Opened } from '../../support/opened.js';
 import { WaitingRig } from '../../support/waiting-rig.js';
+import { manualStopwatch } from '../../support/work-time.js';
 
 const opened = new Opened();
 
@@ -31,9 +32,11 @@ async function operationsWith(directives: DirectiveOptions) {
   server.begin();
   const client = rig.connect();
   await rig.ask(client, 'SET k v');
+  const pass = manualStopwatch();
   const seen: string[] = [];
   operations = seen;
   for (let second = 0; second < 10; second++) {
+    pass(1000);
     await rig.advance(1000);
     expect(await rig.ask(client, 'GET k')).toBe('$1 v');
     await rig.ask(client, 'INFO everything');
@@ -53,6 +56,7 @@ test.runIf(process.platform === 'linux').each([
   ['no persistence', {}, 0, []],
   ['a save point', SAVE, 1, []],
   ['an idle AOF', AOF, 0, ['statLater', 'statLater']],
+  ['both', { ...AOF, ...SAVE }, 1, ['statLater', 'statLater', 'touchLater']],
 ])('with %s, no check blocks or piles up', async (_, directives, saves, seen) => {
   expect(await operationsWith(directives)).toEqual({ saves, seen });
 });

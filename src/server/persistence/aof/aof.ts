@@ -212,11 +212,15 @@ export class AppendOnlyFile implements PropagationSink {
    *   Infinity if all may.
    */
   flush(): number {
-    if (!this.mayWrite) return this.writtenSequence;
+    if (this.isDoomed) return this.writtenSequence;
     this.recordPosition();
     const { writer } = this;
+    // Checking the lock may read its file, which a turn without writes must not wait for.
+    const writes =
+      writer.pendingBytes > 0 || this.writtenSequence < this.parts.propagation.sequence;
+    if (writes && !this.mayWrite) return this.writtenSequence;
     const mayReply = writer.flush() || (!writer.health.isOk && writer.policy !== 'always');
-    if (!this.mayWrite || !mayReply) return this.writtenSequence;
+    if ((writes && !this.mayWrite) || !mayReply) return this.writtenSequence;
     this.checksums.flushed();
     this.writtenSequence = this.parts.propagation.sequence;
     return Number.POSITIVE_INFINITY;
@@ -263,7 +267,7 @@ export class AppendOnlyFile implements PropagationSink {
       this.flush();
       this.parts.onProgress();
     }
-    if (this.mayWrite) this.checksums.cron();
+    this.checksums.cron(this);
   }
 
   /** Flushes, fsyncs and closes the file at shutdown. @returns false if it lacks writes */

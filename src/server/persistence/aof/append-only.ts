@@ -100,11 +100,12 @@ export class AppendOnly implements AppendOnlyApi {
    * Updates the AOF's timestamp after an RDB save, so that the next startup does not take the AOF
    * for the older file.
    */
-  touch(): void {
+  touch(inBackground: boolean): void {
     const { failure, lastFile, state } = this.file;
     if (state !== 'on' || failure !== undefined || lastFile === undefined) return;
     try {
-      this.parts.files.touch(lastFile);
+      if (inBackground) this.parts.files.touchLater?.(lastFile);
+      else this.parts.files.touch(lastFile);
     } catch {
       // Harmless: the next startup only logs a warning.
     }

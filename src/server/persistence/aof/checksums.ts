@@ -94,9 +94,9 @@ export class AofChecksums {
     if (++this.writes <= PROMPT_WRITES || this.writes % WRITES_PER_UPDATE === 0) this.update();
   }
 
-  cron(): void {
+  cron(aof: { readonly mayWrite: boolean }): void {
     this.writes = 0;
-    this.update();
+    if (this.current?.isBehind(this.writer.durableSize) && aof.mayWrite) this.update();
   }
 
   /** Makes the checksums cover all that has been written. */

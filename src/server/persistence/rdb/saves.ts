@@ -32,7 +32,7 @@ export interface RdbSavesParts extends RdbSettingsParts {
   /** Called when `refusesWrites` may have changed. */
   onStatus(): void;
   /** Called after the RDB file has been replaced. */
-  onSaved(): void;
+  onSaved(inBackground: boolean): void;
 }
 
 export class RdbSaves {
@@ -103,7 +103,7 @@ export class RdbSaves {
       return false;
     }
     log.notice('DB saved on disk');
-    this.saved(this.parts.dirty());
+    this.saved(this.parts.dirty(), false);
     return true;
   }
 
@@ -232,7 +232,7 @@ export class RdbSaves {
       case 'saved':
         log.notice('DB saved on disk');
         log.notice('Background saving terminated with success');
-        this.saved(Math.max(this.savedDirty, dirty));
+        this.saved(Math.max(this.savedDirty, dirty), true);
         break;
       case 'failed':
         log.warning(
@@ -254,13 +254,13 @@ export class RdbSaves {
   }
 
   /** @param dirty the `dirty` counter that the saved file reflects */
-  private saved(dirty: number): void {
+  private saved(dirty: number, inBackground: boolean): void {
     const { clock } = this.parts;
     this.savedDirty = dirty;
     this.lastSaveMs = clock.now();
     this.savedAtMs = clock.monotonicNow();
     this.setStatus(true);
-    this.parts.onSaved();
+    this.parts.onSaved(inBackground);
   }
 
   private mayRetry(): boolean {
