@@ -246,7 +246,7 @@ export class Persistence implements PersistenceApi {
       ...this.parts,
       // Omit the replication position: the incr file continues past it.
       base: new AofBase({ ...this.rdbParts(), position: () => undefined }),
-      lastAofFile: () => this.appendOnly.file.lastFile,
+      lastAofFile: () => this.appendOnly.file.folder.lastFile,
     });
     return this.usedBackup;
   }

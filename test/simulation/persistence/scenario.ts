@@ -198,7 +198,7 @@ class ServedClients {
   }
 
   private get hasAllFiles(): boolean {
-    const { manifest, store } = this.server.server.appendOnly.file;
+    const { manifest, store } = this.server.server.appendOnly.file.folder;
     const names = ['appendonly.aof.manifest', ...manifest.parts.map(({ name }) => name)];
     return names.every((name) => this.server.disk.isFile(store.path(name)));
   }
@@ -223,7 +223,7 @@ class ServedClients {
       disk.syncUs = size * SLOW_SYNC_US;
       for (const client of this.clients) client.onConfirmed = () => this.cutPower();
     } else if (kind === 'delete') {
-      const paths = disk.paths().filter((path) => !/temp-|distrusted/.test(path));
+      const paths = disk.paths().filter((path) => !/temp-|distrusted|sums$/.test(path));
       for (const path of size < 0.5 ? paths : [paths[atMs % paths.length]]) disk.delete(path);
       this.isDeleted = true;
     } else disk.errors = { operations: kind === 'eio' ? OTHER_OPERATIONS : /^sync/, chance: size };

@@ -7,11 +7,7 @@
  *
  * An AOF that is enabled at run time needs a base file first. A rewrite (rewriter.ts) starts, and
  * writes go to a temporary incr file meanwhile. Both files enter the manifest when the base is
- * complete, and only then can the AOF restore the data.
- *
- * A change to the set of files is first stored in the manifest (`storing`). Its fsyncs run in the
- * background, and the AOF continues with the old manifest until they finish. Code that needs
- * another change first completes the pending one with `finishPendingWrites`.
+ * complete, and only then can the AOF restore the data. folder.ts stores the manifest.
  *
  * Guarantee: a write's reply is sent only after its commands are in the file, and with `appendfsync
  * always` on disk. Only if the file cannot be written at all are the pending replies of other policies sent
@@ -28,12 +24,10 @@ import { type Digests, FileDigest } from '../../../persistence/aof/file-digest.j
 import type { PartSizes } from '../../../persistence/aof/load-outcome.js';
 import {
   type BaseFormat,
-  Manifest,
+  type Manifest,
   manifestName,
   tempIncrName,
 } from '../../../persistence/aof/manifest.js';
-import { ManifestStore } from '../../../persistence/aof/manifest-store.js';
-import type { Storing } from '../../../persistence/aof/storing.js';
 import {
   type AofLatencyEvent,
   AofWriter,
@@ -41,7 +35,6 @@ import {
 } from '../../../persistence/aof/writer.js';
 import type { Disk } from '../../../persistence/disk.js';
 import type { Args } from '../../../resp/args.js';
-import { fileErrorText, systemErrorText } from '../../../text/system-error.js';
 import type { Clock } from '../../api/clock.js';
 import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
@@ -53,6 +46,7 @@ import type { DataLocks } from '../data-locks.js';
 import { AofChecksums } from './checksums.js';
 import type { WatchedFiles } from './file-watch.js';
 import { FirstBase } from './first-base.js';
+import { AofFolder } from './folder.js';
 
 /** 'waiting' is Redis's AOF_WAIT_REWRITE: enabled, but without a base file yet. */
 export type AofState = 'off' | 'waiting' | 'on';
@@ -95,9 +89,8 @@ export interface AppendOnlyParts {
 export class AppendOnlyFile implements PropagationSink {
   readonly target = PropagateTo.Aof;
   readonly writer: AofWriter;
+  readonly folder: AofFolder;
   state: AofState = 'off';
-  /** The manifest that is on disk. */
-  manifest = Manifest.EMPTY;
   /**
    * Total size after the last rewrite, from which `auto-aof-rewrite-percentage` measures growth.
    */
@@ -116,8 +109,6 @@ export class AppendOnlyFile implements PropagationSink {
   /** Whether `resume` has failed or waits for a load, and the monotonic time of the last attempt. */
   private needsResume = false;
   private triedMs = DOUBLE_FIELD;
-  /** The manifest replacement in progress, if any. */
-  private storing: Storing | undefined = undefined;
   private readonly checksums: AofChecksums;
 
   constructor(private readonly parts: AppendOnlyParts) {
@@ -138,6 +129,9 @@ export class AppendOnlyFile implements PropagationSink {
       onHealth: () => parts.onHealth(),
     });
     this.checksums = new AofChecksums(parts, this.writer);
+    this.folder = new AofFolder(parts, this.checksums, () => {
+      if (this.state === 'on') this.writer.fail('distrusted', NOT_STORED);
+    });
     this.triedMs = 0;
     this.followConfig(config);
   }
@@ -159,7 +153,7 @@ export class AppendOnlyFile implements PropagationSink {
       return undefined;
     });
     config.onChange(['aof-disable-auto-gc'], () => {
-      this.collectHistoryNow();
+      this.folder.collectHistoryNow();
       return undefined;
     });
   }
@@ -182,14 +176,6 @@ export class AppendOnlyFile implements PropagationSink {
    */
   get syncedSequence(): number {
     return this.state === 'on' && this.writer.health.isTrusted ? this.writer.syncedSequence : 0;
-  }
-
-  /** A ManifestStore for the currently configured directory and file name. */
-  get store(): ManifestStore {
-    const { fileGuard, values } = this.parts.config;
-    const { files } = this.parts;
-    fileGuard?.beforeWrite('appenddirname');
-    return new ManifestStore(files, values.dir, values.appenddirname, values.appendfilename);
   }
 
   // ---- appending
@@ -243,13 +229,13 @@ export class AppendOnlyFile implements PropagationSink {
 
   /** Makes `manifest` the one whose last file is being appended to. */
   private appendTo(manifest: Manifest): void {
-    this.manifest = manifest;
-    this.checksums.follow(this.store, manifest);
+    this.folder.manifest = manifest;
+    this.checksums.follow(this.folder.store, manifest);
   }
 
   /** Reports the files of `manifest`, which is on disk in the current `dir`. */
   private watchFiles(): void {
-    const { manifest, store } = this;
+    const { manifest, store } = this.folder;
     const { fd } = this.writer;
     const names = [manifestName(store.filename), ...manifest.parts.map(({ name }) => name)];
     const paths = names.map((name) => store.path(name));
@@ -272,7 +258,7 @@ export class AppendOnlyFile implements PropagationSink {
 
   /** Flushes, fsyncs and closes the file at shutdown. @returns false if it lacks writes */
   finish(): boolean {
-    this.finishPendingWrites();
+    this.folder.finishPendingWrites();
     this.parts.onFiles(undefined);
     if (!this.writer.isOpen || !this.mayWrite) return true;
     this.parts.log.notice('Calling fsync() on the AOF file.');
@@ -312,26 +298,26 @@ export class AppendOnlyFile implements PropagationSink {
    * @returns an error message, which has already been logged, or undefined
    */
   begin(manifest: Manifest, sizes: PartSizes, digests: Digests = new Map()): string | undefined {
-    this.manifest = manifest;
+    this.folder.manifest = manifest;
     this.writer.totalSize = sizes.total;
     this.rewriteBaseSize = sizes.base;
     try {
       this.openFirst(digests);
     } catch (error) {
-      return this.logError(error);
+      return this.folder.logError(error);
     }
     this.state = 'on';
     this.feed(true);
     this.watchFiles();
-    this.collectHistoryNow();
+    this.folder.collectHistoryNow();
     return undefined;
   }
 
   private openFirst(digests: Digests): void {
-    const { store } = this;
+    const { store } = this.folder;
     const { files, log } = this.parts;
     store.makeFolder();
-    let { manifest } = this;
+    let { manifest } = this.folder;
     const hasIncr = manifest.lastIncr !== undefined;
     if (manifest.isEmpty) {
       const format = this.baseFormat;
@@ -346,11 +332,11 @@ export class AppendOnlyFile implements PropagationSink {
     this.checksums.sweep(store, manifest);
     if (!hasIncr) manifest = manifest.withNextIncr(store.filename);
     const isMarked = hasIncr && files.isFile(store.distrustMark);
-    const doubt = isMarked ? MARKED : this.syncLoaded(digests);
+    const doubt = isMarked ? MARKED : this.folder.syncLoaded(digests);
     const { name } = manifest.lastIncr!;
-    const fd = this.openFile(name, hasIncr ? 'append' : 'fresh');
+    const fd = this.folder.openFile(name, hasIncr ? 'append' : 'fresh');
     try {
-      if (manifest !== this.manifest) store.store(manifest);
+      if (manifest !== this.folder.manifest) store.store(manifest);
       this.writer.open(fd, files.size(fd), digests.get(name));
     } catch (error) {
       files.close(fd);
@@ -363,36 +349,9 @@ export class AppendOnlyFile implements PropagationSink {
     log.notice(`${verb} AOF incr file ${name} on server start`);
   }
 
-  /**
-   * Fsyncs the incr files and their names, which a killed process may not have done. A later power
-   * failure would otherwise also take away the writes that follow them. Renews the checksums in between,
-   * so that it cannot bring back those of a file that has been edited.
-   * @returns the error's text if that fails
-   * @throws AofError
-   */
-  private syncLoaded(digests: Digests): string | undefined {
-    const { checksums, manifest, store } = this;
-    const { files } = this.parts;
-    const { base } = manifest;
-    if (base !== undefined) checksums.addFile(store, base.name, digests.get(base.name));
-    for (const file of manifest.incr) {
-      const fd = this.openFile(file.name, 'append');
-      try {
-        files.sync(fd);
-        checksums.addFile(store, file.name, digests.get(file.name));
-        if (file === manifest.lastIncr) files.syncFolder(store.folder);
-      } catch (error) {
-        return systemErrorText(error);
-      } finally {
-        files.close(fd);
-      }
-    }
-    return undefined;
-  }
-
   /** Writes all that is pending, before the files are read again or replaced. */
   flushAll(): void {
-    this.finishPendingWrites();
+    this.folder.finishPendingWrites();
     this.parts.propagation.propagatePending();
     if (this.isOn) this.writer.flush(true);
   }
@@ -425,12 +384,12 @@ export class AppendOnlyFile implements PropagationSink {
    *   (which is logged)
    */
   makeFirstBase(rdbFile: string): FirstBase | undefined {
-    if (!this.parts.config.values.appendonly || this.state !== 'off' || !this.reread()) {
+    if (!this.parts.config.values.appendonly || this.state !== 'off' || !this.folder.reread()) {
       return undefined;
     }
-    const manifest = this.manifest.withIncrRewritten(0);
-    const onFailed = (error: AofError) => this.logError(error);
-    return new FirstBase(this.parts.files, this.store, rdbFile, manifest, onFailed);
+    const manifest = this.folder.manifest.withIncrRewritten(0);
+    const onFailed = (error: AofError) => this.folder.logError(error);
+    return new FirstBase(this.parts.files, this.folder.store, rdbFile, manifest, onFailed);
   }
 
   private feed(isFed: boolean): void {
@@ -441,10 +400,10 @@ export class AppendOnlyFile implements PropagationSink {
   // ---- enabling and disabling
 
   private switchOn(): boolean {
-    this.finishPendingWrites();
+    this.folder.finishPendingWrites();
     this.state = 'waiting';
     this.checksums.earlierFiles = undefined;
-    if (!this.reread() || !this.parts.onSwitched(true)) {
+    if (!this.folder.reread() || !this.parts.onSwitched(true)) {
       this.state = 'off';
       this.feed(false);
       this.writer.drop();
@@ -458,7 +417,7 @@ export class AppendOnlyFile implements PropagationSink {
   }
 
   private switchOff(): void {
-    this.finishPendingWrites();
+    this.folder.finishPendingWrites();
     this.parts.propagation.propagatePending();
     this.closeWriter();
     this.feed(false);
@@ -470,24 +429,7 @@ export class AppendOnlyFile implements PropagationSink {
     this.parts.onProgress();
   }
 
-  /** Reloads the manifest from disk: `dir` may have changed, or files may have been put there. */
-  private reread(): boolean {
-    try {
-      this.manifest = this.store.load();
-      return true;
-    } catch (error) {
-      this.logError(error);
-      return false;
-    }
-  }
-
   // ---- for rewrites
-
-  /** The path of the AOF's last file, whose permissions a new file inherits. */
-  get lastFile(): string | undefined {
-    const last = this.manifest.parts.at(-1);
-    return last === undefined ? undefined : this.store.path(last.name);
-  }
 
   /** The format for the next base file. */
   get baseFormat(): BaseFormat {
@@ -503,7 +445,7 @@ export class AppendOnlyFile implements PropagationSink {
    */
   beginIncr(then: (hasBegun: boolean) => void): void {
     this.flushAll();
-    if (this.state === 'off') then(this.reread());
+    if (this.state === 'off') then(this.folder.reread());
     else if (this.state === 'waiting') then(this.beginTempIncr());
     else if (this.writer.health.isOk) this.beginNamedIncr(then);
     else {
@@ -513,11 +455,11 @@ export class AppendOnlyFile implements PropagationSink {
   }
 
   private beginTempIncr(): boolean {
-    const name = tempIncrName(this.store.filename);
+    const name = tempIncrName(this.folder.store.filename);
     try {
-      this.switchIncr(name, this.openFile(name, 'fresh'));
+      this.switchIncr(name, this.folder.openFile(name, 'fresh'));
     } catch (error) {
-      this.logError(error);
+      this.folder.logError(error);
       return false;
     }
     if (!this.isFed) this.feed(true);
@@ -526,18 +468,18 @@ export class AppendOnlyFile implements PropagationSink {
 
   /** Stores the manifest with the new file before anything is written to that file. */
   private beginNamedIncr(then: (hasBegun: boolean) => void): void {
-    const manifest = this.manifest.withNextIncr(this.store.filename);
+    const manifest = this.folder.manifest.withNextIncr(this.folder.store.filename);
     const { name } = manifest.lastIncr!;
     let fd: number;
     try {
-      fd = this.openFile(name, 'fresh');
+      fd = this.folder.openFile(name, 'fresh');
     } catch (error) {
-      this.logError(error);
+      this.folder.logError(error);
       then(false);
       return;
     }
     this.writer.prepareSwitch();
-    this.storeLater(manifest, (isStored) => {
+    this.folder.storeLater(manifest, (isStored) => {
       if (!isStored) {
         this.parts.files.close(fd);
         then(false);
@@ -548,8 +490,8 @@ export class AppendOnlyFile implements PropagationSink {
         this.appendTo(manifest);
         this.watchFiles();
       } catch (error) {
-        this.logError(error);
-        this.restoreManifest(() => then(false));
+        this.folder.logError(error);
+        this.folder.restoreManifest(() => then(false));
         return;
       }
       then(true);
@@ -599,10 +541,11 @@ export class AppendOnlyFile implements PropagationSink {
       return;
     }
     const temp = written.path;
-    this.finishPendingWrites();
-    const { store, state } = this;
+    this.folder.finishPendingWrites();
+    const { state } = this;
+    const { store } = this.folder;
     const { files, log } = this.parts;
-    let manifest = this.manifest.withNextBase(store.filename, format);
+    let manifest = this.folder.manifest.withNextBase(store.filename, format);
     const base = store.path(manifest.base!.name);
     const made: string[] = [];
     let baseSize: number;
@@ -614,9 +557,9 @@ export class AppendOnlyFile implements PropagationSink {
     };
     try {
       baseSize = files.sizeOf(temp);
-      this.rename(temp, base, 'base');
+      this.folder.rename(temp, base, 'base');
       made.push(base);
-      this.checksums.sweep(store, this.manifest);
+      this.checksums.sweep(store, this.folder.manifest);
       this.checksums.addFile(store, manifest.base!.name, written.digest);
       log.notice(
         `Successfully renamed the temporary AOF base file ${basename(temp)} into ${basename(base)}`,
@@ -626,27 +569,27 @@ export class AppendOnlyFile implements PropagationSink {
         manifest = manifest.withNextIncr(store.filename);
         const incr = manifest.lastIncr!.name;
         store.announceSwitch();
-        this.rename(store.path(tempIncr), store.path(incr), 'incr');
+        this.folder.rename(store.path(tempIncr), store.path(incr), 'incr');
         made.unshift(store.path(incr));
         log.notice(`Successfully renamed the temporary AOF incr file ${tempIncr} into ${incr}`);
       } else if (this.writer.health.isRebuilding) {
         manifest = manifest.withNextIncr(store.filename);
-        rebuiltIncr = this.openFile(manifest.lastIncr!.name, 'fresh');
+        rebuiltIncr = this.folder.openFile(manifest.lastIncr!.name, 'fresh');
       }
     } catch (error) {
-      this.logError(error);
+      this.folder.logError(error);
       failed();
       return;
     }
     manifest = manifest.withIncrRewritten(state === 'off' ? 0 : 1);
-    this.storeLater(manifest, (isStored) => {
+    this.folder.storeLater(manifest, (isStored) => {
       if (!isStored) {
         failed();
         return;
       }
       if (rebuiltIncr !== undefined) this.writer.finishRebuild(rebuiltIncr);
       this.adopt(manifest, baseSize);
-      this.collectHistory(() => then(true));
+      this.folder.collectHistory(() => then(true));
     });
   }
 
@@ -669,128 +612,12 @@ export class AppendOnlyFile implements PropagationSink {
     if (health.isRebuilding) health.endRebuild(false);
     if (this.state !== 'waiting') return;
     const { log, files } = this.parts;
-    const { store } = this;
+    const { store } = this.folder;
     this.feed(false);
     this.writer.drop();
     const name = tempIncrName(store.filename);
     log.notice(`Removing the temp incr aof file ${name} in the background`);
     files.removeLater(store.path(name), () => {});
-  }
-
-  /**
-   * Deletes the history files that rewrites have replaced. @param then called when done, possibly
-   * synchronously
-   */
-  private collectHistory(then: () => void): void {
-    this.finishPendingWrites();
-    const { config, files, log } = this.parts;
-    const { manifest, store } = this;
-    if (config.values['aof-disable-auto-gc'] || manifest.history.length === 0) {
-      then();
-      return;
-    }
-    const rest = manifest.withoutHistory();
-    this.storeLater(rest, (isStored) => {
-      if (isStored) {
-        this.manifest = rest;
-        this.checksums.sweep(store, rest);
-        for (const name of manifest.deletable) {
-          log.notice(`Removing the history file ${name} in the background`);
-          files.removeLater(store.path(name), () => {});
-        }
-      }
-      then();
-    });
-  }
-
-  /** Like `collectHistory`, but waits for the manifest to be stored. */
-  private collectHistoryNow(): void {
-    this.collectHistory(() => {});
-    this.finishPendingWrites();
-  }
-
-  // ---- the manifest
-
-  get isStoring(): boolean {
-    return this.storing !== undefined;
-  }
-
-  /** Completes any pending manifest replacement synchronously. */
-  finishPendingWrites(): void {
-    while (this.storing !== undefined) this.storing.finish();
-  }
-
-  /**
-   * @param then called, possibly synchronously, with whether this manifest is now on disk rather
-   *   than the old one
-   */
-  private storeLater(manifest: Manifest, then: (isStored: boolean) => void): void {
-    const { store } = this;
-    const storing = store.storeLater(manifest, (error, isNamed) => {
-      this.storing = undefined;
-      if (error === undefined) {
-        this.checksums.addManifest(store);
-        return then(true);
-      }
-      this.logError(error);
-      if (isNamed) this.restoreManifest((isRestored) => then(!isRestored));
-      else then(false);
-    });
-    if (!storing.isOver) this.storing = storing;
-  }
-
-  /**
-   * Writes `this.manifest` back, after a failed operation has left another one on disk. If that fails
-   * too, nobody knows which of them a power failure would leave.
-   * @param then called synchronously, with whether it is in effect
-   */
-  private restoreManifest(then: (isRestored: boolean) => void): void {
-    const storing = this.store.storeLater(this.manifest, (error, isNamed) => {
-      if (error !== undefined) this.logError(error);
-      then(isNamed);
-      if (error !== undefined && this.state === 'on') this.writer.fail('distrusted', NOT_STORED);
-    });
-    storing.finish();
-  }
-
-  // ---- files
-
-  private openFile(name: string, mode: 'append' | 'fresh'): number {
-    this.parts.locks.markUsed();
-    try {
-      const path = this.store.path(name);
-      // A leftover that is only truncated gets its commands back in a power failure.
-      if (mode === 'fresh') this.parts.files.remove(path);
-      return this.parts.files.open(path, mode, this.lastFile);
-    } catch (error) {
-      throw new AofError(`Can't open the append-only file ${name}: ${systemErrorText(error)}`);
-    }
-  }
-
-  private rename(from: string, to: string, kind: 'base' | 'incr'): void {
-    const { clock, files, onLatency } = this.parts;
-    const began = clock.micros();
-    try {
-      files.rename(from, to);
-    } catch (error) {
-      const why = systemErrorText(error);
-      const what = kind === 'base' ? basename(from) : from;
-      throw new AofError(
-        `Error trying to rename the temporary AOF ${kind} file ${what} into ${to}: ${why}`,
-      );
-    }
-    onLatency('aof-rename', clock.micros() - began);
-  }
-
-  /** Logs an AofError or an error of the file system, and rethrows any other. @returns its text */
-  private logError(error: unknown): string {
-    const isOwn = error instanceof AofError;
-    if (!isOwn && (error as NodeJS.ErrnoException).code === undefined) throw error;
-    const text = isOwn
-      ? error.message
-      : (fileErrorText(error) ?? `Can't access the AOF: ${systemErrorText(error)}`);
-    for (const message of isOwn ? error.messages : [text]) this.parts.log.warning(message);
-    return text;
   }
 }
 

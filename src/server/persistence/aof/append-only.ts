@@ -29,7 +29,7 @@ export class AppendOnly implements AppendOnlyApi {
       disk: parts.files,
       // Not the server's generator: two servers may have the same seed.
       randomHex: (bytes) => randomBytes(bytes).toString('hex'),
-      store: () => this.file.store,
+      store: () => this.file.folder.store,
       onLost: (message) => this.file.fatal(message),
     });
     // Hooks run in order: lock, switch the AOF on or off, unlock.
@@ -101,7 +101,8 @@ export class AppendOnly implements AppendOnlyApi {
    * for the older file.
    */
   touch(inBackground: boolean): void {
-    const { failure, lastFile, state } = this.file;
+    const { failure, folder, state } = this.file;
+    const { lastFile } = folder;
     if (state !== 'on' || failure !== undefined || lastFile === undefined) return;
     try {
       if (inBackground) this.parts.files.touchLater?.(lastFile);

@@ -28,7 +28,10 @@ export class AofFileWatch {
 
   constructor(
     private readonly disk: Disk,
-    private readonly aof: { readonly isStoring: boolean; readonly writer: AofWriter },
+    private readonly aof: {
+      readonly folder: { readonly isStoring: boolean };
+      readonly writer: AofWriter;
+    },
   ) {}
 
   check(): void {
@@ -49,7 +52,7 @@ export class AofFileWatch {
 
   /** Checks the files at once, unless the server itself is replacing them. */
   inspect(): void {
-    if (this.aof.isStoring) return;
+    if (this.aof.folder.isStoring) return;
     const fault = this.watched && this.findFault(this.watched);
     if (fault !== undefined) this.aof.writer.fail(...fault);
   }

@@ -171,7 +171,7 @@ export class AofRewriter {
 
   /** Cancels any rewrite, when the AOF is disabled or the server shuts down. */
   stop(): void {
-    this.parts.aof.finishPendingWrites();
+    this.parts.aof.folder.finishPendingWrites();
     const { job } = this;
     this.isScheduled = false;
     if (job === undefined) return;
@@ -242,13 +242,13 @@ export class AofRewriter {
     if (!this.prepareFolder()) return;
     this.startedMs = this.parts.clock.monotonicNow();
     aof.beginIncr((hasBegun) => {
-      const path = aof.store.path(`temp-rewriteaof-${process.pid}.aof`);
+      const path = aof.folder.store.path(`temp-rewriteaof-${process.pid}.aof`);
       this.ended(
         'rdb',
         hasBegun && saveBase(path, 'rdb') ? { kind: 'written', path } : { kind: 'failed' },
       );
     });
-    aof.finishPendingWrites();
+    aof.folder.finishPendingWrites();
   }
 
   /** The AOF's growth in percent, if it calls for an automatic rewrite. */
@@ -315,7 +315,7 @@ export class AofRewriter {
     }
     this.count++;
     const format = aof.baseFormat;
-    const job = base.start(format, aof.store.folder, aof.lastFile, (outcome) =>
+    const job = base.start(format, aof.folder.store.folder, aof.folder.lastFile, (outcome) =>
       this.ended(format, outcome),
     );
     if (job === undefined) {
@@ -331,7 +331,7 @@ export class AofRewriter {
   private prepareFolder(): boolean {
     const { aof, locks, log } = this.parts;
     try {
-      aof.store.makeFolder();
+      aof.folder.store.makeFolder();
       if (!locks.areHeld) return false;
       const refusal = locks.lockAof();
       if (refusal !== undefined) log.warning(refusal);

@@ -63,7 +63,7 @@ export class AofSupervisor {
     const { aof, files } = this.parts;
     if (this.health.state !== 'distrusted' || this.mark !== undefined) return;
     try {
-      const path = aof.store.distrustMark;
+      const path = aof.folder.store.distrustMark;
       files.close(files.open(path, 'fresh'));
       this.mark = path;
     } catch {
