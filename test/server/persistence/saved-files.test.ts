@@ -21,6 +21,7 @@ import { appendingOn } from '../../../src/persistence/file-system.js';
 import { nodeFiles } from '../../../src/server/config/node-files.js';
 import { configRewriter } from '../../../src/server/config/rewrite.js';
 import { InProcessLauncher } from '../../support/in-process-worker.js';
+import { failure } from '../../support/memory-disk.js';
 import { Opened } from '../../support/opened.js';
 import { WaitingRig } from '../../support/waiting-rig.js';
 
@@ -85,6 +86,24 @@ async function replaceAll(rig: WaitingRig): Promise<void> {
   expect(rig.info('persistence', 'aof_last_bgrewrite_status')).toBe('ok');
   expect(await rig.ask(client, 'SET k w')).toBe('+OK');
 }
+
+it('every file is saved, and the server shuts down, although each close reports an error', async () => {
+  const { rig } = await begin();
+  const close = fs.closeSync;
+  fs.closeSync = (fd) => {
+    close(fd);
+    // Node.js's own functions, such as readFileSync, are left alone.
+    if (!new Error().stack!.split('\n')[2]!.includes('node:')) throw failure('EIO');
+  };
+  syncBuiltinESMExports();
+  try {
+    await replaceAll(rig);
+    expect(await rig.server.lifecycle.end({ now: true, force: false })).toBe(true);
+  } finally {
+    fs.closeSync = close;
+    syncBuiltinESMExports();
+  }
+});
 
 describe('on a file system that cannot fsync directories', () => {
   it.each(['EINVAL', 'EBADF', 'ENOTSUP', 'EPERM'])(
