@@ -6,9 +6,10 @@
  *     others            flock(2), through platform/flock.ts
  */
 
-import { closeSync, constants, openSync } from 'node:fs';
+import { constants, openSync } from 'node:fs';
 import { tryFlock } from '../platform/flock.js';
 import { IS_NODE } from '../platform/runtime.js';
+import { closeFile } from './file-system.js';
 
 export interface OpenedLock {
   readonly fd: number;
@@ -39,7 +40,7 @@ export function openLock(path: string): OpenedLock | 'busy' {
     try {
       const file = open(path, flags);
       if (refusesSecondOpen(path, flags)) return { ...file, isLocked: true };
-      closeSync(file.fd);
+      closeFile(file.fd);
     } catch (error) {
       if (BUSY.has(codeOf(error))) return 'busy';
       // The file system may lack locks. Any other error happens again below.
@@ -48,14 +49,14 @@ export function openLock(path: string): OpenedLock | 'busy' {
   const file = open(path, 0);
   const result = tryFlock(file.fd);
   if (result !== 'busy') return { ...file, isLocked: result === 'locked' };
-  closeSync(file.fd);
+  closeFile(file.fd);
   return 'busy';
 }
 
 /** A file system may accept the flag and lock nothing. A rival would then take a holder for dead. */
 function refusesSecondOpen(path: string, flags: number): boolean {
   try {
-    closeSync(openSync(path, constants.O_RDONLY | flags));
+    closeFile(openSync(path, constants.O_RDONLY | flags));
     return false;
   } catch (error) {
     return BUSY.has(codeOf(error));

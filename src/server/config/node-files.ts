@@ -9,7 +9,6 @@
 import { randomBytes } from 'node:crypto';
 import {
   accessSync,
-  closeSync,
   constants,
   fsyncSync,
   openSync,
@@ -22,7 +21,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { syncFolder } from '../../persistence/file-system.js';
+import { closeFile, syncFolder } from '../../persistence/file-system.js';
 import { openNewFile } from '../../persistence/new-file.js';
 import { fileError, systemErrorText } from '../../text/system-error.js';
 import { Refusal } from './directive.js';
@@ -51,7 +50,7 @@ export function nodeFiles(): ConfigFiles {
     list: (directory) => attempt(() => readdirSync(directory)),
     tryFind: (path) => attempt<undefined>(() => void accessSync(path)),
     tryAppend: (path) => {
-      const opened = attempt(() => closeSync(openSync(path, 'a')));
+      const opened = attempt(() => closeFile(openSync(path, 'a')));
       return opened instanceof FileFailure ? opened : undefined;
     },
     replace: (path, content) => {
@@ -83,7 +82,7 @@ function replaceFile(path: string, content: Uint8Array): void {
       for (let at = 0; at < content.length; ) at += writeSync(file, content, at);
       fsyncSync(file);
     } finally {
-      closeSync(file);
+      closeFile(file);
     }
     renameSync(temporary, path);
   } catch (error) {
