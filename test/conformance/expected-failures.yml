@@ -286,6 +286,35 @@
       - Replication buffer will become smaller when no replica uses rdbchannel=yes
     integration/replication-rdbchannel:
       - Test replication with multiple replicas (rdbchannel enabled on one of them)
+    integration/replication:
+      - Slave enters wait_bgsave
+
+- reason: The tests look for the child process of a diskless sync. respd has none.
+  mode: skip
+  tests:
+    integration/replication:
+      - diskless replication child being killed is collected
+      - "replication child dies when parent is killed - diskless: yes"
+
+- reason: watchdog-period has no effect.
+  tests:
+    integration/replication:
+      - replica can handle EINTR if use diskless load
+
+- reason: A replica drops its old data too quickly for the test to see LOADING.
+  suite: 8.8
+  mode: sometimes
+  tests:
+    integration/replication:
+      - "Replica should reply LOADING while flushing a large db (disklessload: disabled)"
+      - "Replica should reply LOADING while flushing a large db (disklessload: on-empty-db)"
+
+- reason: The test waits for a full sync while the replica runs a script, and none begins.
+  suite: 8.8
+  tests:
+    integration/replication:
+      - Fullsync should not free scripting engine on a replica while a script is running
+      - Fullsync should not free scripting engine on a replica while a function is running
 
 - reason: These blocks test the RDB channel, and wait for states that respd never has.
   suite: 8.8
