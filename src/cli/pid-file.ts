@@ -1,5 +1,6 @@
 /** `pidfile`: a file that holds the process id while the server runs. */
 import { unlinkSync, writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { Log } from '../server/api/log.js';
 import { systemErrorText } from '../text/system-error.js';
 
@@ -18,7 +19,9 @@ export class PidFile {
       writeFileSync(this.path, `${process.pid}\n`);
       this.written = true;
     } catch (error) {
-      this.log.warning(`Failed to write PID file: ${systemErrorText(error)} (${this.path})`);
+      this.log.warning(
+        `Failed to write PID file: ${systemErrorText(error)} (${resolve(this.path)})`,
+      );
     }
   }
 

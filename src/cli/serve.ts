@@ -7,6 +7,7 @@
  * open), exit status 1, and nothing left behind.
  */
 
+import { resolve } from 'node:path';
 import { slowCronWhenIdle } from '../app/idle-cron.js';
 import type { Server } from '../app/server.js';
 import {
@@ -18,6 +19,7 @@ import {
   type Settings,
 } from '../library/boot.js';
 import { FORM_DEFAULTS } from '../library/form-defaults.js';
+import { findInputFiles } from '../library/input-files.js';
 import { onDemand } from '../platform/on-demand.js';
 import { describePortOwner } from '../platform/port-owner.js';
 import { clearInterval, setInterval } from '../platform/timers.js';
@@ -222,6 +224,8 @@ function readConfig(request: RunRequest, input: ConfigInput): Settings {
   const sources = { configFile, defaults, optionsText, stdin };
   const warn = (text: string) => process.stderr.write(`${text}\n`);
   const settings = readSettings(sources, input.files, isSentinel, warn);
+  const isOption = (name: string) => new RegExp(`^${name} `, 'im').test(optionsText ?? '');
+  findInputFiles(settings, isOption, request.wantsTls);
   process.chdir(settings.config.values.dir);
   if (isSentinel) settings.warnings.push(...dropServerDirectives(settings.config));
   return settings;
@@ -258,7 +262,7 @@ function startFailure(error: unknown, { values }: Config, log: ServerLog): strin
   }
   if (!(error instanceof ListenError)) throw error;
   if (error.kind === 'unix')
-    return `Failed opening Unix socket: ${error.reason} (${values.unixsocket})`;
+    return `Failed opening Unix socket: ${error.reason} (${resolve(values.unixsocket!)})`;
   if (error.code === 'EADDRINUSE') {
     const option = error.kind === 'tcp' ? '--port' : `--${error.kind}-port`;
     const owner = onDemand(describePortOwner)(error.port!) ?? 'another program';

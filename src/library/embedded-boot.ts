@@ -22,6 +22,7 @@ import { LEVELS, logOfCaller } from './caller-log.js';
 import { ErrorGuard } from './error-guard.js';
 import { ForeignFiles } from './foreign-files.js';
 import { FORM_DEFAULTS, withDefaults } from './form-defaults.js';
+import { findInputFiles } from './input-files.js';
 import {
   checkOwnOptions,
   hasFiles,
@@ -104,7 +105,9 @@ function settingsOf(options: StartOptions): Settings {
   const defaults = { ...FORM_DEFAULTS.local, ...(!hasFiles(options) && FORM_DEFAULTS.diskless) };
   // A `logfile` that has no effect must not be created.
   const disk = { ...nodeFiles(), tryAppend: () => undefined };
-  return readSettings({ options: withDefaults(defaults, given) }, disk);
+  const settings = readSettings({ options: withDefaults(defaults, given) }, disk);
+  findInputFiles(settings, () => true);
+  return settings;
 }
 
 function logOf({ values }: Config, options: StartOptions, context: ServerContext): ServerLog {
