@@ -37,6 +37,20 @@ test('only a new folder is seeded, and RESET returns to the file', async () => {
   );
 });
 
+test('a changed data file causes a warning until RESET applies it', async () => {
+  const cwd = opened.folder();
+  const options = '--dir d --data-file seed';
+  const warned = /^respd: seed has changed .* RESPD RESET\n.*\n1\n/;
+  writeFileSync(join(cwd, 'seed'), 'SET a 1');
+  const app = await startApp(cwd, ...options.split(' '));
+  writeFileSync(join(cwd, 'seed'), 'SET a 2');
+  expect(await cli(cwd, options, 'GET a')).toMatch(warned);
+  await app.stop();
+  expect(await cli(cwd, `${options} --appendonly no`, 'GET a')).not.toContain('has changed');
+  expect(await cli(cwd, options, 'GET a', 'RESPD RESET')).toMatch(warned);
+  expect(await cli(cwd, options, 'GET a')).toBe('2\n');
+});
+
 test.each(['--appendonly no', '--private'])(
   'each server has its own fixture: %s',
   async (option) => {

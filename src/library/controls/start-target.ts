@@ -6,6 +6,7 @@ import { startSentinels } from '../deployments/sentinels.js';
 import type { ServerContext } from '../embedded-boot.js';
 import { type CreateServerOptions, isOn, writerOf } from '../own-options.js';
 import type { Plan } from '../remote/descriptor.js';
+import { recordSeed, seedDigest, UNSAVED } from '../seed-record.js';
 import type { DataCopy } from '../testing/data-copy.js';
 import { Controller } from './controller.js';
 import { StoredData } from './stored-data.js';
@@ -18,8 +19,6 @@ const START = {
 /** The options that name a server's addresses and files. */
 const EXCLUSIVE =
   /port$|^tls|^(aclfile|appendonly|bind|dbfilename|dir|files|logfile|replicaof|save|unixsocket)$/;
-/** The commands whose effect is not saved with the data, so that each start needs them. */
-const UNSAVED = /^(acl|config|ft\.config|script)\b/i;
 /** All commands but those that could make a temporary server use files or ports. */
 const NO_SETTINGS = /^(?!(acl|config)\b)/i;
 const NOT_SEEDED =
@@ -46,11 +45,12 @@ async function startStored(
     if (!hasAof && isOn(options.appendonly)) stored.warnings.push(NOT_SEEDED);
     const controller = new Controller(await startServer(options, context, UNSAVED));
     let initial: DataCopy | undefined;
-    controller.initial = async () => (initial ??= await initialData(options));
+    controller.initial = async () => (initial ??= await recordedData(options));
     return controller;
   }
   // A mistake in the data must not leave a folder that counts as seeded.
-  if (hasData(options)) await initialData(options);
+  if (hasData(options)) await recordedData(options);
+  else if (!hasAof && !hasRdb) recordSeed(options.dir!, undefined);
   return startSeeded({ ...plan, options }, context);
 }
 
@@ -65,6 +65,14 @@ async function startSeeded(plan: Plan, context: ServerContext): Promise<Controll
 
 function hasData({ data, dataFile }: CreateServerOptions): boolean {
   return data !== undefined || dataFile !== undefined;
+}
+
+/** Builds the initial data, and records that the folder is about to get it. */
+async function recordedData(options: CreateServerOptions): Promise<DataCopy> {
+  const digest = seedDigest(options.dataFile);
+  const copy = await initialData(options);
+  recordSeed(options.dir!, digest);
+  return copy;
 }
 
 /** Builds the initial data on a temporary server. */

@@ -10,10 +10,12 @@ import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { URL } from 'node:url';
 import { nodeDisk } from '../../persistence/disk.js';
+import { onDemand } from '../../platform/on-demand.js';
 import { processExists } from '../../platform/processes.js';
 import { clearTimeout, setTimeout } from '../../platform/timers.js';
 import { FORM_DEFAULTS, withDefaults } from '../form-defaults.js';
-import { expect, fingerprintOf } from '../own-options.js';
+import { expect, fingerprintOf, writerOf } from '../own-options.js';
+import { changedSeedWarning } from '../seed-record.js';
 import { ControlConnection } from './connection.js';
 import type { Descriptor, Plan, RunServer } from './descriptor.js';
 import { type ErrorFields, reviveError } from './errors.js';
@@ -72,6 +74,10 @@ export async function joinDirectory(
       `The server of ${dir} is already running with other options. End all of its users to apply these.`,
     );
   for (const warning of file.warnings ?? []) warn(warning);
+  if (given.dataFile !== undefined && (plan.keepsData || writerOf(options))) {
+    const warning = onDemand(changedSeedWarning)(dir, given.dataFile);
+    if (warning !== undefined) warn(warning);
+  }
   const { link } = connection;
   let { descriptor } = file;
   // A server that has ended, or is of an earlier release, does not answer these.

@@ -1,0 +1,50 @@
+/**
+ * Remembers which `dataFile` a shared folder was seeded from, to warn when a later change has no effect.
+ * The record is a digest of the file's commands, so its name, comments and line endings do not count.
+ * A folder whose record is missing, damaged or of another version causes no warning.
+ */
+import { createHash } from 'node:crypto';
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { orNone } from '../platform/or-none.js';
+import { commandsOfFile } from './testing/first-data.js';
+
+const VERSION = 1;
+const RECORD = 'respd-seed.json';
+/** The commands whose effect is not saved with the data, so that each start needs them. */
+export const UNSAVED = /^(acl|config|ft\.config|script)\b/i;
+
+/** @returns undefined for an invalid file, which the server reports, and for a pipe, which reading would empty */
+export function seedDigest(dataFile: string | undefined): string | undefined {
+  const [commands] = orNone(() =>
+    dataFile && statSync(dataFile).isFile() ? [commandsOfFile(dataFile)] : [],
+  );
+  if (commands === undefined) return undefined;
+  const hash = createHash('sha256');
+  for (const { words } of commands) {
+    const texts = words.map((word) => Buffer.from(word as Uint8Array).toString('latin1'));
+    if (!UNSAVED.test(texts[0]!)) hash.update(JSON.stringify(texts));
+  }
+  return hash.digest('hex');
+}
+
+/** @param digest undefined if the folder's data comes from no file */
+export function recordSeed(dir: string, digest: string | undefined): void {
+  const path = join(dir, RECORD);
+  // The old record may belong to another user.
+  rmSync(path, { force: true });
+  if (digest !== undefined) writeFileSync(path, JSON.stringify({ version: VERSION, digest }));
+}
+
+export function changedSeedWarning(dir: string, dataFile: string): string | undefined {
+  const path = join(dir, RECORD);
+  const [record] = orNone(() => [JSON.parse(readFileSync(path, 'utf8'))]);
+  if (record?.version !== VERSION) return undefined;
+  const digest = seedDigest(dataFile);
+  if (digest === undefined || digest === record.digest) return undefined;
+  return (
+    `${dataFile} has changed since ${dir} was seeded, and the folder keeps its old data. ` +
+    "To replace all data with the file's, end the folder's users, and run with the same options: " +
+    `respd run ... -- respd cli RESPD RESET\nTo keep the data without this warning, delete ${path}.`
+  );
+}
