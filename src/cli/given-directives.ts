@@ -5,11 +5,13 @@
 import { resolve } from 'node:path';
 import { readSettings } from '../library/boot.js';
 import type { CreateServerOptions } from '../library/own-options.js';
+import { onDemand } from '../platform/on-demand.js';
 import { type Option, optionsText } from '../server/config/command-line.js';
 import { ConfigError } from '../server/config/config-error.js';
 import { DIRECTIVES } from '../server/config/directives/index.js';
 import { nearest } from '../server/config/guesses.js';
 import { nodeFiles } from '../server/config/node-files.js';
+import { explained } from './mistakes.js';
 import { UsageError } from './usage-error.js';
 
 /** @param own the program's other options, for suggestions @throws UsageError */
@@ -33,7 +35,8 @@ export function givenDirectives(
     return { options, warnings };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const { code, directive = '', file, hint, message, reason } = error;
+    const args = directives.flatMap(([name, ...values]) => [`--${name}`, ...values]);
+    const { code, directive = '', file, hint, message, reason } = onDemand(explained)(error, args);
     if (file !== undefined) throw new UsageError(message);
     const meant =
       code === 'UNKNOWN_DIRECTIVE' &&

@@ -2,11 +2,13 @@
  * Chooses between an ordinary server, `respd cluster` and `respd run`. The code of the last two is
  * loaded only when it runs. main.ts starts `respd cli`.
  */
+import { onDemand } from '../platform/on-demand.js';
 import { mapUncaughtStacks } from '../platform/stack-trace.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import { HELP_TEXT, parseCommandLine } from '../server/config/command-line.js';
 import { ConfigError, fatalConfigText } from '../server/config/config-error.js';
 import { fileErrorText } from '../text/system-error.js';
+import { explained } from './mistakes.js';
 import { failWithoutLog, serve } from './serve.js';
 import { namesSubprogram } from './subprogram-name.js';
 import { UsageError } from './usage-error.js';
@@ -22,7 +24,8 @@ export async function runCommandLine(args: readonly string[], programName: strin
   try {
     await runProgram(args, programName);
   } catch (error) {
-    if (error instanceof ConfigError) failWithoutLog(fatalConfigText(error, REDIS_VERSION));
+    if (error instanceof ConfigError)
+      failWithoutLog(fatalConfigText(onDemand(explained)(error, args), REDIS_VERSION));
     const text = fileErrorText(error);
     if (text === undefined) throw error;
     failWithoutLog(`${text}\n`);

@@ -54,6 +54,10 @@ const REFUSED =
 
 /** @throws UsageError */
 export function parseClusterOptions(args: readonly string[]): ClusterOptions {
+  if (args[0]?.startsWith('-') === false)
+    throw new UsageError(
+      `${args[0]} is not an option. respd cluster has no subcommands: it starts all nodes, and Ctrl-C stops them. See respd cluster --help.`,
+    );
   const list = new OptionList(args, 'respd cluster');
   const directives = list.all.filter(([name]) => !OWN.includes(name));
   for (const [name] of directives) {

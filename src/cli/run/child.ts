@@ -34,9 +34,11 @@ export function wasSignaled(): boolean {
   return SIGNALS.some((signal) => received.has(signal) && !signal.startsWith('SIGUSR'));
 }
 
+/** @param hint says what to write instead, if the command cannot start */
 export async function runChild(
   [program, ...args]: readonly string[],
   workers: Workers,
+  hint: () => string | undefined,
 ): Promise<Outcome> {
   let child: ChildProcess | undefined;
   let askWitness = startWitness();
@@ -71,6 +73,8 @@ export async function runChild(
     return signal ?? code;
   } catch (error) {
     say(`Cannot run ${program}: ${systemErrorText(error)}`);
+    const advice = hint();
+    if (advice !== undefined) say(advice);
     const { code } = error as NodeJS.ErrnoException;
     return code === 'ENOENT' ? Status.NotFound : Status.NotExecutable;
   } finally {

@@ -42,7 +42,8 @@ Both have the command RESPD, for the clock, faults and resets: send RESPD HELP.
   --addresses-file FILE    write the addresses as JSON; - is standard output
   --exit-with-parent       act as on SIGTERM when the program that started respd ends
 
-FILE is a redis.conf. Any other option is one of its directives, such as --maxmemory 100mb.
+FILE is a redis.conf; if it is not named *.conf, write --include FILE. Any other option is one
+of its directives, such as --maxmemory 100mb. COMMAND runs without a shell.
 
 Examples:
        respd run --port 6379 --dir .respd --ui -- npm run dev

@@ -3,7 +3,7 @@
  * runs in this process, so it cannot outlive it. The exception is the server of a `--dir`, which is
  * shared (library/remote/directory.ts) unless it is private.
  */
-import { resolve } from 'node:path';
+import { isAbsolute, normalize, resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
@@ -18,12 +18,14 @@ import {
   testVariables,
 } from '../../library/remote/descriptor.js';
 import { joinDirectory } from '../../library/remote/directory.js';
+import { onDemand } from '../../platform/on-demand.js';
 import { clearTimeout, setTimeout } from '../../platform/timers.js';
 import { writeAddresses } from '../addresses-file.js';
 import { onParentExit } from '../parent-watch.js';
 import { COPY_WINDOW_MS } from '../repeated-signal.js';
 import { UsageError } from '../usage-error.js';
 import { exitLike, type Outcome, runChild, wasSignaled } from './child.js';
+import { commandHint } from './command-hints.js';
 import { likelyCauses, missedText } from './missed-server.js';
 import { parseRunOptions, RUN_HELP, type RunOptions } from './options.js';
 import { say } from './say.js';
@@ -45,15 +47,18 @@ export async function runWithServer(args: readonly string[], hasCommand: boolean
   }
   const command = args.slice(args[end] === '--' ? end + 1 : end);
   if (hasCommand && !command[0])
-    throw new UsageError('Name a command after --, as in: respd run -- npm test');
+    throw new UsageError(
+      'Name a command after --, as in: respd run -- npm test\nFor a server in the background, write: respd [FILE] --daemonize yes',
+    );
   const options = parseRunOptions(own);
   if (!hasCommand && options.variables.length > 0) throw new UsageError('--env needs a command.');
   const stopped = hasCommand
     ? undefined
     : new Promise((done) => process.on('SIGINT', done).on('SIGTERM', done));
   const server = await start(options, hasCommand);
+  const hint = () => onDemand(commandHint)(command, args.slice(0, -command.length));
   let outcome: Outcome = 0;
-  if (stopped === undefined) outcome = await runCommand(command, server, options);
+  if (stopped === undefined) outcome = await runCommand(command, server, options, hint);
   else {
     say(`The control port is at ${controlUrl(server.descriptor)}`);
     say(`Ready to accept connections on port ${server.descriptor.port}`);
@@ -89,7 +94,16 @@ async function start(given: RunOptions, hasCommand: boolean): Promise<RunServer>
     return server;
   } catch (error) {
     await server?.close();
-    throw new UsageError((error as Error).message);
+    const { message } = error as Error;
+    const isLogInDir =
+      dir &&
+      logfile &&
+      !isAbsolute(logfile) &&
+      message.startsWith('ENOENT') &&
+      message.includes(normalize(logfile));
+    throw new UsageError(
+      isLogInDir ? `${message}. A relative --logfile starts at --dir.` : message,
+    );
   }
 }
 
@@ -97,6 +111,7 @@ async function runCommand(
   command: readonly string[],
   server: RunServer,
   { variables }: RunOptions,
+  hint: () => string | undefined,
 ): Promise<Outcome> {
   const standard = testVariables(server.descriptor);
   const fill = (_: string, part: string) => standard[`REDIS_${part.toUpperCase()}`] ?? '';
@@ -113,7 +128,7 @@ async function runCommand(
   };
   const timer = setTimeout(() => warnIfMissed(false), FIRST_CLIENT_MS);
   const workers = new Workers();
-  const outcome = await runChild(command, workers);
+  const outcome = await runChild(command, workers, hint);
   clearTimeout(timer);
   // A shell uses these two for a command that did not start.
   if (outcome !== 126 && outcome !== 127) await warnIfMissed(true);

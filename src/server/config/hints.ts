@@ -40,7 +40,7 @@ const CLIENT_OPTIONS: Readonly<Record<string, string>> = {
   a: 'requirepass',
   s: 'unixsocket',
 };
-const FILE_ONLY = ['include', 'rename-command', 'user', 'role', 'loadmodule'];
+export const FILE_ONLY = ['include', 'rename-command', 'user', 'role', 'loadmodule'];
 const SHORT_OPTION = /^-[a-z]$/i;
 const LONG_OPTION = /^--([^=:\s]+)/;
 /** The options that other programs use for their config file. */
