@@ -11,7 +11,7 @@ import { ConfigError } from '../server/config/config-error.js';
 import { DIRECTIVES } from '../server/config/directives/index.js';
 import { nearest } from '../server/config/guesses.js';
 import { nodeFiles } from '../server/config/node-files.js';
-import { explained } from './mistakes.js';
+import { bestHint } from './mistakes.js';
 import { UsageError } from './usage-error.js';
 
 /** @param own the program's other options, for suggestions @throws UsageError */
@@ -36,8 +36,10 @@ export function givenDirectives(
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     const args = directives.flatMap(([name, ...values]) => [`--${name}`, ...values]);
-    const { code, directive = '', file, hint, message, reason } = onDemand(explained)(error, args);
-    if (file !== undefined) throw new UsageError(message);
+    const { code, directive = '', file, reason } = error;
+    const hint = onDemand(bestHint)(error, args);
+    if (file !== undefined)
+      throw new UsageError(new ConfigError(code, reason, { ...error, hint }).message);
     const meant =
       code === 'UNKNOWN_DIRECTIVE' &&
       (nearest(directive.replace(/^cluster-/, ''), own) ??

@@ -5,7 +5,7 @@
  */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { ConfigError } from '../server/config/config-error.js';
+import type { ConfigError } from '../server/config/config-error.js';
 import { lineWords } from '../server/config/config-lines.js';
 
 type Advice = readonly (readonly [words: RegExp, text: string])[];
@@ -37,10 +37,9 @@ const OPTIONS: Advice = [
 ];
 const RUN_OPTION = /^(data-file|clock|start-ms|private|sentinels|env)$/;
 
-/** @returns the error, with a better hint if `args` show what was meant */
-export function explained(error: ConfigError, args: readonly string[]): ConfigError {
-  const hint = pathHint(error, args) ?? argumentHint(error, args);
-  return hint === undefined ? error : new ConfigError(error.code, error.reason, { ...error, hint });
+/** @returns the error's hint, or a better one if `args` show what was meant */
+export function bestHint(error: ConfigError, args: readonly string[]): string | undefined {
+  return pathHint(error, args) ?? argumentHint(error, args) ?? error.hint;
 }
 
 /** What to do in place of a subcommand such as `stop`. */

@@ -8,7 +8,7 @@ import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import { HELP_TEXT, parseCommandLine } from '../server/config/command-line.js';
 import { ConfigError, fatalConfigText } from '../server/config/config-error.js';
 import { fileErrorText } from '../text/system-error.js';
-import { explained } from './mistakes.js';
+import { bestHint } from './mistakes.js';
 import { failWithoutLog, serve } from './serve.js';
 import { namesSubprogram } from './subprogram-name.js';
 import { UsageError } from './usage-error.js';
@@ -25,7 +25,9 @@ export async function runCommandLine(args: readonly string[], programName: strin
     await runProgram(args, programName);
   } catch (error) {
     if (error instanceof ConfigError)
-      failWithoutLog(fatalConfigText(onDemand(explained)(error, args), REDIS_VERSION));
+      failWithoutLog(
+        fatalConfigText({ ...error, hint: onDemand(bestHint)(error, args) }, REDIS_VERSION),
+      );
     const text = fileErrorText(error);
     if (text === undefined) throw error;
     failWithoutLog(`${text}\n`);

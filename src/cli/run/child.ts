@@ -34,11 +34,11 @@ export function wasSignaled(): boolean {
   return SIGNALS.some((signal) => received.has(signal) && !signal.startsWith('SIGUSR'));
 }
 
-/** @param hint says what to write instead, if the command cannot start */
+/** @param prefix the arguments before the command, for a hint if the command cannot start */
 export async function runChild(
   [program, ...args]: readonly string[],
   workers: Workers,
-  hint: () => string | undefined,
+  prefix: readonly string[],
 ): Promise<Outcome> {
   let child: ChildProcess | undefined;
   let askWitness = startWitness();
@@ -73,7 +73,8 @@ export async function runChild(
     return signal ?? code;
   } catch (error) {
     say(`Cannot run ${program}: ${systemErrorText(error)}`);
-    const advice = hint();
+    const { commandHint } = await import('./command-hints.js');
+    const advice = commandHint([program!, ...args], prefix);
     if (advice !== undefined) say(advice);
     const { code } = error as NodeJS.ErrnoException;
     return code === 'ENOENT' ? Status.NotFound : Status.NotExecutable;

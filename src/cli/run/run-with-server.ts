@@ -18,14 +18,12 @@ import {
   testVariables,
 } from '../../library/remote/descriptor.js';
 import { joinDirectory } from '../../library/remote/directory.js';
-import { onDemand } from '../../platform/on-demand.js';
 import { clearTimeout, setTimeout } from '../../platform/timers.js';
 import { writeAddresses } from '../addresses-file.js';
 import { onParentExit } from '../parent-watch.js';
 import { COPY_WINDOW_MS } from '../repeated-signal.js';
 import { UsageError } from '../usage-error.js';
 import { exitLike, type Outcome, runChild, wasSignaled } from './child.js';
-import { commandHint } from './command-hints.js';
 import { likelyCauses, missedText } from './missed-server.js';
 import { parseRunOptions, RUN_HELP, type RunOptions } from './options.js';
 import { say } from './say.js';
@@ -56,9 +54,9 @@ export async function runWithServer(args: readonly string[], hasCommand: boolean
     ? undefined
     : new Promise((done) => process.on('SIGINT', done).on('SIGTERM', done));
   const server = await start(options, hasCommand);
-  const hint = () => onDemand(commandHint)(command, args.slice(0, -command.length));
+  const prefix = args.slice(0, -command.length);
   let outcome: Outcome = 0;
-  if (stopped === undefined) outcome = await runCommand(command, server, options, hint);
+  if (stopped === undefined) outcome = await runCommand(command, server, options, prefix);
   else {
     say(`The control port is at ${controlUrl(server.descriptor)}`);
     say(`Ready to accept connections on port ${server.descriptor.port}`);
@@ -111,7 +109,7 @@ async function runCommand(
   command: readonly string[],
   server: RunServer,
   { variables }: RunOptions,
-  hint: () => string | undefined,
+  prefix: readonly string[],
 ): Promise<Outcome> {
   const standard = testVariables(server.descriptor);
   const fill = (_: string, part: string) => standard[`REDIS_${part.toUpperCase()}`] ?? '';
@@ -128,7 +126,7 @@ async function runCommand(
   };
   const timer = setTimeout(() => warnIfMissed(false), FIRST_CLIENT_MS);
   const workers = new Workers();
-  const outcome = await runChild(command, workers, hint);
+  const outcome = await runChild(command, workers, prefix);
   clearTimeout(timer);
   // A shell uses these two for a command that did not start.
   if (outcome !== 126 && outcome !== 127) await warnIfMissed(true);

@@ -10,12 +10,10 @@ import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { URL } from 'node:url';
 import { nodeDisk } from '../../persistence/disk.js';
-import { onDemand } from '../../platform/on-demand.js';
 import { processExists } from '../../platform/processes.js';
 import { clearTimeout, setTimeout } from '../../platform/timers.js';
 import { FORM_DEFAULTS, withDefaults } from '../form-defaults.js';
 import { expect, fingerprintOf, writerOf } from '../own-options.js';
-import { changedSeedWarning } from '../seed-record.js';
 import { ControlConnection } from './connection.js';
 import type { Descriptor, Plan, RunServer } from './descriptor.js';
 import { type ErrorFields, reviveError } from './errors.js';
@@ -75,7 +73,8 @@ export async function joinDirectory(
     );
   for (const warning of file.warnings ?? []) warn(warning);
   if (given.dataFile !== undefined && (plan.keepsData || writerOf(options))) {
-    const warning = onDemand(changedSeedWarning)(dir, given.dataFile);
+    const { changedSeedWarning } = await import('../seed-record.js');
+    const warning = changedSeedWarning(dir, given.dataFile);
     if (warning !== undefined) warn(warning);
   }
   const { link } = connection;
