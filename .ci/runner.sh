@@ -20,7 +20,9 @@ export npm_config_audit=false npm_config_fund=false npm_config_update_notifier=f
 CI_SCRATCH=$(mktemp -d) || exit 1
 chmod 755 "$CI_SCRATCH" # for the run as another user
 export CI_SCRATCH CI_TEST_LOG="$CI_SCRATCH/tests.jsonl"
+export REDIS_6_SERVER=${REDIS_6_SERVER:-$CI_SCRATCH/redis-6.2/bin/redis-server}
 export REDIS_7_2_SERVER=${REDIS_7_2_SERVER:-$CI_SCRATCH/redis-7.2/bin/redis-server}
+export REDIS_7_4_SERVER=${REDIS_7_4_SERVER:-$CI_SCRATCH/redis-7.4/bin/redis-server}
 export REDIS_8_SERVER=${REDIS_8_SERVER:-$CI_SCRATCH/redis-server/bin/redis-server}
 export VALKEY_SERVER=${VALKEY_SERVER:-$CI_SCRATCH/valkey-server/bin/valkey-server}
 

@@ -67,6 +67,8 @@ export interface ServerOptions {
   workers?: WorkerLauncher;
   /** Called with the pid of each snapshot worker. */
   onWorker?: (pid: number) => void;
+  /** Called with the warning that is logged when `emulate` first refuses a feature. */
+  onEmulatedRefusal?: (message: string) => void;
   /** Called when the server has become a master or a replica; `replicaof` shows which. */
   onRole?: () => void;
   /** Called when SHUTDOWN or a signal has stopped the server. */

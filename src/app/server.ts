@@ -16,6 +16,7 @@ import type { ReplyWriter } from '../resp/reply-writer.js';
 import type { Sentinel } from '../sentinel/sentinel.js';
 import type { Acl } from '../server/acl/acl.js';
 import { Call } from '../server/api/call.js';
+import type { EmulationApi } from '../server/api/emulation.js';
 import type { ServerApi, ServerMode } from '../server/api/server.js';
 import type { Blocking } from '../server/blocking/blocking.js';
 import type { LongReads } from '../server/blocking/long-reads.js';
@@ -76,6 +77,7 @@ import {
 import {
   makeAcl,
   makeBlocking,
+  makeEmulation,
   makeExecution,
   makeLongReads,
   makeTransactions,
@@ -113,6 +115,7 @@ export class Server implements ServerApi {
   readonly transactions: Transactions;
   readonly longReads: LongReads;
   readonly modules: ModuleParts;
+  readonly emulation: EmulationApi | undefined;
   readonly migration: Migrations;
   readonly scripting: Scripting;
   readonly slowLog: SlowLog;
@@ -190,6 +193,7 @@ export class Server implements ServerApi {
     this.turn = makeTurn(this, messages);
     this.slices = makeTimeSlices(this);
     this.acl = makeAcl(this, options);
+    this.emulation = makeEmulation(this, options);
     this.slowLog = makeSlowLog(this);
     this.clusterCompatibility = new ClusterCompatibility(gate, this.random);
     this.latency = new LatencyMonitor(clock);

@@ -14,7 +14,7 @@ export const CLIENT_COMMAND = process.env['npm_execpath'] ? 'npx respd cli' : 'r
 
 export function logStart({ config, log }: ServerApi, request: RunRequest): void {
   const pid = process.pid;
-  const version = config.values['redis-version'];
+  const version = config.redisVersion;
   log.notice('oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo');
   log.notice(
     `Redis version=${version}, bits=64, commit=00000000, modified=0, pid=${pid}, just ` +
@@ -35,11 +35,11 @@ export function logStart({ config, log }: ServerApi, request: RunRequest): void 
 }
 
 /** Logs the mode and the port, with the logo on a terminal. */
-export function logMode({ config: { values }, log, mode }: ServerApi): void {
+export function logMode({ config: { redisVersion, values }, log, mode }: ServerApi): void {
   const isTerminal = process.stdout.isTTY === true && values.logfile === '';
   const port = values.port || values['tls-port'];
   if (isTerminal || values['always-show-logo']) {
-    for (const line of logo(values['redis-version'], mode, port, process.pid)) log.notice(line);
+    for (const line of logo(redisVersion, mode, port, process.pid)) log.notice(line);
   } else {
     log.notice(`Running mode=${mode}, port=${port}.`);
   }

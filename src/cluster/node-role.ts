@@ -4,7 +4,7 @@
  */
 import { Args } from '../resp/args.js';
 import { PropagateTo } from '../server/api/propagation.js';
-import type { MasterAddress } from '../server/api/replication.js';
+import type { MasterAddress } from '../server/api/replication/replication.js';
 import { ID_LENGTH } from './bus/packet.js';
 import type { ClusterParts } from './parts.js';
 import type { ClusterNode } from './state/cluster-node.js';

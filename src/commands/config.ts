@@ -53,6 +53,7 @@ const info: CommandSpec = {
   name: 'info',
   summary: 'Returns the type, flags and valid values of the directives that match glob patterns.',
   since: '9.2.0',
+  onlyIn: 'valkey',
   group: 'server',
   complexity: 'O(N) for N directives.',
   arity: -3,

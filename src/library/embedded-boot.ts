@@ -91,6 +91,10 @@ export async function bootEmbedded(
     debugArena: options.debugArena,
     hasFiles: loadsFiles,
     keepsProcess,
+    onEmulatedRefusal(message: string) {
+      // Without a logger, nobody would see it.
+      if (options.log === undefined) process.emitWarning(message, { code: 'RESPD_EMULATE' });
+    },
     onStopped: () => foreignFiles?.removeSubstitutes(),
   };
   if (!(await boot(settings, parts, hooks).catch((error) => rethrow(error, settings))))

@@ -15,10 +15,14 @@
 import { invariant } from '../platform/invariant.js';
 import { ReplyError } from '../resp/reply-error.js';
 import type { Clock } from '../server/api/clock.js';
-import type { FailoverApi, FailoverOptions, FailoverState } from '../server/api/failover.js';
 import type { Log } from '../server/api/log.js';
 import type { PausesApi } from '../server/api/pauses.js';
-import type { MasterAddress } from '../server/api/replication.js';
+import type {
+  FailoverApi,
+  FailoverOptions,
+  FailoverState,
+} from '../server/api/replication/failover.js';
+import type { MasterAddress } from '../server/api/replication/replication.js';
 import type { History } from './history.js';
 import type { Replica } from './master/replica.js';
 import type { Replicas } from './master/replicas.js';

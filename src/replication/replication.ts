@@ -15,7 +15,7 @@ import type {
   MasterAddress,
   ReplicationApi,
   StreamPosition,
-} from '../server/api/replication.js';
+} from '../server/api/replication/replication.js';
 import type { Blocking } from '../server/blocking/blocking.js';
 import type { Pauses } from '../server/blocking/pauses.js';
 import type { Client } from '../server/clients/client.js';

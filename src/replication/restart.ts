@@ -11,7 +11,7 @@
  * Source: `loadDataFromDisk` in Redis 7.2's server.c.
  */
 import { Args } from '../resp/args.js';
-import type { LoadedHistory, StreamPosition } from '../server/api/replication.js';
+import type { LoadedHistory, StreamPosition } from '../server/api/replication/replication.js';
 import type { StreamApplier } from './replica/apply.js';
 import type { Role } from './replica/role.js';
 import type { ReplicationStream } from './stream/stream.js';

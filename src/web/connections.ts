@@ -19,6 +19,7 @@ import { redirectionOf } from '../resp/redirection.js';
 import type { TypedReply } from '../resp/reply-tagger.js';
 import type { Selector } from '../server/acl/selector.js';
 import { ClientGate } from '../server/api/client.js';
+import { WEB_LIBRARY } from '../server/api/emulation.js';
 import type { Client } from '../server/clients/client.js';
 import { type Argument, CommandError, Link, type Reply, replyOf } from '../server/network/link.js';
 import type { KeyLocation } from './contract/values.js';
@@ -319,8 +320,8 @@ export class Connections {
 
 /** Marks a connection as the web UI's. Viewing a key must not update its LRU or LFU data. */
 export function introduce(link: Link): void {
+  link.command('CLIENT', 'SETINFO', 'LIB-NAME', WEB_LIBRARY).catch(() => {});
   link.command('CLIENT', 'NO-TOUCH', 'ON').catch(() => {});
-  link.command('CLIENT', 'SETINFO', 'LIB-NAME', 'respd-web').catch(() => {});
 }
 
 async function waitForBus(node: ClusterNode): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * Starts Redis 8.8 and Valkey 9.1, the successors of Redis 7, and Redis 7.2. Each is named by an
+ * Starts Redis 8.8 and Valkey 9.1, the successors of Redis 7, and earlier releases. Each is named by an
  * environment variable, or else is the redis-server in PATH if that has the right version.
  */
 import { vi } from 'vitest';
@@ -11,7 +11,9 @@ export const SUCCESSORS = ['REDIS_8_SERVER', 'VALKEY_SERVER'] as const;
 export type Successor = keyof typeof RELEASES;
 
 export const RELEASES = {
+  REDIS_6_SERVER: 'Redis 6.2',
   REDIS_7_2_SERVER: 'Redis 7.2',
+  REDIS_7_4_SERVER: 'Redis 7.4',
   REDIS_8_SERVER: 'Redis 8.8',
   VALKEY_SERVER: 'Valkey 9.1',
 } as const;

@@ -423,6 +423,17 @@ export async function say(client: RespClient, line: string): Promise<string> {
   return showReply(await client.send(...wordsOf(line)));
 }
 
+/** A reply as strings, arrays and objects. */
+// biome-ignore lint/suspicious/noExplicitAny: the shape of a reply depends on the command
+export function plain(reply: Reply, encoding: BufferEncoding = 'utf8'): any {
+  if ('items' in reply) return reply.items.map((item) => plain(item));
+  if (reply.kind === 'map') {
+    return Object.fromEntries(reply.entries.map(([key, value]) => [plain(key), plain(value)]));
+  }
+  if ('bytes' in reply) return reply.bytes.toString(encoding);
+  return 'text' in reply ? reply.text : showReply(reply);
+}
+
 export function wordsOf(line: string): Buffer[] {
   return splitArgs(Buffer.from(line))!.map((word) => Buffer.from(word));
 }

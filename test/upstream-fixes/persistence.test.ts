@@ -72,11 +72,11 @@ test("a base file's suffix fits its content if the format changes during the rew
 
 test('hide-user-data-from-log covers the key of a damaged RDB file (Valkey 3872)', async () => {
   const lines: string[] = [];
-  const dir = folderWith('dump.rdb', 'REDIS0011\x0b\x07private\x03bad');
+  const dir = folderWith('dump.rdb', 'REDIS0011\x0b\x07user:42\x03bad');
   const log = { warning: (line: string) => void lines.push(line) };
   await expect(opened.server({ dir, 'hide-user-data-from-log': true, log })).rejects.toThrow();
   expect(lines.join()).toContain('*redacted*');
-  expect(lines.join()).not.toContain('private');
+  expect(lines.join()).not.toContain('user:42');
 });
 
 test('check-aof survives a long path, and a value that looks like a manifest (CVE-2025-27151, Redis 12958)', () => {

@@ -38,6 +38,8 @@ export interface InfoContext {
   readonly clock: Clock;
   readonly cluster: ClusterReports | undefined;
   readonly commands: CommandTableApi;
+  /** The modules that MODULE LIST reports. */
+  readonly moduleNames: CommandTableApi['modules'];
   readonly config: Config;
   readonly hotKeys: HotKeysApi;
   readonly clusterCompatibility: ClusterCompatibilityApi;

@@ -20,8 +20,8 @@ export const modulesSection: InfoSection = {
   name: 'modules',
   aliases: ['module_list'],
   shown: 'default',
-  write(out, { commands, modules }): void {
-    for (const module of commands.modules) out.add('module', module.name, () => describe(module));
+  write(out, { moduleNames, modules }): void {
+    for (const module of moduleNames) out.add('module', module.name, () => describe(module));
     for (const [name, value] of modules.infoLines()) out.add(name, value);
   },
 };

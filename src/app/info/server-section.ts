@@ -26,11 +26,18 @@ export const serverSection: InfoSection = {
     const { clock, config, identity, keyspace } = context;
     const now = clock.monotonicNow();
     const uptime = Math.floor((now - identity.startedMs) / 1000);
-    out.add('redis_version', config.values['redis-version']);
+    const { emulate } = config.values;
+    const isValkey = emulate?.product === 'valkey';
+    out.add('redis_version', config.redisVersion);
+    if (isValkey) {
+      out.add('server_name', emulate.product);
+      out.add('valkey_version', emulate.version);
+      out.add('valkey_release_stage', 'ga');
+    }
     out.add('redis_git_sha1', '00000000');
     out.add('redis_git_dirty', 0);
     out.add('redis_build_id', REDIS_BUILD_ID);
-    out.add('redis_mode', context.mode);
+    out.add(isValkey ? 'server_mode' : 'redis_mode', context.mode);
     out.add('os', OS);
     out.add('arch_bits', process.arch === 'arm' || process.arch === 'ia32' ? 32 : 64);
     out.add('monotonic_clock', 'POSIX clock_gettime');

@@ -4,7 +4,9 @@
 
 import { withFastProperties } from '../../platform/fast-properties.js';
 import { processHeap } from '../../platform/heap-gauge.js';
+import { onDemand } from '../../platform/on-demand.js';
 import { Acl } from '../../server/acl/acl.js';
+import type { EmulationApi } from '../../server/api/emulation.js';
 import { Blocking } from '../../server/blocking/blocking.js';
 import { LongReads } from '../../server/blocking/long-reads.js';
 import { nodeFiles } from '../../server/config/node-files.js';
@@ -13,6 +15,7 @@ import { CrossProtocolGuard } from '../../server/execution/cross-protocol.js';
 import { Execution } from '../../server/execution/execution.js';
 import { type GateParts, ServerGate } from '../../server/execution/gate.js';
 import { Transactions } from '../../server/transactions/transactions.js';
+import { Emulation } from '../emulation/emulation.js';
 import type { ServerOptions } from '../server-options.js';
 import type { WiredServer } from './wired-server.js';
 
@@ -30,6 +33,19 @@ export function makeAcl(server: WiredServer, options: ServerOptions): Acl {
       if (!server.scripting.isSuspended) server.tracking.broadcast();
     },
   });
+}
+
+export function makeEmulation(
+  { acl, commands, config, log }: WiredServer,
+  { onEmulatedRefusal }: ServerOptions,
+): EmulationApi | undefined {
+  const { emulate } = config.values;
+  if (emulate === null) return undefined;
+  const warn = (message: string) => {
+    log.warning(message);
+    onEmulatedRefusal?.(message);
+  };
+  return new (onDemand(Emulation))(emulate, { commands, superuser: acl.superuser, warn });
 }
 
 export function makeExecution(server: WiredServer): Execution {

@@ -52,6 +52,7 @@ export function makeInfo(server: WiredServer, options: ServerOptions): Info {
     clients: server.clients,
     clock: server.clock,
     commands: server.commands,
+    moduleNames: (server.emulation ?? server).commands.modules,
     config: server.config,
     hotKeys: server.hotKeys,
     keyspace: server.keyspace,

@@ -28,6 +28,7 @@ export function makeScripting(
     clock,
     commands: server.commands,
     config,
+    emulation: server.emulation,
     forks: options.isFork ? undefined : makeDebugForks(server, options, newServer),
     engines: options.engines ?? [
       new LateEngine('LUA', () => new (onDemand(LuaEngine))(luaOptions(server))),
@@ -78,11 +79,12 @@ function makeDebugForks(
   });
 }
 
-function luaOptions({ config: { follows, values }, keyspace }: WiredServer): LuaEngineOptions {
-  const text = values['redis-version'];
+function luaOptions({ config, emulation, keyspace }: WiredServer): LuaEngineOptions {
+  const { follows, redisVersion: text, values } = config;
   return {
     version: { text, number: versionNumber(text) },
     dataBytes: () => keyspace.meter.usedBytes,
+    changes: emulation?.luaChanges,
     hasOs: follows.luaOsClock,
     hasJsonArrays: follows.luaJsonArrays,
     hidesDeprecated: !values['lua-enable-deprecated-api'],

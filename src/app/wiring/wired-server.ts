@@ -15,6 +15,7 @@ import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Sentinel } from '../../sentinel/sentinel.js';
 import type { Acl } from '../../server/acl/acl.js';
 import type { Call } from '../../server/api/call.js';
+import type { EmulationApi } from '../../server/api/emulation.js';
 import type { ServerMode } from '../../server/api/server.js';
 import type { Blocking } from '../../server/blocking/blocking.js';
 import type { Pauses } from '../../server/blocking/pauses.js';
@@ -74,6 +75,7 @@ export interface WiredServer {
   readonly databasesCron: DatabasesCron;
   readonly debug: ServerDebug;
   readonly dial: Dial;
+  readonly emulation: EmulationApi | undefined;
   readonly execution: Execution;
   readonly gate: Gate;
   readonly hotKeys: HotKeys;

@@ -9,6 +9,7 @@ import { replyRules } from './users.js';
 const COMMON = {
   ...ADMIN,
   since: '9.2.0',
+  onlyIn: 'valkey',
   complexity: 'O(N) for N rules and users.',
   redactedArgs: (args) => argumentsFrom(args, 2),
 } satisfies Partial<CommandSpec>;

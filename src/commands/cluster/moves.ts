@@ -12,7 +12,12 @@ import { CHANGES_CLUSTER, MAX_GIVEN_EPOCH } from './specs.js';
 
 /** The SYNCSLOTS steps with which Valkey 9 (the first two) and Redis 8 open a connection. */
 const FOREIGN_OPENINGS = ['ESTABLISH', 'CAPA', 'CONF', 'SYNC', 'RDBCHANNEL'];
-const COMMON = { since: '9.0.0', group: 'cluster', flags: CHANGES_CLUSTER } as const;
+const COMMON = {
+  since: '9.0.0',
+  onlyIn: 'valkey',
+  group: 'cluster',
+  flags: CHANGES_CLUSTER,
+} as const;
 
 const migrateslots: CommandSpec = {
   ...COMMON,
@@ -95,7 +100,7 @@ const syncslots: CommandSpec = {
   complexity: 'O(N) for N slots.',
   arity: -3,
   flags: [...CHANGES_CLUSTER, 'noscript', 'no_multi'],
-  traits: ['ChangesSession'],
+  traits: ['ChangesSession', 'NodeProtocol'],
   docFlags: ['syscmd'],
   args: 'step [argument]...',
   reply: { oneOf: ['OK', 'integer'] },

@@ -54,6 +54,7 @@ const explain: CommandSpec = {
   name: 'explain',
   summary: 'Diagnoses problems of the cluster in plain text and suggests fixes.',
   since: '9.0.0',
+  onlyIn: 'respd',
   group: 'cluster',
   complexity: 'O(N) for N nodes.',
   arity: 2,
@@ -237,7 +238,7 @@ const replicate: CommandSpec = {
   complexity: 'O(1)',
   arity: -3,
   flags: CHANGES_CLUSTER,
-  args: '(master: node-id|(no-one: (NO) ONE)@9.0.0)',
+  args: '(master: node-id|(no-one: (NO) ONE)@valkey-9.0.0)',
   reply: 'OK',
   run(call: Call) {
     const { args } = call;

@@ -11,7 +11,7 @@ export const peer: CommandSpec = {
   arity: -3,
   // A node proves its identity in another way than with AUTH.
   flags: ['no_auth', 'noscript', 'no_multi', 'loading', 'stale', 'skip_monitor', 'skip_slowlog'],
-  traits: ['ChangesSession'],
+  traits: ['ChangesSession', 'NodeProtocol'],
   docFlags: ['syscmd'],
   args: 'step [argument]...',
   reply: 'any',

@@ -50,6 +50,7 @@ export const flushslot: CommandSpec = {
   name: 'flushslot',
   summary: 'Deletes the keys of a slot, in all databases.',
   since: '9.0.0',
+  onlyIn: 'valkey',
   group: 'cluster',
   complexity: 'O(N) for N keys in the slot.',
   arity: -3,

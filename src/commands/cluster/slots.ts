@@ -158,7 +158,7 @@ const setslot: CommandSpec = {
   flags: CHANGES_CLUSTER,
   args:
     'slot:int (subcommand: (importing: IMPORTING node-id)|(migrating: MIGRATING node-id)|' +
-    '(node: NODE node-id)|STABLE) [TIMEOUT timeout:int]@8.0.0',
+    '(node: NODE node-id)|STABLE) [TIMEOUT timeout:int]@valkey-8.0.0',
   reply: 'OK',
   run: unlessFromMaster(replaySetslot, runSetslot),
 };

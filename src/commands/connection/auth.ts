@@ -119,12 +119,12 @@ function parseHello(cursor: ArgCursor): HelloOptions {
 function replyWithServer(call: Call): void {
   const { client, reply, server } = call;
   const hasRole = server.mode !== 'sentinel';
-  const { 'availability-zone': zone, 'redis-version': version } = server.config.values;
+  const { 'availability-zone': zone, emulate } = server.config.values;
   reply.map(6 + Number(hasRole) + Number(zone !== ''));
   reply.bulkText('server');
-  reply.bulkText('redis');
+  reply.bulkText(emulate?.product ?? 'redis');
   reply.bulkText('version');
-  reply.bulkText(version);
+  reply.bulkText(emulate?.version ?? server.config.redisVersion);
   reply.bulkText('proto');
   reply.int(client.resp);
   reply.bulkText('id');
@@ -136,7 +136,7 @@ function replyWithServer(call: Call): void {
     reply.bulkText(server.replication.isReplica ? 'replica' : 'master');
   }
   reply.bulkText('modules');
-  replyModules({ reply, server });
+  replyModules(call);
   if (zone === '') return;
   reply.bulkText('availability_zone');
   reply.bulkText(zone);

@@ -53,10 +53,14 @@ const WORDS = [
   'SKIPME',
 ];
 
+/** Valkey added these to CLIENT LIST before the others. */
+const EARLY_WORDS = ['USER', 'ADDR', 'LADDR', 'SKIPME', 'MAXAGE'];
+
 /** For COMMAND DOCS: all filters except those that the command declares itself. */
 export function filterArgs(declared: readonly string[]): string[] {
   return WORDS.filter((token) => !declared.includes(token)).map(
-    (token) => `[${token} ${token.toLowerCase()}]@9.0.0`,
+    (token) =>
+      `[${token} ${token.toLowerCase()}]@valkey-${EARLY_WORDS.includes(token) ? '8.1.0' : '9.0.0'}`,
   );
 }
 
@@ -74,10 +78,10 @@ export function filteredClients(
   // If a filter is given twice, the last one wins.
   const tests = new Map<string, Test>();
   for (let i = 3; i <= args.count; i += 2) {
-    if (i === args.count) throw SYNTAX_ERROR;
-    const word = args.text(i - 1).toUpperCase();
+    const word = WORDS.find((one) => args.is(i - 1, one));
+    if (word === undefined || i === args.count) throw SYNTAX_ERROR;
     const plain = word.replace(/^NOT-/, '');
-    let test: Test | undefined;
+    let test: Test;
     if (word === 'SKIPME') {
       skipsCaller = args.is(i, 'YES');
       if (!skipsCaller && !args.is(i, 'NO')) throw SYNTAX_ERROR;
@@ -87,8 +91,7 @@ export function filteredClients(
       const ids = new Set([idArg(call, i)]);
       while (i + 1 < args.count && /^-?\d+$/.test(args.text(i + 1))) ids.add(idArg(call, ++i));
       test = (client) => ids.has(client.id);
-    } else test = (FILTERS[plain] ?? AGES[word])?.(call, i);
-    if (test === undefined) throw SYNTAX_ERROR;
+    } else test = (FILTERS[plain] ?? AGES[word])!(call, i);
     tests.set(word, word === plain ? test : (client) => !test(client));
   }
   if (skipsCaller) tests.set('SKIPME', (client) => client !== call.client);

@@ -173,6 +173,7 @@ export const clientCapa: CommandSpec = {
   name: 'capa',
   summary: 'Declares capabilities of the client, such as following redirects.',
   since: '8.0.0',
+  onlyIn: 'valkey',
   group: 'connection',
   complexity: 'O(1)',
   arity: -3,

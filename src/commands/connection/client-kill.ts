@@ -20,8 +20,8 @@ export const clientKill: CommandSpec = {
     '(new-format: [ID client-id:int]@2.8.12|' +
     '[client-type: TYPE (NORMAL|MASTER@3.2.0|SLAVE|REPLICA@5.0.0|PUBSUB)]@2.8.12|' +
     '[USER username]|[addr: ADDR ip:port]|[laddr: LADDR ip:port]@6.2.0|' +
-    '[skipme: SKIPME (YES|NO)]|' +
-    `${filterArgs(['ID', 'TYPE', 'USER', 'ADDR', 'LADDR', 'SKIPME']).join('|')})...)`,
+    '[skipme: SKIPME (YES|NO)]|[MAXAGE maxage]@7.4.0@valkey-8.0.0|' +
+    `${filterArgs(['ID', 'TYPE', 'USER', 'ADDR', 'LADDR', 'SKIPME', 'MAXAGE']).join('|')})...)`,
   history: [
     ['2.8.12', 'Takes filters.'],
     ['2.8.12', 'Takes the `ID` filter.'],

@@ -43,6 +43,7 @@ export const clientImportSource: CommandSpec = {
   name: 'import-source',
   summary: 'Lets this connection read and write expired keys while the server is in import mode.',
   since: '8.1.0',
+  onlyIn: 'valkey',
   group: 'connection',
   complexity: 'O(1)',
   arity: 3,

@@ -1,6 +1,6 @@
 /**
  * The notation in which every command declares its arguments, and its parser. The result describes
- * the command, in COMMAND DOCS, HELP and `respd cli`; it plays no part in running it.
+ * the command, in COMMAND DOCS, HELP and `respd cli`, and tells `emulate` which options to hide.
  *
  *     key [condition: NX|XX] [LIMIT offset:int count:int]@6.2.0 (data: score:double member)...
  *
@@ -12,6 +12,7 @@
  *     a...          one or more. `(GET a)...` repeats the token, and `(GET a...)` does not.
  *     (name: a b)   the name that COMMAND DOCS gives the group. By default its content names it.
  *     a@6.2.0       added in this version. `a@deprecated-6.2.0` is deprecated since then.
+ *     a@valkey-9.0.0   only in Valkey; after a version of Redis, in Valkey too
  *
  * Rarely needed:
  *
@@ -32,6 +33,7 @@ const TYPES: Readonly<Record<string, ArgSpec['type']>> = {
 const WORDS = /\{.*?\}|\.\.\.|[[\]()|]|[@#]?(?:(?!\.\.\.)[^\s[\]()|@#])+/g;
 const ENDS = [undefined, '|', ']', ')'];
 const DEPRECATED = '@deprecated-';
+const VALKEY = '@valkey-';
 
 /** Parses a command's `args`. @throws Error if its brackets do not match */
 export function argumentsOf({ args, keys }: Pick<CommandDeclaration, 'args' | 'keys'>): ArgSpec[] {
@@ -70,9 +72,12 @@ class SyntaxParser {
       arg.multiple = true;
       if (arg.token !== undefined) arg.multipleToken = true;
     }
-    const version = this.take(/^@/);
+    const version = this.take(/^@(?!valkey)/);
     if (version?.startsWith(DEPRECATED)) arg.deprecatedSince = version.slice(DEPRECATED.length);
     else if (version) arg.since = version.slice(1);
+    const valkey = this.take(/^@/)?.slice(VALKEY.length);
+    if (valkey && version) arg.valkeySince = valkey;
+    else if (valkey) Object.assign(arg, { since: valkey, onlyIn: 'valkey' });
     const summary = this.take(/^\{/);
     if (summary) arg.summary = summary.slice(1, -1);
     return arg;

@@ -10,7 +10,7 @@ const FROM = '(from: FROMMEMBER member|FROMLONLAT longitude:double latitude:doub
 const BY =
   '(by: (circle: (BYRADIUS radius:double) (unit: M|KM|FT|MI))|' +
   '(box: (BYBOX width:double) height:double (unit: M|KM|FT|MI))|' +
-  '(polygon: BYPOLYGON num-vertices:int (vertices: longitude:double latitude:double)...)@9.0.0 ' +
+  '(polygon: BYPOLYGON num-vertices:int (vertices: longitude:double latitude:double)...)@valkey-9.0.0 ' +
   '{Cannot be combined with FROMMEMBER or FROMLONLAT.})';
 
 const COMPLEXITY =

@@ -27,6 +27,7 @@ import { FieldOption, type FieldSyntax, keywordsOf, parseFieldRequest } from './
 /** Declaration fields shared by the commands. */
 const FORM = {
   since: '7.4.0',
+  valkeySince: '9.0.0',
   group: 'hash',
   complexity: 'O(N) for N fields named.',
   arity: -6,
@@ -97,6 +98,7 @@ export const hpersist: CommandSpec = {
   name: 'hpersist',
   summary: 'Removes the TTL of hash fields.',
   since: '7.4.0',
+  valkeySince: '9.0.0',
   group: 'hash',
   complexity: 'O(N) for N fields named.',
   arity: -5,

@@ -28,7 +28,7 @@ export const hscan: CommandSpec = {
   arity: -3,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  args: `key cursor:int ${SCAN_ARGS} [NOVALUES]@7.4.0`,
+  args: `key cursor:int ${SCAN_ARGS} [NOVALUES]@7.4.0@valkey-8.0.0`,
   tips: ['nondeterministic_output'],
   reply: { tuple: ['bulk', { arrayOf: 'bulk' }] },
   run(call: Call) {

@@ -50,13 +50,14 @@ export const hsetex: CommandSpec = {
   name: 'hsetex',
   summary: 'Sets hash fields together with their TTL.',
   since: '8.0.0',
+  valkeySince: '9.0.0',
   group: 'hash',
   complexity: 'O(N) for N fields being set.',
   arity: -6,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'update'])],
   args:
-    `key [key-condition: NX|XX]@9.0.0 [condition: FNX|FXX] ${EXPIRATION} ` +
+    `key [key-condition: NX|XX]@valkey-9.1.0 [condition: FNX|FXX] ${EXPIRATION} ` +
     '(FIELDS numfields:int (data: field value)...)',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {

@@ -13,6 +13,7 @@ import { FIELDS_ARG, MILLISECOND, parseFieldList, SECOND } from './field-list.js
 /** Declaration fields shared by the commands. */
 const FORM = {
   since: '7.4.0',
+  valkeySince: '9.0.0',
   group: 'hash',
   complexity: 'O(N) for N fields named.',
   arity: -5,

@@ -65,7 +65,7 @@ export const move: CommandSpec = {
   flags: ['write', 'fast'],
   databases: { use: 'destination', positions: () => [2] },
   keys: [oneKey(['RW', 'access', 'update'])],
-  args: 'key db:int [REPLACE]@9.2.0',
+  args: 'key db:int [REPLACE]@valkey-9.2.0',
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     const { args, db, reply } = call;

@@ -4,8 +4,8 @@ import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import type { FailoverOptions } from '../../server/api/failover.js';
-import type { MasterAddress } from '../../server/api/replication.js';
+import type { FailoverOptions } from '../../server/api/replication/failover.js';
+import type { MasterAddress } from '../../server/api/replication/replication.js';
 
 const NOT_IN_CLUSTER = new ReplyError(
   'ERR FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.',

@@ -2,7 +2,7 @@
 
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
-import type { ReplicaOptions } from '../../server/api/replicas.js';
+import type { ReplicaOptions } from '../../server/api/replication/replicas.js';
 import { untilNul } from '../../text/c-string.js';
 import { splitArgs } from '../../text/quote.js';
 

@@ -7,7 +7,7 @@ import type { Call } from '../../server/api/call.js';
 import { type ClientApi, ClientFlag } from '../../server/api/client.js';
 import { clientInfo } from '../../server/api/client-info.js';
 import type { CommandFlag, CommandSpec } from '../../server/api/command.js';
-import { PENDING_OUTPUT } from '../../server/api/replicas.js';
+import { PENDING_OUTPUT } from '../../server/api/replication/replicas.js';
 import { untilNul } from '../../text/c-string.js';
 import { parseInteger } from '../../text/int64.js';
 import { replicaOption } from './replica-option.js';

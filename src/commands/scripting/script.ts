@@ -39,6 +39,7 @@ const show: CommandSpec = {
   name: 'show',
   summary: 'Returns the source of a cached script.',
   since: '8.0.0',
+  onlyIn: 'valkey',
   complexity: 'O(1)',
   arity: 3,
   flags: ['noscript', 'stale'],

@@ -38,7 +38,7 @@ export const bgsave: CommandSpec = {
   complexity: 'O(1)',
   arity: -1,
   flags: ['admin', 'noscript', 'no_async_loading'],
-  args: '[operation: SCHEDULE@3.2.2|CANCEL@8.1.0]',
+  args: '[operation: SCHEDULE@3.2.2|CANCEL@valkey-8.1.0]',
   history: [
     ['3.2.2', 'Takes `SCHEDULE`.'],
     ['8.1.0', 'Takes `CANCEL`, as in Valkey.'],

@@ -21,7 +21,7 @@ export const shutdown: CommandSpec = {
   flags: ['admin', 'noscript', 'loading', 'stale', 'no_multi', 'sentinel', 'allow_busy'],
   traits: ['UsesConnection', 'StopsServing'],
   args:
-    '[save-selector: NOSAVE|SAVE] [NOW]@7.0.0 [FORCE]@7.0.0 [SAFE]@9.0.0 [FAILOVER]@9.0.0 ' +
+    '[save-selector: NOSAVE|SAVE] [NOW]@7.0.0 [FORCE]@7.0.0 [SAFE]@valkey-9.0.0 [FAILOVER]@valkey-9.0.0 ' +
     '[ABORT]@7.0.0',
   history: [['7.0.0', 'Added `NOW`, `FORCE` and `ABORT`.']],
   reply: { oneOf: ['OK', 'none'] },

@@ -167,6 +167,7 @@ export const commandlog: CommandSpec = {
   name: 'commandlog',
   summary: 'Reads and resets the logs of slow commands, large requests and large replies.',
   since: '8.1.0',
+  onlyIn: 'valkey',
   subcommands: [
     ...OF_COMMANDLOG,
     helpCommand('COMMANDLOG', '8.1.0', [], () => describeSubcommands(OF_COMMANDLOG)),

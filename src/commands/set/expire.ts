@@ -59,6 +59,7 @@ function like(spec: CommandSpec, name: string, run: (call: Call) => void): Comma
     name,
     summary: spec.summary.replace('hash fields', 'set members'),
     since: '8.12.0',
+    valkeySince: undefined,
     group: 'set',
     complexity: 'O(N) for N members named.',
     args: spec.args!.replace(FIELDS_ARG, MEMBERS_ARG),

@@ -41,7 +41,7 @@ const create: CommandSpec = {
   arity: -5,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RW', 'insert'], 2)],
-  args: 'key group (id-selector: id|(new-id: $)) [MKSTREAM] [ENTRIESREAD entries-read:int]',
+  args: 'key group (id-selector: id|(new-id: $)) [MKSTREAM] [ENTRIESREAD entries-read:int]@7.0.0',
   history: [['7.0.0', 'Takes `ENTRIESREAD`.']],
   reply: 'OK',
   run(call: Call) {
@@ -80,7 +80,7 @@ const setid: CommandSpec = {
   arity: -5,
   flags: ['write'],
   keys: [oneKey(['RW', 'update'], 2)],
-  args: 'key group (id-selector: id|(new-id: $)) [entriesread: ENTRIESREAD entries-read:int]',
+  args: 'key group (id-selector: id|(new-id: $)) [entriesread: ENTRIESREAD entries-read:int]@7.0.0',
   history: [['7.0.0', 'Takes `ENTRIESREAD`.']],
   reply: 'OK',
   run(call: Call) {

@@ -60,6 +60,7 @@ export const delifeq: CommandSpec = {
   name: 'delifeq',
   summary: 'Deletes a key if its value equals the given string.',
   since: '9.0.0',
+  onlyIn: 'valkey',
   group: 'string',
   complexity: COMPLEXITY,
   arity: 3,

@@ -94,6 +94,7 @@ export const msetex: CommandSpec = {
   name: 'msetex',
   summary: 'Sets several keys to string values, with a common TTL.',
   since: '8.4.0',
+  valkeySince: '9.1.0',
   group: 'string',
   complexity: 'O(N) for N keys named.',
   arity: -4,

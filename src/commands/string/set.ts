@@ -50,7 +50,7 @@ export const set: CommandSpec = {
     },
   ],
   args:
-    'key value [condition: NX|XX|(IFEQ ifeq-value)@8.4.0|(IFNE ifne-value)@8.4.0|' +
+    'key value [condition: NX|XX|(IFEQ ifeq-value)@8.4.0@valkey-8.1.0|(IFNE ifne-value)@8.4.0|' +
     '(IFDEQ ifdeq-digest)@8.4.0|(IFDNE ifdne-digest)@8.4.0]@2.6.12 [GET]@6.2.0 ' +
     '[expiration: (EX seconds:int)@2.6.12|(PX milliseconds:int)@2.6.12|' +
     '(EXAT unix-time-seconds:time)@6.2.0|(PXAT unix-time-milliseconds:time)@6.2.0|' +

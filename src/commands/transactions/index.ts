@@ -36,7 +36,7 @@ const exec: CommandSpec = {
   exceedsArity: hasConditions,
   args:
     '[condition: IFEQ key:string value|IFNE key:string value|' +
-    'NX key:string|XX key:string]...@9.2.0',
+    'NX key:string|XX key:string]...@valkey-9.2.0',
   // A key spec would add `movablekeys`, and cluster clients would ask for the keys of every EXEC.
   getKeys: conditionKeys,
   run(call: Call) {

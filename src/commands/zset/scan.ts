@@ -38,7 +38,7 @@ export const zscan: CommandSpec = {
   arity: -3,
   flags: ['readonly'],
   keys: [READ_KEY],
-  args: `key cursor:int ${SCAN_ARGS} [NOSCORES]@8.0.0`,
+  args: `key cursor:int ${SCAN_ARGS} [NOSCORES]@valkey-8.0.0`,
   history: [['8.0.0', 'Takes `NOSCORES`, as in Valkey.']],
   tips: ['nondeterministic_output'],
   reply: { tuple: ['bulk', { arrayOf: 'bulk' }] },

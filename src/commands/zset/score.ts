@@ -54,7 +54,7 @@ export const zrank: CommandSpec = {
   flags: ['readonly', 'fast'],
   keys: [READ_KEY],
   members: ONE_MEMBER,
-  args: 'key member [WITHSCORE]',
+  args: 'key member [WITHSCORE]@7.2.0',
   history: [['7.2.0', 'Takes `WITHSCORE`.']],
   reply: { oneOf: ['integer', 'null', { tuple: ['integer', 'double'] }] },
   run(call: Call) {
@@ -72,7 +72,7 @@ export const zrevrank: CommandSpec = {
   flags: ['readonly', 'fast'],
   keys: [READ_KEY],
   members: ONE_MEMBER,
-  args: 'key member [WITHSCORE]',
+  args: 'key member [WITHSCORE]@7.2.0',
   history: [['7.2.0', 'Takes `WITHSCORE`.']],
   reply: { oneOf: ['integer', 'null', { tuple: ['integer', 'double'] }] },
   run(call: Call) {

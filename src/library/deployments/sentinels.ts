@@ -30,7 +30,7 @@ const MIN_FAILOVER_TIMEOUT_MS = 3000;
 const RETRY_TIMEOUTS_MS = { 'down-after-milliseconds': 10_000, 'failover-timeout': 30_000 };
 /** The options that also apply to the Sentinels. */
 const SHARED =
-  /^(bind|clock|redis-version|keepsProcess|log.*|port|protected-mode|random|startMs|tls-.*)$/;
+  /^(bind|clock|emulate|redis-version|keepsProcess|log.*|port|protected-mode|random|startMs|tls-.*)$/;
 
 /**
  * Starts a master, its replicas and Sentinels in this process. Resolves when the replicas are in sync and

@@ -12,8 +12,8 @@
  */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
-import type { AckWaitsApi, AwaitedSync } from '../../server/api/ack-waits.js';
 import type { BlockReason, ClientApi } from '../../server/api/client.js';
+import type { AckWaitsApi, AwaitedSync } from '../../server/api/replication/ack-waits.js';
 import { NO_REPLICAS } from '../../server/execution/gate.js';
 import type { Replica } from './replica.js';
 

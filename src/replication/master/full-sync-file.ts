@@ -13,7 +13,7 @@ import { RdbVersion } from '../../persistence/rdb/format.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { Config } from '../../server/api/config.js';
 import type { Log } from '../../server/api/log.js';
-import type { StreamPosition } from '../../server/api/replication.js';
+import type { StreamPosition } from '../../server/api/replication/replication.js';
 import type { RdbSaves } from '../../server/persistence/rdb/saves.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { ReplicationCounters } from '../counters.js';

@@ -14,7 +14,7 @@
  * `replicationCron` in Redis 7.2's replication.c. Log messages match Redis's where tools depend on
  * them.
  */
-import type { StreamPosition } from '../../server/api/replication.js';
+import type { StreamPosition } from '../../server/api/replication/replication.js';
 import type { ReplicationStream } from '../stream/stream.js';
 import { FullSyncFile, type FullSyncFileParts } from './full-sync-file.js';
 import { FullSyncSockets, type FullSyncSocketsParts } from './full-sync-sockets.js';

@@ -7,7 +7,11 @@
  * A replica has no output buffer of its own for the stream. It reads from the shared backlog, which
  * retains everything that the replica still needs.
  */
-import type { ReplicaFacts, ReplicaOptions, ReplicaState } from '../../server/api/replicas.js';
+import type {
+  ReplicaFacts,
+  ReplicaOptions,
+  ReplicaState,
+} from '../../server/api/replication/replicas.js';
 import type { Client } from '../../server/clients/client.js';
 import type { Backlog, BacklogReader } from '../stream/backlog.js';
 

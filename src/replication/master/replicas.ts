@@ -24,7 +24,7 @@ import {
   type ReplicaFacts,
   type ReplicaOptions,
   type ReplicasApi,
-} from '../../server/api/replicas.js';
+} from '../../server/api/replication/replicas.js';
 import type { Client } from '../../server/clients/client.js';
 import type { ServerClock } from '../../server/clock/clock.js';
 import type { ReplicationCounters } from '../counters.js';

@@ -22,7 +22,7 @@ import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { invariant } from '../../platform/invariant.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 import type { Log } from '../../server/api/log.js';
-import type { StreamPosition } from '../../server/api/replication.js';
+import type { StreamPosition } from '../../server/api/replication/replication.js';
 import type { Pauses } from '../../server/blocking/pauses.js';
 import type { Client, RequestRunner } from '../../server/clients/client.js';
 import type { Clients } from '../../server/clients/clients.js';

@@ -19,7 +19,7 @@
  */
 import { encodeRequest } from '../../resp/encode-request.js';
 import type { Log } from '../../server/api/log.js';
-import type { StreamPosition } from '../../server/api/replication.js';
+import type { StreamPosition } from '../../server/api/replication/replication.js';
 
 /** A replication ID and offset, as used by PSYNC. */
 export type PsyncPosition = Pick<StreamPosition, 'id' | 'offset'>;

@@ -16,7 +16,11 @@ import type { Duplex } from 'node:stream';
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { descriptorOf } from '../../platform/socket-handles.js';
 import type { Config } from '../../server/api/config.js';
-import type { LinkState, MasterAddress, StreamPosition } from '../../server/api/replication.js';
+import type {
+  LinkState,
+  MasterAddress,
+  StreamPosition,
+} from '../../server/api/replication/replication.js';
 import { IN_PROCESS, networkPeer, type Peer } from '../../server/clients/peers.js';
 import { StreamTransport } from '../../server/clients/stream-transport.js';
 import type { Transport } from '../../server/clients/transport.js';

@@ -1,8 +1,8 @@
 /** Builds the MasterLink from the server's components. */
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Call } from '../../server/api/call.js';
-import type { FailoverState } from '../../server/api/failover.js';
 import type { Log } from '../../server/api/log.js';
+import type { FailoverState } from '../../server/api/replication/failover.js';
 import type { Clients } from '../../server/clients/clients.js';
 import type { ServerClock } from '../../server/clock/clock.js';
 import type { Config } from '../../server/config/config.js';

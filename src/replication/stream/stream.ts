@@ -17,7 +17,7 @@ import type { Args } from '../../resp/args.js';
 import { encodedBytesMax, writeArgs } from '../../resp/encode-args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 import { PropagateTo } from '../../server/api/propagation.js';
-import type { StreamPosition } from '../../server/api/replication.js';
+import type { StreamPosition } from '../../server/api/replication/replication.js';
 import type { Propagation, PropagationSink } from '../../server/propagation/propagation.js';
 import type { History } from '../history.js';
 import type { Backlog } from './backlog.js';

@@ -41,6 +41,8 @@ const INTERPRETER_BYTES = 40 * 1024;
 
 export interface LuaEngineOptions extends LibraryOptions, Pick<LuaOptions, 'dataBytes'> {
   readonly version: ServerVersion;
+  /** Sets or removes globals, such as `server`, and members such as `redis.SERVER_NAME`. */
+  readonly changes?: Readonly<Record<string, string | number | undefined>>;
 }
 
 /** An interpreter with its libraries, and the host of the running script. */
@@ -63,6 +65,10 @@ class State implements HostHolder, ExecutionHome {
     openLibraries(lua, random, options);
     this.redis = new RedisLibrary(lua, this, options.version);
     for (const name of API_NAMES) lua.globals.setString(name, this.redis.table);
+    for (const [path, value] of Object.entries(options.changes ?? {})) {
+      const name = path.replace('redis.', '');
+      (name === path ? lua.globals : this.redis.table).setString(name, value);
+    }
     if (lua.stringMetatable !== undefined) protect(lua.stringMetatable);
   }
 

@@ -108,6 +108,7 @@ const prune: CommandSpec = {
   summary:
     "Forgets a master's replicas and Sentinels that have been down for the given time (default: one hour).",
   since: '9.0.0',
+  onlyIn: 'respd',
   arity: -3,
   args: 'master-name [milliseconds:int]',
   reply: { arrayOf: 'bulk' },
@@ -126,7 +127,7 @@ const failover: CommandSpec = {
   summary:
     'Forces a failover at once; with COORDINATED, after an election and without losing writes.',
   arity: -3,
-  args: 'master-name [COORDINATED]@9.0.0',
+  args: 'master-name [COORDINATED]@valkey-9.0.0',
   reply: 'OK',
   run(call: Call) {
     const { args, reply } = call;

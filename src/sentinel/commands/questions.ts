@@ -195,6 +195,7 @@ const VALKEY_NAMES = [masters, master, masterAddress, isMasterDown].map((spec) =
   ...spec,
   name: spec.name.replace('masters', 'primaries').replace('master', 'primary'),
   since: '8.0.0',
+  onlyIn: 'valkey' as const,
 }));
 
 export const questions: readonly CommandSpec[] = [

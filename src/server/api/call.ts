@@ -34,7 +34,8 @@ import { type Behaviors, DEFAULT_BEHAVIORS } from '../config/behaviors.js';
 import type { KeyWait } from './blocking.js';
 import type { ClientApi } from './client.js';
 import { ClientFlag } from './client.js';
-import { type Command, CommandBit } from './command-table.js';
+import { type Command, CommandBit, type CommandListing } from './command-table.js';
+import type { EmulationApi } from './emulation.js';
 import type { ServerApi } from './server.js';
 
 export class Call {
@@ -81,6 +82,17 @@ export class Call {
   /** The behaviors of `redis-version`. They do not apply to a command that is replayed. */
   get follows(): Behaviors {
     return this.isReplayed ? DEFAULT_BEHAVIORS : this.server.config.follows;
+  }
+
+  /** Set if the server emulates another one for this client. */
+  get emulation(): EmulationApi | undefined {
+    const { emulation } = this.server;
+    return emulation?.appliesTo(this.client) ? emulation : undefined;
+  }
+
+  /** The commands and modules that exist for this client. */
+  get commands(): CommandListing {
+    return (this.emulation ?? this.server).commands;
   }
 
   /**

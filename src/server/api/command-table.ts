@@ -78,15 +78,19 @@ export const CommandBit = {
 /** The bits of commands that may change data or propagate, which CLIENT PAUSE WRITE holds back. */
 export const MAY_CHANGE = CommandBit.Write | CommandBit.MayReplicate;
 
-export interface CommandTableApi {
+/** What COMMAND and MODULE LIST report. */
+export interface CommandListing {
   /** Top-level commands in order of registration. */
   readonly all: readonly Command[];
-  /** All commands and subcommands by ID, including those removed by `rename-command`. */
-  readonly everything: readonly Command[];
   /** The modules that the commands belong to. */
   readonly modules: readonly ModuleName[];
   /** Looks up `get` or `client|list`, case-insensitively. */
   byName(name: string): Command | undefined;
+}
+
+export interface CommandTableApi extends CommandListing {
+  /** All commands and subcommands by ID, including those removed by `rename-command`. */
+  readonly everything: readonly Command[];
   resetStats(): void;
 }
 

@@ -105,8 +105,18 @@ export interface DatabaseSpec {
   positions?: (args: Args) => readonly number[];
 }
 
+/** Which servers have a command or an argument. `emulate` depends on it. */
+export interface Availability {
+  /** The first version of Redis, of `onlyIn` or of its module that has it. */
+  since?: string;
+  /** The only server that has it. A subcommand inherits this from its container. */
+  onlyIn?: 'redis' | 'valkey' | 'respd';
+  /** The version in which Valkey adopted it, if Redis added it after 7.2. */
+  valkeySince?: string;
+}
+
 /** An argument as COMMAND DOCS describes it. */
-export interface ArgSpec {
+export interface ArgSpec extends Availability {
   name: string;
   type:
     | 'string'
@@ -122,7 +132,6 @@ export interface ArgSpec {
   keySpec?: number;
   token?: string;
   summary?: string;
-  since?: string;
   deprecatedSince?: string;
   optional?: boolean;
   multiple?: boolean;
@@ -159,7 +168,7 @@ export interface ModuleName {
   readonly hasCapitalNames?: boolean;
 }
 
-export interface CommandDeclaration {
+export interface CommandDeclaration extends Availability {
   /** Lower case. For a subcommand, without the container's name. */
   name: string;
   summary: string;

@@ -15,6 +15,7 @@ import type { ClusterCompatibilityApi } from './cluster/compatibility.js';
 import type { SlotRoutes } from './cluster/slot-routes.js';
 import type { CommandTableApi } from './command-table.js';
 import type { Config } from './config.js';
+import type { EmulationApi } from './emulation.js';
 import type { HotKeysApi } from './hot-keys.js';
 import type { LatencyApi } from './latency.js';
 import type { LoadingApi } from './loading.js';
@@ -27,7 +28,7 @@ import type { PausesApi } from './pauses.js';
 import type { DumpPayloadsApi, PersistenceApi } from './persistence.js';
 import type { PropagationApi } from './propagation.js';
 import type { PubsubApi } from './pubsub.js';
-import type { ReplicationApi } from './replication.js';
+import type { ReplicationApi } from './replication/replication.js';
 import type { ScriptingApi } from './scripting.js';
 import type { SlowLogApi } from './slowlog.js';
 import type { TrackingApi } from './tracking.js';
@@ -42,6 +43,8 @@ export interface ServerApi {
   readonly config: Config;
   readonly clients: ClientRegistry;
   readonly commands: CommandTableApi;
+  /** Undefined without `emulate`. */
+  readonly emulation: EmulationApi | undefined;
   readonly clock: Clock;
   readonly log: Log;
   readonly stats: ServerStats;

@@ -49,6 +49,8 @@ export const Trait = {
   RoutedByCursor: 1 << 17,
   /** Fails whenever writes are refused for a disk error, so that monitoring notices. */
   HealthCheck: 1 << 18,
+  /** respd's nodes send it to each other, so `emulate` never refuses it. */
+  NodeProtocol: 1 << 19,
 } as const;
 
 export type TraitName = keyof typeof Trait;

@@ -103,7 +103,7 @@ export class CommandTable implements CommandTableApi {
   /** Sends the matching commands through the gate even while no gate bit is set. */
   guard(isGuarded: (command: Command) => boolean): void {
     for (const command of this.everything) {
-      const isClosed = command.prepare !== undefined || isGuarded(command);
+      const isClosed = command.prepare !== undefined || command.isRestricted || isGuarded(command);
       command.openFrom = isClosed ? ARGS_MAX : command.minArgs;
     }
   }
@@ -116,7 +116,9 @@ export class RegisteredCommand implements Command {
   readonly parent: Command | undefined;
   readonly subcommands: ReadonlyMap<string, Command> | undefined;
   readonly subcommandNames: NameTable<RegisteredCommand> | undefined;
-  readonly run: (call: Call) => void;
+  run: (call: Call) => void;
+  /** Whether the server that `emulate` names lacks the command, or a part of it. */
+  isRestricted = false;
   readonly minArgs: number;
   readonly maxArgs: number;
   /**
@@ -189,6 +191,13 @@ export class RegisteredCommand implements Command {
 
   has(traits: number): boolean {
     return (this.traits & traits) !== 0;
+  }
+
+  /** Replaces the handler, and sends every request through the slow path. */
+  restrict(run: (call: Call) => void): void {
+    this.run = run;
+    this.isRestricted = true;
+    this.openFrom = ARGS_MAX;
   }
 
   ownSubcommands(): Iterable<RegisteredCommand> {

@@ -5,10 +5,12 @@
  */
 import { isAtLeast, REDIS_VERSION } from '../../platform/version.js';
 
+type Row = [since: string, about: string, valkeySince?: string];
+
 /** The first version that has each behavior, and its description in the manual. */
 export const BEHAVIORS = {
-  clientWatchField: ['7.4', 'CLIENT INFO and ACL LOG have `watch`.'],
-  luaOsClock: ['7.4', 'Scripts have `os.clock`.'],
+  clientWatchField: ['7.4', 'CLIENT INFO and ACL LOG have `watch`.', '8.0'],
+  luaOsClock: ['7.4', 'Scripts have `os.clock`.', '8.0'],
   subexpiryField: ['7.4', 'INFO has `subexpiry` for a database even if it is 0.'],
   clientThreadField: ['8.0', 'CLIENT INFO and ACL LOG have `io-thread`.'],
   luaJsonArrays: ['8.0', 'Scripts have `cjson.decode_array_with_array_mt`.'],
@@ -38,7 +40,7 @@ export const BEHAVIORS = {
     'SET with an expiry time in the past deletes the key at once. SET, INCREX and RESTORE ' +
       'count such a key in `expired_keys`.',
   ],
-  strictCursors: ['8.0', 'A negative or empty SCAN cursor is an error.'],
+  strictCursors: ['8.0', 'A negative or empty SCAN cursor is an error.', '9.0'],
   strictNames: [
     '8.0',
     '`cluster-announce-human-nodename` cannot contain spaces, commas, `=` or quotes. A ' +
@@ -77,14 +79,17 @@ export const BEHAVIORS = {
     'CMS.INCRBY [accepts negative increments](sketches.md#count-min-counters), and an overflow ' +
       'changes nothing. CMS.INFO has `cell_size`.',
   ],
-} satisfies Record<string, [since: string, about: string]>;
+} satisfies Record<string, Row>;
 
 export type Behavior = keyof typeof BEHAVIORS;
 export type Behaviors = Readonly<Record<Behavior, boolean>>;
 
-export function behaviorsOf(version: string): Behaviors {
+export function behaviorsOf(version: string, product: 'redis' | 'valkey' = 'redis'): Behaviors {
   return Object.fromEntries(
-    Object.entries(BEHAVIORS).map(([name, [since]]) => [name, isAtLeast(version, since)]),
+    Object.entries<Row>(BEHAVIORS).map(([name, [redis, , valkey]]) => {
+      const since = { redis, valkey }[product];
+      return [name, since !== undefined && isAtLeast(version, since)];
+    }),
   ) as Behaviors;
 }
 

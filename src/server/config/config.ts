@@ -11,7 +11,7 @@
  *
  * The rules and error texts follow config.c of Redis 7.2.
  */
-import { isAtLeast } from '../../platform/version.js';
+import { isAtLeast, REDIS_VERSION } from '../../platform/version.js';
 import { LOADING } from '../../resp/errors.js';
 import { untilNul } from '../../text/c-string.js';
 import { globMatchText } from '../../text/glob.js';
@@ -77,7 +77,9 @@ const PATTERN_CHARACTERS = /[[*?]/;
 export class Config {
   /** The value of every directive, by primary name. */
   readonly values: Readonly<DirectiveValues>;
-  /** The behaviors that `redis-version` selects. */
+  /** The reported version of Redis, from `emulate` or `redis-version`. */
+  redisVersion = REDIS_VERSION;
+  /** The behaviors that these directives select. */
   follows: Behaviors = DEFAULT_BEHAVIORS;
   /** Performs CONFIG REWRITE. Undefined if the server has no config file. */
   rewriter: ConfigRewriter | undefined = undefined;
@@ -232,7 +234,7 @@ export class Config {
       if (registered !== undefined) yield [pattern, registered];
       return;
     }
-    const version = this.values['redis-version'];
+    const version = this.redisVersion;
     for (const registered of registeredNames()) {
       const { directive, isListed, listedSince } = registered;
       if (directive.until !== undefined && isAtLeast(version, directive.until)) continue;
@@ -464,14 +466,18 @@ export class Config {
       source,
       isFirstMention: !this.mentioned.has(name),
       directories: this.host.directories,
-      lookup: (other) => this.values[other as DirectiveName],
+      lookup: (other) =>
+        other === 'redis-version' ? this.redisVersion : this.values[other as DirectiveName],
     };
   }
 
   private store(name: DirectiveName, stored: unknown): void {
     this.stored[name] = stored;
     (this.values as Record<string, unknown>)[name] = directiveOf(name).kind.toValue(stored);
-    if (name === 'redis-version') this.follows = behaviorsOf(this.values[name]);
+    if (name !== 'redis-version' && name !== 'emulate') return;
+    const { emulate, 'redis-version': version } = this.values;
+    this.redisVersion = emulate?.redisVersion ?? version;
+    this.follows = behaviorsOf(emulate?.version ?? version, emulate?.product);
   }
 
   private restore(stored: Record<string, unknown>): void {

@@ -38,6 +38,7 @@ import type { CommandStats } from './command-stats.js';
 import { isHttp } from './cross-protocol.js';
 import {
   checkArity,
+  checkEmulated,
   type Gate,
   type GateParts,
   ownBitsOf,
@@ -179,7 +180,10 @@ export class CommandProcessor {
       stats.commandsProcessed--; // the command did not run
       this.refuseUnknown(client);
       this.refused(client, command);
-    } else if (!checkArity(command, call.args, reply)) {
+    } else if (
+      (command.isRestricted && !checkEmulated(call, command)) ||
+      !checkArity(command, call.args, reply)
+    ) {
       commandStats.rejected(command);
       this.refused(client, command);
     } else {
@@ -250,16 +254,15 @@ export class CommandProcessor {
 
   /** Replies to an unknown command or subcommand. */
   private refuseUnknown(client: Client): void {
-    const { args } = this.parts.call;
+    const { args, emulation } = this.parts.call;
     if (isHttp(args)) {
       this.parts.listeners.onHttp(client);
       return;
     }
     const parent = this.parts.commands.find(args.buf, args.off(0), args.len(0));
+    const isSubcommand = parent?.subcommands !== undefined && args.count > 1;
     this.parts.reply.error(
-      parent?.subcommands !== undefined && args.count > 1
-        ? unknownSubcommand(args)
-        : unknownCommand(args),
+      emulation?.unknown(args) ?? (isSubcommand ? unknownSubcommand(args) : unknownCommand(args)),
     );
   }
 

@@ -12,6 +12,7 @@ import type { Args } from '../../resp/args.js';
 import { execAborted, LOADING, NOT_IN_TRANSACTION, wrongArity } from '../../resp/errors.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { untilNul } from '../../text/c-string.js';
+import type { Call } from '../api/call.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
 import { type Command, CommandBit, fitsArity } from '../api/command-table.js';
 import { RUNS_SCRIPT, Trait } from '../api/traits.js';
@@ -167,18 +168,26 @@ const NO_AUTH = 'NOAUTH Authentication required.';
 const UNKNOWN_ARGS_SHOWN = 128;
 
 /** Builds the unknown-command error. */
-export function unknownCommand(args: Args): string {
+export function unknownCommand(args: Args, quote = "'", separator = ' '): string {
   let shown = '';
   for (let i = 1; i < args.count && shown.length < UNKNOWN_ARGS_SHOWN; i++) {
-    shown += `'${untilNul(args.text(i)).slice(0, UNKNOWN_ARGS_SHOWN - shown.length)}' `;
+    const word = untilNul(args.text(i)).slice(0, UNKNOWN_ARGS_SHOWN - shown.length);
+    shown += quote + word + quote + separator;
   }
   const name = untilNul(args.text(0)).slice(0, UNKNOWN_ARGS_SHOWN);
-  return `ERR unknown command '${name}', with args beginning with: ${shown}`;
+  return `ERR unknown command ${quote}${name}${quote}, with args beginning with: ${shown}`;
 }
 
 /** The error for a rejected command. For EXEC it is wrapped in EXECABORT. */
 function refusal(command: Command, error: string): string {
   return command.has(Trait.RunsTransaction) ? execAborted(error) : error;
+}
+
+/** Checks a restricted command against the server that `emulate` names, and writes the error. */
+export function checkEmulated({ args, client, reply, server }: Call, command: Command): boolean {
+  const error = server.emulation!.refusal(client, command, args);
+  if (error !== undefined) reply.error(refusal(command, error));
+  return error === undefined;
 }
 
 /** Checks the number of arguments, and writes the error if it is wrong. */

@@ -22,7 +22,7 @@ import type { JsonDialect } from '../api/config.js';
 import type { ModuleDataOwner, ModulePart } from '../api/module.js';
 import type { PausesApi } from '../api/pauses.js';
 import type { BackgroundSave, PersistenceApi } from '../api/persistence.js';
-import type { StreamPosition } from '../api/replication.js';
+import type { StreamPosition } from '../api/replication/replication.js';
 import type { SpareFunctions } from '../api/scripting.js';
 import type { Client } from '../clients/client.js';
 import type { Turn } from '../clients/turn.js';

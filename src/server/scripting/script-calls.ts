@@ -25,6 +25,7 @@ import type { Acl } from '../acl/acl.js';
 import type { Call } from '../api/call.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
 import { CommandBit, fitsArity, MAY_CHANGE } from '../api/command-table.js';
+import type { EmulationApi } from '../api/emulation.js';
 import type { Log } from '../api/log.js';
 import type { PropagationApi } from '../api/propagation.js';
 import type { Client } from '../clients/client.js';
@@ -34,11 +35,13 @@ import type { Stats } from '../stats.js';
 import type { ScriptSlots } from './script-slots.js';
 import type { WriteRefusals } from './write-refusals.js';
 
-const NO_COMMAND = 'Unknown Redis command called from script';
-const WRONG_ARITY = 'Wrong number of args calling Redis command from script';
+export const SCRIPT_ERRORS = {
+  unknown: 'Unknown Redis command called from script',
+  arity: 'Wrong number of args calling Redis command from script',
+  forbidden: 'This Redis command is not allowed from script',
+};
 const CHECK_OF_NO_COMMAND = 'Invalid command passed to redis.acl_check_cmd()';
 const CHECK_OF_WRONG_ARITY = 'Wrong number of args for redis.acl_check_cmd()';
-const NOT_IN_SCRIPTS = 'This Redis command is not allowed from script';
 const READ_ONLY = 'Write commands are not allowed from read-only scripts.';
 const STALE = 'Can not execute the command on a stale replica';
 
@@ -51,6 +54,7 @@ export const FIRST_SLICE_US = 5000;
 export interface ScriptCallsParts {
   readonly acl: Acl;
   readonly commands: CommandTable;
+  readonly emulation: EmulationApi | undefined;
   readonly nested: NestedCommands;
   readonly log: Log;
   readonly stats: Stats;
@@ -133,13 +137,17 @@ export class ScriptCalls implements ScriptHost {
     const { args } = this.request;
     const command = this.find();
     this.callMicros = 0;
-    if (command === undefined) return this.refused(undefined, NO_COMMAND);
+    if (command === undefined || command.isRestricted) {
+      const refusal = this.parts.emulation?.scriptRefusal(this.client, command, args);
+      if (refusal !== undefined || command === undefined)
+        return this.refused(command, refusal ?? SCRIPT_ERRORS.unknown);
+    }
     if (!fitsArity(command, args)) {
-      return this.refused(command, WRONG_ARITY);
+      return this.refused(command, SCRIPT_ERRORS.arity);
     }
     const { bits } = command;
     if ((bits & CommandBit.Noscript) !== 0 && !this.allowsAll) {
-      return this.refused(command, NOT_IN_SCRIPTS);
+      return this.refused(command, SCRIPT_ERRORS.forbidden);
     }
     if ((this.client.gate & ClientGate.Restricted) !== 0) {
       const refusal = this.parts.acl.refusalInScript(this.client, command, args, this.sent);

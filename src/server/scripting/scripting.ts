@@ -28,6 +28,7 @@ import type { Call } from '../api/call.js';
 import { type BlockReason, ClientFlag } from '../api/client.js';
 import type { ClusterCompatibilityApi } from '../api/cluster/compatibility.js';
 import type { Command } from '../api/command-table.js';
+import type { EmulationApi } from '../api/emulation.js';
 import type { PausesApi } from '../api/pauses.js';
 import { PropagateTo, type PropagationApi } from '../api/propagation.js';
 import type { RunningScript, ScriptingApi, ScriptKind } from '../api/scripting.js';
@@ -88,6 +89,7 @@ export interface ScriptingParts {
   readonly clock: ServerClock;
   readonly commands: CommandTable;
   readonly config: Config;
+  readonly emulation: EmulationApi | undefined;
   readonly engines: readonly ScriptEngine[];
   /** Forked debugging sessions; undefined if this server is itself the copy for one. */
   readonly forks: DebugForks | undefined;
@@ -171,6 +173,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     this.calls = new ScriptCalls({
       acl: parts.acl,
       commands: parts.commands,
+      emulation: parts.emulation,
       nested: parts.nested,
       log,
       stats: parts.stats,

@@ -5,10 +5,12 @@
  * cluster nodes the web UI is an ordinary client, which is recognized by its library name; its reads are
  * left out, and its writes are shown.
  */
+
 import { NodeFlag } from '../../cluster/bus/packet.js';
 import { nodeFacts } from '../../cluster/node-line.js';
 import type { ClusterView } from '../../cluster/state/view.js';
 import { MAY_CHANGE } from '../../server/api/command-table.js';
+import { WEB_LIBRARY } from '../../server/api/emulation.js';
 import { type Link, optional } from '../../server/network/link.js';
 import { quoteBytes } from '../../text/quote.js';
 import { filterTerms, type Node, SHOWN_BYTES, type Source, type SourceParts } from './source.js';
@@ -95,13 +97,13 @@ async function webReadTest({ local, server }: SourceParts<'monitor'>, link: Link
   );
   return (client: string, name: string, command: string): boolean => {
     const library = SETS_LIBRARY.exec(command)?.[1];
-    if (library === 'respd-web') {
+    if (library === WEB_LIBRARY) {
       if (addresses.size >= MAX_WEB_CLIENTS) addresses.delete(addresses.values().next().value!);
       addresses.add(client);
     }
     if (!addresses.has(client)) return false;
     // The start of a connection: another client may have been given the same port.
-    if (/^(auth|hello)$/i.test(name) || (library ?? 'respd-web') !== 'respd-web')
+    if (/^(auth|hello)$/i.test(name) || (library ?? WEB_LIBRARY) !== WEB_LIBRARY)
       return !addresses.delete(client);
     const bits = server.commands.byName(name)?.bits ?? MAY_CHANGE;
     return (bits & MAY_CHANGE) === 0;

@@ -68,6 +68,7 @@ function masterLabels(info: InfoFields): Record<string, string> {
 function addInstance(metrics: Metrics, info: InfoFields): void {
   const labels: Record<string, string> = {};
   for (const name of INSTANCE_LABELS) labels[name] = infoField(info, name) ?? '';
+  labels.redis_mode ||= infoField(info, 'server_mode') ?? '';
   metrics.add('gauge', 'instance_info', 'Version, role and identity of the server.', [[labels, 1]]);
   const state = infoField(info, 'aof_health');
   if (state !== undefined)

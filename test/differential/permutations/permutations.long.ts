@@ -15,15 +15,9 @@ import {
   SUCCESSORS,
   startSuccessor,
 } from '../../support/redis-8-valkey.js';
-import {
-  type Arg,
-  type Reply,
-  type RespClient,
-  showReply,
-  text,
-} from '../../support/resp-client.js';
+import { type Arg, plain, type RespClient, showReply, text } from '../../support/resp-client.js';
 import { hitsKnownBug } from '../known-bugs.js';
-import { type DocArg, PAYLOAD, permutedRequests } from './requests.js';
+import { type DocArg, fillKeys, fillOf, PAYLOAD, permutedRequests } from './requests.js';
 
 const SEED = Number(process.env.DIFF_SEED ?? 1);
 const SAMPLED = Number(process.env.PERMUTATION_COUNT ?? 100);
@@ -34,19 +28,6 @@ const NOT_PERMUTED = /^(migrate|function\||cluster\||trimslots|flush|swapdb)/;
 /** Relative TTLs start at different times on each server. */
 const TTL_TOLERANCE_MS = 600_000;
 
-/** Commands that fill a key, for each group of commands. */
-const FILL: Readonly<Record<string, readonly string[]>> = {
-  array: ['ARSET k 0 1 2 3'],
-  geo: ['GEOADD k 1 1 1 1.000001 1 2'],
-  hash: ['HSET k 1 old 2 old', 'HPEXPIREAT k 4000007000000 FIELDS 1 1'],
-  hyperloglog: ['PFADD k 1'],
-  list: ['RPUSH k 1 2 1'],
-  module: ['VADD k VALUES 1 1 1'],
-  set: ['SADD k 1'],
-  'sorted-set': ['ZADD k 1 1 2 2 3 3'],
-  stream: ['XADD k 0-1 1 1', 'XGROUP CREATE k 1 0', 'XREADGROUP GROUP 1 1 STREAMS k >'],
-  string: ['SET k 1 PXAT 4000007000000'],
-};
 /** Returns the contents of the keys, and separately their expiry times. */
 const READ_BACK = `
 local contents, times = {}, {}
@@ -143,16 +124,6 @@ describe.skipIf(lacksSuccessors())('the write commands of Redis 8.8 and Valkey 9
   });
 });
 
-// biome-ignore lint/suspicious/noExplicitAny: the shape of a reply depends on the command
-function plain(reply: Reply, encoding: BufferEncoding = 'utf8'): any {
-  if ('items' in reply) return reply.items.map((item) => plain(item));
-  if (reply.kind === 'map') {
-    return Object.fromEntries(reply.entries.map(([key, value]) => [plain(key), plain(value)]));
-  }
-  if ('bytes' in reply) return reply.bytes.toString(encoding);
-  return 'text' in reply ? reply.text : showReply(reply);
-}
-
 async function writeCommands(client: RespClient): Promise<string[]> {
   const commands = plain(await client.send('COMMAND'));
   return [...commands, ...commands.flatMap((command: unknown[]) => command[9])]
@@ -174,7 +145,7 @@ async function casesOf(peers: readonly RespClient[]) {
       ];
       const requests = [...new Map(all.map((one) => [one.join('\n'), one])).values()];
       cases.set(name, {
-        fill: FILL[name === 'sort' ? 'list' : doc!.group] ?? FILL.string!,
+        fill: fillOf(name, doc!.group),
         requests,
       });
     }
@@ -193,11 +164,7 @@ async function outcomesOf(
   const sha = plain(await client.send('SCRIPT', 'LOAD', READ_BACK));
   const commandsOf = (request: string[]): Arg[][] => [
     ['DEL', 'k1', 'k2', 'k3', '1', '2'],
-    ...['k1', 'k2']
-      .filter((key) => request.includes(key))
-      .flatMap((key) =>
-        fill.map((line) => line.split(' ').map((word) => (word === 'k' ? key : word))),
-      ),
+    ...fillKeys(fill, request),
     ['MULTI'],
     request.map((word) => (word === PAYLOAD ? Buffer.from(payload, 'latin1') : word)),
     ['EXEC'],

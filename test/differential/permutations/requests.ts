@@ -27,7 +27,34 @@ const LIMITS = [31n, 32n, 46n, 48n, 53n, 63n, 64n].flatMap((bits) => {
 });
 const EDGES = ['0', '-1', '-0', '+1', '01', '1.0', '1e0', ' 1', '', 'inf', ...LIMITS];
 
+/** Commands that fill a key, for each group of commands. */
+const FILL: Readonly<Record<string, readonly string[]>> = {
+  array: ['ARSET k 0 1 2 3'],
+  geo: ['GEOADD k 1 1 1 1.000001 1 2'],
+  hash: ['HSET k 1 old 2 old', 'HPEXPIREAT k 4000007000000 FIELDS 1 1'],
+  hyperloglog: ['PFADD k 1'],
+  list: ['RPUSH k 1 2 1'],
+  module: ['VADD k VALUES 1 1 1'],
+  set: ['SADD k 1'],
+  'sorted-set': ['ZADD k 1 1 2 2 3 3'],
+  stream: ['XADD k 0-1 1 1', 'XGROUP CREATE k 1 0', 'XREADGROUP GROUP 1 1 STREAMS k >'],
+  string: ['SET k 1 PXAT 4000007000000'],
+};
+
 type Unit = readonly string[];
+
+export function fillOf(command: string, group: string): readonly string[] {
+  return FILL[command.startsWith('sort') ? 'list' : group] ?? FILL.string!;
+}
+
+/** The commands that fill the first two keys of a request. */
+export function fillKeys(fill: readonly string[], request: Unit): string[][] {
+  return ['k1', 'k2']
+    .filter((key) => request.includes(key))
+    .flatMap((key) =>
+      fill.map((line) => line.split(' ').map((word) => (word === 'k' ? key : word))),
+    );
+}
 
 /** @param sampled how many requests with two or three options to draw */
 export function permutedRequests(
@@ -35,6 +62,7 @@ export function permutedRequests(
   args: readonly DocArg[],
   seed: number,
   sampled: number,
+  hasEdges = true,
 ): string[][] {
   const random = seeded(seed);
   const pick = <T>(list: readonly T[]) => list[random(list.length)]!;
@@ -42,7 +70,7 @@ export function permutedRequests(
   const base = required.map((arg) => unitsOf(arg, 1)[0]!);
   const options = (nth: number) => args.filter(isMovable).flatMap((arg) => unitsOf(arg, nth));
   const documented = combinationsOf(args, 1);
-  const requests: Unit[] = [...documented, ...documented.flatMap(withEdges)];
+  const requests: Unit[] = [...documented, ...(hasEdges ? documented.flatMap(withEdges) : [])];
   for (const option of options(1)) {
     for (let at = 0; at <= base.length; at++) requests.push(base.toSpliced(at, 0, option).flat());
   }

@@ -17,8 +17,8 @@ const count: CommandSpec = {
   flags: ['loading', 'stale', 'sentinel'],
   categories: ['connection'],
   reply: 'integer',
-  run({ server, reply }: Call) {
-    reply.int(server.commands.all.length);
+  run({ commands, reply }: Call) {
+    reply.int(commands.all.length);
   },
 };
 
@@ -65,8 +65,8 @@ export const command: CommandSpec = {
     commandDocs,
     help,
   ],
-  run({ server, reply }: Call) {
-    reply.array(server.commands.all.length);
-    for (const each of server.commands.all) replyCommandInfo(reply, each);
+  run({ commands, reply }: Call) {
+    reply.array(commands.all.length);
+    for (const each of commands.all) replyCommandInfo(reply, each);
   },
 };

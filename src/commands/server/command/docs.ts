@@ -26,12 +26,12 @@ export const commandDocs: CommandSpec = {
   args: '[command-name]...',
   tips: ['nondeterministic_output_order'],
   reply: { mapOf: 'any' },
-  run({ args, server, reply }: Call) {
-    let commands: readonly Command[] = server.commands.all;
+  run({ args, commands: known, reply }: Call) {
+    let commands: readonly Command[] = known.all;
     if (args.count > 2) {
       const named: Command[] = [];
       for (let i = 2; i < args.count; i++) {
-        const command = server.commands.byName(args.text(i));
+        const command = known.byName(args.text(i));
         if (command !== undefined) named.push(command);
       }
       commands = named;

@@ -66,15 +66,15 @@ export const commandInfo: CommandSpec = {
   history: [['7.0.0', 'Without arguments, describes all commands.']],
   tips: ['nondeterministic_output_order'],
   reply: { arrayOf: 'any' },
-  run({ args, server, reply }: Call) {
+  run({ args, commands, reply }: Call) {
     if (args.count === 2) {
-      reply.array(server.commands.all.length);
-      for (const command of server.commands.all) replyCommandInfo(reply, command);
+      reply.array(commands.all.length);
+      for (const command of commands.all) replyCommandInfo(reply, command);
       return;
     }
     reply.array(args.count - 2);
     for (let i = 2; i < args.count; i++) {
-      const command = server.commands.byName(args.text(i));
+      const command = commands.byName(args.text(i));
       if (command === undefined) reply.nil();
       else replyCommandInfo(reply, command);
     }

@@ -75,8 +75,8 @@ function keysAsked(call: Call): readonly KeyPosition[] {
   return keys;
 }
 
-function askedCommand({ args, server }: Call): Command | undefined {
-  const command = server.commands.byName(args.text(BEFORE));
+function askedCommand({ args, commands }: Call): Command | undefined {
+  const command = commands.byName(args.text(BEFORE));
   // Reject names such as `config|get`: the subcommand must be a separate argument.
   if (command === undefined || command.parent !== undefined) return undefined;
   if (command.subcommands === undefined || args.count === BEFORE + 1) return command;

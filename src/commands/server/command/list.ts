@@ -20,10 +20,10 @@ export const commandList: CommandSpec = {
   args: '[filterby: FILTERBY (MODULE module-name|ACLCAT category|PATTERN pattern:glob)]',
   tips: ['nondeterministic_output_order'],
   reply: { arrayOf: 'bulk' },
-  run({ args, server, reply }: Call) {
+  run({ args, commands, reply }: Call) {
     const matches = filterOf(args);
     const names: string[] = [];
-    for (const command of server.commands.all) {
+    for (const command of commands.all) {
       if (matches(command)) names.push(command.fullName);
       for (const sub of command.subcommands?.values() ?? []) {
         if (matches(sub)) names.push(sub.fullName);

@@ -1,6 +1,8 @@
 /** General directives: startup, shutdown, supervision and the server log. */
+
 import { REDIS_VERSION } from '../../../platform/version.js';
 import { INT_MAX } from '../c-numbers.js';
+import { emulatedServer } from '../types/emulated-server.js';
 import { shutdownWords } from '../types/list.js';
 import { integer, oneOf, optionalText, text, yesNo } from '../types/scalar.js';
 import { checkLocale, checkProcTitle, checkVersion, checkZone } from '../value-checks.js';
@@ -31,6 +33,14 @@ export const generalDirectives = {
     },
     { check: checkVersion },
   ),
+  emulate: emulatedServer({
+    about:
+      'The server that your application uses in production, such as `redis 7.2` or `valkey 9.1 ' +
+      'json search`. respd identifies as that server, and refuses what it lacks. It overrides ' +
+      '`redis-version`.',
+    immutable: true,
+    hidden: true,
+  }),
   'availability-zone': optionalText(
     {
       about:

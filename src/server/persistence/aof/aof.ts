@@ -39,7 +39,7 @@ import type { Clock } from '../../api/clock.js';
 import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
 import { PropagateTo } from '../../api/propagation.js';
-import type { StreamPosition } from '../../api/replication.js';
+import type { StreamPosition } from '../../api/replication/replication.js';
 import type { ServerClock } from '../../clock/clock.js';
 import type { Propagation, PropagationSink } from '../../propagation/propagation.js';
 import type { DataLocks } from '../data-locks.js';

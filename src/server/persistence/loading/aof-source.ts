@@ -20,7 +20,7 @@ import type { Call } from '../../api/call.js';
 import { ClientFlag } from '../../api/client.js';
 import { fitsArity } from '../../api/command-table.js';
 import type { Log } from '../../api/log.js';
-import type { StreamPosition } from '../../api/replication.js';
+import type { StreamPosition } from '../../api/replication/replication.js';
 import type { Client } from '../../clients/client.js';
 import type { CommandTable, RegisteredCommand } from '../../command-table/command-table.js';
 import { Batch } from '../../execution/batch.js';

@@ -15,7 +15,7 @@ import { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import type { Disk } from '../../../persistence/disk.js';
 import { fileErrorText } from '../../../text/system-error.js';
 import type { JsonWritersApi, LoadingApi } from '../../api/loading.js';
-import type { LoadedHistory } from '../../api/replication.js';
+import type { LoadedHistory } from '../../api/replication/replication.js';
 import { FirstBase } from '../aof/first-base.js';
 import { type AofLoadingParts, type AofOnDisk, AofSource } from './aof-source.js';
 import { leftOutText } from './left-out.js';

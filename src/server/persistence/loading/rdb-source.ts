@@ -18,7 +18,7 @@ import { systemErrorText } from '../../../text/system-error.js';
 import type { Clock } from '../../api/clock.js';
 import type { Config, JsonDialect } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
-import type { LoadedHistory, StreamPosition } from '../../api/replication.js';
+import type { LoadedHistory, StreamPosition } from '../../api/replication/replication.js';
 import { userData } from '../../log/user-data.js';
 import type { FirstBase } from '../aof/first-base.js';
 import type { ModuleKeep } from '../module-keep.js';

@@ -20,7 +20,7 @@ import { REDIS_VERSION } from '../../../platform/version.js';
 import type { Clock } from '../../api/clock.js';
 import type { Config, JsonDialect } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
-import type { StreamPosition } from '../../api/replication.js';
+import type { StreamPosition } from '../../api/replication/replication.js';
 import { dialectAuxFields } from './dialect.js';
 
 export interface RdbSettingsParts {

@@ -150,7 +150,7 @@ function commands(info: Info) {
 }
 
 function keyspace(info: Info) {
-  if (info.server?.redis_mode === 'sentinel') return null;
+  if ((info.server?.redis_mode ?? info.server?.server_mode) === 'sentinel') return null;
   const rows = Object.entries(info.keyspace ?? {}).map(([name, text]) => {
     const part = (key: string) => new RegExp(`${key}=(\\d+)`).exec(String(text))?.[1] ?? '0';
     return [name, part('keys'), part('expires')];

@@ -1,6 +1,6 @@
 /** The master's interface to its replicas: REPLCONF, SYNC and PSYNC. */
-import { ReplyError } from '../../resp/reply-error.js';
-import type { ClientApi } from './client.js';
+import { ReplyError } from '../../../resp/reply-error.js';
+import type { ClientApi } from '../client.js';
 
 /**
  * A client with pending replies cannot become a replica: it would read them as part of the stream.

@@ -1,5 +1,5 @@
 /** The interface of WAIT and WAITAOF: waiting until a client's writes are replicated or fsynced. */
-import type { ClientApi } from './client.js';
+import type { ClientApi } from '../client.js';
 
 /** What WAITAOF waits for. */
 export interface AwaitedSync {

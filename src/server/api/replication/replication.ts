@@ -1,7 +1,7 @@
 /** The replication interface for commands. */
 
-import type { Args } from '../../resp/args.js';
-import type { MasterAddress } from '../config/types/list.js';
+import type { Args } from '../../../resp/args.js';
+import type { MasterAddress } from '../../config/types/list.js';
 import type { AckWaitsApi } from './ack-waits.js';
 import type { FailoverApi } from './failover.js';
 import type { ReplicasApi } from './replicas.js';

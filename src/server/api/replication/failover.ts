@@ -1,5 +1,5 @@
 /** The interface of FAILOVER: a coordinated switch from a master to one of its replicas. */
-import type { MasterAddress } from '../config/types/list.js';
+import type { MasterAddress } from '../../config/types/list.js';
 
 /** The states, as INFO names them. */
 export type FailoverState = 'no-failover' | 'waiting-for-sync' | 'failover-in-progress';

@@ -1,0 +1,240 @@
+/**
+ * Forms of a request that only some servers accept, and that no keyword in the declared arguments
+ * stands for: combinations, numbers of arguments, special values, and commands in scripts.
+ */
+import type { Args } from '../../resp/args.js';
+import { SYNTAX_ERROR } from '../../resp/errors.js';
+import type { Call } from '../../server/api/call.js';
+import type { Availability } from '../../server/api/declaration.js';
+import type { ErrorTexts } from './error-texts.js';
+
+export interface Form extends Availability {
+  /** Full names, separated by spaces. */
+  readonly commands: string;
+  /** Follows the command's name in a warning. */
+  readonly about: string;
+  /** The error of a server that lacks the form, if the request has it. */
+  error(call: Call, texts: ErrorTexts): string | false | undefined;
+}
+
+const SYNTAX = SYNTAX_ERROR.text;
+const BAD_STREAM_ID = 'ERR Invalid stream ID specified as stream command argument';
+const FIELD_EXPIRY = 'hexpire hpexpire hexpireat hpexpireat';
+const VALKEY_TYPES = /^(string|list|set|zset|hash|stream|ReJSON-RL|bloomfltr)$/i;
+const IN_REDIS_7 = { since: '7.0' };
+const IN_REDIS_7_4 = { since: '7.4', valkeySince: '8.0' };
+const IN_SCRIPT = {
+  about: 'in a script',
+  error: ({ inScript }: Call, texts: ErrorTexts) => inScript && `ERR ${texts.inScript.forbidden}`,
+};
+
+const inValkey = (since: string): Availability => ({ since, onlyIn: 'valkey' });
+
+export const FORMS: readonly Form[] = [
+  {
+    ...IN_REDIS_7,
+    commands: 'set',
+    about: 'with both NX and GET',
+    error: ({ args }) => args.indexOf('NX', 3) > 0 && args.indexOf('GET', 3) > 0 && SYNTAX,
+  },
+  {
+    since: '8.4',
+    commands: 'set',
+    about: 'with a further condition after IFEQ',
+    error({ args }) {
+      const at = args.indexOf('IFEQ', 3);
+      return (
+        at > 0 && wordsFrom(args, at + 2).some((word) => /^([nx]x|ifeq)$/i.test(word)) && SYNTAX
+      );
+    },
+  },
+  {
+    since: '8.4',
+    commands: `${FIELD_EXPIRY} hgetex hsetex`,
+    about: 'with an option after the fields',
+    error({ args, command }, texts) {
+      const at = args.indexOf('FIELDS', 2);
+      const words = Number(wordAt(args, at + 1)) * (command.fullName === 'hsetex' ? 2 : 1);
+      return at > 0 && words > 0 && at + 2 + words < args.count && texts.fieldCount;
+    },
+  },
+  {
+    // Redis 8 has its own errors for this (`strictFieldExpiry`).
+    ...inValkey('9.0'),
+    commands: FIELD_EXPIRY,
+    about: 'with several conditions',
+    error: ({ args, follows }) =>
+      !follows.strictFieldExpiry &&
+      args.indexOf('FIELDS', 2) > 4 &&
+      'ERR Mandatory argument FIELDS is missing or not at the right position',
+  },
+  {
+    since: '6.0',
+    onlyIn: 'redis',
+    commands: 'scan',
+    about: 'with an unknown TYPE',
+    error({ args }) {
+      const type = wordsFrom(args, 3).find(
+        (word, i) => i % 2 === 0 && args.is(i + 2, 'TYPE') && !VALKEY_TYPES.test(word),
+      );
+      return type !== undefined && `ERR unknown type name '${type}'`;
+    },
+  },
+  {
+    ...inValkey('8.0'),
+    commands: 'bitcount',
+    about: 'with a start and no end',
+    error: ({ args }) => args.count === 3 && SYNTAX,
+  },
+  {
+    ...IN_REDIS_7,
+    commands:
+      'geodist georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch ' +
+      'geosearchstore',
+    about: 'with a unit in upper case',
+    error: ({ args, command }) =>
+      /[A-Z]/.test(geoUnit(args, command.fullName)) &&
+      'ERR unsupported unit provided. please use m, km, ft, mi',
+  },
+  {
+    ...IN_REDIS_7,
+    commands: 'xadd',
+    about: 'with an ID that ends in -*',
+    error: ({ args }) => addedId(args).endsWith('-*') && BAD_STREAM_ID,
+  },
+  {
+    ...IN_REDIS_7_4,
+    commands: 'xread',
+    about: 'with the ID +',
+    error({ args }) {
+      const streams = wordsFrom(args, args.indexOf('STREAMS', 1) + 1);
+      return streams.includes('+', streams.length / 2) && BAD_STREAM_ID;
+    },
+  },
+  {
+    ...IN_REDIS_7_4,
+    commands: 'xread xreadgroup',
+    about: 'with BLOCK in a script',
+    error: ({ args, inScript }) =>
+      inScript &&
+      hasBlock(args) &&
+      `ERR ${args.text(0)} command is not allowed with BLOCK option from scripts`,
+  },
+  { ...IN_SCRIPT, since: '7.2', commands: 'blpop brpop brpoplpush blmove bzpopmin bzpopmax wait' },
+  {
+    ...IN_SCRIPT,
+    ...IN_REDIS_7,
+    commands: 'acl|help client|help config|help latency|help module|help script|help',
+  },
+  { ...IN_SCRIPT, ...IN_REDIS_7_4, commands: 'waitaof' },
+  {
+    ...IN_REDIS_7,
+    commands: 'eval script|load',
+    about: 'with a shebang line',
+    error: ({ args, command }) =>
+      args.text(command.parent ? 2 : 1).startsWith('#!') &&
+      "ERR Error compiling script (new function): user_script:1: unexpected symbol near '#'",
+  },
+  {
+    ...IN_REDIS_7,
+    commands: 'info',
+    about: 'with several sections',
+    error: ({ args }) => args.count > 2 && SYNTAX,
+  },
+  {
+    ...IN_REDIS_7,
+    commands: 'config|get config|set',
+    about: 'with several directives',
+    error: ({ args, command }, texts) => args.count > command.minArgs && texts.subcommand(args),
+  },
+  {
+    ...inValkey('8.0'),
+    commands: 'client|list client|kill',
+    about: 'with TYPE primary',
+    error({ args }) {
+      const type = wordAfter(args, 'TYPE', 1);
+      return type.toLowerCase() === 'primary' && `ERR Unknown client type '${type}'`;
+    },
+  },
+  {
+    ...inValkey('8.1'),
+    commands: 'client|kill',
+    about: 'with several IDs',
+    error: ({ args }) => /^\d+$/.test(wordAfter(args, 'ID', 2)) && SYNTAX,
+  },
+  {
+    ...inValkey('8.1'),
+    commands: 'client|list',
+    about: 'with several filters',
+    error({ args }) {
+      if (args.count <= 4) return false;
+      if (!args.is(2, 'ID')) return SYNTAX;
+      return wordsFrom(args, 3).some((id) => !/^-?\d+$/.test(id)) && 'ERR Invalid client ID';
+    },
+  },
+  aclRule(IN_REDIS_7, 'with a selector or key permissions', /^[(%]|^clearselectors$/i),
+  aclRule(inValkey('9.1'), 'with database permissions', /^db=|^(all|reset)dbs$/i),
+  aclRule(inValkey('9.2'), 'with roles', /^role=|^resetroles$/i),
+  {
+    ...IN_REDIS_7,
+    commands: 'acl|setuser',
+    about: 'with a rule that forbids a subcommand',
+    error: ({ args }) => unknownInRule(args, (rule) => /^-.*\|/.test(rule)),
+  },
+];
+
+function aclRule(availability: Availability, about: string, pattern: RegExp): Form {
+  const error = ({ args }: Call) => ruleError(args, (rule) => pattern.test(rule), 'Syntax error');
+  return { ...availability, commands: 'acl|setuser', about, error };
+}
+
+/** The error of ACL SETUSER for the first rule that names something unknown. */
+export function unknownInRule(
+  args: Args,
+  isUnknown: (rule: string) => boolean,
+): string | undefined {
+  return ruleError(args, isUnknown, 'Unknown command or category name in ACL');
+}
+
+function ruleError(args: Args, isBad: (rule: string) => boolean, why: string): string | undefined {
+  const rule = wordsFrom(args, 3).find(isBad);
+  return rule && `ERR Error in ACL SETUSER modifier '${rule}': ${why}`;
+}
+
+function wordsFrom(args: Args, from: number): string[] {
+  return Array.from({ length: Math.max(0, args.count - from) }, (_, i) => args.text(from + i));
+}
+
+function wordAt(args: Args, i: number): string {
+  return i < args.count ? args.text(i) : '';
+}
+
+/** The `nth` argument after a keyword, or ''. */
+function wordAfter(args: Args, keyword: string, nth: number): string {
+  const at = args.indexOf(keyword, 2);
+  return at < 0 ? '' : wordAt(args, at + nth);
+}
+
+function geoUnit(args: Args, command: string): string {
+  if (command.startsWith('geosearch'))
+    return wordAfter(args, 'BYRADIUS', 2) || wordAfter(args, 'BYBOX', 3);
+  return wordAt(args, /^georadius(_ro)?$/.test(command) ? 5 : 4);
+}
+
+/** The ID of an XADD that has only options of Redis 6.2. */
+function addedId(args: Args): string {
+  for (let i = 2; ; i++) {
+    const word = wordAt(args, i);
+    if (/^(maxlen|minid|limit)$/i.test(word)) i += /^[=~]$/.test(wordAt(args, i + 1)) ? 2 : 1;
+    else if (!/^nomkstream$/i.test(word)) return word;
+  }
+}
+
+function hasBlock(args: Args): boolean {
+  for (let i = 1; i < args.count; i++) {
+    if (args.is(i, 'GROUP')) i += 2;
+    else if (args.is(i, 'COUNT')) i++;
+    else if (!args.is(i, 'NOACK')) return args.is(i, 'BLOCK');
+  }
+  return false;
+}

@@ -1,0 +1,24 @@
+/** The server that `emulate` names, as the gate, scripts and commands see it (app/emulation). */
+import type { Args } from '../../resp/args.js';
+import type { EmulatedServer } from '../config/types/emulated-server.js';
+import type { ClientApi } from './client.js';
+import type { Command, CommandListing } from './command-table.js';
+
+/** The LIB-NAME of the web UI's connections. */
+export const WEB_LIBRARY = 'respd-web';
+
+export interface EmulationApi {
+  readonly server: EmulatedServer;
+  /** The commands and modules that the server has. */
+  readonly commands: CommandListing;
+  /** How its scripts' environment differs from respd's (`LuaEngineOptions.changes`). */
+  readonly luaChanges: Readonly<Record<string, string | number | undefined>>;
+  /** False for a master, the AOF, the test controls and the web UI. */
+  appliesTo(client: ClientApi): boolean;
+  /** The error for an unknown command, or for an unknown subcommand of a known one. */
+  unknown(args: Args): string;
+  /** The error with which the server rejects a request before it runs or queues it, if any. */
+  refusal(client: ClientApi, command: Command, args: Args): string | undefined;
+  /** The same for a request of a script. `command` is undefined if respd lacks it too. */
+  scriptRefusal(client: ClientApi, command: Command | undefined, args: Args): string | undefined;
+}

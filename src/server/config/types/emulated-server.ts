@@ -1,0 +1,79 @@
+/**
+ * The value of `emulate`: a product, its version and its modules, as in `valkey 9.1 json search`.
+ * Product and version may also be joined as in an image's name: `redis:7.2`.
+ */
+import { type Directive, type DirectiveFacts, type Kind, Refusal } from '../directive.js';
+
+/** The release series and the modules of each product. */
+const PRODUCTS = {
+  redis: {
+    series: ['6.2', '7.0', '7.2', '7.4', '8.0', '8.2', '8.4', '8.6', '8.8', '8.10', '8.12'],
+    modules: ['json', 'search', 'bloom', 'timeseries'],
+  },
+  valkey: { series: ['8.0', '8.1', '9.0', '9.1', '9.2'], modules: ['json', 'search', 'bloom'] },
+};
+const ALL_MODULES = 'modules';
+const NAME = /^(redis|valkey)[ :@-]?(\d+)(?:\.(\d+))?(?:\.(\d\d?))?(?: (.*))?$/;
+/** The `redis_version` of every Valkey release. */
+const VALKEY_AS_REDIS = '7.2.4';
+
+export interface EmulatedServer {
+  readonly product: keyof typeof PRODUCTS;
+  /** major.minor */
+  readonly series: string;
+  /** major.minor.patch */
+  readonly version: string;
+  /** What it reports as `redis_version`. */
+  readonly redisVersion: string;
+  readonly modules: readonly string[];
+}
+
+type Value = EmulatedServer | null;
+
+export function emulatedServer(facts: DirectiveFacts): Directive<Value, Value, string> {
+  const kind: Kind<Value, Value, string> = {
+    title: 'product, version and modules',
+    takesMany: true,
+    parse: (args) => parse(args.join(' ').toLowerCase().replace(/\s+/g, ' ').trim()),
+    format,
+    rewrite: (stored) => (stored === null ? [] : [{ text: format(stored), isNeeded: true }]),
+    equal: (a, b) => format(a) === format(b),
+    toValue: (stored) => stored,
+    argumentsOf: (natural) => [natural],
+  };
+  return { kind, default: null, ...facts };
+}
+
+function parse(text: string): Value | Refusal {
+  if (text === '') return null;
+  const [, name, major, minor = '0', patch = '0', rest] = NAME.exec(text) ?? [];
+  if (name === undefined)
+    return new Refusal(
+      "expected a server such as 'redis 7.2', 'redis 8.2 modules' or 'valkey 9.1'",
+    );
+  const product = name as EmulatedServer['product'];
+  const known = PRODUCTS[product];
+  const series = `${major}.${minor}`;
+  if (!known.series.includes(series))
+    return new Refusal(`the version of ${product} must be one of ${known.series.join(', ')}`);
+  const words = rest?.split(/[ ,]+/) ?? [];
+  const unknown = words.find((word) => word !== ALL_MODULES && !known.modules.includes(word));
+  if (unknown !== undefined) {
+    return new Refusal(
+      `${product} has no module '${unknown}'. Name any of ${known.modules.join(', ')}, ` +
+        `or write '${ALL_MODULES}' for all`,
+    );
+  }
+  const version = `${series}.${patch}`;
+  return {
+    product,
+    series,
+    version,
+    redisVersion: product === 'valkey' ? VALKEY_AS_REDIS : version,
+    modules: known.modules.filter((one) => words.includes(one) || words.includes(ALL_MODULES)),
+  };
+}
+
+function format(server: Value): string {
+  return server === null ? '' : [server.product, server.version, ...server.modules].join(' ');
+}
