@@ -136,7 +136,7 @@ describe('does not restrict', () => {
     const cluster = opened.keep(await createCluster({ ...QUIET, ...options }));
     const client = await opened.client(cluster.nodes[0]);
     expect(await say(client, 'FT.CREATE i SCHEMA f TAG')).toBe('+OK');
-    const visitor = new Visitor(cluster.nodes[0].httpPort);
+    const visitor = new Visitor(cluster.nodes[0].server.httpPort);
     // The tags belong to different nodes.
     for (const tag of ['{a}', '{b}']) {
       cluster.masterOf(tag).server.call('HSET', `h${tag}`, 'f', 'v');
