@@ -181,7 +181,35 @@ export const FORMS: readonly Form[] = [
     about: 'with a rule that forbids a subcommand',
     error: ({ args }) => unknownInRule(args, (rule) => /^-.*\|/.test(rule)),
   },
+  fieldType({ since: '6.2', onlyIn: 'redis' }, 'GEO'),
+  fieldType({ since: '7.2', onlyIn: 'redis' }, 'GEOSHAPE'),
+  fieldType(inValkey('9.1'), 'TEXT'),
 ];
+
+/** A type that valkey-search lacks. The options of Redis's modules are not emulated. */
+function fieldType(availability: Availability, type: string): Form {
+  const error = ({ args, emulation }: Call): string | undefined => {
+    if (emulation!.server.product !== 'valkey') return undefined;
+    const field = fieldsOf(args).findLast((each) => each.type.toUpperCase() === type);
+    return (
+      field && `Invalid field type for field \`${field.path}\`: Unknown argument \`${field.type}\``
+    );
+  };
+  return { ...availability, commands: 'ft.create', about: `with a ${type} field`, error };
+}
+
+/** The fields of FT.CREATE, from the last one back, so that a name such as `text` is not taken for a type. */
+function fieldsOf(args: Args): { path: string; type: string }[] {
+  const fields = [];
+  const first = args.indexOf('SCHEMA', 2) + 1;
+  for (let i = args.count - 1; first > 0 && i > first; i--) {
+    const type = args.text(i);
+    if (!/^(text|tag|numeric|vector|geo|geoshape)$/i.test(type)) continue;
+    i -= args.is(i - 2, 'AS') ? 3 : 1;
+    fields.push({ path: args.text(i), type });
+  }
+  return fields;
+}
 
 function aclRule(availability: Availability, about: string, pattern: RegExp): Form {
   const error = ({ args }: Call) => ruleError(args, (rule) => pattern.test(rule), 'Syntax error');

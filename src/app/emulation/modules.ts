@@ -1,7 +1,7 @@
 /**
  * The modules of the emulated server. Redis 8 numbers its modules like itself. An earlier Redis is
  * taken to have those of Redis Stack of its series. Valkey's modules are separate projects with
- * fewer commands.
+ * fewer commands, in the releases that the valkey-bundle image has.
  */
 import { isAtLeast } from '../../platform/version.js';
 import type { Command } from '../../server/api/command-table.js';
@@ -9,12 +9,19 @@ import type { ModuleName } from '../../server/api/declaration.js';
 import type { EmulatedServer } from '../../server/config/types/emulated-server.js';
 import { isAvailable, requirementOf } from './availability.js';
 
+interface ValkeyModule extends ModuleName {
+  /** The first series of Valkey that has this release. */
+  readonly since: string;
+  readonly commands: RegExp;
+}
+
 interface OptionalModule {
   /** Its name in `emulate`. */
   readonly word: string;
   /** Its version in each series of Redis Stack. */
   readonly stack: Readonly<Record<string, string>>;
-  readonly valkey?: ModuleName & { readonly commands: RegExp };
+  /** Oldest first. */
+  readonly valkey?: readonly ValkeyModule[];
 }
 
 /** By the name in respd's MODULE LIST. Vector sets are not here: every Redis 8 has them. */
@@ -22,21 +29,32 @@ const OPTIONAL: Readonly<Record<string, OptionalModule | undefined>> = {
   ReJSON: {
     word: 'json',
     stack: { '6.2': '2.4', '7.0': '2.4', '7.2': '2.6', '7.4': '2.8' },
-    valkey: { name: 'json', version: 10002, commands: /^json\.(?!merge|numpowby)/ },
+    valkey: [{ since: '8.0', name: 'json', version: 10002, commands: /^json\.(?!merge|numpowby)/ }],
   },
   search: {
     word: 'search',
     stack: { '6.2': '2.6', '7.0': '2.6', '7.2': '2.8', '7.4': '2.10' },
-    valkey: {
-      name: 'search',
-      version: 10000,
-      commands: /^ft\.(create|dropindex|info|_list|search|aggregate)$/,
-    },
+    valkey: [
+      {
+        since: '8.0',
+        name: 'search',
+        version: 10000,
+        commands: /^ft\.(create|dropindex|info|_list|search)$/,
+      },
+      {
+        since: '9.1',
+        name: 'search',
+        version: 0x01_02_00,
+        commands: /^ft\.(create|dropindex|info|_list|search|aggregate)$/,
+      },
+    ],
   },
   bf: {
     word: 'bloom',
     stack: { '6.2': '2.4', '7.0': '2.4', '7.2': '2.6', '7.4': '2.8' },
-    valkey: { name: 'bf', version: 10000, commands: /^bf\.(?!debug|scandump|loadchunk)/ },
+    valkey: [
+      { since: '8.0', name: 'bf', version: 10001, commands: /^bf\.(?!debug|scandump|loadchunk)/ },
+    ],
   },
   timeseries: {
     word: 'timeseries',
@@ -51,8 +69,12 @@ export function unmetNeed(command: Command, server: EmulatedServer): string | un
   const module = spec.module && OPTIONAL[spec.module.name];
   if (module === undefined) return isAvailable(own, server) ? undefined : requirementOf(own);
   const { valkey, word } = module;
-  if (server.product === 'valkey' && !valkey?.commands.test(fullName))
-    return `It needs Redis with the ${word} module.`;
+  if (server.product === 'valkey') {
+    const first = valkey?.find(({ commands }) => commands.test(fullName));
+    if (first === undefined) return `It needs Redis with the ${word} module.`;
+    if (!isAtLeast(server.series, first.since))
+      return `It needs Redis or Valkey ${first.since} with the ${word} module.`;
+  }
   if (!server.modules.includes(word))
     return `It needs the ${word} module. If your server has it, add '${word}' to emulate.`;
   if (server.product === 'valkey' || isAtLeast(`${seriesOf(module, server)}.99`, spec.since))
@@ -64,7 +86,8 @@ export function unmetNeed(command: Command, server: EmulatedServer): string | un
 export function emulatedModule(own: ModuleName, server: EmulatedServer): ModuleName {
   const module = OPTIONAL[own.name];
   if (module === undefined) return own;
-  if (server.product === 'valkey') return module.valkey!;
+  if (server.product === 'valkey')
+    return module.valkey!.findLast(({ since }) => isAtLeast(server.series, since))!;
   const [major, minor] = seriesOf(module, server).split('.').map(Number);
   return { name: own.name, version: major! * 10_000 + minor! * 100 };
 }

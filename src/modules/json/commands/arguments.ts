@@ -56,6 +56,11 @@ export function parserAt(args: Args, i: number): JsonParser {
   return new JsonParser(args.buf, args.off(i), args.off(i) + args.len(i));
 }
 
+/** valkey-json's replies have the same shape in both protocols. */
+export function hasResp3Shapes(call: Call): boolean {
+  return call.reply.resp3 && call.emulation?.server.product !== 'valkey';
+}
+
 const FORMATS = ['STRING', 'STRINGS', 'EXPAND1', 'EXPAND'] as const;
 export type Format = (typeof FORMATS)[number];
 
@@ -64,7 +69,7 @@ export function formatAt(call: Call, i: number, unfit: Format): Format {
   checkCount(call, i + 1);
   const format = FORMATS.find((word) => word === call.args.text(i));
   if (format === undefined || format === unfit) throw BAD_FORMAT;
-  if (!call.reply.resp3) throw FORMAT_IN_RESP2;
+  if (!hasResp3Shapes(call)) throw FORMAT_IN_RESP2;
   return format;
 }
 

@@ -12,7 +12,14 @@ import { isSame } from '../value/compare.js';
 import { ARRAY, OBJECT, STRING, TYPE_NAMES } from '../value/item.js';
 import { Cursor, type Json } from '../value/json.js';
 import { detach, itemBytes } from '../value/rewriter.js';
-import { anyPathAt, checkCount, documentAt, parserAt, pathAt } from './arguments.js';
+import {
+  anyPathAt,
+  checkCount,
+  documentAt,
+  hasResp3Shapes,
+  parserAt,
+  pathAt,
+} from './arguments.js';
 import {
   BAD_SUBCOMMAND,
   NO_ARRAY,
@@ -32,7 +39,7 @@ interface Inspection {
   readonly noKey?: ReplyError;
   /** The error for a legacy path without a match. */
   readonly noMatch?: ReplyError;
-  /** Whether RESP3 wraps the reply in one more array. */
+  /** Whether the reply is wrapped in one more array. */
   readonly isWrapped?: boolean;
   /** @returns an integer, a string, or work that writes the reply itself */
   answer(value: Json, out: JsonReply): number | string | Work;
@@ -55,7 +62,7 @@ function* replyForMatches(
   out: JsonReply,
 ): Work {
   const { isWrapped, noMatch, only } = inspection;
-  if (isWrapped && out.reply.resp3) out.reply.array(1);
+  if (isWrapped) out.reply.array(1);
   if (root === undefined) return out.reply.nil();
   const matches = yield* findMatches(root, path, out.budget);
   if (!path.isLegacy) out.reply.array(matches.length);
@@ -77,11 +84,10 @@ function* replyForMatches(
 
 const handlerOf = (inspection: Inspection) => (call: Call) => inspect(call, inspection);
 const length: Inspection['answer'] = (value) => value.count();
+const TYPE: Inspection = { answer: (value) => TYPE_NAMES[value.type]! };
+const WRAPPED_TYPE: Inspection = { ...TYPE, isWrapped: true };
 
-export const type = handlerOf({
-  isWrapped: true,
-  answer: (value) => TYPE_NAMES[value.type]!,
-});
+export const type = (call: Call): void => inspect(call, hasResp3Shapes(call) ? WRAPPED_TYPE : TYPE);
 export const strlen = handlerOf({
   only: [STRING, wrongValue(STRING)],
   noKey: NO_KEY,

@@ -18,7 +18,7 @@ import {
   jsonNumber,
   numberOf,
 } from '../value/scalars.js';
-import { checkCount, parserAt, pathAt } from './arguments.js';
+import { checkCount, hasResp3Shapes, parserAt, pathAt } from './arguments.js';
 import { BAD_NUMBER, NO_BOOLEAN, NO_NUMBER, NOT_FINITE, OVERFLOW, wrongValue } from './errors.js';
 import { replyEach, resize, update } from './write.js';
 
@@ -73,6 +73,7 @@ function computing(arithmetic: Arithmetic, start?: Json): (call: Call) => void {
   return (call) => {
     const { args, reply } = call;
     const path = pathAt(args, 2);
+    const isTyped = hasResp3Shapes(call);
     let operand: Operand | undefined;
     let unsigned: Map<Json, boolean> | undefined;
     const isAmongUnsigned = ({ parent }: Json, budget: Budget): boolean => {
@@ -84,7 +85,7 @@ function computing(arithmetic: Arithmetic, start?: Json): (call: Call) => void {
     const results = update(call, path, {
       seed,
       fits: isNumber,
-      noMatch: reply.resp3 ? undefined : NO_NUMBER,
+      noMatch: isTyped ? undefined : NO_NUMBER,
       change(value, budget, match) {
         operand ??= operandOf(call);
         const small = smallResult(arithmetic, value, operand);
@@ -96,7 +97,7 @@ function computing(arithmetic: Arithmetic, start?: Json): (call: Call) => void {
         return [jsonDigits(typeof result === 'number' ? DOUBLE : INTEGER, text), text];
       },
     });
-    if (reply.resp3)
+    if (isTyped)
       replyEach(call, { isLegacy: false }, results, (text) =>
         /[.e]/.test(text) || !fitsInt64(BigInt(text))
           ? reply.double(Number(text))

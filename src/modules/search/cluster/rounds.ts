@@ -22,7 +22,7 @@ import {
   uncountedIndexAt,
 } from '../execution/access.js';
 import type { ReplyTree } from '../execution/reply-tree.js';
-import { noSuchIndex, Request, type Settings, settingsOf } from '../execution/request.js';
+import { copyOf, noSuchIndex, Request, type Settings } from '../execution/request.js';
 import { Tokens } from '../execution/tokens.js';
 import { compareTieBreakers } from '../indexing/doc.js';
 import type { Ranking } from '../query/collector.js';
@@ -97,7 +97,7 @@ export class Rounds<Own> {
     /** The same for all attempts at one command. */
     readonly queryId: string,
   ) {
-    this.settings = settingsOf(request.call);
+    this.settings = copyOf(request.settings);
   }
 
   /** Runs the first rounds. @param needsScores whether scores are shown, or decide the order */

@@ -11,6 +11,7 @@ import { ShardedSearch } from '../cluster/search.js';
 import { ShardedSpellcheck } from '../cluster/spellcheck.js';
 import { searchOf } from '../engine/part.js';
 import { indexAt, missingIndex } from '../execution/access.js';
+import { flavorOf } from '../execution/flavor.js';
 import { inSlices, send, Unordered } from '../execution/reply-tree.js';
 import { SpellcheckCommand } from '../execution/spellcheck.js';
 import { spelled } from '../text/words.js';
@@ -19,13 +20,24 @@ import { describeConfig, getConfig, setConfig } from './config.js';
 import { info } from './info.js';
 import { explained, getDocuments, profile, QUERIES, querying } from './queries.js';
 import { addSuggestion, countSuggestions, deleteSuggestion, suggest } from './suggest.js';
+import { valkeyInfo } from './valkey-info.js';
 import { dumpDictionary, tagValues } from './vocabulary.js';
+
+const infoOfRedis = scatterGather(info);
+const infoOfValkey = inSlices(valkeyInfo);
 
 const handlers: Record<string, Handler> = {
   ...changeHandlers,
   'ft.aliaslist': (call) => send(call, new Unordered([...indexAt(call).definition.aliases])),
-  'ft._list': (call) => send(call, new Unordered([...searchOf(call).indexes.keys()])),
-  'ft.info': scatterGather(info),
+  'ft._list': (call) => {
+    const names = [...searchOf(call).indexes.keys()];
+    send(call, flavorOf(call).hasMaps ? new Unordered(names) : names);
+  },
+  'ft.info': (call) => {
+    // Only Redis's FT.INFO asks the shards, as the web UI does under any emulation.
+    const isOfValkey = flavorOf(call).valkeySeries && call.server.cluster?.fanOut.role !== 'shard';
+    (isOfValkey ? infoOfValkey : infoOfRedis)(call);
+  },
   'ft.mget': scatterGather(getDocuments),
   'ft.search': byRole(
     querying(QUERIES.SEARCH),

@@ -113,7 +113,7 @@ export const searchCommands = declareCommands(
     ...repeatable('IFX', command(REMOVES, 2, 'FT.ALIASDEL alias', 'Removes an alias.')),
     ...[
       command(
-        { ...ADDS, categories: ['dangerous'] },
+        { ...ADDS, categories: ['dangerous'], since: '8.4.0' },
         4,
         'FT._RESTOREIFNX SCHEMA version:int definition',
         'Internal: creates an index that a slot migration has sent, unless it exists.',
@@ -138,7 +138,12 @@ export const searchCommands = declareCommands(
         'Removes terms from a spellcheck dictionary.',
       ),
     ].flatMap(replicated),
-    command(READS, 2, 'FT.ALIASLIST index', 'Returns the aliases of an index.'),
+    command(
+      { ...READS, since: '8.10.0' },
+      2,
+      'FT.ALIASLIST index',
+      'Returns the aliases of an index.',
+    ),
     command(
       { ...READS, categories: ['admin'] },
       1,
@@ -174,7 +179,7 @@ export const searchCommands = declareCommands(
       'Runs a pipeline of grouping, computing and sorting steps over the results of a query.',
     ),
     command(
-      { ...SEARCHES, traits: ['GrowsHeap'] },
+      { ...SEARCHES, traits: ['GrowsHeap'], since: '8.4.0' },
       -7,
       'FT.HYBRID index (SEARCH query [SCORER scorer] [YIELD_SCORE_AS name]) ' +
         '(VSIM field vector [(KNN|RANGE) count:int arg...] [FILTER filter] [YIELD_SCORE_AS name]) ' +

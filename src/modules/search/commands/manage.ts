@@ -14,6 +14,7 @@ import { searchOf } from '../engine/part.js';
 import { alterCommands, createCommands, propagate } from '../engine/propagation.js';
 import { deserializeDefinition } from '../engine/rdb-aux.js';
 import { checkAccess, indexAt } from '../execution/access.js';
+import { flavorOf } from '../execution/flavor.js';
 import { Tokens } from '../execution/tokens.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import { entryOf } from '../indexing/source.js';
@@ -59,7 +60,7 @@ export function restoreIndex(call: Call): void {
 /** No client sees the error of a command from a master or the AOF, so its index is kept as a disabled one. */
 function addIndex(call: Call, name: string, parse: () => Definition): Definition {
   const search = searchOf(call);
-  if (search.find(name) !== undefined) throw new ReplyError('Index already exists');
+  if (search.find(name) !== undefined) throw new ReplyError(flavorOf(call).existingIndex(name));
   const replaces = search.disabled.has(name);
   if (replaces) checkDisabledAccess(call, name);
   let definition: Definition | undefined;

@@ -11,6 +11,7 @@ import { CommandBit } from '../../../server/api/command-table.js';
 import { searchOf } from '../engine/part.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import type { Definition } from '../schema.js';
+import { flavorOf } from './flavor.js';
 
 const NO_PERMISSION = new ReplyError(
   'NOPERM User does not have the required permissions to query the index',
@@ -46,8 +47,10 @@ export function* currentIndex(call: Call, missing?: Missing): Work<SearchIndex> 
 export function uncountedIndexAt(call: Call, i = 1, missing = missingIndex): SearchIndex {
   const name = call.args.text(i);
   const index = searchOf(call).find(name);
-  if (index === undefined)
-    throw new ReplyError(searchOf(call).findDisabled(name)?.message ?? missing(name));
+  if (index === undefined) {
+    const text = flavorOf(call).missingIndex ?? missing;
+    throw new ReplyError(searchOf(call).findDisabled(name)?.message ?? text(name));
+  }
   checkAccess(call, index.definition);
   index.usedMs = call.server.clock.monotonicMs;
   return index;

@@ -11,6 +11,7 @@ import type { Budget } from '../budget.js';
 import { searchOf } from '../engine/part.js';
 import { sortKeyText, type Value } from '../value.js';
 import { cannotBlock, indexAt } from './access.js';
+import { flavorOf } from './flavor.js';
 import type { Pipeline } from './pipeline.js';
 import { formatted, type ReplyTree, resultMap } from './reply-tree.js';
 import type { Request } from './request.js';
@@ -103,17 +104,17 @@ export function* nextBatch(call: Call, cursor: Cursor, id?: number): Work<Batch>
 
 export function* batchReply(call: Call, batch: Batch, budget: Budget): Work<ReplyTree> {
   const { format, id, rows, sortKeys, total } = batch;
-  const { resp3 } = call.reply;
-  const results: ReplyTree[] = resp3 ? [] : [total];
+  const { countsSentRows, hasMaps } = flavorOf(call);
+  const results: ReplyTree[] = hasMaps ? [] : [countsSentRows ? rows.length : total];
   for (let i = 0; i < rows.length; i++) {
     const sortkey = sortKeys?.[i];
-    const properties = formatted(rows[i], format);
-    if (resp3) results.push({ sortkey, extra_attributes: properties, values: [] });
+    const properties = formatted(rows[i], format, hasMaps);
+    if (hasMaps) results.push({ sortkey, extra_attributes: properties, values: [] });
     else if (sortkey === undefined) results.push(properties);
     else results.push(sortkey, properties);
     if (budget.spend(1)) yield;
   }
-  const reply = resp3 ? resultMap(total, results, batch, format) : results;
+  const reply = hasMaps ? resultMap(total, results, batch, format) : results;
   return id === undefined ? reply : [reply, id];
 }
 

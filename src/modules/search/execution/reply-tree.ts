@@ -19,7 +19,11 @@ export class Unordered {
 
 /** Document properties in FORMAT STRING: numbers and JSON inside are sent as strings. */
 export class Shown {
-  constructor(readonly value: Value) {}
+  /** @param isFlat whether a map is sent as an array in RESP3 too */
+  constructor(
+    readonly value: Value,
+    readonly isFlat = false,
+  ) {}
 }
 
 export type ReplyTree =
@@ -77,7 +81,8 @@ class Writing {
   }
 
   private begin(item: object): ReplyTree[] {
-    if (item instanceof Shown) return [item.value];
+    if (item instanceof Shown)
+      return [item.isFlat && item.value instanceof Map ? flattened(item.value) : item.value];
     if (item instanceof JsonMatches) return this.begin(item.expanded());
     if (item instanceof Unordered) {
       this.reply.set(item.items.length);
@@ -120,8 +125,8 @@ export function inSlices(work: (call: Call) => Work<ReplyTree>): (call: Call) =>
 }
 
 /** The properties of a result, in the requested format. */
-export function formatted(properties: Value, format: Format): ReplyTree {
-  return format === 'STRING' ? new Shown(properties) : properties;
+export function formatted(properties: Value, format: Format, hasMaps: boolean): ReplyTree {
+  return format === 'STRING' ? new Shown(properties, !hasMaps) : properties;
 }
 
 /** The RESP3 reply of FT.SEARCH and FT.AGGREGATE. */

@@ -18,6 +18,7 @@ import { SCORERS } from '../query/scoring.js';
 import { readTop, SPARE_FACTOR } from '../query/top.js';
 import { type Query, QueryOptions } from '../query/tree.js';
 import { type Format, JsonMatches, type Value } from '../value.js';
+import { flavorOf } from './flavor.js';
 import type { Options, Tokens } from './tokens.js';
 
 export interface Page {
@@ -47,8 +48,15 @@ const SETTINGS = [
 
 export type Settings = Pick<Call['server']['config']['values'], (typeof SETTINGS)[number]>;
 
-export function settingsOf({ server }: Call): Settings {
-  return Object.fromEntries(SETTINGS.map((name) => [name, server.config.values[name]])) as Settings;
+/** A copy that has nothing but the settings. */
+export function copyOf(settings: Settings): Settings {
+  return Object.fromEntries(SETTINGS.map((name) => [name, settings[name]])) as Settings;
+}
+
+function settingsOf(call: Call): Settings {
+  const { values } = call.server.config;
+  const { dialect } = flavorOf(call);
+  return dialect === undefined ? values : { ...copyOf(values), 'search-default-dialect': dialect };
 }
 
 export class Request {
@@ -71,7 +79,7 @@ export class Request {
     readonly call: Call,
     readonly index: SearchIndex,
     readonly tokens: Tokens,
-    readonly settings: Settings = call.server.config.values,
+    readonly settings: Settings = settingsOf(call),
   ) {
     const { clock } = call.server;
     this.search = searchOf(call);
@@ -185,8 +193,8 @@ export class Request {
       incomplete.recordCutExpansion(this.index.definition.name, this.options.maxExpansions);
     }
     if (isNew(TIMED_OUT)) {
-      // A RESP2 reply has no place for the warning.
-      const isAllowed = this.call.reply.resp3 || this.onTimeout === 'return';
+      // A flat reply has no place for the warning.
+      const isAllowed = flavorOf(this.call).hasMaps || this.onTimeout === 'return';
       this.timedOut(isAllowed ? 'partial result' : 'error');
     }
     return matches;
@@ -272,7 +280,8 @@ export class Request {
   }
 
   private checkExpand(): void {
-    if (!this.call.reply.resp3) throw new ReplyError('EXPAND format is only supported with RESP3');
+    if (!flavorOf(this.call).hasMaps)
+      throw new ReplyError('EXPAND format is only supported with RESP3');
     if (this.index.definition.on !== 'JSON')
       throw new ReplyError('EXPAND format is only supported with JSON');
     if (this.hasDialect && this.options.dialect < ALL_MATCHES_DIALECT)

@@ -15,6 +15,7 @@ import { readTop, SPARE_FACTOR } from '../query/top.js';
 import type { Query } from '../query/tree.js';
 import { topK } from '../top-k.js';
 import { bytesOf, sortKeyText, type Value } from '../value.js';
+import { flavorOf } from './flavor.js';
 import { Highlighter } from './highlighting.js';
 import { type Filter, geoFilter, numericFilter } from './legacy-filters.js';
 import { Loader } from './loading.js';
@@ -215,7 +216,8 @@ export class SearchCommand {
   *reply(total: number, results: readonly Result[]): Work<ReplyTree> {
     const { call, budget, format } = this.request;
     const { shows } = this;
-    const rows: ReplyTree[] = call.reply.resp3 ? [] : [total];
+    const { hasMaps } = flavorOf(call);
+    const rows: ReplyTree[] = hasMaps ? [] : [total];
     for (const { content, key, payload, reasons, score, sortKey } of results) {
       const scored = reasons === undefined ? new Double(score) : [new Double(score), reasons];
       const row = {
@@ -223,13 +225,13 @@ export class SearchCommand {
         score: shows.scores ? scored : undefined,
         payload: shows.payloads ? payload : undefined,
         sortkey: shows.sortKeys ? sortKeyText(sortKey) : undefined,
-        extra_attributes: content && formatted(content, format),
+        extra_attributes: content && formatted(content, format, hasMaps),
       };
-      if (call.reply.resp3) rows.push({ ...row, values: [] });
+      if (hasMaps) rows.push({ ...row, values: [] });
       else for (const part of Object.values(row)) if (part !== undefined) rows.push(part);
       if (budget.spend(3)) yield;
     }
-    return call.reply.resp3 ? resultMap(total, rows, budget, format) : rows;
+    return hasMaps ? resultMap(total, rows, budget, format) : rows;
   }
 }
 
