@@ -25,10 +25,10 @@ export interface ScriptEngine {
   readonly functionBytes: number;
 
   /**
-   * Compiles the body of a script for EVAL.
+   * Checks the body of a script for EVAL, and prepares it to run.
    * @throws ScriptSyntaxError
    */
-  compile(source: string): Script;
+  compile(source: string, keeper: CodeKeeper): Script;
   /**
    * Compiles a script with debugger hooks. The result can be started only once.
    * @throws ScriptSyntaxError
@@ -47,10 +47,19 @@ export interface ScriptEngine {
   loadLibrary(source: string, host: LibraryHost): Execution;
 }
 
+/** The cache entry of a script, which may get larger and faster code later. */
+export interface CodeKeeper {
+  /** Whether code of this size would be kept. The code of idle scripts may be dropped for it. */
+  makesRoom(bytes: number): boolean;
+  replace(script: Script): void;
+}
+
 /** Compiled code that can be run: an EVAL script, or a function of a library. */
 export interface Script {
   /** Approximate size of the compiled code; for a function, that of its whole library. */
   readonly bytes?: number;
+  /** The estimated size of the code that a run may yet have to compile. */
+  readonly compiledBytes?: number;
   /**
    * Creates an execution. No script code runs until it is first resumed.
    * @param args a request with `keyCount` keys from `firstKey` on, followed by the other arguments;

@@ -1,6 +1,6 @@
 /** Lazy loading of an engine: its code is loaded when the first script or library needs it. */
 import type { Probe } from './debugging.js';
-import type { Execution, LibraryHost, Script, ScriptEngine } from './engine.js';
+import type { CodeKeeper, Execution, LibraryHost, Script, ScriptEngine } from './engine.js';
 
 export class LateEngine implements ScriptEngine {
   private made: ScriptEngine | undefined = undefined;
@@ -18,8 +18,8 @@ export class LateEngine implements ScriptEngine {
     return this.made?.functionBytes ?? 0;
   }
 
-  compile(source: string): Script {
-    return this.engine.compile(source);
+  compile(source: string, keeper: CodeKeeper): Script {
+    return this.engine.compile(source, keeper);
   }
 
   compileForDebugging(source: string, probe: Probe): Script {

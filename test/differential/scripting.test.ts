@@ -3,8 +3,8 @@
  * the replies, the MONITOR output and the final data must be identical.
  * SCRIPT_SEED and SCRIPT_STEPS select other requests.
  */
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createServer, type RespdServer } from '../../src/index.js';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { createServer } from '../../src/index.js';
 import {
   type RealRedis,
   redisRequirement,
@@ -28,25 +28,27 @@ const TIMEOUT_MS = 300_000;
 describe.skipIf(lacks(redisRequirement(['7.0'])))('scripts compared with redis-server', () => {
   const isOld = !isSince(redisVersion() ?? '', '7.2');
   let real: RealRedis;
-  let server: RespdServer;
 
   beforeAll(async () => {
     real = await startRealRedis(['--enable-debug-command', 'yes']);
-    server = await createServer({ ...THREADS, port: 0, 'enable-debug-command': 'yes' });
   });
 
   afterAll(async () => {
     await real.stop();
-    await server.close();
   });
 
   it.each(SEEDS)(
     'give the same replies, MONITOR output and data (seed %i)',
     async (seed) => {
+      const options = { 'enable-debug-command': 'yes', 'lua-compile-at-once': seed % 2 === 0 };
+      const server = await createServer({ ...THREADS, ...options });
+      onTestFinished(() => server.close());
       const sides: Side[] = [];
       for (const { port } of [real, server]) sides.push(await connectSide(port, PROTOCOLS));
       const random = new Random(seed);
       const requests = new ScriptRequests(random, isOld);
+      for (const command of ['FLUSHALL', 'SCRIPT FLUSH', 'FUNCTION FLUSH'])
+        await takeAll(sides, { client: 0, commands: [command.split(' ')] });
       await takeAll(sides, { client: MONITOR, commands: [['MONITOR']] });
       for (let i = 0; i < STEPS; i++) {
         const request = requests.next();

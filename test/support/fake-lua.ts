@@ -89,6 +89,8 @@ export class FakeLua implements LuaRuntime {
     return typeof value === 'number' ? numberToString(value) : String(value);
   }
 
+  needsCompiledCode(): void {}
+
   storable(text: string): string {
     return text;
   }

@@ -97,6 +97,7 @@ export interface ScriptCounts {
   readonly cachedScripts: number;
   readonly cachedScriptBytes: number;
   readonly evictedScripts: number;
+  readonly recompiledScripts: number;
   readonly functions: number;
   readonly libraries: number;
   readonly functionBytes: number;

@@ -51,6 +51,7 @@ function keyspaceLines(out: InfoLines, context: InfoContext): void {
   if (blessed > 0 || config.follows.blessedKeysField) out.add('blessed_keys', blessed);
   out.add('evicted_clients', clients.evictedCount);
   out.add('evicted_scripts', scripting().evictedScripts);
+  out.add('recompiled_scripts', scripting().recompiledScripts);
   out.add('total_eviction_exceeded_time', Math.floor(memoryLimit.totalExceededMicros / 1000));
   out.add('current_eviction_exceeded_time', Math.floor(memoryLimit.currentExceededMicros / 1000));
   out.add('keyspace_hits', keyspace.hits);

@@ -87,6 +87,7 @@ function luaOptions({ config, emulation, keyspace }: WiredServer): LuaEngineOpti
     changes: emulation?.luaChanges,
     hasOs: follows.luaOsClock,
     hasJsonArrays: follows.luaJsonArrays,
+    compilesAtOnce: values['lua-compile-at-once'],
     hidesDeprecated: !values['lua-enable-deprecated-api'],
   };
 }

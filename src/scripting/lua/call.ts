@@ -12,10 +12,13 @@
  * generator from the start instead.
  */
 import type { Site } from './site.js';
-import type { Coroutine, LuaValue, Results, Steps } from './value.js';
+import { type Coroutine, LuaError, type LuaValue, type Results, type Steps } from './value.js';
 
 /** From a plain form: run the generator instead. From an operator: a metamethod is needed. */
 export const BAIL = Symbol('bail') as unknown as Results & undefined;
+
+/** Thrown in the first tier: compile the script, and run it again (tiers.ts). */
+export const RESTART = new LuaError('restart', true);
 
 /** Stands in for a script's result: pass the last command's reply through unchanged. */
 export const PASSED = Symbol('passed') as unknown as undefined;

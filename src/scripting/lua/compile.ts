@@ -9,7 +9,6 @@ import { enterFrame, leaveByTail } from './frames.js';
 import type { ChunkOptions } from './generate/expressions.js';
 import { findNumbers } from './generate/numbers.js';
 import { Output } from './generate/output.js';
-import { findPlainForm } from './generate/plain-forms.js';
 import { writeChunk } from './generate/statements.js';
 import {
   argTable,
@@ -31,40 +30,29 @@ import { FieldCache } from './operators.js';
 import { PAUSE } from './runtime.js';
 import { type Chunk, chunkTitle, type Site } from './site.js';
 import { parse } from './syntax/parser.js';
-import type { Templates } from './templates.js';
-import { type EnvCell, LuaError, LuaFunction, LuaTable, type SteppedBody } from './value.js';
-
-/** The first byte of a bytecode chunk. It is rejected with the error of PUC Lua's parser. */
-const SIGNATURE = '\x1b';
+import { type EnvCell, LuaError, LuaFunction, LuaTable } from './value.js';
 
 /** Measured memory of a chunk: a fixed part, and bytes per character of its JavaScript. */
 const CHUNK_BYTES = 2000;
 const CODE_FACTOR = 3;
 
-export interface Code {
+/** A compiled chunk. Its main function can be instantiated any number of times. */
+export interface Compiled {
   /** Keeps the chunk alive: the interpreter, which needs it for errors, holds it only weakly. */
   readonly chunk: Chunk;
   readonly make: (helpers: object, own: ChunkParts) => LuaFunction;
-}
-
-/** A compiled chunk. Its main function can be instantiated any number of times. */
-export interface Compiled extends Code {
   readonly name: string;
   /** See frames.ts. */
   readonly isFramed: boolean;
-  /** For a template: compiles the whole chunk. */
-  readonly whole: (() => Compiled) | undefined;
-  readonly literals: (string | number)[];
   readonly caches: FieldCache[];
   readonly records: Record[];
   readonly sites: Site[];
-  /** Approximate size on V8's heap. That of a template allows for its generator. */
+  /** Approximate size on V8's heap. */
   readonly bytes: number;
 }
 
 /**
  * @param newChunk registers a chunk, given its title in error messages and its raw name
- * @param templates given if the chunk may become a template
  * @throws LuaError with the parser's message
  */
 export function compile(
@@ -72,47 +60,39 @@ export function compile(
   source: string,
   name: string,
   options: ChunkOptions,
-  templates?: Templates<Code>,
 ): Compiled {
   const chunk = newChunk(chunkTitle(name), name);
-  if (source[0] === SIGNATURE) {
-    throw new LuaError(`${chunk.name}:1: unexpected symbol near 'char(27)'`);
-  }
   try {
-    const main = parse(source, chunk.name);
+    const { main } = parse(source, chunk.name);
     findNumbers(main);
-    const isTemplate =
-      templates !== undefined && findPlainForm(main, options.isReply) !== undefined;
-    const out = new Output(chunk, isTemplate);
+    const out = new Output(chunk);
     // The first line is for the declarations.
     out.reserve();
     writeChunk(out, main, options);
     const { code } = out;
-    const build = () => codeOf(chunk, declarations(out, code) + code);
-    const built = isTemplate ? templates.share(code, out.sites, build) : build();
+    const text = `${declarations(out, code)}${code}\n//# sourceURL=${chunk.scriptName}`;
     return {
       name,
       isFramed: options.isFramed,
-      chunk: built.chunk,
-      make: built.make,
-      // A closure would keep this scope alive, and the generated text with it.
-      whole: isTemplate ? compile.bind(undefined, newChunk, source, name, options) : undefined,
-      literals: out.literals,
+      chunk,
+      make: new Function('$h', '$k', text) as Compiled['make'],
       caches: out.fieldNames.map((field) => new FieldCache(field)),
       records: out.records.map((keys) => new Record(keys)),
       sites: out.sites,
-      bytes:
-        CHUNK_BYTES +
-        (isTemplate ? 2 : 1) * CODE_FACTOR * (code.length + out.literals.join('').length),
+      bytes: CHUNK_BYTES + CODE_FACTOR * code.length,
     };
   } catch (error) {
     throw asLuaError(error, chunk);
   }
 }
 
-function codeOf(chunk: Chunk, text: string): Code {
-  const make = new Function('$h', '$k', `${text}\n//# sourceURL=${chunk.scriptName}`);
-  return { chunk, make: make as Code['make'] };
+/** Whether Node.js allows `compile`. */
+export function canCompile(): boolean {
+  try {
+    return new Function('return true')();
+  } catch {
+    return false;
+  }
 }
 
 /**
@@ -126,8 +106,7 @@ export function makeMain(
   env: LuaTable,
   tracer?: object,
 ): LuaFunction {
-  const { caches, chunk, literals, make, records, sites, whole } = compiled;
-  let main: LuaFunction | undefined;
+  const { caches, chunk, make, records, sites } = compiled;
   try {
     return make(HELPERS, {
       $rt: rt,
@@ -136,10 +115,6 @@ export function makeMain(
       $ipairs: rt.iterators.ipairs,
       $E: { env, chunk },
       $S: sites,
-      $L: literals,
-      $body:
-        whole &&
-        ((...args) => ((main ??= makeMain(rt, whole(), env)).body as SteppedBody)(...args)),
       $caches: caches,
       $records: records,
     });
@@ -211,8 +186,6 @@ interface ChunkParts {
   readonly $ipairs: LuaFunction | undefined;
   readonly $E: EnvCell;
   readonly $S: Site[];
-  readonly $L: (string | number)[];
-  readonly $body: SteppedBody | undefined;
   readonly $caches: FieldCache[];
   readonly $records: Record[];
 }
@@ -220,7 +193,7 @@ interface ChunkParts {
 /** The line of generated code that declares the used helpers, inline caches and records. */
 function declarations(out: Output, code: string): string {
   const helpers = [...new Set(code.match(NAME))].filter((name) => name in HELPERS);
-  let line = `const { ${helpers} } = $h, { $rt, $D, $next, $ipairs, $E, $S, $L } = $k`;
+  let line = `const { ${helpers} } = $h, { $rt, $D, $next, $ipairs, $E, $S } = $k`;
   out.fieldNames.forEach((_, i) => {
     line += `, $C${i} = $k.$caches[${i}]`;
   });

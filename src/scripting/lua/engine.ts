@@ -13,9 +13,17 @@ import { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { latin1Text } from '../../text/latin1.js';
 import type { Probe } from '../debugging.js';
-import type { Execution, LibraryHost, Script, ScriptEngine, ScriptHost } from '../engine.js';
+import type {
+  CodeKeeper,
+  Execution,
+  LibraryHost,
+  Script,
+  ScriptEngine,
+  ScriptHost,
+} from '../engine.js';
 import { ScriptSyntaxError } from '../engine.js';
 import { NO_VALUES } from './call.js';
+import { canCompile } from './compile.js';
 import { Tracer } from './debug/tracer.js';
 import { type ExecutionHome, LuaExecution } from './execution.js';
 import { LuaRandom } from './lib/math-random.js';
@@ -31,6 +39,7 @@ import {
 import { forbidUnknown, type LibraryOptions, openLibraries, protect } from './sandbox.js';
 import { Shape } from './shape.js';
 import { grownSize, nilArray } from './table.js';
+import { CompiledScript, EvaluatedScript, isEvaluable, type TierHome } from './tiers.js';
 import { ReplyMaker } from './to-reply.js';
 import { LuaError, type LuaFunction, LuaTable, type LuaValue } from './value.js';
 
@@ -43,6 +52,8 @@ export interface LuaEngineOptions extends LibraryOptions, Pick<LuaOptions, 'data
   readonly version: ServerVersion;
   /** Sets or removes globals, such as `server`, and members such as `redis.SERVER_NAME`. */
   readonly changes?: Readonly<Record<string, string | number | undefined>>;
+  /** Whether scripts skip the first tier. */
+  readonly compilesAtOnce?: boolean;
 }
 
 /** An interpreter with its libraries, and the host of the running script. */
@@ -95,16 +106,10 @@ class State implements HostHolder, ExecutionHome {
     return this.execution.begin(fn, args);
   }
 
-  /** @throws ScriptSyntaxError */
-  compile(
-    source: string,
-    chunk: string,
-    env: LuaTable,
-    isReply: boolean,
-    tracer?: Tracer,
-  ): LuaFunction {
+  /** Runs the parser or the compiler. @throws ScriptSyntaxError */
+  protected checked<T>(work: () => T): T {
     try {
-      return this.lua.compile(source, chunk, env, isReply, tracer);
+      return work();
     } catch (error) {
       if (!(error instanceof LuaError)) throw error;
       throw new ScriptSyntaxError(this.toText(error.value));
@@ -129,10 +134,9 @@ export class LuaEngine implements ScriptEngine {
     return this.functions?.bytes ?? 0;
   }
 
-  compile(source: string): Script {
+  compile(source: string, keeper: CodeKeeper): Script {
     this.scripts ??= new ScriptState(this.options, this.random);
-    const { scripts } = this;
-    return new LuaScript(scripts, scripts.compile(source, SCRIPT_CHUNK, scripts.globals, true));
+    return this.scripts.newScript(source, keeper);
   }
 
   compileForDebugging(source: string, probe: Probe): Script {
@@ -163,13 +167,19 @@ export class LuaEngine implements ScriptEngine {
 }
 
 /** The interpreter for EVAL scripts. */
-class ScriptState extends State {
+class ScriptState extends State implements TierHome {
+  /** Without the second tier, a script could fail halfway. */
+  private readonly evaluates: boolean;
   /** Slots of KEYS and ARGV in the globals table. They are stable because it is read-only. */
   private readonly keysSlot: number;
   private readonly argvSlot: number;
 
-  constructor(options: LuaEngineOptions, random: LuaRandom) {
+  constructor(
+    options: LuaEngineOptions,
+    private readonly random: LuaRandom,
+  ) {
     super(options, random, false);
+    this.evaluates = options.compilesAtOnce !== true && canCompile();
     const { globals } = this;
     this.redis.addEvalOnly();
     globals.setString('KEYS', new LuaTable());
@@ -182,10 +192,36 @@ class ScriptState extends State {
   }
 
   /** @throws ScriptSyntaxError */
+  newScript(source: string, keeper: CodeKeeper): Script {
+    if (!this.evaluates || !isEvaluable(source)) return this.compileScript(source);
+    const { fn, tokens } = this.checked(() => this.lua.prepare(source, SCRIPT_CHUNK, this.globals));
+    return new EvaluatedScript(this, source, fn, tokens, keeper);
+  }
+
+  compileScript(source: string, tracer?: Tracer): CompiledScript {
+    const { globals, lua } = this;
+    const isReply = tracer === undefined;
+    const fn = this.checked(() => lua.compile(source, SCRIPT_CHUNK, globals, isReply, tracer));
+    return new CompiledScript(this, fn);
+  }
+
+  /** @throws ScriptSyntaxError */
   compileTraced(source: string, probe: Probe): Script {
     const tracer = new Tracer(this.lua, probe, SCRIPT_CHUNK);
-    const fn = this.compile(source, SCRIPT_CHUNK, this.globals, false, tracer);
-    return new TracedScript(new LuaScript(this, fn), this.redis, tracer);
+    return new TracedScript(this.compileScript(source, tracer), this.redis, tracer);
+  }
+
+  checkpoint(): () => void {
+    const { argvSlot, keysSlot, random } = this;
+    const { slots } = this.globals;
+    const { state } = random;
+    const keys = (slots[keysSlot] as LuaTable).array.slice();
+    const argv = (slots[argvSlot] as LuaTable).array.slice();
+    return () => {
+      random.state = state;
+      slots[keysSlot] = sequence(keys);
+      slots[argvSlot] = sequence(argv);
+    };
   }
 
   override forgetLastRun(): void {
@@ -217,24 +253,6 @@ class TracedScript implements Script {
     return new WatchedExecution(this.inner.start(host, args, firstKey, keyCount), () => {
       redis.tracer = undefined;
     });
-  }
-}
-
-/** An EVAL script, which receives its arguments as the globals KEYS and ARGV. */
-class LuaScript implements Script {
-  readonly bytes: number;
-
-  /** @param fn must be the most recently compiled chunk */
-  constructor(
-    private readonly state: ScriptState,
-    private readonly fn: LuaFunction,
-  ) {
-    this.bytes = state.lua.compiledBytes;
-  }
-
-  start(host: ScriptHost, args: Args, firstKey: number, keyCount: number): Execution {
-    this.state.setArguments(args, firstKey, keyCount);
-    return this.state.begin(host, this.fn, NO_VALUES);
   }
 }
 
@@ -274,7 +292,7 @@ class FunctionState extends State {
 
   load(source: string, host: LibraryHost): Execution {
     const { lua, loading, metatable } = this;
-    const fn = this.compile(source, LIBRARY_CHUNK, this.env, false);
+    const fn = this.checked(() => lua.compile(source, LIBRARY_CHUNK, this.env));
     this.libraryBytes = lua.compiledBytes;
     loading.host = host;
     metatable.setString('__index', loading.globals);
@@ -355,11 +373,7 @@ function texts(
   count: number,
   maySlice: boolean,
 ): LuaTable {
-  let table = old;
-  if (!(table instanceof LuaTable && isAsMade(table, count))) {
-    table = new LuaTable();
-    if (count > 0) table.fillArray(nilArray(count));
-  }
+  const table = old instanceof LuaTable && isAsMade(old, count) ? old : sequence(nilArray(count));
   const { array } = table;
   const { buf } = args;
   if (maySlice && count >= SLICED_MIN_COUNT) {
@@ -377,6 +391,12 @@ function texts(
   for (let i = 0; i < count; i++) {
     array[i] = latin1Text(buf, args.off(first + i), args.len(first + i));
   }
+  return table;
+}
+
+function sequence(values: LuaValue[]): LuaTable {
+  const table = new LuaTable();
+  if (values.length > 0) table.fillArray(values);
   return table;
 }
 

@@ -9,7 +9,7 @@ import type { Lua } from './lua.js';
 import type { LuaRun } from './run.js';
 import type { Place } from './site.js';
 import type { ReplyMaker } from './to-reply.js';
-import { LuaError, type LuaFunction, LuaTable, type LuaValue } from './value.js';
+import { LuaError, type LuaFunction, LuaTable, type LuaValue, type Results } from './value.js';
 
 /** What an execution needs from its engine. */
 export interface ExecutionHome {
@@ -68,6 +68,12 @@ export class LuaExecution implements Execution, Run {
     if (run.error !== undefined) this.failure = failureOf(run.error, this.home);
     else this.result = run.result[0];
     return true;
+  }
+
+  /** Sets the outcome of a function that was run in another way. */
+  end(outcome: Results | LuaError): void {
+    if (outcome instanceof LuaError) this.failure = failureOf(outcome, this.home);
+    else this.result = first(outcome);
   }
 
   kill(message: string): void {

@@ -26,6 +26,8 @@ export interface Interpreter extends LuaRuntime, FrameHolder {
   readonly replay: Replay;
   /** Steps left until the next clock check. */
   budget: number;
+  /** Resets the counters and limits for a new script. */
+  begin(): void;
   /** Called at a clock check: sets the budget for the interval until the next one. */
   refill(): void;
   /** Called when a suspended script resumes. */

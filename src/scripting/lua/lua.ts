@@ -3,7 +3,8 @@
  * Start reading here. Comments in this folder say "PUC Lua" for the reference implementation, which
  * Redis embeds and whose observable behaviour this one reproduces.
  *
- * There is no bytecode VM. Lua source is compiled to JavaScript, which V8 then compiles:
+ * There is no bytecode VM. A new script is evaluated from its syntax tree (tiers.ts). Otherwise, Lua
+ * source is compiled to JavaScript, which V8 then compiles:
  *
  *     source ──syntax/──> AST ──generate/──> JavaScript ──compile.ts──> LuaFunction
  *     lua.start(function, args) ──> LuaRun, resumed until it has finished (run.ts)
@@ -36,13 +37,16 @@ import {
   first,
   MAX_DEPTH,
   MAX_LIBRARY_DEPTH,
+  RESTART,
   SEGMENT,
   Segment,
   STEPS_FULL,
   TailCall,
 } from './call.js';
-import { type Code, compile, makeMain } from './compile.js';
+import { compile, makeMain } from './compile.js';
 import { CompiledCache } from './compiled-cache.js';
+import { Evaluation } from './evaluate/evaluation.js';
+import { evaluatedMain } from './evaluate/statements.js';
 import { namesEnvironments } from './frames.js';
 import type { Interpreter, Iterators, Passing, Run } from './interpreter.js';
 import { CHECK_BYTES, type Heap, ScriptMemory, scriptHeap } from './memory.js';
@@ -53,9 +57,9 @@ import { FIRST_STEPS, Pace } from './pace.js';
 import { errorAt } from './placed-error.js';
 import { Replay } from './replay.js';
 import { LuaRun } from './run.js';
-import { Chunk, type Place, Site } from './site.js';
+import { Chunk, chunkTitle, type Place, Site } from './site.js';
 import { type Level, SCRIPT_PREFIX, stackLevels } from './stack.js';
-import { Templates } from './templates.js';
+import { parse } from './syntax/parser.js';
 import {
   CallFrame,
   LuaError,
@@ -148,7 +152,7 @@ export class Lua implements Interpreter {
   private readonly chunks = new Map<string, WeakRef<Chunk>>();
   private readonly forgotten = new FinalizationRegistry<string>((name) => this.chunks.delete(name));
   readonly compiled = new CompiledCache();
-  private readonly templates = new Templates<Code>();
+  readonly evaluation: Evaluation;
   /** Estimated memory of the most recently compiled chunk. */
   compiledBytes = 0;
   private chunkCount = 0;
@@ -159,7 +163,9 @@ export class Lua implements Interpreter {
   constructor(options: LuaOptions = {}) {
     this.keepsValues = options.keepsValues ?? false;
     this.heap = options.heap ?? scriptHeap;
-    this.pace = new Pace(options.micros ?? (() => performance.now() * 1000));
+    const micros = options.micros ?? (() => performance.now() * 1000);
+    this.pace = new Pace(micros);
+    this.evaluation = new Evaluation(this, micros);
     this.memory = new ScriptMemory(
       options.memoryLimit ?? DEFAULT_MEMORY_LIMIT,
       this.heap,
@@ -432,6 +438,7 @@ export class Lua implements Interpreter {
 
   /** A stable fake address for an object, for tostring. */
   private addressOf(object: object): number {
+    this.needsCompiledCode();
     let address = this.addresses.get(object);
     if (address === undefined) {
       address = 0x55d0_0000_0000 + ++this.addressCount * 0x40;
@@ -500,6 +507,7 @@ export class Lua implements Interpreter {
   }
 
   private levels(count: number): Level[] {
+    this.needsCompiledCode();
     this.budget -= LEVELS_STEPS;
     const levels: Level[] = stackLevels((name) => this.chunks.get(name)?.deref(), count);
     for (const site of this.run?.segmentSites() ?? []) levels.push({ site });
@@ -517,6 +525,10 @@ export class Lua implements Interpreter {
 
   // --- limits --------------------------------------------------------------------------------------
 
+  needsCompiledCode(): void {
+    if (this.run === this.evaluation) throw RESTART;
+  }
+
   storable(text: string): string {
     if (!this.keepsValues) return text;
     this.charge(text.length);
@@ -530,11 +542,13 @@ export class Lua implements Interpreter {
   }
 
   memoryInUse(): number {
+    this.needsCompiledCode();
     return this.heap.used();
   }
 
   private checkMemory(wanted: number): void {
     if (this.charged <= CHECK_BYTES) return;
+    this.needsCompiledCode();
     const isExceeded = this.memory.isExceeded(this.charged, wanted);
     this.charged = 0;
     if (isExceeded) throw new LuaError('not enough memory');
@@ -557,6 +571,17 @@ export class Lua implements Interpreter {
     return true;
   }
 
+  /** Parses a chunk for `evaluation`. @throws LuaError with the parser's message */
+  prepare(
+    source: string,
+    chunkName: string,
+    env = this.globals,
+  ): { fn: LuaFunction; tokens: number } {
+    const chunk = new Chunk('', chunkTitle(chunkName), chunkName);
+    const { main, tokens } = parse(source, chunk.name);
+    return { fn: evaluatedMain(this.evaluation, { env, chunk }, main), tokens };
+  }
+
   compile(
     source: string,
     chunkName: string,
@@ -564,6 +589,7 @@ export class Lua implements Interpreter {
     isReply = false,
     tracer?: object,
   ): LuaFunction {
+    this.needsCompiledCode();
     // Only what a running script loads is cached here. The server keeps scripts and libraries.
     const isKept = this.run !== undefined;
     const isFramed = this.frame !== undefined || namesEnvironments(source);
@@ -574,8 +600,7 @@ export class Lua implements Interpreter {
       // The code keeps names that are cut from the source.
       const text = isKept ? ownString(source) : source;
       const options = { isFramed, isReply, isTraced: tracer !== undefined };
-      const templates = isReply && !isFramed && !options.isTraced ? this.templates : undefined;
-      compiled = compile(newChunk, text, ownString(chunkName), options, templates);
+      compiled = compile(newChunk, text, ownString(chunkName), options);
       if (isKept) this.compiled.add(text, compiled);
     }
     this.spend(compiled.sites.length);

@@ -17,6 +17,7 @@ import { BAIL, PASSED } from './call.js';
 import type { Tracer } from './debug/tracer.js';
 import { countedError, errorText, newError, ReplyReader } from './from-reply.js';
 import type { Interpreter } from './interpreter.js';
+import type { Journal } from './journal.js';
 import { pure, quickFunction } from './lib/finished.js';
 import { stringToNumber } from './number-text.js';
 import { placedError } from './placed-error.js';
@@ -71,6 +72,8 @@ export class RedisLibrary {
   readonly table = new LuaTable();
   /** Set while the running script is being debugged. */
   tracer: Tracer | undefined = undefined;
+  /** Set while a script runs that has begun in the first tier. */
+  journal: Journal | undefined = undefined;
   private readonly reader: ReplyReader;
 
   constructor(
@@ -88,7 +91,9 @@ export class RedisLibrary {
     table.setString('call', call);
     table.setString('pcall', pcall);
     lua.passing = { fn: call, body: this.caller(true, true) };
-    addCommon(table, lua, version, (level, text) => this.host.log(level, text));
+    addCommon(table, lua, version, (level, text) => {
+      if (this.journal?.isLogged() !== true) this.host.log(level, text);
+    });
     add('setresp', (...args: LuaValue[]) => this.setResp(args));
     table.setString(
       'sha1hex',
@@ -167,22 +172,37 @@ export class RedisLibrary {
 
   /** Runs the command in the request buffer. */
   private run(raises: boolean, passes: boolean): LuaValue {
-    const { host } = this;
+    const { host, journal } = this;
+    if (journal?.isReplaying === true) return this.replayed(journal, raises);
     const refusal = host.call();
+    journal?.record(host, refusal);
     this.lua.spend(COMMAND_STEPS + ((host.callMicros * STEPS_PER_MICRO) | 0));
-    if (refusal !== undefined) {
-      const error = countedError(errorText(refusal));
-      if (raises) throw this.raised(error);
-      return error;
-    }
-    const { reply, replyStart } = host;
-    if (passes && isPassed(reply, replyStart, host.replyEnd)) return PASSED;
-    const value = this.reader.read(reply, replyStart, host.replyEnd);
-    if (raises && reply[replyStart] === ERROR) throw this.raised(value);
+    if (refusal !== undefined) return this.refused(refusal, raises);
+    const { reply, replyEnd, replyStart } = host;
+    if (passes && isPassed(reply, replyStart, replyEnd)) return PASSED;
+    return this.converted(reply, replyStart, replyEnd, raises);
+  }
+
+  private replayed(journal: Journal, raises: boolean): LuaValue {
+    const answer = journal.replay(this.host);
+    if (typeof answer === 'string') return this.refused(answer, raises);
+    return this.converted(answer.reply, answer.replyStart, answer.replyEnd, raises);
+  }
+
+  private refused(refusal: string, raises: boolean): LuaValue {
+    const error = countedError(errorText(refusal));
+    if (raises) throw this.raised(error);
+    return error;
+  }
+
+  private converted(reply: Buffer, start: number, end: number, raises: boolean): LuaValue {
+    const value = this.reader.read(reply, start, end);
+    if (raises && reply[start] === ERROR) throw this.raised(value);
     return value;
   }
 
   private mayRun(args: LuaValue[]): LuaValue {
+    this.lua.needsCompiledCode();
     const wrong = putArguments(this.host, args);
     if (wrong !== undefined) throw this.raised(newError(wrong));
     const may = this.host.mayRun();

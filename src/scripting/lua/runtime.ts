@@ -45,6 +45,11 @@ export interface LuaRuntime {
   /** luaL_typerror: "string expected, got nil", or "got no value" if n > count. */
   typeError(n: number, expected: string, value: LuaValue, count: number): LuaError;
 
+  /**
+   * Call it before anything that would differ if the script ran again: a lasting change, or a result
+   * that depends on more than the arguments. In the first tier, it restarts the script (tiers.ts).
+   */
+  needsCompiledCode(): void;
   /** Call it on a result that was cut from another string. Copies it if it may outlive the run. */
   storable(text: string): string;
   /**

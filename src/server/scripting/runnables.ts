@@ -8,7 +8,12 @@
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Probe } from '../../scripting/debugging.js';
-import { type Script, type ScriptEngine, ScriptSyntaxError } from '../../scripting/engine.js';
+import {
+  type CodeKeeper,
+  type Script,
+  type ScriptEngine,
+  ScriptSyntaxError,
+} from '../../scripting/engine.js';
 import type { Command } from '../api/command-table.js';
 import { Trait } from '../api/traits.js';
 import { Engines } from './engines.js';
@@ -118,6 +123,7 @@ export class Runnables {
       cachedScripts: cache.size,
       cachedScriptBytes: cache.bytes,
       evictedScripts: cache.evicted,
+      recompiledScripts: cache.recompiled,
       functions: functions.functionCount,
       libraries: functions.libraryCount,
       functionBytes: functions.bytes,
@@ -137,27 +143,55 @@ export class Runnables {
       return known;
     }
     const header = this.header(source, isRest);
-    const script = this.compile(header);
-    const added = new CachedScript(sha1(source), source, header.flags, script.bytes ?? 0, pins);
+    const added = new CachedScript(sha1(source), source, header.flags, pins);
+    const script = this.compile(added, header);
+    added.codeBytes = script.bytes ?? 0;
     cache.add(added);
-    cache.compiled.add(added, script);
+    cache.compiled.offer(added, script);
     return added;
   }
 
   /** @throws ReplyError */
   private withCode(cached: CachedScript): Runnable {
-    if (cached.script === undefined) {
-      const refusal = this.parts.heapRefusal(COMPILING_FACTOR * cached.codeBytes);
-      if (refusal !== undefined) throw new ReplyError(refusal);
-      this.cache.compiled.add(cached, this.compile(this.header(cached.source, true)));
-    }
-    return cached as Runnable;
+    const kept = cached.script;
+    if (kept !== undefined && kept.compiledBytes === undefined) return cached as Runnable;
+    const script = kept ?? this.recompile(cached);
+    // A script must not run out of heap halfway, when it turns out to need compiling.
+    this.reserve(script.compiledBytes ?? 0);
+    return { script, name: cached.name, flags: cached.flags };
   }
 
   /** @throws ReplyError */
-  private compile({ body, engine }: ScriptHeader): Script {
+  private recompile(cached: CachedScript): Script {
+    this.reserve(cached.codeBytes);
+    const script = this.compile(cached, this.header(cached.source, true));
+    this.cache.recompiled++;
+    this.cache.compiled.offer(cached, script);
+    return script;
+  }
+
+  /** @throws ReplyError if the heap has no room to compile code of this size */
+  private reserve(codeBytes: number): void {
+    const refusal = this.parts.heapRefusal(COMPILING_FACTOR * codeBytes);
+    if (refusal !== undefined) throw new ReplyError(refusal);
+  }
+
+  private keeperOf(cached: CachedScript): CodeKeeper {
+    const { cache } = this;
+    return {
+      makesRoom: (bytes) => cache.compiled.makesRoom(cached, bytes),
+      replace: (script) => {
+        if (cached.wasPromoted) cache.recompiled++;
+        cached.wasPromoted = true;
+        cache.compiled.offer(cached, script);
+      },
+    };
+  }
+
+  /** @throws ReplyError */
+  private compile(cached: CachedScript, { body, engine }: ScriptHeader): Script {
     try {
-      return this.engine(engine).compile(body);
+      return this.engine(engine).compile(body, this.keeperOf(cached));
     } catch (error) {
       if (!(error instanceof ScriptSyntaxError)) throw error;
       throw new ReplyError(`ERR Error compiling script (new function): ${error.message}`);

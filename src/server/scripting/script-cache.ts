@@ -24,6 +24,11 @@ const OVERHEAD_BYTES = 180;
 export class CachedScript implements CodeOwner {
   /** The value of the cache's use counter at the last use, for LRU eviction. */
   lastUse = 0;
+  previousUse = 0;
+  /** The size of the code that its source was first turned into. */
+  codeBytes = 0;
+  /** Whether it has ever outgrown that code. */
+  wasPromoted = false;
   script: Script | undefined = undefined;
 
   constructor(
@@ -32,7 +37,6 @@ export class CachedScript implements CodeOwner {
     readonly source: string,
     /** Bits of ScriptFlag. */
     readonly flags: number,
-    readonly codeBytes: number,
     /** Whether SCRIPT LOAD has pinned it. */
     public isPinned: boolean,
   ) {}
@@ -59,6 +63,8 @@ export class ScriptCache {
   bytes = 0;
   /** The number of scripts evicted. */
   evicted = 0;
+  /** How often a script was parsed or compiled again, because its code had not been kept. */
+  recompiled = 0;
 
   get size(): number {
     return this.bySha.size;
@@ -102,6 +108,7 @@ export class ScriptCache {
 
   /** Marks a script as most recently used. */
   use(script: CachedScript): void {
+    script.previousUse = script.lastUse;
     script.lastUse = ++this.uses;
   }
 
@@ -109,7 +116,7 @@ export class ScriptCache {
     this.bySha.set(script.name, script);
     this.bySource.set(script.source, script);
     this.bytes += script.bytes;
-    this.use(script);
+    script.previousUse = script.lastUse = ++this.uses;
     if (script.isPinned) return;
     if (this.evictable.add(script).size > EVAL_SCRIPTS_MAX) this.evictOldest();
   }

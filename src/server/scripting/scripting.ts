@@ -615,6 +615,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
 
   resetStats(): void {
     this.cache.evicted = 0;
+    this.cache.recompiled = 0;
   }
 
   /** Statistics for INFO. */

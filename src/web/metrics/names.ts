@@ -151,6 +151,7 @@ export const GAUGES: Readonly<Record<string, string>> = {
 export const COUNTERS: Readonly<Record<string, string>> = {
   aof_fsync_waits: 'aof_fsync_waits_total',
   keep_previous_files_failures: 'keep_previous_files_failures_total',
+  recompiled_scripts: 'recompiled_scripts_total',
   aof_faults: 'aof_faults_total',
   aof_rebuilds: 'aof_rebuilds_total',
   decompressions: 'decompressions_total',

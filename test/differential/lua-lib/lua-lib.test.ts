@@ -72,13 +72,7 @@ function runReal(folder: string, program: string): string[] {
 }
 
 function runOurs(program: string): string[] {
-  const { lua, run } = scriptRunner();
-  const lines: string[] = [];
-  const out = lua.plain('OUT', (line: string) => {
-    lines.push(line);
-    return [];
-  });
-  lua.globals.setString('OUT', out);
-  run(program);
-  return lines;
+  const out = 'local lines = {} function OUT(line) lines[#lines + 1] = line end';
+  const [text] = scriptRunner().run(`${out} ${program}\nreturn table.concat(lines, '\\n')`);
+  return String(text).split('\n');
 }

@@ -18,6 +18,7 @@ describeWithProgram('lua5.1', 'The Lua interpreter compared with lua5.1', () => 
   it(`prints the same for ${PROGRAMS} programs from seed ${SEED}`, () => {
     const seeds = new Random(SEED);
     const ours = new OurLua();
+    let evaluated = 0;
     for (let done = 0; done < PROGRAMS; done += BATCH) {
       const programs: string[] = [];
       for (let i = 0; i < BATCH; i++) {
@@ -28,11 +29,17 @@ describeWithProgram('lua5.1', 'The Lua interpreter compared with lua5.1', () => 
       }
       const expected = runByLua51(programs);
       programs.forEach((program, i) => {
-        const actual = ours.runProgram(program);
-        if (actual === expected[i]) return;
-        expect(actual, `Program ${done + i} of seed ${SEED}:\n${program}\n`).toBe(expected[i]);
+        const early = ours.evaluateProgram(program);
+        if (early !== undefined) evaluated++;
+        for (const [tier, actual] of [early, ours.runProgram(program)].entries()) {
+          if (actual === undefined || actual === expected[i]) continue;
+          const title = `Program ${done + i} of seed ${SEED}, in tier ${tier + 1}`;
+          expect(actual, `${title}:\n${program}\n`).toBe(expected[i]);
+        }
       });
     }
+    // Most of the others have a type error, which is left to compiled code.
+    expect(evaluated).toBeGreaterThan(PROGRAMS / 3);
   });
 
   it('resolves the stack levels of getfenv and setfenv in the same way', () => {

@@ -7,6 +7,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { RESTART } from '../../../src/scripting/lua/call.js';
 import { openBase } from '../../../src/scripting/lua/lib/base.js';
 import { openCoroutine } from '../../../src/scripting/lua/lib/coroutine.js';
 import { mathLibrary } from '../../../src/scripting/lua/lib/math.js';
@@ -97,7 +98,7 @@ export function runByLua51(programs: readonly string[]): string[] {
 
 /** respd's interpreter with the harness in it. */
 export class OurLua {
-  private readonly lua = new Lua();
+  private readonly lua = new Lua({ micros: () => 1 });
   private readonly run: LuaFunction;
 
   constructor() {
@@ -111,6 +112,7 @@ export class OurLua {
     // every program.
     const compiled = lua.plain('compiled', (source: string, env: LuaTable) => {
       try {
+        if (lua.run === lua.evaluation) return lua.prepare(source, '=p', env).fn;
         return lua.compile(source, '=p', env);
       } catch (error) {
         return [undefined, lua.asLuaError(error).value];
@@ -120,6 +122,14 @@ export class OurLua {
     const start = lua.start(lua.compile(harness, '=harness'), [compiled]);
     start.resume();
     this.run = start.result[0] as LuaFunction;
+  }
+
+  /** In the first tier. @returns undefined if the program needs compiled code */
+  evaluateProgram(program: string): string | undefined {
+    const { lua } = this;
+    const main = lua.plain('', () => lua.evaluation.complete(lua.call(this.run, program)));
+    const output = lua.evaluation.run(main, 1e6);
+    return output === RESTART ? undefined : normalized(lua.rawToString(output));
   }
 
   runProgram(program: string): string {

@@ -8,12 +8,15 @@ import { tableLibrary } from '../../../src/scripting/lua/lib/table.js';
 import { Lua, type LuaOptions } from '../../../src/scripting/lua/lua.js';
 import type { LuaRun } from '../../../src/scripting/lua/run.js';
 import type { LuaValue } from '../../../src/scripting/lua/value.js';
+import { expectSameInFirstTier } from '../../support/lua-tiers.js';
 
 export class LuaRig {
   readonly lua: Lua;
   readonly printed: string[] = [];
 
-  constructor(options: LuaOptions = {}) {
+  private twin: Lua | undefined = undefined;
+
+  constructor(private readonly options: LuaOptions = {}) {
     this.lua = new Lua(options);
     const { lua } = this;
     openBase(lua, { print: (line) => this.printed.push(line) });
@@ -31,6 +34,14 @@ export class LuaRig {
   run(source: string, args: LuaValue[] = []): string {
     const run = this.start(source, args);
     run.resume();
+    // Two interpreters would disturb each other's view of the heap, and the first tier has no arguments.
+    if (args.length === 0 && this.options.memoryLimit === undefined)
+      expectSameInFirstTier(
+        (this.twin ??= new LuaRig(this.options).lua),
+        source,
+        '@user_script',
+        run,
+      );
     if (run.error !== undefined) return `error: ${this.lua.rawToString(run.error.value)}`;
     return run.result.map((value) => this.lua.rawToString(value)).join(' ');
   }

@@ -7,8 +7,12 @@ import { Opened } from '../../support/opened.js';
 const MIB = 1024 * 1024;
 const opened = new Opened();
 
-async function start(maxmemory: number) {
-  const server = await opened.server({ maxmemory, 'maxmemory-policy': 'allkeys-lru' });
+async function start(maxmemory: number, compilesAtOnce = true) {
+  const server = await opened.server({
+    maxmemory,
+    'maxmemory-policy': 'allkeys-lru',
+    'lua-compile-at-once': compilesAtOnce,
+  });
   const compile = vi.spyOn(LateEngine.prototype, 'compile');
   onTestFinished(() => compile.mockRestore());
   return {
@@ -39,6 +43,22 @@ test('a hot script and one above the cap are compiled once while others come and
   const hot = [load(-1), load(-2, 800_000)];
   for (let i = 0; i < 100; i++) expect([...hot, load(i)].map(run)).toEqual([-1, -2, i]);
   expect(compile).toHaveBeenCalledTimes(102);
+});
+
+test.each([
+  [0.5, 0],
+  [1.1, 0.15],
+  [3, 0.7],
+])('scripts that fill %d of the cap, called in turn, miss at most %d', async (share, missed) => {
+  const { info, load, run } = await start(8 * MIB, false);
+  const length = 100_000;
+  const names = Array.from({ length: (share * 8 * MIB) / length }, (_, i) => load(i, length));
+  for (let round = 0; round < 4; round++) expect(names.map(run)).toEqual([...names.keys()]);
+  expect(info('recompiled_scripts') / 4 / names.length).toBeLessThanOrEqual(missed);
+  // When the others are idle, one that was left out is kept from its second call on.
+  const before = info('recompiled_scripts');
+  for (const name of names) for (let i = 0; i < 5; i++) run(name);
+  expect(info('recompiled_scripts') - before).toBeLessThanOrEqual(2 * names.length);
 });
 
 test('only one script may exceed the cap', async () => {

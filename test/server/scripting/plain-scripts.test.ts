@@ -8,7 +8,7 @@ import { type RigClient, WaitingRig } from '../../support/waiting-rig.js';
 let rig: WaitingRig;
 let client: RigClient;
 beforeEach(() => {
-  rig = new WaitingRig();
+  rig = new WaitingRig({ 'lua-compile-at-once': true });
   client = rig.connect();
 });
 afterEach(() => rig.close());

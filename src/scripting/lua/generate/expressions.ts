@@ -18,7 +18,6 @@
  *     $r           the results of the last call   $V         the varargs
  *     $rt          the interpreter (lua.ts)       $E         the environment cell
  *     $S[0]        a site (site.ts)               $C0, $R0   an inline cache, a record
- *     $L[0]        a literal (templates.ts)
  *     $G1          a lifted generator             $K2, $M3   a reused closure, its factory
  *     $B, $P, $N   BAIL, PAUSE, NO_VALUES         others     see HELPERS in compile.ts
  *
@@ -26,7 +25,6 @@
  * operator, but every other operand as soon as it reaches it.
  */
 import { FULL, LEAVE } from '../call.js';
-import type { NameKind } from '../site.js';
 import type {
   Binary,
   Call,
@@ -36,19 +34,17 @@ import type {
   TableNode,
   Unary,
 } from '../syntax/tree.js';
-import { isLoaded } from '../syntax/tree.js';
-import { floatingByte, recordKeys } from './constructors.js';
-import { describe, title } from './names.js';
+import { isLoaded, isMulti, isSharedLocal } from '../syntax/tree.js';
+import { ITEMS_PER_FLUSH, recordKeys, tableLayout } from './constructors.js';
+import { describeCall, title } from './names.js';
 import { isConstant, isNumber } from './numbers.js';
-import { type Output, text } from './output.js';
+import { number, type Output, text } from './output.js';
 import type { PlainForm } from './plain-forms.js';
 
 const JS_OPERATOR: Record<string, string> = { '+': '+', '-': '-', '*': '*', '/': '/' };
 const COMPARISONS = new Set(['==', '~=', '<', '<=', '>', '>=']);
 /** The operators in the order of ARITHMETIC in operators.ts. */
 const ARITHMETIC = '+-*/%^';
-/** Constructor items stored per batch: PUC Lua's LFIELDS_PER_FLUSH. */
-const ITEMS_PER_FLUSH = 50;
 /** The generated lines between two budget checks in straight-line code, and their cost in steps. */
 const CHECKPOINT_LINES = 100;
 const CHECKPOINT_STEPS = 20;
@@ -144,7 +140,7 @@ export abstract class ExpressionWriter {
   copy(e: Expression): string {
     this.load(e);
     const value = this.operand(e);
-    if (e.kind !== 'local' || !e.variable.isCaptured || !e.variable.isAssigned) return value;
+    if (!isSharedLocal(e)) return value;
     const target = this.temp();
     this.out.line(`${target} = ${value};`);
     return target;
@@ -152,7 +148,7 @@ export abstract class ExpressionWriter {
 
   /** Emits the line hook for a value that needs no code here but an instruction in PUC Lua. */
   private load(e: Expression): void {
-    if (isLoaded(e) && e.line !== undefined) this.out.onLine?.(e.line);
+    if (isLoaded(e) && e.line !== 0) this.out.onLine?.(e.line);
   }
 
   /** Evaluates an expression into `target`, which no expression may observe in the meantime. */
@@ -171,8 +167,9 @@ export abstract class ExpressionWriter {
       case 'false':
         return e.kind;
       case 'number':
+        return number(e.value);
       case 'string':
-        return this.out.literal(e.value);
+        return text(e.value);
       case 'local':
         return `L${e.variable.id}`;
       case 'upvalue':
@@ -484,14 +481,10 @@ export abstract class ExpressionWriter {
   // --- multiple values
   // -----------------------------------------------------------------------------
 
-  protected isMulti(e: Expression | undefined): e is Call | (Expression & { kind: 'vararg' }) {
-    return e !== undefined && (e.kind === 'call' || e.kind === 'vararg');
-  }
-
   /** An expression list as an array. The last expression may expand to multiple values. */
   protected listOf(values: readonly Expression[]): string {
     const last = values[values.length - 1];
-    if (!this.isMulti(last)) return `[${values.map((e) => this.copy(e)).join(', ')}]`;
+    if (!isMulti(last)) return `[${values.map((e) => this.copy(e)).join(', ')}]`;
     const fixed = values.slice(0, -1).map((e) => `${this.copy(e)}, `);
     if (last.kind === 'vararg') return fixed.length === 0 ? '$V' : `[${fixed.join('')}...$V]`;
     this.call(last);
@@ -546,9 +539,7 @@ export abstract class ExpressionWriter {
   }
 
   private callSite(e: Call, callee: string, isTail: boolean): number {
-    const { kind, name }: { kind: NameKind; name: string } =
-      e.method === undefined ? describe(e.callee) : { kind: 'method', name: e.method };
-    const left = kind === '' ? '' : `${kind} '${name}'`;
+    const { kind, name, title: left } = describeCall(e);
     if (this.options.isTraced) {
       this.out.line(`$d.call = ${kind === '' ? 'undefined' : text(name)};`);
     }
@@ -569,7 +560,7 @@ export abstract class ExpressionWriter {
       callee = this.fieldOf(object, e.method, site, undefined);
       before.push(object);
     } else callee = this.copy(e.callee);
-    if (!this.isMulti(e.args[e.args.length - 1]) && e.args.length < 12) {
+    if (!isMulti(e.args[e.args.length - 1]) && e.args.length < 12) {
       return {
         callee: this.named(callee),
         args: [...before, ...e.args.map((arg) => this.copy(arg))],
@@ -669,11 +660,7 @@ export abstract class ExpressionWriter {
 
   private tableInSteps(e: TableNode, result: string): void {
     const { items } = e;
-    const last = items[items.length - 1];
-    const tail = last.key === undefined && this.isMulti(last.value) ? last.value : undefined;
-    const positional = items.filter((item) => item.key === undefined).length;
-    const arraySize = floatingByte(tail === undefined ? positional : positional - 1);
-    const hashSize = floatingByte(items.length - positional);
+    const { arraySize, hashSize, tail } = tableLayout(e);
     this.out.line(`${result} = $sizedTable($rt, ${arraySize}, ${hashSize});`);
     let pending: string[] = [];
     let stored = 0;

@@ -6,10 +6,15 @@
 
 import { untilNul } from '../../../text/c-string.js';
 import type { NameKind } from '../site.js';
-import type { Expression } from '../syntax/tree.js';
+import type { Call, Expression } from '../syntax/tree.js';
+
+interface Name {
+  kind: NameKind;
+  name: string;
+}
 
 /** The kind and name that error messages use for an expression. */
-export function describe(start: Expression): { kind: NameKind; name: string } {
+function describe(start: Expression): Name {
   let e = start;
   for (let inner = sameAs(e); inner !== undefined; inner = sameAs(e)) e = inner;
   switch (e.kind) {
@@ -92,6 +97,15 @@ const WITHOUT_JUMP = new Set(['number', 'string', 'true', 'nil', 'false', 'and',
 
 /** The operand as error messages show it, such as "local 'x'"; '' if it has no name. */
 export function title(e: Expression): string {
-  const { kind, name } = describe(e);
+  return titleOf(describe(e));
+}
+
+/** How error messages name the function that a call refers to. */
+export function describeCall({ callee, method }: Call): Name & { title: string } {
+  const found: Name = method === undefined ? describe(callee) : { kind: 'method', name: method };
+  return { kind: found.kind, name: found.name, title: titleOf(found) };
+}
+
+function titleOf({ kind, name }: Name): string {
   return kind === '' ? '' : `${kind} '${name}'`;
 }

@@ -122,7 +122,10 @@ class Collector {
         for (const e of [statement.from, statement.to, statement.step]) {
           if (e !== undefined) this.expression(e);
         }
-        this.found.push({ variable: statement.variable, value: { kind: 'number', value: 0 } });
+        this.found.push({
+          variable: statement.variable,
+          value: { kind: 'number', value: 0, line: 0 },
+        });
         this.visitAll(statement.body);
         break;
       case 'genericfor':

@@ -7,7 +7,6 @@
  * space and underscore is escaped. Lua variables are renamed to L plus a number.
  */
 
-import { ownString } from '../../../text/own-string.js';
 import { type Chunk, type NameKind, PART_CALL, Site } from '../site.js';
 
 /** The details of a site other than its line: see Site. */
@@ -19,17 +18,12 @@ type SiteParts = [
   isTail?: boolean,
 ];
 
-/** A longer string stays in the code, from whose length a chunk's memory is estimated. */
-const LITERAL_MAX_LENGTH = 256;
-
 export class Output {
   private readonly lines: string[] = [];
   /** The sites, inline caches and records that the code refers to as $S[0], $C0 and $R0. */
   readonly sites: Site[] = [];
   readonly fieldNames: string[] = [];
   readonly records: string[][] = [];
-  /** The values of $L[0] and so on, in a template. */
-  readonly literals: (string | number)[] = [];
   /** The variables that always hold a Lua function. */
   readonly functions = new Set<string>();
   /** Callbacks that emit lambda-lifted functions at top level, after the main function. */
@@ -39,18 +33,7 @@ export class Output {
   /** Set for traced code: called with the line of each operation before it is emitted. */
   onLine: ((line: number) => void) | undefined = undefined;
 
-  /** @param isTemplate see templates.ts */
-  constructor(
-    private readonly chunk: Chunk,
-    readonly isTemplate: boolean,
-  ) {}
-
-  literal(value: string | number): string {
-    const isText = typeof value === 'string';
-    if (!this.isTemplate || (isText && value.length > LITERAL_MAX_LENGTH))
-      return isText ? text(value) : number(value);
-    return `$L[${this.literals.push(isText ? ownString(value) : value) - 1}]`;
-  }
+  constructor(private readonly chunk: Chunk) {}
 
   line(code: string, site?: number): void {
     if (site !== undefined) this.chunk.sites[this.lines.length] = this.sites[site];
@@ -131,7 +114,7 @@ export function text(value: string): string {
   return `'${escaped}'`;
 }
 
-function number(value: number): string {
+export function number(value: number): string {
   if (value === Infinity) return '(1/0)';
   if (value === -Infinity) return '(-1/0)';
   if (Number.isNaN(value)) return 'NaN';

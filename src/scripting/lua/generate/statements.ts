@@ -17,7 +17,7 @@ import type {
   Statement,
   Variable,
 } from '../syntax/tree.js';
-import { isLoaded } from '../syntax/tree.js';
+import { isLoaded, isMulti } from '../syntax/tree.js';
 import { inParts } from './block-parts.js';
 import { type ChunkOptions, ExpressionWriter } from './expressions.js';
 import { title } from './names.js';
@@ -107,8 +107,7 @@ class StatementWriter extends ExpressionWriter {
     // V8 compiles a parenthesized function eagerly, so wrap the form that is called first.
     const [open, close] = isMain && plain === undefined ? ['(', ')'] : ['', ''];
     const [openPlain, closePlain] = isMain ? ['(', ')'] : ['', ''];
-    if (this.out.isTemplate) this.out.line(`${target} = ${maker}$k.$body,`);
-    else if (!this.isLifted(node)) {
+    if (!this.isLifted(node)) {
       this.out.line(
         `${target} = ${isFramed ? '(($E) => ' : ''}${maker}${open}function* (${list}) {`,
       );
@@ -319,7 +318,7 @@ class StatementWriter extends ExpressionWriter {
     const names = variables.map(({ id }) => `L${id}`);
     this.out.line(`let ${names.join(', ')};`);
     const last = values[values.length - 1];
-    if (this.isMulti(last) && values.length <= names.length) {
+    if (isMulti(last) && values.length <= names.length) {
       const fixed = values.length - 1;
       for (let i = 0; i < fixed; i++) this.into(names[i], values[i]);
       this.spread(last, names.slice(fixed));
@@ -382,7 +381,7 @@ class StatementWriter extends ExpressionWriter {
   private temporaries(values: readonly Expression[], count: number): string[] {
     const last = values[values.length - 1];
     const results: string[] = [];
-    const isSpread = this.isMulti(last) && values.length <= count;
+    const isSpread = isMulti(last) && values.length <= count;
     values.forEach((value, i) => {
       if (isSpread && i === values.length - 1) return;
       const name = this.temp();

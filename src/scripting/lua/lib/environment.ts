@@ -40,6 +40,7 @@ export function openEnvironments(
   });
 
   plain('setfenv', (...args: LuaValue[]) => {
+    lua.needsCompiledCode();
     const [which] = args;
     const env: LuaTable = checkTable(lua, args[1], 2, args.length);
     const cell =

@@ -32,6 +32,16 @@ export class LuaRandom {
     this.low = (seed & 0xff) * 0x10000 + LOW_BITS;
   }
 
+  /** x itself. */
+  get state(): number {
+    return this.high * TWO_24 + this.low;
+  }
+
+  set state(x: number) {
+    this.high = Math.floor(x / TWO_24);
+    this.low = x % TWO_24;
+  }
+
   /** An integer from 0 to 2^31 - 1. */
   next(): number {
     // Every product is below 2^48 and every sum below 2^53: exact in doubles.

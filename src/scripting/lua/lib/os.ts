@@ -4,12 +4,16 @@ import { LuaTable } from '../value.js';
 
 export function osLibrary(lua: LuaRuntime): LuaTable {
   const library = new LuaTable();
-  library.setString('clock', lua.plain('clock', cpuSeconds));
+  library.setString(
+    'clock',
+    lua.plain('clock', () => cpuSeconds(lua)),
+  );
   return library;
 }
 
 /** The CPU time of the process, like C's clock(). */
-function cpuSeconds(): number {
+function cpuSeconds(lua: LuaRuntime): number {
+  lua.needsCompiledCode();
   const { user, system } = process.cpuUsage();
   return (user + system) / 1e6;
 }

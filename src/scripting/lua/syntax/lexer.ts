@@ -1,36 +1,49 @@
 /**
- * The lexer, with one token of lookahead (PUC Lua's llex.c). The source is latin1: one byte per
- * code unit.
+ * The lexer (PUC Lua's llex.c). The source is latin1: one byte per code unit.
+ *
+ * A new server reads hundreds of kilobytes of Lua before V8 has optimized anything. So runs of
+ * characters are left to regular expressions, which are native code, and a token is no object.
  */
 import { lookalikeAdvice } from '../../../text/lookalikes.js';
 import { stringToNumber } from '../number-text.js';
 import { LuaError } from '../value.js';
 
-const KEYWORDS = new Set(
-  (
-    'and break do else elseif end false for function if in local nil not or repeat return then ' +
-    'true until while'
-  ).split(' '),
+/** Each maps to the constant string, which V8 compares by its address. */
+const KEYWORDS = new Map(
+  // biome-ignore format: a list of words
+  ['and', 'break', 'do', 'else', 'elseif', 'end', 'false', 'for', 'function', 'if', 'in', 'local',
+    'nil', 'not', 'or', 'repeat', 'return', 'then', 'true', 'until', 'while'].map((word) => [word, word]),
 );
 
-/** `type` is 'name', 'string', 'number' or 'eof', or else the token's own text. */
-export interface Token {
-  readonly type: string;
-  /** The value of a name or string. */
-  readonly text: string;
-  readonly number: number;
-}
-
+const NAME = /\w*/y;
+const BLANKS = /[ \t\v\f]*/y;
+const REST_OF_LINE = /[^\n\r]*/y;
+const NUMERAL = /[\d.]*(?:[eE][+-]?)?\w*/y;
+/** The characters that have no meaning in a quoted string, and in a long one. */
+const QUOTED_TEXT = /[^\n\r\\'"]*/y;
+const LONG_TEXT = /[^\n\r[\]]*/y;
+const WITH_EQUALS: Readonly<Record<string, string>> = {
+  '=': '==',
+  '<': '<=',
+  '>': '>=',
+  '~': '~=',
+};
 const NEWLINE = /[\n\r]/;
 /** The longest UTF-8 sequence, in bytes. */
 const LONGEST_CHARACTER = 4;
 
 export class Lexer {
-  token: Token = { type: 'eof', text: '', number: 0 };
+  /** The current token: 'name', 'string', 'number' or 'eof', or else its own text. */
+  type = 'eof';
+  /** Its value, if it is a name or string, and if it is a number. */
+  text = '';
+  number = 0;
   /** The lines of the current token and of the previous one. */
   line = 1;
   lastLine = 1;
-  private ahead: Token | undefined = undefined;
+  /** The number of tokens so far. */
+  count = 0;
+  private ahead: { type: string; text: string } | undefined = undefined;
   private at = 0;
   /** Mirrors PUC Lua's token buffer: the last token's text, as error messages show it. */
   private buffer = '';
@@ -41,18 +54,21 @@ export class Lexer {
   ) {}
 
   next(): void {
+    this.count++;
     this.lastLine = this.line;
-    if (this.ahead !== undefined) {
-      this.token = this.ahead;
+    if (this.ahead === undefined) this.type = this.read();
+    else {
+      this.type = this.ahead.type;
+      this.text = this.ahead.text;
       this.ahead = undefined;
-    } else {
-      this.token = this.read();
     }
   }
 
-  /** The type of the next token. */
+  /** The type of the token after the current name. */
   peek(): string {
-    this.ahead ??= this.read();
+    const { text } = this;
+    this.ahead ??= { type: this.read(), text: this.text };
+    this.text = text;
     return this.ahead.type;
   }
 
@@ -82,49 +98,44 @@ export class Lexer {
     return tokenText(type);
   }
 
-  private read(): Token {
-    for (;;) {
-      const c = this.source[this.at];
-      switch (c) {
-        case undefined:
-          return simple('eof');
-        case '\n':
-        case '\r':
-          this.endLine();
-          continue;
-        case '-':
-          if (this.source[this.at + 1] !== '-') return this.take(1);
-          this.skipComment();
-          continue;
-        case '[':
-          return this.readBracket();
-        case '=':
-        case '<':
-        case '>':
-        case '~':
-          return this.take(this.source[this.at + 1] === '=' ? 2 : 1);
-        case '"':
-        case "'":
-          return this.readString(c);
-        case '.':
-          return this.readDots();
-        case ' ':
-        case '\t':
-        case '\v':
-        case '\f':
-          this.at++;
-          continue;
-        default:
-          if (c >= '0' && c <= '9') return this.readNumber(this.at);
-          return /[A-Za-z_]/.test(c) ? this.readName() : this.take(1);
-      }
+  /** Reads a token, and sets its value. @returns its type */
+  private read(): string {
+    const { source } = this;
+    while (this.at < source.length) {
+      const from = this.at;
+      const code = source.charCodeAt(from);
+      if (code === 32) this.at++;
+      else if ((code >= 97 && code <= 122) || (code >= 65 && code <= 90) || code === 95) {
+        this.text = this.buffer = source.slice(from, this.skip(NAME));
+        return KEYWORDS.get(this.text) ?? 'name';
+      } else if (code >= 40 && code <= 44) return source[this.at++];
+      else if (code >= 9 && code <= 13) {
+        if (code === 10 || code === 13) this.endLine();
+        this.skip(BLANKS);
+      } else if (code >= 48 && code <= 57) return this.readNumber();
+      else if (code === 45 && source[from + 1] === '-') this.skipComment();
+      else return this.readSymbol(source[from]);
     }
+    return 'eof';
   }
 
-  private take(length: number): Token {
-    const type = this.source.slice(this.at, this.at + length);
-    this.at += length;
-    return simple(type);
+  private readSymbol(c: string): string {
+    if (c === '"' || c === "'") return this.readString(c);
+    if (c === '.') return this.readDots();
+    if (c === '[') return this.readBracket();
+    return this.take(this.source[this.at + 1] === '=' ? (WITH_EQUALS[c] ?? c) : c);
+  }
+
+  private take(type: string): string {
+    this.at += type.length;
+    return type;
+  }
+
+  /** @param pattern is sticky, and matches the empty string @returns the new position */
+  private skip(pattern: RegExp): number {
+    pattern.lastIndex = this.at;
+    pattern.test(this.source);
+    return (this.at = pattern.lastIndex);
   }
 
   private endLine(): void {
@@ -143,7 +154,7 @@ export class Lexer {
         return;
       }
     }
-    while (this.at < this.source.length && !NEWLINE.test(this.source[this.at])) this.at++;
+    this.skip(REST_OF_LINE);
   }
 
   /** The level of a long bracket `[==[` here: its number of `=`. If malformed, -1 minus that. */
@@ -154,10 +165,13 @@ export class Lexer {
     return this.source[at] === this.source[this.at] ? level : -level - 1;
   }
 
-  private readBracket(): Token {
+  private readBracket(): string {
     const level = this.bracketLevel();
-    if (level >= 0) return { type: 'string', text: this.readLong(level, false), number: 0 };
-    if (level === -1) return this.take(1);
+    if (level === -1) return this.take('[');
+    if (level >= 0) {
+      this.text = this.readLong(level, false);
+      return 'string';
+    }
     this.buffer = this.source.slice(this.at, this.at - level);
     this.at -= level;
     throw this.error('invalid long string delimiter', 'string');
@@ -170,12 +184,12 @@ export class Lexer {
     let text = '';
     let from = this.at;
     for (;;) {
-      const c = this.source[this.at];
+      const c = this.source[this.skip(LONG_TEXT)];
       if (c === undefined) {
         throw this.error(isComment ? 'unfinished long comment' : 'unfinished long string', 'eof');
       }
       if (c === '\n' || c === '\r') {
-        text += `${this.source.slice(from, this.at)}\n`;
+        if (!isComment) text += `${this.source.slice(from, this.at)}\n`;
         this.endLine();
         from = this.at;
       } else if (c === '[' && level === 0 && this.source[this.at + 1] === '[') {
@@ -195,10 +209,11 @@ export class Lexer {
     }
   }
 
-  private readString(quote: string): Token {
+  private readString(quote: string): string {
     this.at++;
     let text = '';
     for (;;) {
+      text += this.source.slice(this.at, this.skip(QUOTED_TEXT));
       const c = this.source[this.at];
       this.buffer = quote + text;
       if (c === undefined) throw this.error('unfinished string', 'eof');
@@ -206,14 +221,10 @@ export class Lexer {
       if (c === quote) {
         this.at++;
         this.buffer += quote;
-        return { type: 'string', text, number: 0 };
+        this.text = text;
+        return 'string';
       }
-      if (c === '\\') text += this.readEscape();
-      else {
-        const from = this.at++;
-        while (isOrdinary(this.source.charCodeAt(this.at), quote)) this.at++;
-        text += this.source.slice(from, this.at);
-      }
+      text += c === '\\' ? this.readEscape() : this.take(c);
     }
   }
 
@@ -239,53 +250,21 @@ export class Lexer {
     return at < 0 ? c : '\x07\b\f\n\r\t\v'[at];
   }
 
-  private readDots(): Token {
+  private readDots(): string {
     if (this.source[this.at + 1] === '.')
-      return this.take(this.source[this.at + 2] === '.' ? 3 : 2);
+      return this.take(this.source[this.at + 2] === '.' ? '...' : '..');
     const digit = this.source[this.at + 1];
-    if (digit >= '0' && digit <= '9') return this.readNumber(this.at);
-    return this.take(1);
+    if (digit >= '0' && digit <= '9') return this.readNumber();
+    return this.take('.');
   }
 
-  private readNumber(from: number): Token {
-    const { source } = this;
-    while (/[\d.]/.test(source[this.at] ?? '')) this.at++;
-    if (/[eE]/.test(source[this.at] ?? '')) {
-      this.at++;
-      if (/[+-]/.test(source[this.at] ?? '')) this.at++;
-    }
-    while (/\w/.test(source[this.at] ?? '')) this.at++;
-    this.buffer = source.slice(from, this.at);
+  private readNumber(): string {
+    this.buffer = this.source.slice(this.at, this.skip(NUMERAL));
     const number = stringToNumber(this.buffer);
     if (number === undefined) throw this.error('malformed number', 'number');
-    return { type: 'number', text: '', number };
+    this.number = number;
+    return 'number';
   }
-
-  private readName(): Token {
-    const from = this.at;
-    while (isNamePart(this.source.charCodeAt(this.at))) this.at++;
-    const text = this.source.slice(from, this.at);
-    this.buffer = text;
-    return KEYWORDS.has(text) ? simple(text) : { type: 'name', text, number: 0 };
-  }
-}
-
-function isOrdinary(code: number, quote: string): boolean {
-  // At the end of the source the code is NaN, which fails the first test.
-  return code >= 0 && code !== 10 && code !== 13 && code !== 92 && code !== quote.charCodeAt(0);
-}
-
-function isNamePart(code: number): boolean {
-  return (
-    (code >= 97 && code <= 122) ||
-    (code >= 65 && code <= 90) ||
-    (code >= 48 && code <= 57) ||
-    code === 95
-  );
-}
-
-function simple(type: string): Token {
-  return { type, text: '', number: 0 };
 }
 
 /** A token type as error messages show it. */

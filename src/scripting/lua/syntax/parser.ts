@@ -18,34 +18,40 @@ import type {
   TableItem,
   Variable,
 } from './tree.js';
-import { isLoaded } from './tree.js';
 
 /** The limit on syntactic nesting: PUC Lua's LUAI_MAXCCALLS, less the C calls already active. */
 const MAX_LEVELS = 196;
 const MAX_TARGETS = 196;
 
 /** The left and right binding power of each binary operator. */
-const PRIORITY: Record<string, readonly [number, number]> = {
-  '+': [6, 6],
-  '-': [6, 6],
-  '*': [7, 7],
-  '/': [7, 7],
-  '%': [7, 7],
-  '^': [10, 9],
-  '..': [5, 4],
-  '~=': [3, 3],
-  '==': [3, 3],
-  '<': [3, 3],
-  '<=': [3, 3],
-  '>': [3, 3],
-  '>=': [3, 3],
-  and: [2, 2],
-  or: [1, 1],
-};
+const PRIORITY = new Map(
+  Object.entries({
+    '+': [6, 6],
+    '-': [6, 6],
+    '*': [7, 7],
+    '/': [7, 7],
+    '%': [7, 7],
+    '^': [10, 9],
+    '..': [5, 4],
+    '~=': [3, 3],
+    '==': [3, 3],
+    '<': [3, 3],
+    '<=': [3, 3],
+    '>': [3, 3],
+    '>=': [3, 3],
+    and: [2, 2],
+    or: [1, 1],
+  }),
+);
 const UNARY_PRIORITY = 8;
 
+export interface Parsed {
+  readonly main: FunctionNode;
+  readonly tokens: number;
+}
+
 /** @throws LuaError */
-export function parse(source: string, chunkName: string): FunctionNode {
+export function parse(source: string, chunkName: string): Parsed {
   return new Parser(source, chunkName).parseChunk();
 }
 
@@ -61,25 +67,21 @@ class Parser {
     this.scopes = new Scopes((message) => this.lexer.error(message, undefined));
   }
 
-  parseChunk(): FunctionNode {
+  parseChunk(): Parsed {
     const main = this.scopes.openFunction(0);
     main.isVararg = true;
     this.lexer.next();
     main.body = this.parseBlock();
-    if (this.type !== 'eof') throw this.expected('eof');
+    if (this.lexer.type !== 'eof') throw this.expected('eof');
     main.endLine = this.lexer.lastLine;
     this.scopes.closeFunction();
-    return main;
+    return { main, tokens: this.lexer.count };
   }
 
   // --- tokens --------------------------------------------------------------------------------------
 
-  private get type(): string {
-    return this.lexer.token.type;
-  }
-
   private syntaxError(message: string): LuaError {
-    return this.lexer.error(message, this.type);
+    return this.lexer.error(message, this.lexer.type);
   }
 
   private expected(type: string): LuaError {
@@ -87,7 +89,7 @@ class Parser {
   }
 
   private accept(type: string): boolean {
-    if (this.type !== type) return false;
+    if (this.lexer.type !== type) return false;
     this.lexer.next();
     return true;
   }
@@ -104,8 +106,8 @@ class Parser {
   }
 
   private expectName(): string {
-    if (this.type !== 'name') throw this.expected('name');
-    const { text } = this.lexer.token;
+    if (this.lexer.type !== 'name') throw this.expected('name');
+    const { text } = this.lexer;
     this.lexer.next();
     return text;
   }
@@ -130,17 +132,18 @@ class Parser {
     const body: Statement[] = [];
     this.enterLevel();
     while (!this.isBlockEnd()) {
-      const isLast = this.type === 'return' || this.type === 'break';
+      const isLast = this.lexer.type === 'return' || this.lexer.type === 'break';
       body.push(this.parseStatement());
       this.accept(';');
       if (isLast) break;
     }
     this.levels--;
-    return body;
+    // The tree is kept, and an array that has grown has at least 16 spare slots.
+    return body.slice();
   }
 
   private isBlockEnd(): boolean {
-    const { type } = this;
+    const { type } = this.lexer;
     return (
       type === 'else' || type === 'elseif' || type === 'end' || type === 'until' || type === 'eof'
     );
@@ -148,7 +151,7 @@ class Parser {
 
   private parseStatement(): Statement {
     const { line } = this.lexer;
-    switch (this.type) {
+    switch (this.lexer.type) {
       case 'if':
         return this.parseIf(line);
       case 'while':
@@ -190,10 +193,10 @@ class Parser {
       const condition = this.parseCondition();
       this.expect('then');
       clauses.push({ condition, body: this.parseScope() });
-    } while (this.type === 'elseif');
+    } while (this.lexer.type === 'elseif');
     const otherwise = this.accept('else') ? this.parseScope() : undefined;
     this.expectMatch('end', 'if', line);
-    return { kind: 'if', clauses, otherwise };
+    return { kind: 'if', clauses: clauses.slice(), otherwise };
   }
 
   private parseLoopBody(): Statement[] {
@@ -233,8 +236,9 @@ class Parser {
     const name = this.expectName();
     this.scopes.open();
     let statement: Statement;
-    if (this.type === '=') statement = this.parseNumericFor(name);
-    else if (this.type === ',' || this.type === 'in') statement = this.parseGenericFor(name);
+    if (this.lexer.type === '=') statement = this.parseNumericFor(name);
+    else if (this.lexer.type === ',' || this.lexer.type === 'in')
+      statement = this.parseGenericFor(name);
     else throw this.syntaxError("'=' or 'in' expected");
     this.expectMatch('end', 'for', line);
     this.scopes.close();
@@ -282,11 +286,11 @@ class Parser {
     this.lexer.next();
     let target = this.variable(this.expectName());
     let isMethod = false;
-    while (this.type === '.' || this.type === ':') {
-      isMethod = this.type === ':';
+    while (this.lexer.type === '.' || this.lexer.type === ':') {
+      isMethod = this.lexer.type === ':';
       this.assignLine(target);
       this.lexer.next();
-      const key: Expression = { kind: 'string', value: this.expectName() };
+      const key: Expression = { kind: 'string', value: this.expectName(), line: 0 };
       target = { kind: 'index', object: target, key, line: 0 };
       if (isMethod) break;
     }
@@ -320,7 +324,7 @@ class Parser {
 
   private parseReturn(line: number): Statement {
     this.lexer.next();
-    if (this.isBlockEnd() || this.type === ';') return { kind: 'return', values: [], line };
+    if (this.isBlockEnd() || this.lexer.type === ';') return { kind: 'return', values: [], line };
     const values = this.parseExpressions();
     this.assignLastLine(values);
     return { kind: 'return', values, line: this.lexer.lastLine };
@@ -350,18 +354,15 @@ class Parser {
 
   private markAssigned(target: Expression): void {
     if (target.kind === 'local' || target.kind === 'upvalue') target.variable.isAssigned = true;
+    if (target.kind === 'upvalue') target.variable.isAssignedAsUpvalue = true;
   }
 
   // --- expressions ---------------------------------------------------------------------------------
 
   /** Assigns the current line to a constant, variable or field access that has none yet. */
   private assignLine(expression: Expression): Expression {
-    let e = expression;
-    while (e.kind === 'and' || e.kind === 'or') e = e.right;
-    if (isLoaded(e)) e.line ??= this.lexer.lastLine;
-    else if ((e.kind === 'global' || e.kind === 'index') && e.line === 0) {
-      e.line = this.lexer.lastLine;
-    }
+    const e = expression as { line?: number };
+    if (e.line === 0) e.line = this.lexer.lastLine;
     return expression;
   }
 
@@ -375,7 +376,7 @@ class Parser {
       this.assignLastLine(values);
       values.push(this.parseExpression());
     }
-    return values;
+    return values.length > 1 ? values.slice() : values;
   }
 
   private parseExpression(): Expression {
@@ -385,10 +386,10 @@ class Parser {
   /** Precedence climbing: parses operators that bind tighter than `limit`. */
   private parseOperation(limit: number): Expression {
     this.enterLevel();
-    let left = this.parseOperand();
+    let left = this.lexer.type === 'name' ? this.parseSuffixed() : this.parseOperand();
     for (;;) {
-      const operator = this.type;
-      const priority = PRIORITY[operator];
+      const operator = this.lexer.type;
+      const priority = PRIORITY.get(operator);
       if (priority === undefined || priority[0] <= limit) break;
       this.lexer.next();
       this.assignLine(left);
@@ -406,12 +407,12 @@ class Parser {
   }
 
   private parseOperand(): Expression {
-    const { type } = this;
+    const { type } = this.lexer;
     if (type === 'not' || type === '-' || type === '#') {
       this.lexer.next();
       const operand = this.assignLine(this.parseOperation(UNARY_PRIORITY));
       if (type === '-' && operand.kind === 'number' && operand.value !== 0) {
-        return { kind: 'number', value: -operand.value };
+        return { kind: 'number', value: -operand.value, line: 0 };
       }
       return { kind: 'unary', operator: type, operand, line: this.lexer.lastLine };
     }
@@ -419,19 +420,19 @@ class Parser {
   }
 
   private parseSimple(): Expression {
-    const { token } = this.lexer;
+    const { lexer } = this;
     let simple: Expression;
-    switch (token.type) {
+    switch (lexer.type) {
       case 'number':
-        simple = { kind: 'number', value: token.number };
+        simple = { kind: 'number', value: lexer.number, line: 0 };
         break;
       case 'string':
-        simple = { kind: 'string', value: token.text };
+        simple = { kind: 'string', value: lexer.text, line: 0 };
         break;
       case 'nil':
       case 'true':
       case 'false':
-        simple = { kind: token.type };
+        simple = { kind: lexer.type, line: 0 };
         break;
       case '...':
         if (!this.scopes.current.isVararg) {
@@ -457,29 +458,33 @@ class Parser {
   private variable(name: string): Expression {
     const variable = this.scopes.find(name);
     if (variable === undefined) return { kind: 'global', name, line: 0 };
-    return { kind: variable.owner === this.scopes.current ? 'local' : 'upvalue', variable };
+    return {
+      kind: variable.owner === this.scopes.current ? 'local' : 'upvalue',
+      variable,
+      line: 0,
+    };
   }
 
   private parsePrefix(): Expression {
-    if (this.type === '(') {
+    if (this.lexer.type === '(') {
       const { line } = this.lexer;
       this.lexer.next();
       const inner = this.parseExpression();
       this.expectMatch(')', '(', line);
       return { kind: 'paren', inner: this.assignLine(inner) };
     }
-    if (this.type !== 'name') throw this.syntaxError('unexpected symbol');
+    if (this.lexer.type !== 'name') throw this.syntaxError('unexpected symbol');
     return this.variable(this.expectName());
   }
 
   private parseSuffixed(): Expression {
     let e = this.parsePrefix();
     for (;;) {
-      switch (this.type) {
+      switch (this.lexer.type) {
         case '.': {
           this.assignLine(e);
           this.lexer.next();
-          const key: Expression = { kind: 'string', value: this.expectName() };
+          const key: Expression = { kind: 'string', value: this.expectName(), line: 0 };
           e = { kind: 'index', object: e, key, line: 0 };
           break;
         }
@@ -513,13 +518,13 @@ class Parser {
   private parseCall(callee: Expression, method: string | undefined, methodLine: number): Call {
     const { line } = this.lexer;
     let args: Expression[] = [];
-    switch (this.type) {
+    switch (this.lexer.type) {
       case '(':
         if (line !== this.lexer.lastLine) {
           throw this.syntaxError('ambiguous syntax (function call x new statement)');
         }
         this.lexer.next();
-        if (this.lexer.token.type !== ')') args = this.parseExpressions();
+        if ((this.lexer.type as string) !== ')') args = this.parseExpressions();
         this.expectMatch(')', '(', line);
         if (args.length > 0) this.assignLastLine(args);
         break;
@@ -527,7 +532,7 @@ class Parser {
         args = [this.parseTable()];
         break;
       case 'string':
-        args = [{ kind: 'string', value: this.lexer.token.text }];
+        args = [{ kind: 'string', value: this.lexer.text, line: 0 }];
         this.lexer.next();
         break;
       default:
@@ -541,24 +546,24 @@ class Parser {
     const { line } = this.lexer;
     const items: TableItem[] = [];
     this.expect('{');
-    while (this.type !== '}') {
+    while (this.lexer.type !== '}') {
       items.push(this.parseTableItem());
       if (!this.accept(',') && !this.accept(';')) break;
       this.assignLine(items[items.length - 1].value);
     }
     this.expectMatch('}', '{', line);
     if (items.length > 0) this.assignLine(items[items.length - 1].value);
-    return { kind: 'table', items, line };
+    return { kind: 'table', items: items.slice(), line };
   }
 
   private parseTableItem(): TableItem {
     let key: Expression | undefined;
-    if (this.type === '[') {
+    if (this.lexer.type === '[') {
       this.lexer.next();
       key = this.assignLine(this.parseExpression());
       this.expect(']');
-    } else if (this.type === 'name' && this.lexer.peek() === '=') {
-      key = { kind: 'string', value: this.expectName() };
+    } else if (this.lexer.type === 'name' && this.lexer.peek() === '=') {
+      key = { kind: 'string', value: this.expectName(), line: 0 };
     }
     if (key === undefined) return { key, value: this.parseExpression(), line: this.lexer.lastLine };
     this.expect('=');
@@ -583,14 +588,14 @@ class Parser {
   }
 
   private parseParameters(node: FunctionNode): void {
-    if (this.type === ')') return;
+    if (this.lexer.type === ')') return;
     const names: string[] = [];
     do {
       if (this.accept('...')) {
         node.isVararg = true;
         break;
       }
-      if (this.type !== 'name') throw this.syntaxError("<name> or '...' expected");
+      if (this.lexer.type !== 'name') throw this.syntaxError("<name> or '...' expected");
       names.push(this.expectName());
       this.scopes.checkRoom(names.length);
     } while (this.accept(','));

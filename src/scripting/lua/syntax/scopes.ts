@@ -10,14 +10,18 @@ const MAX_UPVALUES = 60;
 const MAX_REGISTERS = 250;
 
 interface Level {
+  readonly parent: Level | undefined;
   readonly node: FunctionNode;
   readonly variables: Variable[];
+  /** For each of them, the variable of the same name that it hides. */
+  readonly hidden: (Variable | undefined)[];
   /** For each open block, the length of `variables` when it was opened. */
   readonly blocks: number[];
 }
 
 export class Scopes {
-  private readonly levels: Level[] = [];
+  private top: Level = undefined!;
+  private readonly byName = new Map<string, Variable | undefined>();
   private count = 0;
 
   /** @param fail creates a syntax error from a message */
@@ -27,12 +31,8 @@ export class Scopes {
     return this.top.node;
   }
 
-  private get top(): Level {
-    return this.levels[this.levels.length - 1];
-  }
-
   openFunction(line: number): FunctionNode {
-    const parent = this.levels.length === 0 ? undefined : this.current;
+    const parent = this.top?.node;
     if (parent !== undefined) parent.hasFunctions = true;
     const node: FunctionNode = {
       parent,
@@ -40,20 +40,21 @@ export class Scopes {
       upvalues: new Set(),
       line,
       endLine: line,
+      registers: 0,
       isVararg: false,
       arg: undefined,
       usesVararg: false,
-      usesGlobals: false,
       hasFunctions: false,
       hasLoops: false,
       body: [],
     };
-    this.levels.push({ node, variables: [], blocks: [] });
+    this.top = { parent: this.top, node, variables: [], hidden: [], blocks: [] };
     return node;
   }
 
   closeFunction(): void {
-    this.levels.pop();
+    this.close();
+    this.top = this.top.parent!;
   }
 
   open(): void {
@@ -61,7 +62,9 @@ export class Scopes {
   }
 
   close(): void {
-    this.top.variables.length = this.top.blocks.pop() ?? 0;
+    const { blocks, hidden, variables } = this.top;
+    const kept = blocks.pop() ?? 0;
+    while (variables.length > kept) this.byName.set(variables.pop()!.name, hidden.pop());
   }
 
   markLoop(): void {
@@ -75,13 +78,17 @@ export class Scopes {
       name,
       id,
       owner,
+      register: this.top.variables.length,
       isCaptured: false,
       isAssigned: false,
+      isAssignedAsUpvalue: false,
       isUsed: false,
       isNumber: false,
     };
     this.checkRoom(1);
-    this.top.variables.push(variable);
+    owner.registers = Math.max(owner.registers, this.top.variables.push(variable));
+    this.top.hidden.push(this.byName.get(name));
+    this.byName.set(name, variable);
     return variable;
   }
 
@@ -103,36 +110,24 @@ export class Scopes {
     }
   }
 
-  limitError(limit: number, what: string): LuaError {
-    const { line } = this.current;
+  limitError(limit: number, what: string, { line } = this.current): LuaError {
     const where = line === 0 ? 'main function' : `function at line ${line}`;
     return this.fail(`${where} has more than ${limit} ${what}`);
   }
 
   find(name: string): Variable | undefined {
-    for (let at = this.levels.length - 1; at >= 0; at--) {
-      const { variables } = this.levels[at];
-      for (let i = variables.length - 1; i >= 0; i--) {
-        if (variables[i].name !== name) continue;
-        variables[i].isUsed = true;
-        if (at < this.levels.length - 1) this.capture(variables[i], at);
-        return variables[i];
-      }
-    }
-    this.current.usesGlobals = true;
-    return undefined;
+    const variable = this.byName.get(name);
+    if (variable === undefined) return undefined;
+    variable.isUsed = true;
+    if (variable.owner !== this.top.node) this.capture(variable, this.top.node);
+    return variable;
   }
 
-  private capture(variable: Variable, at: number): void {
+  /** Makes it an upvalue of a function, after those between that and its owner. */
+  private capture(variable: Variable, node: FunctionNode): void {
+    if (node.parent !== variable.owner) this.capture(variable, node.parent!);
     variable.isCaptured = true;
-    for (let level = at + 1; level < this.levels.length; level++) {
-      const { node } = this.levels[level];
-      const { upvalues } = node;
-      upvalues.add(variable);
-      if (upvalues.size > MAX_UPVALUES) {
-        const where = node.line === 0 ? 'main function' : `function at line ${node.line}`;
-        throw this.fail(`${where} has more than ${MAX_UPVALUES} upvalues`);
-      }
-    }
+    if (node.upvalues.add(variable).size > MAX_UPVALUES)
+      throw this.limitError(MAX_UPVALUES, 'upvalues', node);
   }
 }

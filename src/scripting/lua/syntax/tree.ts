@@ -9,10 +9,14 @@ export interface Variable {
   /** Unique within the chunk. */
   readonly id: number;
   readonly owner: FunctionNode;
+  /** Its index among the variables of its function that are in scope. */
+  readonly register: number;
   /** Whether a nested function captures it as an upvalue. */
   isCaptured: boolean;
   /** Whether it is reassigned after its declaration. */
   isAssigned: boolean;
+  /** Whether a nested function does that. */
+  isAssignedAsUpvalue: boolean;
   /** Whether it is referenced at all. */
   isUsed: boolean;
   /** Whether it can only hold numbers: see generate/numbers.ts. */
@@ -28,11 +32,12 @@ export interface FunctionNode {
   readonly line: number;
   /** The line of its `end`; for the main chunk, the last line. */
   endLine: number;
+  /** The most variables that are in scope at one time. */
+  registers: number;
   isVararg: boolean;
   /** The implicit `arg` of a vararg function. It is nil if the function uses `...`. */
   arg: Variable | undefined;
   usesVararg: boolean;
-  usesGlobals: boolean;
   hasFunctions: boolean;
   hasLoops: boolean;
   body: Statement[];
@@ -45,8 +50,8 @@ export type Loaded = (
   | { readonly kind: 'string'; readonly value: string }
   | { readonly kind: 'local' | 'upvalue'; readonly variable: Variable }
 ) & {
-  /** The line of that instruction. */
-  line?: number;
+  /** The line of that instruction; 0 if there is none. */
+  line: number;
 };
 
 export type Expression =
@@ -75,6 +80,17 @@ export function isLoaded(e: Expression): e is Loaded {
     default:
       return false;
   }
+}
+
+/** Whether an expression may have any number of values. */
+export function isMulti(e: Expression | undefined): e is Call | (Expression & { kind: 'vararg' }) {
+  return e !== undefined && (e.kind === 'call' || e.kind === 'vararg');
+}
+
+/** Whether an expression is a local that a call may change. */
+export function isSharedLocal(e: Expression): boolean {
+  if (e.kind === 'paren') return isSharedLocal(e.inner);
+  return e.kind === 'local' && e.variable.isAssignedAsUpvalue;
 }
 
 export interface Global {

@@ -15,6 +15,11 @@ export const scriptingDirectives = {
       'Milliseconds after which a running script causes other clients to get BUSY errors. The ' +
       'script is not stopped.',
   }),
+  'lua-compile-at-once': yesNo('no', {
+    about: 'Compiles each script when it is loaded, instead of interpreting it until it is hot.',
+    immutable: true,
+    hidden: true,
+  }),
   'lua-enable-deprecated-api': yesNo('yes', {
     alsoRead: ['lua-enable-insecure-api'],
     about: 'Gives scripts getfenv, setfenv and newproxy.',

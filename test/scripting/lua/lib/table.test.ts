@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { LuaTable } from '../../../../src/scripting/lua/value.js';
 import { scriptRunner } from '../../../support/lua-script.js';
 
-const { run, pauses, lua } = scriptRunner();
+const { run, pauses, define } = scriptRunner();
 
 describe("Lua's tables", () => {
   it('support insert and remove', () => {
@@ -48,7 +48,7 @@ describe("Lua's tables", () => {
     fixed.setIndex(1, 'b');
     fixed.setIndex(2, 'a');
     fixed.isReadonly = true;
-    lua.globals.setString('fixed', fixed);
+    define('fixed', fixed);
     for (const call of [
       'insert(fixed, 1)',
       'insert(fixed, 1, 1)',
