@@ -26,7 +26,7 @@ import {
   SOURCE_MAP_OPTIONS,
   sourceMaps,
 } from './scripts/source-maps.mjs';
-import { ID, knownId, sealed, standIns } from './scripts/upgrade-plugins.mjs';
+import { ID, sealed, standIns } from './scripts/upgrade-plugins.mjs';
 
 const isPackage = (id) => !/^[.\0]/.test(id) && !isAbsolute(id);
 /** The folder and the name of the package that a bundled or embedded file belongs to. */
@@ -206,7 +206,7 @@ const entry = (name, source, fileOf = () => 'index.cjs') => ({
   input: { [name]: `build/${source}` },
   external: isPackage,
   platform: 'node',
-  plugins: [sourceMaps, fromCommonJs(fileOf), knownId, executable],
+  plugins: [sourceMaps, fromCommonJs(fileOf), executable],
   output: { ...SOURCE_MAP_OPTIONS, dir: 'dist', format: 'esm', cleanDir: false, comments: false },
 });
 
@@ -244,7 +244,7 @@ export default defineConfig([
   // This step empties dist.
   server,
   client,
-  apart('preload', { preload: 'build/cli/preload.js' }, [knownId]),
+  apart('preload', { preload: 'build/cli/preload.js' }),
   entry('main', 'main.js', (path) => MAIN_IMPORTS[path]),
   entry('index', 'index.js'),
   unmapped(entry('vitest', 'runners/vitest.js', () => 'runners.cjs')),

@@ -142,6 +142,8 @@ export function ownRegistry(inputs) {
           (call, name) => `$load.builtin(${name}, () => ${call})`,
         );
         if (!chunk.code.startsWith('"use strict";\n')) this.error(`Not strict: ${chunk.fileName}`);
+        if (!chunk.fileName.startsWith('embedded-') && /\bimport\(["'`]/.test(chunk.code))
+          this.error(`Cached code can't import(): ${chunk.fileName}`);
         // The first line has no mappings. The parentheses make V8 compile the function in one pass.
         chunk.code = chunk.code
           .replace('\n', ' module.exports = (function (module, exports, $load) {\n')
@@ -159,7 +161,8 @@ export function ownRegistry(inputs) {
         ];
         emit(`${chunk.name}.cjs`, lines.join('\n'));
       }
-      emit(LOADER, readFileSync(new URL('chunk-loader.cjs', import.meta.url), 'utf8'));
+      for (const name of ['chunk-loader', 'code-cache'])
+        emit(`${name}-${ID}.cjs`, readFileSync(new URL(`${name}.cjs`, import.meta.url), 'utf8'));
     },
   };
 }

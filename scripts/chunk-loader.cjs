@@ -50,10 +50,34 @@ loadChunk.builtin = (name, read) => {
   return modules.get(name).exports;
 };
 
+loadChunk.codeCache = archive && openCache();
+
+function openCache() {
+  try {
+    const node = {
+      crypto: loadChunk.builtin('node:crypto', () => require('node:crypto')),
+      fs: loadChunk.builtin('node:fs', () => require('node:fs')),
+      module: loadChunk.builtin('node:module', () => require('node:module')),
+      path: loadChunk.builtin('node:path', () => require('node:path')),
+      vm: loadChunk.builtin('node:vm', () => require('node:vm')),
+    };
+    return require('./code-cache-BUILD_ID.cjs').openCodeCache(
+      node,
+      __dirname,
+      'server-BUILD_ID.cjs',
+    );
+  } catch {
+    // A restricted host may lack one of these.
+    return undefined;
+  }
+}
+
 function functionOf(name, read) {
   let cause;
   try {
-    const chunk = read();
+    // An embedded file is one string, which needs no compiling.
+    const cache = name.startsWith('embedded-') ? undefined : loadChunk.codeCache;
+    const chunk = cache ? cache.load(name) : read();
     if (typeof chunk === 'function') return chunk;
   } catch (error) {
     cause = error;

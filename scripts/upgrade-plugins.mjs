@@ -37,14 +37,6 @@ export const sealed = {
   },
 };
 
-/** Fills in the ID in a bundle that is built after the server's. */
-export const knownId = {
-  name: 'known-id',
-  generateBundle(_options, bundle) {
-    for (const chunk of chunksOf(bundle)) chunk.code = withId(chunk.code);
-  },
-};
-
 /** A line of JSON with the start and end of each chunk, and then their code, which is ASCII. */
 function archiveOf(chunks) {
   const ranges = {};

@@ -19,7 +19,7 @@ const STOP_TIMEOUT_MS = 20_000;
 /** Time for a server to finish the background work that follows its startup or first requests. */
 export const SETTLE_MS = 2000;
 /** Enough requests to trigger respd's JIT warm-up. */
-const FIRST_REQUESTS = 2000;
+const FIRST_REQUESTS = 50_000;
 const POLL_MS = 5;
 const MAX_KEPT_OUTPUT_CHARS = 16 * 1024;
 const MAIN_FILE = fileURLToPath(new URL('../../dist/main.js', import.meta.url));

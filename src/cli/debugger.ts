@@ -8,6 +8,8 @@
  * accident.
  */
 
+import type Inspector from 'node:inspector';
+import { createRequire } from 'node:module';
 import { URL } from 'node:url';
 import { isDebuggerRequested } from '../platform/runtime.js';
 import { setImmediate } from '../platform/timers.js';
@@ -33,7 +35,7 @@ export async function checkDebugger(): Promise<string[]> {
   if (!process.features.inspector) return lines;
   // After the signal, Node.js opens the inspector within one turn of the event loop.
   await new Promise((resolve) => setImmediate(resolve));
-  const inspector = await import('node:inspector');
+  const inspector: typeof Inspector = createRequire(import.meta.url)('node:inspector');
   const url = inspector.url();
   if (url === undefined) return lines;
   if (!isDebuggerRequested()) {

@@ -1,9 +1,7 @@
-/** Runs before the server is imported, to load it from the code cache. */
+/** Runs before the server is imported, so that the code cache fits. */
 import { setFlagsFromString } from 'node:v8';
-import { preloadServer } from '../platform/code-cache.js';
 import { IS_NODE } from '../platform/runtime.js';
 
 // V8 accepts cached code only under the flags that it was made with. This flag has already taken
 // effect, so it can be reset.
 if (IS_NODE) setFlagsFromString('--max-old-space-size=0');
-preloadServer();

@@ -30,8 +30,11 @@ import { silentLog } from '../server/log/silent-log.js';
 const PIPELINES = 300;
 const DEPTH = 64;
 /** The warm-up starts when the server has run this many commands, or holds this much data. */
-export const USED_COMMANDS = 1000;
+export const USED_COMMANDS = 50_000;
 const USED_BYTES = 1024 * 1024;
+/** Fewer commands suffice once it has outlived most test runs. */
+export const OLD_COMMANDS = 1000;
+export const OLD_MS = 60_000;
 /** It first watches the server for this many cron runs, and is skipped above this share of busy time. */
 const WATCHED_RUNS = 5;
 const BUSY_SHARE = 0.25;
@@ -68,8 +71,9 @@ const NOWHERE: WorkerLauncher = {
   stop() {},
 };
 
-/** Starts when the server is in real use, and resolves when the warm-up is over. */
-export function warmUp({ clock, commands, config, cron, keyspace, stats }: Server): Promise<void> {
+/** Calls `onUsed` and starts when the server is in real use. Resolves when the warm-up is over. */
+export function warmUp(server: Server, onUsed: () => void): Promise<void> {
+  const { clock, commands, config, cron, keyspace, startedMs, stats } = server;
   let runs = 0;
   let fromUs = 0;
   let busyFromUs = 0;
@@ -80,12 +84,15 @@ export function warmUp({ clock, commands, config, cron, keyspace, stats }: Serve
       calls += command.calls;
     return calls;
   };
-  const isUsed = () =>
-    stats.commandsProcessed - clusterCalls() >= USED_COMMANDS || keyspace.usedBytes >= USED_BYTES;
+  const isUsed = () => {
+    const needed = clock.monotonicNow() - startedMs < OLD_MS ? USED_COMMANDS : OLD_COMMANDS;
+    return stats.commandsProcessed - clusterCalls() >= needed || keyspace.usedBytes >= USED_BYTES;
+  };
   return new Promise((done) => {
     cron.every(0, () => {
       if (runs === 0) {
         if (!isUsed()) return;
+        onUsed();
         fromUs = clock.micros();
         busyFromUs = stats.turnMicros;
       }

@@ -7,6 +7,7 @@ import { resolve } from 'node:path';
 import { commandsOf } from '../app/mode.js';
 import { Server } from '../app/server.js';
 import type { ServerOptions } from '../app/server-options.js';
+import { saveCodeCache } from '../platform/code-cache.js';
 import { userLineRules } from '../server/acl/user-lines.js';
 import { Config } from '../server/config/config.js';
 import { toLatin1 } from '../server/config/config-text.js';
@@ -69,7 +70,11 @@ export async function boot(
   const { hasFiles = true, isSentinel, keepsProcess = true, log } = options;
   config.onChange(['loglevel'], (now) => void log.setLevel(now.loglevel));
   config.onChange(['log-format'], (now) => void log.setFormat(now['log-format']));
-  const server = new Server({ ...options, config, freePorts });
+  const onStopped = (exitCode: number) => {
+    saveCodeCache();
+    options.onStopped?.(exitCode);
+  };
+  const server = new Server({ ...options, config, freePorts, onStopped });
   const web = new HttpPort(server, keepsProcess);
   for (const { from, to } of renames) server.commands.rename(toLatin1(from), toLatin1(to));
   if (hasFiles) server.sentinel?.configure(sentinel);

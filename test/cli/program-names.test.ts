@@ -62,5 +62,5 @@ test.each([
   const { stdout, stderr } = await promisify(execFile)(process.execPath, command);
   expect(stdout).toBe('PONG\n');
   expect(stderr).toContain('client');
-  expect(stderr).not.toMatch(/server-\w+\.cjs/);
+  expect(stderr).not.toContain('chunk-loader');
 });

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { Server } from '../../src/app/server.js';
-import { USED_COMMANDS, warmUp } from '../../src/cli/warm-up.js';
+import { OLD_COMMANDS, OLD_MS, USED_COMMANDS, warmUp } from '../../src/cli/warm-up.js';
 import { nodeDisk } from '../../src/persistence/disk.js';
 import { RealClock } from '../../src/server/clock/clock.js';
 import { Config } from '../../src/server/config/config.js';
@@ -23,7 +23,8 @@ function start(busyShare: number) {
   );
   config.force('hz', 100);
   server.begin();
-  return { attach, folder, server, warmed: warmUp(server) };
+  const onUsed = vi.fn();
+  return { attach, folder, onUsed, server, warmed: warmUp(server, onUsed) };
 }
 
 test('a busy server skips the JIT warm-up', async () => {
@@ -31,6 +32,17 @@ test('a busy server skips the JIT warm-up', async () => {
   server.stats.commandsProcessed = USED_COMMANDS;
   await warmed;
   expect(attach).not.toHaveBeenCalled();
+});
+
+test('little traffic counts as real use only on an old server', async () => {
+  const { onUsed, server, warmed } = start(1);
+  server.stats.commandsProcessed = OLD_COMMANDS;
+  const now = vi.spyOn(server.clock, 'monotonicNow').mockReturnValue(server.startedMs);
+  await expect.poll(() => server.cron.runs).toBeGreaterThan(2);
+  expect(onUsed).not.toHaveBeenCalled();
+  now.mockReturnValue(server.startedMs + OLD_MS + 1);
+  await warmed;
+  expect(onUsed).toHaveBeenCalledOnce();
 });
 
 test('the JIT warm-up starts only after real traffic, and writes nothing to the data directory', async () => {

@@ -35,6 +35,7 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'http-token': 'commands by HTTP, for serverless code',
   'http-token-user': 'the rights of that token',
   'redis-version': 'clients choose their commands by the version',
+  'lua-compile-at-once': 'tests run scripts in both tiers',
   emulate: 'tests must not use what production lacks',
   'availability-zone': 'of Valkey 8',
   'hit-ratio-estimation': 'sizing a cache: Redis reports only the hits at its current size',

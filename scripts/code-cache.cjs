@@ -1,0 +1,146 @@
+'use strict';
+/**
+ * V8 bytecode for the chunks. Compiling is a third of a server's startup, and a quarter of its first
+ * requests. The build copies this file to dist, for chunk-loader.cjs.
+ *
+ *     CHUNK.cache    key (8 bytes) | recordings (1) | SHA-1 of source and bytecode (20) | bytecode
+ *
+ * The key stands for this format, the Node.js version and V8's flags. The checksum is needed because
+ * V8 checks little more than the source's length, and may crash on damaged bytecode.
+ *
+ * The build records the functions that common requests run (cache-code.mjs). A process with another key
+ * records what it has run itself, when its first server stops. Those files stay inside the package,
+ * because write access to them allows running code in the server.
+ */
+const FORMAT = 2;
+const HEAD = '(function (module, require, __filename, __dirname) {';
+const KEY_END = 8;
+const HEADER_END = 29;
+/** Where V8's own header has the hash of its flags. */
+const FLAGS_START = 12;
+const FLAGS_END = 16;
+/** The first process may have run very little, so this many add to a cache. */
+const RECORDINGS = 3;
+/** The number of builds and keys whose recordings are kept. */
+const MAX_FOLDERS = 4;
+
+class CodeCache {
+  /**
+   * @param node the modules fs, crypto, module, path and vm of Node.js
+   * @param mainChunk the name of a chunk that the build always records. It contains the build's ID.
+   */
+  constructor(node, folder, mainChunk) {
+    this.node = node;
+    this.folder = folder;
+    this.mainFile = node.path.join(folder, mainChunk);
+    const { arch, platform, versions } = process;
+    const runtime = `${FORMAT} ${versions.node} ${versions.v8} ${platform} ${arch}`;
+    this.key = this.digest(runtime, this.flagsHash()).subarray(0, KEY_END);
+    const own = `../node_modules/.cache/respd/${mainChunk}-${this.key.toString('hex')}`;
+    this.cacheFolder = this.fitsBuild() ? folder : node.path.join(folder, own);
+    /** The chunks that `save` will record, by name. */
+    this.unsaved = new Map();
+  }
+
+  /** @returns the chunk's function */
+  load(name) {
+    const { fs, module, path, vm } = this.node;
+    const file = path.join(this.folder, name);
+    const source = fs.readFileSync(file);
+    const { bytecode, recordings = 0 } = this.read(name, source) ?? {};
+    // V8 refuses bytecode once any flag has changed, as the program does after it has started. But it keeps
+    // running what it compiled before that, and the key shows that this is such bytecode.
+    bytecode?.set(this.flagsHash(), FLAGS_START);
+    // Concatenated as bytes. As strings, the source would be in memory twice.
+    const code = Buffer.concat([Buffer.from(HEAD), source, Buffer.from('\n})')]).toString('latin1');
+    // The cache stores the script's name, so a path would put the build's directory into stack traces.
+    const script = new vm.Script(code, { filename: name, cachedData: bytecode });
+    if (this.cacheFolder !== this.folder && recordings < RECORDINGS)
+      this.unsaved.set(name, { script, code, recordings });
+    const chunk = {};
+    script.runInThisContext()(chunk, module.createRequire(file), file, this.folder);
+    return chunk.exports;
+  }
+
+  /** Records the chunks that have been loaded, with every function that has run. It never throws. */
+  save(folder = this.cacheFolder) {
+    const { crypto, fs, path } = this.node;
+    // A package that has been deleted or upgraded must not come back.
+    if (this.unsaved.size === 0 || !attempt(() => fs.existsSync(this.mainFile))) return;
+    const temporary = path.join(folder, `${crypto.randomUUID()}.tmp`);
+    try {
+      if (fs.mkdirSync(folder, { recursive: true })) this.prune();
+      for (const [name, { script, code, recordings }] of this.unsaved) {
+        const bytecode = script.createCachedData();
+        const digest = this.digest(code.slice(HEAD.length, -3), bytecode);
+        fs.writeFileSync(
+          temporary,
+          Buffer.concat([this.key, Buffer.of(recordings + 1), digest, bytecode]),
+        );
+        fs.renameSync(temporary, path.join(folder, `${name}.cache`));
+      }
+    } catch {
+      // The package is read-only or the disk is full. The next process compiles again.
+      attempt(() => fs.unlinkSync(temporary));
+    }
+    this.unsaved.clear();
+  }
+
+  prune() {
+    const { fs, path } = this.node;
+    const parent = path.dirname(this.cacheFolder);
+    const folders = fs.readdirSync(parent).map((name) => path.join(parent, name));
+    folders.sort((a, b) => fs.statSync(b).mtimeMs - fs.statSync(a).mtimeMs);
+    for (const old of folders.slice(MAX_FOLDERS)) fs.rmSync(old, { recursive: true, force: true });
+  }
+
+  read(name, source) {
+    const { fs, path } = this.node;
+    const file = path.join(this.cacheFolder, `${name}.cache`);
+    const cache = fs.existsSync(file) ? attempt(() => fs.readFileSync(file)) : undefined;
+    if (!cache?.subarray(0, KEY_END).equals(this.key)) return undefined;
+    const bytecode = cache.subarray(HEADER_END);
+    const isIntact = this.digest(source, bytecode).equals(cache.subarray(KEY_END + 1, HEADER_END));
+    return isIntact ? { bytecode, recordings: cache[KEY_END] } : undefined;
+  }
+
+  /** Whether the build's cache fits this process. */
+  fitsBuild() {
+    const { fs } = this.node;
+    const key = Buffer.alloc(KEY_END);
+    attempt(() => {
+      const descriptor = fs.openSync(`${this.mainFile}.cache`);
+      attempt(() => fs.readSync(descriptor, key));
+      fs.closeSync(descriptor);
+    });
+    return key.equals(this.key);
+  }
+
+  flagsHash() {
+    return new this.node.vm.Script('').createCachedData().subarray(FLAGS_START, FLAGS_END);
+  }
+
+  digest(first, second) {
+    return this.node.crypto.createHash('sha1').update(first).update(second).digest();
+  }
+}
+
+function attempt(action) {
+  try {
+    return action();
+  } catch {
+    return undefined;
+  }
+}
+
+/** @returns undefined where the host must load the chunks itself */
+function openCodeCache(node, folder, mainChunk) {
+  const { env, execArgv, sourceMapsEnabled, versions } = process;
+  // Node.js and debuggers find a source map only for a file that Node.js has loaded itself.
+  const needsMaps = sourceMapsEnabled || `${execArgv} ${env.NODE_OPTIONS}`.includes('--inspect');
+  if (needsMaps || 'bun' in versions || 'deno' in versions) return undefined;
+  const isSandbox = node.vm.runInThisContext('Object') !== Object;
+  return isSandbox ? undefined : new CodeCache(node, folder, mainChunk);
+}
+
+module.exports = { openCodeCache };
