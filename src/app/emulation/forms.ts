@@ -183,7 +183,7 @@ export const FORMS: readonly Form[] = [
   },
   fieldType({ since: '6.2', onlyIn: 'redis' }, 'GEO'),
   fieldType({ since: '7.2', onlyIn: 'redis' }, 'GEOSHAPE'),
-  fieldType(inValkey('9.1'), 'TEXT'),
+  fieldType(inValkey('9.0'), 'TEXT'),
 ];
 
 /** A type that valkey-search lacks. The options of Redis's modules are not emulated. */

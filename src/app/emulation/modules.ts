@@ -1,7 +1,7 @@
 /**
  * The modules of the emulated server. Redis 8 numbers its modules like itself. An earlier Redis is
  * taken to have those of Redis Stack of its series. Valkey's modules are separate projects with
- * fewer commands, in the releases that the valkey-bundle image has.
+ * fewer commands.
  */
 import { isAtLeast } from '../../platform/version.js';
 import type { Command } from '../../server/api/command-table.js';
@@ -42,7 +42,7 @@ const OPTIONAL: Readonly<Record<string, OptionalModule | undefined>> = {
         commands: /^ft\.(create|dropindex|info|_list|search)$/,
       },
       {
-        since: '9.1',
+        since: '9.0',
         name: 'search',
         version: 0x01_02_00,
         commands: /^ft\.(create|dropindex|info|_list|search|aggregate)$/,

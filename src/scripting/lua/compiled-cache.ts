@@ -2,14 +2,21 @@
  * A cache of chunks compiled by loadstring. Scripts recompile them on every run, often in a loop,
  * and compiling takes about 10,000 times as long as a lookup here.
  */
+import { CappedCache } from '../../platform/capped-cache.js';
 import type { Compiled } from './compile.js';
 
 const MAX_BYTES = 4 * 1024 * 1024;
 const MAX_SOURCE_LENGTH = 256 * 1024;
 
 export class CompiledCache {
-  private readonly bySource = new Map<string, Compiled>();
-  bytes = 0;
+  private readonly bySource = new CappedCache<string, Compiled>(
+    MAX_BYTES,
+    (source, { bytes, name }) => source.length + name.length + bytes,
+  );
+
+  get bytes(): number {
+    return this.bySource.weight;
+  }
 
   find(source: string, name: string, isFramed: boolean): Compiled | undefined {
     const found = this.bySource.get(source);
@@ -17,16 +24,10 @@ export class CompiledCache {
   }
 
   add(source: string, compiled: Compiled): void {
-    if (source.length > MAX_SOURCE_LENGTH) return;
-    const bytes = source.length + compiled.name.length + compiled.bytes;
-    // A chunk above the limit stays until the next one is added.
-    if (this.bytes + bytes > MAX_BYTES) this.clear();
-    this.bytes += bytes;
-    this.bySource.set(source, compiled);
+    if (source.length <= MAX_SOURCE_LENGTH) this.bySource.offer(source, compiled);
   }
 
   clear(): void {
     this.bySource.clear();
-    this.bytes = 0;
   }
 }

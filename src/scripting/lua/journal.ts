@@ -65,7 +65,7 @@ export class Journal {
     );
   }
 
-  /** Counts a line for the log. @returns whether it has been logged before */
+  /** Counts a line for the server log. @returns whether it has been logged before */
   isLogged(): boolean {
     if (this.next >= 0) return this.lines-- > 0;
     this.lines++;

@@ -16,6 +16,7 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { CappedCache } from '../../platform/capped-cache.js';
 import { errorCode } from '../../resp/reply-error.js';
 import { ReplyWriter } from '../../resp/reply-writer.js';
 import { LogLevel, type ScriptHost } from '../../scripting/engine.js';
@@ -96,7 +97,7 @@ export class ScriptCalls implements ScriptHost {
   /** End of the current time slice, in monotonic microseconds; 0 until the first check. */
   sliceEndUs = DOUBLE_FIELD;
   /** Commands by name as scripts spell them. The names are constants, so V8 caches their hashes. */
-  private readonly known = new Map<string, RegisteredCommand>();
+  private readonly known = new CappedCache<string, RegisteredCommand>(KNOWN_NAMES);
 
   constructor(private readonly parts: ScriptCallsParts) {
     this.out = new ReplyWriter((code) => parts.stats.countError(code));
@@ -203,8 +204,7 @@ export class ScriptCalls implements ScriptHost {
     if (command === undefined) {
       command = commands.find(args.buf, args.offs[0]!, args.lens[0]!);
       if (command === undefined) return undefined;
-      if (this.known.size >= KNOWN_NAMES) this.known.clear();
-      this.known.set(ownString(name), command);
+      this.known.offer(ownString(name), command);
     }
     if (command.subcommands === undefined || args.count < 2) return command;
     return commands.findSubcommand(command, args.buf, args.offs[1]!, args.lens[1]!);

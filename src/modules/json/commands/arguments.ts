@@ -1,7 +1,9 @@
 /** Reads the documents, paths and JSON values that a command's arguments name. */
+
 import { isUtf8 } from 'node:buffer';
 import { valueAt } from '../../../commands/declare/lookup.js';
 import { sameBytes } from '../../../datastructs/memory/move-bytes.js';
+import { CappedCache } from '../../../platform/capped-cache.js';
 import type { Args } from '../../../resp/args.js';
 import { wrongArity } from '../../../resp/errors.js';
 import type { Call } from '../../../server/api/call.js';
@@ -18,7 +20,7 @@ const MAX_KEPT_BYTES = 256;
 /**
  * A cache of compiled paths, keyed by the hash of their text. All servers in the process share it.
  */
-const KEPT = new Map<number, { text: Uint8Array; path: JsonPath }>();
+const KEPT = new CappedCache<number, { text: Uint8Array; path: JsonPath }>(MAX_KEPT_PATHS);
 
 export function documentAt(call: Call, e: number): JsonDocument | undefined {
   return valueAt(call, e, JsonDocument, NOT_JSON);
@@ -34,8 +36,7 @@ export function anyPathAt(args: Args, i: number): JsonPath {
   const kept = KEPT.get(hash);
   if (kept?.text.length === len && sameBytes(kept.text, 0, args.buf, off, len)) return kept.path;
   const path = compile(args.view(i));
-  if (KEPT.size === MAX_KEPT_PATHS) KEPT.clear();
-  KEPT.set(hash, { text: new Uint8Array(args.view(i)), path });
+  KEPT.offer(hash, { text: new Uint8Array(args.view(i)), path });
   return path;
 }
 

@@ -2,8 +2,10 @@
  * Regular expressions in filters. RE2 runs in linear time, but a match cannot be interrupted. So
  * there are limits on the size of a pattern, and on that size times the length of the string.
  */
+
 import type { RE2JS } from 're2js';
 import type { Work } from '../../../datastructs/work.js';
+import { CappedCache } from '../../../platform/capped-cache.js';
 import { onDemand } from '../../../platform/on-demand.js';
 import { regexSize } from '../../../text/regex-size.js';
 import { STRING } from '../value/item.js';
@@ -22,7 +24,7 @@ const COMPILE_STEPS = 20;
 const MAX_KEPT = 16;
 
 /** The compiled patterns of each running command. Null marks an invalid pattern. */
-const COMPILED = new WeakMap<Budget, Map<string, RE2JS | null>>();
+const COMPILED = new WeakMap<Budget, CappedCache<string, RE2JS | null>>();
 
 /** A value that is not a string, or an invalid pattern, does not match. */
 export function* matchesPattern(
@@ -46,16 +48,14 @@ export function* matchesPattern(
 }
 
 function compiled(source: string, budget: Budget): RE2JS | null {
-  const kept = COMPILED.get(budget) ?? new Map<string, RE2JS | null>();
-  let regex = kept.get(source);
+  const kept = COMPILED.get(budget) ?? new CappedCache<string, RE2JS | null>(MAX_KEPT);
+  const regex = kept.get(source);
   if (regex !== undefined) return regex;
   const size = regexSize(source);
   checkSize(size);
   budget.spend(size * COMPILE_STEPS);
-  regex = onDemand(compileRegex)(source);
-  if (kept.size === MAX_KEPT) kept.clear();
-  COMPILED.set(budget, kept.set(source, regex));
-  return regex;
+  COMPILED.set(budget, kept);
+  return kept.offer(source, onDemand(compileRegex)(source));
 }
 
 function checkSize(size: number): void {

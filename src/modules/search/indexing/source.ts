@@ -6,6 +6,7 @@
 import type { Database } from '../../../keyspace/database.js';
 import { HashFields } from '../../../keyspace/hash/hash-fields.js';
 import { Kind, KindSet } from '../../../keyspace/kinds.js';
+import { CappedCache } from '../../../platform/capped-cache.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { ownString } from '../../../text/own-string.js';
 import { JsonDocument } from '../../json/document.js';
@@ -40,15 +41,13 @@ export function hasExpiredFields(db: Database, key: string, now: number): boolea
 
 /** Memoizes `make`, with a bounded cache. */
 function remembered<T>(make: (path: string) => T): (path: string) => T {
-  const known = new Map<string, T>();
+  const known = new CappedCache<string, { made: T }>(PATHS_KEPT);
   return (path) => {
-    if (known.size > PATHS_KEPT) known.clear();
     if (path.length > KEPT_PATH_LENGTH) return make(path);
-    if (!known.has(path)) {
-      const own = ownString(path);
-      known.set(own, make(own));
-    }
-    return known.get(path)!;
+    const kept = known.get(path);
+    if (kept !== undefined) return kept.made;
+    const own = ownString(path);
+    return known.offer(own, { made: make(own) }).made;
   };
 }
 

@@ -16,6 +16,7 @@
  * The behaviour follows section 5.4.1 of the Lua 5.1 reference manual, and lua5.1 itself where the
  * manual is silent.
  */
+import { CappedCache } from '../../../platform/capped-cache.js';
 import { ownString } from '../../../text/own-string.js';
 import { ANY_BYTE, addClass, byteSet } from './pattern-class.js';
 
@@ -289,7 +290,7 @@ const CACHED_LENGTH_LIMIT = 100;
 
 /** A cache of compiled patterns: scripts use a few patterns many times. */
 export class PatternCache {
-  private readonly patterns = new Map<string, Pattern>();
+  private readonly patterns = new CappedCache<string, Pattern>(CACHE_LIMIT);
 
   get(text: string): Pattern {
     return this.patterns.get(text) ?? this.compile(text);
@@ -298,9 +299,6 @@ export class PatternCache {
   private compile(text: string): Pattern {
     if (text.length > CACHED_LENGTH_LIMIT) return new Pattern(text);
     const own = ownString(text);
-    const pattern = new Pattern(own);
-    if (this.patterns.size >= CACHE_LIMIT) this.patterns.clear();
-    this.patterns.set(own, pattern);
-    return pattern;
+    return this.patterns.offer(own, new Pattern(own));
   }
 }

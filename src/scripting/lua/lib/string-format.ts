@@ -4,6 +4,7 @@
  * PUC Lua validates a conversion specification only when it reaches it and has found its argument.
  * A parse error is therefore stored in its item and raised at that point.
  */
+import { CappedCache } from '../../../platform/capped-cache.js';
 import { ownString } from '../../../text/own-string.js';
 import type { LuaRuntime } from '../runtime.js';
 import type { LuaFunction, LuaValue } from '../value.js';
@@ -44,14 +45,11 @@ const CACHE_LIMIT = 200;
 const CACHED_LENGTH_LIMIT = 200;
 
 export function formatFunction(lua: LuaRuntime): LuaFunction {
-  const formats = new Map<string, Format>();
+  const formats = new CappedCache<string, Format>(CACHE_LIMIT);
   const compiled = (text: string): Format => {
     if (text.length > CACHED_LENGTH_LIMIT) return parseFormat(text);
     const own = ownString(text);
-    const format = parseFormat(own);
-    if (formats.size >= CACHE_LIMIT) formats.clear();
-    formats.set(own, format);
-    return format;
+    return formats.offer(own, parseFormat(own));
   };
   return lua.plain('format', (...args: LuaValue[]) => {
     const text = checkString(lua, args[0], 1, args.length);
