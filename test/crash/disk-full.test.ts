@@ -87,7 +87,10 @@ describe.skipIf(!LIMITED || lacks(programInPath('prlimit')))('a server that cann
   it('an AOF write on a full disk causes MISCONF errors until there is space again', async () => {
     const dir = opened.folder();
     const aof = ['--appendonly', 'yes', '--save', '', '--appendfsync', 'everysec'];
-    const [client, server] = await opened.process(ServerProcess.limited(LIMIT, dir, ...aof));
+    // With compression, a rewrite would fit and end the error early.
+    const [client, server] = await opened.process(
+      ServerProcess.limited(LIMIT, dir, ...aof, ...NO_COMPRESSION),
+    );
     let acknowledged = 0;
     let answer = '';
     for (; acknowledged < 100; acknowledged++) {
@@ -102,7 +105,7 @@ describe.skipIf(!LIMITED || lacks(programInPath('prlimit')))('a server that cann
     expect(server.output).toMatch(/(Short write|Error writing) .*AOF file/);
     expect(await ask(client, 'GET big:0')).toBe(`"${VALUE}"`);
     execFileSync('prlimit', ['--pid', String(server.pid), '--fsize=unlimited']);
-    await server.logs(/AOF write error looks solved/);
+    await server.logs(/AOF health is 'ok' again/);
     expect(await ask(client, 'SET room again')).toBe('+OK');
     expect(await info(client)).toContain('aof_last_write_status:ok');
     await server.kill();

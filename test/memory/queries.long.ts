@@ -78,8 +78,9 @@ describe('the query budget', () => {
 
   test.each([
     {
-      count: 4000,
-      fill: ARRAY_VALUES,
+      // These indexes are bigints, so the matches outgrow the heap long before the array does.
+      count: 1000,
+      fill: ARRAY_VALUES.replace('i * 1000', "'90000000000' .. (10000 + i) .. '000'"),
       query: 'ARGREP a - + MATCH v',
       limit: ' LIMIT 5',
     },

@@ -155,8 +155,11 @@ describe('RESP requests', () => {
     expect(outcome.knownAt).toEqual(requests.map(([, r]) => (at += encode(r).length)));
   });
 
-  it('accept any two bytes in place of the CRLF after an argument', () => {
-    expect(whole('*2\r\n$3\r\nGETxx$1\r\nkyy').requests).toEqual([['GET', 'k']]);
+  it('reject other bytes in place of the CRLF after an argument', () => {
+    expect(whole('*2\r\n$3\r\nGETxx$1\r\nkyy')).toMatchObject({
+      requests: [],
+      error: expect.stringContaining('invalid CRLF'),
+    });
   });
 
   it('accept any byte in place of the LF after a length', () => {
@@ -198,10 +201,10 @@ describe('RESP requests', () => {
     reader.parse(stream, 0, stream.length, true);
     expect(reader.needed).toBe(stream.length - 3 + 1002);
     expect(reader.neededBytes).toBe(reader.needed);
-    // After an incomplete argument, parsing resumes at the next line's first byte.
+    // Parsing resumes at the end of an incomplete argument, to check its CRLF.
     const middle = bytes('*3\r\n$3\r\nSET\r\n$1000\r\n');
     reader.parse(middle, 0, middle.length, true);
-    expect(reader.needed).toBe(middle.length + 1002 + 1);
+    expect(reader.needed).toBe(middle.length + 1002);
     expect(reader.neededBytes).toBeGreaterThan(middle.length + 1002);
   });
 });

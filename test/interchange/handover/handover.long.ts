@@ -101,7 +101,7 @@ async function expectFilesLoad(from: TcpProcess, kind: Kind, replicated: Facts):
   }
 }
 
-it('the compatibility table says "Tested" for these servers and Redis 7.0 only', () => {
+it('the compatibility table says "Tested" for these servers and Redis 7 only', () => {
   const page = readFileSync(new URL('../../../docs/compatibility.md', import.meta.url), 'utf8');
   const [header, , ...rows] = /^\| Other server[\s\S]*?\n\n/m.exec(page)![0].trim().split('\n');
   const testedIn = (column: string) => {
@@ -109,14 +109,10 @@ it('the compatibility table says "Tested" for these servers and Redis 7.0 only',
     const tested = rows.filter((row) => row.split(' | ')[at].startsWith('Tested'));
     return tested.map((row) => row.slice(2).split(' | ')[0]);
   };
-  for (const column of [
-    'It reads',
-    'respd as its replica',
-    'respd as its master',
-    'Same cluster',
-  ]) {
-    expect(testedIn(column)).toEqual(['Redis 7.0', 'Redis 8.8', 'Valkey 9.1']);
-  }
+  // Redis 7.2 is a peer of ../generated.
+  for (const column of ['It reads', 'respd as its replica', 'respd as its master'])
+    expect(testedIn(column)).toEqual(['Redis 7.0', 'Redis 7.2', 'Redis 8.8', 'Valkey 9.1']);
+  expect(testedIn('Same cluster')).toEqual(['Redis 7.0', 'Redis 8.8', 'Valkey 9.1']);
   expect(testedIn('Same Sentinel set')).toEqual(['Redis 7.0']);
 });
 
