@@ -140,15 +140,19 @@ async function runCommand(server, { args, prepare, replies = 1 }) {
   return (cpuTimeNs(server.pid) - before) / 1000 / REQUESTS;
 }
 
+export function loadBullMq() {
+  // The native addon of msgpackr, BullMQ's serializer, is not installed.
+  process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED = 'true';
+  return import('bullmq');
+}
+
 /**
  * @param {BenchServer} server
  * @param {number} wanted jobs, at least
  * @returns {Promise<number>} microseconds of CPU time per job
  */
 export async function runJobs({ pid, port }, wanted = JOBS) {
-  // The native addon of msgpackr, BullMQ's serializer, is not installed.
-  process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED = 'true';
-  const { Queue, Worker } = await import('bullmq');
+  const { Queue, Worker } = await loadBullMq();
   const connection = { host: '127.0.0.1', port };
   const queue = new Queue('mail', { connection, defaultJobOptions: { removeOnComplete: 1000 } });
   const worker = new Worker('mail', async () => 'sent', {

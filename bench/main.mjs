@@ -13,6 +13,7 @@ import { benchBitmaps } from './bitmaps.mjs';
 import { benchBloom } from './bloom.mjs';
 import { benchCluster } from './cluster.mjs';
 import { benchClusterSearch } from './cluster-search.mjs';
+import { benchCold } from './cold.mjs';
 import { benchCompression } from './compression.mjs';
 import { benchFailover } from './failover.mjs';
 import { benchFirstWrite } from './first-write.mjs';
@@ -82,6 +83,7 @@ import { benchWeb } from './web.mjs';
 const MODES = {
   spec: benchSpec,
   jobs: benchJobs,
+  cold: benchCold,
   json: benchJson,
   accesses: benchAccesses,
   'large-values': benchLargeValues,

@@ -12,6 +12,7 @@ const MB = 2 ** 20;
 
 /** The benchmarks that the page needs, besides CPU per request. `pauses` lowers the priority of all that follows it. */
 export const MANUAL_MODES = [
+  'cold',
   'memory',
   'members',
   'full-cache',
@@ -37,6 +38,7 @@ const PHASES = {
 const SECTIONS = {
   machine: ({ speed }) => measuredOn(speed.machine),
   cpu: cpuTable,
+  cold: ({ cold }) => cold.text,
   memory: memoryTable,
   'full-cache': fullCacheTable,
   pauses: pausesTable,
