@@ -12,14 +12,14 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { ask, drive, Template } from './wire.mjs';
+import { ask } from './wire.mjs';
 
 const START_TIMEOUT_MS = 180_000;
 const STOP_TIMEOUT_MS = 20_000;
 /** Time for a server to finish the background work that follows its startup or first requests. */
 export const SETTLE_MS = 2000;
-/** Enough requests to trigger respd's JIT warm-up. */
-const FIRST_REQUESTS = 50_000;
+/** Enough data to trigger respd's JIT warm-up. */
+const FIRST_BYTES = 1024 * 1024;
 const POLL_MS = 5;
 const MAX_KEPT_OUTPUT_CHARS = 16 * 1024;
 const MAIN_FILE = fileURLToPath(new URL('../../dist/main.js', import.meta.url));
@@ -148,9 +148,9 @@ export async function startServer(name, command, options = {}) {
  * @param {BenchServer} server
  */
 export async function bringIntoUse({ port }) {
-  const template = new Template(['PING']);
-  await drive({ port, connections: 1, depth: 100, total: FIRST_REQUESTS, template });
+  await ask(port, ['SETRANGE', 'warm-up', String(FIRST_BYTES), 'x']);
   await sleep(SETTLE_MS);
+  await ask(port, ['DEL', 'warm-up']);
 }
 
 /** @param {import('node:child_process').ChildProcess} child */

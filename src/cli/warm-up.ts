@@ -29,12 +29,13 @@ import { silentLog } from '../server/log/silent-log.js';
 /** The number of pipelines, and of requests in each. */
 const PIPELINES = 300;
 const DEPTH = 64;
-/** The warm-up starts when the server has run this many commands, or holds this much data. */
-export const USED_COMMANDS = 50_000;
+/** The warm-up starts when the server holds this much data. */
 const USED_BYTES = 1024 * 1024;
-/** Fewer commands suffice once it has outlived most test runs. */
-export const OLD_COMMANDS = 1000;
+/** Or when it has run this many commands, and has outlived most test runs. */
+export const USED_COMMANDS = 1000;
 export const OLD_MS = 60_000;
+/** A server that has run this many first has been warmed up by them. */
+export const WARM_COMMANDS = 30_000;
 /** It first watches the server for this many cron runs, and is skipped above this share of busy time. */
 const WATCHED_RUNS = 5;
 const BUSY_SHARE = 0.25;
@@ -84,10 +85,10 @@ export function warmUp(server: Server, onUsed: () => void): Promise<void> {
       calls += command.calls;
     return calls;
   };
-  const isUsed = () => {
-    const needed = clock.monotonicNow() - startedMs < OLD_MS ? USED_COMMANDS : OLD_COMMANDS;
-    return stats.commandsProcessed - clusterCalls() >= needed || keyspace.usedBytes >= USED_BYTES;
-  };
+  const hasRun = (count: number) => stats.commandsProcessed - clusterCalls() >= count;
+  const isUsed = () =>
+    keyspace.usedBytes >= USED_BYTES ||
+    hasRun(clock.monotonicNow() - startedMs < OLD_MS ? WARM_COMMANDS : USED_COMMANDS);
   return new Promise((done) => {
     cron.every(0, () => {
       if (runs === 0) {
@@ -97,7 +98,8 @@ export function warmUp(server: Server, onUsed: () => void): Promise<void> {
         busyFromUs = stats.turnMicros;
       }
       if (runs++ !== WATCHED_RUNS) return;
-      if (stats.turnMicros - busyFromUs > BUSY_SHARE * (clock.micros() - fromUs)) done();
+      const isBusy = stats.turnMicros - busyFromUs > BUSY_SHARE * (clock.micros() - fromUs);
+      if (isBusy || hasRun(WARM_COMMANDS)) done();
       else setImmediate(() => run(config.values.dir, done));
     });
   });

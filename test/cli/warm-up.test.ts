@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { Server } from '../../src/app/server.js';
-import { OLD_COMMANDS, OLD_MS, USED_COMMANDS, warmUp } from '../../src/cli/warm-up.js';
+import { OLD_MS, USED_COMMANDS, WARM_COMMANDS, warmUp } from '../../src/cli/warm-up.js';
 import { nodeDisk } from '../../src/persistence/disk.js';
 import { RealClock } from '../../src/server/clock/clock.js';
 import { Config } from '../../src/server/config/config.js';
@@ -11,7 +11,7 @@ import { Opened } from '../support/opened.js';
 
 const opened = new Opened();
 
-function start(busyShare: number) {
+function start(busyShare: number, ageMs = OLD_MS + 1) {
   const folder = opened.folder();
   const config = new Config({ workingDirectory: folder, directories: nodeFiles() });
   const server = new Server({ config, clock: new RealClock(), log: silentLog });
@@ -21,6 +21,7 @@ function start(busyShare: number) {
   vi.spyOn(server.stats, 'turnMicros', 'get').mockImplementation(
     () => busyShare * server.clock.micros(),
   );
+  vi.spyOn(server.clock, 'monotonicNow').mockReturnValue(server.startedMs + ageMs);
   config.force('hz', 100);
   server.begin();
   const onUsed = vi.fn();
@@ -34,15 +35,15 @@ test('a busy server skips the JIT warm-up', async () => {
   expect(attach).not.toHaveBeenCalled();
 });
 
-test('little traffic counts as real use only on an old server', async () => {
-  const { onUsed, server, warmed } = start(1);
-  server.stats.commandsProcessed = OLD_COMMANDS;
-  const now = vi.spyOn(server.clock, 'monotonicNow').mockReturnValue(server.startedMs);
+test('a young server is in real use only after so much traffic that it needs no warm-up', async () => {
+  const { attach, onUsed, server, warmed } = start(0, 0);
+  server.stats.commandsProcessed = WARM_COMMANDS - 1;
   await expect.poll(() => server.cron.runs).toBeGreaterThan(2);
   expect(onUsed).not.toHaveBeenCalled();
-  now.mockReturnValue(server.startedMs + OLD_MS + 1);
+  server.stats.commandsProcessed++;
   await warmed;
   expect(onUsed).toHaveBeenCalledOnce();
+  expect(attach).not.toHaveBeenCalled();
 });
 
 test('the JIT warm-up starts only after real traffic, and writes nothing to the data directory', async () => {

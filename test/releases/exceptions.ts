@@ -9,7 +9,9 @@ const SPY = 'It spies on an internal class, of which the package has its own cop
 const OUTSIDE_CLIENT =
   'Its worker is no process of the command. That any client delayed the end was a bug of 0.6.0.';
 
-const SPYING = {
+const OF_BOTH = {
+  'cli/crash.test.ts: an error from a system call, or with only Node.js frames, is a system error':
+    'A corrected result: an uncaught file error has left an operation half done, and must end the server.',
   'web/values.test.ts: reading browses a large JSON document without serializing it': SPY,
   'web/values.test.ts: editing keeps the TTL of a binary hash field, and detects a concurrent write':
     SPY,
@@ -21,7 +23,7 @@ const SPYING = {
 
 export const EXCEPTIONS: Record<string, Record<string, string>> = {
   '0.5.0': {
-    ...SPYING,
+    ...OF_BOTH,
     'cli/insistence.test.ts': INTERNAL,
     'cli/run-options.test.ts': INTERNAL,
     'cli/sentinel-start.test.ts: a Sentinel ignores appendonly and io-threads, with a warning':
@@ -47,7 +49,7 @@ export const EXCEPTIONS: Record<string, Record<string, string>> = {
       'It expects BZMPOP to come first in the help, where the new BZMOVE is.',
   },
   '0.6.0': {
-    ...SPYING,
+    ...OF_BOTH,
     'cli/run.test.ts: a worker is served after Ctrl-C: []': OUTSIDE_CLIENT,
     'cli/run.test.ts: a worker is served after Ctrl-C: ["--dir","d"]': OUTSIDE_CLIENT,
     'cli/run-options.test.ts: a file for production gives what can apply, and a warning for the rest':
