@@ -35,7 +35,7 @@ const USED_BYTES = 1024 * 1024;
 export const USED_COMMANDS = 1000;
 export const OLD_MS = 60_000;
 /** A server that has run this many first has been warmed up by them. */
-export const WARM_COMMANDS = 30_000;
+export const AMPLE_COMMANDS = 30_000;
 /** It first watches the server for this many cron runs, and is skipped above this share of busy time. */
 const WATCHED_RUNS = 5;
 const BUSY_SHARE = 0.25;
@@ -88,7 +88,7 @@ export function warmUp(server: Server, onUsed: () => void): Promise<void> {
   const hasRun = (count: number) => stats.commandsProcessed - clusterCalls() >= count;
   const isUsed = () =>
     keyspace.usedBytes >= USED_BYTES ||
-    hasRun(clock.monotonicNow() - startedMs < OLD_MS ? WARM_COMMANDS : USED_COMMANDS);
+    hasRun(clock.monotonicNow() - startedMs < OLD_MS ? AMPLE_COMMANDS : USED_COMMANDS);
   return new Promise((done) => {
     cron.every(0, () => {
       if (runs === 0) {
@@ -99,7 +99,7 @@ export function warmUp(server: Server, onUsed: () => void): Promise<void> {
       }
       if (runs++ !== WATCHED_RUNS) return;
       const isBusy = stats.turnMicros - busyFromUs > BUSY_SHARE * (clock.micros() - fromUs);
-      if (isBusy || hasRun(WARM_COMMANDS)) done();
+      if (isBusy || hasRun(AMPLE_COMMANDS)) done();
       else setImmediate(() => run(config.values.dir, done));
     });
   });

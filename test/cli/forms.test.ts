@@ -56,6 +56,7 @@ const VALUES = {
   'maxmemory-clients': '10%',
   'oom-score-adj-values': '1 2 3',
   'redis-version': '8.8.0',
+  emulate: 'redis 8.8.0 json',
   replicaof: 'no one',
   requirepass: 'a "b" #é',
   save: '900 1 30 5',

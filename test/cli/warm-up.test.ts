@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { Server } from '../../src/app/server.js';
-import { OLD_MS, USED_COMMANDS, WARM_COMMANDS, warmUp } from '../../src/cli/warm-up.js';
+import { AMPLE_COMMANDS, OLD_MS, USED_COMMANDS, warmUp } from '../../src/cli/warm-up.js';
 import { nodeDisk } from '../../src/persistence/disk.js';
 import { RealClock } from '../../src/server/clock/clock.js';
 import { Config } from '../../src/server/config/config.js';
@@ -37,7 +37,7 @@ test('a busy server skips the JIT warm-up', async () => {
 
 test('a young server is in real use only after so much traffic that it needs no warm-up', async () => {
   const { attach, onUsed, server, warmed } = start(0, 0);
-  server.stats.commandsProcessed = WARM_COMMANDS - 1;
+  server.stats.commandsProcessed = AMPLE_COMMANDS - 1;
   await expect.poll(() => server.cron.runs).toBeGreaterThan(2);
   expect(onUsed).not.toHaveBeenCalled();
   server.stats.commandsProcessed++;
