@@ -30,7 +30,8 @@ test.each([
   mkdirSync(join(cwd, 'logs'));
   writeFileSync(join(cwd, 'up'), '# Settings\nmaxmemory 9mb');
   writeFileSync(join(cwd, 'a=b'), '#!/bin/sh\necho ran; exit 126', { mode: 0o755 });
-  const { child, ended } = launch(cwd, line.split(' '));
+  // An unreadable directory in PATH would turn 127 into 126.
+  const { child, ended } = launch(cwd, line.split(' '), { ...process.env, PATH: '/usr/bin:/bin' });
   expect(await ended).toMatch(message);
   expect(child.exitCode).toBe(status);
 });

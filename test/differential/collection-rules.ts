@@ -233,7 +233,10 @@ export const COLLECTION_RULES: Readonly<Record<string, Rule>> = {
   xrevrange: STREAM,
   xtrim: STREAM,
   xread: { ...STREAM, avoid: (request) => blocksLong(request) || asksForLast(request) },
-  xreadgroup: STREAM_WAITS,
+  xreadgroup: {
+    ...STREAM_WAITS,
+    before: (request) => WITH_GROUP.before!([request[0], request.at(-2), request[2]]),
+  },
   xsetid: { values: { ...STREAM_VALUES, 'last-id': [...IDS, ...LATER_IDS] } },
   xclaim: CLAIMS,
   xautoclaim: CLAIMS,

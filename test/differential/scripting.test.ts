@@ -3,7 +3,7 @@
  * the replies, the MONITOR output and the final data must be identical.
  * SCRIPT_SEED and SCRIPT_STEPS select other requests.
  */
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { createServer } from '../../src/index.js';
 import {
   type RealRedis,
@@ -29,11 +29,12 @@ describe.skipIf(lacks(redisRequirement(['7.0'])))('scripts compared with redis-s
   const isOld = !isSince(redisVersion() ?? '', '7.2');
   let real: RealRedis;
 
-  beforeAll(async () => {
+  // Both servers start anew, because nothing else resets math.random.
+  beforeEach(async () => {
     real = await startRealRedis(['--enable-debug-command', 'yes']);
   });
 
-  afterAll(async () => {
+  afterEach(async () => {
     await real.stop();
   });
 
