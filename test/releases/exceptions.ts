@@ -59,3 +59,9 @@ export const EXCEPTIONS: Record<string, Record<string, string>> = {
 
 /** These files of test/package are not run. They measure or install the package, and use no interface. */
 export const NOT_INTERFACES = ['contents', 'installs', 'little-cpu', 'size', 'source-maps'];
+
+/** Not run either. It calls an internal function, and would wait for a trigger that now comes later. */
+export const HANGING_FILE = 'cli/warm-up.test.ts';
+
+/** cli/forms.test.ts reads today's list of directives, and needs a value for each new one that takes text. */
+export const NEWER_VALUES = "emulate: 'redis 8.8.0 json',";

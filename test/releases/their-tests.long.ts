@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { EXCEPTIONS, NOT_INTERFACES } from './exceptions.js';
+import { EXCEPTIONS, HANGING_FILE, NEWER_VALUES, NOT_INTERFACES } from './exceptions.js';
 import { checkout, RELEASES } from './releases.js';
 
 const TIMEOUT_MS = 30 * 60_000;
@@ -22,6 +22,13 @@ describe.each(RELEASES)('release $version', ({ commit, version }) => {
     const manifest = JSON.parse(readFileSync('package.json', 'utf8'));
     writeFileSync(path('package.json'), JSON.stringify({ ...manifest, scripts: {} }));
     for (const name of NOT_INTERFACES) writeFileSync(path('test/package', `${name}.ts`), '');
+    rmSync(path('test', HANGING_FILE));
+    const forms = path('test/cli/forms.test.ts');
+    if (existsSync(forms))
+      writeFileSync(
+        forms,
+        readFileSync(forms, 'utf8').replace('const VALUES = {', `$& ${NEWER_VALUES}`),
+      );
   }
 
   /** @returns the error of each test that has run, or '' if it has passed */
