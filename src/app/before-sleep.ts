@@ -16,9 +16,12 @@
  *     7  answer WAIT and WAITAOF                              their replies leave with the others
  *     8  send replies, then pub/sub messages
  *     9  evict clients (maxmemory-clients)                    after their buffers have drained as far as possible
+ *    10  pack the values that long reads have opened
  */
+
 import type { Cluster } from '../cluster/cluster.js';
 import type { ExpireCycle } from '../keyspace/expire-cycle.js';
+import type { OpenValues } from '../keyspace/packing/open-values.js';
 import type { Replication } from '../replication/replication.js';
 import type { Blocking } from '../server/blocking/blocking.js';
 import type { Clients } from '../server/clients/clients.js';
@@ -34,6 +37,7 @@ export interface BeforeSleepParts {
   readonly clients: Clients;
   readonly cluster: Cluster | undefined;
   readonly expireCycle: ExpireCycle;
+  readonly openValues: OpenValues;
   readonly propagation: Propagation;
   readonly replication: Replication;
   readonly scripting: Scripting;
@@ -59,5 +63,6 @@ export function beforeSleep(parts: BeforeSleepParts): () => void {
     if (replication.waits.count > 0) replication.waits.answer();
     turn.send(heldFrom);
     clients.endTurn();
+    parts.openValues.settle();
   };
 }

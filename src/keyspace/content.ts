@@ -5,7 +5,7 @@
  * Keys are stored in a Dict (see datastructs/dict.ts for the layout). An entry's value bytes depend
  * on its kind (kinds.ts):
  *
- *     [ expiry slot: 4 bytes, if VOLATILE ] [ string | listpack | intset | object ID: 4 bytes ]
+ *     [ expiry slot: 4 bytes, if VOLATILE ] [ string | listpack | intset | object ID: 4 bytes | record ]
  *
  * The listpack of a hash with field TTLs (Kind.HashListpackEx, HashWideEx) is preceded by its slot
  * number in `fieldExpires`.
@@ -25,8 +25,10 @@ import type { CompressedStrings } from './compression/compressed-strings.js';
 import type { PlainStrings } from './compression/plain-strings.js';
 import type { DiscardedMemory } from './discarded-memory.js';
 import { ExpiryTable } from './expiry-table.js';
-import { isObject, isTimedSet, KIND_MASK, Kind, VOLATILE } from './kinds.js';
+import { isObject, isPackable, isTimedSet, KIND_MASK, Kind, VOLATILE } from './kinds.js';
 import { type FieldOwner, ObjectTable, type OwnedObject } from './object-table.js';
+import type { OpenValues } from './packing/open-values.js';
+import { PackedValues } from './packing/packed-values.js';
 import { SlotIndex } from './slot-index.js';
 
 export const SLOT_BYTES = 4;
@@ -40,6 +42,7 @@ export interface ContentOptions {
   indexesSlots?: boolean;
   meter?: MemoryMeter;
   pool?: SegmentPool;
+  openValues?: OpenValues;
 }
 
 /** The content of a database of type `D`. */
@@ -51,6 +54,7 @@ export class Content<D> implements TableOwner {
   /** The hashes and sets that have field TTLs, each with its earliest expiry time. */
   readonly fieldExpires: ExpiryTable;
   readonly objects = new ObjectTable();
+  readonly packed: PackedValues;
   /** The keys that must not be evicted; undefined while there are none. */
   blessed: BlessedKeys | undefined = undefined;
   /** Bytes of the objects in `objects`, and of `blessed`. */
@@ -93,6 +97,7 @@ export class Content<D> implements TableOwner {
     const tables = new SlabTables((array) => discarded.add([array]));
     this.expires = new ExpiryTable(tables);
     this.fieldExpires = new ExpiryTable(tables);
+    this.packed = new PackedValues(this, options.openValues);
     this.setMeter(meter);
   }
 
@@ -124,6 +129,7 @@ export class Content<D> implements TableOwner {
     discarded.add(this.dict.takeMemory());
     discarded.add(this.expires.clear());
     discarded.add(this.fieldExpires.clear());
+    this.options.openValues?.forget(this.packed);
     if (this.objects.top > 0) discarded.flushed.push(this.objects);
   }
 
@@ -134,7 +140,7 @@ export class Content<D> implements TableOwner {
     return dict.valOff + ((dict.meta(e) & VOLATILE) !== 0 ? SLOT_BYTES : 0);
   }
 
-  /** The first four bytes of a value: an object's ID, or a listpack's slot in `fieldExpires`. */
+  /** The first four bytes of a value: an object's ID, or a listpack's slot in `fieldExpires`. It is negative for a packed value. */
   firstWord(e: number): number {
     const at = this.locateValue(e);
     return readUint32(this.dict.buf, at);
@@ -227,6 +233,7 @@ export class Content<D> implements TableOwner {
       const meta = this.dict.meta(e);
       if (this.blessed?.has(from)) for (const one of [from, e]) this.blessed.toggle(one, false);
       this.plain?.renumbered(from, e);
+      if (isPackable(meta & KIND_MASK) && this.firstWord(e) >= 0) this.packed.packLater(e);
       if ((meta & VOLATILE) !== 0) this.expires.setEntry(this.expirySlot(e), e);
       const slot = (meta & KIND_MASK) >= Kind.HashListpackEx ? this.fieldSlot(e) : NO_SLOT;
       if (slot !== NO_SLOT) this.fieldExpires.setEntry(slot, e);

@@ -30,6 +30,7 @@ import {
   CLOCK_SHIFT,
   INCOMPRESSIBLE,
   isObject,
+  isPackable,
   KIND_MASK,
   Kind,
   UNUSED,
@@ -253,9 +254,21 @@ export class Database {
 
   // ---- collections: small ones are stored inline in the key's block, large ones as objects
 
-  /** The object that an entry of an object kind refers to. */
+  /** The object that an entry of an object kind refers to. A packed value is opened for this command. */
   objectOf(e: number): unknown {
-    return this.content.objects.get(this.content.firstWord(e));
+    const id = this.content.firstWord(e);
+    return id >= 0 ? this.content.objects.get(id) : this.content.packed.open(e, id);
+  }
+
+  /** Like `objectOf`, only for reading. A packed value stays packed, so use it to walk many keys. */
+  peekObject(e: number): unknown {
+    const id = this.content.firstWord(e);
+    return id >= 0 ? this.content.objects.get(id) : this.content.packed.peek(e);
+  }
+
+  /** Whether the value has objects on the heap at present. */
+  hasObject(e: number): boolean {
+    return isObject(this.kind(e)) && this.content.firstWord(e) >= 0;
   }
 
   /**
@@ -341,7 +354,7 @@ export class Database {
     this.dict.setMeta(e, this.vacate(e, keepTtl));
     this.storeObject(e, kind, object);
     this.content.plain?.count(e, 1);
-    if (kind === Kind.Module) this.notifyStored(e);
+    if (isPackable(kind)) this.notifyStored(e);
     if (this.waiters !== undefined) this.notifyWaiters(e, 'keyAdded');
   }
 
@@ -369,7 +382,7 @@ export class Database {
     const e = dict.insert(key, keyOff, keyLen, h, REFERENCE_BYTES, this.freshMeta(kind, h));
     writeUint32(dict.buf, dict.valOff, id);
     this.content.plain?.count(e, 1);
-    if (kind === Kind.Module) this.notifyStored(e);
+    if (isPackable(kind)) this.notifyStored(e);
     this.waiters?.keyAdded(key, keyOff, keyLen);
     return e;
   }
@@ -481,8 +494,8 @@ export class Database {
   memoryBytes(e: number): number {
     let object = 0;
     if (isObject(this.kind(e))) {
-      const { memoryBytes, sharedBytes } = this.objectOf(e) as OwnedObject;
-      object = memoryBytes + sharedBytes;
+      const { memoryBytes, sharedBytes } = this.peekObject(e) as OwnedObject;
+      object = sharedBytes + (this.hasObject(e) ? memoryBytes : 0);
     }
     return this.dict.blockBytesOf(e) + 16 + 4 + (this.isVolatile(e) ? 12 : 0) + object;
   }
@@ -523,7 +536,7 @@ export class Database {
   /** Lets the running snapshot save or take over a value that is about to be freed. */
   private beforeLoss(cut: Cut<Database>, e: number): void {
     // The snapshot cannot keep blocks that a flush of their lender would discard.
-    const isOwn = isObject(this.kind(e)) && !this.loans.has(this.objectOf(e) as OwnedObject);
+    const isOwn = this.hasObject(e) && !this.loans.has(this.objectOf(e) as OwnedObject);
     if (!isOwn || !cut.beforeLoss(e)) cut.beforeChange(e);
   }
 
@@ -575,10 +588,13 @@ export class Database {
 
   /** Detaches the object from an entry, whose kind the caller must change. */
   takeObject(e: number): OwnedObject {
-    const id = this.content.firstWord(e);
-    const object = this.content.objects.get(id) as OwnedObject;
-    this.content.accountObjects(-object.accountedBytes);
-    this.content.objects.remove(id);
+    const { content } = this;
+    const id = content.firstWord(e);
+    const object = id < 0 ? content.packed.take(e, id) : (content.objects.get(id) as OwnedObject);
+    if (id >= 0) {
+      content.accountObjects(-object.accountedBytes);
+      content.objects.remove(id);
+    }
     if (this.kind(e) === Kind.Module) (object as PlacedValue<Database>).removed(this);
     return object;
   }
@@ -602,6 +618,8 @@ export class Database {
   }
 
   private notifyStored(e: number): void {
+    this.content.packed.packLater(e);
+    if (this.kind(e) !== Kind.Module) return;
     this.hasHadModuleValues = true;
     (this.objectOf(e) as PlacedValue<Database>).stored(this, e);
   }

@@ -27,7 +27,7 @@ export function freeEffort(db: Database, e: number): number {
     case Kind.SetDictEx:
       return (db.objectOf(e) as HashTable).size;
     case Kind.Stream:
-      return streamEffort(db.objectOf(e) as Stream);
+      return streamEffort(db.peekObject(e) as Stream);
     default:
       return 1;
   }

@@ -23,6 +23,7 @@ import { freeEffort, LAZY_FREE_FROM } from './free-effort.js';
 import type { HitRatioEstimate } from './hit-ratio.js';
 import { Observers } from './observers.js';
 import type { OwnExpiries } from './own-expiries.js';
+import { OpenValues } from './packing/open-values.js';
 
 const REMOVAL_CLASS = { expired: EventClass.Expired, evicted: EventClass.Evicted } as const;
 
@@ -55,6 +56,7 @@ export class Keyspace {
   /** Counts the memory of all databases, and holds the memory limit if there is one. */
   readonly meter = new MemoryMeter();
   readonly pool = new SegmentPool();
+  readonly openValues: OpenValues;
   /** The number of keys at which a database is full. It leaves some of the 2^31 entry numbers for the delay of eviction. */
   maxKeys = 2_100_000_000;
   /** Whether any observer is registered. Check this before calling `observers`. */
@@ -106,7 +108,9 @@ export class Keyspace {
     const { databases, debugArena, indexesSlots, random } = options;
     this.random = random;
     this.hasher = new SipHasher(random() * 0x100000000, random() * 0x100000000);
-    const shared = { debugArena, indexesSlots, meter: this.meter, pool: this.pool };
+    this.openValues = new OpenValues(debugArena);
+    const { meter, openValues, pool } = this;
+    const shared = { debugArena, indexesSlots, meter, openValues, pool };
     this.databases = [];
     for (let i = 0; i < databases; i++)
       this.databases.push(new Database(i, this.hasher, this.limits, shared));

@@ -168,6 +168,11 @@ export function isObject(kind: number): boolean {
   return ((OBJECT_KINDS >>> kind) & 1) !== 0;
 }
 
+/** Whether the value is an object that may be a record instead (packing/packed-values.ts). */
+export function isPackable(kind: number): boolean {
+  return kind === Kind.Stream || kind === Kind.Module;
+}
+
 /** Whether the value is an object that keeps its members in a Dict, in a field named `dict`. */
 export function isHashed(kind: number): boolean {
   return ((HASHED_KINDS >>> kind) & 1) !== 0;

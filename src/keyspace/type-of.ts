@@ -9,7 +9,7 @@ export const ARRAY_TYPE = 'array';
 /** The reply of TYPE. */
 export function typeOf(db: Database, e: number): string {
   const kind = db.kind(e);
-  return kind === Kind.Module ? (db.objectOf(e) as ModuleValue).typeName : typeName(kind);
+  return kind === Kind.Module ? (db.peekObject(e) as ModuleValue).typeName : typeName(kind);
 }
 
 /** The reply of OBJECT ENCODING. */

@@ -115,15 +115,15 @@ export class Recount {
     const seen = new Set<unknown>();
     this.blocksOf(db.dict);
     let keys = 0;
+    let packed = 0;
     for (let e = 1; e < db.dict.entryTop; e++) {
       if (!db.dict.isUsed(e)) continue;
       keys++;
       if (db.isBlessed(e)) blessed.push(e);
       if (!isObject(db.kind(e))) continue;
       this.where = `${name}, key ${db.keyName(e).toString('latin1').slice(0, 80)}`;
-      const object = db.objectOf(e) as OwnedObject;
+      const object = db.peekObject(e) as OwnedObject;
       if (seen.has(object)) this.fault('an object has two keys');
-      seen.add(object);
       const own = this.object(
         object,
         (db.loans.get(object)?.lender ?? db).content.arenas.all.find(
@@ -131,6 +131,11 @@ export class Recount {
         ) ?? db.arena,
       );
       this.expectEqual('the object', object.memoryBytes, own);
+      if (!db.hasObject(e)) {
+        packed++;
+        continue;
+      }
+      seen.add(object);
       this.expectEqual('what the database has counted of it', object.accountedBytes, own);
       objects += own;
     }
@@ -139,6 +144,11 @@ export class Recount {
     this.expectEqual('blessed keys', db.content.blessed?.size ?? 0, blessed.length);
     const volatile = blessed.filter((e) => db.isVolatile(e)).length;
     this.expectEqual('blessed keys with a TTL', db.content.blessed?.volatile ?? 0, volatile);
+    this.expectEqual(
+      'packed values',
+      db.content.packed.counts.reduce((a, b) => a + b),
+      packed,
+    );
     this.expectEqual('objects', db.content.objects.size, seen.size);
     this.expectEqual("all objects' bytes", db.content.objectBytes, objects);
     this.expectEqual('deadlines', db.content.expires.bytes, deadlines(db.content.expires));

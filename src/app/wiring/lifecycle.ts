@@ -47,6 +47,7 @@ export function connectParts(server: WiredServer): readonly ServerPart[] {
     scripting: server.scripting,
     tracking: server.tracking,
     expireCycle: server.databasesCron.expireCycle,
+    openValues: server.keyspace.openValues,
     turn,
   });
   stats.onLongTurn = (micros) => latency.add('event-loop', micros / 1000);

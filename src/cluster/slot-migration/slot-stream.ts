@@ -130,7 +130,7 @@ export class SlotStream implements PropagationSink {
   }
 
   private addLinkedSlots(db: Database, e: number): void {
-    for (const name of (db.objectOf(e) as ModuleValue).linkedKeys(db)) {
+    for (const name of (db.peekObject(e) as ModuleValue).linkedKeys(db)) {
       const slot = slotOfName(name);
       if (this.slots.has(slot)) this.halfCopied.add(slot);
       else {

@@ -19,7 +19,7 @@ export function linkedEntries(call: Call, entries: readonly number[], slot: numb
   const namedCount = all.size;
   for (const e of all) {
     if (db.kind(e) !== Kind.Module) continue;
-    for (const name of (db.objectOf(e) as ModuleValue).linkedKeys(db)) {
+    for (const name of (db.peekObject(e) as ModuleValue).linkedKeys(db)) {
       const key = Buffer.from(name, 'latin1');
       if (keySlot(key, 0, key.length) !== slot) continue;
       if (!server.acl.mayChangeKey(client, command, args, name, true)) throw NO_PERMISSION;

@@ -34,7 +34,11 @@ const usage: CommandSpec = {
     }
     const e = db.find(args.buf, args.off(2), args.len(2), 0);
     if (e === 0) reply.nil();
-    else reply.int(db.memoryBytes(e));
+    else {
+      // The result must not depend on when the key was last used.
+      db.content.packed.pack(e);
+      reply.int(db.memoryBytes(e));
+    }
   },
 };
 

@@ -26,6 +26,11 @@ export function withView<Bytes extends Uint8Array>(bytes: Bytes): Bytes {
   return bytes;
 }
 
+/** The view of a registered buffer. */
+export function viewOf(bytes: Uint8Array): DataView {
+  return VIEWS.get(bytes)!.view;
+}
+
 /** Like `subarray`, but faster, most of all for a registered buffer. */
 export function rangeOf(bytes: Uint8Array, off: number, len: number): Uint8Array {
   const viewed = VIEWS.get(bytes);

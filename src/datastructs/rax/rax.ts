@@ -32,6 +32,7 @@ import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT, sameClass } from '
 import { FREED_AT_ONCE } from '../memory/lazy-free.js';
 import { copyBytes, moveBytes } from '../memory/move-bytes.js';
 import { scratch } from '../memory/scratch.js';
+import type { RecordReader, RecordWriter } from '../record.js';
 import { atOnce, type Work } from '../work.js';
 import { COUNT_SHIFT, KEY, lowerBound, NodeView, nodeBytes, RUN, slotCount } from './node.js';
 
@@ -55,6 +56,27 @@ export class Rax {
 
   constructor(public arena: Arena) {
     this.bytes = 0;
+  }
+
+  /** Writes the fields of a tree of less than 2 GiB. Its nodes stay where they are. */
+  pack(out: RecordWriter): void {
+    out.int(this.size);
+    if (this.size === 0) return;
+    out.int(this.root);
+    out.int(this.bytes);
+    out.int(this.blocks);
+    out.int(this.leaves);
+  }
+
+  static unpack(input: RecordReader, arena: Arena): Rax {
+    const rax = new Rax(arena);
+    rax.size = input.int();
+    if (rax.size === 0) return rax;
+    rax.root = input.int();
+    rax.bytes = input.int();
+    rax.blocks = input.int();
+    rax.leaves = input.int();
+    return rax;
   }
 
   /** The node count as Redis reports it: leaves count as nodes, and an empty tree has one. */

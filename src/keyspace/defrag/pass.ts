@@ -15,7 +15,7 @@ import type { Dict } from '../../datastructs/dict.js';
 import type { Arena } from '../../datastructs/memory/arena.js';
 import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../database.js';
-import { isObject } from '../kinds.js';
+import { isObject, isPackable } from '../kinds.js';
 import type { OwnedObject } from '../object-table.js';
 import { chooseSegmentsOf } from './sparse-segments.js';
 
@@ -96,6 +96,7 @@ class DatabasePass {
     for (const maxBytes of [QUICK_MOVE_BYTES, arena.usedBytes / 2]) {
       for (let e = 1; e < dict.entryTop && isOverfull(arena); e++) {
         if (e % MEMBERS_AT_ONCE === 0) yield;
+        db.options.openValues?.settle();
         if (!dict.isUsed(e)) continue;
         if (dict.arenaOf(e) === arena) dict.moveBlockTo(e, db.arena);
         const object = this.movableObject(e);
@@ -135,12 +136,24 @@ class DatabasePass {
   private *moveKeys(): Work {
     for (let e = 1; e < this.db.dict.entryTop; e++) {
       e = this.moveSomeKeys(e);
-      const object = this.movableObject(e);
+      const object = this.movePacked(e) ? undefined : this.movableObject(e);
       if (object?.arena !== undefined && !this.db.loans.has(object))
         yield* asLongAs(() => this.movableObject(e) === object, object.evacuate(MEMBERS_AT_ONCE));
       yield;
     }
     yield* this.moveLentValues();
+  }
+
+  /** Moves a value that can be packed, in one step, because it has other objects after a pause. @returns whether it is one */
+  private movePacked(e: number): boolean {
+    const { db } = this;
+    if (!db.dict.isUsed(e) || !isPackable(db.kind(e))) return false;
+    db.content.packed.pack(e);
+    if (db.hasObject(e)) return false;
+    const work = this.movableObject(e)?.evacuate(Number.POSITIVE_INFINITY);
+    while (work?.next().done === false);
+    db.options.openValues!.settle();
+    return true;
   }
 
   private *moveLentValues(): Work {

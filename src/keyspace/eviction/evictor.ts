@@ -14,7 +14,7 @@
 import { idleSeconds, lfuCounter } from '../access-clock.js';
 import type { Database } from '../database.js';
 import type { Keyspace } from '../keyspace.js';
-import { isObject, Kind } from '../kinds.js';
+import { Kind } from '../kinds.js';
 import { EvictionPool } from './candidates.js';
 import { EntrySampler } from './entry-sampler.js';
 import { randomKey, UnblessedSampler } from './unblessed-sampler.js';
@@ -151,8 +151,7 @@ export class Evictor {
   private isEligible(db: Database, e: number): boolean {
     if (db.isBlessed(e) || (this.isVolatileOnly && !db.isVolatile(e))) return false;
     if (!this.settings.takesObjectsOnly) return true;
-    const kind = db.kind(e);
-    return isObject(kind) && kind !== Kind.StringLarge;
+    return db.hasObject(e) && db.kind(e) !== Kind.StringLarge;
   }
 
   private samples(): number {

@@ -4,10 +4,12 @@
  * size, can be copied, and serializes itself as numbers and strings. RDB files, DUMP, replication
  * and DEBUG DIGEST are built on that.
  */
+
 import type { Arena } from '../../datastructs/memory/arena.js';
 import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../database.js';
 import type { BigArray } from '../object-table.js';
+import type { Packer } from '../packing/packer.js';
 import type { PlacedValue } from './placed-value.js';
 
 export interface ModuleWriter {
@@ -79,6 +81,11 @@ export abstract class ModuleValue implements PlacedValue<Database> {
   abstract copy(arena: Arena): ModuleValue;
   /** A large value yields when `out.isFull`. It is not modified while it is being saved. */
   abstract save(out: ModuleWriter): Work;
+
+  /** Defined for a type whose small values need no objects between commands. */
+  get packer(): Packer | undefined {
+    return undefined;
+  }
 
   /** Writes a canonical form, which is the same for equal values regardless of their history. */
   digest(out: ModuleWriter): Work {

@@ -3,9 +3,16 @@
  * sorted order, to positions in a table of the items. An item's position is stable, so other
  * structures can use it as a reference.
  */
+
 import type { Arena } from '../../datastructs/memory/arena.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import { NOT_FOUND, Rax } from '../../datastructs/rax/rax.js';
+import {
+  RECORD_MAX_BYTES,
+  type RecordReader,
+  type RecordWriter,
+} from '../../datastructs/record.js';
+import type { StreamHome } from './home.js';
 
 export interface Named {
   readonly name: Uint8Array;
@@ -14,12 +21,12 @@ export interface Named {
 }
 
 export class NameIndex<T extends Named> {
-  private readonly things: (T | undefined)[] = [];
   private readonly freed: number[] = [];
 
   constructor(
     arena: Arena,
     readonly rax = new Rax(arena),
+    private readonly things: (T | undefined)[] = [],
   ) {}
 
   get size(): number {
@@ -44,6 +51,10 @@ export class NameIndex<T extends Named> {
     }
   }
 
+  some(test: (thing: T) => boolean): boolean {
+    return this.things.some((thing) => thing !== undefined && test(thing));
+  }
+
   /** Adds an item. Its name must not exist yet. */
   add(thing: T): void {
     const index = this.freed.pop() ?? this.things.length;
@@ -62,6 +73,32 @@ export class NameIndex<T extends Named> {
   *[Symbol.iterator](): Generator<T> {
     const it = new RaxIterator().attach(this.rax);
     for (let ok = it.first(); ok; ok = it.next()) yield this.things[it.value]!;
+  }
+
+  /** @returns false if an item cannot be packed, or they are too many */
+  pack(out: RecordWriter, packThing: (thing: T, out: RecordWriter) => boolean): boolean {
+    this.rax.pack(out);
+    out.int(this.things.length);
+    for (const thing of this.things) {
+      out.int(thing === undefined ? 0 : 1);
+      if (out.length > RECORD_MAX_BYTES || (thing && !packThing(thing, out))) return false;
+    }
+    return true;
+  }
+
+  static unpack<T extends Named>(
+    input: RecordReader,
+    home: StreamHome,
+    unpackThing: (input: RecordReader, home: StreamHome) => T,
+  ): NameIndex<T> {
+    const rax = Rax.unpack(input, home.arena);
+    const things = new Array<T | undefined>(input.int());
+    const names = new NameIndex(home.arena, rax, things);
+    for (let i = 0; i < things.length; i++) {
+      if (input.int() === 0) names.freed.push(i);
+      else (things[i] = unpackThing(input, home)).index = i;
+    }
+    return names;
   }
 
   /** Returns a deep copy in which the items keep their positions. */

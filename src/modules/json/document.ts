@@ -13,10 +13,12 @@ import {
   sameClass,
 } from '../../datastructs/memory/arena.js';
 import { moveBytes } from '../../datastructs/memory/move-bytes.js';
+import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import type { Work } from '../../datastructs/work.js';
 import { ARENA_STRING_MAX } from '../../keyspace/large-string.js';
 import { ModuleValue, type ModuleWriter } from '../../keyspace/module/module-value.js';
 import type { BigArray } from '../../keyspace/object-table.js';
+import { Packer } from '../../keyspace/packing/packer.js';
 import { placed, release, relocated, retain } from './stored-parts.js';
 import { writeHead } from './value/item.js';
 import { type Big, Json, PART_BYTES } from './value/json.js';
@@ -35,11 +37,26 @@ export interface PinnedVersion {
 }
 
 export class JsonDocument extends ModuleValue {
+  private static readonly packer = new (class extends Packer<JsonDocument> {
+    pack({ address, big, length }: JsonDocument, out: RecordWriter): boolean {
+      out.int(address);
+      out.int(length);
+      return big === undefined;
+    }
+
+    unpack(input: RecordReader, arena: Arena): JsonDocument {
+      const document = new JsonDocument(arena, undefined);
+      document.address = input.int();
+      document.length = input.int();
+      return document;
+    }
+  })();
+
   private address = 0;
   private length = 0;
   private big: Big | undefined = undefined;
 
-  /** @param root undefined only for `copy` */
+  /** @param root undefined only within this class */
   constructor(
     public arena: Arena,
     root: Json | undefined,
@@ -54,6 +71,10 @@ export class JsonDocument extends ModuleValue {
 
   get version(): number {
     return TEXT_VERSION;
+  }
+
+  override get packer(): Packer {
+    return JsonDocument.packer;
   }
 
   get memoryBytes(): number {

@@ -193,7 +193,7 @@ export class EntryCommands implements EntryWriter {
         this.rest = hashTableSets(target, db.objectOf(e) as HashTable);
         return;
       case Kind.Stream:
-        this.rest = streamCommands(target, db.objectOf(e) as Stream);
+        this.rest = streamCommands(target, db.peekObject(e) as Stream);
         return;
       case Kind.Module:
         this.rest = this.restore(db, e);

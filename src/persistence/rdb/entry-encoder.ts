@@ -38,8 +38,10 @@ import type { LargeString } from '../../keyspace/large-string.js';
 import { ListCursor } from '../../keyspace/list/cursor.js';
 import { List } from '../../keyspace/list/list.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
+import { RdbNeed } from '../../keyspace/packing/packer.js';
 import type { DictSet } from '../../keyspace/set/dict-set.js';
 import { KeySet } from '../../keyspace/set/key-set.js';
+import { rdbNeedOf } from '../../keyspace/stream/rdb-need.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
 import { ARRAY_TYPE } from '../../keyspace/type-of.js';
 import { ZsetReader } from '../../keyspace/zset/open.js';
@@ -58,7 +60,7 @@ import {
   versionOfType,
 } from './format.js';
 import { PartWriter } from './module-parts.js';
-import { hasFieldTtls, hasOwnActiveTimes } from './needed-version.js';
+import { hasFieldTtls } from './needed-version.js';
 import {
   writeHash,
   writeLargeString,
@@ -146,7 +148,7 @@ export class EntryEncoder {
   /** Starts an entry. The previous one must be complete. */
   begin(db: Database, e: number): void {
     const { out } = this;
-    if (db.kind(e) === Kind.Module) this.writeExtraState(db.objectOf(e) as ModuleValue);
+    if (db.kind(e) === Kind.Module) this.writeExtraState(db.peekObject(e) as ModuleValue);
     if (db.isVolatile(e)) {
       const at = db.expiry(e);
       out.byte(RdbOpcode.ExpireTimeMs);
@@ -258,9 +260,9 @@ export class EntryEncoder {
       case Kind.HashWide:
         return RdbType.Hash;
       case Kind.Stream:
-        return this.streamForm(db.objectOf(e) as Stream);
+        return this.streamForm(db.peekObject(e) as Stream);
       case Kind.Module:
-        return (db.objectOf(e) as ModuleValue).typeName === ARRAY_TYPE
+        return (db.peekObject(e) as ModuleValue).typeName === ARRAY_TYPE
           ? RdbType.Array
           : RdbType.Module2;
       default:
@@ -272,7 +274,7 @@ export class EntryEncoder {
     if (stream.hasReleased) return RdbType.StreamListpacks5;
     if (stream.idempotency !== undefined) return RdbType.StreamListpacks4;
     if (this.version >= RdbVersion.SetListpacks) return RdbType.StreamListpacks3;
-    if (!this.isNamed && hasOwnActiveTimes(stream)) return RdbType.StreamListpacks3;
+    if (!this.isNamed && rdbNeedOf(stream) === RdbNeed.ActiveTimes) return RdbType.StreamListpacks3;
     const isOld = this.version < RdbVersion.Listpacks;
     return isOld ? RdbType.StreamListpacks : RdbType.StreamListpacks2;
   }
@@ -329,13 +331,13 @@ export class EntryEncoder {
         this.writeSmallHash(type, db, e);
         return;
       case Kind.Stream:
-        this.rest = writeStream(out, limit, db.objectOf(e) as Stream, type, db.limits, settings);
+        this.rest = writeStream(out, limit, db.peekObject(e) as Stream, type, db.limits, settings);
         return;
       case Kind.Module:
         this.rest =
           type === RdbType.Array
-            ? onDemand(writeArray)(out, limit, db.objectOf(e) as SparseArray)
-            : this.parts.value(db.objectOf(e) as ModuleValue);
+            ? onDemand(writeArray)(out, limit, db.peekObject(e) as SparseArray)
+            : this.parts.value(db.peekObject(e) as ModuleValue);
         return;
       case Kind.StringLarge:
         if (out.compresses === true) this.writeInline(db, e, 0);

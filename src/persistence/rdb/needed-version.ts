@@ -6,13 +6,18 @@
  * has no counters, and 10 has no active time of consumers. The caller decides whether to accept
  * that.
  */
+
 import type { Database } from '../../keyspace/database.js';
 import type { HashTable } from '../../keyspace/hash/hash-table.js';
 import { isTimedSet, Kind } from '../../keyspace/kinds.js';
 import type { OwnedObject } from '../../keyspace/object-table.js';
-import { entriesUpTo } from '../../keyspace/stream/lag.js';
+import { RdbNeed } from '../../keyspace/packing/packer.js';
+import { rdbNeedOf } from '../../keyspace/stream/rdb-need.js';
 import { Stream } from '../../keyspace/stream/stream.js';
 import { RDB_VERSION_MIN, RdbVersion } from './format.js';
+
+/** By RdbNeed. */
+const STREAM_VERSIONS = [RDB_VERSION_MIN, RdbVersion.Listpacks, RdbVersion.SetListpacks];
 
 /** The oldest version that can encode every key and function. It tests the newest features first. */
 export function forcedVersion(
@@ -23,6 +28,7 @@ export function forcedVersion(
     return RdbVersion.MemberExpiry;
   let hasIdempotency = false;
   for (const { content } of databases.filter((db) => db.content.hasNeededRedis8)) {
+    if (content.packed.counts[RdbNeed.Arrays]! > 0) return RdbVersion.Arrays;
     for (let id = 0; id < content.objects.top; id++) {
       const object = content.objects.get(id) as OwnedObject | undefined;
       if (!object?.needsRedis8) continue;
@@ -46,6 +52,8 @@ function hasMemberTtls(db: Database): boolean {
 export function streamsVersion(databases: readonly Database[]): number {
   let version: number = RDB_VERSION_MIN;
   for (const { content } of databases.filter((db) => db.content.hasHadStreams)) {
+    const packed = STREAM_VERSIONS.filter((_, need) => content.packed.counts[need]! > 0);
+    version = Math.max(version, ...packed);
     for (let id = 0; id < content.objects.top; id++) {
       const object = content.objects.get(id);
       if (object instanceof Stream) version = Math.max(version, versionOfStream(object));
@@ -61,7 +69,7 @@ export function streamsVersion(databases: readonly Database[]): number {
  */
 export function fallbackVersion(db: Database, e: number): number {
   if (hasFieldTtls(db, e) && !isTimedSet(db.kind(e))) return RdbVersion.Valkey;
-  return db.kind(e) === Kind.Stream ? versionOfStream(db.objectOf(e) as Stream) : RDB_VERSION_MIN;
+  return db.kind(e) === Kind.Stream ? versionOfStream(db.peekObject(e) as Stream) : RDB_VERSION_MIN;
 }
 
 /** Whether a field of a hash, or a member of a set, has a TTL. */
@@ -72,8 +80,7 @@ export function hasFieldTtls(db: Database, e: number): boolean {
 }
 
 function versionOfStream(stream: Stream): number {
-  if (hasOwnActiveTimes(stream)) return RdbVersion.SetListpacks;
-  return hasOwnCounters(stream) ? RdbVersion.Listpacks : RDB_VERSION_MIN;
+  return STREAM_VERSIONS[rdbNeedOf(stream)]!;
 }
 
 /** A log message that names the stream fields lost in a version below `streamsVersion`. */
@@ -81,22 +88,4 @@ export function streamLossText(version: number): string {
   const counters = 'entries-added, max-deleted-entry-id, entries-read of groups and ';
   const fields = `${version < RdbVersion.Listpacks ? counters : ''}active-time of consumers`;
   return `RDB version ${version} cannot hold these fields of streams: ${fields}`;
-}
-
-/** Whether any consumer's active time differs from its seen time. */
-export function hasOwnActiveTimes({ groups }: Stream): boolean {
-  for (const group of groups?.inAnyOrder() ?? []) {
-    for (const consumer of group.consumers.inAnyOrder()) {
-      if (consumer.activeTime !== consumer.seenTime) return true;
-    }
-  }
-  return false;
-}
-
-/** Whether a counter differs from the loader's estimate. */
-function hasOwnCounters(stream: Stream): boolean {
-  if (stream.entriesAdded !== stream.length || !stream.maxDeletedId.isZero) return true;
-  for (const group of stream.groups?.inAnyOrder() ?? [])
-    if (group.entriesRead !== entriesUpTo(stream, group.lastId)) return true;
-  return false;
 }

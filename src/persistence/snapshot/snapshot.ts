@@ -378,7 +378,7 @@ class DatabaseCut implements Cut<Database> {
     const { db, marks } = this;
     if (e >= marks.top || !isObject(db.kind(e))) return false;
     if (marks.has(e)) return this.isEncoding(e);
-    return db.memoryBytes(e) > SMALL_BYTES;
+    return db.hasObject(e) && db.memoryBytes(e) > SMALL_BYTES;
   }
 
   encodeAhead(e: number): boolean {

@@ -48,6 +48,8 @@ export class CommandRunner {
     command.calls++;
     if (reply.errors !== errors) command.failed++;
     if (call.propagating) this.parts.propagation.afterCommand(call, command);
+    const { openValues } = call.keyspace;
+    if (openValues.excess > 0) openValues.settle();
   }
 
   /**

@@ -64,7 +64,7 @@ export function entriesChangedInPlace(db: Database, command: Command, args: Args
     if (e === 0) continue;
     entries.push(e);
     if (db.kind(e) !== Kind.Module) continue;
-    for (const name of (db.objectOf(e) as ModuleValue).linkedKeys(db)) {
+    for (const name of (db.peekObject(e) as ModuleValue).linkedKeys(db)) {
       const linked = db.find(Buffer.from(name, 'latin1'), 0, name.length, 0);
       if (linked !== 0) entries.push(linked);
     }

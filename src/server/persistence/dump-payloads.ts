@@ -83,7 +83,7 @@ export class DumpPayloads implements DumpPayloadsApi {
     if (type < RdbType.ValkeyHash) return withVersion(payload, versionOfType(type));
     if (isTimedSet(db.kind(e))) return payload;
     if (hasFieldTtls(db, e)) return forValkey || isValkeyVersion(version) ? undefined : payload;
-    const needsRedis8 = isObject(db.kind(e)) && (db.objectOf(e) as OwnedObject).needsRedis8;
+    const needsRedis8 = isObject(db.kind(e)) && (db.peekObject(e) as OwnedObject).needsRedis8;
     return needsRedis8 === true ? payload : this.serialize(db, e);
   }
 

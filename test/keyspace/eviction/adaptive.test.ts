@@ -98,7 +98,8 @@ it('reports a count that outlives eviction, and that NO-TOUCH leaves alone', asy
 });
 
 it('ranks heap objects by size', async () => {
-  await ask('XADD small * f v', `XADD large * f ${VALUE.repeat(200)}`);
+  // IDMP keeps a stream from being packed.
+  await ask('XADD small IDMP p 1 * f v', `XADD large IDMP p 1 * f ${VALUE.repeat(200)}`);
   await replay(50, (i) => i);
   const settings = { lfuDecayMinutes: () => 1, samples: () => 5, takesObjectsOnly: true };
   const evictor = new Evictor(rig.server.keyspace, settings);

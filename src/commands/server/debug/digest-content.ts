@@ -39,8 +39,8 @@ export function mixContent(digest: Digest, db: Database, e: number): void {
   else if (type === 'set') addSet(digest, db, e);
   else if (type === 'zset') addZset(digest, db, e);
   else if (type === 'hash') addHash(digest, db, e);
-  else if (type === 'module') digest.add(moduleHash(db.objectOf(e) as ModuleValue));
-  else mixStream(digest, db.objectOf(e) as Stream);
+  else if (type === 'module') digest.add(moduleHash(db.peekObject(e) as ModuleValue));
+  else mixStream(digest, db.peekObject(e) as Stream);
 }
 
 function mixList(digest: Digest, db: Database, e: number): void {

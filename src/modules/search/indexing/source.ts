@@ -103,7 +103,7 @@ export class JsonSource implements Source {
   private document: JsonDocument = undefined!;
 
   open(db: Database, e: number): boolean {
-    const value = db.kind(e) === Kind.Module ? db.objectOf(e) : undefined;
+    const value = db.kind(e) === Kind.Module ? db.peekObject(e) : undefined;
     if (!(value instanceof JsonDocument)) return false;
     this.document = value;
     return true;

@@ -1,0 +1,128 @@
+/**
+ * Keeps small streams and module values off V8's heap, where millions of objects would make each
+ * garbage collection take seconds.
+ *
+ * Such a value has its data in arena blocks, and a few objects that describe them. While no command
+ * uses it, the fields of those objects are a record in its key's block:
+ *
+ *     packed    | ~(packer, RdbNeed, arena) | record |
+ *     open      | object ID                 | outdated record, whose space is reused |
+ *
+ * `Database.objectOf` opens a value, and open-values.ts packs it again after the command. So a command
+ * may keep an object, but work that pauses must look its key up again before it writes.
+ */
+import type { Dict } from '../../datastructs/dict.js';
+import type { ArenaGroup } from '../../datastructs/memory/arena-group.js';
+import { readUint32, writeUint32 } from '../../datastructs/memory/uint32.js';
+import { RECORD_MAX_BYTES, RecordReader, RecordWriter } from '../../datastructs/record.js';
+import { isPackable, KIND_MASK, Kind } from '../kinds.js';
+import type { ObjectTable, OwnedObject } from '../object-table.js';
+import { STREAM_PACKER } from '../stream/packer.js';
+import type { OpenValues } from './open-values.js';
+import { PACKERS, type Packer } from './packer.js';
+
+const HEAD_BYTES = 4;
+const PACKER_MASK = 0xff;
+const NEED_SHIFT = 8;
+const NEED_MASK = 3;
+const ARENA_SHIFT = 10;
+
+const reader = new RecordReader();
+const writer = new RecordWriter();
+
+/** The part of `Content` that packing needs. */
+interface Holder {
+  readonly arenas: ArenaGroup;
+  readonly dict: Dict;
+  readonly objects: ObjectTable;
+  locateValue(e: number): number;
+  updateMemory(object: OwnedObject): void;
+  accountObjects(bytes: number): void;
+}
+
+export class PackedValues {
+  /** The number of packed values with each RdbNeed. */
+  readonly counts = [0, 0, 0, 0];
+
+  /** @param openValues undefined if nothing is ever packed */
+  constructor(
+    private readonly content: Holder,
+    private readonly openValues: OpenValues | undefined,
+  ) {}
+
+  /** Builds objects for reading a packed value, which stays packed. */
+  peek(e: number): OwnedObject {
+    const { content } = this;
+    const at = content.locateValue(e);
+    reader.open(content.dict.buf, at);
+    const head = ~reader.int();
+    const object = PACKERS[head & PACKER_MASK]!.unpack(
+      reader,
+      content.arenas.all[head >>> ARENA_SHIFT]!,
+    );
+    reader.close();
+    return object;
+  }
+
+  /** Gives a packed value its objects. The caller must overwrite or remove the record. */
+  take(e: number, head: number): OwnedObject {
+    this.counts[(~head >>> NEED_SHIFT) & NEED_MASK]!--;
+    return this.peek(e);
+  }
+
+  /** Like `take`, for a value that keeps its key. It moves no block. */
+  open(e: number, head: number): OwnedObject {
+    const { content } = this;
+    const object = this.take(e, head);
+    const at = content.locateValue(e);
+    writeUint32(content.dict.buf, at, content.objects.add(object));
+    content.updateMemory(object);
+    this.packLater(e);
+    return object;
+  }
+
+  packLater(e: number): void {
+    this.openValues?.add(this, e);
+  }
+
+  /** Packs whatever the entry holds by now, if that is an open value and small enough. */
+  pack(e: number): void {
+    const { content } = this;
+    const { dict, objects } = content;
+    const kind = dict.isUsed(e) ? dict.meta(e) & KIND_MASK : Kind.None;
+    if (!isPackable(kind)) return;
+    const skip = content.locateValue(e) - dict.valOff;
+    const id = readUint32(dict.buf, dict.valOff + skip);
+    if (id < 0) return;
+    const object = objects.get(id) as OwnedObject & { readonly packer?: Packer };
+    const need = this.write(object, kind === Kind.Stream ? STREAM_PACKER : object.packer);
+    const length = skip + (need < 0 ? HEAD_BYTES : writer.length);
+    try {
+      if (length !== dict.valLen) dict.resizeValue(e, length, skip + HEAD_BYTES);
+    } catch (error) {
+      // There is no memory for a new segment. The value is as good open, and no command is there to fail.
+      if (error instanceof RangeError) return;
+      throw error;
+    }
+    if (need < 0) return;
+    writer.copyTo(dict.buf, dict.valOff + skip);
+    this.counts[need]!++;
+    content.accountObjects(-object.accountedBytes);
+    objects.remove(id);
+    if (this.openValues?.isStrict) Object.freeze(object);
+  }
+
+  /** Fills `writer`. @returns the value's RdbNeed, or -1 if it cannot be packed */
+  private write(object: OwnedObject, packer: Packer | undefined): number {
+    // A lent value is in another database's arena.
+    const arena = object.arena === undefined ? 0 : this.content.arenas.all.indexOf(object.arena);
+    writer.length = HEAD_BYTES;
+    if (arena < 0 || !packer?.pack(object, writer) || writer.length > RECORD_MAX_BYTES) return -1;
+    const need = packer.needOf(object);
+    const { length } = writer;
+    writer.length = 0;
+    writer.int(~(packer.id | (need << NEED_SHIFT) | (arena << ARENA_SHIFT)));
+    writer.length = length;
+    return need;
+  }
+}
