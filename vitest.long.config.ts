@@ -30,6 +30,7 @@ const GENERAL = [
   'test/crash/kill.test.ts',
   'test/differential/differential.test.ts',
   'test/differential/propagation.test.ts',
+  'test/keyspace/packing/history.test.ts',
   'test/tools/check-aof.test.ts',
 ];
 
@@ -64,6 +65,7 @@ export default defineConfig({
     env: {
       CRASH_KILLS: '40',
       DIFF_COUNT: '500000',
+      HISTORY_STEPS: '30000',
       LUA_PROGRAMS: '20000',
       PROP_COUNT: '10000',
       CHECK_AOF_RUNS: '150',

@@ -3,7 +3,8 @@
  * and that about as many keys fit as in Redis.
  *
  * A master with an AOF and a replica gets three times the keys that fit, and rewrites the AOF before
- * the last third. Two more servers then start from its AOF and from its RDB file.
+ * the last third. Two more servers then start from its AOF and from its RDB file. If the shape has an
+ * ending, the servers are first filled once more, and then flushed or synchronized anew.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -28,10 +29,10 @@ const PHASES = ['master', 'replica', 'AOF', 'RDB'];
 const WORST = 5;
 const POLL_MS = 20;
 /** A key can be evicted between two of its commands. */
-const LOST_KEY = /^NOGROUP|exist/;
+const LOST_KEY = /^NOGROUP|exist|no such key/;
 
 /** @typedef {import('./lib/shapes.mjs').Shape} Shape */
-/** @typedef {{ name: string, peaksMb: number[], peakMb: number, keyRatio?: number }} Row */
+/** @typedef {{ name: string, peaksMb: number[], peakMb: number, keyRatio?: number, flushMs?: number }} Row */
 
 /** @param {{ maxmemoryMb: number, seed: number }} options */
 export async function benchShapes({ maxmemoryMb, seed }) {
@@ -40,14 +41,15 @@ export async function benchShapes({ maxmemoryMb, seed }) {
   console.log(`\n## Shapes of data\n\n${machineLine(machine())}`);
   console.log(`maxmemory ${maxmemoryMb} MB, allkeys-lru, seed ${seed}`);
   console.log(
-    `Peak RSS in MB of ${PHASES.join(', ')} (goal ${goalMb.toFixed(0)}); keys relative to Redis\n`,
+    `Peak RSS in MB of ${PHASES.join(', ')} (goal ${goalMb.toFixed(0)}); keys relative to Redis; ms of the flush\n`,
   );
   const pattern = new RegExp(process.env.ROWS ?? '', 'i');
   /** @param {Row} row */
-  const cells = ({ name, peaksMb, keyRatio }) => [
+  const cells = ({ name, peaksMb, keyRatio, flushMs }) => [
     name,
     ...peaksMb.map((mb) => `${mb.toFixed(0)}${mb > goalMb ? ' !' : ''}`),
     keyRatio === undefined ? '' : `${keyRatio.toFixed(2)}${keyRatio < GOALS.minKeys ? ' !' : ''}`,
+    flushMs?.toFixed(0) ?? '',
   ];
   /** @type {Row[]} */
   const rows = [];
@@ -58,10 +60,13 @@ export async function benchShapes({ maxmemoryMb, seed }) {
   }
   const worst = {
     'most memory': rows.toSorted((a, b) => b.peakMb - a.peakMb),
+    'longest flush': rows.toSorted((a, b) => (b.flushMs ?? 0) - (a.flushMs ?? 0)),
     'fewest keys': rows.filter((row) => row.keyRatio).sort((a, b) => a.keyRatio - b.keyRatio),
   };
   for (const [title, sorted] of Object.entries(worst))
-    console.log(`\n${table([title, ...PHASES, 'keys'], sorted.slice(0, WORST).map(cells))}`);
+    console.log(
+      `\n${table([title, ...PHASES, 'keys', 'flush, ms'], sorted.slice(0, WORST).map(cells))}`,
+    );
   const broken = rows.map((row) => cells(row).join(' | ')).filter((line) => line.includes('!'));
   return { name: 'shapes', maxmemory, seed, rows, broken };
 }
@@ -71,12 +76,12 @@ async function measure(shape, maxmemory) {
   const limit = ['--maxmemory', `${maxmemory}`, '--maxmemory-policy', 'allkeys-lru'];
   const dir = mkdtempSync(join(tmpdir(), 'respd-bench-'));
   const compression = ['--value-compression', shape.isCompressed ? 'yes' : 'no'];
-  const [{ keys, peaksMb }, redisKeys] = await Promise.all([
+  const [{ flushMs, keys, peaksMb }, redisKeys] = await Promise.all([
     runRespd(shape, [...respdCommand(), ...limit, ...compression], dir),
     keysInRedis(shape, limit),
   ]).finally(() => rmSync(dir, { recursive: true, force: true }));
   const keyRatio = redisKeys && keys / redisKeys;
-  return { name: shapeName(shape), peaksMb, peakMb: Math.max(...peaksMb), keyRatio };
+  return { name: shapeName(shape), peaksMb, peakMb: Math.max(...peaksMb), keyRatio, flushMs };
 }
 
 /** @param {Shape} shape @param {string[]} command @param {string} dir */
@@ -91,7 +96,8 @@ async function runRespd(shape, command, dir) {
     '0',
   );
   const replica = await start('--replicaof', '127.0.0.1', `${master.port}`);
-  while (!(await ask(replica.port, ['ROLE'])).includes('connected')) await sleep(POLL_MS);
+  await synchronized(replica.port);
+  const flushMs = await end(shape, master.port, replica.port);
   await fill(master.port, shape, EVICTED.respd / 2, 1, 'old');
   await ask(master.port, ['BGREWRITEAOF']);
   while (field(await ask(master.port, ['INFO', 'persistence']), 'aof_rewrite_in_progress'))
@@ -111,7 +117,28 @@ async function runRespd(shape, command, dir) {
   };
   const peaksMb = [await finish(master), await finish(replica)];
   const restarts = [start(...aof), start('--dir', dir)].map((server) => server.then(finish));
-  return { keys, peaksMb: [...peaksMb, ...(await Promise.all(restarts))] };
+  return { flushMs, keys, peaksMb: [...peaksMb, ...(await Promise.all(restarts))] };
+}
+
+/** @param {number} port of a replica */
+async function synchronized(port) {
+  while (!(await ask(port, ['ROLE'])).includes('connected')) await sleep(POLL_MS);
+}
+
+/** @param {Shape} shape @param {number} master @param {number} replica @returns the ms of a flush */
+async function end(shape, master, replica) {
+  if (shape.ending === undefined) return undefined;
+  await fill(master, shape, EVICTED.redis, 1, 'end');
+  await ask(master, ['CONFIG', 'RESETSTAT']);
+  if (shape.ending === 'full sync') {
+    await ask(replica, ['REPLICAOF', 'NO', 'ONE']);
+    await ask(replica, ['REPLICAOF', '127.0.0.1', `${master}`]);
+    await synchronized(replica);
+    return undefined;
+  }
+  const beganMs = performance.now();
+  await ask(master, shape.ending.split(' '));
+  return performance.now() - beganMs;
 }
 
 /** @param {Shape} shape @param {string[]} args @returns undefined if it lacks the type */

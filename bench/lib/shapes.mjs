@@ -20,6 +20,8 @@ const TTL_SECONDS = '86400';
  * @property {number} together the number of keys that grow at the same time
  * @property {number} databases
  * @property {boolean} isCompressed whether respd runs with `value-compression`
+ * @property {string} [history] a key of HISTORIES
+ * @property {string} [ending] one of ENDINGS
  */
 /**
  * @typedef {object} Elements
@@ -82,7 +84,7 @@ const TYPES = {
   },
   stream: {
     counts: [2, 100],
-    bytes: [4 * KB, MB],
+    bytes: [4 * KB, 64 * KB, MB],
     add: (key, ids, { text }) => ids.map((id) => ['XADD', key, `${id + 1}-0`, 'f', text()]),
   },
   'stream with a group': {
@@ -118,6 +120,23 @@ const TYPES = {
     ],
   },
 };
+
+const RESTORE = `local dump = redis.call('DUMP', KEYS[1])
+  return dump and redis.call('RESTORE', KEYS[1], 0, dump, 'REPLACE')`;
+
+/**
+ * What happens to each key once it is complete.
+ * @type {Record<string, (key: string, db: number) => string[]>}
+ */
+const HISTORIES = {
+  MOVE: (key, db) => ['MOVE', key, `${db ^ 1}`],
+  COPY: (key, db) => ['COPY', key, key, 'DB', `${db ^ 1}`],
+  RENAME: (key) => ['RENAME', key, `${key}.`],
+  RESTORE: (key) => ['EVAL', RESTORE, '1', key],
+  SWAPDB: (_key, db) => ['SWAPDB', `${db}`, `${db ^ 1}`],
+};
+/** What happens to a full server before it is filled again. A flush of one database is that of database 0. */
+const ENDINGS = ['FLUSHDB SYNC', 'FLUSHDB ASYNC', 'FLUSHALL SYNC', 'FLUSHALL ASYNC', 'full sync'];
 
 /**
  * One shape on each side of each threshold of each type.
@@ -155,7 +174,14 @@ export function generateShapes(seed, maxBytes) {
       isCompressed: random() < (type.endsWith('string') ? 0.5 : 0.1),
     }));
   });
-  return shapes.filter(({ count, length }) => count * length <= maxBytes);
+  /** @param {string[]} all */
+  const pick = (all) => all[Math.floor(random() * all.length)];
+  return shapes
+    .filter(({ count, length }) => count * length <= maxBytes)
+    .map((shape) => {
+      const history = random() < 0.5 ? undefined : pick(['MOVE', ...Object.keys(HISTORIES)]);
+      return { ...shape, history, ending: history && pick(ENDINGS) };
+    });
 }
 
 /** @param {Shape} shape */
@@ -170,6 +196,8 @@ export function shapeName({ type, count, length, ...shape }) {
     shape.together > 1 && 'interleaved',
     shape.databases > 1 && `${shape.databases} databases`,
     shape.isCompressed && 'compression',
+    shape.history,
+    shape.ending,
   ]
     .filter(Boolean)
     .join(', ');
@@ -209,6 +237,8 @@ export function* shapeBatches(shape, batchBytes, prefix) {
   };
   const step =
     together > 1 ? Math.min(Math.ceil(count / 4), ELEMENTS_PER_COMMAND) : ELEMENTS_PER_COMMAND;
+  /** @param {number} round @param {number} i */
+  const keyOf = (round, i) => `${prefix}:${1e8 + round * together + i}`;
   let batch = [];
   let bytes = 0;
   for (let round = 0; ; round++) {
@@ -216,7 +246,7 @@ export function* shapeBatches(shape, batchBytes, prefix) {
     for (let from = 0; from < count; from += step) {
       const ids = Array.from({ length: Math.min(step, count - from) }, (_, i) => from + i);
       for (let i = 0; i < together; i++) {
-        const key = `${prefix}:${1e8 + round * together + i}`;
+        const key = keyOf(round, i);
         batch.push(...TYPES[shape.type].add(key, ids, elements));
         if (shape.hasTtl && from === 0) batch.push(['EXPIRE', key, TTL_SECONDS]);
         bytes += ids.length * length + key.length;
@@ -226,5 +256,7 @@ export function* shapeBatches(shape, batchBytes, prefix) {
       batch = [];
       bytes = 0;
     }
+    for (let i = 0; shape.history && i < (shape.history === 'SWAPDB' ? 1 : together); i++)
+      batch.push(HISTORIES[shape.history](keyOf(round, i), round % shape.databases));
   }
 }

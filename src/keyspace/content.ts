@@ -26,6 +26,7 @@ import type { PlainStrings } from './compression/plain-strings.js';
 import type { DiscardedMemory } from './discarded-memory.js';
 import { ExpiryTable } from './expiry-table.js';
 import { isObject, isPackable, isTimedSet, KIND_MASK, Kind, VOLATILE } from './kinds.js';
+import type { Remains } from './loans.js';
 import { type FieldOwner, ObjectTable, type OwnedObject } from './object-table.js';
 import type { OpenValues } from './packing/open-values.js';
 import { PackedValues } from './packing/packed-values.js';
@@ -77,16 +78,20 @@ export class Content<D> implements TableOwner {
   /** Whether a member of a set has ever had a TTL. */
   hasHadMemberTtls = false;
   meter: MemoryMeter | undefined = undefined;
+  /** Set by a flush, if it could not discard everything at once. */
+  remains: Remains | undefined = undefined;
   /** The `tableBytes` that the dict last reported. */
   private dictBytes = DOUBLE_FIELD;
 
   constructor(
     private readonly options: ContentOptions,
     private readonly discarded: DiscardedMemory,
+    /** Arenas to continue, because they have lent blocks. */
+    inherited?: ArenaGroup,
   ) {
     const { debugArena: debug, indexesSlots, meter, pool } = options;
     this.objectBytes = this.avgTtlMs = 0;
-    this.arenas = new ArenaGroup({ debug, discarded: discarded.arrays, pool });
+    this.arenas = new ArenaGroup({ debug, discarded: discarded.arrays, pool }, inherited);
     this.dict = new Dict(this.arenas.current, indexesSlots ? new SlotIndex() : undefined);
     this.dict.owner = this;
     this.dictBytes = this.dict.tableBytes;
@@ -94,6 +99,7 @@ export class Content<D> implements TableOwner {
       this.dict.arena = this.arenas.current;
       this.dict.group = this.arenas;
     };
+    if (this.arenas.all.length > 1) this.arenas.onSwitch();
     const tables = new SlabTables((array) => discarded.add([array]));
     this.expires = new ExpiryTable(tables);
     this.fieldExpires = new ExpiryTable(tables);
@@ -125,7 +131,7 @@ export class Content<D> implements TableOwner {
   discard(): void {
     invariant(this.meter === undefined, 'discarded content is not metered');
     const { discarded } = this;
-    for (const arena of this.arenas.all) discarded.add(arena.takeMemory());
+    this.arenas.release();
     discarded.add(this.dict.takeMemory());
     discarded.add(this.expires.clear());
     discarded.add(this.fieldExpires.clear());

@@ -17,7 +17,6 @@ import { leaveToCollector } from '../datastructs/memory/collector-release.js';
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
 import { type BigArray, RELEASE_MIN, release } from '../datastructs/memory/release.js';
 import { readUint32, writeUint32 } from '../datastructs/memory/uint32.js';
-import { invariant } from '../platform/invariant.js';
 import { isInt64 } from '../text/int64.js';
 import { BlessedKeys } from './blessed-keys.js';
 import { plainLength } from './compression/compressed-strings.js';
@@ -37,7 +36,7 @@ import {
   VOLATILE,
 } from './kinds.js';
 import { LargeString } from './large-string.js';
-import { endLoan, type Loan } from './loans.js';
+import { endLoan, freeRemains, type Loan, setAsideBorrowed, setAsideOwn } from './loans.js';
 import type { PlacedValue } from './module/placed-value.js';
 import type { OwnedObject } from './object-table.js';
 import type { SlotIndex } from './slot-index.js';
@@ -459,21 +458,6 @@ export class Database {
     this.dict.remove(e);
   }
 
-  /** Before a flush: copies out what this database has lent, and frees what it holds. */
-  private endLoans(): void {
-    for (const [object, { holder, key }] of this.loans) {
-      const e = holder.find(key, 0, key.length, 0);
-      invariant(e !== 0 && holder.objectOf(e) === object, 'a lent value keeps its key');
-      if (holder === this) this.remove(e);
-      else {
-        holder.beforeChange(e);
-        object.moveTo(holder.arena);
-        endLoan(object, holder);
-        holder.content.updateMemory(object);
-      }
-    }
-  }
-
   /** A copy of an inline value (listpack, intset, short string). */
   rawValue(e: number): Buffer {
     const at = this.content.locateValue(e);
@@ -505,21 +489,30 @@ export class Database {
    * the keys are handed over to the snapshot, which releases them.
    */
   clear(): void {
-    this.endLoans();
+    setAsideBorrowed<Database>(this);
+    const lends = this.loans.size > 0;
+    if (lends) setAsideOwn<Database>(this);
     this.waiters?.cleared();
     const { content, cut } = this;
     content.setMeter(undefined);
     content.plain = undefined; // it reads the strings through this database
-    this.content = new Content(this.options, this.discarded);
+    this.content = new Content(this.options, this.discarded, lends ? content.arenas : undefined);
     this.dict = this.content.dict;
     this.dict.resizePaused = content.dict.resizePaused;
     this.cut = undefined;
-    if (cut === undefined) content.discard();
+    if (cut === undefined) this.twin(content).discard();
     else cut.detached(this.twin(content));
   }
 
-  /** Discards all keys. The database stays empty, and is no longer metered. */
+  /** Gives up the memory of a twin, which is unusable afterwards. */
+  discard(): void {
+    if (this.content.remains === undefined) this.content.discard();
+    else this.discarded.remains.push(freeRemains<Database>(this));
+  }
+
+  /** Discards all keys. The database stays empty, and is no longer metered. Those that it lends to must retire too. */
   retire(): void {
+    for (const { holder } of this.loans.values()) setAsideBorrowed(holder);
     this.clear();
     this.content.setMeter(undefined);
   }
@@ -561,7 +554,7 @@ export class Database {
   get discardedPieces(): number {
     return this.content.arenas.all.reduce(
       (sum, { lazyFree }) => sum + lazyFree.length,
-      this.discarded.arrays.length,
+      this.discarded.arrays.length + this.discarded.remains.length,
     );
   }
 

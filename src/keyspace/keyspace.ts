@@ -234,6 +234,7 @@ export class Keyspace {
 
   /** Frees the blocks of the collections that have been deleted so far. */
   *freeDeleted(): Work {
+    for (const { discarded } of this.databases) while (discarded.freeRemains()) yield;
     for (const { content } of this.databases)
       for (const { lazyFree } of content.arenas.all)
         if (lazyFree.length > 0) yield* lazyFree.catchUp();

@@ -52,6 +52,7 @@ const VIOLATIONS: Record<string, (db: Database) => void> = {
   'a lent value keeps its key': (db) => {
     beginLoan(db.objectOf(1) as never, { lender: db, holder: db, key: Buffer.of(9) });
     db.clear();
+    db.discarded.freeRemains();
   },
 };
 

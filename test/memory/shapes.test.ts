@@ -33,7 +33,7 @@ test.each([...new Set(SHAPES.map(({ type }) => type))])('%s', async (type) => {
   const { arena } = db;
   const shapes = SHAPES.filter((shape) => shape.type === type);
   for (const [i, shape] of shapes.entries()) {
-    const batches = shapeBatches({ ...shape, databases: 1 }, 4096, `${i}`);
+    const batches = shapeBatches({ ...shape, databases: 1, history: undefined }, 4096, `${i}`);
     while (db.content.usedBytes < ((i + 1) / shapes.length) * BYTES_PER_TYPE)
       for (const command of batches.next().value) server.call(...command);
   }

@@ -82,6 +82,7 @@ export interface Recounted {
 export function recount(keyspace: Keyspace): Recounted {
   const walk = new Recount();
   let bytes = 0;
+  for (const { discarded } of keyspace.databases) while (discarded.freeRemains());
   // An arena may have blocks of another database's values.
   const own = keyspace.databases.map((db) => walk.values(db));
   for (const [i, db] of keyspace.databases.entries()) bytes += walk.database(db, own[i]);

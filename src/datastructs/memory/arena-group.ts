@@ -14,8 +14,17 @@ const CROWDED = 0.75;
 const CHUNK_SHIFT = 16;
 const CHUNK_MASK = (1 << CHUNK_SHIFT) - 1;
 
+/** What a group has in common with those that inherit its arenas. */
+interface Shared {
+  readonly all: Arena[];
+  /** The group that gets new blocks. */
+  heir: ArenaGroup;
+  users: number;
+}
+
 export class ArenaGroup {
-  readonly all: Arena[] = [];
+  readonly all: Arena[];
+  private readonly shared: Shared;
   current: Arena;
   /** Called when `current` has changed. That happens inside an allocation, which still ends in the old arena. */
   onSwitch: () => void = () => {};
@@ -23,8 +32,31 @@ export class ArenaGroup {
   private readonly chunks: (Uint16Array | undefined)[] = [];
   private meter: MemoryMeter | undefined = undefined;
 
-  constructor(private readonly options: ArenaOptions) {
-    this.current = this.add();
+  /** @param former a group whose arenas this one takes over. It may only free blocks from then on. */
+  constructor(
+    private readonly options: ArenaOptions,
+    former?: ArenaGroup,
+  ) {
+    this.shared = former?.shared ?? { all: [], heir: this, users: 0 };
+    this.shared.heir = this;
+    this.all = this.shared.all;
+    this.current = former?.current ?? this.add();
+    this.retain();
+  }
+
+  /** Whether the arenas have another user besides this group's owner. */
+  get isShared(): boolean {
+    return this.shared.users > 1;
+  }
+
+  retain(): void {
+    this.shared.users++;
+  }
+
+  /** The last user discards the arenas, with whatever blocks they have. */
+  release(): void {
+    if (--this.shared.users > 0) return;
+    for (const arena of this.all) for (const segment of arena.takeMemory()) arena.discard(segment);
   }
 
   /** Adds up a figure of all arenas. */
@@ -56,7 +88,7 @@ export class ArenaGroup {
   }
 
   private add(): Arena {
-    const arena = new Arena({ ...this.options, onGrown: () => this.choose() });
+    const arena = new Arena({ ...this.options, onGrown: () => this.shared.heir.choose() });
     arena.setMeter(this.meter);
     this.all.push(arena);
     return arena;

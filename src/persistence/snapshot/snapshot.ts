@@ -396,7 +396,7 @@ class DatabaseCut implements Cut<Database> {
     db.dict.entryTable.endWalk(db.size === 0);
     this.removed?.release();
     this.walked?.release();
-    if (db !== home) db.content.discard();
+    if (db !== home) db.discard();
   }
 
   /** The encoding state of an entry that would stall a writer. Starts encoding it if necessary. */

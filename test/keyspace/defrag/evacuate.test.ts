@@ -148,11 +148,11 @@ describe('a large collection after MOVE', () => {
 
   it.each([
     ['stays in its arena', [], [6, 6, 0]],
-    ['survives a flush of its old database', ['FLUSHDB'], [0, 0, 0]],
+    ['survives a flush of its old database', ['FLUSHDB'], [6, 6, 0]],
     [
       'survives that under a new name',
       ['SELECT 1', 'RENAME set s', 'SELECT 0', 'FLUSHDB'],
-      [0, 0, 0],
+      [6, 6, 0],
     ],
     ['can return', ['SELECT 1', ...move(0), 'FLUSHDB'], [0, 0, 0]],
     ['can move on', ['SELECT 1', ...move(2), 'FLUSHDB'], [6, 0, 6]],
