@@ -96,6 +96,8 @@ export interface OwnedObject {
    * because a scratch object may still refer to this one.
    */
   abandon?(): readonly BigArray[];
+  /** @param retry to call when the reason may have gone (packing/packed-values.ts) */
+  packingRefused?(retry: () => void): void;
 }
 
 /** Accounts for the memory of objects. Implemented by Content. */

@@ -13,11 +13,12 @@ import { ByteRange, type ByteStore, HeapBytes } from '../../datastructs/memory/b
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { scratch } from '../../datastructs/memory/scratch.js';
 import { readUint32, writeUint32 } from '../../datastructs/memory/uint32.js';
-import { type Piece, type PieceStore, TINY_BYTES } from '../module/pieces.js';
+import type { Piece, PieceStore } from '../module/pieces.js';
 import type { ArrayIndex } from './array-index.js';
 
 export const SLICE_ELEMENTS = 128;
 const SLICE_BYTES = 8192;
+const MIN_BYTES = 88;
 /** Measured heap sizes: of a slice, and of the buffer of one that is outside the arena. */
 const OBJECT_BYTES = 136;
 export const BUFFER_BYTES = 200;
@@ -236,8 +237,7 @@ export class Slice implements Piece, ByteStore {
 
   private reserve(indexes: number, valueBytes: number): void {
     this.indexCapacity = indexes;
-    // A block needs no view here, so it is cheaper than an array even for a tiny slice.
-    const bytes = Math.max(INDEX_BYTES * indexes + valueBytes, TINY_BYTES + 1);
+    const bytes = Math.max(INDEX_BYTES * indexes + valueBytes, MIN_BYTES);
     this.store.reallocate(this, blockBytes(bytes));
   }
 

@@ -30,6 +30,10 @@ export abstract class PiecedValue extends ModuleValue {
     db.content.updateMemory(this);
   }
 
+  packingRefused(retry: () => void): void {
+    this.store.retryPacking = retry;
+  }
+
   override moveTo(target: Arena): void {
     this.store.moveTo(this.pieces, target);
   }

@@ -7,6 +7,7 @@
  *   buffers of their own.
  * - A long read keeps pieces, but no views of them, so blocks can move at any pause. A piece that
  *   is dropped during a read gets a buffer of its own.
+ * - A value is not packed (../packing/) during such a read, which must see its pieces move.
  */
 import {
   type Arena,
@@ -15,16 +16,17 @@ import {
   SEGMENT_SHIFT,
 } from '../../datastructs/memory/arena.js';
 import { ARENA_STRING_MAX } from '../large-string.js';
-
-/** V8 keeps the arrays of such a piece on its heap, which is cheaper than a block and a view. */
-export const TINY_BYTES = 80;
+import { PACKED_MAX_BYTES } from '../packing/packer.js';
 
 export interface Piece {
   /** 0 outside the arena. Written only by its PieceStore. */
   address: number;
   readonly capacityBytes: number;
-  /** Copies its content to an uninitialized block, or else to new arrays, and uses that copy. */
-  moveInto(capacityBytes: number, segment?: Uint8Array, at?: number): void;
+  /**
+   * Copies its content to an uninitialized block, or else to new arrays, and uses that copy.
+   * @param words the same memory as `segment`
+   */
+  moveInto(capacityBytes: number, segment?: Uint8Array, at?: number, words?: Int32Array): void;
 }
 
 export class PieceStore {
@@ -33,6 +35,8 @@ export class PieceStore {
   placedBytes = 0;
   blockBytes = 0;
   readers = 0;
+  /** Set when packing was refused. It is called once, after a read has ended or a piece was dropped. */
+  retryPacking: (() => void) | undefined = undefined;
 
   constructor(public arena: Arena | undefined = undefined) {}
 
@@ -40,18 +44,30 @@ export class PieceStore {
   addReaders(count: number): void {
     this.readers += count;
     this.arena?.addReaders(count);
+    this.offerPacking();
+  }
+
+  /** Whether a value may be packed, provided that each of its pieces has an address. */
+  get isPackable(): boolean {
+    return this.readers === 0 && this.blockBytes <= PACKED_MAX_BYTES;
+  }
+
+  /** Gives a piece a block that is allocated already, as when its value is unpacked. */
+  place(piece: Piece, address: number, bytes: number): void {
+    piece.address = address;
+    this.placedCount++;
+    this.placedBytes += bytes;
+    this.blockBytes += blockBytes(bytes);
   }
 
   /** Gives a piece new memory. @param target the arena, if the value is moving to another */
   reallocate(piece: Piece, bytes = piece.capacityBytes, target = this.arena): void {
     const { address, capacityBytes } = piece;
     if (target !== undefined && this.suits(piece, bytes)) {
-      piece.address = target.alloc(bytes);
-      const segment = target.bytes[piece.address >>> SEGMENT_SHIFT];
-      piece.moveInto(bytes, segment, (piece.address & SEGMENT_MASK) << 3);
-      this.placedCount++;
-      this.placedBytes += bytes;
-      this.blockBytes += blockBytes(bytes);
+      this.place(piece, target.alloc(bytes), bytes);
+      const segment = piece.address >>> SEGMENT_SHIFT;
+      const at = (piece.address & SEGMENT_MASK) << 3;
+      piece.moveInto(bytes, target.bytes[segment], at, target.words[segment]);
     } else {
       piece.moveInto(bytes);
       piece.address = 0;
@@ -65,6 +81,7 @@ export class PieceStore {
     if (this.readers > 0) piece.moveInto(piece.capacityBytes);
     this.free(piece.address, piece.capacityBytes);
     piece.address = 0;
+    this.offerPacking();
   }
 
   dropAll(pieces: readonly Piece[]): void {
@@ -86,9 +103,15 @@ export class PieceStore {
       if (piece.address !== 0 && this.arena!.isLeaving(piece.address)) this.reallocate(piece);
   }
 
+  private offerPacking(): void {
+    if (this.retryPacking === undefined || !this.isPackable) return;
+    this.retryPacking();
+    this.retryPacking = undefined;
+  }
+
   private suits(piece: Piece, bytes: number): boolean {
     const others = this.placedBytes - (piece.address === 0 ? 0 : piece.capacityBytes);
-    return bytes > TINY_BYTES && others + bytes <= ARENA_STRING_MAX;
+    return bytes > 0 && others + bytes <= ARENA_STRING_MAX;
   }
 
   private free(address: number, bytes: number): void {

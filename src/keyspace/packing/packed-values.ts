@@ -104,12 +104,22 @@ export class PackedValues {
       if (error instanceof RangeError) return;
       throw error;
     }
-    if (need < 0) return;
+    if (need < 0) {
+      object.packingRefused?.(this.retryOf(e));
+      return;
+    }
     writer.copyTo(dict.buf, dict.valOff + skip);
     this.counts[need]!++;
     content.accountObjects(-object.accountedBytes);
     objects.remove(id);
     if (this.openValues?.isStrict) Object.freeze(object);
+  }
+
+  private retryOf(e: number): () => void {
+    return () => {
+      const isDiscarded = this.content.dict.entries.length === 0;
+      if (!isDiscarded) this.packLater(e);
+    };
   }
 
   /** Fills `writer`. @returns the value's RdbNeed, or -1 if it cannot be packed */
