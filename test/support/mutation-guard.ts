@@ -204,16 +204,16 @@ export class MutationGuard {
       content: hasFieldTtls || kind === Kind.Stream || kind === Kind.Module ? saved : digest,
       watched: hasFieldTtls ? saved : digest,
       isObject: isObject(kind),
-      linked: kind === Kind.Module ? (db.objectOf(e) as ModuleValue).linkedKeys(db) : [],
+      linked: kind === Kind.Module ? (db.peekObject(e) as ModuleValue).linkedKeys(db) : [],
     };
   }
 
   /** Saving a t-digest compresses it, as in Redis. The guard must not have that effect. */
   private payloadOf(db: Database, e: number): Buffer {
-    const value = db.kind(e) === Kind.Module ? db.objectOf(e) : undefined;
-    const view = value instanceof TDigest ? value.view : undefined;
+    const value = db.kind(e) === Kind.Module ? db.peekObject(e) : undefined;
+    const isRead = value instanceof TDigest && value.isRead;
     const payload = this.payloads.write(db, e, false);
-    if (value instanceof TDigest) value.view = view;
+    if (value instanceof TDigest) value.isRead = isRead;
     return payload;
   }
 }

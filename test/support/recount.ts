@@ -39,6 +39,7 @@ import { CONSUMER_BYTES, GROUP_BYTES } from '../../src/keyspace/stream/consumer-
 import { PENDING_BYTES } from '../../src/keyspace/stream/pending.js';
 import { Stream } from '../../src/keyspace/stream/stream.js';
 import { ZsetSkiplist } from '../../src/keyspace/zset/zset-skiplist.js';
+import { ArraySketch } from '../../src/modules/sketches/array-sketch.js';
 
 const UNIT_BYTES = 8;
 const LONGEST_SMALL_BLOCK = 4096;
@@ -242,6 +243,12 @@ export class Recount {
       for (const { address, capacityBytes } of placed) this.block(shared, address, capacityBytes);
       const buffer = object instanceof SparseArray ? SLICE_BUFFER_BYTES : 0;
       return placed.reduce((rest, piece) => rest - piece.capacityBytes - buffer, object.totalBytes);
+    }
+    if (object instanceof ArraySketch) {
+      for (let i = 0; i < object.arrayCount; i++) {
+        const address = object['addressOf'](i);
+        if (address !== 0) this.block(shared, address, object['lengthOf'](i));
+      }
     }
     // It lives in the JavaScript heap, and estimates its size.
     if (object instanceof ModuleValue) return object.memoryBytes;

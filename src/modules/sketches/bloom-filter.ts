@@ -9,8 +9,11 @@
  */
 import { murmur32 } from '../../datastructs/hashing/murmur32.js';
 import { HASH_64, murmur64 } from '../../datastructs/hashing/murmur64.js';
+import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import type { Work } from '../../datastructs/work.js';
 import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-value.js';
+import type { Packer } from '../../keyspace/packing/packer.js';
+import { SketchPacker } from './array-sketch.js';
 import { LayeredFilter, Outcome } from './layered-filter.js';
 import { allocate, copyOf, isCount, MAX_ARRAY_BYTES, nextCount } from './sizes.js';
 
@@ -29,7 +32,9 @@ const NARROW_SEED = 0x9747b28c | 0;
 /** Measured heap sizes: of a filter whose shape is shared, and of each shape that is not. */
 const FILTER_BYTES = 176;
 const SHAPE_BYTES = 300;
-const SHARED_MAX = 256;
+const SHARED_MAX = 1024;
+const SHARED_MAX_LAYERS = 32;
+const NOT_SHARED = -1;
 
 /** The parameters of one layer. */
 interface BloomShape {
@@ -52,14 +57,15 @@ interface LayerShape extends BloomShape {
   readonly at45: number;
 }
 
-/** The `shapes` of filters with one layer. Applications create many with the same parameters. */
-const SHARED = new Map<string, LayerShape[]>();
+/** Lists of `shapes`, by ID. Applications create many filters with the same parameters. */
+const SHARED: LayerShape[][] = [[]];
+const SHARED_IDS = new Map<string, number>();
 /** The two hashes of the current item, each as its high and its low half. */
 const HASHES = new Int32Array(4);
 
 export class BloomFilter extends LayeredFilter {
-  shapes: LayerShape[] = [];
-  private isShared = false;
+  shapes: LayerShape[] = SHARED[0]!;
+  private sharedId = 0;
 
   constructor(
     readonly options: number,
@@ -73,9 +79,12 @@ export class BloomFilter extends LayeredFilter {
   }
 
   get memoryBytes(): number {
-    return (
-      this.outsideBytes + FILTER_BYTES + (this.isShared ? 0 : SHAPE_BYTES * this.shapes.length)
-    );
+    const ownShapes = this.sharedId === NOT_SHARED ? this.shapes.length : 0;
+    return this.outsideBytes + FILTER_BYTES + SHAPE_BYTES * ownShapes;
+  }
+
+  override get packer(): Packer {
+    return PACKER;
   }
 
   get isScaling(): boolean {
@@ -111,10 +120,12 @@ export class BloomFilter extends LayeredFilter {
 
   addLayer(given: BloomShape, layer: Uint8Array, items: number): void {
     const shape = layerShape(given, this.items);
-    const shared = this.shapes.length === 0 ? sharedList(shape) : undefined;
-    if (this.shapes.length > 1) this.shapes.push(shape);
-    else this.shapes = shared ?? this.shapes.concat(shape);
-    this.isShared = shared !== undefined;
+    if (this.sharedId === NOT_SHARED) this.shapes.push(shape);
+    else {
+      const shapes = this.shapes.concat(shape);
+      this.sharedId = share(shapes, this.sharedId);
+      this.shapes = this.sharedId === NOT_SHARED ? shapes : SHARED[this.sharedId]!;
+    }
     this.items += items;
     this.pushLayer(layer);
   }
@@ -166,6 +177,31 @@ export class BloomFilter extends LayeredFilter {
     }
   }
 
+  packFields(out: RecordWriter): boolean {
+    out.int(this.options);
+    out.int(this.expansion);
+    out.double(this.items);
+    out.int(this.layerBytes);
+    out.int(this.sharedId);
+    if (this.sharedId === NOT_SHARED) {
+      out.int(this.shapes.length);
+      for (const shape of this.shapes) packShape(shape, out);
+    }
+    return true;
+  }
+
+  static unpackFields(input: RecordReader): BloomFilter {
+    const filter = new BloomFilter(input.int(), input.int() >>> 0);
+    filter.items = input.double();
+    filter.layerBytes = input.int();
+    filter.sharedId = input.int();
+    if (filter.sharedId === NOT_SHARED) {
+      filter.shapes = [];
+      for (let left = input.int(); left > 0; left--) filter.shapes.push(unpackShape(input));
+    } else filter.shapes = SHARED[filter.sharedId]!;
+    return filter;
+  }
+
   private hash(src: Uint8Array, off: number, len: number): void {
     if ((this.options & BloomOption.WideHash) === 0) {
       HASHES.fill(0);
@@ -210,6 +246,38 @@ export class BloomFilter extends LayeredFilter {
   }
 }
 
+const PACKER = new SketchPacker(BloomFilter.unpackFields);
+
+function packShape(shape: LayerShape, out: RecordWriter): void {
+  out.double(shape.capacity);
+  out.double(shape.errorRate);
+  out.int(shape.hashes);
+  out.double(shape.bitsPerItem);
+  out.int(shape.bits);
+  out.int(shape.log2);
+  out.double(shape.itemsBefore);
+  out.int(shape.bytes);
+  out.double(shape.inverse);
+  out.int(shape.at29);
+  out.int(shape.at45);
+}
+
+function unpackShape(input: RecordReader): LayerShape {
+  return {
+    capacity: input.double(),
+    errorRate: input.double(),
+    hashes: input.int(),
+    bitsPerItem: input.double(),
+    bits: input.int(),
+    log2: input.int(),
+    itemsBefore: input.double(),
+    bytes: input.int(),
+    inverse: input.double(),
+    at29: input.int(),
+    at45: input.int(),
+  };
+}
+
 function layerShape(shape: BloomShape, itemsBefore: number): LayerShape {
   const { capacity, errorRate, hashes, bitsPerItem, bits, log2 } = shape;
   const bytes = log2 === 0 ? bits / 8 : 2 ** (log2 - 3);
@@ -228,11 +296,15 @@ function layerShape(shape: BloomShape, itemsBefore: number): LayerShape {
   };
 }
 
-/** @returns undefined if too many other shapes are shared already */
-function sharedList(shape: LayerShape): LayerShape[] | undefined {
-  const key = Object.values(shape).join();
-  if (SHARED.size < SHARED_MAX && !SHARED.has(key)) SHARED.set(key, [shape]);
-  return SHARED.get(key);
+/**
+ * @param olderId the ID of the list without its last shape
+ * @returns the ID of the list, or NOT_SHARED if too many others are shared already
+ */
+function share(shapes: LayerShape[], olderId: number): number {
+  const key = `${olderId} ${Object.values(shapes.at(-1)!).join()}`;
+  if (SHARED.length < SHARED_MAX && shapes.length <= SHARED_MAX_LAYERS && !SHARED_IDS.has(key))
+    SHARED_IDS.set(key, SHARED.push(shapes) - 1);
+  return SHARED_IDS.get(key) ?? NOT_SHARED;
 }
 
 function fits(shape: BloomShape, bytes: number): boolean {

@@ -5,10 +5,12 @@
  */
 
 import { murmur32 } from '../../datastructs/hashing/murmur32.js';
+import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import type { Work } from '../../datastructs/work.js';
 import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-value.js';
+import type { Packer } from '../../keyspace/packing/packer.js';
 import { INT64_MAX } from '../../text/int64.js';
-import { ArraySketch } from './array-sketch.js';
+import { ArraySketch, SketchPacker } from './array-sketch.js';
 import { copyOf, OBJECT_BYTES } from './sizes.js';
 
 /** Counters of 4 bytes saturate at this value. */
@@ -22,6 +24,9 @@ const CELLS = {
 } as const;
 /** The only size before Redis 8.12, and in version 0 of the encoding. */
 export const USUAL_CELL_BYTES = 4;
+/** Converts a total to and from two words. */
+const TOTAL = new BigUint64Array(1);
+const TOTAL_WORDS = new Int32Array(TOTAL.buffer);
 
 type CellBytes = keyof typeof CELLS;
 type Counters = Uint8Array | Uint16Array | Uint32Array | BigInt64Array;
@@ -37,21 +42,25 @@ export interface Weighted {
 }
 
 export class CountMin extends ArraySketch {
-  private counters: Counters;
+  cellBytes: CellBytes = USUAL_CELL_BYTES;
+  /** Has the counters at `start`. */
+  private data: DataView = undefined!;
+  private start = 0;
 
   /**
-   * @param bytes the counters, of 1, 2, 4 or 8 bytes each
+   * @param bytes the counters, of 1, 2, 4 or 8 bytes each; undefined only for unpacking
    * @param total the sum of all increments, mod 2^64
    */
   constructor(
     readonly width: number,
     readonly depth: number,
-    bytes: Uint8Array,
+    bytes: Uint8Array | undefined,
     public total = 0n,
   ) {
     super();
-    this.counters = this.countersIn(bytes);
+    if (bytes === undefined) return;
     this.pushArray(bytes);
+    this.moved();
   }
 
   get typeName(): string {
@@ -62,8 +71,8 @@ export class CountMin extends ArraySketch {
     return this.cellBytes === USUAL_CELL_BYTES ? 0 : 1;
   }
 
-  get cellBytes(): CellBytes {
-    return this.counters.BYTES_PER_ELEMENT as CellBytes;
+  override get packer(): Packer {
+    return PACKER;
   }
 
   get maxCount(): Count {
@@ -71,7 +80,7 @@ export class CountMin extends ArraySketch {
   }
 
   get memoryBytes(): number {
-    return 1.5 * OBJECT_BYTES + this.outsideBytes;
+    return OBJECT_BYTES + this.outsideBytes;
   }
 
   /** Whether adding this amount keeps the item's counters and the total within their ranges. */
@@ -80,7 +89,7 @@ export class CountMin extends ArraySketch {
     const most = BigInt(this.maxCount) - amount;
     if (this.total < least || (amount > 0 && this.total + amount > INT64_MAX)) return false;
     for (let row = 0; row < this.depth; row++) {
-      const count = this.counters[this.cellAt(src, off, len, row)]!;
+      const count = this.countAt(this.cellAt(src, off, len, row));
       if (count < least || count > most) return false;
     }
     return true;
@@ -91,15 +100,17 @@ export class CountMin extends ArraySketch {
    * except that counters of up to 4 bytes saturate. @returns the item's estimate
    */
   raise(src: Uint8Array, off: number, len: number, amount: Count): Count {
-    const { counters, depth, maxCount } = this;
+    const { depth, maxCount } = this;
     let estimate = maxCount;
     for (let row = 0; row < depth; row++) {
       const at = this.cellAt(src, off, len, row);
+      let count = this.countAt(at);
       if (amount !== 0) {
-        if (counters instanceof BigInt64Array) counters[at]! += BigInt(amount);
-        else counters[at] = Math.min(counters[at]! + Number(amount), maxCount as number);
+        if (typeof count === 'bigint') count += BigInt(amount);
+        else count = Math.min(count + Number(amount), maxCount as number);
+        this.setCount(at, count);
       }
-      if (counters[at]! < estimate) estimate = counters[at]!;
+      if (count < estimate) estimate = count;
     }
     return estimate;
   }
@@ -113,11 +124,12 @@ export class CountMin extends ArraySketch {
     if (total < 0n || total >= 2n ** 63n) return false;
     const weights = Float64Array.from(sources, ({ weight }) => Number(weight));
     const { cellBytes, maxCount } = this;
-    const bytes = new Uint8Array(this.counters.byteLength);
+    const bytes = new Uint8Array(this.lengthOf(0));
+    const all = sources.map(({ sketch }) => this.countersIn(sketch.view(0)));
     const merged = this.countersIn(bytes);
     for (let at = 0; at < merged.length; at++) {
       const sum =
-        cellBytes === 8 ? CountMin.wideSumAt(at, sources) : CountMin.sumAt(at, sources, weights);
+        cellBytes === 8 ? CountMin.wideSumAt(at, all, sources) : CountMin.sumAt(at, all, weights);
       if (sum < 0 || sum > maxCount) return false;
       merged[at] = sum;
     }
@@ -136,8 +148,40 @@ export class CountMin extends ArraySketch {
     yield* out.longString(this.view(0));
   }
 
-  protected override moved(array: Uint8Array): void {
-    this.counters = this.countersIn(array);
+  packFields(out: RecordWriter): boolean {
+    TOTAL[0] = this.total;
+    out.int(TOTAL_WORDS[0]!);
+    out.int(TOTAL_WORDS[1]!);
+    out.int(this.width);
+    out.int(this.depth);
+    return true;
+  }
+
+  static unpackFields(input: RecordReader): CountMin {
+    TOTAL_WORDS[0] = input.int();
+    TOTAL_WORDS[1] = input.int();
+    return new CountMin(input.int(), input.int(), undefined, TOTAL[0]);
+  }
+
+  protected override moved(): void {
+    this.data = this.dataOf(0);
+    this.start = this.offsetOf(0);
+    this.cellBytes = ((this.lengthOf(0) / (this.width * this.depth)) | 0) as CellBytes;
+  }
+
+  private countAt(at: number): Count {
+    const { cellBytes, data } = this;
+    if (cellBytes === 4) return data.getUint32(at, true);
+    if (cellBytes === 8) return data.getBigInt64(at, true);
+    return cellBytes === 2 ? data.getUint16(at, true) : data.getUint8(at);
+  }
+
+  private setCount(at: number, count: Count): void {
+    const { cellBytes, data } = this;
+    if (typeof count === 'bigint') data.setBigInt64(at, count, true);
+    else if (cellBytes === 4) data.setUint32(at, count, true);
+    else if (cellBytes === 2) data.setUint16(at, count, true);
+    else data.setUint8(at, count);
   }
 
   private countersIn({ buffer, byteOffset, length }: Uint8Array): Counters {
@@ -146,26 +190,33 @@ export class CountMin extends ArraySketch {
   }
 
   private cellAt(src: Uint8Array, off: number, len: number, row: number): number {
-    return row * this.width + ((murmur32(src, off, len, row) >>> 0) % this.width);
+    const cell = row * this.width + ((murmur32(src, off, len, row) >>> 0) % this.width);
+    return this.start + this.cellBytes * cell;
   }
 
   /** One counter of a merge, or -1 if a double might not hold it exactly. */
-  private static sumAt(at: number, sources: readonly Weighted[], weights: Float64Array): number {
+  private static sumAt(at: number, all: readonly Counters[], weights: Float64Array): number {
     let sum = 0;
-    for (let i = 0; i < sources.length; i++) {
-      sum += (sources[i]!.sketch.counters[at] as number) * weights[i]!;
+    for (let i = 0; i < all.length; i++) {
+      sum += (all[i]![at] as number) * weights[i]!;
       if (Math.abs(sum) > 2 ** 52) return -1;
     }
     return sum;
   }
 
   /** Like `sumAt`, for counters of 8 bytes. */
-  private static wideSumAt(at: number, sources: readonly Weighted[]): bigint {
+  private static wideSumAt(
+    at: number,
+    all: readonly Counters[],
+    sources: readonly Weighted[],
+  ): bigint {
     let sum = 0n;
-    for (const { sketch, weight } of sources) sum += (sketch.counters[at] as bigint) * weight;
+    for (let i = 0; i < all.length; i++) sum += (all[i]![at] as bigint) * sources[i]!.weight;
     return sum;
   }
 }
+
+const PACKER = new SketchPacker(CountMin.unpackFields);
 
 export const loadCountMin: ModuleLoad = (input, version) => {
   if (version > 1) return undefined;

@@ -9,13 +9,18 @@
  */
 import { MURMUR_FACTOR } from '../../datastructs/hashing/murmur32.js';
 import { HASH_64, murmur64 } from '../../datastructs/hashing/murmur64.js';
+import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import type { Work } from '../../datastructs/work.js';
 import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-value.js';
+import type { Packer } from '../../keyspace/packing/packer.js';
+import { SketchPacker } from './array-sketch.js';
 import { LayeredFilter, Outcome } from './layered-filter.js';
 import { allocate, copyOf, isCount, MAX_ARRAY_BYTES, nextCount, OBJECT_BYTES } from './sizes.js';
 
 export const MAX_CUCKOO_LAYERS = 65536;
 const FREE = 0;
+/** The heap size of a layer's address and length. */
+const LAYER_BYTES = 24;
 
 export interface CuckooShape {
   /** The number of buckets in the first layer. */
@@ -29,8 +34,6 @@ export interface CuckooShape {
 export class CuckooFilter extends LayeredFilter {
   /** Deletions since the last compaction. */
   deletions = 0;
-  /** The oldest first. They must be read again after a pause. */
-  layers: Uint8Array[] = [];
 
   constructor(readonly shape: CuckooShape) {
     super();
@@ -41,48 +44,37 @@ export class CuckooFilter extends LayeredFilter {
   }
 
   get memoryBytes(): number {
-    return this.outsideBytes + OBJECT_BYTES * (this.layers.length + 1);
+    return this.outsideBytes + OBJECT_BYTES + LAYER_BYTES * this.arrayCount;
+  }
+
+  override get packer(): Packer {
+    return PACKER;
   }
 
   /** Whether the parameters from an RDB file or LOADCHUNK are consistent. */
   get isSound(): boolean {
     const { buckets, bucketSize, expansion, maxIterations } = this.shape;
     return (
-      isCount(this.layers.length, 1, MAX_CUCKOO_LAYERS) &&
+      isCount(this.arrayCount, 1, MAX_CUCKOO_LAYERS) &&
       isCount(this.items) &&
       isCount(this.deletions) &&
       isCount(bucketSize, 1, 255) &&
       isCount(maxIterations, 1, 65535) &&
       isCount(expansion, 0, 32768) &&
       [buckets, expansion].every((n) => (n & (n - 1)) === 0) &&
-      this.layers.every(
-        ({ length }, i) => isCount(length, 1, MAX_ARRAY_BYTES) && length === this.bytesOfLayer(i),
+      Array.from({ length: this.arrayCount }, (_, i) => this.lengthOf(i)).every(
+        (length, i) => isCount(length, 1, MAX_ARRAY_BYTES) && length === this.bytesOfLayer(i),
       )
     );
   }
 
   /** Adds an empty layer. @returns false if it would be too big */
   grow(limitBytes: number): boolean {
-    const index = this.layers.length;
+    const index = this.arrayCount;
     const layer =
       index < MAX_CUCKOO_LAYERS ? allocate(this.bytesOfLayer(index), limitBytes) : undefined;
-    if (layer !== undefined) this.addLayer(layer);
+    if (layer !== undefined) this.pushLayer(layer);
     return layer !== undefined;
-  }
-
-  addLayer(layer: Uint8Array): void {
-    if (this.layers.length === 0) this.layers = [layer];
-    else this.layers.push(layer);
-    this.pushLayer(layer);
-  }
-
-  protected override moved(layer: Uint8Array, i: number): void {
-    this.layers[i] = layer;
-  }
-
-  protected override popArray(): number {
-    this.layers.pop();
-    return super.popArray();
   }
 
   has(src: Uint8Array, off: number, len: number): boolean {
@@ -95,12 +87,13 @@ export class CuckooFilter extends LayeredFilter {
     const print = fingerprint(src, off, len);
     const hash = HASH_64[1]!;
     let count = 0;
-    for (const layer of this.layers) {
+    for (let layer = 0; layer < this.arrayCount; layer++) {
+      const buffer = this.bufferOf(layer);
       const first = this.bucketAt(layer, hash);
       const second = this.bucketAt(layer, otherHash(hash, print));
       for (let i = 0; i < this.shape.bucketSize; i++) {
-        if (layer[first + i] === print) count++;
-        if (layer[second + i] === print) count++;
+        if (buffer[first + i] === print) count++;
+        if (buffer[second + i] === print) count++;
       }
     }
     return count;
@@ -123,7 +116,7 @@ export class CuckooFilter extends LayeredFilter {
     // A loaded filter may hold more items than its count says.
     this.items = Math.max(0, this.items - 1);
     this.deletions = nextCount(this.deletions);
-    if (this.layers.length > 1 && this.deletions > this.items * 0.1) this.compact('while-emptied');
+    if (this.arrayCount > 1 && this.deletions > this.items * 0.1) this.compact('while-emptied');
     return true;
   }
 
@@ -132,31 +125,56 @@ export class CuckooFilter extends LayeredFilter {
    * the end.
    */
   compact(reach: 'all' | 'while-emptied'): void {
-    const { layers } = this;
-    for (let i = layers.length - 1; i > 0; i--) {
-      if (this.drain(i) && i === layers.length - 1) this.layerBytes -= this.popArray();
+    for (let i = this.arrayCount - 1; i > 0; i--) {
+      if (this.drain(i) && i === this.arrayCount - 1) this.layerBytes -= this.popArray();
       else if (reach === 'while-emptied') break;
     }
     this.deletions = 0;
+    this.offerPacking();
   }
 
   copy(): CuckooFilter {
     const copy = new CuckooFilter(this.shape);
     copy.items = this.items;
     copy.deletions = this.deletions;
-    for (const layer of this.layers) copy.addLayer(copyOf(layer));
+    for (let layer = 0; layer < this.arrayCount; layer++) copy.pushLayer(copyOf(this.view(layer)));
     return copy;
   }
 
   *save(out: ModuleWriter): Work {
     const { buckets, bucketSize, expansion, maxIterations } = this.shape;
-    for (const n of [this.layers.length, buckets, this.items, this.deletions]) out.unsigned(n);
+    for (const n of [this.arrayCount, buckets, this.items, this.deletions]) out.unsigned(n);
     for (const n of [bucketSize, maxIterations, expansion]) out.unsigned(n);
-    for (const layer of this.layers) {
-      out.unsigned(layer.length / bucketSize);
-      yield* out.longString(layer);
+    for (let layer = 0; layer < this.arrayCount; layer++) {
+      out.unsigned(this.lengthOf(layer) / bucketSize);
+      yield* out.longString(this.view(layer));
       if (out.isFull) yield;
     }
+  }
+
+  packFields(out: RecordWriter): boolean {
+    const { shape } = this;
+    out.int(shape.buckets);
+    out.int(shape.bucketSize);
+    out.int(shape.maxIterations);
+    out.int(shape.expansion);
+    out.int(this.layerBytes);
+    out.double(this.items);
+    out.double(this.deletions);
+    return true;
+  }
+
+  static unpackFields(input: RecordReader): CuckooFilter {
+    const filter = new CuckooFilter({
+      buckets: input.int(),
+      bucketSize: input.int(),
+      maxIterations: input.int(),
+      expansion: input.int(),
+    });
+    filter.layerBytes = input.int();
+    filter.items = input.double();
+    filter.deletions = input.double();
+    return filter;
   }
 
   private bytesOfLayer(index: number): number {
@@ -164,9 +182,10 @@ export class CuckooFilter extends LayeredFilter {
     return buckets * bucketSize * expansion ** index;
   }
 
-  private bucketAt(layer: Uint8Array, hash: number): number {
+  /** A position in `bufferOf(layer)`. */
+  private bucketAt(layer: number, hash: number): number {
     const { bucketSize } = this.shape;
-    return (hash & (layer.length / bucketSize - 1)) * bucketSize;
+    return this.offsetOf(layer) + (hash & (this.lengthOf(layer) / bucketSize - 1)) * bucketSize;
   }
 
   /**
@@ -175,19 +194,19 @@ export class CuckooFilter extends LayeredFilter {
    */
   private replace(hash: number, print: number, from: number, to: number): boolean {
     const other = otherHash(hash, print);
-    for (let i = this.layers.length - 1; i >= 0; i--) {
-      const layer = this.layers[i]!;
+    for (let layer = this.arrayCount - 1; layer >= 0; layer--) {
       if (this.replaceIn(layer, hash, from, to) || this.replaceIn(layer, other, from, to))
         return true;
     }
     return false;
   }
 
-  private replaceIn(layer: Uint8Array, hash: number, from: number, to: number): boolean {
+  private replaceIn(layer: number, hash: number, from: number, to: number): boolean {
+    const buffer = this.bufferOf(layer);
     const start = this.bucketAt(layer, hash);
     for (let at = start; at < start + this.shape.bucketSize; at++) {
-      if (layer[at] !== from) continue;
-      layer[at] = to;
+      if (buffer[at] !== from) continue;
+      buffer[at] = to;
       return true;
     }
     return false;
@@ -199,40 +218,42 @@ export class CuckooFilter extends LayeredFilter {
    */
   private displace(firstHash: number, print: number): boolean {
     const { bucketSize, maxIterations } = this.shape;
-    const layer = this.layers.at(-1)!;
+    const layer = this.arrayCount - 1;
+    const buffer = this.bufferOf(layer);
     const taken: number[] = [];
     let hash = firstHash;
     let homeless = print;
     while (taken.length < maxIterations) {
       const at = this.bucketAt(layer, hash) + (taken.length % bucketSize);
       taken.push(at);
-      homeless = exchange(layer, at, homeless);
+      homeless = exchange(buffer, at, homeless);
       hash = otherHash(hash, homeless);
       if (this.replaceIn(layer, hash, FREE, homeless)) return true;
     }
-    for (const at of taken.reverse()) homeless = exchange(layer, at, homeless);
+    for (const at of taken.reverse()) homeless = exchange(buffer, at, homeless);
     return false;
   }
 
   /** Moves a layer's fingerprints into older layers. @returns whether it is empty now */
   private drain(index: number): boolean {
-    const layer = this.layers[index]!;
+    const buffer = this.view(index);
     let isEmpty = true;
-    for (let at = 0; at < layer.length; at++) {
-      const print = layer[at]!;
+    for (let at = 0; at < buffer.length; at++) {
+      const print = buffer[at]!;
       if (print === FREE) continue;
       const hash = Math.floor(at / this.shape.bucketSize);
       const other = otherHash(hash, print);
-      for (let i = 0; i < index && layer[at] !== FREE; i++) {
-        const older = this.layers[i]!;
+      for (let older = 0; older < index && buffer[at] !== FREE; older++) {
         if (this.replaceIn(older, hash, FREE, print) || this.replaceIn(older, other, FREE, print))
-          layer[at] = FREE;
+          buffer[at] = FREE;
       }
-      isEmpty &&= layer[at] === FREE;
+      isEmpty &&= buffer[at] === FREE;
     }
     return isEmpty;
   }
 }
+
+const PACKER = new SketchPacker(CuckooFilter.unpackFields);
 
 /** The hash mod 255, plus 1; 2^32 mod 255 is 1. Leaves the hash in HASH_64. */
 function fingerprint(src: Uint8Array, off: number, len: number): number {
@@ -244,9 +265,9 @@ function otherHash(hash: number, print: number): number {
   return hash ^ Math.imul(print, MURMUR_FACTOR);
 }
 
-function exchange(layer: Uint8Array, at: number, print: number): number {
-  const before = layer[at]!;
-  layer[at] = print;
+function exchange(buffer: Uint8Array, at: number, print: number): number {
+  const before = buffer[at]!;
+  buffer[at] = print;
   return before;
 }
 
@@ -271,7 +292,7 @@ export const loadCuckooFilter: ModuleLoad = (input, version) => {
     const bytes = input.unsigned() * bucketSize;
     const layer = copyOf(input.view());
     if (layer.length !== bytes) throw input.fault('a sub-filter does not have its declared size');
-    filter.addLayer(layer);
+    filter.pushLayer(layer);
   }
   if (!filter.isSound) throw input.fault('inconsistent filter sizes');
   return filter;

@@ -56,10 +56,10 @@ export function readBloomHeader(header: Buffer, limitBytes: number): BloomFilter
   return filter.isSound && filter.items === read64(header, 0) ? filter : undefined;
 }
 
-export function cuckooHeader({ deletions, items, layers, shape }: CuckooFilter): Buffer {
+export function cuckooHeader({ arrayCount, deletions, items, shape }: CuckooFilter): Buffer {
   const header = Buffer.alloc(CUCKOO_HEADER_BYTES);
   let at = 0;
-  for (const n of [items, shape.buckets, deletions, layers.length])
+  for (const n of [items, shape.buckets, deletions, arrayCount])
     at = header.writeBigUInt64LE(BigInt(n), at);
   for (const n of [shape.bucketSize, shape.maxIterations, shape.expansion])
     at = header.writeUInt16LE(n, at);
@@ -77,7 +77,7 @@ export function readCuckooHeader(header: Buffer, limitBytes: number): CuckooFilt
   filter.items = read64(header, 0);
   filter.deletions = read64(header, 16);
   const layers = read64(header, 24);
-  while (filter.layers.length < layers)
+  while (filter.arrayCount < layers)
     if (!filter.grow(limitBytes - filter.memoryBytes)) return undefined;
   return filter.isSound ? filter : undefined;
 }

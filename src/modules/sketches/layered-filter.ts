@@ -21,7 +21,7 @@ export abstract class LayeredFilter extends ArraySketch {
     return 4;
   }
 
-  protected pushLayer(layer: Uint8Array): void {
+  pushLayer(layer: Uint8Array): void {
     this.pushArray(layer);
     this.layerBytes += layer.length;
   }

@@ -1,7 +1,7 @@
 /** Size limits, allocation and validation helpers that all sketches share. */
 import { borrowTemporary, SPARE_MAX_BYTES } from '../../datastructs/memory/buffer-pool.js';
 
-/** The approximate heap overhead of an object with a typed array. */
+/** The approximate heap size of a sketch that is not packed. */
 export const OBJECT_BYTES = 300;
 /**
  * The limit of one array, whatever the configuration allows, because indexes are 32-bit integers.
@@ -13,11 +13,15 @@ export const MAX_FILTER_BYTES = 2 ** 32 - 2 ** 24;
 /** A larger array has a buffer of its own, which the system zeroes page by page. */
 export const MAX_BLOCK_BYTES = SPARE_MAX_BYTES;
 
+export function zeroed(bytes: number): Uint8Array {
+  return bytes > MAX_BLOCK_BYTES ? new Uint8Array(bytes) : borrowTemporary(bytes).fill(0);
+}
+
 /** A zeroed array. @returns undefined if the size exceeds the limit, or the allocation fails */
 export function allocate(bytes: number, limitBytes: number): Uint8Array | undefined {
   if (!(bytes <= Math.min(limitBytes, MAX_ARRAY_BYTES))) return undefined;
   try {
-    return bytes > MAX_BLOCK_BYTES ? new Uint8Array(bytes) : borrowTemporary(bytes).fill(0);
+    return zeroed(bytes);
   } catch {
     return undefined;
   }
@@ -28,10 +32,6 @@ export function copyOf(bytes: Uint8Array): Uint8Array {
   const copy = borrowTemporary(bytes.length);
   copy.set(bytes);
   return copy;
-}
-
-export function wordsOf({ buffer, byteOffset, length }: Uint8Array): Uint32Array {
-  return new Uint32Array(buffer, byteOffset, length >>> 2);
 }
 
 export function isCount(n: number, min = 0, max = Number.MAX_SAFE_INTEGER): boolean {

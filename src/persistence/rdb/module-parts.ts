@@ -25,10 +25,14 @@ export class PartWriter implements ModuleWriter {
     private readonly limit: StepLimit,
   ) {}
 
-  /** Writes the whole value: type ID, fields and EOF tag. */
-  *value(value: ModuleValue): Work {
+  /** Writes the whole value: type ID, fields and EOF tag. `save` is called before any pause. */
+  value(value: ModuleValue): Work {
     this.out.countSigned(moduleId(value.typeName, value.version));
-    yield* value.save(this);
+    return this.withEof(value.save(this));
+  }
+
+  private *withEof(fields: Work): Work {
+    yield* fields;
     this.out.count(ModuleOpcode.Eof);
   }
 

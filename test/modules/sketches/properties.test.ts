@@ -4,10 +4,10 @@ import { expect, test } from 'vitest';
 import { murmur32 } from '../../../src/datastructs/hashing/murmur32.js';
 import { HASH_64, murmur64 } from '../../../src/datastructs/hashing/murmur64.js';
 import { BloomFilter, BloomOption } from '../../../src/modules/sketches/bloom-filter.js';
-import { Centroids } from '../../../src/modules/sketches/centroids.js';
 import { CountMin } from '../../../src/modules/sketches/count-min.js';
 import { CuckooFilter } from '../../../src/modules/sketches/cuckoo-filter.js';
 import { quantile } from '../../../src/modules/sketches/estimates.js';
+import { TDigest } from '../../../src/modules/sketches/t-digest.js';
 import { CELL_BYTES, TopK } from '../../../src/modules/sketches/top-k.js';
 import { seeded } from '../../support/seeded.js';
 
@@ -76,8 +76,8 @@ test('a cuckoo filter can delete every added item, and is then empty', () => {
       for (const n of stream) filter.add(...item(n), Infinity);
       return (
         stream.every((n) => filter.delete(...item(n))) &&
-        filter.layers.length === 1 &&
-        !filter.layers[0].some(Boolean)
+        filter.arrayCount === 1 &&
+        !filter.view(0).some(Boolean)
       );
     }),
     RUNS,
@@ -108,7 +108,7 @@ test('a top-k list finds the frequent items among many rare ones', () => {
   expect(
     topK
       .list()
-      .map((one) => one.item)
+      .map(({ item: { buf, off, len } }) => Buffer.from(buf.subarray(off, off + len)))
       .sort()
       .join(''),
   ).toBe('01234');
@@ -132,9 +132,9 @@ test.each([
   ['rising, then falling', (i: number) => Math.min(i, 5000 - i)],
 ])('the quantiles of a t-digest are near the true ones: %s', (_, valueAt) => {
   const values = Float64Array.from({ length: 5000 }, (_, i) => valueAt(i));
-  const nodes = new Centroids(1000);
-  for (const value of values) nodes.add(value, 1);
-  nodes.compress();
+  const digest = TDigest.empty(1000);
+  for (const value of values) digest.add(value, 1);
+  const nodes = digest.read();
   values.sort();
   for (const q of [0, 0.01, 0.5, 0.99])
     expect(Math.abs(quantile(nodes, q) - values[q * 5000])).toBeLessThan(5);

@@ -1,8 +1,15 @@
 /** The ends of a t-digest whose outer centroids hold several observations, as a digest from Redis can. */
 import { expect, test } from 'vitest';
 import { quantile, shareBelow } from '../../../src/modules/sketches/estimates.js';
+import { TDigest } from '../../../src/modules/sketches/t-digest.js';
 
-const digest = { min: 0, max: 100, weight: 30, means: [10, 50, 90], weights: [10, 10, 10] };
+function nodesOf(means: number[], weight: number) {
+  const built = TDigest.empty(100);
+  for (const mean of means) built.add(mean, weight);
+  return built.nodes;
+}
+
+const digest = Object.assign(nodesOf([10, 50, 90], 10), { min: 0, max: 100 });
 
 test.each([
   [3, 5],
@@ -18,6 +25,6 @@ test('an extreme counts as half an observation', () => {
 });
 
 test('a digest without centroids has no CDF, and that of one value is a half', () => {
-  expect(shareBelow({ ...digest, means: [], weights: [] }, 1)).toBeNaN();
-  expect(shareBelow({ min: 1, max: 1, weight: 1, means: [1], weights: [1] }, 1)).toBe(0.5);
+  expect(shareBelow(nodesOf([], 1), 1)).toBeNaN();
+  expect(shareBelow(nodesOf([1], 1), 1)).toBe(0.5);
 });

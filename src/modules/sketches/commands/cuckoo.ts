@@ -86,7 +86,7 @@ function reserve(call: Call): void {
  */
 function target(call: Call, e: number, settings?: Settings): CuckooFilter {
   const filter = valueAt(call, e, CuckooFilter);
-  const layers = filter?.layers.length ?? 1;
+  const layers = filter?.arrayCount ?? 1;
   if (layers >= call.server.config.values['cf-max-expansions'] && !call.isReplayed)
     throw new ReplyError('Maximum expansions reached');
   const { bucketSize, maxIterations } = filter?.shape ?? configured(call);
@@ -175,7 +175,7 @@ function remove(call: Call): void {
 function compact(call: Call): void {
   const filter = valueAt(call, call.write(1), CuckooFilter, NOTHING_TO_COMPACT);
   if (filter === undefined) throw NOTHING_TO_COMPACT;
-  checkSteps(call, filter.layerBytes * (filter.layers.length - 1));
+  checkSteps(call, filter.layerBytes * (filter.arrayCount - 1));
   filter.compact('all');
   call.reply.ok();
   valueChanged(call, 1, filter);
@@ -184,12 +184,12 @@ function compact(call: Call): void {
 const read = (call: Call) => existing(call, call.read(1), CuckooFilter, NOT_FOUND);
 
 function info(call: Call): void {
-  const { deletions, items, layerBytes, layers, shape } = read(call);
+  const { arrayCount, deletions, items, layerBytes, shape } = read(call);
   replyInfo(call.reply, {
     // What it takes in Redis.
-    Size: 40 + 16 * layers.length + layerBytes,
+    Size: 40 + 16 * arrayCount + layerBytes,
     'Number of buckets': shape.buckets,
-    'Number of filters': layers.length,
+    'Number of filters': arrayCount,
     'Number of items inserted': items,
     'Number of items deleted': deletions,
     'Bucket size': shape.bucketSize,
@@ -199,10 +199,10 @@ function info(call: Call): void {
 }
 
 function debug(call: Call): void {
-  const { deletions, items, layers, shape } = read(call);
+  const { arrayCount, deletions, items, shape } = read(call);
   call.reply.bulkText(
     `bktsize:${shape.bucketSize} buckets:${shape.buckets} items:${items} deletes:${deletions} ` +
-      `filters:${layers.length} max_iterations:${shape.maxIterations} expansion:${shape.expansion}`,
+      `filters:${arrayCount} max_iterations:${shape.maxIterations} expansion:${shape.expansion}`,
   );
 }
 

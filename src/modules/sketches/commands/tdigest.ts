@@ -5,7 +5,7 @@ import { valueAt, valueChanged } from '../../../commands/declare/lookup.js';
 import { Kind } from '../../../keyspace/kinds.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
-import { Centroids } from '../centroids.js';
+import type { Centroids } from '../centroids.js';
 import { quantile, shareBelow, trimmedMean } from '../estimates.js';
 import { sumOf } from '../sizes.js';
 import { TDigest } from '../t-digest.js';
@@ -45,13 +45,13 @@ function create(call: Call): void {
   if (valueAt(call, call.write(1), TDigest) !== undefined) throw error('key already exists');
   if (args.count === 4 && !args.is(2, 'COMPRESSION')) throw WRONG_KEYWORD;
   const compression = args.count === 4 ? compressionAt(call, 3) : USUAL_COMPRESSION;
-  store(call, new TDigest(new Centroids(compression)));
+  store(call, TDigest.empty(compression));
   call.reply.ok();
 }
 
 function reset(call: Call): void {
   const digest = existing(call, call.write(1), TDigest, MISSING);
-  digest.become(new Centroids(digest.nodes.compression));
+  digest.reset();
   call.reply.ok();
   valueChanged(call, 1, digest);
 }
@@ -67,13 +67,13 @@ function add(call: Call): void {
   if (!Number.isSafeInteger(digest.nodes.weight + values.length)) throw OVERFLOW;
   // A read has compressed the nodes. Replicas and the AOF must compress at exactly the same point,
   // so a read is propagated.
-  const view = call.isReplayed ? undefined : digest.view;
-  if (view !== undefined) {
+  if (digest.isRead && !call.isReplayed) {
+    digest.compress();
     call.propagateAs('TDIGEST.QUANTILE', args.bytes(1), '0');
     propagateWords(call, args.count);
   }
-  digest.become(view ?? digest.nodes);
-  for (const value of values) digest.nodes.add(value, 1);
+  for (const value of values) digest.add(value, 1);
+  digest.trim();
   call.reply.ok();
   valueChanged(call, 1, digest);
 }
@@ -99,15 +99,16 @@ function merge(call: Call): void {
   const kept = overrides ? undefined : target;
   if (kept !== undefined) sources.unshift(kept);
   if (!Number.isSafeInteger(sumOf(sources, ({ nodes }) => nodes.weight))) throw OVERFLOW;
-  const merged = new Centroids(compression ?? kept?.nodes.compression ?? highest);
-  const added = sumOf(sources, ({ nodes }) => nodes.means.length);
-  checkSteps(call, STEPS_PER_SORTED_NODE * (added + keys * Math.min(added, merged.compression)));
+  const chosen = compression ?? kept?.nodes.compression ?? highest;
+  const added = sumOf(sources, ({ nodes }) => nodes.count);
+  checkSteps(call, STEPS_PER_SORTED_NODE * (added + keys * Math.min(added, chosen)));
+  const result = TDigest.empty(chosen, Math.min(added, 2 * chosen));
   for (const source of sources) {
-    merged.compress();
-    const { means, weights } = compressed(call, source);
-    for (let i = 0; i < means.length; i++) merged.add(means[i]!, weights[i]!);
+    result.compress();
+    const nodes = compressed(call, source);
+    for (let i = 0; i < nodes.count; i++) result.add(nodes.meanAt(i), nodes.weightAt(i));
   }
-  const result = new TDigest(merged);
+  result.trim();
   call.putObject(1, Kind.Module, result);
   call.reply.ok();
   valueChanged(call, 1, result);
@@ -115,7 +116,8 @@ function merge(call: Call): void {
 
 /** Makes the compressed view the digest's state. Its saved form does not change. */
 function compressed(call: Call, digest: TDigest): Centroids {
-  digest.become(digest.read());
+  digest.compress();
+  digest.trim();
   call.db.content.updateMemory(digest);
   return digest.nodes;
 }
@@ -135,10 +137,11 @@ function answerEach(
 ): void {
   const digest = read(call);
   const all = numbers(call, parse);
-  const { compression, means, merged } = digest.nodes;
-  checkSteps(call, all.length * Math.min(means.length, merged + compression));
+  const { compression, count, merged } = digest.nodes;
+  checkSteps(call, all.length * Math.min(count, merged + compression));
   call.reply.array(all.length);
   for (const n of all) answer(digest, n);
+  call.db.content.updateMemory(digest);
 }
 
 function quantiles(call: Call): void {
@@ -194,6 +197,7 @@ function mean(call: Call): void {
     throw error('low_cut_percentile and high_cut_percentile should be in [0,1]');
   if (low >= high) throw error('low_cut_percentile should be lower than high_cut_percentile');
   call.reply.double(trimmedMean(digest.read(), low, high));
+  call.db.content.updateMemory(digest);
 }
 
 function extreme(call: Call, end: 'min' | 'max'): void {
@@ -203,7 +207,8 @@ function extreme(call: Call, end: 'min' | 'max'): void {
 
 function info(call: Call): void {
   const digest = read(call);
-  const nodes = digest.view ?? digest.nodes;
+  const nodes = digest.isRead ? digest.read() : digest.nodes;
+  call.db.content.updateMemory(digest);
   replyInfo(call.reply, {
     Compression: nodes.compression,
     Capacity: nodes.capacity,

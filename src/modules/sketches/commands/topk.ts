@@ -3,10 +3,11 @@
 import type { Handler } from '../../../commands/declare/declare.js';
 import { valueChanged } from '../../../commands/declare/lookup.js';
 import { ReplyError } from '../../../resp/reply-error.js';
+import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
 import { parseInteger } from '../../../text/int64.js';
 import { allocate } from '../sizes.js';
-import { CELL_BYTES, TopK } from '../top-k.js';
+import { CELL_BYTES, type Item, TopK } from '../top-k.js';
 import {
   checkSteps,
   existing,
@@ -64,10 +65,15 @@ function listForItems(call: Call, e: number): TopK {
   return topK;
 }
 
+function replyItem(reply: ReplyWriter, item: Item): void {
+  if (typeof item === 'string') reply.bulkText(item);
+  else reply.bulk(item.buf, item.off, item.len);
+}
+
 function addItem({ args, reply }: Call, topK: TopK, i: number, amount: number): void {
   const expelled = topK.add(args.buf, args.off(i), args.len(i), amount);
   if (expelled === undefined) reply.nil();
-  else reply.bulkText(expelled);
+  else replyItem(reply, expelled);
 }
 
 function add(call: Call): void {
@@ -115,7 +121,7 @@ function list(call: Call): void {
   const all = existing(call, call.read(1), TopK, MISSING).list();
   reply.array(withCount ? 2 * all.length : all.length);
   for (const { count, item } of all) {
-    reply.bulkText(item);
+    replyItem(reply, item);
     if (withCount) reply.int(count);
   }
 }
