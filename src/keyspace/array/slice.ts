@@ -8,13 +8,14 @@
  */
 import { endianness } from 'node:os';
 import { LISTPACK_HEADER_BYTES, Listpack } from '../../datastructs/listpack.js';
-import { blockBytes } from '../../datastructs/memory/arena.js';
+import { blockBytes, SEGMENT_MASK, SEGMENT_SHIFT } from '../../datastructs/memory/arena.js';
 import { ByteRange, type ByteStore, HeapBytes } from '../../datastructs/memory/byte-store.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { scratch } from '../../datastructs/memory/scratch.js';
 import { readUint32, writeUint32 } from '../../datastructs/memory/uint32.js';
+import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import type { Piece, PieceStore } from '../module/pieces.js';
-import type { ArrayIndex } from './array-index.js';
+import { type ArrayIndex, packIndex, unpackIndex, WORD } from './array-index.js';
 
 export const SLICE_ELEMENTS = 128;
 const SLICE_BYTES = 8192;
@@ -26,7 +27,6 @@ export const BUFFER_BYTES = 200;
 const MAX_UNBOXED = 2 ** 31 - 1;
 const BOXED_BYTES = 24;
 const INDEX_BYTES = 8;
-const WORD = 2 ** 32;
 /** The upper word of a safe integer has this many bits. */
 const SAFE_HIGH_BITS = 21;
 const FIRST_INDEXES = 2;
@@ -50,21 +50,39 @@ export class Slice implements Piece, ByteStore {
   private start = 0;
   private indexCapacity = FIRST_INDEXES;
 
-  /** @param original the slice to copy */
-  constructor(
-    private readonly store: PieceStore,
-    original?: Slice,
-  ) {
-    if (original === undefined) {
-      this.reserve(FIRST_INDEXES, 0);
-      Listpack.init(this);
-      return;
-    }
-    this.count = original.count;
-    this.last = original.last;
-    this.start = original.start;
-    Object.assign(this.range, original.range);
-    this.reserve(original.indexCapacity, this.range.len);
+  private constructor(private readonly store: PieceStore) {}
+
+  static empty(store: PieceStore): Slice {
+    const slice = new Slice(store);
+    slice.reserve(FIRST_INDEXES, 0);
+    Listpack.init(slice);
+    return slice;
+  }
+
+  static unpack(input: RecordReader, store: PieceStore): Slice {
+    const slice = new Slice(store);
+    const { range } = slice;
+    const address = input.int();
+    slice.capacityBytes = input.int();
+    slice.count = input.int();
+    slice.indexCapacity = input.int();
+    slice.last = unpackIndex(input);
+    slice.start = (address & SEGMENT_MASK) << 3;
+    range.buf = store.arena!.bytes[address >>> SEGMENT_SHIFT]!;
+    range.off = slice.start + INDEX_BYTES * slice.indexCapacity;
+    range.len = input.int();
+    store.place(slice, address, slice.capacityBytes);
+    return slice;
+  }
+
+  /** The slice must be in the arena. */
+  pack(out: RecordWriter): void {
+    out.int(this.address);
+    out.int(this.capacityBytes);
+    out.int(this.count);
+    out.int(this.indexCapacity);
+    packIndex(this.last, out);
+    out.int(this.range.len);
   }
 
   /** As if it were outside the arena. */
@@ -183,7 +201,13 @@ export class Slice implements Piece, ByteStore {
   }
 
   copy(store = this.store): Slice {
-    return new Slice(store, this);
+    const copy = new Slice(store);
+    copy.count = this.count;
+    copy.last = this.last;
+    copy.start = this.start;
+    Object.assign(copy.range, this.range);
+    copy.reserve(this.indexCapacity, this.range.len);
+    return copy;
   }
 
   resize(len: number): void {

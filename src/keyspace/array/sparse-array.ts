@@ -10,19 +10,58 @@
 
 import type { Arena } from '../../datastructs/memory/arena.js';
 import type { ByteRange } from '../../datastructs/memory/byte-store.js';
+import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import type { Work } from '../../datastructs/work.js';
 import type { ModuleWriter } from '../module/module-value.js';
 import { PiecedValue } from '../module/pieced-value.js';
 import { PieceStore } from '../module/pieces.js';
+import { Packer, RdbNeed } from '../packing/packer.js';
 import { ARRAY_TYPE } from '../type-of.js';
-import { type ArrayIndex, INDEX_MAX, shifted, wrapped } from './array-index.js';
+import {
+  type ArrayIndex,
+  INDEX_MAX,
+  packIndex,
+  shifted,
+  unpackIndex,
+  wrapped,
+} from './array-index.js';
 import { ArrayCursor } from './cursor.js';
 import { BUFFER_BYTES, Slice } from './slice.js';
 
 /** Measured heap size of an array without its slices. */
 const ARRAY_BYTES = 256;
+/** Unpacking takes time for each slice, although most commands use only one. */
+const PACKED_MAX_SLICES = 8;
 
 export class SparseArray extends PiecedValue {
+  private static readonly packer = new (class extends Packer<SparseArray> {
+    pack({ next, slices, store }: SparseArray, out: RecordWriter): boolean {
+      const { length } = slices;
+      if (!store.isPackable || length > PACKED_MAX_SLICES || store.placedCount < length)
+        return false;
+      packIndex(next, out);
+      out.int(length);
+      for (const slice of slices) slice.pack(out);
+      return true;
+    }
+
+    unpack(input: RecordReader, arena: Arena): SparseArray {
+      const array = new SparseArray(arena);
+      array.next = unpackIndex(input);
+      const slices = new Array<Slice>(input.int());
+      for (let i = 0; i < slices.length; i++) {
+        slices[i] = Slice.unpack(input, array.store);
+        array.tally(slices[i]!, 1);
+      }
+      array.slices = slices;
+      return array;
+    }
+
+    override needOf(): number {
+      return RdbNeed.Arrays;
+    }
+  })();
+
   totalBytes = ARRAY_BYTES;
   count = 0;
   /** The index at which ARINSERT and ARRING write next; at most INDEX_MAX + 1. */
@@ -48,6 +87,10 @@ export class SparseArray extends PiecedValue {
 
   get needsRedis8(): boolean {
     return true;
+  }
+
+  override get packer(): Packer {
+    return SparseArray.packer;
   }
 
   override get memoryBytes(): number {
@@ -76,7 +119,7 @@ export class SparseArray extends PiecedValue {
     let place = Slice.placeOf(this.slices, index);
     if (place === slices.length) {
       if (slices.at(-1)?.hasRoom(1, len)) place--;
-      else this.insert(place, new Slice(this.store));
+      else this.insert(place, Slice.empty(this.store));
     }
     this.tally(this.slices[place]!, -1);
     const slice = this.writableAt(place);

@@ -35,7 +35,7 @@ export class PieceStore {
   placedBytes = 0;
   blockBytes = 0;
   readers = 0;
-  /** Set when packing was refused. It is called once, after a read has ended or a piece was dropped. */
+  /** Set when packing was refused. It is called once, after a read has ended or the value has shrunk. */
   retryPacking: (() => void) | undefined = undefined;
 
   constructor(public arena: Arena | undefined = undefined) {}
@@ -73,6 +73,7 @@ export class PieceStore {
       piece.address = 0;
     }
     this.free(address, capacityBytes);
+    if (bytes < capacityBytes) this.offerPacking();
   }
 
   /** Frees the block of a piece that has left the value. */
