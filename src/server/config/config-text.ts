@@ -9,6 +9,7 @@ import { isUtf8 } from 'node:buffer';
 
 const ESCAPE_BASE = 0xdc00;
 const LONGEST_SEQUENCE = 4;
+const NOT_ASCII = /[\u0080-\uffff]/;
 const HAS_ESCAPE = /[\u{dc80}-\u{dcff}]/u;
 
 /** Decodes UTF-8, and escapes each invalid byte as a lone surrogate. */
@@ -41,12 +42,12 @@ export function bytesFromText(text: string): Uint8Array {
 
 /** Decodes a Latin-1 string (one character per byte), the form in which command arguments arrive. */
 export function fromLatin1(bytes: string): string {
-  return textFromBytes(Buffer.from(bytes, 'latin1'));
+  return NOT_ASCII.test(bytes) ? textFromBytes(Buffer.from(bytes, 'latin1')) : bytes;
 }
 
 /** Encodes a string as Latin-1 (one character per byte), the form that replies take. */
 export function toLatin1(text: string): string {
-  if (!/[\u0080-\uffff]/.test(text)) return text;
+  if (!NOT_ASCII.test(text)) return text;
   return Buffer.from(bytesFromText(text)).toString('latin1');
 }
 
