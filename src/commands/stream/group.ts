@@ -89,7 +89,7 @@ const setid: CommandSpec = {
     const { stream, group } = openGroup(call);
     if (!SETID_COUNTS.includes(args.count)) throw badSubcommand(call);
     const id = args.is(4, '$') ? stream.lastId : parseAnyId(call, 4, new StreamId());
-    group.lastId.copyFrom(id);
+    stream.setGroupId(group, id);
     group.entriesRead = clampEntriesRead(stream, entriesRead);
     if (args.count > FIRST_OPTION) propagateGroupId(call, 2, 3, group);
     call.reply.ok();

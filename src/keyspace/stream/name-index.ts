@@ -52,7 +52,17 @@ export class NameIndex<T extends Named> {
   }
 
   some(test: (thing: T) => boolean): boolean {
-    return this.things.some((thing) => thing !== undefined && test(thing));
+    return this.findFrom(0, test) !== undefined;
+  }
+
+  /** Searches in table order from position `start`, and wraps around. */
+  findFrom(start: number, test: (thing: T) => boolean): T | undefined {
+    const { things } = this;
+    for (let i = start; i < start + things.length; i++) {
+      const thing = things[i < things.length ? i : i - things.length];
+      if (thing !== undefined && test(thing)) return thing;
+    }
+    return undefined;
   }
 
   /** Adds an item. Its name must not exist yet. */

@@ -53,6 +53,7 @@ import {
   SAME_FIELDS,
 } from './macro-node.js';
 import { NameIndex } from './name-index.js';
+import { GroupNeeds } from './needs.js';
 import { type NodeOwner, NodeStore } from './node-store.js';
 import { PENDING_BYTES } from './pending.js';
 import { ID_KEY_BYTES, StreamId } from './stream-id.js';
@@ -85,6 +86,7 @@ export class Stream implements OwnedObject, NodeOwner {
   entriesAdded: Counter = DOUBLE_FIELD;
   groups: NameIndex<ConsumerGroup> | undefined = undefined;
   idempotency: Idempotency | undefined = undefined;
+  private needs: GroupNeeds | undefined = undefined;
 
   /** The last node's block address, block size and key. */
   tail = 0;
@@ -204,10 +206,16 @@ export class Stream implements OwnedObject, NodeOwner {
   addGroup(name: Uint8Array, lastId: StreamId, entriesRead: Counter): ConsumerGroup {
     this.groups ??= new NameIndex(this.home.arena);
     const group = new ConsumerGroup(new Uint8Array(name), this.home);
-    group.lastId.copyFrom(lastId);
+    this.setGroupId(group, lastId);
     group.entriesRead = entriesRead;
     this.groups.add(group);
     return group;
+  }
+
+  /** Sets a group's last-delivered ID, which may be lower than before. */
+  setGroupId(group: ConsumerGroup, lastId: StreamId): void {
+    group.lastId.copyFrom(lastId);
+    this.needs = undefined;
   }
 
   removeGroup(group: ConsumerGroup): void {
@@ -216,23 +224,18 @@ export class Stream implements OwnedObject, NodeOwner {
   }
 
   get hasReleased(): boolean {
-    for (const group of this.groups?.inAnyOrder() ?? []) if (group.releasedCount > 0) return true;
-    return false;
+    return this.groups?.some(({ releasedCount }) => releasedCount > 0) === true;
   }
 
   /** Whether every group has read up to this ID. */
   isReadByAll(id: StreamId): boolean {
-    for (const { lastId } of this.groups?.inAnyOrder() ?? [])
-      if (id.compare(lastId) > 0) return false;
-    return true;
+    this.needs ??= this.groups && new GroupNeeds(this.groups, this.home);
+    return this.needs?.isReadByAll(id) ?? true;
   }
 
   /** Whether some group has yet to read or to acknowledge this ID. */
   isNeeded(id: StreamId): boolean {
-    id.writeKey(scratchKey, 0);
-    for (const group of this.groups?.inAnyOrder() ?? [])
-      if (group.pending(scratchKey) !== NOT_FOUND) return true;
-    return !this.isReadByAll(id);
+    return !this.isReadByAll(id) || this.needs?.isPending(id) === true;
   }
 
   // ---- OwnedObject
