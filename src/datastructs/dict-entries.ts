@@ -2,9 +2,11 @@
  * The entry table of a dict (dict.ts): its segments, and which entry numbers are free. An entry is
  * in use while its BLOCK is not 0.
  */
+
 import { invariant } from '../platform/invariant.js';
 import type { EntryMarks } from './entry-marks.js';
 import type { TableMemory } from './memory/table-memory.js';
+import type { RecordReader, RecordWriter } from './record.js';
 
 /** log2 of the entries per segment: 2^16 entries of 16 bytes are 1 MiB. */
 export const ENTRY_SHIFT = 16;
@@ -101,6 +103,16 @@ export class EntryTable {
     this.bytes = other.bytes;
     this.top = other.top;
     this.freeList = other.freeList;
+  }
+
+  pack(out: RecordWriter): void {
+    out.int(this.top);
+    out.int(this.freeList);
+  }
+
+  unpack(input: RecordReader): void {
+    this.top = input.int();
+    this.freeList = input.int();
   }
 
   /**

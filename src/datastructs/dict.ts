@@ -33,12 +33,13 @@ import {
 import { DOUBLE_FIELD } from './double-field.js';
 import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT, sameClass } from './memory/arena.js';
 import type { ArenaGroup } from './memory/arena-group.js';
-import { bytesOutsideArena } from './memory/arena-tables.js';
+import { bytesOutsideArena, packTable } from './memory/arena-tables.js';
 import { FREED_AT_ONCE } from './memory/lazy-free.js';
 import type { MemoryMeter } from './memory/memory-meter.js';
 import { compareBytes, copyBytes, sameBytes } from './memory/move-bytes.js';
 import { SlabTables } from './memory/slab.js';
 import { mapSegments, type TableMap, type TableMemory } from './memory/table-memory.js';
+import type { RecordReader, RecordWriter } from './record.js';
 import type { Work } from './work.js';
 
 /** The initial entry capacity. It is low because there may be many small collections. */
@@ -126,11 +127,12 @@ export class Dict {
     /** Words per entry: one of EntryWords. */
     readonly stride: number = EntryWords.WithMeta,
     private tables: TableMemory = new SlabTables((array) => arena.discard(array)),
-    firstEntries = FIRST_ENTRIES,
+    entries: Int32Array = tables.zeroed(FIRST_ENTRIES * stride),
+    buckets: Int32Array = tables.zeroed(MIN_BUCKETS),
   ) {
-    this.table = tables.zeroed(MIN_BUCKETS);
-    this.mask = MIN_BUCKETS - 1;
-    this.entries = [tables.zeroed(firstEntries * stride)];
+    this.table = buckets;
+    this.mask = buckets.length - 1;
+    this.entries = [entries];
     this.entryTable = new EntryTable(this.entries, stride);
     this.blockBytes = 0;
   }
@@ -138,8 +140,41 @@ export class Dict {
   /** Creates a dict whose tables are in the arena too. @param count the expected size */
   static ofCollection(arena: Arena, count: number, stride: number = EntryWords.WithMeta): Dict {
     const entries = Math.min(Math.max(count + 1, FIRST_ENTRIES), 1 << ENTRY_SHIFT);
-    const dict = new Dict(arena, undefined, stride, arena.tables, entries);
+    const dict = new Dict(
+      arena,
+      undefined,
+      stride,
+      arena.tables,
+      arena.tables.zeroed(entries * stride),
+    );
     dict.expand(count);
+    return dict;
+  }
+
+  /** Writes the fields of a small collection's dict. It ends a rehash, so that lookups change nothing. */
+  pack(out: RecordWriter): void {
+    while (this.rehashAt >= 0) this.rehashStep();
+    out.int(this.stride);
+    packTable(this.entries[0]!, out);
+    packTable(this.table, out);
+    out.int(this.size);
+    out.int(this.blockBytes);
+    this.entryTable.pack(out);
+  }
+
+  static unpack(input: RecordReader, arena: Arena): Dict {
+    const { tables } = arena;
+    const dict = new Dict(
+      arena,
+      undefined,
+      input.int(),
+      tables,
+      tables.unpack(input),
+      tables.unpack(input),
+    );
+    dict.size = input.int();
+    dict.blockBytes = input.int();
+    dict.entryTable.unpack(input);
     return dict;
   }
 

@@ -17,15 +17,15 @@ export const LAZY_FREE_FROM = 64;
 export function freeEffort(db: Database, e: number): number {
   switch (db.kind(e)) {
     case Kind.ListQuicklist:
-      return (db.objectOf(e) as Quicklist).nodes.length;
+      return (db.peekObject(e) as Quicklist).nodes.length;
     case Kind.SetDict:
-      return (db.objectOf(e) as DictSet).size;
+      return (db.peekObject(e) as DictSet).size;
     case Kind.ZsetSkiplist:
-      return (db.objectOf(e) as ZsetSkiplist).size;
+      return (db.peekObject(e) as ZsetSkiplist).size;
     case Kind.HashDict:
     case Kind.HashDictEx:
     case Kind.SetDictEx:
-      return (db.objectOf(e) as HashTable).size;
+      return (db.peekObject(e) as HashTable).size;
     case Kind.Stream:
       return streamEffort(db.peekObject(e) as Stream);
     default:

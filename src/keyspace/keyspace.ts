@@ -108,7 +108,7 @@ export class Keyspace {
     const { databases, debugArena, indexesSlots, random } = options;
     this.random = random;
     this.hasher = new SipHasher(random() * 0x100000000, random() * 0x100000000);
-    this.openValues = new OpenValues(debugArena);
+    this.openValues = new OpenValues(this.hasher, debugArena);
     const { meter, openValues, pool } = this;
     const shared = { debugArena, indexesSlots, meter, openValues, pool };
     this.databases = [];

@@ -170,7 +170,7 @@ export function isObject(kind: number): boolean {
 
 /** Whether the value is an object that may be a record instead (packing/packed-values.ts). */
 export function isPackable(kind: number): boolean {
-  return kind === Kind.Stream || kind === Kind.Module;
+  return ((PACKABLE_KINDS >>> kind) & 1) !== 0;
 }
 
 /** Whether the value is an object that keeps its members in a Dict, in a field named `dict`. */
@@ -200,6 +200,12 @@ const HASHED_KINDS =
   (1 << Kind.ZsetSkiplist) |
   (1 << Kind.HashDict) |
   (1 << Kind.HashDictEx);
+const PACKABLE_KINDS =
+  KindSet.Stream |
+  KindSet.Module |
+  (1 << Kind.SetDict) |
+  (1 << Kind.ZsetSkiplist) |
+  (1 << Kind.HashDict);
 const OBJECT_KINDS =
   (1 << Kind.StringLarge) |
   (1 << Kind.ListQuicklist) |

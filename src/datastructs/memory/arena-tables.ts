@@ -3,6 +3,7 @@
  * of its own would stay resident until the next full garbage collection, and could not be
  * compacted. Only a table above MAX_BYTES gets one, because zeroing or moving it would take too long.
  */
+import type { RecordReader, RecordWriter } from '../record.js';
 import { SEGMENT_MASK, SEGMENT_SHIFT } from './address.js';
 import { blockBytes } from './size-classes.js';
 import { zeroWords } from './slab.js';
@@ -37,6 +38,12 @@ export function bytesOutsideArena({ length }: Int32Array): number {
 
 function addressOf(table: Int32Array): number {
   return (SEGMENT_NUMBERS.get(table.buffer)! << SEGMENT_SHIFT) + (table.byteOffset >>> 3);
+}
+
+/** Writes where a table is, which must be in an arena. */
+export function packTable(table: Int32Array, out: RecordWriter): void {
+  out.int(addressOf(table));
+  out.int(table.length);
 }
 
 export class ArenaTables implements TableMemory {
@@ -79,6 +86,12 @@ export class ArenaTables implements TableMemory {
     const copy = this.alloc(table.length);
     copy.set(table);
     return copy;
+  }
+
+  unpack(input: RecordReader): Int32Array {
+    const address = input.int();
+    const { buffer } = this.arena.words[address >>> SEGMENT_SHIFT]!;
+    return new Int32Array(buffer, (address & SEGMENT_MASK) << 3, input.int());
   }
 
   /** Moves a table here, from another arena or from elsewhere in this one. */

@@ -5,9 +5,12 @@
  *
  * Freed pages join a free list. Page 0 is never freed, so address 0 can mean "none".
  */
+
 import { DOUBLE_FIELD } from '../double-field.js';
 import type { Arena } from '../memory/arena.js';
+import { packTable } from '../memory/arena-tables.js';
 import type { TableMap } from '../memory/table-memory.js';
+import type { RecordReader, RecordWriter } from '../record.js';
 
 export const PAGE_UNITS = 64;
 /** log2 of the units per segment: 2^17 units are 1 MiB. */
@@ -31,15 +34,35 @@ export class Pages {
   private top = 0;
   private freed = 0;
 
-  /** @param pages the initial capacity */
-  constructor(
+  private constructor(
     private readonly dict: { readonly arena: Arena },
-    pages: number,
+    first: Int32Array,
   ) {
-    const first = dict.arena.tables.zeroed(2 * Math.min(pages * PAGE_UNITS, SEGMENT_UNITS));
     this.bytes = first.byteLength;
     this.words = [first];
     this.doubles = [asDoubles(first)];
+  }
+
+  /** @param pages the initial capacity */
+  static create(dict: { readonly arena: Arena }, pages: number): Pages {
+    return new Pages(
+      dict,
+      dict.arena.tables.zeroed(2 * Math.min(pages * PAGE_UNITS, SEGMENT_UNITS)),
+    );
+  }
+
+  /** There must be only one segment. */
+  pack(out: RecordWriter): void {
+    packTable(this.words[0]!, out);
+    out.int(this.top);
+    out.int(this.freed);
+  }
+
+  static unpack(input: RecordReader, dict: { readonly arena: Arena }): Pages {
+    const pages = new Pages(dict, dict.arena.tables.unpack(input));
+    pages.top = input.int();
+    pages.freed = input.int();
+    return pages;
   }
 
   double(address: number): number {

@@ -27,6 +27,7 @@
 import type { Dict } from '../dict.js';
 import { PREFETCH_MAX, prefetchKeys } from '../dict-prefetch.js';
 import type { TableMap } from '../memory/table-memory.js';
+import type { RecordReader, RecordWriter } from '../record.js';
 import { Pages, pageOf } from './pages.js';
 import { FIRST_RUN, RUN_MEMBERS, Runs } from './runs.js';
 import { Tie, Towers } from './towers.js';
@@ -69,15 +70,18 @@ export class SkipList {
    * @param dict holds the members; this list owns its `meta`
    * @param seed for the tower heights; must be unpredictable, or clients could make the list slow
    * @param members the initial capacity
+   * @param filled for `unpack`
    */
   constructor(
     private readonly dict: Dict,
     seed: number,
     members = 0,
+    filled?: Pages,
   ) {
-    this.pages = new Pages(dict, FIRST_PAGES + Math.floor(members / MEMBERS_PER_PAGE));
+    this.pages = filled ?? Pages.create(dict, FIRST_PAGES + Math.floor(members / MEMBERS_PER_PAGE));
     this.runs = new Runs(this.pages, dict);
     this.towers = new Towers(this.pages, this.runs, seed);
+    if (filled !== undefined) return;
     this.towers.init();
     this.runs.init();
   }
@@ -224,6 +228,24 @@ export class SkipList {
     copy.size = this.size;
     copy.first = this.first;
     return copy;
+  }
+
+  /** Writes the fields of a small list. */
+  pack(out: RecordWriter): void {
+    this.pages.pack(out);
+    this.towers.pack(out);
+    out.int(this.runs.last);
+    out.int(this.size);
+    out.int(this.first);
+  }
+
+  static unpack(input: RecordReader, dict: Dict): SkipList {
+    const list = new SkipList(dict, 0, 0, Pages.unpack(input, dict));
+    list.towers.unpack(input);
+    list.runs.last = input.int();
+    list.size = input.int();
+    list.first = input.int();
+    return list;
   }
 
   /** Visits each table, and may replace it. */

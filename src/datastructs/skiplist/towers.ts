@@ -18,7 +18,9 @@
  * Tower 0 is the head. It belongs to the first run and is taller than all others. A `forward` of 0
  * means the end of the list, whose fence is infinity. Freed towers join one free list per height.
  */
+
 import { PREFETCH_MAX, PREFETCH_SIZE } from '../dict-prefetch.js';
+import type { RecordReader, RecordWriter } from '../record.js';
 import { PAGE_UNITS, type Pages, pageOf, SEGMENT_MASK, SEGMENT_SHIFT } from './pages.js';
 import { FIRST_RUN, type Runs } from './runs.js';
 
@@ -98,6 +100,25 @@ export class Towers {
     this.spareEnd = other.spareEnd;
     this.freed = other.freed?.slice();
     this.random = other.random;
+  }
+
+  pack(out: RecordWriter): void {
+    out.int(this.levels);
+    out.int(this.spare);
+    out.int(this.spareEnd);
+    out.int(this.random);
+    out.int(this.freed?.length ?? 0);
+    if (this.freed !== undefined) for (const tower of this.freed) out.int(tower);
+  }
+
+  unpack(input: RecordReader): void {
+    this.levels = input.int();
+    this.spare = input.int();
+    this.spareEnd = input.int();
+    this.random = input.int();
+    const heights = input.int();
+    if (heights > 0) this.freed = new Int32Array(heights);
+    for (let i = 0; i < heights; i++) this.freed![i] = input.int();
   }
 
   // ---- searches: each returns a run, and sets `passed`

@@ -2,7 +2,9 @@
  * The queue of a keyspace's open values (packed-values.ts). The newest stay open, so that a busy key
  * is not unpacked for each command. They are so few that their objects die young.
  */
+
 import Denque from 'denque';
+import type { SipHasher } from '../../datastructs/hashing/siphash.js';
 
 const KEPT_OPEN = 128;
 
@@ -16,8 +18,14 @@ export class OpenValues {
   /** An owner and an entry for each value. */
   private readonly queue = new Denque<Owner | number>();
 
-  /** @param isStrict for tests: keeps none open, and makes a write to a packed value's object throw */
-  constructor(readonly isStrict = false) {
+  /**
+   * @param hasher the keyspace's, for unpacked collections
+   * @param isStrict for tests: keeps none open, and makes a write to a packed value's object throw
+   */
+  constructor(
+    readonly hasher: SipHasher,
+    readonly isStrict = false,
+  ) {
     this.excess = isStrict ? 0 : -KEPT_OPEN;
   }
 

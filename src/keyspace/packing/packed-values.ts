@@ -1,5 +1,5 @@
 /**
- * Keeps small streams and module values off V8's heap, where millions of objects would make each
+ * Keeps small streams, module values and collections off V8's heap, where millions of objects would make each
  * garbage collection take seconds.
  *
  * Such a value has its data in arena blocks, and a few objects that describe them. While no command
@@ -11,6 +11,7 @@
  * `Database.objectOf` opens a value, and open-values.ts packs it again after the command. So a command
  * may keep an object, but work that pauses must look its key up again before it writes.
  */
+
 import type { Dict } from '../../datastructs/dict.js';
 import type { ArenaGroup } from '../../datastructs/memory/arena-group.js';
 import { readUint32, writeUint32 } from '../../datastructs/memory/uint32.js';
@@ -18,9 +19,12 @@ import { RECORD_MAX_BYTES, RecordReader, RecordWriter } from '../../datastructs/
 import { isPackable, KIND_MASK, Kind } from '../kinds.js';
 import type { ObjectTable, OwnedObject } from '../object-table.js';
 import { STREAM_PACKER } from '../stream/packer.js';
+import { HASH_PACKER, SET_PACKER, ZSET_PACKER } from './collections.js';
 import type { OpenValues } from './open-values.js';
 import { PACKERS, type Packer } from './packer.js';
 
+/** So many collections keep their objects, which take 10 to 20 MB. */
+const OPEN_COLLECTIONS = 16_384;
 const HEAD_BYTES = 4;
 const PACKER_MASK = 0xff;
 const NEED_SHIFT = 8;
@@ -36,7 +40,7 @@ interface Holder {
   readonly dict: Dict;
   readonly objects: ObjectTable;
   locateValue(e: number): number;
-  updateMemory(object: OwnedObject): void;
+  addObject(object: OwnedObject): number;
   accountObjects(bytes: number): void;
 }
 
@@ -59,6 +63,7 @@ export class PackedValues {
     const object = PACKERS[head & PACKER_MASK]!.unpack(
       reader,
       content.arenas.all[head >>> ARENA_SHIFT]!,
+      this.openValues!.hasher,
     );
     reader.close();
     return object;
@@ -75,8 +80,7 @@ export class PackedValues {
     const { content } = this;
     const object = this.take(e, head);
     const at = content.locateValue(e);
-    writeUint32(content.dict.buf, at, content.objects.add(object));
-    content.updateMemory(object);
+    writeUint32(content.dict.buf, at, content.addObject(object));
     this.packLater(e);
     return object;
   }
@@ -94,8 +98,8 @@ export class PackedValues {
     const skip = content.locateValue(e) - dict.valOff;
     const id = readUint32(dict.buf, dict.valOff + skip);
     if (id < 0) return;
-    const object = objects.get(id) as OwnedObject & { readonly packer?: Packer };
-    const need = this.write(object, kind === Kind.Stream ? STREAM_PACKER : object.packer);
+    const object = objects.get(id) as OwnedObject;
+    const need = this.write(object, this.packerOf(kind, object));
     const length = skip + (need < 0 ? HEAD_BYTES : writer.length);
     try {
       if (length !== dict.valLen) dict.resizeValue(e, length, skip + HEAD_BYTES);
@@ -120,6 +124,15 @@ export class PackedValues {
       const isDiscarded = this.content.dict.entries.length === 0;
       if (!isDiscarded) this.packLater(e);
     };
+  }
+
+  private packerOf(kind: number, object: OwnedObject & { packer?: Packer }): Packer | undefined {
+    if (this.openValues === undefined) return undefined;
+    if (kind === Kind.Module) return object.packer;
+    if (kind === Kind.Stream) return STREAM_PACKER;
+    if (this.content.objects.size <= OPEN_COLLECTIONS && !this.openValues.isStrict)
+      return undefined;
+    return kind === Kind.HashDict ? HASH_PACKER : kind === Kind.SetDict ? SET_PACKER : ZSET_PACKER;
   }
 
   /** Fills `writer`. @returns the value's RdbNeed, or -1 if it cannot be packed */

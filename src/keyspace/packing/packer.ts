@@ -1,4 +1,5 @@
 /** What a type provides so that its small values need no objects on the heap (packed-values.ts). */
+import type { SipHasher } from '../../datastructs/hashing/siphash.js';
 import type { Arena } from '../../datastructs/memory/arena.js';
 import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import type { OwnedObject } from '../object-table.js';
@@ -23,7 +24,7 @@ export abstract class Packer<Value extends OwnedObject = OwnedObject> {
   abstract pack(value: Value, out: RecordWriter): boolean;
 
   /** Builds the objects again. It must allocate no block, because the result may just be dropped. */
-  abstract unpack(input: RecordReader, arena: Arena): Value;
+  abstract unpack(input: RecordReader, arena: Arena, hasher: SipHasher): Value;
 
   /** @returns an RdbNeed */
   needOf(_value: Value): number {

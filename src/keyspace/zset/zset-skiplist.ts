@@ -32,7 +32,7 @@ export class ZsetSkiplist extends DictCollection implements Zset {
   /** The number of prefetched members at one end that have not been popped yet. */
   private prefetchAtEnd = 0;
 
-  private constructor(
+  constructor(
     dict: Dict,
     readonly list: SkipList,
     private readonly hasher: SipHasher,

@@ -161,7 +161,7 @@ export class EntryCommands implements EntryWriter {
         listpackPushes(target, this.listpack);
         return;
       case Kind.ListQuicklist:
-        this.rest = quicklistPushes(target, db.objectOf(e) as Quicklist);
+        this.rest = quicklistPushes(target, db.peekObject(e) as Quicklist);
         return;
       case Kind.SetIntset:
       case Kind.SetListpack:
@@ -169,7 +169,7 @@ export class EntryCommands implements EntryWriter {
         setAdds(target, this.set.attach(db, e));
         return;
       case Kind.SetDict:
-        this.rest = dictSetAdds(target, db.objectOf(e) as DictSet);
+        this.rest = dictSetAdds(target, db.peekObject(e) as DictSet);
         return;
       case Kind.ZsetListpack:
       case Kind.ZsetWide:
@@ -177,7 +177,7 @@ export class EntryCommands implements EntryWriter {
         zsetAdds(target, this.zset.open(db, e)).next();
         return;
       case Kind.ZsetSkiplist:
-        this.rest = zsetAdds(target, db.objectOf(e) as ZsetSkiplist);
+        this.rest = zsetAdds(target, db.peekObject(e) as ZsetSkiplist);
         return;
       case Kind.HashListpack:
       case Kind.HashWide:
@@ -190,7 +190,7 @@ export class EntryCommands implements EntryWriter {
       case Kind.HashDict:
       case Kind.HashDictEx:
       case Kind.SetDictEx:
-        this.rest = hashTableSets(target, db.objectOf(e) as HashTable);
+        this.rest = hashTableSets(target, db.peekObject(e) as HashTable);
         return;
       case Kind.Stream:
         this.rest = streamCommands(target, db.peekObject(e) as Stream);

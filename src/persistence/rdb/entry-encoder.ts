@@ -300,7 +300,7 @@ export class EntryEncoder {
         }
         return;
       case Kind.SetDict:
-        this.rest = writeSet(out, limit, (db.objectOf(e) as DictSet).dict);
+        this.rest = writeSet(out, limit, (db.peekObject(e) as DictSet).dict);
         return;
       case Kind.SetListpack:
       case Kind.SetWide:
@@ -313,7 +313,7 @@ export class EntryEncoder {
         this.writeTimedSet(type, db, e);
         return;
       case Kind.ZsetSkiplist:
-        this.rest = writeZset(out, limit, db.objectOf(e) as ZsetSkiplist);
+        this.rest = writeZset(out, limit, db.peekObject(e) as ZsetSkiplist);
         return;
       case Kind.ZsetListpack:
       case Kind.ZsetWide:
@@ -322,7 +322,7 @@ export class EntryEncoder {
         return;
       case Kind.HashDict:
       case Kind.HashDictEx:
-        this.rest = writeHash(out, limit, db.objectOf(e) as HashTable, type);
+        this.rest = writeHash(out, limit, db.peekObject(e) as HashTable, type);
         return;
       case Kind.HashListpack:
       case Kind.HashWide:
@@ -341,7 +341,7 @@ export class EntryEncoder {
         return;
       case Kind.StringLarge:
         if (out.compresses === true) this.writeInline(db, e, 0);
-        else this.rest = writeLargeString(out, limit, db.objectOf(e) as LargeString);
+        else this.rest = writeLargeString(out, limit, db.peekObject(e) as LargeString);
         return;
       default:
         // Strings and intsets.

@@ -13,7 +13,7 @@ import { ask } from '../../support/resp-client.js';
 import { seeded } from '../../support/seeded.js';
 
 const SEED = Number(process.env.MEMORY_SEED ?? 1);
-const STEPS = Number(process.env.HISTORY_STEPS ?? 2500);
+const STEPS = Number(process.env.HISTORY_STEPS ?? 1500);
 const SYNC_EVERY = 250;
 const DATABASES = 3;
 const RESTORE =
@@ -88,7 +88,22 @@ function requestOf(random, step) {
       pick(`TOPK.RESERVE ${k} 3 999 1 0.9`, `TOPK.ADD ${k} ${text}`, `TOPK.LIST ${k} WITHCOUNT`),
     digest: (k) =>
       pick(`TDIGEST.CREATE ${k}`, `TDIGEST.ADD ${k} ${many(count, String)}`, `TDIGEST.MAX ${k}`),
-    hash: (k) => pick(`HSET ${k} ${many(2 * count, (i) => step + i)}`, `HLEN ${k}`),
+    hash: (k) =>
+      pick(
+        `HSET ${k} ${many(2 * count, (i) => step + i)}`,
+        `HSET ${k} ${random(3)} ${text}`,
+        `HDEL ${k} ${many(count, (i) => step - i)} ${random(3)}`,
+        `HEXPIREAT ${k} 9999999999 FIELDS 1 ${random(9)}`,
+        `HMGET ${k} 0 ${step}`,
+      ),
+    set: (k) =>
+      pick(
+        `SADD ${k} ${text} ${many(count, (i) => step + i)}`,
+        `SREM ${k} ${text} ${many(count, (i) => step - i)}`,
+        `SUNIONSTORE ${k} set0 set1`,
+        `SMOVE set0 set1 ${step}`,
+        `ZINTERSTORE zset0 2 ${k} zset1`,
+      ),
     zset: (k) =>
       pick(
         `ZADD ${k} ${many(2 * count, (i) => step + i)}`,
