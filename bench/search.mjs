@@ -1,7 +1,10 @@
 /**
  * Compares FT.SEARCH by tag and number with a scripted loop over the same hashes, and measures
- * event-loop turns during queries that match all of them.
+ * event-loop turns during queries that match all of them. Also measures small writes to large documents, and
+ * queries that mark the matched words.
  */
+import { Redis } from 'ioredis';
+import { corpus } from './lib/corpus.mjs';
 import { GOALS } from './lib/goals.mjs';
 import { insideSummary, startObserved } from './lib/observed.mjs';
 import { cpuTimeNs } from './lib/process-stats.mjs';
@@ -12,6 +15,7 @@ import { drive, Line, Template } from './lib/wire.mjs';
 const TAGS = 100;
 const PRICES = 997;
 const ROUNDS = 5;
+const LARGE_DOCUMENTS = 200;
 /** The query waits until indexing has finished. */
 const INDEXING = ['FT.CREATE idx SCHEMA tag TAG price NUMERIC text TEXT', 'FT.SEARCH idx nothing'];
 const LOOP = `
@@ -91,6 +95,102 @@ async function measureTurns(keys) {
   return rows;
 }
 
+/** @typedef {[string, ...(string | number | Buffer)[]]} Request */
+/** @typedef {(what: string, times: number, requests: (i: number) => Request[]) => Promise<void>} Measure */
+
+/** @param {Redis} redis @param {Measure} measure @param {string[]} texts @param {'HASH' | 'JSON'} on */
+async function measureWrites(redis, measure, texts, on) {
+  const isJson = on === 'JSON';
+  const fields = [
+    't TEXT',
+    'g TAG',
+    'n NUMERIC',
+    'v VECTOR FLAT 6 TYPE FLOAT32 DIM 768 DISTANCE_METRIC L2',
+  ];
+  const schema = fields.map((field) => (isJson ? `$.${field[0]} AS ${field}` : field)).join(' ');
+  await redis.call('FT.CREATE', `${on} ON ${on} PREFIX 1 ${on} SCHEMA ${schema}`.split(' '));
+  const key = (/** @type {number} */ i) => `${on}:${i}`;
+  const text = (/** @type {number} */ i) => texts.slice(50 * i, 50 * i + 100).join(' ');
+  const v = new Float32Array(768).map((_, i) => Math.sin(i));
+  /** @type {(i: number, name: string, value: string | number) => Request} */
+  const set = (i, name, value) =>
+    isJson
+      ? ['JSON.SET', key(i), `$.${name}`, JSON.stringify(value)]
+      : ['HSET', key(i), name, value];
+  /** @type {(i: number) => Request} */
+  const whole = (i) =>
+    isJson
+      ? ['JSON.SET', key(i), '$', JSON.stringify({ t: text(i), g: 'a', n: -1, v: [...v] })]
+      : ['HSET', key(i), 't', text(i), 'g', 'a', 'n', -1, 'v', Buffer.from(v.buffer)];
+  /** @type {Record<string, (i: number) => Request>} */
+  const writes = {
+    'a new document': whole,
+    'the same document': whole,
+    EXPIRE: (i) => ['EXPIRE', key(i), 1000 + i],
+    'a field outside the schema': (i) => set(i, 'other', i),
+    'a NUMERIC field': (i) => set(i, 'n', i),
+    'a TAG field': (i) => set(i, 'g', `g${i}`),
+    'the TEXT field': (i) => set(i, 't', text(i + 1)),
+  };
+  for (const [what, write] of Object.entries(writes))
+    await measure(`${on} of 3,000 words and a vector: ${what}`, LARGE_DOCUMENTS, (i) =>
+      i % 10 === 9 ? [write(i), ['FT.SEARCH', on, 'nothing']] : [write(i)],
+    );
+}
+
+/** @param {Redis} redis @param {Measure} measure @param {ReturnType<typeof corpus>} corpus */
+async function measureMarking(redis, measure, { texts, words }) {
+  await redis.call('FT.CREATE', 'short PREFIX 1 s: SCHEMA t TEXT u TEXT'.split(' '));
+  await Promise.all(texts.slice(0, 2000).map((text, i) => redis.hset(`s:${i}`, 't', text)));
+  await redis.call('FT.SEARCH', 'short', 'nothing');
+  const some = words.slice(20, 40);
+  const queries = {
+    'a phrase or a word': `"${words[0]} ${words[1]}"|${words[20]}`,
+    '20 words in one field': `@t:(${some.join('|')})`,
+    '3 prefixes in one field': `@t:(${some
+      .slice(0, 3)
+      .map((word) => `${word.slice(0, 2)}*`)
+      .join('|')})`,
+  };
+  const options = {
+    HIGHLIGHT: ['FT.SEARCH', 'HIGHLIGHT'],
+    SUMMARIZE: ['FT.SEARCH', 'SUMMARIZE'],
+    'matched_terms()': ['FT.AGGREGATE', 'APPLY', 'matched_terms()', 'AS', 'm'],
+  };
+  for (const [name, [command, ...more]] of Object.entries(options))
+    for (const [what, query] of Object.entries(queries))
+      await measure(`${name} of 100 rows: ${what}`, 50, () => [
+        [command, 'short', query, ...more, 'LIMIT', 0, 100, 'DIALECT', 2],
+      ]);
+}
+
+/** CPU time of the server for each case, in microseconds. The first of two rounds warms it up. */
+async function measureCases() {
+  const server = await startServer('respd', respdCommand());
+  const redis = new Redis(server.port, '127.0.0.1');
+  const documents = corpus(50 * LARGE_DOCUMENTS + 100);
+  /** @type {Record<string, number>} */
+  const cases = {};
+  /** @type {Measure} */
+  const measure = async (what, times, requests) => {
+    const before = cpuTimeNs(server.pid);
+    for (let i = 0; i < times; i++) for (const request of requests(i)) await redis.call(...request);
+    cases[what] = (cpuTimeNs(server.pid) - before) / times / 1000;
+  };
+  try {
+    for (let round = 0; round < 2; round++) {
+      await redis.flushall();
+      await measureWrites(redis, measure, documents.texts, 'HASH');
+      await measureWrites(redis, measure, documents.texts, 'JSON');
+      await measureMarking(redis, measure, documents);
+    }
+    return cases;
+  } finally {
+    redis.disconnect();
+    await server.stop();
+  }
+}
+
 /** @param {{ keys?: number }} options */
 export async function benchSearch({ keys = 100_000 }) {
   console.log(`\n## Search in ${thousands(keys)} hashes\n\n${machineLine(machine())}\n`);
@@ -102,6 +202,9 @@ export async function benchSearch({ keys = 100_000 }) {
       [[thousands(searchUs), thousands(loopUs), ratio.toFixed(4)]],
     ),
   );
+  const cases = await measureCases();
+  const costs = Object.entries(cases).map(([what, us]) => [what, thousands(us)]);
+  console.log(`\n${table(['what', 'us of CPU'], costs)}`);
   const turns = await measureTurns(keys);
   const cells = turns.map(({ what, turnMs, gcMs }) => [
     what,
@@ -117,5 +220,5 @@ export async function benchSearch({ keys = 100_000 }) {
   console.log('\nGoals:');
   console.log(`- a ratio of at most ${GOALS.searchOfLoop}`);
   console.log(`- no iteration longer than ${GOALS.turnMs} ms`);
-  return { name: 'search', searchUs, loopUs, turns, broken };
+  return { name: 'search', searchUs, loopUs, cases, turns, broken };
 }

@@ -35,6 +35,11 @@ export interface NearestOptions {
   readonly accepts?: Accepts;
 }
 
+interface RangeOptions extends Omit<NearestOptions, 'accepts'> {
+  /** A graph search also follows the nodes that are this fraction of the radius beyond it. */
+  readonly epsilon?: number;
+}
+
 const DEFAULT_EF = 64;
 /**
  * Up to this many vectors, in total or per candidate, a scan is about as fast as a graph search.
@@ -124,31 +129,72 @@ export class VectorIndex {
     if (k < 1) return [];
     const cells = this.prepare(query);
     const ef = Math.max(k, options.ef ?? DEFAULT_EF);
-    const linked = this.graph?.layers[0]?.size ?? 0;
-    if (!options.exact && linked > Math.max(SCAN_SIZE, ef * SCAN_SIZE_PER_CANDIDATE)) {
+    if (!options.exact && this.prefersGraph(ef)) {
       const found = yield* this.searchGraph(cells, ef, options.accepts);
       if (found.length >= k) return found.slice(0, k);
     }
     return yield* this.scanAll(this.distanceFromCells(cells), k, Infinity, options.accepts);
   }
 
-  /** Finds all vectors within `radius` by an exact scan, nearest first. */
-  within(query: Float32Array, radius: number): Work<Neighbour[]> {
-    return this.scanAll(this.distanceFrom(query), Infinity, Math.fround(radius));
+  /**
+   * Finds the vectors within `radius`, nearest first. The graph is searched for the `ef` nearest nodes outside
+   * the range, which takes it through those inside. If they are too many, a scan takes over.
+   */
+  *within(query: Float32Array, radius: number, options: RangeOptions = {}): Work<Neighbour[]> {
+    const cells = this.prepare(query);
+    const distanceTo = this.distanceFromCells(cells);
+    const limit = Math.fround(radius);
+    const ef = Math.max(DEFAULT_EF, options.ef ?? 0);
+    if (options.exact || !this.prefersGraph(ef))
+      return yield* this.scanAll(distanceTo, Infinity, limit);
+    const pending = new Nearest();
+    yield* this.scanWaiting(this.collector(pending, distanceTo, limit));
+    const found = yield* pending.drain();
+    const reach = limit && limit * (1 + Math.max(0, options.epsilon ?? 0));
+    const inside = new Set<number>();
+    const maxVisits = this.visitBudget(ef);
+    let visits = 0;
+    const measureAll = this.measurer(cells);
+    const distancesTo: DistancesTo = (ids, count, out) => {
+      visits += count;
+      measureAll(ids, count, out);
+      for (let i = 0; i < count; i++) {
+        if (out[i] <= reach) inside.add(ids[i]);
+        if (out[i] <= limit) found.push({ id: ids[i], distance: out[i] });
+      }
+    };
+    const accepts: Accepts = (id) => !inside.has(id);
+    const nearest = yield* this.graph!.search({ distancesTo, ef, maxVisits, accepts });
+    // A search ends short of `ef` nodes if nearly all are inside, or if deletions have cut it off.
+    return yield* visits >= maxVisits || nearest.length < ef
+      ? this.scanAll(distanceTo, Infinity, limit)
+      : this.measureAgain(found, distanceTo, limit);
+  }
+
+  private prefersGraph(ef: number): boolean {
+    return (this.graph?.layers[0]?.size ?? 0) > Math.max(SCAN_SIZE, ef * SCAN_SIZE_PER_CANDIDATE);
+  }
+
+  /** For a search with a filter or a radius: the cost of a plain one, plus a margin. */
+  private visitBudget(ef: number): number {
+    return ef * this.graph!.maxLinks + Math.max(SCAN_SIZE, this.size >> 3);
+  }
+
+  /** Call it before the graph search: a vector that is linked meanwhile is then seen twice, not missed. */
+  private scanWaiting(visit: (id: number) => void): Work {
+    const { waiting } = this;
+    return scan(waiting.length, this.options.dimensions, (i) => {
+      if (i < waiting.length) visit(waiting[i]);
+    });
   }
 
   /** @returns an empty array if the filter rejects so many nodes that a scan is better */
   private *searchGraph(cells: Float32Array, ef: number, accepts?: Accepts): Work<Neighbour[]> {
     const distanceTo = this.distanceFromCells(cells);
-    const { changes, waiting } = this;
+    const { changes } = this;
     const best = new Nearest(ef);
-    // Scan the pending vectors first: one that is linked meanwhile is then seen twice, not missed.
-    yield* scan(waiting.length, this.options.dimensions, (i) => {
-      const id = waiting.at(i);
-      if (id !== undefined && this.has(id) && accepts?.(id) !== false) best.add(id, distanceTo(id));
-    });
-    // The visit budget of a filtered search: the cost of an unfiltered one, plus a margin.
-    const maxVisits = accepts && ef * this.graph!.maxLinks + Math.max(SCAN_SIZE, this.size >> 3);
+    yield* this.scanWaiting(this.collector(best, distanceTo, Infinity, accepts));
+    const maxVisits = accepts && this.visitBudget(ef);
     let visits = 0;
     const measureAll = this.measurer(cells);
     const distancesTo: DistancesTo = (ids, count, out) => {

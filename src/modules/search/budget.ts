@@ -55,11 +55,16 @@ export class Budget extends StepCounter {
     return true;
   }
 
-  /** Runs work that must not pause. The next `spend` accounts for its steps. */
+  /** Leaves steps for the next `spend` to account for. */
+  owe(steps: number): void {
+    this.steps += steps;
+  }
+
+  /** Runs work that must not pause. */
   atOnce<T>(work: (budget: Budget) => Work<T>): T {
     const inner = new Budget(this.clock);
     const result = atOnce(work(inner));
-    this.steps += inner.steps;
+    this.owe(inner.steps);
     return result;
   }
 

@@ -88,6 +88,10 @@ export class Search implements KeyspaceObserver {
   private readonly noted = new Denque<string>();
   /** The sequence number of the last write to each queued key. */
   private orders = new SpreadMap<number>();
+  /** What `orders` had for the last written key before that write. */
+  private replacedOrder: number | undefined = undefined;
+  /** The queued keys that have been deleted, whether or not they exist again. */
+  private deleted = new SpreadMap<true>();
   private readonly backlog: Backlog;
   private lastOrder = 0;
   /** The number of keys that have left the queue. */
@@ -272,13 +276,16 @@ export class Search implements KeyspaceObserver {
     if (db.index !== 0) return;
     const key = textAt(bytes, 0, bytes.length);
     if (!this.covers(key)) return;
-    if (by === 'server' && entryOf(db, key) === 0) {
+    const isDeleted = entryOf(db, key) === 0;
+    if (by === 'server' && isDeleted) {
       // Expired or evicted. Unindex it now, so that eviction sees the memory that was freed.
       this.update(key, ++this.lastOrder);
       this.account();
       return;
     }
-    if (!this.orders.has(key)) {
+    if (isDeleted) this.deleted.set(key, true);
+    this.replacedOrder = this.orders.get(key);
+    if (this.replacedOrder === undefined) {
       backlog.noteKey(key);
       this.noted.push(key);
     }
@@ -288,7 +295,22 @@ export class Search implements KeyspaceObserver {
     this.schedule();
   }
 
-  keyEvent(): void {}
+  /** Takes back the preceding `keyChanged` if that was only for the key's TTL. */
+  keyEvent(db: Database, _eventClass: number, event: string, bytes: Uint8Array): void {
+    if ((event !== 'expire' && event !== 'persist') || db.index !== 0) return;
+    const { orders, replacedOrder } = this;
+    const key = textAt(bytes, 0, bytes.length);
+    if (orders.get(key) !== this.lastOrder) return;
+    const indexes = [...this.indexes.values()].filter((index) => index.covers(key));
+    if (replacedOrder !== undefined) {
+      if (indexes.every(({ skippedOrder = 0 }) => replacedOrder > skippedOrder))
+        orders.set(key, replacedOrder);
+    } else if (indexes.every((index) => index.updateExpiry(db, key))) {
+      for (const index of indexes) this.keepAlive(index, key);
+      orders.delete(key);
+      this.noted.pop();
+    }
+  }
 
   flushed(db: Database | undefined): void {
     if (db !== undefined && db.index !== 0) return;
@@ -297,6 +319,7 @@ export class Search implements KeyspaceObserver {
     this.dictionaries.clear();
     this.noted.clear();
     this.orders = new SpreadMap();
+    this.deleted = new SpreadMap();
     this.account();
   }
 
@@ -354,7 +377,7 @@ export class Search implements KeyspaceObserver {
       if (!index.covers(key) || order <= (index.skippedOrder ?? 0)) continue;
       const begin = clock.micros();
       try {
-        index.update(this.db, key, order);
+        index.update(this.db, key, order, this.deleted.size > 0 && this.deleted.has(key));
       } catch (error) {
         // For example, no memory for a vector. There is no command to fail, so count it as an
         // indexing failure.
@@ -366,9 +389,14 @@ export class Search implements KeyspaceObserver {
       const micros = clock.micros() - begin;
       index.indexingMicros += micros;
       this.indexingMicros += micros;
-      if (index.definition.temporaryMs > 0 && index.docs.has(key))
-        index.usedMs = clock.monotonicNow();
+      this.keepAlive(index, key);
     }
+  }
+
+  /** A write to a document counts as a use of a TEMPORARY index. */
+  private keepAlive(index: SearchIndex, key: string): void {
+    if (index.definition.temporaryMs > 0 && index.docs.has(key))
+      index.usedMs = this.parts.clock.monotonicNow();
   }
 
   /** Indexes the next queued key. @returns whether there was one */
@@ -387,6 +415,7 @@ export class Search implements KeyspaceObserver {
     if (order === undefined) return;
     this.update(key, order);
     this.orders.delete(key);
+    if (this.deleted.size > 0) this.deleted.delete(key);
   }
 
   /** Advances the initial scan by one step. @returns whether a scan was running */

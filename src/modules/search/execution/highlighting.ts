@@ -5,7 +5,7 @@
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { TextField } from '../indexing/fields.js';
-import type { MatchedWords } from '../query/matched-words.js';
+import type { WordTest } from '../query/matched-words.js';
 import type { Plan } from '../query/plan.js';
 import { excerpt, type Summary } from '../text/excerpts.js';
 import { JsonMatches, textOf, type Value } from '../value.js';
@@ -62,7 +62,7 @@ export class Highlighter {
 
   *mark(
     { index, budget }: Plan,
-    words: MatchedWords,
+    words: WordTest,
     content: Map<string, Value>,
     language: string,
   ): Work {

@@ -4,6 +4,7 @@
  */
 import { Fact } from '../storage/documents.js';
 import { termsIn } from '../storage/term-batch.js';
+import { Space } from '../storage/terms.js';
 import type { Value } from '../value.js';
 import type { Field } from './fields.js';
 import type { SearchIndex } from './search-index.js';
@@ -38,12 +39,12 @@ export class Doc {
     return this.isNewer(Fact.Created);
   }
 
-  /** Whether the document has been indexed again or deleted since. */
+  /** Whether the document has been written or deleted since. */
   get isStale(): boolean {
     return this.isNewer(Fact.Updated);
   }
 
-  /** The index's version when the document was last indexed. */
+  /** The index's version when the document was last written. */
   get updatedAt(): number {
     return this.fact(Fact.Updated);
   }
@@ -68,10 +69,13 @@ export class Doc {
   /** The distinct terms of one space, in text order. */
   terms(space: number): string[] {
     const { terms } = this.index;
-    if (this.isGone) return [];
-    return termsIn(terms, this.fact(Fact.Forward))
-      .filter((term) => terms.spaceOf(term) === space)
-      .map((term) => terms.textOf(term));
+    const forward = this.fact(Fact.Forward);
+    let ids: number[] = [];
+    if (space >= Space.Tags && !this.isGone)
+      ids = this.index.statesOf(this.id)[space - Space.Tags]?.terms ?? [];
+    else if (forward !== 0)
+      ids = termsIn(terms, forward).filter((term) => terms.spaceOf(term) === space);
+    return ids.map((term) => terms.textOf(term));
   }
 
   private isNewer(field: number): boolean {

@@ -6,7 +6,7 @@
  *     GEO         a column of the points, and a range index of their latitudes
  *     GEOSHAPE    the shapes, and a range index of their left edges
  *
- * Indexing has two phases. `parse` validates the values and may throw; `addTerms` and `store` then take
+ * Indexing has two phases. `parse` validates the values and may throw; the index then stores
  * them. So a document is indexed either completely or not at all.
  */
 import type { Arena } from '../../../datastructs/memory/arena.js';
@@ -58,8 +58,6 @@ export abstract class Field<Parsed extends Values = Values> {
 
   /** Has no side effects. @throws ReplyError if the document cannot be indexed */
   abstract parse(values: unknown[], isJson: boolean, language: string): Parsed;
-  /** For a field with terms: adds those of the values. */
-  addTerms?(batch: TermBatch, values: Parsed, language: string): void;
   /** For a field with columns: replaces the values of a document. */
   store?(id: number, values: Parsed): void;
 
@@ -99,6 +97,12 @@ export class TextField extends Field<WordList> {
     this.stemWeight = Math.max(1, Math.floor(spec.weight * STEM_SHARE));
   }
 
+  /** What decides the terms and positions of a text, apart from the schema. */
+  settings(language: string): string {
+    const { directives } = this;
+    return `${LANGUAGES.indexOf(language)} ${directives['search-min-stem-len']} ${directives['search-multi-text-slop']}`;
+  }
+
   parse(values: unknown[], _isJson: boolean, language: string) {
     const words = new WordList(this.stopWords);
     for (const text of this.scalars(values, 'string')) {
@@ -109,7 +113,7 @@ export class TextField extends Field<WordList> {
     return words;
   }
 
-  override addTerms(batch: TermBatch, words: WordList, language: string): void {
+  addTerms(batch: TermBatch, words: WordList, language: string): void {
     const { number, spec, weight } = this;
     const { terms } = batch;
     const stems = !spec.options.has('NOSTEM');
@@ -155,10 +159,6 @@ export class TagField extends Field<string[]> {
         if (tag !== '' || options.has('INDEXEMPTY')) tags.push(this.normal(tag));
     }
     return tags;
-  }
-
-  override addTerms(batch: TermBatch, tags: string[]): void {
-    for (const tag of tags) batch.add(batch.terms.intern(this.space, tag));
   }
 }
 

@@ -1,9 +1,11 @@
 /**
  * One index: its documents, and one `Field` for each field of the schema.
  *
- * `update` re-reads a key from the keyspace, and replaces what the index holds for it:
+ * `update` re-reads a key from the keyspace, and replaces the fields whose fingerprints have changed:
  *
  *     key ──Source──▶ raw values ──Field.parse──▶ validated values ──▶ postings, columns, range indexes, graph
+ *
+ * The TEXT fields of a document share their postings and positions, so they are replaced together.
  *
  * All of that, apart from vectors and shapes, is in an arena and in typed arrays (../storage), so V8's
  * garbage collector does not scan it, and its size is known exactly.
@@ -23,12 +25,19 @@ import { Expression } from '../expression/expression.js';
 import { isTrue } from '../expression/functions.js';
 import { checkLimit } from '../limits.js';
 import type { Definition, FieldSpec } from '../schema.js';
+import { freeBlob } from '../storage/blobs.js';
 import { TextColumn } from '../storage/columns.js';
 import { Documents, Fact, NO_DOCUMENT } from '../storage/documents.js';
-import { TermBatch, unindex } from '../storage/term-batch.js';
+import {
+  type FieldState,
+  fingerprintOf,
+  readStates,
+  writeStates,
+} from '../storage/field-states.js';
+import { TermBatch, termsIn } from '../storage/term-batch.js';
 import { Space, Terms } from '../storage/terms.js';
 import { LANGUAGES } from '../text/languages.js';
-import { StopWords } from '../text/word-list.js';
+import { StopWords, type WordList } from '../text/word-list.js';
 import { STOP_WORDS, sortForm } from '../text/words.js';
 import { numberOf, type Value } from '../value.js';
 import {
@@ -55,13 +64,26 @@ const CLASSES = {
 /** Approximate sizes on V8's heap. */
 const BYTES = { index: 8000, field: 1000 };
 
-/** The validated values of one field. */
-interface Parsed {
-  readonly values: Values;
-  readonly sortText?: string;
+/** The new content of one field. */
+interface Change {
+  readonly field: Field;
+  readonly fingerprint: string;
+  /** Validated. Undefined if the field is missing. */
+  readonly values: Values | undefined;
+  readonly sortText: string | undefined;
 }
 
+const NO_PAYLOAD = new Uint8Array(0);
 const HEAP_FULL = new ReplyError('The JavaScript heap is full: raise --max-old-space-size');
+
+function isIndexedText(field: Field): field is TextField {
+  return field instanceof TextField && !field.spec.options.has('NOINDEX');
+}
+
+/** A field's share of `Fact.Size`, apart from words. */
+function recordsOf(field: Field, { size, terms }: FieldState): number {
+  return size === 0 || field instanceof OrderedField ? size : terms.length;
+}
 
 export class SearchIndex {
   readonly fields: Field[] = [];
@@ -166,33 +188,53 @@ export class SearchIndex {
 
   /**
    * Brings the index up to date with the current value of a key, which may be gone.
+   * @param order the document's new place in the write order, if an indexed value has changed
+   * @param wasDeleted whether the key has been deleted in between, which counts as a change
    * @param now hash fields that have expired by then are left out
    */
-  update(db: Database, key: string, order: number, now = 0): void {
-    const e = this.open(db, key, now);
-    const parsed = e !== 0 && this.passesFilter(key) ? this.parseAll(key) : undefined;
+  update(db: Database, key: string, order: number, wasDeleted: boolean, now = 0): void {
+    const { records } = this.docs;
     let id = this.docs.idOf(key);
-    if (id === NO_DOCUMENT && parsed === undefined) return;
+    const states = id === NO_DOCUMENT ? [] : this.statesOf(id);
+    const e = this.open(db, key, now);
+    const changes = e !== 0 && this.passesFilter(key) ? this.changesOf(key, states) : undefined;
+    if (id === NO_DOCUMENT && changes === undefined) return;
     this.version++;
-    if (id === NO_DOCUMENT) id = this.docs.add(key, this.version);
-    else this.removeTerms(id);
+    const isNew = id === NO_DOCUMENT;
+    if (isNew) id = this.docs.add(key, this.version);
     if (this.listeners.size > 0) for (const listener of this.listeners) listener(id);
     let isIndexed = false;
     try {
-      if (parsed === undefined) return;
-      this.store(id, parsed);
-      this.addTerms(id, parsed);
-      this.describe(id, order, db.expiry(e));
+      if (changes === undefined) return;
+      const hasChanges = isNew || changes.length > 0;
+      if (hasChanges) this.store(id, changes, states);
+      const moves = this.describe(id, db.expiry(e)) || hasChanges || wasDeleted;
+      if (moves) this.added++;
+      // An initial scan may have got to the key ahead of its queued write.
+      if (moves || order < records.get(id, Fact.Order)) records.set(id, Fact.Order, order);
       isIndexed = true;
     } finally {
-      if (!isIndexed) this.remove(id, key);
+      if (!isIndexed) this.remove(id, key, states);
     }
+  }
+
+  /** For a key of which only the TTL has changed. @returns false if it needs `update` all the same */
+  updateExpiry(db: Database, key: string): boolean {
+    const id = this.docs.idOf(key);
+    const e = id === NO_DOCUMENT ? 0 : this.open(db, key, 0);
+    if (e === 0 || this.statesOf(id).length < this.fields.length) return false;
+    this.docs.records.set(id, Fact.ExpiresMs, db.expiry(e));
+    return true;
+  }
+
+  statesOf(id: number): FieldState[] {
+    return readStates(this.arena, this.docs.records.get(id, Fact.States));
   }
 
   /** Updates a key if it is a document, and keeps its place in the write order. */
   reindex(db: Database, key: string, now: number): void {
     const id = this.docs.idOf(key);
-    if (id !== NO_DOCUMENT) this.update(db, key, this.docs.records.get(id, Fact.Order), now);
+    if (id !== NO_DOCUMENT) this.update(db, key, this.docs.records.get(id, Fact.Order), false, now);
   }
 
   /**
@@ -230,23 +272,44 @@ export class SearchIndex {
     }
   }
 
-  /** @returns undefined for a missing field, or instead of the list if the document cannot be indexed */
-  private parseAll(key: string): (Parsed | undefined)[] | undefined {
-    const parsed: (Parsed | undefined)[] = [];
+  /** Parses the fields that must be replaced. @returns undefined if the document cannot be indexed */
+  private changesOf(key: string, states: readonly FieldState[]): Change[] | undefined {
+    const { fields, source } = this;
+    const changes: Change[] = [];
+    let number = 0;
     try {
-      if (!this.hasRoom()) throw HEAP_FULL;
       const language = this.language();
+      const sameTexts: Field[] = [];
       let size = 0;
-      for (const field of this.fields) {
-        const one = this.parse(field, language);
-        size += one?.values.length ?? 0;
+      for (; number < fields.length; number++) {
+        const field = fields[number];
+        const texts = source.select(field.spec.path);
+        const fingerprint = fingerprintOf(
+          texts,
+          isIndexedText(field) ? field.settings(language) : '',
+        );
+        if (number < states.length && fingerprint === states[number].fingerprint) {
+          size += states[number].size;
+          if (isIndexedText(field)) sameTexts.push(field);
+        } else {
+          if (changes.length === 0 && !this.hasRoom()) throw HEAP_FULL;
+          const change = this.parse(field, texts, fingerprint, language);
+          size += change.values?.length ?? 0;
+          changes.push(change);
+        }
         checkLimit('values in a document', size);
-        parsed.push(one);
       }
-      return parsed;
+      this.mostValues = Math.max(this.mostValues, size);
+      if (sameTexts.length === 0 || !changes.some(({ field }) => isIndexedText(field)))
+        return changes;
+      for (const field of sameTexts) {
+        const { fingerprint } = states[field.number];
+        changes.push(this.parse(field, source.select(field.spec.path), fingerprint, language));
+      }
+      return changes.sort((a, b) => a.field.number - b.field.number);
     } catch (error) {
       if (!(error instanceof ReplyError)) throw error;
-      for (const each of [this, ...this.fields.slice(parsed.length, parsed.length + 1)]) {
+      for (const each of [this, ...fields.slice(number, number + 1)]) {
         each.failures++;
         each.lastFailure = { reason: ownString(error.text), key };
       }
@@ -254,78 +317,120 @@ export class SearchIndex {
     }
   }
 
-  private parse(field: Field, language: string): Parsed | undefined {
-    const { options, path, type } = field.spec;
-    const raw = this.source.values(path);
-    if (raw.length === 0) return undefined;
-    const parsed = field.parse(raw, this.definition.on === 'JSON', language);
+  private parse(field: Field, texts: string[], fingerprint: string, language: string): Change {
+    const { options, type } = field.spec;
+    const isJson = this.definition.on === 'JSON';
+    const raw: unknown[] = isJson ? texts.map((text) => JSON.parse(text)) : texts;
+    let values = raw.length === 0 ? undefined : field.parse(raw, isJson, language);
+    let sortText: string | undefined;
     // A number is sorted by its column, so it is stored even with NOINDEX.
-    if (type === 'NUMERIC') return { values: parsed };
-    const values = options.has('NOINDEX') ? [] : parsed;
-    const first = options.has('SORTABLE') ? raw.flat().find((value) => value !== null) : undefined;
-    if (first === undefined) return { values };
-    return { values, sortText: options.has('UNF') ? String(first) : sortForm(String(first)) };
-  }
-
-  private store(id: number, parsed: readonly (Parsed | undefined)[]): void {
-    for (const field of this.fields) {
-      field.store?.(id, parsed[field.number]?.values ?? []);
-      field.sortTexts.set(id, parsed[field.number]?.sortText);
+    if (values !== undefined && type !== 'NUMERIC') {
+      if (options.has('NOINDEX')) values = [];
+      const first = options.has('SORTABLE')
+        ? raw.flat().find((value) => value !== null)
+        : undefined;
+      if (first !== undefined)
+        sortText = options.has('UNF') ? String(first) : sortForm(String(first));
     }
+    return { field, fingerprint, values, sortText };
   }
 
-  private addTerms(id: number, parsed: readonly (Parsed | undefined)[]): void {
+  /** @param states is kept up to date, so that `remove` can clean up after a failed allocation */
+  private store(id: number, changes: readonly Change[], states: FieldState[]): void {
+    const { terms } = this;
+    for (const change of changes) {
+      const { field, fingerprint, sortText, values } = change;
+      field.store?.(id, values ?? []);
+      field.sortTexts.set(id, sortText);
+      if (field.number < states.length) {
+        terms.unindex(id, states[field.number].terms);
+        this.countRecords(id, -recordsOf(field, states[field.number]));
+      }
+      const state: FieldState = { fingerprint, size: values?.length ?? 0, terms: [] };
+      states[field.number] = state;
+      for (const term of this.ownTermsOf(change)) {
+        terms.postings.add(term, id, NO_PAYLOAD, 0);
+        state.terms.push(term);
+      }
+      this.countRecords(id, recordsOf(field, state));
+    }
+    if (changes.some(({ field }) => isIndexedText(field))) this.storeTexts(id, changes);
+    this.setBlob(id, Fact.States, writeStates(this.arena, states));
+  }
+
+  /** Interns the terms for `FieldState.terms`. */
+  private ownTermsOf({ field, values }: Change): number[] {
+    const { name, options } = field.spec;
+    if (values === undefined)
+      return options.has('INDEXMISSING') ? [this.terms.intern(Space.Missing, name)] : [];
+    if (!(field instanceof TagField)) return [];
+    const ids = (values as string[]).map((tag) => this.terms.intern(field.space, tag));
+    return ids.length > 1 ? [...new Set(ids)] : ids;
+  }
+
+  private storeTexts(id: number, changes: readonly Change[]): void {
     const { records } = this.docs;
+    this.removeTexts(id);
     const batch = new TermBatch(this.terms);
     const language = this.language();
-    let size = 0;
-    let ordered = 0;
-    let missing = 0;
-    for (const field of this.fields) {
-      const values = parsed[field.number]?.values;
-      size += values?.length ?? 0;
-      if (field instanceof OrderedField) ordered += values?.length ?? 0;
-      if (values !== undefined && values.length > 0) field.addTerms?.(batch, values, language);
-      else if (values === undefined && field.spec.options.has('INDEXMISSING')) {
-        batch.add(this.terms.intern(Space.Missing, field.spec.name));
-        missing++;
-      }
-    }
-    const count = batch.size - missing + ordered;
+    for (const { field, values } of changes)
+      if (isIndexedText(field) && values?.length)
+        field.addTerms(batch, values as WordList, language);
     records.set(id, Fact.Forward, batch.write(id));
     records.set(id, Fact.Length, batch.length);
     records.set(id, Fact.TopFrequency, batch.topFrequency);
-    records.set(id, Fact.Size, count);
     this.length += batch.length;
-    this.records += count;
-    this.mostValues = Math.max(this.mostValues, size);
+    this.countRecords(id, batch.size);
   }
 
-  private removeTerms(id: number): void {
+  private removeTexts(id: number): void {
     const { records } = this.docs;
     if (records.get(id, Fact.Forward) === 0) return;
-    unindex(this.terms, id, records.get(id, Fact.Forward));
-    records.set(id, Fact.Forward, 0);
+    const old = termsIn(this.terms, records.get(id, Fact.Forward));
+    this.terms.unindex(id, old);
+    this.setBlob(id, Fact.Forward, 0);
     this.length -= records.get(id, Fact.Length);
-    this.records -= records.get(id, Fact.Size);
+    this.countRecords(id, -old.length);
   }
 
-  /** Stores the facts that no field has, including SCORE_FIELD and PAYLOAD_FIELD. */
-  private describe(id: number, order: number, expiresMs: number): void {
-    const { definition, docs, source } = this;
+  private countRecords(id: number, added: number): void {
+    const { records } = this.docs;
+    records.set(id, Fact.Size, records.get(id, Fact.Size) + added);
+    this.records += added;
+  }
+
+  /** Frees the blob that a fact refers to, and replaces its address. */
+  private setBlob(id: number, fact: number, address: number): void {
+    const { records } = this.docs;
+    if (records.get(id, fact) !== 0) freeBlob(this.arena, records.get(id, fact));
+    records.set(id, fact, address);
+  }
+
+  /** Stores the facts that no field has. @returns whether the score or the payload has changed */
+  private describe(id: number, expiresMs: number): boolean {
+    const { definition, docs, payloads, source } = this;
     const read = (path: string | undefined) => (path === undefined ? undefined : source.text(path));
-    const score = numberOf(read(definition.scoreField));
-    docs.records.set(id, Fact.Order, order);
+    const given = numberOf(read(definition.scoreField));
+    const score = Number.isFinite(given) ? given : definition.score;
+    const payload = read(definition.payloadField);
     docs.records.set(id, Fact.Updated, this.version);
     docs.records.set(id, Fact.ExpiresMs, expiresMs);
-    docs.records.set(id, Fact.Score, Number.isFinite(score) ? score : definition.score);
-    this.payloads.set(id, read(definition.payloadField));
-    this.added++;
+    if (Object.is(score, docs.records.get(id, Fact.Score)) && payload === payloads.get(id))
+      return false;
+    docs.records.set(id, Fact.Score, score);
+    payloads.set(id, payload);
+    return true;
   }
 
-  private remove(id: number, key: string): void {
-    this.removeTerms(id);
-    this.store(id, []);
+  private remove(id: number, key: string, states: readonly FieldState[]): void {
+    this.removeTexts(id);
+    for (const { terms } of states) this.terms.unindex(id, terms);
+    for (const field of this.fields) {
+      field.store?.(id, []);
+      field.sortTexts.set(id, undefined);
+    }
+    this.records -= this.docs.records.get(id, Fact.Size);
+    this.setBlob(id, Fact.States, 0);
     this.payloads.set(id, undefined);
     this.docs.delete(id, key);
   }

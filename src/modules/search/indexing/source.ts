@@ -19,8 +19,8 @@ export interface Source {
    * The view is valid until the keyspace changes. @returns whether the entry has the source's type
    */
   open(db: Database, e: number, now: number): boolean;
-  /** The values for indexing: strings, or any JSON values. Empty if the path is missing. */
-  values(path: string): unknown[];
+  /** For indexing: a hash field, or the JSON text of each match. Empty if the path is missing. */
+  select(path: string): string[];
   /** The value as a reply shows it. */
   text(path: string, dialect?: number): string | undefined;
   whole(): Map<string, string>;
@@ -63,7 +63,7 @@ export class HashSource implements Source {
     return true;
   }
 
-  values(path: string): string[] {
+  select(path: string): string[] {
     const text = this.text(path);
     return text === undefined ? [] : [text];
   }
@@ -109,10 +109,6 @@ export class JsonSource implements Source {
     return true;
   }
 
-  values(path: string): unknown[] {
-    return this.select(path).map((text) => JSON.parse(text));
-  }
-
   text(path: string, dialect = 2): string | undefined {
     const matches = this.select(path);
     if (matches.length === 0) return undefined;
@@ -128,7 +124,7 @@ export class JsonSource implements Source {
     return new Map([['$', text]]);
   }
 
-  private select(text: string): string[] {
+  select(text: string): string[] {
     const path = this.pathOf(text);
     try {
       return path === undefined ? [] : selectJson(this.document, path).map(encoded);

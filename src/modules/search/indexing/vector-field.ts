@@ -5,7 +5,7 @@
 import type { Arena } from '../../../datastructs/memory/arena.js';
 import { VectorIndex } from '../../../datastructs/vectors/vector-index.js';
 import { checkLimit } from '../limits.js';
-import type { FieldSpec, VectorSpec } from '../schema.js';
+import { DEFAULT_EF_RUNTIME, type FieldSpec, type VectorSpec } from '../schema.js';
 import { NumberColumn } from '../storage/columns.js';
 import { NO_DOCUMENT } from '../storage/documents.js';
 import { Field } from './fields.js';
@@ -24,6 +24,8 @@ const READERS: Record<VectorSpec['type'], (bytes: ArrayBuffer) => Float32Array> 
 const OWNER_BYTES = 8;
 /** EF_CONSTRUCTION is capped at this, so that inserting one vector stays a short step. */
 const EF_CONSTRUCTION_MAX = 1024;
+const MEASURED_MAX = 1000;
+const MEASURED_PART = 0.1;
 
 function halfFloat(bits: number): number {
   const exponent = (bits >> 10) & 31;
@@ -68,6 +70,19 @@ export class VectorField extends Field<Float32Array[]> {
     return super.bytes + ids.records.usedBytes + vectors.memoryBytes + vectors.size * OWNER_BYTES;
   }
 
+  /** Up to this many candidates, brute force is no slower than a graph search. */
+  get mostMeasured(): number {
+    return Math.max(MEASURED_MAX, this.vectors.size * MEASURED_PART);
+  }
+
+  /** The size of the candidate list in a graph search. @param asked the query's EF_RUNTIME */
+  efOf(asked: number | undefined): number | undefined {
+    const { efRuntime } = this.spec.vector!;
+    // Redis's default of 10 misses many neighbours, so the graph's own default replaces it.
+    const ef = asked ?? (efRuntime === DEFAULT_EF_RUNTIME ? undefined : efRuntime);
+    return ef && Math.min(ef, this.vectors.size);
+  }
+
   /** @returns undefined if the blob has the wrong size */
   fromBlob(blob: string): Float32Array | undefined {
     if (blob.length !== blobBytes(this.spec.vector!)) return undefined;
@@ -78,6 +93,7 @@ export class VectorField extends Field<Float32Array[]> {
 
   /** The distance of a document's nearest vector, if it has any. */
   distanceOf(doc: number, measure: (id: number) => number): number | undefined {
+    if (this.ids.count(doc) === 1) return measure(this.ids.first(doc));
     const ids = this.ids.all(doc);
     if (ids.length === 0) return undefined;
     return ids.reduce((least, id) => Math.min(least, measure(id)), Infinity);

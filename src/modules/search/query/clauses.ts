@@ -62,9 +62,10 @@ export function setVectorOption(clause: VectorClause, option: string, value: str
       clause.policy = value.toUpperCase();
       isValid = ['BATCHES', 'ADHOC_BF'].includes(clause.policy);
       break;
-    // These have no effect: range queries are exact, filters are applied during one graph search,
-    // and there is one shard.
     case 'EPSILON':
+      clause.epsilon = numberOf(value);
+      break;
+    // These have no effect: filters are applied during one graph search, and there is one shard.
     case 'BATCH_SIZE':
     case 'SHARD_K_RATIO':
       break;

@@ -15,7 +15,7 @@ import type { Value } from '../value.js';
 import type { ConcurrentWrites } from './concurrent-writes.js';
 import type { Matcher } from './matchers.js';
 import type { PackedHits } from './packed-hits.js';
-import type { Plan } from './plan.js';
+import { type Plan, WINDOW_STEPS } from './plan.js';
 
 export interface Hit {
   readonly doc: Doc;
@@ -40,8 +40,6 @@ export interface Ranking {
 }
 
 const PRUNED_FROM = 64;
-/** The most steps in one window, if every document in it needs the whole query. */
-const WINDOW_STEPS = 32_768;
 const HITS_AT_ONCE = 1024;
 
 export class Collector {
@@ -114,16 +112,14 @@ export class Collector {
    */
   *collect(ranking?: Ranking, packed?: PackedHits): Work<Found> {
     this.packed = packed;
-    const { cost, index, budget, context } = this.plan;
-    const window = Math.ceil(WINDOW_STEPS / (cost * (1 + (index.mostValues >> 7))));
+    const { cost, budget, context, window } = this.plan;
     let kept = 0;
     for (let id = 0, { end } = this.docs; id < end && !budget.isLate; ) {
       const prunedFrom = ranking === undefined ? Infinity : PRUNED_FROM + 2 * kept;
       const most = Math.min(prunedFrom, (packed ?? this.hits).length + HITS_AT_ONCE);
       id = this.collectWindow(id, Math.min(id + window, end), most, ranking?.by);
       this.concurrentWrites.doneBelow = id;
-      const { steps } = context;
-      context.steps = 0;
+      const steps = context.takeSteps();
       if (budget.spend(1 + steps / 4 + (cost > WINDOW_STEPS / 8 ? cost : 0))) yield;
       if (ranking === undefined || this.hits.length < prunedFrom) continue;
       const { length } = this.hits;

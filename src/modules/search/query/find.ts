@@ -9,7 +9,6 @@
 import type { Work } from '../../../datastructs/work.js';
 import { TIMED_OUT } from '../budget.js';
 import { compareTieBreakers, type Doc } from '../indexing/doc.js';
-import { DEFAULT_EF_RUNTIME } from '../schema.js';
 import { NO_DOCUMENT } from '../storage/documents.js';
 import { topK } from '../top-k.js';
 import { Collector, type Found, type Hit, type Ranking } from './collector.js';
@@ -19,12 +18,6 @@ import type { Plan } from './plan.js';
 import { SPARE_FACTOR } from './top.js';
 import type { Query, VectorClause } from './tree.js';
 
-/**
- * Up to this many candidates, or this fraction of all vectors, brute force is no slower than a
- * graph search.
- */
-const MEASURED_MAX = 1000;
-const MEASURED_PART = 0.1;
 /**
  * In steps. A graph search cannot yield inside the filter, so only cheap filters are used there.
  */
@@ -129,9 +122,7 @@ function* nearest(
   const { budget } = plan;
   const distances = plan.distancesOf(clause);
   if (k === 0 || field.vectors.size === 0) return { hits: [], total: 0 };
-  const isFew =
-    collector.root.iterator.estimate <=
-    Math.max(k, MEASURED_MAX, field.vectors.size * MEASURED_PART);
+  const isFew = collector.root.iterator.estimate <= Math.max(k, field.mostMeasured);
   const measuresAll =
     plan.cost > CHEAP_TEST || (policy === undefined ? isFew : policy === 'ADHOC_BF');
   const measured = yield* measuresAll
@@ -201,16 +192,13 @@ function* walk(
   count: number,
   testsAll: boolean,
 ): Work<Hit[]> {
-  const { vectors, owners, spec } = clause.field;
-  const { efRuntime } = spec.vector!;
-  // Redis's default of 10 misses many neighbours, so the graph's own default replaces it.
-  const ef = clause.ef ?? (efRuntime === DEFAULT_EF_RUNTIME ? undefined : efRuntime);
+  const { vectors, owners } = clause.field;
   const isOwned = (id: number) => owners[id] !== NO_DOCUMENT;
   const accepts = (id: number) => isOwned(id) && collector.accepts(owners[id]);
   const hits = new Map<number, Hit>();
   const most = Math.min(count, owners.length);
   for (const { id } of yield* vectors.nearest(clause.vector, most, {
-    ef: ef && Math.min(ef, vectors.size),
+    ef: clause.field.efOf(clause.ef),
     accepts: testsAll ? accepts : isOwned,
   })) {
     const hit = owners[id] === NO_DOCUMENT ? undefined : collector.hitAt(owners[id]);

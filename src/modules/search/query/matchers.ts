@@ -17,6 +17,12 @@ export class QueryContext {
   steps = 0;
 
   constructor(readonly index: { readonly version: number }) {}
+
+  takeSteps(): number {
+    const { steps } = this;
+    this.steps = 0;
+    return steps;
+  }
 }
 
 /** One kind of condition. `score`, `positions` and `children` are for the document that was last found. */

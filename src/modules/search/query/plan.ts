@@ -24,7 +24,7 @@ import { Space } from '../storage/terms.js';
 import { soundOf, stemOf } from '../text/languages.js';
 import { Intersection, Union } from './boolean-iterators.js';
 import { expand, type TermSource } from './expansion.js';
-import { MatchedWords } from './matched-words.js';
+import { Branch, MatchedWords, type WordTest } from './matched-words.js';
 import { type DocIterator, listed, Matcher, QueryContext, scan } from './matchers.js';
 import { mergedIterator } from './merged-iterator.js';
 import { isRange, noScore, rangeIterator } from './ranges.js';
@@ -38,6 +38,7 @@ import {
   type QueryOptions,
   type VectorClause,
 } from './tree.js';
+import { documentsWithin, vectorRangesIn } from './vector-range.js';
 
 /** What a node inherits from its ancestors. */
 interface Scope {
@@ -51,8 +52,12 @@ interface Scope {
   readonly hidesWords?: boolean;
   /** The only document that the matchers will be asked for. */
   readonly only?: Doc;
-  /** Whether `words` gets nothing from the branches that `only` does not match. */
-  readonly prunes?: boolean;
+  /** The branch that gets the node's words. */
+  readonly branch?: Branch;
+  /** Whether a document can match the query without matching the node. */
+  readonly isOptional?: boolean;
+  /** For a vector range: its siblings in the intersections around it. */
+  readonly filters?: readonly Matcher[];
 }
 
 type Of<Kind> = Node & { kind: Kind };
@@ -60,6 +65,8 @@ type Of<Kind> = Node & { kind: Kind };
 const always = () => true;
 /** The most terms of a pattern that get a matcher each. */
 const UNION_TERMS_MAX = 200;
+/** The most steps in one window, if every document in it needs the whole query. */
+export const WINDOW_STEPS = 32_768;
 
 export class Plan {
   readonly corpus: Corpus;
@@ -70,6 +77,8 @@ export class Plan {
   readonly context: QueryContext;
   /** The most steps that it takes to test a short document. */
   cost = 0;
+  /** The index's version before the query was compiled. */
+  private readonly version: number;
   private readonly language: string;
   private readonly texts: TextField[];
   /** By the numbers of their fields. */
@@ -98,12 +107,19 @@ export class Plan {
     this.words = new MatchedWords(this.language, index.directives['search-min-stem-len']);
     this.texts = index.fields.filter((field) => field instanceof TextField);
     this.context = new QueryContext(index);
+    this.version = index.version;
+  }
+
+  /** How many document IDs the matchers may pass without a yield. */
+  get window(): number {
+    return Math.ceil(WINDOW_STEPS / (this.cost * (1 + (this.index.mostValues >> 7))));
   }
 
   compile(root: Node): Work<Matcher> {
     this.root = root;
     const { slop, inOrder } = this.options;
-    return this.part(root, { fields: this.texts, slop, inOrder, asked: Infinity });
+    const branch = this.words.root;
+    return this.part(root, { fields: this.texts, slop, inOrder, asked: Infinity, branch });
   }
 
   /** The terms that a query stands for in this index. Use it instead of `compile`. */
@@ -122,30 +138,36 @@ export class Plan {
   }
 
   /** Compiles the query again for one document, whose own terms replace the dictionary. */
-  *compileFor(root: Node, id: number, prunes = false): Work<Matcher> {
+  *compileFor(root: Node, id: number, branch?: Branch): Work<Matcher> {
     const { cost, texts: fields } = this;
     const { slop, inOrder } = this.options;
     const only = new Doc(this.index, id);
-    const matcher = yield* this.part(root, { fields, slop, inOrder, asked: 1, only, prunes });
+    const matcher = yield* this.part(root, { fields, slop, inOrder, asked: 1, only, branch });
     this.cost = cost;
     return matcher;
   }
 
   /** The words of those branches of the query that a document matches. */
-  wordsFor(doc: Doc): MatchedWords {
+  wordsFor(doc: Doc): WordTest {
     if (!this.hasPartialBranches || doc.isGone) return this.words;
-    const { index, options, root } = this;
+    const { context, index, options, root } = this;
+    if (doc.updatedAt <= this.version) {
+      const words = this.words.of(doc.id);
+      this.budget.owe(context.takeSteps() / 4);
+      return words;
+    }
+    // The matchers are not valid for a document that has been written since (concurrent-writes.ts).
     return this.budget.atOnce(function* (budget) {
       const plan = new Plan(index, options, budget);
-      yield* plan.compileFor(root, doc.id, true);
-      return plan.words;
+      yield* plan.compileFor(root, doc.id, plan.words.root);
+      return plan.words.of(doc.id);
     });
   }
 
   /** The query's terms by which a document matches. */
   matchedWords(doc: Doc): string[] {
     const own = this.wordsFor(doc);
-    return doc.terms(Space.Words).filter((word) => this.words.has(word) && own.has(word));
+    return doc.terms(Space.Words).filter((word) => own.has(word) && this.words.has(word));
   }
 
   /** The map in which a vector clause records its distances. */
@@ -184,13 +206,15 @@ export class Plan {
 
   /** A part that a document need not match: an alternative, or an optional clause. */
   private *branch(node: Node, scope: Scope): Work<Matcher> {
-    this.hasPartialBranches ||=
-      childrenOf(node).length > 0 || scope.fields.length < this.texts.length;
-    if (scope.prunes && !scope.hidesWords) {
-      const trial = yield* this.part(node, { ...scope, hidesWords: true });
-      if (!trial.matches(scope.only!.id)) return trial;
-    }
-    return yield* this.part(node, scope);
+    const isPartial = childrenOf(node).length > 0 || scope.fields.length < this.texts.length;
+    this.hasPartialBranches ||= isPartial;
+    // A document that has a word of such a pattern matches it, which saves testing all of its terms.
+    if (!isPartial && (node.kind === 'glob' || node.kind === 'fuzzy'))
+      return yield* this.part(node, scope);
+    const branch = scope.branch && new Branch();
+    const matcher = yield* this.part(node, { ...scope, branch, isOptional: true });
+    scope.branch?.add(branch!, matcher);
+    return matcher;
   }
 
   private *unweighted(node: Node, scope: Scope): Work<Matcher> {
@@ -208,6 +232,7 @@ export class Plan {
       case 'fuzzy':
         return yield* this.textPattern(node, scope);
       case 'or': {
+        if (node.children.length === 1) return yield* this.part(node.children[0], scope);
         const parts: Matcher[] = [];
         for (const child of node.children) parts.push(yield* this.branch(child, scope));
         return this.union(parts);
@@ -216,7 +241,11 @@ export class Plan {
       case 'phrase':
         return yield* this.intersection(node, scope);
       case 'not': {
-        const child = yield* this.part(node.child, { ...scope, hidesWords: true });
+        const child = yield* this.part(node.child, {
+          ...scope,
+          hidesWords: true,
+          isOptional: true,
+        });
         return this.matcher(scan(docs.records, context, (id) => !child.matches(id), noScore));
       }
       case 'optional': {
@@ -240,7 +269,7 @@ export class Plan {
         return Object.assign(this.matcher(iterator), { weight: 0 });
       }
       case 'near':
-        return scope.only ? this.nearOne(node, scope.only) : yield* this.near(node);
+        return scope.only ? this.nearOne(node, scope.only) : yield* this.near(node, scope);
       default: {
         const { iterator, cost } = yield* rangeIterator(node, scope.asked, context, this.budget);
         this.cost += cost;
@@ -259,14 +288,21 @@ export class Plan {
     return this.matcher(new Union(parts, takesBest));
   }
 
-  /** Compiles the ranges last, because their best strategy depends on how rare the other children are. */
+  /** Compiles ranges and then vector ranges last, because their best strategy depends on the other children. */
   private *intersection(node: Of<'and' | 'or' | 'phrase'>, scope: Scope): Work<Matcher> {
     const parts: Matcher[] = [];
     let { asked } = scope;
-    for (const takesRanges of [false, true]) {
+    const clauses = node.children.map(vectorRangesIn);
+    for (const turn of ['terms', 'ranges', 'vectors']) {
+      const all =
+        turn === 'vectors' ? [...(scope.filters ?? []), ...parts.filter(Boolean)] : undefined;
       for (const [i, child] of node.children.entries()) {
-        if (isRange(child) !== takesRanges) continue;
-        parts[i] = yield* this.part(child, { ...scope, asked });
+        if (turn !== (clauses[i].length > 0 ? 'vectors' : isRange(child) ? 'ranges' : 'terms'))
+          continue;
+        // A document that matches by another branch gets its distance too.
+        const needsOthers = scope.isOptional && clauses[i].some(({ name }) => name !== undefined);
+        const filters = needsOthers ? scope.filters : all;
+        parts[i] = yield* this.part(child, { ...scope, asked, filters });
         asked = Math.min(asked, parts[i].iterator.estimate);
       }
     }
@@ -292,7 +328,7 @@ export class Plan {
     if (scope.fields.length === 0) return this.listed([]);
     const words = yield* this.expand(pattern, Space.Words, scope);
     for (const word of scope.hidesWords ? [] : words) {
-      this.words.add(Space.Words, word);
+      this.words.add(Space.Words, word, scope.branch);
       if (this.budget.spend(1)) yield;
     }
     return yield* this.bestOf(Space.Words, words, this.textScope(scope.fields, false), scope);
@@ -341,7 +377,7 @@ export class Plan {
     if (scope.fields.length === 0) return [];
     const where = this.textScope(scope.fields, space === Space.Stems);
     return texts.map((text) => {
-      if (!scope.hidesWords) this.words.add(space, text);
+      if (!scope.hidesWords) this.words.add(space, text, scope.branch);
       return this.matcher(this.termIterator(space, text, where));
     });
   }
@@ -405,22 +441,8 @@ export class Plan {
     return [...found];
   }
 
-  private *near({ clause, radius }: Of<'near'>): Work<Matcher> {
-    const { vectors, owners } = clause.field;
-    const distances = this.distancesOf(clause);
-    const measure = vectors.distanceFrom(clause.vector);
-    const ids: number[] = [];
-    for (const { id } of this.budget.isLate ? [] : yield* vectors.within(clause.vector, radius)) {
-      if (this.budget.hold(64 + clause.vector.length / 4)) yield;
-      if (owners[id] === NO_DOCUMENT) continue;
-      const key = this.index.docs.keyOf(owners[id]);
-      // The id may have been reused for another vector since the search.
-      const apart = measure(id);
-      if (apart > radius || distances.has(key)) continue;
-      distances.set(key, apart);
-      ids.push(owners[id]);
-    }
-    return this.listed(ids);
+  private *near(node: Of<'near'>, { filters = [] }: Scope): Work<Matcher> {
+    return this.listed(yield* documentsWithin(this, node, filters, this.distancesOf(node.clause)));
   }
 
   /** Replaces the distance that `near` has recorded for the document. */

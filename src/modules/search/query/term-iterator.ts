@@ -1,7 +1,7 @@
 /** The documents that contain one term: a word, a stem, a phonetic code or a tag. */
 import { type FieldMask, readPositions, weightOf } from '../storage/occurrences.js';
 import { PostingCursor } from '../storage/posting-cursor.js';
-import type { Terms } from '../storage/terms.js';
+import { NO_TERM, type Terms } from '../storage/terms.js';
 import type { DocIterator } from './matchers.js';
 import type { Scorer } from './scoring.js';
 
@@ -17,6 +17,8 @@ export interface TextScope {
 export class TermIterator implements DocIterator {
   private readonly cursor: PostingCursor;
   private readonly idf: number;
+  private term = NO_TERM;
+  private termsVersion = -1;
 
   /**
    * @param scope undefined for a term without positions
@@ -41,11 +43,18 @@ export class TermIterator implements DocIterator {
 
   seek(target: number, limit: number, isFresh: boolean): number {
     const { cursor, scope } = this;
-    if (isFresh) cursor.open(this.terms.find(this.space, this.text));
+    if (isFresh) this.rewind();
     let id = cursor.seek(target);
     if (scope === undefined || scope.isWhole) return id;
     while (id < limit && weightOf(cursor, scope.mask) === 0) id = cursor.seek(id + 1);
     return id;
+  }
+
+  private rewind(): void {
+    const { terms } = this;
+    if (this.termsVersion !== terms.version) this.term = terms.find(this.space, this.text);
+    this.termsVersion = terms.version;
+    this.cursor.open(this.term);
   }
 
   score(id: number): number {

@@ -20,6 +20,7 @@ export interface VectorClause {
   /** The name of the property that receives the distance. */
   name?: string;
   ef?: number;
+  epsilon?: number;
   policy?: string;
 }
 

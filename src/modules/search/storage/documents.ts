@@ -27,7 +27,7 @@ export const Fact = {
   Key: 0,
   /** The index's version when the key got this ID. */
   Created: 1,
-  /** A sequence number that increases with each write. It breaks ties. */
+  /** The sequence number of the last write that changed an indexed value. It breaks ties. */
   Order: 2,
   /** The key's expiry time, or -1. */
   ExpiresMs: 3,
@@ -35,16 +35,18 @@ export const Fact = {
   /** The number of words, each multiplied by its field's weight. */
   Length: 5,
   TopFrequency: 6,
-  /** The address of its forward index (term-batch.ts), or 0. */
+  /** The address of the forward index of its texts (term-batch.ts), or 0. */
   Forward: 7,
   /** Its share of `num_records`: one for each distinct term, number, point and shape. */
   Size: 8,
-  /** The index's version when the document was last indexed. */
+  /** The index's version when the key's value was last written, also outside the schema. */
   Updated: 9,
+  /** The address of the states of its fields (field-states.ts). */
+  States: 10,
 } as const;
 
 export class Documents {
-  readonly records = new Records(Fact.Updated + 1);
+  readonly records = new Records(Fact.States + 1);
   private readonly ids: Rax;
 
   constructor(private readonly arena: Arena) {

@@ -1,9 +1,9 @@
 /**
- * Inverts one document: collects the occurrences of its terms, grouped by term, and then writes one posting
+ * Inverts the texts of one document: collects the occurrences, grouped by term, and then writes one posting
  * for each term. The list of term IDs that results is the document's forward index, which deletion needs.
  */
 import { lengthBytes, readLength, writeLength } from '../../../datastructs/block-lengths.js';
-import { blobLength, blobStart, freeBlob, newBlob, segmentOf, temporaryBytes } from './blobs.js';
+import { blobLength, blobStart, newBlob, segmentOf, temporaryBytes } from './blobs.js';
 import { OCCURRENCE_BYTES, OccurrenceWriter } from './occurrences.js';
 import type { Terms } from './terms.js';
 
@@ -35,8 +35,8 @@ export class TermBatch {
     return this.frequencies.reduce((top, frequency) => Math.max(top, frequency), 0);
   }
 
-  /** Adds a term without a position, such as a tag. @returns its slot */
-  add(term: number): number {
+  /** Finds or creates a term's slot. */
+  private slotFor(term: number): number {
     const { ids, terms } = this;
     const slot = terms.slotOf(term);
     if (slot < ids.length && ids[slot] === term) return slot;
@@ -50,7 +50,7 @@ export class TermBatch {
   /** Adds an occurrence at the current position. */
   occurs(term: number, field: number, weight: number): void {
     const { lasts, occurrences } = this;
-    const slot = this.add(term);
+    const slot = this.slotFor(term);
     const at = occurrences.push(field, this.position, NONE) - 3;
     if (lasts[slot] === NONE) this.firsts[slot] = at;
     else occurrences[lasts[slot] + 2] = at;
@@ -90,13 +90,4 @@ export function termsIn({ postings: { arena } }: Terms, forward: number): number
     ids.push(term);
   }
   return ids;
-}
-
-/** Removes a document's postings, and frees its forward index. */
-export function unindex(terms: Terms, id: number, forward: number): void {
-  for (const term of termsIn(terms, forward)) {
-    terms.postings.delete(term, id);
-    terms.release(term);
-  }
-  freeBlob(terms.postings.arena, forward);
 }

@@ -58,6 +58,8 @@ export class Terms {
   words = 0;
   /** The size of the keys and records of all tags. */
   tagBytes = 0;
+  /** Counts the terms that have been created or deleted. A result of `find` is valid until it changes. */
+  version = 0;
   /** Never read. Storing the sum keeps V8 from optimizing away the loads that prefetch. */
   prefetched = 0;
   private readonly tree: Rax;
@@ -93,6 +95,7 @@ export class Terms {
     term = this.records.freeId();
     this.records.add(term, newBlob(this.arena, key, length));
     this.tree.set(key, 0, length, term);
+    this.version++;
     if (space === Space.Words) this.words++;
     else if (space >= Space.Tags) this.tagBytes += RECORD_BYTES + length;
     return term;
@@ -131,6 +134,14 @@ export class Terms {
     return term;
   }
 
+  /** Removes a document from the posting lists of these terms. */
+  unindex(id: number, terms: readonly number[]): void {
+    for (const term of terms) {
+      this.postings.delete(term, id);
+      this.release(term);
+    }
+  }
+
   /** Deletes a term if nothing refers to it any more. */
   release(term: number): void {
     const { arena, records } = this;
@@ -143,6 +154,7 @@ export class Terms {
     this.tree.remove(segmentOf(arena, key), blobStart(arena, key), blobLength(arena, key));
     freeBlob(arena, key);
     records.delete(term);
+    this.version++;
     this.recent.fit(records.size);
   }
 
