@@ -2,10 +2,13 @@
  * The fields of objects as a run of bytes, to be read back in the same order. A record may contain
  * arena addresses, so it never leaves the process.
  */
-import { copyWords, viewOf } from './memory/views.js';
+import { latin1Text } from '../text/latin1.js';
+import { bufferOf, copyWords, viewOf } from './memory/views.js';
 
 export const RECORD_MAX_BYTES = 1024;
 const NO_VIEW = new DataView(new ArrayBuffer(0));
+/** What follows the first word of a `numeric`. Any other first word is its value. */
+const Follows = { Double: -1, Bigint: -2 } as const;
 
 export class RecordWriter {
   /** Above RECORD_MAX_BYTES, the record is incomplete. */
@@ -21,6 +24,26 @@ export class RecordWriter {
   double(n: number): void {
     if (this.length <= RECORD_MAX_BYTES) this.view.setFloat64(this.length, n, true);
     this.length += 8;
+  }
+
+  /** Any number, or a signed 64-bit bigint. A small natural number takes 4 bytes, and all else 12. */
+  numeric(n: number | bigint): void {
+    if (typeof n === 'bigint') {
+      this.int(Follows.Bigint);
+      if (this.length <= RECORD_MAX_BYTES) this.view.setBigInt64(this.length, n, true);
+      this.length += 8;
+    } else if ((n & 0x7fffffff) === n && !Object.is(n, -0)) this.int(n);
+    else {
+      this.int(Follows.Double);
+      this.double(n);
+    }
+  }
+
+  latin1(text: string): void {
+    this.int(text.length);
+    if (this.length + text.length <= RECORD_MAX_BYTES)
+      for (let i = 0; i < text.length; i++) this.view.setUint8(this.length + i, text.charCodeAt(i));
+    this.length += text.length;
   }
 
   bytes(bytes: Uint8Array): void {
@@ -39,16 +62,19 @@ export class RecordWriter {
 
 export class RecordReader {
   private view: DataView = NO_VIEW;
+  private segment: Uint8Array | undefined = undefined;
   private at = 0;
 
   open(segment: Uint8Array, at: number): void {
     this.view = viewOf(segment);
+    this.segment = segment;
     this.at = at;
   }
 
   /** Drops the view, which would keep its segment alive. */
   close(): void {
     this.view = NO_VIEW;
+    this.segment = undefined;
   }
 
   int(): number {
@@ -59,6 +85,20 @@ export class RecordReader {
   double(): number {
     this.at += 8;
     return this.view.getFloat64(this.at - 8, true);
+  }
+
+  numeric(): number | bigint {
+    const first = this.int();
+    if (first >= 0) return first;
+    if (first === Follows.Double) return this.double();
+    this.at += 8;
+    return this.view.getBigInt64(this.at - 8, true);
+  }
+
+  latin1(): string {
+    const length = this.int();
+    this.at += length;
+    return latin1Text(bufferOf(this.segment!), this.at - length, length);
   }
 
   /** @returns a copy */

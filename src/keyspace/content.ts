@@ -27,6 +27,7 @@ import type { DiscardedMemory } from './discarded-memory.js';
 import { ExpiryTable } from './expiry-table.js';
 import { isObject, isPackable, isTimedSet, KIND_MASK, Kind, VOLATILE } from './kinds.js';
 import type { Remains } from './loans.js';
+import type { ValueIndex } from './module/placed-value.js';
 import { type FieldOwner, ObjectTable, type OwnedObject } from './object-table.js';
 import type { OpenValues } from './packing/open-values.js';
 import { PackedValues } from './packing/packed-values.js';
@@ -66,6 +67,8 @@ export class Content<D> implements TableOwner {
   expireCursor = 0;
   /** Undefined until a string is compressed. */
   compressed: CompressedStrings<D> | undefined = undefined;
+  /** Set by the time series. */
+  labelIndex: ValueIndex | undefined = undefined;
   /** Set by compression/sweep.ts. */
   plain: PlainStrings | undefined = undefined;
   /**
@@ -238,6 +241,7 @@ export class Content<D> implements TableOwner {
       this.dict.renumber(from, e);
       const meta = this.dict.meta(e);
       if (this.blessed?.has(from)) for (const one of [from, e]) this.blessed.toggle(one, false);
+      this.labelIndex?.renumbered(from, e);
       this.plain?.renumbered(from, e);
       if (isPackable(meta & KIND_MASK) && this.firstWord(e) >= 0) this.packed.packLater(e);
       if ((meta & VOLATILE) !== 0) this.expires.setEntry(this.expirySlot(e), e);

@@ -588,7 +588,7 @@ export class Database {
       content.accountObjects(-object.accountedBytes);
       content.objects.remove(id);
     }
-    if (this.kind(e) === Kind.Module) (object as PlacedValue<Database>).removed(this);
+    if (this.kind(e) === Kind.Module) (object as PlacedValue<Database>).removed(this, e);
     return object;
   }
 

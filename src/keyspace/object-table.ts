@@ -12,17 +12,6 @@ export type { BigArray };
 export class ObjectTable {
   private readonly objects: unknown[] = [];
   private readonly freed: number[] = [];
-  private commons: Map<unknown, unknown> | undefined = undefined;
-
-  /**
-   * Returns this table's single instance of `type`: state that its objects share, such as an index.
-   * The instance is discarded or handed over together with the table.
-   */
-  common<T>(type: new () => T): T {
-    this.commons ??= new Map();
-    if (!this.commons.has(type)) this.commons.set(type, new type());
-    return this.commons.get(type) as T;
-  }
 
   /** An exclusive upper bound on the IDs in use. */
   get top(): number {

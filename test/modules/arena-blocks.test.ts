@@ -1,11 +1,11 @@
 /** Module values keep their bytes in arena blocks. The arenas here overwrite each block that is freed. */
 import { describe, expect, test, vi } from 'vitest';
 import type { Arena } from '../../src/datastructs/memory/arena.js';
-import { atOnce, type Work } from '../../src/datastructs/work.js';
+import { atOnce } from '../../src/datastructs/work.js';
 import type { ModuleValue } from '../../src/keyspace/module/module-value.js';
 import { Opened } from '../support/opened.js';
+import { pausedRead } from '../support/paused-read.js';
 import { say } from '../support/resp-client.js';
-import { until } from '../support/wait.js';
 
 const opened = new Opened();
 const words = (count: number, word: (i: number) => unknown, gap = ' ') =>
@@ -65,8 +65,9 @@ test.each(Object.entries(VALUES))(
       const { accountedBytes, memoryBytes, sharedBytes } = value();
       expect(accountedBytes).toBe(memoryBytes);
       expect(sharedBytes).toBeGreaterThan(3 * memoryBytes);
+      const indexBytes = db.content.labelIndex?.rax.bytes ?? 0;
       // The rest is the block of the key.
-      expect(Math.abs(db.arena.usedBytes - sharedBytes)).toBeLessThanOrEqual(32);
+      expect(db.arena.usedBytes - indexBytes - sharedBytes).toBe(db.dict.blockBytes);
       expect(await say(client, 'DEBUG DIGEST-VALUE k')).toBe(digest);
     }
     await run('DEL k');
@@ -94,27 +95,6 @@ test.each([
   expect(leaks()).toEqual([]);
 });
 
-/** Starts a long read, and pauses it after its first step. @returns the function that resumes it */
-async function pausedRead({ handle }: Awaited<ReturnType<typeof start>>, line: string) {
-  const { longReads } = handle.core;
-  const run = longReads.run.bind(longReads);
-  let resume: (() => void) | undefined;
-  function* paused(work: Work): Work {
-    expect(work.next().done).toBe(false);
-    yield* longReads.sleep((wake) => {
-      resume = wake;
-    });
-    yield* work;
-  }
-  vi.spyOn(longReads, 'run').mockImplementationOnce((work) => run(paused(work)));
-  const reply = say(await opened.client(handle), line);
-  await until(() => resume !== undefined);
-  return () => {
-    resume!();
-    return reply;
-  };
-}
-
 describe.each([
   ['JSON.GET k $[*][-3000:]', VALUES.json, 'JSON.SET k $[2][7000] 1'],
   ['TS.RANGE k - +', VALUES.series, 'TS.DEL k 2000 5000'],
@@ -125,7 +105,7 @@ describe.each([
     const rig = await start(lines);
     const { arena } = rig.db;
     const wanted = await say(rig.client, read);
-    const resume = await pausedRead(rig, read);
+    const resume = await pausedRead(opened, rig.handle, read);
     expect(arena.readers).toBe(1);
     moveAllBlocks(arena, rig.value());
     await rig.run(change, removal, 'MEMORY PURGE');
@@ -139,7 +119,7 @@ describe.each([
 
 test('TS.MRANGE leaves out a series that is deleted before its turn', async () => {
   const rig = await start(VALUES.series);
-  const resume = await pausedRead(rig, 'TS.MRANGE - + FILTER a=b');
+  const resume = await pausedRead(opened, rig.handle, 'TS.MRANGE - + FILTER a=b');
   await rig.run('DEL k');
   expect(await resume()).toBe('[]');
 });

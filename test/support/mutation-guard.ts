@@ -79,6 +79,8 @@ export class MutationGuard {
       if (this.depth > 0) return run(client, command, call, reply);
       if (server.clock.now() !== this.checkedMs) this.check('background work');
       const { db } = client;
+      // Each value stands for a large one, which is never packed.
+      for (let e = 1; e < db.dict.entryTop; e++) if (isObject(db.kind(e))) db.objectOf(e);
       const request = wordsOf(call.args).join(' ').slice(0, 200);
       const predicted = entriesChangedInPlace(db, command, call.args).map((e) => nameOf(db, e));
       this.depth++;

@@ -142,6 +142,7 @@ export class Recount {
       objects += own;
     }
     this.where = name;
+    if (db.content.labelIndex) this.tree(db.content.labelIndex.rax, () => {});
     this.expectEqual('keys', db.size, keys);
     this.expectEqual('blessed keys', db.content.blessed?.size ?? 0, blessed.length);
     const volatile = blessed.filter((e) => db.isVolatile(e)).length;

@@ -12,6 +12,7 @@ interface Viewed {
   /** A typed array's own getter calls into C++, which doubles the cost of a short native copy. */
   readonly buffer: ArrayBufferLike;
   readonly byteOffset: number;
+  asBuffer: Buffer | undefined;
 }
 
 const VIEWS = new WeakMap<Uint8Array, Viewed>();
@@ -22,13 +23,25 @@ const MIN_BYTES = 64 * 1024;
 export function withView<Bytes extends Uint8Array>(bytes: Bytes): Bytes {
   if (VIEWS.has(bytes)) return bytes;
   const { buffer, byteOffset, length } = bytes;
-  VIEWS.set(bytes, { view: new DataView(buffer, byteOffset, length), buffer, byteOffset });
+  VIEWS.set(bytes, {
+    view: new DataView(buffer, byteOffset, length),
+    buffer,
+    byteOffset,
+    asBuffer: undefined,
+  });
   return bytes;
 }
 
 /** The view of a registered buffer. */
 export function viewOf(bytes: Uint8Array): DataView {
   return VIEWS.get(bytes)!.view;
+}
+
+/** A registered buffer as a Buffer, for converting text. */
+export function bufferOf(bytes: Uint8Array): Buffer {
+  const viewed = VIEWS.get(bytes)!;
+  viewed.asBuffer ??= Buffer.from(viewed.buffer, viewed.byteOffset, bytes.length);
+  return viewed.asBuffer;
 }
 
 /** Like `subarray`, but faster, most of all for a registered buffer. */

@@ -141,6 +141,7 @@ class DatabasePass {
         yield* asLongAs(() => this.movableObject(e) === object, object.evacuate(MEMBERS_AT_ONCE));
       yield;
     }
+    yield* this.db.content.labelIndex?.evacuate(EXAMINED_AT_ONCE) ?? [];
     yield* this.moveLentValues();
   }
 

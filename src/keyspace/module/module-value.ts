@@ -115,7 +115,7 @@ export abstract class ModuleValue implements PlacedValue<Database> {
 
   stored(_db: Database, _e: number): void {}
 
-  removed(_db: Database): void {}
+  removed(_db: Database, _e: number): void {}
 
   beforeMove(_db: Database, _target: Database, _key: Uint8Array): void {}
 

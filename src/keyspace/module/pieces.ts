@@ -104,7 +104,8 @@ export class PieceStore {
       if (piece.address !== 0 && this.arena!.isLeaving(piece.address)) this.reallocate(piece);
   }
 
-  private offerPacking(): void {
+  /** Call it when the value has become smaller. */
+  offerPacking(): void {
     if (this.retryPacking === undefined || !this.isPackable) return;
     this.retryPacking();
     this.retryPacking = undefined;

@@ -2,7 +2,9 @@
  * The running statistics of the samples in one time bucket, and the result of each aggregator from
  * them.
  */
+
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import type { Aggregator } from '../../server/config/types/timeseries.js';
 import { elapsed, epochOf, minus, modulo, offsetOf, type Time, timeOf } from './time.js';
 
@@ -72,6 +74,41 @@ export class Aggregate {
     this.firstTime = this.firstValue = this.lastTime = this.lastValue = 0;
     this.min = Number.MAX_VALUE;
     this.max = -Number.MAX_VALUE;
+  }
+
+  /** For the open bucket of a rule, which never has Need.Wholeness. */
+  pack(out: RecordWriter): void {
+    out.numeric(this.count);
+    out.numeric(this.nans);
+    out.numeric(this.firstTime);
+    out.numeric(this.lastTime);
+    out.double(this.firstValue);
+    out.double(this.lastValue);
+    out.double(this.sum);
+    out.double(this.scaledSum);
+    if (this.needs & Need.Squares) out.double(this.squares);
+    if (this.needs & Need.Area) out.double(this.area);
+    if (this.needs & Need.Extremes) {
+      out.double(this.min);
+      out.double(this.max);
+    }
+  }
+
+  unpack(input: RecordReader): void {
+    this.count = input.numeric() as number;
+    this.nans = input.numeric() as number;
+    this.firstTime = input.numeric();
+    this.lastTime = input.numeric();
+    this.firstValue = input.double();
+    this.lastValue = input.double();
+    this.sum = input.double();
+    this.scaledSum = input.double();
+    if (this.needs & Need.Squares) this.squares = input.double();
+    if (this.needs & Need.Area) this.area = input.double();
+    if (this.needs & Need.Extremes) {
+      this.min = input.double();
+      this.max = input.double();
+    }
   }
 
   get first(): Sample {

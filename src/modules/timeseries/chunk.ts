@@ -8,7 +8,9 @@
 
 import { firstReached } from '../../datastructs/binary-search.js';
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { SEGMENT_MASK, SEGMENT_SHIFT } from '../../datastructs/memory/arena.js';
 import { borrowTemporary, returnBuffer } from '../../datastructs/memory/buffer-pool.js';
+import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import type { ModuleWriter } from '../../keyspace/module/module-value.js';
 import { NO_STORE, type Piece, type PieceStore } from '../../keyspace/module/pieces.js';
 import { Aggregate, Need } from './aggregate.js';
@@ -20,6 +22,8 @@ export type Samples = Float64Array;
 /** A limit for any CHUNK_SIZE, because a chunk is read or rewritten in one step. */
 export const MAX_CHUNK_SAMPLES = 32_768;
 export const SAMPLE_BYTES = 16;
+export const FIRST_CAPACITY_BYTES = 64;
+const NO_SAMPLES = new Float64Array(0);
 /** The heap overhead of a chunk's objects. */
 const CHUNK_OVERHEAD_BYTES = 400;
 
@@ -56,7 +60,12 @@ export abstract class Chunk implements Piece {
   }
 
   abstract get capacityBytes(): number;
-  abstract moveInto(capacityBytes: number, segment?: Uint8Array, at?: number): void;
+  abstract moveInto(
+    capacityBytes: number,
+    segment?: Uint8Array,
+    at?: number,
+    words?: Int32Array,
+  ): void;
   /** @returns false if the chunk is full */
   abstract append(offset: number, value: number): boolean;
   abstract replaceLast(value: number): void;
@@ -64,6 +73,37 @@ export abstract class Chunk implements Piece {
   abstract read(): Samples;
   abstract save(out: ModuleWriter): void;
   protected abstract enlarge(): void;
+  /** Uses a block that has its data already. @param at an index into `words` */
+  protected abstract attach(capacityBytes: number, words: Int32Array, at: number): void;
+
+  /** Writes all fields but the constructor's. */
+  pack(out: RecordWriter): void {
+    out.int(this.address);
+    out.int(this.capacityBytes);
+    out.int(this.count);
+    out.int(this.nans);
+    out.double(this.firstOffset);
+    out.double(this.lastOffset);
+    out.double(this.lastValue);
+  }
+
+  unpack(input: RecordReader): void {
+    const address = input.int();
+    const bytes = input.int();
+    this.count = input.int();
+    this.nans = input.int();
+    this.firstOffset = input.double();
+    this.lastOffset = input.double();
+    this.lastValue = input.double();
+    if (address === 0) return;
+    const { store } = this;
+    store.place(this, address, bytes);
+    this.attach(
+      bytes,
+      store.arena!.words[address >>> SEGMENT_SHIFT]!,
+      (address & SEGMENT_MASK) << 1,
+    );
+  }
 
   copy(store = NO_STORE): Chunk {
     const blank = new (this.constructor as new (sizeBytes: number, epoch: number) => Chunk)(0, 0);
@@ -97,7 +137,7 @@ export abstract class Chunk implements Piece {
 }
 
 export class PlainChunk extends Chunk {
-  private samples: Samples = new Float64Array(8);
+  private samples: Samples = NO_SAMPLES;
 
   get capacityBytes(): number {
     return 8 * this.samples.length;
@@ -106,7 +146,8 @@ export class PlainChunk extends Chunk {
   append(offset: number, value: number): boolean {
     if ((this.count + 1) * SAMPLE_BYTES > this.sizeBytes) return false;
     const at = 2 * this.count;
-    if (at === this.samples.length) this.store.reallocate(this, 2 * this.capacityBytes);
+    if (at === this.samples.length)
+      this.store.reallocate(this, 2 * this.capacityBytes || FIRST_CAPACITY_BYTES);
     this.samples[at] = offset;
     this.samples[at + 1] = value;
     this.appended(offset, value);
@@ -147,6 +188,10 @@ export class PlainChunk extends Chunk {
     for (const n of [count === 0 ? 0 : this.firstTime, count, sizeBytes]) out.unsigned(n);
     out.string(bytes);
     returnBuffer(bytes);
+  }
+
+  protected attach(capacityBytes: number, words: Int32Array, at: number): void {
+    this.samples = new Float64Array(words.buffer, 4 * at, capacityBytes / 8);
   }
 
   protected enlarge(): void {

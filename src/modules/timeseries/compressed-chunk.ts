@@ -17,10 +17,11 @@
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { borrowTemporary, returnBuffer } from '../../datastructs/memory/buffer-pool.js';
 import { writeUint32 } from '../../datastructs/memory/uint32.js';
+import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import { LazyKernels } from '../../datastructs/simd/lazy-kernels.js';
 import { startSampleCodec } from '../../datastructs/simd/samples.js';
 import type { ModuleWriter } from '../../keyspace/module/module-value.js';
-import { Chunk, MAX_CHUNK_SAMPLES, type Samples } from './chunk.js';
+import { Chunk, FIRST_CAPACITY_BYTES, MAX_CHUNK_SAMPLES, type Samples } from './chunk.js';
 
 const STEP_BITS = Uint8Array.of(0, 5, 8, 11, 15, 32, 64);
 const WIDEST = 6;
@@ -31,6 +32,7 @@ export const SPARE_WORDS = 2;
 const ENLARGE_BYTES = 32;
 /** Fewer samples are converted faster than they are copied to the WebAssembly kernel. */
 const MIN_KERNEL_SAMPLES = 64;
+const NO_WORDS = new Int32Array(0);
 
 const kernels = new LazyKernels(() => startSampleCodec(MAX_CHUNK_SAMPLES));
 
@@ -40,7 +42,10 @@ const HALVES = new Int32Array(DOUBLES.buffer);
 const DECODED = new Float64Array(2 * MAX_CHUNK_SAMPLES);
 
 export class CompressedChunk extends Chunk {
-  private words: Int32Array = new Int32Array(16);
+  capacityBytes = 0;
+  /** Its bits begin at the word `start`. A view of only its block would make unpacking slow. */
+  private words: Int32Array = NO_WORDS;
+  private start = 0;
   private bits = 0;
   private firstValue = DOUBLE_FIELD;
   private step = DOUBLE_FIELD;
@@ -54,10 +59,6 @@ export class CompressedChunk extends Chunk {
   private formerTrail = 32;
   private formerValue = DOUBLE_FIELD;
 
-  get capacityBytes(): number {
-    return 4 * this.words.length;
-  }
-
   append(offset: number, value: number): boolean {
     if (this.count === 0) {
       this.firstValue = value;
@@ -70,9 +71,9 @@ export class CompressedChunk extends Chunk {
       const numberAt = at + Math.min(ones + 1, WIDEST);
       if (!this.putValue(numberAt + STEP_BITS[ones]!, value)) return false;
       if (ones > 0) {
-        put(this.words, at, -1, ones);
-        put(this.words, numberAt, change | 0, Math.min(STEP_BITS[ones]!, 32));
-        if (ones === WIDEST) put(this.words, numberAt + 32, Math.floor(change / WORD), 32);
+        this.put(at, -1, ones);
+        this.put(numberAt, change | 0, Math.min(STEP_BITS[ones]!, 32));
+        if (ones === WIDEST) this.put(numberAt + 32, Math.floor(change / WORD), 32);
       }
       this.step = step;
     }
@@ -89,7 +90,7 @@ export class CompressedChunk extends Chunk {
       const { words, bits, lead, trail } = codec.encode(samples.subarray(0, end));
       this.append(samples[0]!, samples[1]!);
       while (!this.take(0, bits)) this.enlarge();
-      this.words.set(words);
+      this.words.set(words, this.start);
       this.lead = lead;
       this.trail = trail;
       this.count = end / 2;
@@ -105,9 +106,9 @@ export class CompressedChunk extends Chunk {
     this.nans += Number(Number.isNaN(value)) - Number(Number.isNaN(this.lastValue));
     if (this.count === 1) this.firstValue = value;
     else {
-      const at = this.formerBits;
-      this.words[at >>> 5]! &= ~(-1 << at);
-      this.words.fill(0, (at >>> 5) + 1, (this.bits >>> 5) + 1);
+      const { formerBits: at, start } = this;
+      this.words[start + (at >>> 5)]! &= ~(-1 << at);
+      this.words.fill(0, start + (at >>> 5) + 1, start + (this.bits >>> 5) + 1);
       this.lead = this.formerLead;
       this.trail = this.formerTrail;
       this.lastValue = this.formerValue;
@@ -132,16 +133,24 @@ export class CompressedChunk extends Chunk {
     const length = 64 - lead - trail;
     const head = staysInWindow ? 2 : 2 + WINDOW_HEAD_BITS;
     if (!this.take(at, head + length)) return false;
-    const { words } = this;
-    put(words, at, staysInWindow ? 1 : 3 | (lead << 2) | ((length - 1) << 7), head);
-    if (trail >= 32) put(words, at + head, high >> trail, length);
+    this.put(at, staysInWindow ? 1 : 3 | (lead << 2) | ((length - 1) << 7), head);
+    if (trail >= 32) this.put(at + head, high >> trail, length);
     else {
-      put(words, at + head, low >> trail, 32 - trail);
-      put(words, at + head + 32 - trail, high, 32 - lead);
+      this.put(at + head, low >> trail, 32 - trail);
+      this.put(at + head + 32 - trail, high, 32 - lead);
     }
     this.lead = lead;
     this.trail = trail;
     return true;
+  }
+
+  /** Writes the lowest 1 to 32 bits of `n`. The target bits must be zero. */
+  private put(at: number, n: number, length: number): void {
+    const { words } = this;
+    const word = this.start + (at >>> 5);
+    const bits = n & (-1 >>> (32 - length));
+    words[word]! |= bits << at;
+    words[word + 1]! |= (bits >>> 1) >>> ~at;
   }
 
   /** Reserves the bits for a value. @returns false if the chunk is full */
@@ -149,8 +158,10 @@ export class CompressedChunk extends Chunk {
     const end = at + length;
     if (end > 8 * this.sizeBytes) return false;
     const needed = (end >>> 5) + SPARE_WORDS;
-    if (needed > this.words.length)
-      this.store.reallocate(this, 4 * Math.min(2 * needed, (this.sizeBytes >>> 2) + SPARE_WORDS));
+    if (4 * needed > this.capacityBytes) {
+      const most = this.sizeBytes + 4 * SPARE_WORDS;
+      this.store.reallocate(this, Math.min(Math.max(8 * needed, FIRST_CAPACITY_BYTES), most));
+    }
     this.bits = end;
     this.formerBits = at;
     this.formerLead = this.lead;
@@ -160,21 +171,57 @@ export class CompressedChunk extends Chunk {
   }
 
   read(): Samples {
-    const { count, words } = this;
-    const decoder = count < MIN_KERNEL_SAMPLES ? undefined : kernels.for(words.byteLength);
+    const { count, start, words } = this;
+    const decoder = count < MIN_KERNEL_SAMPLES ? undefined : kernels.for(this.capacityBytes);
     const samples = (decoder?.samples ?? DECODED).subarray(0, 2 * count);
     samples[0] = this.firstOffset;
     samples[1] = this.firstValue;
-    if (decoder === undefined) decode(words, samples);
-    else decoder.decode(words, this.bits, count);
+    if (decoder === undefined) decode(words, samples, undefined, 32 * start);
+    else decoder.decode(words.subarray(start), this.bits, count);
     return samples;
   }
 
-  moveInto(capacityBytes: number, segment?: Uint8Array, at?: number): void {
-    const { words } = this;
-    const length = capacityBytes / 4;
-    this.words = segment ? new Int32Array(segment.buffer, at, length) : new Int32Array(length);
-    this.words.fill(0, words.length).set(words);
+  moveInto(
+    capacityBytes: number,
+    _segment?: Uint8Array,
+    at = 0,
+    target: Int32Array = new Int32Array(capacityBytes / 4),
+  ): void {
+    const { start, words } = this;
+    const length = this.capacityBytes / 4;
+    target.fill(0, at / 4 + length, (at + capacityBytes) / 4);
+    if (length > 0) target.set(words.subarray(start, start + length), at / 4);
+    this.attach(capacityBytes, target, at >> 2);
+  }
+
+  protected attach(capacityBytes: number, words: Int32Array, at: number): void {
+    this.capacityBytes = capacityBytes;
+    this.words = words;
+    this.start = at;
+  }
+
+  override pack(out: RecordWriter): void {
+    super.pack(out);
+    out.int(this.lead | (this.trail << 8) | (this.formerLead << 16) | (this.formerTrail << 24));
+    out.int(this.bits);
+    out.int(this.formerBits);
+    out.double(this.firstValue);
+    out.double(this.step);
+    out.double(this.formerValue);
+  }
+
+  override unpack(input: RecordReader): void {
+    super.unpack(input);
+    const windows = input.int();
+    this.lead = windows & 0xff;
+    this.trail = (windows >> 8) & 0xff;
+    this.formerLead = (windows >> 16) & 0xff;
+    this.formerTrail = windows >> 24;
+    this.bits = input.int();
+    this.formerBits = input.int();
+    this.firstValue = input.double();
+    this.step = input.double();
+    this.formerValue = input.double();
   }
 
   save(out: ModuleWriter): void {
@@ -188,8 +235,7 @@ export class CompressedChunk extends Chunk {
       count === 0 ? [0, 0, 0, 0, 0] : [first!, this.firstTime, this.lastTime, this.step, last!];
     for (const n of [sizeBytes, count, bits, ...ends, this.lead, this.trail]) out.unsigned(n);
     const bytes = borrowTemporary(sizeBytes).fill(0);
-    // Reading `words.buffer` would move a tiny array off the heap, where it takes more memory.
-    for (let i = 0; 32 * i < bits; i++) writeUint32(bytes, 4 * i, this.words[i]!);
+    for (let i = 0; 32 * i < bits; i++) writeUint32(bytes, 4 * i, this.words[this.start + i]!);
     out.string(bytes);
     returnBuffer(bytes);
   }
@@ -203,16 +249,22 @@ export class CompressedChunk extends Chunk {
  * Decodes into `samples`, which must start at offset 0 of their buffer and hold the first sample.
  * @param changes receives each sample's delta of delta as a low and a high word. A chunk from Redis
  *   can span epochs, and then only these give its exact timestamps.
- * @returns the number of bits read
+ * @param from the first bit to read
+ * @returns the bit after the last one read
  */
-export function decode(words: Int32Array, samples: Samples, changes?: Int32Array): number {
+export function decode(
+  words: Int32Array,
+  samples: Samples,
+  changes?: Int32Array,
+  from = 0,
+): number {
   const halves = new Int32Array(samples.buffer);
   const end = samples.length;
   let time = samples[0]!;
   let low = halves[2]!;
   let high = halves[3]!;
   let step = 0;
-  let at = 0;
+  let at = from;
   // The window: how its bits divide between the low and the high half of the double.
   let lowBits = 0;
   let length = 0;
@@ -276,10 +328,3 @@ function widthClass(change: number): number {
 /** The 32 bits from bit `at` on. Shifts count modulo 32. */
 const peek = (words: Int32Array, at: number): number =>
   (words[at >>> 5]! >>> at) | ((words[(at >>> 5) + 1]! << 1) << ~at);
-
-/** Writes the lowest 1 to 32 bits of `n`. The target bits must be zero. */
-function put(words: Int32Array, at: number, n: number, length: number): void {
-  const bits = n & (-1 >>> (32 - length));
-  words[at >>> 5]! |= bits << at;
-  words[(at >>> 5) + 1]! |= (bits >>> 1) >>> ~at;
-}

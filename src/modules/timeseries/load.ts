@@ -77,7 +77,7 @@ function readSeries(input: ModuleReader, version: number): Series | undefined {
   const strays: Strays = new Map();
   for (let n = input.unsigned(); n > 0; n--) loadChunk(input, timeline, strays);
   if (strays.size > 0) input.repaired('a time series with timestamps out of order or repeated');
-  const series = new Series(strays.size > 0 ? withStrays(timeline, strays) : timeline, labels);
+  const series = Series.of(strays.size > 0 ? withStrays(timeline, strays) : timeline, labels);
   series.source = source;
   series.rules = rules;
   if (input.isAlone && version < VERSION_WITHOUT_DUMPED_RULES) {

@@ -2,6 +2,7 @@
  * A compaction rule, stored in its source series: the destination key, and the aggregate of the
  * open bucket. commands/compaction.ts applies it.
  */
+import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import type { ModuleReader, ModuleWriter } from '../../keyspace/module/module-value.js';
 import { AGGREGATORS, type Aggregator } from '../../server/config/types/timeseries.js';
 import { narrow } from '../../text/int64.js';
@@ -33,6 +34,28 @@ export class Rule implements Grid {
     const { aggregator, open, start } = this;
     if (aggregator === 'countnan' || aggregator === 'countall') return true;
     return start !== undefined && !open.has(aggregator);
+  }
+
+  pack(out: RecordWriter): void {
+    out.latin1(this.destination);
+    out.int(AGGREGATORS.indexOf(this.aggregator));
+    out.numeric(this.bucketMs);
+    out.numeric(this.alignMs);
+    out.numeric(this.start ?? Number.NaN);
+    this.open.pack(out);
+  }
+
+  static unpack(input: RecordReader): Rule {
+    const rule = new Rule(
+      input.latin1(),
+      AGGREGATORS[input.int()]!,
+      input.numeric(),
+      input.numeric(),
+    );
+    const start = input.numeric();
+    if (!Number.isNaN(start)) rule.start = start;
+    rule.open.unpack(input);
+    return rule;
   }
 
   save(out: ModuleWriter, version: number): void {

@@ -4,40 +4,61 @@
  * The source and the destination of a rule refer to each other by key name, and the rule is in
  * force only while each names the other. So nothing has to be updated when one of them is deleted,
  * expires or is not loaded yet.
+ *
+ * A small series is packed between commands (keyspace/packing/). Work that pauses may therefore keep
+ * a Series only while it is one of its store's `readers`.
  */
 
 import type { Arena } from '../../datastructs/memory/arena.js';
+import { bufferOf } from '../../datastructs/memory/views.js';
+import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
 import { Kind } from '../../keyspace/kinds.js';
 import type { ModuleWriter } from '../../keyspace/module/module-value.js';
 import { PiecedValue } from '../../keyspace/module/pieced-value.js';
 import type { Piece, PieceStore } from '../../keyspace/module/pieces.js';
+import { Packer } from '../../keyspace/packing/packer.js';
 import { DUPLICATE_POLICIES, ENCODINGS } from '../../server/config/types/timeseries.js';
+import { latin1Text } from '../../text/latin1.js';
+import { Description } from './description.js';
 import { type Label, LabelIndex } from './label-index.js';
-import { type Rule, VERSION_WITH_NAN, VERSION_WITHOUT_RESET_FLAGS } from './rule.js';
+import { Rule, VERSION_WITH_NAN, VERSION_WITHOUT_RESET_FLAGS } from './rule.js';
 import { later } from './time.js';
-import type { Timeline } from './timeline.js';
+import { Timeline } from './timeline.js';
 
 export const VERSION_WITH_IGNORE = 8;
-// Approximate heap sizes. That of a label includes its entry in the label index.
+// Approximate heap sizes.
 const SERIES_BYTES = 760;
-const LABEL_BYTES = 200;
 const RULE_BYTES = 400;
 
 export class Series extends PiecedValue {
-  /** The name of its key, in latin1. */
-  name = '';
   source: string | undefined = undefined;
   rules: Rule[] = [];
-  private labelBytes: number;
 
   constructor(
     readonly timeline: Timeline,
-    public labels: readonly Label[],
+    public description: Description,
   ) {
     super();
-    this.labelBytes = bytesOf(labels);
+  }
+
+  static of(timeline: Timeline, labels: readonly Label[]): Series {
+    return new Series(timeline, Description.of('', labels, timeline.store));
+  }
+
+  /** The name of its key, in latin1. */
+  get name(): string {
+    return this.description.name;
+  }
+
+  /** Each use decodes them. */
+  get labels(): readonly Label[] {
+    return this.description.labels;
+  }
+
+  override get packer(): Packer {
+    return SERIES_PACKER;
   }
 
   get typeName(): string {
@@ -58,34 +79,43 @@ export class Series extends PiecedValue {
   }
 
   protected get pieces(): readonly Piece[] {
-    return this.timeline.chunks;
+    return [this.description, ...this.timeline.chunks];
   }
 
   get totalBytes(): number {
     return (
-      SERIES_BYTES + this.labelBytes + RULE_BYTES * this.rules.length + this.timeline.memoryBytes
+      SERIES_BYTES +
+      this.description.memoryBytes +
+      RULE_BYTES * this.rules.length +
+      this.timeline.memoryBytes
     );
   }
 
   copy(arena: Arena): Series {
-    return new Series(this.timeline.copy(arena), this.labels);
+    return Series.of(this.timeline.copy(arena), this.labels);
   }
 
-  relabel(db: Database, labels: readonly Label[]): void {
-    labelIndexOf(db).remove(this);
-    this.labels = labels;
-    this.labelBytes = bytesOf(labels);
-    labelIndexOf(db).add(this);
+  relabel(db: Database, e: number, labels: readonly Label[]): void {
+    labelIndexOf(db).remove(e, this.labels);
+    this.describe(this.name, labels);
+    labelIndexOf(db).add(e, labels);
+    this.store.offerPacking();
+  }
+
+  private describe(name: string, labels: readonly Label[]): void {
+    const { description, store } = this;
+    this.description = Description.of(name, labels, store);
+    store.drop(description);
   }
 
   /** The rule by which this series feeds `other`, if there is one. */
   ruleFor(other: Series | undefined): Rule | undefined {
-    if (other?.source !== this.name || other === this) return undefined;
+    if (other?.source !== this.name || other.name === this.name) return undefined;
     return this.rules.find(({ destination }) => destination === other.name);
   }
 
   override linkedKeys(db: Database): string[] {
-    const named = (name: string) => seriesAt(db, entryNamed(db, name));
+    const named = (name: string) => peekSeries(db, entryNamed(db, name));
     const linked = this.rules
       .filter((rule) => this.ruleFor(named(rule.destination)) === rule)
       .map(({ destination }) => destination);
@@ -100,13 +130,16 @@ export class Series extends PiecedValue {
   }
 
   override stored(db: Database, e: number): void {
+    const { labels } = this;
+    const name = nameAt(db, e);
+    if (name !== this.name) this.describe(name, labels);
     super.stored(db, e);
-    this.name = db.keyName(e).toString('latin1');
-    labelIndexOf(db).add(this);
+    db.content.updateMemory(this);
+    labelIndexOf(db).add(e, labels);
   }
 
-  override removed(db: Database): void {
-    labelIndexOf(db).remove(this);
+  override removed(db: Database, e: number): void {
+    labelIndexOf(db).remove(e, this.labels);
   }
 
   /** Rules follow a RENAME, and end when the key moves to another database. */
@@ -128,7 +161,7 @@ export class Series extends PiecedValue {
   }
 
   *save(out: ModuleWriter): Work {
-    const { timeline, version } = this;
+    const { labels, timeline, version } = this;
     const { settings, shownChunks } = timeline;
     const text = (latin1: string) => out.string(Buffer.from(latin1, 'latin1'));
     const source = out.isAlone ? undefined : this.source;
@@ -149,8 +182,8 @@ export class Series extends PiecedValue {
       out.unsigned(settings.ignoreMs);
       out.double(settings.ignoreDifference);
     }
-    out.unsigned(this.labels.length);
-    this.labels.flat().forEach(text);
+    out.unsigned(labels.length);
+    labels.flat().forEach(text);
     out.unsigned(rules.length);
     for (const rule of rules) rule.save(out, version);
     out.unsigned(shownChunks.length);
@@ -179,8 +212,36 @@ export class Series extends PiecedValue {
   }
 }
 
-export function labelIndexOf(db: Database): LabelIndex<Series> {
-  return db.content.objects.common(LabelIndex<Series>);
+class SeriesPacker extends Packer<Series> {
+  pack({ description, rules, source, timeline }: Series, out: RecordWriter): boolean {
+    if (!timeline.pack(out) || !description.pack(out)) return false;
+    out.int((rules.length << 1) | (source === undefined ? 0 : 1));
+    if (source !== undefined) out.latin1(source);
+    for (const rule of rules) rule.pack(out);
+    return true;
+  }
+
+  unpack(input: RecordReader, arena: Arena): Series {
+    const timeline = Timeline.unpack(input, arena);
+    const series = new Series(timeline, Description.unpack(input, timeline.store));
+    const links = input.int();
+    if ((links & 1) !== 0) series.source = input.latin1();
+    for (let n = links >> 1; n > 0; n--) series.rules.push(Rule.unpack(input));
+    return series;
+  }
+}
+
+const SERIES_PACKER: Packer = new SeriesPacker();
+
+export function labelIndexOf(db: Database): LabelIndex {
+  db.content.labelIndex ??= new LabelIndex(db.arena, (e) => peekSeries(db, e)!.labels);
+  return db.content.labelIndex as LabelIndex;
+}
+
+/** The name of an entry's key, in latin1. */
+export function nameAt({ dict }: Database, e: number): string {
+  dict.locate(e);
+  return latin1Text(bufferOf(dict.buf), dict.keyOff, dict.keyLen);
 }
 
 /** The entry of a key, even if it has expired; 0 if there is none. */
@@ -204,6 +265,8 @@ export function seriesToChange(db: Database, e: number): Series | undefined {
   return series;
 }
 
-function bytesOf(labels: readonly Label[]): number {
-  return labels.reduce((sum, [name, value]) => sum + LABEL_BYTES + name.length + value.length, 0);
+/** Like `seriesAt`, for reading before the next pause. A packed series stays packed. */
+export function peekSeries(db: Database, e: number): Series | undefined {
+  const value = e !== 0 && db.kind(e) === Kind.Module ? db.peekObject(e) : undefined;
+  return value instanceof Series ? value : undefined;
 }

@@ -21,31 +21,22 @@
 import { firstReached } from '../../datastructs/binary-search.js';
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { Arena } from '../../datastructs/memory/arena.js';
+import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import { PieceStore } from '../../keyspace/module/pieces.js';
-import type { DuplicatePolicy, Encoding } from '../../server/config/types/timeseries.js';
 import type { Sample } from './aggregate.js';
 import { type Chunk, MAX_CHUNK_SAMPLES, PlainChunk, placeOf, type Samples } from './chunk.js';
 import { CompressedChunk } from './compressed-chunk.js';
+import { packSettings, type Settings, unpackSettings } from './settings.js';
 import { boundIn, epochOf, later, minus, offsetOf, type Time, timeOf } from './time.js';
 
-export interface Settings {
-  readonly encoding: Encoding;
-  /** 0 keeps samples forever. */
-  retentionMs: Time;
-  chunkBytes: number;
-  /** Undefined for a series from an old RDB file; `ts-duplicate-policy` then applies. */
-  duplicatePolicy: DuplicatePolicy | undefined;
-  ignoreMs: Time;
-  ignoreDifference: number;
-}
-
+/** Each command on a packed series builds the objects of all its chunks. */
+const PACKED_MAX_CHUNKS = 4;
 /** A chunk that insertions have grown by this factor is split in two. */
 const SPLIT_FACTOR = 1.2;
 /** Scratch space. */
 const REPLACED = new Float64Array(2 * (MAX_CHUNK_SAMPLES + 1));
 
 export class Timeline {
-  readonly chunks: Chunk[] = [];
   memoryBytes = 0;
   /** -1 if there are no samples. */
   lastTime: Time = DOUBLE_FIELD;
@@ -55,6 +46,7 @@ export class Timeline {
   constructor(
     readonly settings: Settings,
     readonly store = new PieceStore(),
+    readonly chunks: Chunk[] = [],
   ) {
     this.lastTime = -1;
   }
@@ -111,7 +103,7 @@ export class Timeline {
     const i = next > 0 && chunks[next - 1]!.epoch === epoch ? next - 1 : next;
     const chunk = chunks[i]!;
     if (chunk.epoch !== epoch) {
-      this.splice(i, 0, this.pack(epoch, Float64Array.from(sample)));
+      this.splice(i, 0, this.encode(epoch, Float64Array.from(sample)));
       return;
     }
     const old = chunk.read();
@@ -124,15 +116,15 @@ export class Timeline {
     ) {
       const half = 2 * Math.ceil(samples.length / 4);
       this.splice(i, 1, [
-        ...this.pack(epoch, samples.subarray(0, half)),
-        ...this.pack(epoch, samples.subarray(half)),
+        ...this.encode(epoch, samples.subarray(0, half)),
+        ...this.encode(epoch, samples.subarray(half)),
       ]);
-    } else this.splice(i, 1, this.pack(epoch, samples, chunk.sizeBytes));
+    } else this.splice(i, 1, this.encode(epoch, samples, chunk.sizeBytes));
   }
 
   /** Appends later samples as a new chunk. */
   push(epoch: number, samples: Samples, sizeBytes?: number): void {
-    this.splice(this.chunks.length, 0, this.pack(epoch, samples, sizeBytes));
+    this.splice(this.chunks.length, 0, this.encode(epoch, samples, sizeBytes));
   }
 
   /** @returns the number of deleted samples */
@@ -142,7 +134,7 @@ export class Timeline {
     const touched = this.between(from, to);
     const rests = touched
       .filter((chunk) => chunk.firstTime < from || chunk.lastTime > to)
-      .flatMap((chunk) => this.pack(chunk.epoch, replaced(chunk, from, to, []), chunk.sizeBytes));
+      .flatMap((chunk) => this.encode(chunk.epoch, replaced(chunk, from, to, []), chunk.sizeBytes));
     const exposesChunk = to >= this.lastTime && rests.length === 0;
     this.splice(this.chunkAt(from), touched.length, rests);
     if (exposesChunk) this.copyEnd();
@@ -197,6 +189,35 @@ export class Timeline {
     return copy;
   }
 
+  /** @returns false if it must keep its objects */
+  pack(out: RecordWriter): boolean {
+    const { chunks } = this;
+    if (chunks.length > PACKED_MAX_CHUNKS || !this.store.isPackable) return false;
+    packSettings(this.settings, out);
+    out.int(chunks.length);
+    for (const chunk of chunks) {
+      if (chunk.address === 0 && chunk.capacityBytes > 0) return false;
+      out.int(chunk.sizeBytes);
+      out.int(chunk.epoch);
+      chunk.pack(out);
+    }
+    return true;
+  }
+
+  static unpack(input: RecordReader, arena: Arena): Timeline {
+    const settings = unpackSettings(input);
+    const chunks = new Array<Chunk>(input.int());
+    const timeline = new Timeline(settings, new PieceStore(arena), chunks);
+    for (let i = 0; i < chunks.length; i++) {
+      const chunk = timeline.makeChunk(input.int(), input.int());
+      chunk.unpack(input);
+      chunks[i] = chunk;
+      timeline.memoryBytes += chunk.memoryBytes;
+      timeline.lastTime = chunk.lastTime;
+    }
+    return timeline;
+  }
+
   private chunkAt(time: Time): number {
     return firstReached(this.chunks.length, (i) => this.chunks[i]!.lastTime >= time);
   }
@@ -209,7 +230,7 @@ export class Timeline {
     );
   }
 
-  private pack(epoch: number, samples: Samples, sizeBytes = this.settings.chunkBytes): Chunk[] {
+  private encode(epoch: number, samples: Samples, sizeBytes = this.settings.chunkBytes): Chunk[] {
     const chunks: Chunk[] = [];
     for (let i = 0; i < samples.length; i += 2 * MAX_CHUNK_SAMPLES) {
       chunks.push(this.makeChunk(sizeBytes, epoch));

@@ -1,41 +1,44 @@
-/** The label index against a search of all series, while their labels change. */
+/** The label index against a search of all series, while their labels and entries change. */
 import { expect, test, vi } from 'vitest';
+import { Arena } from '../../../src/datastructs/memory/arena.js';
 import { type Label, LabelIndex, passes } from '../../../src/modules/timeseries/label-index.js';
 import { seeded } from '../../support/seeded.js';
 
-const seriesOf = (count: number) =>
-  Array.from({ length: count }, (_, id) => ({ id, labels: [] as Label[] }));
-type Series = ReturnType<typeof seriesOf>[number];
-
-function relabel(index: LabelIndex<Series>, series: Series, labels: Label[]) {
-  index.remove(series);
-  series.labels = labels;
-  index.add(series);
-}
+/** Some are prefixes of others, and the long ones are on both sides of the limit for hashing. */
+const TEXTS = ['', 'a', 'aa', '\0', '\xff', 'a'.repeat(199), 'a'.repeat(200), 'a'.repeat(256)];
 
 test.each([3, 600])('finds the holders of a label among %i series', (count) => {
   const below = seeded(count);
-  const label = (): Label => (below(2) ? ['kind', `${below(2)}`] : ['id', `${below(count)}`]);
-  const index = new LabelIndex<Series>();
-  const all = seriesOf(count);
+  const text = () => TEXTS[below(TEXTS.length)];
+  const label = (): Label => (below(3) ? [text(), text()] : ['id', `${below(count)}`]);
+  const arena = new Arena({ debug: true });
+  vi.spyOn(arena, 'isLeaving').mockImplementation((address) => address % 3 === 0);
+  const model = Array.from({ length: count }, (): Label[] => []);
+  const index = new LabelIndex(arena, (e) => model[e]);
+  let evacuation = index.evacuate(2);
   for (let step = 0; step < 1500; step++) {
-    relabel(index, all[below(count)], Array.from({ length: below(4) }, label));
-    const [name, value] = label();
-    const filter = { name, values: new Set([value]), isWanted: true };
-    const found = index.candidates([filter]).lists.flat();
-    expect(found.sort((a, b) => a.id - b.id)).toEqual(all.filter((one) => passes(one, filter)));
+    const [e, other] = [below(count), below(count)];
+    index.remove(e, model[e]);
+    model[e] = Array.from({ length: below(4) }, label);
+    index.add(e, model[e]);
+    if (model[other].length === 0) {
+      [model[e], model[other]] = [[], model[e]];
+      index.renumbered(e, other);
+    }
+    if (evacuation.next().done) evacuation = index.evacuate(2);
+    const filters = Array.from({ length: below(3) }, label).map(([name, value]) => ({
+      name,
+      values: new Set([value, text()]),
+      isWanted: below(4) > 0,
+    }));
+    const candidates = index.candidates(filters);
+    index.release(candidates);
+    const found = candidates.entries.filter((one) => index.passesAll(one, candidates.others));
+    const wanted = [...model.keys()].filter(
+      (one) => model[one].length > 0 && filters.every((filter) => passes(model[one], filter)),
+    );
+    expect([...new Set(found)].sort((a, b) => a - b).join()).toBe(wanted.join());
   }
-  for (const series of all) index.remove(series);
-  expect(index.candidates([]).lists).toEqual([[]]);
-});
-
-test('a series that is relabelled repeatedly stays out of the large collections', () => {
-  const index = new LabelIndex<Series>();
-  const all = seriesOf(4000);
-  for (const series of all) relabel(index, series, [['state', `${series.id % 2}`]]);
-  const spies = [vi.spyOn(Map.prototype, 'set'), vi.spyOn(Set.prototype, 'add')];
-  for (let i = 0; i < 1000; i++) relabel(index, all[0], [['state', `${i % 2}`]]);
-  const written = spies.flatMap((spy) => spy.mock.contexts as { size: number }[]);
-  for (const spy of spies) spy.mockRestore();
-  expect(written.filter(({ size }) => size > 1000).length).toBeLessThan(200);
+  for (const [e, labels] of model.entries()) index.remove(e, labels);
+  expect(arena.leaks()).toEqual([]);
 });

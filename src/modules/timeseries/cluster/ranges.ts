@@ -46,10 +46,11 @@ type Received = Reported & Result;
 export function splitRanges(direction: Direction): Split<ShardRequest> {
   return {
     *part(call, { mayReduce }, { isForeign }) {
-      const { filters, grouping, labelsOf, range } = parseRangeOfMany(call.args, direction);
+      const query = parseRangeOfMany(call.args, direction);
+      const { filters, grouping, labelsOf, range } = query;
       const budget = new Budget();
       const found = yield* findSeries(call, filters, 'fails', isForeign);
-      const each = yield* queryEach(call, found, range, budget);
+      const each = yield* queryEach(call, found, query, budget);
       const isOrderFree = mayReduce && (yield* isFreeOfOrder(each, grouping!));
       const reduced = isOrderFree ? yield* reduceGroups(each, range, grouping!) : undefined;
       const items: (Summary | Packed | Float64Array)[] = [{ used: budget.used, isOrderFree }];

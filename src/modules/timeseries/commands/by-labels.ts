@@ -6,11 +6,11 @@
  */
 
 import { replyFields } from '../../../commands/reply-fields.js';
-import type { Work } from '../../../datastructs/work.js';
+import { atOnce, type Work } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
 import type { Sample } from '../aggregate.js';
 import type { Labelled } from '../label-index.js';
-import { entryNamed, seriesAt } from '../series.js';
+import { peekSeries, seriesAt } from '../series.js';
 import { reduceRows } from './combine.js';
 import { findSeries, type Match, visitSeries } from './filters.js';
 import {
@@ -24,8 +24,9 @@ import {
   type RangesQuery,
 } from './label-options.js';
 import { openSample } from './lookup.js';
+import { queryRows } from './query.js';
 import type { RangeQuery } from './range-options.js';
-import { lastSample, rowsOf } from './read.js';
+import { isQuick, lastSample, rowsOf, scanOf } from './read.js';
 import {
   beginEntry,
   beginNamed,
@@ -101,16 +102,16 @@ export function* getMany(call: Call): Work {
 export function* latestOfEach(
   call: Call,
   found: Map<string, Match>,
-  { withLatest }: GetQuery,
+  { needsLabels, withLatest }: GetQuery,
 ): Work<Map<string, Latest>> {
   const each = new Map<string, Latest>();
   let seen = 0;
   for (const [name, match] of found) {
     if (withLatest || ++seen % STEP === 0) yield;
-    const series = match.current();
+    const series = peekSeries(call.db, match.entryIn(call.db));
     if (series === undefined) continue;
     const sample = (withLatest ? openSample(call, series) : undefined) ?? lastSample(series);
-    each.set(name, { labels: series.labels, sample });
+    each.set(name, { labels: needsLabels ? series.labels : [], sample });
   }
   return each;
 }
@@ -137,7 +138,7 @@ export function* rangeOfMany(call: Call, direction: Direction): Work {
   const query = parseRangeOfMany(call.args, direction);
   const budget = new Budget();
   const found = yield* findSeries(call, query.filters, 'fails');
-  yield* replyRanges(call, query, yield* queryEach(call, found, query.range, budget), budget);
+  yield* replyRanges(call, query, yield* queryEach(call, found, query, budget), budget);
 }
 
 /** @param each the series, sorted by name */
@@ -167,17 +168,19 @@ export function* replyRanges(
 export function* queryEach(
   call: Call,
   found: Map<string, Match>,
-  query: RangeQuery,
+  { needsLabels, range }: RangesQuery,
   budget: Budget,
 ): Work<Result[]> {
   const results: Result[] = [];
   for (const name of yield* sorted(found.keys())) {
     yield;
-    const stored = seriesAt(call.db, entryNamed(call.db, name));
-    const series = stored && found.get(name)!.current(stored);
+    const e = found.get(name)!.entryIn(call.db);
+    const series = peekSeries(call.db, e);
     if (series === undefined) continue;
-    const { labels } = series;
-    const rows = yield* rowsOf(call, series, query, budget);
+    const labels = needsLabels ? series.labels : [];
+    const rows = isQuick(series, range)
+      ? atOnce(queryRows(scanOf(call, series, range), range, budget))
+      : yield* rowsOf(call, seriesAt(call.db, e)!, range, budget);
     results.push({ name, labels, rows });
   }
   return results;

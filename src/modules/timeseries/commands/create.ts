@@ -22,7 +22,8 @@ import {
 import type { Label } from '../label-index.js';
 import { Rule } from '../rule.js';
 import { Series } from '../series.js';
-import { type Settings, Timeline } from '../timeline.js';
+import type { Settings } from '../settings.js';
+import { Timeline } from '../timeline.js';
 import { checkDestination } from './access.js';
 import { afterKeyword, doubleAt, failure, integerAt, wholeAt, wordAt } from './arguments.js';
 import { existing, feedingRule, liveEntry, liveRules } from './lookup.js';
@@ -44,9 +45,10 @@ export function create(call: Call): void {
 export function alter(call: Call): void {
   const labels = parseLabels(call, 2);
   const changes = parseSettings(call.args, 2);
-  const series = existing(call, call.write(1));
+  const e = call.write(1);
+  const series = existing(call, e);
   Object.assign(series.timeline.settings, changes);
-  if (labels !== undefined) series.relabel(call.db, labels);
+  if (labels !== undefined) series.relabel(call.db, e, labels);
   valueChanged(call, 1, series, 'ts.alter');
   call.reply.ok();
 }
@@ -86,7 +88,7 @@ function addDefaultRules(call: Call, source: Series, compactions: readonly Compa
       ['aggregation', word],
       ['time_bucket', `${bucketMs}`],
     ];
-    const series = new Series(new Timeline({ ...defaults(call), retentionMs }), labels);
+    const series = Series.of(new Timeline({ ...defaults(call), retentionMs }), labels);
     db.addObjectKey(key, 0, key.length, 0, Kind.Module, series);
     series.source = source.name;
     source.rules.push(new Rule(name, aggregator, bucketMs, alignMs));
@@ -108,8 +110,10 @@ function addDefaultRules(call: Call, source: Series, compactions: readonly Compa
  * All settings are propagated explicitly, because a replica or an AOF replay may have other
  * defaults.
  */
-function propagateCreation(call: Call, { name, labels, timeline: { settings } }: Series): void {
+function propagateCreation(call: Call, series: Series): void {
   if (!call.propagating) return;
+  const { name, labels } = series;
+  const { settings } = series.timeline;
   const options = [
     ['RETENTION', settings.retentionMs],
     ['ENCODING', settings.encoding],
@@ -154,6 +158,7 @@ export function deleteRule(call: Call): void {
   const destination = existing(call, call.write(2));
   source.rules = source.rules.filter((other) => other !== rule);
   destination.source = undefined;
+  source.store.offerPacking();
   valueChanged(call, 1, source, 'ts.deleterule:src');
   valueChanged(call, 2, destination, 'ts.deleterule:dest');
   call.reply.ok();
@@ -176,7 +181,7 @@ function parseSeries(call: Call, first: number): Series {
   const labels = parseLabels(call, first) ?? [];
   const settings = Object.assign(defaults(call), parseSettings(args, first));
   Object.assign(settings, { encoding: parseEncoding(args, first) ?? settings.encoding });
-  return new Series(new Timeline(settings), labels);
+  return Series.of(new Timeline(settings), labels);
 }
 
 function parseEncoding(args: Args, first: number): Encoding | undefined {

@@ -4,11 +4,18 @@
  */
 
 import type { Work } from '../../../datastructs/work.js';
+import type { Database } from '../../../keyspace/database.js';
 import type { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
-import { type LabelFilter, type Labelled, passes } from '../label-index.js';
-import { labelIndexOf, type Series } from '../series.js';
+import {
+  type Label,
+  type LabelFilter,
+  type LabelIndex,
+  type Labelled,
+  passes,
+} from '../label-index.js';
+import { entryNamed, labelIndexOf, nameAt, peekSeries } from '../series.js';
 import { failure } from './arguments.js';
 import { liveEntry } from './lookup.js';
 import { STEP } from './steps.js';
@@ -17,6 +24,8 @@ const BAD_FILTER = failure('failed parsing labels');
 const UNREADABLE = new ReplyError(
   "NOPERM TSDB: current user doesn't have read permission to one or more keys that match the specified filter",
 );
+/** With more values to test, decoding a series's labels is faster than asking the index. */
+const MAX_LOOKUPS = 4;
 const MAX_FILTER_BYTES = 1024 * 1024;
 
 /** Parses the arguments in [from, end). */
@@ -61,23 +70,45 @@ export function admits(call: Call, name: string, unreadable: Unreadable): boolea
   return false;
 }
 
-/** A series, with the name and the labels that it had when it was found. */
-export class Match implements Labelled {
+/** One run of filters on a database. */
+class Search {
+  readonly index: LabelIndex;
+
   constructor(
-    private readonly series: Series,
+    readonly db: Database,
+    readonly filters: readonly LabelFilter[],
+  ) {
+    this.index = labelIndexOf(db);
+  }
+
+  get isFlushed(): boolean {
+    return this.db.content.labelIndex !== this.index;
+  }
+}
+
+/** The key of a series that has matched. It keeps no Series, which a pause would outdate. */
+export class Match implements Labelled {
+  /** @param version of the index, when the series was in entry `e` */
+  constructor(
+    private readonly search: Search,
     readonly name: string,
-    readonly labels: Labelled['labels'],
-    private readonly filters: readonly LabelFilter[],
+    private readonly e: number,
+    private readonly version: number,
   ) {}
 
-  /**
-   * The series, if it still matches. Read it before the next yield.
-   * @param series what the key holds now. The default may have been deleted, and its chunks freed.
-   */
-  current(series = this.series): Series | undefined {
-    const { filters, labels, name } = this;
-    const isMatch = series.labels === labels || filters.every((filter) => passes(series, filter));
-    return isMatch && series.name === name ? series : undefined;
+  /** None if it no longer matches. */
+  get labels(): readonly Label[] {
+    const { db } = this.search;
+    return peekSeries(db, this.entryIn(db))?.labels ?? [];
+  }
+
+  /** The entry of its key, valid until the next yield; 0 unless that holds a matching series. */
+  entryIn(db: Database): number {
+    const { filters, index } = this.search;
+    if (db.content.labelIndex === index && index.version === this.version) return this.e;
+    const e = entryNamed(db, this.name);
+    const labels = peekSeries(db, e)?.labels;
+    return labels !== undefined && filters.every((filter) => passes(labels, filter)) ? e : 0;
   }
 }
 
@@ -103,26 +134,37 @@ export function* visitSeries(
 ): Work {
   const readsAll = readsAllKeys(call);
   let work = 0;
-  const index = labelIndexOf(call.db);
-  const { version } = index;
-  const { lists, others } = index.candidates(filters);
-  for (const candidates of lists) {
-    for (let at = 0; at < candidates.length; at++) {
-      const series = candidates[at]!;
-      const tests = index.version === version ? others : filters;
-      const { labels, name } = series;
-      const match = new Match(series, name, labels, filters);
-      let isMatch = call.db.content.expires.size === 0 || liveEntry(call, name) !== 0;
+  const { db } = call;
+  const search = new Search(db, filters);
+  const { index } = search;
+  const first = index.version;
+  const candidates = index.candidates(filters);
+  const { entries, others } = candidates;
+  const lookups = others.reduce((sum, { values }) => sum + (values?.size ?? Infinity), 0);
+  const [asked, decoded] = lookups <= MAX_LOOKUPS ? [others, []] : [[], others];
+  try {
+    for (let at = 0; at < entries.length; at++) {
+      if (++work >= 4 * STEP) {
+        work = 0;
+        yield;
+      }
+      if (search.isFlushed) return;
+      const e = entries[at]!;
+      const { version } = index;
+      if (!(version === first ? index.passesAll(e, asked) : index.has(e))) continue;
+      const tests = version === first ? decoded : filters;
+      const name = nameAt(db, e);
+      const labels = tests.length > 0 ? peekSeries(db, e)!.labels : [];
+      let isMatch = !db.isVolatile(e) || liveEntry(call, name) !== 0;
       for (let i = 0; isMatch && i < tests.length; i++) {
-        isMatch = passes(match, tests[i]!);
+        isMatch = passes(labels, tests[i]!);
         work += labels.length;
         if (labels.length * i > 16 * STEP) yield;
       }
       if (isMatch && !isForeign?.(name) && (readsAll || admits(call, name, unreadable)))
-        visit(match);
-      if (++work < 4 * STEP) continue;
-      work = 0;
-      yield;
+        visit(new Match(search, name, e, version));
     }
+  } finally {
+    index.release(candidates);
   }
 }

@@ -31,6 +31,8 @@ export interface LabelsQuery {
 
 interface SeriesQuery {
   readonly filters: readonly LabelFilter[];
+  /** Whether the reply depends on the labels. Otherwise they are not decoded. */
+  readonly needsLabels: boolean;
   labelsOf(series: Labelled): readonly ShownLabel[];
 }
 
@@ -68,7 +70,13 @@ export function parseQueryLabels(args: Args): LabelsQuery {
 export function parseGetMany(args: Args): GetQuery {
   if (afterKeyword(args, 'FILTER', 1) === 0) throw args.arityError();
   const withLatest = afterKeyword(args, 'LATEST', 1) > 0;
-  return { withLatest, labelsOf: parseShownLabels(args), filters: parseFilterOption(args) };
+  const labelsOf = parseShownLabels(args);
+  return {
+    withLatest,
+    labelsOf,
+    needsLabels: labelsOf !== noLabels,
+    filters: parseFilterOption(args),
+  };
 }
 
 export function parseRangeOfMany(args: Args, direction: Direction): RangesQuery {
@@ -78,7 +86,8 @@ export function parseRangeOfMany(args: Args, direction: Direction): RangesQuery 
   const grouping = parseGrouping(args, range);
   const leastRows = afterKeyword(args, 'EXCLUDEEMPTY', 3) > 0 ? 1 : 0;
   if (grouping && leastRows > 0) throw failure('EXCLUDEEMPTY is not allowed with GROUPBY');
-  return { range, labelsOf, filters, grouping, leastRows };
+  const needsLabels = labelsOf !== noLabels || grouping !== undefined;
+  return { range, labelsOf, needsLabels, filters, grouping, leastRows };
 }
 
 function endOfList(args: Args, from: number): number {
@@ -106,10 +115,12 @@ function parseGrouping(args: Args, { aggregation }: RangeQuery): Grouping | unde
   return { label: args.text(at), reducer: wordAt(args, at + 2, REDUCERS, 'Invalid reducer type') };
 }
 
+const noLabels = (): ShownLabel[] => [];
+
 function parseShownLabels(args: Args): (series: Labelled) => readonly ShownLabel[] {
   const showsAll = afterKeyword(args, 'WITHLABELS', 1) > 0;
   const at = afterKeyword(args, 'SELECTED_LABELS', 1);
-  if (at === 0) return ({ labels }) => (showsAll ? labels : []);
+  if (at === 0) return showsAll ? ({ labels }) => labels : noLabels;
   if (showsAll) throw failure('cannot accept WITHLABELS and SELECT_LABELS together');
   const length = endOfList(args, at) - at;
   if (length === 0) throw failure('SELECT_LABELS should have at least 1 parameter');

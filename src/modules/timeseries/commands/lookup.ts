@@ -7,7 +7,7 @@ import type { Call } from '../../../server/api/call.js';
 import { CommandBit } from '../../../server/api/command-table.js';
 import type { Sample } from '../aggregate.js';
 import type { Rule } from '../rule.js';
-import { entryNamed, Series, seriesAt } from '../series.js';
+import { entryNamed, peekSeries, Series } from '../series.js';
 import { later } from '../time.js';
 import { failure } from './arguments.js';
 
@@ -35,13 +35,13 @@ export function liveEntry(call: Call, name: string): number {
 /** The rule whose destination is this series. */
 export function feedingRule(call: Call, series: Series): Rule | undefined {
   if (series.source === undefined) return undefined;
-  return seriesAt(call.db, liveEntry(call, series.source))?.ruleFor(series);
+  return peekSeries(call.db, liveEntry(call, series.source))?.ruleFor(series);
 }
 
 /** The rules of a series whose destinations still exist. */
 export function liveRules(call: Call, series: Series): Rule[] {
   return series.rules.filter(
-    (rule) => series.ruleFor(seriesAt(call.db, liveEntry(call, rule.destination))) === rule,
+    (rule) => series.ruleFor(peekSeries(call.db, liveEntry(call, rule.destination))) === rule,
   );
 }
 

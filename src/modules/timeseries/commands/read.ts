@@ -21,6 +21,7 @@ import { type Direction, Scan } from './scan.js';
 
 /** The limit on samples in the reply at a TS.READ timeout, which is written in one step. */
 const MAX_AWAITED = 1_000_000;
+const QUICK_SAMPLES = 512;
 const AFTER_MAX_TIMESTAMP = plus(MAX_TIMESTAMP, 1);
 const CANNOT_BLOCK = new ReplyError(
   'TSDB: blocking TS.READ (with BLOCK) is not allowed inside MULTI, EVAL, or a deny-blocking context',
@@ -30,7 +31,14 @@ export function lastSample({ timeline }: Series): Sample | undefined {
   return timeline.lastTime < 0 ? undefined : { time: timeline.lastTime, value: timeline.lastValue };
 }
 
-function scanOf(call: Call, series: Series, query: RangeQuery): Scan {
+/** Whether a query is short enough for one step, so that a packed series need not be opened. */
+export function isQuick({ timeline: { chunks } }: Series, { aggregation }: RangeQuery): boolean {
+  let samples = 0;
+  for (let i = 0; i < chunks.length && samples <= QUICK_SAMPLES; i++) samples += chunks[i]!.count;
+  return samples <= QUICK_SAMPLES && !aggregation?.showsEmpty;
+}
+
+export function scanOf(call: Call, series: Series, query: RangeQuery): Scan {
   return new Scan(series.timeline, query, query.withLatest ? openSample(call, series) : undefined);
 }
 
