@@ -184,6 +184,13 @@ export abstract class ArraySketch extends ModuleValue {
     this.moved();
   }
 
+  /** Gives a new sketch one uninitialized block. The sketch must then be stored or disposed of. */
+  protected startIn(arena: Arena, length: number): void {
+    this.blocks = [arena.alloc(length), length];
+    this.arena = arena;
+    this.moved();
+  }
+
   /** @param array from `allocate` or `copyOf` */
   protected pushArray(array: Uint8Array): void {
     // The first `push` would reserve space for 17 elements.

@@ -122,7 +122,7 @@ export class BloomFilter extends LayeredFilter {
     const shape = layerShape(given, this.items);
     if (this.sharedId === NOT_SHARED) this.shapes.push(shape);
     else {
-      const shapes = this.shapes.concat(shape);
+      const shapes = [...this.shapes, shape];
       this.sharedId = share(shapes, this.sharedId);
       this.shapes = this.sharedId === NOT_SHARED ? shapes : SHARED[this.sharedId]!;
     }
@@ -301,10 +301,13 @@ function layerShape(shape: BloomShape, itemsBefore: number): LayerShape {
  * @returns the ID of the list, or NOT_SHARED if too many others are shared already
  */
 function share(shapes: LayerShape[], olderId: number): number {
-  const key = `${olderId} ${Object.values(shapes.at(-1)!).join()}`;
-  if (SHARED.length < SHARED_MAX && shapes.length <= SHARED_MAX_LAYERS && !SHARED_IDS.has(key))
-    SHARED_IDS.set(key, SHARED.push(shapes) - 1);
-  return SHARED_IDS.get(key) ?? NOT_SHARED;
+  const { bits, bitsPerItem, capacity, errorRate, hashes, itemsBefore, log2 } = shapes.at(-1)!;
+  const key = [olderId, bits, bitsPerItem, capacity, errorRate, hashes, itemsBefore, log2].join();
+  const id = SHARED_IDS.get(key);
+  if (id !== undefined) return id;
+  if (SHARED.length === SHARED_MAX || shapes.length > SHARED_MAX_LAYERS) return NOT_SHARED;
+  SHARED_IDS.set(key, SHARED.length);
+  return SHARED.push(shapes) - 1;
 }
 
 function fits(shape: BloomShape, bytes: number): boolean {

@@ -15,14 +15,14 @@
  *     | isRead | nodes | the view's nodes | spare |
  */
 import { isDeepStrictEqual } from 'node:util';
-import { blockBytes } from '../../datastructs/memory/arena.js';
+import { type Arena, blockBytes } from '../../datastructs/memory/arena.js';
 import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import type { Work } from '../../datastructs/work.js';
 import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-value.js';
 import type { Packer } from '../../keyspace/packing/packer.js';
 import { ArraySketch, SketchPacker } from './array-sketch.js';
 import { Centroids } from './centroids.js';
-import { copyOf, isCount, OBJECT_BYTES, zeroed } from './sizes.js';
+import { copyOf, isCount, MAX_BLOCK_BYTES, OBJECT_BYTES, zeroed } from './sizes.js';
 
 const HEAD_BYTES = 8;
 const NODE_BYTES = 16;
@@ -36,7 +36,7 @@ export class TDigest extends ArraySketch {
   /** Created on demand. */
   private viewNodes: Centroids | undefined = undefined;
 
-  /** @param array undefined only for unpacking */
+  /** @param array undefined only within this class */
   constructor(
     public nodes: Centroids,
     array: Uint8Array | undefined,
@@ -50,6 +50,14 @@ export class TDigest extends ArraySketch {
   /** @param capacity in nodes */
   static empty(compression: number, capacity = SPARE_NODES): TDigest {
     return new TDigest(new Centroids(compression), zeroed(bytesFor(capacity)));
+  }
+
+  /** A faster `empty`, whose result must be stored or disposed of. */
+  static emptyIn(arena: Arena, compression: number, capacity = SPARE_NODES): TDigest {
+    const digest = new TDigest(new Centroids(compression), undefined);
+    digest.startIn(arena, Math.min(bytesFor(capacity), MAX_BLOCK_BYTES));
+    digest.isRead = false;
+    return digest;
   }
 
   get typeName(): string {

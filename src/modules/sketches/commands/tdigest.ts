@@ -45,7 +45,7 @@ function create(call: Call): void {
   if (valueAt(call, call.write(1), TDigest) !== undefined) throw error('key already exists');
   if (args.count === 4 && !args.is(2, 'COMPRESSION')) throw WRONG_KEYWORD;
   const compression = args.count === 4 ? compressionAt(call, 3) : USUAL_COMPRESSION;
-  store(call, TDigest.empty(compression));
+  store(call, TDigest.emptyIn(call.db.arena, compression));
   call.reply.ok();
 }
 
@@ -102,13 +102,18 @@ function merge(call: Call): void {
   const chosen = compression ?? kept?.nodes.compression ?? highest;
   const added = sumOf(sources, ({ nodes }) => nodes.count);
   checkSteps(call, STEPS_PER_SORTED_NODE * (added + keys * Math.min(added, chosen)));
-  const result = TDigest.empty(chosen, Math.min(added, 2 * chosen));
-  for (const source of sources) {
-    result.compress();
-    const nodes = compressed(call, source);
-    for (let i = 0; i < nodes.count; i++) result.add(nodes.meanAt(i), nodes.weightAt(i));
+  const result = TDigest.emptyIn(call.db.arena, chosen, Math.min(added, 2 * chosen));
+  try {
+    for (const source of sources) {
+      result.compress();
+      const nodes = compressed(call, source);
+      for (let i = 0; i < nodes.count; i++) result.add(nodes.meanAt(i), nodes.weightAt(i));
+    }
+    result.trim();
+  } catch (failure) {
+    result.dispose();
+    throw failure;
   }
-  result.trim();
   call.putObject(1, Kind.Module, result);
   call.reply.ok();
   valueChanged(call, 1, result);
