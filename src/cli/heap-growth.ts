@@ -9,9 +9,9 @@
  * Flags apply to the whole process, so only the program does this, not the library. It leaves
  * alone what the operator has set.
  */
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+import { setFlagsFromString } from 'node:v8';
 import { IS_NODE } from '../platform/runtime.js';
-import { nodeFlags } from '../platform/v8-heap.js';
+import { generationSizes, nodeFlags } from '../platform/v8-heap.js';
 
 /** The young generation stops growing at this share of `maxmemory`, but not below YOUNG_MIN_BYTES. */
 const YOUNG_SHARE = 1 / 128;
@@ -43,12 +43,7 @@ export function limitHeapGrowth(maxmemory: () => number, usedBytes: () => number
   return () => {
     if (!IS_NODE) return;
     const limit = maxmemory();
-    let youngBytes = 0;
-    let oldBytes = 0;
-    for (const space of limit > 0 ? getHeapSpaceStatistics() : []) {
-      if (space.space_name === 'new_space') youngBytes = space.space_size;
-      else oldBytes += space.space_used_size;
-    }
+    const { oldBytes, youngBytes } = limit > 0 ? generationSizes() : { oldBytes: 0, youngBytes: 0 };
     setYoungFactor(youngBytes >= Math.max(YOUNG_SHARE * limit, YOUNG_MIN_BYTES) ? 1 : 2);
     setOldPercent(limit > 0 ? growthPercent(oldBytes, limit, usedBytes()) : 0);
   };

@@ -47,6 +47,7 @@ import { daemonize, filesOfParent, isDaemonChild, notifyParent } from './daemon.
 import { checkDebugger, keepDebuggerClosed } from './debugger.js';
 import { HEAP_GROWTH_PERIOD_MS, limitHeapGrowth } from './heap-growth.js';
 import { enlargeHeap } from './heap-size.js';
+import { watchForLargeHeap } from './large-heap.js';
 import { isLaunched, joinLauncher } from './launched.js';
 import { OomScore } from './oom-score.js';
 import { PidFile } from './pid-file.js';
@@ -62,6 +63,7 @@ import { warmUp } from './warm-up.js';
 export async function serve(request: RunRequest): Promise<void> {
   keepDebuggerClosed();
   collectAlone();
+  watchForLargeHeap();
   inlineMore();
   forgetFlushedCode();
   const workingDirectory = process.cwd();

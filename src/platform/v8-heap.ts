@@ -1,5 +1,10 @@
 /** This thread's V8 heap: its limit, its size, and garbage collection on request. */
-import { cachedDataVersionTag, getHeapStatistics, setFlagsFromString } from 'node:v8';
+import {
+  cachedDataVersionTag,
+  getHeapSpaceStatistics,
+  getHeapStatistics,
+  setFlagsFromString,
+} from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { resourceLimits } from 'node:worker_threads';
 import { IS_BUN, IS_NODE } from './runtime.js';
@@ -58,6 +63,16 @@ function usedBytesOnBun(): number {
 /** The limit of both generations together, in bytes; Infinity if the runtime reports 0, which means unknown. */
 export function totalHeapLimit(): number {
   return getHeapStatistics().heap_size_limit || Number.POSITIVE_INFINITY;
+}
+
+/** The young generation's capacity, and the size of all other objects. */
+export function generationSizes(): { youngBytes: number; oldBytes: number } {
+  const sizes = { youngBytes: 0, oldBytes: 0 };
+  for (const space of getHeapSpaceStatistics()) {
+    if (space.space_name === 'new_space') sizes.youngBytes = space.space_size;
+    else sizes.oldBytes += space.space_used_size;
+  }
+  return sizes;
 }
 
 /** The flags that Node.js was started with; of two that conflict, the later one wins. */

@@ -8,12 +8,14 @@
  *
  * A block of a segment's size or more gets one of its own.
  */
+
 import { invariant } from '../../platform/invariant.js';
 import { DOUBLE_FIELD } from '../double-field.js';
 import { MAX_SEGMENTS, pageAligned, SEGMENT_BYTES, SEGMENT_SHIFT } from './address.js';
 import { FreeExtents } from './free-extents.js';
 import type { BigArray } from './release.js';
 import type { SegmentPool } from './segment-pool.js';
+import { newSegment } from './segment-reserve.js';
 import { withView } from './views.js';
 
 /** The first segments are short, so that an arena's memory is in proportion to its data. They are never released. */
@@ -192,7 +194,7 @@ export class Segments {
         ? sizes[index]! * 1024
         : Math.min(Math.ceil(this.segmentBytes / neededBytes) * neededBytes, SEGMENT_BYTES);
     this.nextFirst = index >= 0 ? index + 1 : sizes.length;
-    this.open = this.add(withView(new Uint8Array(size)), 0);
+    this.open = this.add(withView(newSegment(size)), 0);
     if (index >= 0) this.first.push(this.open);
   }
 
