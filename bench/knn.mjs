@@ -129,6 +129,7 @@ async function compare(redis, pid, queries) {
 
 /** Each radius is the distance of the query's nth neighbour. @param {Redis} redis @param {number} pid @param {Buffer[]} queries */
 async function compareRanges(redis, pid, queries) {
+  await redis.config('SET', 'search-approximate-ranges', 'yes');
   /** @param {string} index @param {(i: number) => string} text @param {string} options */
   const search = async (index, text, options = 'LIMIT 0 0') => {
     const words = `${options} TIMEOUT 0 DIALECT 2 PARAMS 2 q`.split(' ');

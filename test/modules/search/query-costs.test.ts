@@ -52,6 +52,24 @@ test.each(['FLAT', 'HNSW'])(
   },
 );
 
+test.each([
+  ['no', '$EPSILON: 0.1', true],
+  ['yes', '$EPSILON: 0.1', false],
+  ['yes', '$HYBRID_POLICY: ADHOC_BF', true],
+])(
+  'with search-approximate-ranges %s and %s, a range is exact: %s',
+  async (value, attribute, exact) => {
+    const server = await opened.server({ 'search-approximate-ranges': value });
+    server.call(
+      ...'FT.CREATE idx SCHEMA v VECTOR HNSW 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2'.split(' '),
+    );
+    const within = vi.spyOn(VectorIndex.prototype, 'within');
+    const query = `@v:[VECTOR_RANGE 1 $q]=>{${attribute}}`;
+    server.call('FT.SEARCH', 'idx', query, ...'PARAMS 2 q aaaa DIALECT 2'.split(' '));
+    expect(within.mock.calls[0][2]).toMatchObject({ exact });
+  },
+);
+
 test.each(['l2', 'cosine', 'ip'] as const)(
   'a range by %s is found in the graph and the pending vectors',
   (metric) => {

@@ -101,6 +101,7 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'search-timeout': 'search, as in Redis 8',
   'search-on-timeout': 'search, as in Redis 8',
   'search-default-dialect': 'search, as in Redis 8',
+  'search-approximate-ranges': 'vector ranges were exact in earlier releases',
   'search-min-prefix': 'search, as in Redis 8',
   'search-max-prefix-expansions': 'search, as in Redis 8',
   'search-max-search-results': 'search, as in Redis 8',

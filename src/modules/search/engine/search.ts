@@ -39,7 +39,7 @@ import { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { type Cursor, Cursors, type ShardCursor } from '../aggregate/cursors.js';
 import { Backlog } from '../indexing/backlog.js';
-import type { TextDirectives } from '../indexing/fields.js';
+import type { IndexDirectives } from '../indexing/fields.js';
 import { SearchIndex } from '../indexing/search-index.js';
 import { entryOf, hasExpiredFields } from '../indexing/source.js';
 import { checkLimit } from '../limits.js';
@@ -57,7 +57,7 @@ import { SpreadMap } from './spread-map.js';
 
 export interface SearchParts {
   readonly keyspace: Keyspace;
-  readonly directives: TextDirectives;
+  readonly directives: IndexDirectives;
   readonly clock: { micros(): number; monotonicNow(): number; defer(callback: () => void): void };
   /** Whether background work must not touch the keys now. */
   mustWait(): boolean;

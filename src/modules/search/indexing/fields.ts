@@ -74,8 +74,9 @@ export abstract class Field<Parsed extends Values = Values> {
   }
 }
 
-/** The server's current values. A change applies to the documents that are indexed after it. */
-export interface TextDirectives {
+/** The server's current values. A change does not affect what is already indexed. */
+export interface IndexDirectives {
+  readonly 'search-approximate-ranges': boolean;
   readonly 'search-min-stem-len': number;
   readonly 'search-multi-text-slop': number;
 }
@@ -90,7 +91,7 @@ export class TextField extends Field<WordList> {
     number: number,
     arena: Arena,
     private readonly stopWords: StopWords,
-    private readonly directives: TextDirectives,
+    private readonly directives: IndexDirectives,
   ) {
     super(spec, number, arena);
     this.weight = Math.max(1, Math.floor(spec.weight));

@@ -43,11 +43,11 @@ import { numberOf, type Value } from '../value.js';
 import {
   type Field,
   GeoField,
+  type IndexDirectives,
   NumericField,
   OrderedField,
   ShapeField,
   TagField,
-  type TextDirectives,
   TextField,
   type Values,
 } from './fields.js';
@@ -124,7 +124,7 @@ export class SearchIndex {
     readonly definition: Definition,
     public usedMs: number,
     private readonly hasRoom: () => boolean,
-    readonly directives: TextDirectives,
+    readonly directives: IndexDirectives,
   ) {
     this.source = definition.on === 'JSON' ? new JsonSource() : new HashSource();
     this.stopWords = definition.stopWords ?? STOP_WORDS;

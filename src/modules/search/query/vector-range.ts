@@ -59,7 +59,10 @@ function* candidates(
 ): Work<Iterable<number>> {
   const { field, policy, vector } = clause;
   const { algorithm, epsilon } = field.spec.vector!;
-  const exact = algorithm === 'FLAT' || policy === 'ADHOC_BF';
+  const exact =
+    algorithm === 'FLAT' ||
+    policy === 'ADHOC_BF' ||
+    !plan.index.directives['search-approximate-ranges'];
   const most = Math.max(field.mostMeasured, exact ? field.vectors.size * SCAN_COST : 0);
   if (filters.some(({ iterator }) => iterator.estimate <= most))
     return yield* matchesOf(plan, filters);

@@ -53,6 +53,12 @@ export const searchDirectives = {
       'A query misses the documents of further terms. 0 means no limit.',
     note: 'The default in Redis is 200.',
   }),
+  'search-approximate-ranges': yesNo('no', {
+    about:
+      'Whether VECTOR_RANGE may search the graph of an HNSW field. That is faster than a scan ' +
+      'for a small range, but can miss matches.',
+    note: 'Redis does not have this directive, and always uses the graph.',
+  }),
   'search-max-search-results': integer({ min: 0, max: MAX }, 1000000, {
     about: 'The maximum LIMIT of FT.SEARCH. No page extends beyond this many results.',
   }),
