@@ -34,6 +34,7 @@ import { rivalPrograms } from './lib/rivals.mjs';
 import { cleanUpAtEnd, compareWith } from './lib/servers.mjs';
 import { benchLibrary } from './library.mjs';
 import { benchLoad } from './load.mjs';
+import { benchManyKeys } from './many-keys.mjs';
 import { benchMembers, benchMemory } from './memory.mjs';
 import { benchPauses } from './pauses.mjs';
 import { benchPersist } from './persist.mjs';
@@ -50,6 +51,7 @@ import { benchSpeed } from './speed.mjs';
 import { benchStartup } from './startup.mjs';
 import { benchStorm } from './storm.mjs';
 import { benchSync } from './sync.mjs';
+import { benchTails } from './tails.mjs';
 import { benchTestFiles } from './test-files.mjs';
 import { benchThreads } from './threads.mjs';
 import { benchTraces } from './traces.mjs';
@@ -94,6 +96,8 @@ const MODES = {
   memory: ({ keys = 2_000_000 }) => benchMemory({ keys }),
   members: ({ keys = 1_000_000 }) => benchMembers({ members: keys }),
   'small-keys': ({ keys = 200_000 }) => benchSmallKeys({ keys }),
+  'many-keys': benchManyKeys,
+  tails: benchTails,
   pauses: ({ keys = 10_000_000 }) => benchPauses({ keys }),
   'lazy-free': ({ keys = 10_000_000 }) => benchLazyFree({ members: keys }),
   'first-write': ({ keys = 1_000_000 }) => benchFirstWrite({ members: keys }),
@@ -153,7 +157,7 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --seconds 0.5        how long a round takes; a fifth of it for CPU per request [0.15 with --quick]
   --patience 10        the most seconds to spend on narrowing one ratio's interval [2 with --quick]
   --requests N         a fixed number of requests per run instead
-  --keys N             keys for memory, persist and sync [2000000] and pauses [10000000],
+  --keys N             keys for memory, persist and sync [2000000] and for pauses and many-keys [10000000],
                        elements for load [1600000], keys for small-keys [200000] and web [1000000],
                        SETs for append [1000000], commands for replay [325000],
                        members for members and first-write [1000000] and lazy-free [10000000],
@@ -173,7 +177,7 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --max-ratio          exit 1 when a goal of bench/lib/goals.mjs is missed
 
 REDIS_SERVER or REDIS_8_SERVER: the default for --against. REDIS_BENCHMARK: overrides the one in PATH.
-ROWS: a pattern that selects rows of spec, jobs, small-keys, large-values, growth, full-cache, shapes, such as '^GET,' or usual.
+ROWS: a pattern that selects rows of spec, jobs, small-keys, many-keys, tails, large-values, growth, full-cache, shapes, such as '^GET,' or usual.
 SERVERS: a pattern that selects servers of full-cache, such as respd.
 TRACES: a directory of files with lines of "key size", for traces.
 MEMTIER_BENCHMARK: overrides the one in PATH, for spec.

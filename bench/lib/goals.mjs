@@ -5,6 +5,10 @@
  */
 
 export const GOALS = {
+  /** The p99.9 may be this many milliseconds, or this multiple of Redis's. */
+  tails: { ms: 5, ratio: 2 },
+  /** `setRatio` compares a SET beside keys of a type with one beside strings. */
+  manyKeys: { heapMb: 100, setRatio: 1.2 },
   /** Ratios of CPU time per request, at pipeline depths of 1, 16 and 64. */
   speed: {
     ping: [1.15, 0.9, 0.7],

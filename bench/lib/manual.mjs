@@ -19,6 +19,8 @@ export const MANUAL_MODES = [
   'load',
   'failover',
   'sync',
+  'many-keys',
+  'tails',
   'pauses',
 ];
 
@@ -41,6 +43,8 @@ const SECTIONS = {
   cold: ({ cold }) => cold.text,
   memory: memoryTable,
   'full-cache': fullCacheTable,
+  'many-keys': (results) => results['many-keys'].text,
+  tails: ({ tails }) => tails.text,
   pauses: pausesTable,
   load: ({ load }) => comparison(load.rows.map(({ what, ours, theirs }) => [what, ours, theirs])),
   replication: replicationTable,
