@@ -63,6 +63,6 @@ export function beforeSleep(parts: BeforeSleepParts): () => void {
     if (replication.waits.count > 0) replication.waits.answer();
     turn.send(heldFrom);
     clients.endTurn();
-    parts.openValues.settle();
+    parts.openValues.packExcess();
   };
 }

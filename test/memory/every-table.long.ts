@@ -6,7 +6,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { Opened } from '../support/opened.js';
 import { ask, type RespClient, run } from '../support/resp-client.js';
 import type { ServerProcess } from '../support/server-process.js';
-import { HEAP_LOADS } from './heap-loads.js';
+import { HEAP_LOADS, PACKED_LOADS } from './heap-loads.js';
 import { addAll, addUntilRefused, BATCH_ITEMS, info, REMEDY, withHeap } from './small-heap.js';
 
 const HEAP_MB = 36;
@@ -64,4 +64,20 @@ describe.each(GROUPS)('server %$', ({ loads }) => {
     expect(await info(admin, 'evicted_keys')).toBeGreaterThan(items / 2);
     expect(Number((await ask(admin, 'DBSIZE')).slice(1))).toBeGreaterThan(items / 3);
   });
+});
+
+test('further small values of any type leave the heap as it is', async () => {
+  const [client] = await opened.process(withHeap(128, opened.folder()));
+  const heapAfter = async (load, from, to) => {
+    await addAll(client, load, from, to);
+    await run(client, 'MEMORY PURGE');
+    return info(client, 'js_heap_used');
+  };
+  for (const load of PACKED_LOADS) {
+    const before = await heapAfter(load, 0, 20_000);
+    const bytesPerKey = ((await heapAfter(load, 20_000, 40_000)) - before) / 20_000;
+    expect(bytesPerKey, load.name).toBeLessThan(20);
+    expect(await ask(client, 'DBSIZE')).toBe(':40000');
+    await run(client, 'FLUSHALL');
+  }
 });

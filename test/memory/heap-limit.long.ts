@@ -14,8 +14,8 @@ import { HEAP_LOADS } from './heap-loads.js';
 import { addAll, addUntilRefused, info, REFUSAL, REMEDY, withHeap } from './small-heap.js';
 
 const SMALL_MB = 32;
-const SETS = HEAP_LOADS.find(({ name }) => name === 'sets')!;
-const FILL_SCRIPT = `for i = 1, ARGV[1] do redis.call('SADD', 'k' .. i, string.rep('v', ${WIDE_MAX_BYTES})) end`;
+const SETS = HEAP_LOADS.find(({ name }) => name === 'sets with member TTLs')!;
+const FILL_SCRIPT = `for i = 1, ARGV[1] do redis.call('SADDEX', 'k' .. i, 'EX', 9999, 'MEMBERS', 1, string.rep('v', ${WIDE_MAX_BYTES})) end`;
 const ENTRYPOINT = fileURLToPath(new URL('../../deploy/entrypoint.sh', import.meta.url));
 const opened = new Opened();
 
@@ -38,7 +38,7 @@ describe('a full heap', () => {
       'allkeys-lru',
     );
     await run(client, 'SET oldest v');
-    await addAll(client, SETS, 0, 80_000);
+    await addAll(client, SETS, 0, 42_000);
     expect(server.output).toMatch(/keys are evicted.*--max-old-space-size=128/);
     expect(await text(client, 'GET oldest')).toBe('v');
   });
@@ -53,7 +53,7 @@ describe('a full heap', () => {
       text: expect.stringMatching(REFUSAL),
     });
     await run(client, 'FLUSHALL ASYNC');
-    await addAll(client, SETS, 0, 4000);
+    await addAll(client, SETS, 0, 2000);
   });
 
   test.each([
@@ -61,7 +61,7 @@ describe('a full heap', () => {
     { what: 'tables', script: 'local t = {} for i = 1, ARGV[1] do t[i] = {i} end', count: 1e8 },
   ])('aborts a script that keeps creating $what', async ({ count, script }) => {
     const [client] = await start(SMALL_MB);
-    await addAll(client, SETS, 0, 4000);
+    await addAll(client, SETS, 0, 2000);
     expect(await client.send('EVAL', script, 0, count)).toMatchObject({
       text: expect.stringMatching(/OOM|not enough memory/),
     });
@@ -108,18 +108,18 @@ describe('data that does not fit in the heap', () => {
     { file: 'an AOF', args: ['--appendonly', 'yes'], save: 'WAITAOF 1 0 0' },
   ])('aborts the load of $file with a message', async ({ args, save }) => {
     const [client, writer] = await start(512, ...args);
-    await addAll(client, SETS, 0, 40_000);
+    await addAll(client, SETS, 0, 21_000);
     await run(client, save);
     await writer.kill();
     await expectClearEnd(spawn(SMALL_MB, writer.dir, ...args));
     // The data exceeds this heap's limit for writes, but still loads.
     const [reader] = await opened.process(spawn(56, writer.dir, ...args));
-    expect(await text(reader, 'DBSIZE')).toBe(':40000');
+    expect(await text(reader, 'DBSIZE')).toBe(':21000');
   });
 
   test.each([
-    { when: 'in a full sync', before: 40_000, load: 'disabled' },
-    { when: 'in a diskless full sync', before: 40_000, load: 'swapdb' },
+    { when: 'in a full sync', before: 21_000, load: 'disabled' },
+    { when: 'in a diskless full sync', before: 21_000, load: 'swapdb' },
     { when: 'in the replication stream', before: 0, load: 'disabled' },
   ])('stops a replica $when with a message', async ({ before, load }) => {
     const master = await opened.server({ debugArena: false, 'repl-diskless-sync-delay': 0 });
@@ -128,7 +128,7 @@ describe('data that does not fit in the heap', () => {
     const follows = ['--replicaof', '127.0.0.1', `${master.port}`, '--repl-diskless-load', load];
     const replica = spawn(SMALL_MB, opened.folder(), ...follows);
     if (before === 0) await replica.logs(/Finished with success/);
-    await addAll(client, SETS, before, 40_000);
+    await addAll(client, SETS, before, 21_000);
     await expectClearEnd(replica);
   });
 });
@@ -149,7 +149,7 @@ describe('in library mode', () => {
       const members = ${JSON.stringify(SETS.item(0)[0]!.slice(2))};
       let outcome = 'all stored';
       try {
-        for (let i = 0; i < ${keys}; i++) await server.call('SADD', 'k' + i, ...members);
+        for (let i = 0; i < ${keys}; i++) await server.call('SADDEX', 'k' + i, ...members);
       } catch (error) {
         outcome = error.message;
       }

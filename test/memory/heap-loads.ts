@@ -39,13 +39,11 @@ const keys = (name: string, requests: string[], setup?: string[]) =>
 const table = (name: string, requests: string[], setup?: string[]) =>
   load(false, name, requests, setup);
 
-export const HEAP_LOADS: readonly HeapLoad[] = [
+/** Keys that must never fill the heap. */
+export const PACKED_LOADS: readonly HeapLoad[] = [
   keys('sets', [`SADD k# ${LONG} ${MANY.join(' ')}`]),
-  keys('sets with member TTLs', [`SADDEX k# EX 9999 MEMBERS 1 ${'m'.repeat(WIDE_MAX_BYTES)}`]),
   keys('hashes', [`HSET k# f ${'v'.repeat(WIDE_MAX_BYTES)}`]),
-  keys('hashes with field TTLs', [`HSETEX k# EX 9999 FIELDS 1 f ${'v'.repeat(WIDE_MAX_BYTES)}`]),
   keys('sorted sets', [`ZADD k# 1 ${LONG} 1 ${MANY.join(' 1 ')}`]),
-  keys('lists', ['RPUSH k# a b'], ['CONFIG SET list-max-listpack-size 1']),
   keys('streams', ['XADD k# * f v']),
   keys('streams with a group', [
     'XGROUP CREATE k# g $ MKSTREAM',
@@ -55,12 +53,28 @@ export const HEAP_LOADS: readonly HeapLoad[] = [
   keys('arrays', ['ARSET k# 0 v']),
   keys('JSON documents', ['JSON.SET k# $ [1]']),
   keys('time series', ['TS.ADD k# 1 1 LABELS sensor s# area north']),
-  keys('vector sets', ['VADD k# VALUES 3 1 2 3 e']),
   keys('Bloom filters', ['BF.ADD k# a']),
   keys('cuckoo filters', ['CF.RESERVE k# 16']),
   keys('count-min sketches', ['CMS.INITBYDIM k# 4 2']),
   keys('top-k sketches', ['TOPK.RESERVE k# 3', 'TOPK.ADD k# a b c']),
   keys('t-digests', ['TDIGEST.CREATE k# COMPRESSION 10', 'TDIGEST.ADD k# 1']),
+];
+
+export const HEAP_LOADS: readonly HeapLoad[] = [
+  keys('sets with member TTLs', [
+    `SADDEX k# EX 9999 MEMBERS ${MANY.length + 1} ${LONG} ${MANY.join(' ')}`,
+  ]),
+  keys('hashes with field TTLs', [`HSETEX k# EX 9999 FIELDS 1 f ${'v'.repeat(WIDE_MAX_BYTES)}`]),
+  keys('lists', ['RPUSH k# a b'], ['CONFIG SET list-max-listpack-size 1']),
+  keys('streams with a producer', ['XADD k# IDMP p m * f v']),
+  keys('time series with many chunks', [
+    'TS.CREATE k# ENCODING UNCOMPRESSED CHUNK_SIZE 48 LABELS sensor s#',
+    `TS.MADD ${MANY.slice(0, 16)
+      .map((i) => `k# ${i} 1`)
+      .join(' ')}`,
+  ]),
+  keys('vector sets', ['VADD k# VALUES 3 1 2 3 e']),
+  keys('long top-k sketches', ['TOPK.RESERVE k# 1025', 'TOPK.ADD k# a']),
   keys('suggestion dictionaries', ['FT.SUGADD k# word 1']),
   table('suggestions', ['FT.SUGADD k word# 1 PAYLOAD p#']),
   table('elements of a vector set', [

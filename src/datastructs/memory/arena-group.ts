@@ -18,7 +18,7 @@ const CHUNK_MASK = (1 << CHUNK_SHIFT) - 1;
 interface Shared {
   readonly all: Arena[];
   /** The group that gets new blocks. */
-  heir: ArenaGroup;
+  newest: ArenaGroup;
   users: number;
 }
 
@@ -37,8 +37,8 @@ export class ArenaGroup {
     private readonly options: ArenaOptions,
     former?: ArenaGroup,
   ) {
-    this.shared = former?.shared ?? { all: [], heir: this, users: 0 };
-    this.shared.heir = this;
+    this.shared = former?.shared ?? { all: [], newest: this, users: 0 };
+    this.shared.newest = this;
     this.all = this.shared.all;
     this.current = former?.current ?? this.add();
     this.retain();
@@ -88,7 +88,7 @@ export class ArenaGroup {
   }
 
   private add(): Arena {
-    const arena = new Arena({ ...this.options, onGrown: () => this.shared.heir.choose() });
+    const arena = new Arena({ ...this.options, onGrown: () => this.shared.newest.choose() });
     arena.setMeter(this.meter);
     this.all.push(arena);
     return arena;

@@ -96,7 +96,7 @@ class DatabasePass {
     for (const maxBytes of [QUICK_MOVE_BYTES, arena.usedBytes / 2]) {
       for (let e = 1; e < dict.entryTop && isOverfull(arena); e++) {
         if (e % MEMBERS_AT_ONCE === 0) yield;
-        db.options.openValues?.settle();
+        db.options.openValues?.packExcess();
         if (!dict.isUsed(e)) continue;
         if (dict.arenaOf(e) === arena) dict.moveBlockTo(e, db.arena);
         const object = this.movableObject(e);
@@ -153,7 +153,7 @@ class DatabasePass {
     if (db.hasObject(e)) return false;
     const work = this.movableObject(e)?.evacuate(Number.POSITIVE_INFINITY);
     while (work?.next().done === false);
-    db.options.openValues!.settle();
+    db.options.openValues!.packExcess();
     return true;
   }
 

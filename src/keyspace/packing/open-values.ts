@@ -13,7 +13,7 @@ interface Owner {
 }
 
 export class OpenValues {
-  /** How many must be packed. Hot callers test this before they call `settle`. */
+  /** How many must be packed. Hot callers test this before they call `packExcess`. */
   excess: number;
   /** An owner and an entry for each value. */
   private readonly queue = new Denque<Owner | number>();
@@ -36,7 +36,7 @@ export class OpenValues {
   }
 
   /** Packs the oldest values. Call it only between commands: it moves blocks, and outdates objects. */
-  settle(): void {
+  packExcess(): void {
     const { queue } = this;
     while (this.excess > 0) {
       this.excess--;

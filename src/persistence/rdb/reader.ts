@@ -307,7 +307,7 @@ export class RdbReader extends RdbWalker {
     db.setBlessed(e, this.isBlessed);
     const clock = this.clock();
     if (clock !== FRESH_CLOCK) db.setClock(e, clock);
-    db.options.openValues?.settle();
+    db.options.openValues?.packExcess();
   }
 
   /** The key's access clock, from the file's IDLE or FREQ opcode. */

@@ -49,7 +49,7 @@ export class CommandRunner {
     if (reply.errors !== errors) command.failed++;
     if (call.propagating) this.parts.propagation.afterCommand(call, command);
     const { openValues } = call.keyspace;
-    if (openValues.excess > 0) openValues.settle();
+    if (openValues.excess > 0) openValues.packExcess();
   }
 
   /**

@@ -38,7 +38,7 @@ async function start(options) {
 function requestOf(random, step) {
   const pick = (...all) => all[random(all.length)];
   const many = (count, make) => Array.from({ length: count }, (_, i) => make(i)).join(' ');
-  const text = 'v'.repeat(pick(1, 30, 300, 30_000));
+  const text = 'v'.repeat(pick(1, 30, 300, 30_000, 30_000));
   const count = pick(1, 1, 5, 600);
   const [group, consumer] = [`g${random(2)}`, `c${random(30)}`.repeat(pick(1, 40))];
   const byType = {
@@ -111,7 +111,7 @@ function requestOf(random, step) {
         `ZRANK ${k} ${step}`,
       ),
   };
-  const type = pick('stream', 'stream', 'stream', ...Object.keys(byType));
+  const type = pick('stream', 'stream', 'stream', 'hash', 'set', ...Object.keys(byType));
   const [key, other, db] = [type + random(2), type + random(2), random(DATABASES)];
   if (random(150) === 0) return pick('FLUSHDB ASYNC', 'FLUSHDB', 'FLUSHDB', 'FLUSHALL');
   if (random(4) > 0) return byType[type](key);
@@ -161,10 +161,11 @@ test('packed and lent values behave like any others, and leave nothing behind', 
     expect(ours, `step ${step}: ${request.slice(0, 80)}`).toBe(theirs);
     expect(ours).not.toContain('internal error');
     if (random(100) === 0) seen.moved += moveAllBlocks(master.keyspace);
-    const [{ content, cut, loans }] = master.keyspace.databases;
-    seen.packed += content.packed.counts[0];
-    seen.lent += loans.size;
-    seen.saving += Number(cut !== undefined);
+    for (const { content, cut, loans } of master.keyspace.databases) {
+      seen.packed += content.packed.counts[0];
+      seen.lent += loans.size;
+      seen.saving += Number(cut !== undefined);
+    }
     if ((step + 1) % SYNC_EVERY !== 0) continue;
     await master.run('INCR syncs', 'WAIT 1 0');
     expect(await replica.ask('DEBUG DIGEST')).toBe(await master.ask('DEBUG DIGEST'));
