@@ -92,8 +92,8 @@ test("the library's chunks come from the cache, also after a V8 flag has changed
       server.call('EVAL', 'return 1', 0);
       return server.close();
     });`;
-  const options = { encoding: 'utf8', env: {} };
-  expect(execFileSync(process.execPath, ['-e', program], options)).toMatch(
-    /^server-.*lua-engine/ms,
-  );
+  const run = () => execFileSync(process.execPath, ['-e', program], { encoding: 'utf8', env: {} });
+  // Under a Node.js other than the build's, the first run records the cache.
+  run();
+  expect(run()).toMatch(/^server-.*lua-engine/ms);
 });
