@@ -1,5 +1,5 @@
 /** Deletes the destination of a storing command whose result is empty. */
-import { EventClass } from '../keyspace/events.js';
+import { EventClass } from '../keyspace/event-classes.js';
 import type { Call } from '../server/api/call.js';
 
 /** Deletes the key of argument `i` if it exists, even if expired, and signals the change. */

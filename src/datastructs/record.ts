@@ -1,6 +1,7 @@
 /**
  * The fields of objects as a run of bytes, to be read back in the same order. A record may contain
- * arena addresses, so it never leaves the process.
+ * arena addresses, so it never leaves the process. They are at its end, the first one last, where
+ * defragmentation finds them without knowing the other fields.
  */
 import { latin1Text } from '../text/latin1.js';
 import { bufferOf, copyWords, viewOf } from './memory/views.js';
@@ -13,7 +14,30 @@ const Follows = { Double: -1, Bigint: -2 } as const;
 export class RecordWriter {
   /** Above RECORD_MAX_BYTES, the record is incomplete. */
   length = 0;
+  addressCount = 0;
+  /** Must be set if the value has a block that `address` does not get. */
+  hasOtherBlocks = false;
+  private readonly addresses = new Int32Array(RECORD_MAX_BYTES / 4);
   private readonly view = new DataView(new ArrayBuffer(RECORD_MAX_BYTES + 8));
+
+  /** Starts a record, whose first word is left for `finish`. */
+  begin(): void {
+    this.length = 4;
+    this.addressCount = 0;
+    this.hasOtherBlocks = false;
+  }
+
+  /** @returns whether the record is complete */
+  finish(firstWord: number): boolean {
+    if (this.length + 4 * this.addressCount > RECORD_MAX_BYTES) return false;
+    this.view.setInt32(0, firstWord, true);
+    for (let i = this.addressCount - 1; i >= 0; i--) this.int(this.addresses[i]!);
+    return true;
+  }
+
+  address(address: number): void {
+    if (this.addressCount < this.addresses.length) this.addresses[this.addressCount++] = address;
+  }
 
   /** @param n a signed or unsigned 32-bit integer */
   int(n: number): void {
@@ -64,11 +88,13 @@ export class RecordReader {
   private view: DataView = NO_VIEW;
   private segment: Uint8Array | undefined = undefined;
   private at = 0;
+  private end = 0;
 
-  open(segment: Uint8Array, at: number): void {
+  open(segment: Uint8Array, at: number, end: number): void {
     this.view = viewOf(segment);
     this.segment = segment;
     this.at = at;
+    this.end = end;
   }
 
   /** Drops the view, which would keep its segment alive. */
@@ -80,6 +106,11 @@ export class RecordReader {
   int(): number {
     this.at += 4;
     return this.view.getInt32(this.at - 4, true);
+  }
+
+  address(): number {
+    this.end -= 4;
+    return this.view.getInt32(this.end, true);
   }
 
   double(): number {

@@ -12,13 +12,8 @@ import type { Work } from '../datastructs/work.js';
 import type { ContentOptions } from './content.js';
 import { Database } from './database.js';
 import { EncodingLimits } from './encoding-limits.js';
-import {
-  EventClass,
-  type FieldListener,
-  type KeyspaceObserver,
-  type RemovalListener,
-  type RemovalReason,
-} from './events.js';
+import { EventClass } from './event-classes.js';
+import type { FieldListener, KeyspaceObserver, RemovalListener, RemovalReason } from './events.js';
 import { freeEffort, LAZY_FREE_FROM } from './free-effort.js';
 import type { HitRatioEstimate } from './hit-ratio.js';
 import { Observers } from './observers.js';

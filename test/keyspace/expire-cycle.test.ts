@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Database } from '../../src/keyspace/database.js';
-import { EventClass } from '../../src/keyspace/events.js';
+import { EventClass } from '../../src/keyspace/event-classes.js';
 import { ExpireCycle } from '../../src/keyspace/expire-cycle.js';
 import { Keyspace } from '../../src/keyspace/keyspace.js';
 import { cpuMs } from '../support/work-time.js';

@@ -12,7 +12,8 @@
  */
 import { tmpdir } from 'node:os';
 import { applyEncodings } from '../../src/app/keyspace-config.js';
-import { EventClass, type KeyspaceObserver } from '../../src/keyspace/events.js';
+import { EventClass } from '../../src/keyspace/event-classes.js';
+import type { KeyspaceObserver } from '../../src/keyspace/events.js';
 import { Keyspace } from '../../src/keyspace/keyspace.js';
 import { encodingName, Kind } from '../../src/keyspace/kinds.js';
 import { Args } from '../../src/resp/args.js';

@@ -2,7 +2,7 @@
 
 import { INDEX_MAX, isBeyondMax, shifted, wrapped } from '../../keyspace/array/array-index.js';
 import { SparseArray } from '../../keyspace/array/sparse-array.js';
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';

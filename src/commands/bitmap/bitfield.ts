@@ -9,7 +9,7 @@
  * Fields of up to 53 bits are computed with numbers. Wider fields, and operands beyond ±2^53, use
  * bigints.
  */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';

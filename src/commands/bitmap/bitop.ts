@@ -11,7 +11,7 @@
 import { borrowTemporary, fitsWell, returnBuffer } from '../../datastructs/memory/buffer-pool.js';
 import type { ByteRange } from '../../datastructs/memory/byte-store.js';
 import { type Database, INLINE_MAX } from '../../keyspace/database.js';
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { typeOf } from '../../keyspace/type-of.js';
 import type { Args } from '../../resp/args.js';

@@ -6,7 +6,7 @@
  * over the data of a cluster node. They are propagated as DELs, which every server understands.
  */
 import type { Database } from '../../keyspace/database.js';
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { keySlot, SLOT_COUNT } from '../../keyspace/key-slot.js';
 import { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';

@@ -1,5 +1,5 @@
 /** Helpers for module commands: look up a typed value, and signal that it has changed. */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { Kind } from '../../keyspace/kinds.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import { WRONG_TYPE } from '../../resp/errors.js';

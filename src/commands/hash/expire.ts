@@ -6,7 +6,7 @@
  * (HPEXPIREAT), and only for the fields that got it. A time in the past is propagated as HDEL.
  */
 
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { notifyExpired } from '../../keyspace/hash/expire-fields.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';

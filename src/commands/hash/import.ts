@@ -5,7 +5,7 @@
  * The results are ordinary hashes, propagated as DEL and HSET.
  */
 
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';

@@ -5,7 +5,7 @@
  * propagated as an HSET of the result, plus an HPEXPIREAT if the field has a TTL, which HSET
  * clears. With `redis-version` 8 or later, such a field is propagated as HSETEX KEEPTTL.
  */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { NOT_A_FLOAT } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';

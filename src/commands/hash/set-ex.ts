@@ -7,7 +7,7 @@
  * With a time in the past, the fields are set and deleted again, which is propagated as HDEL.
  */
 
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { notifyExpired } from '../../keyspace/hash/expire-fields.js';
 import { SYNTAX_ERROR, wrongArity } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';

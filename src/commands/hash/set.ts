@@ -4,7 +4,7 @@
  * Setting a field removes its TTL, as SET does for a key. If a write would exceed the listpack
  * limits, the hash is first converted to a hash table (see keyspace/hash/hash-fields.ts).
  */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { wrongArity } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';

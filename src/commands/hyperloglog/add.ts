@@ -10,7 +10,7 @@ import {
   mergeInto,
   Outcome,
 } from '../../datastructs/hyperloglog/hyperloglog.js';
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { allKeys, oneKey } from '../key-specs.js';

@@ -3,7 +3,7 @@
  *
  * Source: https://redis.io/docs/latest/commands/bless-set/
  */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { NO_SUCH_KEY, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';

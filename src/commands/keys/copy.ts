@@ -1,7 +1,7 @@
 /** COPY copies a value to another key; MOVE transfers a key between databases. */
 
 import type { Database } from '../../keyspace/database.js';
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { typeOf } from '../../keyspace/type-of.js';
 import { ArgCursor } from '../../resp/arg-cursor.js';
 import { Args } from '../../resp/args.js';

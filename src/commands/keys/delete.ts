@@ -5,7 +5,7 @@
  * large value is a separate object whose memory is released incrementally. The two commands differ
  * only in what INFO counts as lazily freed.
  */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { allKeys } from '../key-specs.js';

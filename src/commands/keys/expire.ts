@@ -7,7 +7,7 @@
  *
  * For GT and LT, a key without a TTL counts as having an infinite one.
  */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { invalidExpire } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';

@@ -5,7 +5,7 @@
  * here, which is propagated as DEL. Other clients can still read the keys during the transfer (see
  * server/migration).
  */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { keySlot } from '../../keyspace/key-slot.js';
 import { ArgCursor } from '../../resp/arg-cursor.js';
 import type { Args } from '../../resp/args.js';

@@ -1,6 +1,6 @@
 /** RENAME and RENAMENX: move a value and its TTL to another key in the same database. */
 
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { typeOf } from '../../keyspace/type-of.js';
 import { NO_SUCH_KEY } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';

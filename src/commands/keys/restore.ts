@@ -7,7 +7,7 @@
 import { scratch } from '../../datastructs/memory/scratch.js';
 import { isLfuPolicy, restoredLfuClock, restoredLruClock } from '../../keyspace/access-clock.js';
 import { DetachedValue } from '../../keyspace/detached-value.js';
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { Kind } from '../../keyspace/kinds.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import { typeOf } from '../../keyspace/type-of.js';

@@ -3,7 +3,7 @@
  */
 
 import type { Database } from '../../keyspace/database.js';
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { copyKey, moveKey } from '../../keyspace/key-transfer.js';
 import { DB_INDEX_OUT_OF_RANGE } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';

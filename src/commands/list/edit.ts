@@ -1,5 +1,5 @@
 /** LSET, LINSERT, LREM: elements are replaced, inserted and removed by index or by value. */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import { ListEnd } from '../../keyspace/list/list.js';
 import type { Args } from '../../resp/args.js';

@@ -8,7 +8,7 @@
  * lengthens a list must therefore call `signalReady`.
  */
 
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import { ListEnd } from '../../keyspace/list/list.js';
 import type { Args } from '../../resp/args.js';

@@ -3,7 +3,7 @@
  * another list. This is the basis of reliable queues.
  */
 import { type ByteRange, HeapBytes } from '../../datastructs/memory/byte-store.js';
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import { ListEnd } from '../../keyspace/list/list.js';
 import type { Call } from '../../server/api/call.js';

@@ -2,7 +2,7 @@
  * LPOP and RPOP pop from one end of a list; LMPOP pops from the first non-empty of several lists.
  */
 
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import { type List, ListEnd } from '../../keyspace/list/list.js';
 import {

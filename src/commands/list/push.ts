@@ -1,5 +1,5 @@
 /** LPUSH and RPUSH push elements onto a list; LPUSHX and RPUSHX do so only if it exists. */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { Kind, KindSet } from '../../keyspace/kinds.js';
 import { EMPTY_LIST, ListEnd } from '../../keyspace/list/list.js';
 import type { Call } from '../../server/api/call.js';

@@ -1,5 +1,5 @@
 /** LLEN, LINDEX and LRANGE read a list; LTRIM trims it to a range. */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';

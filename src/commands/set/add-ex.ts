@@ -4,7 +4,7 @@
  *
  * It is propagated with an absolute time. A time in the past removes the members, as SREM.
  */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import { KeySet, type StoredSet } from '../../keyspace/set/key-set.js';
 import type { Call } from '../../server/api/call.js';

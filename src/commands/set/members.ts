@@ -1,5 +1,5 @@
 /** SADD, SREM, SISMEMBER, SMISMEMBER, SCARD and SMOVE. */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import type { StoredSet } from '../../keyspace/set/key-set.js';
 import { WRONG_TYPE } from '../../resp/errors.js';

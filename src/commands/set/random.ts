@@ -6,7 +6,7 @@
  *
  * SPOP is propagated as its effect: an SREM of the members, or a DEL if none is left.
  */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { FreeSet } from '../../keyspace/set/free-set.js';
 import { KeySet, type StoredSet } from '../../keyspace/set/key-set.js';

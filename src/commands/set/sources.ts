@@ -2,7 +2,7 @@
 
 import type { Database } from '../../keyspace/database.js';
 import { DetachedValue } from '../../keyspace/detached-value.js';
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { SET_MEMBERS } from '../../keyspace/hash/field-types.js';
 import type { HashTable } from '../../keyspace/hash/hash-table.js';
 import { emptyTable } from '../../keyspace/hash/member-table.js';

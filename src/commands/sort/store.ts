@@ -2,7 +2,7 @@
 
 import { maxNodeBytes, maxNodeCount } from '../../datastructs/quicklist/limits.js';
 import { NodeView } from '../../datastructs/quicklist/nodes.js';
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { ListEnd, newQuicklist } from '../../keyspace/list/list.js';
 import type { Call } from '../../server/api/call.js';

@@ -6,7 +6,7 @@
  * with `*` and no options is the hot path and allocates nothing; guarded by
  * `npm run bench -- streams`.
  */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { Kind } from '../../keyspace/kinds.js';
 import type { Counter } from '../../keyspace/stream/counter.js';
 import { ENTRY_MAX_BYTES, Stream } from '../../keyspace/stream/stream.js';

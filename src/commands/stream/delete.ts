@@ -3,7 +3,7 @@
  * propagated as XACK and XDEL.
  */
 
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import type { ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { deleteEntry, updateFirstId } from '../../keyspace/stream/edges.js';
 import type { Stream } from '../../keyspace/stream/stream.js';

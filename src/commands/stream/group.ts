@@ -1,7 +1,7 @@
 /**
  * XGROUP: creates and deletes consumer groups and consumers, and sets a group's last delivered ID.
  */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { type ConsumerGroup, ENTRIES_READ_UNKNOWN } from '../../keyspace/stream/consumer-group.js';
 import { type Counter, counter } from '../../keyspace/stream/counter.js';

@@ -1,5 +1,5 @@
 /** Lookup of streams, groups and consumers, and the errors for missing ones. */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { Kind, KindSet } from '../../keyspace/kinds.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import type { Stream } from '../../keyspace/stream/stream.js';

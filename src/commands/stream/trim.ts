@@ -1,5 +1,5 @@
 /** XTRIM and XDEL remove entries. XSETID sets the IDs and counters that outlive removed entries. */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import type { Counter } from '../../keyspace/stream/counter.js';
 import { counter } from '../../keyspace/stream/counter.js';
 import { deleteEntry, lastEntryId, updateFirstId } from '../../keyspace/stream/edges.js';

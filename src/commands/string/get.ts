@@ -4,7 +4,7 @@
  * GETEX and GETDEL are propagated as PEXPIREAT, PERSIST or DEL, so a replica neither reads the
  * value nor consults its clock. A GETEX that changes nothing is not propagated.
  */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { TIME_ARGS } from '../expiry-args.js';

@@ -7,7 +7,7 @@
  * since another machine may round differently.
  */
 import { EMBSTR_MAX } from '../../keyspace/database.js';
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { NOT_A_FLOAT } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';

@@ -8,7 +8,7 @@
  *
  * INCR and DECR allocate nothing on the common path; guarded by `npm run bench`.
  */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { NOT_AN_INTEGER } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';

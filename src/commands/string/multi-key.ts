@@ -5,7 +5,7 @@
  * twice, its last value wins. MSETEX is propagated as one SET per key.
  */
 
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { isString } from '../../keyspace/kinds.js';
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';

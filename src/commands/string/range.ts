@@ -6,7 +6,7 @@
  * proportional to the bytes appended.
  */
 
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { resizeString } from '../../keyspace/string-forms.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';

@@ -9,7 +9,7 @@
  * SET without options is the hottest write path and allocates nothing; guarded by `npm run bench`.
  */
 
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import type { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec, KeyFlag } from '../../server/api/command.js';

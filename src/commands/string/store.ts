@@ -5,7 +5,7 @@
  */
 import { fitsWell, SPARE_MAX_BYTES } from '../../datastructs/memory/buffer-pool.js';
 import { INLINE_MAX, stringKind } from '../../keyspace/database.js';
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { LargeString } from '../../keyspace/large-string.js';
 import { typeOf } from '../../keyspace/type-of.js';

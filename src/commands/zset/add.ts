@@ -8,7 +8,7 @@
  *
  * The common case (one member, no option) allocates nothing; guarded by `npm run bench` (zadd).
  */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';

@@ -6,7 +6,7 @@
  *
  * Source: https://redis.io/docs/latest/commands/zmove/
  */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import { ArgCursor } from '../../resp/arg-cursor.js';
 import type { Args } from '../../resp/args.js';

@@ -13,7 +13,7 @@
  * ZPOPMAX.
  */
 
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Zset } from '../../keyspace/zset/zset.js';
 import type { Args } from '../../resp/args.js';

@@ -1,5 +1,5 @@
 /** ZREM, and the removal of ranges. A set that becomes empty is removed with its key. */
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import { hasSeveralScores, type Zset } from '../../keyspace/zset/zset.js';
 import type { Call } from '../../server/api/call.js';

@@ -6,7 +6,7 @@
  * destination.
  */
 
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import type { ZsetWriter } from '../../keyspace/zset/open.js';
 import type { Call } from '../../server/api/call.js';
 import { deleteDestination } from '../delete-destination.js';

@@ -42,6 +42,7 @@ function addressOf(table: Int32Array): number {
 
 /** Writes where a table is, which must be in an arena. */
 export function packTable(table: Int32Array, out: RecordWriter): void {
+  out.hasOtherBlocks = true;
   out.int(addressOf(table));
   out.int(table.length);
 }

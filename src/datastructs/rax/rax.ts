@@ -62,7 +62,8 @@ export class Rax {
   pack(out: RecordWriter): void {
     out.int(this.size);
     if (this.size === 0) return;
-    out.int(this.root);
+    out.address(this.root);
+    if (this.blocks > 1) out.hasOtherBlocks = true;
     out.int(this.bytes);
     out.int(this.blocks);
     out.int(this.leaves);
@@ -72,7 +73,7 @@ export class Rax {
     const rax = new Rax(arena);
     rax.size = input.int();
     if (rax.size === 0) return rax;
-    rax.root = input.int();
+    rax.root = input.address();
     rax.bytes = input.int();
     rax.blocks = input.int();
     rax.leaves = input.int();

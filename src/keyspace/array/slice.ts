@@ -62,7 +62,7 @@ export class Slice implements Piece, ByteStore {
   static unpack(input: RecordReader, store: PieceStore): Slice {
     const slice = new Slice(store);
     const { range } = slice;
-    const address = input.int();
+    const address = input.address();
     slice.capacityBytes = input.int();
     slice.count = input.int();
     slice.indexCapacity = input.int();
@@ -77,7 +77,7 @@ export class Slice implements Piece, ByteStore {
 
   /** The slice must be in the arena. */
   pack(out: RecordWriter): void {
-    out.int(this.address);
+    out.address(this.address);
     out.int(this.capacityBytes);
     out.int(this.count);
     out.int(this.indexCapacity);

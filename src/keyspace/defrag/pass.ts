@@ -136,7 +136,8 @@ class DatabasePass {
   private *moveKeys(): Work {
     for (let e = 1; e < this.db.dict.entryTop; e++) {
       e = this.moveSomeKeys(e);
-      const object = this.movePacked(e) ? undefined : this.movableObject(e);
+      const isDone = !this.db.dict.isUsed(e) || !this.mayHaveToMove(e) || this.movePacked(e);
+      const object = isDone ? undefined : this.movableObject(e);
       if (object?.arena !== undefined && !this.db.loans.has(object))
         yield* asLongAs(() => this.movableObject(e) === object, object.evacuate(MEMBERS_AT_ONCE));
       yield;
@@ -148,7 +149,7 @@ class DatabasePass {
   /** Moves a value that can be packed, in one step, because it has other objects after a pause. @returns whether it is one */
   private movePacked(e: number): boolean {
     const { db } = this;
-    if (!db.dict.isUsed(e) || !isPackable(db.kind(e))) return false;
+    if (!isPackable(db.kind(e))) return false;
     db.content.packed.pack(e);
     if (db.hasObject(e)) return false;
     const work = this.movableObject(e)?.evacuate(Number.POSITIVE_INFINITY);
@@ -168,7 +169,7 @@ class DatabasePass {
     }
   }
 
-  /** Moves the blocks of some keys, up to the first that has an object. @returns the last entry number */
+  /** Moves the blocks of some keys, up to the first whose value must be visited. @returns the last entry number */
   private moveSomeKeys(first: number): number {
     const { counts, db } = this;
     const { dict } = db;
@@ -176,13 +177,18 @@ class DatabasePass {
     for (let cost = 0; cost < EXAMINED_AT_ONCE && e < dict.entryTop; e++, cost++) {
       if (!dict.isUsed(e)) continue;
       const hasMoved = dict.moveBlock(e);
-      const hasObject = isObject(db.kind(e));
+      const needsVisit = this.mayHaveToMove(e);
       if (hasMoved) cost += 8 + (dict.valLen >>> 9);
-      if (hasMoved || hasObject) counts.hits++;
+      if (hasMoved || needsVisit) counts.hits++;
       else counts.misses++;
-      if (hasObject) return e;
+      if (needsVisit) return e;
     }
     return e - 1;
+  }
+
+  /** Whether an entry's value may have blocks of its own in a closed segment. */
+  private mayHaveToMove(e: number): boolean {
+    return isObject(this.db.kind(e)) && !this.db.content.packed.staysInPlace(e);
   }
 
   /** An entry's object, unless a snapshot holds positions in it. */

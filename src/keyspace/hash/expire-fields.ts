@@ -9,7 +9,7 @@
 import { prefetchEntries } from '../../datastructs/dict-prefetch.js';
 import { scratch } from '../../datastructs/memory/scratch.js';
 import type { Database } from '../database.js';
-import { EventClass } from '../events.js';
+import { EventClass } from '../event-classes.js';
 import { BLOCK_SLOTS } from '../expiry-table.js';
 import type { Keyspace } from '../keyspace.js';
 import { HashFields } from './hash-fields.js';

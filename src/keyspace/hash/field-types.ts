@@ -2,7 +2,7 @@
  * The two types whose elements can expire. A set with member TTLs is stored as a hash with empty
  * values, so the code for field TTLs serves both, and looks up here what differs.
  */
-import { EventClass } from '../events.js';
+import { EventClass } from '../event-classes.js';
 import { isTimedSet, Kind } from '../kinds.js';
 
 export const HASH_FIELDS = {

@@ -5,8 +5,8 @@
  * Such a value has its data in arena blocks, and a few objects that describe them. While no command
  * uses it, the fields of those objects are a record in its key's block:
  *
- *     packed    | ~(packer, RdbNeed, arena) | record |
- *     open      | object ID                 | outdated record, whose space is reused |
+ *     packed    | ~(packer, RdbNeed, blocks, arena) | record |
+ *     open      | object ID                         | outdated record, whose space is reused |
  *
  * `Database.objectOf` opens a value, and open-values.ts packs it again after the command. So a command
  * may keep an object, but work that pauses must look its key up again before it writes.
@@ -15,7 +15,7 @@
 import type { Dict } from '../../datastructs/dict.js';
 import type { ArenaGroup } from '../../datastructs/memory/arena-group.js';
 import { readUint32, writeUint32 } from '../../datastructs/memory/uint32.js';
-import { RECORD_MAX_BYTES, RecordReader, RecordWriter } from '../../datastructs/record.js';
+import { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import { isPackable, KIND_MASK, Kind } from '../kinds.js';
 import type { ObjectTable, OwnedObject } from '../object-table.js';
 import { STREAM_PACKER } from '../stream/packer.js';
@@ -29,7 +29,10 @@ const HEAD_BYTES = 4;
 const PACKER_MASK = 0xff;
 const NEED_SHIFT = 8;
 const NEED_MASK = 3;
-const ARENA_SHIFT = 10;
+const BLOCKS_SHIFT = 10;
+/** The mask of the number of blocks, and its value if the record does not list them all. */
+const UNLISTED = 31;
+const ARENA_SHIFT = 15;
 
 const reader = new RecordReader();
 const writer = new RecordWriter();
@@ -58,7 +61,8 @@ export class PackedValues {
   peek(e: number): OwnedObject {
     const { content } = this;
     const at = content.locateValue(e);
-    reader.open(content.dict.buf, at);
+    const { buf, valLen, valOff } = content.dict;
+    reader.open(buf, at, valOff + valLen);
     const head = ~reader.int();
     const object = PACKERS[head & PACKER_MASK]!.unpack(
       reader,
@@ -67,6 +71,20 @@ export class PackedValues {
     );
     reader.close();
     return object;
+  }
+
+  /** Whether a value is packed, and known to have no block in a segment that is being emptied. */
+  staysInPlace(e: number): boolean {
+    const { content } = this;
+    const at = content.locateValue(e);
+    const { buf, valLen, valOff } = content.dict;
+    const head = ~readUint32(buf, at);
+    const blocks = (head >>> BLOCKS_SHIFT) & UNLISTED;
+    if (head < 0 || blocks === UNLISTED) return false;
+    const arena = content.arenas.all[head >>> ARENA_SHIFT]!;
+    for (let i = 1; i <= blocks; i++)
+      if (arena.isLeaving(readUint32(buf, valOff + valLen - 4 * i))) return false;
+    return true;
   }
 
   /** Gives a packed value its objects. The caller must overwrite or remove the record. */
@@ -139,13 +157,12 @@ export class PackedValues {
   private write(object: OwnedObject, packer: Packer | undefined): number {
     // A lent value is in another database's arena.
     const arena = object.arena === undefined ? 0 : this.content.arenas.all.indexOf(object.arena);
-    writer.length = HEAD_BYTES;
-    if (arena < 0 || !packer?.pack(object, writer) || writer.length > RECORD_MAX_BYTES) return -1;
+    writer.begin();
+    if (arena < 0 || !packer?.pack(object, writer)) return -1;
     const need = packer.needOf(object);
-    const { length } = writer;
-    writer.length = 0;
-    writer.int(~(packer.id | (need << NEED_SHIFT) | (arena << ARENA_SHIFT)));
-    writer.length = length;
-    return need;
+    const blocks = writer.hasOtherBlocks ? UNLISTED : Math.min(writer.addressCount, UNLISTED);
+    const head =
+      packer.id | (need << NEED_SHIFT) | (blocks << BLOCKS_SHIFT) | (arena << ARENA_SHIFT);
+    return writer.finish(~head) ? need : -1;
   }
 }

@@ -28,11 +28,12 @@ class StreamPacker extends Packer<Stream> {
         (hasDeleted ? HAS_DELETED : 0) |
         (groups === undefined ? 0 : HAS_GROUPS),
     );
+    if (stream.nodes.size > 1 || home.pending > 0) out.hasOtherBlocks = true;
     stream.nodes.pack(out);
     out.int(home.nodeBytes);
     out.int(stream.length);
     out.int(stream.deletedPrefixBytes);
-    out.int(stream.tail);
+    out.address(stream.tail);
     out.int(stream.tailCapacity);
     out.double(entriesAdded);
     packId(stream.firstId, out);
@@ -49,7 +50,7 @@ class StreamPacker extends Packer<Stream> {
     stream.home.nodeBytes = input.int();
     stream.length = input.int();
     stream.deletedPrefixBytes = input.int();
-    stream.tail = input.int();
+    stream.tail = input.address();
     stream.tailCapacity = input.int();
     stream.entriesAdded = input.double();
     unpackId(input, stream.firstId);

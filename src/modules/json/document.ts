@@ -39,14 +39,14 @@ export interface PinnedVersion {
 export class JsonDocument extends ModuleValue {
   private static readonly packer = new (class extends Packer<JsonDocument> {
     pack({ address, big, length }: JsonDocument, out: RecordWriter): boolean {
-      out.int(address);
+      out.address(address);
       out.int(length);
       return big === undefined;
     }
 
     unpack(input: RecordReader, arena: Arena): JsonDocument {
       const document = new JsonDocument(arena, undefined);
-      document.address = input.int();
+      document.address = input.address();
       document.length = input.int();
       return document;
     }

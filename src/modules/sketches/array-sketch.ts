@@ -104,7 +104,7 @@ export abstract class ArraySketch extends ModuleValue {
     let bytes = 0;
     out.int(arrayCount);
     for (let i = 0; i < arrayCount; i++) {
-      out.int(this.addressOf(i));
+      out.address(this.addressOf(i));
       out.int(this.lengthOf(i));
       bytes += this.lengthOf(i);
     }
@@ -113,7 +113,10 @@ export abstract class ArraySketch extends ModuleValue {
 
   unpackArrays(input: RecordReader, arena: Arena): void {
     const blocks = new Array<number>(2 * input.int());
-    for (let i = 0; i < blocks.length; i++) blocks[i] = input.int();
+    for (let i = 0; i < blocks.length; i += 2) {
+      blocks[i] = input.address();
+      blocks[i + 1] = input.int();
+    }
     this.arena = arena;
     this.blocks = blocks;
     this.moved();

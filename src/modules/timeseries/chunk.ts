@@ -78,7 +78,7 @@ export abstract class Chunk implements Piece {
 
   /** Writes all fields but the constructor's. */
   pack(out: RecordWriter): void {
-    out.int(this.address);
+    out.address(this.address);
     out.int(this.capacityBytes);
     out.int(this.count);
     out.int(this.nans);
@@ -88,7 +88,7 @@ export abstract class Chunk implements Piece {
   }
 
   unpack(input: RecordReader): void {
-    const address = input.int();
+    const address = input.address();
     const bytes = input.int();
     this.count = input.int();
     this.nans = input.int();

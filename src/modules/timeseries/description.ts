@@ -81,13 +81,13 @@ export class Description implements Piece {
 
   /** @returns false if it has no block */
   pack(out: RecordWriter): boolean {
-    out.int(this.address);
+    out.address(this.address);
     out.int(this.capacityBytes);
     return this.address !== 0;
   }
 
   static unpack(input: RecordReader, store: PieceStore): Description {
-    const address = input.int();
+    const address = input.address();
     const description = new Description(input.int());
     store.place(description, address, description.capacityBytes);
     description.segment = store.arena!.bytes[address >>> SEGMENT_SHIFT];

@@ -20,7 +20,7 @@
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { AccessRule } from '../../keyspace/access-clock.js';
 import type { Database } from '../../keyspace/database.js';
-import { EventClass } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
 import { COUNTS, TOUCHES } from '../../keyspace/hit-ratio.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { CLOCK_SHIFT, isString, META_REST, VOLATILE } from '../../keyspace/kinds.js';

@@ -18,7 +18,8 @@
  */
 
 import type { Database } from '../../keyspace/database.js';
-import { EventClass, type FieldListener, type KeyspaceObserver } from '../../keyspace/events.js';
+import { EventClass } from '../../keyspace/event-classes.js';
+import type { FieldListener, KeyspaceObserver } from '../../keyspace/events.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Config } from '../config/config.js';
 

@@ -8,6 +8,7 @@ import { Arena } from '../../../src/datastructs/memory/arena.js';
 import { atOnce } from '../../../src/datastructs/work.js';
 import { defragment } from '../../../src/keyspace/defrag/pass.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
+import { isObject } from '../../../src/keyspace/kinds.js';
 import { Opened } from '../../support/opened.js';
 import { ask } from '../../support/resp-client.js';
 import { seeded } from '../../support/seeded.js';
@@ -146,13 +147,31 @@ function moveAllBlocks({ databases }) {
   return counts.hits;
 }
 
+/** Checks that a pass skips a packed value only after looking at each block that it would move. */
+function countSkipped({ databases }) {
+  const spy = vi.spyOn(Arena.prototype, 'isLeaving').mockReturnValue(false);
+  let skipped = 0;
+  for (const db of databases)
+    for (let e = 1; e < db.dict.entryTop; e++) {
+      spy.mockClear();
+      if (!db.dict.isUsed(e) || !isObject(db.kind(e)) || !db.content.packed.staysInPlace(e))
+        continue;
+      const listed = spy.mock.calls.flat();
+      atOnce(db.peekObject(e).evacuate(100));
+      expect(new Set(spy.mock.calls.flat())).toEqual(new Set(listed));
+      skipped++;
+    }
+  spy.mockRestore();
+  return skipped;
+}
+
 test('packed and lent values behave like any others, and leave nothing behind', async () => {
   const random = seeded(SEED);
   const master = await start({ 'rdb-key-save-delay': 500 });
   const replica = await start({ debugArena: false });
   const plain = await start({ debugArena: false });
   plain.keyspace.openValues.add = () => {};
-  const seen = { moved: 0, packed: 0, lent: 0, saving: 0 };
+  const seen = { moved: 0, packed: 0, lent: 0, saving: 0, skipped: 0 };
   for (let step = 0; step < STEPS; step++) {
     if (step % SYNC_EVERY === 0)
       await replica.run('REPLICAOF NO ONE', `REPLICAOF 127.0.0.1 ${master.port}`);
@@ -160,6 +179,7 @@ test('packed and lent values behave like any others, and leave nothing behind', 
     const [ours, theirs] = await Promise.all([ask(master, request), ask(plain, request)]);
     expect(ours, `step ${step}: ${request.slice(0, 80)}`).toBe(theirs);
     expect(ours).not.toContain('internal error');
+    if (step % 10 === 0) seen.skipped += countSkipped(master.keyspace);
     if (random(100) === 0) seen.moved += moveAllBlocks(master.keyspace);
     for (const { content, cut, loans } of master.keyspace.databases) {
       seen.packed += content.packed.counts[0];

@@ -4,7 +4,7 @@
  */
 import { afterEach, describe, expect, test } from 'vitest';
 import { heapFlags } from '../../../src/cli/heap-size.js';
-import { WIDE_MAX_BYTES } from '../../../src/keyspace/wide-limits.js';
+import { PACKED_MAX_BYTES } from '../../../src/keyspace/packing/packer.js';
 import { HeapGauge } from '../../../src/platform/heap-gauge.js';
 import { oldSpaceLimit } from '../../../src/platform/v8-heap.js';
 import { type SlowClient, SlowRig } from '../../support/slow-client.js';
@@ -13,7 +13,7 @@ const MB = 1024 * 1024;
 const GB = 1024 * MB;
 const OOM = /^-OOM .*--max-old-space-size/;
 /** A set with this member is an object on the heap. */
-const LONG = 'v'.repeat(WIDE_MAX_BYTES);
+const LONG = 'v'.repeat(PACKED_MAX_BYTES - 100);
 
 /** Sizes are in percent of the limit. */
 class FakeHeap {

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { EventClass } from '../../../src/keyspace/events.js';
+import { EventClass } from '../../../src/keyspace/event-classes.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import { Notifications } from '../../../src/server/pubsub/notifications.js';
 

@@ -1,6 +1,6 @@
 /** DEBUG POPULATE: many keys at once, for tests and measurements. */
 import { type Database, EMBSTR_MAX } from '../../../keyspace/database.js';
-import { EventClass } from '../../../keyspace/events.js';
+import { EventClass } from '../../../keyspace/event-classes.js';
 import { Kind } from '../../../keyspace/kinds.js';
 import type { Args } from '../../../resp/args.js';
 import { MUST_BE_POSITIVE } from '../../../resp/errors.js';

@@ -1,6 +1,6 @@
 /** JSON.DEL and JSON.CLEAR. A match that is nested in another match is not counted. */
 import { atOnce } from '../../../datastructs/work.js';
-import { EventClass } from '../../../keyspace/events.js';
+import { EventClass } from '../../../keyspace/event-classes.js';
 import type { Call } from '../../../server/api/call.js';
 import type { JsonDocument } from '../document.js';
 import { type Edit, editOutermost } from '../edit.js';

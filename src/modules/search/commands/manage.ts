@@ -4,7 +4,7 @@
  */
 
 import { atOnce } from '../../../datastructs/work.js';
-import { EventClass } from '../../../keyspace/events.js';
+import { EventClass } from '../../../keyspace/event-classes.js';
 import { keySlot } from '../../../keyspace/key-slot.js';
 import type { Args } from '../../../resp/args.js';
 import { SYNTAX_ERROR } from '../../../resp/errors.js';

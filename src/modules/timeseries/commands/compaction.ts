@@ -18,7 +18,7 @@
  * Source: https://redis.io/docs/latest/commands/ts.createrule/
  */
 import { atOnce } from '../../../datastructs/work.js';
-import { EventClass } from '../../../keyspace/events.js';
+import { EventClass } from '../../../keyspace/event-classes.js';
 import type { Call } from '../../../server/api/call.js';
 import { Aggregate, bucketStart, needsOf } from '../aggregate.js';
 import type { Rule } from '../rule.js';

@@ -4,7 +4,7 @@
  */
 
 import { valueChanged } from '../../../commands/declare/lookup.js';
-import { EventClass } from '../../../keyspace/events.js';
+import { EventClass } from '../../../keyspace/event-classes.js';
 import { keySlot } from '../../../keyspace/key-slot.js';
 import { Kind } from '../../../keyspace/kinds.js';
 import type { Args } from '../../../resp/args.js';

@@ -4,7 +4,7 @@
  */
 
 import { valueChanged } from '../../../commands/declare/lookup.js';
-import { EventClass } from '../../../keyspace/events.js';
+import { EventClass } from '../../../keyspace/event-classes.js';
 import type { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
