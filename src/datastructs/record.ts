@@ -35,6 +35,7 @@ export class RecordWriter {
     return true;
   }
 
+  /** @param address of a block, or the complement of a radix tree's root, which stands for all its blocks */
   address(address: number): void {
     if (this.addressCount < this.addresses.length) this.addresses[this.addressCount++] = address;
   }

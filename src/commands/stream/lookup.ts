@@ -14,6 +14,14 @@ export function readStream(call: Call, i: number): Stream | undefined {
   return e === 0 ? undefined : (call.db.objectOf(e) as Stream);
 }
 
+/** The length of the stream at argument `i`, or 0. @throws WRONGTYPE */
+export function streamLength(call: Call, i: number): number {
+  const { db } = call;
+  const e = call.readKind(i, KindSet.Stream);
+  if (e === 0) return 0;
+  return db.hasObject(e) ? (db.objectOf(e) as Stream).length : db.content.packed.firstField(e);
+}
+
 /** The stream at argument `i`, for writing. @throws WRONGTYPE */
 export function writeStream(call: Call, i: number): Stream | undefined {
   const e = call.writeKind(i, KindSet.Stream);

@@ -1,4 +1,5 @@
 /** XRANGE, XREVRANGE: entries by their IDs; XLEN: how many there are. */
+
 import { StreamId } from '../../keyspace/stream/stream-id.js';
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
@@ -6,7 +7,7 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { parseEnd, parseStart } from './ids.js';
-import { readStream } from './lookup.js';
+import { readStream, streamLength } from './lookup.js';
 import { replyRange, replyReverse } from './reply.js';
 
 /** Declaration fields shared by the commands. */
@@ -57,7 +58,7 @@ export const xlen: CommandSpec = {
   args: 'key',
   reply: 'integer',
   run(call: Call) {
-    call.reply.int(readStream(call, 1)?.length ?? 0);
+    call.reply.int(streamLength(call, 1));
   },
 };
 

@@ -28,6 +28,18 @@ export function slotCount(header: number): number {
   return (header & RUN) !== 0 ? 1 : header >>> COUNT_SHIFT;
 }
 
+/** Whether a node of a small tree, or a value taken as an address, is in a segment that is being emptied. */
+export function isTreeLeaving(arena: Arena, slot: number): boolean {
+  if (slot < 0) return arena.isLeaving(~slot);
+  if (arena.isLeaving(slot)) return true;
+  const words = arena.words[slot >>> SEGMENT_SHIFT]!;
+  let at = (slot & SEGMENT_MASK) << 1;
+  const header = words[at++]!;
+  if ((header & KEY) !== 0 && arena.isLeaving(words[at++]!)) return true;
+  for (let i = slotCount(header); i > 0; i--) if (isTreeLeaving(arena, words[at++]!)) return true;
+  return false;
+}
+
 /** A view for reading and writing one node in place. Valid until the arena's next `alloc`. */
 export class NodeView {
   words: Int32Array = NO_WORDS;

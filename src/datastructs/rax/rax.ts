@@ -58,25 +58,29 @@ export class Rax {
     this.bytes = 0;
   }
 
-  /** Writes the fields of a tree of less than 2 GiB. Its nodes stay where they are. */
-  pack(out: RecordWriter): void {
+  /**
+   * Writes the fields of a tree of less than 2 GiB. Its nodes stay where they are.
+   * @param ownsBlocks whether its values are addresses that the record does not list otherwise
+   */
+  pack(out: RecordWriter, ownsBlocks = false): void {
     out.int(this.size);
     if (this.size === 0) return;
-    out.address(this.root);
-    if (this.blocks > 1) out.hasOtherBlocks = true;
     out.int(this.bytes);
     out.int(this.blocks);
     out.int(this.leaves);
+    if (this.blocks === 0) out.int(this.root);
+    else out.address(ownsBlocks || this.blocks > 1 ? ~this.root : this.root);
   }
 
   static unpack(input: RecordReader, arena: Arena): Rax {
     const rax = new Rax(arena);
     rax.size = input.int();
     if (rax.size === 0) return rax;
-    rax.root = input.address();
     rax.bytes = input.int();
     rax.blocks = input.int();
     rax.leaves = input.int();
+    rax.root = rax.blocks === 0 ? input.int() : input.address();
+    if (rax.blocks > 0 && rax.root < 0) rax.root = ~rax.root;
     return rax;
   }
 

@@ -72,6 +72,8 @@ export class Compactor {
   private freedBytes = 0;
   /** The most by which the gaps have exceeded SPARE_SHARE, since they were last within it. */
   private overdueBytes = 0;
+  /** The part of `overdueBytes` that writers have not paid for yet. */
+  private owedBytes = 0;
   private quietCalls = SPARE_CALLS;
   /** The waste at the start of the last pass, and the bytes displaced since then. */
   private lastWaste = Number.POSITIVE_INFINITY;
@@ -183,7 +185,11 @@ export class Compactor {
     const overdue = meter.usedBytes + this.wastedBytes - allowed;
     const rise = Math.max(overdue - this.overdueBytes, 0);
     this.overdueBytes = overdue > 0 ? this.overdueBytes + rise : 0;
-    return Math.min(rise, this.grownBytes) / OVERDUE_BYTES_PER_US;
+    const owed = overdue > 0 ? this.owedBytes + Math.min(rise, this.grownBytes) : 0;
+    // A reused segment counts at once. The writers that fill it share its cost, which avoids one long pause.
+    const later = this.freedBytes > 0 ? Math.max(owed - this.freedBytes, 0) : 0;
+    this.owedBytes = Math.min(later, pool.segmentBytes);
+    return (owed - this.owedBytes) / OVERDUE_BYTES_PER_US;
   }
 
   /** Sizes the pool, and starts a pass if one is needed. */

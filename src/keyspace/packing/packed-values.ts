@@ -15,6 +15,7 @@
 import type { Dict } from '../../datastructs/dict.js';
 import type { ArenaGroup } from '../../datastructs/memory/arena-group.js';
 import { readUint32, writeUint32 } from '../../datastructs/memory/uint32.js';
+import { isTreeLeaving } from '../../datastructs/rax/node.js';
 import { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import { isPackable, KIND_MASK, Kind } from '../kinds.js';
 import type { ObjectTable, OwnedObject } from '../object-table.js';
@@ -82,9 +83,17 @@ export class PackedValues {
     const blocks = (head >>> BLOCKS_SHIFT) & UNLISTED;
     if (head < 0 || blocks === UNLISTED) return false;
     const arena = content.arenas.all[head >>> ARENA_SHIFT]!;
-    for (let i = 1; i <= blocks; i++)
-      if (arena.isLeaving(readUint32(buf, valOff + valLen - 4 * i))) return false;
+    for (let i = 1; i <= blocks; i++) {
+      const address = readUint32(buf, valOff + valLen - 4 * i);
+      if (address < 0 ? isTreeLeaving(arena, ~address) : arena.isLeaving(address)) return false;
+    }
     return true;
+  }
+
+  /** The first integer that a packed value's packer has written. */
+  firstField(e: number): number {
+    const at = this.content.locateValue(e);
+    return readUint32(this.content.dict.buf, at + HEAD_BYTES);
   }
 
   /** Gives a packed value its objects. The caller must overwrite or remove the record. */

@@ -23,15 +23,15 @@ class StreamPacker extends Packer<Stream> {
     if (home.nodeBytes + home.pending * PENDING_TOTAL_BYTES > PACKED_MAX_BYTES) return false;
     if (stream.idempotency !== undefined || typeof entriesAdded !== 'number') return false;
     const hasDeleted = !maxDeletedId.isZero;
+    // XLEN reads the first field without unpacking.
+    out.int(stream.length);
     out.int(
       (stream.isLastIdKnownLive ? LAST_IS_LIVE : 0) |
         (hasDeleted ? HAS_DELETED : 0) |
         (groups === undefined ? 0 : HAS_GROUPS),
     );
-    if (stream.nodes.size > 1 || home.pending > 0) out.hasOtherBlocks = true;
-    stream.nodes.pack(out);
+    stream.nodes.pack(out, stream.nodes.size > 1);
     out.int(home.nodeBytes);
-    out.int(stream.length);
     out.int(stream.deletedPrefixBytes);
     out.address(stream.tail);
     out.int(stream.tailCapacity);
@@ -44,11 +44,12 @@ class StreamPacker extends Packer<Stream> {
   }
 
   unpack(input: RecordReader, arena: Arena): Stream {
+    const length = input.int();
     const flags = input.int();
     const stream = new Stream(arena, Rax.unpack(input, arena));
     stream.isLastIdKnownLive = (flags & LAST_IS_LIVE) !== 0;
     stream.home.nodeBytes = input.int();
-    stream.length = input.int();
+    stream.length = length;
     stream.deletedPrefixBytes = input.int();
     stream.tail = input.address();
     stream.tailCapacity = input.int();
@@ -72,7 +73,7 @@ export const STREAM_PACKER: Packer = new StreamPacker();
 function packGroup(group: ConsumerGroup, out: RecordWriter): boolean {
   if (group.queue !== undefined || typeof group.entriesRead !== 'number') return false;
   out.bytes(group.name);
-  group.pel.pack(out);
+  group.pel.pack(out, true);
   if (!group.consumers.pack(out, packConsumer)) return false;
   packId(group.lastId, out);
   out.double(group.entriesRead);

@@ -54,6 +54,7 @@ function requestOf(random, step) {
         `XGROUP DELCONSUMER ${k} ${group} ${consumer}`,
         `XAUTOCLAIM ${k} ${group} ${consumer} 0 0 JUSTID`,
         `XDEL ${k} ${many(50, (i) => `${Math.abs(step - i)}-1`)}`,
+        `XLEN ${k}`,
         `XINFO GROUPS ${k}`,
         `XINFO STREAM ${k}`,
         `XPENDING ${k} ${group}`,
