@@ -19,10 +19,10 @@ test('a gigabyte of new strings beside a large heap starts few full collections'
     ServerProcess.other(command, opened.folder(), ...args),
   );
   const collections = () => server.output.split('Mark-Compact').length;
-  for (let i = 0; i < 400; i++) await client.send('EVAL', LISTS, 0, i);
+  for (let i = 0; i < 1000; i++) await client.send('EVAL', LISTS, 0, i);
   const before = collections();
   for (let i = 0; i < 1000; i++) await client.send('EVAL', STRINGS, 0, i);
   // V8 alone starts one for every third segment, which makes eleven.
   expect(collections() - before).toBeLessThan(6);
-  expect(await client.ask('DBSIZE')).toBe(':1400000');
+  expect(await client.ask('DBSIZE')).toBe(':2000000');
 });

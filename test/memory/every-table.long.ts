@@ -18,8 +18,10 @@ const HEAP_BYTES = HEAP_MB * 2 ** 20;
 const COUNTED_SHARE = 0.7;
 /** A server for each load would take long; in one for all, their compiled code would fill the heap. */
 const LOADS_PER_SERVER = 7;
-const GROUPS = Array.from({ length: Math.ceil(HEAP_LOADS.length / LOADS_PER_SERVER) }, (_, i) => ({
-  loads: HEAP_LOADS.slice(i * LOADS_PER_SERVER, (i + 1) * LOADS_PER_SERVER),
+const SERVERS = Math.ceil(HEAP_LOADS.length / LOADS_PER_SERVER);
+/** Dealt out in turn, so that each ACL load, which no flush removes, is the last of its server. */
+const GROUPS = Array.from({ length: SERVERS }, (_, i) => ({
+  loads: HEAP_LOADS.filter((_, at) => at % SERVERS === i),
 }));
 const opened = new Opened();
 
