@@ -5,9 +5,11 @@ import { machine, machineLine, table, thousands } from './lib/report.mjs';
 import { respdCommand, startServer } from './lib/servers.mjs';
 import { ask, drive, encode, field, Template } from './lib/wire.mjs';
 
-const SET = new Template(['SET', 'new:########', 'v'.repeat(200)]);
 /** The new strings, as a share of the keys. */
 const SET_SHARE = 0.3;
+/** The cost of a page fault varies over time, so the two servers take turns. */
+const ROUNDS = 30;
+const PIPELINED = { connections: 4, depth: 100 };
 
 /** The commands that create a key, separated by commas. Each has a reply that is not an array. */
 const TYPES = {
@@ -27,15 +29,12 @@ const TYPES = {
 /** @param {import('./main.mjs').Options} options */
 export async function benchManyKeys({ keys = 10_000_000 }) {
   console.log(`\n## ${thousands(keys)} small keys\n\n${machineLine(machine())}\n`);
-  const wanted = new RegExp(`^Strings|${process.env.ROWS ?? ''}`);
+  const wanted = new RegExp(process.env.ROWS ?? '');
   const rows = [];
   const broken = [];
-  let besideStrings = 0;
   for (const [name, commands] of Object.entries(TYPES)) {
     if (!wanted.test(name)) continue;
-    const { bytes, heapMb, setNs } = await measure(commands, keys);
-    besideStrings ||= setNs;
-    const ratio = setNs / besideStrings;
+    const { bytes, heapMb, ratio } = await measure(commands, keys);
     rows.push([name, bytes.toFixed(0), heapMb.toFixed(0), ratio.toFixed(2)]);
     if (heapMb > GOALS.manyKeys.heapMb || ratio > GOALS.manyKeys.setRatio)
       broken.push(`many-keys: ${name}`);
@@ -47,22 +46,32 @@ export async function benchManyKeys({ keys = 10_000_000 }) {
 
 /** @param {string} commands @param {number} keys */
 async function measure(commands, keys) {
-  const lines = commands.replaceAll('KEY', 'key:########').split(',');
-  const template = new Template(lines.map((line) => encode(line.split(' '))).join(''));
-  template.replies = lines.length;
-  const { pid, port, stop } = await startServer('respd', respdCommand());
-  const pipelined = { port, connections: 4, depth: 100 };
+  const servers = await Promise.all([commands, TYPES.Strings].map((one) => filled(one, keys)));
   try {
-    await drive({ ...pipelined, total: keys, template });
-    const info = await ask(port, ['INFO', 'memory']);
-    const before = cpuTimeNs(pid);
-    await drive({ ...pipelined, total: Math.ceil(SET_SHARE * keys), template: SET });
+    const info = await ask(servers[0].port, ['INFO', 'memory']);
+    const before = servers.map(({ pid }) => cpuTimeNs(pid));
+    const total = Math.ceil((SET_SHARE * keys) / ROUNDS);
+    for (let round = 0; round < ROUNDS; round++) {
+      const template = new Template(['SET', `${round}:########`, 'v'.repeat(200)]);
+      for (const { port } of servers) await drive({ ...PIPELINED, port, total, template });
+    }
+    const [besideType, besideStrings] = servers.map(({ pid }, i) => cpuTimeNs(pid) - before[i]);
     return {
       bytes: field(info, 'used_memory') / keys,
       heapMb: field(info, 'js_heap_used') / 2 ** 20,
-      setNs: cpuTimeNs(pid) - before,
+      ratio: besideType / besideStrings,
     };
   } finally {
-    await stop();
+    for (const { stop } of servers) await stop();
   }
+}
+
+/** @param {string} commands @param {number} keys */
+async function filled(commands, keys) {
+  const lines = commands.replaceAll('KEY', 'key:########').split(',');
+  const template = new Template(lines.map((line) => encode(line.split(' '))).join(''));
+  template.replies = lines.length;
+  const server = await startServer('respd', respdCommand());
+  await drive({ ...PIPELINED, port: server.port, total: keys, template });
+  return server;
 }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
+import { ask } from '../support/resp-client.js';
 import { ServerProcess } from '../support/server-process.js';
 
 const LISTS = "for i = 1, 1000 do redis.call('RPUSH', ARGV[1] .. ':' .. i, 1, 2) end";
@@ -24,5 +25,5 @@ test('a gigabyte of new strings beside a large heap starts few full collections'
   for (let i = 0; i < 1000; i++) await client.send('EVAL', STRINGS, 0, i);
   // V8 alone starts one for every third segment, which makes eleven.
   expect(collections() - before).toBeLessThan(6);
-  expect(await client.ask('DBSIZE')).toBe(':2000000');
+  expect(await ask(client, 'DBSIZE')).toBe(':2000000');
 });
