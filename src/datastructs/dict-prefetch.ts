@@ -93,3 +93,18 @@ export function prefetchKeys(dict: Dict, numbers: Int32Array, count: number): vo
   }
   PREFETCH_SCRATCH[SUM] = sum; // keeps the loads from being optimized away
 }
+
+/** Like `prefetchKeys`, and also the last bytes of the values. */
+export function prefetchValueEnds(dict: Dict, numbers: Int32Array, count: number): void {
+  if (dict.group !== undefined) return;
+  prefetchKeys(dict, numbers, count);
+  const { bytes } = dict.arena;
+  for (let i = 0; i < count; i++) {
+    dict.locate(numbers[i]!);
+    PREFETCH_SCRATCH[AGAIN + i] = dict.valOff + dict.valLen - 1;
+  }
+  let sum = 0;
+  for (let i = 0; i < count; i++)
+    sum ^= bytes[PREFETCH_SCRATCH[i]! >>> SEGMENT_SHIFT]![PREFETCH_SCRATCH[AGAIN + i]!]!;
+  PREFETCH_SCRATCH[SUM] = sum;
+}

@@ -11,7 +11,9 @@
  * Finally it compacts the dict's entry table. Anything may be changed, deleted or flushed between
  * two steps, and a snapshot may be running.
  */
+
 import type { Dict } from '../../datastructs/dict.js';
+import { prefetchValueEnds } from '../../datastructs/dict-prefetch.js';
 import type { Arena } from '../../datastructs/memory/arena.js';
 import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../database.js';
@@ -22,6 +24,7 @@ import { chooseSegmentsOf } from './sparse-segments.js';
 /** Per step: keys or objects that are only examined, and members of a collection. */
 const EXAMINED_AT_ONCE = 256;
 const MEMBERS_AT_ONCE = 32;
+const PREFETCHED_AT_ONCE = 64;
 /** A dict is compacted if this many entry numbers are unused, and they are this share of all. */
 const GAPS_MIN = 4096;
 const GAPS_SHARE = 0.5;
@@ -33,6 +36,8 @@ const QUICK_MOVE_BYTES = 1024 * 1024;
 
 /** The `load` at which a pass has left an arena overfull, because one collection fills it. */
 const acceptedLoads = new WeakMap<Arena, number>();
+
+const prefetched = new Int32Array(PREFETCHED_AT_ONCE);
 
 export interface PassCounts {
   /** The number of keys that had blocks relocated, and of keys that had none. */
@@ -175,6 +180,7 @@ class DatabasePass {
     const { dict } = db;
     let e = first;
     for (let cost = 0; cost < EXAMINED_AT_ONCE && e < dict.entryTop; e++, cost++) {
+      if (e % PREFETCHED_AT_ONCE === 0) this.prefetchRecords(e);
       if (!dict.isUsed(e)) continue;
       const hasMoved = dict.moveBlock(e);
       const needsVisit = this.mayHaveToMove(e);
@@ -184,6 +190,17 @@ class DatabasePass {
       if (needsVisit) return e;
     }
     return e - 1;
+  }
+
+  /** Cache misses are most of the cost of skipping a packed value. */
+  private prefetchRecords(first: number): void {
+    const { db } = this;
+    if (!db.content.packed.counts.some(Boolean)) return;
+    const end = Math.min(first + PREFETCHED_AT_ONCE, db.dict.entryTop);
+    let count = 0;
+    for (let e = first; e < end; e++)
+      if (db.dict.isUsed(e) && isPackable(db.kind(e))) prefetched[count++] = e;
+    prefetchValueEnds(db.dict, prefetched, count);
   }
 
   /** Whether an entry's value may have blocks of its own in a closed segment. */
