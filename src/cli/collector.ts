@@ -6,7 +6,7 @@
  * to 50 ms for a collection of half a millisecond. Keys live in byte arrays, which the collector
  * never scans, so the heap is small (15 MiB) and there is little to parallelize. So the main thread
  * collects alone, and marks incrementally in steps of a fraction of a millisecond. Buffers are
- * still freed by a helper, which nothing waits for. For other heaps, see large-heap.ts.
+ * still freed by a helper, which nothing waits for. For other heaps, see full-collections.ts.
  *
  * Sweeping also stays concurrent. Without that, V8 sweeps lazily when it allocates. A server that
  * makes little garbage would then sweep the whole heap at the start of the next collection, which

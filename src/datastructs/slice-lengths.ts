@@ -16,6 +16,8 @@ export const SLICE_US = {
   lazyFree: 200,
   /** Compaction under `maxmemory`, before one command. */
   compaction: 1000,
+  /** Its shortest slice between turns. The longest is that of `defrag`. */
+  compactionMin: 60,
   /** Compressing strings in the background. */
   compression: 500,
   /** The same before one command, while memory is over `maxmemory`. */

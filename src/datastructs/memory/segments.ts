@@ -194,7 +194,7 @@ export class Segments {
         ? sizes[index]! * 1024
         : Math.min(Math.ceil(this.segmentBytes / neededBytes) * neededBytes, SEGMENT_BYTES);
     this.nextFirst = index >= 0 ? index + 1 : sizes.length;
-    this.open = this.add(withView(newSegment(size)), 0);
+    this.open = this.add(withView(newSegment(size, this.capacityBytes)), 0);
     if (index >= 0) this.first.push(this.open);
   }
 

@@ -43,6 +43,8 @@ const GAPS_MIN = 64 * 1024 * 1024;
 const PAID_FROM_BYTES = 128 * 1024;
 const BYTES_PER_US = 256;
 const OVERDUE_BYTES_PER_US = 8;
+/** A slice between turns, relative to the time that clients took. Short ones fill idle time without delaying anyone. */
+const BACKGROUND_SHARE = 0.25;
 /** Spare segments are released after this many calls of `cron` without a write that needed room. */
 const SPARE_CALLS = 30;
 
@@ -65,6 +67,8 @@ export interface CompactorParts {
 export class Compactor {
   private pass: Work | undefined = undefined;
   private isDeferred = false;
+  /** When the last slice between turns ended. */
+  private resumedUntil = 0;
   /** Whether eviction is slowed down for the running pass. */
   private isAwaited = false;
   /** What the arenas have taken, and what has been freed to make room, since the last payment. */
@@ -82,7 +86,9 @@ export class Compactor {
     this.parts.keyspace.databases[0]!.discarded.add([array]);
   private readonly resume = () => {
     this.isDeferred = false;
-    this.work(SLICE_US.defrag);
+    const share = (this.parts.micros() - this.resumedUntil) * BACKGROUND_SHARE;
+    this.work(Math.min(Math.max(share, SLICE_US.compactionMin), SLICE_US.defrag));
+    this.resumedUntil = this.parts.micros();
   };
 
   constructor(private readonly parts: CompactorParts) {

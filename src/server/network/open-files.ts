@@ -3,7 +3,7 @@
  * Node.js already raises the limit as far as it may, so it only has to be read. Where that is
  * impossible (no /proc), any `maxclients` is accepted.
  */
-import { readFileSync } from 'node:fs';
+import { softLimit } from '../../platform/resource-limits.js';
 import type { Log } from '../api/log.js';
 
 /**
@@ -16,13 +16,7 @@ const SPARE_FILES = 16;
 
 /** The soft limit on open files, or Infinity if it is unknown. */
 export function openFileLimit(): number {
-  try {
-    const limits = readFileSync('/proc/self/limits', 'latin1');
-    const soft = /^Max open files\s+(\d+)/m.exec(limits)?.[1];
-    return soft === undefined ? Number.POSITIVE_INFINITY : Number(soft);
-  } catch {
-    return Number.POSITIVE_INFINITY;
-  }
+  return softLimit('open files') ?? Number.POSITIVE_INFINITY;
 }
 
 /** Redis's error if `maxclients` cannot be this high, otherwise undefined. */
