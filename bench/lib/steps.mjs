@@ -29,6 +29,8 @@ const SIZES = [100, 1000, 10_000].map((count) => ({ count, bytes: 10 * count }))
 const GRAPH_SAMPLES = 8;
 
 process.env.RESPD_SIMD = '0';
+// With source maps, the library does not use its cached bytecode, which has no counters.
+process.setSourceMapsEnabled(true);
 const library = pathToFileURL(process.argv[2]);
 const folder = new URL('.', library).href;
 const session = new Session();
