@@ -341,8 +341,12 @@ class Seen {
 
 /** A large RESTORE takes many turns, and no key refers to its blocks meanwhile. */
 async function settleRestores(): Promise<void> {
-  do await settle();
-  while (server.keyspace.databases.some(({ arena }) => arena.heldBytes > 0));
+  const { databases } = server.keyspace;
+  do {
+    await settle();
+    // A flush also holds blocks, until the cron frees them, and the clock is stopped here.
+    for (const { discarded } of databases) while (discarded.freeRemains());
+  } while (databases.some(({ arena }) => arena.heldBytes > 0));
 }
 
 function faults(): readonly string[] {
