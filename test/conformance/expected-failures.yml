@@ -110,6 +110,25 @@
       - KEY-MEMORY-STATS - Test DEBUG KEYSIZES-HIST-ASSERT command
       - SLOT-ALLOCSIZE - Test DEBUG ALLOCSIZE-SLOTS-ASSERT command
 
+- reason: respd has no PFDEBUG SIMD. RESPD_SIMD selects the scalar code at startup.
+  suite: 8.8
+  tests:
+    unit/hyperloglog:
+      - PFMERGE results with simd
+
+- reason: Fragmentation is checked once a second, and the full sync usually empties the database before that.
+  suite: 8.8
+  mode: sometimes
+  tests:
+    unit/memefficiency:
+      - "Active defrag can't be triggered during replicaof database flush. See issue #14267"
+
+- reason: OBJECT REFCOUNT reports small integers as shared, as in Redis 7.2.
+  suite: 8.8
+  tests:
+    unit/type/incr:
+      - INCR does not use shared objects
+
 - reason: The setup of this block needs DEBUG ALLOCSIZE-SLOTS-ASSERT.
   suite: 8.8
   mode: skip
