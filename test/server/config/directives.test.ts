@@ -171,6 +171,14 @@ describe('the directives', () => {
     expect(namesWith((directive) => directive.immutable)).toEqual(IMMUTABLE);
   });
 
+  // Tools restore a configuration by writing it back, and skip only the names that Redis refuses.
+  it('add nothing to CONFIG GET * that CONFIG SET refuses', () => {
+    const refused = makeConfig()
+      .get(['*'])
+      .filter(([name]) => name in OUR_OWN && DIRECTIVES[name].immutable);
+    expect(refused).toEqual([]);
+  });
+
   it('are protected where Redis says so, and only there', () => {
     expect(namesWith((directive) => directive.protected)).toEqual(PROTECTED);
   });

@@ -161,6 +161,7 @@ export const appendOnlyDirectives = {
       'Keeps checksums of the AOF in files beside it, and refuses to start if they show damage. ' +
       'With no, they are ignored and deleted.',
     immutable: true,
+    hidden: true,
   }),
   'aof-use-rdb-preamble': yesNo('yes', {
     about:
