@@ -5,12 +5,13 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
+import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { crc32 } from 'node:zlib';
 import { verifyCheckout } from './lib/checkout.mjs';
 import { Connection } from './lib/connection.mjs';
-import { cpuTimeNs } from './lib/process-stats.mjs';
+import { cpuTimeNs, residentBytes } from './lib/process-stats.mjs';
 import { machine, machineLine, measuredOn, median } from './lib/report.mjs';
 import { rewriteSection } from './lib/sections.mjs';
 import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
@@ -96,6 +97,9 @@ async function compare([respd, redis], workload, { rounds, seconds }) {
       '--test-time',
       String(Math.ceil(seconds * WARM_UP_ROUNDS)),
     ]);
+    // respd loads second, so a machine that runs out of memory would look like its failure.
+    if (2 * residentBytes(redis.pid) > totalmem())
+      return { skipped: 'two copies of its data do not fit in memory' };
     current = respd;
     await load(respd, workload);
     const warmUpRatio = (await cost(respd, warmUp.requests)) / warmUp.requestNs;
