@@ -1,5 +1,6 @@
 /** Boots a server inside another program: with the library's defaults, clock, log and errors. */
 import { existsSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { commandsOf } from '../app/mode.js';
 import { NO_SHELL, ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
 import { onDemand } from '../platform/on-demand.js';
@@ -11,6 +12,7 @@ import { ManualClock, RealClock } from '../server/clock/clock.js';
 import { DateClock } from '../server/clock/date-clock.js';
 import type { Config } from '../server/config/config.js';
 import { ConfigError } from '../server/config/config-error.js';
+import type { FileGuard } from '../server/config/host.js';
 import { nodeFiles } from '../server/config/node-files.js';
 import { openLog, type ServerLog } from '../server/log/log.js';
 import { type Dial, socketDial } from '../server/network/dial.js';
@@ -40,6 +42,8 @@ export interface ServerContext {
   /** Whether the server log goes to `logfile` or standard error, instead of the `log` option. */
   readonly writesLog?: boolean;
   readonly onWarning?: (message: string) => void;
+  /** Called after each save, with the path of the RDB file. An error is only logged. */
+  readonly onSaved?: (path: string) => void;
   /** Set for a node of a cluster or Sentinel deployment. */
   readonly node?: {
     /** The prefix of its log lines. */
@@ -72,7 +76,7 @@ export async function bootEmbedded(
   const loadsFiles = hasFiles(options);
   const isGuarded = !loadsFiles && options.dir === undefined;
   const foreignFiles = isGuarded ? new ForeignFiles(config, log) : undefined;
-  config.fileGuard = foreignFiles;
+  config.fileGuard = foreignFiles ?? saveObserver(config, log, context);
   const sockets = socketDial(config, keepsProcess);
   const disk = guard.disk();
   const parts = {
@@ -99,6 +103,20 @@ export async function bootEmbedded(
   };
   if (!(await boot(settings, parts, hooks).catch((error) => rethrow(error, settings))))
     throw new LoadError(STOPPED, undefined);
+}
+
+function saveObserver(config: Config, log: ServerLog, { onSaved }: ServerContext): FileGuard {
+  return {
+    beforeWrite() {},
+    afterSave() {
+      const path = join(config.values.dir, config.values.dbfilename);
+      try {
+        onSaved?.(path);
+      } catch (error) {
+        log.warning(`Can't record the save of ${path}: ${systemErrorText(error)}`);
+      }
+    },
+  };
 }
 
 function settingsOf(options: StartOptions): Settings {

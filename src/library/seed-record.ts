@@ -4,8 +4,8 @@
  * A folder whose record is missing, damaged or of another version causes no warning.
  */
 import { createHash } from 'node:crypto';
-import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { orNone } from '../platform/or-none.js';
 import { commandsOfFile } from './testing/first-data.js';
 
@@ -28,6 +28,13 @@ export function seedDigest(dataFile: string | undefined): string | undefined {
   return hash.digest('hex');
 }
 
+/** What a data file is recognized by: its digest after a move, and its path after an edit. */
+export function seedNames(dir: string, dataFile: string | undefined): string[] {
+  const digest = seedDigest(dataFile);
+  if (digest === undefined) return [];
+  return [digest, ...orNone(() => [relative(realpathSync(dir), realpathSync(dataFile!))])];
+}
+
 /** @param digest undefined if the folder's data comes from no file */
 export function recordSeed(dir: string, digest: string | undefined): void {
   const path = join(dir, RECORD);
@@ -36,12 +43,17 @@ export function recordSeed(dir: string, digest: string | undefined): void {
   if (digest !== undefined) writeFileSync(path, JSON.stringify({ version: VERSION, digest }));
 }
 
+export function recordedSeed(dir: string): string | undefined {
+  const [record] = orNone(() => [JSON.parse(readFileSync(join(dir, RECORD), 'utf8'))]);
+  return record?.version === VERSION ? record.digest : undefined;
+}
+
 export function changedSeedWarning(dir: string, dataFile: string): string | undefined {
   const path = join(dir, RECORD);
-  const [record] = orNone(() => [JSON.parse(readFileSync(path, 'utf8'))]);
-  if (record?.version !== VERSION) return undefined;
+  const recorded = recordedSeed(dir);
+  if (recorded === undefined) return undefined;
   const digest = seedDigest(dataFile);
-  if (digest === undefined || digest === record.digest) return undefined;
+  if (digest === undefined || digest === recorded) return undefined;
   return (
     `${dataFile} has changed since ${dir} was seeded, and the folder keeps its old data. ` +
     "To replace all data with the file's, end the folder's users, and run with the same options: " +

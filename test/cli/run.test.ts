@@ -72,6 +72,25 @@ test.each(['--appendonly no', '--private'])(
   },
 );
 
+test('a worker is told while its folder has a private server', async () => {
+  const cwd = opened.folder();
+  const server = launch(cwd, '--test-controls --port any --dir d --appendonly no'.split(' '));
+  await server.awaitOutput(/respd: Ready/);
+  expect(await cli(cwd, '--dir d', 'PING')).toMatch(/second server.*respd run .* --appendonly no/);
+  await server.stop();
+  expect(await cli(cwd, '--dir d', 'PING')).toBe('PONG\n');
+});
+
+test.each(['--appendonly no', '--private'])('SAVE does not double the seed: %s', async (option) => {
+  const cwd = opened.folder();
+  writeFileSync(join(cwd, 'seed'), 'RPUSH jobs a b');
+  const options = `--dir d --data-file seed ${option}`;
+  await cli(cwd, options, 'SAVE');
+  expect(await cli(cwd, options, 'LLEN jobs', 'DEL jobs', 'RESPD RESET', 'LLEN jobs')).toMatch(
+    /seed is skipped.*\n2\n1\nOK\n2\n$/,
+  );
+});
+
 test('a stock redis.conf keeps the data of a folder', async () => {
   const cwd = opened.folder();
   writeFileSync(join(cwd, 'redis.conf'), 'dir ./\ndbfilename dump.rdb\nappendonly no');

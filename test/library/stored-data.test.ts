@@ -1,5 +1,14 @@
-/** A shared folder has one data set, whatever options its servers are started with. */
-import { readdirSync, readFileSync, renameSync, statSync, utimesSync } from 'node:fs';
+/** A shared folder continues its data with any options, and writes only the files that they name. */
+import {
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { startControlled } from '../../src/library/controls/controlled-server.js';
@@ -16,6 +25,7 @@ const FORMS = {
   namedRdb: { ...RDB, dbfilename: 'app.db' },
   namedAof: { appendonly: true, appenddirname: 'log', appendfilename: 'app' },
   namedBoth: { ...RDB, appendonly: true, appenddirname: 'log' },
+  namedFile: { appendonly: true, appendfilename: 'app' },
   reading: { appendonly: false },
 };
 
@@ -40,12 +50,106 @@ test.each([
   'bare rdb stock bare',
   'rdb! bare! rdb bare rdb',
   'both! bare! stock bare',
-  'namedRdb! stock bare namedRdb stock',
-  'namedAof! bare stock rdb namedAof',
-  'namedBoth! bare namedBoth',
+  'namedRdb! stock bare stock',
+  'namedAof! bare stock rdb',
+  'namedBoth! bare stock',
+  'bare namedRdb bare namedRdb',
 ])('each server continues the data: %s', async (steps) => {
   const { counts } = await count(opened.folder(), steps);
   expect(counts).toEqual(steps.split(' ').map((_, i) => i + 1));
+});
+
+/** The content of each file, by path. */
+function filesOf(dir: string) {
+  const paths = readdirSync(dir, { recursive: true }).map((name) => join(dir, name));
+  const files = paths.filter((path) => statSync(path).isFile());
+  return Object.fromEntries(files.map((path) => [path, readFileSync(path, 'latin1')]));
+}
+
+function seedFile(text: string) {
+  const dataFile = join(opened.folder(), 'seed');
+  writeFileSync(dataFile, text);
+  return { dataFile };
+}
+
+test.each(
+  ['namedRdb', 'namedAof', 'namedFile'].flatMap((owner) =>
+    ['bare', 'stock', 'rdb', 'both'].map((other) => [owner, other]),
+  ),
+)('the data of %s is only copied by %s', async (owner, other) => {
+  const dir = opened.folder();
+  await count(dir, owner);
+  const before = filesOf(dir);
+  expect(await count(dir, `${other} ${other}`)).toEqual({
+    counts: [2, 3],
+    warnings: expect.stringMatching(/Loaded a copy of .*app/),
+  });
+  expect(filesOf(dir)).toMatchObject(before);
+  expect((await count(dir, `${owner} ${other} ${owner}`)).counts).toEqual([2, 4, 3]);
+});
+
+test('a start that fails leaves no copy', async () => {
+  const dir = opened.folder();
+  writeFileSync(join(dir, 'cut.rdb'), 'REDIS0011');
+  await expect(count(dir, 'rdb')).rejects.toThrow(/damaged.*copy of .*cut.rdb/);
+  expect(readdirSync(dir)).toEqual(['cut.rdb']);
+});
+
+test('a copy does not replace the files of an AOF that has lost its manifest', async () => {
+  const dir = opened.folder();
+  await count(dir, 'namedAof');
+  mkdirSync(join(dir, 'appendonlydir'));
+  writeFileSync(join(dir, 'appendonlydir/appendonly.aof.1.incr.aof'), '*1\r\n');
+  const before = filesOf(dir);
+  await expect(count(dir, 'bare')).rejects.toThrow('Move that file away');
+  expect(filesOf(dir)).toEqual(before);
+});
+
+test('a stock redis.conf keeps each RDB file from elsewhere, once', async () => {
+  const [dir, other] = [opened.folder(), opened.folder()];
+  const fixtures = [];
+  for (const n of [1, 2]) {
+    await count(other, 'rdb');
+    fixtures.push(readFileSync(join(other, 'dump.rdb'), 'latin1'));
+    for (let i = 0; i < 2; i++) {
+      cpSync(other, dir, { recursive: true });
+      expect((await count(dir, 'stock')).warnings).toContain('--private');
+      expect(await count(dir, 'stock')).toEqual({ counts: [n + 2], warnings: '' });
+    }
+  }
+  const kept = Object.entries(filesOf(dir)).filter(([path]) => path.endsWith('.orig'));
+  expect(kept.map(([, bytes]) => bytes).sort()).toEqual(fixtures.sort());
+});
+
+test.each(['reading', 'reading!'])('a saved seed does not run again: %s', async (step) => {
+  const [dir, fixture] = [opened.folder(), opened.folder()];
+  const seed = seedFile('INCRBY n 10\nSAVE');
+  expect(await count(dir, `${step} ${step}`, seed)).toEqual({
+    counts: [11, 11],
+    warnings: expect.stringContaining('seed is skipped'),
+  });
+  writeFileSync(seed.dataFile, 'INCRBY n 20');
+  expect((await count(dir, step, seed)).counts).toEqual([11]);
+  expect((await count(dir, step, seedFile('INCRBY n 100'))).counts).toEqual([111]);
+  await count(fixture, 'rdb');
+  cpSync(fixture, dir, { recursive: true });
+  expect((await count(dir, step, seed)).counts).toEqual([22]);
+});
+
+test('nor does the seed of a server that saves by itself', async () => {
+  const { counts } = await count(opened.folder(), 'bare both reading', seedFile('INCRBY n 10'));
+  expect(counts).toEqual([11, 12, 13]);
+});
+
+test('a seed that fails only on top of the RDB file is skipped', async () => {
+  const dir = opened.folder();
+  const seed = seedFile('INCRBY n 10\nFT.CREATE i SCHEMA t TEXT');
+  await (await opened.server({ dir, ...RDB, ...seed })).close();
+  expect(await count(dir, 'reading', seed)).toEqual({
+    counts: [11],
+    warnings: expect.stringMatching(/fails on top of.*already exists/s),
+  });
+  await expect(count(dir, 'reading', seedFile('INCRBY n x'))).rejects.toThrow('not an integer');
 });
 
 test('two data sets in a folder both stay whole, with a warning', async () => {
@@ -88,10 +192,9 @@ test('a folder that is only read is seeded at each start, and any other never ov
   const dir = opened.folder();
   const seed = { data: { n: 10 } };
   await count(dir, 'rdb');
-  const files = () => readdirSync(dir).map((name) => readFileSync(join(dir, name)));
-  const before = files();
+  const before = filesOf(dir);
   expect((await count(dir, 'reading reading', seed)).counts).toEqual([11, 11]);
-  expect(files()).toEqual(before);
+  expect(filesOf(dir)).toEqual(before);
   expect(await count(dir, 'bare', seed)).toEqual({
     counts: [2],
     warnings: expect.stringContaining('The initial data is skipped'),

@@ -8,10 +8,10 @@ const PRIVATE_FIELD = 'It reads a private field of the server object.';
 const SPY = 'It spies on an internal class, of which the package has its own copy.';
 const OUTSIDE_CLIENT =
   'Its worker is no process of the command. That any client delayed the end was a bug of 0.6.0.';
+const OTHER_NAME =
+  'A corrected result: it expects a server to write files that its configuration does not name.';
 
-const OF_BOTH = {
-  'cli/crash.test.ts: an error from a system call, or with only Node.js frames, is a system error':
-    'A corrected result: an uncaught file error has left an operation half done, and must end the server.',
+const SPIES = {
   'web/values.test.ts: reading browses a large JSON document without serializing it': SPY,
   'web/values.test.ts: editing keeps the TTL of a binary hash field, and detects a concurrent write':
     SPY,
@@ -21,9 +21,15 @@ const OF_BOTH = {
     SPY,
 };
 
+const BEFORE_0_7 = {
+  ...SPIES,
+  'cli/crash.test.ts: an error from a system call, or with only Node.js frames, is a system error':
+    'A corrected result: an uncaught file error has left an operation half done, and must end the server.',
+};
+
 export const EXCEPTIONS: Record<string, Record<string, string>> = {
   '0.5.0': {
-    ...OF_BOTH,
+    ...BEFORE_0_7,
     'cli/insistence.test.ts': INTERNAL,
     'cli/run-options.test.ts': INTERNAL,
     'cli/sentinel-start.test.ts: a Sentinel ignores appendonly and io-threads, with a warning':
@@ -49,11 +55,20 @@ export const EXCEPTIONS: Record<string, Record<string, string>> = {
       'It expects BZMPOP to come first in the help, where the new BZMOVE is.',
   },
   '0.6.0': {
-    ...OF_BOTH,
+    ...BEFORE_0_7,
     'cli/run.test.ts: a worker is served after Ctrl-C: []': OUTSIDE_CLIENT,
     'cli/run.test.ts: a worker is served after Ctrl-C: ["--dir","d"]': OUTSIDE_CLIENT,
     'cli/run-options.test.ts: a file for production gives what can apply, and a warning for the rest':
       'A corrected result: it expects that a stock redis.conf saves nothing.',
+  },
+  '0.7.0': {
+    ...SPIES,
+    'library/stored-data.test.ts: each server continues the data: namedRdb! stock bare namedRdb stock':
+      OTHER_NAME,
+    'library/stored-data.test.ts: each server continues the data: namedAof! bare stock rdb namedAof':
+      OTHER_NAME,
+    'library/stored-data.test.ts: each server continues the data: namedBoth! bare namedBoth':
+      OTHER_NAME,
   },
 };
 

@@ -18,6 +18,7 @@ import {
   testVariables,
 } from '../../library/remote/descriptor.js';
 import { joinDirectory } from '../../library/remote/directory.js';
+import { announcePrivateServer } from '../../library/remote/private-servers.js';
 import { clearTimeout, setImmediate, setTimeout } from '../../platform/timers.js';
 import { writeAddresses } from '../addresses-file.js';
 import { delayOptimizing } from '../compiler.js';
@@ -80,11 +81,16 @@ async function start(given: RunOptions, hasCommand: boolean): Promise<RunServer>
   for (const warning of given.warnings) say(warning);
   if (given.exitsWithParent) onParentExit(() => process.emit('SIGTERM') || process.exit(1));
   let server: RunServer | undefined;
+  // Like the users of a shared server, that of a private one sees the warnings of its start.
+  const onWarning = (message: string) => {
+    if (plan.isShared === false && !writesLog && server === undefined) say(message);
+  };
   try {
     server = await (plan.isShared
       ? joinDirectory(plan, say)
-      : startControlled(plan, { writesLog }));
+      : startControlled(plan, { writesLog, onWarning }));
     const { descriptor } = server;
+    if (plan.isShared === false && !hasCommand) announcePrivateServer(dir!);
     if (hasCommand && isatty(2))
       say(`The server is at ${descriptor.url.replace(/\w+:[^/]*@|\?.*/, '')}`);
     if (plan.isShared && writesLog)

@@ -1,15 +1,18 @@
 /** Starts the server or deployment of a plan, and keeps its initial data for RESPD RESET. */
+import { existsSync } from 'node:fs';
 import { onDemand } from '../../platform/on-demand.js';
+import { ConfigError } from '../../server/config/config-error.js';
 import { startServer } from '../create-server.js';
 import { startCluster } from '../deployments/cluster.js';
 import { startSentinels } from '../deployments/sentinels.js';
 import type { ServerContext } from '../embedded-boot.js';
 import { type CreateServerOptions, isOn, writerOf } from '../own-options.js';
 import type { Plan } from '../remote/descriptor.js';
-import { recordSeed, seedDigest, UNSAVED } from '../seed-record.js';
+import { recordedSeed, recordSeed, seedDigest, seedNames, UNSAVED } from '../seed-record.js';
 import type { DataCopy } from '../testing/data-copy.js';
 import { Controller } from './controller.js';
-import { StoredData } from './stored-data.js';
+import { originPath, readOrigin, recordOrigin } from './rdb-origin.js';
+import { rdbPathOf, StoredData } from './stored-data.js';
 
 const START = {
   server: () => startServer,
@@ -26,11 +29,45 @@ const NOT_SEEDED =
 
 /** @throws the errors of `createServer` */
 export async function startTarget(plan: Plan, context: ServerContext): Promise<Controller> {
-  if (!plan.isShared || !(plan.keepsData || writerOf(plan.options)))
-    return startSeeded(plan, context);
-  const stored = new StoredData(plan.options);
-  const controller = await stored.open(() => startStored(plan, stored, context));
-  for (const warning of stored.warnings) controller.servers[0]!.core.log.warning(warning);
+  const { isShared, keepsData = false, options } = plan;
+  if (isShared === undefined) return startSeeded(plan, context);
+  if (!isShared || !(keepsData || writerOf(options))) return startFixture(plan, context);
+  const { seeds } = readOrigin(rdbPathOf(options));
+  const onSaved = (path: string) =>
+    recordOrigin(path, { keepsData, seeds: seeds.concat(recordedSeed(options.dir!) ?? []) });
+  const stored = new StoredData(options);
+  const controller = await stored.open(() => startStored(plan, stored, { ...context, onSaved }));
+  return warned(controller, ...stored.warnings);
+}
+
+/** The initial data is added to the folder's RDB file, unless that was saved with it. */
+async function startFixture(plan: Plan, outer: ServerContext): Promise<Controller> {
+  const { isShared, options } = plan;
+  const { dataFile, dir } = options;
+  const rdb = rdbPathOf(options);
+  const { seeds } = readOrigin(rdb);
+  const names = seedNames(dir!, dataFile);
+  const onSaved = (path: string) =>
+    recordOrigin(path, { keepsData: false, seeds: [...seeds, ...names] });
+  const context = { ...outer, onSaved };
+  const startWithout = async (reason: string) =>
+    warned(await startSeeded(plan, context, UNSAVED), `${dataFile} is skipped, because ${reason}`);
+  if (names.some((name) => seeds.includes(name)))
+    return startWithout(`${rdb} was saved with it. To run it again, delete ${originPath(rdb)}.`);
+  if (!isShared || names.length === 0 || !existsSync(rdb)) return startSeeded(plan, context);
+  // Before 0.8.0, a save left no record.
+  try {
+    return warned(await startSeeded(plan, context), `${dataFile} has run on top of ${rdb}.`);
+  } catch (error) {
+    if (!(error instanceof ConfigError) || error.directive !== 'dataFile') throw error;
+    // A mistake in the file itself remains an error.
+    await initialData(options);
+    return startWithout(`it fails on top of ${rdb}: ${error.message}`);
+  }
+}
+
+function warned(controller: Controller, ...warnings: string[]): Controller {
+  for (const warning of warnings) controller.servers[0]!.core.log.warning(warning);
   return controller;
 }
 
@@ -54,9 +91,10 @@ async function startStored(
   return startSeeded({ ...plan, options }, context);
 }
 
-async function startSeeded(plan: Plan, context: ServerContext): Promise<Controller> {
+/** @param only as for `startServer` */
+async function startSeeded(plan: Plan, context: ServerContext, only?: RegExp): Promise<Controller> {
   const { kind, options } = plan;
-  const controller = new Controller(await START[kind]()(options, context));
+  const controller = new Controller(await START[kind]()(options, context, only));
   controller.failsBack = plan.hasCommand === true;
   const initial = hasData(options) ? controller.snapshot() : undefined;
   controller.initial = initial && (async () => initial);

@@ -1,6 +1,7 @@
 /**
- * Makes a shared server continue the data set of its folder, although the server before it may have had other
- * file names or another `appendonly`. docs/run.md lists the cases.
+ * Makes a shared server continue the data set of its folder, although the server before it may have
+ * had other file names or another `appendonly`. The server always keeps its configured names: data
+ * under another name is copied. docs/run.md lists the cases.
  *
  * An RDB file beside an AOF is either an earlier state of the same data, or a second data set, which must
  * not be overwritten. It is known to be an earlier state if the AOF's base is a copy of it. Since a rewrite
@@ -15,14 +16,23 @@ import { nodeDisk } from '../../persistence/disk.js';
 import { orNone } from '../../platform/or-none.js';
 import { DIRECTIVES } from '../../server/config/directives/index.js';
 import { isNewer } from '../../server/persistence/loading/left-out.js';
-import { type CreateServerOptions, isOn } from '../own-options.js';
+import { type CreateServerOptions, isOn, writerOf } from '../own-options.js';
 import { findAofs, findRdbFiles } from './data-files.js';
+import { FileCopies } from './file-copies.js';
+import { rdbId, readOrigin } from './rdb-origin.js';
+
+export function rdbPathOf({ dbfilename, dir }: CreateServerOptions): string {
+  return join(dir!, String(dbfilename ?? DIRECTIVES.dbfilename.default));
+}
 
 export class StoredData {
   /** The given options, adapted to the folder's files. */
   readonly options: CreateServerOptions;
   readonly warnings: string[] = [];
   private readonly dir: string;
+  /** The folder's data, if the configuration does not name it. */
+  private otherAof: ManifestStore | undefined = undefined;
+  private otherRdb: string | undefined = undefined;
 
   /** @param given without `appendonly` and `save`, the data is kept in the format that the folder has */
   constructor(private readonly given: CreateServerOptions) {
@@ -44,15 +54,49 @@ export class StoredData {
     return existsSync(this.rdbPath);
   }
 
-  /** Runs `start`, and brings the marker up to date. */
+  /** Puts the data under the configured names, runs `start`, and brings the marker up to date. */
   async open<T>(start: () => Promise<T>): Promise<T> {
-    const { aof } = this;
-    const isOneSet = !this.hasAof || !this.hasRdb || this.includesRdb(aof);
-    const started = await start();
+    const { aof, otherAof, otherRdb } = this;
+    const loaded = this.hasAof ? aof : otherAof;
+    const isOneSet = !loaded || !this.hasRdb || this.includesRdb(loaded);
+    if (this.hasRdb && !writerOf(this.given) && isOn(this.options.save)) this.keepFixture();
+    const source = otherAof?.path(otherAof.filename) ?? otherRdb;
+    const started = await (source ? this.startFromCopy(source, start) : start());
     const marker = this.markerOf(aof);
     if (!isOneSet) rmSync(marker, { force: true });
     else if (isOn(this.options.appendonly)) writeFileSync(marker, '');
     return started;
+  }
+
+  private async startFromCopy<T>(source: string, start: () => Promise<T>): Promise<T> {
+    const { aof, otherAof, rdbPath } = this;
+    const isAof = isOn(this.options.appendonly);
+    const copies = new FileCopies();
+    try {
+      if (otherAof) copies.addAof(otherAof, aof);
+      else copies.add(source, rdbPath);
+      const started = await start();
+      // The new AOF has its own copy, as its base.
+      if (isAof && !otherAof) copies.remove();
+      const target = isAof ? aof.path(aof.filename) : rdbPath;
+      this.warnings.push(`Loaded a copy of ${source}. Changes are saved only in ${target}.`);
+      return started;
+    } catch (error) {
+      copies.remove();
+      (error as Error).message += ` (while starting from a copy of ${source})`;
+      throw error;
+    }
+  }
+
+  /** Nobody has asked this server to save, so an RDB file from elsewhere may be a fixture. */
+  private keepFixture(): void {
+    const { rdbPath } = this;
+    if (readOrigin(rdbPath).keepsData) return;
+    const kept = `${rdbPath}.${rdbId(rdbPath)}.orig`;
+    if (!existsSync(kept)) new FileCopies().add(rdbPath, kept);
+    this.warnings.push(
+      `Saves will replace ${rdbPath}, so it is kept as ${kept}. For a fixture, add --private.`,
+    );
   }
 
   private mayContinue(aof: ManifestStore): boolean {
@@ -60,17 +104,19 @@ export class StoredData {
     if (isOn(appendonly) && !(this.isDefault('appenddirname') && this.isDefault('appendfilename')))
       return false;
     if (!this.hasRdb) return true;
+    // The AOF of a run with the default names may have begun as a copy of this file.
+    const isOfDefaultRdb = existsSync(this.markerOf(aof, DIRECTIVES.dbfilename.default));
+    if (isOfDefaultRdb && !existsSync(this.markerOf(aof))) return false;
     return isOn(save) && !isOn(appendonly) ? this.includesRdb(aof) : !this.isRdbNewer(aof);
   }
 
   private useAof(aof: ManifestStore): void {
-    const { dirname: appenddirname, filename: appendfilename } = aof;
-    Object.assign(this.options, { appendonly: true, appenddirname, appendfilename });
-    const isApart = this.hasRdb && !this.includesRdb(aof);
-    const rest = isApart
-      ? ` ${this.name('dbfilename')} is not newer; --appendonly no loads it instead.`
-      : '';
-    this.warnings.push(`Continuing the AOF in ${aof.folder}, which has the folder's data.${rest}`);
+    const { warnings } = this;
+    this.options.appendonly = true;
+    if (!this.hasAof) this.otherAof = aof;
+    else warnings.push(`Continuing the AOF in ${aof.folder}, which has the folder's data.`);
+    if (this.hasRdb && !this.includesRdb(aof))
+      warnings.push(`${this.name('dbfilename')} is not newer; --appendonly no loads it instead.`);
   }
 
   private useRdb(aofs: readonly ManifestStore[]): void {
@@ -84,10 +130,9 @@ export class StoredData {
       ),
       ...files.map((name) => `--appendonly no --dbfilename ${name}`),
     ];
-    if (aofs.length === 0 && files.length === 1 && this.isDefault('dbfilename')) {
-      options.dbfilename = files[0];
-      warnings.push(`Loading ${this.rdbPath}, which has the folder's data.`);
-    } else if (others.length > 0)
+    if (aofs.length === 0 && files.length === 1 && this.isDefault('dbfilename'))
+      this.otherRdb = join(dir, files[0]!);
+    else if (others.length > 0)
       warnings.push(`${dir} has data that is not loaded. To open it: ${others.join(', or ')}`);
   }
 
@@ -105,8 +150,8 @@ export class StoredData {
     return aofMs !== undefined && isNewer(nodeDisk.changedMs(this.rdbPath), aofMs);
   }
 
-  private markerOf(aof: ManifestStore): string {
-    return aof.path(`.${aof.filename}-includes-${this.name('dbfilename')}.marker`);
+  private markerOf(aof: ManifestStore, dbfilename = this.name('dbfilename')): string {
+    return aof.path(`.${aof.filename}-includes-${dbfilename}.marker`);
   }
 
   private get aof(): ManifestStore {
@@ -120,7 +165,7 @@ export class StoredData {
   }
 
   private get rdbPath(): string {
-    return join(this.dir, this.name('dbfilename'));
+    return rdbPathOf(this.options);
   }
 
   private name(directive: FileName): string {

@@ -22,7 +22,7 @@ export interface Plan {
   readonly options: CreateClusterOptions & CreateSentinelsOptions;
   /** Whether the servers have the RESPD command on their own ports too. */
   readonly hasCommand?: boolean;
-  /** Whether it is the server of a shared folder. */
+  /** Whether it is the server of a shared folder. False for a private one, as with `--private`. */
   readonly isShared?: boolean;
   /** Whether the shared folder keeps its data even without `appendonly` and `save`. */
   readonly keepsData?: boolean;

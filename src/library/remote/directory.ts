@@ -18,6 +18,7 @@ import { ControlConnection } from './connection.js';
 import type { Descriptor, Plan, RunServer } from './descriptor.js';
 import { type ErrorFields, reviveError } from './errors.js';
 import { expectPortable, hostEnvironment, hostProgram } from './host-program.js';
+import { privateServerWarning } from './private-servers.js';
 
 export const ADDRESS_FILE_VERSION = 1;
 const POLL_MS = 10;
@@ -59,6 +60,8 @@ export async function joinDirectory(
   mkdirSync(path!, { recursive: true });
   const dir = realpathSync(path!);
   const options = withDefaults(FORM_DEFAULTS.shared, { ...given, dir });
+  const apart = privateServerWarning(dir);
+  if (apart !== undefined) warn(apart);
   // Any user can open the web UI.
   const wantsUi = given['http-port'] === 'any';
   if (wantsUi) delete given['http-port'];
