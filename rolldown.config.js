@@ -97,7 +97,7 @@ const asciiOnly = {
 const cachedCode = {
   name: 'cached-code',
   writeBundle() {
-    const env = { ...process.env, NODE_OPTIONS: '' };
+    const env = { ...process.env, NODE_OPTIONS: '', NODE_V8_COVERAGE: '' };
     execFileSync(process.execPath, ['scripts/cache-code.mjs'], { env, stdio: 'inherit' });
   },
 };

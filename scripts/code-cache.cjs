@@ -10,9 +10,10 @@
  *
  * The build records the functions that common requests run (cache-code.mjs). A process with another key
  * records what it has run itself, when its first server stops. Those files stay inside the package,
- * because write access to them allows running code in the server.
+ * because write access to them allows running code in the server. For the same reason, a cache is
+ * ignored if someone may write it who may not write its source.
  */
-const FORMAT = 2;
+const FORMAT = 3;
 const HEAD = '(function (module, require, __filename, __dirname) {';
 const KEY_END = 8;
 const HEADER_END = 29;
@@ -23,6 +24,8 @@ const FLAGS_END = 16;
 const RECORDINGS = 3;
 /** The number of builds and keys whose recordings are kept. */
 const MAX_FOLDERS = 4;
+const FOLDER_NAME = /\.cjs-[\da-f]{16}$/;
+const WRITABLE_BY_OTHERS = 0o022;
 
 class CodeCache {
   /**
@@ -40,6 +43,8 @@ class CodeCache {
     this.cacheFolder = this.fitsBuild() ? folder : node.path.join(folder, own);
     /** The chunks that `save` will record, by name. */
     this.unsaved = new Map();
+    /** Set once a coverage tool has been seen. Its counters stay in the bytecode after it stops. */
+    this.hasCounters = false;
   }
 
   /** @returns the chunk's function */
@@ -55,8 +60,10 @@ class CodeCache {
     const code = Buffer.concat([Buffer.from(HEAD), source, Buffer.from('\n})')]).toString('latin1');
     // The cache stores the script's name, so a path would put the build's directory into stack traces.
     const script = new vm.Script(code, { filename: name, cachedData: bytecode });
-    if (this.cacheFolder !== this.folder && recordings < RECORDINGS)
+    if (this.cacheFolder !== this.folder && recordings < RECORDINGS) {
       this.unsaved.set(name, { script, code, recordings });
+      this.hasCounters ||= this.countsBlocks();
+    }
     const chunk = {};
     script.runInThisContext()(chunk, module.createRequire(file), file, this.folder);
     return chunk.exports;
@@ -69,13 +76,16 @@ class CodeCache {
     if (this.unsaved.size === 0 || !attempt(() => fs.existsSync(this.mainFile))) return;
     const temporary = path.join(folder, `${crypto.randomUUID()}.tmp`);
     try {
-      if (fs.mkdirSync(folder, { recursive: true })) this.prune();
+      this.hasCounters ||= this.countsBlocks();
+      if (this.hasCounters) return;
+      if (fs.mkdirSync(folder, { recursive: true, mode: 0o755 })) this.prune();
       for (const [name, { script, code, recordings }] of this.unsaved) {
         const bytecode = script.createCachedData();
         const digest = this.digest(code.slice(HEAD.length, -3), bytecode);
         fs.writeFileSync(
           temporary,
           Buffer.concat([this.key, Buffer.of(recordings + 1), digest, bytecode]),
+          { mode: 0o644 },
         );
         fs.renameSync(temporary, path.join(folder, `${name}.cache`));
       }
@@ -89,7 +99,8 @@ class CodeCache {
   prune() {
     const { fs, path } = this.node;
     const parent = path.dirname(this.cacheFolder);
-    const folders = fs.readdirSync(parent).map((name) => path.join(parent, name));
+    const names = fs.readdirSync(parent).filter((name) => FOLDER_NAME.test(name));
+    const folders = names.map((name) => path.join(parent, name));
     folders.sort((a, b) => fs.statSync(b).mtimeMs - fs.statSync(a).mtimeMs);
     for (const old of folders.slice(MAX_FOLDERS)) fs.rmSync(old, { recursive: true, force: true });
   }
@@ -97,11 +108,36 @@ class CodeCache {
   read(name, source) {
     const { fs, path } = this.node;
     const file = path.join(this.cacheFolder, `${name}.cache`);
-    const cache = fs.existsSync(file) ? attempt(() => fs.readFileSync(file)) : undefined;
+    const cache = fs.existsSync(file) ? attempt(() => this.readTrusted(file)) : undefined;
     if (!cache?.subarray(0, KEY_END).equals(this.key)) return undefined;
     const bytecode = cache.subarray(HEADER_END);
     const isIntact = this.digest(source, bytecode).equals(cache.subarray(KEY_END + 1, HEADER_END));
     return isIntact ? { bytecode, recordings: cache[KEY_END] } : undefined;
+  }
+
+  readTrusted(file) {
+    const { fs } = this.node;
+    this.sourceStats ??= fs.statSync(this.mainFile);
+    const descriptor = fs.openSync(file);
+    try {
+      const { mode, uid } = fs.fstatSync(descriptor);
+      const isOwn = [0, this.sourceStats.uid, process.geteuid?.()].includes(uid);
+      const isExposed = (mode & ~this.sourceStats.mode & WRITABLE_BY_OTHERS) !== 0;
+      return isOwn && !isExposed ? fs.readFileSync(descriptor) : undefined;
+    } finally {
+      fs.closeSync(descriptor);
+    }
+  }
+
+  /**
+   * Whether V8 now compiles a counter into each block, for coverage. Such code runs half as fast,
+   * and no flag shows it. Without counters, empty blocks add nothing to the bytecode.
+   */
+  countsBlocks() {
+    // A new name each time, or V8 would reuse what it has compiled before.
+    const filename = this.node.crypto.randomUUID();
+    const size = (code) => new this.node.vm.Script(code, { filename }).createCachedData().length;
+    return size('{;}'.repeat(32)) > size('{;}');
   }
 
   /** Whether the build's cache fits this process. */

@@ -3,12 +3,14 @@ import fs from 'node:fs';
 import module from 'node:module';
 import path from 'node:path';
 import vm from 'node:vm';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
 import { execFileSync } from '../support/run-sync.js';
 
-const { openCodeCache } = module.createRequire(import.meta.url)('../../scripts/code-cache.cjs');
+const require = module.createRequire(import.meta.url);
+const script = require.resolve('../../scripts/code-cache.cjs');
+const { openCodeCache } = require(script);
 const opened = new Opened();
 
 /** A package with one chunk. */
@@ -17,7 +19,7 @@ function makePackage() {
   const dist = path.join(root, 'dist');
   fs.mkdirSync(dist);
   const write = (answer, name = 'a.cjs') =>
-    fs.writeFileSync(path.join(dist, name), `module.exports = () => ${answer};`);
+    fs.writeFileSync(path.join(dist, name), `module.exports = () => ${answer};`, { mode: 0o644 });
   write(42);
   /** Loads and runs the chunk, as a new process would. */
   const run = (name = 'a.cjs') => {
@@ -29,6 +31,8 @@ function makePackage() {
       }
     }
     const cache = openCodeCache({ crypto, fs, module, path, vm: { ...vm, Script } }, dist, name);
+    // This process may itself run under coverage.
+    cache.countsBlocks = () => false;
     return { answer: cache.load(name)(), cache, isCached };
   };
   return { dist, recorded: path.join(root, 'node_modules/.cache/respd'), root, run, write };
@@ -58,13 +62,64 @@ test('without a fitting cache, three processes record their own', () => {
   expect(runs).toEqual(['false true', 'true true', 'true true', 'true false']);
 });
 
-test('recordings of old builds are deleted', () => {
+test('recordings of old builds are deleted, and nothing else', () => {
   const { recorded, run, write } = makePackage();
+  fs.mkdirSync(path.join(recorded, 'other'), { recursive: true });
   for (let build = 0; build < 6; build++) {
     write(build, `${build}.cjs`);
     run(`${build}.cjs`).cache.save();
   }
-  expect(fs.readdirSync(recorded)).toHaveLength(4);
+  expect(fs.readdirSync(recorded)).toHaveLength(5);
+});
+
+test.each([
+  ['load(); save()', true],
+  ['start(); load(); save()', false],
+  ['load(); start(); save()', false],
+  ['start(); load(); stop(); save()', false],
+])('code with the counters of a coverage tool is not recorded: %s', (steps, isRecorded) => {
+  const { dist, recorded } = makePackage();
+  const program = `
+    const node = { crypto: require('crypto'), fs, module: require('module'), path, vm };
+    const cache = require(process.argv[1]).openCodeCache(node, process.argv[2], 'a.cjs');
+    const session = new inspector.Session();
+    session.connect();
+    session.post('Profiler.enable');
+    const start = () => session.post('Profiler.startPreciseCoverage', { detailed: true });
+    const stop = () => session.post('Profiler.stopPreciseCoverage');
+    const load = () => cache.load('a.cjs')();
+    const save = () => cache.save();
+    ${steps}`;
+  execFileSync(process.execPath, ['-e', program, script, dist], { env: {} });
+  expect(fs.existsSync(recorded)).toBe(isRecorded);
+});
+
+test('only its owner may write a recording, and one that others may write is replaced', () => {
+  const { recorded, run } = makePackage();
+  const umask = process.umask(0);
+  onTestFinished(() => void process.umask(umask));
+  const { cache } = run();
+  cache.save();
+  const file = path.join(cache.cacheFolder, 'a.cjs.cache');
+  const modes = [recorded, cache.cacheFolder, file].map((one) => fs.statSync(one).mode & 0o777);
+  expect(modes).toEqual([0o755, 0o755, 0o644]);
+  for (const mode of [0o664, 0o646]) {
+    fs.chmodSync(file, mode);
+    const next = run();
+    expect(next.isCached).toBe(false);
+    next.cache.save();
+    expect(run().isCached).toBe(true);
+  }
+});
+
+test("another user's recording is ignored", () => {
+  const { run } = makePackage();
+  run().cache.save();
+  const { fstatSync } = fs;
+  const stub = vi.spyOn(fs, 'fstatSync');
+  onTestFinished(() => stub.mockRestore());
+  stub.mockImplementation((fd) => Object.assign(fstatSync(fd), { uid: 54_321 }));
+  expect(run()).toMatchObject({ answer: 42, isCached: false });
 });
 
 test('nothing is recorded into a package that is deleted or cannot be written', () => {
