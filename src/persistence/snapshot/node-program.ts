@@ -3,15 +3,17 @@
  * runs. The new file is never started: it may be half written, or a version that respd does not support.
  */
 import { realpathSync, statSync } from 'node:fs';
-import { IS_NODE } from '../../platform/runtime.js';
+import { IS_NODE, isPackagedApplication } from '../../platform/runtime.js';
 
 const original = { path: process.execPath, identity: identityOf(process.execPath) };
 
-/** @returns undefined if the server's Node.js can no longer be started */
+/** @returns undefined if there is no Node.js that can be started */
 export function nodeProgram(): string | undefined {
   const path = process.execPath;
   // A host program may have assigned another path.
-  if (path !== original.path || identityOf(path) === original.identity) return path;
+  if (path !== original.path) return path;
+  if (isPackagedApplication()) return undefined;
+  if (identityOf(path) === original.identity) return path;
   if (!IS_NODE || process.platform !== 'linux') return undefined;
   try {
     // This link works even if the file is deleted. For the launcher shell, "self" would be the shell.

@@ -2,6 +2,7 @@
  * Starts snapshot workers: directly while the server is small, and later through a launcher shell
  * that was started before it grew. supervised-worker.ts handles their failures.
  */
+import { isPackagedApplication } from '../../platform/runtime.js';
 import { LauncherShell } from './launcher-shell.js';
 import { nodeProgram } from './node-program.js';
 import { SupervisedWorker, type SupervisionParts } from './supervised-worker.js';
@@ -35,7 +36,7 @@ export class ProcessLauncher implements WorkerLauncher {
     if (process.platform !== 'linux' || this.shellPath === NO_SHELL || !this.mayPrepare) return;
     if (this.shell !== undefined && !this.shell.isOver) return;
     this.mayPrepare = false;
-    this.shell = LauncherShell.start(this.shellPath);
+    if (nodeProgram() !== undefined) this.shell = LauncherShell.start(this.shellPath);
   }
 
   stop(): void {
@@ -46,7 +47,10 @@ export class ProcessLauncher implements WorkerLauncher {
   private start(events: WorkerEvents): WorkerProcess | undefined {
     const node = nodeProgram();
     if (node === undefined) {
-      events.onFailed(`${process.execPath} was removed or replaced, so restart the server`);
+      const why = isPackagedApplication()
+        ? 'is an application, not Node.js'
+        : 'was removed or replaced, so restart the server';
+      events.onFailed(`${process.execPath} ${why}`);
       return undefined;
     }
     return this.shell?.isReady ? this.shell.launch(node, events) : spawnWorker(node, events);
