@@ -7,12 +7,18 @@ export function encodeRequest(...words: readonly (string | Uint8Array)[]): Buffe
 
 /** Like `encodeRequest`, for any number of arguments: a spread call is limited to about 100,000. */
 export function encodeWords(words: readonly (string | Uint8Array)[]): Buffer {
-  const pieces: Uint8Array[] = [Buffer.from(`*${words.length}\r\n`)];
+  const head = `*${words.length}\r\n`;
+  let size = head.length;
+  for (const { length } of words) size += `$${length}\r\n\r\n`.length + length;
+  const request = Buffer.allocUnsafe(size);
+  let at = request.write(head, 'latin1');
   for (const word of words) {
-    const bytes = typeof word === 'string' ? Buffer.from(word, 'latin1') : word;
-    pieces.push(Buffer.from(`$${bytes.length}\r\n`), bytes, LINE_END);
+    at += request.write(`$${word.length}\r\n`, at, 'latin1');
+    if (typeof word === 'string') request.write(word, at, 'latin1');
+    else request.set(word, at);
+    at = request.writeUInt16BE(CRLF, at + word.length);
   }
-  return Buffer.concat(pieces);
+  return request;
 }
 
-const LINE_END = Buffer.from('\r\n');
+const CRLF = 0x0d0a;

@@ -3,10 +3,10 @@
  *
  * redis-parser supports only RESP2, does not distinguish simple strings from bulk strings, and
  * rounds large integers. So before that parser sees the input, each value is wrapped in an array
- * that starts with its type byte:
+ * that starts with its type byte, as an integer, which needs no Buffer:
  *
- *     ,3.5            *2 +, +3.5
- *     %1 key value    *2 +% *2 key value
+ *     ,3.5            *2 :44 +3.5
+ *     %1 key value    *2 :37 *2 key value
  */
 
 export type TypedReply =
@@ -68,7 +68,8 @@ export class ReplyTagger {
   }
 
   private tagLine(mark: string, rest: string): string {
-    if ('+-:(,#'.includes(mark)) return `*2\r\n+${mark}\r\n+${rest}\r\n`;
+    const tag = mark.charCodeAt(0);
+    if ('+-:(,#'.includes(mark)) return `*2\r\n:${tag}\r\n+${rest}\r\n`;
     if (mark === '_' || rest === '-1') return '$-1\r\n';
     if (!'$=!*~%>|'.includes(mark) || !/^\d{1,10}$/.test(rest)) {
       throw new Error('the peer does not speak RESP');
@@ -76,21 +77,23 @@ export class ReplyTagger {
     const count = Number(rest);
     if (mark in SCALARS) {
       this.stringBytes = count + 2;
-      return `*2\r\n+${mark}\r\n$${count}\r\n`;
+      return `*2\r\n:${tag}\r\n$${count}\r\n`;
     }
     // An attribute has a third element: the value that it describes.
-    return `*${mark === '|' ? 3 : 2}\r\n+${mark}\r\n*${'%|'.includes(mark) ? 2 * count : count}\r\n`;
+    return `*${mark === '|' ? 3 : 2}\r\n:${tag}\r\n*${'%|'.includes(mark) ? 2 * count : count}\r\n`;
   }
 }
 
 /** Converts redis-parser's result for the output of `tag` to a TypedReply, dropping attributes. */
 export function typedReply(tagged: unknown): TypedReply {
   if (tagged === null) return { type: 'null' };
-  const [first, content, value] = tagged as [Buffer, Buffer | unknown[], unknown];
-  const mark = String(first);
+  const [first, content, value] = tagged as [number, Buffer | unknown[], unknown];
+  const mark = String.fromCharCode(first);
   if (mark === '|') return typedReply(value);
   if (Array.isArray(content)) {
-    return { type: AGGREGATES[mark as keyof typeof AGGREGATES], items: content.map(typedReply) };
+    // In place, so that a long reply is not on the heap twice.
+    for (let i = 0; i < content.length; i++) content[i] = typedReply(content[i]);
+    return { type: AGGREGATES[mark as keyof typeof AGGREGATES], items: content as TypedReply[] };
   }
   const bytes = mark === '=' ? content.subarray(FORMAT_BYTES) : content;
   return { type: SCALARS[mark as keyof typeof SCALARS], bytes };

@@ -124,19 +124,20 @@ class WordReader {
 
   /** The next argument, or undefined if its quotes are unbalanced. */
   next(): Uint8Array | undefined {
+    return this.read() ? this.word.slice(0, this.length) : undefined;
+  }
+
+  /** Moves past the next argument. Returns false if its quotes are unbalanced. */
+  read(): boolean {
     this.length = 0;
     while (this.at < this.end) {
       const byte = this.line[this.at++]!;
-      if (byte === DOUBLE_QUOTE) return this.finish(this.readDoubleQuoted());
-      if (byte === SINGLE_QUOTE) return this.finish(this.readSingleQuoted());
+      if (byte === DOUBLE_QUOTE) return this.readDoubleQuoted();
+      if (byte === SINGLE_QUOTE) return this.readSingleQuoted();
       if (endsWord(byte)) break;
       this.word[this.length++] = byte;
     }
-    return this.finish(true);
-  }
-
-  private finish(isBalanced: boolean): Uint8Array | undefined {
-    return isBalanced ? this.word.slice(0, this.length) : undefined;
+    return true;
   }
 
   /**
@@ -204,4 +205,12 @@ export function splitArgs(line: Uint8Array | string): Uint8Array[] | undefined {
     words.push(word);
   }
   return words;
+}
+
+/** How many arguments `splitArgs` would create. */
+export function countArgs(line: Uint8Array): number {
+  const reader = new WordReader(line);
+  let count = 0;
+  while (reader.hasNext() && reader.read()) count++;
+  return count;
 }

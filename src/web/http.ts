@@ -113,21 +113,6 @@ type FieldName<T> = T extends unknown ? keyof T : never;
 /** A `T` from a client, before validation: the names of its fields are known, but not their values. */
 export type Unchecked<T> = Readonly<Record<FieldName<T>, unknown>>;
 
-/** @throws HttpError if the body is longer than `maxBytes` or is not a JSON object */
-export async function readJson<T>(
-  request: IncomingMessage,
-  maxBytes: number,
-): Promise<Unchecked<T>> {
-  const body = await readBody(request, maxBytes);
-  try {
-    const value: unknown = JSON.parse(String(body));
-    if (typeof value === 'object' && value !== null) return value as Unchecked<T>;
-  } catch {
-    // Reported below.
-  }
-  throw new HttpError(400, 'The request body must be a JSON object.');
-}
-
 /**
  * The defence against DNS rebinding: whether the Host header is a name that an attacker cannot
  * point at this machine. Without the check, another site could reach a local server under its own

@@ -19,6 +19,9 @@ export const COMMANDS_MAX_BYTES = 32 * 1024 * 1024;
 /** No command name is longer than this. */
 const NAME_MAX = 128;
 
+/** An argument. A string is sent as UTF-8. */
+export type Word = string | Buffer;
+
 export class OneRequest {
   readonly link: Link;
   /** The server's end of `link`; undefined if the connection was refused. */
@@ -44,21 +47,21 @@ export class OneRequest {
   }
 
   /** @returns the error if the command is not allowed over HTTP */
-  refusal(words: readonly Buffer[]): string | undefined {
+  refusal(words: readonly Word[]): string | undefined {
     const { commands } = this.server;
     const [first = '', second] = words
       .slice(0, 2)
-      .map((word) => word.toString('latin1', 0, NAME_MAX));
+      .map((word) => Buffer.from(word.slice(0, NAME_MAX)).toString('latin1'));
     const command = commands.byName(`${first}|${second}`) ?? commands.byName(first);
     return command?.has(NEEDS_PERSISTENT_CONNECTION)
       ? `ERR '${command.fullName}' is not supported over HTTP, because it needs a persistent connection`
       : undefined;
   }
 
-  async run(words: readonly Buffer[]): Promise<TypedReply> {
+  run(words: readonly Word[]): Promise<TypedReply> {
     const refusal = this.refusal(words);
     return refusal === undefined
       ? this.link.request(words)
-      : { type: 'error', bytes: Buffer.from(refusal) };
+      : Promise.resolve({ type: 'error', bytes: Buffer.from(refusal) });
   }
 }

@@ -20,11 +20,14 @@ import { ClientFlag } from '../server/api/client.js';
 import { toLatin1 } from '../server/config/config-text.js';
 import { isStreamed, streamEvents } from './event-stream.js';
 import { HttpError, JSON_TYPE, readBody, send, type Target } from './http.js';
-import { COMMANDS_MAX_BYTES, OneRequest } from './one-request.js';
+import { parseCommands } from './json-body.js';
+import { COMMANDS_MAX_BYTES, OneRequest, type Word } from './one-request.js';
 
 const TOKEN_PARAMETER = '_token';
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT'];
 const LIST_PATHS = ['/pipeline', '/multi-exec'];
+/** Up to this length, a string takes less of the heap than a Buffer. */
+const SHORT_WORD_MAX = 64;
 
 /**
  * Whether a request is for the REST API. A bearer token is ignored unless `http-token` is set,
@@ -58,7 +61,7 @@ export async function answerRest(
   const outcome = (reply: TypedReply) =>
     reply.type === 'error' ? jsonReply(reply) : `{"result":${jsonReply(reply, encoding)}}`;
   if (LIST_PATHS.includes(url.pathname)) {
-    const commands = listOf(parseJson(body)).map(wordsOf);
+    const commands = listOf(parseCommands(response, body)).map(wordsOf);
     const replies = await (url.pathname === '/pipeline' ? pipeline : transaction)(
       connection,
       commands,
@@ -66,7 +69,7 @@ export async function answerRest(
     return send(response, 200, JSON_TYPE, `[${replies.map(outcome)}]`);
   }
   const reply = await connection.run(
-    url.pathname === '/' ? wordsOf(parseJson(body)) : wordsOfUrl(url, body),
+    url.pathname === '/' ? wordsOf(parseCommands(response, body)) : wordsOfUrl(url, body),
   );
   send(response, reply.type === 'error' ? 400 : 200, JSON_TYPE, outcome(reply));
 }
@@ -96,7 +99,7 @@ function userOf({ acl, config, stats }: Server, given = ''): User {
 
 function pipeline(
   connection: OneRequest,
-  commands: readonly Buffer[][],
+  commands: readonly Word[][],
 ): Promise<readonly TypedReply[]> {
   return Promise.all(commands.map((words) => connection.run(words)));
 }
@@ -104,7 +107,7 @@ function pipeline(
 /** @throws HttpError or CommandError, in which case no command has run */
 async function transaction(
   connection: OneRequest,
-  commands: readonly Buffer[][],
+  commands: readonly Word[][],
 ): Promise<readonly TypedReply[]> {
   const { link } = connection;
   await link.command('MULTI');
@@ -116,45 +119,15 @@ async function transaction(
 
 // ---- parsing a request into arguments
 
-/** Numbers become strings as they were written: JSON.parse would change 1.10 and 64-bit integers. */
-function parseJson(body: Buffer): unknown {
-  try {
-    return JSON.parse(withQuotedNumbers(String(body)));
-  } catch {
-    throw new HttpError(400, 'ERR the request body is not valid JSON');
-  }
-}
-
-function withQuotedNumbers(json: string): string {
-  const tokens = /"|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?/gi;
-  let quoted = '';
-  let copied = 0;
-  for (let token = tokens.exec(json); token !== null; token = tokens.exec(json)) {
-    if (token[0] === '"') {
-      tokens.lastIndex = endOfString(json, tokens.lastIndex);
-    } else {
-      quoted += `${json.slice(copied, token.index)}"${token[0]}"`;
-      copied = tokens.lastIndex;
-    }
-  }
-  return quoted + json.slice(copied);
-}
-
-/** The index after the quote that closes the JSON string whose content starts at `from`. */
-function endOfString(json: string, from: number): number {
-  let at = from;
-  while (at < json.length && json[at] !== '"') at += json[at] === '\\' ? 2 : 1;
-  return at + 1;
-}
-
 function listOf(value: unknown): unknown[] {
   if (Array.isArray(value) && value.length > 0) return value;
   throw new HttpError(400, 'ERR a command, or a list of commands, must be a non-empty array');
 }
 
-function wordsOf(command: unknown): Buffer[] {
+function wordsOf(command: unknown): Word[] {
   return listOf(command).map((word) => {
-    if (typeof word !== 'object') return Buffer.from(String(word));
+    if (typeof word === 'string' && word.length > SHORT_WORD_MAX) return Buffer.from(word);
+    if (typeof word !== 'object') return String(word);
     throw new HttpError(400, 'ERR command arguments must be strings, numbers or booleans');
   });
 }

@@ -14,7 +14,8 @@ import type { DatabaseRequest } from './contract/common.js';
 import type { ActionRoute, RequestOf } from './contract/routes.js';
 import type { SessionReply } from './contract/status.js';
 import type { History } from './history.js';
-import { asHttpError, HttpError, readJson, send, sendJson } from './http.js';
+import { asHttpError, HttpError, send, sendJson } from './http.js';
+import { readJson } from './json-body.js';
 import { startLiveStream } from './live/live-stream.js';
 import { STREAMS } from './live/routes.js';
 import { COMMANDS_MAX_BYTES } from './one-request.js';
@@ -85,7 +86,7 @@ export class UiApi {
   }
 
   private async login(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { user, password } = await readJson<RequestOf<'login'>>(request, LOGIN_MAX_BYTES);
+    const { user, password } = await readJson<RequestOf<'login'>>(response, LOGIN_MAX_BYTES);
     if (typeof user !== 'string' || typeof password !== 'string') {
       throw new HttpError(400, 'A user and a password are needed.');
     }
@@ -128,7 +129,7 @@ async function runAction<R extends ActionRoute>(
     throw new HttpError(403, 'The web UI is read-only: http-write is no.');
   expectJson(response.req);
   const { connections, local } = connectAsUser(server, response, session);
-  const body = await readJson<RequestOf<R> | DatabaseRequest>(response.req, COMMANDS_MAX_BYTES);
+  const body = await readJson<RequestOf<R> | DatabaseRequest>(response, COMMANDS_MAX_BYTES);
   // The session may have ended while the body arrived.
   expectAuthorized(session);
   await connections.select(String(body['db'] ?? 0));

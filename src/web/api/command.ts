@@ -1,10 +1,11 @@
 /** `/api/command`: runs a console line or a key edit. */
 import { readableReply } from '../../resp/reply-text.js';
-import { splitArgs } from '../../text/quote.js';
+import { countArgs, splitArgs } from '../../text/quote.js';
 import type { ReplyOf } from '../contract/routes.js';
 import type { CommandRequest, KeyWord } from '../contract/status.js';
 import type { Unchecked } from '../http.js';
 import { HttpError } from '../http.js';
+import { expectRoom, UI_VALUE_BYTES } from '../json-body.js';
 import type { ActionRequest } from './endpoint.js';
 
 /** Replies are truncated to this many characters. */
@@ -39,8 +40,13 @@ function wordsOf({ line, words }: Unchecked<CommandRequest>): Buffer[] {
           ? Buffer.from(word.key, 'base64url')
           : Buffer.from(String(word)),
       )
-    : splitArgs(Buffer.from(String(line ?? '')))?.map((word) => Buffer.from(word));
+    : wordsOfLine(Buffer.from(String(line ?? '')));
   if (all === undefined) throw new HttpError(400, 'A quote is not closed, or no space follows it.');
   if (all.length === 0) throw new HttpError(400, 'There is no command.');
   return all;
+}
+
+function wordsOfLine(line: Buffer): Buffer[] | undefined {
+  expectRoom(UI_VALUE_BYTES * countArgs(line));
+  return splitArgs(line)?.map((word) => Buffer.from(word));
 }

@@ -15,7 +15,8 @@ import { introduce } from '../connections.js';
 import type { Batch, StreamNote, StreamState } from '../contract/live.js';
 import type { EventOf, RequestOf, StreamRoute } from '../contract/routes.js';
 import { beginEvents, endEvents } from '../event-stream.js';
-import { HttpError, readJson } from '../http.js';
+import { HttpError } from '../http.js';
+import { readJson } from '../json-body.js';
 import type { Session } from '../sessions.js';
 import { connectAsUser, expectAuthorized, expectJson, type UserRequest } from '../user-request.js';
 import { EventQueue } from './event-queue.js';
@@ -48,7 +49,7 @@ export async function startLiveStream<R extends StreamRoute>(
   route: R,
 ): Promise<void> {
   expectJson(response.req);
-  const body = await readJson<RequestOf<R>>(response.req, BODY_MAX_BYTES);
+  const body = await readJson<RequestOf<R>>(response, BODY_MAX_BYTES);
   expectAuthorized(session);
   // The flag gives a monitor the output buffer limit of a subscriber.
   const request = connectAsUser(server, response, session, ClientFlag.Rest);
