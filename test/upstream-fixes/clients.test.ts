@@ -121,6 +121,22 @@ test('a client that has not authenticated cannot pile up replies (CVE-2025-21605
   expect(replies).toHaveLength(5001);
 });
 
+test.each([
+  ['AUTH secret', 50_000],
+  ['HELLO 2 AUTH default secret', 8_000_000],
+])('RESET keeps the pending replies: %s, GET of %i bytes', async (login, size) => {
+  const setup = ['AUTH secret', `SETRANGE k ${size - 1} x`];
+  const client = await opened.client(await start({ requirepass: 'secret' }, setup));
+  const replies = await client.pipeline(
+    [login, 'GET k', 'RESET', 'GET k'].map((line) => wordsOf(line)),
+  );
+  expect(replies[1].raw).toHaveLength(`$${size}\r\n\r\n`.length + size);
+  expect(replies.slice(2).map(({ reply }) => showReply(reply))).toEqual([
+    '+RESET',
+    '-NOAUTH Authentication required.',
+  ]);
+});
+
 test('queued commands count toward client-query-buffer-limit (Redis 12961)', async () => {
   const client = await start({ 'client-query-buffer-limit': '1mb' }, ['MULTI']);
   const echoes = (count: number) => Array(count).fill(`ECHO ${'x'.repeat(10_000)}`);

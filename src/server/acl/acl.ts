@@ -263,6 +263,7 @@ export class Acl implements AclApi {
     keepFeedOwners(client, user);
     client.user = user;
     client.authenticated = isAuthenticated;
+    if (isAuthenticated) client.flags |= ClientFlag.WasAuthenticated;
     this.updateGate(client);
   }
 

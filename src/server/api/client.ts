@@ -61,6 +61,8 @@ export const ClientFlag = {
   ImportSource: 1 << 24,
   /** A request of the REST API, which may use Upstash's additions to commands. */
   Rest: 1 << 25,
+  /** It has been authenticated at some time. RESET does not clear this. */
+  WasAuthenticated: 1 << 26,
 } as const;
 
 /** The bits of `gate`: conditions that send this client's commands through the full checks. */

@@ -186,8 +186,9 @@ export class OutputControl {
 
   private exceedsLimit(client: Client, writing: number): boolean {
     const { backlogBytes, clock, limits } = this.parts;
-    // A client that has not authenticated may have only UNLIMITED_BYTES.
-    if ((client.gate & ClientGate.NeedsAuth) !== 0) return true;
+    // A client that has never authenticated may have only UNLIMITED_BYTES.
+    const isKnown = (client.flags & ClientFlag.WasAuthenticated) !== 0;
+    if (!isKnown && (client.gate & ClientGate.NeedsAuth) !== 0) return true;
     const limit = outputLimitOf(limits(), client.flags);
     if (limit.hardBytes === 0 && limit.softBytes === 0) return false;
     const bytes = client.output.bytes + writing;
