@@ -2,6 +2,8 @@
  * The effects of DEBUG on a server: switches, sleep and deliberate crashes. The command is in
  * commands/server/debug.
  */
+
+import { sleepSync } from '../platform/sleep.js';
 import type { Call } from '../server/api/call.js';
 import type { ClientRegistry } from '../server/api/client.js';
 import type { Config } from '../server/api/config.js';
@@ -38,7 +40,7 @@ export class ServerDebug implements DebugSwitches {
   }
 
   sleep(ms: number): void {
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+    sleepSync(ms);
   }
 
   crash(cause: CrashCause): void {

@@ -1,10 +1,11 @@
 /** `--addresses-file`: one line of JSON that tells other programs where a ready server listens. */
 import { randomUUID } from 'node:crypto';
-import { lstatSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { lstatSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Server } from '../app/server.js';
 import { type Addresses, addressesOf } from '../library/addresses.js';
 import { addressOf } from '../library/environment.js';
+import { renameFile } from '../persistence/file-system.js';
 import type { HttpPort } from '../web/http-port.js';
 
 /** The URL may contain the password. */
@@ -39,7 +40,7 @@ export function writeAddresses(path: string, addresses: AllAddresses): void {
   const temporary = `${file}.${randomUUID()}`;
   try {
     writeFileSync(temporary, line, { flag: 'wx', mode: FILE_MODE });
-    renameSync(temporary, file);
+    renameFile(temporary, file);
   } finally {
     rmSync(temporary, { force: true });
   }

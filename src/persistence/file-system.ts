@@ -20,10 +20,12 @@ import {
   fsync,
   fsyncSync,
   openSync,
+  renameSync,
   unlinkSync,
   writeSync,
 } from 'node:fs';
 import { IS_NODE } from '../platform/runtime.js';
+import { sleepSync } from '../platform/sleep.js';
 import { setImmediate } from '../platform/timers.js';
 
 /** The callback of a background operation. `error` is null on success. */
@@ -82,6 +84,25 @@ export function syncFolderLater(path: string, done: Done): void {
     return;
   }
   fsync(fd, (error) => close(fd, () => told(error)));
+}
+
+/** What Windows reports while a program, such as a virus scanner, has either file open. */
+const IN_USE = new Set(['EACCES', 'EBUSY', 'EPERM']);
+/** Half a second in all. */
+const RENAME_PAUSES_MS = [1, 4, 15, 30, 50, 100, 100, 100, 100];
+
+/** Renames a file or directory. On Windows, it blocks briefly while that is in use. */
+export function renameFile(from: string, to: string): void {
+  for (const pauseMs of process.platform === 'win32' ? RENAME_PAUSES_MS : []) {
+    try {
+      renameSync(from, to);
+      return;
+    } catch (error) {
+      if (!IN_USE.has((error as NodeJS.ErrnoException).code ?? '')) throw error;
+    }
+    sleepSync(pauseMs);
+  }
+  renameSync(from, to);
 }
 
 const FREES_OPEN_NAMES = process.platform !== 'win32';

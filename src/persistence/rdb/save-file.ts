@@ -7,6 +7,7 @@
  */
 import { basename, dirname } from 'node:path';
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import { sleepSync } from '../../platform/sleep.js';
 import type { Disk } from '../disk.js';
 import type { SaveStep } from '../snapshot/frames.js';
 import { RdbFormat, type RdbFormatSettings } from '../snapshot/rdb-format.js';
@@ -105,5 +106,5 @@ function walk(
 }
 
 function sleep(micros: number): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, micros / 1000);
+  sleepSync(micros / 1000);
 }

@@ -8,6 +8,7 @@
 
 import { readSync, writeFileSync, writeSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
+import { sleepSync } from '../../platform/sleep.js';
 import { wouldBlock } from '../../text/system-error.js';
 import { nodeDisk } from '../disk.js';
 import {
@@ -71,7 +72,7 @@ function writeLine(text: string): void {
 }
 
 function waitToRetry(): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
+  sleepSync(RETRY_MS);
 }
 
 /** Makes a directory the working one, so that the save follows it if it is moved. @returns its path */

@@ -15,13 +15,12 @@ import {
   readdirSync,
   readFileSync,
   realpathSync,
-  renameSync,
   statSync,
   unlinkSync,
   writeSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { closeFile, syncFolder } from '../../persistence/file-system.js';
+import { closeFile, renameFile, syncFolder } from '../../persistence/file-system.js';
 import { openNewFile } from '../../persistence/new-file.js';
 import { fileError, systemErrorText } from '../../text/system-error.js';
 import { Refusal } from './directive.js';
@@ -84,7 +83,7 @@ function replaceFile(path: string, content: Uint8Array): void {
     } finally {
       closeFile(file);
     }
-    renameSync(temporary, path);
+    renameFile(temporary, path);
   } catch (error) {
     attempt(() => unlinkSync(temporary));
     throw error;

@@ -11,6 +11,7 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
+import { sleepSync } from '../../platform/sleep.js';
 import { clearTimeout, setTimeout } from '../../platform/timers.js';
 import { systemErrorText, wouldBlock } from '../../text/system-error.js';
 
@@ -69,7 +70,7 @@ export class LogOutput {
       const now = performance.now();
       if (this.waitingBytes < before) idleSinceMs = now;
       else if (now - idleSinceMs > EXIT_TIMEOUT_MS) return;
-      else Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, EXIT_POLL_MS);
+      else sleepSync(EXIT_POLL_MS);
     }
   }
 

@@ -17,6 +17,7 @@
  */
 import { DOUBLE_FIELD } from '../../../datastructs/double-field.js';
 import { SLICE_US } from '../../../datastructs/slice-lengths.js';
+import { sleepSync } from '../../../platform/sleep.js';
 import type { Clock, TimerHandle } from '../../api/clock.js';
 import type { Config } from '../../api/config.js';
 
@@ -279,7 +280,7 @@ export class Loading {
   }
 
   private sleep(): void {
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, this.owed / 1000);
+    sleepSync(this.owed / 1000);
     this.owed = 0;
   }
 }
