@@ -1,29 +1,38 @@
 /**
- * Tells damage from an edit, when a file of the AOF differs from its checksums.
+ * Decides whether a file of the AOF is damaged, when it differs from its checksums.
  *
- * A disk changes bytes in place. A user who cuts commands moves all later bytes, and a file that was
- * truncated and continued, or replaced, never matches again. So each block is looked for at two offsets:
- * from the start of the file, and from its end.
+ * A difference alone proves nothing. The file may have been copied while it grew, restored, edited, or
+ * continued by another server, and then the checksums describe other bytes. A disk changes bytes in
+ * place, so the first block that differs is damaged only if one of these holds:
  *
- *     recorded   | A | B | C | D |
- *     damaged    | A | x | C | D |       the bytes around B have kept their distance
- *     cut        | A |b| C | D |         only the rest of B cannot be verified
+ * - It differs in one bit, and the next block matches, if one is recorded.
+ * - It has a run of zeros that begins and ends exactly at sector boundaries.
+ * - Later bytes match in place, and occur nowhere else in the file. Repeated bytes match by chance.
  *
- * Where nothing matches behind a block, it is damaged if it has the traces of a flipped bit or a zeroed sector.
+ * Behind a cut, verification resumes where such unique bytes match at their distance from the end.
  */
 import { basename } from 'node:path';
 import { crc32, findFlippedBit } from '../crc32.js';
 import type { Disk } from '../disk.js';
+import { readSmallFile } from '../small-file.js';
 import { BLOCK_BYTES, FileDigest, readRange } from './file-digest.js';
 import type { ReadAt } from './reader.js';
 import { readSums, SUMS_SUFFIX, type Sums } from './sums-file.js';
-import { findZeroSector } from './zeros.js';
+import { hasZeroedSectors } from './zeros.js';
+
+/** How many matching bytes are searched for in the rest of the file. */
+const SEARCHED_BYTES_MAX = 1024 * 1024;
 
 /** A range of the present file that is damaged, or that cannot be verified after an edit. */
 export interface Mismatch {
   readonly kind: 'damage' | 'edit';
   readonly from: number;
   readonly to: number;
+}
+
+interface PresentFile {
+  readonly read: ReadAt;
+  readonly size: number;
 }
 
 /** A range of the recorded file, with the running CRC before and after it. */
@@ -34,76 +43,90 @@ interface Block {
   readonly after: number;
 }
 
-export class MismatchSearch {
-  /** How far the blocks behind an edit have moved, unless the file's end has changed too. */
-  private readonly shift: number;
+/**
+ * @param size of the present file
+ * @param verified the end of the last block that matches, like all before it
+ * @returns undefined if the file ends before any block differs
+ */
+export function explainMismatch(
+  read: ReadAt,
+  size: number,
+  sums: Sums,
+  verified: number,
+): Mismatch | undefined {
+  const blocks = blocksOf(sums).filter(({ from }) => from >= verified);
+  if (blocks[0]!.to > size) return undefined;
+  const file = { read, size };
+  const damage = provenDamage(file, blocks);
+  if (damage !== undefined) return damage;
+  const shift = size - sums.size;
+  const moved = blocks
+    .map((block) => ({ ...block, from: block.from + shift, to: block.to + shift }))
+    .filter(({ from }) => from >= verified);
+  const resumed = findUniqueMatch(file, moved);
+  if (resumed < 0) return { kind: 'edit', from: verified, to: size };
+  const next = moved.findIndex((block, i) => i > resumed && !matches(file, block));
+  if (next < 0) return { kind: 'edit', from: verified, to: moved[resumed]!.from };
+  return provenDamage(file, moved.slice(next)) ?? { kind: 'edit', from: verified, to: size };
+}
 
-  /** @param size of the present file */
-  constructor(
-    private readonly read: ReadAt,
-    private readonly size: number,
-    private readonly sums: Sums,
-  ) {
-    this.shift = size - sums.size;
-  }
+/** @param blocks one that differs, and all behind it */
+function provenDamage(file: PresentFile, blocks: readonly Block[]): Mismatch | undefined {
+  const [first, next] = blocks;
+  const { after, from, to } = first!;
+  const flipped = findFlippedBit(after, crcOf(file, first!), to - from);
+  const isDamaged =
+    (flipped >= 0 && (next === undefined || matches(file, next))) ||
+    hasZeroedSectors(file.read, from, to, file.size) ||
+    findUniqueMatch(file, blocks) >= 0;
+  if (!isDamaged) return undefined;
+  // In a larger block, the bit's position would too often be chance.
+  if (flipped < 0 || to - from > BLOCK_BYTES) return { kind: 'damage', from, to };
+  return { kind: 'damage', from: from + flipped, to: from + flipped + 1 };
+}
 
-  /** @param verified the end of the last block that matches in place, like all before it */
-  explain(verified: number): Mismatch {
-    const { shift, size } = this;
-    const blocks = blocksOf(this.sums).filter(({ from }) => from >= verified);
-    const first = blocks[0]!;
-    if (shift === 0 || this.flippedByte(first, 0) >= 0) return this.damage(first, 0);
-    const next = blocks.findIndex((one) => this.matches(one, 0) || this.matches(one, shift));
-    if (next < 0) {
-      const isZeroed = blocks.length <= 2 && this.endsInPlace() && this.hasZeros(first);
-      return isZeroed ? this.damage(first, 0) : { kind: 'edit', from: verified, to: size };
+function matches(file: PresentFile, block: Block): boolean {
+  return block.to <= file.size && crcOf(file, block) === block.after;
+}
+
+function crcOf({ read }: PresentFile, { before, from, to }: Block): number {
+  let crc = before;
+  readRange(read, from, to, (bytes) => {
+    crc = crc32(bytes, 0, bytes.length, crc);
+  });
+  return crc;
+}
+
+/** The index of the first block that matches, if it begins a run whose bytes are unique; else -1. */
+function findUniqueMatch(file: PresentFile, blocks: readonly Block[]): number {
+  const first = blocks.findIndex((block) => matches(file, block));
+  if (first < 0) return -1;
+  const { from } = blocks[first]!;
+  const limit = from + SEARCHED_BYTES_MAX;
+  const next = blocks.slice(first).find((block) => block.from >= limit || !matches(file, block));
+  const bytes = Buffer.alloc(Math.min(next?.from ?? blocks.at(-1)!.to, limit) - from);
+  file.read(bytes, 0, bytes.length, from);
+  return occursOnce(file, bytes) ? first : -1;
+}
+
+/** Knuth-Morris-Pratt, because `indexOf` can take quadratic time on repeating content. */
+function occursOnce({ read, size }: PresentFile, pattern: Buffer): boolean {
+  const borders = new Int32Array(pattern.length);
+  const extend = (matched: number, byte: number): number => {
+    let length = matched;
+    while (length > 0 && pattern[length] !== byte) length = borders[length - 1]!;
+    return pattern[length] === byte ? length + 1 : 0;
+  };
+  for (let i = 1; i < pattern.length; i++) borders[i] = extend(borders[i - 1]!, pattern[i]!);
+  let matched = 0;
+  let count = 0;
+  readRange(read, 0, size, (bytes) => {
+    for (let i = 0; i < bytes.length && count < 2; i++) {
+      matched = extend(matched, bytes[i]!);
+      if (matched === pattern.length) count++;
     }
-    // Repeated commands can match at both offsets. A shorter file has certainly been cut.
-    const found = blocks[next]!;
-    const hasMoved = shift < 0 ? this.matches(found, shift) : !this.matches(found, 0);
-    if (!hasMoved) return this.damage(first, 0);
-    const damaged = blocks.slice(next).find((one) => !this.matches(one, shift));
-    if (damaged !== undefined) return this.damage(damaged, shift);
-    return { kind: 'edit', from: verified, to: Math.max(verified, found.from + shift) };
-  }
-
-  private damage(block: Block, shift: number): Mismatch {
-    const byte = this.flippedByte(block, shift);
-    const from = block.from + shift + Math.max(byte, 0);
-    return { kind: 'damage', from, to: byte < 0 ? block.to + shift : from + 1 };
-  }
-
-  private matches(block: Block, shift: number): boolean {
-    return this.crcOf(block, shift) === block.after;
-  }
-
-  /** In a larger block, the result would too often be chance. */
-  private flippedByte(block: Block, shift: number): number {
-    const length = block.to - block.from;
-    const crc = length > BLOCK_BYTES ? undefined : this.crcOf(block, shift);
-    return crc === undefined ? -1 : findFlippedBit(block.after, crc, length);
-  }
-
-  private crcOf({ before, from, to }: Block, shift: number): number | undefined {
-    if (from + shift < 0 || to + shift > this.size) return undefined;
-    let crc = before;
-    readRange(this.read, from + shift, to + shift, (bytes) => {
-      crc = crc32(bytes, 0, bytes.length, crc);
-    });
-    return crc;
-  }
-
-  private hasZeros({ from, to }: Block): boolean {
-    return findZeroSector(this.read, from, to) !== undefined;
-  }
-
-  /** Whether a command or annotation begins where the recorded file ended. */
-  private endsInPlace(): boolean {
-    if (this.shift < 0) return false;
-    const bytes = Buffer.alloc(2);
-    this.read(bytes, 0, bytes.length, this.sums.size - 1);
-    return /\n[*#]/.test(bytes.toString('latin1'));
-  }
+  });
+  return count === 1;
 }
 
 /** A block without a mark is joined to the next. */
@@ -134,6 +157,9 @@ export function manifestDamage(disk: Disk, path: string): string | undefined {
   if (sums === undefined || digest?.size !== sums.size) return undefined;
   const from = findFlippedBit(sums.crc, digest.crc, sums.size);
   if (from < 0) return undefined;
+  // Redis 8 updates these numbers at each shutdown. respd does not use them.
+  if (/ (start|end)offset \d*$/.test(readSmallFile(disk, path).toString('latin1', 0, from)))
+    return undefined;
   const name = basename(path);
   return (
     `${damageText(name, { kind: 'damage', from, to: from + 1 })} Correct it, or restore it from a ` +

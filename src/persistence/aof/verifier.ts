@@ -3,7 +3,7 @@
  * seems to end where damage begins, so no damaged command is executed. Methods throw the disk's errors.
  */
 import { BLOCK_BYTES, FileDigest, readRange } from './file-digest.js';
-import { type Mismatch, MismatchSearch } from './mismatch.js';
+import { explainMismatch, type Mismatch } from './mismatch.js';
 import type { ReadAt } from './reader.js';
 import type { Sums } from './sums-file.js';
 import { findZeroSector, sizeBeforeZeros } from './zeros.js';
@@ -24,16 +24,14 @@ export class FileVerifier {
   /** @param isRdb whether the file begins with RDB data, which may end with zeros */
   constructor(
     private readonly source: ReadAt,
-    size: number,
+    private readonly sizeWithZeros: number,
     isRdb: boolean,
     private readonly sums: Sums | undefined,
   ) {
     this.digest = new FileDigest(sums?.blockBytes);
-    this.size = isRdb ? size : sizeBeforeZeros(source, size);
+    this.size = isRdb ? sizeWithZeros : sizeBeforeZeros(source, sizeWithZeros);
     this.pending = sums?.size === 0 ? undefined : sums;
     this.marks = sums?.marks.includes(undefined) === false ? (sums.marks as number[]) : [];
-    if (sums !== undefined && this.size < sums.syncedSize && size >= sums.syncedSize)
-      this.damage = { kind: 'damage', from: this.size, to: size };
   }
 
   readonly read: ReadAt = (buf, off, len, position) => {
@@ -58,7 +56,8 @@ export class FileVerifier {
       const { from, to } = this.edit;
       return (
         `The AOF file ${name} has been truncated, edited or replaced: it has ${size} bytes, and had ` +
-        `${sums.size}. Its checksums cannot verify the ${to - from} bytes from offset ${from}.`
+        `${sums.size}. Its checksums cannot verify the ${to - from} bytes from offset ${from}. ` +
+        'Unless someone has copied, restored or changed the file, it may be damaged.'
       );
     }
     const zeros = findZeroSector(source, sums.size, size);
@@ -100,8 +99,14 @@ export class FileVerifier {
   }
 
   private explain(): void {
-    if (this.pending === undefined) return;
-    const found = new MismatchSearch(this.source, this.size, this.pending).explain(this.verified);
+    const { pending, size, sizeWithZeros, source, verified } = this;
+    if (pending === undefined) return;
+    const hasSyncedZeros = size < pending.syncedSize && sizeWithZeros >= pending.syncedSize;
+    const found: Mismatch =
+      explainMismatch(source, size, pending, verified) ??
+      (hasSyncedZeros
+        ? { kind: 'damage', from: size, to: sizeWithZeros }
+        : { kind: 'edit', from: verified, to: size });
     this.pending = undefined;
     if (found.kind === 'damage') this.damage = found;
     else this.edit = found;

@@ -29,3 +29,28 @@ export function findZeroSector(read: ReadAt, from: number, to: number): number |
   });
   return found;
 }
+
+/**
+ * Whether a run of zeros begins within a range, and consists of whole sectors. The zeros of a value,
+ * such as a sparse bitmap, begin and end anywhere.
+ */
+export function hasZeroedSectors(read: ReadAt, from: number, to: number, size: number): boolean {
+  let offset = Math.max(0, from - 1);
+  let start = offset;
+  let isFound = false;
+  while (!isFound && start < to && offset < size) {
+    const end = Math.min(offset + PAGE_BYTES, size);
+    readRange(read, offset, end, (bytes) => {
+      for (const byte of bytes) {
+        if (byte !== 0) {
+          const isAligned = start % SECTOR_BYTES === 0 && offset % SECTOR_BYTES === 0;
+          isFound ||= isAligned && start < Math.min(offset, to);
+          start = offset + 1;
+        }
+        offset++;
+      }
+    });
+    offset = end;
+  }
+  return isFound;
+}

@@ -25,6 +25,7 @@ function unitsOf(count: number, valueBytes: number): string[] {
 
 const SMALL = unitsOf(5, 12);
 const LARGE = unitsOf(150, 400);
+const PAGE = fc.sample(fc.base64String({ minLength: 20_000, maxLength: 20_000 }), 1)[0];
 const MORE = command('SELECT', '0') + command('DEL', 'k0');
 
 function digestOf(text: string, blockBytes = BLOCK_BYTES): FileDigest {
@@ -157,6 +158,11 @@ describe('in a file of many blocks', () => {
     expectLoaded(same + same, sumsOf(same + command('DECR', 'n') + same));
   });
 
+  test('other bytes in place of any sector are refused, if a recorded block follows', () => {
+    for (let at = 0; at < text.length - BLOCK_BYTES - 600; at += 512)
+      expectRefused(overwrite(text + MORE, at, 'x'.repeat(512)), text, sums);
+  });
+
   test('damage before and behind a cut is still found', () => {
     const edited = LARGE.toSpliced(60, 1).join('');
     for (const at of [100, edited.length - 5])
@@ -177,5 +183,46 @@ describe('in a file of many blocks', () => {
     expect(expectLoaded(long, longSums)).toBe('');
     for (const at of [2 ** 20 - 1, 2 ** 20, 2 ** 21 - 1000])
       expect(expectRefused(flip(long, 8 * at), long, longSums)).toContain(`byte ${at} does`);
+  });
+});
+
+describe.each([
+  ['counters', () => command('INCR', 'abc'), 3000],
+  ['one page under many keys', (i) => command('SET', `page:${100 + i}`, PAGE), 12],
+  ['sparse bitmaps', (i) => command('SET', 'b', overwrite('\0'.repeat(9000), 37 * i, '1')), 12],
+])('in a file of %s', (_, unit, count) => {
+  const units = Array.from({ length: count }, (_, i) => unit(i));
+  const text = units.join('');
+  const sums = sumsOf(text);
+  const place = fc.integer({ min: 1, max: count - 1 });
+
+  test('a copy loads, whether it is older or newer than its checksums', () => {
+    fc.assert(
+      fc.property(fc.nat(text.length), place, (size, covered) => {
+        const result = load(text.slice(0, size), sumsOf(units.slice(0, covered).join('')));
+        expect(result.isRefused).toBe(false);
+        expect(size - result.run.length).toBeLessThan(units[0].length);
+      }),
+    );
+  });
+
+  test('a backup loads beside the checksums of a history that went another way', () => {
+    fc.assert(
+      fc.property(place, place, (fork, length) => {
+        const other = [...units.slice(0, fork), command('DECR', 'abc'), ...units.slice(0, length)];
+        expectLoaded(text, sumsOf(other.join('')));
+        expectLoaded(other.join(''), sums);
+      }),
+      { numRuns: 50 },
+    );
+  });
+
+  test('a flipped bit is refused', () => {
+    fc.assert(
+      fc.property(fc.nat(8 * text.length - 1), (bit) => {
+        expectRefused(flip(text, bit), text, sums);
+      }),
+      { numRuns: 50 },
+    );
   });
 });

@@ -98,6 +98,14 @@ test('every flipped bit of the manifest is found', async () => {
   expect(checkAof([path('manifest')]).code).toBe(1);
 });
 
+test('an offset that Redis 8 has updated in the manifest is no damage', async () => {
+  await serve(WRITES);
+  edit('manifest', 'type i', 'type i startoffset 0 endoffset 2');
+  await serve();
+  edit('manifest', 'endoffset 2', 'endoffset 3');
+  expect([await serve(), warnings]).toEqual(['n1000', []]);
+});
+
 test('aof-checksum no loads a damaged file, and the next start with checksums covers it', async () => {
   await serve(WRITES);
   edit(INCR, 'n1000', 'n9000');
