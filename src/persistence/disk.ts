@@ -16,7 +16,6 @@ import {
   read,
   readdirSync,
   readSync,
-  renameSync,
   rmdirSync,
   rmSync,
   statSync,
@@ -32,6 +31,7 @@ import {
   closeFile,
   type Done,
   removeLater,
+  renameFile,
   syncFolder,
   syncFolderLater,
 } from './file-system.js';
@@ -77,6 +77,8 @@ export interface Disk {
   open(path: string, mode: OpenMode, like?: string): number;
   /** Size of an open file in bytes. */
   size(fd: number): number;
+  /** How many names an open file has; 0 once it is deleted. */
+  linkCount(fd: number): number;
   /** @returns how many bytes were read; 0 at the end */
   read(fd: number, buf: Uint8Array, off: number, len: number, position: number): number;
   /** @returns how many bytes were written, which may be fewer */
@@ -156,6 +158,7 @@ export function diskWith(appending: Appending): Disk {
       return openNewFile(path, flags[mode], { mode: AOF_MODE, like, needs: OWNER_MODE });
     },
     size: (fd) => fstatSync(fd).size,
+    linkCount: (fd) => fstatSync(fd).nlink,
     read: (fd, buf, off, len, position) => readSync(fd, buf, off, len, position),
     write: appending.write,
     writeAt: (fd, buf, off, len, position) => writeSync(fd, buf, off, len, position),
@@ -167,7 +170,7 @@ export function diskWith(appending: Appending): Disk {
     removeIfEmpty,
     fileId,
     close: closeFile,
-    rename: (from, to) => renameSync(from, to),
+    rename: renameFile,
     syncFolder,
     syncFolderLater,
     remove: (path) => rmSync(path, { force: true }),

@@ -7,16 +7,9 @@
  *
  * A generation gets its name after all of it has been fsynced, and loses it before any of it is deleted.
  * Its name holds all that is known about it, so an operator can delete it at any time.
+ * Its files are copies: a hard link would change when someone copies a backup over the original.
  */
-import {
-  constants,
-  copyFileSync,
-  linkSync,
-  mkdirSync,
-  realpathSync,
-  rmSync,
-  statSync,
-} from 'node:fs';
+import { constants, copyFileSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Disk } from './disk.js';
 
@@ -27,13 +20,6 @@ const OWNER_MODE = 0o700;
 
 /** Why files are kept. At startup, the number of keys is not known. */
 export type Occasion = 'startup' | `${'flushall' | 'flushdb' | 'sync'}-${number}-keys`;
-
-export interface KeptFile {
-  /** Relative to `dir`. */
-  readonly path: string;
-  /** Whether it is copied even where a hard link is possible. */
-  readonly needsCopy: boolean;
-}
 
 /** All methods throw the file system's errors. */
 export class Generations {
@@ -49,10 +35,10 @@ export class Generations {
     this.temporary = join(this.folder, 'temp');
   }
 
-  /** @returns the path of the new generation */
-  add(files: readonly KeptFile[], occasion: Occasion, nowMs: number): string {
+  /** @param files relative to `dir` @returns the path of the new generation */
+  add(files: readonly string[], occasion: Occasion, nowMs: number): string {
     const { dir, disk, folder, temporary } = this;
-    const subfolders = new Set(['.', ...files.map(({ path }) => dirname(path))]);
+    const subfolders = new Set(['.', ...files.map((path) => dirname(path))]);
     disk.makeFolder(folder);
     const number = String((this.list().at(-1)?.number ?? 0) + 1).padStart(4, '0');
     const generation = join(folder, `${number}-${timestamp(nowMs)}-${occasion}`);
@@ -60,10 +46,7 @@ export class Generations {
     try {
       for (const name of subfolders)
         mkdirSync(join(temporary, name), statSync(join(dir, name)).mode | OWNER_MODE);
-      for (const { needsCopy, path } of files) {
-        const [from, to] = [realpathSync(join(dir, path)), join(temporary, path)];
-        if (needsCopy || !tryLink(from, to)) this.copy(from, to);
-      }
+      for (const path of files) this.copy(join(dir, path), join(temporary, path));
       for (const name of subfolders) disk.syncFolder(join(temporary, name));
       disk.rename(temporary, generation);
     } finally {
@@ -128,16 +111,6 @@ export class Generations {
 
   private removeTemporary(): void {
     rmSync(this.temporary, { force: true, recursive: true });
-  }
-}
-
-function tryLink(from: string, to: string): boolean {
-  try {
-    linkSync(from, to);
-    return true;
-  } catch {
-    // The file is on another file system, or on one without hard links.
-    return false;
   }
 }
 

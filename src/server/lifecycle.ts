@@ -13,7 +13,7 @@
  * points are configured. That save runs in slices, so that signals are still handled, but all
  * clients are paused, since their changes would be missing from it. If it fails, the server keeps
  * running unless the shutdown is forced. The same holds if the AOF can be neither fsynced nor rewritten,
- * except with NOSAVE.
+ * except with NOSAVE, which never rewrites it.
  *
  * Finally the server stops listening, fsyncs the AOF, flushes pending output, closes all
  * connections and notifies its owner. The command line then exits the process, while a library's
@@ -48,8 +48,8 @@ export interface DataKeeper {
   /** Saves a snapshot in slices. @returns whether it succeeded; a failure is logged */
   save(): Promise<boolean>;
   readonly hasAof: boolean;
-  /** Fsyncs the AOF, or else rewrites it. @returns false if only the memory has all writes */
-  secureAof(): Promise<boolean>;
+  /** Fsyncs the AOF, or else rewrites it if it may. @returns false if only the memory has all writes */
+  secureAof(maySave: boolean): Promise<boolean>;
   /** Removes the partial output of `save`, before the process exits immediately. */
   abandonSave(): void;
 }
@@ -237,8 +237,8 @@ export class ServerLifecycle implements Lifecycle {
     if (!data.hasAof || force) return true;
     this.parts.applyHeldInput();
     pauses.set('shutdown', { waits: 'all' });
-    if (await data.secureAof()) return true;
     const exits = save === false;
+    if (await data.secureAof(!exits)) return true;
     log.warning(`Error trying to write the AOF${exits ? '. Exit anyway.' : ", can't exit."}`);
     return exits;
   }

@@ -156,6 +156,10 @@ export abstract class MemoryDisk implements Disk {
     return this.at(fd).file.size;
   }
 
+  linkCount(fd: number): number {
+    return Number([...this.names.values()].includes(this.at(fd).file));
+  }
+
   read(fd: number, buf: Uint8Array, off: number, len: number, position: number): number {
     const { path, file } = this.at(fd);
     this.begin('read', path);

@@ -57,7 +57,7 @@ function status(isOk: boolean): string {
   return isOk ? 'ok' : 'err';
 }
 
-function appendOnlyLines(out: InfoLines, { file, rewriter }: AppendOnly): void {
+function appendOnlyLines(out: InfoLines, { file, rewriter, supervisor }: AppendOnly): void {
   const { writer } = file;
   out.add('aof_current_size', writer.totalSize);
   out.add('aof_base_size', file.rewriteBaseSize);
@@ -66,7 +66,7 @@ function appendOnlyLines(out: InfoLines, { file, rewriter }: AppendOnly): void {
   out.add('aof_pending_bio_fsync', writer.pendingSyncs);
   out.add('aof_delayed_fsync', writer.slowSyncs.delayed);
   out.add('aof_fsync_waits', writer.slowSyncs.waits);
-  out.add('aof_health', writer.health.state);
+  out.add('aof_health', supervisor.state);
   out.add('aof_faults', writer.health.faults);
   out.add('aof_rebuilds', writer.health.rebuilds);
 }

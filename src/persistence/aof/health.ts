@@ -4,13 +4,11 @@
  *     state        cause                                        new commands     way back
  *     ok                                                        are appended
  *     unwritable   a write has failed                           are buffered     a retry, or a rebuild
- *     distrusted   an fsync has failed, or a file is gone       are dropped      a rebuild
- *     replaced     someone has replaced or shortened the file   are dropped      a rebuild on request
+ *     distrusted   an fsync has failed, or a file is deleted    are dropped      a rebuild
  *     rebuilding   new files are being written from memory      are buffered     their manifest is stored
  *
  * Linux marks the pages of a failed fsync as clean, so a second fsync succeeds without writing them.
- * That is why only a rebuild ends `distrusted`. Replaced files may be a backup that is being restored,
- * so nothing overwrites them unasked. A failed rebuild returns to the state before it.
+ * That is why only a rebuild ends `distrusted`. A failed rebuild returns to the state before it.
  *
  * Invariants:
  * - Clients may write only in `ok`. The commands of other states come from expiry and from a master.
@@ -19,7 +17,7 @@
 import { invariant } from '../../platform/invariant.js';
 
 /** In order of severity. A fault never leads to a less severe state. */
-const CONDITIONS = ['ok', 'unwritable', 'distrusted', 'replaced'] as const;
+const CONDITIONS = ['ok', 'unwritable', 'distrusted'] as const;
 type Condition = (typeof CONDITIONS)[number];
 export type AofFault = Exclude<Condition, 'ok'>;
 export type AofHealthState = Condition | 'rebuilding';

@@ -63,29 +63,43 @@ export class ManifestStore {
   }
 
   /**
-   * Refuses to start if there are AOF files with data that a missing or truncated manifest does not
-   * name. The server would otherwise start without that data and eventually overwrite it, as Redis
-   * silently does. Leftovers of an interrupted startup or rewrite (an empty incr file, or the next
-   * base file) are allowed.
-   * @throws AofError if there are such files
+   * Handles AOF files with data that are newer than those of the manifest. Redis silently starts
+   * without them, and eventually overwrites them. Leftovers of an interrupted startup or rewrite (an
+   * empty incr file, or the next base file) do not count.
+   *
+   * Beside a whole manifest, they are what a restore or a copy during a rewrite has left. They get
+   * other names, so that no rewrite overwrites them, and `finishSwitch` does not adopt them.
+   * @throws AofError if the manifest is missing or names no incr file, and the file system's errors
    */
-  refuseOrphans(manifest: Manifest): void {
+  setOrphansAside(manifest: Manifest, warn: (text: string) => void): void {
     const { dirname, filename, files, folder } = this;
     if (!files.isFolder(folder)) return;
     const path = manifestName(filename);
     const isMissing = !files.isFile(this.path(path));
     const named = new Set(manifest.parts.map((file) => file.name));
-    for (const name of files.list(folder)) {
+    const newer = files.list(folder).flatMap((name) => {
       const part = aofPartOf(name, filename);
-      if (part === undefined || named.has(name)) continue;
-      const isOrphan =
-        part.type === 'b'
-          ? isMissing && part.seq > 1
-          : part.seq > manifest.incrSeq && files.sizeOf(this.path(name)) > 0;
-      if (!isOrphan) continue;
+      if (part === undefined || named.has(name)) return [];
+      const lastSeq = part.type === 'b' ? manifest.baseSeq : manifest.incrSeq;
+      return part.seq > lastSeq ? { name, ...part } : [];
+    });
+    const orphan = newer.find(({ name, seq, type }) =>
+      type === 'b' ? isMissing && seq > 1 : files.sizeOf(this.path(name)) > 0,
+    );
+    if (orphan === undefined) return;
+    if (manifest.lastIncr === undefined) {
       throw new AofError(
-        `The AOF manifest file ${path} ${isMissing ? 'is missing' : 'is incomplete'}, but ${name} exists ` +
+        `The AOF manifest file ${path} ${isMissing ? 'is missing' : 'is incomplete'}, but ${orphan.name} exists ` +
           `in ${dirname}. Restore the manifest, or move that file away if it is not needed.`,
+      );
+    }
+    for (const { name } of newer) {
+      let aside = `unlisted-${name}`;
+      for (let n = 2; files.isFile(this.path(aside)); n++) aside = `unlisted-${n}-${name}`;
+      files.rename(this.path(name), this.path(aside));
+      warn(
+        `The AOF manifest does not list ${name}, which is newer than its files, as after a ` +
+          `restore. It is not loaded, and has been renamed to ${aside}.`,
       );
     }
   }

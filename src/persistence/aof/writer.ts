@@ -266,7 +266,7 @@ export class AofWriter {
   }
 
   /** Closes the file. The results of pending fsyncs no longer matter. */
-  private release(): void {
+  release(): void {
     for (const job of this.syncs) job.isObsolete = true;
     // A pending fsync still needs the descriptor.
     if (this.pendingSync !== undefined) this.pendingSync.closes = true;
@@ -314,12 +314,12 @@ export class AofWriter {
    * @returns whether all commands are written, and with `always` also fsynced
    */
   flush(force = false): boolean {
-    if (this.fd === NONE) return true;
     if (!this.health.isTrusted) {
       if (!this.health.isRebuilding) this.buffer.clear();
       this.isPostponed = false;
       return false;
     }
+    if (this.fd === NONE) return true;
     const size = this.incrSize;
     if (this.buffer.length > 0) {
       this.isPostponed = !force && this.mustWait();

@@ -5,6 +5,7 @@
  * The directory is held open, and each use of a path first checks that `dir` still names it. If not, its
  * new path comes from /proc on Linux, or from the working directory, which the program sets to `dir`.
  * `dir` is updated, and paths that were built earlier are translated. A deleted directory is not followed.
+ * One that has no path, as after `umount -l`, is reached through /proc until `dir` names it again.
  *
  * On Linux the check reads a link in /proc, which never waits for the volume. Elsewhere it takes a `stat`.
  */
@@ -24,6 +25,8 @@ interface Watched {
   link: string | undefined;
   readonly fd: number;
   readonly id: string;
+  /** Its path in /proc, while it has no other. */
+  detached?: string | undefined;
 }
 
 export class DataDirectory {
@@ -82,13 +85,18 @@ export class DataDirectory {
   private follow(): void {
     const { config, watched } = this;
     if (watched?.path !== config.values.dir) return;
+    watched.detached = undefined;
     const link = watched.link && linkOf(watched.fd);
     if (link !== undefined && link === watched.link) return;
     if (this.plain.fileId!(watched.path) === watched.id) return;
     const path = [`/proc/self/fd/${watched.fd}`, '.']
       .map(realPathOf)
       .find((candidate) => candidate !== undefined && this.plain.fileId!(candidate) === watched.id);
-    if (path === undefined) return;
+    if (path === undefined) {
+      if (link !== undefined && !link.endsWith(' (deleted)'))
+        watched.detached = `${realPathOf('/proc/self')}/fd/${watched.fd}`;
+      return;
+    }
     this.log.notice(`The data directory ${watched.path} has been moved to ${path}.`);
     this.formerPaths = [...this.formerPaths.filter((former) => former !== path), watched.path];
     watched.path = path;
@@ -117,8 +125,8 @@ export class DataDirectory {
   /** Applies the moves that are already known. */
   private translate(path: string): string {
     const { dir } = this.config.values;
-    const former = this.formerPaths.findLast((each) => isInside(path, each));
-    return former === undefined || isInside(path, dir) ? path : dir + path.slice(former.length);
+    const root = [...this.formerPaths, dir].findLast((each) => isInside(path, each));
+    return root === undefined ? path : (this.watched?.detached ?? dir) + path.slice(root.length);
   }
 }
 

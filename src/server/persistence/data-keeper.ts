@@ -53,8 +53,8 @@ export class ServerDataKeeper implements DataKeeper {
     return this.parts.appendOnly.isOn;
   }
 
-  secureAof(): Promise<boolean> {
-    return this.parts.appendOnly.supervisor.secure(this.parts.isWhole);
+  secureAof(maySave: boolean): Promise<boolean> {
+    return this.parts.appendOnly.supervisor.secure(() => maySave && this.parts.isWhole());
   }
 
   abandonSave(): void {

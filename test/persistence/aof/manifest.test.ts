@@ -255,12 +255,16 @@ describe('the manifest on disk', () => {
     disk.put('/dir/a.5.incr.aof', '');
     disk.put('/dir/a.3.base.rdb', 'a rewrite that was cut short');
     disk.put('/dir/a.3.incr.aof', 'to be deleted');
-    const refused = () => store.refuseOrphans(store.load());
+    const refused = () => store.setOrphansAside(store.load(), expect.unreachable);
     expect(refused).toThrow('The AOF manifest file a.manifest is missing, but a.2.base.rdb exists');
     disk.put('/dir/a.manifest', text);
     expect(refused).not.toThrow();
     disk.put('/dir/a.5.incr.aof', 'data');
-    expect(refused).toThrow('is incomplete, but a.5.incr.aof exists');
+    const warnings = [];
+    store.setOrphansAside(store.load(), (line) => warnings.push(line));
+    expect(warnings.join()).toMatch(/not list a.3.base.rdb.*not list a.5.incr.aof/);
+    expect(disk.text('/dir/unlisted-a.5.incr.aof')).toBe('data');
+    expect(refused).not.toThrow();
     disk.put('/dir/a.manifest', text.slice(0, text.indexOf('\n') + 1));
     expect(refused).toThrow(
       'The AOF manifest file a.manifest is incomplete, but a.3.incr.aof exists',
@@ -280,7 +284,7 @@ describe('the manifest on disk', () => {
     disk.put('/dir/a.1.incr.aof', '');
     disk.put('/dir/other.4.incr.aof', 'data of another');
     const store = new ManifestStore(disk, '/', 'dir', 'a');
-    expect(() => store.refuseOrphans(store.load())).not.toThrow();
+    expect(() => store.setOrphansAside(store.load(), expect.unreachable)).not.toThrow();
   });
 
   test('adopts the files of an AOF that was being enabled when the server crashed', () => {
@@ -297,7 +301,7 @@ describe('the manifest on disk', () => {
     expect(parts()).toEqual(['a.2.base.rdb', 'a.4.incr.aof']);
     disk.put('/dir/a.5.incr.aof', 'data');
     expect(parts()).toEqual(['a.3.base.rdb', 'a.5.incr.aof']);
-    expect(() => store.refuseOrphans(store.load())).not.toThrow();
+    expect(() => store.setOrphansAside(store.load(), expect.unreachable)).not.toThrow();
   });
 
   test('that is corrupt is refused', () => {

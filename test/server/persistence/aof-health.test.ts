@@ -1,6 +1,4 @@
 /** After each fault of the disk, the AOF is rebuilt from memory, and nothing is confirmed before that. */
-import { copyFileSync, readFileSync, renameSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Server } from '../../../src/app/server.js';
 import { ManualClock } from '../../../src/server/clock/clock.js';
@@ -10,9 +8,8 @@ import { silentLog } from '../../../src/server/log/silent-log.js';
 import { FakeDisk, failure } from '../../persistence/aof/fake-disk.js';
 import { pair } from '../../support/connection.js';
 import { InProcessLauncher } from '../../support/in-process-worker.js';
-import { Opened } from '../../support/opened.js';
 import { setDirective } from '../../support/set-directive.js';
-import { turns, until } from '../../support/wait.js';
+import { turns } from '../../support/wait.js';
 import { RigClient } from '../../support/waiting-rig.js';
 
 const INCR = '/appendonlydir/appendonly.aof.1.incr.aof';
@@ -143,6 +140,17 @@ describe('on a disk with faults', () => {
     },
   );
 
+  test('a deleted incr file on a full disk is closed, which makes room for the rebuild', async () => {
+    await start();
+    const { fd } = server.appendOnly.file.writer;
+    disk.before = (operation) => {
+      if (operation === 'write' && disk.isOpen(fd)) throw failure('ENOSPC');
+    };
+    await ask('INCR n');
+    disk.delete(INCR);
+    await expectRecovery(2);
+  });
+
   test.each(['EIO', 'EFBIG', 'EPERM'])(
     'an incr file that fails with %s is replaced',
     async (code) => {
@@ -206,6 +214,13 @@ describe('on a disk with faults', () => {
       },
     );
 
+    test('with NOSAVE writes no new files', async () => {
+      const before = disk.paths();
+      fail(/^write .*1.incr/, 'ENOSPC');
+      await shutdown({ save: false });
+      expect([disk.paths(), exitCode]).toEqual([before, 1]);
+    });
+
     test.each([{ force: true }, { save: false }])(
       'with %j exits with 1, and confirms nothing',
       async (options) => {
@@ -215,79 +230,4 @@ describe('on a disk with faults', () => {
       },
     );
   });
-});
-
-describe('on the real disk', () => {
-  const opened = new Opened();
-
-  async function start(dir = opened.folder()) {
-    const server = await opened.server({
-      dir,
-      appendonly: true,
-      save: '',
-      clock: 'manual',
-      'http-port': 'any',
-    });
-    const shows = (text: string) =>
-      until(() => {
-        server.advance(100);
-        return String(server.call('INFO', 'persistence')).includes(text);
-      });
-    return { count: server.call('INCR', 'n'), dir, server, shows };
-  }
-
-  test.each([true, false])(
-    'a deleted AOF directory comes back (before the shutdown: %s)',
-    async (waits) => {
-      const { dir, server, shows } = await start();
-      rmSync(join(dir, 'appendonlydir'), { recursive: true });
-      if (waits) await shows('aof_rebuilds:1');
-      await server.close();
-      expect((await start(dir)).count).toBe(2);
-    },
-  );
-
-  test("a replica applies its master's writes during a rebuild, and stores each of them once", async () => {
-    const master = await opened.server({ 'repl-diskless-sync-delay': 0 });
-    const dir = opened.folder();
-    const replica = await opened.server({ dir, appendonly: true, appendfsync: 'always', save: '' });
-    const writer = opened.redis(master);
-    await opened.redis(replica).replicaof('127.0.0.1', master.port);
-    const confirmed = () => writer.call('WAITAOF', 0, 1, 0);
-    let count = await writer.incr('n');
-    await confirmed();
-    rmSync(join(dir, 'appendonlydir'), { recursive: true });
-    while (!String(replica.call('INFO', 'persistence')).includes('aof_rebuilds:1'))
-      count = await writer.incr('n');
-    expect(await confirmed()).toEqual([0, 1]);
-    await replica.close();
-    expect((await start(dir)).count).toBe(count + 1);
-  });
-
-  test('a deleted data directory makes writes fail, but not the shutdown', async () => {
-    const { dir, server, shows } = await start();
-    rmSync(dir, { recursive: true });
-    await shows('aof_health:distrusted');
-    await expect(opened.redis(server).incr('n')).rejects.toThrow(/MISCONF.*has been deleted/);
-    const metrics = await (await fetch(`http://127.0.0.1:${server.httpPort}/metrics`)).text();
-    expect(metrics).toContain('redis_aof_health{state="distrusted"} 1');
-    await server.close();
-  });
-
-  test.each([false, true])(
-    'a replaced file is overwritten only on request: %s',
-    async (isAsked) => {
-      const { dir, server, shows } = await start();
-      const [incr, copy] = [join(dir, INCR), join(dir, 'copy')];
-      await until(() => readFileSync(incr).includes('INCR'));
-      copyFileSync(incr, copy);
-      server.call('INCR', 'n');
-      renameSync(copy, incr);
-      await shows('aof_health:replaced');
-      if (isAsked) await opened.redis(server).bgrewriteaof();
-      await shows(`aof_rebuilds:${Number(isAsked)}`);
-      await server.close();
-      expect((await start(dir)).count).toBe(isAsked ? 3 : 2);
-    },
-  );
 });

@@ -62,25 +62,25 @@ test.each([
   expect(await keysIn(generations()[0]!)).toEqual(['a']);
 });
 
-test('finished files are linked, modes stay, and only the files of this AOF are taken', async () => {
+test('files are copied, modes stay, and only the files of this AOF are taken', async () => {
   const { run } = await start({ save: '3600 1' }, ['SET a 1', 'SAVE']);
   const unwanted = ['other.aof.manifest', 'temp-appendonly.aof.incr', 'appendonly.aof.9.incr.aof'];
   for (const name of [...unwanted, 'appendonly.aof.extra'])
     writeFileSync(join(dir, 'appendonlydir', name), 'x');
   chmodSync(join(dir, INCR), 0o640);
   chmodSync(join(dir, 'appendonlydir'), 0o700);
-  const facts = (root: string) => [
-    ...['dump.rdb', BASE].map((name) => statSync(join(root, name)).ino),
-    ...['appendonlydir', INCR].map((name) => statSync(join(root, name)).mode),
-  ];
+  const facts = (root: string) =>
+    ['appendonlydir', INCR].map((name) => statSync(join(root, name)).mode);
   const before = facts(dir);
-  await run('FLUSHALL');
+  await run('FLUSHDB');
+  for (const name of ['dump.rdb', BASE]) writeFileSync(join(dir, name), 'overwritten in place');
   const generation = generations()[0]!;
   expect(facts(generation)).toEqual(before);
   const names = readdirSync(join(generation, 'appendonlydir'));
   expect(names).toContain('appendonly.aof.extra');
   expect(names.filter((name) => unwanted.includes(name) || name.endsWith('.lock'))).toEqual([]);
   expect(await keysIn(generation, false)).toEqual(['a']);
+  expect(await keysIn(generation)).toEqual(['a']);
 });
 
 test.runIf(existsSync('/dev/shm'))('an AOF on another file system is copied', async () => {
@@ -124,7 +124,7 @@ test("a replica keeps its files before its master's FLUSHALL, and follows it in 
 function add(occasion: Occasion, nowMs: number, disk = nodeDisk): void {
   writeFileSync(join(dir, 'dump.rdb'), 'data');
   const store = new Generations(disk, dir, 'dump.rdb');
-  store.add([{ path: 'dump.rdb', needsCopy: true }], occasion, nowMs);
+  store.add(['dump.rdb'], occasion, nowMs);
   store.prune(nowMs);
 }
 

@@ -12,8 +12,9 @@
  *
  * Clients learn of a full disk only with their next request, so with `everysec` the writes of the
  * moment when it filled up may be lost. W3 counts from a failed fsync, and nothing is promised for a
- * deleted AOF, until the server has had the time to rebuild it.
+ * deleted AOF, until the server has had the time to rebuild it. The operator restores a rescued AOF.
  */
+import { basename } from 'node:path';
 import type { DirectiveOptions } from '../../../src/server/config/directives/index.js';
 import { AccountingClient } from '../client.js';
 import { type Fault, type FaultKind, Faults, machineNames } from '../faults.js';
@@ -255,8 +256,9 @@ class ServedClients {
     if (this.hasStoppedWell) {
       this.isDeleted = false;
       disk.powerFails();
-      return;
     }
+    this.restoreRescue();
+    if (this.hasStoppedWell) return;
     if (this.isDeleted) {
       // The operator starts over.
       for (const { accounts } of this.clients)
@@ -271,6 +273,21 @@ class ServedClients {
     this.safeUntilUs = Math.min(this.safeUntilUs, disk.fullAtUs);
     if (!isPowerFailure) return;
     this.safeUntilUs = Math.min(this.safeUntilUs, this.syncedUntilUs, this.distrustedUs);
+  }
+
+  private restoreRescue(): void {
+    const { disk, server } = this.server;
+    const { rescueName } = server.appendOnly.file.folder;
+    // A rewrite that was returning to appendonlydir has left the later files there.
+    const rescued = disk.paths().filter((path) => path.startsWith(`/${rescueName ?? 'rescue-'}`));
+    if (rescued.length === 0) return;
+    disk.heal();
+    for (const path of rescued) {
+      const home = `/appendonlydir/${basename(path)}`;
+      if (rescueName !== undefined || !disk.isFile(home)) disk.rename(path, home);
+    }
+    for (const path of disk.paths()) if (path.startsWith('/rescue-')) disk.delete(path);
+    disk.syncFolder('/appendonlydir');
   }
 
   private check(): void {

@@ -22,12 +22,7 @@ import { DOUBLE_FIELD } from '../../../datastructs/double-field.js';
 import { AofError } from '../../../persistence/aof/aof-error.js';
 import { type Digests, FileDigest } from '../../../persistence/aof/file-digest.js';
 import type { PartSizes } from '../../../persistence/aof/load-outcome.js';
-import {
-  type BaseFormat,
-  type Manifest,
-  manifestName,
-  tempIncrName,
-} from '../../../persistence/aof/manifest.js';
+import { type BaseFormat, type Manifest, tempIncrName } from '../../../persistence/aof/manifest.js';
 import {
   type AofLatencyEvent,
   AofWriter,
@@ -236,10 +231,7 @@ export class AppendOnlyFile implements PropagationSink {
   /** Reports the files of `manifest`, which is on disk in the current `dir`. */
   private watchFiles(): void {
     const { manifest, store } = this.folder;
-    const { fd } = this.writer;
-    const names = [manifestName(store.filename), ...manifest.parts.map(({ name }) => name)];
-    const paths = names.map((name) => store.path(name));
-    this.parts.onFiles({ id: this.parts.files.fileId?.(fd), paths });
+    this.parts.onFiles({ manifest, store });
   }
 
   /** Called on each cron run, and once a second with `isSecond`. */
@@ -260,7 +252,7 @@ export class AppendOnlyFile implements PropagationSink {
   finish(): boolean {
     this.folder.finishPendingWrites();
     this.parts.onFiles(undefined);
-    if (!this.writer.isOpen || !this.mayWrite) return true;
+    if ((!this.writer.isOpen && this.failure === undefined) || !this.mayWrite) return true;
     this.parts.log.notice('Calling fsync() on the AOF file.');
     this.parts.propagation.propagatePending();
     this.recordPosition();
@@ -425,6 +417,7 @@ export class AppendOnlyFile implements PropagationSink {
     this.writtenSequence = this.parts.propagation.sequence;
     this.parts.onFiles(undefined);
     this.parts.onSwitched(false);
+    this.folder.rescueName = undefined;
     this.writer.drop();
     this.parts.onProgress();
   }

@@ -40,7 +40,7 @@ export class AppendOnly implements AppendOnlyApi {
       ...parts,
       locks: this.locks,
       isSaving: () => base.isBusy,
-      onFiles: (files) => (this.supervisor.watch.watched = files),
+      onFiles: (files) => this.supervisor.follow(files),
       onHealth: () => {
         this.supervisor.healthChanged();
         parts.onHealth();
@@ -57,6 +57,8 @@ export class AppendOnly implements AppendOnlyApi {
       aof: this.file,
       locks: this.locks,
       isInUnit: () => propagation.isInUnit,
+      needsRescue: () => this.supervisor.needsRescue,
+      rescueName: () => this.supervisor.rescueName(),
     });
     this.supervisor = new AofSupervisor({ ...parts, aof: this.file, rewriter: this.rewriter });
     config.onChange(['appendonly'], () => void this.unlockIfUnused());
@@ -101,9 +103,9 @@ export class AppendOnly implements AppendOnlyApi {
    * for the older file.
    */
   touch(inBackground: boolean): void {
-    const { failure, folder, state } = this.file;
+    const { folder, state } = this.file;
     const { lastFile } = folder;
-    if (state !== 'on' || failure !== undefined || lastFile === undefined) return;
+    if (state !== 'on' || this.supervisor.state !== 'ok' || lastFile === undefined) return;
     try {
       if (inBackground) this.parts.files.touchLater?.(lastFile);
       else this.parts.files.touch(lastFile);

@@ -1,85 +1,137 @@
 /**
- * Notices when the files of the open AOF are deleted or replaced. Writes to such a file still succeed,
- * but no restart would find them.
+ * Notices when someone moves, deletes or replaces the files of the open AOF. Writes to such a file
+ * still succeed, but a restart would not find them. supervisor.ts acts on what is found.
  *
- * Once a second the files are looked up in the thread pool. Only if that finds a difference twice in a
- * row are they inspected on the event loop, so whoever is moving files has a second to finish.
+ * Each file is held open, because only its link count proves that it has been deleted. A path proves
+ * nothing: the file may come back. Nor does a file ID, which some systems do not keep stable.
+ *
+ * Once a second the paths are looked up in the thread pool. Only if that finds a difference twice in
+ * a row are the files inspected on the event loop, so whoever is moving them has a second to finish.
  */
-import { basename } from 'node:path';
-import type { AofFault } from '../../../persistence/aof/health.js';
-import { readManifest } from '../../../persistence/aof/manifest-store.js';
+import { type Manifest, manifestName } from '../../../persistence/aof/manifest.js';
+import type { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import type { AofWriter } from '../../../persistence/aof/writer.js';
 import type { Disk } from '../../../persistence/disk.js';
 
 const CHECKS_BEFORE_INSPECTION = 2;
 
 export interface WatchedFiles {
-  /** The manifest and the files that it names. The last is being appended to. */
-  readonly paths: readonly string[];
-  /** The `fileId` of the last one when it was opened. */
-  readonly id: string | undefined;
+  readonly store: ManifestStore;
+  readonly manifest: Manifest;
 }
+
+export interface Finding {
+  /**
+   * - unlisted: the manifest is missing, and nothing else.
+   * - incomplete: files that the manifest names are deleted, and nothing else has changed.
+   * - deleted: files are deleted, and more has changed. Someone may be restoring a backup.
+   * - displaced: the paths lead elsewhere or to other content, but nothing is known to be deleted.
+   */
+  readonly kind: 'unlisted' | 'incomplete' | 'deleted' | 'displaced';
+  readonly reason: string;
+}
+
+interface Part {
+  readonly name: string;
+  /** Undefined once the file is deleted, or if its links cannot be counted. */
+  fd: number | undefined;
+  isDeleted: boolean;
+}
+
+type PartState = 'in place' | 'deleted' | 'moved' | 'replaced' | 'overwritten';
 
 export class AofFileWatch {
   /** Undefined while there is no AOF. */
   watched: WatchedFiles | undefined = undefined;
+  private parts: Part[] = [];
   private isChecking = false;
   private differences = 0;
 
   constructor(
     private readonly disk: Disk,
-    private readonly aof: {
-      readonly folder: { readonly isStoring: boolean };
-      readonly writer: AofWriter;
-    },
+    private readonly writer: AofWriter,
   ) {}
 
-  check(): void {
+  follow(files: WatchedFiles | undefined): void {
+    for (const part of this.parts) this.close(part);
+    this.watched = files;
+    this.parts = files?.manifest.parts.map(({ name }) => this.open(files.store, name)) ?? [];
+  }
+
+  /** @param onDifference called if the files should be inspected */
+  check(onDifference: () => void): void {
     if (this.watched === undefined || this.isChecking) return;
-    const { id, paths } = this.watched;
-    const size = this.aof.writer.incrSize;
+    const { store } = this.watched;
+    const names = [manifestName(store.filename), ...this.parts.map(({ name }) => name)];
+    const size = this.writer.incrSize;
     const checkFrom = (i: number): void =>
-      this.disk.statLater(paths[i]!, (stat) => {
-        if (stat !== undefined && i < paths.length - 1) return checkFrom(i + 1);
-        const isIntact = stat !== undefined && stat.id === id && stat.size >= size;
-        this.differences = isIntact ? 0 : this.differences + 1;
+      this.disk.statLater(store.path(names[i]!), (stat) => {
+        if (stat !== undefined && i < names.length - 1) return checkFrom(i + 1);
+        const isSame = stat !== undefined && stat.size >= size && stat.size <= this.writer.incrSize;
+        this.differences = isSame ? 0 : this.differences + 1;
         this.isChecking = false;
-        if (this.differences >= CHECKS_BEFORE_INSPECTION) this.inspect();
+        if (this.differences >= CHECKS_BEFORE_INSPECTION) onDifference();
       });
     this.isChecking = true;
     checkFrom(0);
   }
 
-  /** Checks the files at once, unless the server itself is replacing them. */
-  inspect(): void {
-    if (this.aof.folder.isStoring) return;
-    const fault = this.watched && this.findFault(this.watched);
-    if (fault !== undefined) this.aof.writer.fail(...fault);
-  }
-
-  private findFault({ paths }: WatchedFiles): [AofFault, string] | undefined {
-    const { disk } = this;
-    const last = paths.at(-1)!;
-    try {
-      const missing = paths.find((path) => !disk.isFile(path));
-      if (missing !== undefined) {
-        if (this.namesOtherFiles(paths)) return ['replaced', 'The manifest has been replaced'];
-        return ['distrusted', `${basename(missing)} has been deleted`];
-      }
-      const id = disk.fileId?.(this.aof.writer.fd);
-      const isOther = id !== undefined && (disk.fileId?.(last) ?? id) !== id;
-      if (!isOther && disk.sizeOf(last) >= this.aof.writer.incrSize) return undefined;
-      return ['replaced', `${basename(last)} has been ${isOther ? 'replaced' : 'shortened'}`];
-    } catch {
-      // A failed lookup proves nothing about the files.
-      return undefined;
+  /** @throws the disk's errors, and AofError */
+  inspect(): Finding | undefined {
+    const { parts, watched } = this;
+    if (watched === undefined) return undefined;
+    const changes = parts
+      .map((part) => ({ name: part.name, state: this.stateOf(part, watched.store) }))
+      .filter(({ state }) => state !== 'in place');
+    const listed = watched.store.load();
+    const isListed = namesOf(listed.parts) === namesOf(parts);
+    const change = changes.at(-1);
+    if (change === undefined) {
+      if (isListed) return undefined;
+      if (listed.isEmpty) return { kind: 'unlisted', reason: 'The manifest is missing' };
+      return { kind: 'displaced', reason: 'The manifest has been replaced' };
     }
+    const reason = `${change.name} has been ${change.state}`;
+    if (isListed && changes.every(({ state }) => state === 'deleted'))
+      return { kind: 'incomplete', reason };
+    return { kind: parts.at(-1)!.isDeleted ? 'deleted' : 'displaced', reason };
   }
 
-  private namesOtherFiles([path, ...files]: readonly string[]): boolean {
-    if (!this.disk.isFile(path!)) return false;
-    const manifest = readManifest(this.disk, path!);
-    const names = files.map((file) => basename(file));
-    return 'parts' in manifest && !names.includes(manifest.parts[0]?.name ?? '');
+  private stateOf(part: Part, store: ManifestStore): PartState {
+    const { disk, writer } = this;
+    const path = store.path(part.name);
+    if (part.fd !== undefined && disk.linkCount(part.fd) === 0) {
+      part.isDeleted = true;
+      this.close(part);
+    }
+    if (!disk.isFile(path)) return part.isDeleted ? 'deleted' : 'moved';
+    if (part.isDeleted) return 'replaced';
+    if (part !== this.parts.at(-1) || !writer.isOpen || disk.sizeOf(path) === writer.incrSize)
+      return 'in place';
+    if (disk.size(writer.fd) !== writer.incrSize) return 'overwritten';
+    // A network volume may report an old size for the path.
+    return disk.fileId?.(path) === disk.fileId?.(writer.fd) ? 'in place' : 'replaced';
   }
+
+  private open(store: ManifestStore, name: string): Part {
+    const part: Part = { name, fd: undefined, isDeleted: false };
+    try {
+      part.fd = this.disk.open(store.path(name), 'read');
+      // Some file systems report no links for any file.
+      if (this.disk.linkCount(part.fd) === 0) this.close(part);
+    } catch (error) {
+      // A rewrite in a new directory begins with a manifest that names the old one's files.
+      part.isDeleted = (error as NodeJS.ErrnoException).code === 'ENOENT';
+    }
+    return part;
+  }
+
+  private close(part: Part): void {
+    if (part.fd !== undefined) this.disk.close(part.fd);
+    part.fd = undefined;
+  }
+}
+
+function namesOf(files: readonly { readonly name: string }[]): string {
+  return files.map(({ name }) => name).join('/');
 }

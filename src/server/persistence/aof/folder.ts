@@ -23,6 +23,8 @@ export interface AofFolderParts extends AofChecksumsParts {
 export class AofFolder {
   /** The manifest that is on disk. */
   manifest = Manifest.EMPTY;
+  /** The rescue directory (rescue.ts), while it takes the place of `appenddirname`. */
+  rescueName: string | undefined = undefined;
   /** The manifest replacement in progress, if any. */
   private storing: Storing | undefined = undefined;
 
@@ -33,12 +35,13 @@ export class AofFolder {
     private readonly onUncertain: () => void,
   ) {}
 
-  /** A ManifestStore for the currently configured directory and file name. */
+  /** A ManifestStore for the current directory and file name. */
   get store(): ManifestStore {
     const { fileGuard, values } = this.parts.config;
     const { files } = this.parts;
     fileGuard?.beforeWrite('appenddirname');
-    return new ManifestStore(files, values.dir, values.appenddirname, values.appendfilename);
+    const dirname = this.rescueName ?? values.appenddirname;
+    return new ManifestStore(files, values.dir, dirname, values.appendfilename);
   }
 
   /** The path of the AOF's last file, whose permissions a new file inherits. */

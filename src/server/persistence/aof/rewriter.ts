@@ -10,6 +10,9 @@
  * After three consecutive failures, automatic rewrites back off for 1, 2, 4 … 60 minutes.
  * BGREWRITEAOF is not affected. Nor is a rewrite without which there is no usable AOF.
  *
+ * Redis has no such required rewrites, so they must not undo what someone has done to the files, and
+ * may go to a rescue directory (supervisor.ts). All others write to `appenddirname`, as in Redis.
+ *
  * A BaseWriter writes the snapshot, and aof.ts manages the files.
  * Source: aof.c and `serverCron` in Redis 7.2.
  */
@@ -69,6 +72,9 @@ export interface AofRewriterParts {
   readonly locks: DataLocks;
   /** Whether a transaction or script is running. */
   isInUnit(): boolean;
+  /** As in AofSupervisor. */
+  needsRescue(): boolean;
+  rescueName(): string | undefined;
   /** As in AppendOnlyParts. */
   saveBase(path: string, format: BaseFormat): boolean;
 }
@@ -126,7 +132,7 @@ export class AofRewriter {
 
   /** BGREWRITEAOF. @returns a promise if the switch to a new incr file is still in progress */
   request(): RewriteRequest | Promise<RewriteRequest> {
-    if (this.isRunning) return 'in progress';
+    if (this.isRunning && this.parts.aof.folder.rescueName === undefined) return 'in progress';
     if (this.mustWait) {
       this.isScheduled = true;
       this.failures = 0;
@@ -212,6 +218,7 @@ export class AofRewriter {
     const health = writer.health.state;
     return (
       state === 'waiting' ||
+      this.parts.needsRescue() ||
       health === 'distrusted' ||
       (health === 'unwritable' && !writer.isDiskFull)
     );
@@ -226,7 +233,7 @@ export class AofRewriter {
     if (!this.isRequired || !aof.mayWrite) return;
     this.requiredAttempts++;
     this.startedMs = now;
-    this.start();
+    this.start(this.isScheduled ? undefined : this.parts.rescueName());
     this.delayRequired();
   }
 
@@ -236,10 +243,13 @@ export class AofRewriter {
       this.parts.clock.monotonicNow() + 1000 * Math.max(seconds, this.secondsSinceStart);
   }
 
-  /** A rewrite that blocks the server, for a shutdown with no usable AOF. None may be running. */
-  rewriteNow(): void {
+  /**
+   * A rewrite that blocks the server, for a shutdown with no usable AOF. None may be running.
+   * @returns whether it succeeded
+   */
+  rewriteNow(): boolean {
     const { aof, saveBase } = this.parts;
-    if (!this.prepareFolder()) return;
+    if (!this.prepareFolder(this.parts.rescueName())) return false;
     this.startedMs = this.parts.clock.monotonicNow();
     aof.beginIncr((hasBegun) => {
       const path = aof.folder.store.path(`temp-rewriteaof-${process.pid}.aof`);
@@ -249,6 +259,7 @@ export class AofRewriter {
       );
     });
     aof.folder.finishPendingWrites();
+    return !this.hasFailed;
   }
 
   /** The AOF's growth in percent, if it calls for an automatic rewrite. */
@@ -284,10 +295,10 @@ export class AofRewriter {
   }
 
   /** @returns whether the rewrite has started. Errors are logged. */
-  private start(): boolean {
+  private start(rescueName?: string): boolean {
     const { aof, base, clock } = this.parts;
     if (base.isBusy) return false;
-    if (!this.prepareFolder()) {
+    if (!this.prepareFolder(rescueName)) {
       this.hasFailed = true;
       return false;
     }
@@ -310,7 +321,8 @@ export class AofRewriter {
   private startBase(): RewriteRequest {
     const { aof, base, log } = this.parts;
     if (this.mustWait) {
-      this.isScheduled = true;
+      // The supervisor finds a rescue directory incomplete, and requires the rewrite again.
+      this.isScheduled ||= aof.folder.rescueName === undefined;
       return 'scheduled';
     }
     this.count++;
@@ -328,7 +340,16 @@ export class AofRewriter {
     return 'started';
   }
 
-  private prepareFolder(): boolean {
+  private prepareFolder(rescueName: string | undefined): boolean {
+    const { folder } = this.parts.aof;
+    const previous = folder.rescueName;
+    folder.rescueName = rescueName;
+    if (this.lockFolder()) return true;
+    folder.rescueName = previous;
+    return false;
+  }
+
+  private lockFolder(): boolean {
     const { aof, locks, log } = this.parts;
     try {
       aof.folder.store.makeFolder();

@@ -1,13 +1,23 @@
 /**
  * Acts on the AOF's health (persistence/aof/health.ts): logs each change, watches the files, carries
  * distrust across a restart, and lets no shutdown lose writes unnoticed. rewriter.ts runs the rebuilds.
+ *
+ * What a person has done to the files outranks the memory. So the server repairs only an AOF that
+ * could not be loaded, and in whose place nothing else has been put:
+ *
+ *     finding      writes                   while running                 at a shutdown without NOSAVE
+ *     unlisted     go on                    the manifest is stored again  the same
+ *     incomplete   are refused              a rebuild in place            the same
+ *     deleted      go on                    a rescue (rescue.ts)          the same
+ *     displaced    go on, to the open file  a warning                     a rescue
  */
 import type { AofHealth, AofHealthState } from '../../../persistence/aof/health.js';
 import type { Disk } from '../../../persistence/disk.js';
 import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
 import type { AppendOnlyFile } from './aof.js';
-import { AofFileWatch } from './file-watch.js';
+import { AofFileWatch, type Finding, type WatchedFiles } from './file-watch.js';
+import { newRescueName } from './rescue.js';
 import type { AofRewriter } from './rewriter.js';
 
 export interface AofSupervisorParts {
@@ -21,13 +31,14 @@ export interface AofSupervisorParts {
 const CONSEQUENCES: Readonly<Record<Exclude<AofHealthState, 'ok'>, string>> = {
   unwritable: 'Writes are refused until it can be written again.',
   distrusted: 'Writes are refused until it has been rewritten from memory.',
-  replaced:
-    'Writes are refused. Restart the server to load these files, or run BGREWRITEAOF to overwrite them.',
   rebuilding: 'It is being rewritten from memory.',
 };
 
 export class AofSupervisor {
-  readonly watch: AofFileWatch;
+  /** Whether writes go to a deleted file, and `dir` still exists. */
+  needsRescue = false;
+  private readonly watch: AofFileWatch;
+  private finding: Finding | undefined = undefined;
   private readonly health: AofHealth;
   /** The path of the file that marks the AOF as distrusted, once it exists. */
   private mark: string | undefined = undefined;
@@ -36,7 +47,20 @@ export class AofSupervisor {
   constructor(private readonly parts: AofSupervisorParts) {
     const { aof, files } = parts;
     this.health = aof.writer.health;
-    this.watch = new AofFileWatch(files, aof);
+    this.watch = new AofFileWatch(files, aof.writer);
+  }
+
+  /** `aof_health`. 'replaced': the AOF can be written, but a restart would not load it. */
+  get state(): AofHealthState | 'replaced' {
+    const isAway = this.finding !== undefined || this.parts.aof.folder.rescueName !== undefined;
+    return this.health.isOk && isAway ? 'replaced' : this.health.state;
+  }
+
+  /** The AOF now consists of these files, or of none. */
+  follow(files: WatchedFiles | undefined): void {
+    this.watch.follow(files);
+    this.finding = undefined;
+    this.needsRescue = false;
   }
 
   healthChanged(): void {
@@ -46,7 +70,7 @@ export class AofSupervisor {
       log.warning(`AOF health is '${state}': ${reason}. ${CONSEQUENCES[state]}`);
       this.markIfDistrusted();
     } else if (aof.state === 'on') {
-      log.notice("AOF health is 'ok' again.");
+      log.notice(`AOF health is '${this.state}' again.`);
       if (this.mark !== undefined) files.removeLater(this.mark, () => {});
       this.mark = undefined;
     }
@@ -55,13 +79,68 @@ export class AofSupervisor {
   /** Called once a second. */
   check(): void {
     this.markIfDistrusted();
-    if (!this.health.isRebuilding) this.watch.check();
+    if (this.finding === undefined) this.watch.check(() => this.inspect());
+    else this.inspect();
+  }
+
+  /** Checks the files at once, unless the server itself is replacing them. */
+  private inspect(): void {
+    const { aof, rewriter } = this.parts;
+    if (rewriter.isRunning || aof.folder.isStoring || !aof.mayWrite) return;
+    try {
+      this.found(this.watch.inspect());
+    } catch {
+      // A failed lookup proves nothing about the files. The next check tries again.
+    }
+  }
+
+  private found(finding: Finding | undefined): void {
+    const { aof, log } = this.parts;
+    const isNew = finding?.kind !== this.finding?.kind;
+    const wasOk = this.state === 'ok';
+    this.finding = finding;
+    this.needsRescue = finding?.kind === 'deleted' && this.hasDir;
+    if (finding === undefined) {
+      if (isNew) log.notice("The AOF's files are in place again.");
+    } else if (finding.kind === 'incomplete' || (this.needsRescue && !this.health.isOk)) {
+      aof.writer.fail('distrusted', finding.reason);
+      // A deleted file takes space until it is closed.
+      aof.writer.release();
+    } else if (isNew) {
+      if (wasOk) this.health.faults++;
+      log.warning(
+        `AOF health is '${this.state}': ${finding.reason}. Writes are not refused, but a ` +
+          'restart loads the files as they are now. The next rewrite replaces those with the ' +
+          'data in memory: run BGREWRITEAOF if you want that.',
+      );
+    }
+    if (finding?.kind !== 'unlisted') return;
+    const { manifest, store } = this.watch.watched!;
+    store.store(manifest.withoutHistory());
+    this.found(undefined);
+  }
+
+  /** The directory for a rewrite that nobody has asked for; undefined for `appenddirname`. */
+  rescueName(): string | undefined {
+    const { aof, config, files, log } = this.parts;
+    this.inspect();
+    const { finding } = this;
+    const current = aof.folder.rescueName;
+    if (finding === undefined || finding.kind === 'incomplete' || finding.kind === 'unlisted')
+      return current;
+    // A rescue that has failed is retried in its directory.
+    if (current !== undefined && current !== this.watch.watched?.store.dirname) return current;
+    const name = newRescueName(files, config.values);
+    log.warning(`${finding.reason}. Writing the AOF to ${name}, which a restart does not load.`);
+    return name;
   }
 
   /** After a kill, the pages that the disk lacks can still be read from the cache, and look fine. */
   private markIfDistrusted(): void {
     const { aof, files } = this.parts;
     if (this.health.state !== 'distrusted' || this.mark !== undefined) return;
+    // The directory may hold a backup by now.
+    if (this.finding !== undefined) return;
     try {
       const path = aof.folder.store.distrustMark;
       files.close(files.open(path, 'fresh'));
@@ -78,10 +157,10 @@ export class AofSupervisor {
 
   /**
    * Before a shutdown, and with all clients paused: fsyncs the AOF, and rewrites it if that fails.
-   * @param isWhole whether the data set may be saved
+   * @param maySave whether the data set may be written
    * @returns false if the server should keep running, because only its memory has all writes
    */
-  async secure(isWhole: () => boolean): Promise<boolean> {
+  async secure(maySave: () => boolean): Promise<boolean> {
     const { aof, rewriter } = this.parts;
     for (;;) {
       rewriter.stop();
@@ -92,19 +171,20 @@ export class AofSupervisor {
       await new Promise<void>((resolve) => (this.onDrained = resolve));
     }
     aof.writer.sync();
-    this.watch.inspect();
-    if (this.isUsable || this.isAbandoned) return true;
-    if (isWhole()) rewriter.rewriteNow();
-    return this.isUsable;
+    if (!maySave()) return this.isUsable;
+    this.inspect();
+    if ((this.isUsable && this.finding === undefined) || !this.hasDir) return true;
+    // Displaced files are most likely whole, wherever they are.
+    const isKept = this.isUsable && this.finding?.kind === 'displaced';
+    return (rewriter.rewriteNow() && this.isUsable) || isKept;
   }
 
   private get isUsable(): boolean {
     return this.parts.aof.state === 'on' && this.health.isOk;
   }
 
-  /** Whether the user has put other files in place, or deleted the whole data directory. */
-  private get isAbandoned(): boolean {
-    const { config, files } = this.parts;
-    return this.health.state === 'replaced' || !files.isFolder(config.values.dir);
+  /** Whoever deletes the whole data directory wants nothing saved. */
+  private get hasDir(): boolean {
+    return this.parts.files.isFolder(this.parts.config.values.dir);
   }
 }

@@ -17,6 +17,7 @@ import { fileErrorText } from '../../../text/system-error.js';
 import type { JsonWritersApi, LoadingApi } from '../../api/loading.js';
 import type { LoadedHistory } from '../../api/replication/replication.js';
 import { FirstBase } from '../aof/first-base.js';
+import { rescueWarnings } from '../aof/rescue.js';
 import { type AofLoadingParts, type AofOnDisk, AofSource } from './aof-source.js';
 import { leftOutText } from './left-out.js';
 import type { Loading, LoadOutcome, LoadSource } from './loading.js';
@@ -94,6 +95,7 @@ export class DataLoader implements LoadingApi {
   private async findAndLoad(): Promise<boolean> {
     const { config, log } = this.parts.rdb;
     const { appendonly, 'keep-previous-files': keepsFiles } = config.values;
+    for (const text of rescueWarnings(this.parts.aof.files, config.values)) log.warning(text);
     // A corrupt manifest is reported even if the AOF is disabled.
     const onDisk = this.find(appendonly);
     if (!('manifest' in onDisk)) throw new LoadError(onDisk.reason, undefined);
@@ -202,7 +204,7 @@ export class DataLoader implements LoadingApi {
   /**
    * Finds the AOF's files.
    * @param upgrades whether the AOF will be used: completes an interrupted switch, moves a pre-7.0
-   *   file into the AOF directory, and refuses orphaned files
+   *   file into the AOF directory, and handles orphaned files
    */
   private find(upgrades: boolean): AofOnDisk | Failure {
     const { log: server, config } = this.parts.rdb;
@@ -214,7 +216,7 @@ export class DataLoader implements LoadingApi {
       const manifest = upgrades ? store.finishSwitch(store.load()) : store.load();
       const changedMs = store.changedMs(manifest);
       if (!upgrades || !store.needsUpgrade(manifest)) {
-        if (upgrades) store.refuseOrphans(manifest);
+        if (upgrades) store.setOrphansAside(manifest, (text) => server.warning(text));
         return { files, store, manifest, changedMs };
       }
       const upgraded = store.upgrade();

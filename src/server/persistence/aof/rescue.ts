@@ -1,0 +1,36 @@
+/**
+ * A rescue directory takes the AOF when the server must write one, but someone has removed or replaced
+ * the configured one. It is laid out like `appenddirname`. Startup reports it, and never loads it.
+ */
+import { join } from 'node:path';
+import type { Disk } from '../../../persistence/disk.js';
+import { orNone } from '../../../platform/or-none.js';
+
+interface Place {
+  readonly dir: string;
+  readonly appenddirname: string;
+}
+
+const prefixOf = ({ appenddirname }: Place): string => `rescue-${appenddirname}-`;
+
+/** The first name that is free. */
+export function newRescueName(disk: Disk, place: Place): string {
+  for (let number = 1; ; number++) {
+    const name = prefixOf(place) + number;
+    const [isTaken] = orNone(() => [disk.isFolder(join(place.dir, name))]);
+    if (!isTaken) return name;
+  }
+}
+
+/** A warning for each rescue directory. */
+export function rescueWarnings(disk: Disk, place: Place): string[] {
+  const { appenddirname, dir } = place;
+  return orNone(() => disk.list(dir))
+    .filter((name) => name.replace(/\d+$/, '') === prefixOf(place))
+    .map(
+      (name) =>
+        `${join(dir, name)} has the data of a server whose AOF was moved, deleted or replaced ` +
+        'while it ran. It is not loaded. To load it, stop the server, and put it in the place of ' +
+        `${appenddirname}. Delete it if you do not need it.`,
+    );
+}
