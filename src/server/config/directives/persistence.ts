@@ -62,7 +62,10 @@ export const snapshotDirectives = {
   }),
   dbfilename: text(
     'dump.rdb',
-    { about: 'The name of the RDB file in dir.', protected: true },
+    {
+      about: 'The name of the RDB file in dir. If empty, none is loaded and saves fail.',
+      protected: true,
+    },
     { check: checkDbFileName },
   ),
   'rdb-del-sync-files': yesNo('no', {

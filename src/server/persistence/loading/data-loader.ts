@@ -242,6 +242,7 @@ export class DataLoader implements LoadingApi {
 
   private get rdbPath(): string {
     const { values } = this.parts.rdb.config;
-    return join(values.dir, values.dbfilename);
+    // As in Redis, the empty name is a file that never exists. `join` would make it the directory.
+    return values.dbfilename && join(values.dir, values.dbfilename);
   }
 }
