@@ -175,9 +175,9 @@ export class DataLocks {
   private keepOnly(isKept: (lock: HeldLock) => boolean): void {
     const dropped = this.held.filter((lock) => !isKept(lock));
     this.held = this.held.filter(isKept);
-    for (const { file, newFolder } of dropped) {
+    for (const { file, isUsed, newFolder } of dropped) {
       file.release();
-      if (newFolder !== undefined) this.parts.disk.removeIfEmpty?.(newFolder);
+      if (newFolder !== undefined && !isUsed) this.parts.disk.removeIfEmpty?.(newFolder);
     }
   }
 

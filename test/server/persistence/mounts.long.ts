@@ -1,0 +1,67 @@
+/** `dir` on a volume of its own, in a mount namespace: the volume is detached, or fills up. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { ROOT_NAMESPACES } from '../../deploy/image.js';
+import { DIST } from '../../support/dist.js';
+import { Opened } from '../../support/opened.js';
+import { lacks } from '../../support/requirements.js';
+import { ask } from '../../support/resp-client.js';
+import { execFileSync } from '../../support/run-sync.js';
+import { ServerProcess } from '../../support/server-process.js';
+
+describe.skipIf(lacks(ROOT_NAMESPACES))('a server on a mounted volume', () => {
+  const opened = new Opened();
+
+  async function start(mount: string, dir: string, ...options: string[]) {
+    const command = ['unshare', '-m', 'sh', '-c', `${mount} && exec "$@"`, 'sh'];
+    const respd = [process.execPath, join(DIST, 'main.js')];
+    const args = ['--dir', dir, '--appendonly', 'yes', '--save', '', ...options];
+    const [client, server] = await opened.process(
+      ServerProcess.other([...command, ...respd], opened.folder(), ...args),
+    );
+    const run = (line: string) =>
+      execFileSync('nsenter', ['-m', '-t', String(server.pid), 'sh', '-c', line]);
+    return { client, run, server };
+  }
+
+  test('keeps all writes, saves and rewrites on it after umount -l', async () => {
+    const [volume, dir] = [opened.folder(), opened.folder()];
+    const mount = `mount --bind ${volume} ${dir}`;
+    const { client, run, server } = await start(mount, dir, '--appendfsync', 'always');
+    let count = 0;
+    const writeFor = async (ms: number) => {
+      for (const endMs = Date.now() + ms; Date.now() < endMs; )
+        expect(await ask(client, 'INCR n')).toBe(`:${++count}`);
+    };
+    run(`umount -l ${dir}`);
+    await writeFor(4000);
+    await ask(client, 'BGSAVE');
+    await server.logs(/Background saving terminated with success/);
+    await ask(client, 'BGREWRITEAOF');
+    await server.logs(/AOF rewrite finished successfully/);
+    run(mount);
+    await writeFor(3000);
+    expect(await ask(client, 'INFO persistence')).toContain('aof_faults:0');
+    await server.kill();
+    expect([readdirSync(dir), readdirSync(volume)]).toEqual([[], ['appendonlydir', 'dump.rdb']]);
+    const next = await opened.server({ dir: volume, appendonly: true });
+    expect(next.call('GET', 'n')).toBe(String(count));
+  });
+
+  test.each([
+    ['appendonlydir/*incr.aof', 'appendonlydir'],
+    ['appendonlydir', 'rescue-appendonlydir-1'],
+  ])('takes writes again when it is full, and %s is deleted', async (deleted, appenddirname) => {
+    const [dir, copy] = [opened.folder(), opened.folder()];
+    const { client, run } = await start(`mount -t tmpfs -o size=2m none ${dir}`, dir);
+    const values = Array.from({ length: 100 }, (_, i) => `k${i} ${String(Math.random())}`);
+    await ask(client, `MSET ${values.join(' ')}`);
+    while ((await ask(client, `SET big ${'x'.repeat(1000)}`)) === '+OK');
+    run(`rm -r ${dir}/${deleted}`);
+    await expect.poll(() => ask(client, 'SET n 1')).toBe('+OK');
+    run(`cp -r ${dir}/. ${copy}`);
+    const next = await opened.server({ dir: copy, appendonly: true, appenddirname });
+    expect(next.call('DBSIZE')).toBe(102);
+  });
+});
