@@ -1,9 +1,8 @@
 /** `dir` on a volume of its own, in a mount namespace: the volume is detached, or fills up. */
 import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ROOT_NAMESPACES } from '../../deploy/image.js';
-import { DIST } from '../../support/dist.js';
+import { distFile } from '../../support/dist.js';
 import { Opened } from '../../support/opened.js';
 import { lacks } from '../../support/requirements.js';
 import { ask } from '../../support/resp-client.js';
@@ -15,7 +14,7 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('a server on a mounted volume', () => {
 
   async function start(mount: string, dir: string, ...options: string[]) {
     const command = ['unshare', '-m', 'sh', '-c', `${mount} && exec "$@"`, 'sh'];
-    const respd = [process.execPath, join(DIST, 'main.js')];
+    const respd = [process.execPath, distFile('main.js')];
     const args = ['--dir', dir, '--appendonly', 'yes', '--save', '', ...options];
     const [client, server] = await opened.process(
       ServerProcess.other([...command, ...respd], opened.folder(), ...args),
