@@ -53,12 +53,13 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('a server on a mounted volume', () => {
     ['appendonlydir', 'rescue-appendonlydir-1'],
   ])('takes writes again when it is full, and %s is deleted', async (deleted, appenddirname) => {
     const [dir, copy] = [opened.folder(), opened.folder()];
-    const { client, run } = await start(`mount -t tmpfs -o size=2m none ${dir}`, dir);
+    const { client, run, server } = await start(`mount -t tmpfs -o size=2m none ${dir}`, dir);
     const values = Array.from({ length: 100 }, (_, i) => `k${i} ${String(Math.random())}`);
     await ask(client, `MSET ${values.join(' ')}`);
     while ((await ask(client, `SET big ${'x'.repeat(1000)}`)) === '+OK');
     run(`rm -r ${dir}/${deleted}`);
-    await expect.poll(() => ask(client, 'SET n 1')).toBe('+OK');
+    await server.logs(/AOF rewrite finished successfully/);
+    expect(await ask(client, 'SET n 1')).toBe('+OK');
     run(`cp -r ${dir}/. ${copy}`);
     const next = await opened.server({ dir: copy, appendonly: true, appenddirname });
     expect(next.call('DBSIZE')).toBe(102);
