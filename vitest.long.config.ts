@@ -24,6 +24,9 @@ const INTERCHANGE = [
 /** These take earlier releases from git history. */
 const RELEASES = ['test/releases/*.long.ts'];
 
+/** Many of these run at once, so that their waits overlap. */
+const HISTORIES = ['test/histories/*.long.ts'];
+
 const GENERAL = [
   'test/**/*.long.ts',
   ...LONG,
@@ -80,7 +83,15 @@ export default defineConfig({
       project('deterministic', DETERMINISTIC, [SPYING], { isolate: true }),
       project('interchange', INTERCHANGE, []),
       project('releases', RELEASES, []),
-      project('general', GENERAL, [DETERMINISTIC, INTERCHANGE, ISOLATED, RELEASES, SPYING]),
+      project('histories', HISTORIES, [], { maxConcurrency: 10 }),
+      project('general', GENERAL, [
+        DETERMINISTIC,
+        HISTORIES,
+        INTERCHANGE,
+        ISOLATED,
+        RELEASES,
+        SPYING,
+      ]),
       project('general-isolated', ISOLATED, [], { isolate: true, execArgv: [] }),
       { extends: true, test: { name: 'general-spying', include: SPYING } },
     ],

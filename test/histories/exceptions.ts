@@ -1,0 +1,5 @@
+/**
+ * Where respd differs on purpose from both Redis 8.8 and 0.6.0. A pattern matches the printed
+ * history, whose last line is the step that differs.
+ */
+export const EXCEPTIONS: { reason: string; history: RegExp }[] = [];
