@@ -4,7 +4,7 @@
  * A folder whose record is missing, damaged or of another version causes no warning.
  */
 import { createHash } from 'node:crypto';
-import { readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { orNone } from '../platform/or-none.js';
 import { commandsOfFile } from './testing/first-data.js';
@@ -37,6 +37,8 @@ export function seedNames(dir: string, dataFile: string | undefined): string[] {
 
 /** @param digest undefined if the folder's data comes from no file */
 export function recordSeed(dir: string, digest: string | undefined): void {
+  // A server outlives the deletion of its folder.
+  if (!existsSync(dir)) return;
   const path = join(dir, RECORD);
   // The old record may belong to another user.
   rmSync(path, { force: true });

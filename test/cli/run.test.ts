@@ -1,5 +1,5 @@
 /** What `respd run` does for a project: its folder, its variables, its workers and its warnings. */
-import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { likelyCauses } from '../../src/cli/run/missed-server.js';
@@ -96,6 +96,38 @@ test('a stock redis.conf keeps the data of a folder', async () => {
   writeFileSync(join(cwd, 'redis.conf'), 'dir ./\ndbfilename dump.rdb\nappendonly no');
   for (const count of ['1\n', '2\n'])
     expect(await cli(cwd, 'redis.conf --dir d', 'INCR n')).toBe(count);
+});
+
+const SAVING = ['--dir d', '--dir d --appendonly no --save 60 1'];
+
+test.each(SAVING)('a server outlives its folder, and ends with status 0: %s', async (form) => {
+  const cwd = opened.folder();
+  const options = `${form} --data-file seed`;
+  writeFileSync(join(cwd, 'seed'), 'SET n 1');
+  await cli(cwd, options, 'INCR n');
+  const { child, ended, url } = await startApp(cwd, ...options.split(' '));
+  rmSync(join(cwd, 'd'), { recursive: true });
+  const redis = opened.redis({ url });
+  await redis.flushall();
+  await redis.call('RESPD', 'RESET');
+  expect(await redis.incr('n')).toBe(2);
+  await redis.quit();
+  child.stdin.end();
+  await ended;
+  expect([child.exitCode, readdirSync(cwd)]).toEqual([0, ['seed']]);
+});
+
+test.each(SAVING)('the server of a deleted folder leaves its successor alone: %s', async (form) => {
+  const cwd = opened.folder();
+  const old = await startApp(cwd, ...form.split(' '));
+  await cli(cwd, form, 'SET n 10');
+  rmSync(join(cwd, 'd'), { recursive: true });
+  await startApp(cwd, ...form.split(' '));
+  const files = () => readdirSync(join(cwd, 'd'), { recursive: true });
+  const before = files();
+  await old.stop();
+  expect(files()).toEqual(before);
+  expect(await cli(cwd, form, 'INCR n')).toBe('1\n');
 });
 
 /** Ignores Ctrl-C, and ends when it gets a job. */

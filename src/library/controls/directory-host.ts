@@ -4,12 +4,13 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeDisk } from '../../persistence/disk.js';
 import { LockClaim, unusableLockText } from '../../persistence/lock-claim.js';
 import { LockFile } from '../../persistence/lock-file.js';
+import { orNone } from '../../platform/or-none.js';
 import { stackOf } from '../../platform/stack-trace.js';
 import { silentLog } from '../../server/log/silent-log.js';
 import { FORM_DEFAULTS } from '../form-defaults.js';
@@ -58,7 +59,7 @@ async function serve({ dir, fingerprint, plan }: DirectoryData): Promise<void> {
     () =>
       new Promise<void>((done) => {
         server.onClosed = () => {
-          rmSync(path, { force: true });
+          unpublish(path);
           lock.release();
           done();
         };
@@ -84,6 +85,12 @@ async function serve({ dir, fingerprint, plan }: DirectoryData): Promise<void> {
   const lease = { closed: !process.connected };
   server.closeAfter(lease);
   process.on('disconnect', () => server.release(lease));
+}
+
+/** If the folder has been deleted and created again, the address file is another server's. */
+function unpublish(path: string): void {
+  const [pid] = orNone(() => [JSON.parse(readFileSync(path, 'utf8')).pid]);
+  if (pid === process.pid) rmSync(path, { force: true });
 }
 
 function rotate(logfile: string): void {
