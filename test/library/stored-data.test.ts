@@ -183,6 +183,7 @@ test('a name that the user has chosen is kept, with a warning', async () => {
 test('files that were set aside are not loaded', async () => {
   const dir = opened.folder();
   await count(dir, 'both');
+  cpSync(join(dir, 'appendonlydir'), join(dir, 'rescue-appendonlydir-1'), { recursive: true });
   renameSync(join(dir, 'appendonlydir'), join(dir, 'appendonlydir.1'));
   renameSync(join(dir, 'dump.rdb'), join(dir, 'backup.rdb'));
   expect((await count(dir, 'bare')).counts).toEqual([1]);

@@ -5,9 +5,9 @@ import { ManifestStore } from '../../persistence/aof/manifest-store.js';
 import { nodeDisk } from '../../persistence/disk.js';
 import { orNone } from '../../platform/or-none.js';
 
-/** Unfinished files, substitutes (foreign-files.ts), and what a user has evidently set aside. */
+/** Unfinished files, substitutes (foreign-files.ts), rescues, and what a user has set aside. */
 const NOT_IN_USE =
-  /^temp-|^respd-[-\da-f]{36}|(\.rdb|^appendonlydir).|(\b|_)(bak|backups?|copy|old|orig)(\b|_)/i;
+  /^temp-|^rescue-.+-\d+$|^respd-[-\da-f]{36}|(\.rdb|^appendonlydir).|(\b|_)(bak|backups?|copy|old|orig)(\b|_)/i;
 const RDB_START = /^(REDIS\d{4}|VALKEY\d{3})/;
 const START_BYTES = 9;
 
