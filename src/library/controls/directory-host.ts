@@ -4,7 +4,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeDisk } from '../../persistence/disk.js';
@@ -78,7 +78,7 @@ async function serve({ dir, fingerprint, plan }: DirectoryData): Promise<void> {
   warnings = undefined;
   rmSync(`${path}.tmp`, { force: true });
   writeFileSync(`${path}.tmp`, JSON.stringify(file), { mode: 0o600, flag: 'wx' });
-  renameSync(`${path}.tmp`, path);
+  nodeDisk.rename(`${path}.tmp`, path);
   // A service manager signals all processes at once, so the users may still be shutting down.
   for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => server.closeWhenIdle());
   // The IPC channel holds the server until the parent has joined.
@@ -95,7 +95,7 @@ function unpublish(path: string): void {
 
 function rotate(logfile: string): void {
   if (nodeDisk.isFile(logfile) && nodeDisk.sizeOf(logfile) > LOG_MAX_BYTES)
-    renameSync(logfile, `${logfile}.old`);
+    nodeDisk.rename(logfile, `${logfile}.old`);
 }
 
 async function tryLock(path: string): Promise<LockFile | undefined> {

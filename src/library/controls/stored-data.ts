@@ -51,7 +51,7 @@ export class StoredData {
   }
 
   get hasRdb(): boolean {
-    return existsSync(this.rdbPath);
+    return nodeDisk.isFile(this.rdbPath);
   }
 
   /** Puts the data under the configured names, runs `start`, and brings the marker up to date. */

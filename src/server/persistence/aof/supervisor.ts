@@ -6,10 +6,10 @@
  * could not be loaded, and in whose place nothing else has been put:
  *
  *     finding      writes                   while running                 at a shutdown without NOSAVE
- *     unlisted     go on                    the manifest is stored again  the same
+ *     unlisted     continue                 the manifest is stored again  the same
  *     incomplete   are refused              a rebuild in place            the same
- *     deleted      go on                    a rescue (rescue.ts)          the same
- *     displaced    go on, to the open file  a warning                     a rescue
+ *     deleted      continue                 a rescue (rescue.ts)          the same
+ *     displaced    go to the open file      a warning                     a rescue
  */
 import type { AofHealth, AofHealthState } from '../../../persistence/aof/health.js';
 import type { Disk } from '../../../persistence/disk.js';
@@ -183,7 +183,7 @@ export class AofSupervisor {
     return this.parts.aof.state === 'on' && this.health.isOk;
   }
 
-  /** Whoever deletes the whole data directory wants nothing saved. */
+  /** Nothing is saved if the whole data directory has been deleted. */
   private get hasDir(): boolean {
     return this.parts.files.isFolder(this.parts.config.values.dir);
   }
