@@ -55,6 +55,8 @@ export interface FileStat {
   /** As from `fileId`. */
   readonly id: string | undefined;
   readonly size: number;
+  /** As from `changedMs`, in whole ms. */
+  readonly changedMs: number;
 }
 
 export interface Disk {
@@ -145,7 +147,9 @@ export function diskWith(appending: Appending): Disk {
     sizeOf: (path) => statSync(path).size,
     statLater: (path, done) =>
       statInBackground(path, (stats) =>
-        done(stats && { id: idOf(stats), size: Number(stats.size) }),
+        done(
+          stats && { id: idOf(stats), size: Number(stats.size), changedMs: Number(stats.ctimeMs) },
+        ),
       ),
     changedMs: (path) => statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0,
     touch(path) {

@@ -130,7 +130,7 @@ export abstract class MemoryDisk implements Disk {
 
   statLater(path: string, done: (stat: FileStat | undefined) => void): void {
     const file = this.names.get(path);
-    done(file && { id: undefined, size: file.size });
+    done(file && { id: undefined, size: file.size, changedMs: 0 });
   }
 
   changedMs(_path: string): number {

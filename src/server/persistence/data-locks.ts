@@ -87,6 +87,11 @@ export class DataLocks {
     if (current !== undefined) current.isUsed = true;
   }
 
+  /** Called when the AOF has been closed. */
+  markUnused(): void {
+    for (const lock of this.held) lock.isUsed = false;
+  }
+
   /** Called once a second: replaces a lock file that somebody has deleted. */
   check(): void {
     if (this.held.length === 0 || this.isChecking) return;
@@ -105,9 +110,10 @@ export class DataLocks {
     try {
       if (this.current() !== undefined || !disk.isFolder(store().folder)) return;
       const result = this.currentClaim().attempt();
-      if (result instanceof LockFile)
+      if (result instanceof LockFile) {
+        this.keepOnly(({ isUsed }) => isUsed);
         this.held.push({ file: result, newFolder: undefined, isUsed: true });
-      else if (result.kind === 'taken' && result.holder !== undefined && !this.isOwn(result))
+      } else if (result.kind === 'taken' && result.holder !== undefined && !this.isOwn(result))
         onLost(takenOverText(store().folder));
     } catch {
       // An unwritable directory is reported when data is saved.

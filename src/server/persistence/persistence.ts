@@ -206,8 +206,10 @@ export class Persistence implements PersistenceApi {
   }
 
   private keepFiles(occasion: Occasion): string | undefined {
-    const unsavedChanges = this.rdbSaves.changesSinceSave;
-    const parts = { ...this.parts, aof: this.appendOnly.file, unsavedChanges };
+    const { file: aof, supervisor } = this.appendOnly;
+    const hasAof = aof.state === 'on' && supervisor.state === 'ok';
+    const unsavedChanges = hasAof ? 0 : this.rdbSaves.changesSinceSave;
+    const parts = { ...this.parts, aof, unsavedChanges };
     const failure = onDemand(keepPreviousFiles)(parts, occasion);
     if (failure !== undefined) this.keepFailures++;
     return failure;

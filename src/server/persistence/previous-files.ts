@@ -19,7 +19,7 @@ export interface PreviousFilesParts {
   readonly config: Config;
   readonly disk: Disk;
   readonly log: Log;
-  /** The number of changes that the RDB file lacks. */
+  /** The number of changes that the files lack. */
   readonly unsavedChanges: number;
 }
 
@@ -43,8 +43,7 @@ export function keepPreviousFiles(
       return undefined;
     }
     const path = generations.add(files, occasion, clock.now());
-    const isCurrent = unsavedChanges === 0 || (aof.state === 'on' && aof.failure === undefined);
-    const lack = isCurrent ? '' : `, without up to ${unsavedChanges} unsaved changes`;
+    const lack = unsavedChanges === 0 ? '' : `, without up to ${unsavedChanges} unsaved changes`;
     log.warning(`The previous data files are kept in ${path}${lack}`);
   } catch (error) {
     const message =

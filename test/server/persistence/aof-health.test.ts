@@ -151,6 +151,21 @@ describe('on a disk with faults', () => {
     await expectRecovery(2);
   });
 
+  test('a deleted AOF that leaves no room for its rescue is closed', async () => {
+    await start();
+    await ask('INCR n');
+    const { fd } = server.appendOnly.file.writer;
+    disk.before = (operation, path) => {
+      if (operation === 'write' && path.startsWith('/rescue') && disk.isOpen(fd))
+        throw failure('ENOSPC');
+    };
+    for (const path of disk.paths()) disk.delete(path);
+    await pass(10);
+    expect(await ask('INCR n')).toBe(':2');
+    await start({ appenddirname: 'rescue-appendonlydir-1' });
+    expect(await ask('GET n')).toBe('$1 2');
+  });
+
   test.each(['EIO', 'EFBIG', 'EPERM'])(
     'an incr file that fails with %s is replaced',
     async (code) => {

@@ -123,13 +123,24 @@ test.each(['', INCR, 'appendonly.aof.1.base.rdb', 'appendonly.aof.manifest'])(
 );
 
 test('a backup that is copied over the files of a later rewrite is loaded', async () => {
-  const { client, restore, server, waits } = await withBackup();
+  const { client, restore, server, shows, waits } = await withBackup();
   await client.bgrewriteaof();
+  await shows(/aof_rewrite_in_progress:0/);
   await waits();
   await client.incr('n');
-  await server.close();
   restore('appendonlydir');
+  await shows(/aof_health:replaced/);
+  await server.close();
   expect(await stored()).toBe('1');
+});
+
+test('after a full sync, a replica no longer locks the directory that was moved away', async () => {
+  const master = await opened.server({ 'repl-diskless-sync-delay': 0 });
+  const { client } = await start({ clock: undefined });
+  renameSync(aof, join(dir, 'old'));
+  await client.replicaof('127.0.0.1', master.port);
+  await expect.poll(() => existsSync(join(aof, 'appendonly.aof.lock'))).toBe(true);
+  expect(await stored({ appenddirname: 'old' })).toBe(null);
 });
 
 test('a shortened file is reported and left alone, and the shutdown rescues the data', async () => {

@@ -124,6 +124,7 @@ export class AppendOnly implements AppendOnlyApi {
   private switched(isOn: boolean): boolean {
     if (isOn) return this.rewriter.requestFirst();
     this.rewriter.stop();
+    this.locks.markUnused();
     return true;
   }
 

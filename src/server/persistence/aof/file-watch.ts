@@ -46,6 +46,8 @@ export class AofFileWatch {
   private parts: Part[] = [];
   private isChecking = false;
   private differences = 0;
+  /** The manifest's time of change at the last inspection, or else at the first check. */
+  private manifestMs: number | undefined = undefined;
 
   constructor(
     private readonly disk: Disk,
@@ -55,6 +57,7 @@ export class AofFileWatch {
   follow(files: WatchedFiles | undefined): void {
     for (const part of this.parts) this.close(part);
     this.watched = files;
+    this.manifestMs = undefined;
     this.parts = files?.manifest.parts.map(({ name }) => this.open(files.store, name)) ?? [];
   }
 
@@ -64,13 +67,18 @@ export class AofFileWatch {
     const { store } = this.watched;
     const names = [manifestName(store.filename), ...this.parts.map(({ name }) => name)];
     const size = this.writer.incrSize;
+    let manifestMs: number | undefined;
     const checkFrom = (i: number): void =>
       this.disk.statLater(store.path(names[i]!), (stat) => {
+        manifestMs ??= stat?.changedMs;
+        this.manifestMs ??= manifestMs;
         if (stat !== undefined && i < names.length - 1) return checkFrom(i + 1);
         const isSame = stat !== undefined && stat.size >= size && stat.size <= this.writer.incrSize;
-        this.differences = isSame ? 0 : this.differences + 1;
+        this.differences = isSame && manifestMs === this.manifestMs ? 0 : this.differences + 1;
         this.isChecking = false;
-        if (this.differences >= CHECKS_BEFORE_INSPECTION) onDifference();
+        if (this.differences < CHECKS_BEFORE_INSPECTION) return;
+        this.manifestMs = manifestMs;
+        onDifference();
       });
     this.isChecking = true;
     checkFrom(0);

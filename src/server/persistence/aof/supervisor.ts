@@ -95,14 +95,15 @@ export class AofSupervisor {
   }
 
   private found(finding: Finding | undefined): void {
-    const { aof, log } = this.parts;
+    const { aof, log, rewriter } = this.parts;
+    const hasDiskError = !this.health.isOk || rewriter.hasFailed;
     const isNew = finding?.kind !== this.finding?.kind;
     const wasOk = this.state === 'ok';
     this.finding = finding;
     this.needsRescue = finding?.kind === 'deleted' && this.hasDir;
     if (finding === undefined) {
       if (isNew) log.notice("The AOF's files are in place again.");
-    } else if (finding.kind === 'incomplete' || (this.needsRescue && !this.health.isOk)) {
+    } else if (finding.kind === 'incomplete' || (this.needsRescue && hasDiskError)) {
       aof.writer.fail('distrusted', finding.reason);
       // A deleted file takes space until it is closed.
       aof.writer.release();
