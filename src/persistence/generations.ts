@@ -7,19 +7,38 @@
  *
  * A generation gets its name after all of it has been fsynced, and loses it before any of it is deleted.
  * Its name holds all that is known about it, so an operator can delete it at any time.
- * Its files are copies: a hard link would change when someone copies a backup over the original.
+ * A hard link changes when someone copies a backup over the original, so links are only for a tight disk.
  */
-import { constants, copyFileSync, mkdirSync, rmSync, statSync } from 'node:fs';
+import {
+  constants,
+  copyFileSync,
+  linkSync,
+  mkdirSync,
+  realpathSync,
+  rmSync,
+  statfsSync,
+  statSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
+import { orNone } from '../platform/or-none.js';
 import type { Disk } from './disk.js';
 
 const GENERATIONS_MAX = 4;
 const DAY_MS = 24 * 60 * 60 * 1000;
 const NAME = /^(\d+)-(\d{8}T\d{6}Z)-(?:startup|[a-z]+-(\d+)-keys)$/;
+/** The rest of the free space is for the next save, rewrite or full sync. */
+const COPIED_SHARE_MAX = 0.25;
 const OWNER_MODE = 0o700;
 
 /** Why files are kept. At startup, the number of keys is not known. */
 export type Occasion = 'startup' | `${'flushall' | 'flushdb' | 'sync'}-${number}-keys`;
+
+export interface KeptFile {
+  /** Relative to `dir`. */
+  readonly path: string;
+  /** Whether it is copied even where a hard link is possible. */
+  readonly needsCopy: boolean;
+}
 
 /** All methods throw the file system's errors. */
 export class Generations {
@@ -35,10 +54,10 @@ export class Generations {
     this.temporary = join(this.folder, 'temp');
   }
 
-  /** @param files relative to `dir` @returns the path of the new generation */
-  add(files: readonly string[], occasion: Occasion, nowMs: number): string {
+  /** @returns the path of the new generation */
+  add(files: readonly KeptFile[], occasion: Occasion, nowMs: number): string {
     const { dir, disk, folder, temporary } = this;
-    const subfolders = new Set(['.', ...files.map((path) => dirname(path))]);
+    const subfolders = new Set(['.', ...files.map(({ path }) => dirname(path))]);
     disk.makeFolder(folder);
     const number = String((this.list().at(-1)?.number ?? 0) + 1).padStart(4, '0');
     const generation = join(folder, `${number}-${timestamp(nowMs)}-${occasion}`);
@@ -46,7 +65,11 @@ export class Generations {
     try {
       for (const name of subfolders)
         mkdirSync(join(temporary, name), statSync(join(dir, name)).mode | OWNER_MODE);
-      for (const path of files) this.copy(join(dir, path), join(temporary, path));
+      const hasRoom = this.hasRoomFor(files);
+      for (const { needsCopy, path } of files) {
+        const [from, to] = [realpathSync(join(dir, path)), join(temporary, path)];
+        if (needsCopy || hasRoom || !tryLink(from, to)) this.copy(from, to);
+      }
       for (const name of subfolders) disk.syncFolder(join(temporary, name));
       disk.rename(temporary, generation);
     } finally {
@@ -89,6 +112,12 @@ export class Generations {
     return found.sort((a, b) => a.number - b.number);
   }
 
+  private hasRoomFor(files: readonly KeptFile[]): boolean {
+    const bytes = files.reduce((sum, { path }) => sum + statSync(join(this.dir, path)).size, 0);
+    const [space] = orNone(() => [statfsSync(this.folder)]);
+    return space === undefined || bytes <= COPIED_SHARE_MAX * space.bavail * space.bsize;
+  }
+
   private copy(from: string, to: string): void {
     const { disk } = this;
     // This gives it the original's owner. Some systems replace the file, so it is opened again below.
@@ -111,6 +140,16 @@ export class Generations {
 
   private removeTemporary(): void {
     rmSync(this.temporary, { force: true, recursive: true });
+  }
+}
+
+function tryLink(from: string, to: string): boolean {
+  try {
+    linkSync(from, to);
+    return true;
+  } catch {
+    // The file is on another file system, or on one without hard links.
+    return false;
   }
 }
 

@@ -115,6 +115,15 @@ test('a server outlives its folder, and ends with status 0', async () => {
   expect([child.exitCode, readdirSync(cwd)]).toEqual([0, ['seed']]);
 });
 
+test('a server with save points also ends with status 0 after its folder', async () => {
+  const cwd = opened.folder();
+  const { child, ended } = await startApp(cwd, ...'--dir d --appendonly no --save 60 1'.split(' '));
+  rmSync(join(cwd, 'd'), { recursive: true });
+  child.stdin.end();
+  await ended;
+  expect([child.exitCode, readdirSync(cwd)]).toEqual([0, []]);
+});
+
 test('the successor of a server whose folder was deleted can still be joined', async () => {
   const cwd = opened.folder();
   const old = await startApp(cwd, '--dir', 'd');

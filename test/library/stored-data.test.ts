@@ -136,7 +136,22 @@ test.each(['reading', 'reading!'])('a saved seed does not run again: %s', async 
   expect((await count(dir, step, seed)).counts).toEqual([22]);
 });
 
-test('nor does the seed of a server that saves by itself', async () => {
+test('a saved seed runs again if it cannot double, or the saved file is empty', async () => {
+  const [dir, seed] = [opened.folder(), seedFile('SET n 10\nSAVE')];
+  await count(dir, 'reading!', seed);
+  writeFileSync(seed.dataFile, 'SET n 20');
+  expect(await count(dir, 'reading! reading', seed)).toEqual({ counts: [21, 21], warnings: '' });
+  const late = seedFile('SAVE\nINCRBY n 10');
+  expect((await count(opened.folder(), 'reading! reading!', late)).counts).toEqual([11, 11]);
+});
+
+test('a seed that conflicts with a fixture is an error', async () => {
+  const dir = opened.folder();
+  await count(dir, 'rdb');
+  await expect(count(dir, 'reading', seedFile('RPUSH n a'))).rejects.toThrow('WRONGTYPE');
+});
+
+test('the seed does not run again after a server that saves by itself', async () => {
   const { counts } = await count(opened.folder(), 'bare both reading', seedFile('INCRBY n 10'));
   expect(counts).toEqual([11, 12, 13]);
 });

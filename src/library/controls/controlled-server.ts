@@ -187,9 +187,16 @@ export class ControlledServer implements ControlOwner, RunServer {
     clearInterval(this.watch);
     this.root?.created.delete(this);
     this.stopping ??= Promise.all([...this.created].map((server) => server.close()))
-      .then(() => this.controller.target.close())
+      .then(() => this.closeTarget())
       .finally(() => this.onClosed());
     return this.stopping;
+  }
+
+  /** A teardown may delete the folder first. Nothing is to be saved then. */
+  private closeTarget(): Promise<void> {
+    const { servers, target } = this.controller;
+    const isGone = this.plan.isShared !== undefined && !servers[0]!.core.persistence.hasDir;
+    return isGone ? servers[0]!.destroy() : target.close();
   }
 }
 

@@ -1,15 +1,19 @@
 /** Starts the server or deployment of a plan, and keeps its initial data for RESPD RESET. */
 import { existsSync } from 'node:fs';
+import { datasetDigest } from '../../commands/server/debug/digest-commands.js';
 import { onDemand } from '../../platform/on-demand.js';
 import { ConfigError } from '../../server/config/config-error.js';
 import { startServer } from '../create-server.js';
 import { startCluster } from '../deployments/cluster.js';
 import { startSentinels } from '../deployments/sentinels.js';
 import type { ServerContext } from '../embedded-boot.js';
+import type { EmbeddedServer } from '../embedded-server.js';
 import { type CreateServerOptions, isOn, writerOf } from '../own-options.js';
+import { prepare } from '../preparation.js';
 import type { Plan } from '../remote/descriptor.js';
 import { recordedSeed, recordSeed, seedDigest, seedNames, UNSAVED } from '../seed-record.js';
 import type { DataCopy } from '../testing/data-copy.js';
+import { seed } from '../testing/seeding.js';
 import { Controller } from './controller.js';
 import { originPath, readOrigin, recordOrigin } from './rdb-origin.js';
 import { rdbPathOf, StoredData } from './stored-data.js';
@@ -23,7 +27,7 @@ const START = {
 const EXCLUSIVE =
   /port$|^tls|^(aclfile|appendonly|bind|dbfilename|dir|files|logfile|replicaof|save|unixsocket)$/;
 /** All commands but those that could make a temporary server use files or ports. */
-const NO_SETTINGS = /^(?!(acl|config)\b)/i;
+const NO_SETTINGS = /^(?!(acl|backup|bgrewriteaof|bgsave|config|save)\b)/i;
 const NOT_SEEDED =
   'The initial data is skipped, because the folder has an RDB file. If that is a fixture, set appendonly to no.';
 
@@ -40,9 +44,9 @@ export async function startTarget(plan: Plan, context: ServerContext): Promise<C
   return warned(controller, ...stored.warnings);
 }
 
-/** The initial data is added to the folder's RDB file, unless that was saved with it. */
+/** The initial data is added to the folder's RDB file, unless that would add it twice. */
 async function startFixture(plan: Plan, outer: ServerContext): Promise<Controller> {
-  const { isShared, options } = plan;
+  const { options } = plan;
   const { dataFile, dir } = options;
   const rdb = rdbPathOf(options);
   const { seeds } = readOrigin(rdb);
@@ -50,19 +54,44 @@ async function startFixture(plan: Plan, outer: ServerContext): Promise<Controlle
   const onSaved = (path: string) =>
     recordOrigin(path, { keepsData: false, seeds: [...seeds, ...names] });
   const context = { ...outer, onSaved };
-  const startWithout = async (reason: string) =>
-    warned(await startSeeded(plan, context, UNSAVED), `${dataFile} is skipped, because ${reason}`);
-  if (names.some((name) => seeds.includes(name)))
-    return startWithout(`${rdb} was saved with it. To run it again, delete ${originPath(rdb)}.`);
-  if (!isShared || names.length === 0 || !existsSync(rdb)) return startSeeded(plan, context);
-  // Before 0.8.0, a save left no record.
+  if (names.length === 0 || !existsSync(rdb)) return startSeeded(plan, context);
+  const isSaved = names.some((name) => seeds.includes(name));
+  const skipped = `${dataFile} is skipped, because`;
+  if (isSaved && (await runTwice(options)) !== 'same') {
+    const controller = await startSeeded(plan, context, UNSAVED);
+    const server = controller.servers[0]!;
+    const advice = `To run it again, delete ${originPath(rdb)}.`;
+    if (server.core.keyspace.databases.some(({ size }) => size > 0))
+      return warned(controller, `${skipped} ${rdb} was saved with it. ${advice}`);
+    await server.destroy();
+  }
   try {
-    return warned(await startSeeded(plan, context), `${dataFile} has run on top of ${rdb}.`);
+    const controller = await startSeeded(plan, context);
+    if (isSaved || !plan.isShared) return controller;
+    return warned(controller, `${dataFile} has run on top of ${rdb}.`);
   } catch (error) {
-    if (!(error instanceof ConfigError) || error.directive !== 'dataFile') throw error;
-    // A mistake in the file itself remains an error.
-    await initialData(options);
-    return startWithout(`it fails on top of ${rdb}: ${error.message}`);
+    // Before 0.8.0, a save left no record. But the file then fails just as it does when it runs twice.
+    if (!(error instanceof ConfigError) || (await runTwice(options)) !== error.message) throw error;
+    const controller = await startSeeded(plan, context, UNSAVED);
+    return warned(controller, `${skipped} it fails on top of ${rdb}: ${error.message}`);
+  }
+}
+
+/** @returns 'same' if a second run of the initial data changes nothing, or else any error of that run */
+async function runTwice(options: CreateServerOptions): Promise<string | undefined> {
+  // It may need the keys of a fixture.
+  const server = await startTemporary(options).catch(() => undefined);
+  if (server === undefined) return undefined;
+  const digest = () => onDemand(datasetDigest)(server.core.keyspace.databases);
+  try {
+    const before = digest();
+    const { commands } = await prepare('createServer', withoutExclusive(options));
+    await seed([server], commands, NO_SETTINGS);
+    return digest() === before ? 'same' : undefined;
+  } catch (error) {
+    return (error as Error).message;
+  } finally {
+    await server.destroy();
   }
 }
 
@@ -108,16 +137,18 @@ function hasData({ data, dataFile }: CreateServerOptions): boolean {
 /** Builds the initial data, and records that the folder is about to get it. */
 async function recordedData(options: CreateServerOptions): Promise<DataCopy> {
   const digest = seedDigest(options.dataFile);
-  const copy = await initialData(options);
+  const server = await startTemporary(options);
+  const copy = server.snapshot();
+  await server.destroy();
   recordSeed(options.dir!, digest);
   return copy;
 }
 
-/** Builds the initial data on a temporary server. */
-async function initialData(options: CreateServerOptions): Promise<DataCopy> {
-  const rest = Object.entries(options).filter(([name]) => !EXCLUSIVE.test(name));
-  const server = await startServer(Object.fromEntries(rest), {}, NO_SETTINGS);
-  const copy = server.snapshot();
-  await server.destroy();
-  return copy;
+/** A server that has only the initial data. */
+function startTemporary(options: CreateServerOptions): Promise<EmbeddedServer> {
+  return startServer(withoutExclusive(options), {}, NO_SETTINGS);
+}
+
+function withoutExclusive(options: CreateServerOptions): CreateServerOptions {
+  return Object.fromEntries(Object.entries(options).filter(([name]) => !EXCLUSIVE.test(name)));
 }

@@ -67,9 +67,9 @@ export class ManifestStore {
    * without them, and eventually overwrites them. Leftovers of an interrupted startup or rewrite (an
    * empty incr file, or the next base file) do not count.
    *
-   * Beside a whole manifest, they are what a restore or a copy during a rewrite has left. They get
+   * If they include a base file, a backup has been copied over them. They then get
    * other names, so that no rewrite overwrites them, and `finishSwitch` does not adopt them.
-   * @throws AofError if the manifest is missing or names no incr file, and the file system's errors
+   * @throws AofError if the manifest is missing or may be truncated, and the file system's errors
    */
   setOrphansAside(manifest: Manifest, warn: (text: string) => void): void {
     const { dirname, filename, files, folder } = this;
@@ -87,7 +87,7 @@ export class ManifestStore {
       type === 'b' ? isMissing && seq > 1 : files.sizeOf(this.path(name)) > 0,
     );
     if (orphan === undefined) return;
-    if (manifest.lastIncr === undefined) {
+    if (manifest.lastIncr === undefined || !newer.some(({ type }) => type === 'b')) {
       throw new AofError(
         `The AOF manifest file ${path} ${isMissing ? 'is missing' : 'is incomplete'}, but ${orphan.name} exists ` +
           `in ${dirname}. Restore the manifest, or move that file away if it is not needed.`,

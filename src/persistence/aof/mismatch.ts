@@ -22,6 +22,8 @@ import { hasZeroedSectors } from './zeros.js';
 
 /** How many matching bytes are searched for in the rest of the file. */
 const SEARCHED_BYTES_MAX = 1024 * 1024;
+/** Each search reads the whole file. */
+const SEARCHES_MAX = 8;
 
 /** A range of the present file that is damaged, or that cannot be verified after an edit. */
 export interface Mismatch {
@@ -97,16 +99,20 @@ function crcOf({ read }: PresentFile, { before, from, to }: Block): number {
   return crc;
 }
 
-/** The index of the first block that matches, if it begins a run whose bytes are unique; else -1. */
+/** The index of the first block that begins a run of matching and unique bytes; else -1. */
 function findUniqueMatch(file: PresentFile, blocks: readonly Block[]): number {
-  const first = blocks.findIndex((block) => matches(file, block));
-  if (first < 0) return -1;
-  const { from } = blocks[first]!;
-  const limit = from + SEARCHED_BYTES_MAX;
-  const next = blocks.slice(first).find((block) => block.from >= limit || !matches(file, block));
-  const bytes = Buffer.alloc(Math.min(next?.from ?? blocks.at(-1)!.to, limit) - from);
-  file.read(bytes, 0, bytes.length, from);
-  return occursOnce(file, bytes) ? first : -1;
+  for (let end = 0, searches = 0; searches < SEARCHES_MAX; searches++) {
+    const first = blocks.findIndex((block, i) => i >= end && matches(file, block));
+    if (first < 0) break;
+    const { from } = blocks[first]!;
+    const limit = from + SEARCHED_BYTES_MAX;
+    end = first + 1;
+    while (end < blocks.length && blocks[end]!.from < limit && matches(file, blocks[end]!)) end++;
+    const bytes = Buffer.alloc(Math.min(blocks[end - 1]!.to, limit) - from);
+    file.read(bytes, 0, bytes.length, from);
+    if (occursOnce(file, bytes)) return first;
+  }
+  return -1;
 }
 
 /** Knuth-Morris-Pratt, because `indexOf` can take quadratic time on repeating content. */

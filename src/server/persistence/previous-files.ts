@@ -6,12 +6,13 @@ import { join } from 'node:path';
 import { aofPartOf, type Manifest } from '../../persistence/aof/manifest.js';
 import { ManifestStore } from '../../persistence/aof/manifest-store.js';
 import type { Disk } from '../../persistence/disk.js';
-import { Generations, type Occasion } from '../../persistence/generations.js';
+import { Generations, type KeptFile, type Occasion } from '../../persistence/generations.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Clock } from '../api/clock.js';
 import type { Config } from '../api/config.js';
 import type { Log } from '../api/log.js';
 import type { AppendOnlyFile } from './aof/aof.js';
+import { isNewer } from './loading/left-out.js';
 
 export interface PreviousFilesParts {
   readonly aof: AppendOnlyFile;
@@ -60,24 +61,36 @@ export function keepPreviousFiles(
   return undefined;
 }
 
-function dataFiles({ aof, config, disk }: PreviousFilesParts, dir: string): string[] {
-  const { appenddirname, appendfilename, dbfilename } = config.values;
-  const dirname = aof.folder.rescueName ?? appenddirname;
-  const store = new ManifestStore(disk, dir, dirname, appendfilename);
+function dataFiles({ aof, config, disk }: PreviousFilesParts, dir: string): KeptFile[] {
+  const { appenddirname, appendfilename, appendonly, dbfilename } = config.values;
+  const store = new ManifestStore(
+    disk,
+    dir,
+    aof.folder.rescueName ?? appenddirname,
+    appendfilename,
+  );
   const manifest = store.load();
-  // The second is the single AOF of Redis before 7.0.
-  return [dbfilename, appendfilename]
-    .filter((path) => disk.isFile(join(dir, path)))
+  // A new link changes the ctime, by which the next start tells whether an unused AOF is newer.
+  const mayLookNewer =
+    appendonly || isNewer(disk.changedMs(join(dir, dbfilename)), store.changedMs(manifest));
+  return [
+    { path: dbfilename, needsCopy: !mayLookNewer },
+    // The single AOF of Redis before 7.0.
+    { path: appendfilename, needsCopy: true },
+  ]
+    .filter(({ path }) => disk.isFile(join(dir, path)))
     .concat(manifest.isEmpty ? [] : aofFiles(disk, store, manifest));
 }
 
 /** Leaves out the parts that a rewrite has replaced, or has not yet put into the manifest. */
-function aofFiles(disk: Disk, store: ManifestStore, manifest: Manifest): string[] {
+function aofFiles(disk: Disk, store: ManifestStore, manifest: Manifest): KeptFile[] {
   const { dirname, filename, folder } = store;
   const others = disk
     .list(folder)
     .filter((name) => name.startsWith(filename) && AOF_SUFFIX.test(name.slice(filename.length)))
     .filter((name) => aofPartOf(name, filename) === undefined && disk.isFile(store.path(name)));
+  // Any other file may still be appended to or repaired, and a link would show that.
+  const finished = manifest.incr.length > 0 ? manifest.base?.name : undefined;
   const names = new Set([...manifest.parts.map(({ name }) => name), ...others]);
-  return [...names].map((name) => join(dirname, name));
+  return [...names].map((name) => ({ path: join(dirname, name), needsCopy: name !== finished }));
 }

@@ -226,3 +226,8 @@ describe.each([
     );
   });
 });
+
+test('two damaged places with only repeating bytes between them are refused', () => {
+  const text = [1, 2, 3].map((i) => command('SET', `page:${i}`, PAGE)).join('');
+  expectRefused(overwrite(overwrite(text, 5000, '????'), 14_000, '????'), text, sumsOf(text));
+});

@@ -265,6 +265,8 @@ describe('the manifest on disk', () => {
     expect(warnings.join()).toMatch(/not list a.3.base.rdb.*not list a.5.incr.aof/);
     expect(disk.text('/dir/unlisted-a.5.incr.aof')).toBe('data');
     expect(refused).not.toThrow();
+    disk.put('/dir/a.5.incr.aof', 'data');
+    expect(refused).toThrow('is incomplete, but a.5.incr.aof exists');
     disk.put('/dir/a.manifest', text.slice(0, text.indexOf('\n') + 1));
     expect(refused).toThrow(
       'The AOF manifest file a.manifest is incomplete, but a.3.incr.aof exists',

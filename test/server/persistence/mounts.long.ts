@@ -48,6 +48,14 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('a server on a mounted volume', () => {
     expect(next.call('GET', 'n')).toBe(String(count));
   });
 
+  test('keeps the previous files as links if it has no room for copies', async () => {
+    const dir = opened.folder();
+    const options = ['--keep-previous-files', 'yes', '--rdbcompression', 'no'];
+    const { client } = await start(`mount -t tmpfs -o size=2m none ${dir}`, dir, ...options);
+    await ask(client, 'SETRANGE big 1200000 x');
+    expect([await ask(client, 'SAVE'), await ask(client, 'FLUSHDB')]).toEqual(['+OK', '+OK']);
+  });
+
   test.each([
     ['appendonlydir/*incr.aof', 'appendonlydir'],
     ['appendonlydir', 'rescue-appendonlydir-1'],

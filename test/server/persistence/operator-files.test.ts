@@ -1,5 +1,13 @@
 /** What a person does to the AOF of a running server outranks its memory, and refuses no write. */
-import { cpSync, existsSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { nodeDisk } from '../../../src/persistence/disk.js';
@@ -76,7 +84,7 @@ describe.each([
     await server.close();
     const next = await start();
     expect(await next.client.get('n')).toBe('1');
-    expect(next.warnings.join()).toContain(`${RESCUE} has the data`);
+    expect(next.warnings.join()).toContain(`${RESCUE} is from a server`);
     expect(await stored({ appenddirname: RESCUE })).toBe('3');
   });
 
@@ -141,6 +149,34 @@ test('after a full sync, a replica no longer locks the directory that was moved 
   await client.replicaof('127.0.0.1', master.port);
   await expect.poll(() => existsSync(join(aof, 'appendonly.aof.lock'))).toBe(true);
   expect(await stored({ appenddirname: 'old' })).toBe(null);
+});
+
+test('a rescued server exits when another one has taken its AOF directory', async () => {
+  const { server, waits, warnings } = await start();
+  rmSync(aof, ALL);
+  await waits();
+  await start();
+  await until(() => warnings.join().includes('taken over') || void server.advance(100));
+});
+
+test('a restore whose manifest arrives long before its other files is loaded', async () => {
+  const { restore, server, waits } = await withBackup();
+  await waits();
+  rmSync(aof, ALL);
+  restore('appendonlydir/appendonly.aof.manifest');
+  await waits();
+  for (const name of [INCR, 'appendonly.aof.1.base.rdb']) restore(`appendonlydir/${name}`);
+  await server.close();
+  expect(await stored()).toBe('1');
+});
+
+test('a new directory in the place of dir gets no rescue', async () => {
+  const { server, waits } = await withBackup();
+  rmSync(dir, ALL);
+  mkdirSync(dir);
+  await waits();
+  await server.close();
+  expect(readdirSync(dir)).toEqual([]);
 });
 
 test('a shortened file is reported and left alone, and the shutdown rescues the data', async () => {

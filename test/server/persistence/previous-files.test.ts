@@ -124,7 +124,7 @@ test("a replica keeps its files before its master's FLUSHALL, and follows it in 
 function add(occasion: Occasion, nowMs: number, disk = nodeDisk): void {
   writeFileSync(join(dir, 'dump.rdb'), 'data');
   const store = new Generations(disk, dir, 'dump.rdb');
-  store.add(['dump.rdb'], occasion, nowMs);
+  store.add([{ path: 'dump.rdb', needsCopy: true }], occasion, nowMs);
   store.prune(nowMs);
 }
 

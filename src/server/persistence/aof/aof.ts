@@ -300,8 +300,8 @@ export class AppendOnlyFile implements PropagationSink {
     }
     this.state = 'on';
     this.feed(true);
-    this.watchFiles();
     this.folder.collectHistoryNow();
+    this.watchFiles();
     return undefined;
   }
 
@@ -582,7 +582,11 @@ export class AppendOnlyFile implements PropagationSink {
       }
       if (rebuiltIncr !== undefined) this.writer.finishRebuild(rebuiltIncr);
       this.adopt(manifest, baseSize);
-      this.folder.collectHistory(() => then(true));
+      this.folder.collectHistory(() => {
+        // The manifest has been stored once more.
+        if (this.isOn) this.watchFiles();
+        then(true);
+      });
     });
   }
 

@@ -29,7 +29,7 @@ export class AppendOnly implements AppendOnlyApi {
       disk: parts.files,
       // Not the server's generator: two servers may have the same seed.
       randomHex: (bytes) => randomBytes(bytes).toString('hex'),
-      store: () => this.file.folder.store,
+      store: () => this.file.folder.storeIn(undefined),
       onLost: (message) => this.file.fatal(message),
     });
     // Hooks run in order: lock, switch the AOF on or off, unlock.

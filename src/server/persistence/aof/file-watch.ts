@@ -8,10 +8,12 @@
  * Once a second the paths are looked up in the thread pool. Only if that finds a difference twice in
  * a row are the files inspected on the event loop, so whoever is moving them has a second to finish.
  */
+import { dirname } from 'node:path';
 import { type Manifest, manifestName } from '../../../persistence/aof/manifest.js';
 import type { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import type { AofWriter } from '../../../persistence/aof/writer.js';
 import type { Disk } from '../../../persistence/disk.js';
+import { orNone } from '../../../platform/or-none.js';
 
 const CHECKS_BEFORE_INSPECTION = 2;
 
@@ -46,7 +48,9 @@ export class AofFileWatch {
   private parts: Part[] = [];
   private isChecking = false;
   private differences = 0;
-  /** The manifest's time of change at the last inspection, or else at the first check. */
+  private dirId: string | undefined = undefined;
+  /** When the server stored the manifest, and the manifest's time of change at the last inspection. */
+  private storedMs = 0;
   private manifestMs: number | undefined = undefined;
 
   constructor(
@@ -57,8 +61,20 @@ export class AofFileWatch {
   follow(files: WatchedFiles | undefined): void {
     for (const part of this.parts) this.close(part);
     this.watched = files;
-    this.manifestMs = undefined;
     this.parts = files?.manifest.parts.map(({ name }) => this.open(files.store, name)) ?? [];
+    if (files === undefined) return;
+    this.dirId = this.disk.fileId?.(dirname(files.store.folder));
+    this.storedMs = orNone(() => [this.changedMs(files.store)])[0] ?? 0;
+    this.manifestMs = this.storedMs;
+  }
+
+  /** Whether the path of `dir` is known to name the directory in which the files were opened. */
+  get isSameDir(): boolean {
+    return this.disk.fileId?.(dirname(this.watched!.store.folder)) === this.dirId;
+  }
+
+  private changedMs(store: ManifestStore): number {
+    return Math.floor(this.disk.changedMs(store.path(manifestName(store.filename))));
   }
 
   /** @param onDifference called if the files should be inspected */
@@ -71,7 +87,6 @@ export class AofFileWatch {
     const checkFrom = (i: number): void =>
       this.disk.statLater(store.path(names[i]!), (stat) => {
         manifestMs ??= stat?.changedMs;
-        this.manifestMs ??= manifestMs;
         if (stat !== undefined && i < names.length - 1) return checkFrom(i + 1);
         const isSame = stat !== undefined && stat.size >= size && stat.size <= this.writer.incrSize;
         this.differences = isSame && manifestMs === this.manifestMs ? 0 : this.differences + 1;
@@ -100,7 +115,9 @@ export class AofFileWatch {
       return { kind: 'displaced', reason: 'The manifest has been replaced' };
     }
     const reason = `${change.name} has been ${change.state}`;
-    if (isListed && changes.every(({ state }) => state === 'deleted'))
+    // A backup's manifest may name the same files, and arrive before them.
+    const isOwn = isListed && this.changedMs(watched.store) === this.storedMs;
+    if (isOwn && changes.every(({ state }) => state === 'deleted'))
       return { kind: 'incomplete', reason };
     return { kind: parts.at(-1)!.isDeleted ? 'deleted' : 'displaced', reason };
   }

@@ -37,10 +37,15 @@ export class AofFolder {
 
   /** A ManifestStore for the current directory and file name. */
   get store(): ManifestStore {
+    return this.storeIn(this.rescueName);
+  }
+
+  /** @param rescueName undefined for `appenddirname` */
+  storeIn(rescueName: string | undefined): ManifestStore {
     const { fileGuard, values } = this.parts.config;
     const { files } = this.parts;
     fileGuard?.beforeWrite('appenddirname');
-    const dirname = this.rescueName ?? values.appenddirname;
+    const dirname = rescueName ?? values.appenddirname;
     return new ManifestStore(files, values.dir, dirname, values.appendfilename);
   }
 

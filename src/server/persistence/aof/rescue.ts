@@ -29,8 +29,9 @@ export function rescueWarnings(disk: Disk, place: Place): string[] {
     .filter((name) => name.replace(/\d+$/, '') === prefixOf(place))
     .map(
       (name) =>
-        `${join(dir, name)} has the data of a server whose AOF was moved, deleted or replaced ` +
-        'while it ran. It is not loaded. To load it, stop the server, and put it in the place of ' +
-        `${appenddirname}. Delete it if you do not need it.`,
+        `${join(dir, name)} is from a server whose AOF was moved, deleted or replaced while it ` +
+        'ran. It is not loaded, and may be unfinished or out of date. To use it, check it with ' +
+        `respd-check-aof, stop the server, and put it in the place of ${appenddirname}. ` +
+        'Otherwise delete it.',
     );
 }

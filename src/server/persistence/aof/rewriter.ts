@@ -341,21 +341,14 @@ export class AofRewriter {
   }
 
   private prepareFolder(rescueName: string | undefined): boolean {
-    const { folder } = this.parts.aof;
-    const previous = folder.rescueName;
-    folder.rescueName = rescueName;
-    if (this.lockFolder()) return true;
-    folder.rescueName = previous;
-    return false;
-  }
-
-  private lockFolder(): boolean {
     const { aof, locks, log } = this.parts;
     try {
-      aof.folder.store.makeFolder();
+      aof.folder.storeIn(rescueName).makeFolder();
       if (!locks.areHeld) return false;
-      const refusal = locks.lockAof();
-      if (refusal !== undefined) log.warning(refusal);
+      // The lock stays with `appenddirname`, which a rescue must not create.
+      const refusal = rescueName === undefined ? locks.lockAof() : undefined;
+      if (refusal === undefined) aof.folder.rescueName = rescueName;
+      else log.warning(refusal);
       return refusal === undefined;
     } catch (error) {
       if (!(error instanceof AofError)) throw error;
@@ -374,7 +367,8 @@ export class AofRewriter {
       this.phase = 'replacing';
       aof.replaceBase(outcome, format, (isReplaced) => {
         if (isReplaced) {
-          this.parts.locks.release(this.parts.config.values.appendonly);
+          if (aof.folder.rescueName === undefined)
+            this.parts.locks.release(this.parts.config.values.appendonly);
           this.hasFailed = false;
           this.failures = 0;
           log.notice('Background AOF rewrite finished successfully');

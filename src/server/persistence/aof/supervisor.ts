@@ -119,6 +119,7 @@ export class AofSupervisor {
     const { manifest, store } = this.watch.watched!;
     store.store(manifest.withoutHistory());
     this.found(undefined);
+    this.watch.follow({ manifest, store });
   }
 
   /** The directory for a rewrite that nobody has asked for; undefined for `appenddirname`. */
@@ -184,8 +185,9 @@ export class AofSupervisor {
     return this.parts.aof.state === 'on' && this.health.isOk;
   }
 
-  /** Nothing is saved if the whole data directory has been deleted. */
-  private get hasDir(): boolean {
+  /** Nothing is saved if the whole data directory has been deleted, even if a new one has its name. */
+  get hasDir(): boolean {
+    if (this.finding?.kind === 'deleted' && !this.watch.isSameDir) return false;
     return this.parts.files.isFolder(this.parts.config.values.dir);
   }
 }
