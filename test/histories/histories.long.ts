@@ -20,7 +20,9 @@ const GIT_HISTORY = {
 
 describe.skipIf(lacksSuccessors(['REDIS_8_SERVER']) || lacks(GIT_HISTORY))('histories', () => {
   const path = checkout(commit);
-  beforeAll(() => void execFileSync(process.execPath, [path('scripts/build.mjs'), '--no-types']));
+  beforeAll(() => {
+    execFileSync(process.execPath, [path('scripts/build.mjs'), '--no-types'], { timeout: 600_000 });
+  });
 
   test.concurrent.each(SEEDS)('history %i goes as on Redis 8.8 and 0.6.0', async (seed) => {
     const earlier = respdIn(path('dist'), NEW_OPTIONS);

@@ -5,6 +5,7 @@ import {
   readdirSync,
   readFileSync,
   renameSync,
+  rmSync,
   statSync,
   utimesSync,
   writeFileSync,
@@ -143,6 +144,16 @@ test('a saved seed runs again if it cannot double, or the saved file is empty', 
   expect(await count(dir, 'reading! reading', seed)).toEqual({ counts: [21, 21], warnings: '' });
   const late = seedFile('SAVE\nINCRBY n 10');
   expect((await count(opened.folder(), 'reading! reading!', late)).counts).toEqual([11, 11]);
+});
+
+test.runIf(process.platform === 'linux')('the end of a run leaves a new folder alone', async () => {
+  const dir = opened.folder();
+  const plan = { kind: 'server', options: { ...RDB, dir }, isShared: true };
+  const server = await startControlled(plan, {});
+  rmSync(dir, { recursive: true });
+  mkdirSync(dir);
+  await server.close();
+  expect(filesOf(dir)).toEqual({});
 });
 
 test('a seed that conflicts with a fixture is an error', async () => {

@@ -195,7 +195,7 @@ export class ControlledServer implements ControlOwner, RunServer {
   /** A teardown may delete the folder first. Nothing is to be saved then. */
   private closeTarget(): Promise<void> {
     const { servers, target } = this.controller;
-    const isGone = this.plan.isShared !== undefined && !servers[0]!.core.persistence.hasDir;
+    const isGone = this.plan.isShared !== undefined && servers[0]!.core.directory.isDeleted;
     return isGone ? servers[0]!.destroy() : target.close();
   }
 }

@@ -57,7 +57,7 @@ async function startFixture(plan: Plan, outer: ServerContext): Promise<Controlle
   if (names.length === 0 || !existsSync(rdb)) return startSeeded(plan, context);
   const isSaved = names.some((name) => seeds.includes(name));
   const skipped = `${dataFile} is skipped, because`;
-  if (isSaved && (await runTwice(options)) !== 'same') {
+  if (isSaved && (await runTwice(options)) !== undefined) {
     const controller = await startSeeded(plan, context, UNSAVED);
     const server = controller.servers[0]!;
     const advice = `To run it again, delete ${originPath(rdb)}.`;
@@ -71,13 +71,14 @@ async function startFixture(plan: Plan, outer: ServerContext): Promise<Controlle
     return warned(controller, `${dataFile} has run on top of ${rdb}.`);
   } catch (error) {
     // Before 0.8.0, a save left no record. But the file then fails just as it does when it runs twice.
-    if (!(error instanceof ConfigError) || (await runTwice(options)) !== error.message) throw error;
+    if (!(error instanceof ConfigError) || !(isSaved || plan.isShared)) throw error;
+    if ((await runTwice(options)) !== error.message) throw error;
     const controller = await startSeeded(plan, context, UNSAVED);
     return warned(controller, `${skipped} it fails on top of ${rdb}: ${error.message}`);
   }
 }
 
-/** @returns 'same' if a second run of the initial data changes nothing, or else any error of that run */
+/** @returns what is known to go wrong in a second run of the initial data: its error, or 'doubles' */
 async function runTwice(options: CreateServerOptions): Promise<string | undefined> {
   // It may need the keys of a fixture.
   const server = await startTemporary(options).catch(() => undefined);
@@ -86,8 +87,9 @@ async function runTwice(options: CreateServerOptions): Promise<string | undefine
   try {
     const before = digest();
     const { commands } = await prepare('createServer', withoutExclusive(options));
+    if (commands.some(({ words }) => /^flushall$/i.test(String(words[0])))) return undefined;
     await seed([server], commands, NO_SETTINGS);
-    return digest() === before ? 'same' : undefined;
+    return digest() === before ? undefined : 'doubles';
   } catch (error) {
     return (error as Error).message;
   } finally {

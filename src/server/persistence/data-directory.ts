@@ -10,7 +10,7 @@
  * On Linux the check reads a link in /proc, which never waits for the volume. Elsewhere it takes a `stat`.
  */
 
-import { openSync, readlinkSync, realpathSync } from 'node:fs';
+import { existsSync, openSync, readlinkSync, realpathSync } from 'node:fs';
 import { sep } from 'node:path';
 import type { Disk } from '../../persistence/disk.js';
 import { closeFile } from '../../persistence/file-system.js';
@@ -62,6 +62,12 @@ export class DataDirectory {
     this.watched = undefined;
   }
 
+  /** On Linux, this also holds once another directory has taken its name. */
+  get isDeleted(): boolean {
+    const { config, disk, watched } = this;
+    return isDeletedLink(watched && linkOf(watched.fd)) || !disk.isFolder(config.values.dir);
+  }
+
   /** Keeps `dir` current for code that does not use `disk`. */
   schedule(cron: Cron): void {
     cron.every(1000, () => this.poll());
@@ -93,7 +99,7 @@ export class DataDirectory {
       .map(realPathOf)
       .find((candidate) => candidate !== undefined && this.plain.fileId!(candidate) === watched.id);
     if (path === undefined) {
-      if (link !== undefined && !link.endsWith(' (deleted)'))
+      if (link !== undefined && !isDeletedLink(link))
         watched.detached = `${realPathOf('/proc/self')}/fd/${watched.fd}`;
       return;
     }
@@ -133,6 +139,10 @@ export class DataDirectory {
 /** The kernel's name for an open file; undefined without /proc. */
 function linkOf(fd: number): string | undefined {
   return orNone(() => [readlinkSync(`/proc/self/fd/${fd}`)])[0];
+}
+
+function isDeletedLink(link: string | undefined): boolean {
+  return link?.endsWith(' (deleted)') === true && !existsSync(link);
 }
 
 function realPathOf(path: string): string | undefined {

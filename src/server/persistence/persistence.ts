@@ -178,11 +178,6 @@ export class Persistence implements PersistenceApi {
     return this.rdbSaves.lastSaveMs;
   }
 
-  /** False if `dir` has been deleted. */
-  get hasDir(): boolean {
-    return this.appendOnly.supervisor.hasDir;
-  }
-
   get isSaving(): boolean {
     return this.rdbSaves.isActive;
   }

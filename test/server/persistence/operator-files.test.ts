@@ -1,5 +1,6 @@
 /** What a person does to the AOF of a running server outranks its memory, and refuses no write. */
 import {
+  chmodSync,
   cpSync,
   existsSync,
   mkdirSync,
@@ -170,13 +171,24 @@ test('a restore whose manifest arrives long before its other files is loaded', a
   expect(await stored()).toBe('1');
 });
 
-test('a new directory in the place of dir gets no rescue', async () => {
+test('a new directory in the place of dir gets only a rescue', async () => {
   const { server, waits } = await withBackup();
   rmSync(dir, ALL);
   mkdirSync(dir);
   await waits();
   await server.close();
-  expect(readdirSync(dir)).toEqual([]);
+  expect(readdirSync(dir)).toEqual([RESCUE]);
+});
+
+test('an earlier chmod does not prevent the rebuild of a deleted incr file', async () => {
+  const { server, shows, waits } = await withBackup();
+  await waits();
+  chmodSync(join(aof, 'appendonly.aof.manifest'), 0o600);
+  await waits();
+  rmSync(join(aof, INCR));
+  await shows(/aof_rebuilds:1/);
+  await server.close();
+  expect(await stored()).toBe('2');
 });
 
 test('a shortened file is reported and left alone, and the shutdown rescues the data', async () => {

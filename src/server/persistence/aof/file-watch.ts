@@ -8,7 +8,6 @@
  * Once a second the paths are looked up in the thread pool. Only if that finds a difference twice in
  * a row are the files inspected on the event loop, so whoever is moving them has a second to finish.
  */
-import { dirname } from 'node:path';
 import { type Manifest, manifestName } from '../../../persistence/aof/manifest.js';
 import type { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import type { AofWriter } from '../../../persistence/aof/writer.js';
@@ -48,8 +47,7 @@ export class AofFileWatch {
   private parts: Part[] = [];
   private isChecking = false;
   private differences = 0;
-  private dirId: string | undefined = undefined;
-  /** When the server stored the manifest, and the manifest's time of change at the last inspection. */
+  /** The manifest's time of change when all was last in place, and at the last inspection. */
   private storedMs = 0;
   private manifestMs: number | undefined = undefined;
 
@@ -63,14 +61,8 @@ export class AofFileWatch {
     this.watched = files;
     this.parts = files?.manifest.parts.map(({ name }) => this.open(files.store, name)) ?? [];
     if (files === undefined) return;
-    this.dirId = this.disk.fileId?.(dirname(files.store.folder));
     this.storedMs = orNone(() => [this.changedMs(files.store)])[0] ?? 0;
     this.manifestMs = this.storedMs;
-  }
-
-  /** Whether the path of `dir` is known to name the directory in which the files were opened. */
-  get isSameDir(): boolean {
-    return this.disk.fileId?.(dirname(this.watched!.store.folder)) === this.dirId;
   }
 
   private changedMs(store: ManifestStore): number {
@@ -110,7 +102,11 @@ export class AofFileWatch {
     const isListed = namesOf(listed.parts) === namesOf(parts);
     const change = changes.at(-1);
     if (change === undefined) {
-      if (isListed) return undefined;
+      if (isListed) {
+        // A chmod or a new link changes that time too.
+        this.storedMs = this.changedMs(watched.store);
+        return undefined;
+      }
       if (listed.isEmpty) return { kind: 'unlisted', reason: 'The manifest is missing' };
       return { kind: 'displaced', reason: 'The manifest has been replaced' };
     }

@@ -185,9 +185,8 @@ export class AofSupervisor {
     return this.parts.aof.state === 'on' && this.health.isOk;
   }
 
-  /** Nothing is saved if the whole data directory has been deleted, even if a new one has its name. */
-  get hasDir(): boolean {
-    if (this.finding?.kind === 'deleted' && !this.watch.isSameDir) return false;
+  /** Nothing is saved if the whole data directory has been deleted. */
+  private get hasDir(): boolean {
     return this.parts.files.isFolder(this.parts.config.values.dir);
   }
 }
