@@ -2,4 +2,11 @@
  * Where respd differs on purpose from both Redis 8.8 and 0.6.0. A pattern matches the printed
  * history, whose last line is the step that differs.
  */
-export const EXCEPTIONS: { reason: string; history: RegExp }[] = [];
+export const EXCEPTIONS: { reason: string; history: RegExp }[] = [
+  {
+    reason:
+      'Writes are refused while a deleted file is rebuilt. Redis confirms them, although its AOF ' +
+      'can no longer be loaded.',
+    history: /\nrm (base|incr)\n((?!start).*\n)*.* -> refused with -MISCONF$/,
+  },
+];

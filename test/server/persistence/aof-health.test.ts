@@ -151,6 +151,14 @@ describe('on a disk with faults', () => {
     await expectRecovery(2);
   });
 
+  test('BGREWRITEAOF during a rebuild is scheduled', async () => {
+    await start();
+    disk.delete(INCR);
+    await pass(5, () => health().isRebuilding);
+    expect(await ask('BGREWRITEAOF')).toContain('scheduled');
+    await expectRecovery(1);
+  });
+
   test('a deleted AOF that leaves no room for its rescue is closed', async () => {
     await start();
     await ask('INCR n');

@@ -105,6 +105,8 @@ export class AofRewriter {
   /** Resolves the BGREWRITEAOF that waits for the end of 'turning'. */
   private onTurned: ((answer: RewriteRequest) => void) | undefined = undefined;
   private job: BaseJob | undefined = undefined;
+  /** Whether the rewrite is a rebuild or a rescue. Redis has neither, so BGREWRITEAOF may follow it. */
+  private isRepair = false;
   private startedMs = 0;
   private delayMinutes = 0;
   /** Monotonic time of the next attempt during backoff; otherwise 0. */
@@ -132,7 +134,7 @@ export class AofRewriter {
 
   /** BGREWRITEAOF. @returns a promise if the switch to a new incr file is still in progress */
   request(): RewriteRequest | Promise<RewriteRequest> {
-    if (this.isRunning && this.parts.aof.folder.rescueName === undefined) return 'in progress';
+    if (this.isRunning && !this.isRepair) return 'in progress';
     if (this.mustWait) {
       this.isScheduled = true;
       this.failures = 0;
@@ -303,6 +305,7 @@ export class AofRewriter {
       return false;
     }
     this.phase = 'turning';
+    this.isRepair = rescueName !== undefined || aof.failure !== undefined;
     this.isScheduled = false;
     this.startedMs = clock.monotonicNow();
     aof.beginIncr((hasBegun) => this.turned(hasBegun));

@@ -70,7 +70,8 @@ export class AofSupervisor {
       log.warning(`AOF health is '${state}': ${reason}. ${CONSEQUENCES[state]}`);
       this.markIfDistrusted();
     } else if (aof.state === 'on') {
-      log.notice(`AOF health is '${this.state}' again.`);
+      const isRescued = aof.folder.rescueName !== undefined;
+      log.notice(`AOF health is '${isRescued ? 'replaced' : 'ok'}' again.`);
       if (this.mark !== undefined) files.removeLater(this.mark, () => {});
       this.mark = undefined;
     }
