@@ -154,7 +154,7 @@ describe('on a disk with faults', () => {
   test('BGREWRITEAOF during a rebuild is scheduled', async () => {
     await start();
     disk.delete(INCR);
-    await pass(5, () => health().isRebuilding);
+    for (let i = 0; i < 50 && !health().isRebuilding; i++) clock.advance(100);
     expect(await ask('BGREWRITEAOF')).toContain('scheduled');
     await expectRecovery(1);
   });
