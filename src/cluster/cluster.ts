@@ -161,7 +161,7 @@ export class Cluster implements ClusterApi, ServerPart {
   begin(): void {
     if (this.state.view.hasNeverServed)
       this.firstSync = new FirstSync(this.parts.replication, this.state);
-    this.moves.strays.removeAll();
+    this.moves.begin();
     this.state.command(this.nowMs, (admin) => admin.adoptKeys());
     this.store.checkpoint();
     this.tick();

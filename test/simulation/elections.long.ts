@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { definitions } from './cluster/definitions/scenario.js';
-import { clusterServers } from './cluster/servers/scenario.js';
+import { clusterHandovers, clusterServers } from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import type { Fault } from './faults.js';
 import { runSeeds } from './run-seeds.js';
@@ -25,6 +25,7 @@ function describeScenario<Victim>(scenario: Scenario<Victim>, seeds: number): vo
 
 describeScenario(clusterStates, 500);
 describeScenario(clusterServers, 20);
+describeScenario(clusterHandovers, 20);
 describeScenario(definitions, 100);
 describeScenario(sentinels, 500);
 

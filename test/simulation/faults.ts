@@ -57,6 +57,8 @@ export type FaultKind =
   | 'failover'
   /** … migrates slots to it, … */
   | 'reshard'
+  /** … does so with a partition at one of the migration's steps, … */
+  | 'split'
   /** … or removes it permanently. */
   | 'forget'
   /** A node without slots is reset, used on its own, and added to the cluster. */
@@ -179,12 +181,21 @@ export class Faults {
     const { world } = this.network;
     const names = hosts.map(({ name }) => name);
     world.milestone(undefined, `--- ${describeFault(fault, names)}`);
-    const repair = this.harm(fault, targets[fault.a]!, hosts[fault.b]!);
+    this.endAfter(fault.forMs, this.harm(fault, targets[fault.a]!, hosts[fault.b]!));
+  }
+
+  /** Cuts the paths from the first to the second machine of each pair. */
+  cutFor(ms: number, ways: readonly [Host, Host][]): void {
+    this.endAfter(ms, this.cut(...ways));
+  }
+
+  private endAfter(ms: number, repair: () => void): void {
+    const { world } = this.network;
     const end = () => {
       if (this.ends.delete(end)) repair();
     };
     this.ends.add(end);
-    world.after(fault.forMs * 1000, undefined, 'mend', end);
+    world.after(ms * 1000, undefined, 'mend', end);
   }
 
   /** Injects a fault. @returns a function that ends it */
@@ -248,6 +259,7 @@ export class Faults {
       case 'tie':
       case 'failover':
       case 'reshard':
+      case 'split':
       case 'forget':
       case 'join':
       case 'backup':

@@ -9,7 +9,7 @@
  */
 
 import { definitions } from './cluster/definitions/scenario.js';
-import { clusterServers } from './cluster/servers/scenario.js';
+import { clusterHandovers, clusterServers } from './cluster/servers/scenario.js';
 import { busCost } from './cluster/states/cost.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import { describeFault, drawFaults, type Fault, machineNames } from './faults.js';
@@ -85,6 +85,7 @@ await runIfWanted(persistence);
 await runIfWanted(replication);
 await runIfWanted(clusterStates);
 await runIfWanted(clusterServers);
+await runIfWanted(clusterHandovers);
 await runIfWanted(definitions);
 await runIfWanted(sentinels);
 if (wanted.includes('cluster-cost')) console.table([15_000, 5000, 2000].map(busCost));

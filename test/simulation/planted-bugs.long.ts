@@ -3,7 +3,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import * as assertions from '../../src/platform/invariant.js';
 import { definitions } from './cluster/definitions/scenario.js';
-import { clusterServers } from './cluster/servers/scenario.js';
+import { clusterHandovers, clusterServers } from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import { runSeeds } from './run-seeds.js';
 import type { Scenario } from './scenario.js';
@@ -22,5 +22,6 @@ function findsBugs<Victim>(scenario: Scenario<Victim>, seeds: number): void {
 
 findsBugs(clusterStates, 5000);
 findsBugs(clusterServers, 20);
+findsBugs(clusterHandovers, 200);
 findsBugs(definitions, 100);
 findsBugs(sentinels, 5000);

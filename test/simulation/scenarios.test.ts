@@ -1,7 +1,7 @@
 /** The first seeds of every scenario. The long suite runs more, and `npm run simulate` any number. */
 import { expect, it } from 'vitest';
 import { definitions } from './cluster/definitions/scenario.js';
-import { clusterServers } from './cluster/servers/scenario.js';
+import { clusterHandovers, clusterServers } from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
@@ -21,5 +21,6 @@ holds(persistence, 5);
 holds(replication, 5);
 holds(clusterStates, 50);
 holds(clusterServers, 4);
+holds(clusterHandovers, 4);
 holds(definitions, 6);
 holds(sentinels, 50);

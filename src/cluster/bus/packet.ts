@@ -48,6 +48,8 @@ export const MessageFlag = {
   Diverged: 0x80,
   /** respd only: the sender has definitions to share (../definitions). */
   Definitions: 0x40,
+  /** respd only, in a PONG: an election may be replacing a master that the poll is about. */
+  VotePending: 0x20,
   /** Vote even though the master is not FAIL (Redis's FORCEACK, for manual failovers). */
   ForceVote: 2,
   /** The packet has extensions, or the sender supports them. */

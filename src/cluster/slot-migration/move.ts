@@ -13,6 +13,7 @@ import type { ClusterState } from '../state/cluster-state.js';
 import { toSlots } from '../state/slot-map.js';
 import { NodeCheck } from './node-check.js';
 import { slotsText } from './slots-text.js';
+import type { StrayKeys } from './stray-keys.js';
 
 export interface MovePlan {
   readonly name: string;
@@ -23,6 +24,7 @@ export interface MovePlan {
 
 export interface MoveParts extends ClusterParts {
   readonly cluster: ClusterState;
+  readonly strays: StrayKeys;
   onEnd(move: Move): void;
 }
 
@@ -51,6 +53,11 @@ export abstract class Move {
     this.createdMs = parts.clock.now();
     this.updatedMs = this.createdMs;
     this.dicts = parts.keyspace.databases.map(({ dict }) => dict);
+  }
+
+  /** Whether a ballot decides the outcome, so that nothing else can end the migration. */
+  get isGranted(): boolean {
+    return this.state === 'failover-granted';
   }
 
   /** Called ten times a second. */
@@ -121,22 +128,19 @@ export abstract class Move {
 
   /** Fails the migration if `abortReason` reports a reason. @returns whether it is still running */
   protected canContinue(): boolean {
-    const reason = this.abortReason();
+    const reason = this.isGranted ? undefined : this.abortReason();
     if (reason !== undefined) this.end('failed', reason);
     return !this.isOver;
   }
 
-  protected get areSlotsAtSource(): boolean {
-    const { owners } = this.parts.cluster.view.slots;
-    return this.slots.every((slot) => owners[slot] === this.plan.source);
-  }
-
   protected abortReason(): string | undefined {
     const { clock, cluster, config, keyspace } = this.parts;
-    const { target } = this.plan;
+    const { source, target } = this.plan;
     if (keyspace.databases.some(({ dict }, i) => dict !== this.dicts[i]))
       return 'The data was flushed';
-    if (!this.areSlotsAtSource) return 'The source no longer owns all of the slots';
+    const { owners } = cluster.view.slots;
+    if (this.slots.some((slot) => owners[slot] !== source))
+      return 'The source no longer owns all of the slots';
     if (!target.isMaster || !cluster.view.nodes.has(target.id)) {
       return 'The target is no longer a master of this cluster';
     }

@@ -5,19 +5,18 @@
  *     connecting        verify the target (node-check.ts), CLUSTER SYNCSLOTS BEGIN
  *     snapshotting      copy slot by slot, and forward writes to copied slots (slot-stream.ts)
  *     replicating       wait until the target has executed everything sent so far
- *     failover-paused   block the slots; send the rest, WAIT for a replica of the target, SYNCSLOTS PREPARE
- *     failover-granted  SYNCSLOTS TAKE: the target claims the slots under a new config epoch, and broadcasts that
+ *     failover-paused   block the slots; send the rest, WAIT for the target's replicas, SYNCSLOTS PREPARE
+ *     failover-granted  SYNCSLOTS TAKE: the target claims the slots by a ballot (handover.ts)
  *
- * A failure before the last step changes nothing on the source. If the connection is lost during
- * the last step, the owner of the slots is unknown, and they stay blocked until the cluster bus
- * reveals it. That happens soon, because the target may take the slots only within HANDOVER_MS.
+ * A failure before the last step changes nothing on the source. The target may take the slots only
+ * within HANDOVER_MS. If no claim has arrived by then, the source claims them again by its own ballot.
  */
 import { Args } from '../../resp/args.js';
-import { ReplyError } from '../../resp/reply-error.js';
 import type { MoveFacts } from '../../server/api/cluster/slot-moves.js';
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { Reply, RespClient, RespClientEvents } from '../../server/network/resp-client.js';
-import { NodeFlag } from '../bus/packet.js';
+import type { Proposal } from '../state/ballots.js';
+import { beginHandover } from './handover.js';
 import { Move, type MoveParts, type MovePlan } from './move.js';
 import { SlotStream } from './slot-stream.js';
 import { slotsText } from './slots-text.js';
@@ -39,7 +38,10 @@ export class SlotExport extends Move {
   /** Callback of the pending `ask`. */
   private onAnswer: ((reply: Reply) => void) | undefined = undefined;
   private lastReply: Reply = null;
-  private targetHasReplicas = false;
+  private targetReplicas = 0;
+  private handover: Proposal | undefined = undefined;
+  /** Whether the ballot has given the slots to the target. */
+  private hasConceded = false;
   private isScheduled = false;
   /** Monotonic times: the last send, and the timeout of the current handover step. */
   private sentMs = 0;
@@ -47,11 +49,6 @@ export class SlotExport extends Move {
 
   constructor(parts: MoveParts, plan: MovePlan) {
     super(parts, plan, 'connecting');
-  }
-
-  /** Whether the target may have taken the slots already. */
-  get isGranted(): boolean {
-    return this.state === 'failover-granted';
   }
 
   override facts(): MoveFacts {
@@ -66,7 +63,7 @@ export class SlotExport extends Move {
     const { name, source } = this.plan;
     const ranges = slotsText(this.slots);
     this.ask(['CLUSTER', 'SYNCSLOTS', 'BEGIN', name, source.id, ranges], (replicas) => {
-      this.targetHasReplicas = replicas !== 0;
+      this.targetReplicas = Number(replicas);
       propagation.feed(this.stream, true);
       this.enter('snapshotting');
       this.runSoon();
@@ -74,20 +71,13 @@ export class SlotExport extends Move {
   }
 
   tick(): void {
-    if (this.isGranted) this.findOutcome();
+    if (this.isGranted) this.finishIfDone();
     else if (this.canContinue()) {
       const isIdle = this.parts.clock.monotonicNow() - this.sentMs > KEEPALIVE_MS;
       if (this.state === 'connecting') this.check?.resume();
       else if (isIdle) this.send('PING');
       this.runSoon();
     }
-  }
-
-  override changed(): void {
-    const { owners } = this.parts.cluster.view.slots;
-    const isThere = (slot: number) => owners[slot]?.isInShardOf(this.plan.target) === true;
-    if (this.isGranted && this.slots.every(isThere)) this.end('success');
-    else if (!this.isGranted || !this.areSlotsAtSource) super.changed();
   }
 
   protected override abortReason(): string | undefined {
@@ -114,7 +104,7 @@ export class SlotExport extends Move {
     this.isScheduled = true;
     this.parts.clock.defer(() => {
       this.isScheduled = false;
-      if (this.isGranted || this.canContinue()) this.run();
+      if (this.canContinue()) this.run();
     });
   }
 
@@ -159,37 +149,47 @@ export class SlotExport extends Move {
   }
 
   /**
-   * Waits until the target, and one of its replicas if it has any, has everything sent so far.
+   * Waits until the target and its replicas have everything sent so far.
    * Replicated data thus stays replicated.
    */
   private awaitTarget(then: () => void): void {
-    this.ask(['WAIT', this.targetHasReplicas ? '1' : '0', '0'], then);
+    this.ask(['WAIT', String(this.targetReplicas), '0'], then);
   }
 
   private grant(): void {
-    const { clock, cluster } = this.parts;
+    const { clock, cluster, propagation } = this.parts;
     if (!this.canContinue()) return;
+    // The deletion of the keys on this node must not reach the target.
+    propagation.feed(this.stream, false);
     this.enter('failover-granted');
     this.deadlineMs = clock.monotonicNow() + HANDOVER_MS;
-    this.send('CLUSTER', 'SYNCSLOTS', 'TAKE', String(cluster.view.currentEpoch));
+    const { ranges, source, target } = this.plan;
+    const { shardId } = source;
+    const onSettled = () => this.settled(shardId);
+    const proposal = { ranges, rival: target, fromMs: this.deadlineMs, onSettled };
+    this.handover = beginHandover(this.parts, proposal);
+    if (cluster.view.isSaveOwed) this.refused("The cluster config file can't be saved");
+    else this.send('CLUSTER', 'SYNCSLOTS', 'TAKE', String(cluster.view.currentEpoch));
   }
 
-  /** Resolves a migration whose target was sent TAKE but has not claimed the slots. */
-  private findOutcome(): void {
-    const { clock, cluster } = this.parts;
-    const { target } = this.plan;
-    const nowMs = clock.monotonicNow();
-    if (nowMs <= this.deadlineMs) return;
-    const hasSpoken = Math.min(target.pongReceivedMs, target.dataReceivedMs) > this.deadlineMs;
-    const isGone = target.is(NodeFlag.Fail) || !cluster.view.nodes.has(target.id);
-    if (!isGone && !hasSpoken) return;
-    try {
-      // Take a greater epoch, so that the target's claim loses if it did take the slots unnoticed.
-      cluster.command(nowMs, (admin) => admin.takeSlots(this.slots, cluster.view.currentEpoch + 1));
-      this.end('failed', 'The target has not claimed the slots');
-    } catch (error) {
-      if (!(error instanceof ReplyError)) throw error;
-    }
+  /** The target has not taken the slots, and never will. */
+  private refused(message: string): void {
+    this.end('failed', message);
+    if (this.handover !== undefined) this.parts.cluster.ballots.close(this.handover);
+  }
+
+  /** @param shardId this node's before the handover. It may have joined the target's shard since. */
+  private settled(shardId: string): void {
+    const { owners } = this.parts.cluster.view.slots;
+    this.hasConceded = this.slots.every((slot) => (owners[slot]?.shardId ?? shardId) !== shardId);
+    if (this.hasConceded) this.finishIfDone();
+    else this.end('failed', 'The target has not claimed the slots');
+  }
+
+  /** The target closes the connection when it serves the slots. */
+  private finishIfDone(): void {
+    const isLate = this.parts.clock.monotonicNow() > this.deadlineMs;
+    if (this.hasConceded && (isLate || this.link!.state === 'closed')) this.end('success');
   }
 
   // ---- the connection
@@ -197,7 +197,8 @@ export class SlotExport extends Move {
   start(): void {
     const lost = (error: Error | undefined) => {
       const why = error?.message ?? 'closed by the target (see its server log)';
-      if (!this.isGranted) this.end('failed', `No connection to the target: ${why}`);
+      if (this.isGranted) this.finishIfDone();
+      else this.end('failed', `No connection to the target: ${why}`);
     };
     const events: RespClientEvents = {
       onWritable: () => this.runSoon(),
@@ -235,7 +236,7 @@ export class SlotExport extends Move {
     this.lastReply = reply;
     if (reply instanceof Error) {
       const hint = LACKS_DATABASE.test(reply.message) ? '. Raise its cluster-databases' : '';
-      this.end('failed', `The target replied: ${reply.message}${hint}`);
+      this.refused(`The target replied: ${reply.message}${hint}`);
     } else if (Buffer.isBuffer(reply) && reply.equals(this.token)) {
       this.onAnswer = undefined;
       onAnswer?.(lastReply);

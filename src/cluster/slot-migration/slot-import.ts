@@ -11,8 +11,9 @@ import type { KeyspaceObserver } from '../../keyspace/events.js';
 import { keySlot } from '../../keyspace/key-slot.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { type ClientApi, ClientGate } from '../../server/api/client.js';
+import { invalidEpoch } from '../state/admin.js';
+import { beginHandover } from './handover.js';
 import { Move, type MoveParts, type MovePlan } from './move.js';
-import type { StrayKeys } from './stray-keys.js';
 
 export class SlotImport extends Move implements KeyspaceObserver {
   readonly operation = 'IMPORT';
@@ -20,15 +21,16 @@ export class SlotImport extends Move implements KeyspaceObserver {
   private deadlineMs = 0;
   private readonly imported = new Set(this.slots);
   private wasModified = false;
+  private isTaking = false;
+  private hasTaken = false;
 
   constructor(
     parts: MoveParts,
     plan: MovePlan,
     readonly client: ClientApi,
-    private readonly strays: StrayKeys,
   ) {
     super(parts, plan, 'receiving-snapshot');
-    strays.expect(this.slots);
+    parts.strays.expect(this.slots);
     client.gate |= ClientGate.SlotSource;
     parts.keyspace.addObserver(this);
   }
@@ -43,19 +45,36 @@ export class SlotImport extends Move implements KeyspaceObserver {
     this.deadlineMs = this.parts.clock.monotonicNow() + withinMs;
   }
 
-  /** Takes ownership of the slots. @throws ReplyError if it has not taken them, which is final */
+  /** Starts to take the slots. @throws ReplyError if it will not, which is final */
   finish(sourceEpoch: number): void {
-    const { clock, cluster, pauses } = this.parts;
-    const nowMs = clock.monotonicNow();
-    if (nowMs > this.deadlineMs) this.end('failed', 'The handover took too long');
-    // A new config epoch would take this node's own slots back from a replica that has replaced it.
-    const mayBeReplaced = pauses.has('failover') || !cluster.view.isUp;
-    if (mayBeReplaced) this.end('failed', 'The target is failing over, or sees the cluster down');
-    if (!this.canContinue()) throw new ReplyError(`ERR ${this.facts().message}`);
-    cluster.command(nowMs, (admin) => {
-      admin.takeSlots(this.slots, sourceEpoch);
-      this.end('success');
+    const { cluster, strays } = this.parts;
+    if (this.isTaking) return;
+    if (!cluster.view.isCredible(sourceEpoch)) throw invalidEpoch(sourceEpoch);
+    if (!this.mayTake()) throw new ReplyError(`ERR ${this.facts().message}`);
+    this.isTaking = true;
+    const onTaken = () => {
+      this.hasTaken = true;
+      this.enter('failover-granted');
+      strays.keep(this.slots);
+    };
+    beginHandover(this.parts, {
+      ranges: this.plan.ranges,
+      rival: this.plan.source,
+      aboveEpoch: sourceEpoch,
+      taker: { mayTake: () => this.mayTake(), onTaken },
+      onSettled: () => {
+        if (this.slots.every((slot) => cluster.view.serves(slot))) this.end('success');
+        else this.end('failed', 'Another node has claimed the slots');
+      },
     });
+  }
+
+  private mayTake(): boolean {
+    const { clock, cluster, pauses } = this.parts;
+    if (clock.monotonicNow() > this.deadlineMs) this.end('failed', 'The handover took too long');
+    if (pauses.has('failover') || !cluster.view.isUp)
+      this.end('failed', 'The target is failing over, or sees the cluster down');
+    return this.canContinue();
   }
 
   protected override abortReason(): string | undefined {
@@ -70,8 +89,7 @@ export class SlotImport extends Move implements KeyspaceObserver {
     this.parts.keyspace.removeObserver(this);
     this.client.gate &= ~ClientGate.SlotSource;
     this.client.close(true);
-    if (this.state === 'success') this.strays.keep(this.slots);
-    else this.strays.drop(this.slots);
+    if (!this.hasTaken) this.parts.strays.drop(this.slots);
   }
 
   // ---- KeyspaceObserver

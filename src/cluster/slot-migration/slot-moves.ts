@@ -23,6 +23,7 @@ import type { ClusterNode } from '../state/cluster-node.js';
 import type { ClusterState } from '../state/cluster-state.js';
 import { toSlots } from '../state/slot-map.js';
 import type { ClusterView } from '../state/view.js';
+import { beginHandover } from './handover.js';
 import { ImportRequest } from './import-request.js';
 import type { Move, MoveParts } from './move.js';
 import { REDIS_TEXTS, type RefusalTexts, VALKEY_TEXTS } from './refusal-texts.js';
@@ -43,9 +44,16 @@ export class SlotMoves implements SlotMovesApi {
   private history: MoveFacts[] = [];
 
   constructor(parts: ClusterParts, cluster: ClusterState) {
-    this.parts = { ...parts, cluster, onEnd: (move) => this.ended(move) };
     this.view = cluster.view;
     this.strays = new StrayKeys(parts, cluster.view);
+    this.parts = { ...parts, cluster, strays: this.strays, onEnd: (move) => this.ended(move) };
+  }
+
+  /** At startup: repeats a handover that was interrupted, and deletes the other stray keys. */
+  begin(): void {
+    const ranges = toRanges(this.strays.inheritedOwn);
+    if (ranges.length > 0) beginHandover(this.parts, { ranges, fromMs: 0, onSettled() {} });
+    this.strays.removeAll();
   }
 
   get runningCount(): number {
@@ -56,7 +64,7 @@ export class SlotMoves implements SlotMovesApi {
     return this.running.length > 0;
   }
 
-  /** Whether an export is in its last steps, where the slots may change their owner at any moment. */
+  /** Whether a migration is in its last steps, where the slots may change their owner at any moment. */
   get isHandingOver(): boolean {
     return this.running.some(
       ({ state }) => state === 'failover-paused' || state === 'failover-granted',
@@ -107,7 +115,7 @@ export class SlotMoves implements SlotMovesApi {
 
   private firstMoving(slots: readonly number[]): number | undefined {
     const moving = new Set(this.running.flatMap((move) => move.slots));
-    return slots.find((slot) => moving.has(slot));
+    return slots.find((slot) => moving.has(slot) || this.strays.isUnsettled(slot));
   }
 
   // ---- as the source
@@ -136,7 +144,7 @@ export class SlotMoves implements SlotMovesApi {
 
   cancelOne(name: string): boolean {
     const move = this.running.find(({ plan }) => plan.name === name);
-    if (move === undefined || (move instanceof SlotExport && move.isGranted)) return false;
+    if (move === undefined || move.isGranted) return false;
     move.end('cancelled');
     return true;
   }
@@ -213,7 +221,7 @@ export class SlotMoves implements SlotMovesApi {
       refuse('Slot is already being imported on the target by a different migration');
     }
     const plan = { name, ranges: toRanges(slots), source, target: myself };
-    this.running = [new SlotImport(this.parts, plan, client, this.strays), ...this.running];
+    this.running = [new SlotImport(this.parts, plan, client), ...this.running];
     // Pause eviction and expiry: a key may be partly copied, or the source may be about to extend
     // its TTL.
     pauses.set('slot import', { waits: 'eviction' });
@@ -230,11 +238,12 @@ export class SlotMoves implements SlotMovesApi {
     const online = this.parts.replication.replicas
       .facts()
       .filter(({ state }) => state === 'online');
-    if (online.length > 0 || source.replicas.size === 0) return online.length;
-    if (myself.replicas.size > 0 && myself.workingReplicas === 0) {
+    if (source.replicas.size === 0) return online.length;
+    const count = Math.max(online.length, myself.workingReplicas);
+    if (myself.replicas.size > 0 && count === 0) {
       refuse('All replicas of the target are down. Restart one, or CLUSTER FORGET them');
     }
-    return myself.replicas.size;
+    return count;
   }
 
   /** Removes the ImportRequest, if any, for a migration that the source has now begun. */

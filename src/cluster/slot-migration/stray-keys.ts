@@ -27,6 +27,8 @@ export class StrayKeys implements StraySlots {
   private readonly dropped = new Set<number>();
   /** Slots that are being imported. */
   private readonly expected = new Set<number>();
+  /** Slots in a handover (handover.ts). Their keys are kept, even if the slots are lost. */
+  private readonly unsettled = new Set<number>();
   /**
    * Stray slots read from nodes.conf or sent by the master. As a master, this node empties those
    * that it does not serve.
@@ -78,7 +80,28 @@ export class StrayKeys implements StraySlots {
   }
 
   toString(): string {
-    return slotsText([...this.dropped, ...this.expected, ...this.fromMaster()]);
+    return slotsText([...this.dropped, ...this.expected, ...this.unsettled, ...this.fromMaster()]);
+  }
+
+  /** After a restart, the slots that this node owns although they were in a handover. */
+  get inheritedOwn(): number[] {
+    const { myself, slots } = this.view;
+    return [...this.inherited].filter((slot) => slots.owners[slot] === myself);
+  }
+
+  isUnsettled(slot: number): boolean {
+    return this.unsettled.has(slot);
+  }
+
+  unsettle(slots: readonly number[]): void {
+    for (const slot of slots) this.unsettled.add(slot);
+    if (!slots.every((slot) => this.expected.has(slot))) this.noteChange();
+  }
+
+  settle(slots: readonly number[]): void {
+    for (const slot of slots) this.unsettled.delete(slot);
+    this.noteChange();
+    this.removeSoon();
   }
 
   /** The slots that this node empties when it becomes a master, unless it serves them. */
@@ -114,10 +137,9 @@ export class StrayKeys implements StraySlots {
     this.noteChange();
   }
 
-  /** Ends a successful import: the keys are no longer stray. */
+  /** The imported slots have been claimed. They stay on record until `settle`. */
   keep(slots: readonly number[]): void {
     for (const slot of slots) this.expected.delete(slot);
-    this.noteChange();
   }
 
   drop(slots: readonly number[]): void {
@@ -189,7 +211,7 @@ export class StrayKeys implements StraySlots {
     clock.defer(() => {
       this.isScheduled = false;
       const isHeld = pauses.isPaused('writes') || pauses.has('loading') || scripting.isSuspended;
-      if (isHeld || this.isStopped) return;
+      if (isHeld || this.isStopped || this.unsettled.size > 0) return;
       this.remove(clock.micros() + SLICE_US.slotMigration);
       this.removeSoon();
     });

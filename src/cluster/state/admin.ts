@@ -152,17 +152,6 @@ export class Admin {
     view.give(toRanges(slots), view.myself);
   }
 
-  /**
-   * Completes an atomic import: takes the slots under a config epoch greater than the source's and
-   * all known ones.
-   */
-  takeSlots(slots: readonly number[], sourceEpoch: number): void {
-    const { view } = this.parts;
-    this.checkOwner();
-    if (!view.isCredible(sourceEpoch)) throw invalidEpoch(sourceEpoch);
-    this.claim(slots, Math.max(view.currentEpoch, sourceEpoch) + 1);
-  }
-
   /** Takes the slots and broadcasts the claim, so that all nodes drop the old owner's. */
   private claim(slots: readonly number[], epoch: number): void {
     const { messages, view } = this.parts;
@@ -340,7 +329,7 @@ function unsaved(): ReplyError {
   );
 }
 
-function invalidEpoch(epoch: number): ReplyError {
+export function invalidEpoch(epoch: number): ReplyError {
   return new ReplyError(`ERR Invalid config epoch specified: ${epoch}`);
 }
 

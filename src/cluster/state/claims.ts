@@ -147,8 +147,12 @@ export class Claims {
    */
   sendUpdateIfStale(sender: ClusterNode, header: Header, link: BusLink): void {
     if (isSameMap((sender.master ?? sender).slots, header.slots)) return;
-    const epoch = header.configEpoch - (sender.isMaster ? 1 : 0);
-    const owners = new Set(this.newerThan(epoch, header.slots).map(({ owner }) => owner!));
+    this.sendNewer(sender, header.configEpoch - (sender.isMaster ? 1 : 0), header.slots, link);
+  }
+
+  /** Sends an UPDATE for each master that claims any of `slots` under an epoch above `epoch`. */
+  sendNewer(sender: ClusterNode, epoch: number, slots: Uint8Array, link: BusLink): void {
+    const owners = new Set(this.newerThan(epoch, slots).map(({ owner }) => owner!));
     // Its successor comes last. It then loses all remaining slots at once, and becomes its replica.
     const rank = (owner: ClusterNode) => Number(owner.isInShardOf(sender));
     for (const owner of [...owners].sort((a, b) => rank(a) - rank(b)))

@@ -16,6 +16,7 @@
 import { NodeFlag, type Packet } from '../bus/packet.js';
 import { Addresses } from './addresses.js';
 import { Admin } from './admin.js';
+import { Ballots } from './ballots.js';
 import { Claims } from './claims.js';
 import type { BusLink, ClusterNode } from './cluster-node.js';
 import { Election } from './election.js';
@@ -45,6 +46,7 @@ const TICKS_PER_SECOND = 10;
 
 export class ClusterState {
   readonly view: ClusterView;
+  readonly ballots: Ballots;
   readonly failures: Failures;
 
   private readonly messages: Messages;
@@ -83,7 +85,8 @@ export class ClusterState {
     this.manual = manual;
     this.election = election;
     this.failures = failures;
-    this.ties = new Ties(view, messages);
+    this.ballots = new Ballots(view, messages);
+    this.ties = new Ties(view, messages, this.ballots);
     this.health = new Health(view);
     this.pings = new Pings(view, messages, failures, addresses);
     this.probe = new MasterProbe(view, messages);
@@ -92,6 +95,7 @@ export class ClusterState {
     this.receiver = new Receiver({
       view,
       addresses,
+      ballots: this.ballots,
       claims,
       election,
       failures,
@@ -117,6 +121,7 @@ export class ClusterState {
       this.pings.tick();
       if (++this.ticks % TICKS_PER_SECOND === 0) this.everySecond();
       this.manual.tellOffset();
+      this.ballots.tick();
       if (!this.view.myself.isMaster) this.migration.check();
       this.health.checkTouch();
       this.health.update();
@@ -128,11 +133,12 @@ export class ClusterState {
     return this.manual.isPending;
   }
 
-  /** Whether every node has answered its last PING, and no manual failover is pending. */
+  /** Whether every node has answered its last PING, and no manual failover or ballot is pending. */
   get isAtRest(): boolean {
     const { all, myself } = this.view;
     const hasAnswered = (node: ClusterNode) => node.link?.isOpen && node.pingSentMs === 0;
-    return !this.isFailingOver && all.every((node) => node === myself || hasAnswered(node));
+    if (this.isFailingOver || this.ballots.isOpen) return false;
+    return all.every((node) => node === myself || hasAnswered(node));
   }
 
   /** Accepts a jump of a manual clock, during which all nodes were at rest. It is not a stall. */
@@ -210,6 +216,7 @@ export class ClusterState {
       run();
       this.manual.check();
       this.election.check();
+      this.ballots.check();
     } finally {
       this.commitChanges();
     }

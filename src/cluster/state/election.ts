@@ -45,6 +45,11 @@ const REPLICA_TURN_MS = 1000;
 const SHARD_TURN_MS = 500;
 const REPEAT_LOG_MS = 10_000;
 
+/** How long a candidate counts votes. */
+export function electionMs(nodeTimeoutMs: number): number {
+  return Math.max(DURATION * nodeTimeoutMs, MIN_DURATION_MS);
+}
+
 interface Attempt {
   /** When to request votes. */
   startMs: number;
@@ -100,7 +105,7 @@ export class Election {
       this.explain('A script is running, and writes from the master are waiting for it.');
       return;
     }
-    const durationMs = Math.max(DURATION * view.settings.nodeTimeoutMs, MIN_DURATION_MS);
+    const durationMs = electionMs(view.settings.nodeTimeoutMs);
     const ageMs = this.attempt === undefined ? Infinity : view.nowMs - this.attempt.startMs;
     if (ageMs > 2 * durationMs || this.isLost(this.attempt!)) this.plan();
     const attempt = this.attempt!;

@@ -24,20 +24,29 @@ const DRAWS = 3;
 export class Messages {
   /** Whether writes are paused for a manual failover. All packets then carry the PAUSED flag. */
   isPaused = false;
+  private readonly pings = new WeakMap<BusLink, number>();
 
   constructor(private readonly view: ClusterView) {}
 
   /** Sends a PING, PONG or MEET with gossip and extensions. */
-  ping(link: BusLink, type: 'ping' | 'pong' | 'meet'): void {
+  ping(link: BusLink, type: 'ping' | 'pong' | 'meet', messageFlags = 0): void {
     const { view } = this;
     const { node } = link;
-    if (type !== 'pong') node!.pingSentMs ||= view.nowMs;
+    if (type !== 'pong') {
+      node!.pingSentMs ||= view.nowMs;
+      this.pings.set(link, this.pingsOn(link) + 1);
+    }
     view.outputs.send(link, {
       type,
-      header: this.header(MessageFlag.Extensions),
+      header: this.header(MessageFlag.Extensions | messageFlags),
       gossip: this.gossipFor(node),
       extensions: this.extensionsFor(link),
     });
+  }
+
+  /** How many PINGs and MEETs a link has carried. */
+  pingsOn(link: BusLink): number {
+    return this.pings.get(link) ?? 0;
   }
 
   /** Broadcasts a PONG, to announce a change without waiting for the next ping. */

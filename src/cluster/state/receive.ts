@@ -13,6 +13,7 @@ import {
   type PingPacket,
 } from '../bus/packet.js';
 import { type Addresses, addressOf, canBeDialed } from './addresses.js';
+import type { Ballots } from './ballots.js';
 import type { Claims } from './claims.js';
 import type { BusLink, ClusterNode } from './cluster-node.js';
 import type { Election } from './election.js';
@@ -35,6 +36,7 @@ const MAX_BAN_SECONDS = 86_400;
 export interface ReceiverParts {
   readonly view: ClusterView;
   readonly addresses: Addresses;
+  readonly ballots: Ballots;
   readonly claims: Claims;
   readonly election: Election;
   readonly failures: Failures;
@@ -53,7 +55,7 @@ export class Receiver {
   constructor(private readonly parts: ReceiverParts) {}
 
   receive(packet: Packet, link: BusLink): void {
-    const { addresses, handshakes, messages, view } = this.parts;
+    const { addresses, handshakes, messages, view, votes } = this.parts;
     const { header, type } = packet;
     const epoch = Math.max(
       header.currentEpoch,
@@ -70,6 +72,8 @@ export class Receiver {
       ? this.inboundSender(header, link)
       : this.outboundSender(packet, link);
     if (sender !== undefined) {
+      // It may be a reservation, which a restart must not forget.
+      if (epoch > view.currentEpoch && view.myself.isVoter) view.changed(true);
       view.currentEpoch = Math.max(view.currentEpoch, epoch);
       this.applyHeader(sender, packet, link);
       this.dispatch(packet, sender, link);
@@ -80,7 +84,7 @@ export class Receiver {
     if (sender !== undefined) addresses.update(sender, address);
     else if (type === 'meet' && canBeDialed(address)) handshakes.begin(address, 0);
     // Send the PONG last, so that a sender with stale slots receives the UPDATE first.
-    messages.ping(link, 'pong');
+    messages.ping(link, 'pong', votes.pongFlags(sender, link));
   }
 
   /** Looks up another node whose handshake is complete. */
@@ -166,6 +170,9 @@ export class Receiver {
         if (owner === undefined) return;
         claims.applyRelayed(owner, packet.configEpoch, packet.slots);
         ties.heardOf(owner, packet.configEpoch, packet.slots);
+        votes.polledAbout(owner, link);
+        if (sender.isRespd && link.isInbound)
+          claims.sendNewer(sender, packet.configEpoch, packet.slots, link);
         return;
       }
       // `Cluster.receive` delivers pub/sub messages. Module messages are ignored.
@@ -178,7 +185,7 @@ export class Receiver {
   // ---- PING, PONG, MEET
 
   private processPing(packet: PingPacket, sender: ClusterNode, link: BusLink): void {
-    const { claims, failures, gossip, probe, view } = this.parts;
+    const { ballots, claims, failures, gossip, probe, view } = this.parts;
     const { extensions, header, type } = packet;
     if (type === 'pong' && !link.isInbound) {
       sender.pongReceivedMs = view.nowMs;
@@ -186,6 +193,7 @@ export class Receiver {
       sender.answeredLink = link;
       failures.clearFailureIfNeeded(sender);
       probe.answered(sender, header, link);
+      ballots.answered(sender, header, link);
     }
     this.takeNames(sender, extensions);
     this.takeClientAddress(sender, extensions);

@@ -7,8 +7,11 @@
  *   (`view.disputed`).
  * - The master with the greater ID breaks the tie itself after a node timeout. It has been the only
  *   writer, and must not lose the slots when the other's disk is repaired.
+ *
+ * A tie without overlap is not urgent. A master that may have been replaced breaks it by a ballot.
  */
 import { NodeFlag } from '../bus/packet.js';
+import type { Ballots } from './ballots.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { Messages } from './messages.js';
 import { commonRanges } from './slot-map.js';
@@ -29,6 +32,7 @@ export class Ties {
   constructor(
     private readonly view: ClusterView,
     private readonly messages: Messages,
+    private readonly ballots: Ballots,
   ) {}
 
   /** Checks a master's own claim for a collision. */
@@ -109,8 +113,15 @@ export class Ties {
   }
 
   private breakTie(other: ClusterNode): void {
-    const { view } = this;
-    if (!this.isTied(other) || !view.takeEpoch(view.currentEpoch + 1)) return;
+    const { ballots, view } = this;
+    const { myself } = view;
+    if (!this.isTied(other)) return;
+    const needsBallot = ballots.isOpen || (myself.isVoter && myself.replicas.size > 0);
+    if (needsBallot && !this.contests.has(other)) {
+      if (!ballots.isOpen) ballots.open({ ranges: [], onSettled() {} });
+      return;
+    }
+    if (!view.takeEpoch(view.currentEpoch + 1)) return;
     // A node that does not know this epoch could take it too, and its claims would be ignored.
     this.messages.pongAll();
     view.log(

@@ -12,6 +12,7 @@ import { invariant } from '../../platform/invariant.js';
 import { type Header, MessageFlag, NodeFlag } from '../bus/packet.js';
 import type { Claims } from './claims.js';
 import type { BusLink, ClusterNode } from './cluster-node.js';
+import { electionMs } from './election.js';
 import type { Messages } from './messages.js';
 import type { ClusterView } from './view.js';
 
@@ -21,12 +22,38 @@ import type { ClusterView } from './view.js';
  */
 const VOTE_LIFE = 2;
 
+/** Whether this node has voted for a replica of `master` that may have won, or may still win. */
+export function hasPendingVote({ nowMs, settings }: ClusterView, master: ClusterNode): boolean {
+  const { vote } = master;
+  if (vote?.candidate.master !== master) return false;
+  return nowMs - vote.atMs <= electionMs(settings.nodeTimeoutMs);
+}
+
 export class Votes {
+  /** The links whose next PONG reports a pending vote. */
+  private readonly doubted = new WeakSet<BusLink>();
+
   constructor(
     private readonly view: ClusterView,
     private readonly messages: Messages,
     private readonly claims: Claims,
   ) {}
+
+  /** An UPDATE about `master` has arrived, which may be part of a poll (polls.ts). */
+  polledAbout(master: ClusterNode, link: BusLink): void {
+    if (hasPendingVote(this.view, master)) this.doubted.add(link);
+  }
+
+  /** The message flags for the PONG that answers a PING. */
+  pongFlags(sender: ClusterNode | undefined, link: BusLink): number {
+    if (!sender?.isRespd) return 0;
+    const { view } = this;
+    const isPending =
+      this.doubted.delete(link) ||
+      hasPendingVote(view, sender) ||
+      hasPendingVote(view, view.myself);
+    return isPending ? MessageFlag.VotePending : 0;
+  }
 
   /** Handles a FAILOVER_AUTH_REQUEST. */
   requested(candidate: ClusterNode, request: Header, link: BusLink): void {

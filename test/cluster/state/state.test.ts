@@ -231,7 +231,7 @@ describe('a master', () => {
     const { a, b, c, group, ra, rb } = cluster();
     open(a, b);
     for (const { disk } of [b, c, rb]) disk.freeBytes = 0;
-    expect(b.command('take', (admin) => admin.takeSlots([0, 1], 7))).toBe(false);
+    expect(b.takesSlots([0, 1], 7)).toBe(false);
     expect(b.command('SETSLOT', (admin) => admin.assign(0, b.id))).toBe(false);
     expect(b.command('BUMPEPOCH', (admin) => admin.bumpEpoch())).toBe(false);
     expect(rb.command('FAILOVER', (admin) => admin.failover('takeover'))).toBe(false);
@@ -271,7 +271,7 @@ describe('slots', () => {
   it('that a third master takes are not claimed by the importing node', () => {
     const { a, agree, b, c } = cluster();
     open(a, b);
-    c.command('take', (admin) => admin.takeSlots([0], 10));
+    c.takesSlots([0], 10);
     agree();
     expect([c.owns(0), c.view.myself.configEpoch]).toEqual([true, 11]);
   });
@@ -332,7 +332,7 @@ describe('the probe of a master', () => {
 describe('two masters that claim a slot under one epoch', () => {
   /** @returns both masters, the one with the smaller ID first */
   function tie({ a, b }: { a: Machine; b: Machine }): Machine[] {
-    for (const master of [a, b]) master.command('takes 0', (admin) => admin.takeSlots([0], 0));
+    for (const master of [a, b]) master.takesSlots([0], 0);
     return [a, b].sort((x, y) => (x.id < y.id ? -1 : 1));
   }
 
@@ -441,7 +441,7 @@ describe('as upstream has corrected it,', () => {
     ra.command('SETSLOT', () => {
       for (const slot of slots) mirrorSetslot(ra.view, slot, 'NODE', b.id);
     });
-    b.command('SETSLOT', (admin) => admin.takeSlots(slots, a.view.currentEpoch));
+    b.takesSlots(slots, a.view.currentEpoch);
     agree();
     expect(ra.view.myself.master!.id).toBe(b.id);
   });

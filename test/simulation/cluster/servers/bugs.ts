@@ -23,3 +23,10 @@ export const serverBugs: Readonly<Record<string, Bug<ClusterServer>>> = {
     cluster['parts'].routes.hold = () => {};
   },
 };
+
+export const handoverBugs: Readonly<Record<string, Bug<ClusterServer>>> = {
+  /** A ballot needs no answers. */
+  noMajority({ cluster }) {
+    cluster.state.ballots['votersOf'] = () => [];
+  },
+};

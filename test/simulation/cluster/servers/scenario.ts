@@ -14,10 +14,11 @@ import { type Host, Violation, type World } from '../../world.js';
 import { HEALED_MS, Layout, STILL_FULL_MS } from '../layout.js';
 import { PacketBound } from '../packet-bound.js';
 import { sharpen } from '../sharpen.js';
-import { serverBugs } from './bugs.js';
+import { handoverBugs, serverBugs } from './bugs.js';
 import { Caller } from './caller.js';
 import { DataChecks } from './checks.js';
 import { ClusterServer } from './cluster-server.js';
+import { Splits } from './splits.js';
 import { Writer } from './writer.js';
 
 const LENGTH_MS = 12_000;
@@ -75,12 +76,21 @@ export const clusterServers: Scenario<ClusterServer> = {
   },
 };
 
+/** The same, with migrations that are interrupted, and few other faults. */
+export const clusterHandovers: Scenario<ClusterServer> = {
+  ...clusterServers,
+  name: 'cluster-handovers',
+  bugs: handoverBugs,
+  faultKinds: [...Array(8).fill('split'), 'failover', 'reshard', 'half', 'reset', 'power', 'reuse'],
+};
+
 class ServersRun {
   private readonly network: Network;
   private readonly servers: readonly ClusterServer[];
   private readonly writers: readonly Writer[];
   private readonly clientHost: Host;
   private readonly faults: Faults;
+  private readonly splits: Splits;
   private readonly checks: DataChecks;
   private readonly bound = new PacketBound();
   private reuses = 0;
@@ -102,12 +112,16 @@ class ServersRun {
     );
     this.checks = new DataChecks(this.servers, this.writers);
     this.faults = new Faults(this.network, this.servers, hosts);
+    this.splits = new Splits(this.servers, this.faults);
     for (const server of this.servers) {
       server.undergoes = (fault) => this.act(server, fault);
       server.onMade = () => {
         plant(server);
         this.countPackets(server, layout);
-        server.afterEachTurn(() => this.checks.checkKeys(server));
+        server.afterEachTurn(() => {
+          this.checks.checkKeys(server);
+          this.splits.look();
+        });
       };
     }
   }
@@ -118,6 +132,7 @@ class ServersRun {
     return {
       ...checks.counts,
       reuses: this.reuses,
+      splits: this.splits.count,
       writes: receipts.length,
       waits: receipts.filter(({ isReplicated }) => isReplicated).length,
       redirects: writers.reduce((sum, { caller }) => sum + caller.redirects, 0),
@@ -164,9 +179,24 @@ class ServersRun {
       const writer = writers[Math.floor(fault.size * writers.length)]!;
       const { slot } = writer;
       const source = servers.find((each) => each.owns(slot));
-      this.order(source, `MIGRATESLOTS SLOTSRANGE ${slot} ${slot + MORE_SLOTS} NODE ${head.id}`);
+      this.order(source, `MIGRATESLOTS ${this.migrations(fault, source, slot, head.id)}`);
       writer.hurry();
+      if (fault.kind === 'split' && source !== undefined) this.splits.arm(source, head.id, fault);
     }
+  }
+
+  /** Some splits move two ranges at once, or empty the source, which can then be a new target. */
+  private migrations(fault: Fault, source: ClusterServer | undefined, slot: number, id: string) {
+    const few = (from: number) => `SLOTSRANGE ${from} ${from + MORE_SLOTS} NODE ${id}`;
+    if (fault.kind !== 'split' || source === undefined || fault.atMs % 8 > 2) return few(slot);
+    if (fault.atMs % 8 > 0) return `${few(slot)} ${few(slot + MORE_SLOTS + 1)}`;
+    // A master must not get a second replica.
+    for (const each of this.servers) {
+      Object.assign(each.directives, { 'cluster-allow-replica-migration': false });
+      each.server.config.force('cluster-allow-replica-migration', false);
+    }
+    const ranges = source.view.slots.rangesOf(source.view.myself);
+    return `SLOTSRANGE ${ranges.map(({ from, to }) => `${from} ${to}`).join(' ')} NODE ${id}`;
   }
 
   private reuse(dead: ClusterServer, successor: ClusterServer, forMs: number): void {
@@ -185,6 +215,7 @@ class ServersRun {
   async heal(): Promise<void> {
     const { servers, world, writers } = this;
     for (const server of servers) server.tear = undefined;
+    this.splits.stop();
     this.faults.heal();
     if (servers.some(({ staysFull }) => staysFull))
       await world.run(world.nowUs + STILL_FULL_MS * 1000);

@@ -192,6 +192,14 @@ export class Machine implements Target, ClusterOutputs, ServerFacts {
     }
   }
 
+  /** Claims slots under a new epoch without a ballot, as other servers do at the end of an import. */
+  takesSlots(slots: readonly number[], aboveEpoch: number): boolean {
+    return this.command(`takes ${slots[0]}-${slots.at(-1)}`, (admin) => {
+      admin['checkOwner']();
+      admin['claim'](slots, Math.max(this.view.currentEpoch, aboveEpoch) + 1);
+    });
+  }
+
   // ---- ClusterOutputs. After a torn save the state finishes its current input, but its output is
   // dropped.
 

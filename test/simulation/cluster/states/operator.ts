@@ -74,9 +74,7 @@ export class Operator {
     if (!pair.every(({ acceptsWrites }) => acceptsWrites)) return;
     const before = Math.max(...pair.map(({ view }) => view.currentEpoch));
     for (const [i, machine] of pair.entries()) {
-      machine.command(`takes ${parcel.from}-${parcel.to}`, (admin) =>
-        admin.takeSlots(toSlots([parcel]), before),
-      );
+      machine.takesSlots(toSlots([parcel]), before);
       machine.disk.staysFull ||= ((b >> i) & 1) === 1;
     }
     this.counts.ties++;
@@ -84,7 +82,7 @@ export class Operator {
 
   /**
    * A single slot migrates by SETSLOT, as with redis-cli; several change owner at once, as after
-   * MIGRATESLOTS.
+   * MIGRATESLOTS between other servers.
    */
   private reshard(parcel: SlotRange, target: Machine): void {
     const slot = parcel.from;
@@ -94,9 +92,7 @@ export class Operator {
     this.counts.reshards++;
     if (parcel.to > slot) {
       const { configEpoch } = source.view.myself;
-      target.command(`takes ${slot}-${parcel.to}`, (admin) =>
-        admin.takeSlots(toSlots([parcel]), configEpoch),
-      );
+      target.takesSlots(toSlots([parcel]), configEpoch);
       return;
     }
     this.opened.add(slot);
@@ -156,7 +152,7 @@ export class Operator {
     for (const slot of this.opened) {
       if (live.some((machine) => machine.owns(slot))) continue;
       const successor = live.find(({ view }) => view.myself.isVoter);
-      successor?.command(`takes ${slot}`, (admin) => admin.takeSlots([slot], 0));
+      successor?.takesSlots([slot], 0);
     }
   }
 }
