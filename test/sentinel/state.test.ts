@@ -34,6 +34,32 @@ test.each([
   },
 );
 
+test('a coordinated failover never selects a server that is already a master', () => {
+  const rig = watching();
+  rig.servers.set(B, masterInfo()).set(C, masterInfo());
+  rig.state.admin.failover(rig.group, 'coordinated');
+  rig.pass(500);
+  expect([rig.count('-failover-abort-no-good-slave'), rig.count('+promoted')]).toEqual([1, 0]);
+});
+
+test.each([
+  ['coordinated', A],
+  ['automatic', B],
+])('a replica that restarts empty after its selection is not announced: %s', (cause, master) => {
+  const rig = watching();
+  rig.servers.set(B, replicaInfo(A, 'slave_repl_offset:8'));
+  const answer = rig.answer.bind(rig);
+  rig.answer = (ip, words) =>
+    ip === C && words[0] === 'INFO' && rig.count('+selected-slave') > 0
+      ? `${masterInfo()}run_id:new\r\n`
+      : answer(ip, words);
+  if (cause === 'automatic') rig.servers.delete(A);
+  else rig.state.admin.failover(rig.group, 'coordinated');
+  rig.pass(8000);
+  expect(rig.count(`+selected-slave slave ${C}`)).toBe(1);
+  expect(rig.group.currentMaster.address.host).toBe(master);
+});
+
 test('a misconfigured replica is fixed after failover-timeout, and a failover is retried after twice that', () => {
   const rig = watching(`known-sentinel m 127.0.0.9 1 ${OTHER_ID}`);
   rig.servers.set(B, replicaInfo(C));

@@ -32,6 +32,9 @@ function isFit({ nowMs, periods }: SentinelView, replica: DataServer): boolean {
   const recentMs = PING_PERIODS * periods['ping-period'];
   if (!replica.isWorking || report.priority === 0 || nowMs - instanceLink.validReplyMs > recentMs)
     return false;
+  // A master hands over only to a server that is replicating it.
+  if (group.failover?.cause === 'coordinated' && (report.role !== 'slave' || !report.isLinkUp))
+    return false;
   if (nowMs - reportMs > (master.isSdown ? recentMs : INFO_PERIODS * periods['info-period']))
     return false;
   const masterDownMs = master.isSdown ? nowMs - master.sdownSinceMs : 0;

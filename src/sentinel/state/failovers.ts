@@ -79,6 +79,8 @@ export class Failovers {
       stateMs: nowMs,
       retryMs: 0,
       promoted: undefined,
+      runId: '',
+      isAccepted: false,
     };
     invariant(group.failover === undefined, 'a master has one failover at a time');
     group.failover = failover;
@@ -109,7 +111,7 @@ export class Failovers {
   }
 
   private awaitElection(group: Group, failover: Failover): void {
-    const { election, infos, view } = this.parts;
+    const { election, view } = this.parts;
     const outcome = election.outcome(group, failover);
     if (outcome === 'lost') {
       const { name, peers, usableVoters } = group;
@@ -129,8 +131,12 @@ export class Failovers {
     );
     view.event('warning', '+elected-leader', group.master);
     if (this.crashes('crash-after-election')) return;
+    this.beginSelection(group, failover);
+  }
+
+  private beginSelection(group: Group, failover: Failover): void {
     this.enter(failover, 'select_slave', group.master);
-    for (const replica of group.replicas) infos.ask(replica);
+    for (const replica of group.replicas) this.parts.infos.ask(replica);
   }
 
   private select(group: Group, failover: Failover): void {
@@ -147,6 +153,7 @@ export class Failovers {
       this.abort(group, 'no-good-slave');
       return;
     }
+    failover.runId = failover.promoted.runId;
     view.event('warning', '+selected-slave', failover.promoted);
     this.enter(failover, 'send_slaveof_noone', failover.promoted);
   }
@@ -157,11 +164,17 @@ export class Failovers {
     const promoted = failover.promoted!;
     const isCoordinated = failover.cause === 'coordinated';
     const isSent = failover.state === 'wait_promotion';
-    if (isSent && promoted.report.role === 'master' && promoted.reportMs >= failover.stateMs) {
+    const hasRestarted = failover.cause !== 'forced' && promoted.runId !== failover.runId;
+    if (hasRestarted && !isCoordinated) {
+      // It was selected for data that it may no longer have.
+      failover.promoted = undefined;
+      this.beginSelection(group, failover);
+    } else if (isSent && !hasRestarted && this.isPromoted(group, failover)) {
       this.publish(group, failover);
     } else if (
+      hasRestarted ||
       view.nowMs - failover.stateMs >
-      (isCoordinated ? 2 * pauseLimitMs(group) : options['failover-timeout'])
+        (isCoordinated ? 2 * pauseLimitMs(group) : options['failover-timeout'])
     ) {
       if (isCoordinated) links.send(master, ['FAILOVER', 'ABORT']);
       this.abort(group, 'slave-timeout');
@@ -177,6 +190,16 @@ export class Failovers {
     }
   }
 
+  /** The master role alone proves no handover: a former master has it, and so may a restarted replica. */
+  private isPromoted({ master }: Group, failover: Failover): boolean {
+    const { cause, isAccepted, stateMs } = failover;
+    const promoted = failover.promoted!;
+    if (promoted.report.role !== 'master' || promoted.reportMs < stateMs) return false;
+    if (cause !== 'coordinated' || isAccepted) return true;
+    // The reply to FAILOVER may have been lost with its connection.
+    return master.roleMs >= stateMs && this.parts.infos.follows(master, promoted);
+  }
+
   /**
    * Whether the link that carried the last SLAVEOF has been replaced since, so that the command may
    * be lost.
@@ -190,12 +213,10 @@ export class Failovers {
     const timeout = String(pauseLimitMs(group));
     const words = ['FAILOVER', 'TO', listedAs, String(address.port), 'TIMEOUT', timeout];
     this.parts.links.send(group.master, words, (answer) => {
-      if (
-        answer instanceof Error &&
-        group.failover === failover &&
-        failover.state === 'wait_promotion'
-      )
-        this.abort(group, 'master-refused');
+      if (group.failover !== failover || failover.state !== 'wait_promotion') return;
+      if (answer instanceof Error) this.abort(group, 'master-refused');
+      else failover.isAccepted = true;
+      this.advance(group);
     });
   }
 

@@ -149,6 +149,10 @@ export interface Failover {
   /** After a split vote: when the next round starts. */
   retryMs: number;
   promoted: DataServer | undefined;
+  /** Its run ID when it was selected. */
+  runId: string;
+  /** Whether the master has accepted FAILOVER. */
+  isAccepted: boolean;
 }
 
 export class Group {

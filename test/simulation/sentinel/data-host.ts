@@ -8,14 +8,20 @@ export class DataHost extends Station {
   /** The ports on which it has ever reported the master role. */
   readonly saidMaster = new Set<number>();
 
+  /** By port: when a master last handed over to it with all of its data. */
+  readonly handedOverUs = new Map<number, number>();
+
   protected begin(): void {}
 
   serve(words: readonly string[], end: End, reply: (answer: Answer) => void): void {
     const [name, first, second] = words;
     const { port } = end;
+    if (name === 'FAILOVER' && first === 'TO') {
+      reply(this.handOver(port, second));
+      return;
+    }
     if (name === 'SUBSCRIBE') end.isSubscribed = true;
     else if (name === 'SLAVEOF') this.follow(port, first === 'NO' ? undefined : first);
-    else if (name === 'FAILOVER' && first === 'TO') this.handOver(port, second);
     else if (name === 'PUBLISH') this.publish(port, first, second);
     else if (name === 'EXEC') {
       for (const other of this.ends) if (other.port === port && other !== end) other.close();
@@ -36,11 +42,13 @@ export class DataHost extends Station {
     else this.masters.set(port, master);
   }
 
-  private handOver(port: number, to: string): void {
+  private handOver(port: number, to: string): Answer {
     const successor = this.replicas(port).find(({ host }) => host.address === to);
-    if (successor === undefined || this.masters.has(port)) return;
+    if (successor === undefined || this.masters.has(port)) return new Error('ERR not a replica');
+    successor.handedOverUs.set(port, this.host.world.nowUs);
     successor.follow(port, undefined);
     this.follow(port, to);
+    return 'OK';
   }
 
   /** The replicas that are connected to it. */

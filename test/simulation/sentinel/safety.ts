@@ -6,6 +6,7 @@
  *     S3  no epoch decreases; after a crash none is below the saved one
  *     S4  a config epoch was won and names one address, which has reported the master role
  *     S5  no failover or SLAVEOF without its preconditions
+ *     S7  a coordinated failover announces only a server to which the master has handed over
  */
 import type { Group, Vote } from '../../../src/sentinel/state/group.js';
 import { Violation } from '../world.js';
@@ -54,6 +55,7 @@ export class Safety implements Witness {
 
   event(watcher: Watcher, name: string, payload: string): void {
     if (name in this.counts) this.counts[name]++;
+    if (name === '+promoted-slave') this.promoted(watcher, payload.split(' ')[5]);
     if (name !== '+elected-leader' && name !== '+try-failover') return;
     const group = watcher.state.view.groups.get(payload.split(' ')[1])!;
     if (name === '+elected-leader') this.elected(watcher, group);
@@ -88,6 +90,15 @@ export class Safety implements Witness {
         );
       }
     }
+  }
+
+  private promoted({ host, state: { view } }: Watcher, name: string): void {
+    const { cause, promoted, startMs } = view.groups.get(name)!.failover!;
+    const successor = this.lines.stations.get(promoted!.address.host) as DataHost;
+    const agoUs =
+      host.world.nowUs - (successor.handedOverUs.get(promoted!.address.port) ?? -Infinity);
+    if (cause === 'coordinated' && agoUs > 1000 * (view.nowMs - startMs + 1))
+      throw new Violation(`S7: ${host.name} announces ${successor.host.name} without a handover`);
   }
 
   private elected(watcher: Watcher, { attemptMs, failover, master, name }: Group): void {
