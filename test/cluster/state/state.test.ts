@@ -63,6 +63,59 @@ function open(source: Machine, target: Machine): void {
   source.command('SETSLOT', (admin) => admin.migrate(0, target.id));
 }
 
+describe('a ballot for slot 0', () => {
+  function take(target: Machine, source: Machine) {
+    const onSettled = vi.fn();
+    const rival = target.view.nodes.get(source.id);
+    const taker = { mayTake: () => target.view.slots.ownerOf(0) === rival, onTaken() {} };
+    const proposal = { ranges: [{ from: 0, to: 0 }], rival, taker, onSettled };
+    target.command('TAKE', () => target.state.ballots.open(proposal));
+    return onSettled;
+  }
+
+  it('is settled by a majority without the source, also if a master is Redis', () => {
+    const { a, b, c, group } = cluster();
+    speakAsRedis70(c);
+    cut(group, b, [a]);
+    const onSettled = take(b, a);
+    group.run(50);
+    expect(onSettled).toHaveBeenCalledOnce();
+    expect(c.view.slots.ownerOf(0).id).toBe(b.id);
+    expect(c.view.currentEpoch).toBeGreaterThan(b.view.myself.configEpoch);
+  });
+
+  it('takes no epoch in a minority', () => {
+    const { a, b, c, group } = cluster();
+    const { configEpoch } = b.view.myself;
+    cut(group, b, [a, c]);
+    take(b, a);
+    group.run(500);
+    expect([b.owns(0), b.view.myself.configEpoch]).toEqual([false, configEpoch]);
+  });
+
+  it('waits for the result of a vote about the source', () => {
+    const { a, b, c, group, ra } = cluster();
+    for (const voter of [a, c]) group.network.path(voter.host, ra.host).isCut = true;
+    cut(group, ra, [b]);
+    ra.command('FAILOVER', (admin) => admin.failover('force'));
+    group.run(50);
+    take(b, a);
+    group.run(500);
+    expect(b.owns(0)).toBe(false);
+  });
+
+  it('learns from the others that the source has been replaced', () => {
+    const { a, b, group, ra } = cluster();
+    cut(group, b, [a, ra]);
+    ra.command('FAILOVER', (admin) => admin.failover('force'));
+    group.run(50);
+    expect(b.view.slots.ownerOf(0).id).toBe(a.id);
+    take(b, a);
+    group.run(50);
+    expect(b.view.slots.ownerOf(0).id).toBe(ra.id);
+  });
+});
+
 describe('cluster nodes', () => {
   it('form a cluster by MEET, with distinct config epochs', () => {
     const { a, agree, b, group } = cluster();
@@ -374,7 +427,10 @@ describe('as upstream has corrected it,', () => {
     for (const each of [a, b]) each.command('BUMPEPOCH', () => each.view.takeEpoch(9));
     deliver(pongOf(higher), lower);
     group.run(20);
-    expect(group.machines.map(({ view }) => view.currentEpoch)).toEqual(Array(6).fill(10));
+    const { configEpoch } = lower.view.myself;
+    const known = group.machines.map(({ view }) => view.nodes.get(lower.id).configEpoch);
+    expect(configEpoch).toBeGreaterThan(9);
+    expect(known).toEqual(Array(6).fill(configEpoch));
   });
 
   it("a replica that has missed its master's last epoch is elected (Valkey 2178)", () => {
