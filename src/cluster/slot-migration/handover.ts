@@ -13,13 +13,13 @@ export function beginHandover(parts: MoveParts, wanted: Proposal): Proposal {
   const proposal: Proposal = {
     ...wanted,
     onSettled() {
-      strays.settle(slots);
+      strays.leaveHandover(slots);
       routes.hold(proposal, [], 'all');
       wanted.onSettled();
     },
   };
   routes.hold(proposal, slots, 'all');
-  strays.unsettle(slots);
+  strays.enterHandover(slots);
   cluster.command(clock.monotonicNow(), () => cluster.ballots.open(proposal));
   return proposal;
 }

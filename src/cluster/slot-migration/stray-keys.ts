@@ -93,12 +93,12 @@ export class StrayKeys implements StraySlots {
     return this.unsettled.has(slot);
   }
 
-  unsettle(slots: readonly number[]): void {
+  enterHandover(slots: readonly number[]): void {
     for (const slot of slots) this.unsettled.add(slot);
     if (!slots.every((slot) => this.expected.has(slot))) this.noteChange();
   }
 
-  settle(slots: readonly number[]): void {
+  leaveHandover(slots: readonly number[]): void {
     for (const slot of slots) this.unsettled.delete(slot);
     this.noteChange();
     this.removeSoon();
@@ -137,7 +137,7 @@ export class StrayKeys implements StraySlots {
     this.noteChange();
   }
 
-  /** The imported slots have been claimed. They stay on record until `settle`. */
+  /** The imported slots have been claimed. They stay on record until `leaveHandover`. */
   keep(slots: readonly number[]): void {
     for (const slot of slots) this.expected.delete(slot);
   }

@@ -7,7 +7,7 @@
  *     the slots are lost, in any step ──> conceding ──majority──> settled
  *
  * Invariant: an epoch is claimed only after a majority of the masters has moved past it, so every later
- * election beats it. Whoever opens a ballot neither serves nor deletes its slots until it is settled.
+ * election beats it. The node neither serves nor deletes the slots of a ballot until it is settled.
  */
 import type { SlotRange } from '../../server/api/cluster/slot-moves.js';
 import type { Header } from '../bus/packet.js';
@@ -101,8 +101,8 @@ export class Ballots {
     for (const ballot of this.ballots) {
       const { poll, proposal, step } = ballot;
       const isOutbid = step === 'confirming' && this.isOutbid(ballot);
-      const isDue = step === 'waiting' && nowMs > (proposal.fromMs ?? 0);
-      if ((isDue || isOutbid) && facts.random() < RETRY_CHANCE) this.reserve(ballot);
+      const hasWaited = step === 'waiting' && nowMs > (proposal.fromMs ?? 0);
+      if ((hasWaited || isOutbid) && facts.random() < RETRY_CHANCE) this.reserve(ballot);
       else poll?.ask(this.votersOf(ballot));
     }
   }
