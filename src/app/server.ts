@@ -326,6 +326,7 @@ export class Server implements ServerApi {
   begin(): void {
     this.isStarting = false;
     this.advice.atStart();
+    this.replication.begin();
     this.cron.start();
     this.cluster?.begin();
     this.sentinel?.begin();

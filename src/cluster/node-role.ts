@@ -50,13 +50,14 @@ export class NodeRole implements ServerFacts {
   follow(master: ClusterNode | undefined): void {
     const { replication, scripting } = this.parts;
     this.seenBeforeMs = master?.shardId === this.dataShard ? this.masterSeenMs : undefined;
+    const isSameMaster = master === this.master;
     this.setMaster(master);
     if (master === undefined) replication.lead();
     else {
       // The writes of a suspended script are not in the replication stream. Only a full sync undoes
       // them.
       if (scripting.isSuspended) replication.changeId();
-      replication.follow(this.addressOf(master));
+      replication.follow(this.addressOf(master), isSameMaster);
     }
     const isStillUp = replication.applier.master !== undefined;
     this.earlierLinks = replication.link.upCount - (isStillUp ? 1 : 0);
@@ -112,6 +113,10 @@ export class NodeRole implements ServerFacts {
 
   get isDiverged(): boolean {
     return this.parts.replication.applier.divergence.isActive;
+  }
+
+  get isMasterYielding(): boolean {
+    return this.parts.replication.guard.isMasterYielding;
   }
 
   get isHeldByScript(): boolean {

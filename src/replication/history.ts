@@ -24,10 +24,12 @@ export class History {
   end2 = DOUBLE_FIELD;
   /** The replication offset: bytes of the stream that the data set reflects. */
   offset = DOUBLE_FIELD;
+  /** The IDs that this process has generated. */
+  readonly ownIds = new Set<string>();
 
-  /** @param makeId generates a random replication ID */
-  constructor(private readonly makeId: () => string) {
-    this.id = makeId();
+  /** @param randomId generates a replication ID */
+  constructor(private readonly randomId: () => string) {
+    this.id = this.makeId();
     this.end2 = NO_END;
     this.offset = 0;
   }
@@ -55,6 +57,12 @@ export class History {
     this.id = id;
     this.offset = offset;
     this.forgetSecond();
+  }
+
+  private makeId(): string {
+    const id = this.randomId();
+    this.ownIds.add(id);
+    return id;
   }
 
   private forgetSecond(): void {

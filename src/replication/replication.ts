@@ -9,7 +9,7 @@ import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Args } from '../resp/args.js';
 import { ReplyError } from '../resp/reply-error.js';
 import type { Call } from '../server/api/call.js';
-import { ClientFlag } from '../server/api/client.js';
+import { type ClientApi, ClientFlag } from '../server/api/client.js';
 import type {
   LinkState,
   MasterAddress,
@@ -43,9 +43,11 @@ import { AckWaits } from './master/ack-waits.js';
 import { ReplicationCron } from './master/cron.js';
 import { FullSyncs } from './master/full-sync.js';
 import { LastAcks } from './master/last-acks.js';
+import { LostData } from './master/lost-data.js';
 import { Replicas } from './master/replicas.js';
 import { WriterPace } from './master/writer-pace.js';
 import type { StreamApplier } from './replica/apply.js';
+import { DataGuard } from './replica/data-guard.js';
 import type { MasterLink } from './replica/link.js';
 import { makeApplier } from './replica/make-applier.js';
 import { makeLink } from './replica/make-link.js';
@@ -88,6 +90,7 @@ export interface ReplicationParts {
 
 const FAILING_OVER = new ReplyError("NOMASTERLINK Can't SYNC while failing over");
 const DIVERGED = new ReplyError("NOMASTERLINK Can't SYNC while diverged from my master");
+const STARTING = new ReplyError('LOADING The server is starting');
 const NOT_A_REPLICA = new ReplyError("ERR PSYNC FAILOVER can't be sent to a master.");
 const OTHER_HISTORY = new ReplyError('ERR PSYNC FAILOVER replid must match my replid.');
 const NO_MASTER_LINK = new ReplyError("NOMASTERLINK Can't SYNC while not connected with my master");
@@ -105,9 +108,12 @@ export class Replication implements ReplicationApi, ServerPart {
   readonly applier: StreamApplier;
   readonly role: Role;
   readonly restart: Restart;
+  readonly lostData: LostData;
+  readonly guard: DataGuard;
   readonly failover: Failover;
   readonly link: MasterLink;
   readonly counters = new ReplicationCounters();
+  private hasBegun = false;
 
   constructor(private readonly parts: ReplicationParts) {
     const { config, propagation, randomHex } = parts;
@@ -140,8 +146,21 @@ export class Replication implements ReplicationApi, ServerPart {
     this.role = this.makeRole();
     const { applier, role, stream } = this;
     this.restart = new Restart({ applier, role, stream });
+    this.lostData = new LostData({
+      ...parts,
+      history,
+      replicas: this.replicas,
+      restart: this.restart,
+    });
+    this.guard = new DataGuard({ ...parts, applier, hasKeys: () => this.hasKeys });
     this.failover = this.makeFailover();
-    this.link = makeLink(parts, applier, dropReplicas, countRead, this.failover);
+    this.link = makeLink(
+      { ...parts, guard: this.guard },
+      applier,
+      dropReplicas,
+      countRead,
+      this.failover,
+    );
     const { replicaof } = config.values;
     if (replicaof !== null) this.startAsReplica(replicaof);
   }
@@ -155,6 +174,16 @@ export class Replication implements ReplicationApi, ServerPart {
     this.link.expect(master);
   }
 
+  /** Called when the data set has been loaded. */
+  begin(): void {
+    this.hasBegun = true;
+    if (!this.isReplica) this.lostData.begin(this.hasKeys);
+  }
+
+  private get hasKeys(): boolean {
+    return this.parts.keyspace.databases.some(({ size }) => size > 0);
+  }
+
   private makeRole(): Role {
     const { applier, parts, stream } = this;
     return new Role({
@@ -163,7 +192,7 @@ export class Replication implements ReplicationApi, ServerPart {
       stream,
       clients: () => parts.clients.all(),
       dropReplicas: () => this.replicas.dropAll(),
-      isEmpty: () => parts.keyspace.databases.every(({ size }) => size === 0),
+      isEmpty: () => !this.hasKeys,
     });
   }
 
@@ -223,6 +252,7 @@ export class Replication implements ReplicationApi, ServerPart {
       replicas: this.replicas,
       stream: this.stream,
       isReplica: () => this.isReplica,
+      isYielding: () => this.lostData.isYielding,
       isHandingOver: () => pauses.has('shutdown') || pauses.has('failover'),
       scheduleTurn: () => turn.schedule(),
     });
@@ -270,6 +300,13 @@ export class Replication implements ReplicationApi, ServerPart {
     if (this.stream.isOwn) this.stream.request(request);
   }
 
+  checkHistory(client: ClientApi, text: string): string {
+    if (!this.hasBegun) throw STARTING;
+    const verdict = this.lostData.check(client, text);
+    this.replicationCron.checkEnough();
+    return verdict;
+  }
+
   changeId(): void {
     this.history.renew();
   }
@@ -288,6 +325,7 @@ export class Replication implements ReplicationApi, ServerPart {
     cron.every(0, () => this.fullSyncs.startIfReady());
     cron.every(1000, () => this.fullSyncs.cron());
     cron.every(0, () => this.applier.catchUp());
+    cron.every(0, () => this.guard.sample());
     cron.every(0, () => this.link.cron());
     cron.every(0, () => this.failover.check());
   }
@@ -314,10 +352,14 @@ export class Replication implements ReplicationApi, ServerPart {
     return this.history.offset;
   }
 
-  follow(master: MasterAddress): void {
+  /** @param isSameMaster whether only its address has changed */
+  follow(master: MasterAddress, isSameMaster = false): void {
+    if (!isSameMaster) this.guard.leftMaster();
+    this.lostData.end();
     this.parts.config.force('replicaof', master);
     this.stream.countUnseen();
     this.role.follow();
+    this.replicationCron.checkEnough();
     this.parts.onRole();
     // A new master, like a promotion, does not wait for the end of a pause.
     this.applyHeldInput();
@@ -339,6 +381,7 @@ export class Replication implements ReplicationApi, ServerPart {
     const { config, persistence } = this.parts;
     config.force('replicaof', null);
     this.link.leave();
+    this.guard.leftMaster();
     this.role.lead();
     this.parts.onRole();
     // Resume the AOF in case a failed full sync has left it suspended.

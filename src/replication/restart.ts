@@ -23,7 +23,9 @@ export interface RestartParts {
 }
 
 export class Restart implements LoadedHistory {
-  private hasPosition = false;
+  source: LoadedHistory['source'] = undefined;
+  /** The position that the files record. */
+  position: StreamPosition | undefined = undefined;
 
   constructor(private readonly parts: RestartParts) {}
 
@@ -32,8 +34,8 @@ export class Restart implements LoadedHistory {
   }
 
   isAt({ db, id, offset }: StreamPosition): void {
-    if (this.hasPosition) return;
-    this.hasPosition = true;
+    if (this.position !== undefined) return;
+    this.position = { db, id, offset };
     const { applier, role, stream } = this.parts;
     stream.history.adopt(id, offset);
     stream.reset();
@@ -48,6 +50,6 @@ export class Restart implements LoadedHistory {
 
   lacks(db: number, key: Uint8Array): void {
     const { role, stream } = this.parts;
-    if (this.hasPosition && !role.isReplica) stream.command(db, Args.from(['DEL', key]));
+    if (this.position && !role.isReplica) stream.command(db, Args.from(['DEL', key]));
   }
 }

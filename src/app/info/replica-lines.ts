@@ -2,7 +2,7 @@
 import type { InfoContext, InfoLines } from './context.js';
 
 export function replicaLines(out: InfoLines, { clock, config, replication }: InfoContext): void {
-  const { applier, link } = replication;
+  const { applier, guard, link } = replication;
   const { fullSync, master, state } = link;
   const { values } = config;
   const seconds = (ms: number | undefined) => (ms === undefined ? -1 : Math.floor(ms / 1000));
@@ -33,11 +33,12 @@ export function replicaLines(out: InfoLines, { clock, config, replication }: Inf
     out.add('master_sync_error', link.syncError.slice(0, ERROR_MAX).replace(/[\r\n=]/g, ' '));
     out.add('master_sync_retry_in_seconds', Math.ceil(link.retryInMs / 1000));
   }
+  if (guard.keepsData) out.add('replica_keeps_data', 1);
   if (isUp) out.add('master_link_up_since_seconds', seconds(nowMs - link.upSinceMs));
   else out.add('master_link_down_since_seconds', seconds(downMs));
   out.add('total_disconnect_time_sec', seconds(link.pastDownMs + (downMs ?? 0)));
   const { command, count, isActive, resyncInMs } = applier.divergence;
-  const priority = values['replica-priority'];
+  const priority = guard.lacksData ? 0 : values['replica-priority'];
   out.add('slave_priority', isActive && priority !== 0 ? LAST_PRIORITY : priority);
   out.add('slave_read_only', values['replica-read-only'] ? 1 : 0);
   out.add('replica_announced', values['replica-announced'] ? 1 : 0);

@@ -124,14 +124,15 @@ export class Election {
   }
 
   /**
-   * Whether this is a replica of a master with slots, and that master is FAIL or a manual failover
-   * is ready.
+   * Whether this is a replica of a master with slots, and that master is FAIL or yields, or a
+   * manual failover is ready.
    */
   private isNeeded(isManual: boolean): boolean {
-    const { myself, settings } = this.view;
+    const { facts, myself, settings } = this.view;
     const { master } = myself;
     if (myself.isMaster || master === undefined || master.slotCount === 0) return false;
-    return isManual || (master.is(NodeFlag.Fail) && !settings.neverFailsOver);
+    const isUnfit = master.is(NodeFlag.Fail) || facts.isMasterYielding === true;
+    return isManual || (isUnfit && !settings.neverFailsOver);
   }
 
   /**
@@ -150,7 +151,9 @@ export class Election {
     const { facts, nowMs, settings } = this.view;
     const { nodeTimeoutMs, replicaPingPeriodMs, validityFactor } = settings;
     if (validityFactor === 0) return true;
-    if (!facts.hasMastersData || facts.masterSeenMs === undefined) return false;
+    if (!facts.hasMastersData) return false;
+    // Data from this replica's own files is of unknown age, but such a master has none.
+    if (facts.masterSeenMs === undefined) return facts.isMasterYielding === true;
     const ageMs = nowMs - facts.masterSeenMs - nodeTimeoutMs;
     return ageMs <= replicaPingPeriodMs + nodeTimeoutMs * validityFactor;
   }
@@ -220,6 +223,7 @@ export class Election {
    */
   private isSurelyBest(): boolean {
     const { shardMaster, myself, settings } = this.view;
+    if (!shardMaster.is(NodeFlag.Fail)) return false;
     const silentSinceMs = shardMaster.failedMs - settings.nodeTimeoutMs / 2;
     for (const other of myself.master!.replicas) {
       if (other === myself || other.is(NodeFlag.NoFailover | NodeFlag.Fail)) continue;
@@ -259,7 +263,7 @@ export class Election {
     const isNews = view.nowMs - shardMaster.failedMs < view.settings.nodeTimeoutMs;
     if (shardMaster.is(NodeFlag.Fail) && shardMaster.failedWithSlots && isNews)
       this.messages.fail(shardMaster);
-    this.messages.requestVotes(this.manual.isPending);
+    this.messages.requestVotes(this.manual.isPending || view.facts.isMasterYielding === true);
   }
 
   private win(attempt: Attempt): void {

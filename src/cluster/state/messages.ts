@@ -67,8 +67,8 @@ export class Messages {
     this.broadcast({ type: 'fail', header: this.header(), node: node.id });
   }
 
-  requestVotes(isManual: boolean): void {
-    const header = this.header(isManual ? MessageFlag.ForceVote : 0);
+  requestVotes(isForced: boolean): void {
+    const header = this.header(isForced ? MessageFlag.ForceVote : 0);
     this.broadcast({ type: 'auth-req', header });
   }
 

@@ -54,6 +54,8 @@ export interface ServerFacts {
    * yet.
    */
   readonly isDiverged?: boolean;
+  /** Whether the master has restarted without this replica's data, and waits to be replaced. */
+  readonly isMasterYielding?: boolean;
   /** Whether writes from the master wait for a running script. A promotion must wait too. */
   readonly isHeldByScript?: boolean;
   /** Monotonic time of the last data on the replication link; undefined if there was none. */

@@ -83,6 +83,10 @@ export const replconf: CommandSpec = {
       }
       // Sent by a master. The replica's link sends the ACK as it applies the replication stream.
       if (args.is(i, 'GETACK')) return;
+      if (args.is(i, 'CHECK-HISTORY')) {
+        reply.status(call.server.replication.checkHistory(call.client, args.text(i + 1)));
+        return;
+      }
       const name = args.text(i);
       const option = replicaOption(name);
       if (option === undefined) {

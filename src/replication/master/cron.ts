@@ -32,6 +32,8 @@ export interface ReplicationCronParts {
    * then.
    */
   isHandingOver(): boolean;
+  /** As in lost-data.ts. */
+  isYielding(): boolean;
   scheduleTurn(): void;
 }
 
@@ -80,11 +82,11 @@ export class ReplicationCron {
     return this.parts.replicas.countGood(lag);
   }
 
-  /** Refuses writes while there are too few good replicas. */
+  /** Refuses writes while there are too few good replicas, or this master yields to one. */
   checkEnough(): void {
-    const { config, gate, isReplica } = this.parts;
+    const { config, gate, isReplica, isYielding } = this.parts;
     const { inTime } = this;
     const isShort = inTime !== undefined && inTime < config.values['min-replicas-to-write'];
-    gate.set(ServerGate.FewReplicas, isShort && !isReplica());
+    gate.set(ServerGate.FewReplicas, (isShort || isYielding()) && !isReplica());
   }
 }

@@ -10,6 +10,7 @@
  *     version       REPLCONF version … capa respd    │          likewise; only Valkey and respd know it
  *     capabilities  REPLCONF capa eof capa psync2 ───┘          likewise
  *     identity      CLUSTER MYID, in cluster mode only          the node ID; on error, confirm over the bus
+ *     history       REPLCONF check-history, if configured       whether the master has lost this replica's data
  *     psync         PSYNC id offset                             +FULLRESYNC id offset | +CONTINUE [id]
  *
  * The class does no I/O: it takes reply lines, emits requests, and returns the outcome for the last
@@ -20,6 +21,7 @@
 import { encodeRequest } from '../../resp/encode-request.js';
 import type { Log } from '../../server/api/log.js';
 import type { StreamPosition } from '../../server/api/replication/replication.js';
+import type { DataGuard } from './data-guard.js';
 
 /** A replication ID and offset, as used by PSYNC. */
 export type PsyncPosition = Pick<StreamPosition, 'id' | 'offset'>;
@@ -53,6 +55,7 @@ export interface ReplicaFacts {
   readonly position: PsyncPosition | undefined;
   /** Whether to send PSYNC … FAILOVER, which promotes the other server. */
   readonly isFailover: boolean;
+  readonly guard?: Pick<DataGuard, 'accepts' | 'question'>;
 }
 
 export type HandshakeEnd =
@@ -63,6 +66,8 @@ export type HandshakeEnd =
   /** The stream continues, possibly under a new replication ID. */
   | { readonly kind: 'partial'; readonly id: string | undefined }
   | { readonly kind: 'failed' }
+  /** This replica keeps its data. */
+  | { readonly kind: 'refused'; readonly reason: string }
   /** The target of a FAILOVER has refused to become the master. */
   | { readonly kind: 'rejected' };
 
@@ -75,6 +80,7 @@ type Step =
   | 'version'
   | 'capabilities'
   | 'identity'
+  | 'history'
   | 'psync';
 
 /**
@@ -84,6 +90,9 @@ type Step =
 const READS_VALKEY = '9.2.0';
 const FAILED: HandshakeEnd = { kind: 'failed' };
 const REJECTED: HandshakeEnd = { kind: 'rejected' };
+const LOST_DATA =
+  'Refusing to sync with a master that has restarted without the data of this replica. Promote ' +
+  'this replica, or discard its data with CONFIG SET replica-refuse-empty-master no.';
 const FULL_RESYNC = /^\+FULLRESYNC ([0-9a-zA-Z]{40}) (\d+)$/;
 const CONTINUE = /^\+CONTINUE(?:\s+([0-9a-zA-Z]{40}))?\s*$/;
 /** Replies to PING that only mean that AUTH is needed. The handshake continues. */
@@ -139,6 +148,8 @@ export class Handshake {
         return undefined;
       case 'identity':
         return this.identified(line, this.identity!);
+      case 'history':
+        return this.checked(line);
       case 'psync':
         return this.answered(line);
     }
@@ -174,23 +185,40 @@ export class Handshake {
 
   private askIdentity(): void {
     this.step = 'identity';
-    if (this.identity === undefined) this.sendPsync();
+    if (this.identity === undefined) this.checkHistory();
     else this.send(encodeRequest('CLUSTER', 'MYID'));
   }
 
   /** The node ID is a bulk string, so the reply has two lines. */
   private identified(line: string, { confirm, nodeId }: MasterIdentity): HandshakeEnd | undefined {
     const { log } = this;
-    if (line === nodeId) this.sendPsync();
+    if (line === nodeId) this.checkHistory();
     else if (line.startsWith('-')) {
       log.notice(
         `Master refuses CLUSTER MYID (${line}). Waiting for ${nodeId} on the cluster bus.`,
       );
-      confirm(() => this.sendPsync());
+      confirm(() => this.checkHistory());
     } else if (!line.startsWith('$')) {
       log.warning(`Node ${line} answers at the address of master ${nodeId}: not syncing with it.`);
       return FAILED;
     }
+    return undefined;
+  }
+
+  private checkHistory(): void {
+    const question = this.facts.guard?.question();
+    this.step = 'history';
+    if (question === undefined) this.sendPsync();
+    else this.send(encodeRequest('REPLCONF', 'check-history', question));
+  }
+
+  private checked(line: string): HandshakeEnd | undefined {
+    if (NOT_YET.test(line)) return FAILED;
+    if (!this.facts.guard!.accepts(line)) {
+      this.log.warning(LOST_DATA);
+      return { kind: 'refused', reason: LOST_DATA };
+    }
+    this.sendPsync();
     return undefined;
   }
 

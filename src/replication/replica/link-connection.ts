@@ -22,6 +22,7 @@ import {
 } from './handshake.js';
 import { LineReader } from './line-reader.js';
 import { FullSync, type FullSyncEnd, type FullSyncParts } from './receive.js';
+import { SnapshotRefusal } from './receive-file.js';
 
 export interface ConnectionParts {
   readonly clock: Clock;
@@ -171,6 +172,9 @@ export class MasterConnection {
     switch (end.kind) {
       case 'failed':
         this.end({ kind: 'lost' });
+        return;
+      case 'refused':
+        this.end({ kind: 'refused', refusal: new SnapshotRefusal(end.reason) });
         return;
       case 'rejected':
         this.end({ kind: 'lost' });

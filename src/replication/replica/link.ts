@@ -50,6 +50,8 @@ export interface MasterLinkParts extends ConnectionParts {
   random(): number;
   /** Generates a random replication ID. */
   makeId(): string;
+  /** Called before the stream is applied. */
+  onSynced(isFull: boolean): void;
 }
 
 const MAX_RETRY_MS = 60_000;
@@ -225,6 +227,7 @@ export class MasterLink {
         this.retryLater(end.refusal.isLasting ? this.unloadable++ : 0);
         return;
       case 'continued':
+        this.parts.onSynced(false);
         this.parts.log.notice(
           'MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.',
         );
@@ -233,6 +236,7 @@ export class MasterLink {
         );
         return;
       case 'synced': {
+        this.parts.onSynced(true);
         this.identity?.onFullSync();
         // After SYNC there is no replication ID. A random one ensures that no later PSYNC matches.
         const { id, offset } = end.from ?? { id: this.parts.makeId(), offset: 0 };

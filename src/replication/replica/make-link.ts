@@ -10,6 +10,7 @@ import { bytesFromText } from '../../server/config/config-text.js';
 import type { Dial } from '../../server/network/dial.js';
 import type { Persistence } from '../../server/persistence/persistence.js';
 import type { StreamApplier } from './apply.js';
+import type { DataGuard } from './data-guard.js';
 import type { ReplicaFacts } from './handshake.js';
 import { MasterLink } from './link.js';
 import { Takeover } from './receive-load.js';
@@ -20,6 +21,7 @@ export interface LinkParts {
   readonly clients: Clients;
   readonly clock: ServerClock;
   readonly config: Config;
+  readonly guard: DataGuard;
   readonly keyspace: Keyspace;
   readonly log: Log;
   readonly persistence: Persistence;
@@ -42,7 +44,7 @@ export function makeLink(
   onRead: (bytes: number) => void,
   failover: { readonly state: FailoverState; answered(isAccepted: boolean): void },
 ): MasterLink {
-  const { clock, config, dial, log, persistence } = parts;
+  const { clock, config, dial, guard, log, persistence } = parts;
   const takeover = new Takeover({
     ...parts,
     onReplacing() {
@@ -62,6 +64,7 @@ export function makeLink(
       ...factsOf(parts, applier),
       isFailover: failover.state === 'failover-in-progress',
     }),
+    onSynced: (isFull) => guard.synced(isFull),
     onAnswer: (isAccepted) => failover.answered(isAccepted),
     makeId: () => parts.randomHex(20),
     onRead,
@@ -70,7 +73,7 @@ export function makeLink(
 }
 
 function factsOf(
-  { config, listeningPort }: LinkParts,
+  { config, guard, listeningPort }: LinkParts,
   { position }: StreamApplier,
 ): Omit<ReplicaFacts, 'isFailover'> {
   const { masterauth, masteruser, 'tls-replication': isTls } = config.values;
@@ -80,5 +83,6 @@ function factsOf(
     port: config.values['replica-announce-port'] || listeningPort(isTls),
     address: config.values['replica-announce-ip'],
     position,
+    guard,
   };
 }

@@ -29,6 +29,7 @@ import type { Clients } from '../../server/clients/clients.js';
 import type { LoadOutcome, LoadSource } from '../../server/persistence/loading/loading.js';
 import { openRdbFile } from '../../server/persistence/loading/rdb-source.js';
 import type { Persistence } from '../../server/persistence/persistence.js';
+import type { DataGuard } from './data-guard.js';
 import { type ReceivedFile, SnapshotRefusal } from './receive-file.js';
 import { StreamedSnapshot, type StreamedSnapshotOptions } from './receive-stream.js';
 
@@ -37,6 +38,7 @@ export interface TakeoverParts {
   readonly clients: Clients;
   readonly clock: Clock;
   readonly config: Config;
+  readonly guard: DataGuard;
   readonly keyspace: Keyspace;
   readonly log: Log;
   readonly persistence: Persistence;
@@ -101,12 +103,7 @@ export class Takeover {
    * @param path the received RDB file
    */
   refusesFile(path: string): boolean {
-    return this.keepsKeys && !this.holdsKeys(path);
-  }
-
-  /** Whether `replica-refuse-empty-master` is set and there are keys to lose. */
-  private get keepsKeys(): boolean {
-    return this.parts.config.values['replica-refuse-empty-master'] && this.hasKeys;
+    return this.parts.guard.refusesEmptySnapshot && !this.holdsKeys(path);
   }
 
   private refuse(why: string): TakeoverEnd {
@@ -216,7 +213,9 @@ export class Takeover {
     const done = this.load(source, {
       begin() {},
       refusal: () =>
-        this.keepsKeys && source.keysLoaded === 0 ? this.refuse(EMPTY_MASTER) : this.keepFiles(),
+        this.parts.guard.refusesEmptySnapshot && source.keysLoaded === 0
+          ? this.refuse(EMPTY_MASTER)
+          : this.keepFiles(),
       adopt: () => {
         this.endSaving();
         this.replacing();

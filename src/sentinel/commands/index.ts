@@ -8,7 +8,7 @@ import { describeSubcommands } from '../../commands/usage.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import { HELLO_CHANNEL } from '../state/links.js';
+import { HELLO_CHANNEL } from '../../server/api/replication/replication.js';
 import { configSubcommands } from './config.js';
 import { masterSubcommands } from './masters.js';
 import { questions } from './questions.js';

@@ -1,5 +1,6 @@
 /** Selects the replica to promote (Redis: `sentinelSelectSlave`). */
 import type { DataServer, Group } from './group.js';
+import type { Report } from './report.js';
 import type { SentinelView } from './view.js';
 
 /**
@@ -16,13 +17,20 @@ const LINK_DOWN_FACTOR = 10;
 
 /**
  * Orders by lowest priority, then greatest replication offset, then smallest run ID, so that all
- * Sentinels agree.
+ * Sentinels agree. Unlike in Redis, a server without data comes last, unless the failover is forced.
  */
 export function chooseReplica(view: SentinelView, group: Group): DataServer | undefined {
   const fit = group.replicas.filter((replica) => isFit(view, replica));
+  const isForced = group.failover?.cause === 'forced';
+  // A replica that has never synced reports the offset 1.
+  const lack = ({ isLinkUp, offset, role }: Report) =>
+    Number(!isForced && offset <= 1 && !(role === 'slave' && isLinkUp));
   return fit.sort(
     ({ report: a }, { report: b }) =>
-      a.priority - b.priority || b.offset - a.offset || (a.runId < b.runId ? -1 : 1),
+      lack(a) - lack(b) ||
+      a.priority - b.priority ||
+      b.offset - a.offset ||
+      (a.runId < b.runId ? -1 : 1),
   )[0];
 }
 
@@ -32,6 +40,7 @@ function isFit({ nowMs, periods }: SentinelView, replica: DataServer): boolean {
   const recentMs = PING_PERIODS * periods['ping-period'];
   if (!replica.isWorking || report.priority === 0 || nowMs - instanceLink.validReplyMs > recentMs)
     return false;
+  if (master.report.isYielding && !report.keepsData) return false;
   // A master hands over only to a server that is replicating it.
   if (group.failover?.cause === 'coordinated' && (report.role !== 'slave' || !report.isLinkUp))
     return false;

@@ -9,10 +9,11 @@
  * Only a direct hello has passed this Sentinel's authentication. One that a server relays may come
  * from any client of that server: it introduces a Sentinel, and the rest needs confirmation.
  */
+import { HELLO_CHANNEL } from '../../server/api/replication/replication.js';
 import { ownString } from '../../text/own-string.js';
 import { type Address, parseAddress } from './addresses.js';
 import type { Group, Instance, Peer } from './group.js';
-import { HELLO_CHANNEL, type Links } from './links.js';
+import type { Links } from './links.js';
 import type { Members } from './members.js';
 import { isSentinelId, parseCount } from './settings.js';
 import type { SentinelView } from './view.js';

@@ -33,7 +33,9 @@ export class Infos {
     const isHurried =
       group.master.isSdown || group.failover !== undefined || report.linkDownMs !== 0;
     const periodMs =
-      report.role !== kind || (kind === 'slave' && isHurried) ? HURRIED_MS : Infinity;
+      report.role !== kind || report.isYielding || (kind === 'slave' && isHurried)
+        ? HURRIED_MS
+        : Infinity;
     // After a reconnect, the server may be a new process.
     const isNew = askedMs < (instanceLink.commands?.createdMs ?? 0);
     if (isNew || nowMs - askedMs > Math.min(periodMs, periods['info-period'])) this.ask(server);

@@ -2,12 +2,12 @@
  * Connections to servers and other Sentinels: connects, authenticates, sends commands, and drops
  * silent links. Redis: `sentinelReconnectInstance`.
  */
+import { HELLO_CHANNEL } from '../../server/api/replication/replication.js';
 import type { Address } from './addresses.js';
 import type { DataServer, Instance, InstanceLink, Link } from './group.js';
 import type { Answer } from './outside.js';
 import type { SentinelView } from './view.js';
 
-export const HELLO_CHANNEL = '__sentinel__:hello';
 /**
  * Periodic commands are skipped while this many replies are pending per instance that shares the
  * link.

@@ -100,12 +100,13 @@ export class Pings {
   }
 
   /**
-   * Whether a master that answers is still SDOWN: it reports the replica role, or is loading for
-   * too long after a restart.
+   * Whether a master that answers is still SDOWN: it has lost its data, reports the replica role, or
+   * is loading for too long after a restart.
    */
   private isUnfit({ group, rebootMs, report, roleMs }: DataServer): boolean {
     const { nowMs, periods } = this.view;
     const { options } = group;
+    if (report.isYielding) return true;
     if (rebootMs !== 0 && nowMs - rebootMs > options['master-reboot-down-after-period'])
       return true;
     const timeoutMs = options['down-after-milliseconds'] + 2 * periods['info-period'];

@@ -9,6 +9,9 @@ export interface Report {
   readonly runId: string;
   readonly role: Role;
   readonly replicas: readonly Address[];
+  /** `replica-refuse-empty-master history`: a master waits for a failover to a replica that keeps data. */
+  readonly isYielding: boolean;
+  readonly keepsData: boolean;
   // The master that the server reported when it was last a replica.
   readonly master: Address | undefined;
   readonly isLinkUp: boolean;
@@ -23,6 +26,8 @@ export const NO_REPORT: Report = {
   runId: '',
   role: 'slave',
   replicas: [],
+  isYielding: false,
+  keepsData: false,
   master: undefined,
   isLinkUp: false,
   linkDownMs: 0,
@@ -43,12 +48,15 @@ export function parseReport(info: string, before: Report): Report | undefined {
       ([, ip, port]) => parseAddress(ownString(ip!), port) ?? [],
     );
     const offset = runId === before.runId ? before.offset : 0;
-    return { ...before, runId, role, replicas, offset, linkDownMs: 0 };
+    const isYielding = field(info, 'master_yielding') === '1';
+    return { ...before, runId, role, replicas, isYielding, offset, linkDownMs: 0 };
   }
   return {
     runId,
     role,
     replicas: [],
+    isYielding: false,
+    keepsData: field(info, 'replica_keeps_data') === '1',
     master: parseAddress(field(info, 'master_host'), field(info, 'master_port')),
     isLinkUp: field(info, 'master_link_status') === 'up',
     linkDownMs: Number(field(info, 'master_link_down_since_seconds')) * 1000 || 0,

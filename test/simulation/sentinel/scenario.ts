@@ -6,7 +6,7 @@
  *
  *     start ──> faults ──> even seeds: a majority is healed, and one more master dies ──> all are healed
  */
-import { HELLO_CHANNEL } from '../../../src/sentinel/state/links.js';
+import { HELLO_CHANNEL } from '../../../src/server/api/replication/replication.js';
 import { Faults } from '../faults.js';
 import { Draws } from '../random.js';
 import type { Scenario } from '../scenario.js';

@@ -2,9 +2,13 @@
 
 import type { Args } from '../../../resp/args.js';
 import type { MasterAddress } from '../../config/types/list.js';
+import type { ClientApi } from '../client.js';
 import type { AckWaitsApi } from './ack-waits.js';
 import type { FailoverApi } from './failover.js';
 import type { ReplicasApi } from './replicas.js';
+
+/** Sentinels subscribe to this channel on each server that they monitor. */
+export const HELLO_CHANNEL = '__sentinel__:hello';
 
 /**
  * A position in a replication history. RDB files store one, so that a partial resync can follow a
@@ -21,6 +25,8 @@ export interface StreamPosition {
 
 /** Receives the replication state found in the files loaded at startup. */
 export interface LoadedHistory {
+  /** What is loaded: the AOF, or an RDB file last changed at this Unix time (0 if there is none). */
+  source: 'aof' | { readonly rdbMs: number } | undefined;
   /** Whether expired keys are loaded. A replica keeps them until its master deletes them. */
   readonly keepsExpired: boolean;
   /** Reports the position of the loaded data, not counting the keys reported to `lacks`. */
@@ -42,6 +48,8 @@ export interface ReplicationApi {
   readonly failover: FailoverApi;
   /** DEBUG REPLICATE: sends a command to the replicas without running it here. */
   tellReplicas(request: Args): void;
+  /** REPLCONF check-history. @returns the status reply */
+  checkHistory(client: ClientApi, text: string): string;
   /** DEBUG CHANGE-REPL-ID: generates a new replication ID. */
   changeId(): void;
   /** This server's master; undefined if it is not a replica. */

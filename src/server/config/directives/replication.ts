@@ -1,7 +1,7 @@
 /** Replication directives: the master's address, full and partial sync, and the behavior of replicas. */
 import { INT_MAX, LONG_MAX } from '../c-numbers.js';
 import { masterAddress } from '../types/list.js';
-import { integer, memory, oneOf, optionalText, yesNo } from '../types/scalar.js';
+import { integer, memory, oneOf, optionalText, yesNo, yesNoOr } from '../types/scalar.js';
 
 const COUNT = { min: 0, max: INT_MAX };
 const LEAST_BACKLOG_BYTES = 16 * 1024;
@@ -65,11 +65,11 @@ export const replicationDirectives = {
     },
     { 'flush-before-load': 'flushdb' },
   ),
-  'replica-refuse-empty-master': yesNo('no', {
+  'replica-refuse-empty-master': yesNoOr('history', {
     about:
-      'Makes a replica that has keys refuse a full sync from a master that has none. This ' +
-      'protects the data if the master restarts empty. The replica retries until the master ' +
-      'has keys, or this directive is set to no.',
+      "Protects a replica's data from a master that has lost it. With history, the replica does " +
+      'not sync with a master that has restarted empty or from older files, and a cluster or ' +
+      'Sentinel promotes it. With yes, it only refuses a full sync that has no keys.',
   }),
   'repl-ping-replica-period': integer({ min: 1, max: INT_MAX }, 10, {
     unit: 'seconds',

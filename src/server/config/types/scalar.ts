@@ -57,6 +57,23 @@ export function yesNo(
   return { kind: YES_NO, default: fallback === 'yes', ...facts };
 }
 
+/** Declares a boolean directive, off by default, that also takes one more keyword. */
+export function yesNoOr<const Word extends string>(
+  word: Word,
+  facts: DirectiveFacts,
+): Directive<string, boolean | Word, YesNoNatural | Word> {
+  const { kind } = oneOf<string>(['no', 'yes', word], 'no', facts);
+  return {
+    ...facts,
+    default: 'no',
+    kind: {
+      ...kind,
+      toValue: (stored) => (stored === word ? word : stored === 'yes'),
+      argumentsOf: (natural) => [typeof natural === 'boolean' ? yesOrNo(natural) : natural],
+    },
+  };
+}
+
 // ------------------------------------------------------------------------------ one of a list
 
 /**

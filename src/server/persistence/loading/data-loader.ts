@@ -111,8 +111,11 @@ export class DataLoader implements LoadingApi {
   }
 
   private loadFirst(onDisk: AofOnDisk): Promise<LoadOutcome | undefined> {
-    if (!this.parts.rdb.config.values.appendonly) return this.loadRdb();
-    return onDisk.manifest.isEmpty ? this.createAof(onDisk) : this.loadAof(onDisk);
+    const { appendonly } = this.parts.rdb.config.values;
+    const hasAof = appendonly && !onDisk.manifest.isEmpty;
+    this.parts.history().source = hasAof ? 'aof' : { rdbMs: onDisk.files.changedMs(this.rdbPath) };
+    if (!appendonly) return this.loadRdb();
+    return hasAof ? this.loadAof(onDisk) : this.createAof(onDisk);
   }
 
   /** The warning if the older of the RDB file and the AOF is to be loaded. */

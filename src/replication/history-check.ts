@@ -1,0 +1,40 @@
+/**
+ * The wire format of `replica-refuse-empty-master history`. Before PSYNC, a replica describes its data
+ * (replica/data-guard.ts), and the master says whether it has started without it (master/lost-data.ts).
+ *
+ *     REPLCONF check-history 1,<id>,<changeOffset>,<changeAgeMs or ->,<canBePromoted: 0 or 1>
+ *
+ * The first field is the version. Other servers reply with an error, which counts as UNKNOWN.
+ */
+
+export interface HistoryCheck {
+  /** The replication ID of the replica's data. */
+  readonly id: string;
+  /** The offset of the last write that the replica has applied; 0 if it has seen none. */
+  readonly changeOffset: number;
+  readonly changeAgeMs: number | undefined;
+  /** Whether a cluster or Sentinels would promote it. */
+  readonly canBePromoted: boolean;
+}
+
+/** YIELDING is LOST, from a master that refuses writes and waits to be replaced. */
+const VERDICTS = ['OK', 'UNKNOWN', 'LOST', 'YIELDING'] as const;
+export type Verdict = (typeof VERDICTS)[number];
+
+const FORMAT = /^1,(\w{40}),(\d{1,16}),(\d{1,16}|-),([01])$/;
+
+export function formatCheck(check: HistoryCheck): string {
+  const { canBePromoted, changeAgeMs, changeOffset, id } = check;
+  return [1, id, changeOffset, changeAgeMs ?? '-', Number(canBePromoted)].join();
+}
+
+export function parseCheck(text: string): HistoryCheck | undefined {
+  const [, id, offset, age, canBePromoted] = FORMAT.exec(text) ?? [];
+  if (id === undefined) return undefined;
+  const changeAgeMs = age === '-' ? undefined : Number(age);
+  return { id, changeOffset: Number(offset), changeAgeMs, canBePromoted: canBePromoted === '1' };
+}
+
+export function parseVerdict(line: string): Verdict {
+  return VERDICTS.find((verdict) => line === `+${verdict}`) ?? 'UNKNOWN';
+}

@@ -1,0 +1,102 @@
+/**
+ * The master's side of `replica-refuse-empty-master history`. It has lost a replica's data if that data
+ * is not from this process, and one of these holds:
+ *
+ * - It started without keys, and without an AOF or a replication ID that would explain that.
+ * - Its files have the replica's replication ID, and end before the replica's last write.
+ * - Its RDB file is older than that write.
+ *
+ * If the replica can be promoted, the master yields: it refuses writes, and a failover replaces it.
+ * That discards what it has accepted since its start, so it yields only for the first `repl-timeout`.
+ */
+import { LogThrottle } from '../../platform/log-throttle.js';
+import type { ClientApi } from '../../server/api/client.js';
+import type { Clock } from '../../server/api/clock.js';
+import type { Config } from '../../server/api/config.js';
+import type { Log } from '../../server/api/log.js';
+import { ipOf } from '../../server/clients/peers.js';
+import type { History } from '../history.js';
+import { type HistoryCheck, parseCheck, type Verdict } from '../history-check.js';
+import type { Restart } from '../restart.js';
+import type { Replicas } from './replicas.js';
+
+/** Some file systems keep times in steps of two seconds. */
+const FILE_TIME_STEP_MS = 2000;
+
+export interface LostDataParts {
+  readonly clock: Clock;
+  readonly config: Config;
+  readonly history: History;
+  readonly log: Log;
+  readonly replicas: Replicas;
+  readonly restart: Restart;
+}
+
+export class LostData {
+  /** Undefined once the server has been a replica: its data then no longer comes from its start. */
+  private start: { readonly atMs: number; readonly hasKeys: boolean } | undefined = undefined;
+  /** The addresses of the replicas to which it yields. */
+  private readonly successors = new Set<string>();
+  private readonly throttle = new LogThrottle(() => this.parts.clock.monotonicNow());
+
+  constructor(private readonly parts: LostDataParts) {}
+
+  /** The server has loaded its files, and is a master. */
+  begin(hasKeys: boolean): void {
+    this.start = { atMs: this.parts.clock.monotonicNow(), hasKeys };
+  }
+
+  /** The server has become a replica. */
+  end(): void {
+    this.start = undefined;
+  }
+
+  get isYielding(): boolean {
+    const { parts, successors } = this;
+    if (successors.size === 0) return false;
+    // A replica that syncs has been told to give up its data.
+    for (const { client } of parts.replicas.all()) successors.delete(this.addressOf(client));
+    if (!this.mayYield) successors.clear();
+    return successors.size > 0;
+  }
+
+  /** REPLCONF check-history */
+  check(client: ClientApi, text: string): Verdict {
+    const check = parseCheck(text);
+    const verdict = check === undefined ? 'UNKNOWN' : this.judge(check);
+    if (verdict !== 'LOST') return verdict;
+    const address = this.addressOf(client);
+    const yields = check!.canBePromoted && this.mayYield;
+    if (yields) this.successors.add(address);
+    const effect = this.isYielding
+      ? 'Writes are refused until a failover, for at most repl-timeout.'
+      : 'Promote that replica, or set its replica-refuse-empty-master to no.';
+    if (this.throttle.allows(effect))
+      this.parts.log.warning(
+        `This master has started without data that replica ${address} keeps. ${effect}`,
+      );
+    return yields ? 'YIELDING' : 'LOST';
+  }
+
+  private judge({ changeAgeMs, changeOffset, id }: HistoryCheck): Verdict {
+    const { clock, history, restart } = this.parts;
+    const { position, source } = restart;
+    if (this.start === undefined || history.ownIds.has(id)) return 'OK';
+    if (position?.id === id) return changeOffset > position.offset ? 'LOST' : 'OK';
+    if (source === 'aof') return 'UNKNOWN';
+    if (position === undefined && !this.start.hasKeys) return 'LOST';
+    if (!source?.rdbMs || changeAgeMs === undefined) return 'UNKNOWN';
+    return source.rdbMs + FILE_TIME_STEP_MS < clock.now() - changeAgeMs ? 'LOST' : 'UNKNOWN';
+  }
+
+  private get mayYield(): boolean {
+    const { clock, config } = this.parts;
+    if (this.start === undefined) return false;
+    return clock.monotonicNow() - this.start.atMs < 1000 * config.values['repl-timeout'];
+  }
+
+  private addressOf(client: ClientApi): string {
+    const { address, port } = this.parts.replicas.optionsOf(client);
+    return `${address || ipOf(client.addr)}:${port}`;
+  }
+}

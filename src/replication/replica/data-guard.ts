@@ -1,0 +1,122 @@
+/**
+ * The replica's side of `replica-refuse-empty-master`. With `yes` it refuses an empty snapshot. With
+ * `history` it first asks its master (../history-check.ts), and does not sync with one that has lost
+ * its data. A master that cannot tell is treated as with `yes`.
+ */
+import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import type { Call } from '../../server/api/call.js';
+import type { Clock } from '../../server/api/clock.js';
+import type { Config } from '../../server/api/config.js';
+import { HELLO_CHANNEL } from '../../server/api/replication/replication.js';
+import { formatCheck, parseVerdict, type Verdict } from '../history-check.js';
+import type { StreamApplier } from './apply.js';
+
+/** The replica asks again every second, unless the master is unreachable. */
+const YIELD_VALIDITY_MS = 5000;
+
+export interface DataGuardParts {
+  readonly applier: StreamApplier;
+  readonly call: Call;
+  readonly clock: Clock;
+  readonly config: Config;
+  hasKeys(): boolean;
+}
+
+export class DataGuard {
+  /** False from a change of master until the first sync: replacing the data is then what was asked for. */
+  private isOfMaster = true;
+  private verdict: Verdict = 'UNKNOWN';
+  private verdictMs = 0;
+  /** The last write from the master, as sampled from `call.dirty`. PINGs raise the offset too. */
+  private change: { readonly offset: number; readonly atMs: number } | undefined = undefined;
+  private dirty = DOUBLE_FIELD;
+  private isSampling = false;
+
+  constructor(private readonly parts: DataGuardParts) {}
+
+  /** Whether the master has lost data that this replica has. */
+  get keepsData(): boolean {
+    return (this.verdict === 'LOST' || this.verdict === 'YIELDING') && this.isOn;
+  }
+
+  get isMasterYielding(): boolean {
+    if (this.verdict !== 'YIELDING' || !this.isOn) return false;
+    return this.parts.clock.monotonicNow() - this.verdictMs < YIELD_VALIDITY_MS;
+  }
+
+  get refusesEmptySnapshot(): boolean {
+    const { config, hasKeys } = this.parts;
+    if (config.values['replica-refuse-empty-master'] === true) return hasKeys();
+    return this.isOn && this.verdict !== 'OK';
+  }
+
+  /** Whether this replica has started empty and has not synced, so that it must not be promoted. */
+  get lacksData(): boolean {
+    const { applier, hasKeys } = this.parts;
+    return this.usesHistory && applier.position === undefined && !hasKeys();
+  }
+
+  private get usesHistory(): boolean {
+    return this.parts.config.values['replica-refuse-empty-master'] === 'history';
+  }
+
+  private get isOn(): boolean {
+    return this.usesHistory && this.isOfMaster && this.parts.hasKeys();
+  }
+
+  /** The server has been promoted, or given another master. */
+  leftMaster(): void {
+    this.isOfMaster = false;
+    this.verdict = 'UNKNOWN';
+  }
+
+  /** The link is about to come up. */
+  synced(isFull: boolean): void {
+    this.isOfMaster = true;
+    this.verdict = 'UNKNOWN';
+    this.dirty = this.parts.call.dirty;
+    this.isSampling = true;
+    if (isFull) this.change = undefined;
+  }
+
+  /** Called on each run of the server cron. */
+  sample(): void {
+    const { applier, call, clock } = this.parts;
+    if (!this.isSampling) return;
+    if (call.dirty !== this.dirty)
+      this.change = { offset: applier.position?.offset ?? 0, atMs: clock.monotonicNow() };
+    this.dirty = call.dirty;
+    this.isSampling = applier.master !== undefined || applier.hasLeftover;
+  }
+
+  /** The argument of REPLCONF check-history, if it is to be sent. */
+  question(): string | undefined {
+    const { applier, clock } = this.parts;
+    if (!this.isOn || applier.position === undefined) return undefined;
+    this.sample();
+    const { change } = this;
+    return formatCheck({
+      id: applier.position.id,
+      changeOffset: change?.offset ?? 0,
+      changeAgeMs: change && Math.round(clock.monotonicNow() - change.atMs),
+      canBePromoted: this.canBePromoted,
+    });
+  }
+
+  /** Takes the master's reply. @returns whether to sync with it */
+  accepts(line: string): boolean {
+    const verdict = parseVerdict(line);
+    // After one more restart, the master has files again and can no longer tell.
+    this.verdict = verdict === 'UNKNOWN' && this.keepsData ? 'LOST' : verdict;
+    this.verdictMs = this.parts.clock.monotonicNow();
+    return !this.keepsData;
+  }
+
+  private get canBePromoted(): boolean {
+    const { call, config } = this.parts;
+    const { values } = config;
+    if (values['cluster-enabled']) return !values['cluster-replica-no-failover'];
+    const hasSentinels = call.server.pubsub.topics('channel').get(HELLO_CHANNEL) !== undefined;
+    return hasSentinels && values['replica-priority'] !== 0;
+  }
+}
