@@ -11,6 +11,12 @@ import type { ClusterView } from './view.js';
  * The host name is tried after the IP has been silent for this long, and at most at this interval.
  */
 const HOSTNAME_RETRY_MS = 1000;
+/**
+ * A failing node is dialed again after this share of its silence. One that restarts does not wait for
+ * that: its first packet ends the silence.
+ */
+const REDIAL_SHARE = 0.1;
+const MAX_REDIAL_MS = 3000;
 
 export type Address = Pick<GossipEntry, 'ip' | 'port' | 'otherPort' | 'busPort'>;
 
@@ -27,6 +33,9 @@ export class Addresses {
   dial(node: ClusterNode): void {
     const { nowMs, outputs } = this.view;
     node.pingSentMs ||= nowMs;
+    const pauseMs = Math.min(node.silentMs(nowMs) * REDIAL_SHARE, MAX_REDIAL_MS);
+    if (!node.isWorking && nowMs - node.dialedMs < pauseMs) return;
+    node.dialedMs = nowMs;
     const hasAddress = !node.is(NodeFlag.NoAddress);
     const mayHaveMoved =
       !hasAddress || (!node.isDialedByName && node.silentMs(nowMs) > HOSTNAME_RETRY_MS);
@@ -74,6 +83,7 @@ export class Addresses {
     if (!canBeDialed(address)) return false;
     if (!this.set(node, address) && !node.is(NodeFlag.NoAddress)) return false;
     node.flags &= ~NodeFlag.NoAddress;
+    node.dialedMs = 0;
     view.changed();
     view.log('notice', `Address updated for node ${node}, now ${node.ip}:${address.port}`);
     if (view.myself.master === node) view.outputs.follow(node);

@@ -72,6 +72,8 @@ export class ClusterNode {
   /** Whether the last outbound link was dialed by host name, and when the name was last tried. */
   isDialedByName = false;
   nameDialedMs = 0;
+  /** When its present address was last dialed. */
+  dialedMs = 0;
   /**
    * Failure reports: the masters that see this node as PFAIL or FAIL, with the time of their last
    * report.

@@ -10,12 +10,14 @@
  * candidates: the replica with the greatest replication offset goes first. An attempt expires after
  * 2 node timeouts (at least 2 s), and is retried after twice that time.
  *
- * `check` is Redis's `clusterHandleSlaveFailover`, `rank` is `clusterGetSlaveRank`, and
- * `Roles.replaceMaster` is `clusterFailoverReplaceYourMaster`. Differences from Redis 7.2:
+ * `check` is Redis's `clusterHandleSlaveFailover`, and `Roles.replaceMaster` is
+ * `clusterFailoverReplaceYourMaster`. Differences from Redis 7.2:
  * - The base delay scales with the node timeout, and a replica that is known to be the best has
  *   none. Redis always waits 500 to 1000 ms.
  * - Equal offsets are ranked by node ID, and shards whose masters fail together by the master's ID.
- * - An attempt that can no longer succeed is restarted at once (`isLost`).
+ *   A shard starts as soon as those before it have a new master.
+ * - An attempt that can no longer succeed is restarted at once (`isLost`), and one whose votes may
+ *   have gone to another shard after a short wait (`isHindered`).
  * - The candidate repeats the FAIL message before it requests votes.
  * - If nodes.conf cannot be saved, the election is postponed. Redis exits.
  *
@@ -26,6 +28,7 @@ import { invariant } from '../../platform/invariant.js';
 import { LogThrottle } from '../../platform/log-throttle.js';
 import { type Header, NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
+import { isRankFinal, replicaRank, shardsBefore } from './election-order.js';
 import type { ManualFailover } from './manual-failover.js';
 import type { Messages } from './messages.js';
 import type { Roles } from './roles.js';
@@ -43,6 +46,8 @@ const MAX_DELAY_MS = 500;
 /** Additional delay for each replica, and each shard, that ranks before this one. */
 const REPLICA_TURN_MS = 1000;
 const SHARD_TURN_MS = 500;
+/** How long the first attempt waits for late votes. It doubles with each retry. */
+const LATE_VOTES_MS = 100;
 const REPEAT_LOG_MS = 10_000;
 
 /** How long a candidate counts votes. */
@@ -50,10 +55,19 @@ export function electionMs(nodeTimeoutMs: number): number {
   return Math.max(DURATION * nodeTimeoutMs, MIN_DURATION_MS);
 }
 
+function turnsOf(rank: number, shards: number): number {
+  return rank * REPLICA_TURN_MS + shards * SHARD_TURN_MS;
+}
+
 interface Attempt {
   /** When to request votes. */
   startMs: number;
+  /** When the turns of the replicas and shards before this one begin. */
+  turnsMs: number;
   rank: number;
+  shards: number;
+  /** The number of hindered attempts just before this one. */
+  readonly retries: number;
   /** The election's epoch; 0 until votes are requested. */
   epoch: number;
   /** The master's config epoch and slot count as sent in the request. */
@@ -64,6 +78,9 @@ interface Attempt {
 
 export class Election {
   private attempt: Attempt | undefined = undefined;
+  /** The greatest epoch of another shard's request for votes, and the time of a sibling's last. */
+  private rivalEpoch = 0;
+  private siblingMs = Number.NEGATIVE_INFINITY;
   private readonly throttle = new LogThrottle(() => this.view.nowMs, REPEAT_LOG_MS);
 
   constructor(
@@ -83,6 +100,12 @@ export class Election {
     const { attempt } = this;
     if (attempt === undefined || attempt.epoch === 0) return;
     if (voter.isVoter && currentEpoch >= attempt.epoch) attempt.voters.add(voter);
+  }
+
+  /** Another replica has requested votes. */
+  heardRequest(candidate: ClusterNode, { currentEpoch }: Header): void {
+    if (candidate.master === this.view.shardMaster) this.siblingMs = this.view.nowMs;
+    else this.rivalEpoch = Math.max(this.rivalEpoch, currentEpoch);
   }
 
   /** Advances the election as far as possible. Called after every input. */
@@ -108,6 +131,7 @@ export class Election {
     const durationMs = electionMs(view.settings.nodeTimeoutMs);
     const ageMs = this.attempt === undefined ? Infinity : view.nowMs - this.attempt.startMs;
     if (ageMs > 2 * durationMs || this.isLost(this.attempt!)) this.plan();
+    else if (this.isHindered(this.attempt!)) this.plan(this.attempt!.retries + 1);
     const attempt = this.attempt!;
     if (attempt.epoch === 0 && !this.manual.isPending) this.adjust(attempt);
     if (view.nowMs < attempt.startMs) {
@@ -147,6 +171,21 @@ export class Election {
     return all.some((node) => node.configEpoch === epoch);
   }
 
+  /**
+   * Whether a new attempt may get the votes that this one lacks. A refusal is silent, but has a cause:
+   * the epoch is no longer the only current one, or the voters were out of reach.
+   */
+  private isHindered({ epoch, retries, startMs, voters }: Attempt): boolean {
+    const { currentEpoch, minorityMs, nowMs, quorum, settings } = this.view;
+    if (epoch === 0 || voters.size >= quorum) return false;
+    if (currentEpoch === epoch && this.rivalEpoch < epoch && minorityMs < startMs) return false;
+    if (nowMs - startMs < LATE_VOTES_MS * 2 ** retries) return false;
+    // Siblings that have split the votes must both let them expire.
+    if (startMs - this.siblingMs < electionMs(settings.nodeTimeoutMs)) return false;
+    // Redis does not vote for the same shard again so soon.
+    return this.view.voters.filter((node) => node.isRespd && node.isWorking).length >= quorum;
+  }
+
   private hasFreshData(): boolean {
     const { facts, nowMs, settings } = this.view;
     const { nodeTimeoutMs, replicaPingPeriodMs, validityFactor } = settings;
@@ -158,14 +197,19 @@ export class Election {
     return ageMs <= replicaPingPeriodMs + nodeTimeoutMs * validityFactor;
   }
 
-  private plan(): void {
+  private plan(retries = 0): void {
     const { facts, nowMs } = this.view;
     const { isPending } = this.manual;
-    const rank = isPending ? 0 : this.rank();
-    const delayMs = isPending ? 0 : this.delay(rank);
+    const rank = isPending ? 0 : replicaRank(this.view);
+    const shards = isPending ? 0 : shardsBefore(this.view);
+    const baseMs = isPending ? 0 : this.baseDelay(rank + shards === 0);
+    const delayMs = baseMs + turnsOf(rank, shards);
     this.attempt = {
       startMs: nowMs + delayMs,
+      turnsMs: nowMs + baseMs,
       rank,
+      shards,
+      retries,
       epoch: 0,
       masterEpoch: 0,
       slotCount: 0,
@@ -180,64 +224,24 @@ export class Election {
     this.messages.pongAll((node) => node.master === master);
   }
 
-  private delay(rank: number): number {
-    const { facts, settings } = this.view;
-    const turns = rank * REPLICA_TURN_MS + this.shardsBefore() * SHARD_TURN_MS;
-    if (turns === 0 && this.isSurelyBest()) return 0;
+  private baseDelay(isFirst: boolean): number {
+    const { facts, minorityMs, nowMs, settings } = this.view;
+    // An operator who restores the majority with TAKEOVER needs Redis's delay for the other shards.
+    if (nowMs - minorityMs < MAX_DELAY_MS) return MAX_DELAY_MS;
+    if (isFirst && isRankFinal(this.view)) return 0;
     const base = Math.min(settings.nodeTimeoutMs / DELAY_SHARE, MAX_DELAY_MS);
-    return Math.round(base + facts.random() * base + turns);
+    return Math.round(base + facts.random() * base);
   }
 
-  /**
-   * Number of replicas that go first: those with a greater offset, or an equal offset and a smaller
-   * node ID.
-   */
-  private rank(): number {
-    const { facts, myself } = this.view;
-    let rank = 0;
-    for (const other of myself.master!.replicas) {
-      if (other === myself || other.is(NodeFlag.NoFailover)) continue;
-      if (other.offset > facts.offset) rank++;
-      else if (other.offset === facts.offset && other.isWorking && other.id < myself.id) rank++;
-    }
-    return rank;
-  }
-
-  /**
-   * Number of shards that go first: those with a FAIL master of a smaller node ID and a working
-   * replica.
-   */
-  private shardsBefore(): number {
-    const { myself, nodes } = this.view;
-    let count = 0;
-    for (const node of nodes.values()) {
-      if (node === myself.master || !node.isVoter || !node.is(NodeFlag.Fail)) continue;
-      if (node.workingReplicas > 0 && node.id < myself.master!.id) count++;
-    }
-    return count;
-  }
-
-  /**
-   * Whether all competing replicas have reported their offsets since the master went silent, so
-   * that the rank is final.
-   */
-  private isSurelyBest(): boolean {
-    const { shardMaster, myself, settings } = this.view;
-    if (!shardMaster.is(NodeFlag.Fail)) return false;
-    const silentSinceMs = shardMaster.failedMs - settings.nodeTimeoutMs / 2;
-    for (const other of myself.master!.replicas) {
-      if (other === myself || other.is(NodeFlag.NoFailover | NodeFlag.Fail)) continue;
-      if (other.offsetMs <= silentSinceMs) return false;
-    }
-    return true;
-  }
-
-  /** Extends the delay if other replicas have since reported greater offsets. */
+  /** Ranks again: shards may have been repaired, and other replicas may have reported greater offsets. */
   private adjust(attempt: Attempt): void {
-    const rank = this.rank();
-    if (rank <= attempt.rank) return;
+    const rank = Math.max(replicaRank(this.view), attempt.rank);
+    const shards = shardsBefore(this.view);
+    if (shards < attempt.shards) attempt.turnsMs = Math.max(attempt.turnsMs, this.view.nowMs);
+    attempt.shards = shards;
+    attempt.startMs = attempt.turnsMs + turnsOf(rank, shards);
+    if (rank === attempt.rank) return;
     const addedMs = (rank - attempt.rank) * REPLICA_TURN_MS;
-    attempt.startMs += addedMs;
     attempt.rank = rank;
     this.view.log(
       'warning',
@@ -255,6 +259,7 @@ export class Election {
     }
     invariant(view.isSaved, "an election's epoch is saved before votes are requested");
     const { shardMaster } = view;
+    attempt.startMs = view.nowMs;
     attempt.epoch = view.currentEpoch;
     attempt.masterEpoch = shardMaster.configEpoch;
     attempt.slotCount = shardMaster.slotCount;
@@ -267,7 +272,7 @@ export class Election {
   }
 
   private win(attempt: Attempt): void {
-    const votes = this.view.all.filter((node) => node.isVoter && attempt.voters.has(node));
+    const votes = this.view.voters.filter((node) => attempt.voters.has(node));
     invariant(2 * votes.length > this.view.size, 'an election is won by a majority of the masters');
     if (!this.roles.replaceMaster(attempt.epoch)) {
       this.postpone(attempt);
@@ -280,6 +285,7 @@ export class Election {
   /** After a failed save: requests votes again later, once the next replica has had its chance. */
   private postpone(attempt: Attempt): void {
     attempt.startMs = this.view.nowMs + REPLICA_TURN_MS;
+    attempt.turnsMs = attempt.startMs - turnsOf(attempt.rank, attempt.shards);
     attempt.epoch = 0;
     attempt.voters.clear();
     this.explain("The cluster config file can't be written.");

@@ -69,16 +69,15 @@ export class Failures {
   /** Adds or removes the failure report of a master, from its gossip about `node`. */
   report(node: ClusterNode, reporter: ClusterNode, isFailing: boolean): void {
     const { view } = this;
-    if (!isFailing) {
-      if (node.reports.delete(reporter)) {
-        view.log('notice', `Node ${reporter} reported node ${node} is back online.`);
-      }
-      return;
-    }
-    if (!node.reports.has(reporter)) {
-      view.log('notice', `Node ${reporter} reported node ${node} as not reachable.`);
-    }
-    node.reports.set(reporter, view.nowMs);
+    const { reports } = node;
+    const { size } = reports;
+    if (isFailing) reports.set(reporter, view.nowMs);
+    else reports.delete(reporter);
+    if (reports.size === size) return;
+    // Only the first and the last report are news.
+    const level = Math.min(size, reports.size) === 0 ? 'notice' : 'verbose';
+    const what = isFailing ? 'as not reachable' : 'is back online';
+    view.log(level, `Node ${reporter} reported node ${node} ${what}.`);
     this.markFailIfNeeded(node);
   }
 
@@ -96,8 +95,8 @@ export class Failures {
   private markFailIfNeeded(node: ClusterNode): void {
     const { view } = this;
     if (!node.is(NodeFlag.Pfail) || node.is(NodeFlag.Fail)) return;
-    const votes = this.countReports(node) + (view.myself.isVoter ? 1 : 0);
-    if (votes < view.quorum) return;
+    const needed = view.quorum - (view.myself.isVoter ? 1 : 0);
+    if (node.reports.size < needed || this.countReports(node) < needed) return;
     view.log('notice', `Marking node ${node} as failing (quorum reached).`);
     this.markFail(node);
     this.messages.fail(node);

@@ -30,7 +30,6 @@ const UNANSWERED = 0.25;
 
 export class Health {
   private firstLookMs: number | undefined = undefined;
-  private minorityMs = Number.NEGATIVE_INFINITY;
   /** Since when this master has been waiting for PONGs from a majority of masters. */
   private waitingSinceMs: number | undefined = undefined;
 
@@ -69,12 +68,12 @@ export class Health {
     const mayBeReplaced = myself.isMaster && !view.isUp && !view.hasNeverServed;
     if (mayBeReplaced && nowMs - this.firstLookMs < START_DELAY_MS) return;
     const reachesMajority = this.holdsForMajority((node) => node.isWorking);
-    if (!reachesMajority && view.slots.assigned > 0) this.minorityMs = nowMs;
+    if (!reachesMajority && view.slots.assigned > 0) view.minorityMs = nowMs;
     if (this.waitingSinceMs !== undefined && this.hasMajorityAnswered(this.waitingSinceMs))
       this.waitingSinceMs = undefined;
     const isUp = reachesMajority && this.waitingSinceMs === undefined && this.isCovered();
     if (isUp === view.isUp) return;
-    if (mayBeReplaced && nowMs - this.minorityMs < this.rejoinMs) return;
+    if (mayBeReplaced && nowMs - view.minorityMs < this.rejoinMs) return;
     view.isUp = isUp;
     view.hasNeverServed = false;
     view.isChanged = true;
@@ -87,12 +86,9 @@ export class Health {
   }
 
   private isCovered(): boolean {
-    const { all, settings, slots } = this.view;
+    const { settings, slots, voters } = this.view;
     if (!settings.needsFullCoverage) return true;
-    return (
-      slots.assigned === SLOT_COUNT &&
-      !all.some((node) => node.slotCount > 0 && node.is(NodeFlag.Fail))
-    );
+    return slots.assigned === SLOT_COUNT && !voters.some((node) => node.is(NodeFlag.Fail));
   }
 
   private hasMajorityAnswered(waitingSinceMs: number): boolean {
@@ -108,7 +104,7 @@ export class Health {
   /** Whether `holds` is true for a majority of the masters with slots. */
   private holdsForMajority(holds: (node: ClusterNode) => boolean): boolean {
     let lead = 0;
-    for (const node of this.view.all) if (node.isVoter) lead += holds(node) ? 1 : -1;
+    for (const node of this.view.voters) lead += holds(node) ? 1 : -1;
     return lead > 0;
   }
 }

@@ -157,6 +157,7 @@ export class Receiver {
       }
       case 'auth-req':
         claims.updateReplica(sender, packet.header, link);
+        election.heardRequest(sender, packet.header);
         votes.requested(sender, packet.header, link);
         return;
       case 'auth-ack':

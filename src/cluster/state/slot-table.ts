@@ -28,8 +28,8 @@ export class SlotTable {
   assigned = 0;
   /** The bitmap of those slots. It saves asking each holder about a free one. */
   private readonly owned = new Uint8Array(SLOT_COUNT / 8);
-  /** Nodes that have slots. */
-  private holders: readonly ClusterNode[] = [];
+  /** Nodes that have slots. The array is copy-on-write. */
+  holders: readonly ClusterNode[] = [];
   /** Cache for `rangesOf`, which each save of nodes.conf needs. */
   private readonly ranges = new Map<ClusterNode, readonly SlotRange[]>();
   private index: (ClusterNode | undefined)[] | undefined = undefined;

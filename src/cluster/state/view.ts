@@ -43,6 +43,8 @@ export class ClusterView {
   lastVoteEpoch = 0;
   /** Whether `cluster_state` is ok. */
   isUp = false;
+  /** When this node last failed to reach a majority of the masters. */
+  minorityMs = Number.NEGATIVE_INFINITY;
   /**
    * Whether the node was bootstrapped with the whole cluster and has never served (bootstrap.ts).
    */
@@ -56,6 +58,7 @@ export class ClusterView {
   isChanged = false;
   /** Whether the last save has failed. */
   isSaveOwed = false;
+  private voterCache: Record<'holders' | 'voters', readonly ClusterNode[]> | undefined = undefined;
   private complainedMs = Number.NEGATIVE_INFINITY;
 
   constructor(
@@ -127,11 +130,17 @@ export class ClusterView {
     return false;
   }
 
-  /** `cluster_size`: the number of masters with slots. */
+  /** The masters with slots. */
+  get voters(): readonly ClusterNode[] {
+    const { holders } = this.slots;
+    if (this.voterCache?.holders !== holders)
+      this.voterCache = { holders, voters: holders.filter((node) => node.isMaster) };
+    return this.voterCache.voters;
+  }
+
+  /** `cluster_size` */
   get size(): number {
-    let size = 0;
-    for (const node of this.all) if (node.isVoter) size++;
-    return size;
+    return this.voters.length;
   }
 
   get quorum(): number {
@@ -216,6 +225,7 @@ export class ClusterView {
   /** Marks nodes.conf as stale. @param isUrgent save and fsync at the end of this input */
   changed(isUrgent = false): void {
     this.isChanged = true;
+    this.voterCache = undefined;
     if (this.unsaved !== 'now') this.unsaved = isUrgent ? 'now' : 'soon';
   }
 

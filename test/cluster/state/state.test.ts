@@ -7,6 +7,7 @@ import { Group, speakAsRedis70 } from '../../simulation/cluster/states/group.js'
 import { disorder, lackOfService } from '../../simulation/cluster/states/liveness.js';
 import type { Machine } from '../../simulation/cluster/states/machine.js';
 import type { Wire } from '../../simulation/cluster/states/wires.js';
+import { zoneRepair } from '../../simulation/cluster/states/zone.js';
 import { BUS_PORT, SERVER_PORT } from '../../simulation/ports.js';
 import { World } from '../../simulation/world.js';
 
@@ -501,4 +502,49 @@ describe('as upstream has corrected it,', () => {
     agree();
     expect(ra.view.myself.master!.id).toBe(b.id);
   });
+});
+
+describe('elections', () => {
+  function large(seed: number) {
+    const group = new Group(new World(seed), 10, 5);
+    group.start();
+    group.run(2 * TIMEOUT_MS);
+    return group;
+  }
+
+  it.each([1, 2, 3])('repair the loss of a zone within 2.5 node timeouts (seed %i)', (seed) => {
+    expect(zoneRepair(24, TIMEOUT_MS, seed).timeouts).toBeLessThan(2.5);
+  });
+
+  it.each([1, 2, 3])('of several shards in one epoch are repeated at once (seed %i)', (seed) => {
+    const group = large(seed);
+    const replicas = group.machines.slice(5);
+    for (const replica of replicas) replica.command('FAILOVER', (admin) => admin.failover('force'));
+    group.run(TIMEOUT_MS / 2);
+    expect(replicas.filter(({ view }) => !view.myself.isVoter)).toHaveLength(0);
+  });
+
+  it('leave time for further TAKEOVERs after the one that restores the majority', () => {
+    const group = large(1);
+    for (const master of group.machines.slice(0, 3)) master.dies(false);
+    group.run(2 * TIMEOUT_MS);
+    const [first, ...others] = group.machines.slice(5, 8);
+    first.command('TAKEOVER', (admin) => admin.failover('takeover'));
+    group.run(400);
+    expect(others.map(({ view }) => view.myself.isMaster)).toEqual([false, false]);
+    group.run(TIMEOUT_MS / 2);
+    expect(others.map(({ view }) => view.myself.isMaster)).toEqual([true, true]);
+  });
+});
+
+it('A dead node is dialed less and less often, and at once when it is back', () => {
+  const { a, group, rb } = cluster();
+  rb.dies(false);
+  group.run(30_000);
+  const connect = vi.spyOn(a, 'connect');
+  group.run(30_000);
+  expect(connect).toHaveBeenCalledTimes(10);
+  rb.start();
+  group.run(400);
+  expect(disorder(group)).toBeUndefined();
 });
