@@ -36,11 +36,17 @@ export interface FailoverParts {
 const MIN_PAUSE_MS = 1500;
 
 /**
- * How long a coordinated failover may pause writes. The pause also blocks our hello PUBLISH and the
- * PINGs behind it, so it should end before the master looks SDOWN.
+ * How long a coordinated failover may pause writes. The pause also blocks other Sentinels' hello
+ * PUBLISH and the PINGs behind it, so it should end before the master looks SDOWN.
  */
 function pauseLimitMs({ options }: Group): number {
   return Math.max(Math.ceil(options['down-after-milliseconds'] / 2), MIN_PAUSE_MS);
+}
+
+/** Whether the master has stepped down, and the leader that would announce its successor is down. */
+function isAbandoned({ master, peers, vote }: Group): boolean {
+  if (master.report.role !== 'slave') return false;
+  return peers.some(({ isSdown, runId }) => isSdown && runId === vote.leader);
 }
 
 export class Failovers {
@@ -60,7 +66,7 @@ export class Failovers {
     if (failover !== undefined) this.advance(group);
     if (failover !== undefined || group.odownSinceMs === 0) return;
     const waitMs = attemptMs + 2 * group.options['failover-timeout'] - view.nowMs;
-    if (attemptMs === 0 || waitMs <= 0) this.begin(group, 'odown');
+    if (attemptMs === 0 || waitMs <= 0 || isAbandoned(group)) this.begin(group, 'odown');
     else if (group.toldAttemptMs !== attemptMs) {
       group.toldAttemptMs = attemptMs;
       const date = new Date(view.outside.unixMs() + waitMs).toUTCString();
@@ -148,6 +154,10 @@ export class Failovers {
       group.replicas.some(isAwaited)
     )
       return;
+    if (failover.cause === 'odown' && this.hasLostSuccessor(group)) {
+      this.reinstate(group, failover);
+      return;
+    }
     failover.promoted = chooseReplica(view, group);
     if (failover.promoted === undefined) {
       this.abort(group, 'no-good-slave');
@@ -156,6 +166,28 @@ export class Failovers {
     failover.runId = failover.promoted.runId;
     view.event('warning', '+selected-slave', failover.promoted);
     this.enter(failover, 'send_slaveof_noone', failover.promoted);
+  }
+
+  /** Whether the master answers, but waits for a successor that is down. */
+  private hasLostSuccessor({ master, replicas }: Group): boolean {
+    const { infos, view } = this.parts;
+    if (!master.report.isHandingOver || !master.isReachable) return false;
+    if (view.nowMs - master.reportMs > 2 * view.periods['ping-period']) return false;
+    // A replica that has left this master shows that the successor took over before it failed.
+    if (replicas.some((replica) => replica.isWorking && !infos.follows(replica, master)))
+      return false;
+    return replicas.some((replica) => replica.isSdown && infos.follows(master, replica));
+  }
+
+  /** Cancels the handover. The new config epoch overrides the successor, should it have been announced. */
+  private reinstate(group: Group, failover: Failover): void {
+    const { hellos, links, view } = this.parts;
+    links.sendSlaveOf(group.master, undefined);
+    group.configEpoch = failover.epoch;
+    this.abort(group, 'successor-lost');
+    group.endAttempt(view.nowMs);
+    view.save();
+    hellos.sendHellos(group);
   }
 
   private promote(group: Group, failover: Failover): void {

@@ -155,6 +155,9 @@ export interface Failover {
   isAccepted: boolean;
 }
 
+/** Long enough for a reconnect and an INFO. */
+const RECHECK_MS = 5000;
+
 export class Group {
   master: DataServer;
   replicas: DataServer[] = [];
@@ -190,6 +193,12 @@ export class Group {
   get currentMaster(): DataServer {
     const { failover } = this;
     return failover?.state === 'reconf_slaves' ? failover.promoted! : this.master;
+  }
+
+  /** A failover has ended with the same master. The next waits only until its state is known again. */
+  endAttempt(nowMs: number): void {
+    const latestMs = nowMs + RECHECK_MS - 2 * this.options['failover-timeout'];
+    if (this.attemptMs !== 0) this.attemptMs = Math.min(this.attemptMs, latestMs);
   }
 
   get servers(): DataServer[] {

@@ -12,7 +12,7 @@
 import { HELLO_CHANNEL } from '../../server/api/replication/replication.js';
 import { ownString } from '../../text/own-string.js';
 import { type Address, parseAddress } from './addresses.js';
-import type { Group, Instance, Peer } from './group.js';
+import { DataServer, type Group, type Instance, type Peer } from './group.js';
 import type { Links } from './links.js';
 import type { Members } from './members.js';
 import { isSentinelId, parseCount } from './settings.js';
@@ -51,7 +51,7 @@ export class Hellos {
   }
 
   private sendHello(instance: Instance): void {
-    if (!this.links.canSend(instance)) return;
+    if (!this.links.canSend(instance) || mayBePaused(instance)) return;
     const { addresses, currentEpoch, myId, nowMs } = this.view;
     const { configEpoch, currentMaster, name } = instance.group;
     const { host, port } = this.ownAddress(instance);
@@ -197,6 +197,7 @@ export class Hellos {
     // A local failover was started from an older configuration, so it is ended even if the address
     // is unchanged.
     if (view.addresses.areSame(master, group.master.address) && group.failover === undefined) {
+      if (group.vote.epoch <= configEpoch) group.endAttempt(view.nowMs);
       view.save();
       return;
     }
@@ -204,6 +205,16 @@ export class Hellos {
     members.reconfigureClients(group, 'observer', master);
     members.switchMaster(group, master);
   }
+}
+
+/** A PUBLISH to a server whose writes are paused would block all later commands on the link. */
+function mayBePaused(instance: Instance): boolean {
+  if (!(instance instanceof DataServer)) return false;
+  const { failover, master } = instance.group;
+  if (instance === master && failover?.cause === 'coordinated') return true;
+  return (
+    instance.report.isHandingOver || (instance.isSdown && instance.reportMs < instance.askedMs)
+  );
 }
 
 function parseHello(text: string): Hello | undefined {

@@ -118,16 +118,33 @@ export class Infos {
       master.isWorking &&
       master.report.role === 'master' &&
       nowMs - master.reportMs < 2 * periods['info-period'];
-    if (!isSane || failover !== undefined || replica.isSdown || this.follows(replica, master))
-      return;
+    if (!isSane || failover !== undefined || this.follows(replica, master)) return;
     const isMaster = replica.report.role === 'master';
-    const timeoutMs = isMaster
-      ? HELLO_PERIODS * periods['publish-period']
-      : options['failover-timeout'];
-    if (nowMs - Math.max(replica.followsMs, replica.sdownSinceMs) <= timeoutMs) return;
+    const timeoutMs =
+      isMaster || replica.report.isHandingOver
+        ? HELLO_PERIODS * periods['publish-period']
+        : options['failover-timeout'];
+    const waitedMs = nowMs - Math.max(replica.followsMs, replica.sdownSinceMs);
+    if (!this.isReplacedMaster(replica) && (replica.isSdown || waitedMs <= timeoutMs)) return;
     replica.followsMs = nowMs;
     this.links.sendSlaveOf(replica, master.address);
     view.event('notice', isMaster ? '+convert-to-slave' : '+fix-slave-config', replica);
+  }
+
+  /**
+   * Whether this is the master from which the present one took over, and no later failover can have
+   * chosen it. All writes that it accepts will be lost, so it is demoted without the usual wait.
+   */
+  private isReplacedMaster({ followsMs, group, report, roleMs }: DataServer): boolean {
+    const { nowMs, periods } = this.view;
+    const { configEpoch, majority, master, peers, vote } = group;
+    // A repair has been tried or postponed since it reported this role.
+    if (report.role !== 'master' || followsMs !== roleMs) return false;
+    if (report.replicationId === undefined || report.replicationId !== master.report.formerId)
+      return false;
+    const sinceMs = nowMs - 2 * periods['publish-period'];
+    const heard = peers.filter(({ helloMs, isWorking }) => isWorking && helloMs > sinceMs);
+    return vote.epoch <= configEpoch && heard.length + 1 >= majority;
   }
 
   /** Whether the server's last INFO shows it as a replica of `master`. */

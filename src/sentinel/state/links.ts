@@ -70,6 +70,8 @@ export class Links {
    */
   sendSlaveOf(server: DataServer, master: Address | undefined): void {
     this.send(server, ['MULTI']);
+    // It refuses SLAVEOF until then.
+    if (server.report.isHandingOver) this.send(server, ['FAILOVER', 'ABORT']);
     this.send(server, [
       'SLAVEOF',
       ...(master === undefined ? ['NO', 'ONE'] : this.view.words(master)),

@@ -109,7 +109,9 @@ export class Pings {
     if (report.isYielding) return true;
     if (rebootMs !== 0 && nowMs - rebootMs > options['master-reboot-down-after-period'])
       return true;
-    const timeoutMs = options['down-after-milliseconds'] + 2 * periods['info-period'];
+    // After a completed handover, the leader needs time to announce the successor.
+    const announceMs = report.isHandingOver ? 0 : 2 * periods['info-period'];
+    const timeoutMs = options['down-after-milliseconds'] + announceMs;
     return report.role === 'slave' && nowMs - roleMs > timeoutMs;
   }
 }

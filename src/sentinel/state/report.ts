@@ -12,6 +12,11 @@ export interface Report {
   /** `replica-refuse-empty-master history`: a master waits for a failover to a replica that keeps data. */
   readonly isYielding: boolean;
   readonly keepsData: boolean;
+  /** Whether FAILOVER has demoted it, and its successor has not answered. Its writes are paused. */
+  readonly isHandingOver: boolean;
+  /** A master's replication ID, and the one that it had before its promotion. */
+  readonly replicationId: string | undefined;
+  readonly formerId: string | undefined;
   // The master that the server reported when it was last a replica.
   readonly master: Address | undefined;
   readonly isLinkUp: boolean;
@@ -28,6 +33,9 @@ export const NO_REPORT: Report = {
   replicas: [],
   isYielding: false,
   keepsData: false,
+  isHandingOver: false,
+  replicationId: undefined,
+  formerId: undefined,
   master: undefined,
   isLinkUp: false,
   linkDownMs: 0,
@@ -43,19 +51,24 @@ export function parseReport(info: string, before: Report): Report | undefined {
   const role = field(info, 'role');
   if (role !== 'master' && role !== 'slave') return undefined;
   const runId = field(info, 'run_id') ?? before.runId;
+  const common = {
+    runId,
+    role,
+    isYielding: field(info, 'master_yielding') === '1',
+    isHandingOver: field(info, 'master_failover_state') === 'failover-in-progress',
+    replicationId: field(info, 'master_replid'),
+    formerId: field(info, 'master_replid2'),
+  } as const;
   if (role === 'master') {
     const replicas = [...info.matchAll(REPLICA_LINE)].flatMap(
       ([, ip, port]) => parseAddress(ownString(ip!), port) ?? [],
     );
     const offset = runId === before.runId ? before.offset : 0;
-    const isYielding = field(info, 'master_yielding') === '1';
-    return { ...before, runId, role, replicas, isYielding, offset, linkDownMs: 0 };
+    return { ...before, ...common, replicas, offset, linkDownMs: 0 };
   }
   return {
-    runId,
-    role,
+    ...common,
     replicas: [],
-    isYielding: false,
     keepsData: field(info, 'replica_keeps_data') === '1',
     master: parseAddress(field(info, 'master_host'), field(info, 'master_port')),
     isLinkUp: field(info, 'master_link_status') === 'up',

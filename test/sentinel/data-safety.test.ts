@@ -1,0 +1,53 @@
+/** The decisions of a Sentinel that keep data, or end an interrupted handover. */
+import { expect, it } from 'vitest';
+import { A, B, C, masterInfo, replicaInfo, watching } from './rig.js';
+
+const HANDING_OVER = 'master_failover_state:failover-in-progress';
+
+it('replaces a master that yields, by a replica that keeps its data', () => {
+  const rig = watching();
+  rig.servers.set(A, `${masterInfo(C)}master_yielding:1\r\n`);
+  rig.servers.set(B, replicaInfo(A, 'replica_keeps_data:1'));
+  rig.pass(12_000);
+  expect(rig.group.currentMaster.address.host).toBe(B);
+});
+
+it('promotes a replica that has restarted empty last, whatever its priority', () => {
+  const rig = watching();
+  const empty = replicaInfo(A, 'slave_priority:1\r\nslave_repl_offset:1');
+  rig.servers.set(B, empty.replace(':up', ':down')).delete(A);
+  rig.pass(8000);
+  expect(rig.group.currentMaster.address.host).toBe(C);
+});
+
+it('lets a master continue whose successor is lost', () => {
+  const rig = watching();
+  rig.servers.set(A, replicaInfo(B, HANDING_OVER)).delete(B);
+  rig.pass(30_000);
+  expect(rig.sent.join()).toContain('MULTI,FAILOVER ABORT,SLAVEOF NO ONE');
+  expect([rig.group.master.address.host, rig.group.configEpoch]).toEqual([A, 1]);
+  rig.servers.delete(A);
+  rig.pass(8000);
+  expect(rig.group.currentMaster.address.host).toBe(C);
+});
+
+it('does not do so once a replica has followed that successor', () => {
+  const rig = watching();
+  rig.servers.set(A, replicaInfo(B, HANDING_OVER)).set(C, replicaInfo(B)).delete(B);
+  rig.pass(40_000);
+  expect(rig.sent.join()).toContain(`MULTI,FAILOVER ABORT,SLAVEOF ${C} 1`);
+});
+
+it.each([
+  ['former', 1],
+  ['another', 0],
+])('demotes a returning master at once only if it has the former ID: %s', (id, count) => {
+  const rig = watching();
+  rig.servers.delete(A);
+  rig.pass(10_000);
+  rig.servers.set(C, `${masterInfo(B)}master_replid2:former\r\n`);
+  rig.pass(11_000);
+  rig.servers.set(A, `${masterInfo()}master_replid:${id}\r\n`);
+  rig.pass(2000);
+  expect(rig.count('+convert-to-slave')).toBe(count);
+});
