@@ -39,6 +39,8 @@ export interface ServerOptions {
   hasFiles?: boolean;
   /** Opens connections to other servers; by default sockets. */
   dial?: Dial;
+  /** Intercepts those connections. */
+  wrapDial?(dial: Dial): Dial;
   /** The command set; by default all commands. For tests. */
   commands?: readonly CommandSpec[];
   /** The ports for which 0 means "any free port" (library) instead of "disabled" (command line). */

@@ -177,7 +177,9 @@ export class Server implements ServerApi {
     this.log = log;
     this.random = options.random ?? Math.random;
     this.randomBytes = options.randomBytes ?? randomBytes;
-    this.dial = options.dial ?? socketDial(config, options.keepsProcess);
+    const dial =
+      options.dial ?? socketDial(() => this.network.outgoingContext(), options.keepsProcess);
+    this.dial = options.wrapDial?.(dial) ?? dial;
     this.onStopped = options.onStopped ?? (() => {});
     this.startedMs = clock.monotonicNow();
     this.runId = this.randomHex(20);

@@ -15,7 +15,7 @@ import { ConfigError } from '../server/config/config-error.js';
 import type { FileGuard } from '../server/config/host.js';
 import { nodeFiles } from '../server/config/node-files.js';
 import { openLog, type ServerLog } from '../server/log/log.js';
-import { type Dial, socketDial } from '../server/network/dial.js';
+import type { Dial } from '../server/network/dial.js';
 import { ListenError } from '../server/network/listeners.js';
 import { LoadError } from '../server/persistence/loading/data-loader.js';
 import { systemErrorText } from '../text/system-error.js';
@@ -77,7 +77,6 @@ export async function bootEmbedded(
   const isGuarded = !loadsFiles && options.dir === undefined;
   const foreignFiles = isGuarded ? new ForeignFiles(config, log) : undefined;
   config.fileGuard = foreignFiles ?? saveObserver(config, log, context);
-  const sockets = socketDial(config, keepsProcess);
   const disk = guard.disk();
   const parts = {
     clock:
@@ -87,7 +86,7 @@ export async function bootEmbedded(
     log,
     isSentinel: node?.isSentinel,
     commands: [...commandsOf(node ?? {}), ...commands],
-    dial: guard.dial(node?.wrapDial(sockets) ?? sockets),
+    wrapDial: (sockets: Dial) => guard.dial(node?.wrapDial(sockets) ?? sockets),
     disk,
     // A server without persistence does not prepare for snapshots, so it starts no child process.
     workers: guard.workers(new ProcessLauncher({ disk, log }, loadsFiles ? undefined : NO_SHELL)),

@@ -1,4 +1,5 @@
 /** Listens on the cluster bus port, with TLS if `tls-cluster` is set. */
+import type { TlsOptions } from 'node:tls';
 import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
 import type { Log } from '../../server/api/log.js';
 import { networkPeer, type Peer } from '../../server/clients/peers.js';
@@ -9,7 +10,7 @@ import type { Config } from '../../server/config/config.js';
 import { ListenError, PortListener, reachableAt } from '../../server/network/listeners.js';
 import type { Network } from '../../server/network/network.js';
 import { handshakeFailure, TlsAcceptor } from '../../server/network/tls/acceptor.js';
-import { acceptorSettings, serverOptions } from '../../server/network/tls/settings.js';
+import { acceptorSettings } from '../../server/network/tls/settings.js';
 
 const MAX_PORT = 65535;
 
@@ -34,7 +35,7 @@ export class BusListener {
       onConnection,
       onFailed: (peer, words) => log.warning(handshakeFailure(peer, words)),
     });
-    parts.network.onCertificates = () => this.configureTls();
+    parts.network.onCertificates = (options) => this.configureTls(options);
     this.listener = new PortListener({
       kind: 'cluster',
       keepsProcess,
@@ -77,9 +78,9 @@ export class BusListener {
    * Certificates are the only authentication on the bus, so they are required regardless of
    * `tls-auth-clients`.
    */
-  private configureTls(): void {
+  private configureTls(options: TlsOptions): void {
     const values = { ...this.parts.config.values, 'tls-auth-clients': 'yes' as const };
-    if (values['tls-cluster']) this.acceptor.use(acceptorSettings(serverOptions(values), values));
+    if (values['tls-cluster']) this.acceptor.use(acceptorSettings(options, values));
   }
 
   async close(): Promise<void> {

@@ -4,8 +4,8 @@
  */
 import { connect, isIP, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import type { SecureContext } from 'node:tls';
 import { onDemand } from '../../platform/on-demand.js';
-import type { Config } from '../api/config.js';
 import { connectTls } from './tls/settings.js';
 
 export interface DialTarget {
@@ -26,16 +26,17 @@ export interface DialTarget {
 export type Dial = (target: DialTarget, onReady: () => void) => Duplex;
 
 /**
- * Returns a Dial for real sockets, using the configured certificates.
+ * Returns a Dial for real sockets.
+ * @param context gives the certificates that are currently loaded
  * @param keepsProcess whether the sockets keep the process alive
  */
-export function socketDial(config: Config, keepsProcess = true): Dial {
+export function socketDial(context: () => SecureContext, keepsProcess = true): Dial {
   /** As in Redis, binding the source address is best effort: after a failure, it is skipped. */
   let unusable: string | undefined;
   return ({ host, port, tls, from = '' }, onReady) => {
     const isBound = isIP(from) !== 0 && from !== unusable;
     const where = { host, port, ...(isBound ? { localAddress: from } : {}) };
-    const socket: Socket = tls ? onDemand(connectTls)(config.values, where) : connect(where);
+    const socket: Socket = tls ? onDemand(connectTls)(context(), where) : connect(where);
     socket.setNoDelay(true);
     if (!keepsProcess) socket.unref();
     socket.once(tls ? 'secureConnect' : 'connect', onReady);

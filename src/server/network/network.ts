@@ -11,7 +11,7 @@
  */
 
 import type { Socket } from 'node:net';
-import type { TlsOptions } from 'node:tls';
+import type { SecureContext, TlsOptions } from 'node:tls';
 import { onDemand } from '../../platform/on-demand.js';
 import type { TcpHandle } from '../../platform/socket-handles.js';
 import { descriptorOf } from '../../platform/socket-handles.js';
@@ -40,7 +40,7 @@ import { handshakeFailure, TlsAcceptor } from './tls/acceptor.js';
 import { type CertificateExpiries, certificateExpiries } from './tls/certificate-expiry.js';
 import { CertificateFiles } from './tls/certificate-files.js';
 import { TlsConfigError } from './tls/pem-files.js';
-import { acceptorSettings, serverOptions } from './tls/settings.js';
+import { acceptorSettings, clientContext, serverOptions } from './tls/settings.js';
 
 /** The port directives for which 0 means any free port instead of disabled. */
 export type FreePorts = ReadonlySet<string>;
@@ -87,7 +87,7 @@ const TLS_FAILURE = 'Unable to update TLS configuration. Check server logs.';
 
 export class Network {
   /** Called after the certificates were reloaded. May throw TlsConfigError. */
-  onCertificates: () => void = () => {};
+  onCertificates: (options: TlsOptions) => void = () => {};
   /** The certificates in use; undefined without TLS. */
   expiries: CertificateExpiries | undefined = undefined;
   private readonly tcp: PortListener;
@@ -99,6 +99,8 @@ export class Network {
    * use.
    */
   private tlsOptions: TlsOptions | undefined = undefined;
+  /** The context of outgoing connections; undefined while no certificates are loaded. */
+  private outgoing: SecureContext | undefined = undefined;
   private readonly arrivals = new Arrivals<TcpHandle>(
     (handle) => this.openHandle(handle),
     (go) => this.parts.clock.defer(go),
@@ -147,6 +149,19 @@ export class Network {
   /** The number of TLS handshakes in progress. */
   get handshakes(): number {
     return (this.acceptor?.pending ?? 0) + (this.threads?.handshakes ?? 0);
+  }
+
+  /**
+   * The context for an outgoing TLS connection. A server that otherwise uses no TLS loads it on first
+   * use, to reach a node that has only a TLS port. @throws TlsConfigError in that case
+   */
+  outgoingContext(): SecureContext {
+    if (this.outgoing === undefined) {
+      const { values } = this.parts.config;
+      this.certificates.see(values);
+      this.outgoing = onDemand(clientContext)(values);
+    }
+    return this.outgoing;
   }
 
   /** The active listeners, in INFO's order. */
@@ -203,12 +218,13 @@ export class Network {
     const { clock, config, log } = this.parts;
     const intervalMs = config.values['tls-auto-reload-interval'] * 1000;
     const now = clock.monotonicNow();
-    if (this.tlsOptions === undefined || intervalMs === 0 || now < this.checkedMs + intervalMs)
+    if (this.outgoing === undefined || intervalMs === 0 || now < this.checkedMs + intervalMs)
       return;
     this.checkedMs = now;
     const reload = () => {
-      if (this.tlsOptions === undefined) return;
-      if (this.certificates.haveChanged(config.values) && this.configured())
+      if (!this.certificates.haveChanged(config.values)) return;
+      if (this.tlsOptions === undefined) this.outgoing = undefined;
+      else if (this.configured())
         log.notice('TLS certificates were reloaded, and apply to new connections.');
     };
     // A test that advances the clock expects the result at once.
@@ -305,6 +321,7 @@ export class Network {
     config.onChange(TLS_DIRECTIVES, () => {
       if (this.usesTls()) return this.configured() ? undefined : TLS_FAILURE;
       this.useTls(undefined);
+      this.outgoing = undefined;
       this.expiries = undefined;
       return undefined;
     });
@@ -331,10 +348,12 @@ export class Network {
     const { values } = this.parts.config;
     this.certificates.see(values);
     const options = onDemand(serverOptions)(values);
+    const outgoing = onDemand(clientContext)(values, options);
     const expiries = onDemand(certificateExpiries)(options, values);
     this.useTls(options);
+    this.outgoing = outgoing;
     this.expiries = expiries;
-    this.onCertificates();
+    this.onCertificates(options);
   }
 
   /** Applies the options to future handshakes on all threads. @throws TlsConfigError */

@@ -1,8 +1,7 @@
 /** The source address of outgoing connections. */
 import { type AddressInfo, createServer, type Server } from 'node:net';
+import { createSecureContext } from 'node:tls';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { Config } from '../../../src/server/config/config.js';
-import { nodeFiles } from '../../../src/server/config/node-files.js';
 import { type Dial, socketDial } from '../../../src/server/network/dial.js';
 
 let listener: Server;
@@ -13,7 +12,7 @@ beforeEach(async () => {
   listener = createServer((socket) => socket.end(`${socket.remoteAddress}`));
   await new Promise<void>((done) => listener.listen(0, '127.0.0.1', done));
   port = (listener.address() as AddressInfo).port;
-  dial = socketDial(new Config({ workingDirectory: '/', directories: nodeFiles() }));
+  dial = socketDial(createSecureContext);
 });
 
 afterEach(() => listener.close());

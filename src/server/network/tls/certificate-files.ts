@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { statInBackground } from '../../../persistence/background-stat.js';
 import { orNone } from '../../../platform/or-none.js';
 import type { DirectiveName, DirectiveValues } from '../../config/directives/index.js';
+import { hashedFiles } from './pem-files.js';
 
 const FILES = [
   'tls-cert-file',
@@ -17,11 +18,16 @@ const FILES = [
 
 export class CertificateFiles {
   private seen = '';
+  /** The entries of the CA directory. Their targets can change while the directory does not. */
+  private authorities: string[] = [];
   private isPolling = false;
 
   /** Records the current state of the files. */
   see(values: DirectiveValues): void {
-    this.seen = stateOf(pathsOf(values).map(statOf));
+    const configured = pathsOf(values).map(statOf);
+    const directory = values['tls-ca-cert-dir'];
+    this.authorities = directory ? orNone(() => hashedFiles(resolve(values.dir, directory))) : [];
+    this.seen = stateOf([...configured, ...this.authorities.map(statOf)]);
   }
 
   /** Whether the files have changed since the last call. Records their new state. */
@@ -36,7 +42,7 @@ export class CertificateFiles {
     if (this.isPolling) return;
     this.isPolling = true;
     const found: (BigIntStats | undefined)[] = [];
-    for (const path of pathsOf(values))
+    for (const path of [...pathsOf(values), ...this.authorities])
       found.push(await new Promise((done) => statInBackground(path, done)));
     this.isPolling = false;
     if (stateOf(found) !== this.seen) onDifference();
@@ -52,6 +58,9 @@ function statOf(path: string): BigIntStats | undefined {
   return orNone(() => [statSync(path, { bigint: true })])[0];
 }
 
+/** The ctime shows that an unreadable file has got a new owner or mode. */
 function stateOf(files: readonly (BigIntStats | undefined)[]): string {
-  return files.map((file) => file && `${file.ino} ${file.size} ${file.mtimeNs}`).join();
+  return files
+    .map((file) => file && `${file.ino} ${file.size} ${file.mtimeNs} ${file.ctimeNs}`)
+    .join();
 }

@@ -6,7 +6,7 @@
  * parameters, so those are validated here.
  */
 import { X509Certificate } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemErrorText } from '../../../text/system-error.js';
 
@@ -56,16 +56,22 @@ export function readAuthorities(file: string | null, directory: string | null): 
   const failure = 'Failed to configure CA certificate(s) file/directory';
   const found: string[] = [];
   const paths = file === null ? [] : [file];
-  if (directory !== null) paths.push(...hashedFiles(directory, failure));
+  if (directory !== null) paths.push(...authorityFiles(directory, failure));
   for (const path of paths)
     found.push(...certificatesOf(readText(path, failure, ` (${path})`), failure));
   return found;
 }
 
-function hashedFiles(directory: string, failure: string): string[] {
+/** The entries of a CA directory that OpenSSL would look for. @throws a system error */
+export function hashedFiles(directory: string): string[] {
+  const names = readdirSync(directory).filter((name) => HASHED_NAME.test(name));
+  return names.sort().map((name) => join(directory, name));
+}
+
+/** Like OpenSSL, skips dangling links, which a removed CA often leaves behind. */
+function authorityFiles(directory: string, failure: string): string[] {
   try {
-    const names = readdirSync(directory).filter((name) => HASHED_NAME.test(name));
-    return names.sort().map((name) => join(directory, name));
+    return hashedFiles(directory).filter((path) => statSync(path, { throwIfNoEntry: false }));
   } catch (error) {
     throw new TlsConfigError(`${failure}: ${openSslError(error)} (${directory})`);
   }

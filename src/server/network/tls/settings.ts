@@ -2,7 +2,7 @@
  * Translates the tls-* directives into Node's options for the server and for outgoing connections.
  *
  *     files ──read and checked──> SecureContextOptions ──┬─> serverOptions   (tls-port)
- *     protocols, ciphers ────────────────────────────────┴─> clientOptions   (master, cluster bus)
+ *     protocols, ciphers ────────────────────────────────┴─> clientContext   (master, cluster bus)
  *
  * Everything is loaded and validated before any of it is used, so a server with unusable new
  * certificates keeps its old ones. Errors are reported in Redis's order and wording.
@@ -26,7 +26,6 @@ import {
   type TLSSocket,
   type TlsOptions,
 } from 'node:tls';
-import { isDeepStrictEqual } from 'node:util';
 import { IS_NODE } from '../../../platform/runtime.js';
 import type { DirectiveValues } from '../../config/directives/index.js';
 import type { TlsSettings } from './acceptor.js';
@@ -49,6 +48,8 @@ const DEFAULT_PROTOCOLS = 'TLSv1.2 TLSv1.3';
 /** OpenSSL's defaults. */
 const DEFAULT_CIPHERS = 'DEFAULT';
 const DEFAULT_SUITES = 'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256';
+/** OpenSSL ignores the exclusion of a TLS 1.3 suite, whereas Node.js fails on it. */
+const EXCLUDED_SUITE = /^!TLS_(AES|CHACHA20)_/;
 const TICKET_KEYS_BYTES = 48;
 
 /** The configured paths of a certificate and its key. */
@@ -57,11 +58,6 @@ interface Identity {
   readonly keyFile: string;
   readonly passphrase: string | null;
 }
-
-const clientContexts = new WeakMap<
-  DirectiveValues,
-  { readonly options: SecureContextOptions; readonly context: SecureContext }
->();
 
 /**
  * The options of a `tls.Server`, except those that `acceptorSettings` adds. @throws TlsConfigError
@@ -88,11 +84,6 @@ export function serverOptions(values: DirectiveValues): TlsOptions {
     options.secureOptions! |= constants.SSL_OP_NO_TICKET;
   }
   options.dhparam = dhParameters(values, options);
-  // As in Redis, the certificate for outgoing connections is validated now rather than on first
-  // use.
-  if (values['tls-client-cert-file'] && values['tls-client-key-file']) {
-    contextOptions(values, clientIdentity(values));
-  }
   return options;
 }
 
@@ -120,35 +111,33 @@ export function acceptorSettings(options: TlsOptions, values: DirectiveValues): 
  * The `tls.connect` options for links to the master or to cluster nodes. The peer must present a
  * certificate from a trusted CA. As in Redis, its host name is not verified.
  * @param host the name or address to connect to
- * @throws TlsConfigError
  */
-export function clientOptions(values: DirectiveValues, host: string): ConnectionOptions {
+export function clientOptions(secureContext: SecureContext, host: string): ConnectionOptions {
   return {
-    secureContext: clientContext(values),
+    secureContext,
     ...(isIP(host) === 0 ? { servername: host } : {}),
     rejectUnauthorized: true,
     checkServerIdentity: () => undefined,
   };
 }
 
-/** Starts a TLS connection to another server. @throws TlsConfigError */
+/** Starts a TLS connection to another server. */
 export function connectTls(
-  values: DirectiveValues,
+  context: SecureContext,
   where: { host: string; port: number },
 ): TLSSocket {
-  return connect({ ...where, ...clientOptions(values, where.host) });
+  return connect({ ...where, ...clientOptions(context, where.host) });
 }
 
-/** Creating a context takes milliseconds, so each server keeps its last one while its inputs are unchanged. */
-function clientContext(values: DirectiveValues): SecureContext {
-  const hasOwn = values['tls-client-cert-file'] && values['tls-client-key-file'];
-  const identity = hasOwn ? clientIdentity(values) : serverIdentity(values);
-  const options = contextOptions(values, identity, () => {});
-  const last = clientContexts.get(values);
-  if (last !== undefined && isDeepStrictEqual(last.options, options)) return last.context;
-  const context = createSecureContext(contextOptions(values, identity));
-  clientContexts.set(values, { options, context });
-  return context;
+/**
+ * Loads the context that all outgoing connections share. With many CAs, this takes 100 ms or more.
+ * @param server from `serverOptions`; used unless there is a separate client certificate
+ * @throws TlsConfigError
+ */
+export function clientContext(values: DirectiveValues, server?: TlsOptions): SecureContext {
+  if (values['tls-client-cert-file'] && values['tls-client-key-file'])
+    return createSecureContext(contextOptions(values, clientIdentity(values)));
+  return createSecureContext(server ?? contextOptions(values, serverIdentity(values)));
 }
 
 function hasAuthorities(values: DirectiveValues): boolean {
@@ -172,17 +161,13 @@ function clientIdentity(values: DirectiveValues): Identity {
 }
 
 /** The options common to both directions, validated one at a time to identify the faulty one. */
-function contextOptions(
-  values: DirectiveValues,
-  identity: Identity,
-  check = validate,
-): SecureContextOptions {
+function contextOptions(values: DirectiveValues, identity: Identity): SecureContextOptions {
   const { certFile, keyFile, passphrase } = identity;
   const at = (path: string) => resolve(values.dir, path);
   const options: SecureContextOptions = { ca: [] };
   const take = (more: SecureContextOptions, failure: string) => {
     Object.assign(options, more);
-    check(options, failure);
+    validate(options, failure);
   };
 
   options.minVersion = 'TLSv1';
@@ -194,7 +179,7 @@ function contextOptions(
   take({ key: readPem(at(keyFile), keyFailure), passphrase: passphrase ?? '' }, keyFailure);
   const caFile = values['tls-ca-cert-file'];
   const caDir = values['tls-ca-cert-dir'];
-  options.ca = readAuthorities(caFile ? at(caFile) : null, caDir ? at(caDir) : null);
+  const ca = readAuthorities(caFile ? at(caFile) : null, caDir ? at(caDir) : null);
   const ciphers = cipherList(values['tls-ciphers'], DEFAULT_CIPHERS, false);
   take({ ciphers }, `Failed to configure ciphers: ${values['tls-ciphers']}`);
   const suites = cipherList(values['tls-ciphersuites'], DEFAULT_SUITES, true);
@@ -202,7 +187,7 @@ function contextOptions(
   take({ ciphers: `${ciphers}:${suites}` }, suitesFailure);
   const groups = values['tls-groups'];
   if (groups) take({ ecdhCurve: groups }, `Failed to configure groups: ${groups}`);
-  return options;
+  return { ...options, ca };
 }
 
 /** Validates the options with OpenSSL. @param failure the prefix of the error message */
@@ -217,12 +202,16 @@ function validate(options: SecureContextOptions, failure: string): void {
 
 /**
  * Node.js takes one list for all versions and recognizes TLS 1.3 suites by name, so a name given in
- * the wrong directive must be filtered out or rejected.
+ * the wrong directive must be filtered out. Like OpenSSL, this fails only if no name is left.
  */
 function cipherList(text: string | null, fallback: string, isOfSuites: boolean): string {
   const words = (text || fallback).split(/[:, ]/).filter((word) => word !== '');
-  const own = words.filter((word) => word.startsWith('TLS_') === isOfSuites);
-  if (own.length > 0 && (!isOfSuites || own.length === words.length)) return own.join(':');
+  const own = words.filter((word) =>
+    word.startsWith('TLS_') ? isOfSuites : !isOfSuites && !EXCLUDED_SUITE.test(word),
+  );
+  // The standard names of older ciphers also start with TLS_. Alone, they would fail each handshake.
+  const lacksSuite = own.length < words.length && own.every((word) => word.includes('_WITH_'));
+  if (own.length > 0 && !lacksSuite) return own.join(':');
   const directive = isOfSuites ? 'ciphersuites' : 'ciphers';
   throw new TlsConfigError(`Failed to configure ${directive}: ${text}`);
 }
@@ -249,7 +238,7 @@ function dhParameters(values: DirectiveValues, options: TlsOptions): string | un
   if (!file) return IS_NODE ? 'auto' : undefined;
   const dhparam = readDhParameters(resolve(values.dir, file));
   try {
-    createSecureContext({ ...options, dhparam });
+    createSecureContext({ ...options, ca: [], dhparam });
   } catch (error) {
     throw new TlsConfigError(`Failed to load DH params file: ${file}: ${openSslError(error)}`);
   }

@@ -1,6 +1,6 @@
 /** Logging in with a client certificate, and reloading and reporting the server's certificates. */
 import { X509Certificate } from 'node:crypto';
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { afterAll, expect, test, vi } from 'vitest';
@@ -108,4 +108,45 @@ test('the background check reports only a change, and runs once at a time', asyn
   cpSync(certificates.path('server.key'), join(dir, 'server.crt'));
   await Promise.all([files.poll(values, onDifference), files.poll(values, onDifference)]);
   expect(onDifference).toHaveBeenCalledOnce();
+});
+
+/** A server whose `login` opens a TLS connection to another, and gives the name that it has shown. */
+async function startCaller(options: object = {}) {
+  const target = await start({ 'tls-auth-clients-user': 'cn' });
+  for (const name of ['server', 'second']) target.server.call('ACL', 'SETUSER', name, 'on');
+  const { dir, server } = await start({ port: 0, 'tls-cluster': true, ...options });
+  const admin = await opened.client(server);
+  await run(admin, 'AUTH secret', 'SET k v');
+  const login = async () => {
+    target.server.call('CLIENT', 'KILL', 'TYPE', 'normal');
+    const reply = await ask(admin, `MIGRATE 127.0.0.1 ${target.server.tlsPort} k 0 1000`);
+    return /NOPERM User (\w+)/.exec(reply)?.[1] ?? reply;
+  };
+  return { admin, dir, login, server };
+}
+
+test('outgoing connections keep the loaded certificate until a renewal is complete', async () => {
+  const { admin, dir, login, server } = await startCaller();
+  cpSync(join(dir, 'second.crt'), join(dir, 'server.crt'));
+  expect(await login()).toBe('server');
+  server.advance(11_000);
+  expect(await login()).toBe('server');
+  cpSync(join(dir, 'second.key'), join(dir, 'server.key'));
+  server.advance(11_000);
+  expect(await login()).toBe('second');
+  cpSync(certificates.dir, dir, { recursive: true });
+  await run(admin, 'CONFIG SET tls-cert-file server.crt');
+  expect(await login()).toBe('server');
+});
+
+test('a CA directory may have dangling links, and is reloaded when a target changes', async () => {
+  const [links, target] = [opened.folder(), join(opened.folder(), 'ca.crt')];
+  writeFileSync(target, read('other-ca.crt'));
+  symlinkSync('gone', join(links, '00000000.0'));
+  symlinkSync(target, join(links, '00000001.0'));
+  const { login, server } = await startCaller({ 'tls-ca-cert-file': '', 'tls-ca-cert-dir': links });
+  expect(await login()).toMatch(/^-IOERR/);
+  writeFileSync(target, read('ca.crt'));
+  server.advance(11_000);
+  expect(await login()).toBe('server');
 });

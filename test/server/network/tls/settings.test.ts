@@ -10,7 +10,7 @@ import { Config } from '../../../../src/server/config/config.js';
 import type { DirectiveOptions } from '../../../../src/server/config/directives/index.js';
 import { nodeFiles } from '../../../../src/server/config/node-files.js';
 import { openSslWords, TlsConfigError } from '../../../../src/server/network/tls/pem-files.js';
-import { clientOptions } from '../../../../src/server/network/tls/settings.js';
+import { clientContext, clientOptions } from '../../../../src/server/network/tls/settings.js';
 import { type Certificates, makeCertificates } from '../../../support/certificates.js';
 import { setDirective } from '../../../support/set-directive.js';
 
@@ -25,7 +25,7 @@ function configured(options: DirectiveOptions) {
   for (const [name, value] of Object.entries(options)) {
     setDirective(config, name, value);
   }
-  return config.values;
+  return clientContext(config.values);
 }
 
 /** Connects to a server with this certificate. @returns the client CN that it saw, or the error */
@@ -73,10 +73,10 @@ describe('TLS options for outgoing links', () => {
   });
 
   test('send a host name as SNI, but not an IP address', () => {
-    const values = configured({ ...own, 'tls-ca-cert-file': 'ca.crt' });
-    expect(clientOptions(values, 'db.example').servername).toBe('db.example');
-    expect(clientOptions(values, '::1').servername).toBeUndefined();
-    expect(() => clientOptions(configured({}), 'x')).toThrow(TlsConfigError);
+    const context = configured({ ...own, 'tls-ca-cert-file': 'ca.crt' });
+    expect(clientOptions(context, 'db.example').servername).toBe('db.example');
+    expect(clientOptions(context, '::1').servername).toBeUndefined();
+    expect(() => configured({})).toThrow(TlsConfigError);
   });
 });
 

@@ -393,6 +393,7 @@ describe('CONFIG SET', () => {
     ['tls-ciphers', 'NONSENSE', 'Failed to configure ciphers: NONSENSE'],
     ['tls-groups', 'nonsense', 'Failed to configure groups: nonsense'],
     ['tls-ciphersuites', 'AES128-SHA256', 'Failed to configure ciphersuites: AES128-SHA256'],
+    ['tls-ciphersuites', 'x:TLS_RSA_WITH_AES_128_GCM_SHA256', 'Failed to configure ciphersuites'],
     ['tls-protocols', 'TLSv4', 'Invalid tls-protocols specified.'],
     ['tls-dh-params-file', 'client.key', 'failed to read DH params.'],
   ])(
@@ -442,6 +443,15 @@ describe('CONFIG SET', () => {
     const only = (ecdhCurve: string) => secure(server, { ...clientFiles(), ecdhCurve });
     await only('prime256v1');
     await expect(only('X25519')).rejects.toThrow();
+  });
+
+  test('skips cipher names that do not apply to the directive', async () => {
+    const [cipher, suite] = ['ECDHE-ECDSA-AES256-GCM-SHA384', 'TLS_CHACHA20_POLY1305_SHA256'];
+    const list = `${cipher}:${suite}:!${suite}:nonsense:TLS_NONSENSE`;
+    const server = await start({ 'tls-ciphers': list, 'tls-ciphersuites': list });
+    expect((await secure(server)).getCipher().name).toBe(suite);
+    const older = await secure(server, { ...clientFiles(), maxVersion: 'TLSv1.2' });
+    expect(older.getCipher().name).toBe(cipher);
   });
 
   test('switches a port between plaintext and TLS without dropping clients', async () => {
