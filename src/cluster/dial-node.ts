@@ -12,6 +12,12 @@ export function prefersTls({ config }: Settings, { port, tlsPort }: Address): bo
   return port === 0 || (config.values['tls-cluster'] && tlsPort !== 0);
 }
 
+/** Returns a check of whether the node's address has changed since this call. */
+export function watchAddress(node: Address): () => boolean {
+  const { ip, port, tlsPort } = node;
+  return () => node.ip !== ip || node.port !== port || node.tlsPort !== tlsPort;
+}
+
 export function dialTarget({ config }: Settings, node: Address, tls: boolean): DialTarget {
   const port = tls ? node.tlsPort : node.port;
   return { host: node.ip, port, tls, from: config.values['bind-source-addr'] };

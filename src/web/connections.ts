@@ -10,7 +10,7 @@
  */
 import type { Server } from '../app/server.js';
 import { NodeFlag } from '../cluster/bus/packet.js';
-import { dialTarget, prefersTls } from '../cluster/dial-node.js';
+import { dialTarget, prefersTls, watchAddress } from '../cluster/dial-node.js';
 import { nodeFacts } from '../cluster/node-line.js';
 import type { ClusterNode } from '../cluster/state/cluster-node.js';
 import { keySlot } from '../keyspace/key-slot.js';
@@ -26,6 +26,8 @@ import type { KeyLocation } from './contract/values.js';
 import { HttpError } from './http.js';
 
 const CONNECT_TIMEOUT_MS = 5000;
+/** A connection is closed if it stays silent for this long after the bus has had to reconnect. */
+const SUSPECT_TIMEOUT_MS = 5000;
 /** How often a connection checks whether its node has failed. */
 const WATCH_MS = 250;
 /** How long to wait for the bus, which reopens a closed link within a tick or two. */
@@ -281,10 +283,19 @@ export class Connections {
     });
     const link = new Link(stream);
     link.onClose = () => onDialed();
+    const hasMoved = watchAddress(node);
+    let heardWith = busLink;
+    stream.on('data', () => {
+      heardWith = node.link;
+    });
     let waitedMs = 0;
+    let suspectMs = 0;
     const watch = setInterval(() => {
       waitedMs += WATCH_MS;
+      suspectMs = node.link === heardWith ? 0 : suspectMs + WATCH_MS;
       if (!node.isWorking) link.close('it is marked PFAIL or FAIL');
+      else if (hasMoved()) link.close('it has changed its address');
+      else if (suspectMs >= SUSPECT_TIMEOUT_MS) link.close('the connection has gone silent');
       else if (!isConnected && waitedMs >= CONNECT_TIMEOUT_MS) link.close('connecting timed out');
     }, WATCH_MS).unref();
     stream.once('close', () => clearInterval(watch));

@@ -190,6 +190,7 @@ export class Attempt<ShardRequest> implements Shards<ShardRequest> {
       commands,
       isLasting,
       after,
+      isRepeatable: this.plan.mode !== 'unchecked' && !this.plan.needsAll,
       forwards: this.plan.forwards,
       timeoutMs: this.plan.timeoutMs,
       takesBytes: (bytes) => (this.roundBytes += bytes) <= MAX_ROUND_BYTES,

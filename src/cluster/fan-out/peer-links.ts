@@ -9,13 +9,16 @@
  *     A ◀── B   CLUSTER PEER VOUCH  the token, B's ID        on a new connection to A's address in B's view
  *
  * `masterauth` is sent before LOGIN, but only while the bus confirms that B is at that address.
+ *
+ * A connection can go silent without an error. It is closed when its node has a new address. If only the bus has
+ * had to reconnect, it may still work, so it is closed only if it is idle or its request can be repeated.
  */
 import type { TimerHandle } from '../../server/api/clock.js';
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { Reply, RespClient, RespClientEvents } from '../../server/network/resp-client.js';
-import { dialNode, loginOf, prefersTls } from '../dial-node.js';
+import { dialNode, loginOf, prefersTls, watchAddress } from '../dial-node.js';
 import type { ClusterParts } from '../parts.js';
-import type { ClusterNode } from '../state/cluster-node.js';
+import type { BusLink, ClusterNode } from '../state/cluster-node.js';
 import type { ClusterView } from '../state/view.js';
 import { V8_VERSION, VERSION } from './codec.js';
 
@@ -51,6 +54,8 @@ export interface PeerRequest {
    * because two nodes could otherwise fill each other's pools and deadlock.
    */
   readonly forwards?: boolean;
+  /** Whether the sender repeats the request after a transient failure, and nothing is lost by that. */
+  readonly isRepeatable?: boolean;
   /** The lasting request whose connection this one must use. */
   readonly after?: PeerRequest | undefined;
   /** Counts the bytes of the replies. @returns whether to read on */
@@ -67,11 +72,17 @@ class PeerLink {
   idleSinceMs = 0;
   /** respd before 0.5.0 replies to LOGIN without a version. */
   version = V8_VERSION;
+  readonly hasMoved: () => boolean;
+  /** The node's bus link when this connection was opened. */
+  readonly busLink: BusLink | undefined;
 
   constructor(
     readonly node: ClusterNode,
     public token: string | undefined,
-  ) {}
+  ) {
+    this.hasMoved = watchAddress(node);
+    this.busLink = node.link;
+  }
 }
 
 export class PeerLinks {
@@ -140,13 +151,33 @@ export class PeerLinks {
     const nowMs = this.parts.clock.monotonicNow();
     for (const request of this.open.keys())
       if (!request.node.isWorking) this.failUnreachable(request);
-    for (const link of this.links)
-      if (link.request === undefined && nowMs - link.idleSinceMs > IDLE_MS) this.close(link);
+    // Idle connections go first, so that a repeated request does not get one that is just as stale.
+    for (const link of this.links) {
+      const isStale = link.hasMoved() || link.node.link !== link.busLink;
+      if (link.request === undefined && (isStale || nowMs - link.idleSinceMs > IDLE_MS))
+        this.close(link);
+    }
+    for (const link of this.links) this.interruptIfStale(link);
   }
 
   stop(): void {
     for (const request of this.open.keys()) this.forget(request);
     for (const link of this.links) this.close(link);
+  }
+
+  private interruptIfStale(link: PeerLink): void {
+    const { busLink, node, request } = link;
+    const isWaiting = request !== undefined && this.open.has(request);
+    if (link.hasMoved()) {
+      if (isWaiting) this.fail(request, 'transient', 'has changed its address');
+      else this.close(link);
+    } else if (
+      isWaiting &&
+      request.isRepeatable &&
+      node.isAddressConfirmed &&
+      node.link !== busLink
+    )
+      this.fail(request, 'transient', 'was disconnected');
   }
 
   /** @returns false if all connections to the node are in use */

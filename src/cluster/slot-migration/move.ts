@@ -6,7 +6,7 @@
 import type { Dict } from '../../datastructs/dict.js';
 import type { MoveFacts, MoveState, SlotRange } from '../../server/api/cluster/slot-moves.js';
 import type { RespClient, RespClientEvents } from '../../server/network/resp-client.js';
-import { dialNode, loginOf } from '../dial-node.js';
+import { dialNode, loginOf, watchAddress } from '../dial-node.js';
 import type { ClusterParts } from '../parts.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { ClusterState } from '../state/cluster-state.js';
@@ -14,6 +14,9 @@ import { toSlots } from '../state/slot-map.js';
 import { NodeCheck } from './node-check.js';
 import { slotsText } from './slots-text.js';
 import type { StrayKeys } from './stray-keys.js';
+
+/** Replaces `repl-timeout` once the other node has a new address. The old one may still work. */
+const MOVED_TIMEOUT_MS = 3000;
 
 export interface MovePlan {
   readonly name: string;
@@ -42,6 +45,7 @@ export abstract class Move {
   private pausedAtMs: number | undefined = undefined;
   /** The dict of each database. A flush replaces it. */
   private readonly dicts: readonly Dict[];
+  private readonly hasPeerMoved: () => boolean;
 
   constructor(
     protected readonly parts: MoveParts,
@@ -53,6 +57,8 @@ export abstract class Move {
     this.createdMs = parts.clock.now();
     this.updatedMs = this.createdMs;
     this.dicts = parts.keyspace.databases.map(({ dict }) => dict);
+    const isSource = plan.source === parts.cluster.view.myself;
+    this.hasPeerMoved = watchAddress(isSource ? plan.target : plan.source);
   }
 
   /** Whether a ballot decides the outcome, so that nothing else can end the migration. */
@@ -144,7 +150,10 @@ export abstract class Move {
     if (!target.isMaster || !cluster.view.nodes.has(target.id)) {
       return 'The target is no longer a master of this cluster';
     }
-    const isSilent = clock.monotonicNow() - this.heardMs > config.values['repl-timeout'] * 1000;
+    const silentMs = clock.monotonicNow() - this.heardMs;
+    if (silentMs > MOVED_TIMEOUT_MS && this.hasPeerMoved())
+      return 'The other node has changed its address';
+    const isSilent = silentMs > config.values['repl-timeout'] * 1000;
     return isSilent ? 'The other node was silent for longer than repl-timeout' : undefined;
   }
 }
