@@ -15,6 +15,7 @@ const ALONE = [
   'test/scripting/lua/lib/cmsgpack.test.ts',
   'test/scripting/lua/running.test.ts',
   'test/scripting/lua/table.test.ts',
+  'test/server/network/host-lookups.test.ts',
   'test/server/persistence/saved-files.test.ts',
   'test/server/observability/slow-commands.test.ts',
 ];

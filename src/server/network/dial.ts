@@ -6,6 +6,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { SecureContext } from 'node:tls';
 import { onDemand } from '../../platform/on-demand.js';
+import { socketLookup } from './host-lookups.js';
 import { connectTls } from './tls/settings.js';
 
 export interface DialTarget {
@@ -35,7 +36,7 @@ export function socketDial(context: () => SecureContext, keepsProcess = true): D
   let unusable: string | undefined;
   return ({ host, port, tls, from = '' }, onReady) => {
     const isBound = isIP(from) !== 0 && from !== unusable;
-    const where = { host, port, ...(isBound ? { localAddress: from } : {}) };
+    const where = { host, port, lookup: socketLookup, ...(isBound ? { localAddress: from } : {}) };
     const socket: Socket = tls ? onDemand(connectTls)(context(), where) : connect(where);
     socket.setNoDelay(true);
     if (!keepsProcess) socket.unref();
