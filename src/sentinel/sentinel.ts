@@ -9,6 +9,7 @@ import { fromLatin1, toLatin1 } from '../server/config/config-text.js';
 import type { FileExtras } from '../server/config/file.js';
 import type { Cron } from '../server/cron.js';
 import type { Dial } from '../server/network/dial.js';
+import { findAddresses } from '../server/network/host-lookups.js';
 import { addressOf } from '../server/network/listeners.js';
 import type { Network } from '../server/network/network.js';
 import { type Reply, RespClient } from '../server/network/resp-client.js';
@@ -98,7 +99,8 @@ export class Sentinel implements ServerPart {
       uptimeMs: () => uptime() * 1000,
       random,
       connect: (ip, port, events) => this.connect(ip, port, events),
-      resolve: (name, done) => void addressOf(name).then(done, () => done(undefined)),
+      resolve: (name, done) =>
+        void addressOf(name, findAddresses).then(done, () => done(undefined)),
       save: (done) => this.isStopped || this.store.save(done),
       publish: (channel, message) =>
         void pubsub.announce(Buffer.from(channel), Buffer.from(message, 'latin1')),
@@ -114,9 +116,14 @@ export class Sentinel implements ServerPart {
     const { 'bind-source-addr': from, 'tls-replication': tls } = config.values;
     const tell = ({ message }: Error) =>
       log.verbose(`No connection to ${host}:${port}: ${message}`);
+    // Node.js creates a costly error for the writes to a socket that fails to connect.
+    const unsent: (() => void)[] = [];
     try {
       const client = new RespClient((onReady) => dial({ host, port, tls, from }, onReady), {
-        onWritable: events.onOpen,
+        onWritable: () => {
+          for (const send of unsent.splice(0)) send();
+          events.onOpen();
+        },
         onReply: (reply) => events.onMessage(answerOf(reply)),
         onClose: (error) => {
           if (error !== undefined) tell(error);
@@ -127,7 +134,11 @@ export class Sentinel implements ServerPart {
         get localIp() {
           return client.localIp;
         },
-        send: (words, onAnswer) => client.send(words, (reply) => onAnswer(answerOf(reply))),
+        send: (words, onAnswer) => {
+          const send = () => client.send(words, (reply) => onAnswer(answerOf(reply)));
+          if (client.state === 'connecting') unsent.push(send);
+          else send();
+        },
         close: () => client.close(),
       };
     } catch (error) {

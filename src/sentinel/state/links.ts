@@ -46,7 +46,9 @@ export class Links {
     });
     if (ip === '') return;
     if (instanceLink.commands === undefined) this.openCommands(instance, ip);
-    if (lacksHellos) this.openHellos(instance, ip);
+    // One attempt at a time is enough for a dead server. `opened` adds the hello link.
+    const isDead = instance.isSdown && !instanceLink.commands?.isOpen;
+    if (lacksHellos && !isDead) this.openHellos(instance, ip);
   }
 
   /** Whether the command link is connected and can take another periodic command. */
@@ -131,7 +133,7 @@ export class Links {
     const { address, instanceLink } = instance;
     const connection = view.outside.connect(ip, address.port, {
       onOpen: () => {
-        link.isOpen ||= purpose === 'commands';
+        if (purpose === 'commands' && !link.isOpen) this.opened(link, instance, ip);
       },
       onMessage: view.input((message) => {
         link.heardMs = view.nowMs;
@@ -157,6 +159,13 @@ export class Links {
     const name = `sentinel-${view.myId.slice(0, 8)}-${purpose === 'commands' ? 'cmd' : 'pubsub'}`;
     this.sendOn(link, instance, ['CLIENT', 'SETNAME', name]);
     return link;
+  }
+
+  private opened(commands: Link, instance: Instance, ip: string): void {
+    commands.isOpen = true;
+    const { instanceLink, isSdown, kind } = instance;
+    if (isSdown && kind !== 'sentinel' && instanceLink.hellos === undefined)
+      this.openHellos(instance, ip);
   }
 
   private credentials({ group, kind }: Instance): [user: string, password: string] {
