@@ -15,7 +15,9 @@ export function prefersTls({ config }: Settings, { port, tlsPort }: Address): bo
 /** Returns a check of whether the node's address has changed since this call. */
 export function watchAddress(node: Address): () => boolean {
   const { ip, port, tlsPort } = node;
-  return () => node.ip !== ip || node.port !== port || node.tlsPort !== tlsPort;
+  // A node that only opens or closes one of its ports keeps its connections.
+  const differs = (a: number, b: number) => a !== b && a !== 0 && b !== 0;
+  return () => node.ip !== ip || differs(node.port, port) || differs(node.tlsPort, tlsPort);
 }
 
 export function dialTarget({ config }: Settings, node: Address, tls: boolean): DialTarget {

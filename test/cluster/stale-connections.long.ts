@@ -89,16 +89,21 @@ eachEvent('after %s, the web UI ends a waiting request and reconnects', async (n
   expect([await waiting, await status()]).toEqual([503, 200]);
 });
 
-test('a migration to a node with a new address fails only if its connection is silent', async () => {
+test.each([
+  ['silent', 'has changed its address'],
+  ['working', 'success'],
+])('after a new address, a migration on a %s connection ends soon', async (kind, outcome) => {
   const { cluster, events, once, other, own, silence } = await start(1);
-  // Paused replicas hold the migration before the handover.
-  for (const replica of cluster.replicasOf(other)) await once(replica, 'CLIENT PAUSE 100000 WRITE');
+  const [replica] = cluster.replicasOf(other);
+  const state = () => once(own, 'CLUSTER GETSLOTMIGRATIONS');
+  // This holds the migration before the handover.
+  await once(replica, 'CLIENT PAUSE 100000 WRITE');
   own.server.call('SET', 'b', 1);
   await once(own, `CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE ${idOf(other)}`);
   await events['a new address']();
+  expect(await state()).not.toMatch(/failed|success/);
+  if (kind === 'silent') void silence();
+  await once(replica, 'CLIENT UNPAUSE');
   await cluster.advance(4000);
-  expect(await once(own, 'CLUSTER GETSLOTMIGRATIONS')).not.toMatch(/failed|success/);
-  void silence();
-  await cluster.advance(4000);
-  expect(await once(own, 'CLUSTER GETSLOTMIGRATIONS')).toContain('has changed its address');
+  expect(await state()).toContain(outcome);
 });

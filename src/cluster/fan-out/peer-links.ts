@@ -10,8 +10,9 @@
  *
  * `masterauth` is sent before LOGIN, but only while the bus confirms that B is at that address.
  *
- * A connection can go silent without an error. It is closed when its node has a new address. If only the bus has
- * had to reconnect, it may still work, so it is closed only if it is idle or its request can be repeated.
+ * A connection can go silent without an error. It is closed when its node has a new address. If
+ * only the bus has had to reconnect, it may still work, so it is closed only if it is idle or its
+ * request can be repeated.
  */
 import type { TimerHandle } from '../../server/api/clock.js';
 import { bytesFromText } from '../../server/config/config-text.js';
@@ -54,7 +55,7 @@ export interface PeerRequest {
    * because two nodes could otherwise fill each other's pools and deadlock.
    */
   readonly forwards?: boolean;
-  /** Whether the sender repeats the request after a transient failure, and nothing is lost by that. */
+  /** Whether the sender repeats the request after a transient failure, which loses nothing. */
   readonly isRepeatable?: boolean;
   /** The lasting request whose connection this one must use. */
   readonly after?: PeerRequest | undefined;

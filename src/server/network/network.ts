@@ -152,8 +152,8 @@ export class Network {
   }
 
   /**
-   * The context for an outgoing TLS connection. A server that otherwise uses no TLS loads it on first
-   * use, to reach a node that has only a TLS port. @throws TlsConfigError in that case
+   * The context for an outgoing TLS connection. A server that otherwise uses no TLS loads it on
+   * first use, to reach a node that has only a TLS port. @throws TlsConfigError in that case
    */
   outgoingContext(): SecureContext {
     if (this.outgoing === undefined) {

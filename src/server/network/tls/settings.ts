@@ -209,7 +209,7 @@ function cipherList(text: string | null, fallback: string, isOfSuites: boolean):
   const own = words.filter((word) =>
     word.startsWith('TLS_') ? isOfSuites : !isOfSuites && !EXCLUDED_SUITE.test(word),
   );
-  // The standard names of older ciphers also start with TLS_. Alone, they would fail each handshake.
+  // The standard names of older ciphers also start with TLS_. Alone, they fail each handshake.
   const lacksSuite = own.length < words.length && own.every((word) => word.includes('_WITH_'));
   if (own.length > 0 && !lacksSuite) return own.join(':');
   const directive = isOfSuites ? 'ciphersuites' : 'ciphers';

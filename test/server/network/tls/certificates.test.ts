@@ -110,7 +110,7 @@ test('the background check reports only a change, and runs once at a time', asyn
   expect(onDifference).toHaveBeenCalledOnce();
 });
 
-/** A server whose `login` opens a TLS connection to another, and gives the name that it has shown. */
+/** A server whose `login` opens a TLS connection to another, and gives the name it has shown. */
 async function startCaller(options: object = {}) {
   const target = await start({ 'tls-auth-clients-user': 'cn' });
   for (const name of ['server', 'second']) target.server.call('ACL', 'SETUSER', name, 'on');
