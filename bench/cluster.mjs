@@ -24,7 +24,9 @@ const REQUESTS = 40_000;
 const RUNS_PER_ROUND = 20;
 const DEPTH = 16;
 const NODES = 100;
-const SETTLE_SECONDS = 20;
+const DEAD_NODES = 33;
+/** Longer than it takes to mark a dead node FAIL. */
+const SETTLE_SECONDS = 30;
 /** Over only 20 seconds, a single GC or compilation changes the result by half. */
 const BUS_SECONDS = 80;
 
@@ -144,15 +146,22 @@ async function bus() {
   const nodes = [await startNode(respdCommand())];
   while (nodes.length < NODES) nodes.push(await startNode(redisCommand()));
   await formCluster(nodes, NODES);
-  await sleep(SETTLE_SECONDS * 1000);
-  const before = nodes.map(({ pid }) => cpuTimeNs(pid));
-  await sleep(BUS_SECONDS * 1000);
-  const [own, ...others] = nodes.map(
-    ({ pid }, i) => (cpuTimeNs(pid) - before[i]) / 1e7 / BUS_SECONDS,
-  );
+  const [own, ...others] = await corePercents(nodes);
+  await Promise.all(nodes.splice(-DEAD_NODES).map((node) => node.stop()));
+  const [ownLater, ...othersLater] = await corePercents(nodes);
   await Promise.all(nodes.map((node) => node.stop()));
   return [
     [`% of a core for an idle node among ${NODES}, all threads`, own, GOALS.node.idleCorePercent],
     ['the same for redis-server', median(others)],
+    [`added when ${DEAD_NODES} of them are dead`, ownLater - own, GOALS.node.deadPeersCorePercent],
+    ['added for redis-server', median(othersLater) - median(others)],
   ];
+}
+
+/** @param {{ pid: number }[]} nodes */
+async function corePercents(nodes) {
+  await sleep(SETTLE_SECONDS * 1000);
+  const before = nodes.map(({ pid }) => cpuTimeNs(pid));
+  await sleep(BUS_SECONDS * 1000);
+  return nodes.map(({ pid }, i) => (cpuTimeNs(pid) - before[i]) / 1e7 / BUS_SECONDS);
 }

@@ -92,7 +92,7 @@ export const GOALS = {
   failoverRatio: 1.05,
   upkeep: { expirySeconds: 2, defragTurnMs: 2, fragmentation: 1.2 },
   /** A cluster node relative to a standalone respd, and an idle node in a cluster of 100. */
-  node: { cpuOfSingle: 1.05, extraKeyBytes: 8, idleCorePercent: 2 },
+  node: { cpuOfSingle: 1.05, extraKeyBytes: 8, idleCorePercent: 0.8, deadPeersCorePercent: 1 },
   /**
    * FT.SEARCH on three shards: the CPU time of all nodes relative to one server's, and the bytes between
    * nodes for a query with many hits relative to one with few.

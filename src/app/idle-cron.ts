@@ -25,8 +25,10 @@ export function slowCronWhenIdle(server: Server): void {
   };
 }
 
-function hasPeers({ mode, replication }: Server): boolean {
-  return mode !== 'standalone' || replication.isReplica || replication.hasReplicas;
+function hasPeers({ cluster, mode, replication }: Server): boolean {
+  // The cluster bus has its own timer.
+  if (cluster?.moves.isRunning) return true;
+  return mode === 'sentinel' || replication.isReplica || replication.hasReplicas;
 }
 
 function hasWork({ clients, clock, databasesCron, keyspace }: Server): boolean {

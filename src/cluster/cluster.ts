@@ -246,7 +246,7 @@ export class Cluster implements ClusterApi, ServerPart {
 
   private outputs(): ClusterOutputs {
     const { bus, role } = this;
-    const { log, pauses, routes, turn } = this.parts;
+    const { cron, log, pauses, routes, turn } = this.parts;
     return {
       connect: (node, host) => bus.connect(node, host),
       disconnect: (link) => bus.close(link as BusConnection),
@@ -263,6 +263,7 @@ export class Cluster implements ClusterApi, ServerPart {
         this.queries?.changed();
         this.shared?.changed();
         this.hasNewRoutes = true;
+        cron.wake();
         turn.schedule();
       },
       log: (level, text) => log[level](text),

@@ -12,6 +12,7 @@ import { definitions } from './cluster/definitions/scenario.js';
 import { clusterHandovers, clusterServers } from './cluster/servers/scenario.js';
 import { busCost } from './cluster/states/cost.js';
 import { clusterStates } from './cluster/states/scenario.js';
+import { zoneRepair } from './cluster/states/zone.js';
 import { describeFault, drawFaults, type Fault, machineNames } from './faults.js';
 import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
@@ -88,4 +89,7 @@ await runIfWanted(clusterServers);
 await runIfWanted(clusterHandovers);
 await runIfWanted(definitions);
 await runIfWanted(sentinels);
-if (wanted.includes('cluster-cost')) console.table([15_000, 5000, 2000].map(busCost));
+if (wanted.includes('cluster-cost')) {
+  for (const nodes of (process.env['NODES'] ?? '50,100,200').split(',').map(Number))
+    console.table([{ ...busCost(nodes, 15_000), ...zoneRepair(nodes, 15_000, 1) }]);
+}

@@ -1,5 +1,6 @@
 /** Listens on the cluster bus port, with TLS if `tls-cluster` is set. */
 import type { TlsOptions } from 'node:tls';
+import { descriptorOf } from '../../platform/socket-handles.js';
 import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
 import type { Log } from '../../server/api/log.js';
 import { networkPeer, type Peer } from '../../server/clients/peers.js';
@@ -43,7 +44,7 @@ export class BusListener {
       onSocket: (socket) => {
         const peer = networkPeer(socket);
         if (config.values['tls-cluster']) this.acceptor.accept(socket, peer);
-        else onConnection(new StreamTransport(socket), peer);
+        else onConnection(new StreamTransport(socket, descriptorOf(socket)), peer);
       },
     });
   }

@@ -9,6 +9,7 @@
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { LogThrottle } from '../../platform/log-throttle.js';
+import { descriptorOf } from '../../platform/socket-handles.js';
 import type { Log } from '../../server/api/log.js';
 import { IN_PROCESS, networkPeer, type Peer } from '../../server/clients/peers.js';
 import { StreamTransport } from '../../server/clients/stream-transport.js';
@@ -79,7 +80,8 @@ export class Bus implements ConnectionEvents {
     try {
       const stream = dial(target, () => {
         if (!this.connections.has(connection)) return;
-        connection.open(new StreamTransport(stream), peerOf(stream, host));
+        const descriptor = stream instanceof Socket ? descriptorOf(stream) : -1;
+        connection.open(new StreamTransport(stream, descriptor), peerOf(stream, host));
         onOpen(connection);
       });
       connection.dialled = stream;
@@ -133,6 +135,7 @@ export class Bus implements ConnectionEvents {
     const longAgoMs =
       clock.monotonicNow() - Math.max(config.values['cluster-node-timeout'], UNKNOWN_PEER_MS);
     for (const connection of this.connections) {
+      if (limit === 0 && connection.node !== undefined) continue;
       const { isInbound, node, sendBytes } = connection;
       const isIdleOrBig = connection.heardMs < longAgoMs || connection.bytes > UNKNOWN_PEER_BYTES;
       if (node === undefined && isIdleOrBig) connection.fail();

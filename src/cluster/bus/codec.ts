@@ -55,7 +55,6 @@ const At = {
   body: 2256,
 } as const;
 export const HEADER_LENGTH = At.body;
-const EMPTY_HEADER = new Uint8Array(HEADER_LENGTH);
 const GOSSIP_LENGTH = 104;
 const MAX_TEXT_LENGTH = 256;
 const EXTENSION_HEAD = 8;
@@ -92,7 +91,12 @@ export function packetLength(buf: Buffer, off: number): number | undefined {
 
 export function encodePacket(packet: Packet): Buffer {
   const body = bodyOf(packet);
-  const buf = Buffer.concat([EMPTY_HEADER, ...body]);
+  let at = At.body + ('gossip' in packet ? packet.gossip.length * GOSSIP_LENGTH : 0);
+  const buf = Buffer.allocUnsafe(body.reduce((sum, part) => sum + part.length, at)).fill(0, 0, at);
+  for (const part of body) {
+    buf.set(part, at);
+    at += part.length;
+  }
   buf.writeUInt32BE(SIGNATURE, 0);
   buf.writeUInt32BE(buf.length, At.length);
   buf.writeUInt16BE(VERSION, At.version);
@@ -100,7 +104,9 @@ export function encodePacket(packet: Packet): Buffer {
   writeHeader(packet.header, buf);
   if ('gossip' in packet) {
     buf.writeUInt16BE(packet.gossip.length, At.gossipCount);
-    buf.writeUInt16BE(body.length - packet.gossip.length, At.extensionCount);
+    buf.writeUInt16BE(body.length, At.extensionCount);
+    for (let i = 0; i < packet.gossip.length; i++)
+      writeGossip(packet.gossip[i]!, buf, At.body + i * GOSSIP_LENGTH);
   }
   return buf;
 }
@@ -122,12 +128,13 @@ function writeHeader(header: Header, buf: Buffer): void {
   buf[At.messageFlags] = header.messageFlags;
 }
 
+/** What follows the header and the gossip. */
 function bodyOf(packet: Packet): Uint8Array[] {
   switch (packet.type) {
     case 'ping':
     case 'pong':
     case 'meet':
-      return [...packet.gossip.map(encodeGossip), ...extensionsOf(packet.extensions)];
+      return extensionsOf(packet.extensions);
     case 'fail':
       return [Buffer.from(packet.node, 'latin1')];
     case 'publish':
@@ -149,17 +156,15 @@ function bodyOf(packet: Packet): Uint8Array[] {
   }
 }
 
-function encodeGossip(entry: GossipEntry): Buffer {
-  const buf = Buffer.allocUnsafe(GOSSIP_LENGTH).fill(0);
-  buf.write(entry.id, 0, ID_LENGTH, 'latin1');
-  buf.writeUInt32BE(entry.pingSent, 40);
-  buf.writeUInt32BE(entry.pongReceived, 44);
-  buf.write(entry.ip, 48, IP_LENGTH - 1, 'latin1');
-  buf.writeUInt16BE(entry.port, 94);
-  buf.writeUInt16BE(entry.busPort, 96);
-  buf.writeUInt16BE(entry.flags, 98);
-  buf.writeUInt16BE(entry.otherPort, 100);
-  return buf;
+function writeGossip(entry: GossipEntry, buf: Buffer, at: number): void {
+  buf.write(entry.id, at, ID_LENGTH, 'latin1');
+  buf.writeUInt32BE(entry.pingSent, at + 40);
+  buf.writeUInt32BE(entry.pongReceived, at + 44);
+  buf.write(entry.ip, at + 48, IP_LENGTH - 1, 'latin1');
+  buf.writeUInt16BE(entry.port, at + 94);
+  buf.writeUInt16BE(entry.busPort, at + 96);
+  buf.writeUInt16BE(entry.flags, at + 98);
+  buf.writeUInt16BE(entry.otherPort, at + 100);
 }
 
 function extensionsOf(extensions: Extensions): Buffer[] {
@@ -199,7 +204,7 @@ function encodeGroup({ isMigrating, partner, slots }: OpenSlots): string {
 }
 
 function extension(type: number, data: string): Buffer {
-  const buf = Buffer.alloc(EXTENSION_HEAD + Math.ceil(data.length / 8) * 8);
+  const buf = Buffer.allocUnsafe(EXTENSION_HEAD + Math.ceil(data.length / 8) * 8).fill(0);
   buf.writeUInt32BE(buf.length, 0);
   buf.writeUInt16BE(type, 4);
   buf.write(data, EXTENSION_HEAD, 'latin1');
@@ -207,7 +212,8 @@ function extension(type: number, data: string): Buffer {
 }
 
 function writeNumber(value: number, buf: Buffer, off: number): void {
-  buf.writeBigUInt64BE(BigInt(value), off);
+  buf.writeUInt32BE(Math.floor(value / 2 ** 32), off);
+  buf.writeUInt32BE(value >>> 0, off + 4);
 }
 
 // ---- decoding
@@ -401,6 +407,7 @@ function readIp(buf: Buffer, at: number): string | undefined {
 
 /** Reads a NUL-terminated field. An all-zero node ID reads as ''. */
 function text(buf: Buffer, at: number, length: number): string {
+  if (buf[at] === 0) return '';
   const all = buf.toString('latin1', at, at + length);
   const end = all.indexOf('\0');
   return end < 0 ? all : all.slice(0, end);
@@ -408,6 +415,6 @@ function text(buf: Buffer, at: number, length: number): string {
 
 /** Reads a uint64. @returns undefined if it is not a safe integer */
 function readNumber(buf: Buffer, at: number): number | undefined {
-  const value = Number(buf.readBigUInt64BE(at));
+  const value = buf.readUInt32BE(at) * 2 ** 32 + buf.readUInt32BE(at + 4);
   return Number.isSafeInteger(value) ? value : undefined;
 }

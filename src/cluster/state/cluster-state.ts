@@ -118,13 +118,12 @@ export class ClusterState {
   tick(nowMs: number): void {
     this.input(nowMs, () => {
       this.followSettings();
-      this.pings.tick();
+      const isCalm = this.pings.tick();
       if (++this.ticks % TICKS_PER_SECOND === 0) this.everySecond();
       this.manual.tellOffset();
       this.ballots.tick();
       if (!this.view.myself.isMaster) this.migration.check();
-      this.health.checkTouch();
-      this.health.update();
+      this.health.tick(isCalm);
     });
   }
 
@@ -155,7 +154,7 @@ export class ClusterState {
 
   private everySecond(): void {
     const { view } = this;
-    this.pings.pingOldest();
+    this.pings.round();
     this.ties.retry();
     // Repeat for replicas that are new or have restarted.
     if (view.slots.hasOpen) this.messages.tellOpenSlots();

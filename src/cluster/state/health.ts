@@ -44,8 +44,16 @@ export class Health {
     if (myself.isVoter && size > 1) this.waitingSinceMs = nowMs;
   }
 
-  /** Called on each tick: stops serving if this master is cut off from the majority. */
-  checkTouch(): void {
+  /** @param isCalm as from `Pings.tick` */
+  tick(isCalm: boolean): void {
+    const { isUp, slots } = this.view;
+    if (isCalm && isUp && slots.assigned === SLOT_COUNT) return;
+    this.checkTouch();
+    this.update();
+  }
+
+  /** Stops serving if this master is cut off from the majority. */
+  private checkTouch(): void {
     const { myself, nowMs, settings } = this.view;
     if (!myself.isVoter || this.waitingSinceMs !== undefined) return;
     const timeoutMs = Math.max(settings.nodeTimeoutMs, MIN_REJOIN_MS);

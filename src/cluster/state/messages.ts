@@ -153,12 +153,14 @@ export class Messages {
       told.push(node);
     }
     for (const node of all) if (isUrgentNews(node)) told.push(node);
-    return told.map((node) => this.entryOf(node));
+    const originMs = facts.unixMs(0);
+    return told.map((node) => this.entryOf(node, originMs));
   }
 
-  private entryOf(node: ClusterNode): GossipEntry {
-    const { facts, settings } = this.view;
-    const seconds = (ms: number) => (ms === 0 ? 0 : Math.floor(facts.unixMs(ms) / 1000));
+  /** @param originMs the Unix time of monotonic 0 */
+  private entryOf(node: ClusterNode, originMs: number): GossipEntry {
+    const { settings } = this.view;
+    const seconds = (ms: number) => (ms === 0 ? 0 : Math.floor((originMs + ms) / 1000));
     return {
       id: node.id,
       pingSent: seconds(node.pingSentMs),

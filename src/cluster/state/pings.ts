@@ -16,6 +16,13 @@ const MIN_CONNECT_MS = 1000;
  * Once a second, this many random nodes are sampled, and the one with the oldest PONG is pinged.
  */
 const ROUND_CANDIDATES = 5;
+/**
+ * Waking the process costs more than a packet. So each round also sends PINGs that would be due before
+ * the next, unless that would shorten their interval by much.
+ */
+const ROUND_MS = 1000;
+const EARLY_PINGS_MAX = 20;
+const EARLY_INTERVAL_MIN_MS = 5000;
 
 export class Pings {
   constructor(
@@ -25,14 +32,17 @@ export class Pings {
     private readonly addresses: Addresses,
   ) {}
 
-  tick(): void {
+  /** @returns whether all nodes were working, and had answered their PINGs */
+  tick(): boolean {
     const { view } = this;
     const { all, myself, nowMs } = view;
-    const { nodeTimeoutMs, pingIntervalMs } = view.settings;
+    const { nodeTimeoutMs } = view.settings;
     const handshakeMs = Math.max(nodeTimeoutMs, MIN_HANDSHAKE_MS);
-    const intervalMs = pingIntervalMs || nodeTimeoutMs / 2;
+    const { intervalMs } = this;
+    let isCalm = true;
     for (const node of all) {
       if (node === myself) continue;
+      isCalm &&= node.pingSentMs === 0 && node.isWorking;
       if (node.is(NodeFlag.Handshake)) {
         if (nowMs - node.createdMs > handshakeMs) {
           view.remove(node);
@@ -43,6 +53,7 @@ export class Pings {
       if (node.link === undefined) this.addresses.dial(node);
     }
     this.failures.spreadPfail();
+    return isCalm;
   }
 
   /**
@@ -53,7 +64,25 @@ export class Pings {
     for (const node of this.view.all) node.pingSentMs &&= this.view.nowMs;
   }
 
-  pingOldest(): void {
+  private get intervalMs(): number {
+    const { nodeTimeoutMs, pingIntervalMs } = this.view.settings;
+    return pingIntervalMs || nodeTimeoutMs / 2;
+  }
+
+  /** Called once a second. */
+  round(): void {
+    const { intervalMs, view } = this;
+    this.pingOldest();
+    if (intervalMs < EARLY_INTERVAL_MIN_MS) return;
+    const oldMs = view.nowMs + ROUND_MS - intervalMs;
+    let left = EARLY_PINGS_MAX;
+    for (const node of view.all) {
+      if (node.pongReceivedMs >= oldMs || node.pingSentMs !== 0 || !node.link?.isOpen) continue;
+      if (left-- > 0) this.ping(node);
+    }
+  }
+
+  private pingOldest(): void {
     const { all, facts } = this.view;
     let oldest: ClusterNode | undefined;
     for (let i = 0; i < ROUND_CANDIDATES; i++) {

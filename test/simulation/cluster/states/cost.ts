@@ -7,33 +7,37 @@ import { World } from '../../world.js';
 import { Group } from './group.js';
 import { disorder } from './liveness.js';
 
-const NODES = 100;
 /** In node timeouts. */
-const LENGTH = 4;
+const LENGTH = 1;
 const WARM_UP_MS = 3000;
 
 /** For each node. The simulation's own work is counted, too. */
-export function busCost(nodeTimeoutMs: number) {
-  const group = new Group(new World(1), NODES, NODES / 2, { nodeTimeoutMs });
+export function busCost(nodes: number, nodeTimeoutMs: number) {
+  const group = new Group(new World(1), nodes, nodes / 2, { nodeTimeoutMs });
   let packets = 0;
+  let bytes = 0;
   for (const machine of group.machines) {
+    machine.save = () => true;
     machine.translate = (packet) => {
       packets++;
-      return decodePacket(encodePacket(packet))!;
+      const encoded = encodePacket(packet);
+      bytes += encoded.length;
+      return decodePacket(encoded)!;
     };
   }
   group.start();
   group.run(WARM_UP_MS);
-  packets = 0;
+  packets = bytes = 0;
   const began = process.cpuUsage();
   group.run(LENGTH * nodeTimeoutMs);
   const { system, user } = process.cpuUsage(began);
   const amiss = group.world.failure?.message ?? disorder(group);
   if (amiss !== undefined) throw new Error(amiss);
-  const nodeSeconds = (NODES * LENGTH * nodeTimeoutMs) / 1000;
+  const nodeSeconds = (nodes * LENGTH * nodeTimeoutMs) / 1000;
   return {
-    nodeTimeoutMs,
+    nodes,
     sentPerSecond: Math.round(packets / nodeSeconds),
+    sentKbPerSecond: Math.round(bytes / 1000 / nodeSeconds),
     corePercent: Number(((100 * (system + user)) / 1e6 / nodeSeconds).toFixed(2)),
   };
 }
