@@ -27,6 +27,9 @@ const RELEASES = ['test/releases/*.long.ts'];
 /** Many of these run at once, so that their waits overlap. */
 const HISTORIES = ['test/histories/*.long.ts'];
 
+/** These cut the network between processes, and wait for their timeouts. */
+const PARTITIONS = ['test/partitions/*.long.ts'];
+
 const GENERAL = [
   'test/**/*.long.ts',
   ...LONG,
@@ -84,11 +87,13 @@ export default defineConfig({
       project('interchange', INTERCHANGE, []),
       project('releases', RELEASES, []),
       project('histories', HISTORIES, [], { maxConcurrency: 10 }),
+      project('partitions', PARTITIONS, []),
       project('general', GENERAL, [
         DETERMINISTIC,
         HISTORIES,
         INTERCHANGE,
         ISOLATED,
+        PARTITIONS,
         RELEASES,
         SPYING,
       ]),

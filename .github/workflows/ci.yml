@@ -17,7 +17,7 @@ jobs:
     # Node.js, and the tests compare respd with Debian 12's Redis.
     container:
       image: node:20-bookworm
-      # An init process reaps the daemons that tests start. The container tests create namespaces.
+      # An init process reaps the daemons that tests start. Container and partition tests create namespaces.
       options: --init --privileged
     steps:
       - uses: actions/checkout@v7

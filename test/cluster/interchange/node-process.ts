@@ -50,9 +50,11 @@ export async function startCluster(opened: Opened, masterKinds: Kind[], replicaK
   return all;
 }
 
+type Queryable = Pick<TcpProcess, 'text' | 'until'>;
+
 /** Waits until all nodes are up and agree on roles and slots. */
-export async function settled(nodes: readonly NodeProcess[]): Promise<void> {
-  const viewOf = async (node: NodeProcess) =>
+export async function settled(nodes: readonly Queryable[]): Promise<void> {
+  const viewOf = async (node: Queryable) =>
     (await node.text('CLUSTER NODES'))
       .replace(/myself,| \d+ \d+ \d+(?= \w*connected)/g, '')
       .split('\n')
