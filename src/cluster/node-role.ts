@@ -57,7 +57,8 @@ export class NodeRole implements ServerFacts {
       // The writes of a suspended script are not in the replication stream. Only a full sync undoes
       // them.
       if (scripting.isSuspended) replication.changeId();
-      replication.follow(this.addressOf(master), isSameMaster);
+      const kind = master.shardId === this.dataShard ? 'successor' : 'other';
+      replication.follow(this.addressOf(master), isSameMaster ? 'same' : kind);
     }
     const isStillUp = replication.applier.master !== undefined;
     this.earlierLinks = replication.link.upCount - (isStillUp ? 1 : 0);

@@ -2,9 +2,10 @@
  * The wire format of `replica-refuse-empty-master history`. Before PSYNC, a replica describes its data
  * (replica/data-guard.ts), and the master says whether it has started without it (master/lost-data.ts).
  *
- *     REPLCONF check-history 1,<id>,<changeOffset>,<changeAgeMs or ->,<canBePromoted: 0 or 1>
+ *     REPLCONF check-history 1,<id>,<changeOffset>,<changeAgeMs or ->,<canBePromoted>,<isNew>
  *
- * The first field is the version. Other servers reply with an error, which counts as UNKNOWN.
+ * The first field is the version, and the last two are 0 or 1. Other servers reply with an error,
+ * which counts as UNKNOWN.
  */
 
 export interface HistoryCheck {
@@ -15,24 +16,32 @@ export interface HistoryCheck {
   readonly changeAgeMs: number | undefined;
   /** Whether a cluster or Sentinels would promote it. */
   readonly canBePromoted: boolean;
+  /** Whether a failover has given it this master, with which it has not synced yet. */
+  readonly isNew: boolean;
 }
 
 /** YIELDING is LOST, from a master that refuses writes and waits to be replaced. */
 const VERDICTS = ['OK', 'UNKNOWN', 'LOST', 'YIELDING'] as const;
 export type Verdict = (typeof VERDICTS)[number];
 
-const FORMAT = /^1,(\w{40}),(\d{1,16}),(\d{1,16}|-),([01])$/;
+const FORMAT = /^1,(\w{40}),(\d{1,16}),(\d{1,16}|-),([01]),([01])$/;
 
 export function formatCheck(check: HistoryCheck): string {
-  const { canBePromoted, changeAgeMs, changeOffset, id } = check;
-  return [1, id, changeOffset, changeAgeMs ?? '-', Number(canBePromoted)].join();
+  const { canBePromoted, changeAgeMs, changeOffset, id, isNew } = check;
+  return [1, id, changeOffset, changeAgeMs ?? '-', Number(canBePromoted), Number(isNew)].join();
 }
 
 export function parseCheck(text: string): HistoryCheck | undefined {
-  const [, id, offset, age, canBePromoted] = FORMAT.exec(text) ?? [];
+  const [, id, offset, age, canBePromoted, isNew] = FORMAT.exec(text) ?? [];
   if (id === undefined) return undefined;
   const changeAgeMs = age === '-' ? undefined : Number(age);
-  return { id, changeOffset: Number(offset), changeAgeMs, canBePromoted: canBePromoted === '1' };
+  return {
+    id,
+    changeOffset: Number(offset),
+    changeAgeMs,
+    canBePromoted: canBePromoted === '1',
+    isNew: isNew === '1',
+  };
 }
 
 export function parseVerdict(line: string): Verdict {

@@ -47,7 +47,7 @@ import { LostData } from './master/lost-data.js';
 import { Replicas } from './master/replicas.js';
 import { WriterPace } from './master/writer-pace.js';
 import type { StreamApplier } from './replica/apply.js';
-import { DataGuard } from './replica/data-guard.js';
+import { DataGuard, type MasterKind } from './replica/data-guard.js';
 import type { MasterLink } from './replica/link.js';
 import { makeApplier } from './replica/make-applier.js';
 import { makeLink } from './replica/make-link.js';
@@ -152,7 +152,12 @@ export class Replication implements ReplicationApi, ServerPart {
       replicas: this.replicas,
       restart: this.restart,
     });
-    this.guard = new DataGuard({ ...parts, applier, hasKeys: () => this.hasKeys });
+    this.guard = new DataGuard({
+      ...parts,
+      applier,
+      lostData: this.lostData,
+      hasKeys: () => this.hasKeys,
+    });
     this.failover = this.makeFailover();
     this.link = makeLink(
       { ...parts, guard: this.guard },
@@ -220,7 +225,7 @@ export class Replication implements ReplicationApi, ServerPart {
       pauses,
       replicas: this.replicas,
       isReplica: () => this.isReplica,
-      follow: (master) => this.follow(master),
+      follow: (master) => this.follow(master, 'other'),
       lead: () => this.lead(),
     });
   }
@@ -232,7 +237,10 @@ export class Replication implements ReplicationApi, ServerPart {
       counters: this.counters,
       log,
       stream: this.stream,
-      requestFullSync: (replica) => this.fullSyncs.request(replica),
+      requestFullSync: (replica) => {
+        this.lostData.synced();
+        this.fullSyncs.request(replica);
+      },
       forgetFullSync: (replica) => this.fullSyncs.forget(replica),
       refusal: () => this.whyNoReplicas(),
       delaysPackets: () => config.values['repl-disable-tcp-nodelay'],
@@ -352,9 +360,13 @@ export class Replication implements ReplicationApi, ServerPart {
     return this.history.offset;
   }
 
-  /** @param isSameMaster whether only its address has changed */
-  follow(master: MasterAddress, isSameMaster = false): void {
-    if (!isSameMaster) this.guard.leftMaster();
+  /** What the running REPLICAOF names. Redis's Sentinels use this prefix too. */
+  private get orderedKind(): MasterKind {
+    return this.parts.call.client?.name.startsWith('sentinel-') ? 'successor' : 'other';
+  }
+
+  follow(master: MasterAddress, kind: MasterKind = this.orderedKind): void {
+    if (kind !== 'same') this.guard.leftMaster(kind);
     this.lostData.end();
     this.parts.config.force('replicaof', master);
     this.stream.countUnseen();
@@ -381,7 +393,7 @@ export class Replication implements ReplicationApi, ServerPart {
     const { config, persistence } = this.parts;
     config.force('replicaof', null);
     this.link.leave();
-    this.guard.leftMaster();
+    this.guard.leftMaster('other');
     this.role.lead();
     this.parts.onRole();
     // Resume the AOF in case a failed full sync has left it suspended.

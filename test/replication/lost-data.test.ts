@@ -23,9 +23,11 @@ function simulation(size: number) {
   const client = world.host('client');
   onTestFinished(() => expect(world.failure).toBeUndefined());
   const pass = (seconds: number) => world.run(world.nowUs + seconds * 1e6);
-  async function ask({ host }: WholeServer, line: string) {
+  async function ask({ host }: WholeServer, ...lines: string[]) {
     let text = '';
-    new Caller(network, client).call(host.address, line.split(' '), (got) => (text = String(got)));
+    const caller = new Caller(network, client);
+    for (const line of lines)
+      caller.call(host.address, line.split(' '), (got) => (text = String(got)));
     await pass(0.2);
     return text;
   }
@@ -59,7 +61,15 @@ async function pair(directives = {}) {
     expect(await info()).toContain('master_link_status:up');
     expect(replica.digest).toBe(to.digest);
   }
-  return { ...rig, master, replica, other, info, expectKept, expectSynced };
+  async function sentinelSends(server: WholeServer, { host }: WholeServer) {
+    await rig.ask(
+      server,
+      'CLIENT SETNAME sentinel-0-cmd',
+      `SLAVEOF ${host.address} ${SERVER_PORT}`,
+    );
+    await rig.pass(2);
+  }
+  return { ...rig, sentinelSends, master, replica, other, info, expectKept, expectSynced };
 }
 
 describe('a replica keeps its data', () => {
@@ -87,6 +97,13 @@ describe('a replica keeps its data', () => {
     replica.dies(false);
     await restart(master);
     await restart(replica);
+    await expectKept();
+  });
+
+  test('from an empty server that a Sentinel takes for the new master', async () => {
+    const { expectKept, other, replica, restart, sentinelSends } = await pair();
+    await restart(other);
+    await sentinelSends(replica, other);
     await expectKept();
   });
 
@@ -128,6 +145,13 @@ describe('a replica syncs', () => {
     await rig.expectSynced();
   });
 
+  test('with its first master, when a Sentinel undoes its promotion', async () => {
+    const { ask, expectSynced, master, replica, sentinelSends } = await pair();
+    await ask(replica, 'REPLICAOF NO ONE', 'SET b stray');
+    await sentinelSends(replica, master);
+    await expectSynced();
+  });
+
   test('with an empty server that it is told to replicate', async () => {
     const { ask, expectSynced, other, pass, replica } = await pair();
     other.start();
@@ -162,19 +186,54 @@ test('a replica that has restarted empty has the priority 0 until it has synced'
   expect(await info()).toContain('slave_priority:100');
 });
 
+test('so has a master that has restarted empty, taken a write, and been demoted', async () => {
+  const { ask, master, other, restart, sentinelSends } = await pair();
+  await restart(master);
+  await sentinelSends(master, other);
+  expect(await ask(master, 'INFO replication')).toContain('slave_priority:0');
+  await restart(other);
+  expect(await ask(master, 'INFO replication')).toContain('slave_priority:100');
+});
+
+async function cluster() {
+  const rig = simulation(4);
+  const layout = new Layout(rig.hosts, 3);
+  const servers = rig.hosts.map((host) => new ClusterServer(rig.network, host, layout));
+  const [master, other, , replica] = servers;
+  for (const server of servers) {
+    Object.assign(server.directives, HISTORY, { appendonly: false, 'repl-timeout': 60 });
+    server.start();
+  }
+  await rig.pass(3);
+  await rig.ask(master, 'SET b kept');
+  return { ...rig, master, other, replica };
+}
+
+test('a master that returns empty migrates no slots while its replica is away', async () => {
+  const { ask, master, other, pass, replica, restart } = await cluster();
+  replica.host.sleeps(5000);
+  await restart(master);
+  await ask(master, `CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE ${other.view.myself.id}`);
+  expect(await ask(master, 'CLUSTER GETSLOTMIGRATIONS')).toContain('has started without data');
+  await pass(5);
+  expect(await ask(replica, 'GET b')).toBe('kept');
+});
+
+test('a replaced master takes over again if its successor has returned empty', async () => {
+  const { ask, master, pass, replica, restart } = await cluster();
+  master.host.sleeps(10_000);
+  await pass(6);
+  expect(replica.view.myself.isMaster).toBe(true);
+  replica.disk.delete('/dump.rdb');
+  await restart(replica);
+  await pass(8);
+  expect(await ask(master, 'GET b')).toBe('kept');
+});
+
 test.each(['10.0.0.1', '10.0.0.99'])(
   'a cluster replaces a master that returns empty at %s',
   async (address) => {
-    const { ask, hosts, network, pass, restart, world } = simulation(4);
-    const layout = new Layout(hosts, 3);
-    const servers = hosts.map((host) => new ClusterServer(network, host, layout));
-    const [master, , , replica] = servers;
-    for (const server of servers) {
-      Object.assign(server.directives, HISTORY, { appendonly: false });
-      server.start();
-    }
-    await pass(3);
-    await ask(master, 'SET b kept');
+    const { ask, master, replica, restart, world } = await cluster();
     master.dies(false);
     if (address !== master.host.address) world.host('nobody').address = master.host.address;
     master.host.address = address;
@@ -185,9 +244,15 @@ test.each(['10.0.0.1', '10.0.0.99'])(
 );
 
 test('the request has a version, and any damaged one is rejected', () => {
-  const check = { id: 'a'.repeat(40), changeOffset: 7, changeAgeMs: 0, canBePromoted: true };
+  const check = {
+    id: 'a'.repeat(40),
+    changeOffset: 7,
+    changeAgeMs: 0,
+    canBePromoted: true,
+    isNew: false,
+  };
   const text = formatCheck(check);
-  expect(text).toBe(`1,${check.id},7,0,1`);
+  expect(text).toBe(`1,${check.id},7,0,1,0`);
   expect(parseCheck(text)).toEqual(check);
   expect(parseCheck(`2${text.slice(1)}`)).toBeUndefined();
   for (let i = 0; i < text.length; i++)

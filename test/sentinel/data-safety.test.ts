@@ -4,10 +4,13 @@ import { A, B, C, masterInfo, replicaInfo, watching } from './rig.js';
 
 const HANDING_OVER = 'master_failover_state:failover-in-progress';
 
-it('replaces a master that yields, by a replica that keeps its data', () => {
+it.each([
+  ['keeps its data', replicaInfo(A, 'replica_keeps_data:1')],
+  ['another leader has promoted', masterInfo()],
+])('replaces a master that yields, by a replica that %s', (_, info) => {
   const rig = watching();
   rig.servers.set(A, `${masterInfo(C)}master_yielding:1\r\n`);
-  rig.servers.set(B, replicaInfo(A, 'replica_keeps_data:1'));
+  rig.servers.set(B, info);
   rig.pass(12_000);
   expect(rig.group.currentMaster.address.host).toBe(B);
 });
@@ -36,6 +39,28 @@ it('does not do so once a replica has followed that successor', () => {
   rig.servers.set(A, replicaInfo(B, HANDING_OVER)).set(C, replicaInfo(B)).delete(B);
   rig.pass(40_000);
   expect(rig.sent.join()).toContain(`MULTI,FAILOVER ABORT,SLAVEOF ${C} 1`);
+});
+
+it('lets a master continue whose successor has returned as its empty replica', () => {
+  const rig = watching();
+  rig.servers.set(A, replicaInfo(B)).set(B, replicaInfo(A, 'slave_priority:0')).delete(C);
+  rig.pass(40_000);
+  expect(rig.servers.get(A)).toContain('role:master');
+});
+
+it('does not repeat a promotion to a replica that has restarted meanwhile', () => {
+  const rig = watching();
+  const empty = replicaInfo(A, 'run_id:new\r\nslave_priority:0');
+  rig.publish = (event?: string) => {
+    if (event === '+selected-slave' && rig.servers.get(C) !== empty) rig.servers.delete(C);
+  };
+  rig.servers.delete(A);
+  rig.pass(8000);
+  rig.servers.set(C, empty);
+  const sent = rig.sent.length;
+  rig.pass(3000);
+  expect(rig.sent.slice(sent).filter((line) => line === 'SLAVEOF NO ONE')).toHaveLength(1);
+  expect(rig.group.currentMaster.address.host).toBe(B);
 });
 
 it.each([

@@ -81,7 +81,10 @@ export class SlotExport extends Move {
   }
 
   protected override abortReason(): string | undefined {
-    const { clock, config } = this.parts;
+    const { clock, config, replication } = this.parts;
+    if (replication.lostData.mayLackData && this.plan.source.replicas.size > 0) {
+      return 'The source has started without data that its replicas may have';
+    }
     const limit = config.values['client-output-buffer-limit'].replica.hardBytes;
     if (limit > 0 && this.stream.addedBytes > limit) {
       return 'Clients write faster than the target can import (client-output-buffer-limit replica)';

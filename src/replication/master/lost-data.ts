@@ -6,6 +6,9 @@
  * - Its files have the replica's replication ID, and end before the replica's last write.
  * - Its RDB file is older than that write.
  *
+ * A server that a failover has sent here may rightly have other writes. For it, only the first case
+ * counts, and only until some replica has synced.
+ *
  * If the replica can be promoted, the master yields: it refuses writes, and a failover replaces it.
  * That discards what it has accepted since its start, so it yields only for the first `repl-timeout`.
  */
@@ -33,8 +36,10 @@ export interface LostDataParts {
 }
 
 export class LostData {
+  /** Whether it has started empty as a master, and has not synced with any server since. */
+  isBlank = false;
   /** Undefined once the server has been a replica: its data then no longer comes from its start. */
-  private start: { readonly atMs: number; readonly hasKeys: boolean } | undefined = undefined;
+  private start: { readonly atMs: number; readonly isEmpty: boolean } | undefined = undefined;
   /** The addresses of the replicas to which it yields. */
   private readonly successors = new Set<string>();
   private readonly throttle = new LogThrottle(() => this.parts.clock.monotonicNow());
@@ -43,12 +48,25 @@ export class LostData {
 
   /** The server has loaded its files, and is a master. */
   begin(hasKeys: boolean): void {
-    this.start = { atMs: this.parts.clock.monotonicNow(), hasKeys };
+    const { clock, restart } = this.parts;
+    this.isBlank = !hasKeys && restart.position === undefined && restart.source !== 'aof';
+    this.start = { atMs: clock.monotonicNow(), isEmpty: this.isBlank };
+  }
+
+  /** The server has synced with a master, or a replica is about to sync with it. */
+  synced(): void {
+    this.isBlank = false;
   }
 
   /** The server has become a replica. */
   end(): void {
     this.start = undefined;
+  }
+
+  /** Whether a replica has data that this master lacks, or none has been able to say so yet. */
+  get mayLackData(): boolean {
+    const usesHistory = this.parts.config.values['replica-refuse-empty-master'] === 'history';
+    return this.isYielding || (usesHistory && this.isBlank);
   }
 
   get isYielding(): boolean {
@@ -78,13 +96,14 @@ export class LostData {
     return yields ? 'YIELDING' : 'LOST';
   }
 
-  private judge({ changeAgeMs, changeOffset, id }: HistoryCheck): Verdict {
+  private judge({ changeAgeMs, changeOffset, id, isNew }: HistoryCheck): Verdict {
     const { clock, history, restart } = this.parts;
     const { position, source } = restart;
     if (this.start === undefined || history.ownIds.has(id)) return 'OK';
+    if (isNew) return this.isBlank ? 'LOST' : 'OK';
     if (position?.id === id) return changeOffset > position.offset ? 'LOST' : 'OK';
     if (source === 'aof') return 'UNKNOWN';
-    if (position === undefined && !this.start.hasKeys) return 'LOST';
+    if (this.start.isEmpty) return 'LOST';
     if (!source?.rdbMs || changeAgeMs === undefined) return 'UNKNOWN';
     return source.rdbMs + FILE_TIME_STEP_MS < clock.now() - changeAgeMs ? 'LOST' : 'UNKNOWN';
   }

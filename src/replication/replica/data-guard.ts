@@ -9,22 +9,29 @@ import type { Clock } from '../../server/api/clock.js';
 import type { Config } from '../../server/api/config.js';
 import { HELLO_CHANNEL } from '../../server/api/replication/replication.js';
 import { formatCheck, parseVerdict, type Verdict } from '../history-check.js';
+import type { LostData } from '../master/lost-data.js';
 import type { StreamApplier } from './apply.js';
 
 /** The replica asks again every second, unless the master is unreachable. */
 const YIELD_VALIDITY_MS = 5000;
+
+/**
+ * The master is the one that the data came from, its successor by a failover, or another server. In
+ * the last case, replacing the data is what was asked for.
+ */
+export type MasterKind = 'same' | 'successor' | 'other';
 
 export interface DataGuardParts {
   readonly applier: StreamApplier;
   readonly call: Call;
   readonly clock: Clock;
   readonly config: Config;
+  readonly lostData: Pick<LostData, 'isBlank' | 'synced'>;
   hasKeys(): boolean;
 }
 
 export class DataGuard {
-  /** False from a change of master until the first sync: replacing the data is then what was asked for. */
-  private isOfMaster = true;
+  private master: MasterKind = 'same';
   private verdict: Verdict = 'UNKNOWN';
   private verdictMs = 0;
   /** The last write from the master, as sampled from `call.dirty`. PINGs raise the offset too. */
@@ -47,13 +54,13 @@ export class DataGuard {
   get refusesEmptySnapshot(): boolean {
     const { config, hasKeys } = this.parts;
     if (config.values['replica-refuse-empty-master'] === true) return hasKeys();
-    return this.isOn && this.verdict !== 'OK';
+    return this.isOn && this.master === 'same' && this.verdict !== 'OK';
   }
 
   /** Whether this replica has started empty and has not synced, so that it must not be promoted. */
   get lacksData(): boolean {
-    const { applier, hasKeys } = this.parts;
-    return this.usesHistory && applier.position === undefined && !hasKeys();
+    const { applier, hasKeys, lostData } = this.parts;
+    return this.usesHistory && (lostData.isBlank || (applier.position === undefined && !hasKeys()));
   }
 
   private get usesHistory(): boolean {
@@ -61,18 +68,20 @@ export class DataGuard {
   }
 
   private get isOn(): boolean {
-    return this.usesHistory && this.isOfMaster && this.parts.hasKeys();
+    const { hasKeys, lostData } = this.parts;
+    return this.usesHistory && this.master !== 'other' && !lostData.isBlank && hasKeys();
   }
 
   /** The server has been promoted, or given another master. */
-  leftMaster(): void {
-    this.isOfMaster = false;
+  leftMaster(next: MasterKind): void {
+    this.master = next;
     this.verdict = 'UNKNOWN';
   }
 
   /** The link is about to come up. */
   synced(isFull: boolean): void {
-    this.isOfMaster = true;
+    this.parts.lostData.synced();
+    this.master = 'same';
     this.verdict = 'UNKNOWN';
     this.dirty = this.parts.call.dirty;
     this.isSampling = true;
@@ -100,6 +109,7 @@ export class DataGuard {
       changeOffset: change?.offset ?? 0,
       changeAgeMs: change && Math.round(clock.monotonicNow() - change.atMs),
       canBePromoted: this.canBePromoted,
+      isNew: this.master === 'successor',
     });
   }
 

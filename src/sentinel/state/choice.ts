@@ -40,7 +40,8 @@ function isFit({ nowMs, periods }: SentinelView, replica: DataServer): boolean {
   const recentMs = PING_PERIODS * periods['ping-period'];
   if (!replica.isWorking || report.priority === 0 || nowMs - instanceLink.validReplyMs > recentMs)
     return false;
-  if (master.report.isYielding && !report.keepsData) return false;
+  // The replica that kept its data may have been promoted by a leader that then failed.
+  if (master.report.isYielding && !report.keepsData && report.role === 'slave') return false;
   // A master hands over only to a server that is replicating it.
   if (group.failover?.cause === 'coordinated' && (report.role !== 'slave' || !report.isLinkUp))
     return false;

@@ -49,6 +49,11 @@ function isAbandoned({ master, peers, vote }: Group): boolean {
   return peers.some(({ isSdown, runId }) => isSdown && runId === vote.leader);
 }
 
+/** Whether it has answered INFO on its present link. Until then, it may be a new, empty process. */
+function isIdentified({ instanceLink, isReachable, reportMs }: DataServer): boolean {
+  return isReachable && reportMs >= instanceLink.commands!.createdMs;
+}
+
 export class Failovers {
   constructor(private readonly parts: FailoverParts) {
     parts.election.onVote = (group) => this.advance(group);
@@ -168,15 +173,19 @@ export class Failovers {
     this.enter(failover, 'send_slaveof_noone', failover.promoted);
   }
 
-  /** Whether the master answers, but waits for a successor that is down. */
+  /** Whether the master answers, but waits for a successor that is down or has lost its data. */
   private hasLostSuccessor({ master, replicas }: Group): boolean {
     const { infos, view } = this.parts;
-    if (!master.report.isHandingOver || !master.isReachable) return false;
+    if (!master.isReachable) return false;
     if (view.nowMs - master.reportMs > 2 * view.periods['ping-period']) return false;
     // A replica that has left this master shows that the successor took over before it failed.
     if (replicas.some((replica) => replica.isWorking && !infos.follows(replica, master)))
       return false;
-    return replicas.some((replica) => replica.isSdown && infos.follows(master, replica));
+    const successor = replicas.find((replica) => infos.follows(master, replica));
+    if (successor === undefined) return false;
+    if (successor.isSdown) return master.report.isHandingOver;
+    // It has restarted empty before its new role was saved, so each now replicates the other.
+    return successor.isWorking && successor.report.priority === 0 && master.report.priority !== 0;
   }
 
   /** Cancels the handover. The new config epoch overrides the successor, should it have been announced. */
@@ -211,7 +220,7 @@ export class Failovers {
       if (isCoordinated) links.send(master, ['FAILOVER', 'ABORT']);
       this.abort(group, 'slave-timeout');
     } else if (
-      promoted.isReachable &&
+      isIdentified(promoted) &&
       (!isSent || (!isCoordinated && this.isSlaveOfLost(promoted)))
     ) {
       if (isCoordinated) this.handOver(group, failover);
