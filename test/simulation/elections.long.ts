@@ -2,12 +2,13 @@
 
 import { describe, expect, it } from 'vitest';
 import { definitions } from './cluster/definitions/scenario.js';
-import { clusterHandovers, clusterServers } from './cluster/servers/scenario.js';
+import { clusterHandovers, clusterRestarts, clusterServers } from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import type { Fault } from './faults.js';
 import { runSeeds } from './run-seeds.js';
 import { runScenario, type Scenario } from './scenario.js';
 import { sentinels } from './sentinel/scenario.js';
+import { sentinelServers } from './sentinel/servers/scenario.js';
 
 function describeScenario<Victim>(scenario: Scenario<Victim>, seeds: number): void {
   describe(scenario.name, () => {
@@ -26,8 +27,10 @@ function describeScenario<Victim>(scenario: Scenario<Victim>, seeds: number): vo
 describeScenario(clusterStates, 500);
 describeScenario(clusterServers, 20);
 describeScenario(clusterHandovers, 20);
+describeScenario(clusterRestarts, 40);
 describeScenario(definitions, 100);
 describeScenario(sentinels, 500);
+describeScenario(sentinelServers, 40);
 
 it('The state machines of a cluster are deterministic for another seed', async () => {
   expect(await runScenario(clusterStates, 2)).toEqual(await runScenario(clusterStates, 2));
@@ -58,6 +61,13 @@ it.each([
   [4042, 'a shard is restored from before a migration and a forced failover'],
 ])('Seed %i of definitions: %s', async (seed) => {
   expect((await runSeeds(definitions, seed, seed)).failure).toBeUndefined();
+});
+
+it.each([
+  [97, 'the successor restarts empty before its role is saved'],
+  [113, 'an empty former master is the only server left to promote'],
+])('Seed %i of sentinel-servers: %s', async (seed) => {
+  expect((await runSeeds(sentinelServers, seed, seed)).failure).toBeUndefined();
 });
 
 it('A replica that was paused during an import is not elected without the imported keys', async () => {

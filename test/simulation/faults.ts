@@ -19,6 +19,12 @@ export type FaultKind =
   | 'isolate'
   /** Connections between two machines are reset; both stay up. */
   | 'reset'
+  /** They are half-open: they stay silent for good, while new ones work. */
+  | 'silence'
+  /** A server restarts, perhaps without its data: see restarts.ts. */
+  | 'restart'
+  /** A master is down until Sentinels have replaced it. An admin fails over when it is back. */
+  | 'failback'
   /** The process is killed. */
   | 'kill'
   /** A power failure: unsynced data is partly or completely lost. */
@@ -49,6 +55,8 @@ export type FaultKind =
   | 'torn'
   /** Two servers come back with new addresses, or with each other's. */
   | 'move'
+  /** One server comes back with a new address. */
+  | 'renumber'
   /** A server dies, and another one restarts at its address. The first comes back later, at the other's. */
   | 'reuse'
   /** Two masters claim the same slots under the same epoch, and their disks may fill up right then. */
@@ -100,7 +108,16 @@ const SLOWEST = 2000;
 const JUMP_MS = 20_000;
 const LAST_FREE_BYTES = 100;
 const LONGEST_SYNC_US = 500_000;
-const TAKES_TWO: readonly FaultKind[] = ['cut', 'half', 'slow', 'reset', 'move', 'reuse', 'tie'];
+const TAKES_TWO: readonly FaultKind[] = [
+  'cut',
+  'half',
+  'slow',
+  'reset',
+  'silence',
+  'move',
+  'reuse',
+  'tie',
+];
 
 /** The possible faults and their targets. */
 export interface FaultRange {
@@ -227,6 +244,9 @@ export class Faults {
       case 'reset':
         network.reset(host, other);
         return () => {};
+      case 'silence':
+        network.silence(host, other);
+        return () => {};
       case 'kill':
       case 'power':
         target.dies(kind === 'power');
@@ -249,27 +269,12 @@ export class Faults {
       case 'eio':
         target.undergoes?.(fault);
         return () => disk.heal();
-      case 'confirmed':
-      case 'delete':
-      case 'stop':
-      case 'torn':
-      case 'fill':
-      case 'move':
-      case 'reuse':
-      case 'tie':
-      case 'failover':
-      case 'reshard':
-      case 'split':
-      case 'forget':
-      case 'join':
-      case 'backup':
-      case 'restore':
-      case 'rollback':
-        target.undergoes?.(fault);
-        return () => {};
       case 'lag':
         disk.syncUs = size * LONGEST_SYNC_US;
         return () => disk.heal();
+      default:
+        target.undergoes?.(fault);
+        return () => {};
     }
   }
 

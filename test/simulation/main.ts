@@ -9,7 +9,7 @@
  */
 
 import { definitions } from './cluster/definitions/scenario.js';
-import { clusterHandovers, clusterServers } from './cluster/servers/scenario.js';
+import { clusterHandovers, clusterRestarts, clusterServers } from './cluster/servers/scenario.js';
 import { busCost } from './cluster/states/cost.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import { zoneRepair } from './cluster/states/zone.js';
@@ -18,6 +18,7 @@ import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
 import { type Bug, type Outcome, runScenario, type Scenario } from './scenario.js';
 import { sentinels } from './sentinel/scenario.js';
+import { sentinelServers } from './sentinel/servers/scenario.js';
 import { shorten } from './shorten.js';
 import { Trace } from './trace.js';
 
@@ -87,8 +88,10 @@ await runIfWanted(replication);
 await runIfWanted(clusterStates);
 await runIfWanted(clusterServers);
 await runIfWanted(clusterHandovers);
+await runIfWanted(clusterRestarts);
 await runIfWanted(definitions);
 await runIfWanted(sentinels);
+await runIfWanted(sentinelServers);
 if (wanted.includes('cluster-cost')) {
   for (const nodes of (process.env['NODES'] ?? '50,100,200').split(',').map(Number))
     console.table([{ ...busCost(nodes, 15_000), ...zoneRepair(nodes, 15_000, 1) }]);

@@ -60,6 +60,7 @@ export class Network {
   /** By `address:port`. */
   private readonly listeners = new Map<string, (socket: SimulatedSocket) => void>();
   private readonly sockets = new Set<SimulatedSocket>();
+  private readonly silent = new WeakSet<Sender>();
   private nextPort = FIRST_PORT;
 
   constructor(readonly world: World) {}
@@ -111,6 +112,13 @@ export class Network {
     }
   }
 
+  /** Drops all further packets of the connections between two machines, as a firewall may. */
+  silence(a: Host, b: Host): void {
+    for (const socket of this.sockets) {
+      if (socket.host === a && socket.peer.host === b) this.silent.add(socket).add(socket.peer);
+    }
+  }
+
   /** Cleans up after a process: the OS closes its sockets, unless the power has failed. */
   processEnds(host: Host): void {
     for (const socket of this.sockets) if (socket.host === host) socket.orphaned();
@@ -136,6 +144,7 @@ export class Network {
     const path = this.path(from.host, target);
     const delay = (DELAY_US + path.draws.about(MORE_DELAY_US)) * path.slowness;
     const arrive = () => {
+      if (this.silent.has(from)) return;
       if (path.isCut) path.held.push(() => this.transmit(from));
       else if (!target.hasPower) world.after(REPEAT_US, undefined, 'repeat', arrive);
       // The OS buffers packets while the process is busy.

@@ -3,11 +3,12 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import * as assertions from '../../src/platform/invariant.js';
 import { definitions } from './cluster/definitions/scenario.js';
-import { clusterHandovers, clusterServers } from './cluster/servers/scenario.js';
+import { clusterHandovers, clusterRestarts, clusterServers } from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import { runSeeds } from './run-seeds.js';
 import type { Scenario } from './scenario.js';
 import { sentinels } from './sentinel/scenario.js';
+import { sentinelServers } from './sentinel/servers/scenario.js';
 
 function findsBugs<Victim>(scenario: Scenario<Victim>, seeds: number): void {
   describe(scenario.name, () => {
@@ -23,5 +24,7 @@ function findsBugs<Victim>(scenario: Scenario<Victim>, seeds: number): void {
 findsBugs(clusterStates, 5000);
 findsBugs(clusterServers, 20);
 findsBugs(clusterHandovers, 200);
+findsBugs(clusterRestarts, 200);
 findsBugs(definitions, 100);
 findsBugs(sentinels, 5000);
+findsBugs(sentinelServers, 200);

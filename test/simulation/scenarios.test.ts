@@ -1,13 +1,14 @@
 /** The first seeds of every scenario. The long suite runs more, and `npm run simulate` any number. */
 import { expect, it } from 'vitest';
 import { definitions } from './cluster/definitions/scenario.js';
-import { clusterHandovers, clusterServers } from './cluster/servers/scenario.js';
+import { clusterHandovers, clusterRestarts, clusterServers } from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
 import { runSeeds } from './run-seeds.js';
 import type { Scenario } from './scenario.js';
 import { sentinels } from './sentinel/scenario.js';
+import { sentinelServers } from './sentinel/servers/scenario.js';
 
 function holds<Victim>(scenario: Scenario<Victim>, seeds: number): void {
   it(`${scenario.name} violates no invariant in seeds 1 to ${seeds}`, async () => {
@@ -22,5 +23,7 @@ holds(replication, 5);
 holds(clusterStates, 50);
 holds(clusterServers, 4);
 holds(clusterHandovers, 4);
+holds(clusterRestarts, 1);
 holds(definitions, 6);
 holds(sentinels, 50);
+holds(sentinelServers, 2);

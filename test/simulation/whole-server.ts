@@ -14,6 +14,7 @@ import { InProcessLauncher } from '../support/in-process-worker.js';
 import { setDirective } from '../support/set-directive.js';
 import { SimulatedClock } from './clock.js';
 import { SimulatedDisk } from './disk.js';
+import type { Fault } from './faults.js';
 import type { Network } from './network.js';
 import { BUS_PORT, SERVER_PORT } from './ports.js';
 import type { SimulatedSocket } from './socket.js';
@@ -49,6 +50,8 @@ export class WholeServer {
   master: Host | undefined = undefined;
   /** Called when it is to be the master. */
   leads: () => void = () => {};
+  /** Called with each fault that only the scenario knows. */
+  undergoes: (fault: Fault) => void = () => {};
   /** Called with each new `server`, before anything has happened to it. */
   onMade: () => void = () => {};
   /** Called each time it becomes ready. */
@@ -62,6 +65,7 @@ export class WholeServer {
     readonly network: Network,
     readonly host: Host,
     readonly directives: DirectiveOptions,
+    private readonly isSentinel = false,
   ) {
     this.disk = new SimulatedDisk(host, host.world.draws(`disk ${host.name}`));
   }
@@ -97,6 +101,12 @@ export class WholeServer {
           world.fail(new Violation(`W0: ${host.name} can't start: ${error.message}`));
       },
     );
+  }
+
+  startsAfter(ms: number): void {
+    this.host.world.after(ms * 1000, undefined, 'start', () => {
+      if (!this.host.isUp) this.start();
+    });
   }
 
   private begin(): void {
@@ -169,6 +179,7 @@ export class WholeServer {
     return new Server({
       config,
       clock,
+      isSentinel: this.isSentinel,
       log: this.log(),
       random: () => draws.fraction(),
       randomBytes: (count) => Buffer.from(Array.from({ length: count }, () => draws.below(256))),

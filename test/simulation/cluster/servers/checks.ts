@@ -3,7 +3,7 @@
  * one replica.
  *
  *     C6    No acknowledged write is lost by a plain CLUSTER FAILOVER, a slot migration or a
- *           restart. Only a replica that replaces a failed master may lack some.
+ *           restart with its files. Only a replica that replaces a failed master may lack some.
  *     WAIT  Even that replica has every write for which WAIT returned 1.
  *     C7    A master has keys only in slots that it owns, imports or is emptying, and counts
  *           them correctly.
@@ -71,23 +71,8 @@ export class DataChecks {
     }
   }
 
-  /** The final check. @param text the writer's key as a client reads it */
-  checkItems(writer: Writer, text: string): void {
-    const items = text.match(/<\d+>/g) ?? [];
-    const found = new Set<string>(items);
-    if (found.size < items.length) throw new Violation(`W1: ${writer.key} has an item twice`);
-    for (const receipt of writer.receipts) {
-      if (found.has(receipt.item) || this.mayBeLost(receipt, writer)) continue;
-      const { host, isReplicated, item, sentUs } = receipt;
-      throw new Violation(
-        `${isReplicated ? 'WAIT' : 'C6'}: slot ${writer.slot} lacks ${item}, which ${host.name} has ` +
-          `acknowledged after ${Math.floor(sentUs / 1000)} ms`,
-      );
-    }
-  }
-
-  private mayBeLost({ host, isReplicated, item, sentUs }: Receipt, writer: Writer): boolean {
-    if (isReplicated) return false;
+  /** Whether a failover explains the loss of a write. */
+  mayBeLost({ host, item, sentUs }: Receipt, writer: Writer): boolean {
     return this.failovers.some(({ atUs, master, texts }) => {
       const isLacking = texts.get(writer)?.includes(item) === false;
       return isLacking && (sentUs < atUs || host === master);

@@ -14,7 +14,6 @@ const FILE = '/nodes.conf';
 const SAVE_STEPS = 6;
 
 export class ClusterServer extends WholeServer {
-  undergoes: (fault: Fault) => void = () => {};
   /** The fault that waits for the next save. */
   tear: Fault | undefined = undefined;
   tornSaves = 0;
@@ -51,12 +50,6 @@ export class ClusterServer extends WholeServer {
   override start(): void {
     Object.assign(this.directives, { 'cluster-announce-ip': this.host.address });
     super.start();
-  }
-
-  startsAfter(ms: number): void {
-    this.host.world.after(ms * 1000, undefined, 'start', () => {
-      if (!this.host.isUp) this.start();
-    });
   }
 
   /** Restarts at another server's address. That one comes back after `ms`, at this one's. */

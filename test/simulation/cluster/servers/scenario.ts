@@ -6,19 +6,21 @@
  *     C9  The cluster is up on all nodes, and from any node a client reaches every key with at
  *         most two redirections.
  */
-import { type Fault, Faults, machineNames } from '../../faults.js';
+import { setDirective } from '../../../support/set-directive.js';
+import { type Fault, type FaultKind, Faults, machineNames } from '../../faults.js';
 import { Network } from '../../network.js';
 import { Draws } from '../../random.js';
+import { Restarts, restartBugs } from '../../restarts.js';
 import type { Bug, Counts, Scenario } from '../../scenario.js';
+import { Splits } from '../../splits.js';
 import { type Host, Violation, type World } from '../../world.js';
-import { HEALED_MS, Layout, STILL_FULL_MS } from '../layout.js';
+import { HEALED_MS, Layout, STILL_FULL_MS, TIMEOUT_MS } from '../layout.js';
 import { PacketBound } from '../packet-bound.js';
 import { sharpen } from '../sharpen.js';
 import { handoverBugs, serverBugs } from './bugs.js';
 import { Caller } from './caller.js';
 import { DataChecks } from './checks.js';
 import { ClusterServer } from './cluster-server.js';
-import { Splits } from './splits.js';
 import { Writer } from './writer.js';
 
 const LENGTH_MS = 12_000;
@@ -32,6 +34,7 @@ const BEGIN_US = 2_200_000;
 const LOOK_US = 200_000;
 /** Longer than a client waits for an answer. */
 const QUIET_US = 1_500_000;
+const STEPS = ['snapshotting', 'failover-paused', 'failover-granted', 'claimed', 'claimed', 'lost'];
 
 function serversOf(seed: number): number {
   return new Draws(seed, 'size').pick([3, 4, 5, 6, 6, 6]);
@@ -68,7 +71,7 @@ export const clusterServers: Scenario<ClusterServer> = {
   lengthMs: LENGTH_MS,
   sharpen,
   async run(world, faults, { bug, untilMs = LENGTH_MS }) {
-    const run = new ServersRun(world, bug);
+    const run = new ServersRun(world, this.faultKinds, bug);
     await run.begin(faults);
     await world.run(BEGIN_US + untilMs * 1000);
     if (untilMs === LENGTH_MS && world.failure === undefined) await run.heal();
@@ -84,35 +87,71 @@ export const clusterHandovers: Scenario<ClusterServer> = {
   faultKinds: [...Array(8).fill('split'), 'failover', 'reshard', 'half', 'reset', 'power', 'reuse'],
 };
 
+/** The same, with servers that come back without their data, or at a new address. */
+export const clusterRestarts: Scenario<ClusterServer> = {
+  ...clusterServers,
+  name: 'cluster-restarts',
+  bugs: restartBugs,
+  faultKinds: [
+    'restart',
+    'restart',
+    'restart',
+    'renumber',
+    'silence',
+    'silence',
+    'split',
+    'split',
+    'failover',
+    'reshard',
+    'half',
+    'isolate',
+  ],
+};
+
 class ServersRun {
   private readonly network: Network;
   private readonly servers: readonly ClusterServer[];
   private readonly writers: readonly Writer[];
   private readonly clientHost: Host;
   private readonly faults: Faults;
-  private readonly splits: Splits;
+  private readonly splits: Splits<ClusterServer>;
+  private readonly restarts: Restarts | undefined;
+  private readonly addresses: string[];
   private readonly checks: DataChecks;
   private readonly bound = new PacketBound();
-  private reuses = 0;
+  private newAddresses = 0;
 
   constructor(
     private readonly world: World,
+    private readonly kinds: readonly FaultKind[],
     plant: Bug<ClusterServer> = () => {},
   ) {
     const hosts = machineNames(clusterServers)
       .slice(0, serversOf(world.seed))
       .map((name) => world.host(name));
     const layout = new Layout(hosts, MASTERS);
-    const addresses = hosts.map(({ address }) => address);
+    this.addresses = hosts.map(({ address }) => address);
     this.network = new Network(world);
     this.clientHost = world.host('c1');
     this.servers = hosts.map((host) => new ClusterServer(this.network, host, layout));
     this.writers = KEYS.map(
-      (key) => new Writer(key, this.newCaller(), addresses, world.draws(`writer ${key}`)),
+      (key) => new Writer(key, this.newCaller(), this.addresses, world.draws(`writer ${key}`)),
     );
     this.checks = new DataChecks(this.servers, this.writers);
     this.faults = new Faults(this.network, this.servers, hosts);
-    this.splits = new Splits(this.servers, this.faults);
+    const shards = Array.from({ length: MASTERS }, (_, i) =>
+      this.servers.filter(({ host }) => host.index % MASTERS === i),
+    );
+    this.restarts = kinds.includes('restart') ? new Restarts(shards) : undefined;
+    this.splits = new Splits({
+      servers: this.servers,
+      faults: this.faults,
+      timeoutMs: TIMEOUT_MS,
+      withAllies: (master) =>
+        this.servers.filter(({ view }) => view.shardMaster.id === master.view.myself.id),
+      restart: (server, draws) =>
+        this.restart(server, draws.chance(0.5), draws.about(TIMEOUT_MS / 2)),
+    });
     for (const server of this.servers) {
       server.undergoes = (fault) => this.act(server, fault);
       server.onMade = () => {
@@ -131,12 +170,15 @@ class ServersRun {
     const receipts = writers.flatMap((writer) => writer.receipts);
     return {
       ...checks.counts,
-      reuses: this.reuses,
-      splits: this.splits.count,
+      ...this.restarts?.counts,
+      newAddresses: this.newAddresses,
+      ...(this.kinds.includes('split') && { splits: this.splits.count }),
       writes: receipts.length,
       waits: receipts.filter(({ isReplicated }) => isReplicated).length,
       redirects: writers.reduce((sum, { caller }) => sum + caller.redirects, 0),
-      tornSaves: servers.reduce((sum, { tornSaves }) => sum + tornSaves, 0),
+      ...(this.kinds.includes('torn') && {
+        tornSaves: servers.reduce((sum, { tornSaves }) => sum + tornSaves, 0),
+      }),
     };
   }
 
@@ -169,6 +211,8 @@ class ServersRun {
     if (fault.kind === 'torn') server.tear = fault;
     else if (fault.kind === 'fill') server.staysFull = true;
     else if (fault.kind === 'reuse') this.reuse(server, servers[fault.b]!, fault.forMs);
+    else if (fault.kind === 'restart') this.restart(server, fault.size < 0.5, fault.forMs);
+    else if (fault.kind === 'renumber') this.renumber(server, fault);
     else if (fault.kind === 'failover') {
       this.order(
         servers.find(({ view }) => view.myself.master?.id === head.id),
@@ -181,7 +225,7 @@ class ServersRun {
       const source = servers.find((each) => each.owns(slot));
       this.order(source, `MIGRATESLOTS ${this.migrations(fault, source, slot, head.id)}`);
       writer.hurry();
-      if (fault.kind === 'split' && source !== undefined) this.splits.arm(source, head.id, fault);
+      if (fault.kind === 'split' && source !== undefined) this.split(source, head.id, fault);
     }
   }
 
@@ -201,7 +245,36 @@ class ServersRun {
 
   private reuse(dead: ClusterServer, successor: ClusterServer, forMs: number): void {
     successor.takesAddressOf(dead, forMs);
-    this.reuses++;
+    this.newAddresses++;
+  }
+
+  private restart(server: ClusterServer, isPowerFailure: boolean, forMs: number): void {
+    if (this.restarts === undefined) server.dies(isPowerFailure);
+    else this.restarts.wipe(server, isPowerFailure);
+    server.startsAfter(forMs);
+  }
+
+  /** Its old address refuses connections, or does not answer. */
+  private renumber(server: ClusterServer, { atMs, forMs, size }: Fault): void {
+    const { host } = server;
+    if (!this.restarts?.[atMs % 2 === 0 ? 'stop' : 'wipe'](server, false)) return;
+    const vacant = this.world.host(`vacant${++this.newAddresses}`);
+    vacant.hasPower = size < 0.5;
+    [vacant.address, host.address] = [host.address, vacant.address];
+    this.addresses[host.index] = host.address;
+    server.startsAfter(forMs);
+  }
+
+  private split(source: ClusterServer, targetId: string, { atMs }: Fault): void {
+    const target = this.servers.find(({ view }) => view.myself.id === targetId)!;
+    const draws = this.world.draws(`split at ${atMs}`);
+    const step = draws.pick(STEPS);
+    const [had, targetHad] = [source, target].map(({ view }) => view.myself.slotCount);
+    this.splits.arm(source, target, draws, () => {
+      if (step === 'claimed') return target.view.myself.slotCount > targetHad;
+      if (step === 'lost') return source.view.myself.slotCount < had;
+      return source.cluster.moves['running'].some(({ state }) => state === step);
+    });
   }
 
   private order(server: ClusterServer | undefined, command: string): void {
@@ -225,12 +298,21 @@ class ServersRun {
     const awakeUs = Math.max(world.nowUs, ...servers.map(({ host }) => host.busyUntilUs));
     await world.run(awakeUs + QUIET_US);
     while (this.amiss() !== undefined && world.nowUs < awakeUs + HEALED_MS * 1000) {
+      this.releaseReplicas();
       await world.run(world.nowUs + LOOK_US);
     }
     const amiss = this.amiss();
     if (amiss !== undefined) world.fail(new Violation(amiss));
     for (const server of servers) this.readAll(server);
     await world.run(world.nowUs + QUIET_US);
+  }
+
+  /** No election replaces a master without slots, so the manual leaves that case to the admin. */
+  private releaseReplicas(): void {
+    for (const { server, view } of this.servers) {
+      if (server.replication.guard.keepsData && view.shardMaster.slotCount === 0)
+        setDirective(server.config, 'replica-refuse-empty-master', 'no');
+    }
   }
 
   private amiss(): string | undefined {
@@ -241,6 +323,7 @@ class ServersRun {
       if (cluster.moves['running'].length > 0 || cluster.state['manual'].isPending) {
         return `C9: a handover on ${host.name} does not end`;
       }
+      if (server.server.replication.lostData.isYielding) return `C9: ${host.name} still yields`;
       for (const { key, slot } of this.writers) {
         const owners = this.servers.filter((each) => each.owns(slot));
         if (owners.length !== 1 || owners[0]!.view.myself.id !== view.slots.ownerOf(slot)?.id) {
@@ -257,11 +340,15 @@ class ServersRun {
 
   private readAll({ host }: ClusterServer): void {
     const caller = this.newCaller();
+    const hasWiped = Boolean(this.restarts?.counts.emptyMasters);
     for (const writer of this.writers) {
       caller.route(host.address, ['GET', writer.key], (reply) => {
         if (reply instanceof Error)
           throw new Violation(`C9: who asks ${host.name} gets ${reply.message}`);
-        this.checks.checkItems(writer, String(reply ?? ''));
+        writer.check(
+          String(reply ?? ''),
+          (receipt) => hasWiped || this.checks.mayBeLost(receipt, writer),
+        );
       });
     }
   }

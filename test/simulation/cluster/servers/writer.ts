@@ -4,7 +4,7 @@
  */
 import { keySlot } from '../../../../src/keyspace/key-slot.js';
 import type { Draws } from '../../random.js';
-import type { Host, SimulatedEvent } from '../../world.js';
+import { type Host, type SimulatedEvent, Violation } from '../../world.js';
 import type { Caller } from './caller.js';
 
 const GAP_US = 80_000;
@@ -20,7 +20,7 @@ export interface Receipt {
   /** The node that acknowledged it. */
   readonly address: string;
   readonly host: Host;
-  /** Whether WAIT confirmed that a replica has it. */
+  /** Whether WAIT confirmed that all replicas have it. */
   isReplicated: boolean;
 }
 
@@ -38,6 +38,7 @@ export class Writer {
     readonly caller: Caller,
     private readonly addresses: readonly string[],
     private readonly draws: Draws,
+    private readonly replicas = 1,
   ) {
     this.slot = keySlot(Buffer.from(key), 0, key.length);
   }
@@ -58,6 +59,24 @@ export class Writer {
 
   stop(): void {
     this.isOver = true;
+  }
+
+  /**
+   * The final check of the key's text.
+   * @param mayBeLost judges a missing write that WAIT has not confirmed
+   */
+  check(text: string, mayBeLost: (receipt: Receipt) => boolean): void {
+    const items = text.match(/<\d+>/g) ?? [];
+    const found = new Set<string>(items);
+    if (found.size < items.length) throw new Violation(`W1: ${this.key} has an item twice`);
+    for (const receipt of this.receipts) {
+      const { host, isReplicated, item, sentUs } = receipt;
+      if (found.has(item) || (!isReplicated && mayBeLost(receipt))) continue;
+      throw new Violation(
+        `${isReplicated ? 'WAIT' : 'C6'}: slot ${this.slot} lacks ${item}, which ${host.name} ` +
+          `has acknowledged after ${Math.floor(sentUs / 1000)} ms`,
+      );
+    }
   }
 
   private write(): void {
@@ -83,8 +102,8 @@ export class Writer {
       this.resume();
       return;
     }
-    this.caller.call(receipt.address, ['WAIT', '1', WAIT_MS], (replicas) => {
-      receipt.isReplicated = replicas === 1;
+    this.caller.call(receipt.address, ['WAIT', String(this.replicas), WAIT_MS], (replicas) => {
+      receipt.isReplicated = replicas === this.replicas;
       this.resume();
     });
   }
