@@ -1,6 +1,6 @@
 /** The decisions of a Sentinel that keep data, or end an interrupted handover. */
 import { expect, it } from 'vitest';
-import { A, B, C, masterInfo, replicaInfo, watching } from './rig.js';
+import { A, B, C, masterInfo, OTHER_ID, replicaInfo, watching } from './rig.js';
 
 const HANDING_OVER = 'master_failover_state:failover-in-progress';
 
@@ -75,4 +75,23 @@ it.each([
   rig.servers.set(A, `${masterInfo()}master_replid:${id}\r\n`);
   rig.pass(2000);
   expect(rig.count('+convert-to-slave')).toBe(count);
+});
+
+it('notices within seconds that a restarted master yields', () => {
+  const rig = watching();
+  for (const id of ['first', 'second']) {
+    rig.servers.set(A, `${masterInfo(B, C)}run_id:${id}\r\n`);
+    rig.pass(10_000);
+  }
+  rig.servers.set(A, `${rig.servers.get(A)}master_yielding:1\r\n`);
+  rig.pass(1500);
+  expect(rig.count('+sdown master')).toBe(1);
+});
+
+it('does not wait for the announcement of a leader that is down', () => {
+  const rig = watching(`known-sentinel m 127.0.0.9 26379 ${OTHER_ID}`);
+  rig.state.votes.answer(rig.group.master.address, { leader: OTHER_ID, epoch: 1 }, () => {});
+  rig.servers.set(A, replicaInfo(B)).set(B, masterInfo(A));
+  rig.pass(11_000);
+  expect(rig.count('+try-failover')).toBe(1);
 });

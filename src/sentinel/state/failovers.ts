@@ -43,12 +43,6 @@ function pauseLimitMs({ options }: Group): number {
   return Math.max(Math.ceil(options['down-after-milliseconds'] / 2), MIN_PAUSE_MS);
 }
 
-/** Whether the master has stepped down, and the leader that would announce its successor is down. */
-function isAbandoned({ master, peers, vote }: Group): boolean {
-  if (master.report.role !== 'slave') return false;
-  return peers.some(({ isSdown, runId }) => isSdown && runId === vote.leader);
-}
-
 /** Whether it has answered INFO on its present link. Until then, it may be a new, empty process. */
 function isIdentified({ instanceLink, isReachable, reportMs }: DataServer): boolean {
   return isReachable && reportMs >= instanceLink.commands!.createdMs;
@@ -71,7 +65,7 @@ export class Failovers {
     if (failover !== undefined) this.advance(group);
     if (failover !== undefined || group.odownSinceMs === 0) return;
     const waitMs = attemptMs + 2 * group.options['failover-timeout'] - view.nowMs;
-    if (attemptMs === 0 || waitMs <= 0 || isAbandoned(group)) this.begin(group, 'odown');
+    if (attemptMs === 0 || waitMs <= 0 || group.isAbandoned) this.begin(group, 'odown');
     else if (group.toldAttemptMs !== attemptMs) {
       group.toldAttemptMs = attemptMs;
       const date = new Date(view.outside.unixMs() + waitMs).toUTCString();

@@ -94,6 +94,8 @@ export class DataServer extends Instance {
   listedAs: string;
   /** When a restart was detected. Reset to 0 by the next PONG. */
   rebootMs = 0;
+  /** Until when a master that has restarted is polled often, because it may yet yield. */
+  hurriedUntilMs = 0;
   isScriptKillSent = false;
   /**
    * During a failover: the progress of this replica's reconfiguration, and when SLAVEOF was sent.
@@ -199,6 +201,18 @@ export class Group {
   endAttempt(nowMs: number): void {
     const latestMs = nowMs + RECHECK_MS - 2 * this.options['failover-timeout'];
     if (this.attemptMs !== 0) this.attemptMs = Math.min(this.attemptMs, latestMs);
+  }
+
+  /** Whether this Sentinel has voted for a leader that went down before it announced a master. */
+  get hasLostLeader(): boolean {
+    const { configEpoch, peers, vote } = this;
+    if (vote.epoch <= configEpoch) return false;
+    return peers.some(({ isSdown, runId }) => isSdown && runId === vote.leader);
+  }
+
+  /** Whether the master has stepped down, and nobody will announce its successor. */
+  get isAbandoned(): boolean {
+    return this.master.report.role === 'slave' && this.hasLostLeader;
   }
 
   get servers(): DataServer[] {

@@ -31,11 +31,10 @@ export class Infos {
     const { nowMs, periods } = this.view;
     const { askedMs, instanceLink, group, kind, report } = server;
     const isHurried =
-      group.master.isSdown || group.failover !== undefined || report.linkDownMs !== 0;
-    const periodMs =
-      report.role !== kind || report.isYielding || (kind === 'slave' && isHurried)
-        ? HURRIED_MS
-        : Infinity;
+      kind === 'master'
+        ? report.isYielding || nowMs < server.hurriedUntilMs || group.hasLostLeader
+        : group.master.isSdown || group.failover !== undefined || report.linkDownMs !== 0;
+    const periodMs = report.role !== kind || isHurried ? HURRIED_MS : Infinity;
     // After a reconnect, the server may be a new process.
     const isNew = askedMs < (instanceLink.commands?.createdMs ?? 0);
     if (isNew || nowMs - askedMs > Math.min(periodMs, periods['info-period'])) this.ask(server);
@@ -68,10 +67,14 @@ export class Infos {
     server.reportMs = view.nowMs;
     if (server.runId !== '' && server.runId !== report.runId) {
       view.event('notice', '+reboot', server);
+      server.hurriedUntilMs = view.nowMs + view.periods['info-period'];
       if (kind === 'master' && group.options['master-reboot-down-after-period'] > 0)
         server.rebootMs = view.nowMs;
     }
     server.runId = report.runId;
+    // This Sentinel's last attempt knew nothing of the handover.
+    if (report.isHandingOver && !before.isHandingOver && group.vote.leader === view.myId)
+      group.endAttempt(view.nowMs);
     const { master, role } = report;
     if (
       master !== undefined &&

@@ -110,7 +110,7 @@ export class Pings {
     if (rebootMs !== 0 && nowMs - rebootMs > options['master-reboot-down-after-period'])
       return true;
     // After a completed handover, the leader needs time to announce the successor.
-    const announceMs = report.isHandingOver ? 0 : 2 * periods['info-period'];
+    const announceMs = report.isHandingOver || group.isAbandoned ? 0 : 2 * periods['info-period'];
     const timeoutMs = options['down-after-milliseconds'] + announceMs;
     return report.role === 'slave' && nowMs - roleMs > timeoutMs;
   }
