@@ -80,3 +80,7 @@ it('A replica that was paused during an import is not elected without the import
   expect(failure).toBeUndefined();
   expect(counts).toMatchObject({ failedMoves: 1, failovers: 1 });
 });
+
+it('A replica that syncs during an import and is then promoted drops the imported keys', async () => {
+  expect((await runSeeds(clusterRestarts, 175, 175)).failure).toBeUndefined();
+});

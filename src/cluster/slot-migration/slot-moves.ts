@@ -46,6 +46,7 @@ export class SlotMoves implements SlotMovesApi {
   constructor(parts: ClusterParts, cluster: ClusterState) {
     this.view = cluster.view;
     this.strays = new StrayKeys(parts, cluster.view);
+    parts.replication.fullSyncs.onBegun = () => this.strays.publish();
     this.parts = { ...parts, cluster, strays: this.strays, onEnd: (move) => this.ended(move) };
   }
 

@@ -19,7 +19,7 @@ import { parseSlots, slotsText } from './slots-text.js';
 export const STRAYS_CHANNEL = '__respd__:stray-slots';
 /** Keys deleted between two checks of the clock. */
 const STEP_KEYS = 64;
-/** The PUBLISH is repeated at this interval, for replicas that have connected since. */
+/** The PUBLISH is repeated at this interval, for replicas that have restarted since. */
 const REPEAT_MS = 1000;
 
 export class StrayKeys implements StraySlots {
@@ -244,8 +244,12 @@ export class StrayKeys implements StraySlots {
   }
 
   private tellReplicas(): void {
-    const { clock, pauses, replication, turn } = this.parts;
-    if (pauses.isPaused('replicas')) return;
+    if (!this.parts.pauses.isPaused('replicas')) this.publish();
+  }
+
+  /** A snapshot needs this even during a pause, which may end with its replica's promotion. */
+  publish(): void {
+    const { clock, replication, turn } = this.parts;
     const text = this.toString();
     this.toldMs = clock.monotonicNow();
     if (text === '' && this.told === '') return;

@@ -34,6 +34,8 @@ export interface FullSyncsParts
 }
 
 export class FullSyncs {
+  /** Called when a snapshot has begun. What this appends to the stream follows it directly. */
+  onBegun: () => void = () => {};
   /** Replicas that wait for a snapshot to start, with the monotonic time of their request in ms. */
   private readonly waiting = new Map<Replica, number>();
   private readonly sockets: FullSyncSockets;
@@ -145,6 +147,7 @@ export class FullSyncs {
     } else if (this.file.begin(group, format, position)) {
       for (const replica of group) this.sendFullResync(replica, position);
     } else this.refuse(group);
+    this.onBegun();
   }
 
   /** Sends +FULLRESYNC, and retains the stream from the snapshot's position. */
