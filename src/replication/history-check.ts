@@ -11,7 +11,7 @@
 export interface HistoryCheck {
   /** The replication ID of the replica's data. */
   readonly id: string;
-  /** The offset of the last write that the replica has applied; 0 if it has seen none. */
+  /** The offset of the last write that the replica has applied, or else of its sync. */
   readonly changeOffset: number;
   readonly changeAgeMs: number | undefined;
   /** Whether a cluster or Sentinels would promote it. */

@@ -366,7 +366,7 @@ export class Replication implements ReplicationApi, ServerPart {
   }
 
   follow(master: MasterAddress, kind: MasterKind = this.orderedKind): void {
-    if (kind !== 'same') this.guard.leftMaster(kind);
+    if (kind !== 'same') this.guard.leftMaster(kind, this.isReplica);
     this.lostData.end();
     this.parts.config.force('replicaof', master);
     this.stream.countUnseen();

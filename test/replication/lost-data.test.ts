@@ -91,20 +91,15 @@ describe('a replica keeps its data', () => {
     await expectKept();
   });
 
-  test('when it has restarted from its own files as well', async () => {
+  test.each(['partial', 'full'])('from an older RDB file, after a %s sync', async (kind) => {
     const { ask, expectKept, master, replica, restart } = await pair();
-    await ask(replica, 'SAVE');
-    replica.dies(false);
-    await restart(master);
+    await ask(master, 'SAVE');
+    await ask(master, 'SET b later');
+    if (kind === 'partial') await ask(replica, 'SAVE');
+    else replica.disk.delete('/dump.rdb');
     await restart(replica);
-    await expectKept();
-  });
-
-  test('from an empty server that a Sentinel takes for the new master', async () => {
-    const { expectKept, other, replica, restart, sentinelSends } = await pair();
-    await restart(other);
-    await sentinelSends(replica, other);
-    await expectKept();
+    await restart(master);
+    await expectKept('later');
   });
 
   test.each([0, 1])('from an older RDB file, %i restarts after its save', async (restarts) => {
@@ -150,6 +145,15 @@ describe('a replica syncs', () => {
     await ask(replica, 'REPLICAOF NO ONE', 'SET b stray');
     await sentinelSends(replica, master);
     await expectSynced();
+  });
+
+  test('after its own restart, since its files may be old or from another master', async () => {
+    const { ask, expectSynced, other, replica, restart } = await pair();
+    await ask(replica, 'SAVE');
+    replica.master = other.host;
+    await restart(other);
+    await restart(replica);
+    await expectSynced(other);
   });
 
   test('with an empty server that it is told to replicate', async () => {

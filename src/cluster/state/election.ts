@@ -191,7 +191,7 @@ export class Election {
     const { nodeTimeoutMs, replicaPingPeriodMs, validityFactor } = settings;
     if (validityFactor === 0) return true;
     if (!facts.hasMastersData) return false;
-    // Data from this replica's own files is of unknown age, but such a master has none.
+    // A former master has never had a link. Its data is still better than none.
     if (facts.masterSeenMs === undefined) return facts.isMasterYielding === true;
     const ageMs = nowMs - facts.masterSeenMs - nodeTimeoutMs;
     return ageMs <= replicaPingPeriodMs + nodeTimeoutMs * validityFactor;

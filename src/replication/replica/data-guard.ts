@@ -17,7 +17,8 @@ const YIELD_VALIDITY_MS = 5000;
 
 /**
  * The master is the one that the data came from, its successor by a failover, or another server. In
- * the last case, replacing the data is what was asked for.
+ * the last case, replacing the data is what was asked for. It is also assumed after a start, because
+ * files prove neither where their data came from nor that it is current.
  */
 export type MasterKind = 'same' | 'successor' | 'other';
 
@@ -30,12 +31,19 @@ export interface DataGuardParts {
   hasKeys(): boolean;
 }
 
+interface Moment {
+  readonly offset: number;
+  readonly atMs: number;
+}
+
 export class DataGuard {
-  private master: MasterKind = 'same';
+  private master: MasterKind = 'other';
   private verdict: Verdict = 'UNKNOWN';
   private verdictMs = 0;
   /** The last write from the master, as sampled from `call.dirty`. PINGs raise the offset too. */
-  private change: { readonly offset: number; readonly atMs: number } | undefined = undefined;
+  private change: Moment | undefined = undefined;
+  /** When sampling began. Until a write is seen, the last one may have come just before. */
+  private origin: Moment | undefined = undefined;
   private dirty = DOUBLE_FIELD;
   private isSampling = false;
 
@@ -73,8 +81,9 @@ export class DataGuard {
   }
 
   /** The server has been promoted, or given another master. */
-  leftMaster(next: MasterKind): void {
-    this.master = next;
+  leftMaster(next: MasterKind, wasReplica = true): void {
+    if (this.master !== 'other' || !wasReplica) this.master = next;
+    if (!wasReplica) this.change = this.origin = undefined;
     this.verdict = 'UNKNOWN';
   }
 
@@ -85,17 +94,22 @@ export class DataGuard {
     this.verdict = 'UNKNOWN';
     this.dirty = this.parts.call.dirty;
     this.isSampling = true;
-    if (isFull) this.change = undefined;
+    if (isFull) this.change = this.origin = undefined;
   }
 
   /** Called on each run of the server cron. */
   sample(): void {
-    const { applier, call, clock } = this.parts;
+    const { applier, call } = this.parts;
     if (!this.isSampling) return;
-    if (call.dirty !== this.dirty)
-      this.change = { offset: applier.position?.offset ?? 0, atMs: clock.monotonicNow() };
+    this.origin ??= this.now;
+    if (call.dirty !== this.dirty) this.change = this.now;
     this.dirty = call.dirty;
     this.isSampling = applier.master !== undefined || applier.hasLeftover;
+  }
+
+  private get now(): Moment {
+    const { applier, clock } = this.parts;
+    return { offset: applier.position?.offset ?? 0, atMs: clock.monotonicNow() };
   }
 
   /** The argument of REPLCONF check-history, if it is to be sent. */
@@ -103,12 +117,14 @@ export class DataGuard {
     const { applier, clock } = this.parts;
     if (!this.isOn || applier.position === undefined) return undefined;
     this.sample();
-    const { change } = this;
+    const { canBePromoted, origin } = this;
+    // A needless failover does no harm. Without one, an old file alone must not detach the replica.
+    const change = this.change ?? (canBePromoted ? origin : undefined);
     return formatCheck({
       id: applier.position.id,
-      changeOffset: change?.offset ?? 0,
+      changeOffset: (change ?? origin)?.offset ?? 0,
       changeAgeMs: change && Math.round(clock.monotonicNow() - change.atMs),
-      canBePromoted: this.canBePromoted,
+      canBePromoted,
       isNew: this.master === 'successor',
     });
   }
