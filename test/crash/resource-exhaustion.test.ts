@@ -147,7 +147,12 @@ describe.skipIf(lacks(programInPath('prlimit')))(
       const rig = await new Rig().start();
       rig.limit('fsize', '1');
       await expect.poll(() => ask(rig.client, 'SET a b'), PATIENCE).toMatch(REFUSED);
-      expect(await rig.save()).toBe('err');
+      // BGSAVE is refused during each attempt to rebuild the AOF.
+      let status = '';
+      await expect
+        .poll(async () => (status = await rig.save()), PATIENCE)
+        .not.toMatch('Another child');
+      expect(status).toBe('err');
       await rig.servesOn();
       expect(await rig.page()).toBe(200);
       rig.limit('fsize', 'unlimited');

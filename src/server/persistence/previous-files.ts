@@ -47,8 +47,10 @@ export function keepPreviousFiles(
     const lack = unsavedChanges === 0 ? '' : `, without up to ${unsavedChanges} unsaved changes`;
     log.warning(`The previous data files are kept in ${path}${lack}`);
   } catch (error) {
+    const { code, path } = error as NodeJS.ErrnoException;
+    const reason = systemErrorText(error) + (code === 'ENOENT' && path ? ` (${path})` : '');
     const message =
-      `Can't keep the previous data files in ${generations.folder}: ${systemErrorText(error)}. ` +
+      `Can't keep the previous data files in ${generations.folder}: ${reason}. ` +
       'Correct that, or set keep-previous-files to no.';
     log.warning(message);
     return message;

@@ -109,6 +109,12 @@ test('if the files cannot be kept, a flush and a start without the AOF are refus
   await expect(start({ appendonly: false })).rejects.toThrow("Can't keep the previous data files");
 });
 
+test('the refusal names a file of the AOF that is missing', async () => {
+  await (await start({}, ['SET a 1'])).server.close();
+  rmSync(join(dir, 'appendonlydir/appendonly.aof.1.base.rdb'));
+  await expect(start({ appendonly: false })).rejects.toThrow('appendonly.aof.1.base.rdb');
+});
+
 test("a replica keeps its files before its master's FLUSHALL, and follows it in any case", async () => {
   const master = await opened.start({ 'repl-diskless-sync-delay': 0 }, ['SET a 1']);
   const { ask, field } = await start({}, [`REPLICAOF 127.0.0.1 ${master.port}`]);
