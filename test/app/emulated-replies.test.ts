@@ -38,6 +38,16 @@ it.each([
   expect(await lastReply({ 'redis-version': '6.2.0' })).not.toContain(expected);
 });
 
+it.each([
+  ['redis 6.2', '[["b" "1"]]'],
+  ['redis 7.0', ':0'],
+])('as %s, the AOF repeats the claim of a deleted entry', async (emulate, expected) => {
+  const { client, server } = await start({ emulate, appendonly: true, dir: opened.folder() }, DATA);
+  await say(client, 'XCLAIM s g b 0 1-1');
+  await server.restart();
+  expect(await say(await opened.client(server), 'XPENDING s g')).toContain(expected);
+});
+
 it('rewrites the reply of a client that was blocked', async () => {
   const { client, server } = await start({ emulate: 'redis 6.2' });
   const popped = say(client, 'BZPOPMIN z 0');

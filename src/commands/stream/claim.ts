@@ -220,7 +220,8 @@ class Claim {
     const { call, group, options } = this;
     id.writeKey(idKey, 0);
     let address = group.pending(idKey);
-    this.exists = entries.find(id) || (address !== NOT_FOUND && call.follows.claimsDeletedEntries);
+    const isDeleted = !entries.find(id);
+    this.exists = !isDeleted || (address !== NOT_FOUND && this.keepsDeleted);
     if (!this.exists) {
       if (address !== NOT_FOUND) {
         this.tell(id, address);
@@ -236,7 +237,7 @@ class Claim {
     group.give(idKey, address, this.consumer);
     group.stamp(idKey, address, options.deliveredMs);
     this.count(address);
-    this.tell(id, address);
+    this.tell(id, address, isDeleted);
     this.hasClaimed = true;
     return true;
   }
@@ -265,6 +266,11 @@ class Claim {
     else reply.nil();
   }
 
+  private get keepsDeleted(): boolean {
+    const { force, isReplayed } = this.options;
+    return isReplayed ? !force : this.call.follows.claimsDeletedEntries;
+  }
+
   private replayTimes(consumer: Consumer): void {
     const { deliveredMs, idleMs } = this.options;
     if (idleMs !== undefined) {
@@ -291,9 +297,9 @@ class Claim {
     else if (!justId) countDelivery(arena, address);
   }
 
-  private tell(id: StreamId, address: number): void {
+  private tell(id: StreamId, address: number, keepsDeleted = false): void {
     if (!this.options.isReplayed)
-      propagateClaim(this.call, 1, 2, this.stream, this.group, id, address);
+      propagateClaim(this.call, 1, 2, this.stream, this.group, id, address, keepsDeleted);
     this.call.dirty++;
     this.hasChanged = true;
   }

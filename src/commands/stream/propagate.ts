@@ -33,7 +33,11 @@ export function propagateOnlyEffects(call: Call): void {
   call.rewritten ??= [];
 }
 
-/** @param key, groupName argument indexes @param address of the pending entry */
+/**
+ * @param key, groupName argument indexes @param address of the pending entry
+ * @param keepsDeleted whether the entry is deleted and stays pending, as in Redis 6. The claim then
+ *   lacks FORCE, with which a replica would drop it.
+ */
 export function propagateClaim(
   call: Call,
   key: number,
@@ -42,6 +46,7 @@ export function propagateClaim(
   group: ConsumerGroup,
   id: StreamId,
   address: number,
+  keepsDeleted = false,
 ): void {
   if (!call.propagating) return;
   const { args } = call;
@@ -53,7 +58,7 @@ export function propagateClaim(
     propagateGroupId(call, key, groupName, group);
     return;
   }
-  call.propagateRequest([
+  const request = [
     'XCLAIM',
     args.view(key),
     args.view(groupName),
@@ -68,7 +73,8 @@ export function propagateClaim(
     'JUSTID',
     'LASTID',
     group.lastId.toString(),
-  ]);
+  ];
+  call.propagateRequest(keepsDeleted ? request.filter((word) => word !== 'FORCE') : request);
 }
 
 /**
