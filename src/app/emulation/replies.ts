@@ -16,7 +16,7 @@ import { formatDouble17g } from '../../text/double.js';
 import { emulateCategories } from './categories.js';
 import { missingOptions } from './options.js';
 import { bulk, type Edit, each, field, fieldOf, items, replacing, without } from './reply-edits.js';
-import { type Reply, type Rewriter, rewriteReplies } from './rewriting.js';
+import { type Reply, type Requests, type Rewriter, rewriteReplies } from './rewriting.js';
 import { before, commandsNamed, fromValkey, type Servers } from './scope.js';
 import { rewordErrors } from './wording.js';
 
@@ -34,8 +34,10 @@ const longScores = each((item, i) => (i % 2 === 1 ? longDouble(item) : item));
 const noMetadata = each(items((node) => node.slice(0, 3)));
 const okIfStandalone = ifStandalone(() => ({ type: '+', text: 'OK' }));
 
-const ROWS: readonly [Servers, commands: string, Rewriter][] = [
-  [UP_TO_7_0, 'z* bz*', edited(longDoubles)],
+const ROWS: readonly [Servers, commands: string, Rewriter, Requests?][] = [
+  [UP_TO_7_0, 'zscore zmscore zincrby zpop* zmpop bz*', edited(longDoubles)],
+  [UP_TO_7_0, 'zadd', edited(longDoubles), having('INCR')],
+  [UP_TO_7_0, 'zran* zrevrange* zdiff zinter zunion', edited(longDoubles), having('WITHSCORES')],
   [UP_TO_7_0, 'zscan', edited(each(longScores))],
   [UP_TO_7_0, 'object|encoding', encodingOfRedis7],
   [REDIS_6, 'object|encoding', edited(replacing(/listpack/, 'ziplist'))],
@@ -72,8 +74,8 @@ const ROWS: readonly [Servers, commands: string, Rewriter][] = [
   [fromValkey('8.0'), 'readonly readwrite', okIfStandalone],
   [VALKEY_9_1, 'cluster|keyslot', ifStandalone(slotOfKey)],
 
-  [VALKEY_9_1, 'zadd zincrby zinter* zunion* geo*', decimalsOnly],
-  [VALKEY_9_1, 'zcount z*byscore zrange zrangestore', decimalBoundsOnly],
+  [VALKEY_9_1, 'zadd zincrby zinter* zunion* geo*', decimalsOnly, hasOddNumber],
+  [VALKEY_9_1, 'zcount z*byscore zrange zrangestore', decimalBoundsOnly, hasOddNumber],
   [VALKEY_9_1, 'getex', expiryFirst],
   [fromValkey('8.1'), 'client|list', positiveIdsOnly],
 ];
@@ -83,8 +85,8 @@ export function emulateReplies(
   server: EmulatedServer,
 ): EmulationApi['reworded'] {
   emulateCategories(table, server);
-  for (const [, names, rewriter] of ROWS.filter(([applies]) => applies(server)))
-    for (const command of commandsNamed(table, names)) rewriteReplies(command, rewriter);
+  for (const [, names, rewriter, requests] of ROWS.filter(([applies]) => applies(server)))
+    for (const command of commandsNamed(table, names)) rewriteReplies(command, rewriter, requests);
   return rewordErrors(table, server);
 }
 
@@ -93,6 +95,10 @@ type Run = Parameters<Rewriter>[1];
 function edited(...edits: Edit[]): Rewriter {
   return (_call, run) =>
     edits.reduce<Reply | undefined>((reply, edit) => reply && edit(reply), run());
+}
+
+function having(keyword: string): Requests {
+  return ({ args }) => args.indexOf(keyword, 2) > 0;
 }
 
 function ifStandalone(answer: (args: Args) => Reply): Rewriter {
@@ -165,6 +171,15 @@ function withDatabases(selector: Reply): Reply {
   return items((all) => all.toSpliced(at(all), 0, bulk('databases'), bulk('alldbs')))(selector);
 }
 
+function isOddNumber(text: string): boolean {
+  return HEXADECIMAL.test(text) || /^\(?\s/.test(text);
+}
+
+function hasOddNumber({ args }: Call): boolean {
+  for (let i = 2; i < args.count; i++) if (isOddNumber(args.text(i))) return true;
+  return false;
+}
+
 /** Only the handler knows which arguments are doubles. */
 function decimalsOnly(call: Call, run: Run): Reply | undefined {
   const { args } = call;
@@ -183,8 +198,7 @@ function decimalsOnly(call: Call, run: Run): Reply | undefined {
 function decimalBoundsOnly({ args, command: { fullName } }: Call, run: Run): Reply | undefined {
   const at = fullName === 'zrangestore' ? 3 : 2;
   const isByScore = !/^zrange(store)?$/.test(fullName) || args.indexOf('BYSCORE', at + 2) > 0;
-  const isOdd = (bound: string) => HEXADECIMAL.test(bound) || /^\(?\s/.test(bound);
-  if (isByScore && [args.text(at), args.text(at + 1)].some(isOdd))
+  if (isByScore && [args.text(at), args.text(at + 1)].some(isOddNumber))
     throw new ReplyError('ERR min or max is not a float');
   return run();
 }

@@ -13,6 +13,7 @@ export interface Reply {
   readonly items?: readonly Reply[];
 }
 
+export type Requests = (call: Call) => boolean;
 type Handler = (call: Call) => void;
 /**
  * Called in place of the handler.
@@ -37,11 +38,15 @@ class CapturingWriter extends ReplyWriter {
   }
 }
 
-/** The command must write at most one reply. */
-export function rewriteReplies(command: RegisteredCommand, rewriter: Rewriter): void {
+/** The command must write at most one reply. @param applies spares other requests the cost */
+export function rewriteReplies(
+  command: RegisteredCommand,
+  rewriter: Rewriter,
+  applies?: Requests,
+): void {
   const { run } = command;
   command.restrict((call) => {
-    if (call.emulation === undefined) return run(call);
+    if (call.emulation === undefined || applies?.(call) === false) return run(call);
     const reply = rewriter(call, (handler = run) => capture(call, handler));
     if (reply !== undefined) write(reply, call.reply);
   });

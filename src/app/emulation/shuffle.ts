@@ -66,13 +66,13 @@ export function shuffleReplies(
   onShuffled: () => void,
 ): void {
   const byName = new Map(table.everything.map((command) => [command.fullName, command]));
-  const rewrite = (name: string, rewriter: Rewriter): void => {
-    if (byName.has(name)) rewriteReplies(byName.get(name)!, rewriter);
+  const rewrite = (name: string, isHashed: Rule['isHashed'], rewriter: Rewriter): void => {
+    const applies = (call: Call) => isHashed?.(call, server) ?? true;
+    if (byName.has(name)) rewriteReplies(byName.get(name)!, rewriter, applies);
   };
   for (const { commands, isHashed, width } of RULES)
     for (const name of commands.split(' '))
-      rewrite(name, (call, run) => {
-        if (isHashed?.(call, server) === false) return run();
+      rewrite(name, isHashed, (call, run) => {
         const reply = run()!;
         const cursor = name.endsWith('scan') ? reply.items?.[0] : undefined;
         const { items = [], type } = cursor === undefined ? reply : reply.items![1]!;
@@ -82,7 +82,7 @@ export function shuffleReplies(
         const list = { type, items: sorted(call, items, step) };
         return cursor === undefined ? list : { ...reply, items: [cursor, list] };
       });
-  rewrite('hvals', (_call, run) => {
+  rewrite('hvals', isKeyHashed, (_call, run) => {
     const all = run(byName.get('hgetall')!.run)!;
     return all.items ? { type: '*', items: all.items.filter((_, i) => i % 2 === 1) } : all;
   });
