@@ -63,6 +63,8 @@ export const EXCEPTIONS: Record<string, Record<string, string>> = {
   },
   '0.7.0': {
     ...SPIES,
+    'cli/forms.test.ts: cluster takes every directive':
+      'A corrected result: as Redis 8.8, it reads unset directives that only Valkey has.',
     'library/stored-data.test.ts: each server continues the data: namedRdb! stock bare namedRdb stock':
       OTHER_NAME,
     'library/stored-data.test.ts: each server continues the data: namedAof! bare stock rdb namedAof':
@@ -79,4 +81,4 @@ export const NOT_INTERFACES = ['contents', 'installs', 'little-cpu', 'size', 'so
 export const HANGING_FILE = 'cli/warm-up.test.ts';
 
 /** cli/forms.test.ts reads today's list of directives, and needs a value for each new one that takes text. */
-export const NEWER_VALUES = "emulate: 'redis 8.8.0 json',";
+export const NEWER_VALUES = "emulate: '',";
