@@ -82,9 +82,11 @@ describeWithRedis('A cluster of respd and redis-server', () => {
     );
     await a.text(`CLUSTER MIGRATESLOTS SLOTSRANGE 0 999 NODE ${c.id}`);
     await b.until('CLUSTER NODES', ' 0-999 10923-16383');
+    // The source refuses SETSLOT until its export has ended.
+    await a.until('CLUSTER GETSLOTMIGRATIONS', 'success');
 
     await b.text(`CLUSTER SETSLOT 5061 IMPORTING ${a.id}`);
-    await a.text(`CLUSTER SETSLOT 5061 MIGRATING ${b.id}`);
+    expect(await a.text(`CLUSTER SETSLOT 5061 MIGRATING ${b.id}`)).toContain('OK');
     await expect(manage(`check ${a.address}`)).rejects.toThrow('slots are open: 5061');
     await manage(`fix ${a.address}`);
     expect(await b.text('GET bar')).toBe('1');
