@@ -27,6 +27,8 @@ it.each([
   ['redis 6.2', 'OBJECT FREQ', 'Try OBJECT HELP'],
   ['redis 6.2', 'OBJECT ENCODING z', 'ziplist'],
   ['redis 6.2', 'SETEX k 0 v', 'time in setex'],
+  ['redis 8.8', 'RPUSH l ""; SORT l', "can't be converted"],
+  ['valkey 9.1', 'RPUSH l a; SET w_a " 1"; SORT l BY w_*', "can't be converted"],
   ['valkey 9.1', 'ZADD z 0x10 a', 'not a valid float'],
   ['valkey 9.1', 'CLIENT INFO', 'flags=N capa= db=0'],
 ])('as %s, and not for redis-version alone: %s', async (emulate, requests, expected) => {

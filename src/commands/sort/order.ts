@@ -126,18 +126,19 @@ function weights(call: Call, elements: ByteTable, by: number): number[] {
   const numbers = new Array<number>(count);
   const pattern = by === 0 ? undefined : new Pattern(call.args.view(by));
   for (let i = 0; i < count; i++) {
-    if (pattern === undefined) numbers[i] = weight(buf, offs[i]!, lens[i]!);
+    if (pattern === undefined) numbers[i] = weight(call, buf, offs[i]!, lens[i]!);
     else if (pattern.lookup(call, buf, offs[i]!, lens[i]!)) {
-      numbers[i] = weight(pattern.buf, pattern.off, pattern.len);
+      numbers[i] = weight(call, pattern.buf, pattern.off, pattern.len);
     } else numbers[i] = 0;
   }
   return numbers;
 }
 
 /** Parses a number like C's strtod: leading whitespace is allowed, and the empty string is 0. */
-function weight(buf: Uint8Array, off: number, len: number): number {
+function weight(call: Call, buf: Uint8Array, off: number, len: number): number {
   const plain = parseDouble(buf, off, len);
   if (!Number.isNaN(plain)) return plain;
+  if (call.follows.strictSortWeights) throw NOT_NUMERIC;
   const text = untilNul(Buffer.from(buf.buffer, buf.byteOffset + off, len).toString('latin1'));
   if (text === '') return 0;
   const trimmed = Buffer.from(text.replace(LEADING_BLANKS, ''), 'latin1');

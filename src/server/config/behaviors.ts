@@ -90,10 +90,19 @@ const FORMER_BEHAVIORS = {
   ignoresIdleConsumers: '7.2',
 };
 
+/** What only an emulated server does, with the first versions that are known to do it. */
+const EMULATED_BEHAVIORS = {
+  /** SORT refuses a weight that is empty, starts with white space or has a NUL byte. */
+  strictSortWeights: { redis: '8.8', valkey: '9.1' },
+};
+
 /** Where an emulated Redis has a behavior earlier than `redis-version` has always given it. */
 const EMULATED_SINCE: Readonly<Record<string, string>> = { strictCursors: '7.4' };
 
-export type Behavior = keyof typeof BEHAVIORS | keyof typeof FORMER_BEHAVIORS;
+export type Behavior =
+  | keyof typeof BEHAVIORS
+  | keyof typeof FORMER_BEHAVIORS
+  | keyof typeof EMULATED_BEHAVIORS;
 export type Behaviors = Readonly<Record<Behavior, boolean>>;
 
 /** @param emulated the product that `emulate` names, if any */
@@ -106,7 +115,11 @@ export function behaviorsOf(version: string, emulated?: 'redis' | 'valkey'): Beh
     name,
     emulated !== undefined && !isAtLeast(version, until),
   ]);
-  return Object.fromEntries([...later, ...former]) as Behaviors;
+  const strict = Object.entries(EMULATED_BEHAVIORS).map(([name, since]) => [
+    name,
+    emulated !== undefined && isAtLeast(version, since[emulated]),
+  ]);
+  return Object.fromEntries([...later, ...former, ...strict]) as Behaviors;
 }
 
 export const DEFAULT_BEHAVIORS: Behaviors = behaviorsOf(REDIS_VERSION);
