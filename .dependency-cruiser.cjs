@@ -6,6 +6,7 @@
  *     cli  tools
  *     library
  *     web
+ *     doctor  transfer
  *     app
  *     replication  cluster  sentinel  modules    (cluster may import replication)
  *     commands                                   (commands and modules see only server/api of the server)
@@ -92,9 +93,11 @@ const MAY_IMPORT = {
   cluster: ['replication', ...fromCommands],
   sentinel: fromCommands,
   app: ['modules/index.ts', 'modules/loaders.ts', 'replication', 'cluster', 'sentinel', ...fromApp],
-  web: ['cluster', ...fromApp],
+  doctor: ['cluster', ...fromApp],
+  transfer: ['modules/loaders.ts', 'cluster', ...fromApp],
+  web: ['doctor', 'transfer', 'cluster', ...fromApp],
   library: ['web', 'cluster', 'sentinel', ...fromApp],
-  cli: ['library', 'web', 'cluster', ...fromApp],
+  cli: ['library', 'web', 'doctor', 'transfer', 'cluster', ...fromApp],
   runners: ['library', 'platform'],
 };
 

@@ -5,6 +5,7 @@
  */
 import type { Log } from '../server/api/log.js';
 import { isLoopback } from '../server/clients/peers.js';
+import { adviceOfLimit } from '../server/config/advice.js';
 import type { Config } from '../server/config/config.js';
 import {
   type DirectiveName,
@@ -13,11 +14,8 @@ import {
 } from '../server/config/directives/index.js';
 import { type MachineMemory, machineMemory } from '../server/config/machine-memory.js';
 import { backlogAdvice, waitingConnections } from '../server/network/accept-queue.js';
-import { formatMemory, humanBytes } from '../text/memory-units.js';
 
 const MB = 1024 ** 2;
-/** The share of memory that data may take. The rest is for the program and its buffers. */
-const DATA_SHARE = 0.75;
 /** The directives that decide which clients can connect without a password. */
 const OF_ACCESS: readonly DirectiveName[] = [
   'bind',
@@ -153,28 +151,6 @@ const SAVE_IT = 'run ACL SAVE to keep the password.';
 function withoutEffect(names: readonly string[]): string | undefined {
   if (names.length === 0) return undefined;
   return `these directives have no effect in this version of respd: ${names.join(', ')}`;
-}
-
-function adviceOfLimit(maxmemory: number, machine: MachineMemory): string | undefined {
-  const { totalBytes, usableBytes } = machine;
-  if (!Number.isFinite(usableBytes)) return undefined;
-  const ofTotal = Number.isFinite(totalBytes) ? ` of the machine's ${humanBytes(totalBytes)}` : '';
-  const fitting = formatMemory(Math.floor((usableBytes * DATA_SHARE) / MB) * MB);
-  const has =
-    usableBytes < totalBytes
-      ? `this container may use only ${humanBytes(usableBytes)}${ofTotal}`
-      : `this machine has only ${humanBytes(totalBytes)}`;
-  if (maxmemory >= usableBytes) {
-    return (
-      `maxmemory is ${humanBytes(maxmemory)}, but ${has}: the system would kill the server before ` +
-      `anything is evicted. Set maxmemory to ${fitting} or less.`
-    );
-  }
-  if (maxmemory > 0 || usableBytes === totalBytes) return undefined;
-  return (
-    `${has}, and maxmemory is not set: the system will kill the server if it runs out of memory. ` +
-    `Set maxmemory to ${fitting} or less.`
-  );
 }
 
 function adviceOfAccess(values: DirectiveValues, isDefaultBind: boolean): string | undefined {

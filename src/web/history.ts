@@ -4,8 +4,8 @@
  */
 import { type ErrorSink, guarded } from '../platform/guarded.js';
 import { clearInterval, setInterval } from '../platform/timers.js';
+import { type InfoFields, infoField, parseInfo } from '../text/info-text.js';
 import type { HistorySample } from './contract/status.js';
-import { type InfoFields, infoField, parseInfo } from './info-text.js';
 
 const LENGTH = 600;
 const PERIOD_MS = 1000;

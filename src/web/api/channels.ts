@@ -1,10 +1,10 @@
 /** `/api/channels`: the channels that have subscribers on any node, optionally those that `match`. */
 import { optional, type Reply } from '../../server/network/link.js';
+import { infoField, parseInfo } from '../../text/info-text.js';
 import { quoteBytes } from '../../text/quote.js';
 import type { Master } from '../connections.js';
 import type { ReplyOf } from '../contract/routes.js';
 import { HttpError } from '../http.js';
-import { infoField, parseInfo } from '../info-text.js';
 import { shownShort } from '../shown.js';
 import { askEachNode } from './each-node.js';
 import type { ApiRequest } from './endpoint.js';

@@ -1,8 +1,8 @@
 /** The endpoints for this server's statistics, slow log and clients. */
 import { type Link, optional } from '../../server/network/link.js';
+import { infoField, infoParts, parseInfo } from '../../text/info-text.js';
 import type { ReplyOf } from '../contract/routes.js';
 import type { ClusterFacts, Info } from '../contract/status.js';
-import { infoField, infoParts, parseInfo } from '../info-text.js';
 import { shown } from '../shown.js';
 import { askEachNode } from './each-node.js';
 import type { ApiRequest } from './endpoint.js';

@@ -6,7 +6,7 @@
  */
 
 import { type Link, optional, type Reply } from '../../server/network/link.js';
-import { type InfoFields, infoField, infoParts, parseInfo } from '../info-text.js';
+import { type InfoFields, infoField, infoParts, parseInfo } from '../../text/info-text.js';
 import { Metrics, type Sample } from './metric-set.js';
 import { COUNTERS, GAUGES, INSTANCE_LABELS } from './names.js';
 import { addSentinel } from './sentinel.js';

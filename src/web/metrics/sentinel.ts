@@ -1,7 +1,7 @@
 /** The `/metrics` of a Sentinel: the state of the masters that it monitors. */
 
 import { type Link, optional, type Reply } from '../../server/network/link.js';
-import { type InfoFields, infoParts } from '../info-text.js';
+import { type InfoFields, infoParts } from '../../text/info-text.js';
 import type { Metrics, Sample } from './metric-set.js';
 
 /** Field of SENTINEL MASTER -> metric name. */

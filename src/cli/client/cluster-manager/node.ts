@@ -1,7 +1,7 @@
 /** A cluster node as `--cluster` sees it: a connection, and the node's own line of CLUSTER NODES. */
 import { lookup } from 'node:dns/promises';
 import type { Argument, CommandError, Link, Reply } from '../../../server/network/link.js';
-import { infoField, parseInfo } from '../../../web/info-text.js';
+import { infoField, parseInfo } from '../../../text/info-text.js';
 import { UsageError } from '../../usage-error.js';
 import { openConnection } from '../connection.js';
 import { ClusterFailure, type Manager } from './manager.js';

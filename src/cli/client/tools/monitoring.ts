@@ -1,8 +1,8 @@
 /** `--stat` and `--latency`: sample a server at intervals, and reconnect if it restarts. */
 import { performance } from 'node:perf_hooks';
 import { CommandError } from '../../../server/network/link.js';
+import { infoField, infoParts, parseInfo } from '../../../text/info-text.js';
 import { humanBytes, twoDecimals } from '../../../text/memory-units.js';
-import { infoField, infoParts, parseInfo } from '../../../web/info-text.js';
 import { UsageError } from '../../usage-error.js';
 import type { ClientOptions } from '../client-options.js';
 import { openConnection } from '../connection.js';
