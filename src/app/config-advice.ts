@@ -102,7 +102,7 @@ export class ConfigAdvice {
         ? 'You specified a maxmemory value that is less than 1MB (current value is ' +
           `${maxmemory} bytes). Are you sure this is what you really want?`
         : undefined,
-      adviceOfLimit(maxmemory, (this.parts.machine ?? machineMemory)()),
+      adviceOfLimit(maxmemory, (this.parts.machine ?? machineMemory)())?.join(' '),
     ];
   }
 

@@ -73,12 +73,15 @@ describe('The server log', () => {
   it('warns when the OOM killer would strike before maxmemory is reached', () => {
     expect(advice(['maxmemory 2gb'], { usableBytes: GB }).atStart).toEqual([
       "WARNING: maxmemory is 2.00G, but this container may use only 1.00G of the machine's 16.00G: " +
-        'the system would kill the server before anything is evicted. Set maxmemory to 768mb or less.',
+        'the system would kill the server before anything is evicted. Set maxmemory to 733mb or less.',
     ]);
     expect(advice([], { usableBytes: GB }).atStart).toEqual([
-      expect.stringMatching(/^WARNING: this container .* is not set: .* 768mb or less\.$/),
+      expect.stringMatching(/^WARNING: this container .* is not set: .* 733mb or less\.$/),
     ]);
     expect(advice(['maxmemory 20gb']).atStart[0]).toContain('this machine has only 16.00G');
+    expect(advice(['maxmemory 384mb'], { usableBytes: GB / 2 }).atStart[0]).toContain(
+      'a full server can need 591.60M. Set maxmemory to 288mb or less.',
+    );
     expect(advice(['maxmemory 512mb'], { usableBytes: GB }).atStart).toEqual([]);
   });
 
