@@ -47,7 +47,7 @@ export async function runClient(
 }
 
 /** Completes the options from environment variables and the terminal. */
-async function applyEnvironment(options: ClientOptions, stdio: Stdio): Promise<void> {
+export async function applyEnvironment(options: ClientOptions, stdio: Stdio): Promise<void> {
   const { password, program, warnsOfPassword } = options;
   const variable = (name: string) =>
     (program === 'valkey-cli' ? stdio.env[`VALKEYCLI_${name}`] : undefined) ??

@@ -1,7 +1,8 @@
 /** `--cluster info` and `--cluster check`. Other subcommands run the check before they change anything. */
+
+import { slotsBetween } from '../../../cluster/nodes-table.js';
 import { SLOT_COUNT } from '../../../keyspace/key-slot.js';
 import { twoDecimals } from '../../../text/memory-units.js';
-import { slotsBetween } from './nodes-table.js';
 import type { Topology } from './topology.js';
 
 export async function showInfo(topology: Topology): Promise<void> {

@@ -1,10 +1,11 @@
 /** `--cluster create`: joins empty nodes into a cluster. */
+
+import { parseAddress, slotsBetween } from '../../../cluster/nodes-table.js';
 import { optional } from '../../../server/network/link.js';
 import { UsageError } from '../../usage-error.js';
 import { checkCluster } from './check.js';
 import { ClusterFailure, type Manager } from './manager.js';
 import { ManagedNode } from './node.js';
-import { parseAddress, slotsBetween } from './nodes-table.js';
 import { planShards, type Shard, separateHosts, sharedHosts } from './placement.js';
 import { Topology } from './topology.js';
 

@@ -7,12 +7,13 @@
  * A master deletes its keys when gossip takes a slot from it, so a slot is never claimed against its
  * owner. A slot stays open until its keys have moved, so that `check` shows an unfinished repair.
  */
+
+import { rangesText, slotsBetween } from '../../../cluster/nodes-table.js';
 import { SLOT_COUNT } from '../../../keyspace/key-slot.js';
 import { pause } from '../stdio.js';
 import { checkCluster, sharedSlots, showInfo } from './check.js';
 import { ClusterFailure } from './manager.js';
 import type { ManagedNode } from './node.js';
-import { rangesText, slotsBetween } from './nodes-table.js';
 import { moveKeys, moveSlots, type SlotMove } from './slot-mover.js';
 import type { Topology } from './topology.js';
 

@@ -1,11 +1,16 @@
 /** A cluster node as `--cluster` sees it: a connection, and the node's own line of CLUSTER NODES. */
 import { lookup } from 'node:dns/promises';
+import {
+  type Address,
+  type NodeEntry,
+  parseNodes,
+  rangesText,
+} from '../../../cluster/nodes-table.js';
 import type { Argument, CommandError, Link, Reply } from '../../../server/network/link.js';
 import { infoField, parseInfo } from '../../../text/info-text.js';
 import { UsageError } from '../../usage-error.js';
 import { openConnection } from '../connection.js';
 import { ClusterFailure, type Manager } from './manager.js';
-import { type Address, type NodeEntry, parseNodes, rangesText } from './nodes-table.js';
 
 /** A node has replied with an error, or its connection has ended. */
 export class NodeError extends ClusterFailure {

@@ -1,11 +1,12 @@
 /** The reachable nodes of a cluster, discovered through one of them. */
+
+import { type Address, parseAddress, slotRanges } from '../../../cluster/nodes-table.js';
 import { CommandError } from '../../../server/network/link.js';
 import { UsageError } from '../../usage-error.js';
 import { reportOf } from '../connection.js';
 import { pause } from '../stdio.js';
 import { ClusterFailure, type Manager } from './manager.js';
 import { ManagedNode } from './node.js';
-import { type Address, parseAddress, slotRanges } from './nodes-table.js';
 
 const POLL_MS = 100;
 const POLLS_PER_DOT = 10;
