@@ -1,0 +1,192 @@
+/**
+ * Exports the keys of one database with SCAN, DUMP and PTTL, which a read-only user may run.
+ *
+ * It is no snapshot: each value is read at its own moment. A key that exists throughout is in the
+ * export, or the export fails.
+ */
+import { type Argument, CommandError } from '../server/network/link.js';
+import { quoteBytes } from '../text/quote.js';
+import {
+  type Entry,
+  entryLines,
+  FIELD_COMMANDS,
+  HEADER,
+  MAX_PAYLOAD_BYTES,
+  TRAILER,
+} from './export-file.js';
+import { type Field, PayloadConverter, timedType, untimedPayload } from './payloads.js';
+import { BATCH_BYTES, BATCH_KEYS, type Peer, TransferError } from './peer.js';
+
+const SCAN_COUNT = 1000;
+const FIELDS_PER_COMMAND = 1000;
+/** How often a key is read if it changes between the commands. The last result then counts. */
+const MAX_READS = 4;
+/** Replies of PTTL and HPTTL. */
+const NO_TTL = -1;
+const MISSING = -2;
+
+/** A master, whose redirections are not followed. Outside a cluster, `address` is empty. */
+export interface Source extends Peer {
+  readonly address: string;
+}
+
+export interface ExportCounts {
+  exported: number;
+  /** Keys that were deleted or expired after SCAN had returned them. */
+  vanished: number;
+  /** An estimate of the keys that SCAN has visited, matching or not. Compare it with DBSIZE. */
+  scanned: number;
+}
+
+export interface ExportOptions {
+  readonly pattern?: Argument | undefined;
+  /** Called after each batch, with or without keys. It may throw to end the export. */
+  onProgress?(counts: Readonly<ExportCounts>): void;
+}
+
+/**
+ * Yields the file in chunks, and reads no further until the next is requested. Each chunk but the
+ * last ends within quotes, so that `dataFile` too refuses an interrupted export.
+ * @param sources the server, or all masters of a cluster
+ * @throws TransferError, and what the sources throw
+ */
+export async function* exportKeys(
+  sources: readonly Source[],
+  options: ExportOptions = {},
+): AsyncGenerator<Buffer> {
+  const counts = { exported: 0, vanished: 0, scanned: 0 };
+  const slots = await slotOwners(sources);
+  let held: Buffer = Buffer.from(`${HEADER}\n`);
+  for (const source of sources) {
+    for await (const entries of readBatches(source, options.pattern ?? '*', counts)) {
+      options.onProgress?.(counts);
+      if (entries.length === 0) continue;
+      const text = Buffer.concat([held, ...entries.flatMap(entryLines)]);
+      held = text.subarray(text.lastIndexOf('"'));
+      yield text.subarray(0, -held.length);
+    }
+  }
+  if ((await slotOwners(sources)) !== slots) throw slotsMoved();
+  yield Buffer.concat([held, Buffer.from(`${TRAILER}\n`)]);
+}
+
+/** A key that moves to a node that has been scanned would be missed. */
+function slotsMoved(): TransferError {
+  return new TransferError(
+    'Slots are moving between nodes, so keys could be missed. Export after the migration or failover.',
+  );
+}
+
+/** The slots of each source. @throws TransferError if one is open, or belongs to no source */
+async function slotOwners(sources: readonly Source[]): Promise<string> {
+  const owners = new Set<string>();
+  const own = new Map<string, string[]>();
+  for (const source of sources.filter(({ address }) => address !== '')) {
+    for (const line of String(await source.command('CLUSTER', 'NODES')).split('\n')) {
+      const [id = '', , flags, , , , , , ...slots] = line.trim().split(' ');
+      if (slots.some((range) => range.startsWith('['))) throw slotsMoved();
+      if (slots.length > 0) owners.add(id);
+      if (flags?.includes('myself')) own.set(id, slots);
+    }
+  }
+  if ([...owners].some((id) => !own.has(id))) throw slotsMoved();
+  return JSON.stringify([...own]);
+}
+
+/** Sizes are unknown in advance, so a batch starts with one key and grows while they are small. */
+async function* readBatches(
+  source: Source,
+  pattern: Argument,
+  counts: ExportCounts,
+): AsyncGenerator<Entry[]> {
+  const converter = new PayloadConverter();
+  let size = 1;
+  let cursor = '0';
+  do {
+    const reply = await source.command('SCAN', cursor, 'MATCH', pattern, 'COUNT', SCAN_COUNT);
+    const [next, keys] = reply as [Buffer, Buffer[]];
+    cursor = String(next);
+    counts.scanned += Math.max(SCAN_COUNT - keys.length, 0);
+    if (keys.length === 0) yield [];
+    while (keys.length > 0) {
+      const reads = keys.splice(0, size).map((key) => readKey(source, key, converter));
+      const results = await Promise.all(reads);
+      const entries = results.filter((result) => typeof result === 'object');
+      counts.scanned += results.length;
+      counts.exported += entries.length;
+      counts.vanished += results.filter((result) => result === 'vanished').length;
+      const largest = Math.max(1, ...entries.map(({ payload }) => payload.length));
+      size = Math.min(2 * size, BATCH_KEYS, Math.ceil(BATCH_BYTES / largest));
+      yield entries;
+    }
+  } while (cursor !== '0');
+}
+
+/** @returns 'foreign' for a copy that a slot migration has left outside the slot's owner */
+async function readKey(
+  source: Source,
+  key: Buffer,
+  converter: PayloadConverter,
+  reads = 1,
+): Promise<Entry | 'vanished' | 'foreign'> {
+  try {
+    const entry = await dump(source, key);
+    if (entry === undefined) return 'vanished';
+    const whole = await withRelativeFieldTtls(source, entry, converter);
+    if (whole !== undefined) return whole;
+  } catch (error) {
+    if (!(error instanceof CommandError) || error.code === 'CLOSED') throw error;
+    if (error.code === 'MOVED' && source.address !== '') return 'foreign';
+    if (error.code === 'ASK') throw slotsMoved();
+    if (error.code !== 'WRONGTYPE' || reads === MAX_READS) throw refusal(key, error.message);
+  }
+  // All fields that were dumped are gone, but the key may have a new value.
+  return reads < MAX_READS ? readKey(source, key, converter, reads + 1) : 'vanished';
+}
+
+function refusal(key: Uint8Array, reason: string): TransferError {
+  return new TransferError(`Cannot export the key ${quoteBytes(key)}: ${reason}`);
+}
+
+async function dump(source: Source, key: Buffer): Promise<Entry | undefined> {
+  for (let reads = 1; ; reads++) {
+    const replies = await Promise.all(['PTTL', 'DUMP', 'PTTL'].map((c) => source.command(c, key)));
+    const [before, payload, after] = replies as [number, Buffer | null, number];
+    if (payload === null || after === MISSING) return undefined;
+    if (payload.length > MAX_PAYLOAD_BYTES) throw refusal(key, 'its DUMP exceeds 512 MB');
+    if (Math.min(before, 0) === Math.min(after, 0) || reads === MAX_READS)
+      return { key, ttlMs: after === NO_TTL ? 0 : usableTtl(after), payload, fieldTtls: [] };
+  }
+}
+
+/** For RESTORE, 0 means no TTL, and one near 2^63 overflows. */
+function usableTtl(ms: number): number {
+  return Math.min(Math.max(ms, 1), Number.MAX_SAFE_INTEGER);
+}
+
+/** A payload has absolute times for its fields, which would have passed when a fixture is loaded. */
+async function withRelativeFieldTtls(
+  source: Source,
+  entry: Entry,
+  converter: PayloadConverter,
+): Promise<Entry | undefined> {
+  const { fieldTtls, key, payload } = entry;
+  const type = timedType(payload);
+  if (type === undefined) return entry;
+  const fields = converter.fields(payload);
+  if (fields === undefined) throw refusal(key, 'the encoding of its field TTLs is unknown');
+  const commands = FIELD_COMMANDS[type];
+  const timed = fields.filter(({ hasTtl }) => hasTtl);
+  const gone = new Set<Field>();
+  for (let start = 0; start < timed.length; start += FIELDS_PER_COMMAND) {
+    const names = timed.slice(start, start + FIELDS_PER_COMMAND).map(({ name }) => name);
+    const ttls = await source.command(commands.read, key, commands.keyword, names.length, ...names);
+    for (const [i, name] of names.entries()) {
+      const ms = (ttls as number[])[i] ?? MISSING;
+      if (ms === MISSING) gone.add(timed[start + i]!);
+      else if (ms !== NO_TTL) fieldTtls.push({ commands, name, ttlMs: usableTtl(ms) });
+    }
+  }
+  const kept = fields.filter((field) => !gone.has(field));
+  return kept.length === 0 ? undefined : { ...entry, payload: untimedPayload(type, kept) };
+}
