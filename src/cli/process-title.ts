@@ -1,8 +1,31 @@
-/** `proc-title-template`: what `ps` shows. */
+/** The process's title (`proc-title-template`), which `ps` shows, and its name, for `pidof`. */
+import { writeFileSync } from 'node:fs';
+import { basename } from 'node:path';
 import type { ServerApi } from '../server/api/server.js';
 import { expandTitle } from '../server/config/value-checks.js';
 
-export function setProcessTitle({ config, mode }: ServerApi, configFile: string | undefined): void {
+export function setProcessTitle(server: ServerApi, configFile: string | undefined): void {
+  applyTemplate(server, configFile);
+  restoreName();
+}
+
+/**
+ * On Linux, the process is named after Node.js, or after the first 15 bytes of its title. Redis
+ * keeps the name of its program. As `respd`, a name that a template has chosen stays.
+ */
+function restoreName(): void {
+  const program = process.argv[1] ?? '';
+  const name = basename(program);
+  const isRespd = name.startsWith('respd') && process.title.startsWith(program);
+  if (process.platform !== 'linux' || !(isRespd || /^(?:redis|valkey)/.test(name))) return;
+  try {
+    writeFileSync('/proc/thread-self/comm', name);
+  } catch {
+    // /proc is missing or read-only.
+  }
+}
+
+function applyTemplate({ config, mode }: ServerApi, configFile: string | undefined): void {
   const { values } = config;
   if (!values['set-proc-title']) return;
   const { bind, port } = values;

@@ -6,8 +6,8 @@ import { distFile } from '../support/dist.js';
 
 export const RESPD = [process.execPath, distFile('main.js')];
 
-export function launch(cwd: string, args: readonly string[], env = process.env) {
-  const child = spawn(RESPD[0], [RESPD[1], ...args], { cwd, detached: true, env });
+export function launch(cwd: string, args: readonly string[], env = process.env, main = RESPD[1]) {
+  const child = spawn(RESPD[0], [main, ...args], { cwd, detached: true, env });
   let output = '';
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (chunk) => {

@@ -3,13 +3,15 @@
  * rely on this.
  */
 import { execFile } from 'node:child_process';
-import { symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
+import { freePort } from '../support/ports.js';
 import { execFileSync, spawnSync } from '../support/run-sync.js';
+import { launch } from './launch.js';
 
 const opened = new Opened();
 
@@ -22,6 +24,29 @@ function linked(folder: string, name: string): [program: string, main: string] {
 test('redis-server runs the server', () => {
   const [node, link] = linked(opened.folder(), 'redis-server');
   expect(execFileSync(node, [link, '-v'], { encoding: 'utf8' })).toMatch(/^Redis server v=7/);
+});
+
+test.runIf(process.platform === 'linux').each([
+  ['redis-server', '', 'redis-server', /^\/.*\/redis-server \*:\d+\0/],
+  ['redis-sentinel', '', 'redis-sentinel', /redis-sentinel \*:\d+ \[sentinel]/],
+  ['valkey-server', 'set-proc-title no', 'valkey-server', /valkey-server\0/],
+  ['redis-server', 'proc-title-template cache', 'redis-server', /^cache\0/],
+  ['respd', '', 'respd', /respd \*:\d+/],
+  ['respd', 'proc-title-template cache', 'cache', /^cache\0/],
+])('the process of %s with %j is named %s', async (program, line, name, title) => {
+  const folder = opened.folder();
+  writeFileSync(join(folder, 'a.conf'), line);
+  const args = ['a.conf', '--port', String(await freePort())];
+  const { awaitOutput, child, stop } = launch(
+    folder,
+    args,
+    process.env,
+    linked(folder, program)[1],
+  );
+  await awaitOutput(/Ready to accept/);
+  expect(readFileSync(`/proc/${child.pid}/comm`, 'utf8')).toBe(`${name}\n`);
+  expect(readFileSync(`/proc/${child.pid}/cmdline`, 'utf8')).toMatch(title);
+  await stop();
 });
 
 test.runIf(process.platform === 'linux')('redis-cli keeps the bytes of an option', async () => {
