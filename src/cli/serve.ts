@@ -29,6 +29,7 @@ import type { RunRequest } from '../server/config/command-line.js';
 import type { Config } from '../server/config/config.js';
 import { nodeFiles } from '../server/config/node-files.js';
 import { configRewriter } from '../server/config/rewrite.js';
+import { warnOfUnsavedSecrets } from '../server/config/secret-files.js';
 import type { OpenLog, ServerLog } from '../server/log/log.js';
 import { openLog } from '../server/log/log.js';
 import { ListenError } from '../server/network/listeners.js';
@@ -164,6 +165,7 @@ class ServerProcess implements BootHooks {
         ...server.acl.configuredLines(),
       }));
     }
+    warnOfUnsavedSecrets(config, (text) => log.warning(text));
     logStart(server, request);
     if (this.knowsPorts) logMode(server);
     for (const warning of warnings) log.warning(warning);

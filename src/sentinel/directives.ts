@@ -161,7 +161,9 @@ export interface DirectiveLine {
 
 export function writeDirectives(view: SentinelView): DirectiveLine[] {
   const needed = (words: Words) => ({ words, isNeeded: true });
-  const settings = Object.entries(view.settings).map(([name, value]) => ({
+  const saved = { ...view.settings };
+  if (saved['sentinel-pass-file'] !== '') saved['sentinel-pass'] = '';
+  const settings = Object.entries(saved).map(([name, value]) => ({
     words: [name, showValue(value)],
     isNeeded: value !== DEFAULT_SETTINGS[name as keyof typeof DEFAULT_SETTINGS],
     isSwitch: typeof value === 'boolean',
@@ -184,6 +186,7 @@ function* groupLines({ addresses }: SentinelView, group: Group): Generator<Words
   ];
   yield ['monitor', name, ...at(currentMaster.address), String(options.quorum)];
   for (const [option, usual] of Object.entries(DEFAULT_OPTIONS)) {
+    if (option === 'auth-pass' && options['auth-pass-file'] !== '') continue;
     const value = options[option as keyof typeof DEFAULT_OPTIONS];
     if (value !== usual) yield [option, name, String(value)];
   }

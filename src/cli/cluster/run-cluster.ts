@@ -175,9 +175,12 @@ class Nodes {
 
 /** The directives with which a replica authenticates to its master. The user's own directives override them. */
 function credentialsOf({ given }: ClusterOptions): string[][] {
+  if (given['masterauth-file']) return [];
   const changesDefault = [given.user ?? []].flat().some(([name]) => name === 'default');
   if (!changesDefault || (given.masterauth ?? given.masteruser) !== undefined)
-    return [['masterauth', given.requirepass ?? '']];
+    return given['requirepass-file'] && given.masterauth === undefined
+      ? [['masterauth-file', given['requirepass-file']]]
+      : [['masterauth', given.requirepass ?? '']];
   const { name, password, rules } = newNodeUser();
   return [
     ['user', name, ...rules],

@@ -43,7 +43,7 @@ export function credentialsProblem(server: Server, hasSentinels: boolean): strin
  * @throws ConfigError if the caller has chosen the credentials, or keeps the users in a file
  */
 export function nodeUserOptions(given: StartOptions, problem: string): StartOptions {
-  if (given.aclfile || given.masteruser || given.masterauth) {
+  if (given.aclfile || given.masteruser || given.masterauth || given['masterauth-file']) {
     throw new ConfigError(
       'CONFLICT',
       `the nodes cannot connect to each other: ${problem}. Set masteruser and masterauth`,

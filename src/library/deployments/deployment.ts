@@ -69,7 +69,7 @@ export abstract class Deployment implements RespdDeployment {
       ...FORM_DEFAULTS.node,
       'tls-replication': usesTls,
       'tls-cluster': usesTls,
-      masterauth: given.requirepass,
+      masterauth: given['masterauth-file'] ? undefined : given.requirepass,
       startMs: dateNow(),
       ...given,
       files: false,

@@ -33,11 +33,15 @@ const config: CommandSpec = {
 };
 
 /**
- * The settings that SENTINEL CONFIG exposes. `deny-scripts-reconfig` can be set only in the config
- * file.
+ * The settings that SENTINEL CONFIG exposes. `deny-scripts-reconfig` and `sentinel-pass-file` can
+ * be set only in the config file.
  */
 function openSettings(call: Call): Record<string, Value> {
-  const { 'deny-scripts-reconfig': _, ...settings } = sentinelOf(call).state.view.settings;
+  const {
+    'deny-scripts-reconfig': _,
+    'sentinel-pass-file': _file,
+    ...settings
+  } = sentinelOf(call).state.view.settings;
   return { ...settings, loglevel: call.server.config.values.loglevel };
 }
 

@@ -112,7 +112,9 @@ export class Admin {
       const name = settingName(word);
       const count = name === 'rename-command' ? 2 : 1;
       const values = words.slice(i + 1, i + 1 + count);
-      if (values.length < count || (count === 1 && !isIn(group.options, name))) {
+      // A client must not choose a file, whose contents would be sent to the master.
+      const isOption = isIn(group.options, name) && name !== 'auth-pass-file';
+      if (values.length < count || (count === 1 && !isOption)) {
         throw new ReplyError(
           `ERR Unknown option or number of arguments for SENTINEL SET '${word}'`,
         );

@@ -30,6 +30,7 @@ export const DEFAULT_SETTINGS = {
   'announce-port': 0,
   'sentinel-user': '',
   'sentinel-pass': '',
+  'sentinel-pass-file': '',
 };
 export type Settings = typeof DEFAULT_SETTINGS;
 
@@ -41,6 +42,7 @@ export const DEFAULT_OPTIONS = {
   'notification-script': '',
   'client-reconfig-script': '',
   'auth-pass': '',
+  'auth-pass-file': '',
   'auth-user': '',
   'master-reboot-down-after-period': 0,
 };

@@ -179,9 +179,19 @@ export class Acl implements AclApi {
       this.parts.log.warning(shown);
       fail('Critical error while loading ACLs. Exiting.', shown);
     }
+    if (users.some(({ name }) => name === DEFAULT_USER)) this.keepPasswordOfFile();
     if (aclfile === '') return;
     const errors = this.readFile(undefined);
     if (errors !== undefined) fail(`Aborting Redis startup because of ACL errors: ${errors}`);
+  }
+
+  /** A `user default` line, as an earlier CONFIG REWRITE left it, must not override the file. */
+  private keepPasswordOfFile(): void {
+    const { config, log } = this.parts;
+    if (config.values['requirepass-file'] === '') return;
+    if (this.defaultUser.needsNoPassword || this.defaultUser.passwords.length > 0)
+      log.warning("requirepass-file replaces the passwords or 'nopass' of 'user default'.");
+    this.setDefaultPassword(config.values.requirepass);
   }
 
   /** @returns an error message if the user or role is invalid */
@@ -451,8 +461,11 @@ export class Acl implements AclApi {
   /** The lines for CONFIG REWRITE, without their keywords; none if they are in an ACL file. */
   configuredLines(): Record<'users' | 'roles', string[]> {
     if (this.parts.config.values.aclfile !== '') return { users: [], roles: [] };
+    const saved = this.defaultUser.draft();
+    if (this.parts.config.values['requirepass-file'] !== '') saved.clearPasswords(false);
+    const others = [...this.users.values()].filter(({ name }) => name !== DEFAULT_USER);
     return {
-      users: linesOf(this.users.values()).map(fromLatin1),
+      users: linesOf([saved, ...others]).map(fromLatin1),
       roles: linesOf(this.roles.values()).map(fromLatin1),
     };
   }

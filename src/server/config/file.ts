@@ -36,6 +36,7 @@ import { isPathPattern, matchingPaths } from './include-glob.js';
 import { readingsOf } from './line-readings.js';
 import { loadModule } from './modules.js';
 import { type DirectiveLine, optionLines, REPEATED } from './option-lines.js';
+import { loadSecrets, namesSecretFile, sentinelSecretLines } from './secret-files.js';
 import { wordsOf } from './types/list.js';
 
 /** The sources to read. Paths are absolute. */
@@ -160,6 +161,7 @@ class ConfigReader {
     }
     for (const line of optionLines(options ?? {})) this.readOption(line);
     this.applyDeclarations();
+    loadSecrets(this.config, this.files);
     this.checkWhole();
     return this.extras;
   }
@@ -243,6 +245,8 @@ class ConfigReader {
     const origin = originOf(place, depth);
     if (name === 'save' && origin === 'include') this.config.included.hasSave = true;
     if (name === 'dir' && origin === 'options' && this.isSavedDir(args)) return undefined;
+    // A path in an option starts at the working directory, not at `dir`.
+    if (namesSecretFile(name) && place.file === undefined && args[0]) args[0] = resolve(args[0]);
     this.extras.freePorts.delete(name);
     if (PORT.test(name) && args[0] === 'any') {
       this.extras.freePorts.add(name);
@@ -409,6 +413,7 @@ class ConfigReader {
       ? chooseSentinelLines(this.sentinelLines, warn)
       : this.sentinelLines;
     for (const { words, file, line, text } of lines) sentinel.push({ words, file, line, text });
+    sentinel.push(...sentinelSecretLines(sentinel, this.config.values.dir, this.files));
   }
 
   /** Runs the checks that need the complete configuration. */

@@ -26,6 +26,7 @@ import { findDirective, registeredNames } from './directives/index.js';
 import { isForeign } from './foreign-directives.js';
 import { type ConfigFiles, type ConfigRewriter, FileFailure } from './host.js';
 import { readingsOf } from './line-readings.js';
+import { isFromFile } from './secret-files.js';
 
 /** The keywords other than directives that can start a line. */
 const FILE_ONLY: ReadonlySet<string> = new Set([
@@ -162,7 +163,7 @@ export function rewriteConfigText(
     // Cluster mode overrides this value. Its line stays for a later start without that mode.
     if (primary === 'databases' && config.values['cluster-enabled']) continue;
     draft.markProcessed(primary);
-    if (isLeftOut(primary, config, isSentinel)) continue;
+    if (isLeftOut(primary, config, isSentinel) || isFromFile(config, primary)) continue;
     if (primary === 'save' && config.included.hasSave) {
       // Save points accumulate, so those of the included file must be cleared first.
       draft.moveToEnd('save');

@@ -1,6 +1,7 @@
 /** Memory directives: `maxmemory` and eviction, expiry, client tracking, lazy freeing and defragmentation. */
 import { INT_MAX, LONG_MAX } from '../c-numbers.js';
-import { ANY_SIZE, integer, memory, memoryOrPercent, oneOf, yesNo } from '../types/scalar.js';
+import { memoryLimit } from '../types/memory-limit.js';
+import { integer, memory, memoryOrPercent, oneOf, yesNo } from '../types/scalar.js';
 
 const COUNT = { min: 0, max: INT_MAX };
 const MIB = 1024 ** 2;
@@ -19,10 +20,10 @@ const REDIS_POLICIES = [
 ] as const;
 
 export const memoryDirectives = {
-  maxmemory: memory(ANY_SIZE, 0, {
+  maxmemory: memoryLimit({
     about:
       'The memory limit for data. When it is reached, maxmemory-policy applies. 0 means no ' +
-      'limit.',
+      'limit. auto derives it from the memory of the container or machine.',
   }),
   'maxmemory-policy': oneOf(
     [...REDIS_POLICIES, 'volatile-adaptive', 'allkeys-adaptive'],

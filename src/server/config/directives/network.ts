@@ -1,7 +1,7 @@
 /** Network directives: listening addresses, client limits and the HTTP port. */
 import { INT_MAX, LONG_MAX, UINT_MAX } from '../c-numbers.js';
 import { addresses, bufferLimits } from '../types/list.js';
-import { integer, memory, octal, optionalText, text, yesNo } from '../types/scalar.js';
+import { integer, memory, octal, optionalText, secretFile, text, yesNo } from '../types/scalar.js';
 
 const PORT = { min: 0, max: 65535 };
 const MIB = 1024 ** 2;
@@ -103,6 +103,7 @@ export const networkDirectives = {
       'API. "" disables that API.',
     sensitive: true,
   }),
+  'http-token-file': secretFile('http-token'),
   'http-token-user': text('default', {
     about: 'The ACL user that requests with http-token run as.',
   }),

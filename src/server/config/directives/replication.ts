@@ -1,7 +1,15 @@
 /** Replication directives: the master's address, full and partial sync, and the behavior of replicas. */
 import { INT_MAX, LONG_MAX } from '../c-numbers.js';
 import { masterAddress } from '../types/list.js';
-import { integer, memory, oneOf, optionalText, yesNo, yesNoOr } from '../types/scalar.js';
+import {
+  integer,
+  memory,
+  oneOf,
+  optionalText,
+  secretFile,
+  yesNo,
+  yesNoOr,
+} from '../types/scalar.js';
 
 const COUNT = { min: 0, max: INT_MAX };
 const LEAST_BACKLOG_BYTES = 16 * 1024;
@@ -17,9 +25,12 @@ export const replicationDirectives = {
   }),
   masterauth: optionalText({
     alsoRead: ['primaryauth'],
-    about: 'The password that a replica uses to authenticate with its master.',
+    about:
+      'The password that a replica uses to authenticate with its master. ' +
+      'masterauth-file PATH reads it from a file.',
     sensitive: true,
   }),
+  'masterauth-file': secretFile('masterauth'),
   masteruser: optionalText({
     alsoRead: ['primaryuser'],
     about: 'The ACL user that a replica authenticates as. "" is the default user.',

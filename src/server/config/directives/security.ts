@@ -1,14 +1,15 @@
 /** Security directives: passwords, ACLs, and access to dangerous commands. */
 import { LONG_MAX } from '../c-numbers.js';
-import { integer, oneOf, optionalText, text } from '../types/scalar.js';
+import { integer, oneOf, optionalText, secretFile, text } from '../types/scalar.js';
 
 const WHO = ['no', 'yes', 'local'] as const;
 
 export const securityDirectives = {
   requirepass: optionalText({
-    about: 'The password of the default user.',
+    about: 'The password of the default user. requirepass-file PATH reads it from a file.',
     sensitive: true,
   }),
+  'requirepass-file': secretFile('requirepass'),
   aclfile: text('', {
     about: 'A file that defines the ACL users, instead of user lines in this file.',
     immutable: true,

@@ -1,6 +1,6 @@
 /** TLS directives: certificates, client authentication, protocols and ciphers. */
 import { INT_MAX } from '../c-numbers.js';
-import { integer, oneOf, optionalText, yesNo } from '../types/scalar.js';
+import { integer, oneOf, optionalText, secretFile, yesNo } from '../types/scalar.js';
 
 export const tlsDirectives = {
   'tls-port': integer({ min: 0, max: 65535 }, 0, {
@@ -18,6 +18,7 @@ export const tlsDirectives = {
     about: 'The passphrase of tls-key-file.',
     sensitive: true,
   }),
+  'tls-key-file-pass-file': secretFile('tls-key-file-pass'),
   'tls-client-cert-file': optionalText({
     about: 'The certificate for outgoing connections, such as replication. "" uses tls-cert-file.',
     alwaysApplies: true,
@@ -30,6 +31,7 @@ export const tlsDirectives = {
     about: 'The passphrase of tls-client-key-file.',
     sensitive: true,
   }),
+  'tls-client-key-file-pass-file': secretFile('tls-client-key-file-pass'),
   'tls-dh-params-file': optionalText({
     about: 'Diffie-Hellman parameters, for old clients that need DHE key exchange.',
     alwaysApplies: true,

@@ -316,6 +316,15 @@ export function optionalText(facts: DirectiveFacts, rule: TextRule = {}): Direct
   return { kind: textKind(rule, true), default: '', ...facts };
 }
 
+/** Declares the directive that names the file of a secret (secret-files.ts). */
+export function secretFile(secret: string): Directive<string> {
+  return optionalText({
+    about: `A file that holds the value of ${secret}. CONFIG REWRITE then omits that value.`,
+    immutable: true,
+    hidden: true,
+  });
+}
+
 function textKind(rule: TextRule, emptyMeansUnset: boolean): Kind<string> {
   return {
     title: 'text',
