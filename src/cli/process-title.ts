@@ -1,5 +1,5 @@
 /** The process's title (`proc-title-template`), which `ps` shows, and its name, for `pidof`. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { ServerApi } from '../server/api/server.js';
 import { expandTitle } from '../server/config/value-checks.js';
@@ -19,6 +19,9 @@ function restoreName(): void {
   const isRespd = name.startsWith('respd') && process.title.startsWith(program);
   if (process.platform !== 'linux' || !(isRespd || /^(?:redis|valkey)/.test(name))) return;
   try {
+    // Debian's pidof reads the name only if argv[0] has a space. Without a title, joining the
+    // arguments gives it one, and `ps` shows the same as before.
+    process.title = readFileSync('/proc/self/cmdline', 'utf8').replaceAll('\0', ' ').trimEnd();
     writeFileSync('/proc/thread-self/comm', name);
   } catch {
     // /proc is missing or read-only.

@@ -29,7 +29,7 @@ test('redis-server runs the server', () => {
 test.runIf(process.platform === 'linux').each([
   ['redis-server', '', 'redis-server', /^\/.*\/redis-server \*:\d+\0/],
   ['redis-sentinel', '', 'redis-sentinel', /redis-sentinel \*:\d+ \[sentinel]/],
-  ['valkey-server', 'set-proc-title no', 'valkey-server', /valkey-server\0/],
+  ['valkey-server', 'set-proc-title no', 'valkey-server', /^[^\0]+ \S+server a.conf --port \d+\0/],
   ['redis-server', 'proc-title-template cache', 'redis-server', /^cache\0/],
   ['respd', '', 'respd', /respd \*:\d+/],
   ['respd', 'proc-title-template cache', 'cache', /^cache\0/],

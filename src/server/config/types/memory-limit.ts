@@ -32,6 +32,6 @@ export function memoryLimit(facts: DirectiveFacts): Directive<Limit, number, Num
 
 function autoLimit(): Limit | Refusal {
   const autoBytes = fittingMaxmemory(machineMemory().usableBytes);
-  if (autoBytes > 0 && Number.isFinite(autoBytes)) return { autoBytes };
-  return new Refusal("the available memory is unknown or too small for 'auto'");
+  if (Number.isFinite(autoBytes)) return { autoBytes };
+  return new Refusal("'auto' needs the size of the memory, which the system does not report");
 }
