@@ -93,7 +93,7 @@ const MAY_IMPORT = {
   cluster: ['replication', ...fromCommands],
   sentinel: fromCommands,
   app: ['modules/index.ts', 'modules/loaders.ts', 'replication', 'cluster', 'sentinel', ...fromApp],
-  doctor: ['cluster', ...fromApp],
+  doctor: ['web/contract', 'cluster', ...fromApp],
   transfer: ['modules/loaders.ts', 'cluster', ...fromApp],
   web: ['doctor', 'transfer', 'cluster', ...fromApp],
   library: ['web', 'cluster', 'sentinel', ...fromApp],

@@ -186,7 +186,11 @@ const fromServer = (path, input) => ({
 /** The client's `help` and completion need the command table. */
 const client = apart(
   'client',
-  { client: 'build/cli/client/run-client.js', 'respd-cli': 'build/cli/client/respd-cli.js' },
+  {
+    doctor: 'build/cli/doctor/run-doctor.js',
+    client: 'build/cli/client/run-client.js',
+    'respd-cli': 'build/cli/client/respd-cli.js',
+  },
   [fromServer('./command-help.js', 'command-help')],
 );
 
@@ -194,6 +198,7 @@ const MAIN_IMPORTS = {
   './cli/preload.js': 'preload.cjs',
   './cli/program.js': 'cli.cjs',
   './cli/client/run-client.js': 'client.cjs',
+  './cli/doctor/run-doctor.js': 'doctor.cjs',
 };
 
 const HOST_IMPORTS = {

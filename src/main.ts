@@ -22,6 +22,9 @@ if (tool === 'check-rdb' && /^(?:-v|--version)$/.test(args.join(' '))) {
 } else if (client !== undefined || namesSubprogram(args, 'cli')) {
   const { runClientProcess } = await import('./cli/client/run-client.js');
   await runClientProcess(client === undefined ? args.slice(1) : args, client ?? 'respd cli');
+} else if (namesSubprogram(args, 'doctor')) {
+  const { runDoctor } = await import('./cli/doctor/run-doctor.js');
+  process.exitCode = await runDoctor(args.slice(1), process);
 } else {
   await import('./cli/preload.js');
   const { runCommandLine } = await import('./cli/program.js');

@@ -4,7 +4,7 @@
  * used.
  */
 import type { Log } from '../server/api/log.js';
-import { isLoopback } from '../server/clients/peers.js';
+import { isLocal, OPEN_ACCESS, publicAddresses } from '../server/clients/access-advice.js';
 import { adviceOfLimit } from '../server/config/advice.js';
 import type { Config } from '../server/config/config.js';
 import {
@@ -154,18 +154,9 @@ function withoutEffect(names: readonly string[]): string | undefined {
 }
 
 function adviceOfAccess(values: DirectiveValues, isDefaultBind: boolean): string | undefined {
-  const hasPort = values.port !== 0 || values['tls-port'] !== 0;
-  const addresses = [
-    ...(hasPort ? values.bind : []),
-    ...(values['http-port'] === 0 ? [] : values['http-bind']),
-  ].filter((address) => !isLocal(address));
+  const addresses = publicAddresses(values);
   if (addresses.length === 0) return undefined;
-  if (!values['protected-mode']) {
-    return (
-      'no password is set, and protected-mode is off: anyone who can connect can read and ' +
-      'change all data. Set requirepass, or bind 127.0.0.1.'
-    );
-  }
+  if (!values['protected-mode']) return OPEN_ACCESS.join(' ');
   // Only warn if the addresses were set explicitly, which shows that remote clients are expected.
   if (isDefaultBind) return undefined;
   return (
@@ -181,9 +172,4 @@ function adviceOfBus(values: DirectiveValues): string | undefined {
     'the cluster bus has no authentication: any host that reaches its port can join the cluster. ' +
     'Set tls-cluster yes, or restrict the port with a firewall.'
   );
-}
-
-function isLocal(bound: string): boolean {
-  const address = bound.replace(/^-/, '');
-  return address === 'localhost' || isLoopback(address);
 }

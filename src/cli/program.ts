@@ -1,6 +1,6 @@
 /**
  * Chooses between an ordinary server, `respd cluster` and `respd run`. The code of the last two is
- * loaded only when it runs. main.ts starts `respd cli`.
+ * loaded only when it runs. main.ts starts `respd cli` and `respd doctor`.
  */
 import { onDemand } from '../platform/on-demand.js';
 import { mapUncaughtStacks } from '../platform/stack-trace.js';

@@ -1,8 +1,11 @@
-/** Recognizes `respd cli`, `respd cluster` and `respd run` on the command line. */
+/** Recognizes `respd cli`, `respd cluster`, `respd doctor` and `respd run` on the command line. */
 import { createRequire } from 'node:module';
 
 /** @returns false if a configuration file has that name: the arguments are then for a server */
-export function namesSubprogram(args: readonly string[], name: 'cli' | 'cluster' | 'run'): boolean {
+export function namesSubprogram(
+  args: readonly string[],
+  name: 'cli' | 'cluster' | 'doctor' | 'run',
+): boolean {
   if (args[0] !== name) return false;
   // Many projects have a script that is called `run`.
   if (name === 'run' && args.includes('--')) return true;

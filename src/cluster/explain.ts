@@ -1,22 +1,30 @@
 /**
  * CLUSTER EXPLAIN: describes the cluster's problems and their fixes in plain sentences. It sends no
  * packets, and only compares the local view with the last packet header received from each node.
+ * problems.ts has the checks that it shares with the doctor.
  */
 
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
-import { toRanges } from '../server/api/cluster/slot-moves.js';
-import { type Header, MessageFlag, NodeFlag } from './bus/packet.js';
-import { nodeFacts } from './node-line.js';
+import { type Header, MessageFlag } from './bus/packet.js';
+import { FLAG_NAMES, nodeFacts } from './node-line.js';
 import type { NodesStore } from './nodes-store.js';
+import {
+  coverageProblem,
+  FIX,
+  type Member,
+  nodeProblem,
+  openSlotsProblem,
+  type Problem,
+  quorumProblem,
+  replicaProblem,
+  slotsText,
+} from './problems.js';
 import type { SlotMoves } from './slot-migration/slot-moves.js';
 import type { ClusterNode } from './state/cluster-node.js';
 import type { ClusterState } from './state/cluster-state.js';
 import { hasSlot, toSlots } from './state/slot-map.js';
 import { slotsIn } from './state/slot-table.js';
 import type { ClusterView } from './state/view.js';
-
-const SHOWN_RANGES = 8;
-const FIX = 'redis-cli --cluster fix';
 
 export class Explainer {
   private readonly view: ClusterView;
@@ -36,8 +44,9 @@ export class Explainer {
 
   sentences(): string[] {
     const { isUp, nodes, size } = this.view;
-    const findings = [...this.ofCluster(), ...this.ofSlots()];
-    for (const node of nodes.values()) findings.push(...this.ofNode(node));
+    const members = Array.from(nodes.values(), (node) => this.member(node));
+    const findings = [...this.ofCluster(members), ...this.ofSlots()];
+    for (const member of members) findings.push(...this.ofNode(member, members));
     const nothing = isUp
       ? 'No problems were found.'
       : 'This master has just started, or was partitioned. It waits up to 5 seconds to hear from the other nodes.';
@@ -47,73 +56,49 @@ export class Explainer {
     ];
   }
 
-  private *ofCluster(): Generator<string> {
-    const { nodes, quorum, size } = this.view;
-    const working = [...nodes.values()].filter((node) => node.isVoter && node.isWorking).length;
-    if (size > 0 && working < quorum) {
-      yield `This node reaches ${working} of ${size} masters, but needs ${quorum} to serve clients or hold an election. Check the network. If the others are permanently lost, send CLUSTER FAILOVER TAKEOVER to their replicas.`;
-    }
+  private *ofCluster(members: readonly Member[]): Generator<string> {
+    yield* sentenceOf(quorumProblem(members));
     if (this.store.failure !== undefined) {
       yield `This node can't write its cluster-config-file (${this.store.failure}), so it cannot vote. Check the disk and the directory's permissions.`;
     }
+    yield* sentenceOf(coverageProblem(members));
   }
 
   private *ofSlots(): Generator<string> {
     const { disputed, facts, myself, slots } = this.view;
     const all = toSlots([{ from: 0, to: SLOT_COUNT - 1 }]);
-    const free = all.filter((slot) => slots.owners[slot] === undefined);
-    if (free.length > 0) {
-      yield `No node serves ${named(free)}. Send CLUSTER ADDSLOTSRANGE to a master, or run ${FIX}.`;
-    }
     if (!myself.isMaster) return;
     if (disputed.length > 0) {
-      yield `This node does not serve ${named(toSlots(disputed))}: another master has a claim with the same config epoch, and this node can't save a new one. Repair its disk, or send CLUSTER BUMPEPOCH to the other master.`;
+      yield `This node does not serve ${slotsText(toSlots(disputed))}: another master has a claim with the same config epoch, and this node can't save a new one. Repair its disk, or send CLUSTER BUMPEPOCH to the other master.`;
     }
     for (const [way, open] of [
       ['to', slots.migrating],
       ['from', slots.importing],
     ] as const) {
       for (const [other, moving] of byNode(open.keys(), (slot) => open.get(slot))) {
-        yield `This node is moving ${named(moving)} ${way} ${this.name(other)}. If no resharding is running, run ${FIX}.`;
+        yield* sentenceOf(openSlotsProblem(moving, way, this.name(other)));
       }
     }
     const isExpected = (slot: number) =>
       this.state.view.serves(slot) || this.moves.strays.has(slot);
     const foreign = all.filter((slot) => facts.keysIn(slot) > 0 && !isExpected(slot));
     if (foreign.length > 0) {
-      yield `This node has unreachable keys in ${named(foreign)}, which it does not own. Run ${FIX} with --cluster-search-multiple-owners.`;
+      yield `This node has unreachable keys in ${slotsText(foreign)}, which it does not own. Run ${FIX} with --cluster-search-multiple-owners.`;
     }
   }
 
-  private *ofNode(node: ClusterNode): Generator<string> {
-    const name = this.name(node);
-    if (node.is(NodeFlag.Handshake)) {
-      yield `No reply to the handshake yet from ${node.ip}, bus port ${node.busPort}. Check that this port is open, too.`;
-    } else if (node.is(NodeFlag.NoAddress)) {
-      yield `Another node has the address of ${node.id}. Send CLUSTER MEET with its new address, or CLUSTER FORGET if it is gone.`;
-    } else if (node.is(NodeFlag.Fail)) yield `${name} has failed. ${this.cureFor(node)}`;
-    else if (node.is(NodeFlag.Pfail)) {
-      yield `${name} does not answer this node (PFAIL). Failure reports from other masters: ${this.state.failures.countReports(node)}. Check its process and its bus port ${node.busPort}.`;
-    } else yield* this.ofWorking(node, name);
-  }
-
-  private cureFor(node: ClusterNode): string {
-    if (!node.isVoter) return `It has no slots. Restart it, or send CLUSTER FORGET ${node.id}.`;
-    const slots = named(slotsIn(node.slots));
-    const successor = [...node.replicas].find(({ isWorking }) => isWorking);
-    if (successor === undefined) return `No replica can take over ${slots}. Restart the node.`;
-    return `Its replica ${this.name(successor)} has not taken over ${slots} yet. Check that replica's server log, or send it CLUSTER FAILOVER FORCE.`;
-  }
-
-  private *ofWorking(node: ClusterNode, name: string): Generator<string> {
+  private *ofNode(member: Member, members: readonly Member[]): Generator<string> {
+    const node = this.view.nodes.get(member.id)!;
+    const problem = nodeProblem(member, members, this.state.failures.countReports(node));
+    if (problem !== undefined) return yield* sentenceOf(problem);
+    const { name } = member;
     const { isUp, slots } = this.view;
     if (this.state.failures.countReports(node) > 0) {
       const reporters = Array.from(node.reports.keys(), (other) => this.name(other)).join(', ');
       yield `${name} answers this node, but not ${reporters}. Check the network between them.`;
     }
-    if (node.isVoter && node.replicas.size > 0 && node.workingReplicas === 0) {
-      yield `${name} has no working replica: its slots cannot fail over.`;
-    }
+    const unprotected = replicaProblem(member, members);
+    if (unprotected !== undefined) yield unprotected;
     const said = this.lastHeaders.get(node);
     const saysDiverged = said?.isRespd && (said.messageFlags & MessageFlag.Diverged) !== 0;
     if (node === this.view.myself ? this.view.facts.isDiverged : saysDiverged) {
@@ -126,12 +111,24 @@ export class Explainer {
     if (said.master !== '') return;
     for (const [owner, claimed] of byNode(slotsIn(said.slots), (slot) => slots.owners[slot])) {
       if (owner === node) continue;
-      yield `${name} claims ${named(claimed)} under epoch ${said.configEpoch}, and ${this.name(owner)} under epoch ${owner.configEpoch}. The greater epoch wins; if the conflict persists, send CLUSTER BUMPEPOCH to the node that has the data.`;
+      yield `${name} claims ${slotsText(claimed)} under epoch ${said.configEpoch}, and ${this.name(owner)} under epoch ${owner.configEpoch}. The greater epoch wins; if the conflict persists, send CLUSTER BUMPEPOCH to the node that has the data.`;
     }
     const dropped = slotsIn(node.slots).filter((slot) => !hasSlot(said.slots, slot));
     if (dropped.length > 0) {
-      yield `This node redirects clients for ${named(dropped)} to ${name}, which has given up that claim. Run ${FIX}.`;
+      yield `This node redirects clients for ${slotsText(dropped)} to ${name}, which has given up that claim. Run ${FIX}.`;
     }
+  }
+
+  private member(node: ClusterNode): Member {
+    return {
+      id: node.id,
+      name: this.name(node),
+      host: node.ip,
+      busPort: node.busPort,
+      flags: FLAG_NAMES.filter(([, flag]) => node.is(flag)).map(([name]) => name),
+      masterId: node.master?.id,
+      slots: node.slotCount === 0 ? [] : slotsIn(node.slots),
+    };
   }
 
   private name(node: ClusterNode): string {
@@ -140,10 +137,8 @@ export class Explainer {
   }
 }
 
-function named(slots: readonly number[]): string {
-  const ranges = toRanges(slots).map(({ from, to }) => (from === to ? from : `${from}-${to}`));
-  const more = ranges.length > SHOWN_RANGES ? ` and others, ${slots.length} in all` : '';
-  return `slot${slots.length > 1 ? 's' : ''} ${ranges.slice(0, SHOWN_RANGES).join(', ')}${more}`;
+function sentenceOf(problem: Problem | undefined): string[] {
+  return problem === undefined ? [] : [problem.join(' ')];
 }
 
 function byNode(

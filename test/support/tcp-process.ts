@@ -12,7 +12,7 @@ import { ServerProcess } from './server-process.js';
 
 export type Kind = 'respd' | 'redis' | Successor;
 
-function programOf(kind: Kind): string[] {
+export function programOf(kind: Kind): string[] {
   if (kind === 'respd') return [process.execPath, distFile('main.js')];
   return [kind === 'redis' ? findRedisServer()! : successorProgram(kind)];
 }

@@ -63,6 +63,7 @@ export interface InfoContext {
   readonly stats: Stats;
   readonly expireCycle: ExpireCycle;
   readonly memoryLimit: MemoryLimit;
+  readonly heap: { readonly writeRefusal: string | undefined };
   compression(): Compression | undefined;
   readonly defragmenter: Defragmenter;
   readonly identity: ServerIdentity;

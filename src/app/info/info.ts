@@ -19,7 +19,7 @@ import type { InfoContext, InfoSection } from './context.js';
 import { cpuSection } from './cpu-section.js';
 import { keyspaceSection, modulesSection } from './keyspace-section.js';
 import { memorySection } from './memory-section.js';
-import { hotKeysSection, threadsSection, tlsSection } from './optional-sections.js';
+import { hotKeysSection, limitsSection, threadsSection, tlsSection } from './optional-sections.js';
 import { persistenceSection } from './persistence-section.js';
 import { clusterSection, replicationSection } from './replication-section.js';
 import { SectionText } from './section-text.js';
@@ -46,6 +46,7 @@ const SECTIONS: readonly InfoSection[] = [
   clusterSection,
   keyspaceSection,
   debugSection,
+  limitsSection,
 ];
 
 const OF_SENTINEL = [

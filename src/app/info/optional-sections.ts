@@ -1,4 +1,5 @@
-/** INFO tls, threads and hotkeys, which are listed by default only where they apply. */
+/** INFO tls, threads, hotkeys and limits, which are listed by default only where they apply. */
+import { machineMemory } from '../../server/config/machine-memory.js';
 import type { InfoSection } from './context.js';
 
 export const tlsSection: InfoSection = {
@@ -41,5 +42,16 @@ export const hotKeysSection: InfoSection = {
   write(out, { hotKeys }): void {
     if (hotKeys.report() !== undefined)
       out.add('hotkeys-tracking-active', Number(hotKeys.isActive));
+  },
+};
+
+/** The limits besides `maxmemory`. It reads files, so it is shown only on request. */
+export const limitsSection: InfoSection = {
+  name: 'limits',
+  shown: 'asked',
+  write(out, { heap }): void {
+    const { usableBytes } = machineMemory();
+    out.add('usable_memory', Number.isFinite(usableBytes) ? usableBytes : 0);
+    out.add('js_heap_full', heap.writeRefusal === undefined ? 0 : 1);
   },
 };

@@ -61,19 +61,11 @@ function symptoms(report: MemoryReport, clients: number): string[] {
         'fragmentation, or garbage left by scripts. `MEMORY PURGE` releases empty pages.',
     );
   }
-  const freeBytes = activeBytes - allocatedBytes;
-  if (activeBytes / allocatedBytes > FREE_BLOCKS_RATIO && freeBytes > MUCH_BYTES) {
-    found.push(
-      `Fragmentation: ${humanBytes(freeBytes)} are held in pages that are only partly used. ` +
-        '`CONFIG SET activedefrag yes` compacts them.',
-    );
-  }
-  if (clientBytes / Math.max(clients, 1) > BIG_CLIENT_BYTES) {
-    found.push(
-      `Client buffers: ${humanBytes(clientBytes)} for ${clients} clients. Check omem and qbuf in ` +
-        'CLIENT LIST for clients that do not read their replies or that send huge requests.',
-    );
-  }
+  for (const each of [
+    fragmentation(activeBytes, allocatedBytes),
+    clientBuffers(clientBytes, clients),
+  ])
+    if (each !== undefined) found.push(each.join(' '));
   if (report.replicaBytes > MUCH_BYTES) {
     found.push(
       `Replica buffers: ${humanBytes(report.replicaBytes)} are queued for replicas that lag behind the ` +
@@ -87,4 +79,30 @@ function symptoms(report: MemoryReport, clients: number): string[] {
     );
   }
   return found;
+}
+
+type Symptom = [problem: string, cure: string];
+
+export function fragmentation(activeBytes: number, allocatedBytes: number): Symptom | undefined {
+  const freeBytes = activeBytes - allocatedBytes;
+  if (!(activeBytes / allocatedBytes > FREE_BLOCKS_RATIO && freeBytes > MUCH_BYTES))
+    return undefined;
+  return [
+    `Fragmentation: ${humanBytes(freeBytes)} are held in pages that are only partly used.`,
+    '`CONFIG SET activedefrag yes` compacts them.',
+  ];
+}
+
+/** @param largestBytes the largest buffer, which the mean of many clients would hide */
+export function clientBuffers(
+  bytes: number,
+  clients: number,
+  largestBytes = 0,
+): Symptom | undefined {
+  if (!(bytes / Math.max(clients, 1) > BIG_CLIENT_BYTES || largestBytes > MUCH_BYTES))
+    return undefined;
+  return [
+    `Client buffers: ${humanBytes(bytes)} for ${clients} clients.`,
+    'Check omem and qbuf in CLIENT LIST for clients that do not read their replies or that send huge requests.',
+  ];
 }

@@ -1,0 +1,79 @@
+/** The arguments of `respd doctor`. The client parses those for the connection. */
+import { parseAddress } from '../../cluster/nodes-table.js';
+import { CHECK_IDS } from '../../doctor/examine.js';
+import { DESCRIPTOR_VARIABLE } from '../../library/remote/descriptor.js';
+import { type ClientOptions, parseClientOptions } from '../client/client-options.js';
+import { UsageError } from '../usage-error.js';
+
+export const DOCTOR_USAGE = `Usage: respd doctor [HOST:PORT | URL] [OPTION ...]
+
+Checks a server of respd, Redis or Valkey, and the cluster nodes, replicas and Sentinels that it
+names. It only reads. The same login is sent to all of them.
+
+  --json                   print the report as JSON
+  --single                 connect to no other node
+  --ignore CHECK,...       leave out these checks
+  --sentinel-user NAME     the login of the Sentinels, if it differs. The address is then that of a
+  --sentinel-pass PASSWORD Sentinel. The password is also read from RESPD_SENTINEL_AUTH.
+  -t SECONDS               how long each node may take (default: 5)
+
+The connection options are those of respd cli --help: -u, -h, -p, -s, -a, --user, --tls and so on.
+
+Exit status: 0 no warning, 1 warning, 2 critical, 3 a node could not be checked.
+`;
+
+export interface DoctorOptions {
+  readonly client: ClientOptions;
+  readonly isSingle: boolean;
+  readonly ignored: readonly string[];
+  readonly sentinelLogin: Pick<ClientOptions, 'user' | 'password'> | undefined;
+}
+
+const CLIENT_FLAG = /^-([46]|-(askpass|no-auth-warning|tls|insecure|json|help))$/;
+const CLIENT_OPTION =
+  /^-([uhpstan]|-(url|host|port|pass|user|name|cacert|cacertdir|cert|key|sni|tls-ciphers|tls-ciphersuites))$/;
+const TIMEOUT_MS = 5000;
+
+/** @throws UsageError */
+export function parseDoctorOptions(args: readonly string[], env: NodeJS.ProcessEnv): DoctorOptions {
+  const rest = [...args];
+  const forClient: string[] = [];
+  const ignored: string[] = [];
+  let [isSingle, user, password] = [false, '', env['RESPD_SENTINEL_AUTH']];
+  while (rest.length > 0) {
+    const arg = rest.shift()!;
+    const value = () => {
+      if (rest.length === 0) throw new UsageError(`${arg} needs a value.`);
+      return rest.shift()!;
+    };
+    if (arg === '--single') isSingle = true;
+    else if (arg === '--ignore') ignored.push(...value().split(/\s*,\s*/));
+    else if (arg === '--sentinel-user') user = value();
+    else if (arg === '--sentinel-pass') password = value();
+    else if (CLIENT_FLAG.test(arg)) forClient.push(arg);
+    else if (CLIENT_OPTION.test(arg)) forClient.push(arg, ...rest.splice(0, 1));
+    else forClient.push(...addressOptions(arg));
+  }
+  const unknown = ignored.find((id) => !CHECK_IDS.includes(id));
+  if (unknown !== undefined)
+    throw new UsageError(
+      `There is no check "${unknown}". The checks are: ${CHECK_IDS.join(', ')}.`,
+    );
+  const server = env[DESCRIPTOR_VARIABLE];
+  const client = parseClientOptions(forClient, 'respd cli', server && JSON.parse(server));
+  // A URL may name a database, which a Sentinel would refuse to select.
+  Object.assign(client, {
+    db: 0,
+    protocol: 2,
+    connectTimeoutMs: client.connectTimeoutMs || TIMEOUT_MS,
+  });
+  const sentinelLogin = user === '' && password === undefined ? undefined : { user, password };
+  return { client, isSingle, ignored, sentinelLogin };
+}
+
+function addressOptions(arg: string): string[] {
+  if (/^\w+:\/\//.test(arg)) return ['-u', arg];
+  const address = arg.startsWith('-') ? undefined : parseAddress(arg);
+  if (address) return ['-h', address.host || '127.0.0.1', '-p', String(address.port)];
+  throw new UsageError(`"${arg}" is no option, URL or HOST:PORT. See respd doctor --help.`);
+}

@@ -1,0 +1,97 @@
+/** Reads the node that the user has named, and then the nodes that it leads to. */
+import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+import { readNode } from '../../doctor/read-node.js';
+import { addressText, type Failure, Reading } from '../../doctor/reading.js';
+import { clearTimeout, setTimeout } from '../../platform/timers.js';
+import { isLocal } from '../../server/clients/access-advice.js';
+import { CommandError, Link } from '../../server/network/link.js';
+import type { ClientOptions } from '../client/client-options.js';
+import { dial, handshakeOf, reportOf, shakeHands } from '../client/connection.js';
+import type { DoctorOptions } from './doctor-options.js';
+import { isNeighbor, type Neighbor, neighborsOf } from './neighbors.js';
+
+const AT_ONCE = 32;
+
+export async function readNodes({
+  client,
+  isSingle,
+  sentinelLogin,
+}: DoctorOptions): Promise<(Reading | Failure)[]> {
+  const first = await visit({ ...client, ...sentinelLogin }, !isSingle);
+  if (isSingle || !(first instanceof Reading)) return [first];
+  const results: (Reading | Failure)[] = [first];
+  /** Addresses, and run IDs: one server may have several addresses. */
+  const seen = new Set([first.address, first.text('run_id')]);
+  const isNew = (name: string | undefined) => !seen.has(name) && Boolean(seen.add(name));
+  const waiting: Neighbor[] = [];
+  const follow = (node: Reading, ownHost: string) => {
+    for (const neighbor of neighborsOf(node)) {
+      const host = isLocal(neighbor.host) && !isLocal(ownHost) ? ownHost : neighbor.host;
+      if (isNew(addressText(host, neighbor.port))) waiting.push({ ...neighbor, host });
+    }
+  };
+  // A cluster node or a Sentinel names all others. Replicas form a tree.
+  const isTree = !first.isInCluster && first.role !== 'sentinel';
+  follow(first, client.host);
+  while (waiting.length > 0) {
+    const batch = waiting.splice(0, AT_ONCE);
+    const visits = batch.map(({ host, isSentinel, port }) =>
+      visit({ ...client, ...(isSentinel && sentinelLogin), host, port, path: '' }, true),
+    );
+    for (const [i, node] of (await Promise.all(visits)).entries()) {
+      // Other nodes reach it, so the fault may be in the doctor's own network.
+      if (!(node instanceof Reading)) results.push({ ...node, isUnreachable: false });
+      else if (!isNeighbor(node, batch[i]!))
+        results.push({ address: node.address, reason: 'Another server answers at this address.' });
+      else if (isNew(node.text('run_id') ?? `at ${node.address}`)) {
+        results.push(node);
+        if (isTree) follow(node, batch[i]!.host);
+      }
+    }
+  }
+  return results;
+}
+
+async function visit(options: ClientOptions, comparesNodes: boolean): Promise<Reading | Failure> {
+  const { connectTimeoutMs, host, path, port } = options;
+  const address = path || addressText(host, port);
+  let opened: Link | undefined;
+  const timer = setTimeout(
+    () => opened?.close(`No answer within ${connectTimeoutMs / 1000} s`),
+    connectTimeoutMs,
+  );
+  try {
+    const { link, socket } = await dial(options, (socket) => {
+      opened = new Link(socket);
+      return { link: opened, socket };
+    });
+    await shakeHands(link, handshakeOf(options)).catch((error: Error) => {
+      // Sentinels often need no password although their servers do.
+      if (!error.message.includes('without any password configured')) throw error;
+    });
+    const node = await readNode(address, (...args) => link.command(...args), comparesNodes);
+    node.certificate = certificateOf(socket);
+    return node;
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    return {
+      address,
+      reason: reportOf(error).replace(/^Error: /, ''),
+      isUnreachable: error.code === 'CLOSED',
+    };
+  } finally {
+    clearTimeout(timer);
+    opened?.close();
+  }
+}
+
+function certificateOf(socket: Socket | TLSSocket): Reading['certificate'] {
+  const certificate = 'encrypted' in socket ? socket.getPeerX509Certificate() : undefined;
+  return (
+    certificate && {
+      fromMs: Date.parse(certificate.validFrom),
+      toMs: Date.parse(certificate.validTo),
+    }
+  );
+}

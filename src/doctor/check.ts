@@ -1,0 +1,42 @@
+/** The form of a check: a pure function of the readings, which yields what it finds at one node. */
+import type { Finding, Severity } from '../web/contract/doctor.js';
+import type { Reading } from './reading.js';
+
+export type Found = Pick<Finding, 'severity' | 'message' | 'cure' | 'figures'> & {
+  /** By default the node that is checked. */
+  readonly node?: string;
+};
+
+export interface Check {
+  readonly id: string;
+  /** `server` is a master or a replica. `cluster` is one node, whose view stands for all. */
+  readonly on: Reading['role'] | 'server' | 'cluster' | 'any';
+  /** In the folder `docs`. */
+  readonly page: string;
+  /** @throws Unread */
+  find(node: Reading, all: readonly Reading[]): Iterable<Found>;
+}
+
+export function found(
+  severity: Severity,
+  [message, cure]: readonly [message: string, cure: string],
+  figures: Found['figures'] = {},
+  node?: string,
+): Found {
+  return { severity, message, cure, figures, ...(node !== undefined && { node }) };
+}
+
+/** For a condition that is a problem only in some deployments. */
+export function warningIf(isProblem: boolean): Severity {
+  return isProblem ? 'warning' : 'notice';
+}
+
+export const MB = 1024 ** 2;
+export const HOUR_SECONDS = 3600;
+export const DAY_SECONDS = 24 * HOUR_SECONDS;
+
+export function durationText(seconds: number): string {
+  if (seconds >= 2 * DAY_SECONDS) return `${Math.floor(seconds / DAY_SECONDS)} days`;
+  if (seconds >= 2 * HOUR_SECONDS) return `${Math.floor(seconds / HOUR_SECONDS)} hours`;
+  return seconds >= 120 ? `${Math.floor(seconds / 60)} minutes` : `${seconds} s`;
+}

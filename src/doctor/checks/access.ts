@@ -1,0 +1,163 @@
+/** Checks of passwords and certificates, and of what each node must be given separately. */
+
+import { parseAddress } from '../../cluster/nodes-table.js';
+import { isLocal, OPEN_ACCESS, publicAddresses } from '../../server/clients/access-advice.js';
+import type { Reply } from '../../server/network/link.js';
+import { type Check, DAY_SECONDS, durationText, found, warningIf } from '../check.js';
+import { fieldsOf, itemsOf, type Reading, Unread } from '../reading.js';
+
+const EXPIRY_SECONDS = 14 * DAY_SECONDS;
+/** A short-lived certificate is usually renewed before this share of its life is left. */
+const EXPIRY_SHARE = 0.2;
+const SHOWN_NAMES = 8;
+/** The rules that some servers list and others imply. */
+const IMPLIED_RULE = /^((skip-)?sanitize-payload|resetchannels|alldbs)$/;
+
+export const ACCESS: readonly Check[] = [
+  {
+    id: 'no-password',
+    on: 'server',
+    page: 'security.md#what-listens-where',
+    *find(node) {
+      const addresses = unprotectedAddresses(node);
+      if (addresses.length > 0 && isDefaultUserOpen(node))
+        yield found('warning', OPEN_ACCESS, { addresses: addresses.join(' ') });
+    },
+  },
+  {
+    id: 'no-password',
+    on: 'sentinel',
+    page: 'sentinel.md#authentication-and-tls',
+    *find(node) {
+      // A Sentinel has no CONFIG GET, so the only evidence is how it was reached.
+      const host = parseAddress(node.address)?.host ?? 'localhost';
+      if (isLocal(host) || node.certificate || !isDefaultUserOpen(node)) return;
+      const message =
+        'This Sentinel needs no password: anyone who can connect can redirect its clients.';
+      yield found('warning', [message, 'Set requirepass on all Sentinels.'], { addresses: host });
+    },
+  },
+  {
+    id: 'certificate',
+    on: 'any',
+    page: 'operations.md#renewing-tls-certificates',
+    *find(node) {
+      const { fromMs = 0, toMs = Number.POSITIVE_INFINITY } = node.certificate ?? {};
+      const leafSeconds = Math.min(EXPIRY_SECONDS, (EXPIRY_SHARE * (toMs - fromMs)) / 1000);
+      for (const [role, seconds] of secondsLeft(node)) {
+        if (seconds > (role === 'ca' ? EXPIRY_SECONDS : leafSeconds)) continue;
+        const state = seconds > 0 ? `expires in ${durationText(seconds)}` : 'has expired';
+        const cure = `Replace the file${node.isRespd ? '' : ', and reload it with CONFIG SET tls-cert-file'}.`;
+        // A bundle of authorities often has an old one that nobody needs.
+        const ofExpired = role === 'ca' ? 'notice' : 'critical';
+        yield found(
+          seconds > 0 ? 'warning' : ofExpired,
+          [`The TLS ${role === 'ca' ? 'CA' : role} certificate ${state}.`, cure],
+          { role, seconds },
+        );
+      }
+    },
+  },
+  {
+    id: 'users-differ',
+    on: 'server',
+    page: 'security.md#who-may-do-what',
+    *find(node, all) {
+      const history = node.text('master_replid');
+      const peers = all.filter(
+        (other) => node.isInCluster || other.text('master_replid') === history,
+      );
+      // Each version prints the same permissions in its own way.
+      const versionOf = (one: Reading) =>
+        `${one.isRespd} ${one.text('valkey_version') ?? one.text('redis_version')}`;
+      const isMixed = peers.some((other) => versionOf(other) !== versionOf(node));
+      const difference = compare(node, peers, 'ACL LIST', (line) => {
+        const [, name = '', ...rules] = String(line).split(' ');
+        const kept = rules.filter((rule) =>
+          isMixed ? /^(on|off|nopass|#.*)$/.test(rule) : !IMPLIED_RULE.test(rule),
+        );
+        return [name, kept.sort().join(' ')];
+      });
+      if (difference === undefined) return;
+      const failsOver = node.isInCluster || all.some(({ role }) => role === 'sentinel');
+      const message = `These users differ from those of ${difference.other}: ${difference.names}.`;
+      yield found(
+        warningIf(failsOver),
+        [message, 'Users are not replicated. Compare ACL LIST, and send ACL SETUSER to each node.'],
+        difference,
+      );
+    },
+  },
+  {
+    id: 'functions-differ',
+    on: 'master',
+    page: 'cluster.md#data-that-is-not-migrated',
+    *find(node, all) {
+      const difference = compare(node, all, 'FUNCTION LIST', (library) => {
+        const { library_code: code = '', library_name: name = '' } = fieldsOf(library);
+        return [name, code.trim()];
+      });
+      if (difference === undefined) return;
+      const message = `These function libraries differ from those of ${difference.other}: ${difference.names}.`;
+      yield found('warning', [message, 'Send FUNCTION LOAD REPLACE to each master.'], difference);
+    },
+  },
+];
+
+/** Where other hosts can connect, as far as `protected-mode` and client certificates allow. */
+function unprotectedAddresses(node: Reading): string[] {
+  const [bind = '', isProtected] = [node.config('bind'), node.config('protected-mode') !== 'no'];
+  // In Redis 6, no `bind` means all addresses, and any `bind` ends protected mode.
+  const isOld = node.isRedis6 && !node.isRespd;
+  if (isProtected && !(isOld && bind !== '')) return [];
+  const port = (name: string) => Number(node.config(name) ?? 0);
+  return publicAddresses({
+    bind: bind.match(/\S+/g) ?? (isOld ? ['*'] : []),
+    'http-bind': node.config('http-bind')?.match(/\S+/g) ?? [],
+    'http-port': port('http-port'),
+    port: port('port'),
+    'tls-port': node.config('tls-auth-clients') === 'yes' ? 0 : port('tls-port'),
+  });
+}
+
+/** One that may use no key and no category, but only such commands as PING, is not open. */
+function isDefaultUserOpen(node: Reading): boolean {
+  const { commands = '', flags = '', keys } = fieldsOf(node.reply('ACL GETUSER default'));
+  const isUseful =
+    /\+@(?!connection)/.test(commands) ||
+    (Boolean(keys) && /\+(?!ping|hello|auth|info|@)/.test(commands));
+  return isUseful && ['on', 'nopass'].every((flag) => flags.split(',').includes(flag));
+}
+
+/** Redis reports no expiry, so its certificate is known only over a TLS connection. */
+function secondsLeft(node: Reading): [role: string, seconds: number][] {
+  const serialOf = (role: string) => node.text(`tls_${role}_cert_serial`);
+  if (serialOf('server') !== undefined)
+    return ['server', 'client', 'ca']
+      .filter((role) => serialOf(role) !== 'none')
+      .map((role) => [role, node.number(`tls_${role}_cert_expires_in_seconds`)]);
+  if (node.certificate)
+    return [['server', Math.floor(node.certificate.toMs / 1000) - node.nowSeconds]];
+  if (node.text('listener2') || (node.has('CONFIG GET') && Number(node.config('tls-port')) > 0))
+    throw new Unread('the server shows its certificate only on its TLS port');
+  return [];
+}
+
+/** Compares a list of named things with that of the first peer that has given it. */
+function compare(
+  node: Reading,
+  peers: readonly Reading[],
+  request: string,
+  entryOf: (item: Reply) => [name: string, content: string],
+): { other: string; names: string } | undefined {
+  if (node.reply(request) === null) return undefined;
+  const other = peers.find((peer) => peer.has(request))!;
+  const listOf = (one: Reading) => new Map(itemsOf(one.reply(request)).map(entryOf));
+  const [own, others] = [listOf(node), listOf(other)];
+  const names = [...new Set([...own.keys(), ...others.keys()])].filter(
+    (name) => own.get(name) !== others.get(name),
+  );
+  if (names.length === 0) return undefined;
+  const more = names.length > SHOWN_NAMES ? ` and ${names.length - SHOWN_NAMES} more` : '';
+  return { other: other.address, names: names.slice(0, SHOWN_NAMES).join(', ') + more };
+}

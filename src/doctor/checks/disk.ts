@@ -1,0 +1,115 @@
+/** Checks of RDB saves, the AOF and loading. */
+import { type Check, DAY_SECONDS, durationText, found, warningIf } from '../check.js';
+import type { Reading } from '../reading.js';
+
+const REPAIR = 'Check the free space and the permissions of `dir`. The server log has the cause.';
+
+export const DISK: readonly Check[] = [
+  {
+    id: 'disk-refuses',
+    on: 'server',
+    page: 'persistence.md#when-the-disk-fails',
+    *find(node) {
+      // A server that refuses writes for its disk also refuses PING.
+      const refusal = /MISCONF .*/.exec(String(node.replies.get('PING')))?.[0];
+      if (refusal === undefined) {
+        if (hasFailed(node, 'rdb_last_bgsave') || hasFailed(node, 'aof_last_write'))
+          node.reply('PING');
+        return;
+      }
+      const ofAof = /AOF file: (.*?)\.?$/.exec(refusal)?.[1];
+      const why = ofAof ? `the AOF cannot be written: ${ofAof}` : 'the last save failed';
+      const cure = ofAof ? REPAIR : `${REPAIR} Then send BGSAVE.`;
+      yield found('critical', [`Writes are refused with MISCONF, because ${why}.`, cure], {
+        refusal,
+      });
+    },
+  },
+  {
+    id: 'loading',
+    on: 'server',
+    page: 'troubleshooting.md#starting',
+    *find(node) {
+      if (node.text('loading') !== '1') return;
+      const percent = node.number('loading_loaded_perc') || 0;
+      const message = `Commands are refused with LOADING: ${percent}% of the data is loaded.`;
+      yield found(node.role === 'master' ? 'critical' : 'notice', [message, 'Wait.'], { percent });
+    },
+  },
+  {
+    id: 'save-failed',
+    on: 'server',
+    page: 'persistence.md#when-the-disk-fails',
+    *find(node) {
+      if (!hasFailed(node, 'rdb_last_bgsave')) return;
+      const figures = unsaved(node);
+      yield found(
+        'warning',
+        [`The last save failed. ${unsavedText(figures)}`, `${REPAIR} Then send BGSAVE.`],
+        figures,
+      );
+    },
+  },
+  {
+    id: 'save-old',
+    on: 'server',
+    page: 'backups.md',
+    *find(node) {
+      const figures = unsaved(node);
+      const { ageSeconds, changes } = figures;
+      if (node.text('aof_enabled') === '1' || !(ageSeconds > DAY_SECONDS && changes > 0)) return;
+      const points = [...(node.config('save') ?? '').matchAll(/(\d+) (\d+)/g)];
+      // The first write after a quiet day makes a save due at once.
+      const shouldSave = points.some(
+        ([, seconds, least]) => ageSeconds > Number(seconds) && changes >= Number(least),
+      );
+      const isStuck = node.number('rdb_current_bgsave_time_sec') > DAY_SECONDS;
+      const isMeantToSave = points.length > 0 || node.number('rdb_saves') > 0;
+      if (!isMeantToSave || (shouldSave && !isStuck)) return;
+      const cure = isStuck
+        ? 'A save has been running for more than a day. Check the disk.'
+        : 'Send BGSAVE, and add a save point such as `save 3600 1`, or set appendonly yes.';
+      yield found(warningIf(points.length > 0), [unsavedText(figures), cure], figures);
+    },
+  },
+  {
+    id: 'aof-unhealthy',
+    on: 'server',
+    page: 'persistence.md#the-aofs-health',
+    *find(node) {
+      const state =
+        node.text('aof_health') ?? (hasFailed(node, 'aof_last_write') ? 'unwritable' : 'ok');
+      if (state === 'replaced') {
+        const message =
+          "The AOF's files have been moved or replaced: a restart would not load the latest writes.";
+        const cure =
+          'Move the files back, restart to load the new ones, or send BGREWRITEAOF to overwrite those.';
+        yield found('warning', [message, cure], { state });
+      } else if (state !== 'ok')
+        yield found('warning', [`The AOF is ${state}.`, REPAIR], { state });
+      else if (node.text('aof_enabled') === '1' && hasFailed(node, 'aof_last_bgrewrite')) {
+        const failures = node.number('aof_rewrites_consecutive_failures') || 1;
+        yield found(
+          'warning',
+          ['The last AOF rewrite failed.', `${REPAIR} Then send BGREWRITEAOF.`],
+          { failures },
+        );
+      }
+    },
+  },
+];
+
+function hasFailed(node: Reading, operation: string): boolean {
+  return node.text(`${operation}_status`) === 'err';
+}
+
+function unsaved(node: Reading): { ageSeconds: number; changes: number } {
+  return {
+    ageSeconds: Math.max(node.nowSeconds - node.number('rdb_last_save_time'), 0),
+    changes: node.number('rdb_changes_since_last_save'),
+  };
+}
+
+function unsavedText({ ageSeconds, changes }: ReturnType<typeof unsaved>): string {
+  return `No RDB file has been saved for ${durationText(ageSeconds)}. Changes since then: ${changes}.`;
+}

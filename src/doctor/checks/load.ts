@@ -1,0 +1,93 @@
+/**
+ * Checks of slow commands, connections and full syncs. A counter of INFO does not say when it grew,
+ * so it alone gives no warning.
+ */
+import { type Check, DAY_SECONDS, durationText, found, HOUR_SECONDS, warningIf } from '../check.js';
+import { itemsOf } from '../reading.js';
+
+const RECENT_SECONDS = 15 * 60;
+const SLOW_MS = 100;
+/** The default of `slowlog-log-slower-than`. KEYS gets slower with each key, so it is named early. */
+const SLOW_KEYS_MS = 10;
+const BLOCKED_MS = 1000;
+/** Full syncs beyond the first of each replica. */
+const EXTRA_SYNCS = 3;
+
+export const TOO_MANY_CLIENTS = {
+  id: 'connections',
+  page: 'operations.md#many-clients',
+  cure: 'Look for leaked connections in CLIENT LIST, or raise maxclients.',
+};
+
+export const LOAD: readonly Check[] = [
+  {
+    id: 'slow-commands',
+    on: 'server',
+    page: 'performance.md#does-it-pause',
+    *find(node) {
+      const byName = new Map<string, number[]>();
+      for (const [, time, usec, args] of itemsOf(node.reply('SLOWLOG GET 128')).map(itemsOf)) {
+        const name = String(itemsOf(args)[0]).toUpperCase();
+        const ms = Math.round(Number(usec) / 1000);
+        if (
+          node.nowSeconds - Number(time) < RECENT_SECONDS &&
+          ms >= (name === 'KEYS' ? SLOW_KEYS_MS : SLOW_MS)
+        )
+          byName.set(name, [...(byName.get(name) ?? []), ms]);
+      }
+      for (const [command, times] of byName) {
+        const [count, longestMs] = [times.length, Math.max(...times)];
+        const totalMs = times.reduce((sum, ms) => sum + ms);
+        const often = count === 1 ? 'once' : `${count} times`;
+        const message = `${command} has blocked the server ${often} in the last 15 minutes, for ${count > 1 ? 'up to ' : ''}${longestMs} ms.`;
+        const cure = `${command === 'KEYS' ? 'Use SCAN instead. ' : ''}SLOWLOG GET shows the arguments and the client.`;
+        const isProblem = totalMs >= (command === 'KEYS' ? SLOW_MS : BLOCKED_MS);
+        yield found(warningIf(isProblem), [message, cure], { command, count, longestMs, totalMs });
+      }
+    },
+  },
+  {
+    ...TOO_MANY_CLIENTS,
+    on: 'any',
+    *find(node) {
+      const kinds = ['connected_clients', 'connected_slaves', 'cluster_connections'];
+      const open = kinds.reduce((sum, name) => sum + (node.number(name) || 0), 0);
+      const [maxclients, rejected] = [
+        node.number('maxclients'),
+        node.number('rejected_connections'),
+      ];
+      const isNear = open >= 0.9 * maxclients;
+      if (!isNear && !(rejected > 0)) return;
+      const message = `Connections: ${open} of maxclients ${maxclients}. Rejected so far, for that limit or by protected mode: ${rejected}.`;
+      yield found(warningIf(isNear), [message, TOO_MANY_CLIENTS.cure], {
+        open,
+        maxclients,
+        rejected,
+      });
+    },
+  },
+  {
+    id: 'full-syncs',
+    on: 'master',
+    page: 'replication.md#full-and-partial-sync',
+    *find(node) {
+      const replicas = node.lines('replication', 'slave');
+      const [syncs, refused] = [node.number('sync_full'), node.number('sync_partial_err')];
+      const uptimeSeconds = node.number('uptime_in_seconds');
+      const isOften = (count: number, perSeconds: number) =>
+        count - replicas.length >=
+        Math.max(EXTRA_SYNCS, replicas.length + 1, uptimeSeconds / perSeconds);
+      // A backup with `--rdb` counts as a full sync too, but announces no port.
+      const isSyncing = replicas.some(({ port, state }) => state !== 'online' && port !== '0');
+      if (!isOften(isSyncing ? syncs : refused, DAY_SECONDS)) return;
+      const message = `There have been ${syncs} full syncs in ${durationText(uptimeSeconds)}, ${refused} of them in place of a partial one. Replicas: ${replicas.length}.`;
+      const cure =
+        'Unless the replicas were restarted, raise repl-backlog-size and the client-output-buffer-limit of replicas.';
+      yield found(warningIf(isOften(isSyncing ? syncs : refused, HOUR_SECONDS)), [message, cure], {
+        syncs,
+        refused,
+        uptimeSeconds,
+      });
+    },
+  },
+];

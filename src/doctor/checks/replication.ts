@@ -1,0 +1,172 @@
+/** Checks of a master's replicas, and of a replica's link. */
+import { parseAddress } from '../../cluster/nodes-table.js';
+import { isLocal } from '../../server/clients/access-advice.js';
+import { humanBytes } from '../../text/memory-units.js';
+import { type Check, durationText, type Found, found, MB, warningIf } from '../check.js';
+import { addressText, type Reading } from '../reading.js';
+
+/** The default of `min-replicas-max-lag`. */
+const LAG_SECONDS = 10;
+/** The default soft limit of a replica's output buffer. */
+const LAG_BYTES = 64 * MB;
+const RESTARTS = 'replication.md#a-master-that-restarts-without-its-data';
+
+export const REPLICATION: readonly Check[] = [
+  {
+    id: 'replicas-refuse',
+    on: 'master',
+    page: 'replication.md#data-safety',
+    *find(node) {
+      const refused = 'Writes are refused with NOREPLICAS';
+      if (node.text('master_yielding') === '1')
+        yield found('critical', [
+          `${refused}: this master has restarted with less data than a replica has.`,
+          'Wait for the failover, or promote that replica.',
+        ]);
+      const good = node.number('min_slaves_good_slaves');
+      const needed = Number.isNaN(good) ? 0 : Number(node.config('min-replicas-to-write'));
+      if (!(good < needed)) return;
+      const message = `${refused}: ${good} replicas are in sync, and min-replicas-to-write is ${needed}.`;
+      yield found(
+        'critical',
+        [message, 'Bring the replicas back, or lower min-replicas-to-write.'],
+        { good, needed },
+      );
+    },
+  },
+  {
+    id: 'replica-down',
+    on: 'replica',
+    page: 'replication.md#full-and-partial-sync',
+    *find(node) {
+      if (node.text('master_link_status') !== 'down' || node.text('replica_keeps_data')) return;
+      const master = addressText(node.text('master_host'), node.text('master_port'));
+      const error = node.text('master_sync_error');
+      const downSeconds = node.number('master_link_down_since_seconds');
+      const figures = { master, downSeconds };
+      if (node.text('master_sync_in_progress') === '1' && error === undefined)
+        return yield found('notice', [`A full sync from ${master} is running.`, 'Wait.'], figures);
+      const state =
+        downSeconds < 0 ? 'has never been up' : `has been down for ${durationText(downSeconds)}`;
+      const message = `The link to the master ${master} ${state}.${error ? ` ${error}` : ''}`;
+      const isRefusing = String(node.replies.get('PING')).includes('MASTERDOWN');
+      const cure =
+        "Check the master, the network and masterauth. This replica's log has the cause.";
+      yield found(isRefusing ? 'critical' : 'warning', [message, cure], figures);
+    },
+  },
+  {
+    id: 'master-lost-data',
+    on: 'replica',
+    page: RESTARTS,
+    *find(node) {
+      if (node.text('replica_keeps_data') !== '1') return;
+      yield found('critical', [
+        'This replica does not sync, because its master has restarted with less data.',
+        'Promote the replica, or discard its data with CONFIG SET replica-refuse-empty-master no.',
+      ]);
+    },
+  },
+  {
+    id: 'replica-lags',
+    on: 'master',
+    page: 'replication.md#monitoring-replication-lag',
+    *find(node) {
+      // A replica acknowledges once a second, so a busy master is always ahead by that much.
+      const usualBytes = 2 * 1024 * (node.number('instantaneous_output_repl_kbps') || 0);
+      for (const { ip, lag, offset, port, state } of node.lines('replication', 'slave')) {
+        // The offset is 0 until the replica has loaded the snapshot.
+        if (state !== 'online' || offset === '0') continue;
+        const seconds = Number(lag);
+        const bytes = Math.max(node.number('master_repl_offset') - Number(offset), 0);
+        if (seconds < LAG_SECONDS && bytes < LAG_BYTES + usualBytes) continue;
+        const message = `The replica ${addressText(ip, port)} is ${humanBytes(bytes)} behind, and last answered ${durationText(seconds)} ago.`;
+        yield found(
+          'warning',
+          [message, "Check the replica's CPU, disk and slow log, and the network."],
+          { bytes, seconds },
+        );
+      }
+    },
+  },
+  {
+    id: 'replica-diverged',
+    on: 'replica',
+    page: 'replication.md#diverged-replicas',
+    *find(node) {
+      const differs = "so its data may differ from the master's.";
+      const remove = 'Remove the cause, which its log names';
+      const errors = node.number('unexpected_error_replies');
+      if (node.text('replica_diverged') === '1') {
+        const command = node.text('replica_diverged_command') ?? '';
+        yield found(
+          'warning',
+          [
+            `This replica could not apply ${command}, ${differs}`,
+            `${remove}. It then resynchronizes by itself.`,
+          ],
+          { command },
+        );
+      } else if (node.text('replica_diverged') === undefined && errors > 0) {
+        const cure = `${remove}. Then force a full sync, and send CONFIG RESETSTAT.`;
+        yield found(
+          'warning',
+          [`This replica has failed ${errors} of its master's commands, ${differs}`, cure],
+          { errors },
+        );
+      }
+    },
+  },
+  {
+    id: 'no-persistence',
+    on: 'master',
+    page: RESTARTS,
+    *find(node, all) {
+      const replicas = node.number('connected_slaves');
+      if (!(replicas > 0) || node.text('aof_enabled') === '1' || node.config('save') !== '') return;
+      const isCache =
+        node.number('maxmemory') > 0 && node.text('maxmemory_policy') !== 'noeviction';
+      const isForDevelopment = node.config('bind')?.split(' ').every(isLocal) === true;
+      const message =
+        'This master has replicas, but neither save points nor an AOF. If it restarts, it is empty, and they may copy that.';
+      const cure = `Set appendonly yes${node.isRespd ? ', or replica-refuse-empty-master history on all nodes' : ''}.`;
+      if (!isGuarded(node, all))
+        yield found(warningIf(!isCache && !isForDevelopment), [message, cure], { replicas });
+    },
+  },
+  {
+    id: 'same-host',
+    on: 'master',
+    page: 'replication.md#data-safety',
+    *find(node, all) {
+      if (node.isInCluster || all.some(({ role }) => role === 'sentinel')) return;
+      const host = parseAddress(node.address)?.host ?? 'localhost';
+      const hosts = node
+        .lines('replication', 'slave')
+        .map(({ ip = '' }) => (isLocal(ip) ? host : ip));
+      yield* sameHost(node.address, host, hosts, []);
+    },
+  },
+];
+
+/** @param allHosts of the deployment. One that has a single host is taken to be meant so. */
+export function* sameHost(
+  master: string,
+  host: string,
+  replicaHosts: readonly string[],
+  allHosts: readonly string[],
+): Generator<Found> {
+  if (replicaHosts.length === 0 || replicaHosts.some((other) => other !== host)) return;
+  const message = `This master shares the host ${host} with all its replicas, so they can fail together.`;
+  const severity = warningIf(allHosts.some((other) => other !== host));
+  yield found(severity, [message, 'Give it a replica on another host.'], { host }, master);
+}
+
+/** Whether a replica would refuse an empty master. If none was read, the master's setting counts. */
+function isGuarded(master: Reading, all: readonly Reading[]): boolean {
+  const history = master.text('master_replid');
+  const replicas = all.filter((node) => node !== master && node.text('master_replid') === history);
+  return (replicas.length > 0 ? replicas : [master]).some(
+    (node) => (node.config('replica-refuse-empty-master') ?? 'no') !== 'no',
+  );
+}

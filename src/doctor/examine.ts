@@ -1,0 +1,95 @@
+/**
+ * The doctor: runs all checks on what read-node.ts has read. It has no I/O and no clock, and knows
+ * only what a client can see, so it also examines Redis and Valkey.
+ */
+import type { DoctorReport, Finding, Severity, Skipped } from '../web/contract/doctor.js';
+import type { Check, Found } from './check.js';
+import { ACCESS } from './checks/access.js';
+import { CLUSTER } from './checks/cluster.js';
+import { DISK } from './checks/disk.js';
+import { FAILURES } from './checks/failures.js';
+import { LOAD } from './checks/load.js';
+import { MEMORY } from './checks/memory.js';
+import { REPLICATION } from './checks/replication.js';
+import { SENTINEL } from './checks/sentinel.js';
+import { type Failure, Reading, Unread } from './reading.js';
+
+const CHECKS = [DISK, MEMORY, CLUSTER, SENTINEL, REPLICATION, LOAD, ACCESS].flat();
+export const CHECK_IDS: readonly string[] = [
+  ...new Set([...FAILURES, ...CHECKS].map(({ id }) => id)),
+];
+const SEVERITIES: readonly Severity[] = ['critical', 'warning', 'notice'];
+
+/** @param results the node that the user has named comes first */
+export function examine(
+  results: readonly (Reading | Failure)[],
+  ignored: readonly string[] = [],
+): DoctorReport {
+  const report = new Report();
+  const nodes = results.filter((result) => result instanceof Reading);
+  const isWanted = ({ id }: { id: string }) => !ignored.includes(id);
+  for (const failure of results) {
+    if (failure instanceof Reading) continue;
+    const { address: node, reason } = failure;
+    const known = FAILURES.filter(isWanted).find(({ applies }) => applies(failure));
+    if (known === undefined) report.skip(node, reason);
+    else
+      report.add(known, node, {
+        severity: 'critical',
+        message: reason,
+        cure: known.cure,
+        figures: {},
+      });
+  }
+  for (const check of CHECKS.filter(isWanted)) {
+    for (const node of subjectsOf(check, nodes)) {
+      try {
+        for (const found of check.find(node, nodes)) report.add(check, node.address, found);
+      } catch (error) {
+        if (!(error instanceof Unread)) throw error;
+        report.skip(node.address, error.message, check.id);
+      }
+    }
+  }
+  return report.finish(nodes);
+}
+
+function subjectsOf({ on }: Check, nodes: readonly Reading[]): Reading[] {
+  if (on === 'cluster') return nodes.filter(({ isInCluster }) => isInCluster).slice(0, 1);
+  return nodes.filter(({ role }) =>
+    on === 'server' ? role !== 'sentinel' : on === 'any' || on === role,
+  );
+}
+
+class Report {
+  private readonly findings = new Map<string, Finding>();
+  private readonly skipped = new Map<string, Skipped>();
+
+  /** What several Sentinels say alike is reported once. */
+  add({ id, page }: Pick<Check, 'id' | 'page'>, address: string, found: Found): void {
+    const finding = { id, node: address, ...found, page: `docs/${page}` };
+    this.findings.set(`${id} ${finding.node} ${finding.message}`, finding);
+  }
+
+  skip(address: string, reason: string, id?: string): void {
+    const entry = this.skipped.get(reason) ?? { nodes: [], checks: [], reason };
+    this.skipped.set(reason, entry);
+    if (!entry.nodes.includes(address)) entry.nodes.push(address);
+    if (id !== undefined && !entry.checks.includes(id)) entry.checks.push(id);
+  }
+
+  finish(nodes: readonly Reading[]): DoctorReport {
+    const rank = ({ severity }: Finding) => SEVERITIES.indexOf(severity);
+    const findings = [...this.findings.values()].sort((a, b) => rank(a) - rank(b));
+    const skipped = [...this.skipped.values()];
+    const worst = findings[0]?.severity ?? 'notice';
+    const otherwise = skipped.some(({ checks }) => checks.length === 0) ? 'unknown' : 'ok';
+    return {
+      version: 1,
+      status: worst === 'notice' ? otherwise : worst,
+      nodes: nodes.map(({ address, role }) => ({ address, role })),
+      findings,
+      skipped,
+    };
+  }
+}

@@ -1,0 +1,70 @@
+/** Sends the doctor's commands to one node. None of them touches a key or changes anything. */
+import { type Argument, CommandError, type Reply } from '../server/network/link.js';
+import { fieldsOf, itemsOf, Reading } from './reading.js';
+
+export type Send = (...args: Argument[]) => Promise<Reply>;
+
+/** They are named because `*` would also fetch the passwords. */
+const DIRECTIVES = (
+  'bind http-bind http-port min-replicas-to-write port protected-mode ' +
+  'replica-refuse-empty-master save tls-auth-clients tls-port'
+).split(' ');
+const FUNCTIONS_MAX_BYTES = 4 * 1024 * 1024;
+
+/**
+ * @param comparesNodes whether other nodes are read too
+ * @throws CommandError if INFO fails or the connection ends
+ */
+export async function readNode(
+  address: string,
+  send: Send,
+  comparesNodes: boolean,
+): Promise<Reading> {
+  const node = new Reading(address, String(await send('INFO')));
+  const read = async (request: string, reply = send(...request.split(' '))) => {
+    node.replies.set(request, await reply.catch(refusal));
+  };
+  const reads = [read('ACL GETUSER default')];
+  if (node.role === 'sentinel') {
+    await Promise.all([...reads, read('SENTINEL MASTERS')]);
+    for (const { name = '' } of itemsOf(node.replies.get('SENTINEL MASTERS')).map(fieldsOf))
+      for (const kind of ['REPLICAS', 'SENTINELS'])
+        reads.push(read(`SENTINEL ${kind} ${name}`, send('SENTINEL', kind, name)));
+  } else {
+    reads.push(read('CONFIG GET', readConfig(node, send)));
+    for (const request of requestsFor(node, comparesNodes)) reads.push(read(request));
+    if (comparesNodes && node.isInCluster && node.role === 'master' && !node.isRedis6)
+      reads.push(read('FUNCTION LIST', readFunctions(node, send)));
+  }
+  await Promise.all(reads);
+  return node;
+}
+
+function* requestsFor(node: Reading, comparesNodes: boolean): Generator<string> {
+  yield* ['PING', 'SLOWLOG GET 128'];
+  if (node.isRespd) yield 'INFO limits';
+  if (node.isInCluster) yield* ['CLUSTER INFO', 'CLUSTER NODES'];
+  if (node.isInCluster && node.isRespd) yield 'CLUSTER EXPLAIN';
+  const hasPeers =
+    node.isInCluster || node.role === 'replica' || node.number('connected_slaves') > 0;
+  if (comparesNodes && hasPeers) yield 'ACL LIST';
+}
+
+async function readConfig({ isRedis6 }: Reading, send: Send): Promise<Reply> {
+  const items: Reply[] = [];
+  for (const names of isRedis6 ? DIRECTIVES.map((name) => [name]) : [DIRECTIVES])
+    items.push(...itemsOf(await send('CONFIG', 'GET', ...names)));
+  return items;
+}
+
+async function readFunctions(node: Reading, send: Send): Promise<Reply> {
+  if (node.number('number_of_libraries') === 0) return [];
+  if (node.number('used_memory_functions') > FUNCTIONS_MAX_BYTES)
+    return new Error('not sent, because the libraries take more than 4 MiB');
+  return send('FUNCTION', 'LIST', 'WITHCODE');
+}
+
+function refusal(error: unknown): Error {
+  if (error instanceof CommandError && error.code !== 'CLOSED') return error;
+  throw error;
+}

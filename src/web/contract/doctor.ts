@@ -1,0 +1,35 @@
+/** The doctor's report. The web UI shows it, and `respd doctor --json` prints it. */
+
+/** `critical`: requests fail now. `warning`: act soon. `notice`: it may be intended. */
+export type Severity = 'critical' | 'warning' | 'notice';
+
+export interface Finding {
+  /** The name of the check. */
+  id: string;
+  severity: Severity;
+  /** An address; empty for the standalone server of a web UI. */
+  node: string;
+  message: string;
+  figures: Record<string, number | string>;
+  cure: string;
+  /** A page of the manual. */
+  page: string;
+}
+
+/** Checks that could not run. If `checks` is empty, none could. */
+export interface Skipped {
+  nodes: string[];
+  checks: string[];
+  reason: string;
+}
+
+export interface DoctorReport {
+  version: 1;
+  /** `unknown`: there is no warning, but a node could not be read. */
+  status: 'ok' | 'warning' | 'critical' | 'unknown';
+  /** The nodes that were read. */
+  nodes: { address: string; role: string }[];
+  /** The worst first. */
+  findings: Finding[];
+  skipped: Skipped[];
+}
