@@ -16,7 +16,7 @@ role=
 case ${1##*/} in
   redis-server | valkey-server) role=server ;;
   redis-sentinel | valkey-sentinel | respd-sentinel) role=sentinel ;;
-  respd) case ${2:-} in cli | cluster) ;; *) role=server ;; esac ;;
+  respd) case ${2:-} in cli | cluster | doctor) ;; *) role=server ;; esac ;;
 esac
 for argument; do
   case $argument in

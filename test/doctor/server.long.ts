@@ -103,6 +103,7 @@ onBoth((servers) => {
     await server.text('CONFIG SET maxmemory-policy volatile-lru');
     expect((await finding(server, 'warning no-ttls')).figures).toMatchObject({ keys, expires: 0 });
     for (const policy of ['allkeys-lru', 'volatile-lru']) {
+      await server.text('FLUSHALL');
       await server.text(`CONFIG SET maxmemory-policy ${policy}`);
       await repeat(server, 5000, (i) => ['SET', `${policy}${i}`, VALUE, 'EX', 1000]);
       await expectHealthy(server, 1);
