@@ -191,7 +191,7 @@ const client = apart(
     client: 'build/cli/client/run-client.js',
     'respd-cli': 'build/cli/client/respd-cli.js',
   },
-  [fromServer('./command-help.js', 'command-help')],
+  [fromServer('./command-help.js', 'command-help'), inlined],
 );
 
 const MAIN_IMPORTS = {

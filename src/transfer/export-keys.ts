@@ -4,6 +4,7 @@
  * It is no snapshot: each value is read at its own moment. A key that exists throughout is in the
  * export, or the export fails.
  */
+import { parseNodes } from '../cluster/nodes-table.js';
 import { type Argument, CommandError } from '../server/network/link.js';
 import { quoteBytes } from '../text/quote.js';
 import {
@@ -73,20 +74,20 @@ export async function* exportKeys(
 /** A key that moves to a node that has been scanned would be missed. */
 function slotsMoved(): TransferError {
   return new TransferError(
-    'Slots are moving between nodes, so keys could be missed. Export after the migration or failover.',
+    'Slots are moving, so keys could be missed. Export after the migration or failover.',
   );
 }
 
 /** The slots of each source. @throws TransferError if one is open, or belongs to no source */
 async function slotOwners(sources: readonly Source[]): Promise<string> {
   const owners = new Set<string>();
-  const own = new Map<string, string[]>();
+  const own = new Map<string, readonly number[]>();
   for (const source of sources.filter(({ address }) => address !== '')) {
-    for (const line of String(await source.command('CLUSTER', 'NODES')).split('\n')) {
-      const [id = '', , flags, , , , , , ...slots] = line.trim().split(' ');
-      if (slots.some((range) => range.startsWith('['))) throw slotsMoved();
+    const nodes = parseNodes(String(await source.command('CLUSTER', 'NODES')));
+    for (const { flags, id, importing, migrating, slots } of nodes) {
+      if (importing.length + migrating.length > 0) throw slotsMoved();
       if (slots.length > 0) owners.add(id);
-      if (flags?.includes('myself')) own.set(id, slots);
+      if (flags.includes('myself')) own.set(id, slots);
     }
   }
   if ([...owners].some((id) => !own.has(id))) throw slotsMoved();
@@ -164,7 +165,7 @@ function usableTtl(ms: number): number {
   return Math.min(Math.max(ms, 1), Number.MAX_SAFE_INTEGER);
 }
 
-/** A payload has absolute times for its fields, which would have passed when a fixture is loaded. */
+/** A payload has absolute times for its fields, which pass before a fixture is loaded. */
 async function withRelativeFieldTtls(
   source: Source,
   entry: Entry,

@@ -81,7 +81,7 @@ function isRefusal(error: unknown): error is CommandError {
   return error instanceof CommandError && error.code !== 'CLOSED' && error.code !== 'NOAUTH';
 }
 
-/** Groups entries by their quoted keys. The commands for two copies of a key must not interleave. */
+/** Groups entries by quoted key. The commands for two copies of a key must not interleave. */
 async function* batchesOf(entries: AsyncIterable<Entry>): AsyncGenerator<Map<string, Entry>> {
   let batch = new Map<string, Entry>();
   let bytes = 0;

@@ -19,6 +19,8 @@ export interface CliResult {
 
 export interface CliSetting {
   readonly input?: string;
+  /** Whether the standard error of respd's client is a terminal. */
+  readonly isTTY?: boolean;
   readonly env?: Record<string, string>;
 }
 
@@ -41,7 +43,7 @@ export const realCli: Cli = (args, { env = {}, input = '' } = {}) => {
 
 export async function ownCli(
   args: readonly string[],
-  { env = {}, input = '' }: CliSetting = {},
+  { env = {}, input = '', isTTY = false }: CliSetting = {},
   program: Program = 'redis-cli',
 ): Promise<CliResult> {
   const written = { out: '', err: '' };
@@ -53,7 +55,12 @@ export async function ownCli(
       },
     });
   const stdin = Readable.from([Buffer.from(input, 'latin1')], { objectMode: false });
-  const stdio = { stdin, stdout: output('out'), stderr: output('err'), env };
+  const stdio = {
+    stdin,
+    stdout: output('out'),
+    stderr: Object.assign(output('err'), { isTTY }),
+    env,
+  };
   return { status: await runClient(args, program, stdio), ...written };
 }
 

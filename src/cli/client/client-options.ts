@@ -13,6 +13,8 @@ export type Mode =
   | 'scan'
   | 'pipe'
   | 'rdb'
+  | 'export'
+  | 'import'
   | 'bigkeys'
   | 'memkeys'
   | 'hotkeys'
@@ -75,6 +77,8 @@ const DEFAULTS = {
   pipeTimeoutSeconds: 30,
   rdbFile: '',
   wantsFunctionsOnly: false,
+  transferFile: '',
+  replacesKeys: false,
   wantsHistory: false,
   isVerbose: false,
   wantsHelp: false,
@@ -98,6 +102,7 @@ const CLUSTER_DEFAULTS = {
   thresholdPercent: 2,
   usesEmptyMasters: false,
   isSimulation: false,
+  isAtomic: false,
   searchesOwners: false,
   ignoresUnreachableMasters: false,
   onlyRole: undefined as 'master' | 'replica' | undefined,
@@ -173,6 +178,9 @@ const OPTIONS: Readonly<Record<string, Option<typeof DEFAULTS>>> = {
     rdbFile: value.string(),
     wantsFunctionsOnly: true,
   }),
+  '--export': (value) => ({ mode: 'export', transferFile: value.string() }),
+  '--import': (value) => ({ mode: 'import', transferFile: value.string() }),
+  '--replace': { replacesKeys: true },
   '--bigkeys': { mode: 'bigkeys' },
   '--memkeys': { mode: 'memkeys' },
   '--memkeys-samples': (value) => ({ mode: 'memkeys', memorySamples: value.integer() }),
@@ -204,6 +212,7 @@ const CLUSTER_OPTIONS: Readonly<Record<string, Option<ClusterManagerOptions>>> =
   '--cluster-weight': (value) => ({ weights: value.assignments() }),
   '--cluster-threshold': (value) => ({ thresholdPercent: value.decimal() }),
   '--cluster-use-empty-masters': { usesEmptyMasters: true },
+  '--cluster-use-atomic-slot-migration': { isAtomic: true },
   '--cluster-simulate': { isSimulation: true },
   '--cluster-search-multiple-owners': { searchesOwners: true },
   '--cluster-fix-with-unreachable-masters': { ignoresUnreachableMasters: true },
@@ -261,7 +270,7 @@ export function parseClientOptions(
   }
   for (const bytes of rest) options.commandBytes.push(bytes);
   for (const bytes of options.commandBytes) options.command.push(String(bytes));
-  for (const pair of isRedisCli ? ['-2 -3', '-4 -6', '-x -X'] : ['-x -X']) {
+  for (const pair of [...(isRedisCli ? ['-2 -3', '-4 -6'] : []), '-x -X', '--export --import']) {
     if (pair.split(' ').every((name) => seen.has(name)))
       throw new UsageError(`Options ${pair.replace(' ', ' and ')} are mutually exclusive.`);
   }

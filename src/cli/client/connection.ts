@@ -9,6 +9,7 @@ import { systemErrorText } from '../../text/system-error.js';
 import type { ClientOptions } from './client-options.js';
 
 const KEEPALIVE_MS = 15_000;
+export const MAX_REDIRECTIONS = 16;
 
 /** The commands that set up a new connection, by lower-case name. */
 export type Handshake = Map<string, readonly Argument[]>;

@@ -7,10 +7,15 @@ import { redirectionOf } from '../../resp/redirection.js';
 import type { TypedReply } from '../../resp/reply-tagger.js';
 import { CommandError, Link } from '../../server/network/link.js';
 import type { ClientOptions } from './client-options.js';
-import { addressOf, dial, type Handshake, handshakeOf, shakeHands } from './connection.js';
+import {
+  addressOf,
+  dial,
+  type Handshake,
+  handshakeOf,
+  MAX_REDIRECTIONS,
+  shakeHands,
+} from './connection.js';
 import { SUBSCRIPTION_COMMAND, Subscriptions } from './subscriptions.js';
-
-const MAX_REDIRECTIONS = 16;
 
 export interface SessionEvents {
   /** @param request undefined for a message of MONITOR or Pub/Sub */

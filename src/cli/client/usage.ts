@@ -60,6 +60,8 @@ Tools:
   --latency           measure PING round trips; --latency-history restarts every 15 seconds
   --pipe              send standard input, in RESP, to the server; see also --pipe-timeout SECONDS
   --rdb FILE          download an RDB file; --functions-rdb FILE downloads only the functions
+  --export FILE       write the keys of a database, or those of --pattern GLOB, to a data file
+  --import FILE       load such a file; --replace overwrites existing keys
   --cluster help      list the cluster management commands
 
 ${status}

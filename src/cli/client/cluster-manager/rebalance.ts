@@ -1,10 +1,10 @@
 /** `--cluster rebalance`: moves slots until each master has a share in proportion to its weight. */
 import { SLOT_COUNT } from '../../../keyspace/key-slot.js';
 import { twoDecimals } from '../../../text/memory-units.js';
+import { chooseMover, type Mover } from './atomic-mover.js';
 import { checkCluster } from './check.js';
 import { ClusterFailure } from './manager.js';
 import type { ManagedNode } from './node.js';
-import { moveSlots } from './slot-mover.js';
 import type { Topology } from './topology.js';
 
 interface Balance {
@@ -19,6 +19,7 @@ export async function rebalance(topology: Topology): Promise<boolean> {
   const weights = weightsOf(topology);
   if (!(await checkCluster(topology, { listsNodes: false })))
     throw new ClusterFailure('*** Please fix your cluster problems before rebalancing');
+  noteEmptyMasters(topology, weights);
   const totalWeight = [...weights.values()].reduce((sum, weight) => sum + weight, 0);
   if (totalWeight === 0) throw new ClusterFailure('*** At least one master needs a weight above 0');
   const balances = [...weights].map(([node, weight]) => ({
@@ -47,8 +48,11 @@ export async function rebalance(topology: Topology): Promise<boolean> {
   if (manager.options.isVerbose)
     for (const { node, surplus } of balances)
       manager.print(`${node.address} balance is ${surplus} slots`);
+  const involved = balances.filter(({ surplus }) => surplus !== 0).map(({ node }) => node);
+  if (involved.length === 0) return true;
+  const move = await chooseMover(topology, involved, 'marks');
   for (const giver of balances.toReversed())
-    for (const receiver of balances) await transfer(topology, giver, receiver);
+    for (const receiver of balances) await transfer(topology, giver, receiver, move);
   return true;
 }
 
@@ -69,17 +73,31 @@ function weightsOf({ manager, masters }: Topology): Map<ManagedNode, number> {
   return weights;
 }
 
+/** Scripts that run it as redis-cli get redis-cli's output. */
+function noteEmptyMasters({ manager, masters }: Topology, weights: Map<ManagedNode, number>): void {
+  const { stderr } = manager.stdio;
+  if (manager.options.program !== 'respd cli' && !stderr.isTTY) return;
+  for (const { address } of masters.filter((node) => !weights.has(node)))
+    stderr.write(`${address} has no slots, and gets none without --cluster-use-empty-masters.\n`);
+}
+
 /** Moves as many slots as the giver has to spare and the receiver lacks. */
-async function transfer(topology: Topology, giver: Balance, receiver: Balance): Promise<void> {
+async function transfer(
+  topology: Topology,
+  giver: Balance,
+  receiver: Balance,
+  move: Mover,
+): Promise<void> {
   const { manager } = topology;
   const [source, target] = [giver.node, receiver.node];
   const count = Math.min(giver.surplus, -receiver.surplus);
   if (count <= 0) return;
   manager.print(`Moving ${count} slots from ${source.address} to ${target.address}`);
   const moves = source.slots.slice(0, count).map((slot) => ({ slot, source, target }));
+  const kept = source.slots.slice(count);
   if (manager.settings.isSimulation) manager.print('#'.repeat(count));
-  else await moveSlots(topology, moves, 'marks');
-  source.self.slots = source.slots.slice(count);
+  else await move(moves);
+  source.self.slots = kept;
   giver.surplus -= count;
   receiver.surplus += count;
 }

@@ -1,9 +1,12 @@
 /** `--cluster reshard`: moves a number of slots to one master. It prompts for what the options omit. */
+
+import { rangesText } from '../../../cluster/nodes-table.js';
 import { SLOT_COUNT } from '../../../keyspace/key-slot.js';
 import { UsageError } from '../../usage-error.js';
+import { chooseMover, stepsOf } from './atomic-mover.js';
 import { checkCluster } from './check.js';
 import type { ManagedNode } from './node.js';
-import { moveSlots, type SlotMove } from './slot-mover.js';
+import type { SlotMove } from './slot-mover.js';
 import type { Topology } from './topology.js';
 
 export async function reshard(topology: Topology): Promise<boolean> {
@@ -21,6 +24,11 @@ export async function reshard(topology: Topology): Promise<boolean> {
   const sources = await chooseSources(topology, target);
   if (sources.length === 0) throw new UsageError('*** No source nodes given, operation aborted.');
   const moves = planMoves(sources, target, count);
+  const plan = manager.settings.isAtomic
+    ? stepsOf(moves).map(
+        ({ slots, source }) => `    Moving slot range ${rangesText(slots)} from ${source.id}`,
+      )
+    : moves.map(({ slot, source }) => `    Moving slot ${slot} from ${source.id}`);
   const lines = [
     `\nReady to move ${count} slots.`,
     '  Source nodes:',
@@ -28,12 +36,13 @@ export async function reshard(topology: Topology): Promise<boolean> {
     '  Destination node:',
     topology.describe(target, '    '),
     '  Resharding plan:',
-    ...moves.map(({ slot, source }) => `    Moving slot ${slot} from ${source.id}`),
+    ...plan,
   ];
   manager.print(lines.join('\n'));
+  const move = await chooseMover(topology, [target, ...sources], 'lines');
   if (!(await manager.confirm('Do you want to proceed with the proposed reshard plan (yes/no)? ')))
     return false;
-  await moveSlots(topology, moves, 'lines');
+  await move(moves);
   return true;
 }
 

@@ -11,10 +11,16 @@ import { downloadRdb } from './rdb.js';
 import { listKeys } from './scan.js';
 import type { Tool } from './tool.js';
 
+/** Loaded on demand, because it includes the RDB code. */
+const transfer: Tool = async (context) =>
+  (await import('../transfer/run-transfer.js')).runTransfer(context);
+
 const TOOLS: Readonly<Record<Exclude<Mode, 'cluster'>, Tool>> = {
   scan: listKeys,
   pipe,
   rdb: downloadRdb,
+  export: transfer,
+  import: transfer,
   bigkeys: findBigKeys,
   memkeys: findBigKeys,
   hotkeys: findHotKeys,

@@ -1,26 +1,28 @@
 /** `--scan`, and the iteration over the keyspace that it shares with `--bigkeys`. */
 import { quoteBytes } from '../../../text/quote.js';
 import { UsageError } from '../../usage-error.js';
+import type { ClientOptions } from '../client-options.js';
 import { unquoted } from '../command-words.js';
 import { pause } from '../stdio.js';
 import type { ToolContext } from './tool.js';
 
 const LINE_END = Buffer.from('\n');
 
+export function patternOf({ hasQuotedPattern, pattern }: ClientOptions): ClientOptions['pattern'] {
+  return hasQuotedPattern ? unquoted(Buffer.from(pattern!)) : pattern;
+}
+
 /** Yields each SCAN reply. */
 export async function* scanBatches(
   { link, options }: ToolContext,
   start = '0',
 ): AsyncGenerator<{ cursor: string; keys: Buffer[] }> {
-  const { hasQuotedPattern, pattern, scanCount } = options;
-  const filter =
-    pattern === undefined
-      ? []
-      : ['MATCH', hasQuotedPattern ? unquoted(Buffer.from(pattern)) : pattern];
+  const pattern = patternOf(options);
+  const filter = pattern === undefined ? [] : ['MATCH', pattern];
   let cursor = start;
   do {
     const reply = await link
-      .command('SCAN', cursor, ...filter, 'COUNT', scanCount)
+      .command('SCAN', cursor, ...filter, 'COUNT', options.scanCount)
       .catch((error) => {
         throw link.isOpen ? new UsageError(`SCAN error: ${error.message}`) : error;
       });
