@@ -10,11 +10,10 @@
  * return a key twice. The reader accepts no other commands, so an import writes only keys.
  */
 import type { Argument } from '../server/network/link.js';
+import { HEADER, TRAILER, TRUNCATED } from '../text/export-marks.js';
 import { quotedLength, splitArgs, writeQuoted } from '../text/quote.js';
 import { TransferError } from './peer.js';
 
-export const HEADER = '# respd export, version 1';
-export const TRAILER = '# End of export';
 /** The largest argument that servers accept by default. */
 export const MAX_PAYLOAD_BYTES = 512 * 1024 * 1024;
 /** An escaped byte takes four. */
@@ -75,8 +74,8 @@ export async function* readEntries(source: AsyncIterable<Uint8Array>): AsyncGene
   let state: 'before' | 'inside' | 'after' = 'before';
   let entry: Entry | undefined;
   let number = 0;
-  for await (const line of splitLines(source)) {
-    number++;
+  for await (const bytes of splitLines(source)) {
+    const line = ++number === 1 ? withoutByteOrderMark(bytes) : bytes;
     if (line.length === 0) continue;
     if (line[0] === HASH_SIGN) {
       const text = line.toString('latin1', 0, HEADER.length + 1);
@@ -96,9 +95,15 @@ export async function* readEntries(source: AsyncIterable<Uint8Array>): AsyncGene
   }
   if (state === 'before')
     throw new TransferError(`The file is not an export: it does not start with "${HEADER}".`);
-  if (state === 'inside')
-    throw new TransferError(`The export is truncated: "${TRAILER}" is missing.`);
+  if (state === 'inside') throw new TransferError(TRUNCATED);
   if (entry !== undefined) yield entry;
+}
+
+function withoutByteOrderMark(line: Buffer): Buffer {
+  const start = line.toString('hex', 0, 3);
+  if (/^(fffe|feff)/.test(start))
+    throw new TransferError('The file is in UTF-16. Save it as UTF-8.');
+  return start === 'efbbbf' ? line.subarray(3) : line;
 }
 
 function parseLine(line: Buffer, previous: Entry | undefined): Entry | FieldTtl | undefined {

@@ -6,15 +6,9 @@
  */
 import { parseNodes } from '../cluster/nodes-table.js';
 import { type Argument, CommandError } from '../server/network/link.js';
+import { HEADER, TRAILER } from '../text/export-marks.js';
 import { quoteBytes } from '../text/quote.js';
-import {
-  type Entry,
-  entryLines,
-  FIELD_COMMANDS,
-  HEADER,
-  MAX_PAYLOAD_BYTES,
-  TRAILER,
-} from './export-file.js';
+import { type Entry, entryLines, FIELD_COMMANDS, MAX_PAYLOAD_BYTES } from './export-file.js';
 import { type Field, PayloadConverter, timedType, untimedPayload } from './payloads.js';
 import { BATCH_BYTES, BATCH_KEYS, type Peer, TransferError } from './peer.js';
 
@@ -46,8 +40,7 @@ export interface ExportOptions {
 }
 
 /**
- * Yields the file in chunks, and reads no further until the next is requested. Each chunk but the
- * last ends within quotes, so that `dataFile` too refuses an interrupted export.
+ * Yields the file in chunks, and reads no further until the next is requested.
  * @param sources the server, or all masters of a cluster
  * @throws TransferError, and what the sources throw
  */
@@ -57,18 +50,17 @@ export async function* exportKeys(
 ): AsyncGenerator<Buffer> {
   const counts = { exported: 0, vanished: 0, scanned: 0 };
   const slots = await slotOwners(sources);
-  let held: Buffer = Buffer.from(`${HEADER}\n`);
+  // It goes with the first keys, so that an early refusal leaves no output.
+  const header = [Buffer.from(`${HEADER}\n`)];
   for (const source of sources) {
     for await (const entries of readBatches(source, options.pattern ?? '*', counts)) {
       options.onProgress?.(counts);
-      if (entries.length === 0) continue;
-      const text = Buffer.concat([held, ...entries.flatMap(entryLines)]);
-      held = text.subarray(text.lastIndexOf('"'));
-      yield text.subarray(0, -held.length);
+      if (entries.length > 0)
+        yield Buffer.concat([...header.splice(0), ...entries.flatMap(entryLines)]);
     }
   }
   if ((await slotOwners(sources)) !== slots) throw slotsMoved();
-  yield Buffer.concat([held, Buffer.from(`${TRAILER}\n`)]);
+  yield Buffer.concat([...header, Buffer.from(`${TRAILER}\n`)]);
 }
 
 /** A key that moves to a node that has been scanned would be missed. */

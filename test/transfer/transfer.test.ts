@@ -76,8 +76,12 @@ test('a truncated or interrupted export is refused', async () => {
     await expect(checkExport(part)).rejects.toThrow(/truncated|not an export/);
   }
   for (const count of [1, 2])
-    await expect(seededNextYear(Buffer.concat(chunks.slice(0, count)))).rejects.toThrow('quotes');
-  const bytes = [...String(file).repeat(2).replaceAll('\n', '\r\n')].map((c) => Buffer.from(c));
+    await expect(seededNextYear(Buffer.concat(chunks.slice(0, count)))).rejects.toThrow(
+      'truncated',
+    );
+  const bytes = ['\ufeff', ...String(file).repeat(2).replaceAll('\n', '\r\n')].map((c) =>
+    Buffer.from(c),
+  );
   expect(await checkExport(Readable.from(bytes))).toBe(4);
 });
 

@@ -10,6 +10,7 @@ import {
 } from '../../server/config/config-lines.js';
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { Argument } from '../../server/network/link.js';
+import { HEADER, TRAILER, TRUNCATED } from '../../text/export-marks.js';
 import { systemErrorText } from '../../text/system-error.js';
 import { isWord } from './call-values.js';
 
@@ -66,7 +67,11 @@ export function commandsOfFile(file: string): FirstCommand[] {
       file,
     });
   }
-  return linesOf(fileText(content)).flatMap((text, i) => {
+  const lines = linesOf(fileText(content));
+  const count = (mark: string) => lines.filter((line) => line === mark).length;
+  if (count(HEADER) > count(TRAILER))
+    throw new ConfigError('BAD_VALUE', TRUNCATED, { directive: 'dataFile', file });
+  return lines.flatMap((text, i) => {
     if (isBlankOrComment(text)) return [];
     const place = { directive: 'dataFile', file, line: i + 1, text };
     const words = lineWords(text)?.map(bytesFromText);
