@@ -116,7 +116,7 @@ const executable = {
 const INPUTS = {
   index: 'build/index.js',
   cli: 'build/cli/program.js',
-  'command-help': 'build/cli/client/command-help.js',
+  'command-help': 'build/app/command-help.js',
   'start-host': 'build/library/controls/controlled-server.js',
   'thread-host': 'build/library/controls/thread-host.js',
   'directory-host': 'build/library/controls/directory-host.js',
@@ -191,7 +191,7 @@ const client = apart(
     client: 'build/cli/client/run-client.js',
     'respd-cli': 'build/cli/client/respd-cli.js',
   },
-  [fromServer('./command-help.js', 'command-help'), inlined],
+  [fromServer('../../app/command-help.js', 'command-help'), inlined],
 );
 
 const MAIN_IMPORTS = {

@@ -22,6 +22,7 @@ import { ClientGate } from '../server/api/client.js';
 import { WEB_LIBRARY } from '../server/api/emulation.js';
 import type { Client } from '../server/clients/client.js';
 import { type Argument, CommandError, Link, type Reply, replyOf } from '../server/network/link.js';
+import type { NodeStatus } from './contract/status.js';
 import type { KeyLocation } from './contract/values.js';
 import { HttpError } from './http.js';
 
@@ -52,6 +53,8 @@ export interface Master extends Commands {
   /** The slots that it owns, as a bitmap. */
   readonly slots: Uint8Array | undefined;
 }
+
+export type Member = Master & Pick<NodeStatus, 'isReplica' | 'masterId' | 'slotCount'>;
 
 /** A connection to this server, and the server's end of it (undefined if it was refused). */
 export interface LocalConnection {
@@ -115,6 +118,19 @@ export class Connections {
   nodes(): Master[] {
     const nodes = this.server.cluster?.state.view.all.filter((node) => !node.is(UNUSABLE));
     return (nodes ?? [undefined]).map((node) => this.master(node));
+  }
+
+  /** Like `nodes()`, with each node's role, and including those that have lost their address. */
+  members(): Member[] {
+    const nodes = this.server.cluster?.state.view.all.filter(
+      (node) => !node.is(NodeFlag.Handshake),
+    );
+    return (nodes ?? [undefined]).map((node) => ({
+      ...this.master(node),
+      isReplica: node?.isMaster === false,
+      masterId: node?.master?.id,
+      slotCount: node?.slotCount ?? 0,
+    }));
   }
 
   /** Runs commands on the master that owns `key`, and follows redirections. */

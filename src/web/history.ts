@@ -103,6 +103,6 @@ export class History {
   }
 }
 
-function numberIn(info: InfoFields, field: string): number {
+export function numberIn(info: InfoFields, field: string): number {
   return Number(infoField(info, field) ?? 0);
 }

@@ -8,8 +8,9 @@ import { defineConfig } from 'vitest/config';
 import { SETUP } from '../../vitest.config.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** Internal modules with which tests start a server, and which have been renamed since. */
+/** Internal modules that tests import, and which have been renamed since. */
 const RENAMED: Record<string, string> = {
+  'cli/client/command-help.js': `export * from '/src/app/command-help.js';`,
   'library/controls/host.js': `export { startControlled as startHost } from '/src/library/controls/controlled-server.js';`,
 };
 

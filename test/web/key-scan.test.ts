@@ -58,6 +58,14 @@ describe('in a cluster', () => {
       expect((await visitor.ask(path)).json.error).toContain(`:${other.port} cannot be reached`);
   });
 
+  it('names the node of each sampled key', async () => {
+    await start();
+    const keys = (await slices('sample?top')).flatMap((slice) => slice.keys);
+    expect(keys.length).toBeGreaterThanOrEqual(20);
+    for (const { name, node } of keys)
+      expect(node).toBe(`127.0.0.1:${cluster.masterOf(name).port}`);
+  });
+
   it('reports a slot migration, and a change of the slot layout', async () => {
     await start();
     const { cursor } = (await visitor.ask('keys')).json;
@@ -134,6 +142,29 @@ describe('on a single server', () => {
     expect(denials(server)).toBe(0);
     addUser(server, '~*', '+@all', '-type');
     expect((await visitor.ask('tree')).json.error).toMatch(/^NOPERM .*'type'/);
+  });
+
+  it.each([
+    ['/', ['x/']],
+    ['::', ['x/y::']],
+    ['→', ['x/y::z→']],
+    ['', []],
+  ])('splits names at the delimiter "%s"', async (delimiter, prefixes) => {
+    await start('~*', '+@all');
+    server.call('SET', 'x/y::z→1', 'v');
+    for (const route of ['tree', 'memory']) {
+      const all = await slices(`${route}?delimiter=${encodeURIComponent(delimiter)}`);
+      const branches = all.flatMap((slice) => slice.branches);
+      expect(branches.map(([prefix]) => String(Buffer.from(prefix, 'latin1')))).toEqual(prefixes);
+    }
+  });
+
+  it('gives numbered keys a quota of their own on request', async () => {
+    await start('~*', '+@all');
+    server.call('SET', 'open:meta', 'v');
+    const path = `tree?prefix=${Buffer.from('open:').toString('base64url')}&leaves=5`;
+    expect(await listed(path)).toHaveLength(5);
+    expect(await listed(`${path}&numbered=1`)).toEqual([expect.stringMatching(/\d$/), 'open:meta']);
   });
 
   it('takes a prefix literally, combines it with a pattern, and adds up memory', async () => {

@@ -29,7 +29,7 @@ export async function runInputLine(
 /** @returns whether the words ask for help */
 export async function answerHelp(words: readonly Buffer[], { stdout }: Stdio): Promise<boolean> {
   if (!/^(help|\?)$/i.test(String(words[0]))) return false;
-  const { helpText } = await import('./command-help.js');
+  const { helpText } = await import('../../app/command-help.js');
   stdout.write(`${helpText(words.slice(1).map(String))}\n`);
   return true;
 }

@@ -1,4 +1,4 @@
-/** `/api/command`: runs a console line or a key edit. */
+/** Runs a console line or a key edit, and gives hints for a line that is being typed. */
 import { readableReply } from '../../resp/reply-text.js';
 import { countArgs, splitArgs } from '../../text/quote.js';
 import type { ReplyOf } from '../contract/routes.js';
@@ -10,6 +10,8 @@ import type { ActionRequest } from './endpoint.js';
 
 /** Replies are truncated to this many characters. */
 const SHOWN_MAX = 100_000;
+/** A longer line gets no hint. */
+const HINTED_MAX = 10_000;
 
 export async function command({
   body,
@@ -28,6 +30,17 @@ export async function command({
       ? `${whole.slice(0, SHOWN_MAX)}\n… (${whole.length} characters)`
       : whole;
   return { text, isError: reply.type === 'error' };
+}
+
+export async function commandHint({
+  body,
+}: ActionRequest<'command-hint'>): Promise<ReplyOf<'command-hint'>> {
+  const line = body['line'];
+  if (typeof line !== 'string') throw new HttpError(400, 'The line is missing.');
+  if (line.length > HINTED_MAX) return { hint: '', begun: '', completions: [] };
+  const { complete, hint } = await import('../../app/command-help.js');
+  const [completions, begun] = complete(line);
+  return { hint: hint(line), begun, completions };
 }
 
 /**

@@ -103,7 +103,8 @@ async function groupsOf(
       pairs(flat.map((item) => (Buffer.isBuffer(item) ? shownShort(item) : item))),
     ) as XInfo;
   const describe = async (group: Reply[]): Promise<ConsumerGroup> => ({
-    ...fields<Omit<ConsumerGroup, 'members'>>(group),
+    ...fields<Omit<ConsumerGroup, 'members' | 'group'>>(group),
+    group: (group[1] as Buffer).toString('base64url'),
     members: (await list('CONSUMERS', stream, group[1] as Buffer)).map(fields<Consumer>),
   });
   return Promise.all((await list('GROUPS', stream)).map(describe));

@@ -91,7 +91,12 @@ export async function sample({
     },
     isFull: () => !isTop,
   });
-  const usages = new Map(found.map(({ name, ...usage }) => [name.toString('base64url'), usage]));
+  const usages = new Map(
+    found.map(({ name, ...usage }) => [
+      name.toString('base64url'),
+      { ...usage, node: connections.locate(name)?.node },
+    ]),
+  );
   const names = found.map(({ name }) => name);
   const listed = await describeKeys(connections, names);
   return { ...slice, count, keys: listed.map((key) => ({ ...key, ...usages.get(key.key)! })) };

@@ -1,13 +1,14 @@
 /** The web UI's JSON API: its endpoints and actions, by their path below `/api/`. */
 import { channels } from './channels.js';
-import { command } from './command.js';
+import { command, commandHint } from './command.js';
 import { deleteKeys } from './delete-keys.js';
 import type { Actions, Endpoints } from './endpoint.js';
 import { key } from './key.js';
 import { keys, sample } from './keys.js';
+import { nodes } from './nodes.js';
 import { memory, tree } from './prefixes.js';
 import { search, searchIndex, searchIndexes } from './search.js';
-import { clients, clusterKeys, databases, overview, slowlog } from './status.js';
+import { clients, clusterKeys, clusterSlowlog, databases, overview, slowlog } from './status.js';
 import { TYPE_ENDPOINTS } from './types/routes.js';
 import { VALUE_ACTIONS, VALUE_ENDPOINTS } from './values/routes.js';
 
@@ -22,6 +23,8 @@ export const ENDPOINTS: Endpoints = {
   'search-indexes': searchIndexes,
   ...VALUE_ENDPOINTS,
   slowlog,
+  'cluster-slowlog': clusterSlowlog,
+  nodes,
   'cluster-keys': clusterKeys,
   databases,
   channels,
@@ -35,5 +38,6 @@ export const ENDPOINTS: Endpoints = {
 export const ACTIONS: Actions = {
   ...VALUE_ACTIONS,
   command,
+  'command-hint': commandHint,
   'delete-keys': deleteKeys,
 };

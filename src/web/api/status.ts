@@ -1,11 +1,15 @@
-/** The endpoints for this server's statistics, slow log and clients. */
+/** The endpoints for statistics, slow logs and clients. */
 import { type Link, optional } from '../../server/network/link.js';
 import { infoField, infoParts, parseInfo } from '../../text/info-text.js';
+import type { Commands } from '../connections.js';
 import type { ReplyOf } from '../contract/routes.js';
-import type { ClusterFacts, Info } from '../contract/status.js';
+import type { ClusterFacts, Info, SlowLogEntry } from '../contract/status.js';
 import { shown } from '../shown.js';
 import { askEachNode } from './each-node.js';
 import type { ApiRequest } from './endpoint.js';
+
+const SLOW_ENTRIES_PER_NODE = 50;
+const SLOW_ENTRIES = 500;
 
 type SlowLogReply = [
   id: number,
@@ -68,8 +72,25 @@ export async function clusterKeys(
   return { keys: problems.length > 0 ? null : keys, problems };
 }
 
-export async function slowlog({ link }: ApiRequest<'slowlog'>): Promise<ReplyOf<'slowlog'>> {
-  const entries = (await link.command('SLOWLOG', 'GET', 50)) as SlowLogReply[];
+export function slowlog({ link }: ApiRequest<'slowlog'>): Promise<ReplyOf<'slowlog'>> {
+  return slowLogOf(link);
+}
+
+/** The slow logs of all nodes. It fails if this server refuses, which ends the browser's polling. */
+export async function clusterSlowlog({
+  connections,
+  link,
+}: ApiRequest<'cluster-slowlog'>): Promise<ReplyOf<'cluster-slowlog'>> {
+  const own = await slowLogOf(link);
+  const { answers, problems } = await askEachNode(connections.members(), async (node) =>
+    (node.isLocal ? own : await slowLogOf(node)).map((entry) => ({ ...entry, node: node.address })),
+  );
+  const entries = answers.flat().sort((a, b) => b.time - a.time);
+  return { entries: entries.slice(0, SLOW_ENTRIES), problems };
+}
+
+async function slowLogOf(node: Commands): Promise<SlowLogEntry[]> {
+  const entries = (await node.command('SLOWLOG', 'GET', SLOW_ENTRIES_PER_NODE)) as SlowLogReply[];
   return entries.map(([id, time, usec, args, address, name]) => ({
     id,
     time,

@@ -13,6 +13,11 @@ export interface FilterRequest extends DatabaseRequest {
 
 export type ScanRequest = FilterRequest & PageRequest;
 
+export interface LevelRequest extends ScanRequest {
+  /** The text at which names are split. The default is a colon; if empty, they are not split. */
+  delimiter?: string;
+}
+
 export interface Slice {
   /** `0` after the last slice. */
   cursor: string;
@@ -36,7 +41,8 @@ export interface KeyUsage {
   idleSeconds: number | null;
 }
 
-export type SampledKey = ListedKey & KeyUsage;
+/** `node` is the address of the key's master, in a cluster. */
+export type SampledKey = ListedKey & KeyUsage & { node: string | undefined };
 
 /** The keys below a prefix: in total, and for each branch of the next level. */
 export interface PrefixCounts {

@@ -9,6 +9,7 @@
 import type { DatabaseRequest, Empty, Flag, KeyRequest, PageRequest, Shown } from './common.js';
 import type {
   DeletionResult,
+  LevelRequest,
   ListedKey,
   PrefixCounts,
   SampledKey,
@@ -40,9 +41,12 @@ import type {
 import type { IndexInfo, IndexListing, IndexRequest, SearchPage, SearchRequest } from './search.js';
 import type {
   ClusterKeys,
+  ClusterSlowLog,
+  CommandHint,
   CommandReply,
   CommandRequest,
   DatabaseListing,
+  NodeStatus,
   Overview,
   SessionReply,
   SlowLogEntry,
@@ -52,10 +56,12 @@ import type {
   ContentReply,
   ContentRequest,
   ElementsReply,
+  GroupRequest,
   JsonPage,
   KeyFacts,
   KeyMetadata,
   NewElement,
+  PendingPage,
   RefRequest,
   ValuePage,
   VersionedRequest,
@@ -87,11 +93,15 @@ interface Routes {
   login: Post<{ user: string; password: string }, SessionReply, 'login'>;
   logout: Post<Empty, Empty, 'login'>;
   command: Post<CommandRequest, CommandReply>;
+  /** It changes nothing, but a line can hold a password, which must stay out of URLs. */
+  'command-hint': Post<{ line: string }, CommandHint>;
 
   overview: Get<{ since?: number }, Overview>;
   'cluster-keys': Get<Empty, ClusterKeys>;
   databases: Get<Empty, DatabaseListing>;
   slowlog: Get<Empty, SlowLogEntry[]>;
+  'cluster-slowlog': Get<Empty, ClusterSlowLog>;
+  nodes: Get<Empty, { nodes: NodeStatus[] }>;
   /** The fields of each line of CLIENT LIST. */
   clients: Get<Empty, Record<string, string>[]>;
 
@@ -105,10 +115,10 @@ interface Routes {
     Slice & { count: number; keys: SampledKey[] }
   >;
   tree: Get<
-    ScanRequest & { leaves?: number; nested?: number },
+    LevelRequest & { leaves?: number; numbered?: number; nested?: number },
     Slice & PrefixCounts & { keys: ListedKey[] }
   >;
-  memory: Get<ScanRequest, Slice & PrefixCounts & { keys: SizedKey[] }>;
+  memory: Get<LevelRequest, Slice & PrefixCounts & { keys: SizedKey[] }>;
   'delete-keys': Post<ScanRequest & { limit: number }, Slice & DeletionResult & { error?: string }>;
 
   key: Get<
@@ -118,6 +128,7 @@ interface Routes {
   /** With `noTouch`, it fails if reading the key would change its LRU or LFU data. */
   'key-facts': Get<KeyRequest & { noTouch?: Flag }, KeyFacts>;
   'stream-groups': Get<KeyRequest, { groups: ConsumerGroup[]; isCut: boolean }>;
+  pending: Get<GroupRequest & PageRequest, PendingPage>;
   elements: Get<
     KeyRequest & PageRequest & { type: string; order?: string; find?: string; force?: Flag },
     ElementsReply
@@ -138,6 +149,8 @@ interface Routes {
   'edit-value': Post<VersionedRequest & { value?: Shown; score?: string }>;
   'delete-value': Post<VersionedRequest>;
   'expire-field': Post<RefRequest & { ttlSeconds: string | null }>;
+  'ack-pending': Post<GroupRequest & { id: string }>;
+  'claim-pending': Post<GroupRequest & { id: string; consumer: Shown; minIdleMs: number }>;
 
   array: Get<KeyRequest & PageRequest, ArrayPage>;
   bloom: Get<KeyRequest, BloomInfo>;

@@ -26,6 +26,14 @@ export interface CommandReply {
   isError: boolean;
 }
 
+export interface CommandHint {
+  /** The arguments that may still follow. */
+  hint: string;
+  /** The line's last word, and what may replace it. */
+  begun: string;
+  completions: string[];
+}
+
 /** INFO by section and field. */
 export type Info = Record<string, Record<string, string>>;
 
@@ -83,4 +91,39 @@ export interface SlowLogEntry {
   command: Shown[];
   address: string;
   name: string;
+}
+
+export interface ClusterSlowLog {
+  /** The newest first. `node` is an address, which is empty outside a cluster. */
+  entries: (SlowLogEntry & { node: string })[];
+  /** One for each node whose entries are missing. */
+  problems: string[];
+}
+
+/** A node with its figures, or with the reason that it gave none. */
+export interface NodeStatus {
+  id: string;
+  address: string;
+  isLocal: boolean;
+  isReplica: boolean;
+  masterId: string | undefined;
+  slotCount: number;
+  figures: NodeFigures | undefined;
+  problem: string | undefined;
+}
+
+export interface NodeFigures {
+  usedBytes: number;
+  /** 0 without a limit. */
+  maxBytes: number;
+  commandsPerSecond: number;
+  /** The CPU time used until `timeSeconds` on the node's clock. */
+  cpuSeconds: number;
+  timeSeconds: number;
+  clients: number;
+  keys: number;
+  /** The state of a replica's link to its master. */
+  link: 'up' | 'down' | 'syncing' | undefined;
+  /** Known only while that link is up, and the master answers too. */
+  lagBytes: number | undefined;
 }

@@ -41,6 +41,21 @@ export interface ConsumerGroup {
   consumers: number;
   'last-delivered-id': string;
   members: Consumer[];
+  /** The whole name in base64url, by which requests identify the group. */
+  group: string;
+}
+
+export type GroupRequest = KeyRequest & Pick<ConsumerGroup, 'group'>;
+
+export interface PendingMessage {
+  id: string;
+  consumer: Shown;
+  idleMs: number;
+  deliveries: number;
+}
+
+export interface PendingPage extends Paged {
+  messages: PendingMessage[];
 }
 
 /** Which page of a collection to read. The first has the cursor '0'. */

@@ -11,6 +11,7 @@ import { showPubSub } from './live/pubsub.js';
 import { setUpLogin, showLogin, showSession } from './login.js';
 import { showSearch } from './search/search.js';
 import { showClients } from './status/clients.js';
+import { showNodes } from './status/nodes.js';
 import { showOverview } from './status/overview.js';
 import { showSlowLog } from './status/slow-log.js';
 import { setUpTheme } from './theme.js';
@@ -24,6 +25,7 @@ const VIEWS: Record<string, (main: HTMLElement, viewer: Viewer) => void> = {
   top: showTop,
   monitor: showMonitor,
   pubsub: showPubSub,
+  nodes: showNodes,
   slow: showSlowLog,
   clients: showClients,
 };
@@ -46,8 +48,8 @@ function route() {
   leave();
   if (session === undefined) return;
   const { mayWrite, mode } = session;
-  const names = Object.keys(VIEWS).filter(
-    (name) => mode !== 'sentinel' || SENTINEL_VIEWS.includes(name),
+  const names = Object.keys(VIEWS).filter((name) =>
+    mode === 'sentinel' ? SENTINEL_VIEWS.includes(name) : mode === 'cluster' || name !== 'nodes',
   );
   const name = names.find((one) => `#${one}` === location.hash.split('?')[0]) ?? 'overview';
   for (const link of byId('views').querySelectorAll('a')) {

@@ -1,4 +1,5 @@
-/** The console view: a command line with history, and the replies, newest first. */
+/** The console view: a command line with history and hints, and the replies, newest first. */
+import { consoleHints } from './console-hints.js';
 import { act, bar, databaseField, el, input, type Viewer } from './dom.js';
 
 const KEPT_REPLIES = 100;
@@ -22,6 +23,7 @@ export function showConsole(main: HTMLElement, { failed, mayWrite }: Viewer) {
   const database = databaseField();
   const field = input({ placeholder: 'SET greeting hello', required: true, autocapitalize: 'off' });
   const replies = el('section', { class: 'panel replies', role: 'log', hidden: true });
+  const hints = consoleHints(field);
   let at = typed.length;
   field.addEventListener('keydown', (event) => {
     const step = STEPS[event.key];
@@ -29,12 +31,14 @@ export function showConsole(main: HTMLElement, { failed, mayWrite }: Viewer) {
     event.preventDefault();
     at = Math.max(0, Math.min(typed.length, at + step));
     field.value = typed[at] ?? '';
+    hints.update();
   });
   const submit = async () => {
     const line = field.value;
     const reply = el('pre', {}, '…');
     at = typed.push(line);
     field.value = '';
+    hints.update();
     replies.hidden = false;
     replies.prepend(el('div', {}, el('code', { class: 'note' }, `> ${line}`), reply));
     replies.children[KEPT_REPLIES]?.remove();
@@ -51,6 +55,7 @@ export function showConsole(main: HTMLElement, { failed, mayWrite }: Viewer) {
       el('label', { class: 'wide' }, 'Command', field),
       el('button', {}, 'Run'),
     ),
+    hints.element,
     replies,
   );
   requestAnimationFrame(() => field.focus());

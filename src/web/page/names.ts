@@ -6,6 +6,9 @@ import { nameElement } from './dom.js';
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
+/** Sorts the numbers in names by value. */
+export const compareNames = new Intl.Collator(undefined, { numeric: true }).compare;
+
 /** @returns latin1; empty if the input is malformed */
 export function decode(base64url: string): string {
   try {

@@ -89,6 +89,11 @@ export function note(...content: (string | Node)[]) {
   return el('p', { class: 'note' }, ...content);
 }
 
+/** The reasons that nodes are missing from a result. */
+export function problemLines(problems: string[]) {
+  return problems.map((text) => el('p', { class: 'error problem' }, text));
+}
+
 export function keyLink(db: string, { key, name }: Named) {
   return el('a', { href: linkTo('keys', { db, key }) }, nameElement(name));
 }

@@ -45,8 +45,13 @@ function isInUse(element: Element): boolean {
 function replace(element: Element, content: Node[]): void {
   const old = element.childNodes;
   if (old.length === content.length && content.every((node, i) => node.isEqualNode(old[i]))) return;
+  keepScroll(element, () => element.replaceChildren(...content));
+}
+
+/** Restores the scroll positions in `element` after `change` has replaced its content. */
+export function keepScroll(element: Element, change: () => void): void {
   const boxes = () => [document.documentElement, ...element.querySelectorAll(SCROLLING)];
   const positions = boxes().map((box) => ({ left: box.scrollLeft, top: box.scrollTop }));
-  element.replaceChildren(...content);
+  change();
   for (const [i, box] of boxes().entries()) box.scrollTo(positions[i]);
 }

@@ -1,8 +1,8 @@
 /** The parts of `respd cli` that need no terminal. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { complete, hint } from '../../../src/app/command-help.js';
 import { parseClientOptions } from '../../../src/cli/client/client-options.js';
-import { complete, hint } from '../../../src/cli/client/command-help.js';
 import { jsonReply, readableReply } from '../../../src/resp/reply-text.js';
 import { Link } from '../../../src/server/network/link.js';
 import { streamPair } from '../../../src/server/stream-pair.js';

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
+import { Opened } from '../../support/opened.js';
 import { describeUi, MARKUP } from './harness.js';
 
+const opened = new Opened();
 const BINARY_PREFIX = Buffer.from([0xff, 0x2a, 0x3a]);
 
 describeUi('browsing keys', (ui) => {
@@ -130,18 +132,53 @@ describeUi('browsing keys', (ui) => {
     await text('4 keys found.');
     await page.getByRole('button', { name: 'ff2a3a7b627d33' }).waitFor();
 
-    ui.call('SET', MARKUP, 'x'.repeat(100_000));
+    ui.call('SET', MARKUP, 'x'.repeat(100_000), 'EX', 9000);
     await ui.open('#top');
     await button('Scan').click();
     await text('3,283 keys compared.');
     const biggest = page.locator('section', { hasText: 'Biggest keys' });
-    expect(await biggest.getByRole('row').nth(1).innerText()).toContain(`${MARKUP}\tString`);
+    const node = ui.isCluster ? `\non 127.0.0.1:${ui.serverOf(MARKUP).port}` : '';
+    const cells = await biggest.getByRole('row').nth(1).getByRole('cell').allInnerTexts();
+    expect(cells.slice(0, 3)).toEqual([MARKUP + node, 'String', expect.stringMatching(/^2 h/)]);
     for (const list of await page.locator('.top section').all())
       expect(new Set(await list.getByRole('link').allInnerTexts()).size).toBe(20);
     await ui.look('top');
     await biggest.getByRole('link').first().click();
     await page.locator('.value').getByRole('heading', { name: MARKUP }).waitFor();
     expect(page.url()).toContain('db=0');
+  });
+
+  it('does not call a key with frequency 0 hot', async () => {
+    ui.everywhere('CONFIG', 'SET', 'maxmemory-policy', 'allkeys-lfu');
+    ui.call('SET', 'cold', 'v');
+    const payload = await opened.redis(ui.serverOf('cold')).dumpBuffer('cold');
+    ui.call('RESTORE', 'cold', 0, payload, 'REPLACE', 'FREQ', 0);
+    await ui.open('#top');
+    await button('Scan').click();
+    await text('No key is hot');
+    ui.call('SET', 'warm', 'v');
+    await button('Scan').click();
+    await text('2 keys compared.');
+    const hottest = ui.page.locator('section', { hasText: 'Hottest keys' });
+    expect(await hottest.getByRole('link').allInnerTexts()).toEqual(['warm']);
+  });
+
+  it('splits at a chosen delimiter, and lists named keys before numbered ones', async () => {
+    const { page } = ui;
+    fill('jobs→', 3000);
+    fill('jobs→7→', 4);
+    for (const name of ['wait', 'meta']) ui.call('SET', `jobs→${name}`, 'v');
+    await ui.open('#keys');
+    await page.getByLabel('Delimiter').fill('→');
+    await page.keyboard.press('Enter');
+    await text('Not listed: 2,500 keys.');
+    const first = async () => (await page.locator('.tree code').allInnerTexts()).slice(0, 4);
+    await expect.poll(first).toEqual(['jobs→', 'jobs→meta', 'jobs→wait', 'jobs→7→']);
+    await ui.look('keys-delimiter');
+    await link('Memory').click();
+    await link('jobs→*').click();
+    await link('jobs→7→*').click();
+    await page.getByRole('heading', { name: 'All keys › jobs→ › 7→' }).waitFor();
   });
 
   it('deletes by pattern, and no more keys than were confirmed', async () => {

@@ -21,6 +21,26 @@ describeUi('the console', (ui) => {
     await ui.look('console');
   });
 
+  it('hints at arguments, and completes by Tab or by a click', async () => {
+    const { page } = ui;
+    const field = page.getByLabel('Command');
+    ui.allowWrites();
+    await ui.open('#console');
+    await field.fill('hincr');
+    await field.press('Tab');
+    await expect.poll(() => field.inputValue()).toBe('hincrby');
+    await page.getByText('key field increment').waitFor();
+    await ui.look('console-hints');
+    await page.getByRole('button', { name: 'hincrbyfloat' }).click();
+    await page.keyboard.type(`"${MARKUP}" `);
+    await page.getByText('field increment', { exact: true }).waitFor();
+    expect(await field.inputValue()).toBe(`hincrbyfloat "${MARKUP}" `);
+    await field.press('Tab');
+    expect(await page.evaluate('document.activeElement.textContent')).toBe('Run');
+    await run('PING');
+    expect(await page.locator('.hints').innerText()).toBe('');
+  });
+
   it("applies the user's ACL rules", async () => {
     ui.allowWrites();
     await ui.loginWith('~a', '~b', '+@all', '-del');

@@ -81,11 +81,11 @@ export class Ui {
       await expect
         .poll(() => page.evaluate('document.documentElement.scrollWidth'), { timeout: 10_000 })
         .toBe(viewport.width);
-      if (!folder || this.isCluster) continue;
+      if (!folder) continue;
       for (const theme of ['light', 'dark']) {
         await page.evaluate("document.getElementById('theme').click()");
         await page.screenshot({
-          path: join(folder, `${name}-${size}-${theme}.png`),
+          path: join(folder, `${name}${this.isCluster ? '-cluster' : ''}-${size}-${theme}.png`),
           fullPage: true,
         });
       }

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { createCluster } from '../../../src/index.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../../../src/platform/version.js';
 import { Opened } from '../../support/opened.js';
 import { freePort } from '../../support/ports.js';
@@ -40,7 +41,7 @@ describeUi('the status views', (ui) => {
     await ui.look('overview');
 
     await visit('Slow log');
-    await heading(ui.isCluster ? 'Slow log of this node' : 'Slow log');
+    await heading(ui.isCluster ? 'Slow log of all nodes' : 'Slow log');
     await cell(`mset {${own}}1 ${MARKUP}`).waitFor();
     await ui.look('slow-log');
     await visit('Clients');
@@ -105,6 +106,30 @@ describeUi('the status views', (ui) => {
     await page.getByRole('button', { name: 'Switch between' }).press('Enter');
     expect(await theme()).toBe('light');
   });
+
+  if (ui.isCluster)
+    it('shows all nodes and their slow logs, and marks a node that is down', async () => {
+      const cluster = opened.keep(
+        await createCluster({ 'http-port': 'any', replicas: 1, 'cluster-node-timeout': 60_000 }),
+      );
+      const [own, slow, dead] = cluster.masters;
+      const row = (name: string) => ui.page.getByRole('row', { name: new RegExp(name) }).waitFor();
+      slow.server.call('CONFIG', 'SET', 'slowlog-log-slower-than', 0, 'maxmemory', '1gb');
+      await opened.redis(slow.server).echo(MARKUP);
+      slow.server.call('CONFIG', 'SET', 'slowlog-log-slower-than', -1);
+      await ui.page.goto(`http://127.0.0.1:${own.server.httpPort}/`);
+      await visit('Nodes');
+      await row(`:${slow.port} master.* online .* of 1.00 GiB .* %`);
+      await row(`replica of .*:${slow.port} online .* 0 B$`);
+      await cluster.kill(dead);
+      await row(`:${dead.port} master.* unavailable`);
+      await row(`replica of .*:${dead.port} link down`);
+      await ui.look('nodes');
+      await visit('Slow log');
+      await row(`echo ${MARKUP} 127.0.0.1:${slow.port}`);
+      await ui.page.getByText(`:${dead.port} cannot be reached`).waitFor();
+      await ui.look('slow-logs');
+    });
 
   if (ui.isCluster) return;
 

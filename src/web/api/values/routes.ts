@@ -6,11 +6,13 @@ import { content, download } from './content.js';
 import { deleteValue, editValue, expireField } from './edit.js';
 import { elements } from './elements.js';
 import { json } from './json.js';
+import { ackPending, claimPending, pending } from './pending.js';
 import { rename } from './rename.js';
 
 export const VALUE_ENDPOINTS = {
   'key-facts': keyFacts,
   'stream-groups': streamGroups,
+  pending,
   elements,
   json,
   content,
@@ -25,4 +27,6 @@ export const VALUE_ACTIONS = {
   'edit-value': editValue,
   'delete-value': deleteValue,
   'expire-field': expireField,
+  'ack-pending': ackPending,
+  'claim-pending': claimPending,
 } satisfies Partial<Actions>;

@@ -1,5 +1,5 @@
 /**
- * Shows keys as a tree, split at the colons in their names. Each open branch is a Level with a scan
+ * Shows keys as a tree, split at a delimiter. Each open branch is a Level with a scan
  * of its own, which counts all of its keys and lists the first ones. A small branch needs no scan,
  * because its parent has listed all of its keys. A closed branch holds nothing.
  */
@@ -7,9 +7,10 @@ import type { FilterRequest, ListedKey, PrefixCounts } from '../../contract/keys
 import type { RequestOf } from '../../contract/routes.js';
 import { ask, el } from '../dom.js';
 import * as format from '../format.js';
-import { decode, encode, latin1Element } from '../names.js';
+import { compareNames, decode, encode, latin1Element } from '../names.js';
 import { integer, keyCount } from '../parts.js';
 import { typeName } from '../types.js';
+import { partEnd } from './delimiter.js';
 import { Latest, type Owner, Scan } from './scan.js';
 import { BRANCHES_KEPT, type Branch, Tally } from './tally.js';
 
@@ -20,15 +21,15 @@ export interface Choice {
   chosen: () => string | null;
   /** Prefixes whose branches are open. */
   open: Set<string>;
+  delimiter: string;
 }
 
 /** Up to this many keys with a common prefix are listed without a branch. */
 const FEW = 3;
-/** The keys, and the branches, that a level lists at first. */
+/** The named keys, the numbered keys and the branches that a level lists at first. */
 const LISTED = 500;
 /** As in api/prefixes.ts. */
 const PREFIX_MAX_BYTES = 1024;
-const { compare } = new Intl.Collator(undefined, { numeric: true });
 
 export class Level {
   element = el('div');
@@ -78,8 +79,9 @@ export class Level {
     this.#tally = new Tally();
     for (const map of [this.#groups, this.#leafRows, this.#branchRows]) map.clear();
     this.#render();
+    const { delimiter } = this.choice;
     const scan = new Scan(this.owner, {
-      request: (cursor) => ask('tree', { ...this.filter, ...this.#wanted(), cursor }),
+      request: (cursor) => ask('tree', { ...this.filter, ...this.#wanted(), delimiter, cursor }),
       add: (slice, isDone) => this.#add(slice, isDone),
       draw: () => this.#render(),
       summary: (isDone) => this.#summary(isDone),
@@ -88,10 +90,19 @@ export class Level {
     this.element.replaceChildren(scan.element, this.#rest, this.#list);
   }
 
-  #wanted(): Pick<RequestOf<'tree'>, 'leaves' | 'nested'> {
-    const leaves = this.#groups.get('')?.size ?? 0;
+  #wanted(): Pick<RequestOf<'tree'>, 'leaves' | 'numbered' | 'nested'> {
+    const leaves = [...(this.#groups.get('')?.keys() ?? [])];
+    const numbered = leaves.filter((name) => this.#isNumbered(name)).length;
     const all = [...this.#groups.values()].reduce((sum, { size }) => sum + size, 0);
-    return { leaves: this.#limit - leaves, nested: this.#limit - (all - leaves) };
+    return {
+      leaves: this.#limit - (leaves.length - numbered),
+      numbered: this.#limit - numbered,
+      nested: this.#limit - (all - leaves.length),
+    };
+  }
+
+  #isNumbered(name: string) {
+    return /\d/.test(name.charAt(this.prefix.length));
   }
 
   #summary(isDone: boolean) {
@@ -110,7 +121,7 @@ export class Level {
   #remember(keys: ListedKey[]) {
     for (const key of keys) {
       const name = decode(key.key);
-      const end = name.indexOf(':', this.prefix.length) + 1;
+      const end = partEnd(name, this.prefix.length, this.choice.delimiter);
       const prefix = end > PREFIX_MAX_BYTES ? '' : name.slice(0, end);
       this.#groups.set(prefix, (this.#groups.get(prefix) ?? new Map()).set(name, key));
     }
@@ -126,16 +137,23 @@ export class Level {
       else branches.push(branch);
       covered += branch.count;
     }
-    branches.sort((a, b) => compare(a.prefix, b.prefix));
+    branches.sort((a, b) => compareNames(a.prefix, b.prefix));
     const shown = leaves.filter(([, { key }]) => key !== this.exact);
-    shown.sort(([a], [b]) => compare(a, b));
+    shown.sort(([a], [b]) => compareNames(a, b));
     const isOnly = this.#isDone && branches.length === 1 && shown.length === 0;
     this.#branchRows = new Map(branches.map((one) => [one.prefix, this.#branchRow(one, isOnly)]));
     this.#leafRows = new Map(
       shown.map(([name, key]) => [name, this.#leafRows.get(name) ?? leaf(key, this.choice)]),
     );
-    const rows = [...this.#branchRows.values()].map(({ element }) => element);
-    arrange(this.#list, [...rows, ...this.#leafRows.values()]);
+    const rows = [
+      ...[...this.#branchRows].map(([prefix, { element }]) => [prefix, element] as const),
+      ...this.#leafRows,
+    ];
+    rows.sort(([a], [b]) => Number(this.#isNumbered(a)) - Number(this.#isNumbered(b)));
+    arrange(
+      this.#list,
+      rows.map(([, element]) => element),
+    );
     this.#showRest(this.#tally.count - covered);
   }
 

@@ -9,6 +9,7 @@ import { TYPE_NAMES } from '../types.js';
 import { newKeyButton } from '../values/new-key.js';
 import { databaseButtons } from './databases.js';
 import { deleteByPattern } from './delete-keys.js';
+import { delimiterField } from './delimiter.js';
 import { type Choice, type Filter, Level, leaf, leafLabel } from './key-tree.js';
 import { Latest, type Owner } from './scan.js';
 import { showValue } from './value.js';
@@ -21,6 +22,7 @@ export function showKeys(main: HTMLElement, viewer: Viewer) {
   const pattern = input({ value: place.get('match') ?? '', name: 'match', placeholder: HINT });
   const type = select([['', 'Any'], ...Object.entries(TYPE_NAMES)]);
   type.value = place.get('type') ?? '';
+  const delimiter = delimiterField();
   const list = el('section', { class: 'panel tree', 'aria-label': 'Search results' });
   const detail = el('section', { class: 'panel value', 'aria-label': 'The chosen key' });
   const databases = region(viewer.failed, { class: 'bar note databases' });
@@ -48,7 +50,8 @@ export function showKeys(main: HTMLElement, viewer: Viewer) {
   const find = () => {
     remember({ db: database.value, match: pattern.value, type: type.value });
     detail.replaceChildren(el('p', { class: 'empty' }, 'Choose a key to see its value.'));
-    search(list, place, { choose, chosen: () => place.get('key'), open }, searches.next());
+    const choice = { choose, chosen: () => place.get('key'), open, delimiter: delimiter.value };
+    search(list, place, choice, searches.next());
     databases.show(() => databaseButtons(database.value, switchTo));
   };
   const switchTo = (db: string) => {
@@ -74,6 +77,7 @@ export function showKeys(main: HTMLElement, viewer: Viewer) {
     el('label', {}, 'Database', database),
     el('label', { class: 'wide' }, 'Name or pattern', pattern),
     el('label', {}, 'Type', type),
+    el('label', {}, 'Delimiter', delimiter),
     el('button', { type: 'submit' }, 'Find'),
     viewer.mayWrite && newKeyButton(viewer, () => database.value, showNew),
     viewer.mayWrite && el('button', { type: 'button', onclick: deleteMatches }, 'Delete matches…'),

@@ -2,15 +2,16 @@
  * The view of memory and key count by prefix, as proportional bars. It shows one level, which the
  * URL holds: `#memory?db=0&prefix=…`. Each level is a scan with MEMORY USAGE of every key in it.
  */
-import type { FilterRequest, SizedKey } from '../../contract/keys.js';
+import type { LevelRequest, SizedKey } from '../../contract/keys.js';
 import { ask, bar, databaseField, el, table, type Viewer } from '../dom.js';
 import * as format from '../format.js';
 import { decode, encode, latin1Element, linkTo } from '../names.js';
 import { integer, keyCount, select } from '../parts.js';
+import { delimiterField, partEnd } from './delimiter.js';
 import { Latest, type Owner, Scan } from './scan.js';
 import { Tally } from './tally.js';
 
-type Place = Required<Pick<FilterRequest, 'db' | 'prefix'>>;
+type Place = Required<Pick<LevelRequest, 'db' | 'prefix' | 'delimiter'>>;
 
 type Measure = 'bytes' | 'count';
 
@@ -28,6 +29,7 @@ const LEAVES = 10;
 export function showMemory(main: HTMLElement, viewer: Viewer) {
   const query = new URLSearchParams(location.hash.split('?')[1]);
   const database = databaseField(query.get('db') ?? '0');
+  const delimiter = delimiterField();
   const order = select([
     ['bytes', 'Memory'],
     ['count', 'Key count'],
@@ -37,12 +39,13 @@ export function showMemory(main: HTMLElement, viewer: Viewer) {
   const start = () => {
     const place = { db: database.value, prefix: query.get('prefix') ?? '' };
     history.replaceState(null, '', linkTo('memory', place));
-    measure(panel, place, order, scans.next(), start);
+    measure(panel, { ...place, delimiter: delimiter.value }, order, scans.next(), start);
   };
   main.replaceChildren(
     bar(
       start,
       el('label', {}, 'Database', database),
+      el('label', {}, 'Delimiter', delimiter),
       el('label', {}, 'Sort by', order),
       el('button', { type: 'submit' }, 'Scan'),
     ),
@@ -50,7 +53,7 @@ export function showMemory(main: HTMLElement, viewer: Viewer) {
     el(
       'p',
       { class: 'note' },
-      'The sum of MEMORY USAGE over the keys that you may read. A prefix ends at a colon.',
+      'The sum of MEMORY USAGE over the keys that you may read. A prefix ends at the delimiter.',
     ),
   );
   start();
@@ -89,14 +92,15 @@ function measure(
 }
 
 /** Links to the levels above. */
-function breadcrumbs({ db, prefix }: Place) {
+function breadcrumbs({ db, delimiter, prefix }: Place) {
   const link = (to: string, label: Node | string) =>
     el('a', { href: linkTo('memory', { db, prefix: encode(to) }) }, label);
   const heading = el('h2', {}, link('', 'All keys'));
-  let above = '';
-  for (const part of decode(prefix).match(/[^:]*:/g) ?? []) {
-    above += part;
-    heading.append(' › ', link(above, latin1Element(part)));
+  const name = decode(prefix);
+  for (let from = 0; from < name.length; ) {
+    const end = partEnd(name, from, delimiter) || name.length;
+    heading.append(' › ', link(name.slice(0, end), latin1Element(name.slice(from, end))));
+    from = end;
   }
   return heading;
 }

@@ -14,6 +14,7 @@ interface Ranking {
   command: string;
   score: (key: SampledKey) => number | null;
   text: (key: SampledKey) => string;
+  isListed?: (key: SampledKey) => boolean;
 }
 
 const TOP = 20;
@@ -34,6 +35,7 @@ const RANKINGS: Ranking[] = [
       frequency ?? (idleSeconds === null ? null : -idleSeconds),
     text: ({ frequency, idleSeconds }) =>
       frequency === null ? `${format.duration(Number(idleSeconds))} ago` : `frequency ${frequency}`,
+    isListed: ({ frequency }) => frequency !== 0,
   },
 ];
 
@@ -80,16 +82,28 @@ function rank(result: HTMLElement, db: string, owner: Owner, restart: () => void
 }
 
 function panel(
-  { column, command, text, title }: Ranking,
+  { column, command, isListed = () => true, text, title }: Ranking,
   keys: SampledKey[],
   db: string,
   compared: number,
 ) {
-  const rows = keys.map((key) => [
-    el('a', { href: linkTo('keys', { db, key: key.key }) }, latin1Element(decode(key.key))),
-    typeName(key.type),
-    text(key),
-  ]);
+  const rows = keys
+    .filter(isListed)
+    .map((key) => [
+      el(
+        'div',
+        {},
+        el('a', { href: linkTo('keys', { db, key: key.key }) }, latin1Element(decode(key.key))),
+        key.node && el('small', {}, `on ${key.node}`),
+      ),
+      typeName(key.type),
+      key.ttlMs === null ? '–' : format.ttl(key.ttlMs),
+      text(key),
+    ]);
+  const reason =
+    keys.length > 0
+      ? 'No key is hot: every frequency is 0.'
+      : `This list needs permission to run ${command}.`;
   return el(
     'section',
     { class: 'panel' },
@@ -98,10 +112,11 @@ function panel(
       [
         ['Key', ''],
         ['Type', ''],
+        ['TTL', 'number'],
         [column, 'number'],
       ],
       rows,
-      compared > 0 ? `This list needs permission to run ${command}.` : 'There are no keys.',
+      compared > 0 ? reason : 'There are no keys.',
     ),
   );
 }

@@ -1,7 +1,7 @@
 /** The Pub/Sub tab's list of channels that have subscribers. */
 import type { ActiveChannel } from '../../contract/live.js';
 import { ask, bar, el, input, nameElement, table, type Viewer } from '../dom.js';
-import { note, region } from '../parts.js';
+import { note, problemLines, region } from '../parts.js';
 
 export function activeChannels({ failed }: Viewer, choose: (channel: ActiveChannel) => void) {
   const match = input({ placeholder: '*', autocapitalize: 'off' });
@@ -37,7 +37,7 @@ function listing(
   ]);
   const more = `Only the first ${rows.length} are listed. Enter a pattern to see others.`;
   return [
-    ...problems.map((problem) => el('p', { class: 'error' }, problem)),
+    ...problemLines(problems),
     hasMore && note(more),
     table(
       [

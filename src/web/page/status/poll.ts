@@ -1,5 +1,6 @@
 /** Keeps a view up to date: loads its data periodically until the view is left. */
 import { ApiError, el, type Viewer } from '../dom.js';
+import { keepScroll } from '../refresh.js';
 
 /**
  * An error is shown in the view, above the last data. A forbidden command replaces the data and ends
@@ -20,7 +21,7 @@ export async function poll<T>(
       const data = await load();
       if (signal.aborted) return;
       alert.remove();
-      show(data);
+      keepScroll(main, () => show(data));
     } catch (error) {
       if (signal.aborted) return;
       if (!(error instanceof ApiError) || error.status === 401) return failed(error);

@@ -95,7 +95,7 @@ export function linkButton(text: string, onclick: () => unknown) {
 }
 
 /** Shows content below the row of `opener`, in place of what was there. */
-async function expand(
+export async function expand(
   { failed }: Editing,
   opener: HTMLElement,
   load: (close: () => void) => Promise<Node[]>,

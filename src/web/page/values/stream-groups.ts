@@ -1,20 +1,32 @@
-/** A stream's consumer groups and their consumers. */
+/** A stream's consumer groups, with their consumers and pending messages. */
 import type { ConsumerGroup } from '../../contract/values.js';
 import { ask, el, nameElement, table } from '../dom.js';
 import * as format from '../format.js';
-import { LIVE, note, region } from '../parts.js';
+import { type Content, LIVE, note, region } from '../parts.js';
 import type { Chosen } from './forms.js';
+import { pendingMessages } from './pending.js';
 
-export async function streamGroups({ db, failed, key }: Chosen) {
+export async function streamGroups(chosen: Chosen) {
+  const { db, failed, key } = chosen;
   const { element, show } = region(failed, LIVE);
-  await show(async () => {
+  /** By group. They outlast a reload, so that they stay open and on their page. */
+  let sections = new Map<string, HTMLElement>();
+  const editing = { ...chosen, onChanged: () => show(load) };
+  const load = async (): Promise<Content> => {
     const { groups, isCut } = await ask('stream-groups', { db, key });
-    return [...groups.flatMap(group), isCut && note(`At most ${groups.length} groups are shown.`)];
-  });
+    sections = new Map(
+      groups.map(({ group }) => [group, sections.get(group) ?? pendingMessages(editing, group)]),
+    );
+    return [
+      ...groups.flatMap((one): Content => [...summary(one), sections.get(one.group) ?? false]),
+      isCut && note(`At most ${groups.length} groups are shown.`),
+    ];
+  };
+  await show(load);
   return element;
 }
 
-function group({
+function summary({
   consumers,
   lag,
   'last-delivered-id': last,

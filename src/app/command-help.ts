@@ -1,11 +1,12 @@
 /**
- * Completion, argument hints and `help` for `respd cli`. All of it derives from the command
- * declarations.
+ * Completion, argument hints and `help` for `respd cli` and the web UI's console. All of it derives
+ * from the command declarations.
  */
-import { commandsOf } from '../../app/mode.js';
-import { argumentsOf } from '../../commands/declare/syntax.js';
-import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
-import { lineWords } from '../../server/config/config-lines.js';
+
+import { argumentsOf } from '../commands/declare/syntax.js';
+import type { ArgSpec, CommandSpec } from '../server/api/command.js';
+import { lineWords } from '../server/config/config-lines.js';
+import { commandsOf } from './mode.js';
 
 const COMMANDS = [
   ...new Map(
