@@ -1,6 +1,6 @@
 /**
- * Completion, argument hints and `help` for `respd cli` and the web UI's console. All of it derives
- * from the command declarations.
+ * Completion, argument hints and `help` for `respd cli` and the web UI's console. All of it
+ * derives from the command declarations.
  */
 
 import { argumentsOf } from '../commands/declare/syntax.js';

@@ -5,6 +5,7 @@ import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { type URL, URLSearchParams } from 'node:url';
 import { CommandError } from '../server/network/link.js';
+import { TransferError } from '../transfer/peer.js';
 
 /** Thrown to send an error response. */
 export class HttpError extends Error {
@@ -31,6 +32,7 @@ const STATUS_OF_CODE: Readonly<Record<string, number>> = {
 
 export function asHttpError(error: unknown): HttpError {
   if (error instanceof HttpError) return error;
+  if (error instanceof TransferError) return new HttpError(400, error.message);
   if (error instanceof CommandError) {
     return new HttpError(STATUS_OF_CODE[error.code] ?? 400, error.message);
   }

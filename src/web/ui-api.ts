@@ -1,6 +1,6 @@
 /**
- * Answers the web UI's requests below `/api/`: login, logout, and the routes of api/routes.ts and
- * live/routes.ts.
+ * Answers the web UI's requests below `/api/`: login, logout, export, import, and the routes of
+ * api/routes.ts and live/routes.ts.
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -9,6 +9,8 @@ import type { Server } from '../app/server.js';
 import { setTimeout } from '../platform/timers.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import { CommandError } from '../server/network/link.js';
+import { sendExport } from './api/export.js';
+import { checkImport, runImport } from './api/import.js';
 import { ACTIONS, ENDPOINTS, SENTINEL_ENDPOINTS } from './api/routes.js';
 import type { DatabaseRequest } from './contract/common.js';
 import type { ActionRoute, RequestOf } from './contract/routes.js';
@@ -20,7 +22,7 @@ import { startLiveStream } from './live/live-stream.js';
 import { STREAMS } from './live/routes.js';
 import { COMMANDS_MAX_BYTES } from './one-request.js';
 import { type Session, Sessions } from './sessions.js';
-import { connectAsUser, expectAuthorized, expectJson } from './user-request.js';
+import { connectAsUser, expectAuthorized, expectType, expectWritable } from './user-request.js';
 
 const LOGIN_MAX_BYTES = 4096;
 /** The delay after a wrong password, to slow down guessing. */
@@ -39,10 +41,12 @@ export class UiApi {
     if (request.method !== 'POST') return this.callApi(name, query, request, response);
     if (name === 'login') return this.login(request, response);
     if (name === 'logout') return this.logout(request, response);
-    if (isRoute(ACTIONS, name))
-      return runAction(this.server, response, this.sessions.find(request), name);
-    if (isRoute(STREAMS, name))
-      return startLiveStream(this.server, response, this.sessions.find(request), name);
+    const session = this.sessions.find(request);
+    if (name === 'export') return sendExport(this.server, response, session);
+    if (name === 'check-import') return checkImport(this.server, response, session);
+    if (name === 'import') return runImport(this.server, response, session, query);
+    if (isRoute(ACTIONS, name)) return runAction(this.server, response, session, name);
+    if (isRoute(STREAMS, name)) return startLiveStream(this.server, response, session, name);
     throw new HttpError(404, 'This path does not accept POST.');
   }
 
@@ -125,9 +129,8 @@ async function runAction<R extends ActionRoute>(
   session: Session | undefined,
   route: R,
 ): Promise<void> {
-  if (!server.config.values['http-write'])
-    throw new HttpError(403, 'The web UI is read-only: http-write is no.');
-  expectJson(response.req);
+  expectWritable(server);
+  expectType(response.req, 'application/json');
   const { connections, local } = connectAsUser(server, response, session);
   const body = await readJson<RequestOf<R> | DatabaseRequest>(response, COMMANDS_MAX_BYTES);
   // The session may have ended while the body arrived.

@@ -15,6 +15,11 @@ export function expectAuthorized(session: Session | undefined): asserts session 
   if (!session?.isAuthorized) throw new HttpError(401, 'Log in first.');
 }
 
+export function expectWritable({ config }: Server): void {
+  if (!config.values['http-write'])
+    throw new HttpError(403, 'The web UI is read-only: http-write is no.');
+}
+
 /** Opens connections as the session's user, which close with the response. @throws HttpError */
 export function connectAsUser(
   server: Server,
@@ -30,10 +35,12 @@ export function connectAsUser(
 }
 
 /**
- * CSRF defence: another origin cannot send this content type without a CORS preflight. SameSite
+ * CSRF defence: another origin cannot send these content types without a CORS preflight. SameSite
  * cookies are not enough, because they ignore the port.
  */
-export function expectJson({ headers }: IncomingMessage): void {
-  if (headers['content-type'] !== 'application/json')
-    throw new HttpError(415, 'Send application/json.');
+export function expectType(
+  { headers }: IncomingMessage,
+  type: 'application/json' | 'application/octet-stream',
+): void {
+  if (headers['content-type'] !== type) throw new HttpError(415, `Send ${type}.`);
 }

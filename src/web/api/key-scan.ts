@@ -87,10 +87,7 @@ export async function scanSlice(
       const names = await scanOnce(master, filter, at, count);
       isSparse = names.length < count / 10;
       await inBatches(names, async (batch) => {
-        const readable = master.isLocal
-          ? batch.filter((name) => access.mayRead(name))
-          : await readableOnOther(connections, access, at, batch);
-        await visitor.visit(readable, master);
+        await visitor.visit(await readableOn(master, connections, access, at, batch), master);
       });
     });
     scanned += count;
@@ -106,6 +103,34 @@ export async function scanSlice(
   if (layout !== '' && (await isMigrating(masters))) warnings.push(MIGRATION_WARNING);
   if (layoutOf(connections.masters()) !== layout) throw layoutChanged();
   return { cursor: '0', scanned, total, warning: warnings.join(' ') || undefined };
+}
+
+/**
+ * The masters for a caller that runs its own scan. Their SCAN takes only the cursor into account,
+ * and returns the keys that `scanSlice` would visit.
+ */
+export async function filteredMasters(
+  connections: Connections,
+  filter: KeyFilter,
+  onWarning: (text: string) => void,
+): Promise<Master[]> {
+  const access = await KeyAccess.of(connections);
+  return connections.masters().map((master) => {
+    const at = positionOf('0', '');
+    const command: Master['command'] = async (...args) => {
+      if (args[0] !== 'SCAN') return master.command(...args);
+      at.cursor = String(args[1]);
+      const names: Buffer[] = [];
+      await onNode(master, async () =>
+        inBatches(await scanOnce(master, filter, at, SPARSE_COUNT), async (batch) =>
+          names.push(...(await readableOn(master, connections, access, at, batch))),
+        ),
+      );
+      if (at.hasSkipped) onWarning(SKIPPED_WARNING);
+      return [Buffer.from(at.cursor), names];
+    };
+    return { ...master, command };
+  });
 }
 
 /** Lets the event loop serve other clients after each batch, and once if there are no keys. */
@@ -140,12 +165,14 @@ async function scanOnce(
  * Another node has its own ACL rules, so TYPE confirms each key there. Keys that this server's
  * patterns forbid are not tried, unless the node allows the first of them.
  */
-async function readableOnOther(
+async function readableOn(
+  master: Master,
   connections: Connections,
   access: KeyAccess,
   at: Position,
   names: Buffer[],
 ): Promise<Buffer[]> {
+  if (master.isLocal) return names.filter((name) => access.mayRead(name));
   const possible = names.filter((name) => !access.isWriteOnly(name));
   const probe = at.rules === 'untested' && possible.find((name) => !access.mayRead(name));
   if (probe) at.rules = (await typeOf(connections, probe)) === undefined ? 'same' : 'wider';

@@ -1,7 +1,7 @@
 /**
  * The endpoints that count keys by prefix: one slice of a scan, for one level of the tree. Below the
- * `prefix` parameter, a key belongs to the branch that ends at its next delimiter, or it is a leaf.
- * The browser adds up the slices, so the server keeps no state.
+ * `prefix` parameter, a key belongs to the branch that ends at its next delimiter, or it is a
+ * leaf. The browser adds up the slices, so the server keeps no state.
  */
 
 import type { PrefixCounts } from '../contract/keys.js';
@@ -62,7 +62,7 @@ class Level {
 
 /**
  * Counts the keys that match `match` and `type`. It also lists as many leaves as the `leaves`
- * parameter asks for, and as many keys of the branches as `nested` does. With `numbered`, the leaves
+ * parameter asks for, and as many keys of the branches as `nested` does. With `numbered`, leaves
  * that have a digit after the prefix get that quota, so that they cannot crowd out the others.
  */
 export async function tree({ connections, query }: ApiRequest<'tree'>): Promise<ReplyOf<'tree'>> {

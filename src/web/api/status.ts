@@ -76,7 +76,7 @@ export function slowlog({ link }: ApiRequest<'slowlog'>): Promise<ReplyOf<'slowl
   return slowLogOf(link);
 }
 
-/** The slow logs of all nodes. It fails if this server refuses, which ends the browser's polling. */
+/** The slow logs of all nodes. This server's refusal is thrown, which ends the polling. */
 export async function clusterSlowlog({
   connections,
   link,

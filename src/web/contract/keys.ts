@@ -66,3 +66,27 @@ export interface DeletionResult {
   /** Whether matching keys were left because of the limit. */
   isOverLimit: boolean;
 }
+
+/** An export is complete only if its last event has `isComplete`. */
+export interface ExportEvent {
+  /** The number of keys so far. */
+  exported: number;
+  /** The next part of the file. */
+  text?: string;
+  isComplete?: true;
+  /** With `isComplete`: the reason that keys may be missing nonetheless. */
+  warning?: string | undefined;
+  error?: string;
+}
+
+export interface ImportResult {
+  imported: number;
+  /** Keys that exist, and were left alone. */
+  skipped: number;
+  failed: number;
+  /** The first skipped keys, and the first failed ones with their errors. */
+  skippedKeys: string[];
+  failures: string[];
+  /** The reason that the import ended early. */
+  error?: string;
+}

@@ -9,6 +9,9 @@
 import type { DatabaseRequest, Empty, Flag, KeyRequest, PageRequest, Shown } from './common.js';
 import type {
   DeletionResult,
+  ExportEvent,
+  FilterRequest,
+  ImportResult,
   LevelRequest,
   ListedKey,
   PrefixCounts,
@@ -88,6 +91,9 @@ interface Stream<Request, Event> {
   event: Event;
 }
 
+/** A POST request with a query string, whose body is a file. It needs `http-write yes`. */
+type Upload<Request, Reply> = Post<Request, Reply, 'upload'>;
+
 interface Routes {
   session: Get<Empty, SessionReply>;
   login: Post<{ user: string; password: string }, SessionReply, 'login'>;
@@ -120,6 +126,10 @@ interface Routes {
   >;
   memory: Get<LevelRequest, Slice & PrefixCounts & { keys: SizedKey[] }>;
   'delete-keys': Post<ScanRequest & { limit: number }, Slice & DeletionResult & { error?: string }>;
+  /** The replies are server-sent events. */
+  export: Post<FilterRequest, ExportEvent, 'export'>;
+  'check-import': Upload<Empty, { keys: number }>;
+  import: Upload<DatabaseRequest & { existing?: 'skip' | 'replace' }, ImportResult>;
 
   key: Get<
     KeyRequest & PageRequest & { long?: Flag },
@@ -177,6 +187,7 @@ type RouteOf<Kind> = {
 
 export type EndpointRoute = RouteOf<'endpoint'>;
 export type ActionRoute = RouteOf<'action'>;
+export type UploadRoute = RouteOf<'upload'>;
 export type LoginRoute = RouteOf<'login'>;
 export type StreamRoute = RouteOf<'stream'>;
 

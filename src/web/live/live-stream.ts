@@ -18,7 +18,7 @@ import { beginEvents, endEvents } from '../event-stream.js';
 import { HttpError } from '../http.js';
 import { readJson } from '../json-body.js';
 import type { Session } from '../sessions.js';
-import { connectAsUser, expectAuthorized, expectJson, type UserRequest } from '../user-request.js';
+import { connectAsUser, expectAuthorized, expectType, type UserRequest } from '../user-request.js';
 import { EventQueue } from './event-queue.js';
 import { NodeFeed } from './node-feed.js';
 import { STREAMS } from './routes.js';
@@ -48,7 +48,7 @@ export async function startLiveStream<R extends StreamRoute>(
   session: Session | undefined,
   route: R,
 ): Promise<void> {
-  expectJson(response.req);
+  expectType(response.req, 'application/json');
   const body = await readJson<RequestOf<R>>(response, BODY_MAX_BYTES);
   expectAuthorized(session);
   // The flag gives a monitor the output buffer limit of a subscriber.

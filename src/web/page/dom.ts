@@ -6,6 +6,7 @@ import type {
   LoginRoute,
   ReplyOf,
   RequestOf,
+  UploadRoute,
 } from '../contract/routes.js';
 import type { SessionInfo } from '../contract/status.js';
 
@@ -22,6 +23,8 @@ export interface Viewer {
 /** The characters shown of a long name, and how many of them come from its end. */
 export const NAME_SHOWN = 80;
 const NAME_END = 20;
+/** How long the browser has to start a download. */
+const DOWNLOAD_URL_MS = 60_000;
 
 /** @param props properties; `class` and those with a dash are attributes */
 export function el(
@@ -93,6 +96,12 @@ export function table(
   );
 }
 
+export function saveFile(content: Blob, name: string) {
+  const href = URL.createObjectURL(content);
+  el('a', { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_URL_MS);
+}
+
 /** An error response from the API. */
 export class ApiError extends Error {
   constructor(
@@ -136,6 +145,17 @@ export async function act<R extends ActionRoute>(
   return post(route, body);
 }
 
+export async function upload<R extends UploadRoute>(
+  route: R,
+  query: RequestOf<R>,
+  body: Blob,
+): Promise<ReplyOf<R>> {
+  await ask('session');
+  const headers = { 'Content-Type': 'application/octet-stream' };
+  const text = new URLSearchParams(Object.entries(query));
+  return answer(fetch(`/api/${route}?${text}`, { method: 'POST', headers, body }));
+}
+
 export async function errorOf(response: Response): Promise<ApiError> {
   const { error }: ErrorReply = await response.json();
   return new ApiError(response.status, error);
@@ -148,9 +168,10 @@ async function answer<Reply>(request: Promise<Response>): Promise<Reply> {
   } catch {
     throw new ApiError(0, 'The server does not answer.');
   }
-  // Node.js sends this status itself, without a body.
+  // Node.js sends these statuses itself, without a body.
   if (response.status === 431)
     throw new ApiError(431, 'The key name or query is too long for the web UI (about 12 KB).');
+  if (response.status === 408) throw new ApiError(408, 'The upload took more than five minutes.');
   if (!response.ok) throw await errorOf(response);
   const isBinary = response.headers.get('Content-Type') === 'application/octet-stream';
   return isBinary ? (response.blob() as Promise<Reply>) : response.json();

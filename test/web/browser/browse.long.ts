@@ -137,7 +137,7 @@ describeUi('browsing keys', (ui) => {
     await button('Scan').click();
     await text('3,283 keys compared.');
     const biggest = page.locator('section', { hasText: 'Biggest keys' });
-    const node = ui.isCluster ? `\non 127.0.0.1:${ui.serverOf(MARKUP).port}` : '';
+    const node = ui.isCluster ? `\n127.0.0.1:${ui.serverOf(MARKUP).port}` : '';
     const cells = await biggest.getByRole('row').nth(1).getByRole('cell').allInnerTexts();
     expect(cells.slice(0, 3)).toEqual([MARKUP + node, 'String', expect.stringMatching(/^2 h/)]);
     for (const list of await page.locator('.top section').all())

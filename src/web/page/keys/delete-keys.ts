@@ -26,7 +26,7 @@ export function deleteByPattern(
   const close = el('button', { type: 'button', autofocus: true }, 'Cancel');
   const dialog = el(
     'dialog',
-    { class: 'delete-keys', 'aria-label': 'Delete by pattern' },
+    { class: 'bulk', 'aria-label': 'Delete by pattern' },
     el('h2', {}, 'Delete by pattern'),
     conditions(filter),
     body,
@@ -55,7 +55,7 @@ export function deleteByPattern(
   dialog.showModal();
 }
 
-function conditions({ db, match, prefix, type }: Filter) {
+export function conditions({ db, match, prefix, type }: Filter) {
   return facts(
     ['Pattern', el('code', {}, match)],
     prefix !== '' && ['Prefix', latin1Element(decode(prefix))],

@@ -6,12 +6,14 @@ import { ask, bar, databaseField, el, input, type Viewer } from '../dom.js';
 import { decode, latin1Element, linkTo } from '../names.js';
 import { region, select } from '../parts.js';
 import { TYPE_NAMES } from '../types.js';
+import { button } from '../values/forms.js';
 import { newKeyButton } from '../values/new-key.js';
 import { databaseButtons } from './databases.js';
 import { deleteByPattern } from './delete-keys.js';
 import { delimiterField } from './delimiter.js';
 import { type Choice, type Filter, Level, leaf, leafLabel } from './key-tree.js';
 import { Latest, type Owner } from './scan.js';
+import { showExport, showImport } from './transfer.js';
 import { showValue } from './value.js';
 
 const HINT = 'user, or a pattern: user:*';
@@ -67,10 +69,6 @@ export function showKeys(main: HTMLElement, viewer: Viewer) {
     find();
     choose(key);
   };
-  const deleteMatches = () => {
-    findAnew();
-    deleteByPattern(main, filterOf(place), viewer, findAnew);
-  };
 
   const form = bar(
     findAnew,
@@ -80,13 +78,34 @@ export function showKeys(main: HTMLElement, viewer: Viewer) {
     el('label', {}, 'Delimiter', delimiter),
     el('button', { type: 'submit' }, 'Find'),
     viewer.mayWrite && newKeyButton(viewer, () => database.value, showNew),
-    viewer.mayWrite && el('button', { type: 'button', onclick: deleteMatches }, 'Delete matches…'),
+    ...bulkButtons(main, viewer, place, findAnew),
   );
   form.role = 'search';
   main.replaceChildren(form, databases.element, el('div', { class: 'split' }, list, detail));
   find();
   const key = place.get('key');
   if (key !== null) choose(key);
+}
+
+/** @param reload runs the search in the form, which updates `place` */
+function bulkButtons(
+  main: HTMLElement,
+  viewer: Viewer,
+  place: URLSearchParams,
+  reload: () => void,
+) {
+  const matches = () => {
+    reload();
+    return filterOf(place);
+  };
+  const writers = [
+    button('Import…', () => showImport(main, matches().db, viewer, reload)),
+    button('Delete matches…', () => deleteByPattern(main, matches(), viewer, reload)),
+  ];
+  return [
+    button('Export matches…', () => showExport(main, matches(), viewer)),
+    ...(viewer.mayWrite ? writers : []),
+  ];
 }
 
 /** Input without `*`, `?` or `[` matches the names that contain it. */

@@ -94,7 +94,7 @@ function panel(
         'div',
         {},
         el('a', { href: linkTo('keys', { db, key: key.key }) }, latin1Element(decode(key.key))),
-        key.node && el('small', {}, `on ${key.node}`),
+        key.node && el('small', {}, key.node),
       ),
       typeName(key.type),
       key.ttlMs === null ? '–' : format.ttl(key.ttlMs),

@@ -1,6 +1,6 @@
 /** Shows one value in full, in parts if it is long: a string, an element or a JSON value. */
 import type { ContentReply, ContentRequest, Ref } from '../../contract/values.js';
-import { ask, el } from '../dom.js';
+import { ask, el, saveFile } from '../dom.js';
 import * as format from '../format.js';
 import { facts, integer, note } from '../parts.js';
 import { withDates } from './dates.js';
@@ -10,9 +10,6 @@ import { bytesOf, hexDump } from './hex.js';
 import { decodeMsgpack } from './msgpack.js';
 import { pages } from './pages.js';
 import { decodePickle, isPickle } from './pickle.js';
-
-/** How long the browser has to start a download. */
-const DOWNLOAD_URL_MS = 60_000;
 
 export async function contentView(editing: Editing, ref: Ref, isEditable: boolean) {
   const { db, failed, key } = editing;
@@ -92,7 +89,5 @@ function notesOn(
 
 /** Saves the stored bytes as a file. */
 async function download(query: ContentRequest, { compression }: ContentReply) {
-  const href = URL.createObjectURL(await ask('download', query));
-  el('a', { href, download: compression === 'gzip' ? 'value.gz' : 'value' }).click();
-  setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_URL_MS);
+  saveFile(await ask('download', query), compression === 'gzip' ? 'value.gz' : 'value');
 }

@@ -19,22 +19,20 @@ export function pendingMessages(panel: Editing, group: string) {
     const rows = messages.map((message) => [
       el('code', {}, message.id),
       nameElement(message.consumer),
-      format.duration(message.idleMs / 1000),
-      integer(message.deliveries),
+      `${integer(message.deliveries)}×, last ${format.duration(message.idleMs / 1000)} ago`,
       ...(mayWrite ? [actions({ ...panel, onChanged }, group, message)] : []),
     ]);
     const body = table(
       [
         ['ID', ''],
         ['Consumer', ''],
-        ['Idle', 'number'],
-        ['Deliveries', 'number'],
+        ['Delivered', ''],
         ...(mayWrite ? [['Actions', 'number'] as const] : []),
       ],
       rows,
       cursor === '' ? 'No message is pending.' : 'This page is empty.',
     );
-    body.classList.add('elements');
+    body.classList.add('elements', 'pending');
     return { content: [body], next };
   });
   const details = el('details', {}, el('summary', {}, 'Pending messages'), view.element);

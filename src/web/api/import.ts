@@ -1,0 +1,90 @@
+/**
+ * Imports a file while it is uploaded. The server does not keep the file, so the browser sends it
+ * twice: first to `/api/check-import`, which refuses a truncated one before anything is written.
+ */
+import type { ServerResponse } from 'node:http';
+import type { Server } from '../../app/server.js';
+import { setImmediate } from '../../platform/timers.js';
+import { checkExport, importKeys } from '../../transfer/import-keys.js';
+import type { ImportResult } from '../contract/keys.js';
+import type { ReplyOf, RequestOf } from '../contract/routes.js';
+import { asHttpError, HttpError, sendJson } from '../http.js';
+import { expectRoom, UI_VALUE_BYTES } from '../json-body.js';
+import type { Session } from '../sessions.js';
+import { connectAsUser, expectAuthorized, expectType, expectWritable } from '../user-request.js';
+import type { Query } from './endpoint.js';
+import { choose } from './values/input.js';
+
+/** Node.js ends a request whose body takes more than five minutes. */
+const FILE_MAX_MIB = 256;
+/** Other clients are served after this much of the file. */
+const TURN_BYTES = 8192;
+const SPACE = 32;
+
+export async function checkImport(
+  server: Server,
+  response: ServerResponse,
+  session: Session | undefined,
+): Promise<void> {
+  const keys = await checkExport(uploaded(server, response, session));
+  sendJson(response, 200, { keys } satisfies ReplyOf<'check-import'>);
+}
+
+export async function runImport(
+  server: Server,
+  response: ServerResponse,
+  session: Session | undefined,
+  query: Query<keyof RequestOf<'import'>>,
+): Promise<void> {
+  const { connections } = connectAsUser(server, response, session);
+  const existing = query.get('existing') ?? 'skip';
+  const replaces = choose({ skip: false, replace: true }, existing, 'parameter existing');
+  await connections.select(query.get('db') ?? '0');
+  let soFar: ImportResult | undefined;
+  const onProgress = (counts: ImportResult) => {
+    soFar = counts;
+  };
+  const file = uploaded(server, response, session);
+  try {
+    const result = await importKeys(file, (key) => connections.at(key), { replaces, onProgress });
+    sendJson(response, 200, result satisfies ImportResult);
+  } catch (error) {
+    const { message, status } = asHttpError(error);
+    if (soFar === undefined || status === 500) throw error;
+    sendJson(response, 200, { ...soFar, error: message } satisfies ImportResult);
+  }
+}
+
+/** The request's body, for as long as the user may write. @throws HttpError */
+async function* uploaded(
+  server: Server,
+  { req: request }: ServerResponse,
+  session: Session | undefined,
+): AsyncGenerator<Buffer> {
+  expectType(request, 'application/octet-stream');
+  const length = request.headers['content-length'];
+  if (length === undefined) throw new HttpError(411, 'Send Content-Length.');
+  if (Number(length) > FILE_MAX_MIB * 2 ** 20)
+    throw new HttpError(413, `The file exceeds ${FILE_MAX_MIB} MiB. Import it with respd cli.`);
+  let blanks = 0;
+  try {
+    for await (const chunk of request.iterator({ destroyOnReturn: false })) {
+      for (let at = 0; at < chunk.length; at += TURN_BYTES) {
+        expectWritable(server);
+        expectAuthorized(session);
+        const part: Buffer = chunk.subarray(at, at + TURN_BYTES);
+        // The reader may keep an object for each word in the lines of one key.
+        if (part.includes('\nRESTORE ')) blanks = 0;
+        for (const byte of part) if (byte <= SPACE) blanks++;
+        expectRoom(UI_VALUE_BYTES * blanks);
+        yield part;
+        await new Promise((resolve) => setImmediate(resolve));
+      }
+    }
+  } catch (error) {
+    throw error instanceof HttpError ? error : new HttpError(400, 'The upload was interrupted.');
+  } finally {
+    // A browser reads the response only after it has sent the whole body.
+    request.resume();
+  }
+}
