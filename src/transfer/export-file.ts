@@ -11,13 +11,14 @@
  */
 import type { Argument } from '../server/network/link.js';
 import { HEADER, TRAILER, TRUNCATED } from '../text/export-marks.js';
-import { quotedLength, splitArgs, writeQuoted } from '../text/quote.js';
+import { countArgs, quotedLength, splitArgs, writeQuoted } from '../text/quote.js';
 import { TransferError } from './peer.js';
 
 /** The largest argument that servers accept by default. */
 export const MAX_PAYLOAD_BYTES = 512 * 1024 * 1024;
 /** An escaped byte takes four. */
 const MAX_LINE_BYTES = 5 * MAX_PAYLOAD_BYTES;
+const LONG_LINE_BYTES = 16 * 1024;
 const LF = 10;
 const CR = 13;
 const HASH_SIGN = 35;
@@ -107,6 +108,8 @@ function withoutByteOrderMark(line: Buffer): Buffer {
 }
 
 function parseLine(line: Buffer, previous: Entry | undefined): Entry | FieldTtl | undefined {
+  // Each word becomes an object, so those of a long line are counted first.
+  if (line.length > LONG_LINE_BYTES && countArgs(line) > 6) return undefined;
   const words = splitArgs(line) ?? [];
   const text = (i: number) => Buffer.from(words[i]!.subarray(0, 20)).toString();
   if (words.length < 5 || !/^\d{1,16}$/.test(text(2))) return undefined;

@@ -74,12 +74,12 @@ export class Sessions {
 
   constructor(private readonly server: Server) {}
 
-  /** The request's session, if it has one. */
-  find(request: IncomingMessage): Session | undefined {
+  /** The request's session, if it has one. A use postpones its expiry. */
+  find(request: IncomingMessage, { isUse = true } = {}): Session | undefined {
     this.expire();
     const session = this.byToken.get(cookieOf(request));
     if (session === undefined || !session.link.isOpen) return undefined;
-    session.lastUsedMs = this.server.clock.monotonicNow();
+    if (isUse) session.lastUsedMs = this.server.clock.monotonicNow();
     return session;
   }
 

@@ -9,8 +9,6 @@ import type { Server } from '../app/server.js';
 import { setTimeout } from '../platform/timers.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import { CommandError } from '../server/network/link.js';
-import { sendExport } from './api/export.js';
-import { checkImport, runImport } from './api/import.js';
 import { ACTIONS, ENDPOINTS, SENTINEL_ENDPOINTS } from './api/routes.js';
 import type { DatabaseRequest } from './contract/common.js';
 import type { ActionRoute, RequestOf } from './contract/routes.js';
@@ -42,9 +40,12 @@ export class UiApi {
     if (name === 'login') return this.login(request, response);
     if (name === 'logout') return this.logout(request, response);
     const session = this.sessions.find(request);
-    if (name === 'export') return sendExport(this.server, response, session);
-    if (name === 'check-import') return checkImport(this.server, response, session);
-    if (name === 'import') return runImport(this.server, response, session, query);
+    if (name === 'export')
+      return (await import('./api/export.js')).sendExport(this.server, response, session);
+    if (name === 'check-import')
+      return (await import('./api/import.js')).checkImport(this.server, response, session);
+    if (name === 'import')
+      return (await import('./api/import.js')).runImport(this.server, response, session, query);
     if (isRoute(ACTIONS, name)) return runAction(this.server, response, session, name);
     if (isRoute(STREAMS, name)) return startLiveStream(this.server, response, session, name);
     throw new HttpError(404, 'This path does not accept POST.');
@@ -61,7 +62,8 @@ export class UiApi {
     if (this.server.mode === 'sentinel' && endpoint && !Object.hasOwn(SENTINEL_ENDPOINTS, name)) {
       throw new HttpError(404, 'A Sentinel has no keys and no slow log.');
     }
-    const known = this.sessions.find(request);
+    // Every page polls the doctor, also one that has been left open.
+    const known = this.sessions.find(request, { isUse: name !== 'doctor' });
     const session = known ?? this.sessions.begin(request);
     const headers: Record<string, string> = {};
     if (known === undefined) headers['Set-Cookie'] = Sessions.cookie(session.token);

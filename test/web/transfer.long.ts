@@ -1,6 +1,6 @@
 /** Export and import run in the server's process, and must not exhaust its heap. */
 import { expect, it } from 'vitest';
-import { HEADER } from '../../src/transfer/export-file.js';
+import { HEADER } from '../../src/text/export-marks.js';
 import { Opened } from '../support/opened.js';
 import { freePort } from '../support/ports.js';
 import { ServerProcess } from '../support/server-process.js';
@@ -24,8 +24,11 @@ it('refuses a file or a key for which the heap has no room', async () => {
     return (await ask(port, `/api/${path}`, { method: 'POST', headers, body })).text;
   };
   const fields = `RESTORE k 0 x REPLACE\n${'HPEXPIRE k 1 FIELDS 1 a\n'.repeat(1e6)}`;
-  for (const text of ['a '.repeat(5e6), fields])
-    expect(await post('check-import', 'octet-stream', `${HEADER}\n${text}`)).toContain('free heap');
+  for (const [text, reason] of [
+    ['a '.repeat(5e6), 'Line 2'],
+    [fields, 'free heap'],
+  ])
+    expect(await post('check-import', 'octet-stream', `${HEADER}\n${text}`)).toContain(reason);
   expect((await visitor.post('command', { words: ['EVAL', FILL, '0'] })).json.text).toBe('(nil)');
   expect(await post('export', 'json', '{}')).toContain('free heap');
   expect((await visitor.post('command', { line: 'HLEN h' })).json.text).toContain('300000');

@@ -19,7 +19,8 @@ import { choose } from './values/input.js';
 const FILE_MAX_MIB = 256;
 /** Other clients are served after this much of the file. */
 const TURN_BYTES = 8192;
-const SPACE = 32;
+const LF = 10;
+const LINE_BYTES = 2 * UI_VALUE_BYTES;
 
 export async function checkImport(
   server: Server,
@@ -66,17 +67,17 @@ async function* uploaded(
   if (length === undefined) throw new HttpError(411, 'Send Content-Length.');
   if (Number(length) > FILE_MAX_MIB * 2 ** 20)
     throw new HttpError(413, `The file exceeds ${FILE_MAX_MIB} MiB. Import it with respd cli.`);
-  let blanks = 0;
+  let lines = 0;
   try {
     for await (const chunk of request.iterator({ destroyOnReturn: false })) {
       for (let at = 0; at < chunk.length; at += TURN_BYTES) {
         expectWritable(server);
         expectAuthorized(session);
         const part: Buffer = chunk.subarray(at, at + TURN_BYTES);
-        // The reader may keep an object for each word in the lines of one key.
-        if (part.includes('\nRESTORE ')) blanks = 0;
-        for (const byte of part) if (byte <= SPACE) blanks++;
-        expectRoom(UI_VALUE_BYTES * blanks);
+        // The reader keeps objects for each field TTL of one key.
+        if (part.includes('\nRESTORE ')) lines = 0;
+        for (const byte of part) if (byte === LF) lines++;
+        expectRoom(LINE_BYTES * lines);
         yield part;
         await new Promise((resolve) => setImmediate(resolve));
       }

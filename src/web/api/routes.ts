@@ -13,7 +13,11 @@ import { TYPE_ENDPOINTS } from './types/routes.js';
 import { VALUE_ACTIONS, VALUE_ENDPOINTS } from './values/routes.js';
 
 /** The endpoints that a Sentinel has too. */
-export const SENTINEL_ENDPOINTS = { overview, clients };
+export const SENTINEL_ENDPOINTS = {
+  overview,
+  clients,
+  doctor: async (request) => (await import('./doctor.js')).doctor(request),
+} satisfies Partial<Endpoints>;
 
 export const ENDPOINTS: Endpoints = {
   ...SENTINEL_ENDPOINTS,

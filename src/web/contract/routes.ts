@@ -7,6 +7,7 @@
  * a field, it is declared `| undefined` and not optional, so that a misspelled name is an error.
  */
 import type { DatabaseRequest, Empty, Flag, KeyRequest, PageRequest, Shown } from './common.js';
+import type { DoctorReport } from './doctor.js';
 import type {
   DeletionResult,
   ExportEvent,
@@ -103,6 +104,7 @@ interface Routes {
   'command-hint': Post<{ line: string }, CommandHint>;
 
   overview: Get<{ since?: number }, Overview>;
+  doctor: Get<Empty, DoctorReport>;
   'cluster-keys': Get<Empty, ClusterKeys>;
   databases: Get<Empty, DatabaseListing>;
   slowlog: Get<Empty, SlowLogEntry[]>;

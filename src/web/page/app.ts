@@ -11,6 +11,7 @@ import { showPubSub } from './live/pubsub.js';
 import { setUpLogin, showLogin, showSession } from './login.js';
 import { showSearch } from './search/search.js';
 import { showClients } from './status/clients.js';
+import { watchFindings } from './status/findings.js';
 import { showNodes } from './status/nodes.js';
 import { showOverview } from './status/overview.js';
 import { showSlowLog } from './status/slow-log.js';
@@ -35,6 +36,7 @@ const SENTINEL_VIEWS = ['overview', 'clients', 'console', 'pubsub'];
 /** Undefined while a login is required. */
 let session: SessionInfo | undefined;
 let currentView = new AbortController();
+let currentSession = new AbortController();
 
 /** Ends the current view. Its element is replaced, so a late response cannot change the next view. */
 function leave() {
@@ -56,6 +58,7 @@ function route() {
     link.hidden = !names.includes(link.hash.slice(1));
     link.ariaCurrent = link.hash === `#${name}` ? 'page' : null;
   }
+  byId('findings').hidden = name !== 'overview';
   VIEWS[name]?.(byId('main'), { failed, mayWrite, mode, signal: currentView.signal });
 }
 
@@ -68,7 +71,10 @@ function enter(next: SessionInfo | undefined) {
   session = next;
   showSession(next);
   route();
+  currentSession.abort();
+  currentSession = new AbortController();
   if (next === undefined) showLogin();
+  else watchFindings(currentSession.signal);
 }
 
 function onSession(reply: SessionReply) {

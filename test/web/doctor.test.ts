@@ -1,0 +1,42 @@
+/** The doctor's route, which every page polls. */
+import { expect, it } from 'vitest';
+import { createCluster } from '../../src/index.js';
+import { Opened } from '../support/opened.js';
+import { Visitor } from './visitor.js';
+
+const opened = new Opened();
+
+it('checks all nodes of a cluster, and names one that does not answer', async () => {
+  const cluster = opened.keep(
+    await createCluster({ 'http-port': 'any', replicas: 0, 'cluster-node-timeout': 60_000 }),
+  );
+  const [own, other] = cluster.masters;
+  const visitor = new Visitor(own.server.httpPort);
+  const report = async () => (await visitor.ask('doctor')).json;
+  const node = `127.0.0.1:${other.port}`;
+  other.server.call('CONFIG', 'SET', 'min-replicas-to-write', 1);
+  await expect
+    .poll(async () => (await report()).findings[0])
+    .toMatchObject({ id: 'replicas-refuse', node });
+  await cluster.kill(other);
+  expect((await report()).skipped).toContainEqual(
+    expect.objectContaining({ nodes: [node], checks: [] }),
+  );
+});
+
+it('sends no forbidden command, and does not keep a session from expiring', async () => {
+  const server = await opened.server({
+    'http-port': 'any',
+    clock: 'manual',
+    requirepass: 'pw',
+    user: 'few on >pw +info +@connection +acl|whoami',
+  });
+  const visitor = new Visitor(server.httpPort);
+  expect((await visitor.ask('doctor')).status).toBe(401);
+  await visitor.login('few', 'pw');
+  await server.advance(600_000);
+  expect((await visitor.ask('doctor')).json.skipped[0].reason).toContain('may not run SLOWLOG GET');
+  expect(server.call('ACL', 'LOG')).toEqual([]);
+  await server.advance(600_000);
+  expect((await visitor.ask('doctor')).status).toBe(401);
+});
