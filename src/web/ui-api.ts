@@ -150,7 +150,8 @@ async function describe(
   const isLoggedIn = credentials !== undefined;
   try {
     await link.command('PING').catch((error) => {
-      if (error.code !== 'NOPERM') throw error;
+      // A server in trouble refuses PING too, and the page must open to show why.
+      if (!/^(NOPERM|MISCONF|MASTERDOWN|LOADING|BUSY)$/.test(error.code)) throw error;
     });
     const user = await link.text('ACL', 'WHOAMI').catch(() => credentials?.[0] ?? 'default');
     return {

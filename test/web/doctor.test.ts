@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { createCluster } from '../../src/index.js';
 import { Opened } from '../support/opened.js';
+import { freePort } from '../support/ports.js';
 import { Visitor } from './visitor.js';
 
 const opened = new Opened();
@@ -39,4 +40,16 @@ it('sends no forbidden command, and does not keep a session from expiring', asyn
   expect(server.call('ACL', 'LOG')).toEqual([]);
   await server.advance(600_000);
   expect((await visitor.ask('doctor')).status).toBe(401);
+});
+
+it('opens a session on a server that refuses PING', async () => {
+  const replicaof = `127.0.0.1 ${await freePort()}`;
+  const server = await opened.server({
+    'http-port': 'any',
+    replicaof,
+    'replica-serve-stale-data': false,
+  });
+  const visitor = new Visitor(server.httpPort);
+  expect((await visitor.ask('session')).status).toBe(200);
+  expect((await visitor.ask('doctor')).json.status).toBe('critical');
 });

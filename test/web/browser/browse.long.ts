@@ -45,7 +45,7 @@ describeUi('browsing keys', (ui) => {
     await ui.open('#keys');
     await text('3,279 keys found.');
     await button('db0 (3,279)').waitFor();
-    expect(await page.locator('summary').allInnerTexts()).toEqual([
+    expect(await page.locator('main summary').allInnerTexts()).toEqual([
       `${MARKUP}: 5`,
       'cache: 240',
       'sess: 3,000',

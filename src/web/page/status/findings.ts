@@ -38,7 +38,7 @@ async function nextRound() {
     );
 }
 
-function show({ findings, nodes, skipped }: DoctorReport) {
+function show({ findings, skipped, status }: DoctorReport) {
   const problems = findings.filter(({ severity }) => severity !== 'notice');
   const notices = findings.slice(problems.length);
   byId('banner').replaceChildren(
@@ -50,7 +50,7 @@ function show({ findings, nodes, skipped }: DoctorReport) {
   ];
   const summary = counts.filter(Boolean).join(' ');
   const open = panel().querySelector('details')?.open === true;
-  const verdict = nodes.length === 0 ? 'Nothing could be checked' : 'No warnings';
+  const verdict = status === 'unknown' ? 'Not all nodes could be checked' : 'No warnings';
   panel().replaceChildren(
     el(
       'div',
