@@ -28,6 +28,7 @@ export async function benchCold({ rounds }) {
   for (const [title, test, count] of RUNS) {
     // This warms up the client.
     await measure(redisCommand(), test, count);
+    /** @type {number[][]} */
     const samples = [];
     for (let round = 0; round < rounds; round++) {
       const ours = await measure(respdCommand(), test, count);

@@ -67,6 +67,7 @@ async function measure(kind) {
   ];
   await plain.stop();
   const real = await startServer('redis-server', [...redisCommand(), ...CACHE]);
+  /** @type {number[][]} */
   const held = [];
   for (const server of [ours, real]) {
     await fill(server, 7 * plainKeys);

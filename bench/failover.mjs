@@ -40,6 +40,7 @@ export async function benchFailover() {
 
 /** @param {string[]} command @returns {Promise<number[]>} ms */
 async function kills(command) {
+  /** @type {import('./lib/servers.mjs').BenchServer[]} */
   const nodes = [];
   while (nodes.length < 6) nodes.push(await startNode(command));
   await formCluster(nodes, 3);

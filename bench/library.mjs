@@ -8,13 +8,14 @@ import { startNode, until } from './lib/cluster-nodes.mjs';
 import { GOALS } from './lib/goals.mjs';
 import { machine, machineLine, median, table } from './lib/report.mjs';
 import { redisCommand, startServer } from './lib/servers.mjs';
+import { INDEX_FILE } from './startup.mjs';
 
 const SETS = 2000;
 const ROUNDS = 9;
 
 export async function benchLibrary() {
   console.log(`\n## Embedded use\n\n${machineLine(machine())}\n`);
-  const { createCluster, createSentinels, createServer } = await import('../dist/index.js');
+  const { createCluster, createSentinels, createServer } = await import(INDEX_FILE.href);
   const server = await createServer();
   const real = await startServer('redis-server', redisCommand());
   const small = await createServer({ data: { ...Array(20).fill('value') } });
@@ -78,6 +79,7 @@ async function sets(options) {
  * nodes.
  */
 async function realCluster() {
+  /** @type {import('./lib/servers.mjs').BenchServer[]} */
   const nodes = [];
   while (nodes.length < 6) nodes.push(await startNode(redisCommand()));
   const addresses = nodes.map(({ port }) => `127.0.0.1:${port}`);

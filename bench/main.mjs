@@ -296,7 +296,8 @@ async function main() {
   if (values.json !== undefined)
     writeFileSync(values.json, `${JSON.stringify(results, null, 2)}\n`);
   if (writesOwnTables) writeManual(results);
-  else if (values.docs) writeSpecTable(results[0]);
+  else if (values.docs)
+    writeSpecTable(/** @type {Parameters<typeof writeSpecTable>[0]} */ (results[0]));
   const broken = results.flatMap((result) => result.broken);
   console.log(`\n${LEGEND}`);
   if (broken.length > 0) console.log(`\nMissed goals:\n- ${broken.join('\n- ')}`);

@@ -61,7 +61,9 @@ export async function benchShapes({ maxmemoryMb, seed }) {
   const worst = {
     'most memory': rows.toSorted((a, b) => b.peakMb - a.peakMb),
     'longest flush': rows.toSorted((a, b) => (b.flushMs ?? 0) - (a.flushMs ?? 0)),
-    'fewest keys': rows.filter((row) => row.keyRatio).sort((a, b) => a.keyRatio - b.keyRatio),
+    'fewest keys': rows
+      .filter((row) => row.keyRatio)
+      .sort((a, b) => Number(a.keyRatio) - Number(b.keyRatio)),
   };
   for (const [title, sorted] of Object.entries(worst))
     console.log(

@@ -21,6 +21,7 @@ const COMMIT = '15164ed290476eb3d4fe1c24571c62083d1250f7';
 const FOLDER = 'redis_benchmarks_specification/test-suites';
 const FLAGS = ['--bind', '127.0.0.1', '--enable-debug-command', 'yes'];
 const MEMTIER = process.env.MEMTIER_BENCHMARK || 'memtier_benchmark';
+/** @type {import('node:child_process').ExecFileOptionsWithStringEncoding} */
 const MEMTIER_LIMITS = { timeout: 120_000, killSignal: 'SIGKILL', maxBuffer: 2 ** 26 };
 /** The length of the warm-up, in rounds. */
 const WARM_UP_ROUNDS = 6;
@@ -110,7 +111,8 @@ async function compare([respd, redis], workload, { rounds, seconds }) {
       ratios.push((await cost(respd, requests)) / theirs);
     }
     return { pipeline, ratio: median(ratios), warmUpRatio };
-  } catch ({ message }) {
+  } catch (error) {
+    const { message } = /** @type {Error} */ (error);
     return current === redis ? { skipped: `on Redis, ${message}` } : { failed: message };
   }
 }
@@ -141,15 +143,16 @@ export async function benchSpec(options) {
   if (spawnSync(MEMTIER, ['--version']).error)
     throw new Error(`Cannot run ${MEMTIER}. Install it, or set MEMTIER_BENCHMARK.`);
   console.log(`\n## Redis's benchmark suite\n\n${machineLine(machine())}\n`);
-  const [rows, broken] = [[], []];
+  const rows = [];
+  const broken = [];
   for (const file of readdirSync(join(checkout, FOLDER))) {
     const name = /^memtier_benchmark-(.*)\.yml$/.exec(file)?.[1];
     if (name === undefined || !isSelected(name)) continue;
     const result = await measure(join(checkout, FOLDER, file), options);
-    if ('ratio' in result) rows.push({ name, ...result });
+    if ('ratio' in result && result.ratio !== undefined) rows.push({ name, ...result });
     if ('failed' in result) broken.push(`${name} failed on respd`);
     const problem = 'failed' in result ? `FAILED: ${result.failed}` : `skipped: ${result.skipped}`;
-    console.log(`${name}: ${result.ratio?.toFixed(2) ?? problem}`);
+    console.log(`${name}: ${'ratio' in result ? result.ratio?.toFixed(2) : problem}`);
   }
   if (rows.length === 0) throw new Error('No workload was measured.');
   if (broken.length > 0) process.exitCode = 1;

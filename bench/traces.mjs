@@ -205,7 +205,7 @@ function exactLru(trace, room) {
     }
     sizes.set(key, size);
     while (result.missedBytes - evictedBytes > room) {
-      const [victim, bytes] = oldest.next().value;
+      const [victim, bytes] = /** @type {[string, number]} */ (oldest.next().value);
       sizes.delete(victim);
       evictedBytes += bytes;
     }

@@ -96,7 +96,8 @@ async function openSession(port) {
   const cookie = String((await fetch(`${api}/session`)).headers.get('set-cookie')).split(';')[0];
   const headers = { cookie, 'content-type': 'application/json' };
   return async (path, parameters) => {
-    const query = new URLSearchParams(Object.entries(parameters).map((pair) => pair.map(String)));
+    const query = new URLSearchParams();
+    for (const [name, value] of Object.entries(parameters)) query.set(name, String(value));
     const response = await (path === 'delete-keys'
       ? fetch(`${api}/${path}`, { method: 'POST', headers, body: JSON.stringify(parameters) })
       : fetch(`${api}/${path}?${query}`, { headers }));

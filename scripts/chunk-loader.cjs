@@ -12,18 +12,29 @@
  * (upgrade-plugins.mjs), so its file is then missing or incomplete, but never that of another build. Such a
  * chunk comes from a compressed archive, which is read at startup. An open descriptor would not do, because
  * `cp` overwrites a file in place.
+ *
+ * @typedef {{ exports?: unknown }} Module
+ * @typedef {(module: Module, exports: unknown, load: typeof loadChunk) => void} Chunk
  */
+
+/** @type {Map<string, Module>} */
 const modules = new Map();
 const hasRequire = canRequire();
 const archive = readArchive();
-/** A WeakRef to the decompressed archive, which takes megabytes. */
+/**
+ * A WeakRef to the decompressed archive, which takes megabytes.
+ * @type {WeakRef<Buffer> | undefined}
+ */
 let unpacked;
 
-/** @param read returns the chunk's function, with a `require` call that bundlers can follow */
+/**
+ * @param {string} name
+ * @param {() => unknown} read returns the chunk's function, with a `require` that bundlers can follow
+ * @returns {unknown} its exports
+ */
 function loadChunk(name, read) {
-  let loaded = modules.get(name);
-  if (loaded === undefined) {
-    loaded = { exports: {} };
+  const loaded = modules.get(name) ?? { exports: {} };
+  if (!modules.has(name)) {
     // Registered first, because chunks may import each other.
     modules.set(name, loaded);
     try {
@@ -39,6 +50,7 @@ function loadChunk(name, read) {
 /**
  * A copy of a module of Node.js, as it was when respd first needed it. A test that later stubs
  * `fs.writeSync`, say, then does not break its server. `getBuiltinModule` also evades `jest.mock`.
+ * @template T @param {string} name @param {() => T} read
  */
 loadChunk.builtin = (name, read) => {
   if (!modules.has(name)) {
@@ -47,7 +59,7 @@ loadChunk.builtin = (name, read) => {
     const exports = Object.defineProperties({}, Object.getOwnPropertyDescriptors(original));
     modules.set(name, { exports });
   }
-  return modules.get(name).exports;
+  return /** @type {T} */ (modules.get(name)?.exports);
 };
 
 loadChunk.codeCache = archive && openCache();
@@ -61,24 +73,24 @@ function openCache() {
       path: loadChunk.builtin('node:path', () => require('node:path')),
       vm: loadChunk.builtin('node:vm', () => require('node:vm')),
     };
-    return require('./code-cache-BUILD_ID.cjs').openCodeCache(
-      node,
-      __dirname,
-      'server-BUILD_ID.cjs',
-    );
+    /** @type {typeof import('./code-cache.cjs')} */
+    // @ts-expect-error The build gives the file this name.
+    const { openCodeCache } = require('./code-cache-BUILD_ID.cjs');
+    return openCodeCache(node, __dirname, 'server-BUILD_ID.cjs');
   } catch {
     // A restricted host may lack one of these.
     return undefined;
   }
 }
 
+/** @param {string} name @param {() => unknown} read @returns {Chunk} */
 function functionOf(name, read) {
   let cause;
   try {
     // An embedded file is one string, which needs no compiling.
     const cache = name.startsWith('embedded-') ? undefined : loadChunk.codeCache;
     const chunk = cache ? cache.load(name) : read();
-    if (typeof chunk === 'function') return chunk;
+    if (typeof chunk === 'function') return /** @type {Chunk} */ (chunk);
   } catch (error) {
     cause = error;
   }
@@ -100,19 +112,21 @@ function readArchive() {
   }
 }
 
+/** @param {string} name */
 function fromArchive(name) {
   const zlib = loadChunk.builtin('node:zlib', () => require('node:zlib'));
   const path = loadChunk.builtin('node:path', () => require('node:path'));
   const loader = loadChunk.builtin('node:module', () => require('node:module'));
-  const bytes = unpacked?.deref() ?? zlib.brotliDecompressSync(archive);
+  const bytes = unpacked?.deref() ?? zlib.brotliDecompressSync(/** @type {Buffer} */ (archive));
   unpacked = new WeakRef(bytes);
   const first = bytes.indexOf('\n') + 1;
   const [start, end] = JSON.parse(bytes.toString('latin1', 0, first))[name];
   const source = bytes.toString('latin1', first + start, first + end);
   const file = path.join(path.dirname(__filename), name);
   // The chunks that this one imports come from the archive too.
+  /** @param {string} id */
   const builtinOnly = (id) => (loader.isBuiltin(id) ? loader.createRequire(file)(id) : undefined);
-  const chunk = {};
+  const chunk = /** @type {{ exports: Chunk }} */ ({});
   evaluate(`(function (module, require, __filename) {${source}\n})`, file)(
     chunk,
     builtinOnly,
@@ -121,7 +135,10 @@ function fromArchive(name) {
   return chunk.exports;
 }
 
-/** Runs code with the globals of this module. Only `eval` reaches those of a sandbox such as Jest's. */
+/**
+ * Runs code with the globals of this module. Only `eval` reaches those of a sandbox such as Jest's.
+ * @param {string} code @param {string} filename
+ */
 function evaluate(code, filename) {
   const vm = loadChunk.builtin('node:vm', () => require('node:vm'));
   if (vm.runInThisContext('Object') === Object) return vm.runInThisContext(code, { filename });
@@ -140,17 +157,19 @@ function canRequire() {
 /**
  * In an ES module that esbuild has bundled, `require('node:fs')` throws unless there is a global `require`.
  * The chunks and the packages that they import get one while they load, which is synchronous.
+ * @param {() => void} run
  */
 function withRequire(run) {
   if (hasRequire || 'require' in globalThis) return run();
-  globalThis.require = requireBuiltin;
+  globalThis.require = /** @type {NodeJS.Require} */ (requireBuiltin);
   try {
     return run();
   } finally {
-    delete globalThis.require;
+    Reflect.deleteProperty(globalThis, 'require');
   }
 }
 
+/** @param {string} name */
 function requireBuiltin(name) {
   if (process.getBuiltinModule === undefined) {
     throw new Error(

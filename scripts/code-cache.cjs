@@ -27,10 +27,19 @@ const MAX_FOLDERS = 4;
 const FOLDER_NAME = /\.cjs-[\da-f]{16}$/;
 const WRITABLE_BY_OTHERS = 0o022;
 
+/**
+ * @typedef {object} NodeModules
+ * @property {typeof import('node:crypto')} crypto
+ * @property {typeof import('node:fs')} fs
+ * @property {typeof import('node:module')} module
+ * @property {typeof import('node:path')} path
+ * @property {typeof import('node:vm')} vm
+ */
+
 class CodeCache {
   /**
-   * @param node the modules fs, crypto, module, path and vm of Node.js
-   * @param mainChunk the name of a chunk that the build always records. It contains the build's ID.
+   * @param {NodeModules} node @param {string} folder
+   * @param {string} mainChunk a chunk that the build always records. It contains the build's ID.
    */
   constructor(node, folder, mainChunk) {
     this.node = node;
@@ -41,13 +50,18 @@ class CodeCache {
     this.key = this.digest(runtime, this.flagsHash()).subarray(0, KEY_END);
     const own = `../node_modules/.cache/respd/${mainChunk}-${this.key.toString('hex')}`;
     this.cacheFolder = this.fitsBuild() ? folder : node.path.join(folder, own);
-    /** The chunks that `save` will record, by name. */
+    /**
+     * The chunks that `save` will record, by name.
+     * @type {Map<string, { script: import('node:vm').Script, code: string, recordings: number }>}
+     */
     this.unsaved = new Map();
     /** Set once a coverage tool has been seen. Its counters stay in the bytecode after it stops. */
     this.hasCounters = false;
+    /** @type {import('node:fs').Stats | undefined} */
+    this.sourceStats = undefined;
   }
 
-  /** @returns the chunk's function */
+  /** @param {string} name @returns {unknown} the chunk's function */
   load(name) {
     const { fs, module, path, vm } = this.node;
     const file = path.join(this.folder, name);
@@ -55,7 +69,7 @@ class CodeCache {
     const { bytecode, recordings = 0 } = this.read(name, source) ?? {};
     // V8 refuses bytecode once any flag has changed, as the program does after it has started. But it keeps
     // running what it compiled before that, and the key shows that this is such bytecode.
-    bytecode?.set(this.flagsHash(), FLAGS_START);
+    if (process.env.RESPD_INTERNALS !== '0') bytecode?.set(this.flagsHash(), FLAGS_START);
     // Concatenated as bytes. As strings, the source would be in memory twice.
     const code = Buffer.concat([Buffer.from(HEAD), source, Buffer.from('\n})')]).toString('latin1');
     // The cache stores the script's name, so a path would put the build's directory into stack traces.
@@ -64,7 +78,7 @@ class CodeCache {
       this.unsaved.set(name, { script, code, recordings });
       this.hasCounters ||= this.countsBlocks();
     }
-    const chunk = {};
+    const chunk = { exports: undefined };
     script.runInThisContext()(chunk, module.createRequire(file), file, this.folder);
     return chunk.exports;
   }
@@ -105,6 +119,7 @@ class CodeCache {
     for (const old of folders.slice(MAX_FOLDERS)) fs.rmSync(old, { recursive: true, force: true });
   }
 
+  /** @param {string} name @param {Buffer} source */
   read(name, source) {
     const { fs, path } = this.node;
     const file = path.join(this.cacheFolder, `${name}.cache`);
@@ -115,10 +130,11 @@ class CodeCache {
     return isIntact ? { bytecode, recordings: cache[KEY_END] } : undefined;
   }
 
+  /** @param {string} file */
   readTrusted(file) {
     const { fs } = this.node;
     this.sourceStats ??= fs.statSync(this.mainFile);
-    const descriptor = fs.openSync(file);
+    const descriptor = fs.openSync(file, 'r');
     try {
       const { mode, uid } = fs.fstatSync(descriptor);
       const isOwn = [0, this.sourceStats.uid, process.geteuid?.()].includes(uid);
@@ -136,6 +152,7 @@ class CodeCache {
   countsBlocks() {
     // A new name each time, or V8 would reuse what it has compiled before.
     const filename = this.node.crypto.randomUUID();
+    /** @param {string} code */
     const size = (code) => new this.node.vm.Script(code, { filename }).createCachedData().length;
     return size('{;}'.repeat(32)) > size('{;}');
   }
@@ -145,7 +162,7 @@ class CodeCache {
     const { fs } = this.node;
     const key = Buffer.alloc(KEY_END);
     attempt(() => {
-      const descriptor = fs.openSync(`${this.mainFile}.cache`);
+      const descriptor = fs.openSync(`${this.mainFile}.cache`, 'r');
       attempt(() => fs.readSync(descriptor, key));
       fs.closeSync(descriptor);
     });
@@ -156,11 +173,13 @@ class CodeCache {
     return new this.node.vm.Script('').createCachedData().subarray(FLAGS_START, FLAGS_END);
   }
 
+  /** @param {string | Buffer} first @param {Buffer} second */
   digest(first, second) {
     return this.node.crypto.createHash('sha1').update(first).update(second).digest();
   }
 }
 
+/** @template T @param {() => T} action */
 function attempt(action) {
   try {
     return action();
@@ -169,7 +188,10 @@ function attempt(action) {
   }
 }
 
-/** @returns undefined where the host must load the chunks itself */
+/**
+ * @param {NodeModules} node @param {string} folder @param {string} mainChunk
+ * @returns undefined where the host must load the chunks itself
+ */
 function openCodeCache(node, folder, mainChunk) {
   const { env, execArgv, sourceMapsEnabled, versions } = process;
   // Node.js and debuggers find a source map only for a file that Node.js has loaded itself.

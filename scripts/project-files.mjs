@@ -10,5 +10,7 @@ export const isStray = (name) => STRAY.test(name);
 
 /** @param {string} folder @returns the relative paths of its files and folders */
 export function listFolder(folder, { recursive = false } = {}) {
-  return readdirSync(folder, { recursive }).filter((path) => !path.split(sep).some(isStray));
+  return readdirSync(folder, { encoding: 'utf8', recursive }).filter(
+    (path) => !path.split(sep).some(isStray),
+  );
 }

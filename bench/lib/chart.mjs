@@ -17,7 +17,7 @@ const WORSE = '#d9822b';
 export function ratioChart(title, baseline, bars) {
   const height = TOP + bars.length * ROW_HEIGHT + 8;
   const unit = (WIDTH - LABEL_WIDTH - VALUE_WIDTH) / Math.max(1, ...bars.map(([, ratio]) => ratio));
-  const xOf = (ratio) => Math.round(LABEL_WIDTH + ratio * unit);
+  const xOf = (/** @type {number} */ ratio) => Math.round(LABEL_WIDTH + ratio * unit);
   const rows = bars.flatMap(([label, ratio], i) => {
     const y = TOP + i * ROW_HEIGHT;
     const size = `width="${xOf(ratio) - LABEL_WIDTH}" height="${BAR_HEIGHT}"`;

@@ -36,7 +36,22 @@ const PHASES = {
   expire: 'All keys expire',
 };
 
-/** @type {Record<string, (results: Record<string, any>) => string>} */
+/**
+ * @typedef {{ test: string, depth: number, ratio: number }} SpeedRow
+ * @typedef {{ name: string, ping: { worstOwn: number } }} Phase
+ * @typedef {Record<'cold' | 'many-keys' | 'tails', { text: string }> & {
+ *   speed: { rows: SpeedRow[], machine: Parameters<typeof measuredOn>[0] },
+ *   memory: { keys: number, ratio: number, rows: Record<string, number>[] },
+ *   members: { rows: [string, ...number[]][] },
+ *   'full-cache': { servers: string[], rows: { name: string, values: number[] }[] },
+ *   pauses: { phases: Phase[], redisPhases: Phase[] },
+ *   load: { rows: { what: string, ours: number, theirs: number, ratio: number }[] },
+ *   sync: { runs: Record<string, number>[], perSet: { ours: number, theirs: number } },
+ *   failover: { respd: number[], redis: number[] },
+ * }} Results
+ */
+
+/** @type {Record<string, (results: Results) => string>} */
 const SECTIONS = {
   machine: ({ speed }) => measuredOn(speed.machine),
   cpu: cpuTable,
@@ -52,7 +67,9 @@ const SECTIONS = {
 
 /** @param {{ name: string }[]} list the results of a run */
 export function writeManual(list) {
-  const results = Object.fromEntries(list.map((result) => [result.name, result]));
+  /** @type {unknown} */
+  const byName = Object.fromEntries(list.map((result) => [result.name, result]));
+  const results = /** @type {Results} */ (byName);
   const texts = Object.entries(SECTIONS).map(([name, section]) => [name, section(results)]);
   for (const [name, text] of texts) rewriteSection('performance.md', name, () => text);
   writeFileSync(CHART, chart(results));
@@ -63,21 +80,26 @@ function figure(value) {
   return value >= 10 ? thousands(value) : String(Number(value.toPrecision(2)));
 }
 
-/** @param {[name: string, ours: number, theirs: number][]} rows */
+/** @param {(string | number)[][]} rows each with its name, respd's figure and Redis's */
 function comparison(rows) {
   return table(
     ['', 'respd', 'Redis'],
-    rows.map(([name, ...values]) => [name, ...values.map(figure)]),
+    rows.map(([name, ...values]) => [String(name), ...values.map(Number).map(figure)]),
   );
 }
 
-/** The median ratio of the rows at one pipeline depth. */
+/**
+ * The median ratio of the rows at one pipeline depth.
+ * @param {SpeedRow[]} rows @param {number} depth
+ */
 function ratioAt(rows, depth) {
   return median(rows.filter((row) => row.depth === depth).map(({ ratio }) => ratio));
 }
 
+/** @param {Results} results */
 function cpuTable({ speed: { rows } }) {
   const depths = [...new Set(rows.map(({ depth }) => depth))];
+  /** @param {SpeedRow[]} some */
   const cells = (some) => depths.map((depth) => ratioAt(some, depth).toFixed(2));
   return table(
     ['Command', ...depths.map((depth) => (depth > 1 ? `Pipeline of ${depth}` : 'No pipelining'))],
@@ -91,6 +113,7 @@ function cpuTable({ speed: { rows } }) {
   );
 }
 
+/** @param {Results} results */
 function memoryTable({ memory, members }) {
   const [ours, theirs] = memory.rows;
   return comparison([
@@ -105,6 +128,7 @@ function memoryTable({ memory, members }) {
   ]);
 }
 
+/** @param {Results} results */
 function fullCacheTable({ 'full-cache': { servers, rows } }) {
   const shown = rows.filter(({ name }) => !/ at \d|rejected|excl\./.test(name));
   return table(
@@ -113,8 +137,10 @@ function fullCacheTable({ 'full-cache': { servers, rows } }) {
   );
 }
 
+/** @param {Results} results */
 function pausesTable({ pauses: { phases, redisPhases } }) {
-  const worst = (all, phase) => all.find(({ name }) => name === phase).ping.worstOwn;
+  /** @param {Phase[]} all @param {string} phase */
+  const worst = (all, phase) => all.filter(({ name }) => name === phase)[0].ping.worstOwn;
   return comparison(
     Object.entries(PHASES).map(([phase, name]) => [
       name,
@@ -124,6 +150,7 @@ function pausesTable({ pauses: { phases, redisPhases } }) {
   );
 }
 
+/** @param {Results} results */
 function replicationTable({ sync: { runs, perSet }, failover }) {
   const [timed, measured] = [runs.slice(0, 2), runs.slice(2)];
   return comparison([
@@ -138,9 +165,11 @@ function replicationTable({ sync: { runs, perSet }, failover }) {
   ]);
 }
 
+/** @param {Results} results */
 function chart({ speed, memory, load, 'full-cache': cache }) {
+  /** @param {string} row */
   const inCache = (row) => {
-    const [ours, theirs] = cache.rows.find(({ name }) => name === row).values;
+    const [ours, theirs] = cache.rows.filter(({ name }) => name === row)[0].values;
     return ours / theirs;
   };
   return ratioChart('respd relative to Redis (lower is better)', speed.machine.redis, [
@@ -155,7 +184,7 @@ function chart({ speed, memory, load, 'full-cache': cache }) {
     ],
     [
       'Time to load a small RDB file',
-      load.rows.find(({ what }) => what === 'RDB file, elapsed s').ratio,
+      load.rows.filter(({ what }) => what === 'RDB file, elapsed s')[0].ratio,
     ],
   ]);
 }

@@ -152,3 +152,29 @@ test("the library's chunks come from the cache, also after a V8 flag has changed
   run();
   expect(run()).toMatch(/^server-.*lua-engine/ms);
 });
+
+test.each([
+  ['1', 'false'],
+  ['0', 'true'],
+])(
+  'with RESPD_INTERNALS=%s, V8 rejects the bytecode after a change of flags: %s',
+  (value, wanted) => {
+    const { dist } = makePackage();
+    const program = `
+    const scripts = [];
+    const Script = function (...args) { scripts.unshift(new vm.Script(...args)); return scripts[0]; };
+    const node = { crypto: require('crypto'), fs, module: require('module'), path, vm: { ...vm, Script } };
+    const cache = require(process.argv[1]).openCodeCache(node, process.argv[2], 'a.cjs');
+    if (cache.fitsBuild()) v8.setFlagsFromString('--no-flush-bytecode');
+    console.log(cache.load('a.cjs')(), scripts[0].cachedDataRejected);
+    cache.save(process.argv[2]);`;
+    const run = () =>
+      String(
+        execFileSync(process.execPath, ['-e', program, script, dist], {
+          env: { RESPD_INTERNALS: value },
+        }),
+      );
+    run();
+    expect(run()).toBe(`42 ${wanted}\n`);
+  },
+);
