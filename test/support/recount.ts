@@ -39,6 +39,7 @@ import { CONSUMER_BYTES, GROUP_BYTES } from '../../src/keyspace/stream/consumer-
 import { PENDING_BYTES } from '../../src/keyspace/stream/pending.js';
 import { Stream } from '../../src/keyspace/stream/stream.js';
 import { ZsetSkiplist } from '../../src/keyspace/zset/zset-skiplist.js';
+import { JsonDocument } from '../../src/modules/json/document.js';
 import { ArraySketch } from '../../src/modules/sketches/array-sketch.js';
 
 const UNIT_BYTES = 8;
@@ -251,6 +252,8 @@ export class Recount {
         if (address !== 0) this.block(shared, address, object['lengthOf'](i));
       }
     }
+    if (object instanceof JsonDocument && object['address'] !== 0)
+      this.block(shared, object['address'], object['length']);
     // It lives in the JavaScript heap, and estimates its size.
     if (object instanceof ModuleValue) return object.memoryBytes;
     this.fault(`an object that nobody knows: ${object.constructor.name}`);
