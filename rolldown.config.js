@@ -39,12 +39,19 @@ const licenses = {
   generateBundle() {
     const paths = [...this.getModuleIds()].map((id) => (isAbsolute(id) ? relative('.', id) : id));
     const folders = new Set(paths.flatMap((path) => PACKAGE_FILE.exec(path)?.[1] ?? []));
-    const sections = [...folders].sort().map((folder) => {
+    const packages = [...folders].sort().map((folder) => {
       const read = (file) => readFileSync(join(folder, file), 'utf8');
-      const { author, license, name, version } = JSON.parse(read('package.json'));
       const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
-      const text = file ? read(file) : `By ${author.name ?? author}, under the ${license} license.`;
-      return `# ${name} ${version}\n\n${text.trim()}\n`;
+      return { ...JSON.parse(read('package.json')), text: file && read(file) };
+    });
+    const sections = packages.map(({ author, license, name, text, version }) => {
+      if (text) return `# ${name} ${version}\n\n${text.trim()}\n`;
+      // This package only names its license. Another one has the standard permission notice.
+      const other = packages.find((each) => each.license === license && each.text);
+      const notice = /^Permission .*/ms.exec(other?.text)?.[0].trim();
+      if (!notice) this.error(`No text of the ${license} license was found for ${name}.`);
+      const copyright = `Copyright (c) ${author.name ?? author}`;
+      return `# ${name} ${version}\n\n${license} License\n\n${copyright}\n\n${notice}\n`;
     });
     this.emitFile({ type: 'asset', fileName: 'LICENSES.txt', source: sections.join('\n') });
   },

@@ -21,6 +21,13 @@ test('publint and attw find no problem', () => {
     expect(run(`${bin}/attw`, TARBALL, ...options)).toContain('No problems found');
 });
 
+test('each bundled package has its permission notice', () => {
+  const text = readFileSync(join(folder, 'node_modules/respd/dist/LICENSES.txt'), 'utf8');
+  const sections = text.split(/^# (?=\S+ \d)/m).slice(1);
+  expect(sections.length).toBeGreaterThan(20);
+  expect(sections.filter((section) => !/Permission|Apache License/.test(section))).toEqual([]);
+});
+
 test('the package has no install script, and the clone keeps `prepare`', () => {
   const installScripts = (root: string) =>
     Object.keys(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).scripts).filter(
