@@ -3,9 +3,9 @@
  * arrays of RFC 8746.
  */
 import { INT64_MIN } from '../../text/int64.js';
+import type { JsonBuilder } from './value/builder.js';
 import { ARRAY, OBJECT } from './value/item.js';
 import { JsonError } from './value/limits.js';
-import type { Packer } from './value/packer.js';
 import { JSON_FALSE, JSON_NULL, JSON_TRUE } from './value/scalars.js';
 import { FLOAT_KINDS, shortest } from './value/short-floats.js';
 
@@ -79,7 +79,7 @@ export class CborReader {
 
   constructor(
     private readonly bytes: Buffer,
-    private readonly out: Packer,
+    private readonly out: JsonBuilder,
   ) {}
 
   /** @throws JsonError */

@@ -2,10 +2,10 @@
 import type { ModuleLoad, ModuleReader } from '../../keyspace/module/module-value.js';
 import { JsonDocument, TEXT_VERSION } from './document.js';
 import { CborReader } from './load-cbor.js';
+import { JsonBuilder } from './value/builder.js';
 import { ARRAY, OBJECT } from './value/item.js';
 import { Json, NO_BYTES } from './value/json.js';
 import { JsonError } from './value/limits.js';
-import { Packer } from './value/packer.js';
 import { JsonParser } from './value/parse.js';
 import { JSON_NULL, jsonBoolean } from './value/scalars.js';
 
@@ -51,13 +51,13 @@ function readTextAndIndex(input: ModuleReader): Json {
   return root;
 }
 
-function packed(write: (out: Packer) => void): Json {
-  const out = new Packer(NO_BYTES);
+function packed(write: (out: JsonBuilder) => void): Json {
+  const out = new JsonBuilder(NO_BYTES);
   write(out);
   return Json.at(out.bytes, 0);
 }
 
-function readNode(input: ModuleReader, out: Packer): void {
+function readNode(input: ModuleReader, out: JsonBuilder): void {
   const node = input.unsigned();
   if (node === Node.Null) out.value(JSON_NULL);
   else if (node === Node.String) out.string(input.string());

@@ -8,10 +8,10 @@ import { borrowBuffer, returnBuffer } from '../../../datastructs/memory/buffer-p
 import { INT64_MIN } from '../../../text/int64.js';
 import { latin1Text } from '../../../text/latin1.js';
 import { UINT64_MAX } from '../../../text/uint64.js';
+import { JsonBuilder } from './builder.js';
 import { ARRAY, DOUBLE, INTEGER, OBJECT, STRING } from './item.js';
 import { Json } from './json.js';
 import { JsonError, MAX_DEPTH } from './limits.js';
-import { Packer } from './packer.js';
 import { doubleText, JSON_FALSE, JSON_NULL, JSON_TRUE, jsonString } from './scalars.js';
 
 export const NOT_UTF8_TEXT = "Couldn't parse as UTF-8 string";
@@ -61,7 +61,7 @@ export class JsonParser {
   /** The deepest nesting seen so far. */
   height = 0;
   private at: number;
-  private readonly out: Packer;
+  private readonly out: JsonBuilder;
 
   constructor(
     private readonly text: Buffer,
@@ -69,7 +69,9 @@ export class JsonParser {
     private readonly end = text.length,
   ) {
     this.at = start;
-    this.out = new Packer(end - start > SCRATCH.length ? longScratch(end - start + 64) : SCRATCH);
+    this.out = new JsonBuilder(
+      end - start > SCRATCH.length ? longScratch(end - start + 64) : SCRATCH,
+    );
   }
 
   /**
@@ -196,6 +198,7 @@ export class JsonParser {
       const fraction = this.at;
       this.digits();
       type = DOUBLE;
+      // A number such as 0.000001 is printed with an exponent. Testing two digits is enough to catch it.
       const mayBeTiny = isBelowOne && text[fraction] === ZERO && text[fraction + 2] === ZERO;
       isAsPrinted = text[this.at - 1] !== ZERO && !mayBeTiny;
     }

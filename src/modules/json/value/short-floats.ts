@@ -2,10 +2,11 @@
  * JSON.SET's FPHA option: arrays of numbers are rounded to a smaller float format, which shortens
  * their text.
  */
+
+import { JsonBuilder } from './builder.js';
 import { ARRAY, DOUBLE, OBJECT } from './item.js';
 import { Cursor, Json } from './json.js';
 import { JsonError } from './limits.js';
-import { Packer } from './packer.js';
 import { doubleOf, doubleText, isNumber } from './scalars.js';
 
 export interface FloatKind {
@@ -22,7 +23,7 @@ export const FLOAT_KINDS: ReadonlyMap<string, FloatKind> = new Map([
 
 /** @param value as the parser returns it, not yet split into parts */
 export function withShortFloats(value: Json, kind: FloatKind): Json {
-  const out = new Packer(Buffer.allocUnsafe(value.size));
+  const out = new JsonBuilder(Buffer.allocUnsafe(value.size));
   const pack = (from: Json): void => {
     const place = out.open(from.type);
     const isConverted = from.type === ARRAY && hasOnlyNumbers(from);

@@ -24,6 +24,9 @@ import {
   type SentRow,
 } from './shard-rows.js';
 
+/** Receiving this much counts as one step of the query's budget. */
+const BYTES_PER_STEP = 32;
+
 type Ask = (
   requestFor: (nodeId: string) => CursorRequest | undefined,
 ) => Work<ShardReply<unknown>[]>;
@@ -83,10 +86,11 @@ export class RowFeed implements Feed {
       for (let i = 1; i < items.length; i++) {
         const sent = items[i] as SentRow;
         const row = receivedRow(sent);
-        const bytes = row.bytes + (sent[2] ? copiedBytes(sent[2]) : 0);
+        const [, , copied] = sent;
+        const bytes = row.bytes + (copied ? copiedBytes(copied) : 0);
         buffer.push({ row, bytes });
         checkLimit('bytes in a result', (this.bytes += bytes));
-        if (budget.spend(bytes / 32)) yield;
+        if (budget.spend(bytes / BYTES_PER_STEP)) yield;
       }
     }
   }

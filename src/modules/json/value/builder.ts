@@ -12,7 +12,7 @@ import { jsonNumber, jsonString } from './scalars.js';
 /** Up to this many names, duplicates are found by comparing all pairs. */
 const FEW_NAMES = 48;
 
-export class Packer {
+export class JsonBuilder {
   private length = 0;
   private depth = 0;
 
