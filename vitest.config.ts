@@ -1,10 +1,15 @@
 /**
- * The default suite (`npm test`). Most test files share a worker process, so the server's modules are
+ * The default suite. `npm test` runs its quick half, and `npm run test:slow` the files whose first line
+ * is `// @slow`. A file that is named on the command line runs in either case.
+ *
+ * Most test files share a worker process, so the server's modules are
  * loaded once, which halves the run time. Files that patch Node.js, measure their process's heap or
  * timing, or depend on a process-wide cache are listed in ALONE and run isolated.
  */
+import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { parseCLI } from 'vitest/node';
 import { builtSources } from './test/support/built-sources.js';
 import { skipReporter } from './test/support/skip-reporter.js';
 
@@ -20,7 +25,7 @@ const ALONE = [
   'test/server/observability/slow-commands.test.ts',
 ];
 
-/** These files start many servers or take over ten seconds, so they run in the long suite. */
+/** These files start many servers or wait for their timers, so they run in the long suite. */
 export const LONG = [
   'test/interchange/**/*.test.ts',
   'test/cluster/interchange/*.test.ts',
@@ -50,9 +55,30 @@ const WORKERS = Math.max(
   Math.floor(Math.min(availableParallelism() / 2, totalmem() / 2 ** 32, 4)),
 );
 
+/** The files of the half that `--mode quick` or `--mode slow` leaves out. */
+function otherHalf(): string[] {
+  if (!process.argv.includes('--mode')) return [];
+  const { filter, options } = parseCLI(['vitest', ...process.argv.slice(2)]);
+  if (filter.length > 0) return [];
+  const isSlow = (file: string) => readFileSync(file, 'latin1').startsWith('// @slow');
+  return testFiles('test').filter((file) => options.mode === (isSlow(file) ? 'quick' : 'slow'));
+}
+
+function testFiles(folder: string): string[] {
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+    const path = `${folder}/${entry.name}`;
+    if (/^(\.|node_modules$)/.test(entry.name)) return [];
+    if (entry.isDirectory()) return testFiles(path);
+    return path.endsWith('.test.ts') ? [path] : [];
+  });
+}
+
+const LEFT_OUT = otherHalf();
+
 export default defineConfig({
   test: {
-    reporters: ['default', skipReporter],
+    reporters: ['dot', skipReporter],
+    silent: 'passed-only',
     setupFiles: SETUP,
     testTimeout: 60_000,
     hookTimeout: 60_000,
@@ -73,12 +99,16 @@ export default defineConfig({
         test: {
           name: 'shared',
           include: ['test/**/*.test.ts'],
-          exclude: [...NOT_TESTS, ...ALONE, ...LONG],
+          exclude: [...NOT_TESTS, ...ALONE, ...LONG, ...LEFT_OUT],
           isolate: false,
           execArgv: THROUGHPUT_FLAGS,
         },
       },
-      { extends: true, plugins: [builtSources()], test: { name: 'alone', include: ALONE } },
+      {
+        extends: true,
+        plugins: [builtSources()],
+        test: { name: 'alone', include: ALONE, exclude: LEFT_OUT },
+      },
     ],
   },
 });

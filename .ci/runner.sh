@@ -114,10 +114,11 @@ static_checks() {
   step 'unused code (knip)' 5 npm_script knip
 }
 
+# default_suite <test or test:slow>
 default_suite() {
   failed_before_suite=$failed
   failures_before_suite=$failures
-  test_step 'npm test' 25 default_suite
+  test_step "npm run $1" 40 default_suite "$1"
 }
 
 # Follows a failed `default_suite`, and replaces its failures with those that happen again.
@@ -131,7 +132,7 @@ retry_failed_files() {
   mv "$CI_TEST_LOG" "$first_log"
   for file in "${files[@]}"; do
     passed=$((passed - $(CI_TEST_LOG=$first_log test_results counts "$file" | cut -d ' ' -f 1)))
-    test_step "$file, again and alone" 10 default_suite "$file" || continue
+    test_step "$file, again and alone" 10 default_suite test "$file" || continue
     flaky+="FLAKY $file"$'\n'"$(CI_TEST_LOG=$first_log test_results failures "$file")"$'\n'
   done
 }

@@ -12,6 +12,13 @@ permissions:
 
 jobs:
   linux:
+    strategy:
+      fail-fast: false
+      matrix:
+        # The oldest that respd supports, the oldest that is maintained, and the newest.
+        node: [20, 22, 26]
+    env:
+      CI_NODE: ${{ matrix.node }}
     runs-on: ubuntu-latest
     # The scripts time out each step themselves. They install Debian packages and other versions of
     # Node.js, and the tests compare respd with Debian 12's Redis.
@@ -33,7 +40,7 @@ jobs:
         if: github.event_name == 'push' || github.event_name == 'pull_request'
         run: .ci/run
       - name: Full run
-        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+        if: matrix.node == 20 && (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
         run: .ci/full
 
   container:
@@ -50,8 +57,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [macos-latest, windows-latest]
-        # As in .ci/step: the oldest, the container image's and the newest.
-        node: [20, 24, 26]
+        node: [20, 22, 24, 26]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 15
     steps:

@@ -1,3 +1,4 @@
+// @slow
 /** `emulate` with a hosted service. BullMQ runs under each in test/interchange/bullmq.test.ts. */
 import { Redis as RestClient } from '@upstash/redis';
 import { describe, expect, it } from 'vitest';

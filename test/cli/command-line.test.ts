@@ -1,3 +1,4 @@
+// @slow
 /** The program as a user starts it: `node dist/main.js …` (built by `npm test` beforehand). */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,4 @@
+// @slow
 /** What `respd run` does for a project: its folder, its variables, its workers and its warnings. */
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

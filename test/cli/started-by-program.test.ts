@@ -1,3 +1,4 @@
+// @slow
 /** The options for a program that starts a server: free ports, the addresses file, and ending with it. */
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @slow
 /** Loading at startup and saving at shutdown, including failures, with the built program. */
 import {
   existsSync,

@@ -1,3 +1,4 @@
+// @slow
 /** Runs commands directly and under `respd run`, and compares their output, status and signals. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

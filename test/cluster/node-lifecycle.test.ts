@@ -1,3 +1,4 @@
+// @slow
 /** A single cluster node: nodes.conf, its lock and the cluster bus port. */
 import { once } from 'node:events';
 import {

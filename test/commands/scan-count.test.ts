@@ -1,3 +1,4 @@
+// @slow
 /** The SCAN family keeps to COUNT while deletions in scan order crowd the rest into a few buckets. */
 import { expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';

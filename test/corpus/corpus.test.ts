@@ -1,3 +1,4 @@
+// @slow
 /**
  * Loads files written by real servers (Redis 2.8 and later, and earlier respd versions) as RDB
  * files, as AOFs and with RESTORE. respd must report the same data as their writer did, also after

@@ -1,3 +1,4 @@
+// @slow
 /**
  * A server killed under load at any moment, including during BGSAVE or an AOF rewrite, restarts
  * with every acknowledged write. This holds for `appendfsync always`, and for `everysec` as long as

@@ -1,3 +1,4 @@
+// @slow
 /** The dict against a Map, with checked memory and hashes that collide on purpose. */
 
 import * as fc from 'fast-check';

@@ -1,3 +1,4 @@
+// @slow
 /**
  * The differential test: respd and redis-server get the same seeded stream of commands, and their
  * replies, encodings, TTLs and final datasets must be equal.

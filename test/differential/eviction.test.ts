@@ -1,3 +1,4 @@
+// @slow
 /**
  * Compares eviction with redis-server: which keys are evicted and in which order, with the
  * randomness removed.

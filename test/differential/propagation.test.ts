@@ -1,3 +1,4 @@
+// @slow
 /**
  * Compares propagation: respd and redis-server get the same stream of commands, and their AOFs must
  * then contain the same commands.

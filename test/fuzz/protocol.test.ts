@@ -1,3 +1,4 @@
+// @slow
 /**
  * Whatever bytes a client sends, the server keeps running and answers each request once and in
  * order.

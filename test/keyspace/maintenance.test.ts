@@ -1,3 +1,4 @@
+// @slow
 import { describe, expect, it } from 'vitest';
 import {
   ALLOWANCE_BYTES,

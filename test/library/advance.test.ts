@@ -1,3 +1,4 @@
+// @slow
 /** `advance()` of a server, a cluster and a Sentinel deployment: its effects, and its cost in cron runs. */
 import { describe, expect, test } from 'vitest';
 import { createCluster, createSentinels } from '../../src/index.js';

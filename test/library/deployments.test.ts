@@ -1,3 +1,4 @@
+// @slow
 /** createCluster and createSentinels, including fault injection. */
 import { readFileSync } from 'node:fs';
 import { Cluster, Redis } from 'ioredis';

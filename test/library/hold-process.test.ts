@@ -1,3 +1,4 @@
+// @slow
 /** When the process of an application with `sharedServer` ends. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

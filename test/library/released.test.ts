@@ -1,3 +1,4 @@
+// @slow
 /** Everything that programs written for an earlier release could use still exists. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

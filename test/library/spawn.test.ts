@@ -1,3 +1,4 @@
+// @slow
 /** Servers and deployments in threads of their own. */
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';

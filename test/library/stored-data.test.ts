@@ -1,3 +1,4 @@
+// @slow
 /** A shared folder continues its data with any options, and writes only the files that they name. */
 import {
   cpSync,

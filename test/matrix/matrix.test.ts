@@ -1,3 +1,4 @@
+// @slow
 /** Every scenario of the matrix (scenarios.ts), each with a part of the cases. */
 import { describe } from 'vitest';
 import { testScenarios } from './scenarios.js';

@@ -1,3 +1,4 @@
+// @slow
 /**
  * The quick form of `npm run bench -- shapes`: for generated shapes of each type, the process
  * allocates about what `used_memory` counts, and the blocks come back.

@@ -1,3 +1,4 @@
+// @slow
 /** Module values keep their bytes in arena blocks. The arenas here overwrite each block that is freed. */
 import { describe, expect, test, vi } from 'vitest';
 import type { Arena } from '../../src/datastructs/memory/arena.js';

@@ -1,3 +1,4 @@
+// @slow
 /** `replica-refuse-empty-master history`, with whole servers on a simulated clock and network. */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { formatCheck, parseCheck } from '../../src/replication/history-check.js';

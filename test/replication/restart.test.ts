@@ -1,3 +1,4 @@
+// @slow
 /**
  * Partial resync after a restart: the RDB file and the AOF record the replication ID and offset.
  */

@@ -1,3 +1,4 @@
+// @slow
 /** The first seeds of every scenario. The long suite runs more, and `npm run simulate` any number. */
 import { expect, it } from 'vitest';
 import { definitions } from './cluster/definitions/scenario.js';

@@ -1,3 +1,4 @@
+// @slow
 /**
  * respd-check-aof gives the same output and exit code as redis-check-aof on valid, truncated and
  * corrupt files.

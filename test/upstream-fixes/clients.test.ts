@@ -1,3 +1,4 @@
+// @slow
 /** Upstream's fixes to the protocol, authentication, transactions, blocking and monitoring. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

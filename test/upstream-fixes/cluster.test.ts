@@ -1,3 +1,4 @@
+// @slow
 /** Upstream's fixes to cluster mode and to `--cluster`. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

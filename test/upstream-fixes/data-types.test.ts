@@ -1,3 +1,4 @@
+// @slow
 /** Bugs of Redis and Valkey in the commands on keys and core types, which respd must not have. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @slow
 /**
  * RESTORE of module values whose sizes and counts are false, which every module has had to fix. Each field of a
  * valid payload gets extreme values in turn. The payload is refused, or it gives a value that works and loads again.

@@ -1,3 +1,4 @@
+// @slow
 /** Upstream's fixes to the AOF, loading and replication. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';

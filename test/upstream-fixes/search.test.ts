@@ -1,3 +1,4 @@
+// @slow
 /** Bugs that RediSearch has fixed. The numbers are its pull requests. */
 import { expect, test, vi } from 'vitest';
 import { restoreRequest } from '../../src/modules/search/engine/rdb-aux.js';

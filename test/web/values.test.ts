@@ -1,3 +1,4 @@
+// @slow
 /** The API of the web UI's value panel, on a cluster, so that keys are on several nodes. */
 import { deflateSync, gzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';

@@ -1,3 +1,4 @@
+// @slow
 /** As redis-cli, the client runs commands with the output and exit status of the real one. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

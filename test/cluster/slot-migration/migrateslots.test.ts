@@ -1,3 +1,4 @@
+// @slow
 /** CLUSTER MIGRATESLOTS, and MIGRATE of big keys. */
 
 import { cpSync } from 'node:fs';

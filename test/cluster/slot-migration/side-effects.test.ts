@@ -1,3 +1,4 @@
+// @slow
 /** CLUSTER MIGRATESLOTS while keys change that no command names, and with values above the target's limits. */
 
 import { expect, test } from 'vitest';

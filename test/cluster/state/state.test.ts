@@ -1,3 +1,4 @@
+// @slow
 /** Cluster decisions, case by case: state machines on a simulated clock and network. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { NodeFlag, type Packet } from '../../../src/cluster/bus/packet.js';

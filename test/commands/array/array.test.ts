@@ -1,3 +1,4 @@
+// @slow
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { arrayCommands } from '../../../src/commands/array/index.js';

@@ -1,3 +1,4 @@
+// @slow
 /** Random commands on sets with member TTLs, against a model, a replica and an RDB file. */
 import { expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';

@@ -1,3 +1,4 @@
+// @slow
 /** The quicklist against an array, over fill limits, compression and plain nodes. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+// @slow
 /** The skip list against a sorted array, with checked memory. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

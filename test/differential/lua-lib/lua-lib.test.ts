@@ -1,3 +1,4 @@
+// @slow
 /**
  * Lua's own libraries against lua5.1: the same calls to both, results and messages compared.
  *

@@ -1,3 +1,4 @@
+// @slow
 /**
  * Generated programs print the same output, including error messages, in lua5.1 and in respd's
  * interpreter. `LUA_SEED` and `LUA_PROGRAMS` set the seed and the count; a failure names the

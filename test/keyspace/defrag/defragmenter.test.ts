@@ -1,3 +1,4 @@
+// @slow
 import { equal, notEqual } from 'node:assert/strict';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { SEGMENT_BYTES } from '../../../src/datastructs/memory/arena.js';

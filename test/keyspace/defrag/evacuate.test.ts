@@ -1,3 +1,4 @@
+// @slow
 /**
  * How collections of every type move out of segments that are being emptied, even while they
  * change. Here every segment counts as being emptied, so that all blocks move.

@@ -1,3 +1,4 @@
+// @slow
 /** Hashes of every encoding against a Map, with field TTLs and checked memory. */
 
 import { equal } from 'node:assert/strict';

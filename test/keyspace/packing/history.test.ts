@@ -1,3 +1,4 @@
+// @slow
 /**
  * Random histories of values around the thresholds of packing and lending. A server that packs after
  * each command must answer like one that never does. Meanwhile its blocks move, and a replica syncs

@@ -1,3 +1,4 @@
+// @slow
 import { expect, test } from 'vitest';
 import { createServer } from '../../../src/index.js';
 import { jsonCommands } from '../../../src/modules/json/commands/index.js';

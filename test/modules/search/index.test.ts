@@ -1,3 +1,4 @@
+// @slow
 /** The search index against a naive scan of the documents, under writes, deletes and expiry. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';

@@ -1,3 +1,4 @@
+// @slow
 /** How search indexes interact with the rest of the server. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @slow
 /** Sketches as keys of a server, and through node-redis. */
 import { createClient } from 'redis';
 import { expect, test } from 'vitest';

@@ -1,3 +1,4 @@
+// @slow
 /** Time series as keys: labels and rules as keys change, RDB files, ACLs and blocking reads. */
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';

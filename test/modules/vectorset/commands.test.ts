@@ -1,3 +1,4 @@
+// @slow
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { createClient } from 'redis';

@@ -1,3 +1,4 @@
+// @slow
 /** Listpacks that some servers cannot read: with either form of a backlen, or as a stream node without entries. */
 import { describe, expect, test } from 'vitest';
 import { ChunkWriter } from '../../../src/persistence/rdb/chunk-writer.js';

@@ -1,3 +1,4 @@
+// @slow
 /**
  * Full sync on the master: the wire format, replicas that share a snapshot, and replicas that
  * disconnect early.

@@ -1,3 +1,4 @@
+// @slow
 import { describe, expect, it, vi } from 'vitest';
 import { LuaError } from '../../../src/scripting/lua/value.js';
 import { LuaRig } from './lua-rig.js';

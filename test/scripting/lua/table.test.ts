@@ -1,3 +1,4 @@
+// @slow
 import { equal } from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+// @slow
 /**
  * Every key that a handler uses was checked for that access, and routed.
  *

@@ -1,3 +1,4 @@
+// @slow
 /** Limits on client memory: output buffer limits, backpressure and client eviction. */
 
 import fc from 'fast-check';

@@ -1,3 +1,4 @@
+// @slow
 /** `value-compression`. The differential and matrix tests run all commands on compressed strings. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @slow
 /** A server keeps checksums of each file of its AOF. It and respd-check-aof find damage, and accept edits. */
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @slow
 /** As in Redis 8, `appendonly` can be changed during a load, and applies when that ends. */
 import { expect, test, vi } from 'vitest';
 import { Opened } from '../../support/opened.js';

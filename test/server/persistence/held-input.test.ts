@@ -1,3 +1,4 @@
+// @slow
 /**
  * Input that waits for a snapshot runs however its connection ends, and blocked clients keep their
  * order. Each case checks that the write is still waiting when it interferes.

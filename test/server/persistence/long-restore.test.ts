@@ -1,3 +1,4 @@
+// @slow
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { recount } from '../../support/recount.js';
 import { until } from '../../support/wait.js';

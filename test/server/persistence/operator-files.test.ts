@@ -1,3 +1,4 @@
+// @slow
 /** What a person does to the AOF of a running server outranks its memory, and refuses no write. */
 import {
   chmodSync,

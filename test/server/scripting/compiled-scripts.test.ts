@@ -1,3 +1,4 @@
+// @slow
 /** The cap on compiled code, and what scripts count against `maxmemory`. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { LateEngine } from '../../../src/scripting/late-engine.js';

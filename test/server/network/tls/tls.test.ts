@@ -1,3 +1,4 @@
+// @slow
 /** TLS as clients see it: node:tls, ioredis, redis-cli. */
 import { execFile } from 'node:child_process';
 import { copyFileSync, readFileSync } from 'node:fs';
