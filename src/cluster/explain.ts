@@ -22,7 +22,7 @@ import {
 import type { SlotMoves } from './slot-migration/slot-moves.js';
 import type { ClusterNode } from './state/cluster-node.js';
 import type { ClusterState } from './state/cluster-state.js';
-import { hasSlot, toSlots } from './state/slot-map.js';
+import { hasSlot, isSameMap, toSlots } from './state/slot-map.js';
 import { slotsIn } from './state/slot-table.js';
 import type { ClusterView } from './state/view.js';
 
@@ -66,7 +66,6 @@ export class Explainer {
 
   private *ofSlots(): Generator<string> {
     const { disputed, facts, myself, slots } = this.view;
-    const all = toSlots([{ from: 0, to: SLOT_COUNT - 1 }]);
     if (!myself.isMaster) return;
     if (disputed.length > 0) {
       yield `This node does not serve ${slotsText(toSlots(disputed))}: another master has a claim with the same config epoch, and this node can't save a new one. Repair its disk, or send CLUSTER BUMPEPOCH to the other master.`;
@@ -81,7 +80,9 @@ export class Explainer {
     }
     const isExpected = (slot: number) =>
       this.state.view.serves(slot) || this.moves.strays.has(slot);
-    const foreign = all.filter((slot) => facts.keysIn(slot) > 0 && !isExpected(slot));
+    const foreign: number[] = [];
+    for (let slot = 0; slot < SLOT_COUNT; slot++)
+      if (facts.keysIn(slot) > 0 && !isExpected(slot)) foreign.push(slot);
     if (foreign.length > 0) {
       yield `This node has unreachable keys in ${slotsText(foreign)}, which it does not own. Run ${FIX} with --cluster-search-multiple-owners.`;
     }
@@ -108,7 +109,7 @@ export class Explainer {
     if (said.isClusterOk !== isUp) {
       yield `${name} last said that the cluster is ${isUp ? 'down' : 'up'}. Send it CLUSTER NODES to see its view.`;
     }
-    if (said.master !== '') return;
+    if (said.master !== '' || isSameMap(said.slots, node.slots)) return;
     for (const [owner, claimed] of byNode(slotsIn(said.slots), (slot) => slots.owners[slot])) {
       if (owner === node) continue;
       yield `${name} claims ${slotsText(claimed)} under epoch ${said.configEpoch}, and ${this.name(owner)} under epoch ${owner.configEpoch}. The greater epoch wins; if the conflict persists, send CLUSTER BUMPEPOCH to the node that has the data.`;

@@ -45,9 +45,9 @@ export function quorumProblem(all: readonly Member[]): Problem | undefined {
 }
 
 export function coverageProblem(all: readonly Member[]): Problem | undefined {
+  if (all.reduce((sum, { slots }) => sum + slots.length, 0) === SLOT_COUNT) return undefined;
   const isOwned = new Uint8Array(SLOT_COUNT);
   for (const { slots } of all) for (const slot of slots) isOwned[slot] = 1;
-  if (!isOwned.includes(0)) return undefined;
   return [
     `No node serves ${slotsText(slotsBetween(0, SLOT_COUNT - 1).filter((slot) => !isOwned[slot]))}.`,
     `Send CLUSTER ADDSLOTSRANGE to a master, or run ${FIX}.`,

@@ -21,12 +21,25 @@ onBoth((servers) => {
     for (const node of [master, replica]) await expectHealthy(node, 2);
     await finding(master, 'notice same-host');
     signal(replica, 'SIGSTOP');
+    await master.text('SET k w');
+    await master.text('FAILOVER');
+    await finding(master, 'warning writes-paused', '--single');
+    await master.text('FAILOVER ABORT');
     await finding(master, 'warning replica-lags', '--single');
     signal(replica, 'SIGCONT');
     await master.close();
     await finding(replica, 'warning replica-down');
     await replica.text('CONFIG SET replica-serve-stale-data no');
     await finding(replica, 'critical replica-down');
+  });
+
+  test('a replica without the password, and then one that waits for its first sync', async () => {
+    const master = await servers.start('requirepass pw', 'repl-diskless-sync-delay 600');
+    const replica = await servers.start(`replicaof 127.0.0.1 ${master.port}`);
+    await finding(replica, 'warning replica-down', '-a', 'pw');
+    for (let i = 0; i < 20; i++) expect((await report(replica, '-a', 'pw')).status).toBe('warning');
+    await replica.text('CONFIG SET masterauth pw');
+    await finding(replica, 'notice replica-down', '-a', 'pw');
   });
 
   test('a master without persistence, unless it is a cache', async () => {
@@ -118,6 +131,10 @@ onBoth((servers) => {
     await c.text(`CLUSTER REPLICATE ${a.id}`);
     expect((await finding(a, 'warning no-replica')).figures).toEqual({ slots: 1390 });
     expect((await finding(a, 'warning same-host')).node).toBe(a.address);
+    expect((await finding(a, 'warning no-failover')).figures).toEqual({ masters: 2 });
+    await c.text('CONFIG SET cluster-replica-no-failover yes');
+    await c.until('CLUSTER NODES', 'nofailover');
+    expect(JSON.stringify(await report(c))).toContain('have cluster-replica-no-failover');
     await a.text('SETRANGE b 40000000 v');
     await finding(a, 'notice memory-uneven');
     await a.text(`CLUSTER SETSLOT 1 MIGRATING ${b.id}`);

@@ -73,6 +73,13 @@ test('an old save counts only if changes wait for a save point that is out of re
   await expectHealthy(server, 1);
 });
 
+test('CLIENT PAUSE is a warning while it lasts', async () => {
+  const server = await opened.start({}, ['CLIENT PAUSE 600000 WRITE']);
+  await finding(server, 'warning writes-paused');
+  await server.run('CLIENT UNPAUSE');
+  await expectHealthy(server, 1);
+});
+
 test('it sends only reads, and fetches no password', async () => {
   const server = await opened.start({ 'slowlog-log-slower-than': 0 });
   await doctor(server);

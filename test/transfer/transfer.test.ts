@@ -1,16 +1,21 @@
 /** Export and import, also through `dataFile`. */
 
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import type { Argument } from '../../src/server/network/link.js';
 import { exportKeys } from '../../src/transfer/export-keys.js';
 import { checkExport } from '../../src/transfer/import-keys.js';
+import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
 import { lacksSuccessors } from '../support/redis-8-valkey.js';
+import { execFileSync } from '../support/run-sync.js';
 import { CLASSIC, FIELD_TTLS, REDIS_8, RESPD, transferRig } from './rig.js';
 
-const { expectRoundTrip, exported, imported, respd, seededNextYear } = transferRig(new Opened());
+const opened = new Opened();
+const { expectRoundTrip, exported, imported, respd, seededNextYear } = transferRig(opened);
 
 test('every type keeps its data and TTLs, a year later', async () => {
   const lines = [...CLASSIC, ...FIELD_TTLS, ...REDIS_8, ...RESPD];
@@ -94,4 +99,13 @@ test('an import runs no other command, and repairs no damaged payload', async ()
   await expect(edited('version 1', 'version 10')).rejects.toThrow('not an export');
   expect((await edited('value', 'valve')).failures[0]).toContain('checksum');
   expect(String(await target.ask('GET k'))).toBe('value');
+});
+
+test('a data file with a large binary value loads within a small heap', () => {
+  const file = join(opened.folder(), 'large.redis');
+  writeFileSync(file, `SET k "${'\\xff'.repeat(2_000_000)}${' '.repeat(500_000)}"\n`);
+  const program = `require(process.argv[1]).createServer({ dataFile: process.argv[2] })
+    .then((server) => { console.log(server.call('STRLEN', 'k')); return server.close(); })`;
+  const args = ['--max-old-space-size=100', '-e', program, distFile('index.cjs'), file];
+  expect(String(execFileSync(process.execPath, args))).toBe('2500000\n');
 });

@@ -17,6 +17,7 @@ import type { Config } from '../../server/api/config.js';
 import type { HotKeysApi } from '../../server/api/hot-keys.js';
 import type { MigrationApi } from '../../server/api/migration.js';
 import type { ModulesApi } from '../../server/api/module.js';
+import type { PausesApi } from '../../server/api/pauses.js';
 import type { PubsubApi } from '../../server/api/pubsub.js';
 import type { MemoryApi, ServerMode } from '../../server/api/server.js';
 import type { TrackingCounts } from '../../server/api/tracking.js';
@@ -63,6 +64,7 @@ export interface InfoContext {
   readonly stats: Stats;
   readonly expireCycle: ExpireCycle;
   readonly memoryLimit: MemoryLimit;
+  readonly pauses: PausesApi;
   readonly heap: { readonly writeRefusal: string | undefined };
   compression(): Compression | undefined;
   readonly defragmenter: Defragmenter;

@@ -49,9 +49,10 @@ export const hotKeysSection: InfoSection = {
 export const limitsSection: InfoSection = {
   name: 'limits',
   shown: 'asked',
-  write(out, { heap }): void {
+  write(out, { heap, pauses }): void {
     const { usableBytes } = machineMemory();
     out.add('usable_memory', Number.isFinite(usableBytes) ? usableBytes : 0);
     out.add('js_heap_full', heap.writeRefusal === undefined ? 0 : 1);
+    out.add('clients_paused', pauses.has('client') ? 1 : 0);
   },
 };

@@ -73,6 +73,7 @@ export function makeInfo(server: WiredServer, options: ServerOptions): Info {
     stats: server.stats,
     expireCycle: server.databasesCron.expireCycle,
     memoryLimit: server.databasesCron.memoryLimit,
+    pauses: server.pauses,
     heap: server.databasesCron.heap,
     compression: () => server.databasesCron.compression,
     defragmenter: server.databasesCron.defragmenter,

@@ -46,9 +46,14 @@ function ofReplication(node: Reading): Neighbor[] {
   const others = node
     .lines('replication', 'slave')
     .filter(({ port, state }) => state === 'online' && port !== '0');
-  if (node.text('master_link_status') === 'up')
-    others.unshift({ ip: node.text('master_host'), port: node.text('master_port') });
-  return others.map((one) => neighbor(one, node.text('master_replid')));
+  const history = node.text('master_replid');
+  const replicas = others.map((one) => neighbor(one, history));
+  if (node.role === 'master') return replicas;
+  const master = { ip: node.text('master_host'), port: node.text('master_port') };
+  return [
+    neighbor(master, node.text('master_link_status') === 'up' ? history : undefined),
+    ...replicas,
+  ];
 }
 
 function neighbor({ ip = '', port }: Fields, id: string | undefined, isSentinel = false): Neighbor {

@@ -21,6 +21,11 @@ export function reportText({ findings, nodes, skipped, status }: DoctorReport): 
       `not checked [${checks.join(', ') || 'all'}] ${where.join(', ')}`,
       `  ${reason}`,
     );
+  if (nodes.length > 0 && skipped.some(({ checks }) => checks.length === 0))
+    lines.push(
+      '',
+      'Other nodes get the same options, and may need --tls or --sni. --single leaves them out.',
+    );
   // Names come from the server, and must not control the terminal.
   return lines.map((line) => `${line.replace(/\p{Cc}/gu, '?')}\n`).join('');
 }

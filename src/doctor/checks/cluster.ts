@@ -11,7 +11,7 @@ import {
 } from '../../cluster/problems.js';
 import { humanBytes } from '../../text/memory-units.js';
 import type { Severity } from '../../web/contract/doctor.js';
-import { type Check, found, MB } from '../check.js';
+import { type Check, found, MB, warningIf } from '../check.js';
 import { itemsOf } from '../reading.js';
 import { sameHost } from './replication.js';
 
@@ -51,7 +51,8 @@ export const CLUSTER: readonly Check[] = [
         const problem = nodeProblem(member, members);
         const otherwise = member.flags.includes('handshake') ? 'notice' : 'warning';
         const figures = { id: member.id, slots: member.slots.length };
-        if (problem) yield found(hasSlots(member) ? 'critical' : otherwise, problem, figures);
+        if (problem)
+          yield found(hasSlots(member) ? 'critical' : otherwise, problem, figures, member.name);
       }
     },
   },
@@ -127,6 +128,33 @@ export const CLUSTER: readonly Check[] = [
             { slots: master.slots.length },
             master.name,
           );
+      }
+    },
+  },
+  {
+    id: 'no-failover',
+    on: 'cluster',
+    page: FAILOVER,
+    *find({ members }) {
+      const masters = members.filter(hasSlots);
+      if (masters.length > 0 && masters.length < 3 && members.some(({ masterId }) => masterId)) {
+        const message = 'With fewer than three masters, no majority is left to elect a replica.';
+        const severity = warningIf(members.some(({ host }) => host !== masters[0]!.host));
+        yield found(severity, [message, 'Give slots to at least three masters.'], {
+          masters: masters.length,
+        });
+      }
+      for (const master of masters) {
+        const replicas = replicasOf(master, members).filter(isWorking);
+        if (replicas.length === 0 || replicas.some(({ flags }) => !flags.includes('nofailover')))
+          continue;
+        const message = 'All replicas of this master have cluster-replica-no-failover.';
+        yield found(
+          'warning',
+          [message, 'Set it to no on one of them.'],
+          { replicas: replicas.length },
+          master.name,
+        );
       }
     },
   },

@@ -9,6 +9,7 @@ const RECENT_SECONDS = 15 * 60;
 const SLOW_MS = 100;
 /** The default of `slowlog-log-slower-than`. KEYS gets slower with each key, so it is named early. */
 const SLOW_KEYS_MS = 10;
+const HAS_SUBCOMMANDS = /^(ACL|CLIENT|CLUSTER|CONFIG|DEBUG|FUNCTION|MEMORY|SCRIPT|XINFO)$/;
 const BLOCKED_MS = 1000;
 /** Full syncs beyond the first of each replica. */
 const EXTRA_SYNCS = 3;
@@ -27,7 +28,12 @@ export const LOAD: readonly Check[] = [
     *find(node) {
       const byName = new Map<string, number[]>();
       for (const [, time, usec, args] of itemsOf(node.reply('SLOWLOG GET 128')).map(itemsOf)) {
-        const name = String(itemsOf(args)[0]).toUpperCase();
+        const words = itemsOf(args)
+          .slice(0, 2)
+          .map((word) => String(word).toUpperCase());
+        const name = HAS_SUBCOMMANDS.test(words[0] ?? '') ? words.join(' ') : String(words[0]);
+        // The doctor must not find itself.
+        if (node.replies.has(name)) continue;
         const ms = Math.round(Number(usec) / 1000);
         if (
           node.nowSeconds - Number(time) < RECENT_SECONDS &&

@@ -35,17 +35,43 @@ export const REPLICATION: readonly Check[] = [
     },
   },
   {
+    id: 'writes-paused',
+    on: 'master',
+    page: 'operations.md#rolling-upgrade',
+    *find(node) {
+      const state = node.text('master_failover_state') ?? 'no-failover';
+      if (state !== 'no-failover')
+        return yield found(
+          'warning',
+          ['Writes wait for a FAILOVER.', 'If it does not end, send FAILOVER ABORT.'],
+          { state },
+        );
+      const isPaused = node.isRespd
+        ? node.field('INFO limits', 'clients_paused') === '1'
+        : node.text('paused_reason') === 'client_pause';
+      if (isPaused)
+        yield found('warning', [
+          'Writes wait for the end of a CLIENT PAUSE.',
+          'Send CLIENT UNPAUSE.',
+        ]);
+    },
+  },
+  {
     id: 'replica-down',
     on: 'replica',
     page: 'replication.md#full-and-partial-sync',
-    *find(node) {
+    *find(node, all) {
       if (node.text('master_link_status') !== 'down' || node.text('replica_keeps_data')) return;
       const master = addressText(node.text('master_host'), node.text('master_port'));
       const error = node.text('master_sync_error');
       const downSeconds = node.number('master_link_down_since_seconds');
       const figures = { master, downSeconds };
-      if (node.text('master_sync_in_progress') === '1' && error === undefined)
-        return yield found('notice', [`A full sync from ${master} is running.`, 'Wait.'], figures);
+      if (isSyncing(node, all) && error === undefined)
+        return yield found(
+          'notice',
+          [`This replica is connecting to ${master}, or receiving its data.`, 'Wait.'],
+          figures,
+        );
       const state =
         downSeconds < 0 ? 'has never been up' : `has been down for ${durationText(downSeconds)}`;
       const message = `The link to the master ${master} ${state}.${error ? ` ${error}` : ''}`;
@@ -148,6 +174,18 @@ export const REPLICATION: readonly Check[] = [
     },
   },
 ];
+
+/** `master_sync_in_progress` is also 1 after a refused login, and 0 while the master delays a sync. */
+function isSyncing(replica: Reading, all: readonly Reading[]): boolean {
+  if (replica.number('master_sync_read_bytes') > 0) return true;
+  const isNew = replica.number('master_link_down_since_seconds') < 0;
+  if (isNew && replica.number('master_current_sync_attempts') <= 1) return true;
+  const address = addressText(replica.text('master_host'), replica.text('master_port'));
+  const master = all.find((node) => node.address === address);
+  return (master?.lines('replication', 'slave') ?? []).some(
+    ({ port, state }) => port === replica.text('tcp_port') && state !== 'online',
+  );
+}
 
 /** @param allHosts of the deployment. One that has a single host is taken to be meant so. */
 export function* sameHost(

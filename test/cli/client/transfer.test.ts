@@ -7,6 +7,7 @@ import { expect, test } from 'vitest';
 import { Nodes } from '../../cluster/nodes.js';
 import { distFile } from '../../support/dist.js';
 import { Opened } from '../../support/opened.js';
+import { freePort } from '../../support/ports.js';
 import { cliArgs, ownCli } from '../../support/redis-cli.js';
 
 const opened = new Opened();
@@ -36,6 +37,14 @@ test('copies matching keys between databases, and reports what it skips', async 
   expect((await cli(server, 'MGET a1 a2 b')).out).toBe('1\n2\n\n');
   await server.run('CONFIG SET maxmemory 1');
   expect(await cli(server, `--import ${file} --replace`)).toMatchObject(failure('"a2": OOM'));
+});
+
+test('an export leaves the idle times, and warns of a disconnected replica', async () => {
+  const { ask, port, run, server } = await opened.start({ clock: 'manual' }, ['SET k v']);
+  await server.advance(60_000);
+  await run(`REPLICAOF 127.0.0.1 ${await freePort()}`);
+  expect((await cli({ port }, '--export -')).err).toMatch(/not connected.*\nExported 1 key/);
+  expect(await ask('OBJECT IDLETIME k')).toBe(':60');
 });
 
 test('a failed or interrupted export leaves the old file', async () => {

@@ -95,8 +95,11 @@ class AtomicMover {
         const hasMoved = await this.waitForOwner(step);
         if (hasMoved) moved.push(...slots);
         if (this.isInterrupted) throw new ClusterFailure('*** Interrupted. No slot is left open.');
+        const hint = error.includes('NOAUTH') ? ' Set masterauth on the masters.' : '';
         if (!hasMoved)
-          throw new ClusterFailure(`*** Atomic slot migration failed: ${error || 'cancelled'}`);
+          throw new ClusterFailure(
+            `*** Atomic slot migration failed: ${error || 'cancelled'}${hint}`,
+          );
       }
     } catch (error) {
       if (!(error instanceof ClusterFailure)) throw error;

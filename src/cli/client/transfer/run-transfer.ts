@@ -75,7 +75,15 @@ async function runExport({ bar, options, say, servers, signal, stdio }: Transfer
   const sources = await servers.sources();
   const others = (await usedDatabases(sources)).filter((db) => db !== options.db);
   let total = 0;
-  for (const source of sources) total += Number(await optional(source.command('DBSIZE')));
+  for (const source of sources) {
+    total += Number(await optional(source.command('DBSIZE')));
+    // Reading every key would otherwise erase the order of eviction.
+    await optional(source.command('CLIENT', 'NO-TOUCH', 'ON'));
+    if (String(await optional(source.command('INFO', 'replication'))).includes('link_status:down'))
+      say(
+        'Warning: this replica is not connected to its master, so its data may be old or missing.',
+      );
+  }
   let last = { exported: 0, vanished: 0 };
   const chunks = exportKeys(sources, {
     pattern: patternOf(options),
