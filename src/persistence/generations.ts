@@ -7,12 +7,14 @@
  *
  * A generation gets its name after all of it has been fsynced, and loses it before any of it is deleted.
  * Its name holds all that is known about it, so an operator can delete it at any time.
- * A hard link changes when someone copies a backup over the original, so links are only for a tight disk.
+ * A hard link changes when someone copies a backup over the original, but a copy blocks the server.
+ * So only small files are copied, if the disk has room.
  */
 import {
   constants,
   copyFileSync,
   linkSync,
+  lstatSync,
   mkdirSync,
   realpathSync,
   rmSync,
@@ -28,6 +30,7 @@ const DAY_MS = 24 * 60 * 60 * 1000;
 const NAME = /^(\d+)-(\d{8}T\d{6}Z)-(?:startup|[a-z]+-(\d+)-keys)$/;
 /** The rest of the free space is for the next save, rewrite or full sync. */
 const COPIED_SHARE_MAX = 0.25;
+const COPIED_MAX_BYTES = 16 * 1024 * 1024;
 const OWNER_MODE = 0o700;
 
 /** Why files are kept. At startup, the number of keys is not known. */
@@ -67,8 +70,11 @@ export class Generations {
         mkdirSync(join(temporary, name), statSync(join(dir, name)).mode | OWNER_MODE);
       const hasRoom = this.hasRoomFor(files);
       for (const { needsCopy, path } of files) {
-        const [from, to] = [realpathSync(join(dir, path)), join(temporary, path)];
-        if (needsCopy || hasRoom || !tryLink(from, to)) this.copy(from, to);
+        const [named, to] = [join(dir, path), join(temporary, path)];
+        // After a lazy unmount, `dir` leads through /proc, and has no real path.
+        const from = lstatSync(named).isSymbolicLink() ? realpathSync(named) : named;
+        const isCheap = hasRoom && statSync(from).size <= COPIED_MAX_BYTES;
+        if (needsCopy || isCheap || !tryLink(from, to)) this.copy(from, to);
       }
       for (const name of subfolders) disk.syncFolder(join(temporary, name));
       disk.rename(temporary, generation);

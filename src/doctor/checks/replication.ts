@@ -89,7 +89,7 @@ export const REPLICATION: readonly Check[] = [
       if (node.text('replica_keeps_data') !== '1') return;
       yield found('critical', [
         'This replica does not sync, because its master has restarted with less data.',
-        'Promote the replica, or discard its data with CONFIG SET replica-refuse-empty-master no.',
+        'If you have restored the master on purpose, send this replica CONFIG SET replica-refuse-empty-master no. Otherwise promote it.',
       ]);
     },
   },

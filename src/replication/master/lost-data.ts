@@ -88,7 +88,8 @@ export class LostData {
     if (yields) this.successors.add(address);
     const effect = this.isYielding
       ? 'Writes are refused until a failover, for at most repl-timeout.'
-      : 'Promote that replica, or set its replica-refuse-empty-master to no.';
+      : 'If you have restored it on purpose, set replica-refuse-empty-master to no on that ' +
+        'replica. Otherwise promote the replica.';
     if (this.throttle.allows(effect))
       this.parts.log.warning(
         `This master has started without data that replica ${address} keeps. ${effect}`,

@@ -91,8 +91,9 @@ const READS_VALKEY = '9.2.0';
 const FAILED: HandshakeEnd = { kind: 'failed' };
 const REJECTED: HandshakeEnd = { kind: 'rejected' };
 const LOST_DATA =
-  'Refusing to sync with a master that has restarted without the data of this replica. Promote ' +
-  'this replica, or discard its data with CONFIG SET replica-refuse-empty-master no.';
+  'Refusing to sync with a master that has restarted without the data of this replica. If you ' +
+  'have restored the master on purpose, discard this data with CONFIG SET ' +
+  'replica-refuse-empty-master no. Otherwise promote this replica.';
 const FULL_RESYNC = /^\+FULLRESYNC ([0-9a-zA-Z]{40}) (\d+)$/;
 const CONTINUE = /^\+CONTINUE(?:\s+([0-9a-zA-Z]{40}))?\s*$/;
 /** Replies to PING that only mean that AUTH is needed. The handshake continues. */

@@ -132,6 +132,37 @@ test.each(['', INCR, 'appendonly.aof.1.base.rdb', 'appendonly.aof.manifest'])(
   },
 );
 
+test.each([true, false])(
+  'a stop during the rewrite of an older copy leaves no gap (noticed: %s)',
+  async (isNoticed) => {
+    const { client, info, restore, server, shows } = await withBackup();
+    renameSync(aof, join(dir, 'old'));
+    restore('appendonlydir');
+    if (isNoticed) await shows(/aof_health:replaced/);
+    await client.config('SET', 'rdb-key-save-delay', 600_000_000);
+    await client.bgrewriteaof();
+    await client.incr('n');
+    expect(info()).toMatch(/aof_rewrite_in_progress:1.*aof_health:replaced/s);
+    server.call('CONFIG', 'SET', 'rdb-key-save-delay', 0);
+    await server.close();
+    expect(await stored()).toBe('3');
+  },
+);
+
+test('a failed rewrite of an older copy is repeated', async () => {
+  const { client, restore, server, shows } = await withBackup();
+  renameSync(aof, join(dir, 'old'));
+  restore('appendonlydir');
+  const obstacle = join(aof, 'appendonly.aof.2.base.rdb');
+  mkdirSync(obstacle);
+  await client.bgrewriteaof();
+  await shows(/aof_last_bgrewrite_status:err.*aof_health:(distrusted|rebuilding)/s);
+  rmSync(obstacle, ALL);
+  await shows(/aof_health:ok/);
+  await server.close();
+  expect(await stored()).toBe('2');
+});
+
 test('a backup that is copied over the files of a later rewrite is loaded', async () => {
   const { client, restore, server, shows, waits } = await withBackup();
   await client.bgrewriteaof();

@@ -83,6 +83,17 @@ test('files are copied, modes stay, and only the files of this AOF are taken', a
   expect(await keysIn(generation)).toEqual(['a']);
 });
 
+test('a flush does not wait for a copy of a large file', async () => {
+  await start({ rdbcompression: false }, [
+    'SETRANGE a 17000000 v',
+    'SAVE',
+    'SELECT 1',
+    'SET b 1',
+    'FLUSHDB',
+  ]);
+  expect(statSync(join(generations()[0]!, 'dump.rdb')).nlink).toBe(2);
+});
+
 test.runIf(existsSync('/dev/shm'))('an AOF on another file system is copied', async () => {
   const elsewhere = mkdtempSync('/dev/shm/respd-test-');
   opened.keep({ close: () => rmSync(elsewhere, { recursive: true }) });

@@ -57,6 +57,7 @@ export class AppendOnly implements AppendOnlyApi {
       aof: this.file,
       locks: this.locks,
       isInUnit: () => propagation.isInUnit,
+      beforeRewrite: () => this.supervisor.beforeRewrite(),
       needsRescue: () => this.supervisor.needsRescue,
       rescueName: () => this.supervisor.rescueName(),
     });

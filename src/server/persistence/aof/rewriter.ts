@@ -73,6 +73,7 @@ export interface AofRewriterParts {
   /** Whether a transaction or script is running. */
   isInUnit(): boolean;
   /** As in AofSupervisor. */
+  beforeRewrite(): void;
   needsRescue(): boolean;
   rescueName(): string | undefined;
   /** As in AppendOnlyParts. */
@@ -300,6 +301,7 @@ export class AofRewriter {
   private start(rescueName?: string): boolean {
     const { aof, base, clock } = this.parts;
     if (base.isBusy) return false;
+    this.parts.beforeRewrite();
     if (!this.prepareFolder(rescueName)) {
       this.hasFailed = true;
       return false;

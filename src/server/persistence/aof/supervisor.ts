@@ -13,6 +13,7 @@
  */
 import type { AofHealth, AofHealthState } from '../../../persistence/aof/health.js';
 import type { Disk } from '../../../persistence/disk.js';
+import { orNone } from '../../../platform/or-none.js';
 import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
 import type { AppendOnlyFile } from './aof.js';
@@ -34,11 +35,20 @@ const CONSEQUENCES: Readonly<Record<Exclude<AofHealthState, 'ok'>, string>> = {
   rebuilding: 'It is being rewritten from memory.',
 };
 
+const UNFINISHED: Finding = {
+  kind: 'incomplete',
+  reason: 'The rewrite that was to replace the files has not finished',
+};
+
 export class AofSupervisor {
   /** Whether writes go to a deleted file, and `dir` still exists. */
   needsRescue = false;
   private readonly watch: AofFileWatch;
   private finding: Finding | undefined = undefined;
+  /** Whether a restart would not have loaded the AOF when the last rewrite began. */
+  private wasAway = false;
+  /** Such a rewrite adds an incr file to whatever is there. Only its base makes that whole. */
+  private hasGap = false;
   private readonly health: AofHealth;
   /** The path of the file that marks the AOF as distrusted, once it exists. */
   private mark: string | undefined = undefined;
@@ -52,12 +62,26 @@ export class AofSupervisor {
 
   /** `aof_health`. 'replaced': the AOF can be written, but a restart would not load it. */
   get state(): AofHealthState | 'replaced' {
-    const isAway = this.finding !== undefined || this.parts.aof.folder.rescueName !== undefined;
+    const isAway = this.finding !== undefined || this.isRescued || this.hasGap;
     return this.health.isOk && isAway ? 'replaced' : this.health.state;
+  }
+
+  private get isRescued(): boolean {
+    const { appenddirname } = this.parts.config.values;
+    return (this.watch.watched?.store.dirname ?? appenddirname) !== appenddirname;
+  }
+
+  beforeRewrite(): void {
+    const [finding] = orNone(() => [this.watch.inspect()]);
+    this.wasAway = this.isRescued || (finding !== undefined && finding.kind !== 'unlisted');
   }
 
   /** The AOF now consists of these files, or of none. */
   follow(files: WatchedFiles | undefined): void {
+    const before = this.watch.watched;
+    const keepsBase = files && before && files.manifest.base?.name === before.manifest.base?.name;
+    this.hasGap = keepsBase === true && (this.hasGap || this.wasAway);
+    this.wasAway = false;
     this.watch.follow(files);
     this.finding = undefined;
     this.needsRescue = false;
@@ -80,7 +104,7 @@ export class AofSupervisor {
   /** Called once a second. */
   check(): void {
     this.markIfDistrusted();
-    if (this.finding === undefined) this.watch.check(() => this.inspect());
+    if (this.finding === undefined && !this.hasGap) this.watch.check(() => this.inspect());
     else this.inspect();
   }
 
@@ -89,7 +113,8 @@ export class AofSupervisor {
     const { aof, rewriter } = this.parts;
     if (rewriter.isRunning || aof.folder.isStoring || !aof.mayWrite) return;
     try {
-      this.found(this.watch.inspect());
+      const isUnfinished = this.hasGap && !rewriter.isScheduled;
+      this.found(this.watch.inspect() ?? (isUnfinished ? UNFINISHED : undefined));
     } catch {
       // A failed lookup proves nothing about the files. The next check tries again.
     }
