@@ -13,7 +13,7 @@ import { connectInProcess } from '../app/own-connection.js';
 import type { Server } from '../app/server.js';
 import { onDemand } from '../platform/on-demand.js';
 import { readDirectives, writeDirectives } from '../sentinel/directives.js';
-import { ClientGate } from '../server/api/client.js';
+import { isWebUi } from '../server/api/emulation.js';
 import { ManualClock } from '../server/clock/clock.js';
 import type { HttpPort } from '../web/http-port.js';
 import { type Addresses, addressesOf, urlHost } from './addresses.js';
@@ -132,7 +132,7 @@ export class EmbeddedServer implements RespdServer {
   /** Whether any connection is from neither another node nor the web UI. */
   get hasClients(): boolean {
     const all = [...this.core.clients.all()];
-    return all.some((client) => !isPeer(client) && (client.gate & ClientGate.Uncounted) === 0);
+    return all.some((client) => !isPeer(client) && !isWebUi(client));
   }
 
   /** The connections accepted so far. Neither a restart nor CONFIG RESETSTAT lowers it. */

@@ -13,6 +13,7 @@ import { type Field, PayloadConverter, timedType, untimedPayload } from './paylo
 import { BATCH_BYTES, BATCH_KEYS, type Peer, TransferError } from './peer.js';
 
 const SCAN_COUNT = 1000;
+const FEW_FIELDS_BYTES = 512;
 const FIELDS_PER_COMMAND = 1000;
 /** How often a key is read if it changes between the commands. The last result then counts. */
 const MAX_READS = 4;
@@ -102,29 +103,44 @@ async function* readBatches(
     counts.scanned += Math.max(SCAN_COUNT - keys.length, 0);
     if (keys.length === 0) yield [];
     while (keys.length > 0) {
-      const reads = keys.splice(0, size).map((key) => readKey(source, key, converter));
+      const batch = keys.splice(0, size);
+      const reads = batch.map((key) => readKey(source, key, converter, batch.length === 1));
       const results = await Promise.all(reads);
-      const entries = results.filter((result) => typeof result === 'object');
-      counts.scanned += results.length;
-      counts.exported += entries.length;
-      counts.vanished += results.filter((result) => result === 'vanished').length;
-      const largest = Math.max(1, ...entries.map(({ payload }) => payload.length));
+      let largest = 1;
+      const counted = (some: readonly Read[]) => {
+        const entries = some.filter((result) => typeof result === 'object');
+        counts.exported += entries.length;
+        counts.vanished += some.filter((result) => result === 'vanished').length;
+        largest = Math.max(largest, ...entries.map(({ payload }) => payload.length));
+        return entries;
+      };
+      counts.scanned += batch.length;
+      yield counted(results);
+      for (const key of batch.filter((_, i) => results[i] === 'alone'))
+        yield counted([await readKey(source, key, converter, true)]);
       size = Math.min(2 * size, BATCH_KEYS, Math.ceil(BATCH_BYTES / largest));
-      yield entries;
     }
   } while (cursor !== '0');
 }
 
-/** @returns 'foreign' for a copy that a slot migration has left outside the slot's owner */
+/**
+ * - foreign: a copy that a slot migration has left outside the slot's owner
+ * - alone: it may have too many field TTLs for a batch, and must be read by itself
+ */
+type Read = Entry | 'vanished' | 'foreign' | 'alone';
+
 async function readKey(
   source: Source,
   key: Buffer,
   converter: PayloadConverter,
+  isAlone: boolean,
   reads = 1,
-): Promise<Entry | 'vanished' | 'foreign'> {
+): Promise<Read> {
   try {
     const entry = await dump(source, key);
     if (entry === undefined) return 'vanished';
+    if (!isAlone && timedType(entry.payload) && entry.payload.length > FEW_FIELDS_BYTES)
+      return 'alone';
     const whole = await withRelativeFieldTtls(source, entry, converter);
     if (whole !== undefined) return whole;
   } catch (error) {
@@ -134,7 +150,7 @@ async function readKey(
     if (error.code !== 'WRONGTYPE' || reads === MAX_READS) throw refusal(key, error.message);
   }
   // All fields that were dumped are gone, but the key may have a new value.
-  return reads < MAX_READS ? readKey(source, key, converter, reads + 1) : 'vanished';
+  return reads < MAX_READS ? readKey(source, key, converter, isAlone, reads + 1) : 'vanished';
 }
 
 function refusal(key: Uint8Array, reason: string): TransferError {

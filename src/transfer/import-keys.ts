@@ -7,7 +7,7 @@ import { CommandError } from '../server/network/link.js';
 import { quoteBytes } from '../text/quote.js';
 import { type Entry, fieldTtlCommand, readEntries } from './export-file.js';
 import { PayloadConverter } from './payloads.js';
-import { BATCH_BYTES, BATCH_KEYS, type Peer } from './peer.js';
+import { BATCH_BYTES, BATCH_KEYS, FIELD_BYTES, type Peer } from './peer.js';
 
 const MAX_EXAMPLES = 10;
 /** What is offered, in turn, to a server that refuses a payload's version. */
@@ -93,7 +93,7 @@ async function* batchesOf(entries: AsyncIterable<Entry>): AsyncGenerator<Map<str
       bytes = 0;
     }
     batch.set(name, entry);
-    bytes += name.length + entry.payload.length;
+    bytes += name.length + entry.payload.length + FIELD_BYTES * entry.fieldTtls.length;
   }
   yield batch;
 }

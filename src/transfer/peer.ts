@@ -13,3 +13,5 @@ export class TransferError extends Error {}
 /** The limits of one pipeline. A larger key travels alone. */
 export const BATCH_KEYS = 100;
 export const BATCH_BYTES = 4 * 1024 * 1024;
+/** The heap that each field of a key with field TTLs takes on its way. */
+export const FIELD_BYTES = 1500;

@@ -319,9 +319,9 @@ export class Connections {
       if (!node.isAddressConfirmed || node.link !== busLink) throw new CommandError(UNCONFIRMED);
       // Nothing else is sent until AUTH has succeeded, since it would run as the default user.
       if (credentials !== undefined) await link.command('AUTH', ...credentials);
+      introduce(link);
       if (!(await this.identify(node, link)))
         throw new CommandError('CLOSED another server answers at its address');
-      introduce(link);
     });
     const remote = { link, ready, db: '0' };
     this.remotes.set(node, remote);

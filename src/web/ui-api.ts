@@ -62,31 +62,26 @@ export class UiApi {
     if (this.server.mode === 'sentinel' && endpoint && !Object.hasOwn(SENTINEL_ENDPOINTS, name)) {
       throw new HttpError(404, 'A Sentinel has no keys and no slow log.');
     }
-    // Every page polls the doctor, also one that has been left open.
-    const known = this.sessions.find(request, { isUse: name !== 'doctor' });
+    // Every page polls the doctor, also one that has been left open. That must not prolong a
+    // session or delay its requests. Nor may it set the cookie, which all ports of a host share.
+    const isPoll = name === 'doctor';
+    const known = this.sessions.find(request, { isUse: !isPoll });
     const session = known ?? this.sessions.begin(request);
     const headers: Record<string, string> = {};
-    if (known === undefined) headers['Set-Cookie'] = Sessions.cookie(session.token);
+    if (known === undefined && isPoll) response.once('close', () => this.sessions.end(session));
+    else if (known === undefined) headers['Set-Cookie'] = Sessions.cookie(session.token);
     const { history } = this;
     const { connections, link } = session;
     const ask = endpoint ?? (() => describe(session, this.server));
-    const answer = await session
-      .enqueue(async () => {
-        if (endpoint !== undefined) await connections.expectAccess();
-        await connections.select(query.get('db' satisfies keyof DatabaseRequest) ?? '0');
-        const settings = this.server.config.values;
-        return ask({
-          link,
-          connections,
-          query,
-          history,
-          settings,
-          ownClients: this.sessions.count,
-        });
-      })
-      .catch((error) => {
-        throw withHeaders(error, headers);
-      });
+    const task = async () => {
+      if (endpoint !== undefined) await connections.expectAccess();
+      if (!isPoll) await connections.select(query.get('db' satisfies keyof DatabaseRequest) ?? '0');
+      const settings = this.server.config.values;
+      return ask({ link, connections, query, history, settings, ownClients: this.sessions.count });
+    };
+    const answer = await (isPoll ? task() : session.enqueue(task)).catch((error) => {
+      throw withHeaders(error, headers);
+    });
     if (Buffer.isBuffer(answer)) send(response, 200, 'application/octet-stream', answer, headers);
     else sendJson(response, 200, answer, headers);
   }

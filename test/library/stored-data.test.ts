@@ -157,6 +157,17 @@ test.runIf(process.platform === 'linux')('the end of a run leaves a new folder a
   expect(filesOf(dir)).toEqual({});
 });
 
+test.each([
+  ['its stream gets new IDs', 'SET n 10\nDEL e\nXADD e * a 1', 'SET n 5'],
+  ['none of its keys was saved', 'INCRBY n 10', 'RENAME n other'],
+  ['it flushes', "FLUSHALL\nSET n 10\nEVAL \"redis.call('SET', 'r', math.random())\" 0", 'SET n 5'],
+])('a saved seed runs again if %s', async (_, text, change) => {
+  const [dir, seed] = [opened.folder(), seedFile(`${text}\n${change}\nSAVE`)];
+  await count(dir, 'reading!', seed);
+  writeFileSync(seed.dataFile, text);
+  expect((await count(dir, 'reading!', seed)).counts).toEqual([11]);
+});
+
 test('a seed that conflicts with a fixture is an error', async () => {
   const dir = opened.folder();
   await count(dir, 'rdb');

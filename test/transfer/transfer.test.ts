@@ -109,3 +109,14 @@ test('a data file with a large binary value loads within a small heap', () => {
   const args = ['--max-old-space-size=100', '-e', program, distFile('index.cjs'), file];
   expect(String(execFileSync(process.execPath, args))).toBe('2500000\n');
 });
+
+test('keys with many field TTLs are exported one at a time', async () => {
+  const fields = Array.from({ length: 200 }, (_, i) => `f${i} v`).join(' ');
+  const source = await respd(
+    [...'abcdefg'].map((key) => `HSETEX ${key} EX 60 FIELDS 200 ${fields}`),
+  );
+  const chunks = await Readable.from(exportKeys([source])).toArray();
+  expect(chunks.flatMap((chunk) => String(chunk).match(/^HPEXPIRE/gm)?.length ?? [])).toEqual(
+    Array(7).fill(200),
+  );
+});

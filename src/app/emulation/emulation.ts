@@ -18,9 +18,9 @@ import type { Args } from '../../resp/args.js';
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { type AclUser, type ClientApi, ClientGate, isObeyed } from '../../server/api/client.js';
+import { type AclUser, type ClientApi, isObeyed } from '../../server/api/client.js';
 import { type Command, type CommandListing, fitsArity } from '../../server/api/command-table.js';
-import { type EmulationApi, WEB_LIBRARY } from '../../server/api/emulation.js';
+import { type EmulationApi, isWebUi, WEB_LIBRARY } from '../../server/api/emulation.js';
 import { Trait } from '../../server/api/traits.js';
 import type { CommandTable, RegisteredCommand } from '../../server/command-table/command-table.js';
 import type { EmulatedServer } from '../../server/config/types/emulated-server.js';
@@ -149,8 +149,7 @@ export class Emulation implements EmulationApi {
 
   appliesTo(client: ClientApi): boolean {
     if (this.server.service && SENTINEL_LINK.test(client.name)) return false;
-    const isWebUi = (client.gate & ClientGate.Uncounted) !== 0 || client.libName === WEB_LIBRARY;
-    return !isWebUi && !isObeyed(client) && client.user !== this.parts.superuser;
+    return !isWebUi(client) && !isObeyed(client) && client.user !== this.parts.superuser;
   }
 
   unknown(args: Args): string {

@@ -66,7 +66,8 @@ export const REPLICATION: readonly Check[] = [
       const error = node.text('master_sync_error');
       const downSeconds = node.number('master_link_down_since_seconds');
       const figures = { master, downSeconds };
-      if (isSyncing(node, all) && error === undefined)
+      const isRefusing = String(node.replies.get('PING')).includes('MASTERDOWN');
+      if (isSyncing(node, all) && !isRefusing && error === undefined)
         return yield found(
           'notice',
           [`This replica is connecting to ${master}, or receiving its data.`, 'Wait.'],
@@ -75,7 +76,6 @@ export const REPLICATION: readonly Check[] = [
       const state =
         downSeconds < 0 ? 'has never been up' : `has been down for ${durationText(downSeconds)}`;
       const message = `The link to the master ${master} ${state}.${error ? ` ${error}` : ''}`;
-      const isRefusing = String(node.replies.get('PING')).includes('MASTERDOWN');
       const cure =
         "Check the master, the network and masterauth. This replica's log has the cause.";
       yield found(isRefusing ? 'critical' : 'warning', [message, cure], figures);

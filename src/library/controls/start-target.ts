@@ -57,11 +57,12 @@ async function startFixture(plan: Plan, outer: ServerContext): Promise<Controlle
   if (names.length === 0 || !existsSync(rdb)) return startSeeded(plan, context);
   const isSaved = names.some((name) => seeds.includes(name));
   const skipped = `${dataFile} is skipped, because`;
-  if (isSaved && (await runTwice(options)) !== undefined) {
+  const harm = isSaved ? await runTwice(options) : undefined;
+  if (harm !== undefined) {
     const controller = await startSeeded(plan, context, UNSAVED);
     const server = controller.servers[0]!;
     const advice = `To run it again, delete ${originPath(rdb)}.`;
-    if (server.core.keyspace.databases.some(({ size }) => size > 0))
+    if (keysOf(server).some((key) => harm.keys.has(key)))
       return warned(controller, `${skipped} ${rdb} was saved with it. ${advice}`);
     await server.destroy();
   }
@@ -72,29 +73,38 @@ async function startFixture(plan: Plan, outer: ServerContext): Promise<Controlle
   } catch (error) {
     // Before 0.8.0, a save left no record. But the file then fails just as it does when it runs twice.
     if (!(error instanceof ConfigError) || !(isSaved || plan.isShared)) throw error;
-    if ((await runTwice(options)) !== error.message) throw error;
+    if ((await runTwice(options))?.error !== error.message) throw error;
     const controller = await startSeeded(plan, context, UNSAVED);
     return warned(controller, `${skipped} it fails on top of ${rdb}: ${error.message}`);
   }
 }
 
-/** @returns what is known to go wrong in a second run of the initial data: its error, or 'doubles' */
-async function runTwice(options: CreateServerOptions): Promise<string | undefined> {
-  // It may need the keys of a fixture.
-  const server = await startTemporary(options).catch(() => undefined);
+/** @returns the keys of the initial data, if a second run of it is known to change them or to fail */
+async function runTwice(
+  options: CreateServerOptions,
+): Promise<{ keys: Set<string>; error?: string } | undefined> {
+  // It may need the keys of a fixture. With a stopped clock, XADD * gives the same ID again.
+  const server = await startTemporary({ ...options, clock: 'manual' }).catch(() => undefined);
   if (server === undefined) return undefined;
+  const keys = new Set(keysOf(server));
   const digest = () => onDemand(datasetDigest)(server.core.keyspace.databases);
   try {
     const before = digest();
     const { commands } = await prepare('createServer', withoutExclusive(options));
     if (commands.some(({ words }) => /^flushall$/i.test(String(words[0])))) return undefined;
     await seed([server], commands, NO_SETTINGS);
-    return digest() === before ? undefined : 'doubles';
+    return digest() === before ? undefined : { keys };
   } catch (error) {
-    return (error as Error).message;
+    return { keys, error: (error as Error).message };
   } finally {
     await server.destroy();
   }
+}
+
+function keysOf(server: EmbeddedServer): string[] {
+  return server.core.keyspace.databases
+    .filter(({ size }) => size > 0)
+    .flatMap(({ index }) => server.keys('*', index).map((name) => `${index} ${name}`));
 }
 
 function warned(controller: Controller, ...warnings: string[]): Controller {

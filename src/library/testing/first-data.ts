@@ -83,7 +83,7 @@ export function commandsOfFile(file: string): FirstCommand[] {
       line: i + 1,
       text: text.slice(0, SHOWN_CHARACTERS),
     };
-    const words = splitArgs(bytesFromText(text));
+    const words = splitArgs(bytesFromText(text))?.map((word) => Buffer.from(word));
     if (words === undefined) throw new ConfigError('BAD_LINE', 'unbalanced quotes', place);
     return words.length === 0 ? [] : { words, place };
   });

@@ -8,6 +8,7 @@ import type { Args } from '../../resp/args.js';
 import type { ReplyError } from '../../resp/reply-error.js';
 import { ClientFlag } from '../../server/api/client.js';
 import type { Command } from '../../server/api/command-table.js';
+import { isWebUi } from '../../server/api/emulation.js';
 import { Trait } from '../../server/api/traits.js';
 import type { Client } from '../../server/clients/client.js';
 import type { Interceptor } from '../../server/execution/command-processor.js';
@@ -84,7 +85,7 @@ export class Interception implements Interceptor {
   ): Verdict | ReplyError {
     if (!isOrdinary(client)) return pass();
     if (this.isPaused) return 'postponed';
-    if (command.has(Trait.TestControl)) return pass();
+    if (command.has(Trait.TestControl) || isWebUi(client)) return pass();
     const isRecorded = this.recorded !== undefined && !command.has(Trait.Handshake);
     const asText = this.server.config.values['test-record-as-text'];
     const words = isRecorded

@@ -2,11 +2,16 @@
 import type { Args } from '../../resp/args.js';
 import type { ScriptFailure } from '../../scripting/engine.js';
 import type { EmulatedServer } from '../config/types/emulated-server.js';
-import type { ClientApi } from './client.js';
+import { type ClientApi, ClientGate } from './client.js';
 import type { Command, CommandListing } from './command-table.js';
 
 /** The LIB-NAME of the web UI's connections. */
 export const WEB_LIBRARY = 'respd-web';
+
+/** Whether it is the web UI of this server, or of another node. */
+export function isWebUi({ gate, libName }: ClientApi): boolean {
+  return (gate & ClientGate.Uncounted) !== 0 || libName === WEB_LIBRARY;
+}
 
 export interface ScriptDialect {
   /** As in `LuaEngineOptions`. */

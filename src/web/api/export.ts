@@ -10,6 +10,7 @@ import { ClientGate } from '../../server/api/client.js';
 import { optional } from '../../server/network/link.js';
 import { type ExportCounts, exportKeys, type Source } from '../../transfer/export-keys.js';
 import { timedType } from '../../transfer/payloads.js';
+import { FIELD_BYTES } from '../../transfer/peer.js';
 import { type Connections, introduce } from '../connections.js';
 import type { ReplyOf, RequestOf } from '../contract/routes.js';
 import { beginEvents } from '../event-stream.js';
@@ -23,8 +24,6 @@ const BODY_MAX_BYTES = 64 * 1024;
 const EVENT_TEXT_BYTES = 256 * 1024;
 /** The export ends if the browser reads nothing for this long. */
 const STALLED_MS = 60_000;
-/** The heap that the export needs for each field of a key with field TTLs. */
-const FIELD_BYTES = 1500;
 
 export async function sendExport(
   server: Server,

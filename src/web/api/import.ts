@@ -6,10 +6,11 @@ import type { ServerResponse } from 'node:http';
 import type { Server } from '../../app/server.js';
 import { setImmediate } from '../../platform/timers.js';
 import { checkExport, importKeys } from '../../transfer/import-keys.js';
+import { FIELD_BYTES } from '../../transfer/peer.js';
 import type { ImportResult } from '../contract/keys.js';
 import type { ReplyOf, RequestOf } from '../contract/routes.js';
 import { asHttpError, HttpError, sendJson } from '../http.js';
-import { expectRoom, UI_VALUE_BYTES } from '../json-body.js';
+import { expectRoom } from '../json-body.js';
 import type { Session } from '../sessions.js';
 import { connectAsUser, expectAuthorized, expectType, expectWritable } from '../user-request.js';
 import type { Query } from './endpoint.js';
@@ -20,7 +21,6 @@ const FILE_MAX_MIB = 256;
 /** Other clients are served after this much of the file. */
 const TURN_BYTES = 8192;
 const LF = 10;
-const LINE_BYTES = 2 * UI_VALUE_BYTES;
 
 export async function checkImport(
   server: Server,
@@ -77,7 +77,7 @@ async function* uploaded(
         // The reader keeps objects for each field TTL of one key.
         if (part.includes('\nRESTORE ')) lines = 0;
         for (const byte of part) if (byte === LF) lines++;
-        expectRoom(LINE_BYTES * lines);
+        expectRoom(FIELD_BYTES * lines);
         yield part;
         await new Promise((resolve) => setImmediate(resolve));
       }
