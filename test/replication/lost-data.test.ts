@@ -209,18 +209,23 @@ test('so has a master that has restarted empty, taken a write, and been demoted'
   expect(await ask(master, 'INFO replication')).toContain('slave_priority:100');
 });
 
-async function cluster() {
-  const rig = simulation(4);
+async function cluster(size = 4, directives = {}) {
+  const rig = simulation(size);
   const layout = new Layout(rig.hosts, 3);
   const servers = rig.hosts.map((host) => new ClusterServer(rig.network, host, layout));
   const [master, other, , replica] = servers;
   for (const server of servers) {
-    Object.assign(server.directives, HISTORY, { appendonly: false, 'repl-timeout': 60 });
+    Object.assign(
+      server.directives,
+      HISTORY,
+      { appendonly: false, 'repl-timeout': 60 },
+      directives,
+    );
     server.start();
   }
   await rig.pass(3);
   await rig.ask(master, 'SET b kept');
-  return { ...rig, master, other, replica };
+  return { ...rig, master, other, replica, servers };
 }
 
 test('a master that returns empty migrates no slots while its replica is away', async () => {
@@ -231,6 +236,49 @@ test('a master that returns empty migrates no slots while its replica is away', 
   expect(await ask(master, 'CLUSTER GETSLOTMIGRATIONS')).toContain('has started without data');
   await pass(5);
   expect(await ask(replica, 'GET b')).toBe('kept');
+});
+
+test('a master that returns empty after the validity time is still replaced', async () => {
+  const { ask, master, other, pass, replica, restart } = await cluster(4, {
+    'cluster-replica-validity-factor': 1,
+  });
+  for (const server of [master, other]) server.dies(false);
+  await pass(30);
+  await restart(master);
+  await pass(8);
+  expect(replica.view.myself.isMaster).toBe(true);
+  expect(await ask(master, 'DBSIZE')).toBe('1');
+  expect(master.text('b')).toBe('kept');
+});
+
+test('a replica that was left behind loses the election to one that follows the master', async () => {
+  const { ask, master, pass, replica, restart, servers } = await cluster(7, {
+    'repl-timeout': 5,
+    'repl-ping-replica-period': 1,
+    'cluster-replica-validity-factor': 100,
+  });
+  await ask(master, `SET b ${'long'.repeat(1000)}`);
+  await ask(servers[6], RELEASE);
+  replica.host.sleeps(7000);
+  await restart(master);
+  await pass(8);
+  expect(await ask(replica, 'INFO replication')).toMatch(
+    /keeps_data:1.*slave_priority:2147483647/s,
+  );
+  await ask(master, 'SET {b}new 1');
+  master.dies(false);
+  await pass(8);
+  expect(await ask(servers[6], 'GET {b}new')).toBe('1');
+});
+
+test('a migration fails as soon as an awaited replica does, and can be repeated', async () => {
+  const { ask, master, other, pass, replica } = await cluster(7);
+  replica.dies(false);
+  for (const outcome of ['A replica of the target has failed', 'success']) {
+    await ask(other, `CLUSTER MIGRATESLOTS SLOTSRANGE 7000 7000 NODE ${master.view.myself.id}`);
+    await pass(6);
+    expect(await ask(other, 'CLUSTER GETSLOTMIGRATIONS')).toContain(outcome);
+  }
 });
 
 test('a replaced master takes over again if its successor has returned empty', async () => {

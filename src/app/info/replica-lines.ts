@@ -39,7 +39,8 @@ export function replicaLines(out: InfoLines, { clock, config, replication }: Inf
   out.add('total_disconnect_time_sec', seconds(link.pastDownMs + (downMs ?? 0)));
   const { command, count, isActive, resyncInMs } = applier.divergence;
   const priority = guard.lacksData ? 0 : values['replica-priority'];
-  out.add('slave_priority', isActive && priority !== 0 ? LAST_PRIORITY : priority);
+  const isLast = isActive || guard.isLeftBehind;
+  out.add('slave_priority', isLast && priority !== 0 ? LAST_PRIORITY : priority);
   out.add('slave_read_only', values['replica-read-only'] ? 1 : 0);
   out.add('replica_announced', values['replica-announced'] ? 1 : 0);
   out.add('replica_diverged', isActive ? 1 : 0);

@@ -15,6 +15,7 @@ import { Args } from '../../resp/args.js';
 import type { MoveFacts } from '../../server/api/cluster/slot-moves.js';
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { Reply, RespClient, RespClientEvents } from '../../server/network/resp-client.js';
+import { NodeFlag } from '../bus/packet.js';
 import type { Proposal } from '../state/ballots.js';
 import { beginHandover } from './handover.js';
 import { Move, type MoveParts, type MovePlan } from './move.js';
@@ -39,6 +40,8 @@ export class SlotExport extends Move {
   private onAnswer: ((reply: Reply) => void) | undefined = undefined;
   private lastReply: Reply = null;
   private targetReplicas = 0;
+  /** How many of those this node knew as cluster nodes that had not failed. */
+  private knownReplicas = 0;
   private handover: Proposal | undefined = undefined;
   /** Whether the ballot has given the slots to the target. */
   private hasConceded = false;
@@ -64,6 +67,7 @@ export class SlotExport extends Move {
     const ranges = slotsText(this.slots);
     this.ask(['CLUSTER', 'SYNCSLOTS', 'BEGIN', name, source.id, ranges], (replicas) => {
       this.targetReplicas = Number(replicas);
+      this.knownReplicas = Math.min(this.targetReplicas, this.liveReplicas);
       propagation.feed(this.stream, true);
       this.enter('snapshotting');
       this.runSoon();
@@ -83,14 +87,20 @@ export class SlotExport extends Move {
   protected override abortReason(): string | undefined {
     const { clock, config, replication } = this.parts;
     if (replication.lostData.mayLackData && this.plan.source.replicas.size > 0) {
-      return 'The source has started without data that its replicas may have';
+      return 'The source has started without data that its replicas may have. Let one sync, or CLUSTER FORGET them';
     }
+    if (this.liveReplicas < this.knownReplicas)
+      return 'A replica of the target has failed. Try again';
     const limit = config.values['client-output-buffer-limit'].replica.hardBytes;
     if (limit > 0 && this.stream.addedBytes > limit) {
       return 'Clients write faster than the target can import (client-output-buffer-limit replica)';
     }
     if (clock.monotonicNow() > this.deadlineMs) return 'The handover took too long';
     return super.abortReason();
+  }
+
+  private get liveReplicas(): number {
+    return [...this.plan.target.replicas].filter((node) => !node.is(NodeFlag.Fail)).length;
   }
 
   protected release(): void {

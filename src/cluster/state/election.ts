@@ -191,8 +191,9 @@ export class Election {
     const { nodeTimeoutMs, replicaPingPeriodMs, validityFactor } = settings;
     if (validityFactor === 0) return true;
     if (!facts.hasMastersData) return false;
-    // A former master has never had a link. Its data is still better than none.
-    if (facts.masterSeenMs === undefined) return facts.isMasterYielding === true;
+    // However old its data is, a master that yields has less.
+    if (facts.isMasterYielding) return true;
+    if (facts.masterSeenMs === undefined) return false;
     const ageMs = nowMs - facts.masterSeenMs - nodeTimeoutMs;
     return ageMs <= replicaPingPeriodMs + nodeTimeoutMs * validityFactor;
   }
@@ -265,10 +266,17 @@ export class Election {
     attempt.slotCount = shardMaster.slotCount;
     view.log('warning', `Starting a failover election for epoch ${attempt.epoch}.`);
     // A master that has missed the FAIL message would refuse to vote.
-    const isNews = view.nowMs - shardMaster.failedMs < view.settings.nodeTimeoutMs;
-    if (shardMaster.is(NodeFlag.Fail) && shardMaster.failedWithSlots && isNews)
-      this.messages.fail(shardMaster);
+    if (this.hasJustFailed(shardMaster)) this.messages.fail(shardMaster);
     this.messages.requestVotes(this.manual.isPending || view.facts.isMasterYielding === true);
+  }
+
+  /** A FAIL message may have waited in a socket during a stall, so this node's own PING must agree. */
+  private hasJustFailed(master: ClusterNode): boolean {
+    const { nowMs, settings } = this.view;
+    const isSilent =
+      master.pingSentMs !== 0 && nowMs - master.pingSentMs > settings.nodeTimeoutMs / 4;
+    const isNews = nowMs - master.failedMs < settings.nodeTimeoutMs;
+    return master.is(NodeFlag.Fail) && master.failedWithSlots && isNews && isSilent;
   }
 
   private win(attempt: Attempt): void {

@@ -52,6 +52,11 @@ export class DataGuard {
     return (this.verdict === 'LOST' || this.verdict === 'YIELDING') && this.isOn;
   }
 
+  /** Whether the master goes on without this replica, so that any that follows it has newer data. */
+  get isLeftBehind(): boolean {
+    return this.verdict === 'LOST' && this.isOn;
+  }
+
   get isMasterYielding(): boolean {
     if (this.verdict !== 'YIELDING' || !this.isOn) return false;
     return this.parts.clock.monotonicNow() - this.verdictMs < YIELD_VALIDITY_MS;

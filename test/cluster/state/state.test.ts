@@ -549,3 +549,10 @@ it('A dead node is dialed less and less often, and at once when it is back', () 
   group.run(400);
   expect(disorder(group)).toBeUndefined();
 });
+
+it('a replica that gets an old FAIL message does not make the others fail its master', () => {
+  const { a, group, ra } = cluster();
+  ra.command('FAIL', () => ra.state.failures.markFail(ra.view.nodes.get(a.id)));
+  group.runUntil(() => ra.view.myself.isMaster, 3 * TIMEOUT_MS);
+  expect([a, ra].map(({ view }) => view.myself.isMaster)).toEqual([true, false]);
+});
