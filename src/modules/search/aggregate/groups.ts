@@ -37,6 +37,8 @@ type Key = string | number | null;
 
 const ACCUMULATOR_BYTES = 250;
 const PIECES_AT_ONCE = 256;
+/** Codes pay off for values that repeat. For unique ones, their maps would outgrow the groups. */
+const CODES_MAX = 4096;
 const RUN_STEPS = 200;
 
 /** The group keys of a row. A row with a list value belongs to the group of each item. */
@@ -54,7 +56,7 @@ export class Groups {
   private readonly groups = new SteadyMap<Key, Group>();
   private readonly reducers: Reducer[];
   /** Serial numbers for the parts of a key with several properties. */
-  private readonly codes: SteadyMap<Key, number>[] = [];
+  private readonly codes: Map<Key, number>[] = [];
 
   constructor(
     private readonly grouping: Grouping,
@@ -173,19 +175,26 @@ export class Groups {
   }
 
   private groupAt(values: Value[], first: TieBreaker): Group {
+    const key = this.keyOfAll(values);
+    return this.groups.get(key) ?? this.newGroup(key, values, first);
+  }
+
+  private keyOfAll(values: Value[]): Key {
     let key = values.length === 0 ? null : keyOf(values[0]);
     for (let i = 1; i < values.length; i++) {
       const a = this.codeOf(2 * i - 2, key);
       const b = this.codeOf(2 * i - 1, keyOf(values[i]));
-      // Each pair gets another number. A Map has under 2^25 entries, so it is exact.
+      if (a < 0 || b < 0) return values.map(keyOf).map(keyText).join();
+      // Each pair gets another number.
       key = a < b ? b * b + a : a * a + a + b;
     }
-    return this.groups.get(key) ?? this.newGroup(key, values, first);
+    return key;
   }
 
+  /** @returns -1, now and later, for a key that has found no room */
   private codeOf(part: number, key: Key): number {
-    const codes = (this.codes[part] ??= new SteadyMap());
-    return codes.get(key) ?? codes.set(key, codes.size).size - 1;
+    const codes = (this.codes[part] ??= new Map());
+    return codes.get(key) ?? (codes.size < CODES_MAX ? codes.set(key, codes.size).size - 1 : -1);
   }
 
   private newGroup(key: Key, values: Value[], first: TieBreaker): Group {
@@ -206,6 +215,10 @@ function keyOf(stored: Value): Key {
   if (typeof value === 'number' || value === null) return value;
   // The usual key needs no copy.
   return typeof value === 'string' && value[0] !== '\0' ? value : `\0${identity(value)}`;
+}
+
+function keyText(key: Key): string {
+  return typeof key === 'string' ? JSON.stringify(key) : String(key);
 }
 
 export function* grouped(chunks: Chunks, grouping: Grouping, budget: Budget): Rows {
