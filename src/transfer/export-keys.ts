@@ -13,7 +13,8 @@ import { type Field, PayloadConverter, timedType, untimedPayload } from './paylo
 import { BATCH_BYTES, BATCH_KEYS, type Peer, TransferError } from './peer.js';
 
 const SCAN_COUNT = 1000;
-const FEW_FIELDS_BYTES = 512;
+/** Of the payloads with field TTLs in a batch. A few of their bytes can become FIELD_BYTES. */
+const TIMED_BYTES = 32 * 1024;
 const FIELDS_PER_COMMAND = 1000;
 /** How often a key is read if it changes between the commands. The last result then counts. */
 const MAX_READS = 4;
@@ -104,43 +105,42 @@ async function* readBatches(
     if (keys.length === 0) yield [];
     while (keys.length > 0) {
       const batch = keys.splice(0, size);
-      const reads = batch.map((key) => readKey(source, key, converter, batch.length === 1));
-      const results = await Promise.all(reads);
-      let largest = 1;
-      const counted = (some: readonly Read[]) => {
-        const entries = some.filter((result) => typeof result === 'object');
-        counts.exported += entries.length;
-        counts.vanished += some.filter((result) => result === 'vanished').length;
-        largest = Math.max(largest, ...entries.map(({ payload }) => payload.length));
-        return entries;
-      };
-      counts.scanned += batch.length;
-      yield counted(results);
-      for (const key of batch.filter((_, i) => results[i] === 'alone'))
-        yield counted([await readKey(source, key, converter, true)]);
-      size = Math.min(2 * size, BATCH_KEYS, Math.ceil(BATCH_BYTES / largest));
+      const timed = { bytes: 0 };
+      const results = await Promise.all(batch.map((key) => readKey(source, key, converter, timed)));
+      const later = batch.filter((_, i) => results[i] === 'later');
+      keys.unshift(...later);
+      const entries = results.filter((result) => typeof result === 'object');
+      counts.scanned += batch.length - later.length;
+      counts.exported += entries.length;
+      counts.vanished += results.filter((result) => result === 'vanished').length;
+      const largest = Math.max(1, ...entries.map(({ payload }) => payload.length));
+      size = later.length > 0 ? batch.length - later.length : 2 * size;
+      size = Math.min(size, BATCH_KEYS, Math.ceil(BATCH_BYTES / largest));
+      yield entries;
     }
   } while (cursor !== '0');
 }
 
 /**
  * - foreign: a copy that a slot migration has left outside the slot's owner
- * - alone: it may have too many field TTLs for a batch, and must be read by itself
+ * - later: the batch has no room for its field TTLs
  */
-type Read = Entry | 'vanished' | 'foreign' | 'alone';
+type Read = Entry | 'vanished' | 'foreign' | 'later';
 
 async function readKey(
   source: Source,
   key: Buffer,
   converter: PayloadConverter,
-  isAlone: boolean,
+  timed: { bytes: number },
   reads = 1,
 ): Promise<Read> {
   try {
     const entry = await dump(source, key);
     if (entry === undefined) return 'vanished';
-    if (!isAlone && timedType(entry.payload) && entry.payload.length > FEW_FIELDS_BYTES)
-      return 'alone';
+    if (reads === 1 && timedType(entry.payload)) {
+      if (timed.bytes > 0 && timed.bytes + entry.payload.length > TIMED_BYTES) return 'later';
+      timed.bytes += entry.payload.length;
+    }
     const whole = await withRelativeFieldTtls(source, entry, converter);
     if (whole !== undefined) return whole;
   } catch (error) {
@@ -150,7 +150,7 @@ async function readKey(
     if (error.code !== 'WRONGTYPE' || reads === MAX_READS) throw refusal(key, error.message);
   }
   // All fields that were dumped are gone, but the key may have a new value.
-  return reads < MAX_READS ? readKey(source, key, converter, isAlone, reads + 1) : 'vanished';
+  return reads < MAX_READS ? readKey(source, key, converter, timed, reads + 1) : 'vanished';
 }
 
 function refusal(key: Uint8Array, reason: string): TransferError {

@@ -168,6 +168,14 @@ test.each([
   expect((await count(dir, 'reading!', seed)).counts).toEqual([11]);
 });
 
+test('a saved seed whose keys are gone is skipped if its index remains', async () => {
+  const text = 'XGROUP CREATE s g 0 MKSTREAM\nFT.CREATE i SCHEMA t TEXT';
+  const [dir, seed] = [opened.folder(), seedFile(`${text}\nDEL s\nSET n 5\nSAVE`)];
+  await count(dir, 'reading!', seed);
+  writeFileSync(seed.dataFile, text);
+  expect((await count(dir, 'reading!', seed)).warnings).toContain('fails on top of');
+});
+
 test('a seed that conflicts with a fixture is an error', async () => {
   const dir = opened.folder();
   await count(dir, 'rdb');

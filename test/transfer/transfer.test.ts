@@ -110,13 +110,15 @@ test('a data file with a large binary value loads within a small heap', () => {
   expect(String(execFileSync(process.execPath, args))).toBe('2500000\n');
 });
 
-test('keys with many field TTLs are exported one at a time', async () => {
-  const fields = Array.from({ length: 200 }, (_, i) => `f${i} v`).join(' ');
+test.each([
+  [3000, [1, 1, 1, 1, 1, 1, 1]],
+  [100, [1, 2, 4]],
+])('keys with %i field TTLs are exported in batches of %j', async (count, sizes) => {
+  const fields = Array.from({ length: count }, (_, i) => `f${i} v`).join(' ');
   const source = await respd(
-    [...'abcdefg'].map((key) => `HSETEX ${key} EX 60 FIELDS 200 ${fields}`),
+    [...'abcdefg'].map((key) => `HSETEX ${key} EX 60 FIELDS ${count} ${fields}`),
   );
   const chunks = await Readable.from(exportKeys([source])).toArray();
-  expect(chunks.flatMap((chunk) => String(chunk).match(/^HPEXPIRE/gm)?.length ?? [])).toEqual(
-    Array(7).fill(200),
-  );
+  const lines = chunks.flatMap((chunk) => String(chunk).match(/^HPEXPIRE/gm)?.length ?? []);
+  expect(lines).toEqual(sizes.map((size) => size * count));
 });

@@ -24,7 +24,7 @@ export function reportText({ findings, nodes, skipped, status }: DoctorReport): 
   if (nodes.length > 0 && skipped.some(({ checks }) => checks.length === 0))
     lines.push(
       '',
-      'Other nodes get the same options, and may need --tls or --sni. --single leaves them out.',
+      'Other nodes get the same options, and may need -a, --tls or --sni. --single leaves them out.',
     );
   // Names come from the server, and must not control the terminal.
   return lines.map((line) => `${line.replace(/\p{Cc}/gu, '?')}\n`).join('');

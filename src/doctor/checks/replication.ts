@@ -67,10 +67,13 @@ export const REPLICATION: readonly Check[] = [
       const downSeconds = node.number('master_link_down_since_seconds');
       const figures = { master, downSeconds };
       const isRefusing = String(node.replies.get('PING')).includes('MASTERDOWN');
-      if (isSyncing(node, all) && !isRefusing && error === undefined)
+      if (isSyncing(node, all) && error === undefined)
         return yield found(
-          'notice',
-          [`This replica is connecting to ${master}, or receiving its data.`, 'Wait.'],
+          isRefusing ? 'critical' : 'notice',
+          [
+            `This replica is connecting to ${master}, or receiving its data.${isRefusing ? ' Reads get MASTERDOWN meanwhile.' : ''}`,
+            'Wait.',
+          ],
           figures,
         );
       const state =

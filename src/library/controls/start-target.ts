@@ -73,7 +73,7 @@ async function startFixture(plan: Plan, outer: ServerContext): Promise<Controlle
   } catch (error) {
     // Before 0.8.0, a save left no record. But the file then fails just as it does when it runs twice.
     if (!(error instanceof ConfigError) || !(isSaved || plan.isShared)) throw error;
-    if ((await runTwice(options))?.error !== error.message) throw error;
+    if (harm === undefined && (await runTwice(options))?.error !== error.message) throw error;
     const controller = await startSeeded(plan, context, UNSAVED);
     return warned(controller, `${skipped} it fails on top of ${rdb}: ${error.message}`);
   }

@@ -52,7 +52,7 @@ export class DataGuard {
     return (this.verdict === 'LOST' || this.verdict === 'YIELDING') && this.isOn;
   }
 
-  /** Whether the master goes on without this replica, so that any that follows it has newer data. */
+  /** Whether the master continues without this replica, so that any that follows it has newer data. */
   get isLeftBehind(): boolean {
     return this.verdict === 'LOST' && this.isOn;
   }

@@ -149,6 +149,33 @@ test.each([true, false])(
   },
 );
 
+test('a stop during a rewrite in an older copy of dir leaves no gap', async () => {
+  const { client, server } = await start({ 'enable-protected-configs': 'yes' });
+  const copy = opened.folder();
+  cpSync(dir, copy, { ...ALL, filter: (path) => !path.endsWith('.lock') });
+  await client.incr('n');
+  await client.config('SET', 'dir', copy, 'rdb-key-save-delay', 600_000_000);
+  await client.bgrewriteaof();
+  server.call('CONFIG', 'SET', 'rdb-key-save-delay', 0);
+  await server.close();
+  expect(await stored({ dir: copy })).toBe('1');
+});
+
+test('a directory that is moved to another disk during a rewrite keeps its files', async () => {
+  const { client, server, shows } = await withBackup();
+  await client.set('other', 1);
+  await client.config('SET', 'rdb-key-save-delay', 1_000_000);
+  await client.bgrewriteaof();
+  await until(() => readdirSync(aof).some((name) => name.startsWith('temp-rewriteaof')));
+  cpSync(aof, join(dir, 'copy'), ALL);
+  rmSync(aof, ALL);
+  renameSync(join(dir, 'copy'), aof);
+  server.call('CONFIG', 'SET', 'rdb-key-save-delay', 0);
+  await shows(/aof_last_bgrewrite_status:err/);
+  await server.close();
+  expect(await stored()).toBe('2');
+});
+
 test('a failed rewrite of an older copy is repeated', async () => {
   const { client, restore, server, shows } = await withBackup();
   renameSync(aof, join(dir, 'old'));

@@ -10,6 +10,7 @@ import type { BaseFormat } from '../../../persistence/aof/manifest.js';
 import type { Disk } from '../../../persistence/disk.js';
 import { SaveError, saveRdbFile } from '../../../persistence/rdb/save-file.js';
 import type { SnapshotFormat } from '../../../persistence/snapshot/format.js';
+import { orNone } from '../../../platform/or-none.js';
 import { systemErrorText } from '../../../text/system-error.js';
 import { type RdbSettingsParts, rdbFormat, rdbSettings } from '../rdb/settings.js';
 import type { SnapshotEnd, Snapshots } from '../snapshots.js';
@@ -73,6 +74,11 @@ export class AofBase implements BaseWriter {
     const { log } = this.parts;
     switch (end.kind) {
       case 'saved':
+        if (this.isPartialCopy(end.path, end.bytes)) {
+          log.warning(`The temporary AOF base file ${basename(end.path)} has been replaced.`);
+          this.parts.disk.removeLater(end.path, () => {});
+          return { kind: 'failed' };
+        }
         log.notice(`Successfully created the temporary AOF base file ${basename(end.path)}`);
         return {
           kind: 'written',
@@ -85,6 +91,17 @@ export class AofBase implements BaseWriter {
       case 'killed':
         return { kind: 'killed', signal: end.signal };
     }
+  }
+
+  /** Moving the directory to another disk copies the unfinished file, while the worker keeps its own. */
+  private isPartialCopy(path: string, bytes: number): boolean {
+    const { disk } = this.parts;
+    // A network volume may report an old size for a path, but not for a file that was just opened.
+    const [fd] = orNone(() => [disk.open(path, 'read')]);
+    if (fd === undefined) return false;
+    const [size = bytes] = orNone(() => [disk.size(fd)]);
+    disk.close(fd);
+    return size < bytes;
   }
 
   private format(format: BaseFormat): SnapshotFormat {

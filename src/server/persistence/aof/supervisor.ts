@@ -11,6 +11,7 @@
  *     deleted      continue                 a rescue (rescue.ts)          the same
  *     displaced    go to the open file      a warning                     a rescue
  */
+import { join } from 'node:path';
 import type { AofHealth, AofHealthState } from '../../../persistence/aof/health.js';
 import type { Disk } from '../../../persistence/disk.js';
 import { orNone } from '../../../platform/or-none.js';
@@ -39,6 +40,9 @@ const UNFINISHED: Finding = {
   kind: 'incomplete',
   reason: 'The rewrite that was to replace the files has not finished',
 };
+
+const RECOVERY =
+  'The AOF is incomplete until you copy the base and incr files from its former place into it.';
 
 export class AofSupervisor {
   /** Whether writes go to a deleted file, and `dir` still exists. */
@@ -73,7 +77,11 @@ export class AofSupervisor {
 
   beforeRewrite(): void {
     const [finding] = orNone(() => [this.watch.inspect()]);
-    this.wasAway = this.isRescued || (finding !== undefined && finding.kind !== 'unlisted');
+    const { appenddirname, dir } = this.parts.config.values;
+    const located = (path = '') => this.parts.files.locate?.(path) ?? path;
+    const isElsewhere =
+      located(this.watch.watched?.store.folder) !== located(join(dir, appenddirname));
+    this.wasAway = isElsewhere || (finding !== undefined && finding.kind !== 'unlisted');
   }
 
   /** The AOF now consists of these files, or of none. */
@@ -199,7 +207,10 @@ export class AofSupervisor {
       await new Promise<void>((resolve) => (this.onDrained = resolve));
     }
     aof.writer.sync();
-    if (!maySave()) return this.isUsable;
+    if (!maySave()) {
+      if (this.hasGap) this.parts.log.warning(`${UNFINISHED.reason}. ${RECOVERY}`);
+      return this.isUsable;
+    }
     this.inspect();
     if ((this.isUsable && this.finding === undefined) || !this.hasDir) return true;
     // Displaced files are most likely whole, wherever they are.
