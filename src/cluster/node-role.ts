@@ -99,8 +99,6 @@ export class NodeRole implements ServerFacts {
   get offset(): number {
     const { replication } = this.parts;
     if (!replication.isReplica) return replication.offset;
-    // Its offset is from another history. 1 ranks it last, and equals no master's in a manual failover.
-    if (replication.guard.isLeftBehind) return 1;
     return this.hasMastersData ? (replication.position?.offset ?? 0) : 0;
   }
 
@@ -116,6 +114,10 @@ export class NodeRole implements ServerFacts {
 
   get isDiverged(): boolean {
     return this.parts.replication.applier.divergence.isActive;
+  }
+
+  get isLeftBehind(): boolean {
+    return this.parts.replication.guard.isLeftBehind;
   }
 
   get isMasterYielding(): boolean {

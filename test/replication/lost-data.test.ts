@@ -238,7 +238,7 @@ test('a master that returns empty migrates no slots while its replica is away', 
   expect(await ask(replica, 'GET b')).toBe('kept');
 });
 
-test('a master that returns empty after the validity time is still replaced', async () => {
+test('after the validity time, a replica keeps its data and is not promoted', async () => {
   const { ask, master, other, pass, replica, restart } = await cluster(4, {
     'cluster-replica-validity-factor': 1,
   });
@@ -246,40 +246,73 @@ test('a master that returns empty after the validity time is still replaced', as
   await pass(30);
   await restart(master);
   await pass(8);
-  expect(replica.view.myself.isMaster).toBe(true);
-  expect(await ask(master, 'DBSIZE')).toBe('1');
-  expect(master.text('b')).toBe('kept');
+  expect(await ask(replica, 'INFO replication')).toContain('replica_keeps_data:1');
+  expect(replica.text('b')).toBe('kept');
 });
 
-test('a replica that was left behind loses the election to one that follows the master', async () => {
+test.each(['dies', 'restarts'])(
+  'a replica that was left behind ranks last if its master %s',
+  async (how) => {
+    const { ask, master, pass, replica, restart, servers } = await cluster(7, {
+      'repl-timeout': 5,
+      'repl-ping-replica-period': 1,
+      'cluster-replica-validity-factor': 100,
+    });
+    await ask(master, `SET b ${'long'.repeat(1000)}`);
+    await ask(servers[6], RELEASE);
+    replica.host.sleeps(7000);
+    await restart(master);
+    await pass(8);
+    expect(await ask(replica, 'INFO replication')).toMatch(
+      /keeps_data:1.*slave_priority:2147483647/s,
+    );
+    await ask(master, 'SET {b}new 1');
+    await ask(servers[6], 'CONFIG SET replica-refuse-empty-master history');
+    if (how === 'dies') master.dies(false);
+    else await restart(master);
+    await pass(8);
+    expect(await ask(servers[6], 'GET {b}new')).toBe('1');
+  },
+);
+
+test('replicas that were left behind keep their order, and move to no orphaned master', async () => {
   const { ask, master, pass, replica, restart, servers } = await cluster(7, {
     'repl-timeout': 5,
     'repl-ping-replica-period': 1,
     'cluster-replica-validity-factor': 100,
+    'cluster-allow-replica-migration': true,
   });
-  await ask(master, `SET b ${'long'.repeat(1000)}`);
-  await ask(servers[6], RELEASE);
-  replica.host.sleeps(7000);
+  const [stale, fresh] = [replica, servers[6]].sort((a, b) =>
+    a.view.myself.id < b.view.myself.id ? -1 : 1,
+  );
+  stale.host.sleeps(14_000);
+  await pass(7);
+  await ask(master, 'SET b later');
+  fresh.host.sleeps(7000);
   await restart(master);
   await pass(8);
-  expect(await ask(replica, 'INFO replication')).toMatch(
-    /keeps_data:1.*slave_priority:2147483647/s,
-  );
-  await ask(master, 'SET {b}new 1');
+  servers[4].dies(false);
+  await pass(15);
+  expect([stale.text('b'), fresh.text('b')]).toEqual(['kept', 'later']);
   master.dies(false);
-  await pass(8);
-  expect(await ask(servers[6], 'GET {b}new')).toBe('1');
+  await pass(10);
+  expect(await ask(fresh, 'GET b')).toBe('later');
 });
 
-test('a migration fails as soon as an awaited replica does, and can be repeated', async () => {
-  const { ask, master, other, pass, replica } = await cluster(7);
-  replica.dies(false);
-  for (const outcome of ['A replica of the target has failed', 'success']) {
-    await ask(other, `CLUSTER MIGRATESLOTS SLOTSRANGE 7000 7000 NODE ${master.view.myself.id}`);
-    await pass(6);
-    expect(await ask(other, 'CLUSTER GETSLOTMIGRATIONS')).toContain(outcome);
-  }
-});
+test.each(['dies', 'freezes'])(
+  'a migration fails when an awaited replica %s, and can be repeated',
+  async (how) => {
+    const { ask, master, other, pass, replica } = await cluster(7);
+    await ask(other, 'SET c 1');
+    if (how === 'dies') replica.dies(false);
+    else replica.host.sleeps(60_000);
+    for (const outcome of ['A replica of the target has failed', 'success']) {
+      await ask(other, `CLUSTER MIGRATESLOTS SLOTSRANGE 7365 7365 NODE ${master.view.myself.id}`);
+      await pass(6);
+      expect(await ask(other, 'CLUSTER GETSLOTMIGRATIONS')).toContain(outcome);
+    }
+  },
+);
 
 test('a replaced master takes over again if its successor has returned empty', async () => {
   const { ask, master, pass, replica, restart } = await cluster();

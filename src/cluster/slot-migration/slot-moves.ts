@@ -17,7 +17,7 @@ import type {
   SlotRange,
 } from '../../server/api/cluster/slot-moves.js';
 import { toRanges } from '../../server/api/cluster/slot-moves.js';
-import { ID_LENGTH } from '../bus/packet.js';
+import { ID_LENGTH, NodeFlag } from '../bus/packet.js';
 import type { ClusterParts } from '../parts.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { ClusterState } from '../state/cluster-state.js';
@@ -236,9 +236,14 @@ export class SlotMoves implements SlotMovesApi {
    */
   private replicasToAwait(source: ClusterNode): number {
     const { myself } = this.view;
+    // The connection of a dead host stays open until `repl-timeout`.
+    const failed = [...myself.replicas].filter((node) => node.is(NodeFlag.Fail));
+    const hasFailed = (ip: string, port: number) =>
+      failed.some((node) => node.ip === ip && [node.port, node.tlsPort].includes(port));
     const online = this.parts.replication.replicas
       .facts()
-      .filter(({ state }) => state === 'online');
+      .filter(({ state }) => state === 'online')
+      .filter(({ ip, lagSeconds, port }) => lagSeconds <= 1 || !hasFailed(ip, port));
     if (source.replicas.size === 0) return online.length;
     const count = Math.max(online.length, myself.workingReplicas);
     if (myself.replicas.size > 0 && count === 0) {

@@ -7,7 +7,8 @@ import type { ClusterView } from './view.js';
  * node ID. Redis: `clusterGetSlaveRank`.
  */
 export function replicaRank({ facts, myself, shardMaster }: ClusterView): number {
-  let rank = 0;
+  // Its offset is from an earlier history, so it waits for all that follow the master.
+  let rank = facts.isLeftBehind ? shardMaster.replicas.size : 0;
   for (const other of shardMaster.replicas) {
     if (other === myself || other.is(NodeFlag.NoFailover)) continue;
     if (other.offset > facts.offset) rank++;

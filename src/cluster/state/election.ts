@@ -191,9 +191,8 @@ export class Election {
     const { nodeTimeoutMs, replicaPingPeriodMs, validityFactor } = settings;
     if (validityFactor === 0) return true;
     if (!facts.hasMastersData) return false;
-    // However old its data is, a master that yields has less.
-    if (facts.isMasterYielding) return true;
-    if (facts.masterSeenMs === undefined) return false;
+    // A former master has never had a link. Its data is still better than none.
+    if (facts.masterSeenMs === undefined) return facts.isMasterYielding === true;
     const ageMs = nowMs - facts.masterSeenMs - nodeTimeoutMs;
     return ageMs <= replicaPingPeriodMs + nodeTimeoutMs * validityFactor;
   }

@@ -56,6 +56,8 @@ export interface ServerFacts {
   readonly isDiverged?: boolean;
   /** Whether the master has restarted without this replica's data, and waits to be replaced. */
   readonly isMasterYielding?: boolean;
+  /** Whether this replica keeps data that its master has lost, and the master continues without it. */
+  readonly isLeftBehind?: boolean;
   /** Whether writes from the master wait for a running script. A promotion must wait too. */
   readonly isHeldByScript?: boolean;
   /** Monotonic time of the last data on the replication link; undefined if there was none. */

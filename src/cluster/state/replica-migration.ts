@@ -20,6 +20,8 @@ export class ReplicaMigration {
   ) {}
 
   check(): void {
+    // It has the only copy of data that its master has lost.
+    if (this.view.facts.isLeftBehind || this.view.facts.isMasterYielding) return;
     const { view } = this;
     const { myself, settings } = view;
     const orphans = this.orphans();

@@ -39,6 +39,8 @@ export class DataGuard {
   private master: MasterKind = 'other';
   private verdict: Verdict = 'UNKNOWN';
   private verdictMs = 0;
+  /** Whether a verdict has been LOST since the last sync. A later restart does not undo that. */
+  private hasBeenLeft = false;
   /** The last write from the master, as sampled by the cron. PINGs raise the offset too. */
   private change: Moment | undefined = undefined;
   /** When sampling began. Until a write is seen, the last one may have come just before. */
@@ -54,7 +56,7 @@ export class DataGuard {
 
   /** Whether the master continues without this replica, so that any that follows it has newer data. */
   get isLeftBehind(): boolean {
-    return this.verdict === 'LOST' && this.isOn;
+    return this.hasBeenLeft && this.keepsData;
   }
 
   get isMasterYielding(): boolean {
@@ -87,6 +89,7 @@ export class DataGuard {
   leftMaster(next: MasterKind, wasReplica = true): void {
     if (this.master !== 'other' || !wasReplica) this.master = next;
     if (!wasReplica) this.change = this.origin = undefined;
+    this.hasBeenLeft = false;
     this.verdict = 'UNKNOWN';
   }
 
@@ -94,6 +97,7 @@ export class DataGuard {
   synced(isFull: boolean): void {
     this.parts.lostData.synced();
     this.master = 'same';
+    this.hasBeenLeft = false;
     this.verdict = 'UNKNOWN';
     this.parts.applier.hasWritten = false;
     this.isSampling = true;
@@ -137,6 +141,7 @@ export class DataGuard {
     const verdict = parseVerdict(line);
     // After one more restart, the master has files again and can no longer tell.
     this.verdict = verdict === 'UNKNOWN' && this.keepsData ? 'LOST' : verdict;
+    this.hasBeenLeft ||= this.verdict === 'LOST';
     this.verdictMs = this.parts.clock.monotonicNow();
     return !this.keepsData;
   }

@@ -47,8 +47,6 @@ function isFit({ nowMs, periods }: SentinelView, replica: DataServer): boolean {
     return false;
   if (nowMs - reportMs > (master.isSdown ? recentMs : INFO_PERIODS * periods['info-period']))
     return false;
-  // However old its data is, a master that yields has less.
-  if (master.report.isYielding && report.keepsData) return true;
   const masterDownMs = master.isSdown ? nowMs - master.sdownSinceMs : 0;
   return report.linkDownMs <= masterDownMs + LINK_DOWN_FACTOR * options['down-after-milliseconds'];
 }
