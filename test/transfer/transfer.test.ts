@@ -1,3 +1,4 @@
+// @slow
 /** Export and import, also through `dataFile`. */
 
 import { writeFileSync } from 'node:fs';
