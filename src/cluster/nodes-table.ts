@@ -1,4 +1,5 @@
 /** Parses node addresses and the reply of CLUSTER NODES. */
+import { toRanges } from '../server/api/cluster/slot-moves.js';
 
 export interface Address {
   readonly host: string;
@@ -57,18 +58,7 @@ export function slotsBetween(first: number, last: number): number[] {
 }
 
 export function rangesText(slots: readonly number[]): string {
-  return slotRanges(slots)
-    .map(([from, to]) => (from === to ? `[${from}]` : `[${from}-${to}]`))
+  return toRanges(slots)
+    .map(({ from, to }) => (from === to ? `[${from}]` : `[${from}-${to}]`))
     .join();
-}
-
-/** @param slots in ascending order */
-export function slotRanges(slots: readonly number[]): [first: number, last: number][] {
-  const ranges: [number, number][] = [];
-  for (const slot of slots) {
-    const last = ranges.at(-1);
-    if (last?.[1] === slot - 1) last[1] = slot;
-    else ranges.push([slot, slot]);
-  }
-  return ranges;
 }

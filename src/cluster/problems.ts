@@ -3,7 +3,8 @@
  * state, and the doctor from CLUSTER NODES. Programs match these sentences, so they do not change.
  */
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
-import { slotRanges, slotsBetween } from './nodes-table.js';
+import { toRanges } from '../server/api/cluster/slot-moves.js';
+import { slotsBetween } from './nodes-table.js';
 
 export interface Member {
   readonly id: string;
@@ -109,7 +110,7 @@ export function replicaProblem(node: Member, all: readonly Member[]): string | u
 }
 
 export function slotsText(slots: readonly number[]): string {
-  const ranges = slotRanges(slots).map(([from, to]) => (from === to ? from : `${from}-${to}`));
+  const ranges = toRanges(slots).map(({ from, to }) => (from === to ? from : `${from}-${to}`));
   const more = ranges.length > SHOWN_RANGES ? ` and others, ${slots.length} in all` : '';
   return `slot${slots.length > 1 ? 's' : ''} ${ranges.slice(0, SHOWN_RANGES).join(', ')}${more}`;
 }

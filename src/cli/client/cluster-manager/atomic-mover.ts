@@ -5,7 +5,8 @@
  * current step. That may come too late, so the slots' owner afterwards decides what has moved.
  */
 import { performance } from 'node:perf_hooks';
-import { rangesText, slotRanges } from '../../../cluster/nodes-table.js';
+import { rangesText } from '../../../cluster/nodes-table.js';
+import { toRanges } from '../../../server/api/cluster/slot-moves.js';
 import { ProgressBar } from '../../../text/progress-bar.js';
 import { RepeatedSignal } from '../../repeated-signal.js';
 import { pause } from '../stdio.js';
@@ -125,7 +126,8 @@ class AtomicMover {
     const { commands } = this;
     const node = step[commands.driver];
     const earlier = new Set((await jobsOf(node, commands)).map(({ id }) => id));
-    await node.command('CLUSTER', ...commands.start(slotRanges(step.slots).flat(), step.target.id));
+    const bounds = toRanges(step.slots).flatMap(({ from, to }) => [from, to]);
+    await node.command('CLUSTER', ...commands.start(bounds, step.target.id));
     let ownId: string | undefined;
     let error = '';
     for (;;) {

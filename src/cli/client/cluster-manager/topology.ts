@@ -1,6 +1,6 @@
 /** The reachable nodes of a cluster, discovered through one of them. */
 
-import { type Address, parseAddress, slotRanges } from '../../../cluster/nodes-table.js';
+import { type Address, parseAddress, rangesText } from '../../../cluster/nodes-table.js';
 import { CommandError } from '../../../server/network/link.js';
 import { UsageError } from '../../usage-error.js';
 import { reportOf } from '../connection.js';
@@ -88,7 +88,7 @@ export class Topology {
     const views = this.nodes.map(({ entries }) =>
       entries
         .filter(({ slots }) => slots.length > 0)
-        .map(({ id, slots }) => `${id}:${slotRanges(slots)}`)
+        .map(({ id, slots }) => `${id}:${rangesText(slots)}`)
         .sort()
         .join(),
     );
