@@ -14,8 +14,6 @@ import { builtSources } from './test/support/built-sources.js';
 import { skipReporter } from './test/support/skip-reporter.js';
 
 const ALONE = [
-  'test/memory/freed-memory.test.ts',
-  'test/memory/shapes.test.ts',
   'test/modules/sketches/small-filters.test.ts',
   'test/scripting/lua/lib/cmsgpack.test.ts',
   'test/scripting/lua/running.test.ts',

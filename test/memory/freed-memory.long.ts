@@ -1,4 +1,3 @@
-// @slow
 /**
  * No command retains a reference that keeps flushed memory from being garbage-collected: see
  * scratch.ts. A new command is covered automatically if bench/lib/data-sets.mjs has data for its

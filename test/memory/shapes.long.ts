@@ -1,4 +1,3 @@
-// @slow
 /**
  * The quick form of `npm run bench -- shapes`: for generated shapes of each type, the process
  * allocates about what `used_memory` counts, and the blocks come back.
