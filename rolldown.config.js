@@ -124,6 +124,9 @@ const INPUTS = {
   index: 'build/index.js',
   cli: 'build/cli/program.js',
   'command-help': 'build/app/command-help.js',
+  payloads: 'build/transfer/payloads.js',
+  'check-aof-program': 'build/tools/check-aof/program.js',
+  'check-rdb-program': 'build/tools/check-rdb/program.js',
   'start-host': 'build/library/controls/controlled-server.js',
   'thread-host': 'build/library/controls/thread-host.js',
   'directory-host': 'build/library/controls/directory-host.js',
@@ -184,13 +187,13 @@ const apart = (prefix, input, plugins = []) => ({
   },
 });
 
-/** Takes a dynamically imported module from one of the server's INPUTS, instead of bundling it again. */
+/** Takes a module from one of the server's INPUTS, instead of bundling it again. */
 const fromServer = (path, input) => ({
   name: 'from-server',
   resolveId: (id) => (id === path ? { id: `./${input}.cjs`, external: true } : null),
 });
 
-/** The client's `help` and completion need the command table. */
+/** The client's `help` and completion need the command table, and its export and import the RDB codec. */
 const client = apart(
   'client',
   {
@@ -198,7 +201,11 @@ const client = apart(
     client: 'build/cli/client/run-client.js',
     'respd-cli': 'build/cli/client/respd-cli.js',
   },
-  [fromServer('../../app/command-help.js', 'command-help'), inlined],
+  [
+    fromServer('../../app/command-help.js', 'command-help'),
+    fromServer('./payloads.js', 'payloads'),
+    inlined,
+  ],
 );
 
 const MAIN_IMPORTS = {
@@ -220,23 +227,6 @@ const entry = (name, source, fileOf = () => 'index.cjs') => ({
   platform: 'node',
   plugins: [sourceMaps, fromCommonJs(fileOf), executable],
   output: { ...SOURCE_MAP_OPTIONS, dir: 'dist', format: 'esm', cleanDir: false, comments: false },
-});
-
-/** Standalone programs, bundled separately so that they load only the code they use. */
-const tools = (prefix, input) => ({
-  input,
-  external: isPackage,
-  platform: 'node',
-  treeshake: { moduleSideEffects: 'no-external' },
-  plugins: [sourceMaps, inlined, executable],
-  output: {
-    ...SOURCE_MAP_OPTIONS,
-    dir: 'dist',
-    format: 'esm',
-    cleanDir: false,
-    comments: false,
-    chunkFileNames: `${prefix}-[name].js`,
-  },
 });
 
 /** The script of a worker process or thread. The server embeds it, so it can import no package. */
@@ -278,9 +268,7 @@ export default defineConfig([
       [fromServer('../controls/controlled-server.js', 'start-host')],
     ),
   ),
-  tools('check', {
-    'check-aof': 'build/tools/check-aof.js',
-    'check-rdb': 'build/tools/check-rdb.js',
-  }),
-  tools('sentinel', { 'respd-sentinel': 'build/tools/sentinel.js' }),
+  entry('check-aof', 'tools/check-aof.js', () => 'check-aof-program.cjs'),
+  entry('check-rdb', 'tools/check-rdb.js', () => 'check-rdb-program.cjs'),
+  entry('respd-sentinel', 'tools/sentinel.js', () => undefined),
 ]);

@@ -1,22 +1,5 @@
 #!/usr/bin/env node
-/** The program `respd-check-rdb`. The checks are in check-rdb/. */
-import { nodeDisk } from '../persistence/disk.js';
-import { mapUncaughtStacks } from '../platform/stack-trace.js';
-import { RESPD_VERSION } from '../platform/version.js';
-import { runCheckRdb } from './check-rdb/command.js';
-import { randomUnit, ToolOutput } from './node-host.js';
+/** The entry point of respd-check-rdb. */
+import { runCheckRdbProgram } from './check-rdb/program.js';
 
-mapUncaughtStacks();
-const output = new ToolOutput('Checking');
-
-process.exitCode = runCheckRdb(process.argv.slice(2), {
-  files: nodeDisk,
-  isTerminal: process.stdout.isTTY === true,
-  version: () => RESPD_VERSION,
-  now: Date.now,
-  random: randomUnit,
-  print: output.print,
-  printError: output.printError,
-  onProgress: output.progress,
-});
-output.end();
+runCheckRdbProgram();
