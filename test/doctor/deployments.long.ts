@@ -53,6 +53,8 @@ onBoth((servers) => {
   test('a replica that lacks a command', async () => {
     const master = await servers.start();
     const replica = await servers.replicaOf(master, 'rename-command LPUSH ""');
+    // A full sync would repair a respd replica before the doctor looks.
+    await master.text('CONFIG SET repl-diskless-sync yes repl-diskless-sync-delay 3600');
     await master.text('LPUSH list a');
     expect((await finding(master, 'warning replica-diverged')).node).toBe(replica.address);
   });
