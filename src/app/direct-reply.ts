@@ -14,6 +14,8 @@ import type { WiredServer } from './wiring/wired-server.js';
 
 /** Features that measure or hold back replies. */
 const OBSERVED = ServerGate.Measured | ServerGate.HotKeys | ServerGate.Intercepted;
+/** Any other flag may affect how a client gets its replies. */
+const IGNORED_FLAGS = ClientFlag.UnixSocket | ClientFlag.WasAuthenticated;
 
 /** Implements `ReplyWriter.sendBulk`. */
 export function sendDirectly(server: WiredServer, parts: readonly Uint8Array[]): number {
@@ -29,7 +31,7 @@ export function sendDirectly(server: WiredServer, parts: readonly Uint8Array[]):
 function mayReplyNow(server: WiredServer, client: Client): boolean {
   const { appendOnly, call, cluster, config, gate } = server;
   if (call.command.fullName !== 'get' || gate.has(OBSERVED) || cluster !== undefined) return false;
-  if ((client.flags & ~ClientFlag.UnixSocket) !== 0 || client.tracking !== undefined) return false;
+  if ((client.flags & ~IGNORED_FLAGS) !== 0 || client.tracking !== undefined) return false;
   if (client.output.bytes > 0 || client.output.outlet !== client.transport) return false;
   if (appendOnly.isFed && appendOnly.file.writer.pendingBytes > 0) return false;
   const limit = outputLimitOf(config.values['client-output-buffer-limit'], client.flags);
