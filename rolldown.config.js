@@ -204,7 +204,6 @@ const client = apart(
   [
     fromServer('../../app/command-help.js', 'command-help'),
     fromServer('./payloads.js', 'payloads'),
-    inlined,
   ],
 );
 

@@ -6,11 +6,11 @@ import { performance } from 'node:perf_hooks';
 import { ProgressBar } from '../text/progress-bar.js';
 import { wouldBlock } from '../text/system-error.js';
 
-export const STDOUT = 1;
-export const STDERR = 2;
+const STDOUT = 1;
+const STDERR = 2;
 
 /** @param text latin1: one character per byte */
-export function printTo(fd: number, text: string): void {
+function printTo(fd: number, text: string): void {
   const bytes = Buffer.from(text, 'latin1');
   for (let at = 0; at < bytes.length; ) {
     try {

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { type CreateServerOptions, createServer, LoadError } from '../../src/index.js';
 import { RespClient, showReply } from '../support/resp-client.js';
 
@@ -27,7 +27,10 @@ async function once(options: CreateServerOptions, ...words: string[]): Promise<s
 test('Keys are saved when a server with save points is closed, and loaded by the next', async () => {
   await once({ dir, save: POINTS }, 'SET', 'k', 'v');
   expect(readdirSync(dir)).toEqual(['dump.rdb']);
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
   expect(await once({ dir }, 'GET', 'k')).toBe('"v"');
+  expect(warn).toHaveBeenCalledWith(expect.any(String), { code: 'RESPD_NOT_SAVED' });
 });
 
 test('With appendonly, writes are in the AOF after close() and are loaded by the next server', async () => {
