@@ -15,7 +15,12 @@ const MAXMEMORY_SHARE = 0.01;
 const RETURNS = 2;
 const RETURN_BITS = 2;
 const SLOTS = 32_768;
-/** The share that each call of `cron` packs. Those that are still busy come back after one miss. */
+/**
+ * Returns are counted for so many calls of `cron`. A value that is used less often would save less
+ * than it costs V8 to promote and collect its objects.
+ */
+const WINDOW_CRONS = 10;
+/** The share that each call of `cron` packs. Those that are still busy are admitted again. */
 const AGED_SHARE = 0.01;
 
 export interface ValueOwner {
@@ -37,6 +42,7 @@ export class BusyValues {
   /** The oldest comes first. */
   readonly values = new Map<OwnedObject, BusyValue>();
   private maxBytes = 0;
+  private crons = 0;
   /** The last entry number in each slot, and how often it has returned. */
   private seen: Int32Array | undefined = undefined;
 
@@ -76,6 +82,7 @@ export class BusyValues {
   /** Must be called ten times a second, unless the server is idle. */
   cron(): void {
     this.packOldest(AGED_SHARE);
+    if (++this.crons % WINDOW_CRONS === 0) this.seen?.fill(0);
   }
 
   /** Call it only between commands. @returns whether there were any */

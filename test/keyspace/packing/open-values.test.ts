@@ -36,7 +36,22 @@ test('busy queues are not unpacked again', async () => {
   expect(unpack).not.toHaveBeenCalled();
 });
 
-test('they take no more of maxmemory than packed ones, and are packed once they are idle', async () => {
+test.each([
+  { usesPerSecond: 1, staysOpen: false },
+  { usesPerSecond: 2, staysOpen: false },
+  { usesPerSecond: 5, staysOpen: true },
+])('a queue with $usesPerSecond uses a second stays open: $staysOpen', async (row) => {
+  const { busy, each } = await startQueues();
+  busy.packOldest(1);
+  for (let i = 0; i < 10; i++) busy.cron();
+  for (let use = 0; use < 8; use++) {
+    await each('XPENDING q# a');
+    for (let i = 0; i < 10 / row.usesPerSecond; i++) busy.cron();
+  }
+  expect(busy.values.size > 0).toBe(row.staysOpen);
+});
+
+test('busy queues take no more of maxmemory than packed ones, and are packed once they are idle', async () => {
   const { busy, client, each, keyspace } = await startQueues();
   busy.packOldest(1);
   await each('XPENDING q# a');
