@@ -11,8 +11,9 @@ const opened = new Opened();
 /** A proxy. `silence` makes its open connections, and no later ones, drop all data. */
 async function startProxy(target: number) {
   const sockets: Socket[] = [];
-  const listener = createServer((near) => {
-    const far = connect(target, '127.0.0.1');
+  // Nagle's algorithm can hold a write for 40 ms, in which the manual clock advances by seconds.
+  const listener = createServer({ noDelay: true }, (near) => {
+    const far = connect({ port: target, host: '127.0.0.1', noDelay: true });
     for (const socket of [near, far]) sockets.push(socket.on('error', () => {}));
     near.pipe(far).pipe(near);
   }).listen(0, '127.0.0.1');
