@@ -7,6 +7,7 @@ import type { WorkerLauncher } from '../persistence/snapshot/worker-process.js';
 import type { HeapGauge } from '../platform/heap-gauge.js';
 import type { ScriptEngine } from '../scripting/engine.js';
 import type { CommandSpec } from '../server/api/command.js';
+import type { StreamReadersApi } from '../server/api/stream-readers.js';
 import type { ServerClock } from '../server/clock/clock.js';
 import type { Config } from '../server/config/config.js';
 import type { ConfigFiles } from '../server/config/host.js';
@@ -19,6 +20,8 @@ export interface ServerOptions {
   config: Config;
   clock: ServerClock;
   log: ServerLog;
+  /** For a clock that can stand still or go back. */
+  streamReaders?: StreamReadersApi;
   /** A number in [0, 1). */
   random?: () => number;
   /** Cryptographically secure bytes, for ids and passwords; by default from node:crypto. */

@@ -102,6 +102,7 @@ export class Server implements ServerApi {
   readonly mode: ServerMode;
   readonly config: Config;
   readonly clock: ServerClock;
+  readonly streamReaders: ServerApi['streamReaders'];
   readonly log: ServerLog;
   readonly random: () => number;
   readonly dial: Dial;
@@ -174,6 +175,7 @@ export class Server implements ServerApi {
     const { gate, stats } = this;
     this.config = config;
     this.clock = clock;
+    this.streamReaders = options.streamReaders;
     this.log = log;
     this.random = options.random ?? Math.random;
     this.randomBytes = options.randomBytes ?? randomBytes;

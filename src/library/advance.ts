@@ -1,5 +1,5 @@
 /**
- * `advance()` of one server: moves its manual clock at a cost that follows the events that fall due.
+ * `advance()` of one server: moves its clock at a cost that follows the events that fall due.
  *
  * Timeouts run at their exact time, and keys expire in order. The cron, which would run 864,000 times per
  * simulated day, runs at its normal rate only at both ends of the period. In between, the gaps grow
@@ -9,7 +9,8 @@
  *     start                                                                  end
  */
 import type { Server } from '../app/server.js';
-import type { ManualClock } from '../server/clock/clock.js';
+import type { MovableClock } from '../server/clock/clock.js';
+import { JumpingClock } from '../server/clock/jumping-clock.js';
 import { expectDuration } from './testing/helper-arguments.js';
 
 /** The length of each end: long enough for the tasks that run once a second. */
@@ -19,14 +20,19 @@ const GAP_SHARE = 0.25;
 /** The limit of a JavaScript Date. */
 const LAST_DATE_MS = 8.64e15;
 
-/** @throws Error without a manual clock, RangeError unless `ms` is a period that the clock can advance by */
-export function expectPeriod(clock: ManualClock | undefined, ms: number): void {
-  if (clock === undefined) throw new Error("advance() needs { clock: 'manual' }");
-  expectDuration(ms, LAST_DATE_MS - clock.ms);
+/**
+ * How far `advance(ms)` moves a clock. A running clock goes on to the next millisecond, as a real wait does.
+ * A key with a TTL of `ms` would otherwise be gone or not, depending on the speed of the machine.
+ * @throws RangeError unless `ms` is a period that the clock can advance by
+ */
+export function periodOf(clock: MovableClock, ms: number): number {
+  expectDuration(ms, LAST_DATE_MS - clock.now());
+  return clock instanceof JumpingClock && ms > 0 ? Math.floor(ms) + 1 : ms;
 }
 
 /** When it returns, all expired keys have been removed, and all output has been written to the clients. */
-export function advance(server: Server, clock: ManualClock, ms: number): void {
+export function advance(server: Server, clock: MovableClock, ms: number): void {
+  endTurn(server);
   let passedMs = Math.min(ms, EDGE_MS);
   clock.advance(passedMs);
   const lastEdgeMs = Math.max(passedMs, ms - EDGE_MS);
@@ -41,10 +47,10 @@ export function advance(server: Server, clock: ManualClock, ms: number): void {
 }
 
 /** Moves the clock without running the cron. Stops wherever keys expire, but at most once per cron period. */
-export function skip(server: Server, clock: ManualClock, ms: number): void {
+export function skip(server: Server, clock: MovableClock, ms: number): void {
   const periodMs = Math.ceil(1000 / server.config.values.hz);
   for (let leftMs = ms; leftMs > 0; ) {
-    const untilExpiryMs = expire(server) + 1 - clock.ms;
+    const untilExpiryMs = expire(server) + 1 - clock.now();
     const stepMs = Math.min(Math.max(untilExpiryMs, periodMs), leftMs);
     clock.skip(stepMs);
     leftMs -= stepMs;
@@ -54,7 +60,12 @@ export function skip(server: Server, clock: ManualClock, ms: number): void {
 /** Does now what the next cron run and the end of the turn would do. */
 export function expireAndFlush(server: Server): void {
   expire(server);
-  if (!server.isStopped) server.turn.end();
+  endTurn(server);
+}
+
+/** Before time passes, this serves the blocked clients that a `call` has woken. They would time out otherwise. */
+export function endTurn({ isStopped, turn }: Server): void {
+  if (!isStopped) turn.end();
 }
 
 /** @returns a lower bound on the next expiry time */

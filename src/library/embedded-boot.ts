@@ -3,13 +3,16 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { commandsOf } from '../app/mode.js';
 import { NO_SHELL, ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
+import type { ErrorSink } from '../platform/guarded.js';
 import { onDemand } from '../platform/on-demand.js';
 import { describePortOwner } from '../platform/port-owner.js';
 import { isTestProcess } from '../platform/test-process.js';
 import { AclStartError } from '../server/acl/acl.js';
 import type { CommandSpec } from '../server/api/command.js';
-import { ManualClock, RealClock } from '../server/clock/clock.js';
+import type { StreamReadersApi } from '../server/api/stream-readers.js';
+import { ManualClock, type MovableClock } from '../server/clock/clock.js';
 import { DateClock } from '../server/clock/date-clock.js';
+import { JumpingClock } from '../server/clock/jumping-clock.js';
 import type { Config } from '../server/config/config.js';
 import { ConfigError } from '../server/config/config-error.js';
 import type { FileGuard } from '../server/config/host.js';
@@ -57,17 +60,29 @@ export interface ServerContext {
     onListening(): void;
     /** Called when it has been killed or resumed, so that the traffic held for it is delivered. */
     onStateChanged(): void;
+    /** Resets the whole deployment. */
+    reset(): Promise<void>;
+    /** Those of all nodes, because a reader moves to another node after a failover. */
+    readonly streamReaders: StreamReadersApi;
   };
+}
+
+/** What a server keeps through its restarts. */
+export interface LastingParts {
+  /** The clock of the killed server, which the new clock continues. */
+  readonly lastClock: MovableClock | undefined;
+  readonly streamReaders: StreamReadersApi;
 }
 
 /** @throws the errors of `createServer` */
 export async function bootEmbedded(
   options: StartOptions,
   context: ServerContext,
+  { lastClock, streamReaders }: LastingParts,
   hooks: BootHooks,
 ): Promise<void> {
   checkOwnOptions(options);
-  const { clock, keepsProcess = !isTestProcess() } = options;
+  const { keepsProcess = !isTestProcess() } = options;
   const { commands = [], node } = context;
   const settings = settingsOf(options);
   const { config } = settings;
@@ -82,10 +97,8 @@ export async function bootEmbedded(
   config.fileGuard = foreignFiles ?? saveObserver(config, log, context);
   const disk = guard.disk();
   const parts = {
-    clock:
-      clock === 'manual'
-        ? new ManualClock(options.startMs, onError)
-        : new (clock === 'date' ? DateClock : RealClock)(keepsProcess, onError),
+    clock: clockOf(options, lastClock, keepsProcess, onError),
+    streamReaders,
     log,
     isSentinel: node?.isSentinel,
     commands: [...commandsOf(node ?? {}), ...commands],
@@ -108,6 +121,17 @@ export async function bootEmbedded(
   };
   if (!(await boot(settings, parts, hooks).catch((error) => rethrow(error, settings))))
     throw new LoadError(STOPPED, undefined);
+}
+
+function clockOf(
+  { clock, startMs }: StartOptions,
+  last: MovableClock | undefined,
+  keepsProcess: boolean,
+  onError: ErrorSink,
+): MovableClock {
+  if (clock === 'manual') return new ManualClock(last?.now() ?? startMs, onError);
+  if (clock === 'date') return new DateClock(keepsProcess, onError);
+  return new JumpingClock(keepsProcess, onError, (last as JumpingClock | undefined)?.aheadMs);
 }
 
 function saveObserver(config: Config, log: ServerLog, { onSaved }: ServerContext): FileGuard {

@@ -14,10 +14,12 @@ import type { Server } from '../app/server.js';
 import { onDemand } from '../platform/on-demand.js';
 import { readDirectives, writeDirectives } from '../sentinel/directives.js';
 import { isWebUi } from '../server/api/emulation.js';
-import { ManualClock } from '../server/clock/clock.js';
+import type { StreamReadersApi } from '../server/api/stream-readers.js';
+import type { MovableClock } from '../server/clock/clock.js';
+import { JumpingClock } from '../server/clock/jumping-clock.js';
 import type { HttpPort } from '../web/http-port.js';
 import { type Addresses, addressesOf, urlHost } from './addresses.js';
-import { advance, expectPeriod } from './advance.js';
+import { advance, periodOf } from './advance.js';
 import { countClients, isPeer } from './client-counts.js';
 import { bootEmbedded, type ServerContext } from './embedded-boot.js';
 import { keepAwake } from './keep-awake.js';
@@ -38,10 +40,11 @@ import type {
 import type { TemporaryCertificate } from './temporary-certificate.js';
 import { checkedCall } from './testing/checked-call.js';
 import { connectorTo } from './testing/connector.js';
-import { DataCopy, flush } from './testing/data-copy.js';
+import { clear, DataCopy, flush } from './testing/data-copy.js';
 import { DirectCommands } from './testing/direct-commands.js';
 import { CLIENT_KINDS, expectCounts, keepsData } from './testing/helper-arguments.js';
-import { Interception } from './testing/interception.js';
+import { heldCommandsRun, Interception } from './testing/interception.js';
+import { StreamReaders } from './testing/stream-readers.js';
 import { nextTurn, until } from './until.js';
 
 const SCRIPT_GRACE_MS = 5000;
@@ -61,7 +64,12 @@ export class EmbeddedServer implements RespdServer {
     if (this.awaitsRestart) return 'refused';
     return this.core.isStopped ? 'closed' : connectInProcess(this.core).near;
   }) as new () => never;
+  /** Returns the data that `reset` restores, if there is any. */
+  initialData: (() => Promise<DataCopy>) | undefined = undefined;
   private web: HttpPort = undefined!;
+  /** The Unix time of the first start. */
+  private startMs = 0;
+  private readonly streamReaders: StreamReadersApi;
   private isKilled = false;
   private earlierConnections = 0;
   private readonly interception = new Interception();
@@ -80,6 +88,7 @@ export class EmbeddedServer implements RespdServer {
     private readonly context: ServerContext = {},
   ) {
     this.certificate = temporaryCertificateOf(options);
+    this.streamReaders = context.node?.streamReaders ?? new StreamReaders();
   }
 
   get state(): 'running' | 'paused' | 'killed' {
@@ -125,8 +134,8 @@ export class EmbeddedServer implements RespdServer {
     return file ? resolve(dir, file) : '';
   }
 
-  get manualClock(): ManualClock | undefined {
-    return this.core.clock instanceof ManualClock ? this.core.clock : undefined;
+  get clock(): MovableClock {
+    return this.core.clock as MovableClock;
   }
 
   /** Whether any connection is from neither another node nor the web UI. */
@@ -159,13 +168,18 @@ export class EmbeddedServer implements RespdServer {
     const isFirst = this.core === undefined;
     let created: [Server, HttpPort] | undefined;
     try {
-      await bootEmbedded(this.options, this.context, {
+      const lasting = {
+        lastClock: isFirst ? undefined : this.clock,
+        streamReaders: this.streamReaders,
+      };
+      await bootEmbedded(this.options, this.context, lasting, {
         onCreated: (...parts) => {
           created = parts;
         },
         // Until now, the killed server has stood for this one.
         onListening: () => {
           [this.core, this.web] = created!;
+          if (isFirst) this.startMs = this.clock.now();
           this.interception.attach(this.core);
           this.keepAddresses();
           this.context.node?.onListening();
@@ -205,8 +219,39 @@ export class EmbeddedServer implements RespdServer {
   // ---- test helpers
 
   advance(ms: number): void {
-    expectPeriod(this.manualClock, ms);
-    advance(this.core, this.manualClock!, ms);
+    advance(this.core, this.clock, periodOf(this.clock, ms));
+  }
+
+  async reset(): Promise<void> {
+    if (this.context.node !== undefined) return this.context.node.reset();
+    const initial = await this.initialData?.();
+    await this.revive();
+    await heldCommandsRun();
+    this.rewind(this.core.config.values['test-reset-rewinds-clock']);
+    if (initial === undefined) clear(this.direct);
+    else this.restore(initial);
+  }
+
+  /** Ends all faults and outages. */
+  async revive(): Promise<void> {
+    this.interception.endFaults();
+    await this.resume();
+    try {
+      this.call('PING');
+    } catch {
+      // The server was killed or shut down, or is stuck in a script. Its data need not survive a script
+      // that has written half of it.
+      await this.restart().catch((error) =>
+        this.restart({ data: false }).catch(() => Promise.reject(error)),
+      );
+    }
+  }
+
+  /** Takes back the jumps of a running clock. @param evenManual whether a manual clock returns to its start */
+  rewind(evenManual: boolean): void {
+    const { clock } = this;
+    if (clock instanceof JumpingClock) clock.rewind();
+    else if (evenManual && this.options.clock === 'manual') clock.ms = this.startMs;
   }
 
   attach(stream: DuplexStream): void {
@@ -290,11 +335,11 @@ export class EmbeddedServer implements RespdServer {
     if (!isKept && hasFiles(this.options)) throw new Error(HAS_FILES);
     await this.crash();
     const killed = this.core;
-    const { clock, cluster, config } = killed;
+    const { cluster, config } = killed;
     const carriesData = isKept && this.holdsData;
     if (carriesData && isHalfDone(killed)) throw new Error(HALF_DONE);
     const replicaof = cluster === undefined ? config.values.replicaof : null;
-    this.options = { ...this.options, replicaof, startMs: clock.now() };
+    this.options = { ...this.options, replicaof };
     try {
       await this.boot();
       if (!hasFiles(this.options)) carryConfiguration(killed, this.core);

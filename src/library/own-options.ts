@@ -21,7 +21,7 @@ export interface CreateServerOptions extends DirectiveOptions {
   replicaof?: Exclude<DirectiveOptions['replicaof'], undefined>;
   /**
    * The source of time for expiry, timeouts and background tasks.
-   * - `'real'` (default): the system clock.
+   * - `'real'` (default): the system clock. `advance()` jumps ahead of it, and `reset()` returns to it.
    * - `'manual'`: time stands still until `advance()` is called.
    * - `'date'`: follows `Date.now()`, and so a test runner's fake timers.
    */
@@ -123,6 +123,10 @@ export function writerOf(options: DirectiveOptions): string | undefined {
 
 export function hasFiles(options: StartOptions): boolean {
   return options.files ?? FILE_DIRECTIVES.some((name) => options[name] !== undefined);
+}
+
+export function hasData({ data, dataFile }: CreateServerOptions): boolean {
+  return data !== undefined || dataFile !== undefined;
 }
 
 export function isOn(value: unknown): boolean {

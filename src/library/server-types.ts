@@ -32,11 +32,16 @@ export interface RespdServer extends AsyncDisposable {
    */
   close(): Promise<void>;
   /**
-   * Moves a manual clock forward, and runs the timeouts and background tasks that fall in that period.
+   * Moves the server's clock forward, and runs the timeouts and background tasks that fall in that period.
    * When it returns, expired keys are gone and their events sent.
-   * @throws Error without `clock: 'manual'`, RangeError unless `ms` is a non-negative number
+   * @throws RangeError unless `ms` is a non-negative number
    */
   advance(ms: number): void;
+  /**
+   * Prepares for the next test: ends all faults and outages, takes back the jumps of the default clock, and
+   * deletes all keys and functions. If the options have `data` or `dataFile`, it restores that data.
+   */
+  reset(): Promise<void>;
   /** Serves a Duplex stream, such as one end of an in-memory pair, as a client connection. */
   attach(stream: DuplexStream): void;
   /** Connects ioredis without a socket: `new Redis({ Connector: server.Connector })`. */

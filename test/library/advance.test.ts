@@ -62,6 +62,15 @@ describe('a server', () => {
     await expect(idle.send('PING')).rejects.toThrow();
   });
 
+  test('first serves a blocked client that a call has woken', async () => {
+    const server = await start();
+    const job = opened.redis(server).blpop('jobs', 1);
+    await server.waitFor({ blocked: 1, timeoutMs: 50_000 });
+    server.call('RPUSH', 'jobs', 'a');
+    server.advance(2000);
+    expect(await job).toEqual(['jobs', 'a']);
+  });
+
   test('does not expire keys during CLIENT PAUSE, and does after it', async () => {
     const server = await start();
     server.call('SET', 'a', 1, 'EX', 1);
@@ -130,6 +139,16 @@ describe.each([
     await deployment.kill(master);
     await deployment.settled();
     expect(masterOf(deployment)).not.toBe(master);
+  });
+
+  test('first serves a blocked client that a call has woken', async () => {
+    const deployment = await deploy();
+    const { server } = masterOf(deployment);
+    const job = opened.redis(server).blpop('k', 0.05);
+    await server.waitFor({ blocked: 1, timeoutMs: 50_000 });
+    server.call('RPUSH', 'k', 'a');
+    await deployment.advance(100);
+    expect(await job).toEqual(['k', 'a']);
   });
 
   test('fails over within a long advance', async () => {

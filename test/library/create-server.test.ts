@@ -145,9 +145,4 @@ describe('a manual clock', () => {
     server.advance(5000);
     expect(await redis.dbsize()).toBe(0);
   });
-
-  test('advance needs a manual clock', async () => {
-    const server = await opened.server();
-    expect(() => server.advance(1)).toThrow('manual');
-  });
 });

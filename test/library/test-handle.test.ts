@@ -78,7 +78,7 @@ describe('the handle', () => {
     await expect(server.fail({ command: 'gte' })).rejects.toThrow(RangeError);
     await expect(server.fail({ time: 1 } as never)).rejects.toThrow(TypeError);
     await expect(server.restore({ takenMs: 0 })).rejects.toThrow(TypeError);
-    await expect(server.advance(1)).rejects.toThrow('manual');
+    await expect(server.advance(1e16)).rejects.toThrow(RangeError);
     await expect(server.call('SET', 'a', new Date() as never)).rejects.toThrow('Argument 2 is');
   });
 

@@ -50,7 +50,7 @@ of its directives, such as --maxmemory 100mb. COMMAND runs without a shell.
 Examples:
        respd run --port 6379 --dir .respd --ui -- npm run dev
        respd run --env 'CELERY_BROKER_URL={url}/1' -- celery -A tasks worker
-       respd run --clock manual -- pytest
+       respd run -- pytest
        respd run --cluster -- go test ./...
 `;
 

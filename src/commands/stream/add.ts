@@ -172,6 +172,7 @@ function makeId(call: Call, stream: Stream | undefined, source: number): void {
   if (source === FROM_CLOCK) {
     newId.setTime(call.now);
     if (call.now <= last.ms) newId.copyFrom(last).increment();
+    call.server.streamReaders?.raiseAboveReaders(call, 1, newId);
     return;
   }
   if (source === FROM_TIME && newId.sameMs(last)) {

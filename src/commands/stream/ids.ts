@@ -94,7 +94,7 @@ export function parseEnd(call: Call, i: number, id: StreamId): StreamId {
   return id;
 }
 
-function isExclusive(args: Args, i: number): boolean {
+export function isExclusive(args: Args, i: number): boolean {
   return args.len(i) > 1 && args.buf[args.off(i)] === OPEN;
 }
 

@@ -6,7 +6,7 @@ import { SYNTAX_ERROR } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { parseEnd, parseStart } from './ids.js';
+import { isExclusive, parseEnd, parseStart } from './ids.js';
 import { readStream, streamLength } from './lookup.js';
 import { replyRange, replyReverse } from './reply.js';
 
@@ -65,6 +65,7 @@ export const xlen: CommandSpec = {
 // Scratch.
 const startId = new StreamId();
 const endId = new StreamId();
+const afterId = new StreamId();
 
 /** COUNT was not given. */
 const ALL = -1;
@@ -78,6 +79,12 @@ function answer(
   const { args, reply } = call;
   const count = args.count > 4 ? parseCount(args) : ALL;
   const stream = readStream(call, 1);
+  const { streamReaders } = call.server;
+  // XRANGE with an exclusive start polls for new entries, as XREAD does.
+  if (streamReaders !== undefined && replyWith === replyRange && isExclusive(args, 2)) {
+    afterId.copyFrom(start).decrement();
+    streamReaders.noteRead(call, 1, afterId, stream?.lastId, false);
+  }
   if (stream === undefined) reply.array(0);
   else if (count === 0) reply.nilArray();
   else replyWith(reply, stream, start, end, Math.max(count, 0));

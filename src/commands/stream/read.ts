@@ -51,8 +51,11 @@ export const xread: CommandSpec = {
     const ids = parseIds(call, options);
     const { reply } = call;
     const served: number[] = [];
+    const waits = options.deadlineMs !== undefined && call.canBlock;
     for (let k = 0; k < options.keys; k++) {
-      const stream = readStream(call, options.keysAt + k);
+      const key = options.keysAt + k;
+      const stream = readStream(call, key);
+      call.server.streamReaders?.noteRead(call, key, ids[k]!, stream?.lastId, waits);
       if (stream !== undefined && hasEntryAfter(stream, ids[k]!)) served.push(k);
     }
     if (served.length > 0 && (options.maxCount !== 0 || options.maxBytes !== 0)) {
@@ -65,7 +68,6 @@ export const xread: CommandSpec = {
       for (const k of served) serve(call, options, k, ids[k]!);
       return;
     }
-    const waits = options.deadlineMs !== undefined && call.canBlock;
     const request = waits ? withoutDollars(call.args, options, ids) : undefined;
     waitOrNull(call, options, false, request);
   },

@@ -7,8 +7,7 @@ import type { LocalSentinels } from '../deployments/sentinels.js';
 import type { SlotMove } from '../deployments/types.js';
 import type { EmbeddedServer } from '../embedded-server.js';
 import type { Fault } from '../server-types.js';
-import { DataCopy } from '../testing/data-copy.js';
-import { nextTurn } from '../until.js';
+import type { DataCopy } from '../testing/data-copy.js';
 
 /** Values under increasing IDs. */
 class Registry<Value> extends Map<number, Value> {
@@ -32,11 +31,6 @@ export class Controller {
   readonly slotMoves = new Registry<SlotMove>();
   private readonly faults = new Registry<Fault[]>();
 
-  /** Returns the data that `reset` restores, if there is any. */
-  initial: (() => Promise<DataCopy>) | undefined = undefined;
-  /** Whether `reset` makes the first node the Sentinels' master again, because REDIS_URL names it. */
-  failsBack = false;
-
   constructor(readonly target: EmbeddedServer | LocalCluster | LocalSentinels) {}
 
   get deployment(): LocalCluster | LocalSentinels | undefined {
@@ -54,25 +48,7 @@ export class Controller {
   }
 
   get masters(): readonly EmbeddedServer[] {
-    const { deployment } = this;
-    if (deployment === undefined) return this.servers;
-    const nodes = 'masters' in deployment ? deployment.masters : [deployment.master];
-    return nodes.map(({ server }) => server);
-  }
-
-  snapshot(): DataCopy {
-    const [first, ...others] = this.masters.map(({ direct }) => direct.idleServer);
-    return new DataCopy(first!, others);
-  }
-
-  restore(copy: DataCopy): void {
-    const { masters } = this;
-    if (masters.length === 1) {
-      masters[0]!.restore(copy);
-      return;
-    }
-    const shards = masters.map(({ direct }) => direct);
-    copy.distribute(shards, Math.floor(shards[0]!.server.clock.now()) - copy.takenMs);
+    return this.deployment?.masters.map(({ server }) => server) ?? this.servers;
   }
 
   /** @returns the ID of the fault */
@@ -95,37 +71,10 @@ export class Controller {
     await move?.finish();
   }
 
-  async reset(): Promise<void> {
-    const { deployment } = this;
-    const initial = await this.initial?.();
-    this.endFaults();
-    await deployment?.heal();
-    for (const server of this.servers) await revive(server);
-    await deployment?.settled();
-    if (this.failsBack && deployment && 'failBack' in deployment) await deployment.failBack();
-    // Commands that were held must run now.
-    await nextTurn();
-    await nextTurn();
-    for (const id of this.slotMoves.keys()) await this.finishSlotMove(id);
-    if (initial !== undefined) return this.restore(initial);
-    this.target.flush();
-    for (const { core, direct } of this.masters) {
-      if (core.config.values['test-reset-keeps-functions']) continue;
-      if ((direct.run(['FUNCTION', 'LIST']) as unknown[]).length > 0)
-        direct.run(['FUNCTION', 'FLUSH']);
-    }
-  }
-}
-
-async function revive(server: EmbeddedServer): Promise<void> {
-  await server.resume();
-  try {
-    server.call('PING');
-  } catch {
-    // The server was killed or shut down, or is stuck in a script. Its data need not survive a script
-    // that has written half of it.
-    await server
-      .restart()
-      .catch((error) => server.restart({ data: false }).catch(() => Promise.reject(error)));
+  /** Also forgets the faults and slot migrations, which the target ends. */
+  reset(): Promise<void> {
+    this.faults.clear();
+    this.slotMoves.clear();
+    return this.target.reset();
   }
 }

@@ -89,6 +89,6 @@ export const DEPLOYMENT_CONTROLS: readonly Control[] = [
 ];
 
 function clusterOf({ deployment }: Request): RespdCluster {
-  if ('masters' in deployment) return deployment;
+  if ('masterOf' in deployment) return deployment;
   throw new Error('This needs a cluster.');
 }

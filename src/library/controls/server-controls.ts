@@ -10,7 +10,7 @@ const MATCH = '[COMMAND name] [KEY pattern] [TIMES count]';
 const DATA: readonly Control[] = [
   {
     syntax: 'ADVANCE milliseconds:double',
-    summary: 'Moves a manual clock forward.',
+    summary: 'Moves the clock forward.',
     parse({ controller, cursor }) {
       const ms = cursor.double();
       return () => controller.target.advance(ms);
@@ -18,7 +18,8 @@ const DATA: readonly Control[] = [
   },
   {
     syntax: 'RESET',
-    summary: 'Ends all faults and outages, and returns to the initial data.',
+    summary:
+      'Ends all faults and outages, takes back the jumps of a running clock, and returns to the initial data.',
     parse: (request) => () => request.controller.reset(),
   },
   {
@@ -32,7 +33,7 @@ const DATA: readonly Control[] = [
     parse({ controller, cursor }) {
       const name = cursor.text();
       return () => {
-        const copy = controller.snapshot();
+        const copy = controller.target.snapshot();
         controller.snapshots.set(name, copy);
         return copy.takenMs;
       };
@@ -44,7 +45,7 @@ const DATA: readonly Control[] = [
     parse({ controller, cursor }) {
       const copy = controller.snapshots.get(cursor.text());
       if (copy === undefined) throw new TypeError('There is no such snapshot.');
-      return () => controller.restore(copy);
+      return () => controller.target.restore(copy);
     },
   },
   {

@@ -3,12 +3,18 @@ import { existsSync } from 'node:fs';
 import { datasetDigest } from '../../commands/server/debug/digest-commands.js';
 import { onDemand } from '../../platform/on-demand.js';
 import { ConfigError } from '../../server/config/config-error.js';
-import { startServer } from '../create-server.js';
+import {
+  copyOfInitialData,
+  NO_SETTINGS,
+  startServer,
+  startTemporary,
+  withoutExclusive,
+} from '../create-server.js';
 import { startCluster } from '../deployments/cluster.js';
 import { startSentinels } from '../deployments/sentinels.js';
 import type { ServerContext } from '../embedded-boot.js';
 import type { EmbeddedServer } from '../embedded-server.js';
-import { type CreateServerOptions, isOn, writerOf } from '../own-options.js';
+import { type CreateServerOptions, hasData, isOn, writerOf } from '../own-options.js';
 import { prepare } from '../preparation.js';
 import type { Plan } from '../remote/descriptor.js';
 import { recordedSeed, recordSeed, seedDigest, seedNames, UNSAVED } from '../seed-record.js';
@@ -23,11 +29,6 @@ const START = {
   cluster: () => onDemand(startCluster),
   sentinels: () => onDemand(startSentinels),
 };
-/** The options that name a server's addresses and files. */
-const EXCLUSIVE =
-  /port$|^tls|^(aclfile|appendonly|bind|dbfilename|dir|files|logfile|replicaof|save|unixsocket)$/;
-/** All commands but those that could make a temporary server use files or ports. */
-const NO_SETTINGS = /^(?!(acl|backup|bgrewriteaof|bgsave|config|save)\b)/i;
 const NOT_SEEDED =
   'The initial data is skipped, because the folder has an RDB file. If that is a fixture, set appendonly to no.';
 
@@ -121,10 +122,10 @@ async function startStored(
   const { hasAof, hasRdb, options } = stored;
   if (hasData(options) && (hasAof || hasRdb)) {
     if (!hasAof && isOn(options.appendonly)) stored.warnings.push(NOT_SEEDED);
-    const controller = new Controller(await startServer(options, context, UNSAVED));
+    const server = await startServer(options, context, UNSAVED);
     let initial: DataCopy | undefined;
-    controller.initial = async () => (initial ??= await recordedData(options));
-    return controller;
+    server.initialData = async () => (initial ??= await recordedData(options));
+    return new Controller(server);
   }
   // A mistake in the data must not leave a folder that counts as seeded.
   if (hasData(options)) await recordedData(options);
@@ -135,32 +136,20 @@ async function startStored(
 /** @param only as for `startServer` */
 async function startSeeded(plan: Plan, context: ServerContext, only?: RegExp): Promise<Controller> {
   const { kind, options } = plan;
-  const controller = new Controller(await START[kind]()(options, context, only));
-  controller.failsBack = plan.hasCommand === true;
-  const initial = hasData(options) ? controller.snapshot() : undefined;
-  controller.initial = initial && (async () => initial);
-  return controller;
-}
-
-function hasData({ data, dataFile }: CreateServerOptions): boolean {
-  return data !== undefined || dataFile !== undefined;
+  const target = await START[kind]()(options, context, only);
+  if ('failsBack' in target) target.failsBack = plan.hasCommand === true;
+  // The keys of a fixture belong to the initial data too.
+  if (!('nodes' in target) && hasData(options)) {
+    const initial = target.snapshot();
+    target.initialData = async () => initial;
+  }
+  return new Controller(target);
 }
 
 /** Builds the initial data, and records that the folder is about to get it. */
 async function recordedData(options: CreateServerOptions): Promise<DataCopy> {
   const digest = seedDigest(options.dataFile);
-  const server = await startTemporary(options);
-  const copy = server.snapshot();
-  await server.destroy();
+  const copy = await copyOfInitialData(options);
   recordSeed(options.dir!, digest);
   return copy;
-}
-
-/** A server that has only the initial data. */
-function startTemporary(options: CreateServerOptions): Promise<EmbeddedServer> {
-  return startServer(withoutExclusive(options), {}, NO_SETTINGS);
-}
-
-function withoutExclusive(options: CreateServerOptions): CreateServerOptions {
-  return Object.fromEntries(Object.entries(options).filter(([name]) => !EXCLUSIVE.test(name)));
 }

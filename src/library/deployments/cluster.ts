@@ -36,6 +36,8 @@ export async function startCluster(
 }
 
 export class LocalCluster extends Deployment implements RespdCluster {
+  private readonly openMoves = new Set<SlotMove>();
+
   constructor(
     options: StartOptions,
     context: ServerContext,
@@ -138,7 +140,7 @@ export class LocalCluster extends Deployment implements RespdCluster {
     const { databases } = source.core.keyspace;
     setSlot(target, 'IMPORTING', source);
     setSlot(source, 'MIGRATING', target);
-    return {
+    const move: SlotMove = {
       move: async (...keys) => {
         const other = keys.find((one) => slotOf(one) !== slot);
         if (other !== undefined) throw new RangeError(`${other} is not in the slot of ${key}.`);
@@ -147,6 +149,7 @@ export class LocalCluster extends Deployment implements RespdCluster {
         }
       },
       finish: async () => {
+        this.openMoves.delete(move);
         const request = ['CLUSTER', 'GETKEYSINSLOT', slot, viewOf(source).facts.keysIn(slot)];
         for (const { index } of databases) {
           const names = source.server.direct.run(request, index) as Buffer[];
@@ -156,6 +159,12 @@ export class LocalCluster extends Deployment implements RespdCluster {
         await this.settled();
       },
     };
+    this.openMoves.add(move);
+    return move;
+  }
+
+  protected async resetTopology(): Promise<void> {
+    for (const move of this.openMoves) await move.finish();
   }
 }
 

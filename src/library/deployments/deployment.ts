@@ -1,13 +1,13 @@
 /**
  * The base class of clusters and Sentinel deployments: several servers in one process. It owns the
- * connections between the nodes, advances their manual clocks together, and injects faults (kill, pause,
+ * connections between the nodes, advances their clocks together, and injects faults (kill, pause,
  * partition).
  */
 import { dateNow } from '../../platform/timers.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { ConfigError } from '../../server/config/config-error.js';
 import { CommandError } from '../../server/network/link.js';
-import { expectPeriod } from '../advance.js';
+import { periodOf } from '../advance.js';
 import type { ServerContext } from '../embedded-boot.js';
 import { EmbeddedServer } from '../embedded-server.js';
 import { FORM_DEFAULTS } from '../form-defaults.js';
@@ -20,8 +20,11 @@ import {
   PORTS,
   type StartOptions,
 } from '../own-options.js';
+import { clear, DataCopy } from '../testing/data-copy.js';
 import type { FirstCommand } from '../testing/first-data.js';
+import { heldCommandsRun } from '../testing/interception.js';
 import { seed } from '../testing/seeding.js';
+import { StreamReaders } from '../testing/stream-readers.js';
 import { until } from '../until.js';
 import { credentialsProblem, nodeUserOptions } from './credentials.js';
 import { Member } from './member.js';
@@ -34,10 +37,15 @@ const DEFAULT_TIMEOUT_MS = 30_000;
 export abstract class Deployment implements RespdDeployment {
   readonly nodes: Member[] = [];
   abstract readonly addresses: { host: string; port: number }[];
+  /** The masters that the other nodes recognize. */
+  abstract readonly masters: readonly Member[];
   /** The time after which an unresponsive node is considered failed. */
   protected abstract readonly timeoutMs: number;
   /** The options of every data node. */
   protected readonly options: StartOptions;
+  /** What `reset` restores. */
+  private initialData: DataCopy | undefined = undefined;
+  private readonly streamReaders = new StreamReaders();
   private readonly network = new Network(this.nodes);
   private readonly timeline = new Timeline(
     this.nodes,
@@ -80,6 +88,8 @@ export abstract class Deployment implements RespdDeployment {
   protected abstract unmetCondition(nodes: readonly Member[]): string | undefined;
   /** Creates and starts the nodes. */
   protected abstract build(): Promise<void>;
+  /** The part of `reset` that is specific to the kind of deployment. The nodes have settled. */
+  protected abstract resetTopology(): Promise<void>;
 
   // ---- startup and shutdown
 
@@ -96,6 +106,7 @@ export abstract class Deployment implements RespdDeployment {
         this.writers.map(({ server }) => server),
         commands,
       );
+      if (commands.length > 0) this.initialData = this.snapshot();
       await until(() => this.lag(), DEFAULT_TIMEOUT_MS);
       return this;
     } catch (error) {
@@ -153,6 +164,8 @@ export abstract class Deployment implements RespdDeployment {
         wrapDial: (sockets) => this.network.dialOf(node, sockets),
         onListening: () => node.onListening(),
         onStateChanged: () => this.network.unblock(),
+        reset: () => this.reset(),
+        streamReaders: this.streamReaders,
       },
     });
     const node: Member = new Member(name, server, this.nodes);
@@ -168,6 +181,35 @@ export abstract class Deployment implements RespdDeployment {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  // ---- data
+
+  async reset(): Promise<void> {
+    await this.heal();
+    for (const { server } of this.nodes) await server.revive();
+    await this.settled();
+    await heldCommandsRun();
+    await this.resetTopology();
+    const evenManual = this.nodes[0]!.core.config.values['test-reset-rewinds-clock'];
+    for (const { server } of this.nodes) server.rewind(evenManual);
+    if (this.initialData !== undefined) this.restore(this.initialData);
+    else for (const { server } of this.writers) clear(server.direct);
+    await keepAwake(() => this.network.drain());
+  }
+
+  snapshot(): DataCopy {
+    const [first, ...others] = this.masters.map(({ server }) => server.direct.idleServer);
+    return new DataCopy(first!, others);
+  }
+
+  restore(copy: DataCopy): void {
+    const [first, ...others] = this.masters.map(({ server }) => server);
+    if (others.length === 0) first!.restore(copy);
+    else {
+      const shards = [first!, ...others].map(({ direct }) => direct);
+      copy.distribute(shards, Math.floor(first!.clock.now()) - copy.takenMs);
+    }
   }
 
   flush(): void {
@@ -249,8 +291,8 @@ export abstract class Deployment implements RespdDeployment {
   }
 
   async advance(ms: number): Promise<void> {
-    expectPeriod(this.nodes[0]!.server.manualClock, ms);
-    await keepAwake(() => this.timeline.advance(ms, this.timeoutMs));
+    const periodMs = periodOf(this.nodes[0]!.server.clock, ms);
+    await keepAwake(() => this.timeline.advance(periodMs, this.timeoutMs));
   }
 }
 

@@ -41,7 +41,7 @@ export class Network {
   }
 
   /**
-   * Resolves when the nodes have read and answered each other's messages. A manual clock moves only after
+   * Resolves when the nodes have read and answered each other's messages. A test moves the clock only after
    * that, so simulated timeouts cannot overtake real I/O, however slow the machine is.
    */
   async drain(): Promise<void> {

@@ -69,6 +69,8 @@ export async function startSentinels(
 export class LocalSentinels extends Deployment implements RespdSentinels {
   readonly name: string;
   readonly sentinels: Member[] = [];
+  /** Whether `reset` makes the first node the master again, because REDIS_URL names it. */
+  failsBack = false;
   protected readonly timeoutMs: number;
 
   constructor(
@@ -134,6 +136,10 @@ export class LocalSentinels extends Deployment implements RespdSentinels {
     return this.nodes.find(({ port }) => port === newest!.currentMaster.address.port)!;
   }
 
+  get masters(): Member[] {
+    return [this.master];
+  }
+
   get replicas(): Member[] {
     const { master } = this;
     return this.nodes.filter((node) => node.role !== 'sentinel' && node !== master);
@@ -163,10 +169,10 @@ export class LocalSentinels extends Deployment implements RespdSentinels {
     return undefined;
   }
 
-  /** Makes the first node the master again, by letting the Sentinels choose no other. */
-  async failBack(): Promise<void> {
+  /** Fails back to the first node, by letting the Sentinels choose no other. */
+  protected async resetTopology(): Promise<void> {
     const [first] = this.nodes;
-    if (this.master === first) return;
+    if (!this.failsBack || this.master === first) return;
     const others = this.replicas.filter((node) => node !== first);
     const priorities = others.map(({ core }) => core.config.values['replica-priority']);
     const announce = (wanted: readonly number[]) => {

@@ -1,5 +1,5 @@
 /**
- * Advances the manual clocks of a deployment together.
+ * Advances the clocks of a deployment together.
  *
  * Time passes in steps, with a round of heartbeats after each. Once the nodes are at rest, further
  * heartbeats would change nothing, so the rest of the period is skipped, and each node is told that its
@@ -7,7 +7,7 @@
  * enough time for all failure detection to conclude, and the nodes experience the skipped time as a stall.
  */
 
-import { expireAndFlush, skip } from '../advance.js';
+import { endTurn, expireAndFlush, skip } from '../advance.js';
 import { isPeer } from '../client-counts.js';
 import type { Member } from './member.js';
 import type { Network } from './network.js';
@@ -30,6 +30,7 @@ export class Timeline {
   /** @param timeoutMs the time after which an unresponsive node is considered failed */
   async advance(ms: number, timeoutMs: number): Promise<void> {
     const conclusionMs = CONCLUSION_MS + CONCLUSION_TIMEOUTS * timeoutMs;
+    for (const { core } of this.nodes) endTurn(core);
     let passedMs = 0;
     // Rest counts only if it has outlasted a round of heartbeats: an injected fault may be waiting for one.
     let wasAtRest = false;
@@ -56,12 +57,12 @@ export class Timeline {
   }
 
   async step(ms: number): Promise<void> {
-    for (const { server } of this.nodes) server.manualClock!.advance(ms);
+    for (const { server } of this.nodes) server.clock.advance(ms);
     await this.network.drain();
   }
 
   private skip(ms: number): void {
-    for (const { core, server } of this.nodes) skip(core, server.manualClock!, ms);
+    for (const { core, server } of this.nodes) skip(core, server.clock, ms);
   }
 
   private get isAtRest(): boolean {

@@ -79,10 +79,15 @@ export interface RespdDeployment extends AsyncDisposable {
    */
   settled(timeoutMs?: number): Promise<void>;
   /**
-   * Advances the manual clocks of all nodes in steps, so that the nodes exchange heartbeats meanwhile.
-   * @throws Error without `clock: 'manual'`
+   * Moves the clocks of all nodes forward in steps, so that the nodes exchange heartbeats meanwhile.
+   * @throws RangeError unless `ms` is a non-negative number
    */
   advance(ms: number): Promise<void>;
+  /**
+   * Prepares for the next test: ends all faults, outages, partitions and slot migrations, takes back the jumps
+   * of the default clock, and returns to the initial data.
+   */
+  reset(): Promise<void>;
   /** Deletes all keys on every master that has not been killed. */
   flush(): void;
   /** Stops all nodes. `await using` calls this method. */

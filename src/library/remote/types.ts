@@ -16,13 +16,13 @@ type Remote<Name extends keyof RespdServer, Result> = RespdServer[Name] extends 
 export interface TestServer
   extends Pick<RespdServer, 'url' | 'port' | 'tlsPort' | 'httpPort' | 'caFile'> {
   /**
-   * Ends all faults and outages, and deletes all keys and functions. If the setup has `data` or
-   * `dataFile`, it restores the initial data. Otherwise `test-reset-keeps-functions` keeps the functions.
+   * Prepares for the next test: ends all faults and outages, takes back the jumps of the default clock, and
+   * deletes all keys and functions. If the setup has `data` or `dataFile`, it restores the initial data.
    */
   reset(): Promise<void>;
   /** Deletes the keys of all databases, and all search indexes. */
   flush: Remote<'flush', void>;
-  /** Moves a manual clock forward. */
+  /** Moves the server's clock forward. */
   advance: Remote<'advance', void>;
   /** Returns the sorted names of the keys that match a KEYS pattern. */
   keys: Remote<'keys', string[]>;

@@ -14,6 +14,7 @@ import type { Client } from '../../server/clients/client.js';
 import type { Interceptor } from '../../server/execution/command-processor.js';
 import { ServerGate, type Verdict } from '../../server/execution/gate.js';
 import type { Fault } from '../server-types.js';
+import { nextTurn } from '../until.js';
 import { FaultRule } from './fault-rule.js';
 import { type Cause, HeldReplies } from './held-replies.js';
 import type { AnyFaultOptions, FaultKind } from './helper-arguments.js';
@@ -26,6 +27,8 @@ export class Interception implements Interceptor {
   held: HeldReplies = undefined!;
   private server: Server = undefined!;
   private readonly rules = new Set<FaultRule>();
+  /** The faults that have not been ended. One that is used up may still hold a reply. */
+  private readonly faults = new Set<Fault>();
   private recorded: string[][] | undefined = undefined;
 
   attach(server: Server): void {
@@ -47,12 +50,19 @@ export class Interception implements Interceptor {
     this.rules.add(rule);
     this.update();
     const end = () => {
+      this.faults.delete(fault);
       this.rules.delete(rule);
       this.update();
       this.held.release(rule);
       this.server.pauses.release();
     };
-    return { end, [Symbol.dispose]: end };
+    const fault: Fault = { end, [Symbol.dispose]: end };
+    this.faults.add(fault);
+    return fault;
+  }
+
+  endFaults(): void {
+    for (const fault of this.faults) fault.end();
   }
 
   /** Holds all requests, and all output, such as the reply to a blocking command that times out. */
@@ -139,6 +149,12 @@ export class Interception implements Interceptor {
     this.rules.delete(rule);
     this.update();
   }
+}
+
+/** Resolves once the commands that an ended fault or pause has held have run. */
+export async function heldCommandsRun(): Promise<void> {
+  await nextTurn();
+  await nextTurn();
 }
 
 /** Replication links are exempt, and so are the server's internal clients, whose ID is 0. */

@@ -31,6 +31,7 @@ import type { PubsubApi } from './pubsub.js';
 import type { ReplicationApi } from './replication/replication.js';
 import type { ScriptingApi } from './scripting.js';
 import type { SlowLogApi } from './slowlog.js';
+import type { StreamReadersApi } from './stream-readers.js';
 import type { TrackingApi } from './tracking.js';
 import type { TrafficApi } from './traffic.js';
 import type { TransactionsApi } from './transactions.js';
@@ -46,6 +47,8 @@ export interface ServerApi {
   /** Undefined without `emulate`. */
   readonly emulation: EmulationApi | undefined;
   readonly clock: Clock;
+  /** Undefined without test controls. */
+  readonly streamReaders: StreamReadersApi | undefined;
   readonly log: Log;
   readonly stats: ServerStats;
   readonly info: InfoApi;

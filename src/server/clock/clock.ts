@@ -1,5 +1,5 @@
 /**
- * The two Clock implementations: real time, and a manual clock that tests advance.
+ * The two basic Clock implementations: real time, and a manual clock that tests advance.
  *
  * `tick` reads the time once per batch of requests and caches it in `ms`, `monotonicMs` and `us`,
  * like Redis's updateCachedTime. The commands of a batch thus see the same time and do not each pay
@@ -55,7 +55,7 @@ export class RealClock implements ServerClock {
 
   /** @param keepsProcess whether pending timers keep the process alive */
   constructor(
-    private readonly keepsProcess = true,
+    protected readonly keepsProcess = true,
     readonly onError: ErrorSink = undefined,
   ) {
     this.tick();
@@ -127,18 +127,40 @@ export class RealClock implements ServerClock {
   }
 }
 
-interface ManualTimer {
+/** A clock that tests can move. */
+export interface MovableClock extends ServerClock {
+  /** Advances the time by `ms`, and runs the elapsed timers in time order. */
+  advance(ms: number): void;
+  /** Like `advance`, but does not run the ticks that fall due. */
+  skip(ms: number): void;
+}
+
+export interface PendingTimer {
   /** `monotonicMs` */
   readonly atMs: number;
   readonly callback: () => void;
   readonly isTick: boolean;
 }
 
+/** The earliest of the timers that are due at `endMs`. */
+export function firstDue(
+  timers: Iterable<PendingTimer>,
+  endMs: number,
+  withTicks: boolean,
+): PendingTimer | undefined {
+  let first: PendingTimer | undefined;
+  for (const timer of timers) {
+    if (timer.atMs > endMs || (timer.isTick && !withTicks)) continue;
+    if (first === undefined || timer.atMs < first.atMs) first = timer;
+  }
+  return first;
+}
+
 /**
  * A clock that moves only with `advance`, which runs the elapsed timers in time order. Setting `ms`
  * simulates an administrator setting the system clock: only the date changes.
  */
-export class ManualClock implements ServerClock {
+export class ManualClock implements MovableClock {
   us = performance.now() * 1000;
   turnUs = DOUBLE_FIELD;
   stale = false;
@@ -146,7 +168,7 @@ export class ManualClock implements ServerClock {
   monotonicMs: number;
   /** The date minus `monotonicMs`. */
   private offsetMs = 0;
-  private timers: ManualTimer[] = [];
+  private timers: PendingTimer[] = [];
 
   /** @param ms Unix ms at the start */
   constructor(
@@ -210,12 +232,10 @@ export class ManualClock implements ServerClock {
     setImmediate(guarded(callback, this.onError));
   }
 
-  /** Advances the time by `ms`. */
   advance(ms: number): void {
     this.run(ms, true);
   }
 
-  /** Like `advance`, but ticks that fall due wait for the next `advance`. */
   skip(ms: number): void {
     this.run(ms, false);
   }
@@ -223,11 +243,7 @@ export class ManualClock implements ServerClock {
   private run(ms: number, withTicks: boolean): void {
     const end = this.monotonicMs + ms;
     for (;;) {
-      let next: ManualTimer | undefined;
-      for (const timer of this.timers) {
-        if (timer.atMs > end || (timer.isTick && !withTicks)) continue;
-        if (next === undefined || timer.atMs < next.atMs) next = timer;
-      }
+      const next = firstDue(this.timers, end, withTicks);
       if (next === undefined) break;
       this.clearTimer(next);
       this.monotonicMs = Math.max(this.monotonicMs, next.atMs);

@@ -158,6 +158,10 @@ export const generalDirectives = {
     about: 'RESPD RESET and reset() keep function libraries, unless they restore initial data.',
     hidden: true,
   }),
+  'test-reset-rewinds-clock': yesNo('no', {
+    about: 'RESPD RESET and reset() set a manual clock back to the time at which it started.',
+    hidden: true,
+  }),
   'ignore-warnings': text('', {
     inert: true,
     about: 'In Redis, a space-separated list of startup warnings that should not stop the server.',

@@ -1,0 +1,24 @@
+/**
+ * What the stream commands tell a server with test controls, whose time can stand still or go back
+ * (library/testing/stream-readers.ts).
+ */
+import type { StreamId } from '../../keyspace/stream/stream-id.js';
+import type { Call } from './call.js';
+
+export interface StreamReadersApi {
+  /**
+   * Notes that the client reads the stream in argument `key`.
+   * @param after the ID after which it reads
+   * @param lastId the last ID of the stream, if the stream exists
+   * @param blocks whether the client is prepared to wait for new entries
+   */
+  noteRead(
+    call: Call,
+    key: number,
+    after: StreamId,
+    lastId: StreamId | undefined,
+    blocks: boolean,
+  ): void;
+  /** Raises a generated ID above the positions of all readers of the stream in argument `key`. */
+  raiseAboveReaders(call: Call, key: number, id: StreamId): void;
+}

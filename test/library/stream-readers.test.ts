@@ -1,0 +1,162 @@
+/** The IDs that XADD generates after a control has removed entries: a reader gets them all, and others see no change. */
+import { describe, expect, test } from 'vitest';
+import { createSentinels } from '../../src/index.js';
+import { infoNumber } from '../support/info.js';
+import { Opened } from '../support/opened.js';
+
+const DAY = 86_400_000;
+const MANUAL = { clock: 'manual', startMs: 1000 };
+const opened = new Opened();
+const add = (server, value = 'x', key = 's') => server.call('XADD', key, '*', 'value', value);
+const valuesOf = (entries) => entries.map(([, [, value]]) => value);
+const blocked = (server) => server.waitFor({ blocked: 1, timeoutMs: 50_000 });
+const gone = (server) =>
+  expect.poll(() => infoNumber(server.call('INFO'), 'connected_clients')).toBe(0);
+
+/** Each is called before the entries are added, and returns the step that removes them. */
+const CONTROLS = {
+  flush: (server) => () => server.flush(),
+  reset: (server) => () => server.reset(),
+  FLUSHALL: (server) => () => opened.redis(server).flushall(),
+  DEL: (server) => () => server.call('DEL', 's'),
+  restore(server) {
+    add(server, 'fixture');
+    const snapshot = server.snapshot();
+    return () => server.restore(snapshot);
+  },
+};
+
+const CLOCKS = {
+  'a manual clock': MANUAL,
+  'a manual clock that returns': { ...MANUAL, 'test-reset-rewinds-clock': true },
+  'the default clock': {},
+};
+
+describe.each(Object.keys(CLOCKS))('with %s', (clock) => {
+  describe.each(Object.keys(CONTROLS))('after %s', (control) => {
+    async function fill() {
+      const server = await opened.server(CLOCKS[clock]);
+      const remove = CONTROLS[control](server);
+      server.advance(DAY);
+      const last = [add(server), add(server), add(server)].at(-1);
+      return { last, reader: opened.redis(server), remove, server };
+    }
+
+    test('a blocked reader gets the next entry', async () => {
+      const { reader, remove, server } = await fill();
+      const read = reader.xread('BLOCK', 0, 'STREAMS', 's', '$');
+      await blocked(server);
+      await remove();
+      add(server, 'later');
+      expect(valuesOf((await read)[0][1])).toEqual(['later']);
+    });
+
+    test('a reader between two reads gets all later entries', async () => {
+      const { last, reader, remove, server } = await fill();
+      await reader.xread('STREAMS', 's', '0');
+      await remove();
+      add(server, 'lost by the next step');
+      await remove();
+      add(server, 'a');
+      add(server, 'b');
+      expect(valuesOf((await reader.xread('STREAMS', 's', last))[0][1])).toEqual(['a', 'b']);
+    });
+  });
+});
+
+describe('a reader also gets later entries', () => {
+  async function start() {
+    const server = await opened.server(MANUAL);
+    return { last: add(server), reader: opened.redis(server), server };
+  }
+
+  test('if it polls with XRANGE', async () => {
+    const { last, reader, server } = await start();
+    await reader.xrange('s', `(${last}`, '+');
+    server.flush();
+    add(server, 'later');
+    expect(valuesOf(await reader.xrange('s', `(${last}`, '+'))).toEqual(['later']);
+  });
+
+  test('if it polls on the connection that adds them', async () => {
+    const { last, reader, server } = await start();
+    await reader.xread('STREAMS', 's', '0');
+    await reader.xread('STREAMS', 's', last);
+    server.flush();
+    expect(await reader.xadd('s', '*', 'value', 'later')).toBe('1000-1');
+  });
+
+  test.each(['kill', 'dropConnections'])('if it comes back after %s and a reset', async (outage) => {
+    const { last, reader, server } = await start();
+    reader.xread('BLOCK', 0, 'STREAMS', 's', last).catch(() => {});
+    await blocked(server);
+    await server[outage]();
+    await server.reset();
+    add(server, 'later');
+
+    const again = opened.redis(server);
+    const [[, entries]] = await again.xread('BLOCK', 0, 'STREAMS', 's', last);
+    expect(valuesOf(entries)).toEqual(['later']);
+    await again.quit();
+    await gone(server);
+    server.flush();
+    expect(add(server)).toBe('1000-0');
+  });
+
+  test('from another node', async () => {
+    const deployment = opened.keep(await createSentinels({ replicas: 1 }));
+    const [{ server: replica }] = deployment.replicas;
+    await deployment.advance(DAY);
+    const last = add(deployment.master.server);
+    await expect.poll(() => replica.call('XLEN', 's')).toBe(1);
+    const read = opened.redis(replica).xread('BLOCK', 0, 'STREAMS', 's', last);
+    await blocked(replica);
+    await deployment.reset();
+    add(deployment.master.server, 'later');
+    expect(valuesOf((await read)[0][1])).toEqual(['later']);
+  });
+});
+
+describe('IDs start at the time of the clock again', () => {
+  test('without a reader, and in the streams that a reader does not read', async () => {
+    const server = await opened.server(MANUAL);
+    for (const key of ['s', 's', 'read', 'read']) add(server, 'x', key);
+    await opened.redis(server).xread('STREAMS', 'read', '0');
+    await opened.redis(server).xrange('s', '-', '+');
+    server.call('XREAD', 'STREAMS', 's', '0');
+    server.flush();
+    expect(await opened.redis(server).xadd('s', '*', 'a', 1)).toBe('1000-0');
+    expect(server.callWith({ db: 1 }, 'XADD', 'read', '*', 'a', 1)).toBe('1000-0');
+  });
+
+  test('for a client that adds entries and looks at them, in test after test', async () => {
+    const server = await opened.server(MANUAL);
+    const redis = opened.redis(server);
+    for (let i = 0; i < 3; i++) {
+      expect(await redis.xread('STREAMS', 's', '0')).toBe(null);
+      expect(await redis.eval("return redis.call('XADD', 's', '*', 'a', 1)", 0)).toBe('1000-0');
+      expect(await redis.xadd('s', '*', 'a', 1)).toBe('1000-1');
+      await redis.xread('STREAMS', 's', '0');
+      server.flush();
+    }
+  });
+
+  test.each(['quit', 'disconnect'])('once the reader has left by %s', async (leave) => {
+    const server = await opened.server(MANUAL);
+    const reader = opened.redis(server);
+    add(server);
+    await reader.xread('BLOCK', 0, 'STREAMS', 's', '0');
+    await reader[leave]();
+    await gone(server);
+    server.flush();
+    expect(add(server)).toBe('1000-0');
+  });
+
+  test('as in Redis, if the reader is at an explicit ID in the future', async () => {
+    const server = await opened.server(MANUAL);
+    server.call('XADD', 's', '5000-0', 'a', 1);
+    await opened.redis(server).xread('STREAMS', 's', '5000-0');
+    server.flush();
+    expect(add(server)).toBe('1000-0');
+  });
+});
