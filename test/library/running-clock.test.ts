@@ -215,7 +215,8 @@ describe.each([
     successor.server.fail({ times: Number.POSITIVE_INFINITY });
 
     await master.server.reset();
-    for (const { server } of dataNodes(deployment)) expect(timeOf(server)).toBeLessThan(Date.now() + 10);
+    for (const { server } of dataNodes(deployment))
+      expect(timeOf(server)).toBeLessThan(Date.now() + 10);
     expect(await opened.redis(successor.server).get('k')).toBe('first');
     await expect.poll(() => master.server.call('GET', 'k')).toBe('first');
   });

@@ -86,22 +86,25 @@ describe('a reader also gets later entries', () => {
     expect(await reader.xadd('s', '*', 'value', 'later')).toBe('1000-1');
   });
 
-  test.each(['kill', 'dropConnections'])('if it comes back after %s and a reset', async (outage) => {
-    const { last, reader, server } = await start();
-    reader.xread('BLOCK', 0, 'STREAMS', 's', last).catch(() => {});
-    await blocked(server);
-    await server[outage]();
-    await server.reset();
-    add(server, 'later');
+  test.each(['kill', 'dropConnections'])(
+    'if it comes back after %s and a reset',
+    async (outage) => {
+      const { last, reader, server } = await start();
+      reader.xread('BLOCK', 0, 'STREAMS', 's', last).catch(() => {});
+      await blocked(server);
+      await server[outage]();
+      await server.reset();
+      add(server, 'later');
 
-    const again = opened.redis(server);
-    const [[, entries]] = await again.xread('BLOCK', 0, 'STREAMS', 's', last);
-    expect(valuesOf(entries)).toEqual(['later']);
-    await again.quit();
-    await gone(server);
-    server.flush();
-    expect(add(server)).toBe('1000-0');
-  });
+      const again = opened.redis(server);
+      const [[, entries]] = await again.xread('BLOCK', 0, 'STREAMS', 's', last);
+      expect(valuesOf(entries)).toEqual(['later']);
+      await again.quit();
+      await gone(server);
+      server.flush();
+      expect(add(server)).toBe('1000-0');
+    },
+  );
 
   test('from another node', async () => {
     const deployment = opened.keep(await createSentinels({ replicas: 1 }));

@@ -12,7 +12,7 @@ const IMPORTS = {
   '{ execFileSync }': 'node:child_process',
   '{ appendFileSync }': 'node:fs',
   '{ Socket }': 'node:net',
-  '{ Queue, Worker }': 'bullmq',
+  '{ Queue, QueueEvents, Worker }': 'bullmq',
   '{ Redis }': 'ioredis',
   '{ createClient }': 'redis',
   '{ server }': 'respd/test',
@@ -78,6 +78,31 @@ test('disconnects', async () => {
   await redis.ping();
   await server.pause();
   redis.disconnect();
+}, 60_000);`;
+
+/** A suite as the manual teaches it: its clients live through all resets, and its tests move the clock. */
+const SUITE = `
+const connection = { url: server.url };
+const redis = new Redis(server.url);
+const queue = new Queue('mail', { connection });
+const events = new QueueEvents('mail', { connection, lastEventId: '0' });
+const worker = new Worker('mail', async ({ data }) => data.n, { connection });
+for (const [n, control] of ['flush', 'reset', 'flush', 'reset'].entries()) {
+  test('job ' + n, async () => {
+    await server[control]();
+    const job = await queue.add('send', { n });
+    deepStrictEqual(await job.waitUntilFinished(events), n);
+    await redis.set('session', 'x', 'EX', 900);
+    await server.advance(16 * 60_000);
+    deepStrictEqual(await redis.get('session'), null);
+  }, 60_000);
+}
+test('an absolute expiry time', async () => {
+  await server.reset();
+  await redis.set('token', 'x', 'PXAT', Date.now() + 900_000);
+  const token = await redis.get('token');
+  await Promise.all([worker.close(), events.close(), queue.close(), redis.quit()]);
+  deepStrictEqual(token, 'x');
 }, 60_000);`;
 
 /** Writes a test file with the imports that its code uses. */
@@ -160,6 +185,35 @@ describe('the runner setups', () => {
     const settings = `globalSetup: 'respd/jest', setupFiles: ['respd/jest/isolate'], injectGlobals: false, globalTeardown: './end.cjs'`;
     const code = `const { test } = require('@jest/globals');${DISCONNECTING}`;
     expect(runTests('jest', 'tidy', settings, code)).toContain('1 passed');
+  });
+
+  describe.each([
+    ['default', '{}', ''],
+    [
+      'manual',
+      "{ clock: 'manual', 'test-reset-rewinds-clock': true }",
+      '--clock manual --test-reset-rewinds-clock yes',
+    ],
+  ])('a suite with lasting clients passes on the %s clock', (clock, options, flags) => {
+    const name = `suite-${clock}`;
+
+    test.each([
+      ['vitest', `provide: { respd: ${options} }`],
+      ['jest', `testEnvironmentOptions: { respd: ${options} }`],
+    ] as const)('under %s', (runner, setting) => {
+      const settings = `globalSetup: 'respd/${runner}', ${setting}`;
+      expect(runTests(runner, name, settings, SUITE)).toContain('5 passed');
+    });
+
+    test.each([
+      `node --import ${flags ? './setup.mjs' : 'respd/node-test'}`,
+      `respd run ${flags} -- node`,
+    ])('under %s', (command) => {
+      const setup = `import { setupTestServer } from 'respd'; await setupTestServer(${options});`;
+      write(`runners/${name}/setup.mjs`, setup);
+      writeTest(`${name}/a.mjs`, `import { test } from 'node:test';${SUITE}`);
+      expect(runIn(name, `${command} --test a.mjs`)).toContain('pass 5');
+    });
   });
 
   test('node:test under respd run starts each file clean', () => {
