@@ -21,8 +21,17 @@ const SPIES = {
     SPY,
 };
 
-const BEFORE_0_7 = {
+const NO_JUMPS = 'It expects the error for advance() on the default clock, which now can jump.';
+
+const BEFORE_0_9 = {
   ...SPIES,
+  'library/create-server.test.ts: a manual clock advance needs a manual clock': NO_JUMPS,
+  "library/test-handle.test.ts: the handle rejects with the server's errors, and for values that it cannot send":
+    NO_JUMPS,
+};
+
+const BEFORE_0_7 = {
+  ...BEFORE_0_9,
   'cli/crash.test.ts: an error from a system call, or with only Node.js frames, is a system error':
     'A corrected result: an uncaught file error has left an operation half done, and must end the server.',
 };
@@ -62,7 +71,7 @@ export const EXCEPTIONS: Record<string, Record<string, string>> = {
       'A corrected result: it expects that a stock redis.conf saves nothing.',
   },
   '0.7.0': {
-    ...SPIES,
+    ...BEFORE_0_9,
     'cli/forms.test.ts: cluster takes every directive':
       'A corrected result: as Redis 8.8, it reads unset directives that only Valkey has.',
     'library/stored-data.test.ts: each server continues the data: namedRdb! stock bare namedRdb stock':
@@ -72,6 +81,7 @@ export const EXCEPTIONS: Record<string, Record<string, string>> = {
     'library/stored-data.test.ts: each server continues the data: namedBoth! bare namedBoth':
       OTHER_NAME,
   },
+  '0.8.0': BEFORE_0_9,
 };
 
 /** These files of test/package are not run. They measure or install the package, and use no interface. */
