@@ -9,6 +9,9 @@
  *     /proc/self/cgroup         4:memory:/docker/7c63…               (version 1)
  *     /sys/fs/cgroup/memory     /docker/7c63…/memory.limit_in_bytes
  *
+ * A container does not see the ancestors of its cgroup. Version 1 reports their lowest limit in
+ * memory.stat; version 2 does not. deploy/entrypoint.sh reads the same files before Node.js starts.
+ *
  * Source: https://docs.kernel.org/admin-guide/cgroup-v2.html and cgroup-v1/memory.html
  */
 import { readFileSync } from 'node:fs';
@@ -23,6 +26,7 @@ export interface MachineMemory {
 
 /** A line of /proc/self/cgroup. The groups are the controllers (empty in cgroup v2) and the path. */
 const GROUP = /^\d+:([^:]*):(\/.*)$/gm;
+const INHERITED_LIMIT = /^hierarchical_memory_limit (\d+)$/m;
 
 /** @param read returns a file's contents, or '' if the file does not exist */
 export function machineMemory(read = readText, reportedBytes = totalmem()): MachineMemory {
@@ -34,9 +38,11 @@ export function machineMemory(read = readText, reportedBytes = totalmem()): Mach
     const root = isSecond ? '/sys/fs/cgroup' : '/sys/fs/cgroup/memory';
     const file = isSecond ? 'memory.max' : 'memory.limit_in_bytes';
     for (const group of withParents(path)) {
-      // Without a limit, the file contains "max" or a huge number.
-      const limit = Number.parseInt(read(`${root}${group}/${file}`), 10);
-      if (limit > 0) usableBytes = Math.min(usableBytes, limit);
+      const own = read(`${root}${group}/${file}`);
+      const inherited = !isSecond && INHERITED_LIMIT.exec(read(`${root}${group}/memory.stat`))?.[1];
+      // No limit is written as "max" or as a huge number.
+      for (const limit of [own, inherited].map(Number))
+        if (limit > 0) usableBytes = Math.min(usableBytes, limit);
     }
   }
   return { totalBytes, usableBytes };

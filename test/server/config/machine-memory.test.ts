@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { machineMemory } from '../../../src/server/config/machine-memory.js';
+import { CGROUP_LAYOUTS, LIMIT_MB } from './cgroup-layouts.js';
 
 const GB = 1024 ** 3;
 const SECOND = '/sys/fs/cgroup';
@@ -30,6 +31,12 @@ describe('The usable memory of a process', () => {
       [`${SECOND}/system.slice/respd.service/memory.max`]: `${3 * GB}\n`,
     };
     expect(usable(files)).toBe(2);
+  });
+
+  it.each(CGROUP_LAYOUTS)('follows a limit of cgroup %s', (_, groups, files) => {
+    const mounted = Object.entries(files).map(([name, text]) => [`${SECOND}/${name}`, text]);
+    const all = { '/proc/self/cgroup': groups, ...Object.fromEntries(mounted) };
+    expect(usable(all)).toBe(LIMIT_MB / 1024);
   });
 
   it('is found in a container, which sees its own cgroup as the root', () => {
