@@ -14,6 +14,9 @@ import { URL } from 'node:url';
 import { isDebuggerRequested } from '../platform/runtime.js';
 import { setImmediate } from '../platform/timers.js';
 
+/** The image's entrypoint sets this flag, and the server's own messages ask for it. */
+const HEAP_LIMIT = /(?:^|\s)--max[-_]old[-_]space[-_]size=\d+(?!\S)/g;
+
 /** Makes SIGUSR1 do nothing. Call it as early as possible. */
 export function keepDebuggerClosed(): void {
   process.on('SIGUSR1', () => {});
@@ -25,7 +28,7 @@ export function keepDebuggerClosed(): void {
  */
 export async function checkDebugger(): Promise<string[]> {
   const lines: string[] = [];
-  const options = process.env['NODE_OPTIONS'];
+  const options = process.env['NODE_OPTIONS']?.replace(HEAP_LIMIT, '').trim();
   if (options) {
     lines.push(
       `NODE_OPTIONS is set in the environment, and changes how this server runs: '${options}'. ` +

@@ -52,6 +52,16 @@ test('--inspect in NODE_OPTIONS takes effect and is logged as a warning', async 
   );
 });
 
+test.each([
+  ['--max-old-space-size=512', undefined],
+  [' --max_old_space_size=256  --max-old-space-size=512', undefined],
+  ['--no-deprecation --max-old-space-size=512', '--no-deprecation'],
+])('the warning about NODE_OPTIONS=%j leaves out the heap limit', async (NODE_OPTIONS, shown) => {
+  const started = ServerProcess.withEnvironment({ NODE_OPTIONS }, opened.folder());
+  const [, server] = await opened.process(started);
+  expect(/NODE_OPTIONS is set .*: '(.*)'/.exec(server.output)?.[1]).toBe(shown);
+});
+
 // Only process.platform is faked. Windows itself reports a closed console as SIGHUP.
 test.runIf(process.platform === 'linux')('on Windows, closing the console saves', async () => {
   const dir = opened.folder();
