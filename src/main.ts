@@ -2,8 +2,8 @@
 /**
  * The command line: `respd [FILE] [--directive value …] [-]`. See cli/program.ts.
  *
- * Helm charts and scripts call Redis's programs by name. When this file is called as redis-cli,
- * valkey-cli, redis-check-aof or redis-check-rdb (through a link), it runs that program without
+ * Helm charts and scripts call Redis's programs by name. When a link calls this file redis-cli,
+ * redis-check-aof or redis-check-rdb, or by Valkey's name for one, it runs that program without
  * loading the server. `redis-check-rdb --version` prints the Redis version, which they parse.
  */
 import { basename } from 'node:path';
@@ -12,7 +12,7 @@ import { REDIS_VERSION } from './platform/version.js';
 
 const programName = process.argv[1] ?? 'respd';
 const name = basename(programName);
-const tool = /^redis-(check-(?:aof|rdb))/.exec(name)?.[1];
+const tool = /^(?:redis|valkey)-(check-(?:aof|rdb))/.exec(name)?.[1];
 const client = (['redis-cli', 'valkey-cli'] as const).find((each) => name.startsWith(each));
 const args = process.argv.slice(2);
 if (tool === 'check-rdb' && /^(?:-v|--version)$/.test(args.join(' '))) {

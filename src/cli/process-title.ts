@@ -5,19 +5,31 @@ import type { ServerApi } from '../server/api/server.js';
 import { expandTitle } from '../server/config/value-checks.js';
 
 export function setProcessTitle(server: ServerApi, configFile: string | undefined): void {
-  applyTemplate(server, configFile);
-  restoreName();
+  const path = process.argv[1] ?? 'respd';
+  const name = programName(path);
+  const { 'set-proc-title': hasTitle, 'proc-title-template': template } = server.config.values;
+  const startsWithProgram = template.trimStart().startsWith('{title}');
+  if (hasTitle) {
+    applyTemplate(server, path, configFile);
+    // A title is cut to the length of the command line, where the path may have been relative.
+    if (startsWithProgram && !process.title.includes(path)) applyTemplate(server, name, configFile);
+  }
+  // Except under Redis's names, a name that a template has chosen stays.
+  if (!hasTitle || startsWithProgram || /^(?:redis|valkey)/.test(name)) setName(name);
+}
+
+/** Package managers start the program through a link, or by its file in `bin` or `dist`. */
+function programName(path: string): string {
+  const name = basename(path).replace(/\.c?js$/, '');
+  return name === 'main' ? 'respd' : name;
 }
 
 /**
  * On Linux, the process is named after Node.js, or after the first 15 bytes of its title. Redis
- * keeps the name of its program. As `respd`, a name that a template has chosen stays.
+ * keeps the name of its program.
  */
-function restoreName(): void {
-  const program = process.argv[1] ?? '';
-  const name = basename(program);
-  const isRespd = name.startsWith('respd') && process.title.startsWith(program);
-  if (process.platform !== 'linux' || !(isRespd || /^(?:redis|valkey)/.test(name))) return;
+function setName(name: string): void {
+  if (process.platform !== 'linux') return;
   try {
     // Debian's pidof reads the name only if argv[0] has a space. Without a title, joining the
     // arguments gives it one, and `ps` shows the same as before.
@@ -28,13 +40,15 @@ function restoreName(): void {
   }
 }
 
-function applyTemplate({ config, mode }: ServerApi, configFile: string | undefined): void {
-  const { values } = config;
-  if (!values['set-proc-title']) return;
+function applyTemplate(
+  { config: { values }, mode }: ServerApi,
+  program: string,
+  configFile: string | undefined,
+): void {
   const { bind, port } = values;
   const address = bind[0] ?? (values.unixsocket || '*');
   const fields: Record<string, string> = {
-    title: process.argv[1] ?? 'respd',
+    title: program,
     'listen-addr': `${address === '*' ? '*' : address}:${port}`,
     'server-mode': mode === 'standalone' ? '' : `[${mode}]`,
     port: String(port),

@@ -3,13 +3,15 @@
  * rely on this.
  */
 import { execFile } from 'node:child_process';
-import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
 import { freePort } from '../support/ports.js';
+import { programInPath } from '../support/programs.js';
+import { lacks } from '../support/requirements.js';
 import { execFileSync, spawnSync } from '../support/run-sync.js';
 import { launch } from './launch.js';
 
@@ -33,6 +35,7 @@ test.runIf(process.platform === 'linux').each([
   ['redis-server', 'proc-title-template cache', 'redis-server', /^cache\0/],
   ['respd', '', 'respd', /respd \*:\d+/],
   ['respd', 'proc-title-template cache', 'cache', /^cache\0/],
+  ['respd', 'set-proc-title no', 'respd', /respd a.conf --port \d+\0/],
 ])('the process of %s with %j is named %s', async (program, line, name, title) => {
   const folder = opened.folder();
   writeFileSync(join(folder, 'a.conf'), line);
@@ -49,6 +52,27 @@ test.runIf(process.platform === 'linux').each([
   await stop();
 });
 
+test.skipIf(process.platform !== 'linux' || lacks(programInPath('pidof'))).each([
+  ['node_modules/.bin/respd', 'respd'],
+  ['bin/respd.cjs', 'respd'],
+  ['dist/main.js', 'respd'],
+  ['redis-server', 'redis-server'],
+  ['cache', 'cache'],
+])('pidof finds %s in a deep folder as %s', async (path, name) => {
+  const folder = join(opened.folder(), 'deep'.repeat(50));
+  mkdirSync(dirname(join(folder, path)), { recursive: true });
+  linked(folder, path);
+  const port = await freePort();
+  writeFileSync(join(folder, 'a'), `port ${port}\nsave ""`);
+  const { awaitOutput, child, stop } = launch(folder, ['a'], process.env, path);
+  await awaitOutput(/Ready to accept/);
+  expect(readFileSync(`/proc/${child.pid}/comm`, 'utf8')).toBe(`${name}\n`);
+  expect(readFileSync(`/proc/${child.pid}/cmdline`, 'utf8')).toContain(`${name} *:${port}\0`);
+  const pids = execFileSync('pidof', [name], { encoding: 'utf8' }).trim().split(' ');
+  expect(pids).toContain(String(child.pid));
+  await stop();
+});
+
 test.runIf(process.platform === 'linux')('redis-cli keeps the bytes of an option', async () => {
   const server = await opened.server();
   await (await opened.client(server)).send('EVAL', "redis.call('SET', 'k\\255', 1)", '0');
@@ -57,13 +81,13 @@ test.runIf(process.platform === 'linux')('redis-cli keeps the bytes of an option
   expect((await promisify(execFile)('sh', args, { encoding: 'latin1' })).stdout).toBe('k\xff\n');
 });
 
-test('redis-check-aof and redis-check-rdb check files', () => {
+test.each(['redis', 'valkey'])('%s-check-aof and -check-rdb check files', (prefix) => {
   const folder = opened.folder();
   const log = join(folder, 'log.aof');
   writeFileSync(log, '*1\r\n$4\r\nPING\r\n');
-  const [node, checkAof] = linked(folder, 'redis-check-aof');
+  const [node, checkAof] = linked(folder, `${prefix}-check-aof`);
   expect(execFileSync(node, [checkAof, log], { encoding: 'utf8' })).toContain('is valid');
-  const [, checkRdb] = linked(folder, 'redis-check-rdb');
+  const [, checkRdb] = linked(folder, `${prefix}-check-rdb`);
   const wrong = spawnSync(node, [checkRdb, log], { encoding: 'utf8' });
   expect(execFileSync(node, [checkRdb, '-v'], { encoding: 'utf8' })).toBe(
     'redis-check-rdb 7.2.6\n',
