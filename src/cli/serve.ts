@@ -51,6 +51,7 @@ import { HEAP_GROWTH_PERIOD_MS, limitHeapGrowth } from './heap-growth.js';
 import { enlargeHeap } from './heap-size.js';
 import { isLaunched, joinLauncher } from './launched.js';
 import { OomScore } from './oom-score.js';
+import { unusedPasswordWarning } from './password-variables.js';
 import { PidFile } from './pid-file.js';
 import { setProcessTitle } from './process-title.js';
 import { showProgress } from './progress.js';
@@ -187,6 +188,9 @@ class ServerProcess implements BootHooks {
     );
     if (!this.knowsPorts) logMode(server);
     for (const warning of await checkDebugger()) log.warning(warning);
+    // The nodes of `respd cluster` are for development, and have an application's environment.
+    const unusedPassword = isLaunched() ? undefined : unusedPasswordWarning(server, this.settings);
+    if (unusedPassword !== undefined) log.warning(unusedPassword);
     if (isLaunched()) await joinLauncher(server);
     this.pidFile.write();
     if (request.addressesFile === undefined) notifyParent({ output: '' });

@@ -91,7 +91,7 @@ export class AclStartError extends Error {
   }
 }
 
-const DEFAULT_USER = 'default';
+export const DEFAULT_USER = 'default';
 const SUPERUSER = '(superuser)';
 const NODE_USER = '(node)';
 const NO_ACL_FILE = new ReplyError(
@@ -237,6 +237,11 @@ export class Acl implements AclApi {
 
   get defaultNeedsNoPassword(): boolean {
     return this.defaultUser.needsNoPassword;
+  }
+
+  /** Whether clients need no password, and no user has one. */
+  get hasNoPassword(): boolean {
+    return this.isOpen && [...this.users.values()].every((user) => user.passwords.length === 0);
   }
 
   /** Whether new connections are authenticated as the default user automatically. */
