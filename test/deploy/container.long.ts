@@ -1,5 +1,13 @@
 /** The container image's entrypoint, defaults and compose file, run in namespaces (see image.ts). */
-import { chownSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  mkdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -18,6 +26,11 @@ async function serve(image: Image, command: string[], env = {}): Promise<RespCli
   return opened.keep(await connectTo(join(image.data, 's')));
 }
 
+/** The start of a command that does what Docker's `--user` does. */
+function asUser(user: string): string[] {
+  return ['setpriv', '--reuid', user, '--regid', user, '--clear-groups'];
+}
+
 async function setting(client: RespClient, name: string): Promise<string> {
   return (await client.send('CONFIG', 'GET', name)).items[1].bytes.toString();
 }
@@ -25,6 +38,8 @@ async function setting(client: RespClient, name: string): Promise<string> {
 describe.skipIf(lacks(ROOT_NAMESPACES))('the image', () => {
   test.each([
     ['options', ['entrypoint.sh', ...SOCKET]],
+    ["the official entrypoint's name", ['docker-entrypoint.sh', ...SOCKET]],
+    ["Redis Stack's program", ['redis-stack-server', ...SOCKET]],
     ['a shell command', ['entrypoint.sh', 'sh', '-c', 'redis-server --unixsocket s']],
     ["Kubernetes' command", ['valkey-server', ...SOCKET]],
   ])('has protected mode off by default, with %s', async (_, command) => {
@@ -75,6 +90,98 @@ describe.skipIf(lacks(ROOT_NAMESPACES))('the image', () => {
     expect(await setting(client, 'save')).toBe('60 1000');
     expect(await setting(client, 'bind')).toBe('* -::*');
     expect(await setting(client, 'ts-retention-policy')).toBe('20000');
+  });
+
+  test('takes the password and the AOF from VALKEY_EXTRA_FLAGS, over the command', async () => {
+    const image = new Image(opened);
+    const command = ['docker-entrypoint.sh', 'valkey-server', ...SOCKET, '--appendonly', 'no'];
+    const env = { VALKEY_EXTRA_FLAGS: '--requirepass secret --appendonly yes' };
+    const client = await serve(image, command, env);
+    expect(await text(client, 'PING')).toMatch(/^-NOAUTH/);
+    for (const request of ['AUTH secret', 'SET key old', 'SAVE', 'SET key new'])
+      expect(await text(client, request)).toBe('+OK');
+    client.write('SHUTDOWN', 'NOSAVE');
+    await client.closed();
+    const next = await serve(image, command, env);
+    await text(next, 'AUTH secret');
+    expect(await text(next, 'GET key')).toContain('new');
+  });
+
+  test('does not warn about the NODE_OPTIONS that it has set', async () => {
+    const container = new Image(opened).start(['docker-entrypoint.sh', ...SOCKET]);
+    await container.logs('Ready to accept');
+    expect(container.output).not.toMatch(/NODE_OPTIONS|entrypoint:/);
+  });
+
+  test.each([
+    ['REDIS_DATA_DIR', 'REDIS_DATA_DIR="$0" exec "$@"'],
+    ['another working directory', 'cd "$0" && exec "$@"'],
+  ])("saves to root's volume at %s", async (_, script) => {
+    const image = new Image(opened);
+    const volume = join(image.root, 'volume');
+    mkdirSync(join(volume, 'appendonlydir'), { recursive: true, mode: 0o700 });
+    const options = ['--unixsocket', join(image.data, 's'), '--appendonly', 'yes'];
+    const command = ['sh', '-c', script, volume, 'docker-entrypoint.sh', ...options];
+    expect(await text(await serve(image, command), 'SAVE')).toBe('+OK');
+    expect(statSync(join(volume, 'dump.rdb')).uid).toBe(NOBODY);
+  });
+
+  test.each([
+    ['notes.txt', 0],
+    ['link.rdb', NOBODY],
+  ])('leaves the file behind %s alone, and gives its directory to uid %i', async (name, uid) => {
+    const image = new Image(opened);
+    const [folder, target] = [join(image.root, 'work'), join(image.root, 'target')];
+    mkdirSync(folder);
+    writeFileSync(target, '', { mode: 0o400 });
+    symlinkSync(target, join(folder, name));
+    const script = 'cd ../work && exec docker-entrypoint.sh --unixsocket "$0/s"';
+    await serve(image, ['sh', '-c', script, image.data]);
+    expect(statSync(folder).uid).toBe(uid);
+    expect(statSync(target)).toMatchObject({ uid: 0, mode: 0o100400 });
+  });
+
+  test.each([
+    ['redis-server', 0o600, {}, 'Ready to accept', NOBODY],
+    ['redis-server', 0o644, {}, 'Ready to accept', 0],
+    ['redis-sentinel', 0o444, {}, 'Ready to accept', NOBODY],
+    ['redis-server', 0o600, { SKIP_FIX_PERMS: '1' }, 'Permission denied', 0],
+  ])("gives %s root's file of mode %i if needed, with %j", async (program, mode, env, log, uid) => {
+    const image = new Image(opened);
+    const file = join(image.root, 'conf', 'a.conf');
+    mkdirSync(join(image.root, 'conf'));
+    writeFileSync(file, '');
+    chmodSync(file, mode);
+    await image.start(['docker-entrypoint.sh', program, file], env).logs(log);
+    expect(statSync(file).uid).toBe(uid);
+  });
+
+  test('warns if the user that it is started as cannot write to the volume', async () => {
+    const container = new Image(opened).start([...asUser('999'), 'docker-entrypoint.sh']);
+    await container.logs('the user 999 cannot write to');
+    await container.logs('Ready to accept');
+  });
+
+  test.each(['redis', 'valkey'])('shares a volume between node and %s', async (name) => {
+    const image = new Image(opened);
+    const withUsers = await image.createUsers();
+    const command = ['docker-entrypoint.sh', ...SOCKET, '--appendonly', 'yes'];
+    for (const [i, user] of [[], asUser(name), asUser('node')].entries()) {
+      const client = await serve(image, [...withUsers, ...user, ...command]);
+      expect(await text(client, 'INCR starts')).toBe(`:${i + 1}`);
+      expect(await text(client, 'SAVE')).toBe('+OK');
+      expect(statSync(join(image.data, 'dump.rdb'))).toMatchObject({ uid: 1000, gid: 1000 });
+      client.write('SHUTDOWN');
+      await client.closed();
+    }
+    const script = `touch file && chown ${name}:${name} file && stat -c 'owner %u:%g' file`;
+    await image.start([...withUsers, 'sh', '-c', script]).logs('owner 1000:1000');
+  });
+
+  test("lets the official images' uid write to a new volume", async () => {
+    const image = new Image(opened);
+    const command = [...(await image.createUsers()), ...asUser('999'), 'docker-entrypoint.sh'];
+    expect(await text(await serve(image, [...command, ...SOCKET]), 'SAVE')).toBe('+OK');
   });
 
   test('forms the cluster of the compose file, and keeps it after a restart', async () => {

@@ -5,7 +5,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
@@ -69,7 +69,8 @@ export class Image {
     const links = [...DOCKERFILE.matchAll(/for name in (.*?); do ln -s respd \S*\/(\w+-)\$name/g)];
     const names = links.flatMap(([, list, prefix]) => list.split(' ').map((name) => prefix + name));
     for (const name of ['respd', ...names]) symlinkSync(main, join(root, 'bin', name));
-    symlinkSync(`${root}/app/deploy/entrypoint.sh`, join(root, 'bin', 'entrypoint.sh'));
+    for (const [, file, name] of DOCKERFILE.matchAll(/^COPY (\S+) \/usr\/local\/bin\/(\S+)$/gm))
+      symlinkSync(`${root}/app/${file}`, join(root, 'bin', name));
     const variables = [...DOCKERFILE.matchAll(/^ENV (\w+)=(.*)$/gm)].map((found) => found.slice(1));
     this.env = {
       ...Object.fromEntries(variables),
@@ -77,6 +78,26 @@ export class Image {
       RESPD_USER: 'nobody',
       RESPD_DATA_DIR: this.data,
     };
+  }
+
+  /**
+   * Runs the Dockerfile's commands that create users and their folders, with the accounts of the
+   * Node.js image in a private /etc.
+   * @returns the start of a command that runs with those users
+   */
+  async createUsers(): Promise<string[]> {
+    const { data, root } = this;
+    mkdirSync(join(root, 'etc'));
+    const accounts = 'root:x:0:0::/root:/bin/sh\nnode:x:1000:1000::/home/node:/bin/sh\n';
+    writeFileSync(join(root, 'etc/passwd'), accounts);
+    writeFileSync(join(root, 'etc/group'), 'root:x:0:\nnode:x:1000:\n');
+    const mounts = 'mount --bind ../etc /etc && mount -t tmpfs none /var/log && exec "$@"';
+    const withUsers = ['sh', '-c', mounts, 'sh', 'env', '-u', 'RESPD_USER'];
+    const steps = DOCKERFILE.replaceAll('\\\n', '');
+    const step = /^RUN (.*useradd.*) \/data \/run\/valkey$/m.exec(steps)![1];
+    const script = `${step} '${data}' '${root}/run' && echo created`;
+    await this.start([...withUsers, 'sh', '-c', script]).logs('created');
+    return withUsers;
   }
 
   /** Starts a command as PID 1, in the data folder and with a loopback interface of its own. */
