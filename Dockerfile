@@ -27,4 +27,4 @@ ENV RESPD_DEFAULT_PROTECTED_MODE=no
 WORKDIR /data
 VOLUME /data
 EXPOSE 6379
-ENTRYPOINT ["docker-entrypoint.sh"]
+ENTRYPOINT ["entrypoint.sh"]
