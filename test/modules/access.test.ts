@@ -94,7 +94,8 @@ describe('commands of modules that name keys', () => {
         .filter((name) => !blind.includes(name))
         .sort(),
     ).toEqual([
-      ...['cms.merge', 'ft.sugadd', 'ft.sugdel', 'json.arrpop', 'json.numincrby', 'json.nummultby'],
+      ...['cms.merge', 'ft.add', 'ft.del'],
+      ...['ft.sugadd', 'ft.sugdel', 'json.arrpop', 'json.numincrby', 'json.nummultby'],
       ...[
         'json.numpowby',
         'json.toggle',

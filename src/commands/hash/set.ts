@@ -87,7 +87,7 @@ export const hsetnx: CommandSpec = {
 };
 
 /** Sets all fields of the request. @returns how many of them are new */
-function setAll(call: Call): number {
+export function setAll(call: Call): number {
   const { count } = call.args;
   if (count % 2 === 1) throw wrongArity(call.command.fullName);
   openOrBegin(call);

@@ -109,6 +109,10 @@ const INDEXES: readonly (readonly [names: string, args: string])[] = [
   ['FT.SYNUPDATE _FT.SYNUPDATE', '@index colours dog'],
   ['FT.DICTADD _FT.DICTADD', 'words @new'],
   ['FT.DICTDEL _FT.DICTDEL', 'words @word'],
+  ['FT.ADD', '@index @new 1 FIELDS f1 %n'],
+  ['FT.ADD', '@index @hash 1 REPLACE FIELDS f1 %n'],
+  ['FT.ADD', '@index @hash 1 REPLACE PARTIAL FIELDS f1 %n'],
+  ['FT.DEL', '@index @hash'],
   ['FT.SUGADD', '@suggestions word3 %n INCR'],
   ['FT.SUGDEL', '@suggestions word4'],
 ];

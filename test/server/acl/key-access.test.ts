@@ -33,6 +33,8 @@ const CONTENT = /\bm\d+\b/g;
 const TELLS_WRITERS = /^topk\.(add|incrby)$/;
 /** As in Redis, ACLs do not hide the names of keys, and an index is checked when it is queried. */
 const SCANS = /^(keys|_?ft\._?create(ifnx)?)$/;
+/** These look up their key only if their index exists. */
+const NEEDS_INDEX = /^ft\.(add|del)$/;
 /** What a user keeps who lacks an access. */
 const OTHER_ACCESS = { lookup: [], read: ['%W'], write: ['%R'] };
 
@@ -70,6 +72,8 @@ function allow(patterns) {
 async function accessesOf(form, { before, existing, fixture, words }) {
   const { client, server } = rig;
   server.call('FLUSHALL');
+  if (NEEDS_INDEX.test(form.name))
+    server.call('FT.CREATE', ...bytes([words[1], 'PREFIX', '1', 'none:', 'SCHEMA', 't', 'TEXT']));
   for (const key of existing) {
     server.call(
       'RESTORE',

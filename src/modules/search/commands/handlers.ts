@@ -17,6 +17,7 @@ import { SpellcheckCommand } from '../execution/spellcheck.js';
 import { spelled } from '../text/words.js';
 import { changeHandlers } from './changes.js';
 import { describeConfig, getConfig, setConfig } from './config.js';
+import { addDocument, deleteDocument } from './documents.js';
 import { info } from './info.js';
 import { explained, getDocuments, profile, QUERIES, querying } from './queries.js';
 import { addSuggestion, countSuggestions, deleteSuggestion, suggest } from './suggest.js';
@@ -38,6 +39,8 @@ const handlers: Record<string, Handler> = {
     const isOfValkey = flavorOf(call).valkeySeries && call.server.cluster?.fanOut.role !== 'shard';
     (isOfValkey ? infoOfValkey : infoOfRedis)(call);
   },
+  'ft.add': addDocument,
+  'ft.del': deleteDocument,
   'ft.mget': scatterGather(getDocuments),
   'ft.search': byRole(
     querying(QUERIES.SEARCH),

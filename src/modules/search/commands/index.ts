@@ -1,9 +1,10 @@
 /**
- * The declarations of the FT.* commands. An index name is not a key, so only FT.SUG* have key
- * specs.
+ * The declarations of the FT.* commands. An index name is not a key, so only FT.SUG*, FT.ADD and
+ * FT.DEL have key specs.
  */
 
 import { declareCommands, type ShortDeclaration } from '../../../commands/declare/declare.js';
+import { oneKey } from '../../../commands/key-specs.js';
 import { onDemand } from '../../../platform/on-demand.js';
 import { searchHandlers } from './handlers.js';
 
@@ -18,6 +19,7 @@ const SEARCHES: Kind = {
   complexity: 'O(N) for N candidate documents or terms.',
 };
 const CONFIGURES: Kind = { ...READS, flags: ['admin', 'noscript'] };
+const DOCUMENT_KEY = [oneKey(['RW', 'access', 'update'], 2)];
 const COMMON = '[TIMEOUT timeout:int] [PARAMS count:int (name value)...]';
 const DIALECT = '[DIALECT dialect:int]';
 const FORMAT = '[FORMAT (STRING|EXPAND)]';
@@ -151,6 +153,29 @@ export const searchCommands = declareCommands(
       'Returns the names of all indexes.',
     ),
     command(READS, 2, 'FT.INFO index', 'Returns the schema and statistics of an index.'),
+    command(
+      {
+        ...ADDS,
+        reply: 'any',
+        keys: DOCUMENT_KEY,
+        deprecated: { since: '2.0.0', replacedBy: '`HSET`' },
+      },
+      -4,
+      'FT.ADD index key score:double [REPLACE] [PARTIAL] [NOCREATE] [IF condition] [LANGUAGE language] ' +
+        '[PAYLOAD payload] FIELDS (field value)...',
+      'Stores a document as a hash.',
+    ),
+    command(
+      {
+        ...REMOVES,
+        reply: 'integer',
+        keys: DOCUMENT_KEY,
+        deprecated: { since: '2.0.0', replacedBy: '`DEL`' },
+      },
+      -3,
+      'FT.DEL index key [DD]',
+      'Deletes the key of a document.',
+    ),
     command(READS, -3, 'FT.MGET index id...', 'Returns the fields of indexed documents.'),
     command(READS, 2, 'FT.SYNDUMP index', 'Returns all synonyms with their groups.'),
     command(READS, 2, 'FT.DICTDUMP dict', 'Returns the terms in a spellcheck dictionary.'),

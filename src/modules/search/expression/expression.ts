@@ -16,13 +16,15 @@ import { FUNCTIONS, isTrue, needNumber } from './functions.js';
 export interface Properties {
   get(name: string): Value | undefined;
   matchedWords?(): string[];
+  /** What exists() reads, if `get` throws for a missing property. */
+  readonly tested?: Properties;
 }
 
 type Evaluate = (row: Properties) => Value | undefined;
 type Combine = (left: Evaluate, right: Evaluate) => Evaluate;
 
 const NULL: Evaluate = () => null;
-const MISSING = new ReplyError('A property of the expression is missing');
+export const MISSING = new ReplyError('A property of the expression is missing');
 
 const arithmetic =
   (run: (a: number, b: number) => number): Combine =>
@@ -182,7 +184,8 @@ export class Expression extends QueryScanner {
       );
     };
     const [first] = args;
-    if (name === 'exists') return taking(1, 1, (row) => Number((first(row) ?? null) !== null));
+    if (name === 'exists')
+      return taking(1, 1, (row) => Number((first(row.tested ?? row) ?? null) !== null));
     if (name === 'case') return taking(3, 3, (row) => args[isTrue(first(row)) ? 1 : 2](row));
     this.readsMatchedWords ||= name === 'matched_terms';
     if (name === 'matched_terms')
