@@ -1,15 +1,17 @@
 /**
- * The work before the first server starts: parses `data` and `dataFile` into commands, and turns
+ * The work before the first server starts: checks `data` and `dataFile`, and turns
  * `tls: true` into directives.
  */
 import { ConfigError } from '../server/config/config-error.js';
 import { type CreateServerOptions, expect, type StartOptions } from './own-options.js';
 import type { TemporaryCertificate } from './temporary-certificate.js';
-import { commandsOfData, commandsOfFile, type FirstCommand } from './testing/first-data.js';
+import { DataFile } from './testing/data-file.js';
+import { commandsOfData, type FirstCommand } from './testing/first-data.js';
 
 export interface Prepared<Options> {
   readonly start: Omit<Options, 'data' | 'dataFile' | 'tls'>;
-  readonly commands: readonly FirstCommand[];
+  /** Can be iterated more than once. */
+  readonly commands: Iterable<FirstCommand>;
 }
 
 let certificate: TemporaryCertificate | undefined;
@@ -29,10 +31,14 @@ export async function prepare<Options extends CreateServerOptions>(
   const { data = {}, dataFile, tls = false, ...start } = options;
   expect('tls', typeof tls === 'boolean', 'true or false');
   expect('dataFile', dataFile === undefined || typeof dataFile === 'string', 'the path of a file');
-  const commands = [
-    ...commandsOfData(data),
-    ...(dataFile === undefined ? [] : commandsOfFile(dataFile)),
-  ];
+  const ofData = commandsOfData(data);
+  const ofFile = dataFile === undefined ? [] : new DataFile(dataFile).checked();
+  const commands = {
+    *[Symbol.iterator]() {
+      yield* ofData;
+      yield* ofFile;
+    },
+  };
   return { commands, start: tls ? { ...start, ...(await tlsDirectives(start)) } : start };
 }
 

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { orNone } from '../platform/or-none.js';
-import { commandsOfFile } from './testing/first-data.js';
+import { DataFile } from './testing/data-file.js';
 
 const VERSION = 1;
 const RECORD = 'respd-seed.json';
@@ -16,12 +16,12 @@ export const UNSAVED = /^(acl|config|ft\.config|script)\b/i;
 
 /** @returns undefined for an invalid file, which the server reports, and for a pipe, which reading would empty */
 export function seedDigest(dataFile: string | undefined): string | undefined {
-  const [commands] = orNone(() =>
-    dataFile && statSync(dataFile).isFile() ? [commandsOfFile(dataFile)] : [],
-  );
-  if (commands === undefined) return undefined;
+  return orNone(() => (dataFile && statSync(dataFile).isFile() ? [digestOf(dataFile)] : []))[0];
+}
+
+function digestOf(dataFile: string): string {
   const hash = createHash('sha256');
-  for (const { words } of commands) {
+  for (const { words } of new DataFile(dataFile)) {
     const texts = words.map((word) => Buffer.from(word as Uint8Array).toString('latin1'));
     if (!UNSAVED.test(texts[0]!)) hash.update(JSON.stringify(texts));
   }

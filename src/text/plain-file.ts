@@ -8,15 +8,35 @@
  *
  * Invalid UTF-8 is left unchanged, because a password may contain any bytes.
  */
+import { StringDecoder } from 'node:string_decoder';
 
 const CR = 13;
 const LF = 10;
 const UTF8_BOM = Buffer.from([0xef, 0xbb, 0xbf]);
 
+type ByteOrder = 'little' | 'big';
+
 /** @returns a view of the same bytes if they need no change */
 export function plainFile(bytes: Uint8Array): Buffer {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  return withLineFeeds(withoutBom(fromUtf16(buffer)));
+  const chunks = [...plainChunks(() => [buffer])];
+  return chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
+}
+
+/**
+ * Like `plainFile`, for a file that is read in chunks.
+ * @param read is called twice. Each chunk but the last must have an even length of at least 4.
+ */
+export function* plainChunks(read: () => Iterable<Buffer>): Generator<Buffer> {
+  let isFirst = true;
+  let followsCr = false;
+  const order = utf16Order(read());
+  for (const chunk of order === undefined ? read() : fromUtf16(read(), order)) {
+    const bytes = isFirst ? withoutBom(chunk) : chunk;
+    yield withLineFeeds(followsCr && bytes[0] === LF ? bytes.subarray(1) : bytes);
+    isFirst = false;
+    followsCr = bytes.at(-1) === CR;
+  }
 }
 
 function withoutBom(bytes: Buffer): Buffer {
@@ -24,23 +44,28 @@ function withoutBom(bytes: Buffer): Buffer {
   return isMarked ? bytes.subarray(UTF8_BOM.length) : bytes;
 }
 
-/** Converts UTF-16 to UTF-8, and returns any other input unchanged. */
-function fromUtf16(bytes: Buffer): Buffer {
-  const order = utf16Order(bytes);
-  if (order === undefined) return bytes;
-  const even = bytes.subarray(0, bytes.length & ~1);
-  return Buffer.from((order === 'little' ? even : Buffer.from(even).swap16()).toString('utf16le'));
+function* fromUtf16(chunks: Iterable<Buffer>, order: ByteOrder): Generator<Buffer> {
+  const decoder = new StringDecoder('utf16le');
+  for (const bytes of chunks) {
+    const even = bytes.subarray(0, bytes.length & ~1);
+    yield Buffer.from(decoder.write(order === 'little' ? even : Buffer.from(even).swap16()));
+  }
+  yield Buffer.from(decoder.end());
 }
 
 /** Detects UTF-16 and its byte order, from the BOM or from the zero bytes of ASCII characters. */
-function utf16Order(bytes: Buffer): 'little' | 'big' | undefined {
-  const [first, second] = bytes;
-  if (first === 0xff && second === 0xfe) return 'little';
-  if (first === 0xfe && second === 0xff) return 'big';
-  if (!bytes.includes(0)) return undefined;
+function utf16Order(chunks: Iterable<Buffer>): ByteOrder | undefined {
   const zeros = [0, 0];
-  for (let i = 0; i < bytes.length; i++) if (bytes[i] === 0) zeros[i & 1]!++;
-  const most = bytes.length / 4;
+  let length = 0;
+  for (const bytes of chunks) {
+    const [first, second] = bytes;
+    if (length === 0 && first === 0xff && second === 0xfe) return 'little';
+    if (length === 0 && first === 0xfe && second === 0xff) return 'big';
+    length += bytes.length;
+    if (!bytes.includes(0)) continue;
+    for (let i = 0; i < bytes.length; i++) if (bytes[i] === 0) zeros[i & 1]!++;
+  }
+  const most = length / 4;
   if (zeros[0] === 0 && zeros[1]! > most) return 'little';
   return zeros[1] === 0 && zeros[0]! > most ? 'big' : undefined;
 }

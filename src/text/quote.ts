@@ -107,13 +107,15 @@ class WordReader {
   private readonly end: number;
   private readonly word: Uint8Array;
   private at = 0;
-  private length = 0;
+  /** Where the last argument ends in `word`. */
+  length = 0;
 
-  constructor(line: Uint8Array) {
+  /** @param word receives the arguments */
+  constructor(line: Uint8Array, word?: Uint8Array) {
     this.line = line;
     const nul = line.indexOf(0);
     this.end = nul < 0 ? line.length : nul;
-    this.word = new Uint8Array(this.end);
+    this.word = word ?? new Uint8Array(this.end);
   }
 
   /** Moves to the next argument. Returns false at the end of the line. */
@@ -127,9 +129,9 @@ class WordReader {
     return this.read() ? this.word.slice(0, this.length) : undefined;
   }
 
-  /** Moves past the next argument. Returns false if its quotes are unbalanced. */
-  read(): boolean {
-    this.length = 0;
+  /** Copies the next argument to `start` in `word`. Returns false if its quotes are unbalanced. */
+  read(start = 0): boolean {
+    this.length = start;
     while (this.at < this.end) {
       const byte = this.line[this.at++]!;
       if (byte === DOUBLE_QUOTE) return this.readDoubleQuoted();
@@ -203,6 +205,18 @@ export function splitArgs(line: Uint8Array | string): Uint8Array[] | undefined {
     const word = reader.next();
     if (word === undefined) return undefined;
     words.push(word);
+  }
+  return words;
+}
+
+/** Like `splitArgs`, but faster. The arguments are views of one pooled buffer, so they should not be kept. */
+export function splitArgViews(line: Uint8Array): Buffer[] | undefined {
+  const all = Buffer.allocUnsafe(line.length);
+  const reader = new WordReader(line, all);
+  const words: Buffer[] = [];
+  for (let start = 0; reader.hasNext(); start = reader.length) {
+    if (!reader.read(start)) return undefined;
+    words.push(all.subarray(start, reader.length));
   }
   return words;
 }

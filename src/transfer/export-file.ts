@@ -11,6 +11,7 @@
  */
 import type { Argument } from '../server/network/link.js';
 import { HEADER, TRAILER, TRUNCATED } from '../text/export-marks.js';
+import { LineSplitter } from '../text/line-splitter.js';
 import { countArgs, quotedLength, splitArgs, writeQuoted } from '../text/quote.js';
 import { TransferError } from './peer.js';
 
@@ -123,21 +124,12 @@ function parseLine(line: Buffer, previous: Entry | undefined): Entry | FieldTtl 
   return commands && { commands, name: words[5]!, ttlMs };
 }
 
-/** Lines stay buffers, because one may be too long for a string. */
 async function* splitLines(source: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
-  const parts: Uint8Array[] = [];
-  let size = 0;
+  const splitter = new LineSplitter();
   for await (const chunk of source) {
-    let start = 0;
-    for (let end = chunk.indexOf(LF); end >= 0; end = chunk.indexOf(LF, start)) {
-      const line = Buffer.concat([...parts.splice(0), chunk.subarray(start, end)]);
-      yield line.at(-1) === CR ? line.subarray(0, -1) : line;
-      start = end + 1;
-      size = 0;
-    }
-    parts.push(chunk.subarray(start));
-    size += chunk.length - start;
-    if (size > MAX_LINE_BYTES) throw new TransferError('A line is too long for an export.');
+    for (const line of splitter.push(chunk)) yield line.at(-1) === CR ? line.subarray(0, -1) : line;
+    if (splitter.pendingBytes > MAX_LINE_BYTES)
+      throw new TransferError('A line is too long for an export.');
   }
-  yield Buffer.concat(parts);
+  yield splitter.take();
 }

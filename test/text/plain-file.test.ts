@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { plainFile } from '../../src/text/plain-file.js';
+import { plainChunks, plainFile } from '../../src/text/plain-file.js';
 
-const TEXT = 'port 7000\nrequirepass "é €"\n';
+const TEXT = 'port 7000\nrequirepass "é €😍😍"\n';
 const utf16 = Buffer.from(TEXT, 'utf16le');
 const swapped = Buffer.from(utf16).swap16();
 
@@ -17,6 +17,11 @@ describe('A text file', () => {
     ['UTF-8 with line ends of old Macs', Buffer.from(TEXT.replaceAll('\n', '\r'))],
   ])('is read alike in %s', (_form, bytes) => {
     expect(plainFile(bytes).toString()).toBe(TEXT);
+    for (let size = 4; size < bytes.length; size += 2) {
+      const chunks: Buffer[] = [];
+      for (let at = 0; at < bytes.length; at += size) chunks.push(bytes.subarray(at, at + size));
+      expect(Buffer.concat([...plainChunks(() => chunks)]).toString()).toBe(TEXT);
+    }
   });
 
   it('keeps non-text bytes, including NUL', () => {

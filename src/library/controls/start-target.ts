@@ -92,7 +92,7 @@ async function runTwice(
   try {
     const before = digest();
     const { commands } = await prepare('createServer', withoutExclusive(options));
-    if (commands.some(({ words }) => /^flushall$/i.test(String(words[0])))) return undefined;
+    for (const { words } of commands) if (/^flushall$/i.test(String(words[0]))) return undefined;
     await seed([server], commands, NO_SETTINGS);
     return digest() === before ? undefined : { keys };
   } catch (error) {

@@ -97,7 +97,7 @@ export abstract class Deployment implements RespdDeployment {
    * Starts all nodes and loads the initial data, without advancing a manual clock. On failure, closes all
    * nodes.
    */
-  async start(commands: readonly FirstCommand[]): Promise<this> {
+  async start(commands: Iterable<FirstCommand>): Promise<this> {
     try {
       await this.build();
       await this.connect();

@@ -1,18 +1,8 @@
-/** Turns the options `data` and `dataFile` into commands. seeding.ts runs them. */
-import { constants } from 'node:buffer';
-import { readFileSync } from 'node:fs';
+/** Turns the option `data` into commands, as data-file.ts does for `dataFile`. seeding.ts runs them. */
 import { types } from 'node:util';
 import { ConfigError, type ConfigErrorPlace } from '../../server/config/config-error.js';
-import { fileText, isBlankOrComment, linesOf } from '../../server/config/config-lines.js';
-import { bytesFromText } from '../../server/config/config-text.js';
 import type { Argument } from '../../server/network/link.js';
-import { HEADER, TRAILER, TRUNCATED } from '../../text/export-marks.js';
-import { splitArgs } from '../../text/quote.js';
-import { systemErrorText } from '../../text/system-error.js';
 import { isWord } from './call-values.js';
-
-/** Of a line in an error message. A line of an export can have megabytes. */
-const SHOWN_CHARACTERS = 2000;
 
 export interface FirstCommand {
   readonly words: readonly Argument[];
@@ -51,40 +41,4 @@ function writerOf(value: unknown): [command: string, items: unknown[]] {
 
 function isRecord(value: unknown): value is Record<string, unknown> {
   return Object.prototype.toString.call(value) === '[object Object]';
-}
-
-/**
- * Parses a file with one command per line, quoted as in redis-cli.
- * @throws ConfigError
- */
-export function commandsOfFile(file: string): FirstCommand[] {
-  let content: Buffer;
-  try {
-    content = readFileSync(file);
-  } catch (error) {
-    throw new ConfigError('UNREADABLE_FILE', systemErrorText(error), {
-      directive: 'dataFile',
-      file,
-    });
-  }
-  if (content.length > constants.MAX_STRING_LENGTH) {
-    const reason = 'it exceeds 512 MiB. Load it with respd cli --import or --pipe';
-    throw new ConfigError('BAD_VALUE', reason, { directive: 'dataFile', file });
-  }
-  const lines = linesOf(fileText(content));
-  const count = (mark: string) => lines.filter((line) => line === mark).length;
-  if (count(HEADER) > count(TRAILER))
-    throw new ConfigError('BAD_VALUE', TRUNCATED, { directive: 'dataFile', file });
-  return lines.flatMap((text, i) => {
-    if (isBlankOrComment(text)) return [];
-    const place = {
-      directive: 'dataFile',
-      file,
-      line: i + 1,
-      text: text.slice(0, SHOWN_CHARACTERS),
-    };
-    const words = splitArgs(bytesFromText(text))?.map((word) => Buffer.from(word));
-    if (words === undefined) throw new ConfigError('BAD_LINE', 'unbalanced quotes', place);
-    return words.length === 0 ? [] : { words, place };
-  });
 }

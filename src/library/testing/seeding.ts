@@ -1,13 +1,17 @@
 /**
  * Runs the commands of `data` and `dataFile` before a server or deployment is handed to the caller.
  *
- * The commands are first checked and divided among the masters: a command or transaction with keys goes to the
- * owner of their slot, and one without keys to every master. Each master then gets its share as one pipeline.
+ * A command or transaction with keys goes to the master that owns their slot, and one without keys to every master.
+ * A first pass only checks the commands, so that a mistake is found before anything is written. The second sends
+ * them in batches, and holds only one batch in memory. A transaction is never split.
+ * Unless a command has to wait, the event loop does not run in between, so no client sees a part of the data.
+ * A cluster is the exception, because its nodes would suspect each other of having failed.
  * A command that fails, is dropped or would wait forever causes a ConfigError with its place.
  */
 import { connectInProcess } from '../../app/own-connection.js';
 import type { Server } from '../../app/server.js';
 import { keySlot } from '../../keyspace/key-slot.js';
+import { nextTick } from '../../platform/timers.js';
 import { Args } from '../../resp/args.js';
 import type { TypedReply } from '../../resp/reply-tagger.js';
 import { CommandBit } from '../../server/api/command-table.js';
@@ -18,16 +22,22 @@ import { IN_PROCESS } from '../../server/clients/peers.js';
 import { ConfigError } from '../../server/config/config-error.js';
 import { argumentBytes, Link } from '../../server/network/link.js';
 import { lookalikeAdvice } from '../../text/lookalikes.js';
-import { until } from '../until.js';
+import { nextTurn, until } from '../until.js';
 import type { DirectCommands } from './direct-commands.js';
 import type { FirstCommand } from './first-data.js';
+
+const BATCH_COMMANDS = 1000;
+const BATCH_BYTES = 1024 * 1024;
 
 interface Master {
   readonly direct: DirectCommands;
 }
 
-interface Step extends FirstCommand {
+interface Step {
+  readonly source: FirstCommand;
   readonly name: string;
+  /** The size of its arguments. */
+  readonly bytes: number;
   /** The slots of its keys; empty outside cluster mode. */
   readonly slots: readonly number[];
   /** Whether it has no keys, and changes something that every master must have. */
@@ -36,24 +46,53 @@ interface Step extends FirstCommand {
 }
 
 /**
+ * @param commands is iterated twice
  * @param only the names of the commands to run; the others are only checked
  * @throws ConfigError for the first command that cannot run or fails
  */
 export async function seed(
   masters: readonly Master[],
-  commands: readonly FirstCommand[],
+  commands: Iterable<FirstCommand>,
   only = /^/,
 ): Promise<void> {
-  if (commands.length === 0) return;
-  const servers = masters.map(({ direct }) => direct.server);
-  const shares = new Map(servers.map((server) => [server, [] as Step[]]));
-  const all = commands.map((command) => stepOf(masters[0]!.direct, command));
-  for (const unit of unitsOf(all.filter(({ name }) => only.test(name)))) {
-    for (const server of receiversOf(unit, servers)) {
-      for (const step of unit) shares.get(server)!.push(step);
+  const isCluster = masters[0]!.direct.server.routes !== undefined;
+  for (const _ of batchesOf(masters, commands, only)) if (isCluster) await nextTurn();
+  const connections = new Map<Server, Connection>();
+  try {
+    for (const batch of batchesOf(masters, commands, only)) {
+      for (const [server, steps] of batch) {
+        if (!connections.has(server)) connections.set(server, new Connection(server));
+        checkReplies(steps, await connections.get(server)!.send(steps));
+      }
+      if (isCluster) await nextTurn();
     }
+  } finally {
+    for (const connection of connections.values()) connection.close();
   }
-  for (const [server, steps] of shares) checkReplies(steps, await send(server, steps));
+}
+
+/** A batch has each master's share of some consecutive commands. */
+function* batchesOf(
+  masters: readonly Master[],
+  commands: Iterable<FirstCommand>,
+  only: RegExp,
+): Generator<Map<Server, Step[]>> {
+  const servers = masters.map(({ direct }) => direct.server);
+  let batch: Map<Server, Step[]> | undefined;
+  let count = 0;
+  let bytes = 0;
+  for (const unit of unitsOf(masters[0]!.direct, commands, only)) {
+    batch ??= new Map(servers.map((server) => [server, []]));
+    for (const server of receiversOf(unit, servers)) {
+      for (const step of unit) batch.get(server)!.push(step);
+    }
+    count += unit.length;
+    for (const step of unit) bytes += step.bytes;
+    if (count < BATCH_COMMANDS && bytes < BATCH_BYTES) continue;
+    yield batch;
+    [batch, count, bytes] = [undefined, 0, 0];
+  }
+  if (batch !== undefined) yield batch;
 }
 
 function failure({ place }: FirstCommand, reason: string): ConfigError {
@@ -76,22 +115,26 @@ function stepOf(direct: DirectCommands, first: FirstCommand): Step {
   const changes = (bits & (CommandBit.Write | CommandBit.Noscript)) !== 0 || name === 'select';
   // A transaction that QUIT cuts off is reported as unfinished, instead of being dropped silently.
   const endsTransaction = command.has(Trait.EndsTransaction) && name !== 'quit';
-  return { ...first, name, slots, isForAll: changes && keys.length === 0, endsTransaction };
+  const isForAll = changes && keys.length === 0;
+  return { source: first, name, bytes: args.buf.length, slots, isForAll, endsTransaction };
 }
 
 /** Groups the steps into transactions and single commands. */
-function unitsOf(steps: readonly Step[]): Step[][] {
-  const units: Step[][] = [];
-  let open: Step[] | undefined;
-  for (const step of steps) {
-    if (open === undefined) units.push([]);
-    const unit = units.at(-1)!;
+function* unitsOf(
+  direct: DirectCommands,
+  commands: Iterable<FirstCommand>,
+  only: RegExp,
+): Generator<Step[]> {
+  let unit: Step[] = [];
+  for (const command of commands) {
+    const step = stepOf(direct, command);
+    if (!only.test(step.name)) continue;
     unit.push(step);
-    if (step.name === 'multi') open = unit;
-    else if (step.endsTransaction) open = undefined;
+    if (unit[0]!.name === 'multi' && !step.endsTransaction) continue;
+    yield unit;
+    unit = [];
   }
-  if (open !== undefined) throw failure(open[0]!, 'this MULTI has no EXEC');
-  return units;
+  if (unit.length > 0) throw failure(unit[0]!.source, 'this MULTI has no EXEC');
 }
 
 function receiversOf(unit: readonly Step[], servers: readonly Server[]): readonly Server[] {
@@ -99,32 +142,66 @@ function receiversOf(unit: readonly Step[], servers: readonly Server[]): readonl
   if (first === undefined) return servers;
   const slot = first.slots[0]!;
   const owner = servers.find(({ routes }) => routes!.isMine(slot));
-  if (owner === undefined) throw failure(first, `no master owns hash slot ${slot}`);
+  if (owner === undefined) throw failure(first.source, `no master owns hash slot ${slot}`);
   for (const step of unit.slice(1, -1)) {
     if (step.slots.some((other) => other !== slot))
-      throw failure(step, "CROSSSLOT the keys of a transaction don't hash to the same slot");
+      throw failure(step.source, "CROSSSLOT the keys of a transaction don't hash to the same slot");
     if (step.isForAll && servers.length > 1)
-      throw failure(step, 'this command is for every master, but its transaction runs on one');
+      throw failure(
+        step.source,
+        'this command is for every master, but its transaction runs on one',
+      );
   }
   return [owner];
 }
 
-/** @returns the replies, up to a step that gets none. A string takes its place, and gives the reason. */
-async function send(server: Server, steps: readonly Step[]): Promise<(TypedReply | string)[]> {
-  const { client, near } = connectInProcess(server, IN_PROCESS, server.acl.superuser);
-  const link = new Link(near);
-  const replies: (TypedReply | string)[] = [];
-  const add = (reply: TypedReply | string) => replies.push(reply);
-  for (const { words } of steps) link.request(words).then(add, ({ message }) => add(message));
-  await until(() => {
-    const isNext = client?.totalRequests === replies.length + 1;
-    const reason = isNext ? reasonToGiveUp(server, client) : undefined;
-    if (reason !== undefined) add(reason);
-    return reason === undefined && replies.length < steps.length ? 'loading' : undefined;
-  }, Number.POSITIVE_INFINITY);
-  client?.close(false);
-  link.close();
-  return replies;
+/** It lasts for all batches, because SELECT and WATCH affect later commands. */
+class Connection {
+  private readonly client: Client | undefined;
+  private readonly link: Link;
+  private sent = 0;
+
+  constructor(private readonly server: Server) {
+    const { client, near } = connectInProcess(server, IN_PROCESS, server.acl.superuser);
+    this.client = client;
+    this.link = new Link(near);
+  }
+
+  /** @returns the replies, up to a step that gets none. A string takes its place, and gives the reason. */
+  async send(steps: readonly Step[]): Promise<(TypedReply | string)[]> {
+    const { client, link, sent, server } = this;
+    this.sent += steps.length;
+    const replies: (TypedReply | string)[] = [];
+    const add = (reply: TypedReply | string) => replies.push(reply);
+    for (const { source } of steps)
+      link.request(source.words).then(add, ({ message }) => add(message));
+    for (let count = -1; count < replies.length && replies.length < steps.length; ) {
+      count = replies.length;
+      await this.endTurn();
+    }
+    await until(() => {
+      const isNext = client?.totalRequests === sent + replies.length + 1;
+      const reason = isNext ? reasonToGiveUp(server, client) : undefined;
+      if (reason !== undefined) add(reason);
+      return reason === undefined && replies.length < steps.length ? 'loading' : undefined;
+    }, Number.POSITIVE_INFINITY);
+    return replies;
+  }
+
+  /** Lets the server read its input and send its replies, without the event loop. */
+  private async endTurn(): Promise<void> {
+    await new Promise(nextTick);
+    const { isStopped, turn } = this.server;
+    if (isStopped) return;
+    turn.afterReads();
+    turn.end();
+    await new Promise(nextTick);
+  }
+
+  close(): void {
+    this.client?.close(false);
+    this.link.close();
+  }
 }
 
 function reasonToGiveUp({ scripting }: Server, { blockedBy }: Client): string | undefined {
@@ -136,12 +213,12 @@ function reasonToGiveUp({ scripting }: Server, { blockedBy }: Client): string | 
 function checkReplies(steps: readonly Step[], replies: readonly (TypedReply | string)[]): void {
   for (const [i, reply] of replies.entries()) {
     const step = steps[i]!;
-    if (typeof reply === 'string') throw failure(step, reply);
+    if (typeof reply === 'string') throw failure(step.source, reply);
     if (step.name === 'exec' && reply.type === 'null')
-      throw failure(step, 'the transaction was aborted, because a watched key has changed');
+      throw failure(step.source, 'the transaction was aborted, because a watched key has changed');
     if (step.name === 'exec' && 'items' in reply)
       checkReplies(steps.slice(i - reply.items.length, i), reply.items);
     const error = ('items' in reply ? reply.items : [reply]).find(({ type }) => type === 'error');
-    if (error?.type === 'error') throw failure(step, String(error.bytes));
+    if (error?.type === 'error') throw failure(step.source, String(error.bytes));
   }
 }
