@@ -2,10 +2,11 @@
 import type { ServerContext } from './embedded-boot.js';
 import { EmbeddedServer } from './embedded-server.js';
 import { keepAwake } from './keep-awake.js';
-import { type CreateServerOptions, hasData } from './own-options.js';
+import type { CreateServerOptions, StartOptions } from './own-options.js';
 import { prepare } from './preparation.js';
 import type { RespdServer } from './server-types.js';
 import type { DataCopy } from './testing/data-copy.js';
+import type { FirstCommands } from './testing/first-data.js';
 import { seed } from './testing/seeding.js';
 
 /** The options that name a server's addresses and files. */
@@ -26,15 +27,7 @@ export const NO_SETTINGS = /^(?!(acl|backup|bgrewriteaof|bgsave|config|save)\b)/
  * @throws LoadError if an RDB file or AOF exists but cannot be loaded, or another server is using the AOF
  */
 export function createServer(options: CreateServerOptions = {}): Promise<RespdServer> {
-  return keepAwake(async () => {
-    const server = await startServer(options);
-    // The copy is made by the first `reset`, because most servers with initial data never need it.
-    let initial: DataCopy | undefined;
-    if (hasData(options))
-      server.initialData = async () =>
-        (initial ??= await keepAwake(() => copyOfInitialData(options)));
-    return server;
-  });
+  return keepAwake(() => startServer(options));
 }
 
 /** @param only selects commands of the initial data by their names */
@@ -53,6 +46,11 @@ export async function startServer(
     await server.destroy();
     throw error;
   }
+  // The copy is made by the first `reset`, because most servers with initial data never need it.
+  let initial: DataCopy | undefined;
+  if (commands.isGiven)
+    server.initialData = async () =>
+      (initial ??= await keepAwake(() => copyOfInitialData(start, commands)));
   warnIfNothingIsSaved(options);
   const { warning } = server.core.loading;
   if (warning !== undefined && !context?.writesLog)
@@ -60,17 +58,18 @@ export async function startServer(
   return server;
 }
 
-/** Builds `data` and `dataFile` in a temporary server. */
-export async function copyOfInitialData(options: CreateServerOptions): Promise<DataCopy> {
-  const server = await startTemporary(options);
-  const copy = server.snapshot();
-  await server.destroy();
-  return copy;
-}
-
-/** A server that has only the initial data. */
-export function startTemporary(options: CreateServerOptions): Promise<EmbeddedServer> {
-  return startServer(withoutExclusive(options), {}, NO_SETTINGS);
+/** Runs the commands in a temporary server. */
+export async function copyOfInitialData(
+  options: StartOptions,
+  commands: FirstCommands,
+): Promise<DataCopy> {
+  const server = await startServer(withoutExclusive(options));
+  try {
+    await seed([server], commands, NO_SETTINGS);
+    return server.snapshot();
+  } finally {
+    await server.destroy();
+  }
 }
 
 export function withoutExclusive(options: CreateServerOptions): CreateServerOptions {

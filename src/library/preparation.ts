@@ -3,15 +3,14 @@
  * `tls: true` into directives.
  */
 import { ConfigError } from '../server/config/config-error.js';
-import { type CreateServerOptions, expect, type StartOptions } from './own-options.js';
+import { type CreateServerOptions, expect, hasData, type StartOptions } from './own-options.js';
 import type { TemporaryCertificate } from './temporary-certificate.js';
 import { DataFile } from './testing/data-file.js';
-import { commandsOfData, type FirstCommand } from './testing/first-data.js';
+import { commandsOfData, type FirstCommands } from './testing/first-data.js';
 
 export interface Prepared<Options> {
   readonly start: Omit<Options, 'data' | 'dataFile' | 'tls'>;
-  /** Can be iterated more than once. */
-  readonly commands: Iterable<FirstCommand>;
+  readonly commands: FirstCommands;
 }
 
 let certificate: TemporaryCertificate | undefined;
@@ -34,6 +33,7 @@ export async function prepare<Options extends CreateServerOptions>(
   const ofData = commandsOfData(data);
   const ofFile = dataFile === undefined ? [] : new DataFile(dataFile).checked();
   const commands = {
+    isGiven: hasData(options),
     *[Symbol.iterator]() {
       yield* ofData;
       yield* ofFile;

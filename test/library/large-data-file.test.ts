@@ -22,15 +22,19 @@ function fileOf(lines: readonly string[], encode = (text: string): Buffer => Buf
   return dataFile;
 }
 
-test('a file needs no heap for its commands', () => {
-  const program = `
-    const server = await require(process.argv[1]).createServer({ dataFile: process.argv[2] });
-    console.log(server.call('DBSIZE'));
+test.each(['createServer', 'spawnServer'])(
+  '%s needs no heap for the commands, nor for a reset',
+  (name) => {
+    const program = `
+    const server = await require(process.argv[1]).${name}({ dataFile: process.argv[2] });
+    await server.reset();
+    console.log(await server.call('DBSIZE'));
     await server.close();`;
-  const args = [`(async () => {${program}})()`, distFile('index.cjs'), fileOf(sets(100_000))];
-  const { stdout } = spawnSync(process.execPath, ['--max-old-space-size=64', '-e', ...args]);
-  expect(String(stdout)).toBe('100000\n');
-});
+    const args = [`(async () => {${program}})()`, distFile('index.cjs'), fileOf(sets(100_000))];
+    const { stdout } = spawnSync(process.execPath, ['--max-old-space-size=64', '-e', ...args]);
+    expect(String(stdout)).toBe('100000\n');
+  },
+);
 
 test.each([
   ['UTF-8', (text: string) => Buffer.from(`\ufeff${text}`)],

@@ -3,13 +3,7 @@ import { existsSync } from 'node:fs';
 import { datasetDigest } from '../../commands/server/debug/digest-commands.js';
 import { onDemand } from '../../platform/on-demand.js';
 import { ConfigError } from '../../server/config/config-error.js';
-import {
-  copyOfInitialData,
-  NO_SETTINGS,
-  startServer,
-  startTemporary,
-  withoutExclusive,
-} from '../create-server.js';
+import { copyOfInitialData, NO_SETTINGS, startServer, withoutExclusive } from '../create-server.js';
 import { startCluster } from '../deployments/cluster.js';
 import { startSentinels } from '../deployments/sentinels.js';
 import type { ServerContext } from '../embedded-boot.js';
@@ -85,7 +79,8 @@ async function runTwice(
   options: CreateServerOptions,
 ): Promise<{ keys: Set<string>; error?: string } | undefined> {
   // It may need the keys of a fixture. With a stopped clock, XADD * gives the same ID again.
-  const server = await startTemporary({ ...options, clock: 'manual' }).catch(() => undefined);
+  const temporary = withoutExclusive({ ...options, clock: 'manual' });
+  const server = await startServer(temporary, {}, NO_SETTINGS).catch(() => undefined);
   if (server === undefined) return undefined;
   const keys = new Set(keysOf(server));
   const digest = () => onDemand(datasetDigest)(server.core.keyspace.databases);
@@ -149,7 +144,8 @@ async function startSeeded(plan: Plan, context: ServerContext, only?: RegExp): P
 /** Builds the initial data, and records that the folder is about to get it. */
 async function recordedData(options: CreateServerOptions): Promise<DataCopy> {
   const digest = seedDigest(options.dataFile);
-  const copy = await copyOfInitialData(options);
+  const { commands, start } = await prepare('createServer', withoutExclusive(options));
+  const copy = await copyOfInitialData(start, commands);
   recordSeed(options.dir!, digest);
   return copy;
 }

@@ -21,7 +21,7 @@ import {
   type StartOptions,
 } from '../own-options.js';
 import { clear, DataCopy } from '../testing/data-copy.js';
-import type { FirstCommand } from '../testing/first-data.js';
+import type { FirstCommands } from '../testing/first-data.js';
 import { heldCommandsRun } from '../testing/interception.js';
 import { seed } from '../testing/seeding.js';
 import { StreamReaders } from '../testing/stream-readers.js';
@@ -97,7 +97,7 @@ export abstract class Deployment implements RespdDeployment {
    * Starts all nodes and loads the initial data, without advancing a manual clock. On failure, closes all
    * nodes.
    */
-  async start(commands: Iterable<FirstCommand>): Promise<this> {
+  async start(commands: FirstCommands): Promise<this> {
     try {
       await this.build();
       await this.connect();
@@ -106,7 +106,7 @@ export abstract class Deployment implements RespdDeployment {
         this.writers.map(({ server }) => server),
         commands,
       );
-      if (commands.length > 0) this.initialData = this.snapshot();
+      if (commands.isGiven) this.initialData = this.snapshot();
       await until(() => this.lag(), DEFAULT_TIMEOUT_MS);
       return this;
     } catch (error) {

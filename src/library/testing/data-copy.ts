@@ -6,7 +6,6 @@
 
 import type { Server } from '../../app/server.js';
 import type { Database } from '../../keyspace/database.js';
-import type { FieldType } from '../../keyspace/hash/field-types.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { keySlot } from '../../keyspace/key-slot.js';
 import { RDB_VERSION_MAX } from '../../persistence/rdb/format.js';
@@ -14,26 +13,25 @@ import { hasFieldTtls } from '../../persistence/rdb/needed-version.js';
 import { PayloadWriter } from '../../persistence/rdb/payload.js';
 import { Args } from '../../resp/args.js';
 import type { DirectCommands } from './direct-commands.js';
+import { WordLists } from './word-lists.js';
 
 const RESTORE = Buffer.from('RESTORE');
 const ABSTTL = Buffer.from('ABSTTL');
 
-type FieldExpiry = readonly [field: Buffer, atMs: number, type: FieldType];
-
-interface SavedKey {
-  readonly name: Buffer;
-  readonly payload: Buffer;
-  readonly isBlessed: boolean;
-  /** Unix time in milliseconds, if the key has a TTL. */
-  readonly expiry: bigint | undefined;
-  /** The expiry times of a hash's fields or a set's members, if any has a TTL. */
-  readonly fieldExpiries: readonly FieldExpiry[] | undefined;
+/** Each list starts with the name of a key. Expiry times are Unix milliseconds. */
+class SavedKeys {
+  /** The name, the DUMP payload, and the expiry time if there is one. */
+  readonly keys = new WordLists();
+  readonly blessed = new WordLists();
+  /** For each hash field or set member with a TTL: the name, the field, its expiry time, and the two words that set it. */
+  readonly fields = new WordLists();
 }
 
 export class DataCopy {
   /** Unix time in milliseconds, by the server's clock. */
   readonly takenMs: number;
-  private readonly keys = new Map<number, SavedKey[]>();
+  /** Keyed by the index of the database. */
+  private readonly databases = new Map<number, SavedKeys>();
   private readonly functions: Buffer;
   private readonly moduleRequests: readonly Args[];
 
@@ -45,29 +43,28 @@ export class DataCopy {
     this.takenMs = Math.floor(server.clock.now());
     this.functions = server.scripting.functions.dump();
     this.moduleRequests = server.modules.requests();
-    for (const db of [server, ...shards].flatMap(usedDatabases))
-      this.keys.set(db.index, this.copy(db).concat(this.keys.get(db.index) ?? []));
+    for (const db of [server, ...shards].flatMap(usedDatabases)) this.copy(db);
   }
 
-  private copy(db: Database): SavedKey[] {
+  private copy(db: Database): void {
     const writer = new PayloadWriter(RDB_VERSION_MAX, { keepsLinks: true });
-    const keys: SavedKey[] = [];
+    const saved = this.databases.get(db.index) ?? new SavedKeys();
+    this.databases.set(db.index, saved);
     for (let e = 1; e < db.dict.entryTop; e++) {
       if (!db.dict.isUsed(e) || (db.isVolatile(e) && db.expiry(e) <= this.takenMs)) continue;
-      keys.push({
-        name: db.keyName(e),
-        payload: writer.write(db, e, false),
-        isBlessed: db.isBlessed(e),
-        expiry: db.isVolatile(e) ? db.expiryExact(e) : undefined,
-        fieldExpiries: hasFieldTtls(db, e) ? fieldExpiriesOf(db, e) : undefined,
-      });
+      const name = db.keyName(e);
+      const expiry = db.isVolatile(e) ? [String(db.expiryExact(e))] : [];
+      saved.keys.add([name, writer.write(db, e, false), ...expiry]);
+      if (db.isBlessed(e)) saved.blessed.add([name]);
+      if (hasFieldTtls(db, e)) copyFieldExpiries(new HashFields().open(db, e), name, saved.fields);
     }
-    return keys;
   }
 
   /** @throws CommandError if the server is a cluster node, and a key belongs to another node */
   expectOwnKeys(direct: DirectCommands): void {
-    for (const keys of this.keys.values()) for (const { name } of keys) direct.expectOwnKey(name);
+    if (direct.server.routes === undefined) return;
+    for (const { keys } of this.databases.values())
+      for (const [name] of keys) direct.expectOwnKey(name!);
   }
 
   /**
@@ -85,57 +82,48 @@ export class DataCopy {
     for (const shard of shards) flush(shard);
     for (const request of this.moduleRequests) shards[0]!.runRaw(request, 0);
     for (const shard of shards)
-      this.fill(shard, shiftMs, ({ name }) =>
+      this.fill(shard, shiftMs, (name) =>
         shard.server.routes!.isMine(keySlot(name, 0, name.length)),
       );
   }
 
-  private fill(
-    direct: DirectCommands,
-    shiftMs: number,
-    isWanted: (key: SavedKey) => boolean,
-  ): void {
+  private fill(direct: DirectCommands, shiftMs: number, isWanted: (name: Buffer) => boolean): void {
+    function* requests(lists: WordLists, requestOf: RequestMaker): Generator<Args> {
+      for (const words of lists) if (isWanted(words[0]!)) yield requestOf(words, shiftMs);
+    }
     direct.run(['FUNCTION', 'RESTORE', this.functions, 'FLUSH']);
-    for (const [db, all] of this.keys) {
-      const keys = all.filter(isWanted);
-      direct.runAll(
-        keys.map((key) => restoreRequest(key, shiftMs)),
-        db,
-      );
-      for (const { isBlessed, name } of keys) {
-        if (isBlessed && direct.run(['EXISTS', name], db) === 1)
-          direct.run(['BLESS', 'SET', name, 'NO-EVICT'], db);
+    for (const [db, { blessed, fields, keys }] of this.databases) {
+      direct.runAll(requests(keys, restoreRequest), db);
+      for (const [name] of blessed) {
+        if (isWanted(name!) && direct.run(['EXISTS', name!], db) === 1)
+          direct.run(['BLESS', 'SET', name!, 'NO-EVICT'], db);
       }
       // At time 0, the fields have not expired yet.
-      if (shiftMs !== 0) for (const key of keys) direct.runAll(fieldRequests(key, shiftMs), db, 0);
+      if (shiftMs !== 0)
+        for (const one of requests(fields, fieldRequest)) direct.runAll([one], db, 0);
     }
   }
 }
 
-function fieldExpiriesOf(db: Database, e: number): FieldExpiry[] {
-  const hash = new HashFields().open(db, e);
-  const found: FieldExpiry[] = [];
+function copyFieldExpiries(hash: HashFields, name: Buffer, fields: WordLists): void {
   for (hash.rewind(); hash.next(); ) {
-    const { expiresAt, field, fieldLen, fieldOff } = hash;
-    if (expiresAt !== 0)
-      found.push([
-        Buffer.from(field.subarray(fieldOff, fieldOff + fieldLen)),
-        expiresAt,
-        hash.type,
-      ]);
+    const { expiresAt, field, fieldLen, fieldOff, type } = hash;
+    if (expiresAt === 0) continue;
+    const bytes = Buffer.from(field.subarray(fieldOff, fieldOff + fieldLen));
+    fields.add([name, bytes, String(expiresAt), type.expireCommand, type.keyword]);
   }
-  return found;
 }
 
-function restoreRequest({ name, payload, expiry }: SavedKey, shiftMs: number): Args {
-  const atMs = expiry === undefined ? '0' : String(expiry + BigInt(shiftMs));
-  return Args.from([RESTORE, name, atMs, payload, ABSTTL]);
+type RequestMaker = (words: Buffer[], shiftMs: number) => Args;
+
+function restoreRequest([name, payload, expiry]: Buffer[], shiftMs: number): Args {
+  const atMs = expiry === undefined ? '0' : String(BigInt(String(expiry)) + BigInt(shiftMs));
+  return Args.from([RESTORE, name!, atMs, payload!, ABSTTL]);
 }
 
-function fieldRequests({ name, fieldExpiries = [] }: SavedKey, shiftMs: number): Args[] {
-  return fieldExpiries.map(([field, atMs, { expireCommand, keyword }]) =>
-    Args.from([expireCommand, name, String(Math.max(1, atMs + shiftMs)), keyword, '1', field]),
-  );
+function fieldRequest([name, field, expiry, command, keyword]: Buffer[], shiftMs: number): Args {
+  const atMs = String(Math.max(1, Number(String(expiry)) + shiftMs));
+  return Args.from([command!, name!, atMs, keyword!, '1', field!]);
 }
 
 /** Deletes all keys. Unlike FLUSHALL, it writes no RDB file and skips empty databases. */

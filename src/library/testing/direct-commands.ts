@@ -96,7 +96,7 @@ export class DirectCommands {
    * Like `run`, for many requests of the same command. Replies other than errors are discarded.
    * @param nowMs the Unix time that the commands see; default: the clock's
    */
-  runAll(requests: readonly Args[], db: number, nowMs?: number): void {
+  runAll(requests: Iterable<Args>, db: number, nowMs?: number): void {
     const { writer } = this;
     let command: RegisteredCommand | undefined;
     for (const args of requests) {

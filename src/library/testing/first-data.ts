@@ -9,6 +9,12 @@ export interface FirstCommand {
   readonly place: ConfigErrorPlace;
 }
 
+/** The commands of `data` and `dataFile`. They can be iterated more than once. */
+export interface FirstCommands extends Iterable<FirstCommand> {
+  /** Whether either option was given, even if it has no command. */
+  readonly isGiven: boolean;
+}
+
 /**
  * Converts the `data` option to commands.
  * @throws ConfigError for an unsupported value
