@@ -108,7 +108,7 @@ install_everything() {
 }
 
 static_checks() {
-  step 'lint (Biome, ShellCheck)' 5 lint
+  step 'lint (Biome, ShellCheck, Flake8)' 5 lint
   step 'types' 5 npm_script typecheck
   step 'import rules (dependency-cruiser)' 5 npm_script deps
   step 'unused code (knip)' 5 npm_script knip

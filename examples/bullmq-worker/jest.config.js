@@ -1,0 +1,4 @@
+module.exports = {
+  globalSetup: 'respd/jest',
+  setupFiles: ['respd/jest/isolate'],
+};
