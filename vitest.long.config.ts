@@ -21,6 +21,9 @@ const INTERCHANGE = [
   'test/cluster/interchange/*.{long,test}.ts',
 ];
 
+/** These install the newest versions of other packages, so a release of one can fail them. */
+const EXAMPLES = ['test/examples/*.long.ts'];
+
 /** These take earlier releases from git history. */
 const RELEASES = ['test/releases/*.long.ts'];
 
@@ -85,11 +88,13 @@ export default defineConfig({
     projects: [
       project('deterministic', DETERMINISTIC, [SPYING], { isolate: true }),
       project('interchange', INTERCHANGE, []),
+      project('examples', EXAMPLES, []),
       project('releases', RELEASES, []),
       project('histories', HISTORIES, [], { maxConcurrency: 10 }),
       project('partitions', PARTITIONS, []),
       project('general', GENERAL, [
         DETERMINISTIC,
+        EXAMPLES,
         HISTORIES,
         INTERCHANGE,
         ISOLATED,

@@ -2,18 +2,13 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll } from 'vitest';
-import { RESPD_VERSION } from '../../src/platform/version.js';
 import { execFileSync } from '../support/run-sync.js';
+import { PUBLISHED_BEFORE, pack, tarballIn } from './packed.js';
 
-export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+export { PORT_GUARD, ROOT } from './packed.js';
 export const folder = mkdtempSync(join(tmpdir(), 'respd-package-'));
-export const TARBALL = join(folder, `respd-${RESPD_VERSION}.tgz`);
-/** An argument for `env` that keeps a command's processes away from port 6379. */
-export const PORT_GUARD = `NODE_OPTIONS=--require=${JSON.stringify(join(ROOT, 'test/package/port-guard.cjs'))}`;
-/** Pins the dependencies of the installed packages. Move it forward when you upgrade one, or one of respd's. */
-const PUBLISHED_BEFORE = '2026-12-29';
+export const TARBALL = tarballIn(folder);
 
 export function run(program: string, ...args: string[]): string {
   return execFileSync(program, args, {
@@ -37,7 +32,7 @@ export function write(name: string, text: string): void {
 }
 
 beforeAll(() => {
-  execFileSync('npm', ['pack', '--silent', '--pack-destination', folder], { cwd: ROOT });
+  pack(folder);
   write('package.json', '{"private": true}');
   run(
     'npm',

@@ -21,10 +21,15 @@ export function programInPath(name: string): Requirement {
   };
 }
 
-export const PYTHON_REDIS: Requirement = {
-  isMet: existsSync('/usr/lib/python3/dist-packages/redis'),
-  needs: "redis-py: install Debian's python3-redis",
-};
+/** A package for /usr/bin/python3. */
+export function debianPython(name: string): Requirement {
+  return {
+    isMet: existsSync(`/usr/lib/python3/dist-packages/${name}`),
+    needs: `Python's ${name}: install Debian's python3-${name}`,
+  };
+}
+
+export const PYTHON_REDIS = debianPython('redis');
 
 /** A `describe` for tests that need a program. */
 export function describeWithProgram(name: string, title: string, tests: () => void): void {

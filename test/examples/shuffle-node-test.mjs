@@ -1,0 +1,22 @@
+/**
+ * Shuffles the top-level tests of each file on a Node.js without `--test-random-seed`. Preload it with
+ * `?seed=N` in its URL. It holds the calls of `test` back until the file has made them all.
+ */
+import { syncBuiltinESMExports } from 'node:module';
+import runner from 'node:test';
+import { shuffled } from './shuffled.mjs';
+
+const seed = new URL(import.meta.url).searchParams.get('seed');
+const { test } = runner;
+const held = new Map();
+
+function release() {
+  for (const title of shuffled([...held.keys()], seed)) test(title, ...held.get(title));
+  held.clear();
+}
+
+runner.test = (title, ...rest) => {
+  if (held.size === 0) queueMicrotask(release);
+  held.set(title, rest);
+};
+syncBuiltinESMExports();
