@@ -8,7 +8,7 @@ import type { LogLevel, ServerLog } from '../server/log/log.js';
 import { silentLog } from '../server/log/silent-log.js';
 
 /** A logger with any of Redis's levels (`debug`, `verbose`, `notice`, `warning`), or one like `console`. */
-export type CallerLog = Partial<Log> | ConsoleLike;
+export type CallerLog = { [Name in keyof Log]?: Log[Name] | undefined } | ConsoleLike;
 
 export interface ConsoleLike {
   debug(message: string): void;

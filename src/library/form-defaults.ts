@@ -3,6 +3,7 @@
  * none. Several rows can apply, and the user's directives override all. docs/starting.md lists them.
  */
 import type { DirectiveOptions } from '../server/config/directives/index.js';
+import { givenOptions } from './own-options.js';
 
 export const FORM_DEFAULTS = {
   sentinel: { port: 26379, 'protected-mode': false },
@@ -32,6 +33,5 @@ export function withDefaults<Options extends object>(
   defaults: DirectiveOptions,
   options: Options,
 ): Options {
-  const defined = Object.entries(options).filter(([, value]) => value !== undefined);
-  return { ...defaults, ...Object.fromEntries(defined) } as Options;
+  return { ...defaults, ...givenOptions(options) };
 }

@@ -10,7 +10,7 @@ import type { Word } from './server-types.js';
 
 /**
  * Options of `createServer`: every redis.conf directive by name, and those below. Set `port`, `tls-port` or
- * `http-port` to `'any'` for a free port.
+ * `http-port` to `'any'` for a free port. An option that is `undefined` counts as not given.
  */
 export interface CreateServerOptions extends DirectiveOptions {
   /**
@@ -18,57 +18,57 @@ export interface CreateServerOptions extends DirectiveOptions {
    * `createServer` does not wait for the sync; ROLE reports `connected` when it is complete. `masterauth`,
    * `masteruser` and `tls-replication` apply to the link, and REPLICAOF can change the master later.
    */
-  replicaof?: Exclude<DirectiveOptions['replicaof'], undefined>;
+  replicaof?: DirectiveOptions['replicaof'];
   /**
    * The source of time for expiry, timeouts and background tasks.
    * - `'real'` (default): the system clock. `advance()` jumps ahead of it, and `reset()` returns to it.
    * - `'manual'`: time stands still until `advance()` is called.
    * - `'date'`: follows `Date.now()`, and so a test runner's fake timers.
    */
-  clock?: 'real' | 'manual' | 'date';
+  clock?: 'real' | 'manual' | 'date' | undefined;
   /** The Unix time in milliseconds at which a manual clock starts. Default: now. */
-  startMs?: number;
+  startMs?: number | undefined;
   /**
    * The source of random numbers in [0, 1). Pass a seeded generator for repeatable runs. Default:
    * `Math.random`.
    */
-  random?: () => number;
+  random?: (() => number) | undefined;
   /**
    * Receives the server log: `console`, a similar logger, or an object with `debug`, `verbose`, `notice` and
    * `warning`. A missing `verbose`, `notice` or `warning` falls back to `debug`, `info` or `warn`. Default:
    * no logging.
    */
-  log?: CallerLog;
+  log?: CallerLog | undefined;
   /** One or more ACL users, written as in redis.conf: `'ann on >secret ~* +@all'`. */
-  user?: Lines;
+  user?: Lines | undefined;
   /** One or more ACL roles, which a user gets with `role=reader`: `'reader ~* +@read'`. */
-  role?: Lines;
+  role?: Lines | undefined;
   /** One or more commands and their new names, written as in redis.conf: `'FLUSHALL ""'`. */
-  'rename-command'?: Lines;
+  'rename-command'?: Lines | undefined;
   /**
    * Whether the server loads an RDB file or AOF at startup. Default: true if `dir`, `dbfilename`, `save` or
    * `appendonly` is given.
    */
-  files?: boolean;
+  files?: boolean | undefined;
   /**
    * Whether the open server keeps the process alive. Default: false under a test runner, so that a forgotten
    * `close()` does not hang the run, and true elsewhere.
    */
-  keepsProcess?: boolean;
+  keepsProcess?: boolean | undefined;
   /**
    * Initial keys. A string, number or Uint8Array becomes a string, an array a list, an object a hash, a Set a
    * set, and a Map from members to scores a sorted set.
    */
-  data?: Readonly<Record<string, DataValue>>;
+  data?: Readonly<Record<string, DataValue>> | undefined;
   /** The path of a file of commands to run after `data` is loaded: one per line, quoted as in redis-cli. */
-  dataFile?: string;
+  dataFile?: string | undefined;
   /**
    * Serves TLS instead of plain TCP, with a temporary certificate. `server.caFile` is its CA certificate, and
    * `server.port` is the port.
    */
-  tls?: boolean;
+  tls?: boolean | undefined;
   /** Checks every freed block of memory. It is slow, and meant for respd's own tests. */
-  debugArena?: boolean;
+  debugArena?: boolean | undefined;
 }
 
 /** One line or several. A line can also be an array of its words. */
@@ -143,8 +143,14 @@ export function expectOptions(options: unknown): void {
   expect('respd', isObject, 'an object with options of createServer');
 }
 
+/** The options without those that are `undefined`, which would replace defaults in a spread. */
+export function givenOptions<Options extends object>(options: Options): Options {
+  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(given) as Options;
+}
+
 /** A text that is the same for equal options. A reload creates new functions and loggers, so they are left out. */
 export function fingerprintOf(options: CreateServerOptions): string {
   const unabridged = { depth: null, maxArrayLength: null, maxStringLength: null, sorted: true };
-  return inspect({ ...options, log: undefined, random: undefined }, unabridged);
+  return inspect({ ...givenOptions(options), log: undefined, random: undefined }, unabridged);
 }

@@ -3,7 +3,13 @@
  * `tls: true` into directives.
  */
 import { ConfigError } from '../server/config/config-error.js';
-import { type CreateServerOptions, expect, hasData, type StartOptions } from './own-options.js';
+import {
+  type CreateServerOptions,
+  expect,
+  givenOptions,
+  hasData,
+  type StartOptions,
+} from './own-options.js';
 import type { TemporaryCertificate } from './temporary-certificate.js';
 import { DataFile } from './testing/data-file.js';
 import { commandsOfData, type FirstCommands } from './testing/first-data.js';
@@ -27,7 +33,8 @@ export async function prepare<Options extends CreateServerOptions>(
     const given = typeof options === 'number' ? `{ port: ${options} }` : 'an object';
     throw new ConfigError('BAD_VALUE', `${caller} takes options: ${given}`);
   }
-  const { data = {}, dataFile, tls = false, ...start } = options;
+  const { data = {}, dataFile, tls = false, ...rest } = options;
+  const start = givenOptions(rest);
   expect('tls', typeof tls === 'boolean', 'true or false');
   expect('dataFile', dataFile === undefined || typeof dataFile === 'string', 'the path of a file');
   const ofData = commandsOfData(data);

@@ -57,7 +57,7 @@ export interface RespdServer extends AsyncDisposable {
    * One without files keeps its data, unless `data` is false. Cached scripts and CONFIG SET changes are lost.
    * @throws the errors of `createServer`, or Error if the server is closed
    */
-  restart(options?: { data?: boolean }): Promise<void>;
+  restart(options?: { data?: boolean | undefined }): Promise<void>;
   /** Freezes the server, as SIGSTOP would. Its connections stay open, but it answers nothing until `resume`. */
   pause(): Promise<void>;
   /** Resumes a paused server. */
@@ -98,7 +98,7 @@ export interface RespdServer extends AsyncDisposable {
    */
   record(): string[][];
   /** Makes the next matching commands return `error` (default: `ERR failed on purpose`) instead of running. */
-  fail(options?: FaultOptions & { error?: string }): Fault;
+  fail(options?: FaultOptions & { error?: string | undefined }): Fault;
   /** Holds the next matching commands until the fault is ended. */
   hang(options?: FaultOptions): Fault;
   /**
@@ -110,7 +110,7 @@ export interface RespdServer extends AsyncDisposable {
    * Resolves when the server has at least the given numbers of clients.
    * @throws Error after `timeoutMs` of real time (default: 4,000)
    */
-  waitFor(counts: ClientCounts & { timeoutMs?: number }): Promise<void>;
+  waitFor(counts: ClientCounts & { timeoutMs?: number | undefined }): Promise<void>;
 }
 
 /** An argument of a command. Strings are sent as UTF-8. */
@@ -121,11 +121,11 @@ export type ExactReply = string | number | bigint | Uint8Array | null | ExactRep
 
 export interface CallOptions {
   /** Returns every string as a Buffer. */
-  buffers?: boolean;
+  buffers?: boolean | undefined;
   /** Returns every integer as a bigint. */
-  bigints?: boolean;
+  bigints?: boolean | undefined;
   /** The database. Default: 0. */
-  db?: number;
+  db?: number | undefined;
 }
 
 /** An in-memory copy of a server's data: the result of `snapshot()`. */
@@ -139,14 +139,14 @@ export interface FaultOptions {
    * A command (`'get'`), a subcommand (`'config set'`), or `'*'` for all. Default: all except handshake
    * commands such as AUTH, HELLO and INFO.
    */
-  command?: string;
+  command?: string | undefined;
   /**
    * A glob pattern, as for KEYS. The fault applies only to commands with a matching key, including those that
    * scripts and functions call.
    */
-  key?: string;
+  key?: string | undefined;
   /** The number of commands to affect, or Infinity. Default: 1. */
-  times?: number;
+  times?: number | undefined;
 }
 
 /** An injected fault: the result of `fail()`, `hang()` or `delay()`. */
@@ -157,9 +157,9 @@ export interface Fault extends Disposable {
 
 export interface ClientCounts {
   /** Connected clients, not counting masters and replicas. */
-  connected?: number;
+  connected?: number | undefined;
   /** Clients that wait in a blocking command such as BLPOP, or that `hang`, `delay` or `pause` holds. */
-  blocked?: number;
+  blocked?: number | undefined;
   /** Clients in pub/sub mode. */
-  subscribed?: number;
+  subscribed?: number | undefined;
 }

@@ -8,13 +8,13 @@ import { createServer } from './create-server.js';
 import type { EmbeddedServer } from './embedded-server.js';
 import { setVariables, variablesOf } from './environment.js';
 import { holdProcess } from './hold-process.js';
-import { type CreateServerOptions, fingerprintOf } from './own-options.js';
+import { type CreateServerOptions, fingerprintOf, givenOptions } from './own-options.js';
 import type { RespdServer } from './server-types.js';
 
 /** Options of `sharedServer` and of the Vite plugin: those of `createServer`, and `name`. */
 export interface SharedServerOptions extends CreateServerOptions {
   /** Identifies the server in this process. A server with a name sets no environment variables. */
-  name?: string;
+  name?: string | undefined;
 }
 
 interface Entry {
@@ -43,7 +43,7 @@ export async function sharedServer(options: SharedServerOptions = {}): Promise<R
   };
   registry.set(name, entry);
   const server = await entry.server;
-  if (Object.keys(own).length > 0 && fingerprint !== entry.fingerprint) {
+  if (Object.keys(givenOptions(own)).length > 0 && fingerprint !== entry.fingerprint) {
     process.emitWarning(
       'respd is already running with other options. Restart the process to apply them.',
       {

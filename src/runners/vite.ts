@@ -39,7 +39,7 @@ export function respd(options: SharedServerOptions = {}): RespdPlugin {
     async configureServer({ config }) {
       // vitest reads the same configuration, but tests must not get the development data or port.
       if (config.plugins.some(({ name }) => /^vitest\b/.test(name))) return;
-      server = await sharedServer({ keepsProcess: false, ...options });
+      server = await sharedServer({ ...options, keepsProcess: options.keepsProcess ?? false });
       const count = references.get(server) ?? 0;
       references.set(server, count + 1);
       const url = server.url.replace(/(?<=\/\/):.*@|\?password=.*/, '');

@@ -70,6 +70,26 @@ const url: string = server.url;
 export { ConfigError, ListenError, url };
 // @ts-expect-error: there is no such directive
 createServer({ maxmemry: 1 });
+
+import type * as respd from 'respd';
+import { server as handle } from 'respd/test';
+// Each optional property of the options accepts undefined.
+declare function unset<Options>(): Record<keyof NonNullable<Options>, undefined>;
+type Of<Name extends 'fail' | 'hang' | 'delay' | 'waitFor' | 'restart' | 'callWith'> = Parameters<respd.RespdServer[Name]>[0];
+export const all: [respd.SharedServerOptions, respd.CreateClusterOptions, respd.CreateSentinelsOptions] = [
+  unset<respd.SharedServerOptions>(),
+  unset<respd.CreateClusterOptions>(),
+  unset<respd.CreateSentinelsOptions>(),
+];
+createServer({ log: { notice: undefined, warning() {} } });
+for (const target of [server, handle]) {
+  target.fail(unset<Of<'fail'>>());
+  target.hang(unset<Of<'hang'>>());
+  target.delay({ ...unset<Of<'delay'>>(), ms: 1 });
+  target.waitFor(unset<Of<'waitFor'>>());
+  target.restart(unset<Of<'restart'>>());
+  target.callWith(unset<Of<'callWith'>>(), 'PING');
+}
 `;
 
 describe('respd from a project of', () => {

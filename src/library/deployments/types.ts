@@ -9,9 +9,9 @@ import type { RespdServer } from '../server-types.js';
  */
 export interface CreateClusterOptions extends CreateServerOptions {
   /** The number of masters. Default: 3. */
-  masters?: number;
+  masters?: number | undefined;
   /** The number of replicas per master. Default: 1, or 0 if there is only one master. */
-  replicas?: number;
+  replicas?: number | undefined;
 }
 
 /**
@@ -20,15 +20,15 @@ export interface CreateClusterOptions extends CreateServerOptions {
  */
 export interface CreateSentinelsOptions extends CreateServerOptions {
   /** The master name that clients ask the Sentinels for. Default: 'mymaster'. */
-  name?: string;
+  name?: string | undefined;
   /** The number of Sentinels. Default: 3. */
-  sentinels?: number;
+  sentinels?: number | undefined;
   /** The number of replicas. Default: 2. */
-  replicas?: number;
+  replicas?: number | undefined;
   /** The number of Sentinels that must agree that the master is down (ODOWN). Default: a majority. */
-  quorum?: number;
+  quorum?: number | undefined;
   /** The time without a valid reply after which a Sentinel marks a node SDOWN. Default: 1,000. */
-  'down-after-milliseconds'?: number;
+  'down-after-milliseconds'?: number | undefined;
 }
 
 /** One node of a cluster or Sentinel deployment. */

@@ -13,7 +13,7 @@ import { nodeDisk } from '../../persistence/disk.js';
 import { processExists } from '../../platform/processes.js';
 import { clearTimeout, setTimeout } from '../../platform/timers.js';
 import { FORM_DEFAULTS, withDefaults } from '../form-defaults.js';
-import { expect, fingerprintOf, writerOf } from '../own-options.js';
+import { expect, fingerprintOf, givenOptions, writerOf } from '../own-options.js';
 import { ControlConnection } from './connection.js';
 import type { Descriptor, Plan, RunServer } from './descriptor.js';
 import { type ErrorFields, reviveError } from './errors.js';
@@ -54,7 +54,7 @@ export async function joinDirectory(
   warn: (message: string) => void,
 ): Promise<RunServer> {
   expectPortable(plan.options);
-  const { dir: path, ...given } = plan.options;
+  const { dir: path, ...given } = givenOptions(plan.options);
   expect('dir', typeof path === 'string' && path !== '', 'the path of a directory');
   expect('log', given.log === undefined, 'no logger, because the server runs in another process');
   mkdirSync(path!, { recursive: true });

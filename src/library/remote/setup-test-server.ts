@@ -1,7 +1,7 @@
 /** Starts the server of a test runner's setup, away from the thread of the tests wherever that is possible. */
 import { threadId } from 'node:worker_threads';
 import { setVariables } from '../environment.js';
-import { type CreateServerOptions, expectOptions } from '../own-options.js';
+import { type CreateServerOptions, expectOptions, givenOptions } from '../own-options.js';
 import { createSibling } from './connection.js';
 import { currentDescriptor, type Hosted, type Plan, testVariables } from './descriptor.js';
 import { needsCallersThread } from './host-program.js';
@@ -10,7 +10,7 @@ import { startThread } from './thread.js';
 /** The server does not keep the process alive. @throws the errors of `createServer` */
 export async function startForTests(options: CreateServerOptions = {}): Promise<Hosted> {
   expectOptions(options);
-  const plan: Plan = { kind: 'server', options: { keepsProcess: false, ...options } };
+  const plan: Plan = { kind: 'server', options: { keepsProcess: false, ...givenOptions(options) } };
   if (needsCallersThread(options)) return startHere(plan);
   try {
     return await startThread(plan);

@@ -85,7 +85,9 @@ export type DirectiveValues = { [Name in DirectiveName]: ValueOf<Directives[Name
  * The redis.conf directives as options of createServer, by primary name. A value is a string as in
  * redis.conf, or the matching JavaScript value: `maxmemory: '100mb'`, `appendonly: true`.
  */
-export type DirectiveOptions = { [Name in DirectiveName]?: NaturalOf<Directives[Name]> };
+export type DirectiveOptions = {
+  [Name in DirectiveName]?: NaturalOf<Directives[Name]> | undefined;
+};
 
 /** One of a directive's names: the primary name or an alias. */
 export interface RegisteredName {
