@@ -82,9 +82,10 @@ export class Project {
       this.write('package.json', JSON.stringify(manifest));
     }
     this.run('npm', 'install', '--save-dev', tarballIn(scratch));
-    const { dependencies } = JSON.parse(this.run('npm', 'ls', '--json'));
-    const installed = Object.entries<{ version: string }>(dependencies);
-    console.log(installed.map(([name, { version }]) => `${name}@${version}`).join(' '));
+    const { dependencies, devDependencies } = JSON.parse(this.read('package.json'));
+    const versionOf = (name) => JSON.parse(this.read(`node_modules/${name}/package.json`)).version;
+    const names = Object.keys({ ...dependencies, ...devDependencies });
+    console.log(names.map((name) => `${name}@${versionOf(name)}`).join(' '));
   }
 
   /** Runs a command that must succeed. @returns its standard output, then its standard error */

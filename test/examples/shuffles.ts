@@ -37,6 +37,6 @@ export const nodeTest: Shuffle = (project, seed) => {
 
 /** pytest has no shuffle without a plugin, but keeps the order of its arguments. */
 export const pytest: Shuffle = (project, seed) => {
-  const ids = npmTest(project, ['--collect-only', '--quiet'], /^\S+::\S+/gm);
+  const ids = project.run('python3', '-m', 'pytest', '--collect-only', '-q').match(/^\S+::\S+/gm);
   return npmTest(project, ['--verbose', ...shuffled(ids, seed)], /^\S+::\S+(?= PASSED)/gm);
 };

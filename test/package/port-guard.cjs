@@ -7,7 +7,9 @@ const { Socket } = require('node:net');
 const { connect } = Socket.prototype;
 Socket.prototype.connect = function (...args) {
   const [target] = args.flat();
-  if (Number(target?.port ?? target) === 6379) throw new Error('Port 6379 was not redirected.');
+  // As an event, like any failure to connect, because `respd run` probes the port if no client has come.
+  if (Number(target?.port ?? target) === 6379)
+    return this.destroy(new Error('Port 6379 was not redirected.'));
   return connect.apply(this, args);
 };
 Socket.hasPortGuard = true;
