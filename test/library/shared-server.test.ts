@@ -1,15 +1,12 @@
 /** `sharedServer`. test/package runs it, and the Vite plugin, in real dev servers. */
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { sharedServer } from '../../src/index.js';
 import { Opened } from '../support/opened.js';
+import { useOwnEnvironment } from '../support/own-environment.js';
 
 const opened = new Opened();
-const { env } = process;
-beforeEach(() => {
-  process.env = { ...env, REDIS_URL: 'before' };
-});
+useOwnEnvironment({ REDIS_URL: 'before' });
 afterEach(() => {
-  process.env = env;
   vi.restoreAllMocks();
 });
 

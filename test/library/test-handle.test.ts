@@ -12,14 +12,11 @@ import { redirectDefaultAddress } from '../../src/library/remote/redirect.js';
 import { startForRunner } from '../../src/runners/start.js';
 import { server } from '../../src/runners/test.js';
 import { Opened } from '../support/opened.js';
+import { useOwnEnvironment } from '../support/own-environment.js';
 
 const opened = new Opened();
-const { env } = process;
-beforeEach(() => {
-  process.env = { ...env };
-});
+useOwnEnvironment();
 afterEach(() => {
-  process.env = env;
   vi.useRealTimers();
 });
 

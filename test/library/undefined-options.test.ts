@@ -1,6 +1,6 @@
 // @slow
 /** An option that is `undefined` counts as not given. test/package checks that the types allow it. */
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import {
   createCluster,
   createSentinels,
@@ -13,15 +13,12 @@ import {
 } from '../../src/index.js';
 import { DIRECTIVES } from '../../src/server/config/directives/index.js';
 import { Opened } from '../support/opened.js';
+import { useOwnEnvironment } from '../support/own-environment.js';
 import { spawnSync } from '../support/run-sync.js';
 
 const opened = new Opened();
-const { env } = process;
-beforeEach(() => {
-  process.env = { ...env };
-});
+useOwnEnvironment();
 afterEach(() => {
-  process.env = env;
   vi.restoreAllMocks();
 });
 
