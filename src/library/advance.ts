@@ -21,7 +21,7 @@ const GAP_SHARE = 0.25;
 const LAST_DATE_MS = 8.64e15;
 
 /**
- * How far `advance(ms)` moves a clock. A running clock goes on to the next millisecond, as a real wait does.
+ * How far `advance(ms)` moves a clock. A running clock continues to the next millisecond, as a real wait does.
  * A key with a TTL of `ms` would otherwise be gone or not, depending on the speed of the machine.
  * @throws RangeError unless `ms` is a period that the clock can advance by
  */
