@@ -106,6 +106,15 @@ describe('a reader also gets later entries', () => {
     },
   );
 
+  test('from as many streams as the limit allows', async () => {
+    const server = await opened.server({ ...MANUAL, debugArena: false });
+    const keys = Array.from({ length: 10_000 }, (_, i) => `s${i}`);
+    for (const key of keys) add(server, 'x', key);
+    await opened.redis(server).xread(['STREAMS', ...keys, ...keys.map(() => '$')]);
+    server.flush();
+    expect(new Set(keys.map((key) => add(server, 'x', key)))).toEqual(new Set(['1000-1']));
+  });
+
   test('from another node', async () => {
     const deployment = opened.keep(await createSentinels({ replicas: 1 }));
     const [{ server: replica }] = deployment.replicas;

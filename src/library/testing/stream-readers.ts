@@ -21,7 +21,7 @@ import { isWebUi } from '../../server/api/emulation.js';
 import type { StreamReadersApi } from '../../server/api/stream-readers.js';
 import type { Client } from '../../server/clients/client.js';
 
-/** For each connection. Beyond it, the streams that were read first are forgotten. */
+/** Beyond it, the streams that were read first are forgotten. */
 const MAX_STREAMS = 10_000;
 
 interface Position {
@@ -37,8 +37,8 @@ export class StreamReaders implements StreamReadersApi {
   private readonly readers = new Map<Client, Positions>();
   /** The positions of followers whose connections the server has closed. */
   private readonly interrupted: Positions = new Map();
-  /** No position is higher. */
-  private readonly highest = new StreamId();
+  /** For each stream, an upper bound of its readers' positions. It spares almost every XADD a look at them. */
+  private readonly highest: Positions = new Map();
   /** The latest Unix time that a stream command has seen. An ID beyond it does not come from the clock. */
   private latestMs = 0;
 
@@ -59,7 +59,7 @@ export class StreamReaders implements StreamReadersApi {
     id.setZero();
     if (after.ms <= this.latestMs) raise(id, after);
     if (lastId !== undefined && lastId.ms <= this.latestMs) raise(id, lastId);
-    raise(this.highest, id);
+    raise(positionIn(this.highest, name).id, id);
     const awaited = this.interrupted.get(name);
     if (awaited !== undefined && position.follows && id.compare(awaited.id) >= 0)
       this.interrupted.delete(name);
@@ -67,9 +67,11 @@ export class StreamReaders implements StreamReadersApi {
 
   raiseAboveReaders(call: Call, key: number, id: StreamId): void {
     this.latestMs = Math.max(this.latestMs, call.now);
-    if (id.compare(this.highest) > 0) return;
-    this.forgetClosed();
+    if (this.highest.size === 0) return;
     const name = streamName(call, key);
+    const highest = this.highest.get(name);
+    if (highest === undefined || id.compare(highest.id) > 0) return;
+    this.forgetClosed();
     raiseAbove(id, this.interrupted.get(name));
     for (const [client, positions] of this.readers) {
       const position = positions.get(name);
