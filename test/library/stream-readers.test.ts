@@ -53,7 +53,7 @@ describe.each(Object.keys(CLOCKS))('with %s', (clock) => {
 
     test('a reader between two reads gets all later entries', async () => {
       const { last, reader, remove, server } = await fill();
-      await reader.xread('STREAMS', 's', '0');
+      await reader.xread('BLOCK', 0, 'STREAMS', 's', '0');
       await remove();
       add(server, 'lost by the next step');
       await remove();
@@ -72,10 +72,20 @@ describe('a reader also gets later entries', () => {
 
   test('if it polls with XRANGE', async () => {
     const { last, reader, server } = await start();
-    await reader.xrange('s', `(${last}`, '+');
+    for (const from of ['0-1', last]) await reader.xrange('s', `(${from}`, '+');
     server.flush();
     add(server, 'later');
     expect(valuesOf(await reader.xrange('s', `(${last}`, '+'))).toEqual(['later']);
+  });
+
+  test('if it has polled until the first entry came', async () => {
+    const server = await opened.server(MANUAL);
+    const reader = opened.redis(server);
+    await reader.xread('STREAMS', 's', '0');
+    add(server);
+    await reader.xread('STREAMS', 's', '0');
+    server.flush();
+    expect(add(server)).toBe('1000-1');
   });
 
   test('if it polls on the connection that adds them', async () => {
@@ -110,7 +120,7 @@ describe('a reader also gets later entries', () => {
     const server = await opened.server({ ...MANUAL, debugArena: false });
     const keys = Array.from({ length: 10_000 }, (_, i) => `s${i}`);
     for (const key of keys) add(server, 'x', key);
-    await opened.redis(server).xread(['STREAMS', ...keys, ...keys.map(() => '$')]);
+    await opened.redis(server).xread(['BLOCK', 0, 'STREAMS', ...keys, ...keys.map(() => 0)]);
     server.flush();
     expect(new Set(keys.map((key) => add(server, 'x', key)))).toEqual(new Set(['1000-1']));
   });
@@ -127,13 +137,31 @@ describe('a reader also gets later entries', () => {
     add(deployment.master.server, 'later');
     expect(valuesOf((await read)[0][1])).toEqual(['later']);
   });
+
+  test('if a failover has closed its connection', async () => {
+    const deployment = opened.keep(
+      await createSentinels({ ...MANUAL, 'test-reset-rewinds-clock': true }),
+    );
+    const { server } = deployment.master;
+    await deployment.advance(DAY);
+    const last = add(server);
+    const reader = opened.redis(server);
+    reader.xread('BLOCK', 0, 'STREAMS', 's', last).catch(() => {});
+    await blocked(server);
+    await deployment.reset();
+    const successor = await deployment.failover();
+    await expect.poll(() => reader.status).toBe('end');
+    add(successor.server, 'later');
+    const [[, entries]] = await opened.redis(successor.server).xread('STREAMS', 's', last);
+    expect(valuesOf(entries)).toEqual(['later']);
+  });
 });
 
 describe('IDs start at the time of the clock again', () => {
   test('without a reader, and in the streams that a reader does not read', async () => {
     const server = await opened.server(MANUAL);
     for (const key of ['s', 's', 'read', 'read']) add(server, 'x', key);
-    await opened.redis(server).xread('STREAMS', 'read', '0');
+    await opened.redis(server).xread('BLOCK', 0, 'STREAMS', 'read', '0');
     await opened.redis(server).xrange('s', '-', '+');
     server.call('XREAD', 'STREAMS', 's', '0');
     server.flush();
@@ -148,7 +176,17 @@ describe('IDs start at the time of the clock again', () => {
       expect(await redis.xread('STREAMS', 's', '0')).toBe(null);
       expect(await redis.eval("return redis.call('XADD', 's', '*', 'a', 1)", 0)).toBe('1000-0');
       expect(await redis.xadd('s', '*', 'a', 1)).toBe('1000-1');
-      await redis.xread('STREAMS', 's', '0');
+      await redis.xread([...(i === 0 ? ['BLOCK', 0] : []), 'STREAMS', 's', '0']);
+      server.flush();
+    }
+  });
+
+  test('for a client that checks the entries of another, in test after test', async () => {
+    const server = await opened.server(MANUAL);
+    const [application, checker] = [opened.redis(server), opened.redis(server)];
+    for (let i = 0; i < 3; i++) {
+      expect([add(server), await application.xadd('s', '*', 'a', 1)]).toEqual(['1000-0', '1000-1']);
+      await checker.xread('STREAMS', 's', i === 1 ? '1000-0' : '0');
       server.flush();
     }
   });
@@ -167,7 +205,7 @@ describe('IDs start at the time of the clock again', () => {
   test('as in Redis, if the reader is at an explicit ID in the future', async () => {
     const server = await opened.server(MANUAL);
     server.call('XADD', 's', '5000-0', 'a', 1);
-    await opened.redis(server).xread('STREAMS', 's', '5000-0');
+    await opened.redis(server).xread('BLOCK', 0, 'STREAMS', 's', '0');
     server.flush();
     expect(add(server)).toBe('1000-0');
   });

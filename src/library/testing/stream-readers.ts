@@ -7,16 +7,16 @@
  *
  * IDs are raised only as far as a reader needs, because tests compare them with literals and with the time:
  *
- * - A reader counts until it closes its connection. If the server has closed the connection, a reader that
- *   follows the stream is expected to come back.
- * - A client follows a stream if it blocks, or continues where its previous read ended. One that has merely
- *   looked at a stream does not count for the entries that it adds itself.
+ * - A client follows a stream if it continues from the ID at which its previous read ended.
+ * - It waits for entries if it blocks, or repeats a read that found nothing. It then counts as a reader, except
+ *   of the entries that it adds itself.
+ * - Any other read only looks, as a test does to check its results.
+ * - A reader counts until it leaves. If the server has closed its connection, it is expected back.
  *
  * All nodes of a deployment share one instance, which outlives their restarts.
  */
 import { StreamId } from '../../keyspace/stream/stream-id.js';
 import type { Call } from '../../server/api/call.js';
-import { ClientFlag } from '../../server/api/client.js';
 import { isWebUi } from '../../server/api/emulation.js';
 import type { StreamReadersApi } from '../../server/api/stream-readers.js';
 import type { Client } from '../../server/clients/client.js';
@@ -27,7 +27,8 @@ const MAX_STREAMS = 10_000;
 interface Position {
   /** The highest ID that the reader may know. */
   readonly id: StreamId;
-  follows: boolean;
+  /** What the last read has shown of the client. */
+  kind: 'looks' | 'waits' | 'follows';
 }
 
 /** Keyed by `streamName`. */
@@ -35,7 +36,7 @@ type Positions = Map<string, Position>;
 
 export class StreamReaders implements StreamReadersApi {
   private readonly readers = new Map<Client, Positions>();
-  /** The positions of followers whose connections the server has closed. */
+  /** The positions of readers whose connections the server has closed. */
   private readonly interrupted: Positions = new Map();
   /** For each stream, an upper bound of its readers' positions. It spares almost every XADD a look at them. */
   private readonly highest: Positions = new Map();
@@ -53,15 +54,18 @@ export class StreamReaders implements StreamReadersApi {
     if (isWebUi(client)) return;
     this.latestMs = Math.max(this.latestMs, call.now);
     const name = streamName(call, key);
-    const position = positionIn(this.positionsOf(client), name);
+    const positions = this.positionsOf(client);
+    const continues = positions.get(name)?.id.compare(after) === 0;
+    const position = positionIn(positions, name);
     const { id } = position;
-    position.follows = blocks || (!id.isZero && id.compare(after) === 0);
+    if (continues && !after.isZero) position.kind = 'follows';
+    else position.kind = blocks || continues ? 'waits' : 'looks';
     id.setZero();
     if (after.ms <= this.latestMs) raise(id, after);
     if (lastId !== undefined && lastId.ms <= this.latestMs) raise(id, lastId);
     raise(positionIn(this.highest, name).id, id);
     const awaited = this.interrupted.get(name);
-    if (awaited !== undefined && position.follows && id.compare(awaited.id) >= 0)
+    if (awaited !== undefined && position.kind !== 'looks' && id.compare(awaited.id) >= 0)
       this.interrupted.delete(name);
   }
 
@@ -75,8 +79,7 @@ export class StreamReaders implements StreamReadersApi {
     raiseAbove(id, this.interrupted.get(name));
     for (const [client, positions] of this.readers) {
       const position = positions.get(name);
-      // The server's own clients, such as that of `call`, have the ID 0 and never close.
-      if (position?.follows || (client !== call.client && client.id !== 0))
+      if (position?.kind === 'follows' || (position?.kind === 'waits' && client !== call.client))
         raiseAbove(id, position);
     }
   }
@@ -95,10 +98,9 @@ export class StreamReaders implements StreamReadersApi {
     for (const [client, positions] of this.readers) {
       if (!client.closed) continue;
       this.readers.delete(client);
-      const hasLeft = client.hasEnded || (client.flags & ClientFlag.CloseAfterReply) !== 0;
-      if (hasLeft || client.id === 0) continue;
-      for (const [name, { follows, id }] of positions)
-        if (follows) raise(positionIn(this.interrupted, name).id, id);
+      if (client.hasEndedFirst || client.lastCommand === 'quit') continue;
+      for (const [name, { id, kind }] of positions)
+        if (kind !== 'looks') raise(positionIn(this.interrupted, name).id, id);
     }
   }
 }
@@ -112,7 +114,7 @@ function positionIn(positions: Positions, name: string): Position {
   let position = positions.get(name);
   if (position === undefined) {
     if (positions.size === MAX_STREAMS) positions.delete(positions.keys().next().value!);
-    position = { id: new StreamId(), follows: false };
+    position = { id: new StreamId(), kind: 'looks' };
     positions.set(name, position);
   }
   return position;

@@ -140,6 +140,8 @@ export class Client implements ClientApi {
   closed = false;
   /** Whether the peer has half-closed the connection and will send no more. */
   hasEnded = false;
+  /** Whether the peer did so before the server began to close the connection. */
+  hasEndedFirst = false;
   /** Whether the connection is broken, and the client remains only to run its buffered requests. */
   isLingering = false;
 

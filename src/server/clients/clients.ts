@@ -601,6 +601,7 @@ export class Clients implements ClientRegistry, ClientOwner, GatheredReadsHost<C
     this.gathered.run();
     this.takeSmallRead(client);
     client.hasEnded = true;
+    client.hasEndedFirst = (client.flags & CLOSING) === 0;
     this.closeEnded(client);
   }
 
