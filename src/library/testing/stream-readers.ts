@@ -16,9 +16,8 @@
  * All nodes of a deployment share one instance, which outlives their restarts.
  */
 import { StreamId } from '../../keyspace/stream/stream-id.js';
-import type { Call } from '../../server/api/call.js';
 import { isWebUi } from '../../server/api/emulation.js';
-import type { StreamReadersApi } from '../../server/api/stream-readers.js';
+import type { StreamCall, StreamReadersApi } from '../../server/api/stream-readers.js';
 import type { Client } from '../../server/clients/client.js';
 
 /** Beyond it, the streams that were read first are forgotten. */
@@ -44,7 +43,7 @@ export class StreamReaders implements StreamReadersApi {
   private latestMs = 0;
 
   noteRead(
-    call: Call,
+    call: StreamCall,
     key: number,
     after: StreamId,
     lastId: StreamId | undefined,
@@ -69,7 +68,7 @@ export class StreamReaders implements StreamReadersApi {
       this.interrupted.delete(name);
   }
 
-  raiseAboveReaders(call: Call, key: number, id: StreamId): void {
+  raiseAboveReaders(call: StreamCall, key: number, id: StreamId): void {
     this.latestMs = Math.max(this.latestMs, call.now);
     if (this.highest.size === 0) return;
     const name = streamName(call, key);
@@ -105,7 +104,7 @@ export class StreamReaders implements StreamReadersApi {
   }
 }
 
-function streamName({ args, db }: Call, key: number): string {
+function streamName({ args, db }: StreamCall, key: number): string {
   return `${db.index} ${args.text(key)}`;
 }
 

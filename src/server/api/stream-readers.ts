@@ -3,7 +3,17 @@
  * (library/testing/stream-readers.ts).
  */
 import type { StreamId } from '../../keyspace/stream/stream-id.js';
-import type { Call } from './call.js';
+import type { Args } from '../../resp/args.js';
+import type { ClientApi } from './client.js';
+
+/** The part of a `Call` that matters here. */
+export interface StreamCall {
+  readonly args: Args;
+  readonly client: ClientApi;
+  readonly db: { readonly index: number };
+  /** Unix ms. */
+  readonly now: number;
+}
 
 export interface StreamReadersApi {
   /**
@@ -13,12 +23,12 @@ export interface StreamReadersApi {
    * @param blocks whether the client is prepared to wait for new entries
    */
   noteRead(
-    call: Call,
+    call: StreamCall,
     key: number,
     after: StreamId,
     lastId: StreamId | undefined,
     blocks: boolean,
   ): void;
   /** Raises a generated ID above the positions of all readers of the stream in argument `key`. */
-  raiseAboveReaders(call: Call, key: number, id: StreamId): void;
+  raiseAboveReaders(call: StreamCall, key: number, id: StreamId): void;
 }
