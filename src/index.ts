@@ -33,7 +33,10 @@ export type {
   SpawnedNode,
   SpawnedSentinels,
   SpawnedServer,
+  TestCluster,
+  TestDeployment,
   TestFault,
+  TestSentinels,
   TestServer,
 } from './library/remote/types.js';
 export type { Fault, RespdServer, Snapshot } from './library/server-types.js';

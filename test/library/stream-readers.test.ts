@@ -6,6 +6,7 @@ import { Opened } from '../support/opened.js';
 
 const DAY = 86_400_000;
 const MANUAL = { clock: 'manual', startMs: 1000 };
+const ASCENDING = { 'test-ascending-stream-ids': true };
 const opened = new Opened();
 const add = (server, value = 'x', key = 's') => server.call('XADD', key, '*', 'value', value);
 const valuesOf = (entries) => entries.map(([, [, value]]) => value);
@@ -29,6 +30,7 @@ const CONTROLS = {
 const CLOCKS = {
   'a manual clock': MANUAL,
   'a manual clock that returns': { ...MANUAL, 'test-reset-rewinds-clock': true },
+  'a manual clock and ascending IDs': { ...MANUAL, ...ASCENDING },
   'the default clock': {},
 };
 
@@ -64,58 +66,90 @@ describe.each(Object.keys(CLOCKS))('with %s', (clock) => {
   });
 });
 
-describe('a reader also gets later entries', () => {
+describe.each([
+  ['the default clock', {}],
+  ['a manual clock and ascending IDs', { ...MANUAL, ...ASCENDING }],
+])('with %s, a reader gets the entries after a reset', (_name, options) => {
   async function start() {
-    const server = await opened.server(MANUAL);
-    return { last: add(server), reader: opened.redis(server), server };
+    const server = await opened.server(options);
+    server.advance(DAY);
+    return { reader: opened.redis(server), server };
+  }
+
+  async function expectLater(reader, last) {
+    expect(valuesOf((await reader.xread('STREAMS', 's', last))[0][1])).toEqual(['later']);
   }
 
   test('if it polls with XRANGE', async () => {
-    const { last, reader, server } = await start();
+    const { reader, server } = await start();
+    const last = add(server);
     for (const from of ['0-1', last]) await reader.xrange('s', `(${from}`, '+');
-    server.flush();
+    await server.reset();
     add(server, 'later');
-    expect(valuesOf(await reader.xrange('s', `(${last}`, '+'))).toEqual(['later']);
+    await expectLater(reader, last);
   });
 
   test('if it has polled until the first entry came', async () => {
-    const server = await opened.server(MANUAL);
-    const reader = opened.redis(server);
+    const { reader, server } = await start();
     await reader.xread('STREAMS', 's', '0');
-    add(server);
+    const last = add(server);
     await reader.xread('STREAMS', 's', '0');
-    server.flush();
-    expect(add(server)).toBe('1000-1');
+    await server.reset();
+    add(server, 'later');
+    await expectLater(reader, last);
   });
 
   test('if it polls on the connection that adds them', async () => {
-    const { last, reader, server } = await start();
+    const { reader, server } = await start();
+    const last = add(server);
     await reader.xread('STREAMS', 's', '0');
     await reader.xread('STREAMS', 's', last);
-    server.flush();
-    expect(await reader.xadd('s', '*', 'value', 'later')).toBe('1000-1');
+    await server.reset();
+    await reader.xadd('s', '*', 'value', 'later');
+    await expectLater(reader, last);
   });
 
-  test.each(['kill', 'dropConnections'])(
-    'if it comes back after %s and a reset',
-    async (outage) => {
-      const { last, reader, server } = await start();
-      reader.xread('BLOCK', 0, 'STREAMS', 's', last).catch(() => {});
-      await blocked(server);
-      await server[outage]();
-      await server.reset();
-      add(server, 'later');
+  test.each(['kill', 'dropConnections'])('if it comes back after %s', async (outage) => {
+    const { reader, server } = await start();
+    const last = add(server);
+    reader.xread('BLOCK', 0, 'STREAMS', 's', last).catch(() => {});
+    await blocked(server);
+    await server[outage]();
+    await server.reset();
+    add(server, 'later');
+    await expectLater(opened.redis(server), last);
+  });
 
-      const again = opened.redis(server);
-      const [[, entries]] = await again.xread('BLOCK', 0, 'STREAMS', 's', last);
-      expect(valuesOf(entries)).toEqual(['later']);
-      await again.quit();
-      await gone(server);
-      server.flush();
-      expect(add(server)).toBe('1000-0');
-    },
-  );
+  test('if a failover has closed its connection', async () => {
+    const deployment = opened.keep(await createSentinels(options));
+    const { server } = deployment.master;
+    await deployment.advance(DAY);
+    const last = add(server);
+    const reader = opened.redis(server);
+    reader.xread('BLOCK', 0, 'STREAMS', 's', last).catch(() => {});
+    await blocked(server);
+    await deployment.reset();
+    const successor = await deployment.failover();
+    await expect.poll(() => reader.status).toBe('end');
+    add(successor.server, 'later');
+    await expectLater(opened.redis(successor.server), last);
+  });
+});
 
+test('ascending IDs need no reader, and do not follow an explicit ID in the future', async () => {
+  const server = await opened.server({ ...MANUAL, ...ASCENDING });
+  server.call('XADD', 'future', '5000-0', 'a', 1);
+  expect([add(server), add(server, 'x', 'future'), add(server, 'x', 'other')]).toEqual([
+    '1000-0',
+    '5000-1',
+    '1000-1',
+  ]);
+  await server.kill();
+  await server.reset();
+  expect(add(server)).toBe('1000-2');
+});
+
+describe('a reader also gets later entries', () => {
   test('from as many streams as the limit allows', async () => {
     const server = await opened.server({ ...MANUAL, debugArena: false });
     const keys = Array.from({ length: 10_000 }, (_, i) => `s${i}`);
@@ -136,24 +170,6 @@ describe('a reader also gets later entries', () => {
     await deployment.reset();
     add(deployment.master.server, 'later');
     expect(valuesOf((await read)[0][1])).toEqual(['later']);
-  });
-
-  test('if a failover has closed its connection', async () => {
-    const deployment = opened.keep(
-      await createSentinels({ ...MANUAL, 'test-reset-rewinds-clock': true }),
-    );
-    const { server } = deployment.master;
-    await deployment.advance(DAY);
-    const last = add(server);
-    const reader = opened.redis(server);
-    reader.xread('BLOCK', 0, 'STREAMS', 's', last).catch(() => {});
-    await blocked(server);
-    await deployment.reset();
-    const successor = await deployment.failover();
-    await expect.poll(() => reader.status).toBe('end');
-    add(successor.server, 'later');
-    const [[, entries]] = await opened.redis(successor.server).xread('STREAMS', 's', last);
-    expect(valuesOf(entries)).toEqual(['later']);
   });
 });
 
@@ -189,6 +205,48 @@ describe('IDs start at the time of the clock again', () => {
       await checker.xread('STREAMS', 's', i === 1 ? '1000-0' : '0');
       server.flush();
     }
+  });
+
+  test.each([
+    ['pages through a stream', (id) => ['XRANGE', 's', `(${id}`, '+']],
+    ['checks that nothing is new', (id) => ['XREAD', 'STREAMS', 's', id]],
+  ])('on a manual clock, for a client that %s', async (_name, readAfter) => {
+    const server = await opened.server(MANUAL);
+    const checker = opened.redis(server);
+    for (let i = 0; i < 3; i++) {
+      await checker.call(...readAfter('0-1'));
+      expect(add(server)).toBe('1000-0');
+      for (const id of ['0-1', '1000-0']) await checker.call(...readAfter(id));
+      server.flush();
+    }
+  });
+
+  test.each(['kill', 'dropConnections'])('on a manual clock, after %s', async (outage) => {
+    const server = await opened.server(MANUAL);
+    const read = opened.redis(server).xread('BLOCK', 0, 'STREAMS', 's', add(server));
+    read.catch(() => {});
+    await blocked(server);
+    await server[outage]();
+    await server.reset();
+    expect(add(server)).toBe('1000-0');
+  });
+
+  test('once a reader has come back from an outage, and left', async () => {
+    const server = await opened.server();
+    server.advance(DAY);
+    const last = add(server);
+    const read = opened.redis(server).xread('BLOCK', 0, 'STREAMS', 's', last);
+    read.catch(() => {});
+    await blocked(server);
+    await server.dropConnections();
+    await server.reset();
+    add(server);
+    const again = opened.redis(server);
+    await again.xread('BLOCK', 0, 'STREAMS', 's', last);
+    await again.quit();
+    await gone(server);
+    server.flush();
+    expect(Number.parseInt(add(server), 10)).toBeLessThanOrEqual(Date.now());
   });
 
   test.each(['quit', 'disconnect'])('once the reader has left by %s', async (leave) => {

@@ -58,6 +58,20 @@ describe('respd run', () => {
     expect(readdirSync(cwd)).toEqual([]);
   });
 
+  test.each([
+    [['--sentinels'], 'currentSentinels', '"mymaster"'],
+    [['--sentinels'], 'currentCluster', 'This test has no cluster.'],
+    [['--cluster'], 'currentSentinels', 'This test has no Sentinels.'],
+    [[], 'currentCluster', 'This test has no cluster.'],
+  ])('with %j, %s() gives %s', (options, name, text) => {
+    const program = `console.log(JSON.stringify(require('respd/test').${name}().name))`;
+    const { stdout, stderr } = spawnSync(RESPD, ['run', ...options, '--', 'node', '-e', program], {
+      cwd: folder,
+      encoding: 'utf8',
+    });
+    expect(stdout + stderr).toContain(text);
+  });
+
   test('the command gets Ctrl-C and other signals once, and keeps its server until it ends', async () => {
     const { child, exited, first: port, next } = await launchApp();
     // A terminal signals the whole process group.

@@ -34,6 +34,9 @@ export interface Control {
 
 export const NODE = '[NODE port:int]';
 
+const NEEDS_NODE =
+  'In a cluster, name one node with NODE <port>. With respd/test, use a node of currentCluster().';
+
 export class Request {
   readonly controller: Controller;
   /** The node that the NODE option names. */
@@ -63,7 +66,7 @@ export class Request {
   /** The named node, or else the only master. */
   get server(): EmbeddedServer {
     const [server, other] = this.node ? this.servers : this.controller.masters;
-    if (other !== undefined) throw new Error('In a cluster, name one node with NODE <port>.');
+    if (other !== undefined) throw new Error(NEEDS_NODE);
     return server!;
   }
 

@@ -89,30 +89,40 @@ export interface SpawnedNode extends Omit<TestServer, keyof DataControls> {
   status(): Promise<Pick<RespdNode, 'role' | 'state'>>;
 }
 
-/** The members that spawned clusters and Sentinel deployments share. They behave as those of `RespdCluster`. */
-export interface SpawnedDeployment extends DataControls, AsyncDisposable {
+/** The members that the handles to clusters and Sentinels share. They behave as those of `RespdCluster`. */
+export interface TestDeployment extends DataControls {
   readonly nodes: readonly SpawnedNode[];
   /** The seed addresses for a client: all nodes of a cluster, or the Sentinels. */
   readonly addresses: { host: string; port: number }[];
   cut(some: readonly SpawnedNode[], others?: readonly SpawnedNode[]): Promise<void>;
   heal(): Promise<void>;
   settled(timeoutMs?: number): Promise<void>;
-  close(): Promise<void>;
 }
 
-/** The result of `spawnCluster`. */
-export interface SpawnedCluster extends SpawnedDeployment {
+/** The result of `currentCluster`. */
+export interface TestCluster extends TestDeployment {
   masterOf(key: string): Promise<SpawnedNode>;
   /** @returns the new master */
   failover(master: SpawnedNode): Promise<SpawnedNode>;
   openSlot(key: string, target?: SpawnedNode): Promise<SlotMove>;
 }
 
-/** The result of `spawnSentinels`. */
-export interface SpawnedSentinels extends SpawnedDeployment {
+/** The result of `currentSentinels`. */
+export interface TestSentinels extends TestDeployment {
   /** The master name that clients ask the Sentinels for. */
   readonly name: string;
   master(): Promise<SpawnedNode>;
   /** @returns the new master */
   failover(): Promise<SpawnedNode>;
 }
+
+/** A deployment that its handle has started, and can close. */
+export interface SpawnedDeployment extends TestDeployment, AsyncDisposable {
+  close(): Promise<void>;
+}
+
+/** The result of `spawnCluster`. */
+export interface SpawnedCluster extends TestCluster, SpawnedDeployment {}
+
+/** The result of `spawnSentinels`. */
+export interface SpawnedSentinels extends TestSentinels, SpawnedDeployment {}

@@ -7,11 +7,13 @@
  *
  * IDs are raised only as far as a reader needs, because tests compare them with literals and with the time:
  *
- * - A client follows a stream if it continues from the ID at which its previous read ended.
- * - It waits for entries if it blocks, or repeats a read that found nothing. It then counts as a reader, except
- *   of the entries that it adds itself.
+ * - A client that blocks is a reader until it leaves, except of the entries that it adds itself.
+ * - On the default clock, where no test can expect a literal ID, so is one that repeats a read that found
+ *   nothing. One that continues from an entry's ID is a reader even of its own entries. If the server has
+ *   closed a reader's connection, it is expected back.
  * - Any other read only looks, as a test does to check its results.
- * - A reader counts until it leaves. If the server has closed its connection, it is expected back.
+ *
+ * `test-ascending-stream-ids` serves the readers that cannot be recognized: no generated ID is ever repeated.
  *
  * All nodes of a deployment share one instance, which outlives their restarts.
  */
@@ -19,6 +21,7 @@ import { StreamId } from '../../keyspace/stream/stream-id.js';
 import { isWebUi } from '../../server/api/emulation.js';
 import type { StreamCall, StreamReadersApi } from '../../server/api/stream-readers.js';
 import type { Client } from '../../server/clients/client.js';
+import { JumpingClock } from '../../server/clock/jumping-clock.js';
 
 /** Beyond it, the streams that were read first are forgotten. */
 const MAX_STREAMS = 10_000;
@@ -41,6 +44,8 @@ export class StreamReaders implements StreamReadersApi {
   private readonly highest: Positions = new Map();
   /** The latest Unix time that a stream command has seen. An ID beyond it does not come from the clock. */
   private latestMs = 0;
+  /** The highest ID that has been generated from the clock, in any stream. */
+  private readonly lastGenerated = new StreamId();
 
   noteRead(
     call: StreamCall,
@@ -54,7 +59,7 @@ export class StreamReaders implements StreamReadersApi {
     this.latestMs = Math.max(this.latestMs, call.now);
     const name = streamName(call, key);
     const positions = this.positionsOf(client);
-    const continues = positions.get(name)?.id.compare(after) === 0;
+    const continues = hasDefaultClock(call) && positions.get(name)?.id.compare(after) === 0;
     const position = positionIn(positions, name);
     const { id } = position;
     if (continues && !after.isZero) position.kind = 'follows';
@@ -70,16 +75,22 @@ export class StreamReaders implements StreamReadersApi {
 
   raiseAboveReaders(call: StreamCall, key: number, id: StreamId): void {
     this.latestMs = Math.max(this.latestMs, call.now);
+    if (call.server.config.values['test-ascending-stream-ids']) raiseAbove(id, this.lastGenerated);
+    else this.raiseAbovePositions(call, key, id);
+    if (id.ms <= this.latestMs) raise(this.lastGenerated, id);
+  }
+
+  private raiseAbovePositions(call: StreamCall, key: number, id: StreamId): void {
     if (this.highest.size === 0) return;
     const name = streamName(call, key);
     const highest = this.highest.get(name);
     if (highest === undefined || id.compare(highest.id) > 0) return;
     this.forgetClosed();
-    raiseAbove(id, this.interrupted.get(name));
+    if (hasDefaultClock(call)) raiseAbove(id, this.interrupted.get(name)?.id);
     for (const [client, positions] of this.readers) {
       const position = positions.get(name);
       if (position?.kind === 'follows' || (position?.kind === 'waits' && client !== call.client))
-        raiseAbove(id, position);
+        raiseAbove(id, position.id);
     }
   }
 
@@ -104,6 +115,10 @@ export class StreamReaders implements StreamReadersApi {
   }
 }
 
+function hasDefaultClock({ server }: StreamCall): boolean {
+  return server.clock instanceof JumpingClock;
+}
+
 function streamName({ args, db }: StreamCall, key: number): string {
   return `${db.index} ${args.text(key)}`;
 }
@@ -123,6 +138,6 @@ function raise(id: StreamId, least: StreamId): void {
   if (id.compare(least) < 0) id.copyFrom(least);
 }
 
-function raiseAbove(id: StreamId, position: Position | undefined): void {
-  if (position !== undefined && id.compare(position.id) <= 0) id.copyFrom(position.id).increment();
+function raiseAbove(id: StreamId, other: StreamId | undefined): void {
+  if (other !== undefined && id.compare(other) <= 0) id.copyFrom(other).increment();
 }

@@ -5,11 +5,14 @@
 import type { StreamId } from '../../keyspace/stream/stream-id.js';
 import type { Args } from '../../resp/args.js';
 import type { ClientApi } from './client.js';
+import type { Clock } from './clock.js';
+import type { Config } from './config.js';
 
 /** The part of a `Call` that matters here. */
 export interface StreamCall {
   readonly args: Args;
   readonly client: ClientApi;
+  readonly server: { readonly clock: Clock; readonly config: Config };
   readonly db: { readonly index: number };
   /** Unix ms. */
   readonly now: number;

@@ -66,6 +66,7 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'json-auto-create-deep-paths': 'Redis 8.12 has it',
   'test-record-as-text': 'for the test helpers',
   'test-reset-keeps-functions': 'for the test helpers',
+  'test-ascending-stream-ids': 'for the test helpers',
   'test-reset-rewinds-clock': 'for the test helpers',
   'json-replay-dialect': 'not every AOF says which server wrote it',
   'json-max-write-steps': 'a path that explodes must not stop the server',

@@ -149,6 +149,11 @@ export const generalDirectives = {
       'The SHUTDOWN flags to use on SIGTERM: default, or any of save, nosave, now, force, ' +
       'safe and failover.',
   }),
+  'test-ascending-stream-ids': yesNo('no', {
+    about:
+      'With test controls, each ID that XADD generates is above all earlier ones, even after a reset.',
+    hidden: true,
+  }),
   'test-record-as-text': yesNo('no', {
     about:
       'A recording of commands in a test holds only text. Bytes that are not valid UTF-8 become U+FFFD.',

@@ -1,0 +1,63 @@
+/** The handles to a cluster or Sentinel deployment in another thread or process. */
+import type { RawReply } from '../testing/call-values.js';
+import type { Descriptor } from './descriptor.js';
+import { dataControls, done, keywords, nodeControls, type Send, senderTo } from './handle.js';
+import type { SpawnedNode, TestCluster, TestDeployment, TestSentinels } from './types.js';
+
+export function clusterHandle(descriptor: Descriptor): TestCluster {
+  const { deployment, nodeAt, send } = partsOf(descriptor);
+  return {
+    ...deployment,
+    masterOf: async (key) => nodeAt(await send('MASTER', [key])),
+    failover: async ({ port }) => nodeAt(await send('FAILOVER', ['NODE', port])),
+    async openSlot(key, target) {
+      const id = String(await send('OPENSLOT', [...keywords({ node: target?.port }), key]));
+      return {
+        move: (...keys) => done(send('MOVEKEYS', [id, ...keys])),
+        finish: () => done(send('FINISHSLOT', [id])),
+      };
+    },
+  };
+}
+
+export function sentinelsHandle(descriptor: Descriptor): TestSentinels {
+  const { deployment, nodeAt, send } = partsOf(descriptor);
+  return {
+    ...deployment,
+    name: descriptor.masterName!,
+    master: async () => nodeAt(await send('MASTER')),
+    failover: async () => nodeAt(await send('FAILOVER')),
+  };
+}
+
+interface DeploymentParts {
+  readonly deployment: TestDeployment;
+  readonly send: Send;
+  nodeAt(port: RawReply): SpawnedNode;
+}
+
+function partsOf(descriptor: Descriptor): DeploymentParts {
+  const send = senderTo(() => descriptor);
+  const nodes = descriptor.nodes!.map(
+    (node, i): SpawnedNode => ({
+      ...node,
+      ...nodeControls(send, ['NODE', node.port]),
+      async status() {
+        const [, role, state] = ((await send('NODES')) as RawReply[][])[i]!.map(String);
+        return { role, state } as Awaited<ReturnType<SpawnedNode['status']>>;
+      },
+    }),
+  );
+  const ports = (some: readonly SpawnedNode[]) => some.map(({ port }) => port);
+  const deployment: TestDeployment = {
+    ...dataControls(send),
+    nodes,
+    addresses: descriptor.addresses!,
+    cut: async (some, others = nodes) =>
+      done(send('CUT', [...ports(some), 'FROM', ...ports(others)])),
+    heal: () => done(send('HEAL')),
+    settled: (timeout) => done(send('SETTLE', keywords({ timeout }))),
+  };
+  const nodeAt = (port: RawReply) => nodes.find((node) => node.port === Number(port))!;
+  return { deployment, nodeAt, send };
+}
