@@ -139,7 +139,7 @@ test.each([
   ['valkey 9.1 search', /^-ERR unknown command/],
   ['elasticache 8.1 search', /^-ERR unknown command/],
 ])('as %s, they reply %s', async (emulate, reply) => {
-  const { ask, server } = await start({ emulate }, []);
+  const { ask, server } = await start({ emulate, log: { debug() {} } }, []);
   server.call('FT.CREATE', 'idx', 'SCHEMA', 't', 'TEXT');
   for (const line of [DESCRIBED, 'FT.DEL idx d:1']) expect(await ask(line)).toMatch(reply);
 });
