@@ -5,22 +5,34 @@ import { serverHandle } from '../library/remote/handle.js';
 import type { TestCluster, TestSentinels, TestServer } from '../library/remote/types.js';
 
 export { spawnCluster, spawnSentinels, spawnServer } from '../library/remote/spawn.js';
+export type { TestCluster, TestSentinels, TestServer };
 
 /** The server of `respd run`, `respd/vitest`, `respd/jest`, `respd/node-test` or `setupTestServer`. */
 export const server: TestServer = serverHandle(currentDescriptor);
 
-/** Returns a handle to the cluster of `respd run --cluster`. */
+let cluster: TestCluster | undefined;
+let sentinels: TestSentinels | undefined;
+
+/** Returns the handle to the cluster of `respd run --cluster`. */
 export function currentCluster(): TestCluster {
   const descriptor = currentDescriptor();
   if (descriptor.nodes === undefined || descriptor.masterName !== undefined)
-    throw new Error('This test has no cluster. Start it with: respd run --cluster -- COMMAND');
-  return clusterHandle(descriptor);
+    throw notStarted('cluster', '--cluster');
+  cluster ??= clusterHandle(descriptor);
+  return cluster;
 }
 
-/** Returns a handle to the deployment of `respd run --sentinels`. */
+/** Returns the handle to the deployment of `respd run --sentinels`. */
 export function currentSentinels(): TestSentinels {
   const descriptor = currentDescriptor();
-  if (descriptor.masterName === undefined)
-    throw new Error('This test has no Sentinels. Start it with: respd run --sentinels -- COMMAND');
-  return sentinelsHandle(descriptor);
+  if (descriptor.masterName === undefined) throw notStarted('Sentinels', '--sentinels');
+  sentinels ??= sentinelsHandle(descriptor);
+  return sentinels;
+}
+
+function notStarted(what: string, option: string): Error {
+  return new Error(
+    `This test has no ${what}. Start the runner with \`respd run ${option} -- COMMAND\`, and remove ` +
+      'respd/vitest, respd/jest or respd/node-test from its configuration: they start a single server.',
+  );
 }

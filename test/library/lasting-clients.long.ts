@@ -78,8 +78,9 @@ async function respdTarget(start, options) {
 }
 
 /** @returns what the clients have seen after each control */
-async function run({ call, controls, passingMs, url }) {
-  const clients = Object.entries(await new LastingClients(opened, url).startAll());
+async function run({ call, controls, passingMs, url }, without = '') {
+  const all = await new LastingClients(opened, url).startAll();
+  const clients = Object.entries(all).filter(([name]) => name !== without);
   // A message is lost while its subscriber is away, and so is an entry for a reader that starts at `$`.
   const count = async (pattern) => (await call('CLIENT', 'LIST')).match(pattern)?.length ?? 0;
   const ready = async () => {
@@ -113,10 +114,20 @@ describe.skipIf(lacksSuccessors(['REDIS_8_SERVER']))(
     test.each([
       ['the default clock', here, {}],
       ['the default clock, in another thread', spawnServer, {}],
-      ['a manual clock', here, { clock: 'manual' }],
-      ['a manual clock that returns', here, { clock: 'manual', 'test-reset-rewinds-clock': true }],
+      ['a manual clock', here, { clock: 'manual', 'test-ascending-stream-ids': true }],
     ])('see the same with %s', async (_name, start, options) => {
       expect(await run(await respdTarget(start, options))).toEqual(expected);
     });
+
+    // Without the option, a client that never waits keeps the IDs of a manual clock, and misses entries.
+    test.each([false, true])(
+      'see it without a poller on a manual clock; returns: %s',
+      async (returns) => {
+        const options = { clock: 'manual', 'test-reset-rewinds-clock': returns };
+        expect(await run(await respdTarget(here, options), 'streamReader')).toEqual(
+          expected.filter((line) => !line.includes(' streamReader: ')),
+        );
+      },
+    );
   },
 );

@@ -41,6 +41,7 @@ test('a spawned cluster has partitions, failovers and slot migrations', async ()
   await cluster.settled();
   expect(await first.status()).toEqual({ role: 'replica', state: 'running' });
   expect(await cluster.failover(await cluster.masterOf('a'))).toBe(first);
+  await expect(cluster.failover(cluster.masterOf('a'))).rejects.toThrow('must be awaited');
   const target = await cluster.masterOf('b');
   const slot = await cluster.openSlot('a', target);
   await slot.move('a');

@@ -40,8 +40,8 @@ describe.each(Object.keys(CLOCKS))('with %s', (clock) => {
       const server = await opened.server(CLOCKS[clock]);
       const remove = CONTROLS[control](server);
       server.advance(DAY);
-      const last = [add(server), add(server), add(server)].at(-1);
-      return { last, reader: opened.redis(server), remove, server };
+      for (let i = 0; i < 3; i++) add(server);
+      return { reader: opened.redis(server), remove, server };
     }
 
     test('a blocked reader gets the next entry', async () => {
@@ -54,8 +54,13 @@ describe.each(Object.keys(CLOCKS))('with %s', (clock) => {
     });
 
     test('a reader between two reads gets all later entries', async () => {
-      const { last, reader, remove, server } = await fill();
-      await reader.xread('BLOCK', 0, 'STREAMS', 's', '0');
+      const { reader, remove, server } = await fill();
+      const read = reader.xread('BLOCK', 0, 'STREAMS', 's', '$');
+      await blocked(server);
+      const first = add(server);
+      await read;
+      const last = add(server);
+      await reader.xread('BLOCK', 0, 'STREAMS', 's', first);
       await remove();
       add(server, 'lost by the next step');
       await remove();
@@ -79,6 +84,15 @@ describe.each([
   async function expectLater(reader, last) {
     expect(valuesOf((await reader.xread('STREAMS', 's', last))[0][1])).toEqual(['later']);
   }
+
+  test('if it has never had to wait', async () => {
+    const { reader, server } = await start();
+    const last = add(server);
+    await reader.xread('BLOCK', 0, 'STREAMS', 's', '0');
+    await server.reset();
+    add(server, 'later');
+    await expectLater(reader, last);
+  });
 
   test('if it polls with XRANGE', async () => {
     const { reader, server } = await start();
@@ -154,9 +168,13 @@ describe('a reader also gets later entries', () => {
     const server = await opened.server({ ...MANUAL, debugArena: false });
     const keys = Array.from({ length: 10_000 }, (_, i) => `s${i}`);
     for (const key of keys) add(server, 'x', key);
-    await opened.redis(server).xread(['BLOCK', 0, 'STREAMS', ...keys, ...keys.map(() => 0)]);
+    const read = opened
+      .redis(server)
+      .xread(['BLOCK', 0, 'STREAMS', keys, keys.map(() => '$')].flat());
+    await blocked(server);
     server.flush();
     expect(new Set(keys.map((key) => add(server, 'x', key)))).toEqual(new Set(['1000-1']));
+    await read;
   });
 
   test('from another node', async () => {
@@ -177,7 +195,10 @@ describe('IDs start at the time of the clock again', () => {
   test('without a reader, and in the streams that a reader does not read', async () => {
     const server = await opened.server(MANUAL);
     for (const key of ['s', 's', 'read', 'read']) add(server, 'x', key);
-    await opened.redis(server).xread('BLOCK', 0, 'STREAMS', 'read', '0');
+    const read = opened.redis(server).xread('BLOCK', 0, 'STREAMS', 'read', '$');
+    await blocked(server);
+    add(server, 'x', 'read');
+    await read;
     await opened.redis(server).xrange('s', '-', '+');
     server.call('XREAD', 'STREAMS', 's', '0');
     server.flush();
@@ -221,6 +242,16 @@ describe('IDs start at the time of the clock again', () => {
     }
   });
 
+  test('on a manual clock, for a client that has BLOCK but never waits', async () => {
+    const server = await opened.server(MANUAL);
+    const checker = opened.redis(server);
+    for (let i = 0; i < 3; i++) {
+      expect(add(server)).toBe('1000-0');
+      await checker.xread('BLOCK', 100, 'STREAMS', 's', '0');
+      await server.reset();
+    }
+  });
+
   test.each(['kill', 'dropConnections'])('on a manual clock, after %s', async (outage) => {
     const server = await opened.server(MANUAL);
     const read = opened.redis(server).xread('BLOCK', 0, 'STREAMS', 's', add(server));
@@ -252,8 +283,10 @@ describe('IDs start at the time of the clock again', () => {
   test.each(['quit', 'disconnect'])('once the reader has left by %s', async (leave) => {
     const server = await opened.server(MANUAL);
     const reader = opened.redis(server);
+    const read = reader.xread('BLOCK', 0, 'STREAMS', 's', '0');
+    await blocked(server);
     add(server);
-    await reader.xread('BLOCK', 0, 'STREAMS', 's', '0');
+    await read;
     await reader[leave]();
     await gone(server);
     server.flush();
@@ -262,8 +295,10 @@ describe('IDs start at the time of the clock again', () => {
 
   test('as in Redis, if the reader is at an explicit ID in the future', async () => {
     const server = await opened.server(MANUAL);
+    const read = opened.redis(server).xread('BLOCK', 0, 'STREAMS', 's', '0');
+    await blocked(server);
     server.call('XADD', 's', '5000-0', 'a', 1);
-    await opened.redis(server).xread('BLOCK', 0, 'STREAMS', 's', '0');
+    await read;
     server.flush();
     expect(add(server)).toBe('1000-0');
   });

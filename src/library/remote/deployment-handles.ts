@@ -9,9 +9,11 @@ export function clusterHandle(descriptor: Descriptor): TestCluster {
   return {
     ...deployment,
     masterOf: async (key) => nodeAt(await send('MASTER', [key])),
-    failover: async ({ port }) => nodeAt(await send('FAILOVER', ['NODE', port])),
+    failover: async (master) => nodeAt(await send('FAILOVER', ['NODE', portOf(master)])),
     async openSlot(key, target) {
-      const id = String(await send('OPENSLOT', [...keywords({ node: target?.port }), key]));
+      const id = String(
+        await send('OPENSLOT', [...keywords({ node: target && portOf(target) }), key]),
+      );
       return {
         move: (...keys) => done(send('MOVEKEYS', [id, ...keys])),
         finish: () => done(send('FINISHSLOT', [id])),
@@ -48,7 +50,7 @@ function partsOf(descriptor: Descriptor): DeploymentParts {
       },
     }),
   );
-  const ports = (some: readonly SpawnedNode[]) => some.map(({ port }) => port);
+  const ports = (some: readonly SpawnedNode[]) => some.map(portOf);
   const deployment: TestDeployment = {
     ...dataControls(send),
     nodes,
@@ -60,4 +62,9 @@ function partsOf(descriptor: Descriptor): DeploymentParts {
   };
   const nodeAt = (port: RawReply) => nodes.find((node) => node.port === Number(port))!;
   return { deployment, nodeAt, send };
+}
+
+function portOf(node: SpawnedNode): number {
+  if (typeof node?.port === 'number') return node.port;
+  throw new TypeError('Expected a node. The results of masterOf() and master() must be awaited.');
 }

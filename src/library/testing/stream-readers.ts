@@ -7,10 +7,10 @@
  *
  * IDs are raised only as far as a reader needs, because tests compare them with literals and with the time:
  *
- * - A client that blocks is a reader until it leaves, except of the entries that it adds itself.
- * - On the default clock, where no test can expect a literal ID, so is one that repeats a read that found
- *   nothing. One that continues from an entry's ID is a reader even of its own entries. If the server has
- *   closed a reader's connection, it is expected back.
+ * - A client that has had to wait for entries is a reader while it reads with BLOCK, except of its own entries.
+ * - On the default clock, no test can expect a literal ID, so more counts: any read with BLOCK, and repeating a
+ *   read that found nothing. A client that continues from an entry's ID is a reader even of its own entries.
+ *   If the server has closed a reader's connection, it is expected back.
  * - Any other read only looks, as a test does to check its results.
  *
  * `test-ascending-stream-ids` serves the readers that cannot be recognized: no generated ID is ever repeated.
@@ -59,10 +59,13 @@ export class StreamReaders implements StreamReadersApi {
     this.latestMs = Math.max(this.latestMs, call.now);
     const name = streamName(call, key);
     const positions = this.positionsOf(client);
-    const continues = hasDefaultClock(call) && positions.get(name)?.id.compare(after) === 0;
+    const continues = positions.get(name)?.id.compare(after) === 0;
     const position = positionIn(positions, name);
     const { id } = position;
-    if (continues && !after.isZero) position.kind = 'follows';
+    if (!hasDefaultClock(call)) {
+      const isAtEnd = lastId === undefined || lastId.compare(after) <= 0;
+      position.kind = blocks && (isAtEnd || position.kind === 'waits') ? 'waits' : 'looks';
+    } else if (continues && !after.isZero) position.kind = 'follows';
     else position.kind = blocks || continues ? 'waits' : 'looks';
     id.setZero();
     if (after.ms <= this.latestMs) raise(id, after);
