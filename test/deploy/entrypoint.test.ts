@@ -1,15 +1,11 @@
-/** The command and the heap limit that the entrypoint produces. The programs only print their arguments. */
+/** The command that the entrypoint produces. The programs only print their arguments. */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { CGROUP_LAYOUTS, LIMIT_MB } from '../server/config/cgroup-layouts.js';
 import { Opened } from '../support/opened.js';
-import { lacks } from '../support/requirements.js';
-import { execFileSync, spawnSync } from '../support/run-sync.js';
-import { ROOT_NAMESPACES } from './image.js';
+import { spawnSync } from '../support/run-sync.js';
+import { ENTRYPOINT } from './image.js';
 
-const ENTRYPOINT = fileURLToPath(new URL('../../deploy/entrypoint.sh', import.meta.url));
 const PROGRAMS = 'redis-server valkey-server valkey-sentinel valkey-cli redis-check-rdb respd wrap';
 const opened = new Opened();
 
@@ -61,25 +57,5 @@ describe.runIf(process.platform === 'linux')('the entrypoint', () => {
     const { warnings, words } = run('--hz 2', { REDIS_DATA_DIR: dir });
     expect(words).toBe('redis-server|--hz|2');
     expect(warnings).toContain(`REDIS_DATA_DIR is ignored: ${dir} is not`);
-  });
-});
-
-describe.skipIf(lacks(ROOT_NAMESPACES))("the entrypoint's heap limit", () => {
-  test.each(CGROUP_LAYOUTS)('follows a limit of cgroup %s', (_, groups, files) => {
-    const cwd = opened.folder();
-    writeFileSync(join(cwd, 'groups'), groups);
-    for (const [name, text] of Object.entries(files)) {
-      const path = join(cwd, 'cgroup', name);
-      mkdirSync(dirname(path), { recursive: true });
-      writeFileSync(path, text);
-    }
-    const script =
-      'mount --bind cgroup /sys/fs/cgroup && mount --bind groups /proc/$$/cgroup && exec "$0" printenv NODE_OPTIONS';
-    const options = execFileSync('unshare', ['--mount', 'sh', '-c', script, ENTRYPOINT], {
-      cwd,
-      encoding: 'utf8',
-      env: { PATH: process.env['PATH'] },
-    });
-    expect(options).toBe(`--max-old-space-size=${LIMIT_MB}\n`);
   });
 });

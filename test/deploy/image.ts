@@ -16,6 +16,7 @@ import type { Requirement } from '../support/requirements.js';
 import { spawnSync } from '../support/run-sync.js';
 
 const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
+export const ENTRYPOINT = join(CHECKOUT, 'deploy/entrypoint.sh');
 const DOCKERFILE = readFileSync(join(CHECKOUT, 'Dockerfile'), 'utf8');
 const NAMESPACES = ['--mount', '--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
 
