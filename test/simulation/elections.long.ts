@@ -2,7 +2,12 @@
 
 import { describe, expect, it } from 'vitest';
 import { definitions } from './cluster/definitions/scenario.js';
-import { clusterHandovers, clusterRestarts, clusterServers } from './cluster/servers/scenario.js';
+import {
+  clusterHandovers,
+  clusterReplicas,
+  clusterRestarts,
+  clusterServers,
+} from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import type { Fault } from './faults.js';
 import { runSeeds } from './run-seeds.js';
@@ -28,6 +33,7 @@ describeScenario(clusterStates, 500);
 describeScenario(clusterServers, 20);
 describeScenario(clusterHandovers, 20);
 describeScenario(clusterRestarts, 40);
+describeScenario(clusterReplicas, 40);
 describeScenario(definitions, 100);
 describeScenario(sentinels, 500);
 describeScenario(sentinelServers, 40);

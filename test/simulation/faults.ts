@@ -67,6 +67,8 @@ export type FaultKind =
   | 'reshard'
   /** … does so with a partition at one of the migration's steps, … */
   | 'split'
+  /** … does so between two partitions of its shard, … */
+  | 'absence'
   /** … or removes it permanently. */
   | 'forget'
   /** A node without slots is reset, used on its own, and added to the cluster. */

@@ -9,7 +9,12 @@
  */
 
 import { definitions } from './cluster/definitions/scenario.js';
-import { clusterHandovers, clusterRestarts, clusterServers } from './cluster/servers/scenario.js';
+import {
+  clusterHandovers,
+  clusterReplicas,
+  clusterRestarts,
+  clusterServers,
+} from './cluster/servers/scenario.js';
 import { busCost } from './cluster/states/cost.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import { zoneRepair } from './cluster/states/zone.js';
@@ -89,6 +94,7 @@ await runIfWanted(clusterStates);
 await runIfWanted(clusterServers);
 await runIfWanted(clusterHandovers);
 await runIfWanted(clusterRestarts);
+await runIfWanted(clusterReplicas);
 await runIfWanted(definitions);
 await runIfWanted(sentinels);
 await runIfWanted(sentinelServers);

@@ -3,7 +3,12 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import * as assertions from '../../src/platform/invariant.js';
 import { definitions } from './cluster/definitions/scenario.js';
-import { clusterHandovers, clusterRestarts, clusterServers } from './cluster/servers/scenario.js';
+import {
+  clusterHandovers,
+  clusterReplicas,
+  clusterRestarts,
+  clusterServers,
+} from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import { runSeeds } from './run-seeds.js';
 import type { Scenario } from './scenario.js';
@@ -25,6 +30,7 @@ findsBugs(clusterStates, 5000);
 findsBugs(clusterServers, 20);
 findsBugs(clusterHandovers, 200);
 findsBugs(clusterRestarts, 200);
+findsBugs(clusterReplicas, 200);
 findsBugs(definitions, 100);
 findsBugs(sentinels, 5000);
 findsBugs(sentinelServers, 200);

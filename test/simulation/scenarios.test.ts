@@ -2,7 +2,12 @@
 /** The first seeds of every scenario. The long suite runs more, and `npm run simulate` any number. */
 import { expect, it } from 'vitest';
 import { definitions } from './cluster/definitions/scenario.js';
-import { clusterHandovers, clusterRestarts, clusterServers } from './cluster/servers/scenario.js';
+import {
+  clusterHandovers,
+  clusterReplicas,
+  clusterRestarts,
+  clusterServers,
+} from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
@@ -25,6 +30,7 @@ holds(clusterStates, 50);
 holds(clusterServers, 4);
 holds(clusterHandovers, 4);
 holds(clusterRestarts, 1);
+holds(clusterReplicas, 1);
 holds(definitions, 6);
 holds(sentinels, 50);
 holds(sentinelServers, 2);

@@ -154,6 +154,10 @@ export abstract class Move {
     if (silentMs > MOVED_TIMEOUT_MS && this.hasPeerMoved())
       return 'The other node has changed its address';
     const isSilent = silentMs > config.values['repl-timeout'] * 1000;
-    return isSilent ? 'The other node was silent for longer than repl-timeout' : undefined;
+    return isSilent ? this.silenceText() : undefined;
+  }
+
+  protected silenceText(): string {
+    return 'The other node was silent for longer than repl-timeout';
   }
 }

@@ -4,7 +4,7 @@
  *
  *     connecting        verify the target (node-check.ts), CLUSTER SYNCSLOTS BEGIN
  *     snapshotting      copy slot by slot, and forward writes to copied slots (slot-stream.ts)
- *     replicating       wait until the target has executed everything sent so far
+ *     replicating       WAIT for the target and its replicas, and find a majority of the masters
  *     failover-paused   block the slots; send the rest, WAIT for the target's replicas, SYNCSLOTS PREPARE
  *     failover-granted  SYNCSLOTS TAKE: the target claims the slots by a ballot (handover.ts)
  *
@@ -15,7 +15,6 @@ import { Args } from '../../resp/args.js';
 import type { MoveFacts } from '../../server/api/cluster/slot-moves.js';
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { Reply, RespClient, RespClientEvents } from '../../server/network/resp-client.js';
-import { NodeFlag } from '../bus/packet.js';
 import type { Proposal } from '../state/ballots.js';
 import { beginHandover } from './handover.js';
 import { Move, type MoveParts, type MovePlan } from './move.js';
@@ -39,9 +38,10 @@ export class SlotExport extends Move {
   /** Callback of the pending `ask`. */
   private onAnswer: ((reply: Reply) => void) | undefined = undefined;
   private lastReply: Reply = null;
+  /** The argument of WAIT. A target since 0.9.0 gives 0, and decides itself (target-replicas.ts). */
   private targetReplicas = 0;
-  /** How many of those this node knew as cluster nodes that had not failed. */
-  private knownReplicas = 0;
+  /** The search for a majority, while it lasts. */
+  private probe: Proposal | undefined = undefined;
   private handover: Proposal | undefined = undefined;
   /** Whether the ballot has given the slots to the target. */
   private hasConceded = false;
@@ -67,7 +67,6 @@ export class SlotExport extends Move {
     const ranges = slotsText(this.slots);
     this.ask(['CLUSTER', 'SYNCSLOTS', 'BEGIN', name, source.id, ranges], (replicas) => {
       this.targetReplicas = Number(replicas);
-      this.knownReplicas = Math.min(this.targetReplicas, this.liveReplicas);
       propagation.feed(this.stream, true);
       this.enter('snapshotting');
       this.runSoon();
@@ -89,22 +88,23 @@ export class SlotExport extends Move {
     if (replication.lostData.mayLackData && this.plan.source.replicas.size > 0) {
       return 'The source has started without data that its replicas may have. Let one sync, or CLUSTER FORGET them';
     }
-    if (this.liveReplicas < this.knownReplicas)
-      return 'A replica of the target has failed. Try again';
     const limit = config.values['client-output-buffer-limit'].replica.hardBytes;
     if (limit > 0 && this.stream.addedBytes > limit) {
       return 'Clients write faster than the target can import (client-output-buffer-limit replica)';
     }
-    if (clock.monotonicNow() > this.deadlineMs) return 'The handover took too long';
+    if (clock.monotonicNow() > this.deadlineMs)
+      return this.probe ? 'No majority of the masters has answered' : 'The handover took too long';
     return super.abortReason();
   }
 
-  private get liveReplicas(): number {
-    return [...this.plan.target.replicas].filter((node) => !node.is(NodeFlag.Fail)).length;
+  protected override silenceText(): string {
+    if (this.state !== 'replicating' || this.onAnswer === undefined) return super.silenceText();
+    return "The target's replicas have not confirmed the keys within repl-timeout. Check that they and the target are in sync, and try again";
   }
 
   protected release(): void {
     this.link?.close();
+    if (this.probe !== undefined) this.parts.cluster.ballots.close(this.probe);
     this.parts.propagation.feed(this.stream, false);
     this.parts.routes.hold(this, [], 'writes');
   }
@@ -131,6 +131,7 @@ export class SlotExport extends Move {
     else if (
       this.state === 'replicating' &&
       this.onAnswer === undefined &&
+      this.probe === undefined &&
       !routes.holdsMigration()
     )
       this.prepare();
@@ -147,7 +148,21 @@ export class SlotExport extends Move {
     this.runSoon();
     if (!isDone) return;
     this.enter('replicating');
-    this.awaitTarget(() => this.runSoon());
+    this.awaitTarget(() => this.findMajority());
+  }
+
+  /** The handover cannot end without a majority, so it must not block clients while there is none. */
+  private findMajority(): void {
+    const { clock, cluster, config } = this.parts;
+    const onSettled = () => {
+      this.probe = undefined;
+      this.deadlineMs = Number.POSITIVE_INFINITY;
+      if (!this.isOver) this.runSoon();
+    };
+    const probe = { ranges: [], rival: this.plan.target, isProbe: true, onSettled };
+    this.probe = probe;
+    this.deadlineMs = clock.monotonicNow() + 1000 * config.values['repl-timeout'];
+    cluster.command(clock.monotonicNow(), () => cluster.ballots.open(probe));
   }
 
   private prepare(): void {

@@ -14,6 +14,7 @@ import { type ClientApi, ClientGate } from '../../server/api/client.js';
 import { invalidEpoch } from '../state/admin.js';
 import { beginHandover } from './handover.js';
 import { Move, type MoveParts, type MovePlan } from './move.js';
+import { importRefusal, isReplicated } from './target-replicas.js';
 
 export class SlotImport extends Move implements KeyspaceObserver {
   readonly operation = 'IMPORT';
@@ -38,6 +39,20 @@ export class SlotImport extends Move implements KeyspaceObserver {
   tick(): void {
     this.heardMs = this.client.lastInteractionMs;
     this.canContinue();
+  }
+
+  /** Replicas may join, leave or fail meanwhile, so the condition is no fixed number. */
+  awaitReplicas(): void {
+    const { client, parts, plan } = this;
+    const { view } = parts.cluster;
+    const { replicas, waits } = parts.replication;
+    waits.awaitCondition(client, {
+      isDone: () => isReplicated(view, plan.source, replicas.facts(), client.lastWriteOffset),
+      error() {
+        const refusal = importRefusal(view, plan.source);
+        return refusal && `ERR ${refusal}`;
+      },
+    });
   }
 
   prepare(withinMs: number): void {

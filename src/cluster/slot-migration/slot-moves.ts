@@ -17,7 +17,7 @@ import type {
   SlotRange,
 } from '../../server/api/cluster/slot-moves.js';
 import { toRanges } from '../../server/api/cluster/slot-moves.js';
-import { ID_LENGTH, NodeFlag } from '../bus/packet.js';
+import { ID_LENGTH } from '../bus/packet.js';
 import type { ClusterParts } from '../parts.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { ClusterState } from '../state/cluster-state.js';
@@ -31,6 +31,7 @@ import { SlotExport } from './slot-export.js';
 import { SlotImport } from './slot-import.js';
 import { parseSlots } from './slots-text.js';
 import { STRAYS_CHANNEL, StrayKeys } from './stray-keys.js';
+import { importRefusal } from './target-replicas.js';
 
 /** Number of finished migrations that are remembered. */
 const HISTORY_MAX = 1000;
@@ -203,7 +204,7 @@ export class SlotMoves implements SlotMovesApi {
     return plan.name;
   }
 
-  beginImport(client: ClientApi, name: string, sourceId: string, ranges: string): number {
+  beginImport(client: ClientApi, name: string, sourceId: string, ranges: string): void {
     const { pauses } = this.parts;
     const { myself, nodes } = this.view;
     this.requireReadyFor('IMPORT');
@@ -214,7 +215,8 @@ export class SlotMoves implements SlotMovesApi {
     if (slots.some((slot) => this.view.slots.owners[slot] !== source)) {
       refuse('Target node does not agree about current slot ownership');
     }
-    const replicas = this.replicasToAwait(source);
+    const refusal = importRefusal(this.view, source);
+    if (refusal !== undefined) refuse(refusal);
     // End imports whose source has just cancelled them, so that they do not block this one.
     for (const move of this.running) move.changed();
     this.dropRequest(name);
@@ -226,30 +228,6 @@ export class SlotMoves implements SlotMovesApi {
     // Pause eviction and expiry: a key may be partly copied, or the source may be about to extend
     // its TTL.
     pauses.set('slot import', { waits: 'eviction' });
-    return replicas;
-  }
-
-  /**
-   * The number of replicas that the source can WAIT for. If the source has replicas, a disconnected
-   * replica of this node counts too: it could come back, be elected without the imported keys, and
-   * lose writes that WAIT confirmed on the source.
-   */
-  private replicasToAwait(source: ClusterNode): number {
-    const { myself } = this.view;
-    // The connection of a dead host stays open until `repl-timeout`.
-    const failed = [...myself.replicas].filter((node) => node.is(NodeFlag.Fail));
-    const hasFailed = (ip: string, port: number) =>
-      failed.some((node) => node.ip === ip && [node.port, node.tlsPort].includes(port));
-    const online = this.parts.replication.replicas
-      .facts()
-      .filter(({ state }) => state === 'online')
-      .filter(({ ip, lagSeconds, port }) => lagSeconds <= 1 || !hasFailed(ip, port));
-    if (source.replicas.size === 0) return online.length;
-    const count = Math.max(online.length, myself.workingReplicas);
-    if (myself.replicas.size > 0 && count === 0) {
-      refuse('All replicas of the target are down. Restart one, or CLUSTER FORGET them');
-    }
-    return count;
   }
 
   /** Removes the ImportRequest, if any, for a migration that the source has now begun. */
@@ -260,6 +238,10 @@ export class SlotMoves implements SlotMovesApi {
     if (!(request instanceof ImportRequest)) return;
     request.release();
     this.running = this.running.filter((move) => move !== request);
+  }
+
+  awaitImportReplicas(client: ClientApi): void {
+    this.importOf(client).awaitReplicas();
   }
 
   prepareImport(client: ClientApi, withinMs: number): void {

@@ -31,6 +31,8 @@ export interface Proposal {
   readonly fromMs?: number;
   /** For slots that the node does not own yet. If `mayTake` is false, the ballot ends. */
   readonly taker?: { mayTake(): boolean; onTaken(): void };
+  /** It claims nothing, and is settled as soon as a majority has answered. */
+  readonly isProbe?: boolean;
   /** Runs inside a `ClusterState` input, like the other callbacks. */
   onSettled(): void;
 }
@@ -40,7 +42,7 @@ interface Ballot {
   readonly wasVoter: boolean;
   /** The rival's shard before the claim. */
   readonly rivalShard: string | undefined;
-  step: 'waiting' | 'reserving' | 'confirming' | 'conceding';
+  step: 'waiting' | 'reserving' | 'confirming' | 'conceding' | 'probing';
   poll: Poll | undefined;
   epoch: number;
   mustTake: boolean;
@@ -58,7 +60,7 @@ export class Ballots {
   ) {}
 
   get isOpen(): boolean {
-    return this.ballots.length > 0;
+    return this.ballots.some(({ proposal }) => !proposal.isProbe);
   }
 
   open(proposal: Proposal): void {
@@ -73,7 +75,8 @@ export class Ballots {
       isUnopposed: false,
     };
     this.ballots = [...this.ballots, ballot];
-    if (proposal.fromMs === undefined) this.reserve(ballot);
+    if (proposal.isProbe) this.poll(ballot, 'probing');
+    else if (proposal.fromMs === undefined) this.reserve(ballot);
   }
 
   /** Ends a ballot. Before it is settled, that is safe only if neither side can claim the slots. */
@@ -126,7 +129,8 @@ export class Ballots {
     const hasMajority = () => ballot.poll!.hasMajorityOf(this.votersOf(ballot));
     if (ballot.step === 'reserving' && hasMajority()) this.claim(ballot, owners);
     const isConfirming = ballot.step === 'confirming';
-    const mayEnd = ballot.step === 'conceding' || (isConfirming && !this.isOutbid(ballot));
+    const isLastPoll = ballot.step === 'conceding' || ballot.step === 'probing';
+    const mayEnd = isLastPoll || (isConfirming && !this.isOutbid(ballot));
     if ((isOnlyEpoch && isConfirming) || (mayEnd && hasMajority())) this.close(proposal);
   }
 

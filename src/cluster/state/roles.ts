@@ -18,6 +18,8 @@ export class Roles {
   setMaster(node: ClusterNode): void {
     if (node.isMaster) return;
     if (node.master !== undefined) node.flags |= NodeFlag.MigrateTo;
+    // The election has ended. Its vote must not count again if the node returns to that master.
+    if (node.master?.vote?.candidate === node) node.master.vote = undefined;
     this.leaveMaster(node);
     node.flags = (node.flags & ~NodeFlag.Replica) | NodeFlag.Master;
     this.view.changed();

@@ -111,7 +111,11 @@ const syncslots: CommandSpec = {
     if (FOREIGN_OPENINGS.some((step) => args.is(2, step))) throw FOREIGN_MIGRATION;
     if (args.is(2, 'BEGIN') && args.count === 6) {
       const [name, sourceId, ranges] = [args.text(3), args.text(4), args.text(5)];
-      cluster.beforeTakingSlots(() => reply.int(moves.beginImport(client, name, sourceId, ranges)));
+      cluster.beforeTakingSlots(() => {
+        moves.beginImport(client, name, sourceId, ranges);
+        // The source passes this number to WAIT, where this node ignores it.
+        reply.int(0);
+      });
       return;
     }
     if (args.is(2, 'SEND') && args.count === 6) {

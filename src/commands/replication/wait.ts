@@ -1,6 +1,7 @@
 /** WAIT: blocks until enough replicas have acknowledged the client's writes. */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
+import { ClientGate } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { parseTimeoutMs } from '../block-timeout.js';
 
@@ -30,7 +31,10 @@ export const wait: CommandSpec = {
     const replicas = args.int(1);
     const deadlineMs = parseTimeoutMs(call, 2);
     const acked = waits.acked(client);
-    if (acked >= replicas || !canBlock) reply.int(acked);
+    // The target of a slot migration knows best which of its replicas need the keys.
+    if (canBlock && (client.gate & ClientGate.SlotSource) !== 0)
+      call.server.cluster!.moves.awaitImportReplicas(client);
+    else if (acked >= replicas || !canBlock) reply.int(acked);
     else waits.awaitAcks(client, replicas, deadlineMs);
   },
 };

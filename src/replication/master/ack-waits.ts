@@ -13,7 +13,11 @@
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { BlockReason, ClientApi } from '../../server/api/client.js';
-import type { AckWaitsApi, AwaitedSync } from '../../server/api/replication/ack-waits.js';
+import type {
+  AckCondition,
+  AckWaitsApi,
+  AwaitedSync,
+} from '../../server/api/replication/ack-waits.js';
 import { NO_REPLICAS } from '../../server/execution/gate.js';
 import type { Replica } from './replica.js';
 
@@ -63,6 +67,10 @@ export class AckWaits implements AckWaitsApi {
       isDone: () => this.acked(client) >= replicas,
       report: (reply) => reply.int(this.acked(client)),
     });
+  }
+
+  awaitCondition(client: ClientApi, condition: AckCondition): void {
+    this.wait(client, 0, { ...condition, report: (reply) => reply.int(this.acked(client)) });
   }
 
   awaitSync(client: ClientApi, { local, replicas, deadlineMs }: AwaitedSync): void {
@@ -116,10 +124,7 @@ export class AckWaits implements AckWaitsApi {
   }
 }
 
-interface Wanted {
-  isDone(): boolean;
-  /** An error reply if the condition can no longer be met. */
-  error?(): string | undefined;
+interface Wanted extends AckCondition {
   report(reply: ReplyWriter): void;
 }
 

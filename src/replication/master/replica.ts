@@ -113,7 +113,8 @@ export class Replica {
     const { ip, options, state } = this;
     const ackedOffset = Math.max(0, this.ackedOffset);
     const lagMs = state === 'online' ? this.lagMs : 0;
-    return { ip, port: options.port, state, ackedOffset, lagSeconds: Math.floor(lagMs / 1000) };
+    const { nodeId, port } = options;
+    return { ip, port, nodeId, state, ackedOffset, lagSeconds: Math.floor(lagMs / 1000) };
   }
 
   /** Time since its last ACK, or since the last newline, which it sends while loading. */

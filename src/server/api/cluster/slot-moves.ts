@@ -94,8 +94,10 @@ export interface SlotMovesApi {
    */
   requireNone(): void;
 
-  /** Starts an import from the source node `client`. @returns the number of this node's replicas */
-  beginImport(client: ClientApi, name: string, sourceId: string, ranges: string): number;
+  /** Starts an import from the source node `client`. */
+  beginImport(client: ClientApi, name: string, sourceId: string, ranges: string): void;
+  /** The source's WAIT: blocks it until the replicas that need the imported keys have them. */
+  awaitImportReplicas(client: ClientApi): void;
   /** All data has arrived; this node may take over the slots within `withinMs`. */
   prepareImport(client: ClientApi, withinMs: number): void;
   finishImport(client: ClientApi, sourceEpoch: number): void;

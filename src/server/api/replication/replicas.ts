@@ -39,6 +39,8 @@ export type ReplicaState = 'wait_bgsave' | 'send_bulk' | 'online';
 export interface ReplicaFacts {
   readonly ip: string;
   readonly port: number;
+  /** As in `ReplicaOptions`. */
+  readonly nodeId: string;
   readonly state: ReplicaState;
   /** The last offset that it acknowledged; 0 if none. */
   readonly ackedOffset: number;

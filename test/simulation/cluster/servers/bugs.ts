@@ -30,3 +30,15 @@ export const handoverBugs: Readonly<Record<string, Bug<ClusterServer>>> = {
     cluster.state.ballots['votersOf'] = () => [];
   },
 };
+
+export const replicaBugs: Readonly<Record<string, Bug<ClusterServer>>> = {
+  /** The target of a migration does not count the replicas that are down. */
+  ignoresAbsent({ cluster }) {
+    const parts = cluster.moves['parts'];
+    const { view } = cluster.state;
+    const present = () => view.all.filter((node) => node.isWorking);
+    const partial = Object.create(view, { all: { get: present } });
+    cluster.moves['view'] = partial;
+    parts.cluster = Object.create(cluster.state, { view: { value: partial } });
+  },
+};

@@ -1,10 +1,9 @@
 /**
- * Invariants of a cluster's data. Each write is fsynced before its reply, and a master has at most
- * one replica.
+ * Invariants of a cluster's data. Each write is fsynced before its reply.
  *
  *     C6    No acknowledged write is lost by a plain CLUSTER FAILOVER, a slot migration or a
  *           restart with its files. Only a replica that replaces a failed master may lack some.
- *     WAIT  Even that replica has every write for which WAIT returned 1.
+ *     WAIT  Even that replica has every write that WAIT has confirmed on all replicas.
  *     C7    A master has keys only in slots that it owns, imports or is emptying, and counts
  *           them correctly.
  *     W1    No write is applied twice.

@@ -1,5 +1,5 @@
 /**
- * A cluster of complete servers: three masters, up to three replicas, and clients that follow
+ * A cluster of complete servers: three masters, their replicas, and clients that follow
  * redirections. An admin triggers failovers and slot migrations. checks.ts has the data invariants,
  * and at the end:
  *
@@ -17,7 +17,8 @@ import { type Host, Violation, type World } from '../../world.js';
 import { HEALED_MS, Layout, STILL_FULL_MS, TIMEOUT_MS } from '../layout.js';
 import { PacketBound } from '../packet-bound.js';
 import { sharpen } from '../sharpen.js';
-import { handoverBugs, serverBugs } from './bugs.js';
+import { Absences } from './absences.js';
+import { handoverBugs, replicaBugs, serverBugs } from './bugs.js';
 import { Caller } from './caller.js';
 import { DataChecks } from './checks.js';
 import { ClusterServer } from './cluster-server.js';
@@ -36,15 +37,11 @@ const LOOK_US = 200_000;
 const QUIET_US = 1_500_000;
 const STEPS = ['snapshotting', 'failover-paused', 'failover-granted', 'claimed', 'claimed', 'lost'];
 
-function serversOf(seed: number): number {
-  return new Draws(seed, 'size').pick([3, 4, 5, 6, 6, 6]);
-}
-
 export const clusterServers: Scenario<ClusterServer> = {
   name: 'cluster-servers',
   bugs: serverBugs,
   servers: 6,
-  serversOf,
+  serversOf: (seed) => new Draws(seed, 'size').pick([3, 4, 5, 6, 6, 6]),
   // Clients can always reach all nodes, even partitioned ones.
   clients: 0,
   faultKinds: [
@@ -71,7 +68,7 @@ export const clusterServers: Scenario<ClusterServer> = {
   lengthMs: LENGTH_MS,
   sharpen,
   async run(world, faults, { bug, untilMs = LENGTH_MS }) {
-    const run = new ServersRun(world, this.faultKinds, bug);
+    const run = new ServersRun(world, this, bug);
     await run.begin(faults);
     await world.run(BEGIN_US + untilMs * 1000);
     if (untilMs === LENGTH_MS && world.failure === undefined) await run.heal();
@@ -108,13 +105,25 @@ export const clusterRestarts: Scenario<ClusterServer> = {
   ],
 };
 
+/** The same, with up to three replicas for each master, and two faults in a row. */
+export const clusterReplicas: Scenario<ClusterServer> = {
+  ...clusterServers,
+  name: 'cluster-replicas',
+  bugs: replicaBugs,
+  servers: 4 * MASTERS,
+  serversOf: (seed) => MASTERS * new Draws(seed, 'size').pick([2, 3, 3, 4]),
+  faultKinds: ['absence', 'absence', 'absence', 'absence', 'failover', 'reshard', 'reset'],
+};
+
 class ServersRun {
+  private readonly kinds: readonly FaultKind[];
   private readonly network: Network;
   private readonly servers: readonly ClusterServer[];
   private readonly writers: readonly Writer[];
   private readonly clientHost: Host;
   private readonly faults: Faults;
   private readonly splits: Splits<ClusterServer>;
+  private readonly absences: Absences;
   private readonly restarts: Restarts | undefined;
   private readonly addresses: string[];
   private readonly checks: DataChecks;
@@ -123,26 +132,31 @@ class ServersRun {
 
   constructor(
     private readonly world: World,
-    private readonly kinds: readonly FaultKind[],
+    scenario: Scenario<ClusterServer>,
     plant: Bug<ClusterServer> = () => {},
   ) {
-    const hosts = machineNames(clusterServers)
-      .slice(0, serversOf(world.seed))
+    this.kinds = scenario.faultKinds;
+    const hosts = machineNames(scenario)
+      .slice(0, scenario.serversOf!(world.seed))
       .map((name) => world.host(name));
     const layout = new Layout(hosts, MASTERS);
     this.addresses = hosts.map(({ address }) => address);
     this.network = new Network(world);
     this.clientHost = world.host('c1');
     this.servers = hosts.map((host) => new ClusterServer(this.network, host, layout));
+    const replicas = Math.max(1, hosts.length / MASTERS - 1);
+    // WAIT counts on each master keeping its replicas.
+    for (const { directives } of replicas > 1 ? this.servers : [])
+      Object.assign(directives, { 'cluster-allow-replica-migration': false });
     this.writers = KEYS.map(
-      (key) => new Writer(key, this.newCaller(), this.addresses, world.draws(`writer ${key}`)),
+      (key) =>
+        new Writer(key, this.newCaller(), this.addresses, world.draws(`writer ${key}`), replicas),
     );
     this.checks = new DataChecks(this.servers, this.writers);
     this.faults = new Faults(this.network, this.servers, hosts);
-    const shards = Array.from({ length: MASTERS }, (_, i) =>
-      this.servers.filter(({ host }) => host.index % MASTERS === i),
-    );
-    this.restarts = kinds.includes('restart') ? new Restarts(shards) : undefined;
+    this.absences = new Absences(world, this.servers, this.faults);
+    const shards = this.servers.slice(0, MASTERS).map((server) => this.shardOf(server));
+    this.restarts = this.kinds.includes('restart') ? new Restarts(shards) : undefined;
     this.splits = new Splits({
       servers: this.servers,
       faults: this.faults,
@@ -173,6 +187,7 @@ class ServersRun {
       ...this.restarts?.counts,
       newAddresses: this.newAddresses,
       ...(this.kinds.includes('split') && { splits: this.splits.count }),
+      ...(this.kinds.includes('absence') && { absences: this.absences.count }),
       writes: receipts.length,
       waits: receipts.filter(({ isReplicated }) => isReplicated).length,
       redirects: writers.reduce((sum, { caller }) => sum + caller.redirects, 0),
@@ -189,6 +204,11 @@ class ServersRun {
       if (to !== undefined) this.world.attempt(() => this.bound.count(host, to.host));
       send(link, packet);
     };
+  }
+
+  /** The servers that have started in the same shard. */
+  private shardOf(server: ClusterServer): ClusterServer[] {
+    return this.servers.filter(({ host }) => (host.index - server.host.index) % MASTERS === 0);
   }
 
   private newCaller(): Caller {
@@ -213,20 +233,27 @@ class ServersRun {
     else if (fault.kind === 'reuse') this.reuse(server, servers[fault.b]!, fault.forMs);
     else if (fault.kind === 'restart') this.restart(server, fault.size < 0.5, fault.forMs);
     else if (fault.kind === 'renumber') this.renumber(server, fault);
+    else if (fault.kind === 'absence')
+      this.absences.begin(this.shardOf(server), fault, (target) => this.migrateTo(target, fault));
     else if (fault.kind === 'failover') {
       this.order(
         servers.find(({ view }) => view.myself.master?.id === head.id),
         'FAILOVER',
       );
       writers.find(({ slot }) => slots.ownerOf(slot) === head)?.hurry();
-    } else {
-      const writer = writers[Math.floor(fault.size * writers.length)]!;
-      const { slot } = writer;
-      const source = servers.find((each) => each.owns(slot));
-      this.order(source, `MIGRATESLOTS ${this.migrations(fault, source, slot, head.id)}`);
-      writer.hurry();
-      if (fault.kind === 'split' && source !== undefined) this.split(source, head.id, fault);
-    }
+    } else this.migrateTo(server, fault);
+  }
+
+  /** Migrates a writer's slot to the master of `server`. */
+  private migrateTo(server: ClusterServer, fault: Fault): void {
+    const { servers, writers } = this;
+    const head = server.view.shardMaster;
+    const writer = writers[Math.floor(fault.size * writers.length)]!;
+    const { slot } = writer;
+    const source = servers.find((each) => each.owns(slot));
+    this.order(source, `MIGRATESLOTS ${this.migrations(fault, source, slot, head.id)}`);
+    writer.hurry();
+    if (fault.kind === 'split' && source !== undefined) this.split(source, head.id, fault);
   }
 
   /** Some splits move two ranges at once, or empty the source, which can then be a new target. */
@@ -289,6 +316,7 @@ class ServersRun {
     const { servers, world, writers } = this;
     for (const server of servers) server.tear = undefined;
     this.splits.stop();
+    this.absences.stop();
     this.faults.heal();
     if (servers.some(({ staysFull }) => staysFull))
       await world.run(world.nowUs + STILL_FULL_MS * 1000);

@@ -1,0 +1,58 @@
+/**
+ * Which replicas of a migration's target must have the imported keys before the handover.
+ *
+ * If the source has replicas, WAIT may have confirmed its writes, and no failover may lose those. So every
+ * node that could succeed the target needs them: its replicas, and a former master of its shard together
+ * with the replicas that still follow that one. Otherwise, only the replicas that are connected are awaited.
+ */
+import type { ReplicaFacts } from '../../server/api/replication/replicas.js';
+import { NodeFlag } from '../bus/packet.js';
+import type { ClusterNode } from '../state/cluster-node.js';
+import type { ClusterView } from '../state/view.js';
+
+function successorsOf({ all, myself }: ClusterView, source: ClusterNode): ClusterNode[] {
+  if (source.replicas.size === 0) return [];
+  return all.filter((node) => {
+    const head = node.master ?? node;
+    const isInShard = head === myself || (head.isInShardOf(myself) && !head.isVoter);
+    return isInShard && node !== myself && !node.is(NodeFlag.NoFailover);
+  });
+}
+
+/** @returns why this node cannot import from `source` now, if so */
+export function importRefusal(view: ClusterView, source: ClusterNode): string | undefined {
+  const down = successorsOf(view, source).find((node) => node.is(NodeFlag.Fail));
+  return (
+    down &&
+    `Node ${down.id} of the target's shard is down, and could later be elected without the ` +
+      'migrated keys. Start it, or remove it with CLUSTER FORGET on all nodes'
+  );
+}
+
+/** Whether all replicas that need it have acknowledged the replication offset. */
+export function isReplicated(
+  view: ClusterView,
+  source: ClusterNode,
+  replicas: readonly ReplicaFacts[],
+  offset: number,
+): boolean {
+  const online = replicas.filter(({ state }) => state === 'online');
+  if (online.some((replica) => replica.ackedOffset < offset && !hasFailed(view, replica)))
+    return false;
+  const ids = online.filter(({ ackedOffset }) => ackedOffset >= offset).map(({ nodeId }) => nodeId);
+  const unnamed = successorsOf(view, source).filter(({ id }) => !ids.includes(id));
+  // Only those of respd and Valkey 9 announce their IDs. The others can only be counted.
+  return unnamed.length <= ids.filter((id) => id === '').length;
+}
+
+/** The connection of a dead host stays open until `repl-timeout`. */
+function hasFailed(
+  { myself }: ClusterView,
+  { ip, lagSeconds, nodeId, port }: ReplicaFacts,
+): boolean {
+  const isSame = (node: ClusterNode) =>
+    node.id === nodeId || (node.ip === ip && [node.port, node.tlsPort].includes(port));
+  return (
+    lagSeconds > 1 && [...myself.replicas].some((node) => node.is(NodeFlag.Fail) && isSame(node))
+  );
+}
