@@ -40,6 +40,7 @@ import { Reports } from './reports.js';
 import { clusterSettings } from './settings.js';
 import { SlotMoves } from './slot-migration/slot-moves.js';
 import { ClusterState } from './state/cluster-state.js';
+import { canReplaceYielding } from './state/election.js';
 import { forgetSetslots } from './state/open-slots.js';
 import type { ClusterOutputs } from './state/outside.js';
 
@@ -87,6 +88,7 @@ export class Cluster implements ClusterApi, ServerPart {
       () => this.reports.myId,
       (onConfirmed) => this.state.probeMaster(this.nowMs, onConfirmed),
       () => this.state.command(this.nowMs, () => forgetSetslots(this.state.view)),
+      () => canReplaceYielding(this.state.view),
     );
     const settings = clusterSettings(config, network, this.listener);
     this.state = new ClusterState(this.outputs(), this.role, settings);

@@ -31,6 +31,7 @@ export class NodeRole implements ServerFacts {
     private readonly myId: () => string,
     private readonly confirmMaster: (onConfirmed: () => void) => void,
     private readonly onFullSync: () => void,
+    private readonly canReplace: () => boolean,
   ) {}
 
   /**
@@ -81,6 +82,7 @@ export class NodeRole implements ServerFacts {
       replicaId: this.myId(),
       confirm: this.confirmMaster,
       onFullSync: this.onFullSync,
+      canReplace: this.canReplace,
     };
   }
 

@@ -101,6 +101,15 @@ export class Database {
     return this.dict.size;
   }
 
+  /** Whether any key has not expired. It looks at the newest expiry times first. */
+  hasLiveKey(nowMs: number): boolean {
+    const { expires } = this.content;
+    if (this.size > expires.size) return true;
+    for (let slot = expires.size - 1; slot >= 0; slot--)
+      if (expires.get(slot) >= nowMs) return true;
+    return false;
+  }
+
   /** Whether its arenas may have blocks of live values. */
   get hasBlocks(): boolean {
     return this.size > 0 || this.loans.size > 0;

@@ -1,5 +1,5 @@
 /**
- * The wire format of `replica-refuse-empty-master history`. Before PSYNC, a replica describes its data
+ * The wire format of `replica-refuse-empty-master`. Before PSYNC, a replica describes its data
  * (replica/data-guard.ts), and the master says whether it has started without it (master/lost-data.ts).
  *
  *     REPLCONF check-history 1,<id>,<changeOffset>,<changeAgeMs or ->,<canBePromoted>,<isNew>
@@ -7,6 +7,7 @@
  * The first field is the version, and the last two are 0 or 1. Other servers reply with an error,
  * which counts as UNKNOWN.
  */
+import type { Config } from '../server/api/config.js';
 
 export interface HistoryCheck {
   /** The replication ID of the replica's data. */
@@ -46,4 +47,9 @@ export function parseCheck(text: string): HistoryCheck | undefined {
 
 export function parseVerdict(line: string): Verdict {
   return VERDICTS.find((verdict) => line === `+${verdict}`) ?? 'UNKNOWN';
+}
+
+/** Whether the directive has a value with which a replica asks its master. */
+export function checksHistory({ values }: Config): boolean {
+  return typeof values['replica-refuse-empty-master'] === 'string';
 }

@@ -156,7 +156,8 @@ export class Replication implements ReplicationApi, ServerPart {
       ...parts,
       applier,
       lostData: this.lostData,
-      hasKeys: () => this.hasKeys,
+      hasKeys: () => parts.keyspace.databases.some((db) => db.hasLiveKey(parts.clock.now())),
+      isElectable: () => this.link.identity?.canReplace() === true,
     });
     this.failover = this.makeFailover();
     this.link = makeLink(

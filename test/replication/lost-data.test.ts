@@ -1,53 +1,24 @@
 // @slow
-/** `replica-refuse-empty-master history`, with whole servers on a simulated clock and network. */
-import { describe, expect, onTestFinished, test } from 'vitest';
+/** `replica-refuse-empty-master`, with whole servers on a simulated clock and network. */
+import { describe, expect, test } from 'vitest';
 import { formatCheck, parseCheck } from '../../src/replication/history-check.js';
 import { HELLO_CHANNEL } from '../../src/server/api/replication/replication.js';
 import { EPOCH_MS } from '../simulation/clock.js';
-import { Layout } from '../simulation/cluster/layout.js';
-import { Caller } from '../simulation/cluster/servers/caller.js';
-import { ClusterServer } from '../simulation/cluster/servers/cluster-server.js';
-import { Network } from '../simulation/network.js';
+import { DataServer, SentinelServer } from '../simulation/sentinel/servers/machines.js';
 import { SERVER_PORT, WholeServer } from '../simulation/whole-server.js';
-import { World } from '../simulation/world.js';
+import { cluster, HISTORY, simulation } from './simulated.js';
 
-const HISTORY = {
-  'replica-refuse-empty-master': 'history',
-  'repl-diskless-sync-delay': 0,
-} as const;
 const RELEASE = 'CONFIG SET replica-refuse-empty-master no';
+const RESTARTED = { 'replica-refuse-empty-master': 'restarted' };
 
-function simulation(size: number) {
-  const world = new World(1);
-  const network = new Network(world);
-  const hosts = Array.from({ length: size }, (_, i) => world.host(`n${i + 1}`));
-  const client = world.host('client');
-  onTestFinished(() => expect(world.failure).toBeUndefined());
-  const pass = (seconds: number) => world.run(world.nowUs + seconds * 1e6);
-  async function ask({ host }: WholeServer, ...lines: string[]) {
-    let text = '';
-    const caller = new Caller(network, client);
-    for (const line of lines)
-      caller.call(host.address, line.split(' '), (got) => (text = String(got)));
-    await pass(0.2);
-    return text;
-  }
-  /** The master has a write before its replica can connect. */
-  async function restart(server: WholeServer) {
-    server.dies(false);
-    await pass(0.1);
-    server.start();
-    await pass(0.01);
-    await ask(server, 'SET {b}new 1');
-    await pass(3);
-  }
-  return { world, network, hosts, pass, ask, restart };
-}
-
-async function pair(directives = {}) {
+async function pair(directives = {}, replicaDirectives = {}) {
   const rig = simulation(3);
   const [master, replica, other] = rig.hosts.map(
-    (host, i) => new WholeServer(rig.network, host, { ...HISTORY, ...(i === 0 && directives) }),
+    (host, i) =>
+      new WholeServer(rig.network, host, {
+        ...HISTORY,
+        ...(i === 0 ? directives : replicaDirectives),
+      }),
   );
   replica.master = master.host;
   for (const server of [master, replica]) server.start();
@@ -106,8 +77,8 @@ describe('a replica keeps its data', () => {
   test.each([0, 1])('from an older RDB file, %i restarts after its save', async (restarts) => {
     const { ask, expectKept, master, restart, world } = await pair();
     await ask(master, 'SAVE');
-    const savedMs = EPOCH_MS + world.nowUs / 1000;
-    master.disk.changedMs = (path) => (path.endsWith('.rdb') ? savedMs : 0);
+    // As after a chown at each start.
+    master.disk.changedMs = (path) => (path.endsWith('.rdb') ? EPOCH_MS + world.nowUs / 1000 : 0);
     if (restarts > 0) await restart(master);
     await ask(master, 'SET b later');
     await restart(master);
@@ -115,7 +86,49 @@ describe('a replica keeps its data', () => {
   });
 });
 
+describe('with the value restarted', () => {
+  test('a replica keeps its data from a master that has started without any', async () => {
+    const { expectKept, master, restart } = await pair(RESTARTED, RESTARTED);
+    await restart(master);
+    await expectKept();
+  });
+
+  test.each([0, 1])(
+    'it follows a master with an older RDB file, %i restarts old',
+    async (restarts) => {
+      const { ask, expectSynced, master, replica, restart } = await pair(RESTARTED, RESTARTED);
+      await ask(master, 'SAVE');
+      if (restarts > 0) await restart(master);
+      await ask(master, 'SET b later');
+      await restart(master);
+      await expectSynced();
+      expect(replica.text('b')).toBe('kept');
+    },
+  );
+
+  test('a cluster replaces a master that returns empty', async () => {
+    const { ask, master, replica, restart } = await cluster(4, RESTARTED);
+    await restart(master);
+    expect([await ask(replica, 'GET b'), master.text('b')]).toEqual(['kept', 'kept']);
+  });
+});
+
 describe('a replica syncs', () => {
+  test.each([true, 'restarted', 'history'])(
+    'under %s, once its keys have expired',
+    async (value) => {
+      const directives = { 'replica-refuse-empty-master': value };
+      const { ask, expectSynced, info, master, pass } = await pair(directives, directives);
+      await ask(master, 'EXPIRE b 10');
+      master.dies(false);
+      master.start();
+      await pass(3);
+      expect(await info()).toContain('master_link_status:down');
+      await pass(10);
+      await expectSynced();
+    },
+  );
+
   test('if only PINGs and messages came after the save', async () => {
     const { ask, expectSynced, master, pass, restart } = await pair();
     await ask(master, 'SAVE');
@@ -209,25 +222,6 @@ test('so has a master that has restarted empty, taken a write, and been demoted'
   expect(await ask(master, 'INFO replication')).toContain('slave_priority:100');
 });
 
-async function cluster(size = 4, directives = {}) {
-  const rig = simulation(size);
-  const layout = new Layout(rig.hosts, 3);
-  const servers = rig.hosts.map((host) => new ClusterServer(rig.network, host, layout));
-  const [master, other, , replica] = servers;
-  for (const server of servers) {
-    Object.assign(
-      server.directives,
-      HISTORY,
-      { appendonly: false, 'repl-timeout': 60 },
-      directives,
-    );
-    server.start();
-  }
-  await rig.pass(3);
-  await rig.ask(master, 'SET b kept');
-  return { ...rig, master, other, replica, servers };
-}
-
 test('a master that returns empty migrates no slots while its replica is away', async () => {
   const { ask, master, other, pass, replica, restart } = await cluster();
   replica.host.sleeps(5000);
@@ -248,6 +242,7 @@ test('after the validity time, a replica keeps its data and is not promoted', as
   await pass(8);
   expect(await ask(replica, 'INFO replication')).toContain('replica_keeps_data:1');
   expect(replica.text('b')).toBe('kept');
+  expect(await ask(master, 'INFO replication')).not.toContain('master_yielding:1');
 });
 
 test.each(['dies', 'restarts'])(
@@ -299,21 +294,6 @@ test('replicas that were left behind keep their order, and move to no orphaned m
   expect(await ask(fresh, 'GET b')).toBe('later');
 });
 
-test.each(['dies', 'freezes'])(
-  'a migration fails when an awaited replica %s, and can be repeated',
-  async (how) => {
-    const { ask, master, other, pass, replica } = await cluster(7);
-    await ask(other, 'SET c 1');
-    if (how === 'dies') replica.dies(false);
-    else replica.host.sleeps(60_000);
-    for (const outcome of ['A replica of the target has failed', 'success']) {
-      await ask(other, `CLUSTER MIGRATESLOTS SLOTSRANGE 7365 7365 NODE ${master.view.myself.id}`);
-      await pass(6);
-      expect(await ask(other, 'CLUSTER GETSLOTMIGRATIONS')).toContain(outcome);
-    }
-  },
-);
-
 test('a replaced master takes over again if its successor has returned empty', async () => {
   const { ask, master, pass, replica, restart } = await cluster();
   master.host.sleeps(10_000);
@@ -337,6 +317,70 @@ test.each(['10.0.0.1', '10.0.0.99'])(
     expect(master.text('b')).toBe('kept');
   },
 );
+
+describe("the manual's steps promote a replica that the master has left behind", () => {
+  const addressOf = ({ host }) => `${host.address} ${SERVER_PORT}`;
+
+  async function promote({ ask }, keeper, others) {
+    await ask(keeper, 'REPLICAOF NO ONE');
+    for (const server of others) await ask(server, `REPLICAOF ${addressOf(keeper)}`);
+  }
+
+  /** The replica sleeps for longer than the master yields. */
+  async function leaveBehind({ ask, pass, restart }, master, keeper) {
+    keeper.host.sleeps(8000);
+    await restart(master);
+    await pass(30);
+    expect(await ask(master, 'SET b discarded')).toBe('OK');
+    expect(await ask(keeper, 'INFO replication')).toContain('replica_keeps_data:1');
+  }
+
+  test('with replication only', async () => {
+    const rig = await pair();
+    const { master, replica } = rig;
+    await leaveBehind(rig, master, replica);
+    await promote(rig, replica, [master]);
+    await rig.pass(5);
+    expect([replica.text('b'), master.text('b')]).toEqual(['kept', 'kept']);
+  });
+
+  test('in a cluster', async () => {
+    const rig = await cluster(7, { 'repl-timeout': 5, 'repl-ping-replica-period': 1 });
+    const { ask, master, replica, servers } = rig;
+    await ask(servers[6], RELEASE);
+    await leaveBehind(rig, master, replica);
+    await ask(replica, 'CLUSTER FAILOVER FORCE');
+    await rig.pass(30);
+    expect(await ask(replica, 'GET b')).toBe('kept');
+    expect([master.text('b'), servers[6].text('b')]).toEqual(['kept', 'kept']);
+  });
+
+  test('under Sentinel', async () => {
+    const rig = simulation(6);
+    const { ask, hosts, network, pass } = rig;
+    const servers = hosts.slice(0, 3).map((host) => new DataServer(network, host, false));
+    const [master, keeper, other] = servers;
+    for (const server of [master, keeper]) Object.assign(server.directives, HISTORY);
+    for (const server of [keeper, other]) server.master = master.host;
+    const sentinels = hosts.slice(3).map((host) => new SentinelServer(network, host, master.host));
+    for (const server of [...servers, ...sentinels]) server.start();
+    await pass(15);
+    await ask(master, 'SET b kept');
+    await leaveBehind(rig, master, keeper);
+
+    for (const sentinel of sentinels) await ask(sentinel, 'SENTINEL REMOVE m');
+    await promote(rig, keeper, [master, other]);
+    for (const sentinel of sentinels)
+      await ask(sentinel, `SENTINEL MONITOR m ${addressOf(keeper)} 2`);
+    await pass(60);
+    expect(servers.map((server) => server.text('b'))).toEqual(['kept', 'kept', 'kept']);
+    for (const sentinel of sentinels)
+      expect(await ask(sentinel, 'SENTINEL GET-MASTER-ADDR-BY-NAME m')).toContain(
+        keeper.host.address,
+      );
+    expect(await ask(keeper, 'SET a 1', 'WAIT 2 100')).toBe('2');
+  });
+});
 
 test('the request has a version, and any damaged one is rejected', () => {
   const check = {

@@ -55,6 +55,22 @@ export function electionMs(nodeTimeoutMs: number): number {
   return Math.max(DURATION * nodeTimeoutMs, MIN_DURATION_MS);
 }
 
+function hasFreshData({ facts, nowMs, settings }: ClusterView, isMasterYielding: boolean): boolean {
+  const { nodeTimeoutMs, replicaPingPeriodMs, validityFactor } = settings;
+  if (validityFactor === 0) return true;
+  if (!facts.hasMastersData) return false;
+  // A former master has never had a link. Its data is still better than none.
+  if (facts.masterSeenMs === undefined) return isMasterYielding;
+  const ageMs = nowMs - facts.masterSeenMs - nodeTimeoutMs;
+  return ageMs <= replicaPingPeriodMs + nodeTimeoutMs * validityFactor;
+}
+
+/** Whether this replica would hold an election if its master yielded. */
+export function canReplaceYielding(view: ClusterView): boolean {
+  const { myself, settings } = view;
+  return myself.master?.isVoter === true && !settings.neverFailsOver && hasFreshData(view, true);
+}
+
 function turnsOf(rank: number, shards: number): number {
   return rank * REPLICA_TURN_MS + shards * SHARD_TURN_MS;
 }
@@ -117,7 +133,7 @@ export class Election {
       this.reset();
       return;
     }
-    if (!isManual && !this.hasFreshData()) {
+    if (!isManual && !hasFreshData(view, view.facts.isMasterYielding === true)) {
       this.explain(
         'Disconnected from master for longer than allowed. ' +
           "Please check the 'cluster-replica-validity-factor' configuration option.",
@@ -184,17 +200,6 @@ export class Election {
     if (startMs - this.siblingMs < electionMs(settings.nodeTimeoutMs)) return false;
     // Redis does not vote for the same shard again so soon.
     return this.view.voters.filter((node) => node.isRespd && node.isWorking).length >= quorum;
-  }
-
-  private hasFreshData(): boolean {
-    const { facts, nowMs, settings } = this.view;
-    const { nodeTimeoutMs, replicaPingPeriodMs, validityFactor } = settings;
-    if (validityFactor === 0) return true;
-    if (!facts.hasMastersData) return false;
-    // A former master has never had a link. Its data is still better than none.
-    if (facts.masterSeenMs === undefined) return facts.isMasterYielding === true;
-    const ageMs = nowMs - facts.masterSeenMs - nodeTimeoutMs;
-    return ageMs <= replicaPingPeriodMs + nodeTimeoutMs * validityFactor;
   }
 
   private plan(retries = 0): void {

@@ -21,7 +21,7 @@ export const REPLICATION: readonly Check[] = [
       if (node.text('master_yielding') === '1')
         yield found('critical', [
           `${refused}: this master has restarted with less data than a replica has.`,
-          'Wait for the failover, or promote that replica.',
+          'Wait for the failover, which keeps that data.',
         ]);
       const good = node.number('min_slaves_good_slaves');
       const needed = Number.isNaN(good) ? 0 : Number(node.config('min-replicas-to-write'));
@@ -92,7 +92,7 @@ export const REPLICATION: readonly Check[] = [
       if (node.text('replica_keeps_data') !== '1') return;
       yield found('critical', [
         'This replica does not sync, because its master has restarted with less data.',
-        'If you have restored the master on purpose, send this replica CONFIG SET replica-refuse-empty-master no. Otherwise promote it.',
+        'If you have restored the master on purpose, send this replica CONFIG SET replica-refuse-empty-master no. Otherwise promote it by the steps in the manual; under Sentinel, REPLICAOF NO ONE alone loses its data.',
       ]);
     },
   },
@@ -158,7 +158,7 @@ export const REPLICATION: readonly Check[] = [
       const isForDevelopment = node.config('bind')?.split(' ').every(isLocal) === true;
       const message =
         'This master has replicas, but neither save points nor an AOF. If it restarts, it is empty, and they may copy that.';
-      const cure = `Set appendonly yes${node.isRespd ? ', or replica-refuse-empty-master history on all nodes' : ''}.`;
+      const cure = `Set appendonly yes${node.isRespd ? ', or replica-refuse-empty-master restarted on all nodes' : ''}.`;
       if (!isGuarded(node, all))
         yield found(warningIf(!isCache && !isForDevelopment), [message, cure], { replicas });
     },

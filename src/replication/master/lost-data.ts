@@ -1,10 +1,12 @@
 /**
- * The master's side of `replica-refuse-empty-master history`. It has lost a replica's data if that data
- * is not from this process, and one of these holds:
+ * The master's side of `replica-refuse-empty-master restarted` and `history`. It has lost a replica's data if
+ * that data is not from this process, and one of these holds:
  *
  * - It started without keys, and without an AOF or a replication ID that would explain that.
  * - Its files have the replica's replication ID, and end before the replica's last write.
  * - Its RDB file is older than that write.
+ *
+ * With `restarted`, the replica names no write, so only the first case applies.
  *
  * A server that a failover has sent here may rightly have other writes. For it, only the first case
  * counts, and only until some replica has synced.
@@ -19,11 +21,11 @@ import type { Config } from '../../server/api/config.js';
 import type { Log } from '../../server/api/log.js';
 import { ipOf } from '../../server/clients/peers.js';
 import type { History } from '../history.js';
-import { type HistoryCheck, parseCheck, type Verdict } from '../history-check.js';
+import { checksHistory, type HistoryCheck, parseCheck, type Verdict } from '../history-check.js';
 import type { Restart } from '../restart.js';
 import type { Replicas } from './replicas.js';
 
-/** Some file systems keep times in steps of two seconds. */
+/** An RDB file has its time in whole seconds, and a replica samples the time of a write. */
 const FILE_TIME_STEP_MS = 2000;
 
 export interface LostDataParts {
@@ -65,8 +67,7 @@ export class LostData {
 
   /** Whether a replica has data that this master lacks, or none has been able to say so yet. */
   get mayLackData(): boolean {
-    const usesHistory = this.parts.config.values['replica-refuse-empty-master'] === 'history';
-    return this.isYielding || (usesHistory && this.isBlank);
+    return this.isYielding || (checksHistory(this.parts.config) && this.isBlank);
   }
 
   get isYielding(): boolean {
@@ -86,10 +87,11 @@ export class LostData {
     const address = this.addressOf(client);
     const yields = check!.canBePromoted && this.mayYield;
     if (yields) this.successors.add(address);
+    else this.successors.delete(address);
     const effect = this.isYielding
       ? 'Writes are refused until a failover, for at most repl-timeout.'
       : 'If you have restored it on purpose, set replica-refuse-empty-master to no on that ' +
-        'replica. Otherwise promote the replica.';
+        'replica. Otherwise follow "Promoting the replica" in docs/replication.md.';
     if (this.throttle.allows(effect))
       this.parts.log.warning(
         `This master has started without data that replica ${address} keeps. ${effect}`,

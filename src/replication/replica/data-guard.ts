@@ -1,18 +1,20 @@
 /**
  * The replica's side of `replica-refuse-empty-master`. With `yes` it refuses an empty snapshot. With
- * `history` it first asks its master (../history-check.ts), and does not sync with one that has lost
- * its data. A master that cannot tell is treated as with `yes`.
+ * `restarted` or `history` it first asks its master (../history-check.ts), and does not sync with one
+ * that has lost its data. With `history`, a master that cannot tell is treated as with `yes`.
  */
 import type { Call } from '../../server/api/call.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { Config } from '../../server/api/config.js';
 import { HELLO_CHANNEL } from '../../server/api/replication/replication.js';
-import { formatCheck, parseVerdict, type Verdict } from '../history-check.js';
+import { checksHistory, formatCheck, parseVerdict, type Verdict } from '../history-check.js';
 import type { LostData } from '../master/lost-data.js';
 import type { StreamApplier } from './apply.js';
 
 /** The replica asks again every second, unless the master is unreachable. */
 const YIELD_VALIDITY_MS = 5000;
+/** No file of the master can lack it. */
+const NO_WRITE = { changeOffset: 0, changeAgeMs: undefined };
 
 /**
  * The master is the one that the data came from, its successor by a failover, or another server. In
@@ -27,7 +29,10 @@ export interface DataGuardParts {
   readonly clock: Clock;
   readonly config: Config;
   readonly lostData: Pick<LostData, 'isBlank' | 'synced'>;
+  /** Expired keys do not count. */
   hasKeys(): boolean;
+  /** Whether a cluster would elect this replica if its master yielded. */
+  isElectable(): boolean;
 }
 
 interface Moment {
@@ -67,13 +72,15 @@ export class DataGuard {
   get refusesEmptySnapshot(): boolean {
     const { config, hasKeys } = this.parts;
     if (config.values['replica-refuse-empty-master'] === true) return hasKeys();
-    return this.isOn && this.master === 'same' && this.verdict !== 'OK';
+    return this.usesHistory && this.master === 'same' && this.verdict !== 'OK' && this.isOn;
   }
 
   /** Whether this replica has started empty and has not synced, so that it must not be promoted. */
   get lacksData(): boolean {
-    const { applier, hasKeys, lostData } = this.parts;
-    return this.usesHistory && (lostData.isBlank || (applier.position === undefined && !hasKeys()));
+    const { applier, config, hasKeys, lostData } = this.parts;
+    return (
+      checksHistory(config) && (lostData.isBlank || (applier.position === undefined && !hasKeys()))
+    );
   }
 
   private get usesHistory(): boolean {
@@ -81,8 +88,8 @@ export class DataGuard {
   }
 
   private get isOn(): boolean {
-    const { hasKeys, lostData } = this.parts;
-    return this.usesHistory && this.master !== 'other' && !lostData.isBlank && hasKeys();
+    const { config, hasKeys, lostData } = this.parts;
+    return checksHistory(config) && this.master !== 'other' && !lostData.isBlank && hasKeys();
   }
 
   /** The server has been promoted, or given another master. */
@@ -127,10 +134,13 @@ export class DataGuard {
     const { canBePromoted, origin } = this;
     // A file's time is weak evidence. It may cause a failover, but must not detach the replica.
     const change = this.change ?? (canBePromoted ? origin : undefined);
-    return formatCheck({
-      id: applier.position.id,
+    const write = {
       changeOffset: (change ?? origin)?.offset ?? 0,
       changeAgeMs: change && Math.round(clock.monotonicNow() - change.atMs),
+    };
+    return formatCheck({
+      id: applier.position.id,
+      ...(this.usesHistory ? write : NO_WRITE),
       canBePromoted,
       isNew: this.master === 'successor',
     });
@@ -147,9 +157,9 @@ export class DataGuard {
   }
 
   private get canBePromoted(): boolean {
-    const { call, config } = this.parts;
+    const { call, config, isElectable } = this.parts;
     const { values } = config;
-    if (values['cluster-enabled']) return !values['cluster-replica-no-failover'];
+    if (values['cluster-enabled']) return isElectable();
     const hasSentinels = call.server.pubsub.topics('channel').get(HELLO_CHANNEL) !== undefined;
     return hasSentinels && values['replica-priority'] !== 0;
   }

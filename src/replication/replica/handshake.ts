@@ -38,6 +38,8 @@ export interface MasterIdentity {
   confirm(onConfirmed: () => void): void;
   /** Called after a full sync from that node, before its replication stream is applied. */
   onFullSync(): void;
+  /** Whether this node would hold an election if that one yielded. */
+  canReplace(): boolean;
 }
 
 /** The values that this replica sends in the handshake. */
@@ -93,7 +95,8 @@ const REJECTED: HandshakeEnd = { kind: 'rejected' };
 const LOST_DATA =
   'Refusing to sync with a master that has restarted without the data of this replica. If you ' +
   'have restored the master on purpose, discard this data with CONFIG SET ' +
-  'replica-refuse-empty-master no. Otherwise promote this replica.';
+  'replica-refuse-empty-master no. Otherwise follow "Promoting the replica" in ' +
+  'docs/replication.md.';
 const FULL_RESYNC = /^\+FULLRESYNC ([0-9a-zA-Z]{40}) (\d+)$/;
 const CONTINUE = /^\+CONTINUE(?:\s+([0-9a-zA-Z]{40}))?\s*$/;
 /** Replies to PING that only mean that AUTH is needed. The handshake continues. */

@@ -9,7 +9,7 @@ export interface Report {
   readonly runId: string;
   readonly role: Role;
   readonly replicas: readonly Address[];
-  /** `replica-refuse-empty-master history`: a master waits for a failover to a replica that keeps data. */
+  /** `replica-refuse-empty-master`: a master waits for a failover to a replica that keeps data. */
   readonly isYielding: boolean;
   readonly keepsData: boolean;
   /** Whether FAILOVER has demoted it, and its successor has not answered. Its writes are paused. */

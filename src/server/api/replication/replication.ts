@@ -25,7 +25,7 @@ export interface StreamPosition {
 
 /** Receives the replication state found in the files loaded at startup. */
 export interface LoadedHistory {
-  /** What is loaded: the AOF, or an RDB file last changed at this Unix time (0 if there is none). */
+  /** What is loaded: the AOF, or an RDB file whose save began at this Unix time, if it says so. */
   source: 'aof' | { readonly rdbMs: number } | undefined;
   /** Whether expired keys are loaded. A replica keeps them until its master deletes them. */
   readonly keepsExpired: boolean;

@@ -76,11 +76,12 @@ export const replicationDirectives = {
     },
     { 'flush-before-load': 'flushdb' },
   ),
-  'replica-refuse-empty-master': yesNoOr('history', {
+  'replica-refuse-empty-master': yesNoOr(['restarted', 'history'], {
     about:
-      "Protects a replica's data from a master that has lost it. With history, the replica does " +
-      'not sync with a master that has restarted empty or from older files, and a cluster or ' +
-      'Sentinel promotes it. With yes, it only refuses a full sync that has no keys.',
+      "Protects a replica's data from a master that has lost it. With restarted, the replica does " +
+      'not sync with a master that has started without any data, and a cluster or Sentinel ' +
+      'promotes it. With history, that also holds for a master that has started from older ' +
+      'files. With yes, it only refuses a full sync that has no keys.',
   }),
   'repl-ping-replica-period': integer({ min: 1, max: INT_MAX }, 10, {
     unit: 'seconds',

@@ -59,16 +59,16 @@ export function yesNo(
 
 /** Declares a boolean directive, off by default, that also takes one more keyword. */
 export function yesNoOr<const Word extends string>(
-  word: Word,
+  words: readonly Word[],
   facts: DirectiveFacts,
 ): Directive<string, boolean | Word, YesNoNatural | Word> {
-  const { kind } = oneOf<string>(['no', 'yes', word], 'no', facts);
+  const { kind } = oneOf<string>(['no', 'yes', ...words], 'no', facts);
   return {
     ...facts,
     default: 'no',
     kind: {
       ...kind,
-      toValue: (stored) => (stored === word ? word : stored === 'yes'),
+      toValue: (stored) => words.find((word) => word === stored) ?? stored === 'yes',
       argumentsOf: (natural) => [typeof natural === 'boolean' ? yesOrNo(natural) : natural],
     },
   };

@@ -176,6 +176,7 @@ export class RdbIntake {
 
   private handleAux(name: string, value: string): void {
     const { clock, log } = this.parts;
+    const { history } = this.options;
     const number = Number.parseInt(value, 10) || 0;
     this.dialects.take(name, value);
     if (name.startsWith('%')) log.notice(`RDB '${name}': ${value}`);
@@ -183,6 +184,7 @@ export class RdbIntake {
     else if (name === 'ctime') {
       const age = Math.max(0, Math.floor(clock.now() / 1000) - number);
       log.notice(`RDB age ${age} seconds`);
+      if (history !== undefined) history.source ??= { rdbMs: number * 1000 };
     } else if (name === 'used-mem') {
       this.usedMemory = number;
       log.notice(`RDB memory usage when created ${(number / MIB).toFixed(2)} Mb`);
