@@ -75,8 +75,8 @@ export interface Disk {
   changedMs(path: string): number;
   /** Sets a file's timestamps to now. */
   touch(path: string): void;
-  /** @param like a file whose mode and owner a new file inherits (new-file.ts) */
-  open(path: string, mode: OpenMode, like?: string): number;
+  /** @param like the path or descriptor of a file whose mode and owner a new file inherits (new-file.ts) */
+  open(path: string, mode: OpenMode, like?: string | number): number;
   /** Size of an open file in bytes. */
   size(fd: number): number;
   /** How many names an open file has; 0 once it is deleted. */

@@ -17,8 +17,8 @@ const OTHERS_BITS = 0o007;
 export interface NewFile {
   /** The mode if there is no file to inherit from. The umask applies. */
   readonly mode: number;
-  /** Path of the file to inherit from. */
-  readonly like: string | undefined;
+  /** The path or descriptor of the file to inherit from. */
+  readonly like: string | number | undefined;
   /** Mode bits that are always set. */
   readonly needs?: number;
 }
@@ -39,9 +39,9 @@ export function openNewFile(
   return fd;
 }
 
-function statOf(path: string): Stats | undefined {
+function statOf(file: string | number): Stats | undefined {
   try {
-    const stats = statSync(path);
+    const stats = typeof file === 'string' ? statSync(file) : fstatSync(file);
     return stats.isFile() ? stats : undefined;
   } catch {
     // If it cannot be examined, use the default mode.

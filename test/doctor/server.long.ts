@@ -1,5 +1,5 @@
 /** Causes each finding of a single server, on respd and on Redis 8.8. */
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { generate } from 'selfsigned';
@@ -73,6 +73,19 @@ onBoth((servers) => {
     renameSync(join(server.dir, 'appendonlydir'), join(server.dir, 'moved'));
     await server.text('SET k v');
     expect((await finding(server, 'warning aof-unhealthy')).figures).toEqual({ state: 'replaced' });
+  });
+
+  ofRespd('an AOF with a wrong byte, until it is rewritten', async () => {
+    const server = await servers.start('appendonly yes');
+    await server.text('SET k value');
+    await server.close();
+    const incr = join(server.dir, 'appendonlydir/appendonly.aof.1.incr.aof');
+    writeFileSync(incr, readFileSync(incr, 'latin1').replace('value', 'valuf'), 'latin1');
+    await server.run();
+    await finding(server, 'warning aof-suspect');
+    await server.text('BGREWRITEAOF');
+    await expect.poll(() => server.text('INFO persistence')).toContain('aof_suspect_files:0');
+    await expectHealthy(server, 1);
   });
 
   test('a load', async () => {

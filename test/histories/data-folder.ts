@@ -4,6 +4,7 @@
  */
 import * as fs from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
+import { orNone } from '../../src/platform/or-none.js';
 
 export const AOF_FILES = ['manifest', 'base', 'incr'] as const;
 export const SIDE_FILES = ['manifest.sums', 'base.sums', 'incr.sums', 'lock'] as const;
@@ -62,6 +63,31 @@ export class DataFolder {
       for (const file of filesIn(path)) this.stamps.delete(file);
       fs.rmSync(path, { recursive: true, force: true, maxRetries: 3 });
     }
+  }
+
+  /** A cleaner of old files spares only what is being written to. */
+  cleanByAge(): void {
+    for (const part of ['manifest', 'manifest.sums', 'base', 'base.sums', 'RDB file'] as const)
+      this.delete(part);
+  }
+
+  /** As `chown -R` does, this changes each file's ctime and nothing else. */
+  chown(): void {
+    for (const file of filesIn(this.dir)) {
+      const stat = fs.statSync(file, { throwIfNoEntry: false });
+      if (stat) orNone(() => [fs.chownSync(file, stat.uid, stat.gid)]);
+    }
+  }
+
+  /** Moves `dir` as `mv` does across disks, and leaves a link. */
+  moveAndLink(name: string): void {
+    const [from, to] = [fs.realpathSync(this.dir), join(dirname(this.dir), name)];
+    fs.mkdirSync(to);
+    for (const file of filesIn(from)) transferOne('cp', file, join(to, relative(from, file)));
+    for (const path of [from, this.dir])
+      fs.rmSync(path, { recursive: true, force: true, maxRetries: 3 });
+    fs.symlinkSync(to, this.dir);
+    this.stamps.clear();
   }
 
   /** Leaves copies beside the files, under names that resemble theirs. */

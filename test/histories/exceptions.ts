@@ -7,6 +7,6 @@ export const EXCEPTIONS: { reason: string; history: RegExp }[] = [
     reason:
       'Writes are refused while a deleted file is rebuilt. Redis confirms them, although its AOF ' +
       'can no longer be loaded.',
-    history: /\nrm (base|incr)\n((?!start).*\n)*.* -> refused with -MISCONF$/,
+    history: /\n(rm (base|incr)|clean by age)\n((?!start).*\n)*.* -> refused with -MISCONF$/,
   },
 ];

@@ -59,7 +59,8 @@ export class History {
   private readonly usualWrite: (typeof WRITES)[number];
   private readonly backups: string[] = [];
 
-  constructor(seed: number) {
+  /** @param hasAccidents whether it ends with a cleaner, half a copy, a linked `dir` or a chown */
+  constructor(seed: number, hasAccidents = true) {
     this.below = seeded(noise(seed, 4).readUInt32LE());
     this.usualWrite = this.pick(WRITES);
     while (this.chance(60)) this.changeOption(OPTIONS);
@@ -73,6 +74,50 @@ export class History {
     }
     this.write();
     if (this.chance(30)) this.restart();
+    if (!hasAccidents) return;
+    this.work();
+    this.pick([this.clean, this.copyHalf, this.link, this.chown]).call(this);
+  }
+
+  private clean(): void {
+    this.add('clean by age', (on) => on.files.cleanByAge());
+    this.carryOn();
+    this.restart();
+  }
+
+  /** A restore is started from when only some of its files have arrived, and again with all. */
+  private copyHalf(): void {
+    const from = this.backUp();
+    this.write();
+    if (this.chance(60)) this.rewrite();
+    this.write();
+    const to = `copy${this.steps.length}`;
+    const parts: Part[] = [...AOF_FILES, ...SIDE_FILES];
+    const some = parts.filter(() => this.chance(50));
+    this.restart(() => {
+      this.transfer('cp', parts, { to });
+      this.transfer('cp', some, { from });
+    });
+    const source = this.pick([from, to]);
+    this.restart(() => this.transfer('cp', source === to ? some : parts, { from: source }));
+  }
+
+  private link(): void {
+    const name = `disk${this.steps.length}`;
+    const move = () =>
+      this.add('mv dir to another disk, and link it', (on) => on.files.moveAndLink(name));
+    if (this.chance(50)) this.restart(move);
+    else move();
+    this.carryOn();
+    this.write();
+    this.restart();
+  }
+
+  private chown(): void {
+    const chown = () => this.add('chown -R', (on) => on.files.chown());
+    if (this.chance(50)) chown();
+    this.carryOn();
+    this.restart(chown);
   }
 
   private restore(): void {

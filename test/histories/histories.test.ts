@@ -16,7 +16,7 @@ describe.skipIf(lacksSuccessors(['REDIS_8_SERVER']))('histories', () => {
     [69, 'a copy without checksums over the open AOF'],
     [92, 'writes after the AOF has been replaced'],
   ])('history %i, with %s, goes as on Redis 8.8', async (seed) => {
-    const fault = await findFault(new History(seed).steps);
+    const fault = await findFault(new History(seed, false).steps);
     if (fault) throw explain(seed, fault);
   });
 });

@@ -69,6 +69,7 @@ function appendOnlyLines(out: InfoLines, { file, rewriter, supervisor }: AppendO
   out.add('aof_health', supervisor.state);
   out.add('aof_faults', writer.health.faults);
   out.add('aof_rebuilds', writer.health.rebuilds);
+  out.add('aof_suspect_files', file.checksums.suspectFiles);
 }
 
 /** The progress of a load, and the time left at its current rate. */

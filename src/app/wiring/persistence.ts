@@ -31,6 +31,7 @@ export function makePersistence(server: WiredServer, options: ServerOptions): Pe
     commands: server.commands,
     config: server.config,
     disk,
+    isDirDeleted: () => server.directory.isDeleted,
     gate: server.gate,
     runner: server.execution.runner,
     keyspace: server.keyspace,

@@ -73,6 +73,19 @@ export const DISK: readonly Check[] = [
     },
   },
   {
+    id: 'aof-suspect',
+    on: 'server',
+    page: 'damaged-files.md#what-happens-at-startup',
+    *find(node) {
+      const files = node.number('aof_suspect_files');
+      if (!(files > 0)) return;
+      const message = 'The AOF differed from its checksums at startup: it is damaged or edited.';
+      const cure =
+        'Find the bytes in the server log. Restore a backup, or accept the data with BGREWRITEAOF.';
+      yield found('warning', [message, cure], { files });
+    },
+  },
+  {
     id: 'aof-unhealthy',
     on: 'server',
     page: 'persistence.md#the-aofs-health',

@@ -34,8 +34,8 @@ export class FileCopies {
   /** @param to has no manifest yet */
   addAof(from: ManifestStore, to: ManifestStore): void {
     const manifest = from.load();
-    // Without an incr file, this renames nothing: it only refuses a truncated manifest.
-    if (manifest.lastIncr === undefined) from.setOrphansAside(manifest, () => {});
+    // This refuses a truncated manifest.
+    from.reportOrphans(manifest, () => {});
     to.makeFolder();
     const parts = manifest.parts.map((part) => {
       const name = to.filename + part.name.replace(from.filename, '');

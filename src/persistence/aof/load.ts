@@ -211,6 +211,8 @@ export class AofLoad {
       const kept = outcome.kind === 'cut back' ? outcome.size : size;
       if (outcome.kind !== 'failed')
         this.positions.endFile(this.file!, verifier, kept, this.lastDataAt);
+      const digest = this.positions.digests.get(name);
+      if (digest !== undefined) digest.isSuspect = verifier!.isSuspect && kept === size;
       return outcome;
     } catch (error) {
       return judgeLoad({ kind: 'unreadable', offset: reader.offset, error }, file, loadTruncated);

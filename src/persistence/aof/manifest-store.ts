@@ -63,15 +63,12 @@ export class ManifestStore {
   }
 
   /**
-   * Handles AOF files with data that are newer than those of the manifest. Redis silently starts
+   * Reports AOF files with data that are newer than those of the manifest. Redis silently starts
    * without them, and eventually overwrites them. Leftovers of an interrupted startup or rewrite (an
    * empty incr file, or the next base file) do not count.
-   *
-   * If they include a base file, a backup has been copied over them. They then get
-   * other names, so that no rewrite overwrites them, and `finishSwitch` does not adopt them.
-   * @throws AofError if the manifest is missing or may be truncated, and the file system's errors
+   * @throws AofError if the manifest is missing or lists no incr file, and the file system's errors
    */
-  setOrphansAside(manifest: Manifest, warn: (text: string) => void): void {
+  reportOrphans(manifest: Manifest, warn: (text: string) => void): void {
     const { dirname, filename, files, folder } = this;
     if (!files.isFolder(folder)) return;
     const path = manifestName(filename);
@@ -87,21 +84,17 @@ export class ManifestStore {
       type === 'b' ? isMissing && seq > 1 : files.sizeOf(this.path(name)) > 0,
     );
     if (orphan === undefined) return;
-    if (manifest.lastIncr === undefined || !newer.some(({ type }) => type === 'b')) {
+    if (manifest.lastIncr === undefined) {
       throw new AofError(
         `The AOF manifest file ${path} ${isMissing ? 'is missing' : 'is incomplete'}, but ${orphan.name} exists ` +
           `in ${dirname}. Restore the manifest, or move that file away if it is not needed.`,
       );
     }
-    for (const { name } of newer) {
-      let aside = `unlisted-${name}`;
-      for (let n = 2; files.isFile(this.path(aside)); n++) aside = `unlisted-${n}-${name}`;
-      files.rename(this.path(name), this.path(aside));
-      warn(
-        `The AOF manifest does not list ${name}, which is newer than its files, as after a ` +
-          `restore. It is not loaded, and has been renamed to ${aside}.`,
-      );
-    }
+    warn(
+      `The AOF manifest does not list the newer files ${newer.map(({ name }) => name).join(', ')}. They ` +
+        'are not loaded, and rewrites will overwrite them. After a restore, delete them. If the ' +
+        'manifest is an old one, run SHUTDOWN NOSAVE and put the right one in its place.',
+    );
   }
 
   /**

@@ -5,7 +5,7 @@
 import { BLOCK_BYTES, FileDigest, readRange } from './file-digest.js';
 import { explainMismatch, type Mismatch } from './mismatch.js';
 import type { ReadAt } from './reader.js';
-import type { Sums } from './sums-file.js';
+import { SUMS_SUFFIX, type Sums } from './sums-file.js';
 import { findZeroSector, sizeBeforeZeros } from './zeros.js';
 
 export class FileVerifier {
@@ -45,6 +45,11 @@ export class FileVerifier {
     return Math.max(0, Math.min(end, this.damage?.from ?? end) - position);
   };
 
+  /** Whether it differs from its checksums at an unchanged size, although no damage is proven. */
+  get isSuspect(): boolean {
+    return this.edit !== undefined && this.size === this.sums!.size;
+  }
+
   /** Verifies what has not been read. @returns a warning, if a part is in doubt but not known to be damaged */
   finish(name: string): string | undefined {
     const { size, source, sums } = this;
@@ -54,6 +59,12 @@ export class FileVerifier {
     if (this.damage !== undefined) return undefined;
     if (this.edit !== undefined) {
       const { from, to } = this.edit;
+      if (this.isSuspect) {
+        return (
+          `The AOF file ${name} is damaged or edited: it has the same size, but the ${to - from} bytes ` +
+          `from offset ${from} do not match the checksums. To accept it, delete ${name}${SUMS_SUFFIX}.`
+        );
+      }
       return (
         `The AOF file ${name} has been truncated, edited or replaced: it has ${size} bytes, and had ` +
         `${sums.size}. Its checksums cannot verify the ${to - from} bytes from offset ${from}. ` +

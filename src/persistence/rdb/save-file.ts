@@ -49,6 +49,7 @@ export function saveRdbFile(
   path: string,
   keyspace: Keyspace,
   settings: SaveSettings,
+  like?: string,
 ): void {
   const { compresses, sums, syncs } = settings;
   const format = new RdbFormat(settings);
@@ -58,6 +59,7 @@ export function saveRdbFile(
       directory: dirname(path),
       temporary: ['temp-', '.rdb'],
       name: basename(path),
+      like,
       compresses,
       sums,
       syncs,

@@ -174,7 +174,8 @@ function translating(
     changedMs: (path) => disk.changedMs(locate(path)),
     touch: (path) => disk.touch(locate(path)),
     touchLater: (path) => disk.touchLater!(translate(path)),
-    open: (path, mode, like) => disk.open(locate(path), mode, like && locate(like)),
+    open: (path, mode, like) =>
+      disk.open(locate(path), mode, typeof like === 'string' ? locate(like) : like),
     openLock: (path) => disk.openLock!(locate(path)),
     fileId: (file) => disk.fileId!(typeof file === 'string' ? locate(file) : file),
     rename: (from, to) => disk.rename(locate(from), locate(to)),

@@ -18,6 +18,8 @@ export interface DataLocksParts extends LockFileParts {
   readonly log: Log;
   /** The AOF in the current `dir`. */
   store(): ManifestStore;
+  /** Whether the server writes to other files than those of that AOF, so that it needs no lock. */
+  isReplaced(): boolean;
   /** The server must exit without writing to the AOF again. */
   onLost(message: string): void;
 }
@@ -106,9 +108,9 @@ export class DataLocks {
   }
 
   private replaceMissing(): void {
-    const { disk, onLost, store } = this.parts;
+    const { disk, isReplaced, onLost, store } = this.parts;
     try {
-      if (this.current() !== undefined || !disk.isFolder(store().folder)) return;
+      if (this.current() !== undefined || !disk.isFolder(store().folder) || isReplaced()) return;
       const result = this.currentClaim().attempt();
       if (result instanceof LockFile) {
         this.keepOnly(({ isUsed }) => isUsed);

@@ -73,6 +73,7 @@ export interface PersistenceParts {
   readonly commands: CommandTable;
   readonly config: Config;
   readonly disk: Disk;
+  isDirDeleted(): boolean;
   readonly gate: Gate;
   readonly runner: CommandRunner;
   readonly keyspace: Keyspace;
@@ -335,7 +336,8 @@ export class Persistence implements PersistenceApi {
       propagation,
       base,
       address: this.parts.address,
-      saveBase: (path, format) => base.save(path, format),
+      isDirDeleted: this.parts.isDirDeleted,
+      saveBase: (path, format, like) => base.save(path, format, like),
       needsRdb: () =>
         !this.moduleKeep.isEmpty ||
         this.parts.keyspace.databases.some((db) => db.hasHadModuleValues && db.size > 0),

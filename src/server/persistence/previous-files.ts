@@ -63,7 +63,8 @@ export function keepPreviousFiles(
   return undefined;
 }
 
-function dataFiles({ aof, config, disk }: PreviousFilesParts, dir: string): KeptFile[] {
+function dataFiles(parts: PreviousFilesParts, dir: string): KeptFile[] {
+  const { aof, config, disk } = parts;
   const { appenddirname, appendfilename, appendonly, dbfilename } = config.values;
   const store = new ManifestStore(
     disk,
@@ -81,18 +82,27 @@ function dataFiles({ aof, config, disk }: PreviousFilesParts, dir: string): Kept
     { path: appendfilename, needsCopy: true },
   ]
     .filter(({ path }) => disk.isFile(join(dir, path)))
-    .concat(manifest.isEmpty ? [] : aofFiles(disk, store, manifest));
+    .concat(manifest.isEmpty ? [] : aofFiles(parts, store, manifest));
 }
 
 /** Leaves out the parts that a rewrite has replaced, or has not yet put into the manifest. */
-function aofFiles(disk: Disk, store: ManifestStore, manifest: Manifest): KeptFile[] {
+function aofFiles(
+  { disk, log }: PreviousFilesParts,
+  store: ManifestStore,
+  manifest: Manifest,
+): KeptFile[] {
   const { dirname, filename, folder } = store;
   const others = disk
     .list(folder)
     .filter((name) => name.startsWith(filename) && AOF_SUFFIX.test(name.slice(filename.length)))
-    .filter((name) => aofPartOf(name, filename) === undefined && disk.isFile(store.path(name)));
+    .filter((name) => aofPartOf(name, filename) === undefined);
   // Any other file may still be appended to or repaired, and a link would show that.
   const finished = manifest.incr.length > 0 ? manifest.base?.name : undefined;
   const names = new Set([...manifest.parts.map(({ name }) => name), ...others]);
-  return [...names].map((name) => ({ path: join(dirname, name), needsCopy: name !== finished }));
+  for (const { name } of manifest.parts)
+    if (!disk.isFile(store.path(name)))
+      log.warning(`The kept AOF lacks ${name}, which is missing.`);
+  return [...names]
+    .filter((name) => disk.isFile(store.path(name)))
+    .map((name) => ({ path: join(dirname, name), needsCopy: name !== finished }));
 }

@@ -289,6 +289,11 @@ class FileCheck {
     const { session, file, input, okUpTo } = this;
     const { name } = file;
     const diff = input.size - okUpTo;
+    if (diff === 0 && this.sums.isSuspect)
+      stop(
+        session,
+        `AOF ${name} is damaged or edited. Its commands are whole, so there is nothing to cut.\n`,
+      );
     if (diff === 0 && session.timestamp !== 0n) {
       session.print(`Truncate nothing in AOF ${name} to timestamp ${session.timestamp}\n`);
       return 'ok';

@@ -32,6 +32,11 @@ export class FileSums {
     this.damagedAt = damage.from;
   }
 
+  /** As in FileVerifier. */
+  get isSuspect(): boolean {
+    return this.verifier?.isSuspect === true;
+  }
+
   truncated(size: number): void {
     if (this.verifier === undefined) return;
     try {

@@ -255,18 +255,17 @@ describe('the manifest on disk', () => {
     disk.put('/dir/a.5.incr.aof', '');
     disk.put('/dir/a.3.base.rdb', 'a rewrite that was cut short');
     disk.put('/dir/a.3.incr.aof', 'to be deleted');
-    const refused = () => store.setOrphansAside(store.load(), expect.unreachable);
+    const refused = () => store.reportOrphans(store.load(), expect.unreachable);
     expect(refused).toThrow('The AOF manifest file a.manifest is missing, but a.2.base.rdb exists');
     disk.put('/dir/a.manifest', text);
     expect(refused).not.toThrow();
     disk.put('/dir/a.5.incr.aof', 'data');
     const warnings = [];
-    store.setOrphansAside(store.load(), (line) => warnings.push(line));
-    expect(warnings.join()).toMatch(/not list a.3.base.rdb.*not list a.5.incr.aof/);
-    expect(disk.text('/dir/unlisted-a.5.incr.aof')).toBe('data');
-    expect(refused).not.toThrow();
-    disk.put('/dir/a.5.incr.aof', 'data');
-    expect(refused).toThrow('is incomplete, but a.5.incr.aof exists');
+    store.reportOrphans(store.load(), (line) => warnings.push(line));
+    expect(warnings.join()).toMatch(
+      /not list the newer files a.5.incr.aof, a.3.base.rdb|a.3.base.rdb, a.5/,
+    );
+    expect(disk.text('/dir/a.5.incr.aof')).toBe('data');
     disk.put('/dir/a.manifest', text.slice(0, text.indexOf('\n') + 1));
     expect(refused).toThrow(
       'The AOF manifest file a.manifest is incomplete, but a.3.incr.aof exists',
@@ -286,7 +285,7 @@ describe('the manifest on disk', () => {
     disk.put('/dir/a.1.incr.aof', '');
     disk.put('/dir/other.4.incr.aof', 'data of another');
     const store = new ManifestStore(disk, '/', 'dir', 'a');
-    expect(() => store.setOrphansAside(store.load(), expect.unreachable)).not.toThrow();
+    expect(() => store.reportOrphans(store.load(), expect.unreachable)).not.toThrow();
   });
 
   test('adopts the files of an AOF that was being enabled when the server crashed', () => {
@@ -303,7 +302,7 @@ describe('the manifest on disk', () => {
     expect(parts()).toEqual(['a.2.base.rdb', 'a.4.incr.aof']);
     disk.put('/dir/a.5.incr.aof', 'data');
     expect(parts()).toEqual(['a.3.base.rdb', 'a.5.incr.aof']);
-    expect(() => store.setOrphansAside(store.load(), expect.unreachable)).not.toThrow();
+    expect(() => store.reportOrphans(store.load(), expect.unreachable)).not.toThrow();
   });
 
   test('that is corrupt is refused', () => {

@@ -159,19 +159,23 @@ describe('on a disk with faults', () => {
     await expectRecovery(1);
   });
 
-  test('a deleted AOF that leaves no room for its rescue is closed', async () => {
+  test.each([
+    ['has no room', /^write \/rescue.*temp-/, 'ENOSPC'],
+    ['cannot be created', /^\w+ \/rescue/, 'EROFS'],
+  ])('a rescue that %s refuses neither writes nor the shutdown', async (_, operations, code) => {
     await start();
     await ask('INCR n');
-    const { fd } = server.appendOnly.file.writer;
-    disk.before = (operation, path) => {
-      if (operation === 'write' && path.startsWith('/rescue') && disk.isOpen(fd))
-        throw failure('ENOSPC');
-    };
+    fail(operations, code);
     for (const path of disk.paths()) disk.delete(path);
-    await pass(10);
-    expect(await ask('INCR n')).toBe(':2');
-    await start({ appenddirname: 'rescue-appendonlydir-1' });
-    expect(await ask('GET n')).toBe('$1 2');
+    for (let n = 2; n < 12; n++) {
+      await pass(1);
+      expect(await ask('INCR n')).toBe(`:${n}`);
+    }
+    expect(server.appendOnly.rewriter.hasFailed).toBe(true);
+    expect(server.appendOnly.supervisor.state).toBe('replaced');
+    const isSecured = server.appendOnly.supervisor.secure(() => true);
+    disk.finishSyncs();
+    expect(await isSecured).toBe(true);
   });
 
   test.each(['EIO', 'EFBIG', 'EPERM'])(

@@ -468,7 +468,7 @@ describe('appendonly at run time', () => {
     const fileCounts = copies.map((copy) => {
       const store = new ManifestStore(copy, DIR, 'appendonlydir', 'appendonly.aof');
       const found = store.finishSwitch(store.load());
-      store.setOrphansAside(found, expect.unreachable);
+      store.reportOrphans(found, expect.unreachable);
       return found.parts.length;
     });
     expect([...new Set(fileCounts)]).toEqual([0, 2]);

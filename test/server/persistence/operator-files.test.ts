@@ -6,9 +6,13 @@ import {
   existsSync,
   mkdirSync,
   readdirSync,
+  readFileSync,
   renameSync,
   rmSync,
+  statSync,
+  symlinkSync,
   truncateSync,
+  writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -18,6 +22,7 @@ import { until } from '../../support/wait.js';
 import { passSeconds } from './pass-seconds.js';
 
 const INCR = 'appendonly.aof.1.incr.aof';
+const MANIFEST = 'appendonly.aof.manifest';
 const RESCUE = 'rescue-appendonlydir-1';
 const ALL = { recursive: true, force: true };
 const opened = new Opened();
@@ -132,35 +137,6 @@ test.each(['', INCR, 'appendonly.aof.1.base.rdb', 'appendonly.aof.manifest'])(
   },
 );
 
-test.each([true, false])(
-  'a stop during the rewrite of an older copy leaves no gap (noticed: %s)',
-  async (isNoticed) => {
-    const { client, info, restore, server, shows } = await withBackup();
-    renameSync(aof, join(dir, 'old'));
-    restore('appendonlydir');
-    if (isNoticed) await shows(/aof_health:replaced/);
-    await client.config('SET', 'rdb-key-save-delay', 600_000_000);
-    await client.bgrewriteaof();
-    await client.incr('n');
-    expect(info()).toMatch(/aof_rewrite_in_progress:1.*aof_health:replaced/s);
-    server.call('CONFIG', 'SET', 'rdb-key-save-delay', 0);
-    await server.close();
-    expect(await stored()).toBe('3');
-  },
-);
-
-test('a stop during a rewrite in an older copy of dir leaves no gap', async () => {
-  const { client, server } = await start({ 'enable-protected-configs': 'yes' });
-  const copy = opened.folder();
-  cpSync(dir, copy, { ...ALL, filter: (path) => !path.endsWith('.lock') });
-  await client.incr('n');
-  await client.config('SET', 'dir', copy, 'rdb-key-save-delay', 600_000_000);
-  await client.bgrewriteaof();
-  server.call('CONFIG', 'SET', 'rdb-key-save-delay', 0);
-  await server.close();
-  expect(await stored({ dir: copy })).toBe('1');
-});
-
 test('a directory that is moved to another disk during a rewrite keeps its files', async () => {
   const { client, server, shows } = await withBackup();
   await client.set('other', 1);
@@ -176,18 +152,73 @@ test('a directory that is moved to another disk during a rewrite keeps its files
   expect(await stored()).toBe('2');
 });
 
-test('a failed rewrite of an older copy is repeated', async () => {
-  const { client, restore, server, shows } = await withBackup();
-  renameSync(aof, join(dir, 'old'));
-  restore('appendonlydir');
-  const obstacle = join(aof, 'appendonly.aof.2.base.rdb');
-  mkdirSync(obstacle);
-  await client.bgrewriteaof();
-  await shows(/aof_last_bgrewrite_status:err.*aof_health:(distrusted|rebuilding)/s);
-  rmSync(obstacle, ALL);
-  await shows(/aof_health:ok/);
+test('a cleaner of old files that spares only the incr file causes a rebuild', async () => {
+  const { server, shows } = await withBackup();
+  for (const name of readdirSync(aof)) if (!name.startsWith(INCR)) rmSync(join(aof, name));
+  await shows(/aof_health:ok.*aof_rebuilds:1/s);
   await server.close();
-  expect(await stored()).toBe('2');
+  expect([await stored(), readdirSync(dir)]).toEqual(['2', ['appendonlydir']]);
+});
+
+test('a start with an old manifest changes nothing', async () => {
+  const { client, restore, server, shows, waits } = await withBackup();
+  await client.bgrewriteaof();
+  await shows(/aof_rewrite_in_progress:0/);
+  await waits();
+  await client.incr('n');
+  await server.close();
+  const manifest = readFileSync(join(aof, MANIFEST));
+  const names = readdirSync(aof);
+  restore(`appendonlydir/${MANIFEST}`);
+  await expect(start()).rejects.toThrow('No such file');
+  expect(readdirSync(aof)).toEqual(names);
+  writeFileSync(join(aof, MANIFEST), manifest);
+  expect(await stored()).toBe('3');
+});
+
+test.runIf(process.platform === 'linux')(
+  'as in Redis, a server with save points does not exit after dir has moved to another disk',
+  async () => {
+    const { client, shows, warnings, server } = await start({ save: '3600 1' });
+    const otherDisk = opened.folder();
+    await client.incr('n');
+    cpSync(dir, otherDisk, ALL);
+    rmSync(dir, ALL);
+    symlinkSync(otherDisk, dir);
+    await client.incr('n');
+    await expect(client.shutdown()).rejects.toThrow('Errors trying to SHUTDOWN');
+    expect(warnings.join()).toContain('To keep them, run BGREWRITEAOF');
+    await client.bgrewriteaof();
+    await shows(/aof_rewrite_in_progress:0.*aof_health:ok/s);
+    await server.close();
+    expect(await stored()).toBe('2');
+  },
+);
+
+test.each([
+  ['a rescue', () => rmSync(aof, ALL), RESCUE],
+  ['the rescue of a shutdown', () => renameSync(aof, join(dir, 'old')), RESCUE],
+  ['a rebuild', () => rmSync(join(aof, INCR)), 'appendonlydir'],
+])('%s keeps the mode of the data files', async (_, remove, folder) => {
+  const { server, waits } = await withBackup();
+  for (const name of readdirSync(aof)) chmodSync(join(aof, name), 0o600);
+  await waits();
+  remove();
+  await waits();
+  await server.close();
+  const files = readdirSync(join(dir, folder)).filter((name) => /\.(base|incr)\./.test(name));
+  const modes = files.map((name) => statSync(join(dir, folder, name)).mode & 0o777);
+  expect(new Set(modes)).toEqual(new Set([0o600]));
+});
+
+test('keep-previous-files lets a replica sync although its base file is missing', async () => {
+  const master = await opened.server({ 'repl-diskless-sync-delay': 0, data: { n: 7 } });
+  const { client, warnings } = await start({ clock: undefined, 'keep-previous-files': true });
+  await client.incr('n');
+  renameSync(join(aof, 'appendonly.aof.1.base.rdb'), join(dir, 'away'));
+  await client.replicaof('127.0.0.1', master.port);
+  await expect.poll(() => client.get('n').catch(String)).toBe('7');
+  expect(warnings.join()).toContain('lacks appendonly.aof.1.base.rdb');
 });
 
 test('a backup that is copied over the files of a later rewrite is loaded', async () => {
@@ -211,13 +242,19 @@ test('after a full sync, a replica no longer locks the directory that was moved 
   expect(await stored({ appenddirname: 'old' })).toBe(null);
 });
 
-test('a rescued server exits when another one has taken its AOF directory', async () => {
-  const { server, waits, warnings } = await start();
-  rmSync(aof, ALL);
-  await waits();
-  await start();
-  await until(() => warnings.join().includes('taken over') || void server.advance(100));
-});
+test.each([true, false])(
+  'a server keeps serving when another has taken its AOF directory (rescued: %s)',
+  async (isRescued) => {
+    const first = await start();
+    rmSync(aof, ALL);
+    if (isRescued) await first.waits();
+    const second = await start();
+    await first.waits();
+    expect([await first.client.incrby('n', 5), await second.client.incr('n')]).toEqual([5, 1]);
+    for (const { server } of [first, second]) await server.close();
+    expect([await stored(), await stored({ appenddirname: RESCUE })]).toEqual(['1', '5']);
+  },
+);
 
 test('a restore whose manifest arrives long before its other files is loaded', async () => {
   const { restore, server, waits } = await withBackup();

@@ -120,10 +120,11 @@ test('if the files cannot be kept, a flush and a start without the AOF are refus
   await expect(start({ appendonly: false })).rejects.toThrow("Can't keep the previous data files");
 });
 
-test('the refusal names a file of the AOF that is missing', async () => {
+test('an AOF that lacks a file is kept as it is', async () => {
   await (await start({}, ['SET a 1'])).server.close();
-  rmSync(join(dir, 'appendonlydir/appendonly.aof.1.base.rdb'));
-  await expect(start({ appendonly: false })).rejects.toThrow('appendonly.aof.1.base.rdb');
+  rmSync(join(dir, BASE));
+  await start({ appendonly: false });
+  expect(readFileSync(join(generations().at(-1)!, INCR), 'latin1')).toContain('SET');
 });
 
 test("a replica keeps its files before its master's FLUSHALL, and follows it in any case", async () => {

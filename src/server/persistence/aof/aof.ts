@@ -58,7 +58,7 @@ export interface AppendOnlyParts {
   /** Whether a snapshot of any kind is running. */
   isSaving(): boolean;
   /** Writes a base file, blocking the server. @returns whether that succeeded */
-  saveBase(path: string, format: BaseFormat): boolean;
+  saveBase(path: string, format: BaseFormat, like?: string): boolean;
   /** Whether the data set has module data, which needs an RDB base file. */
   needsRdb(): boolean;
   /** Whether the latency monitor is enabled. `onLatency` receives its samples. */
@@ -104,7 +104,7 @@ export class AppendOnlyFile implements PropagationSink {
   /** Whether `resume` has failed or waits for a load, and the monotonic time of the last attempt. */
   private needsResume = false;
   private triedMs = DOUBLE_FIELD;
-  private readonly checksums: AofChecksums;
+  readonly checksums: AofChecksums;
 
   constructor(private readonly parts: AppendOnlyParts) {
     const { clock, config, files, log, propagation } = parts;
@@ -310,7 +310,9 @@ export class AppendOnlyFile implements PropagationSink {
     const { files, log } = this.parts;
     store.makeFolder();
     let { manifest } = this.folder;
-    const hasIncr = manifest.lastIncr !== undefined;
+    // A file that differs from its checksums is not continued, so that each start finds that again.
+    const hasIncr =
+      manifest.lastIncr !== undefined && !digests.get(manifest.lastIncr.name)?.isSuspect;
     if (manifest.isEmpty) {
       const format = this.baseFormat;
       manifest = manifest.withNextBase(store.filename, format);
@@ -323,7 +325,8 @@ export class AppendOnlyFile implements PropagationSink {
     }
     this.checksums.sweep(store, manifest);
     if (!hasIncr) manifest = manifest.withNextIncr(store.filename);
-    const isMarked = hasIncr && files.isFile(store.distrustMark);
+    const isMarked =
+      this.folder.manifest.lastIncr !== undefined && files.isFile(store.distrustMark);
     const doubt = isMarked ? MARKED : this.folder.syncLoaded(digests);
     const { name } = manifest.lastIncr!;
     const fd = this.folder.openFile(name, hasIncr ? 'append' : 'fresh');
@@ -465,7 +468,8 @@ export class AppendOnlyFile implements PropagationSink {
     const { name } = manifest.lastIncr!;
     let fd: number;
     try {
-      fd = this.folder.openFile(name, 'fresh');
+      // The present file may have no path any more.
+      fd = this.folder.openFile(name, 'fresh', this.writer.fd);
     } catch (error) {
       this.folder.logError(error);
       then(false);

@@ -12,6 +12,7 @@ export interface AppendOnlyServiceParts
   extends Omit<AppendOnlyParts, 'isSaving' | 'locks' | 'onFiles' | 'onProgress' | 'onSwitched'>,
     Pick<LockFileParts, 'address'> {
   readonly base: BaseWriter;
+  isDirDeleted(): boolean;
   /** Schedules the end-of-turn processing. */
   scheduleTurn(): void;
 }
@@ -30,6 +31,7 @@ export class AppendOnly implements AppendOnlyApi {
       // Not the server's generator: two servers may have the same seed.
       randomHex: (bytes) => randomBytes(bytes).toString('hex'),
       store: () => this.file.folder.storeIn(undefined),
+      isReplaced: () => this.supervisor.isReplaced(),
       onLost: (message) => this.file.fatal(message),
     });
     // Hooks run in order: lock, switch the AOF on or off, unlock.
@@ -57,7 +59,6 @@ export class AppendOnly implements AppendOnlyApi {
       aof: this.file,
       locks: this.locks,
       isInUnit: () => propagation.isInUnit,
-      beforeRewrite: () => this.supervisor.beforeRewrite(),
       needsRescue: () => this.supervisor.needsRescue,
       rescueName: () => this.supervisor.rescueName(),
     });
@@ -105,11 +106,12 @@ export class AppendOnly implements AppendOnlyApi {
    */
   touch(inBackground: boolean): void {
     const { folder, state } = this.file;
-    const { lastFile } = folder;
-    if (state !== 'on' || this.supervisor.state !== 'ok' || lastFile === undefined) return;
+    const last = folder.manifest.parts.at(-1);
+    if (state !== 'on' || this.supervisor.state !== 'ok' || last === undefined) return;
+    const path = folder.store.path(last.name);
     try {
-      if (inBackground) this.parts.files.touchLater?.(lastFile);
-      else this.parts.files.touch(lastFile);
+      if (inBackground) this.parts.files.touchLater?.(path);
+      else this.parts.files.touch(path);
     } catch {
       // Harmless: the next startup only logs a warning.
     }

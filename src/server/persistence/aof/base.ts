@@ -113,10 +113,10 @@ export class AofBase implements BaseWriter {
   }
 
   /** Writes a base file, blocking the server. @returns whether that succeeded */
-  save(path: string, format: BaseFormat): boolean {
+  save(path: string, format: BaseFormat, like?: string): boolean {
     const { keyspace } = this.parts;
     const isEmpty = keyspace.databases.every((db) => db.size === 0);
-    const why = format === 'rdb' || !isEmpty ? this.saveRdb(path) : this.touch(path);
+    const why = format === 'rdb' || !isEmpty ? this.saveRdb(path, like) : this.touch(path);
     if (why === undefined) return true;
     this.parts.log.warning(`Write error writing append only file on disk: ${why}`);
     return false;
@@ -126,10 +126,10 @@ export class AofBase implements BaseWriter {
    * RDB data is valid under any file name, because the loader detects the format. @returns the
    * error text, if any
    */
-  private saveRdb(path: string): string | undefined {
+  private saveRdb(path: string, like: string | undefined): string | undefined {
     try {
       const { disk, keyspace } = this.parts;
-      saveRdbFile(disk, path, keyspace, rdbSettings(this.parts, true));
+      saveRdbFile(disk, path, keyspace, rdbSettings(this.parts, true), like);
       return undefined;
     } catch (error) {
       if (!(error instanceof SaveError)) throw error;

@@ -49,12 +49,18 @@ export class AofChecksums {
     return this.parts.config.values['aof-checksum'];
   }
 
+  /** How many of the AOF's files differ from their checksums. */
+  get suspectFiles(): number {
+    return [...this.digests.values()].filter(({ isSuspect }) => isSuspect).length;
+  }
+
   /** Takes a file that is fsynced. @param digest undefined if unknown */
   addFile(store: ManifestStore, name: string, digest: FileDigest | undefined): void {
     const { config, files } = this.parts;
     const path = store.path(name);
     if (digest === undefined) this.digests.delete(name);
     else this.digests.set(name, digest);
+    if (digest?.isSuspect) return;
     this.attempt(path, () => {
       const isNeeded = this.isOn && !(config.values.rdbchecksum && hasOwnChecksum(files, path));
       const stored = isNeeded ? (digest ?? FileDigest.ofFile(files, path)) : undefined;

@@ -24,7 +24,7 @@ export interface WatchedFiles {
 export interface Finding {
   /**
    * - unlisted: the manifest is missing, and nothing else.
-   * - incomplete: files that the manifest names are deleted, and nothing else has changed.
+   * - incomplete: files are deleted, and nothing has been put in their place.
    * - deleted: files are deleted, and more has changed. Someone may be restoring a backup.
    * - displaced: the paths lead elsewhere or to other content, but nothing is known to be deleted.
    */
@@ -113,7 +113,9 @@ export class AofFileWatch {
     const reason = `${change.name} has been ${change.state}`;
     // A backup's manifest may name the same files, and arrive before them.
     const isOwn = isListed && this.changedMs(watched.store) === this.storedMs;
-    if (isOwn && changes.every(({ state }) => state === 'deleted'))
+    // A cleaner of old files spares only the one that is being written.
+    const isCleaned = listed.isEmpty && change.name !== parts.at(-1)!.name;
+    if ((isOwn || isCleaned) && changes.every(({ state }) => state === 'deleted'))
       return { kind: 'incomplete', reason };
     return { kind: parts.at(-1)!.isDeleted ? 'deleted' : 'displaced', reason };
   }

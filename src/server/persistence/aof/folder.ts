@@ -11,6 +11,7 @@ import type { Digests } from '../../../persistence/aof/file-digest.js';
 import { Manifest } from '../../../persistence/aof/manifest.js';
 import { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import type { Storing } from '../../../persistence/aof/storing.js';
+import { orNone } from '../../../platform/or-none.js';
 import { fileErrorText, systemErrorText } from '../../../text/system-error.js';
 import type { DataLocks } from '../data-locks.js';
 import type { AofChecksums, AofChecksumsParts } from './checksums.js';
@@ -49,10 +50,10 @@ export class AofFolder {
     return new ManifestStore(files, values.dir, dirname, values.appendfilename);
   }
 
-  /** The path of the AOF's last file, whose permissions a new file inherits. */
+  /** The path of the AOF's last file that exists, whose permissions a new file inherits. */
   get lastFile(): string | undefined {
-    const last = this.manifest.parts.at(-1);
-    return last === undefined ? undefined : this.store.path(last.name);
+    const paths = this.manifest.parts.map(({ name }) => this.store.path(name));
+    return paths.findLast((path) => orNone(() => [this.parts.files.isFile(path)])[0]);
   }
 
   /** Reloads the manifest from disk: `dir` may have changed, or files may have been put there. */
@@ -171,13 +172,13 @@ export class AofFolder {
 
   // ---- files
 
-  openFile(name: string, mode: 'append' | 'fresh'): number {
+  openFile(name: string, mode: 'append' | 'fresh', like?: number): number {
     this.parts.locks.markUsed();
     try {
       const path = this.store.path(name);
       // A leftover that is only truncated gets its commands back in a power failure.
       if (mode === 'fresh') this.parts.files.remove(path);
-      return this.parts.files.open(path, mode, this.lastFile);
+      return this.parts.files.open(path, mode, like ?? this.lastFile);
     } catch (error) {
       throw new AofError(`Can't open the append-only file ${name}: ${systemErrorText(error)}`);
     }

@@ -73,11 +73,10 @@ export interface AofRewriterParts {
   /** Whether a transaction or script is running. */
   isInUnit(): boolean;
   /** As in AofSupervisor. */
-  beforeRewrite(): void;
   needsRescue(): boolean;
   rescueName(): string | undefined;
   /** As in AppendOnlyParts. */
-  saveBase(path: string, format: BaseFormat): boolean;
+  saveBase(path: string, format: BaseFormat, like?: string): boolean;
 }
 
 const FAILURES_FREE = 3;
@@ -256,10 +255,8 @@ export class AofRewriter {
     this.startedMs = this.parts.clock.monotonicNow();
     aof.beginIncr((hasBegun) => {
       const path = aof.folder.store.path(`temp-rewriteaof-${process.pid}.aof`);
-      this.ended(
-        'rdb',
-        hasBegun && saveBase(path, 'rdb') ? { kind: 'written', path } : { kind: 'failed' },
-      );
+      const isWritten = hasBegun && saveBase(path, 'rdb', aof.folder.lastFile);
+      this.ended('rdb', isWritten ? { kind: 'written', path } : { kind: 'failed' });
     });
     aof.folder.finishPendingWrites();
     return !this.hasFailed;
@@ -301,7 +298,6 @@ export class AofRewriter {
   private start(rescueName?: string): boolean {
     const { aof, base, clock } = this.parts;
     if (base.isBusy) return false;
-    this.parts.beforeRewrite();
     if (!this.prepareFolder(rescueName)) {
       this.hasFailed = true;
       return false;

@@ -10,11 +10,11 @@
  *     incomplete   are refused              a rebuild in place            the same
  *     deleted      continue                 a rescue (rescue.ts)          the same
  *     displaced    go to the open file      a warning                     a rescue
+ *
+ * A rescue that fails is only a warning, because Redis has none.
  */
-import { join } from 'node:path';
 import type { AofHealth, AofHealthState } from '../../../persistence/aof/health.js';
 import type { Disk } from '../../../persistence/disk.js';
-import { orNone } from '../../../platform/or-none.js';
 import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
 import type { AppendOnlyFile } from './aof.js';
@@ -28,6 +28,8 @@ export interface AofSupervisorParts {
   readonly files: Disk;
   readonly log: Log;
   readonly rewriter: AofRewriter;
+  /** Whether `dir` has been deleted, even if another directory has its name now. */
+  isDirDeleted(): boolean;
 }
 
 const CONSEQUENCES: Readonly<Record<Exclude<AofHealthState, 'ok'>, string>> = {
@@ -36,23 +38,13 @@ const CONSEQUENCES: Readonly<Record<Exclude<AofHealthState, 'ok'>, string>> = {
   rebuilding: 'It is being rewritten from memory.',
 };
 
-const UNFINISHED: Finding = {
-  kind: 'incomplete',
-  reason: 'The rewrite that was to replace the files has not finished',
-};
-
-const RECOVERY =
-  'The AOF is incomplete until you copy the base and incr files from its former place into it.';
+const DIR_REPLACED =
+  'The data directory has been deleted and replaced, and the AOF in the new one lacks the latest ' +
+  'writes. To keep them, run BGREWRITEAOF. To keep the files instead, run SHUTDOWN NOSAVE.';
 
 export class AofSupervisor {
-  /** Whether writes go to a deleted file, and `dir` still exists. */
-  needsRescue = false;
   private readonly watch: AofFileWatch;
   private finding: Finding | undefined = undefined;
-  /** Whether a restart would not have loaded the AOF when the last rewrite began. */
-  private wasAway = false;
-  /** Such a rewrite adds an incr file to whatever is there. Only its base makes that whole. */
-  private hasGap = false;
   private readonly health: AofHealth;
   /** The path of the file that marks the AOF as distrusted, once it exists. */
   private mark: string | undefined = undefined;
@@ -66,7 +58,7 @@ export class AofSupervisor {
 
   /** `aof_health`. 'replaced': the AOF can be written, but a restart would not load it. */
   get state(): AofHealthState | 'replaced' {
-    const isAway = this.finding !== undefined || this.isRescued || this.hasGap;
+    const isAway = this.finding !== undefined || this.isRescued;
     return this.health.isOk && isAway ? 'replaced' : this.health.state;
   }
 
@@ -75,24 +67,23 @@ export class AofSupervisor {
     return (this.watch.watched?.store.dirname ?? appenddirname) !== appenddirname;
   }
 
-  beforeRewrite(): void {
-    const [finding] = orNone(() => [this.watch.inspect()]);
-    const { appenddirname, dir } = this.parts.config.values;
-    const located = (path = '') => this.parts.files.locate?.(path) ?? path;
-    const isElsewhere =
-      located(this.watch.watched?.store.folder) !== located(join(dir, appenddirname));
-    this.wasAway = isElsewhere || (finding !== undefined && finding.kind !== 'unlisted');
+  /** Whether no file has the writes. After a failure, only a shutdown tries again. */
+  get needsRescue(): boolean {
+    const kind = this.finding?.kind;
+    const isLost = kind === 'deleted' || (kind === 'incomplete' && this.isRescued);
+    return isLost && !this.parts.rewriter.hasFailed && this.hasDir;
+  }
+
+  /** Checks at once whether the open AOF is not the one in `appenddirname`. */
+  isReplaced(): boolean {
+    this.inspect();
+    return this.finding?.kind === 'deleted' || this.finding?.kind === 'displaced' || this.isRescued;
   }
 
   /** The AOF now consists of these files, or of none. */
   follow(files: WatchedFiles | undefined): void {
-    const before = this.watch.watched;
-    const keepsBase = files && before && files.manifest.base?.name === before.manifest.base?.name;
-    this.hasGap = keepsBase === true && (this.hasGap || this.wasAway);
-    this.wasAway = false;
     this.watch.follow(files);
     this.finding = undefined;
-    this.needsRescue = false;
   }
 
   healthChanged(): void {
@@ -112,7 +103,7 @@ export class AofSupervisor {
   /** Called once a second. */
   check(): void {
     this.markIfDistrusted();
-    if (this.finding === undefined && !this.hasGap) this.watch.check(() => this.inspect());
+    if (this.finding === undefined) this.watch.check(() => this.inspect());
     else this.inspect();
   }
 
@@ -121,23 +112,21 @@ export class AofSupervisor {
     const { aof, rewriter } = this.parts;
     if (rewriter.isRunning || aof.folder.isStoring || !aof.mayWrite) return;
     try {
-      const isUnfinished = this.hasGap && !rewriter.isScheduled;
-      this.found(this.watch.inspect() ?? (isUnfinished ? UNFINISHED : undefined));
+      this.found(this.watch.inspect());
     } catch {
       // A failed lookup proves nothing about the files. The next check tries again.
     }
   }
 
   private found(finding: Finding | undefined): void {
-    const { aof, log, rewriter } = this.parts;
-    const hasDiskError = !this.health.isOk || rewriter.hasFailed;
+    const { aof, log } = this.parts;
     const isNew = finding?.kind !== this.finding?.kind;
     const wasOk = this.state === 'ok';
     this.finding = finding;
-    this.needsRescue = finding?.kind === 'deleted' && this.hasDir;
+    const isStuck = finding?.kind === 'deleted' && !this.health.isOk && this.hasDir;
     if (finding === undefined) {
       if (isNew) log.notice("The AOF's files are in place again.");
-    } else if (finding.kind === 'incomplete' || (this.needsRescue && hasDiskError)) {
+    } else if ((finding.kind === 'incomplete' && !this.isRescued) || isStuck) {
       aof.writer.fail('distrusted', finding.reason);
       // A deleted file takes space until it is closed.
       aof.writer.release();
@@ -197,7 +186,7 @@ export class AofSupervisor {
    * @returns false if the server should keep running, because only its memory has all writes
    */
   async secure(maySave: () => boolean): Promise<boolean> {
-    const { aof, rewriter } = this.parts;
+    const { aof, config, isDirDeleted, log, rewriter } = this.parts;
     for (;;) {
       rewriter.stop();
       if (!aof.isOn || !aof.mayWrite) return true;
@@ -207,15 +196,19 @@ export class AofSupervisor {
       await new Promise<void>((resolve) => (this.onDrained = resolve));
     }
     aof.writer.sync();
-    if (!maySave()) {
-      if (this.hasGap) this.parts.log.warning(`${UNFINISHED.reason}. ${RECOVERY}`);
-      return this.isUsable;
+    if (!maySave()) return this.isUsable;
+    const isReplaced = this.isReplaced();
+    if (!this.hasDir) return true;
+    // The final save of Redis fails here, so it does not exit either.
+    if (isReplaced && isDirDeleted() && config.values.save.length > 0) {
+      log.warning(DIR_REPLACED);
+      return false;
     }
-    this.inspect();
-    if ((this.isUsable && this.finding === undefined) || !this.hasDir) return true;
-    // Displaced files are most likely whole, wherever they are.
-    const isKept = this.isUsable && this.finding?.kind === 'displaced';
-    return (rewriter.rewriteNow() && this.isUsable) || isKept;
+    const { isUsable } = this;
+    if (isUsable && this.finding === undefined) return true;
+    if (rewriter.rewriteNow() && this.isUsable) return true;
+    if (isUsable) log.warning('The rescue has failed, so a restart may lack the latest writes.');
+    return isUsable;
   }
 
   private get isUsable(): boolean {

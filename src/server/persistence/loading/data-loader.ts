@@ -113,7 +113,7 @@ export class DataLoader implements LoadingApi {
   private loadFirst(onDisk: AofOnDisk): Promise<LoadOutcome | undefined> {
     const { appendonly } = this.parts.rdb.config.values;
     const hasAof = appendonly && !onDisk.manifest.isEmpty;
-    this.parts.history().source = hasAof ? 'aof' : { rdbMs: onDisk.files.changedMs(this.rdbPath) };
+    if (hasAof) this.parts.history().source = 'aof';
     if (!appendonly) return this.loadRdb();
     return hasAof ? this.loadAof(onDisk) : this.createAof(onDisk);
   }
@@ -207,7 +207,7 @@ export class DataLoader implements LoadingApi {
   /**
    * Finds the AOF's files.
    * @param upgrades whether the AOF will be used: completes an interrupted switch, moves a pre-7.0
-   *   file into the AOF directory, and handles orphaned files
+   *   file into the AOF directory, and reports orphaned files
    */
   private find(upgrades: boolean): AofOnDisk | Failure {
     const { log: server, config } = this.parts.rdb;
@@ -219,7 +219,7 @@ export class DataLoader implements LoadingApi {
       const manifest = upgrades ? store.finishSwitch(store.load()) : store.load();
       const changedMs = store.changedMs(manifest);
       if (!upgrades || !store.needsUpgrade(manifest)) {
-        if (upgrades) store.setOrphansAside(manifest, (text) => server.warning(text));
+        if (upgrades) store.reportOrphans(manifest, (text) => server.warning(text));
         return { files, store, manifest, changedMs };
       }
       const upgraded = store.upgrade();

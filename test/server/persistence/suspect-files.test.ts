@@ -1,0 +1,63 @@
+/** An AOF that has the size of its checksums but other bytes is reported until a rewrite. */
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { distFile } from '../../support/dist.js';
+import { infoNumber } from '../../support/info.js';
+import { Opened } from '../../support/opened.js';
+import { spawnSync } from '../../support/run-sync.js';
+
+const opened = new Opened();
+
+/** @returns a stopped server's files, in which one byte of a value has two wrong bits */
+async function damaged() {
+  const dir = opened.folder();
+  const file = (name: string) => join(dir, 'appendonlydir', `appendonly.aof.${name}`);
+  async function start() {
+    const warnings: string[] = [];
+    const log = { warning: (line: string) => void warnings.push(line) };
+    const server = await opened.server({ dir, appendonly: true, save: '', log });
+    const suspects = () => infoNumber(server.call('INFO'), 'aof_suspect_files');
+    return { server, suspects, warnings };
+  }
+  const { server } = await start();
+  server.call('SET', 'key', 'value');
+  await server.close();
+  const incr = file('1.incr.aof');
+  writeFileSync(incr, readFileSync(incr, 'latin1').replace('value', 'valuf'), 'latin1');
+  const check = (...options: string[]) =>
+    spawnSync(process.execPath, [distFile('check-aof.js'), ...options, file('manifest')], {
+      encoding: 'utf8',
+      input: 'y\n',
+    });
+  return { check, incr, start };
+}
+
+test('respd-check-aof fails, and cuts nothing', async () => {
+  const { check, incr } = await damaged();
+  const bytes = readFileSync(incr);
+  for (const options of [[], ['--fix']])
+    expect(check(...options)).toMatchObject({
+      status: 1,
+      stdout: expect.stringContaining('damaged or edited'),
+    });
+  expect(readFileSync(incr)).toEqual(bytes);
+  rmSync(`${incr}.sums`);
+  expect(check().status).toBe(0);
+});
+
+test('each start warns and keeps new writes, until a rewrite', async () => {
+  const { check, start } = await damaged();
+  for (const count of [1, 2, 3]) {
+    const { server, suspects, warnings } = await start();
+    expect([server.call('INCR', 'n'), suspects()]).toEqual([count, 1]);
+    expect(warnings.join()).toContain('damaged or edited');
+    if (count === 3) {
+      await opened.redis(server).bgrewriteaof();
+      await expect.poll(suspects).toBe(0);
+    }
+    await server.close();
+    expect(check().status).toBe(count === 3 ? 0 : 1);
+  }
+  expect((await start()).warnings.join()).not.toContain('damaged');
+});
