@@ -61,6 +61,23 @@ test.each([
   expect(counts).toEqual(steps.split(' ').map((_, i) => i + 1));
 });
 
+test.each([
+  ['namedRdb!', '--appendonly no --dbfilename app.db'],
+  ['namedAof!', '--appendonly yes --appenddirname log --appendfilename app'],
+])('after %s, each bare run says how to open the original', async (first, options) => {
+  const dir = opened.folder();
+  await count(dir, first);
+  for (let i = 0; i < 3; i++) expect((await count(dir, 'bare')).warnings).toContain(options);
+});
+
+test('alternating with a plain server leaves at most three copies of the RDB file', async () => {
+  const dir = opened.folder();
+  const { counts, warnings } = await count(dir, Array(5).fill('rdb! stock').join(' '));
+  expect(counts.at(-1)).toBe(10);
+  expect(readdirSync(dir).filter((name) => name.endsWith('.orig'))).toHaveLength(3);
+  expect(warnings).toContain('it is not copied');
+});
+
 /** The content of each file, by path. */
 function filesOf(dir: string) {
   const paths = readdirSync(dir, { recursive: true }).map((name) => join(dir, name));

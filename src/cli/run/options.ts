@@ -30,6 +30,8 @@ Both have the command RESPD, for the clock, faults and resets: send RESPD HELP.
   --private                only load DIRECTORY, as a fixture, and share nothing
   --data-file FILE         run the commands in FILE first, unless DIRECTORY keeps data already;
                            RESPD RESET returns to the data of FILE
+  --data-file-runs WHEN    with --dir: always, at each start and RESET; or once, only while
+                           DIRECTORY has no data
   --emulate redis:7.2      refuse the commands and options that this server lacks; also takes
                            a hosted service, such as elasticache or upstash
   --clock manual           time stands still until RESPD ADVANCE
@@ -63,7 +65,16 @@ const DEPLOYMENT_OPTIONS: Readonly<Record<string, readonly Plan['kind'][]>> = {
 const OWN = [
   ...FLAGS,
   ...Object.keys(DEPLOYMENT_OPTIONS),
-  ...['sentinels', 'data-file', 'clock', 'start-ms', 'addresses-file', 'env', 'dir'],
+  ...[
+    'sentinels',
+    'data-file',
+    'data-file-runs',
+    'clock',
+    'start-ms',
+    'addresses-file',
+    'env',
+    'dir',
+  ],
 ];
 
 export interface RunOptions {
@@ -115,7 +126,13 @@ export function parseRunOptions(args: readonly string[]): RunOptions {
     name: list.text('name'),
   }).filter(([, value]) => value !== undefined);
   return {
-    plan: { kind, options: Object.fromEntries(options), hasCommand: true, ...folderUse },
+    plan: {
+      kind,
+      options: Object.fromEntries(options),
+      hasCommand: true,
+      dataFileRuns: dataFileRunsOf(list),
+      ...folderUse,
+    },
     addressesFile: list.text('addresses-file'),
     exitsWithParent: has('exit-with-parent'),
     variables: list.all
@@ -123,6 +140,16 @@ export function parseRunOptions(args: readonly string[]): RunOptions {
       .flatMap(([, ...values]) => values.map((value) => value.split(/=(.*)/s, 2))),
     warnings,
   };
+}
+
+function dataFileRunsOf(list: OptionList): Plan['dataFileRuns'] {
+  const when = list.text('data-file-runs');
+  if (when === undefined) return undefined;
+  if (when !== 'always' && when !== 'once')
+    throw new UsageError('--data-file-runs takes always or once.');
+  if (list.text('data-file') === undefined)
+    throw new UsageError('--data-file-runs needs --data-file.');
+  return when;
 }
 
 /** A directive that cannot apply is an error as an option. In a file, which has other uses, it is skipped. */
@@ -164,7 +191,7 @@ function useOfFolder(
   const isForTests = has('test-controls');
   const canWrite = isWritable(dir!);
   if (writerOf(directives) || (appendonly === undefined && (canWrite || !isForTests))) {
-    if (isForTests)
+    if (isForTests && !has('data-file-runs'))
       warnings.push(
         `The server of ${dir} is shared, keeps its data, and is seeded only once. For a fixture, add --private.`,
       );

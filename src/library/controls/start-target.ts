@@ -15,7 +15,7 @@ import { recordedSeed, recordSeed, seedDigest, seedNames, UNSAVED } from '../see
 import type { DataCopy } from '../testing/data-copy.js';
 import { seed } from '../testing/seeding.js';
 import { Controller } from './controller.js';
-import { originPath, readOrigin, recordOrigin } from './rdb-origin.js';
+import { readOrigin, recordOrigin } from './rdb-origin.js';
 import { rdbPathOf, StoredData } from './stored-data.js';
 
 const START = {
@@ -23,8 +23,8 @@ const START = {
   cluster: () => onDemand(startCluster),
   sentinels: () => onDemand(startSentinels),
 };
-const NOT_SEEDED =
-  'The initial data is skipped, because the folder has an RDB file. If that is a fixture, set appendonly to no.';
+const CHOOSE = 'To run it at each start and RESET, add --data-file-runs always.';
+const NOT_SEEDED = `The initial data is skipped, because the folder has an RDB file. ${CHOOSE}`;
 
 /** @throws the errors of `createServer` */
 export async function startTarget(plan: Plan, context: ServerContext): Promise<Controller> {
@@ -49,6 +49,9 @@ async function startFixture(plan: Plan, outer: ServerContext): Promise<Controlle
   const onSaved = (path: string) =>
     recordOrigin(path, { keepsData: false, seeds: [...seeds, ...names] });
   const context = { ...outer, onSaved };
+  if (plan.dataFileRuns === 'always') return startAlways(options, context);
+  if (plan.dataFileRuns === 'once')
+    return startSeeded(plan, context, hasStoredData(options) ? UNSAVED : undefined);
   if (names.length === 0 || !existsSync(rdb)) return startSeeded(plan, context);
   const isSaved = names.some((name) => seeds.includes(name));
   const skipped = `${dataFile} is skipped, because`;
@@ -56,9 +59,8 @@ async function startFixture(plan: Plan, outer: ServerContext): Promise<Controlle
   if (harm !== undefined) {
     const controller = await startSeeded(plan, context, UNSAVED);
     const server = controller.servers[0]!;
-    const advice = `To run it again, delete ${originPath(rdb)}.`;
     if (keysOf(server).some((key) => harm.keys.has(key)))
-      return warned(controller, `${skipped} ${rdb} was saved with it. ${advice}`);
+      return warned(controller, `${skipped} ${rdb} was saved with it. ${CHOOSE}`);
     await server.destroy();
   }
   try {
@@ -70,8 +72,22 @@ async function startFixture(plan: Plan, outer: ServerContext): Promise<Controlle
     if (!(error instanceof ConfigError) || !(isSaved || plan.isShared)) throw error;
     if (harm === undefined && (await runTwice(options))?.error !== error.message) throw error;
     const controller = await startSeeded(plan, context, UNSAVED);
-    return warned(controller, `${skipped} it fails on top of ${rdb}: ${error.message}`);
+    return warned(controller, `${skipped} it fails on top of ${rdb}: ${error.message}. ${CHOOSE}`);
   }
+}
+
+function hasStoredData(options: CreateServerOptions): boolean {
+  return (
+    existsSync(rdbPathOf(options)) || (isOn(options.appendonly) && new StoredData(options).hasAof)
+  );
+}
+
+/** The initial data runs on top of the folder's. The library's own `reset` runs it on an empty server. */
+async function startAlways(
+  options: CreateServerOptions,
+  context: ServerContext,
+): Promise<Controller> {
+  return new Controller(await startServer(options, context));
 }
 
 /** @returns the keys of the initial data, if a second run of it is known to change them or to fail */
@@ -108,7 +124,7 @@ function warned(controller: Controller, ...warnings: string[]): Controller {
   return controller;
 }
 
-/** A folder that keeps its data gets the initial data only once. */
+/** By default, a folder that keeps its data gets the initial data only once. */
 async function startStored(
   plan: Plan,
   stored: StoredData,
@@ -116,7 +132,9 @@ async function startStored(
 ): Promise<Controller> {
   const { hasAof, hasRdb, options } = stored;
   if (hasData(options) && (hasAof || hasRdb)) {
-    if (!hasAof && isOn(options.appendonly)) stored.warnings.push(NOT_SEEDED);
+    if (plan.dataFileRuns === 'always') return startAlways(options, context);
+    if (!hasAof && isOn(options.appendonly) && plan.dataFileRuns === undefined)
+      stored.warnings.push(NOT_SEEDED);
     const server = await startServer(options, context, UNSAVED);
     let initial: DataCopy | undefined;
     server.initialData = async () => (initial ??= await recordedData(options));

@@ -7,7 +7,7 @@
  * not be overwritten. It is known to be an earlier state if the AOF's base is a copy of it. Since a rewrite
  * or a save destroys that evidence, an empty marker file beside the manifest records it.
  */
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FileDigest } from '../../persistence/aof/file-digest.js';
 import { manifestName } from '../../persistence/aof/manifest.js';
@@ -21,6 +21,11 @@ import { findAofs, findRdbFiles } from './data-files.js';
 import { FileCopies } from './file-copies.js';
 import { rdbId, readOrigin } from './rdb-origin.js';
 
+const FILE_NAMES = ['dbfilename', 'appenddirname', 'appendfilename'] as const;
+type FileName = (typeof FILE_NAMES)[number];
+/** Each save by a server without test controls makes the RDB file look like a new fixture. */
+const KEPT_FIXTURES_MAX = 3;
+
 export function rdbPathOf({ dbfilename, dir }: CreateServerOptions): string {
   return join(dir!, String(dbfilename ?? DIRECTIVES.dbfilename.default));
 }
@@ -33,12 +38,18 @@ export class StoredData {
   /** The folder's data, if the configuration does not name it. */
   private otherAof: ManifestStore | undefined = undefined;
   private otherRdb: string | undefined = undefined;
+  /** The options that open each data set which this server does not use. */
+  private unloaded: string[] = [];
 
   /** @param given without `appendonly` and `save`, the data is kept in the format that the folder has */
   constructor(private readonly given: CreateServerOptions) {
     this.dir = given.dir!;
     this.options = { ...given };
-    if (isOn(given.appendonly) && this.hasAof) return;
+    if (!(isOn(given.appendonly) && this.hasAof)) this.chooseData();
+    this.warnOfOthers();
+  }
+
+  private chooseData(): void {
     const aofs = this.hasAof ? [this.aof] : findAofs(this.dir);
     const usable = aofs.filter((aof) => this.mayContinue(aof));
     if (usable.length === 1) this.useAof(usable[0]!);
@@ -93,10 +104,14 @@ export class StoredData {
     const { rdbPath } = this;
     if (readOrigin(rdbPath).keepsData) return;
     const kept = `${rdbPath}.${rdbId(rdbPath)}.orig`;
-    if (!existsSync(kept)) new FileCopies().add(rdbPath, kept);
-    this.warnings.push(
-      `Saves will replace ${rdbPath}, so it is kept as ${kept}. For a fixture, add --private.`,
+    const copies = readdirSync(this.dir).filter(
+      (name) => name.replace(/\.\w+\.orig$/, '/') === `${this.name('dbfilename')}/`,
     );
+    if (!existsSync(kept) && copies.length < KEPT_FIXTURES_MAX) new FileCopies().add(rdbPath, kept);
+    const outcome = existsSync(kept)
+      ? `so it is kept as ${kept}`
+      : `and it is not copied, because there are ${copies.length} .orig files already`;
+    this.warnings.push(`Saves will replace ${rdbPath}, ${outcome}. For a fixture, add --private.`);
   }
 
   private mayContinue(aof: ManifestStore): boolean {
@@ -120,20 +135,30 @@ export class StoredData {
   }
 
   private useRdb(aofs: readonly ManifestStore[]): void {
-    const { dir, options, warnings } = this;
+    const { dir, options } = this;
     if (!isOn(options.appendonly))
       options.save ??= DIRECTIVES.save.default.map((p) => `${p.seconds} ${p.changes}`).join(' ');
     const files = this.hasRdb ? [] : findRdbFiles(dir);
-    const others = [
-      ...aofs.map(
-        (aof) => `--appendonly yes --appenddirname ${aof.dirname} --appendfilename ${aof.filename}`,
-      ),
-      ...files.map((name) => `--appendonly no --dbfilename ${name}`),
-    ];
     if (aofs.length === 0 && files.length === 1 && this.isDefault('dbfilename'))
       this.otherRdb = join(dir, files[0]!);
-    else if (others.length > 0)
-      warnings.push(`${dir} has data that is not loaded. To open it: ${others.join(', or ')}`);
+    this.unloaded = [...aofs.map(optionsOfAof), ...files.map(optionsOfRdb)];
+  }
+
+  /** Under the default names, the data may have begun as a copy of the other data, and be stale now. */
+  private warnOfOthers(): void {
+    const { aof, dir, unloaded } = this;
+    if (FILE_NAMES.every((name) => this.isDefault(name))) {
+      const aofs = findAofs(dir).filter(
+        (other) => other.path(other.filename) !== aof.path(aof.filename),
+      );
+      const files = findRdbFiles(dir).filter((name) => name !== this.name('dbfilename'));
+      unloaded.push(...aofs.map(optionsOfAof), ...files.map(optionsOfRdb));
+    }
+    if (unloaded.length === 0) return;
+    const what = this.otherAof || this.otherRdb ? 'of which only a copy is' : 'that is not';
+    this.warnings.push(
+      `${dir} has data ${what} loaded. To open it: ${[...new Set(unloaded)].join(', or ')}`,
+    );
   }
 
   /** Whether the RDB file is known to be an earlier state of this AOF. */
@@ -178,7 +203,13 @@ export class StoredData {
   }
 }
 
-type FileName = 'dbfilename' | 'appenddirname' | 'appendfilename';
+function optionsOfAof({ dirname, filename }: ManifestStore): string {
+  return `--appendonly yes --appenddirname ${dirname} --appendfilename ${filename}`;
+}
+
+function optionsOfRdb(name: string): string {
+  return `--appendonly no --dbfilename ${name}`;
+}
 
 function haveSameBytes(first: string, second: string): boolean {
   if (!nodeDisk.isFile(first) || nodeDisk.sizeOf(first) !== nodeDisk.sizeOf(second)) return false;

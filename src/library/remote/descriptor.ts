@@ -26,6 +26,8 @@ export interface Plan {
   readonly isShared?: boolean;
   /** Whether the shared folder keeps its data even without `appendonly` and `save`. */
   readonly keepsData?: boolean;
+  /** When the initial data runs in a folder. Without it, that depends on the folder and the options. */
+  readonly dataFileRuns?: 'always' | 'once' | undefined;
 }
 
 export type ServerAddresses = Pick<RespdServer, 'url' | 'port' | 'tlsPort' | 'httpPort' | 'caFile'>;

@@ -65,7 +65,10 @@ export async function joinDirectory(
   // Any user can open the web UI.
   const wantsUi = given['http-port'] === 'any';
   if (wantsUi) delete given['http-port'];
-  const fingerprint = createHash('sha256').update(fingerprintOf(given)).digest('hex');
+  const { dataFileRuns } = plan;
+  const fingerprint = createHash('sha256')
+    .update(fingerprintOf(given) + (dataFileRuns ?? ''))
+    .digest('hex');
   const { connection, file } = await holdOrStart(
     { plan: { ...plan, options, isShared: true }, dir, fingerprint },
     warn,
@@ -75,7 +78,11 @@ export async function joinDirectory(
       `The server of ${dir} is already running with other options. End all of its users to apply these.`,
     );
   for (const warning of file.warnings ?? []) warn(warning);
-  if (given.dataFile !== undefined && (plan.keepsData || writerOf(options))) {
+  if (
+    given.dataFile !== undefined &&
+    dataFileRuns !== 'always' &&
+    (plan.keepsData || writerOf(options))
+  ) {
     const { changedSeedWarning } = await import('../seed-record.js');
     const warning = changedSeedWarning(dir, given.dataFile);
     if (warning !== undefined) warn(warning);

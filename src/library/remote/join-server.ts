@@ -1,6 +1,7 @@
 /** `joinServer`: the library's way to the shared server of a directory. */
 import { setVariables, variablesOf } from '../environment.js';
-import type { CreateServerOptions } from '../own-options.js';
+import { type CreateServerOptions, expect } from '../own-options.js';
+import type { Plan } from './descriptor.js';
 import { joinDirectory } from './directory.js';
 import { closableHandle } from './spawn.js';
 import type { SpawnedServer } from './types.js';
@@ -11,9 +12,15 @@ import type { SpawnedServer } from './types.js';
  * joined it has called `close` or ended.
  */
 export async function joinServer(
-  options: CreateServerOptions & { dir: string },
+  options: CreateServerOptions & { dir: string; dataFileRuns?: Plan['dataFileRuns'] },
 ): Promise<SpawnedServer> {
-  const hosted = await joinDirectory({ kind: 'server', options }, (message) =>
+  const { dataFileRuns, ...rest } = options ?? {};
+  expect(
+    'dataFileRuns',
+    [undefined, 'always', 'once'].includes(dataFileRuns),
+    "'always' or 'once'",
+  );
+  const hosted = await joinDirectory({ kind: 'server', options: rest, dataFileRuns }, (message) =>
     process.emitWarning(message, { code: 'RESPD_SHARED_SERVER' }),
   );
   setVariables(variablesOf(hosted.descriptor.url));
