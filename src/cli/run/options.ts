@@ -65,16 +65,8 @@ const DEPLOYMENT_OPTIONS: Readonly<Record<string, readonly Plan['kind'][]>> = {
 const OWN = [
   ...FLAGS,
   ...Object.keys(DEPLOYMENT_OPTIONS),
-  ...[
-    'sentinels',
-    'data-file',
-    'data-file-runs',
-    'clock',
-    'start-ms',
-    'addresses-file',
-    'env',
-    'dir',
-  ],
+  ...['data-file', 'data-file-runs'],
+  ...['sentinels', 'clock', 'start-ms', 'addresses-file', 'env', 'dir'],
 ];
 
 export interface RunOptions {

@@ -47,10 +47,8 @@ export function keepPreviousFiles(
     const lack = unsavedChanges === 0 ? '' : `, without up to ${unsavedChanges} unsaved changes`;
     log.warning(`The previous data files are kept in ${path}${lack}`);
   } catch (error) {
-    const { code, path } = error as NodeJS.ErrnoException;
-    const reason = systemErrorText(error) + (code === 'ENOENT' && path ? ` (${path})` : '');
     const message =
-      `Can't keep the previous data files in ${generations.folder}: ${reason}. ` +
+      `Can't keep the previous data files in ${generations.folder}: ${systemErrorText(error)}. ` +
       'Correct that, or set keep-previous-files to no.';
     log.warning(message);
     return message;
@@ -95,14 +93,12 @@ function aofFiles(
   const others = disk
     .list(folder)
     .filter((name) => name.startsWith(filename) && AOF_SUFFIX.test(name.slice(filename.length)))
-    .filter((name) => aofPartOf(name, filename) === undefined);
+    .filter((name) => aofPartOf(name, filename) === undefined && disk.isFile(store.path(name)));
   // Any other file may still be appended to or repaired, and a link would show that.
   const finished = manifest.incr.length > 0 ? manifest.base?.name : undefined;
   const names = new Set([...manifest.parts.map(({ name }) => name), ...others]);
   for (const { name } of manifest.parts)
-    if (!disk.isFile(store.path(name)))
+    if (!disk.isFile(store.path(name)) && names.delete(name))
       log.warning(`The kept AOF lacks ${name}, which is missing.`);
-  return [...names]
-    .filter((name) => disk.isFile(store.path(name)))
-    .map((name) => ({ path: join(dirname, name), needsCopy: name !== finished }));
+  return [...names].map((name) => ({ path: join(dirname, name), needsCopy: name !== finished }));
 }
