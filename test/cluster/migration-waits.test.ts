@@ -5,7 +5,7 @@ import { cluster } from '../replication/simulated.js';
 
 /** The slot of the key `c`, which the second master has. */
 const SLOT = 7365;
-const REFUSED = /failed.*is down.*CLUSTER FORGET/;
+const REFUSED = /is down.*CLUSTER FORGET/;
 
 /** The first master is the target. With 7 nodes, it has two replicas and the source has one. */
 async function start(size = 7, directives = {}) {
@@ -17,10 +17,11 @@ async function start(size = 7, directives = {}) {
     return `${state} ${message}`;
   };
   async function migrate(seconds: number, target = master) {
-    await ask(
+    const reply = await ask(
       source,
       `CLUSTER MIGRATESLOTS SLOTSRANGE ${SLOT} ${SLOT} NODE ${target.view.myself.id}`,
     );
+    if (!reply.includes('OK')) return reply;
     await pass(seconds);
     return outcome();
   }
@@ -28,15 +29,28 @@ async function start(size = 7, directives = {}) {
 }
 
 test.each(['dies', 'freezes'])('it is refused if one of two replicas %s', async (how) => {
-  const { ask, migrate, replica, servers } = await start();
+  const { ask, master, migrate, replica, servers } = await start();
   if (how === 'dies') replica.dies(false);
   else replica.host.sleeps(60_000);
   expect(await migrate(6)).toMatch(REFUSED);
-  expect(await migrate(0)).toMatch(REFUSED);
+  expect(await migrate(0)).toMatch(/^ReplyError.*is down/);
+  expect(await ask(master, `CLUSTER MIGRATION IMPORT ${SLOT} ${SLOT}`)).toMatch(
+    /^ReplyError.*is down/,
+  );
   for (const server of servers)
     if (server !== replica) await ask(server, `CLUSTER FORGET ${replica.view.myself.id}`);
   // A frozen replica that has been forgotten is awaited until its connection times out.
   expect(await migrate(how === 'dies' ? 1 : 55)).toContain('success');
+});
+
+test('a requested import that the target refuses ends there with the reason', async () => {
+  const { ask, master, pass } = await start();
+  await ask(master, 'CLIENT PAUSE 3000 WRITE');
+  await ask(master, `CLUSTER MIGRATION IMPORT ${SLOT} ${SLOT}`);
+  await pass(1);
+  expect(master.cluster.moves.all()).toMatchObject([
+    { state: 'failed', message: expect.stringContaining('paused') },
+  ]);
 });
 
 test('it is refused until a former master has returned', async () => {

@@ -47,9 +47,9 @@ export class SlotImport extends Move implements KeyspaceObserver {
     const { view } = parts.cluster;
     const { replicas, waits } = parts.replication;
     waits.awaitCondition(client, {
-      isDone: () => isReplicated(view, plan.source, replicas.facts(), client.lastWriteOffset),
+      isDone: () => isReplicated(view, plan, replicas.facts(), client.lastWriteOffset),
       error() {
-        const refusal = importRefusal(view, plan.source);
+        const refusal = importRefusal(view, plan);
         return refusal && `ERR ${refusal}`;
       },
     });

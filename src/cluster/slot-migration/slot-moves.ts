@@ -25,7 +25,7 @@ import { toSlots } from '../state/slot-map.js';
 import type { ClusterView } from '../state/view.js';
 import { beginHandover } from './handover.js';
 import { ImportRequest } from './import-request.js';
-import type { Move, MoveParts } from './move.js';
+import type { Move, MoveParts, MovePlan } from './move.js';
 import { REDIS_TEXTS, type RefusalTexts, VALKEY_TEXTS } from './refusal-texts.js';
 import { SlotExport } from './slot-export.js';
 import { SlotImport } from './slot-import.js';
@@ -115,6 +115,11 @@ export class SlotMoves implements SlotMovesApi {
     if (this.running.some((move) => move.operation !== operation)) this.requireNone();
   }
 
+  private requireSuccessorsUp(plan: MovePlan): void {
+    const refusal = importRefusal(this.view, plan);
+    if (refusal !== undefined) refuse(refusal);
+  }
+
   private firstMoving(slots: readonly number[]): number | undefined {
     const moving = new Set(this.running.flatMap((move) => move.slots));
     return slots.find((slot) => moving.has(slot) || this.strays.isUnsettled(slot));
@@ -133,6 +138,7 @@ export class SlotMoves implements SlotMovesApi {
       for (const slot of slots) ordered.add(slot);
       return { name: name ?? facts.newId(), ranges, source: myself, target: this.target(targetId) };
     });
+    for (const plan of plans) this.requireSuccessorsUp(plan);
     for (const plan of plans) {
       const move = new SlotExport(this.parts, plan);
       this.running = [move, ...this.running];
@@ -198,6 +204,7 @@ export class SlotMoves implements SlotMovesApi {
     if (moving !== undefined) refuse(`overlapping import exists for slot ${moving}`);
     const ranges = toRanges(Uint16Array.from(slots).sort());
     const plan = { name: facts.newId(), ranges, source, target: myself };
+    this.requireSuccessorsUp(plan);
     const request = new ImportRequest(this.parts, plan, 'connecting');
     this.running = [request, ...this.running];
     request.start();
@@ -205,6 +212,18 @@ export class SlotMoves implements SlotMovesApi {
   }
 
   beginImport(client: ClientApi, name: string, sourceId: string, ranges: string): void {
+    try {
+      this.acceptImport(client, name, sourceId, ranges);
+    } catch (error) {
+      // Whoever has requested it looks for the reason on this node.
+      const request = this.running.find(({ plan }) => plan.name === name);
+      if (request instanceof ImportRequest && error instanceof ReplyError)
+        request.end('failed', error.text);
+      throw error;
+    }
+  }
+
+  private acceptImport(client: ClientApi, name: string, sourceId: string, ranges: string): void {
     const { pauses } = this.parts;
     const { myself, nodes } = this.view;
     this.requireReadyFor('IMPORT');
@@ -215,15 +234,14 @@ export class SlotMoves implements SlotMovesApi {
     if (slots.some((slot) => this.view.slots.owners[slot] !== source)) {
       refuse('Target node does not agree about current slot ownership');
     }
-    const refusal = importRefusal(this.view, source);
-    if (refusal !== undefined) refuse(refusal);
+    const plan = { name, ranges: toRanges(slots), source, target: myself };
+    this.requireSuccessorsUp(plan);
     // End imports whose source has just cancelled them, so that they do not block this one.
     for (const move of this.running) move.changed();
     this.dropRequest(name);
     if (this.firstMoving(slots) !== undefined) {
       refuse('Slot is already being imported on the target by a different migration');
     }
-    const plan = { name, ranges: toRanges(slots), source, target: myself };
     this.running = [new SlotImport(this.parts, plan, client), ...this.running];
     // Pause eviction and expiry: a key may be partly copied, or the source may be about to extend
     // its TTL.

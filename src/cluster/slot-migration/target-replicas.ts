@@ -10,18 +10,23 @@ import { NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { ClusterView } from '../state/view.js';
 
-function successorsOf({ all, myself }: ClusterView, source: ClusterNode): ClusterNode[] {
+interface Ends {
+  readonly source: ClusterNode;
+  readonly target: ClusterNode;
+}
+
+function successorsOf({ all }: ClusterView, { source, target }: Ends): ClusterNode[] {
   if (source.replicas.size === 0) return [];
   return all.filter((node) => {
     const head = node.master ?? node;
-    const isInShard = head === myself || (head.isInShardOf(myself) && !head.isVoter);
-    return isInShard && node !== myself && !node.is(NodeFlag.NoFailover);
+    const isInShard = head === target || (head.isInShardOf(target) && !head.isVoter);
+    return isInShard && node !== target && !node.is(NodeFlag.NoFailover);
   });
 }
 
-/** @returns why this node cannot import from `source` now, if so */
-export function importRefusal(view: ClusterView, source: ClusterNode): string | undefined {
-  const down = successorsOf(view, source).find((node) => node.is(NodeFlag.Fail));
+/** @returns why the target cannot import from the source now, if so */
+export function importRefusal(view: ClusterView, ends: Ends): string | undefined {
+  const down = successorsOf(view, ends).find((node) => node.is(NodeFlag.Fail));
   return (
     down &&
     `Node ${down.id} of the target's shard is down, and could later be elected without the ` +
@@ -32,7 +37,7 @@ export function importRefusal(view: ClusterView, source: ClusterNode): string | 
 /** Whether all replicas that need it have acknowledged the replication offset. */
 export function isReplicated(
   view: ClusterView,
-  source: ClusterNode,
+  ends: Ends,
   replicas: readonly ReplicaFacts[],
   offset: number,
 ): boolean {
@@ -40,7 +45,7 @@ export function isReplicated(
   if (online.some((replica) => replica.ackedOffset < offset && !hasFailed(view, replica)))
     return false;
   const ids = online.filter(({ ackedOffset }) => ackedOffset >= offset).map(({ nodeId }) => nodeId);
-  const unnamed = successorsOf(view, source).filter(({ id }) => !ids.includes(id));
+  const unnamed = successorsOf(view, ends).filter(({ id }) => !ids.includes(id));
   // Only those of respd and Valkey 9 announce their IDs. The others can only be counted.
   return unnamed.length <= ids.filter((id) => id === '').length;
 }

@@ -185,9 +185,10 @@ class ServersRun {
     return {
       ...checks.counts,
       ...this.restarts?.counts,
-      newAddresses: this.newAddresses,
       ...(this.kinds.includes('split') && { splits: this.splits.count }),
-      ...(this.kinds.includes('absence') && { absences: this.absences.count }),
+      ...(this.kinds.includes('absence')
+        ? { absences: this.absences.count }
+        : { newAddresses: this.newAddresses }),
       writes: receipts.length,
       waits: receipts.filter(({ isReplicated }) => isReplicated).length,
       redirects: writers.reduce((sum, { caller }) => sum + caller.redirects, 0),
