@@ -29,7 +29,7 @@ export class FileDigest implements DigestData {
   marks: number[] = [];
   /** False if loading the file may not give the data that was served. It then backs no position. */
   isExact = true;
-  /** The file has the size of its checksums, but other bytes. It keeps them until a rewrite. */
+  /** As in FileVerifier. The stored checksums then stay as they are, so that each start finds that again. */
   isSuspect = false;
 
   constructor(readonly blockBytes = BLOCK_BYTES) {}

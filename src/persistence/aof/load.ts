@@ -212,7 +212,7 @@ export class AofLoad {
       if (outcome.kind !== 'failed')
         this.positions.endFile(this.file!, verifier, kept, this.lastDataAt);
       const digest = this.positions.digests.get(name);
-      if (digest !== undefined) digest.isSuspect = verifier!.isSuspect && kept === size;
+      if (digest !== undefined) digest.isSuspect = verifier!.isSuspect(kept);
       return outcome;
     } catch (error) {
       return judgeLoad({ kind: 'unreadable', offset: reader.offset, error }, file, loadTruncated);

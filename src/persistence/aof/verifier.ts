@@ -45,9 +45,15 @@ export class FileVerifier {
     return Math.max(0, Math.min(end, this.damage?.from ?? end) - position);
   };
 
-  /** Whether it differs from its checksums at an unchanged size, although no damage is proven. */
-  get isSuspect(): boolean {
-    return this.edit !== undefined && this.size === this.sums!.size;
+  /**
+   * Whether the part that the checksums cover has other bytes, but still ends where a command does, and no
+   * damage is proven. @param size of the file, after any truncation
+   */
+  isSuspect(size = this.size): boolean {
+    if (this.edit === undefined || size < this.sums!.size) return false;
+    const seam = Buffer.alloc(3);
+    this.source(seam, 0, seam.length, this.sums!.size - 2);
+    return this.size === this.sums!.size || /^\r\n[*#]/.test(seam.toString('latin1'));
   }
 
   /** Verifies what has not been read. @returns a warning, if a part is in doubt but not known to be damaged */
@@ -59,10 +65,10 @@ export class FileVerifier {
     if (this.damage !== undefined) return undefined;
     if (this.edit !== undefined) {
       const { from, to } = this.edit;
-      if (this.isSuspect) {
+      if (this.isSuspect()) {
         return (
-          `The AOF file ${name} is damaged or edited: it has the same size, but the ${to - from} bytes ` +
-          `from offset ${from} do not match the checksums. To accept it, delete ${name}${SUMS_SUFFIX}.`
+          `The AOF file ${name} is damaged or edited: bytes from offset ${from} on do not match the ` +
+          `checksums. To accept it, delete ${name}${SUMS_SUFFIX}.`
         );
       }
       return (

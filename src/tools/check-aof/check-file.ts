@@ -16,7 +16,7 @@ import { CFile, LONG_MAX, parseLong } from './c-file.js';
 import { FileSums } from './file-sums.js';
 import type { CommandSummary } from './summary.js';
 
-export type FileResult = 'ok' | 'empty' | 'truncated' | 'truncated to timestamp';
+export type FileResult = 'ok' | 'suspect' | 'empty' | 'truncated' | 'truncated to timestamp';
 
 /** Thrown to end the check, and the program, with this exit code. */
 export class CheckEnd extends Error {
@@ -289,11 +289,6 @@ class FileCheck {
     const { session, file, input, okUpTo } = this;
     const { name } = file;
     const diff = input.size - okUpTo;
-    if (diff === 0 && this.sums.isSuspect)
-      stop(
-        session,
-        `AOF ${name} is damaged or edited. Its commands are whole, so there is nothing to cut.\n`,
-      );
     if (diff === 0 && session.timestamp !== 0n) {
       session.print(`Truncate nothing in AOF ${name} to timestamp ${session.timestamp}\n`);
       return 'ok';
@@ -302,7 +297,7 @@ class FileCheck {
       `AOF analyzed: filename=${name}, size=${input.size}, ok_up_to=${okUpTo}, ` +
         `ok_up_to_line=${session.line}, diff=${diff}\n`,
     );
-    if (diff <= 0) return 'ok';
+    if (diff <= 0) return this.sums.isSuspect ? 'suspect' : 'ok';
     if (!session.fixes) {
       stop(session, `AOF ${name} is not valid. Use the --fix option to try fixing it.\n`);
     }

@@ -111,7 +111,7 @@ function checkPath(session: CheckSession, path: string, host: CheckHost): void {
   const hasPreamble = isRdb(session, path);
   session.print('Start checking Old-Style AOF\n');
   const file = { name: path, path, isLast: true, hasPreamble };
-  report(session, checkFile(session, file), path, 'AOF');
+  if (!report(session, checkFile(session, file), path, 'AOF')) throw new CheckEnd(1);
 }
 
 function checkMultiPart(session: CheckSession, path: string, host: CheckHost): void {
@@ -121,10 +121,11 @@ function checkMultiPart(session: CheckSession, path: string, host: CheckHost): v
   const manifest = loadManifest(session, utf8Of(path), host);
   const { base, incr } = manifest;
   let left = manifest.parts.length;
+  let isValid = true;
   const check = (fileName: string, kind: string, hasPreamble: boolean): void => {
     const name = latin1Of(fileName);
     const file = { name, path: pathOf(path, fileName), isLast: --left === 0, hasPreamble };
-    report(session, checkFile(session, file), name, `${kind} AOF`);
+    if (!report(session, checkFile(session, file), name, `${kind} AOF`)) isValid = false;
   };
   if (base !== undefined) {
     const hasPreamble = isRdb(session, pathOf(path, base.name));
@@ -133,6 +134,7 @@ function checkMultiPart(session: CheckSession, path: string, host: CheckHost): v
   }
   if (incr.length > 0) session.print('Start to check INCR files.\n');
   for (const { name } of incr) check(name, 'INCR', false);
+  if (!isValid) throw new CheckEnd(1);
   session.print('All AOF files and manifest are valid\n');
 }
 
@@ -155,8 +157,14 @@ function loadManifest(session: CheckSession, path: string, host: CheckHost) {
   }
 }
 
-function report(session: CheckSession, result: FileResult, name: string, kind: string): void {
+/** @returns whether the file is valid now */
+function report(session: CheckSession, result: FileResult, name: string, kind: string): boolean {
   switch (result) {
+    case 'suspect':
+      session.print(
+        `${kind} ${name} is damaged or edited. Its commands are whole, so nothing is cut.\n`,
+      );
+      return false;
     case 'ok':
       session.print(`${kind} ${name} is valid\n`);
       break;
@@ -170,6 +178,7 @@ function report(session: CheckSession, result: FileResult, name: string, kind: s
       session.print(`Successfully truncated AOF ${name}\n`);
       break;
   }
+  return true;
 }
 
 // ------------------------------------------------------------------------------------- file kinds

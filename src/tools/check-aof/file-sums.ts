@@ -34,11 +34,11 @@ export class FileSums {
 
   /** As in FileVerifier. */
   get isSuspect(): boolean {
-    return this.verifier?.isSuspect === true;
+    return this.verifier?.isSuspect() === true;
   }
 
   truncated(size: number): void {
-    if (this.verifier === undefined) return;
+    if (this.verifier === undefined || this.verifier.isSuspect(size)) return;
     try {
       this.disk.sync(this.fd);
       SumsWriter.store(this.disk, this.path, this.verifier.digestOf(size));

@@ -63,7 +63,8 @@ function load(text: string, sums: string, corruptTailMaxBytes = 0) {
     if (step === 'command') run += aof.commands.args.encode().toString('latin1');
   const left = files.text(PATH)!;
   const [digest] = aof.positions.digests.values();
-  if (digest !== undefined) expect(digest).toEqual(digestOf(left, digest.blockBytes));
+  if (digest !== undefined)
+    expect({ ...digest, isSuspect: false }).toEqual(digestOf(left, digest.blockBytes));
   return { isRefused: aof.result === 'failed', left, run, warnings };
 }
 

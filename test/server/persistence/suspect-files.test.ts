@@ -1,5 +1,5 @@
 /** An AOF that has the size of its checksums but other bytes is reported until a rewrite. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { distFile } from '../../support/dist.js';
@@ -13,10 +13,10 @@ const opened = new Opened();
 async function damaged() {
   const dir = opened.folder();
   const file = (name: string) => join(dir, 'appendonlydir', `appendonly.aof.${name}`);
-  async function start() {
+  async function start(options = {}) {
     const warnings: string[] = [];
     const log = { warning: (line: string) => void warnings.push(line) };
-    const server = await opened.server({ dir, appendonly: true, save: '', log });
+    const server = await opened.server({ dir, appendonly: true, save: '', log, ...options });
     const suspects = () => infoNumber(server.call('INFO'), 'aof_suspect_files');
     return { server, suspects, warnings };
   }
@@ -43,6 +43,33 @@ test('respd-check-aof fails, and cuts nothing', async () => {
     });
   expect(readFileSync(incr)).toEqual(bytes);
   rmSync(`${incr}.sums`);
+  expect(check().status).toBe(0);
+});
+
+test('a torn tail behind it can be cut, and the warning stays', async () => {
+  const { check, incr, start } = await damaged();
+  const first = await start();
+  first.server.call('INCR', 'n');
+  await first.server.close();
+  appendFileSync(incr, 'garbage');
+  expect(check('--fix')).toMatchObject({ status: 0 });
+  const { server, suspects } = await start();
+  expect([server.call('GET', 'n'), suspects()]).toEqual(['1', 1]);
+});
+
+test('it can be cut back to a time', async () => {
+  const { check, start } = await damaged();
+  const first = await start({ 'aof-timestamp-enabled': true });
+  first.server.call('FLUSHALL');
+  await first.server.close();
+  expect(check('--truncate-to-timestamp', '1000')).toMatchObject({ status: 0 });
+  expect((await start()).server.call('GET', 'key')).toBe('valuf');
+});
+
+test('an edit that makes the file longer is accepted', async () => {
+  const { check, incr } = await damaged();
+  const text = readFileSync(incr, 'latin1').replace('$5\r\nvaluf', '$8\r\nlengthen');
+  writeFileSync(incr, text, 'latin1');
   expect(check().status).toBe(0);
 });
 

@@ -310,9 +310,7 @@ export class AppendOnlyFile implements PropagationSink {
     const { files, log } = this.parts;
     store.makeFolder();
     let { manifest } = this.folder;
-    // A file that differs from its checksums is not continued, so that each start finds that again.
-    const hasIncr =
-      manifest.lastIncr !== undefined && !digests.get(manifest.lastIncr.name)?.isSuspect;
+    const hasIncr = manifest.lastIncr !== undefined;
     if (manifest.isEmpty) {
       const format = this.baseFormat;
       manifest = manifest.withNextBase(store.filename, format);
@@ -325,8 +323,7 @@ export class AppendOnlyFile implements PropagationSink {
     }
     this.checksums.sweep(store, manifest);
     if (!hasIncr) manifest = manifest.withNextIncr(store.filename);
-    const isMarked =
-      this.folder.manifest.lastIncr !== undefined && files.isFile(store.distrustMark);
+    const isMarked = hasIncr && files.isFile(store.distrustMark);
     const doubt = isMarked ? MARKED : this.folder.syncLoaded(digests);
     const { name } = manifest.lastIncr!;
     const fd = this.folder.openFile(name, hasIncr ? 'append' : 'fresh');

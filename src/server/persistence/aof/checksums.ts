@@ -88,7 +88,8 @@ export class AofChecksums {
     const { name } = manifest.lastIncr!;
     this.digests.set(name, digest);
     if (this.lastStored?.digest === digest) this.current = this.lastStored;
-    else if (this.isOn) this.current = new SumsWriter(this.parts.files, store.path(name), digest);
+    else if (this.isOn && !digest.isSuspect)
+      this.current = new SumsWriter(this.parts.files, store.path(name), digest);
     this.update();
   }
 
