@@ -59,7 +59,8 @@ export class Storing {
     this.steps = [
       {
         now: () => {
-          this.fd = files.open(temp, 'fresh', path);
+          const like = files.isFile(path) ? name : (manifest.parts.at(-1)?.name ?? name);
+          this.fd = files.open(temp, 'fresh', join(folder, like));
         },
         complaint: (why) => `Can't open the AOF manifest file ${tempName}: ${why}`,
       },

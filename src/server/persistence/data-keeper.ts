@@ -45,8 +45,8 @@ export class ServerDataKeeper implements DataKeeper {
     return this.parts.config.values.save.length > 0;
   }
 
-  save(): Promise<boolean> {
-    return this.parts.finalSave.run();
+  async save(): Promise<boolean> {
+    return this.parts.appendOnly.supervisor.allowsFinalSave() && this.parts.finalSave.run();
   }
 
   get hasAof(): boolean {

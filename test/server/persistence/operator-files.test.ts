@@ -195,6 +195,44 @@ test.runIf(process.platform === 'linux')(
   },
 );
 
+test('a refused shutdown leaves the files of a replaced dir alone', async () => {
+  const { client, server } = await start({ save: '3600 1' });
+  await client.incr('n');
+  await client.save();
+  const backup = readFileSync(join(dir, 'dump.rdb'));
+  await client.incr('n');
+  rmSync(dir, ALL);
+  mkdirSync(dir);
+  writeFileSync(join(dir, 'dump.rdb'), backup);
+  await expect(client.shutdown()).rejects.toThrow('Errors trying to SHUTDOWN');
+  await server.destroy();
+  expect(await stored()).toBe('1');
+});
+
+test('a dir that a teardown has emptied does not hold up the shutdown', async () => {
+  const { client, server } = await start({ save: '3600 1' });
+  await client.incr('n');
+  rmSync(dir, ALL);
+  mkdirSync(dir);
+  await server.close();
+  expect(await stored()).toBe('1');
+});
+
+test.each(['', 'junk\n', 'file appendonly.aof.9.incr.aof seq 9 type i\n'])(
+  'the manifest %j is reported, and stored again at the shutdown',
+  async (text) => {
+    const { client, info, server, waits } = await start();
+    await client.incr('n');
+    await waits();
+    writeFileSync(join(aof, MANIFEST), text);
+    await waits();
+    expect(info()).toContain('aof_health:replaced');
+    expect(readFileSync(join(aof, MANIFEST), 'latin1')).toBe(text);
+    await server.close();
+    expect(await stored()).toBe('1');
+  },
+);
+
 test.each([
   ['a rescue', () => rmSync(aof, ALL), RESCUE],
   ['the rescue of a shutdown', () => renameSync(aof, join(dir, 'old')), RESCUE],
@@ -206,7 +244,7 @@ test.each([
   remove();
   await waits();
   await server.close();
-  const files = readdirSync(join(dir, folder)).filter((name) => /\.(base|incr)\./.test(name));
+  const files = readdirSync(join(dir, folder)).filter((name) => !name.endsWith('.lock'));
   const modes = files.map((name) => statSync(join(dir, folder, name)).mode & 0o777);
   expect(new Set(modes)).toEqual(new Set([0o600]));
 });

@@ -24,11 +24,12 @@ export interface WatchedFiles {
 export interface Finding {
   /**
    * - unlisted: the manifest is missing, and nothing else.
+   * - mislisted: the manifest is unreadable or names a missing file, and nothing else has changed.
    * - incomplete: files are deleted, and nothing has been put in their place.
    * - deleted: files are deleted, and more has changed. Someone may be restoring a backup.
    * - displaced: the paths lead elsewhere or to other content, but nothing is known to be deleted.
    */
-  readonly kind: 'unlisted' | 'incomplete' | 'deleted' | 'displaced';
+  readonly kind: 'unlisted' | 'mislisted' | 'incomplete' | 'deleted' | 'displaced';
   readonly reason: string;
 }
 
@@ -91,15 +92,15 @@ export class AofFileWatch {
     checkFrom(0);
   }
 
-  /** @throws the disk's errors, and AofError */
+  /** @throws the disk's errors */
   inspect(): Finding | undefined {
     const { parts, watched } = this;
     if (watched === undefined) return undefined;
     const changes = parts
       .map((part) => ({ name: part.name, state: this.stateOf(part, watched.store) }))
       .filter(({ state }) => state !== 'in place');
-    const listed = watched.store.load();
-    const isListed = namesOf(listed.parts) === namesOf(parts);
+    const [listed] = orNone(() => [watched.store.load()]);
+    const isListed = namesOf(listed?.parts ?? []) === namesOf(parts);
     const change = changes.at(-1);
     if (change === undefined) {
       if (isListed) {
@@ -107,14 +108,18 @@ export class AofFileWatch {
         this.storedMs = this.changedMs(watched.store);
         return undefined;
       }
-      if (listed.isEmpty) return { kind: 'unlisted', reason: 'The manifest is missing' };
-      return { kind: 'displaced', reason: 'The manifest has been replaced' };
+      if (listed?.isEmpty) return { kind: 'unlisted', reason: 'The manifest is missing' };
+      const isWhole = listed?.parts.every(({ name }) => this.disk.isFile(watched.store.path(name)));
+      return {
+        kind: isWhole ? 'displaced' : 'mislisted',
+        reason: 'The manifest has been replaced',
+      };
     }
     const reason = `${change.name} has been ${change.state}`;
     // A backup's manifest may name the same files, and arrive before them.
     const isOwn = isListed && this.changedMs(watched.store) === this.storedMs;
     // A cleaner of old files spares only the one that is being written.
-    const isCleaned = listed.isEmpty && change.name !== parts.at(-1)!.name;
+    const isCleaned = listed?.isEmpty && change.name !== parts.at(-1)!.name;
     if ((isOwn || isCleaned) && changes.every(({ state }) => state === 'deleted'))
       return { kind: 'incomplete', reason };
     return { kind: parts.at(-1)!.isDeleted ? 'deleted' : 'displaced', reason };

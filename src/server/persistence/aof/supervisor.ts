@@ -7,12 +7,14 @@
  *
  *     finding      writes                   while running                 at a shutdown without NOSAVE
  *     unlisted     continue                 the manifest is stored again  the same
+ *     mislisted    continue                 a warning                     the manifest is stored again
  *     incomplete   are refused              a rebuild in place            the same
  *     deleted      continue                 a rescue (rescue.ts)          the same
  *     displaced    go to the open file      a warning                     a rescue
  *
  * A rescue that fails is only a warning, because Redis has none.
  */
+import { join } from 'node:path';
 import type { AofHealth, AofHealthState } from '../../../persistence/aof/health.js';
 import type { Disk } from '../../../persistence/disk.js';
 import type { Config } from '../../api/config.js';
@@ -39,7 +41,7 @@ const CONSEQUENCES: Readonly<Record<Exclude<AofHealthState, 'ok'>, string>> = {
 };
 
 const DIR_REPLACED =
-  'The data directory has been deleted and replaced, and the AOF in the new one lacks the latest ' +
+  'The data directory has been deleted and replaced, and the files in the new one lack the latest ' +
   'writes. To keep them, run BGREWRITEAOF. To keep the files instead, run SHUTDOWN NOSAVE.';
 
 export class AofSupervisor {
@@ -138,7 +140,10 @@ export class AofSupervisor {
           'data in memory: run BGREWRITEAOF if you want that.',
       );
     }
-    if (finding?.kind !== 'unlisted') return;
+    if (finding?.kind === 'unlisted') this.storeManifest();
+  }
+
+  private storeManifest(): void {
     const { manifest, store } = this.watch.watched!;
     store.store(manifest.withoutHistory());
     this.found(undefined);
@@ -151,8 +156,7 @@ export class AofSupervisor {
     this.inspect();
     const { finding } = this;
     const current = aof.folder.rescueName;
-    if (finding === undefined || finding.kind === 'incomplete' || finding.kind === 'unlisted')
-      return current;
+    if (finding?.kind !== 'deleted' && finding?.kind !== 'displaced') return current;
     // A rescue that has failed is retried in its directory.
     if (current !== undefined && current !== this.watch.watched?.store.dirname) return current;
     const name = newRescueName(files, config.values);
@@ -180,13 +184,27 @@ export class AofSupervisor {
     if (!this.parts.aof.writer.isSyncing) this.onDrained?.();
   }
 
+  /** False if `dir` is another directory by now, with data files of its own. Redis cannot save there either. */
+  allowsFinalSave(): boolean {
+    const { aof, config, files, isDirDeleted, log } = this.parts;
+    if (!isDirDeleted() || !this.isReplaced()) return true;
+    const { dbfilename, dir } = config.values;
+    if (
+      !files.isFile(join(dir, dbfilename)) &&
+      !files.isFolder(aof.folder.storeIn(undefined).folder)
+    )
+      return true;
+    log.warning(DIR_REPLACED);
+    return false;
+  }
+
   /**
    * Before a shutdown, and with all clients paused: fsyncs the AOF, and rewrites it if that fails.
    * @param maySave whether the data set may be written
    * @returns false if the server should keep running, because only its memory has all writes
    */
   async secure(maySave: () => boolean): Promise<boolean> {
-    const { aof, config, isDirDeleted, log, rewriter } = this.parts;
+    const { aof, log, rewriter } = this.parts;
     for (;;) {
       rewriter.stop();
       if (!aof.isOn || !aof.mayWrite) return true;
@@ -197,15 +215,10 @@ export class AofSupervisor {
     }
     aof.writer.sync();
     if (!maySave()) return this.isUsable;
-    const isReplaced = this.isReplaced();
-    if (!this.hasDir) return true;
-    // The final save of Redis fails here, so it does not exit either.
-    if (isReplaced && isDirDeleted() && config.values.save.length > 0) {
-      log.warning(DIR_REPLACED);
-      return false;
-    }
+    this.inspect();
+    if (this.finding?.kind === 'mislisted') this.storeManifest();
     const { isUsable } = this;
-    if (isUsable && this.finding === undefined) return true;
+    if ((isUsable && this.finding === undefined) || !this.hasDir) return true;
     if (rewriter.rewriteNow() && this.isUsable) return true;
     if (isUsable) log.warning('The rescue has failed, so a restart may lack the latest writes.');
     return isUsable;
