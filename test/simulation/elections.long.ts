@@ -84,7 +84,7 @@ it('A replica that was paused during an import is not elected without the import
   ];
   const { counts, failure } = await runScenario(clusterServers, 3442, { faults });
   expect(failure).toBeUndefined();
-  expect(counts).toMatchObject({ failedMoves: 1, failovers: 1 });
+  expect(counts).toMatchObject({ handovers: 0, failovers: 1 });
 });
 
 it('A replica that syncs during an import and is then promoted drops the imported keys', async () => {
