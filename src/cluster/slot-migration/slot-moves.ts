@@ -215,7 +215,7 @@ export class SlotMoves implements SlotMovesApi {
     try {
       this.acceptImport(client, name, sourceId, ranges);
     } catch (error) {
-      // Whoever has requested it looks for the reason on this node.
+      // The client that has requested it looks for the reason on this node.
       const request = this.running.find(({ plan }) => plan.name === name);
       if (request instanceof ImportRequest && error instanceof ReplyError)
         request.end('failed', error.text);
