@@ -203,6 +203,7 @@ export class DatabasesCron {
       compactor,
       compression: () => this.compression,
       eviction: new Eviction({ ...parts, compactor, propagatePending }),
+      maintenance: this.maintenance,
       memory,
       sendPending: () => parts.turn.end(),
     });

@@ -14,6 +14,10 @@ export const SLICE_US = {
   defrag: 300,
   /** Freeing the blocks of deleted collections. */
   lazyFree: 200,
+  /** Freeing the keys of a flush with loans, for one large request that waits. */
+  flushForRequest: 1000,
+  /** The same before one command, for all that was written since the last time. */
+  flushForWriters: 10_000,
   /** Compaction under `maxmemory`, before one command. */
   compaction: 1000,
   /** Its shortest slice between turns. The longest is that of `defrag`. */

@@ -230,6 +230,11 @@ export class Keyspace {
     return pieces;
   }
 
+  /** Whether a flush with loans has left keys to free (loans.ts). */
+  get hasRemains(): boolean {
+    return this.databases.some(({ discarded }) => discarded.remains.length > 0);
+  }
+
   /** Frees the blocks of the collections that have been deleted so far. */
   *freeDeleted(): Work {
     for (const { discarded } of this.databases) while (discarded.freeRemains()) yield;

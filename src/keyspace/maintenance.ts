@@ -30,7 +30,8 @@ const THREAD_UNTIL_BYTES = 64 * 1024 * 1024;
 const THREAD_IDLE_CALLS = 100;
 /**
  * What writers pay towards a flush with loans. Few pages become free before its last keys, so it must
- * end before they have taken a twentieth of the flushed memory.
+ * end before they have taken a twentieth of the flushed memory. A large request waits for all of it
+ * instead, while other clients are served (ServerGate.FreeingFlush).
  */
 const REMAINS_BYTES_PER_US = 32;
 const LOAD_GARBAGE_BYTES = 32 * 1024 * 1024;
@@ -129,10 +130,7 @@ export class Maintenance {
    */
   releaseForWriter(bytes: number, garbageBytes: number): void {
     const { collector, keyspace } = this;
-    const { micros } = this.options;
-    const end = micros() + bytes / REMAINS_BYTES_PER_US;
-    for (const { discarded } of keyspace.databases)
-      while (discarded.freeRemains() && micros() < end);
+    this.freeRemains(Math.min(bytes / REMAINS_BYTES_PER_US, SLICE_US.flushForWriters));
     let left = bytes;
     const give = (array: BigArray) => {
       left -= array.byteLength;
@@ -141,6 +139,16 @@ export class Maintenance {
     for (const db of keyspace.withSpares)
       while (left > 0 && db.discarded.arrays.length > 0) db.trim(give);
     collector.collectAbove(garbageBytes);
+  }
+
+  /** Frees what flushes with loans have left, for about this long. @returns whether some is left */
+  freeRemains(forMicros: number): boolean {
+    const { keyspace, options } = this;
+    if (!keyspace.hasRemains) return false;
+    const end = options.micros() + forMicros;
+    for (const { discarded } of keyspace.databases)
+      while (options.micros() < end && discarded.freeRemains());
+    return keyspace.hasRemains;
   }
 
   /** Must be called ten times a second, regardless of `hz`, unless the server is idle. */

@@ -41,6 +41,7 @@ import {
   checkEmulated,
   type Gate,
   type GateParts,
+  mayWrite,
   ownBitsOf,
   passGate,
   ServerGate,
@@ -298,6 +299,7 @@ export class CommandProcessor {
     const { call, clock, gate } = this.parts;
     if (gate.has(ServerGate.Saving) && this.waitsForSnapshot(client, command)) return false;
     if (gate.has(ServerGate.Backlogged) && this.waitsForBacklog(client, command)) return false;
+    if (gate.has(ServerGate.FreeingFlush) && this.waitsForFlush(command)) return false;
     const { prepare } = command;
     if (prepare === undefined || !call.canBlock || client.transaction !== undefined) return true;
     // An interceptor must see each request only once.
@@ -312,6 +314,12 @@ export class CommandProcessor {
     }
     command.usec += clock.micros() - begin;
     return false;
+  }
+
+  private waitsForFlush(command: RegisteredCommand): boolean {
+    const { call, gateParts } = this.parts;
+    const mayWait = call.canBlock && this.interceptor === undefined && mayWrite(command);
+    return gateParts.memory.waitsForFlush(mayWait ? call.args.span : 0);
   }
 
   private waitsForBacklog({ transaction }: Client, command: RegisteredCommand): boolean {

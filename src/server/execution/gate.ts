@@ -57,6 +57,8 @@ export const ServerGate = {
   Backlogged: 1 << 16,
   /** Commands are checked for use in a cluster (observability/cluster-compatibility.ts). */
   ClusterChecked: 1 << 17,
+  /** The keys of a flush are still being freed, and large writes wait for that (memory-limit.ts). */
+  FreeingFlush: 1 << 18,
 } as const;
 
 /** The ServerGate bits that are currently set. */
@@ -137,6 +139,8 @@ export interface DiskGate {
 export interface MemoryGate {
   /** Gets below the limit, if possible (memory/memory-limit.ts). */
   makeRoom(): void;
+  /** While ServerGate.FreeingFlush is set. @returns whether a write of this size must be retried */
+  waitsForFlush(requestBytes: number): boolean;
   readonly isOutOfMemory: boolean;
 }
 

@@ -29,8 +29,10 @@
  * command, even without `maxmemory`.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Compactor } from '../../keyspace/defrag/compactor.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { Maintenance } from '../../keyspace/maintenance.js';
 import type { Clock } from '../api/clock.js';
 import type { PausesApi } from '../api/pauses.js';
 import type { Config } from '../config/config.js';
@@ -46,6 +48,7 @@ export interface MemoryLimitParts {
   readonly eviction: Eviction;
   readonly gate: Gate;
   readonly keyspace: Keyspace;
+  readonly maintenance: Pick<Maintenance, 'freeRemains'>;
   readonly memory: MemoryTracker;
   readonly pauses: PausesApi;
   /** Undefined unless `value-compression` is in use. */
@@ -58,6 +61,8 @@ export interface MemoryLimitParts {
 
 /** Client buffers are recounted each time new query buffers add up to this many bytes. */
 const INPUT_NOTED = 64 * 1024;
+/** A larger write could outrun the freeing of a flush, for which `makeRoom` has a limited time. */
+const LARGE_REQUEST_BYTES = 128 * 1024;
 /** What evicting a key frees at least. */
 const KEY_BYTES_MIN = 8;
 /** The growth that the ceiling allows: a share of `maxmemory`, up to a number of bytes. */
@@ -131,9 +136,18 @@ export class MemoryLimit implements MemoryGate {
     this.inputBytes += bytes;
     if (this.inputBytes < INPUT_NOTED) return;
     this.inputBytes = 0;
+    this.parts.gate.set(ServerGate.FreeingFlush, this.parts.keyspace.hasRemains);
     // One buffer can grow several times within a millisecond.
     this.parts.memory.refresh(this.parts.clock.micros() / 1000, 0);
     this.follow();
+  }
+
+  waitsForFlush(requestBytes: number): boolean {
+    const { gate, maintenance } = this.parts;
+    const isLarge = requestBytes >= LARGE_REQUEST_BYTES;
+    const hasMore = maintenance.freeRemains(isLarge ? SLICE_US.flushForRequest : 0);
+    gate.set(ServerGate.FreeingFlush, hasMore);
+    return hasMore && isLarge;
   }
 
   /** Sets `isFull` and `isOutOfMemory`. It is needed only while ServerGate.MemoryLimited is set. */

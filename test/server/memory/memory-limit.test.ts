@@ -1,6 +1,8 @@
 /** Who waits while memory is over the limit. Tenacity 0 gives eviction its shortest slice. */
 import { expect, test } from 'vitest';
+import { ServerGate } from '../../../src/server/execution/gate.js';
 import { Opened } from '../../support/opened.js';
+import { until } from '../../support/wait.js';
 
 const opened = new Opened();
 const LIMIT = 1_000_000;
@@ -57,4 +59,24 @@ test('noeviction refuses writes during a slot export', async () => {
   pauses.set('slot export', { waits: 'eviction' });
   write(12);
   await expect(opened.redis(server).set('a', 'b')).rejects.toThrow('OOM');
+});
+
+test('only a large write waits for the keys of a flush with loans', async () => {
+  const server = await opened.server({
+    maxmemory: '300mb',
+    'enable-debug-command': 'yes',
+    debugArena: false,
+  });
+  const { keyspace } = server.direct.server;
+  const [writer, other] = [opened.redis(server), opened.redis(server)];
+  await Promise.all([writer.ping(), other.ping()]);
+  const fields = Array.from({ length: 300 }, (_, i) => [i, 'v'.repeat(100)]);
+  server.call('HSET', 'hash', ...fields.flat());
+  server.call('MOVE', 'hash', 1);
+  server.call('DEBUG', 'POPULATE', 200_000);
+  server.call('FLUSHDB', 'ASYNC');
+  const written = writer.set('large', Buffer.alloc(200_000)).then(() => keyspace.hasRemains);
+  await until(() => server.direct.server.gate.has(ServerGate.FreeingFlush));
+  expect([await other.set('small', 1), keyspace.hasRemains]).toEqual(['OK', true]);
+  expect(await written).toBe(false);
 });
