@@ -25,7 +25,7 @@ import { HASH_PACKER, SET_PACKER, ZSET_PACKER } from './collections.js';
 import type { OpenValues } from './open-values.js';
 import { PACKERS, type Packer } from './packer.js';
 
-/** So many new collections keep their objects, which take 10 to 20 MB. */
+/** So many collections keep their objects, which take 10 to 20 MB. */
 const OPEN_COLLECTIONS = 16_384;
 const HEAD_BYTES = 4;
 const PACKER_MASK = 0xff;
@@ -140,7 +140,7 @@ export class PackedValues implements ValueOwner {
     const busy = this.openValues?.busy;
     busy?.release(object);
     const wasPacked = dict.valLen > skip + HEAD_BYTES;
-    const need = this.write(object, this.packerOf(kind, object, wasPacked));
+    const need = this.write(object, this.packerOf(kind, object));
     const length = skip + (need < 0 ? HEAD_BYTES : writer.length);
     try {
       if (length !== dict.valLen) dict.resizeValue(e, length, skip + HEAD_BYTES);
@@ -168,15 +168,11 @@ export class PackedValues implements ValueOwner {
     };
   }
 
-  private packerOf(
-    kind: number,
-    object: OwnedObject & { packer?: Packer },
-    wasPacked: boolean,
-  ): Packer | undefined {
+  private packerOf(kind: number, object: OwnedObject & { packer?: Packer }): Packer | undefined {
     if (this.openValues === undefined) return undefined;
     if (kind === Kind.Module) return object.packer;
     if (kind === Kind.Stream) return STREAM_PACKER;
-    if (!wasPacked && this.content.objects.size <= OPEN_COLLECTIONS && !this.openValues.isStrict)
+    if (this.content.objects.size <= OPEN_COLLECTIONS && !this.openValues.isStrict)
       return undefined;
     return kind === Kind.HashDict ? HASH_PACKER : kind === Kind.SetDict ? SET_PACKER : ZSET_PACKER;
   }

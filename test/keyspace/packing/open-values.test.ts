@@ -51,6 +51,25 @@ test.each([
   expect(busy.values.size > 0).toBe(row.staysOpen);
 });
 
+test('once there are few collections again, those that were packed stay open', async () => {
+  const options = { debugArena: false, 'set-max-listpack-entries': 0 };
+  const { ask, server } = await opened.start(options);
+  server.call('SADD', 0, ...Array.from({ length: 65 }, (_, i) => `m${i}`));
+  for (let key = 1; key < 18_000; key++) server.call('COPY', 0, key);
+  await ask('PING');
+  server.call('DEL', ...Array.from({ length: 9000 }, (_, i) => 2 * i + 1));
+  const unpack = vi.spyOn(PackedValues.prototype, 'peek');
+  const readAll = () => {
+    for (let key = 0; key < 18_000; key += 2) server.call('SCARD', key);
+  };
+  readAll();
+  await ask('PING');
+  expect(unpack).toHaveBeenCalled();
+  unpack.mockClear();
+  readAll();
+  expect(unpack).not.toHaveBeenCalled();
+});
+
 test('busy queues take no more of maxmemory than packed ones, and are packed once they are idle', async () => {
   const { busy, client, each, keyspace } = await startQueues();
   busy.packOldest(1);
