@@ -287,3 +287,19 @@ describe('Closures that are created many times', () => {
     expect(run(source)).toBe('32 11 false 3');
   });
 });
+
+describe.each([49, 50, 51, 52, 100, 101, 150])('a list of %i values', (count) => {
+  const numbers = Array.from({ length: count }, (_, i) => i + 1);
+  const calls = numbers.map((n) => `two(${n})`).join(', ');
+  const functions = `local function two(n) return n, 0 end
+    local function join(...) return table.concat({...}, ',') end`;
+
+  it('expands only its last call', () => {
+    expect(run(`${functions} return join(${calls})`)).toBe(`${numbers},0`);
+    expect(run(`${functions} return join(${calls}, 'end')`)).toBe(`${numbers},end`);
+  });
+
+  it('keeps its nils', () => {
+    expect(run(`return select('#', ${numbers.map(() => 'nil')})`)).toBe(`${count}`);
+  });
+});

@@ -512,14 +512,21 @@ export abstract class ExpressionWriter {
     return `Array.isArray($r) ? [${before}...$r] : [${before}$r]`;
   }
 
+  /** Builds the array in parts, which share their temporaries. */
   private longList(values: readonly Expression[]): string {
-    const array = this.assigned('[]', undefined);
+    const array = this.temp();
     const checkpoint = this.checkpoints();
-    for (const e of values.slice(0, -1)) {
-      this.scoped(() => this.out.line(`${array}.push(${this.copy(e)});`));
-      checkpoint();
+    for (let at = 0; at < values.length; at += MAX_LISTED) {
+      const part = values.slice(at, at + MAX_LISTED);
+      const expands = at + MAX_LISTED >= values.length && isMulti(part.at(-1));
+      this.scoped(() => {
+        if (expands) return this.out.line(`${array} = ${array}.concat(${this.listOf(part)});`);
+        const items = part.map((e) => this.copy(e)).join(', ');
+        this.out.line(at === 0 ? `${array} = [${items}];` : `${array}.push(${items});`);
+      });
+      if (at + MAX_LISTED < values.length) checkpoint();
     }
-    return `${array}.concat(${this.listOf(values.slice(-1))})`;
+    return array;
   }
 
   // --- calls ---------------------------------------------------------------------------------------
