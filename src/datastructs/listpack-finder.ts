@@ -31,6 +31,10 @@ const TABLE_WORDS = BUCKETS + INDEXED_MAX_MEMBERS * ENTRY_WORDS;
 const REMOVED = 0;
 const NO_TABLE = new Int32Array(0);
 
+export function newFinderTable(): Int32Array<ArrayBuffer> {
+  return new Int32Array(TABLE_WORDS);
+}
+
 export class ListpackFinder {
   /** The buckets, then the entries in the listpack's order. A link is an offset; 0 ends a chain. */
   private table = NO_TABLE;
@@ -46,10 +50,13 @@ export class ListpackFinder {
     this.top = 0;
   }
 
-  /** Prepares for this many calls of `find`. */
-  expect(lookups: number): void {
+  /**
+   * Prepares for this many calls of `find`.
+   * @param table for a short-lived finder, from `newFinderTable`. No other finder may be using it.
+   */
+  expect(lookups: number, table = this.table): void {
     if (lookups < MIN_LOOKUPS || this.top !== 0) return;
-    if (this.table === NO_TABLE) this.table = new Int32Array(TABLE_WORDS);
+    this.table = table === NO_TABLE ? newFinderTable() : table;
     this.table.fill(0, 0, BUCKETS);
     this.top = BUCKETS;
     this.scanned = LISTPACK_HEADER_BYTES;

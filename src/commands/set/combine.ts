@@ -104,6 +104,7 @@ function difference(call: Call, sources: Sources): FreeSet {
   const first = sets[0]!.open();
   if (Math.floor((first.size * sources.named) / 2) <= sources.members) {
     const others = sets.slice(1).sort((a, b) => b.size - a.size);
+    result.expectAdds(first.size);
     for (first.rewind(); first.next(); ) {
       if (!isInAny(others, first)) result.add(first.buf, first.off, first.len, first.hash);
     }
@@ -124,7 +125,7 @@ function isWithoutRepeats(set: Source): boolean {
 }
 
 function addAll(result: FreeSet, set: StoredSet): void {
-  if (set.kind !== Kind.SetIntset) result.expectAdds(result.size + set.size);
+  result.expectAdds(result.size + set.size);
   for (set.rewind(); set.next(); ) result.add(set.buf, set.off, set.len, set.hash);
 }
 

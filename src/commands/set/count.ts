@@ -110,6 +110,7 @@ function countUnion({ db }: Call, sets: Source[], limit: number): number {
   const added = new FreeSet(db, Kind.SetIntset);
   for (const source of sets) {
     const set = source.open();
+    added.expectAdds(set.size);
     for (set.rewind(); biggest.size + added.size < limit && set.next(); ) {
       if (!biggest.hasCurrent(set)) added.add(set.buf, set.off, set.len, set.hash);
     }

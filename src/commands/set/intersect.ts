@@ -86,6 +86,7 @@ function intersection(call: Call, sets: readonly Source[]): FreeSet {
   const smallest = sets[0]!.open();
   const kind = smallest.kind === Kind.SetIntset ? Kind.SetIntset : Kind.SetListpack;
   const result = new FreeSet(call.db, kind);
+  result.expectAdds(smallest.size);
   let onlyIntegers = true;
   for (smallest.rewind(); smallest.next(); ) {
     if (!isInOthers(sets, smallest)) continue;

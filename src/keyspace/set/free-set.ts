@@ -5,6 +5,7 @@
 
 import { Intset } from '../../datastructs/intset.js';
 import { Listpack } from '../../datastructs/listpack.js';
+import { newFinderTable } from '../../datastructs/listpack-finder.js';
 import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import type { Database } from '../database.js';
 import type { DetachedValue } from '../detached-value.js';
@@ -12,8 +13,7 @@ import { Kind } from '../kinds.js';
 import type { DictSet } from './dict-set.js';
 import { maxIntset, SetValue } from './set-value.js';
 
-/** With fewer members, linear searches take less time than allocating the finder's table. */
-const MIN_INDEXED = 64;
+const FINDER_TABLE = newFinderTable();
 
 export class FreeSet extends SetValue {
   /** Bytes of the intset or listpack. */
@@ -33,9 +33,12 @@ export class FreeSet extends SetValue {
     else Listpack.init(bytes);
   }
 
-  /** Prepares for this many calls of `add`, some of which may repeat a member. */
+  /**
+   * Prepares for this many calls of `add` or `remove`. No earlier set that has called it may be searched
+   * afterwards, because they share one table.
+   */
   expectAdds(count: number): void {
-    if (count >= MIN_INDEXED) this.finder.expect(count);
+    this.finder.expect(count, FINDER_TABLE);
   }
 
   /** Converts to an intset if the size allows it. All members must be integers. */
