@@ -29,6 +29,7 @@ export function makePersistence(server: WiredServer, options: ServerOptions): Pe
     call: server.call,
     clock: server.clock,
     commands: server.commands,
+    commandCount: () => server.stats.commandsProcessed,
     config: server.config,
     disk,
     isDirDeleted: () => server.directory.isDeleted,

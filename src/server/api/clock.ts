@@ -33,8 +33,10 @@ export interface Clock {
   clearTimer(timer: TimerHandle | undefined): void;
   /**
    * Calls `callback` after the event loop has handled pending I/O, even if the clock is stopped.
+   * @param kind `'rest'` to leave the core to other processes first, for about a millisecond of real time.
+   * Only the real clock does that.
    */
-  defer(callback: () => void): void;
+  defer(callback: () => void, kind?: 'rest'): void;
 }
 
 export type TimerHandle = object;

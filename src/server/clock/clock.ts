@@ -122,8 +122,10 @@ export class RealClock implements ServerClock {
     clearTimeout((timer as { handle?: NodeJS.Timeout } | undefined)?.handle);
   }
 
-  defer(callback: () => void): void {
-    setImmediate(guarded(callback, this.onError));
+  defer(callback: () => void, kind?: 'rest'): void {
+    const run = guarded(callback, this.onError);
+    if (kind === 'rest') setTimeout(run, 1);
+    else setImmediate(run);
   }
 }
 

@@ -71,6 +71,7 @@ export interface PersistenceParts {
   readonly call: Call;
   readonly clock: ServerClock;
   readonly commands: CommandTable;
+  commandCount(): number;
   readonly config: Config;
   readonly disk: Disk;
   isDirDeleted(): boolean;
@@ -309,7 +310,8 @@ export class Persistence implements PersistenceApi {
       keyspace,
       launcher,
       onWalking: (isWalking) => gate.set(ServerGate.Saving, isWalking),
-      defer: (go) => clock.defer(go),
+      defer: (go, kind) => clock.defer(go, kind),
+      commandCount: this.parts.commandCount,
       onSlice: (micros) => latency.add('snapshot-slice', micros / 1000),
       onWorker,
     });

@@ -5,6 +5,10 @@
  *     turn    clients     slice   clients   slice   clients
  *           |-----------|-------|---------|-------|---------|
  *
+ * While clients send commands, the next slice follows after a millisecond, in which the thread can sleep.
+ * Otherwise the walk and its worker would occupy two cores. On a small machine, the operating system then
+ * makes the server or its clients wait for a core, for 4 ms or more.
+ *
  * The walk pauses while the sink is full, until the sink's owner calls `resume`.
  * `rdb-key-save-delay` also pauses only the walk, not the server.
  */
@@ -17,8 +21,10 @@ export interface SnapshotWalkParts {
   readonly clock: Clock;
   /** Sets or clears the gate bit that lets writers wait for the snapshot. */
   onWalking(isWalking: boolean): void;
-  /** Runs the callback in a later turn. */
-  defer(go: () => void): void;
+  /** As in Clock. */
+  defer(go: () => void, kind?: 'rest'): void;
+  /** Changes whenever a command runs. */
+  commandCount(): number;
   /** Reports the duration of a slice, in microseconds. */
   onSlice(micros: number): void;
 }
@@ -29,6 +35,8 @@ export class SnapshotWalk {
   private owedUs = 0;
   /** When the last slice has ended. */
   private sliceEndUs = DOUBLE_FIELD;
+  /** `commandCount` when the last slice was scheduled. */
+  private commands = DOUBLE_FIELD;
   private timer: TimerHandle | undefined = undefined;
   private isOver = false;
   private readonly slice = () => this.walk();
@@ -48,6 +56,7 @@ export class SnapshotWalk {
     private readonly onDone: () => void,
   ) {
     this.sliceEndUs = 0;
+    this.commands = parts.commandCount();
     parts.onWalking(true);
   }
 
@@ -56,7 +65,9 @@ export class SnapshotWalk {
    * could otherwise run slice after slice within one turn.
    */
   resume(): void {
-    this.parts.defer(this.slice);
+    const commands = this.parts.commandCount();
+    this.parts.defer(this.slice, commands === this.commands ? undefined : 'rest');
+    this.commands = commands;
   }
 
   /** Ends the walk. Does nothing if it has already ended. */

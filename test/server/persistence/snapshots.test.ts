@@ -38,6 +38,7 @@ describe('The keyspace walk of a snapshot', () => {
       },
       onWalking() {},
       defer: (slice) => void slices.push(slice),
+      commandCount: () => 0,
       onSlice() {},
       onWorker() {},
     });
