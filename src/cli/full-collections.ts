@@ -3,7 +3,7 @@
  *
  * V8 starts one whenever buffers have grown by 32 to 96 MiB, whatever the heap's size. It counts plain
  * and resizable ArrayBuffers and WebAssembly memories, touched or not. Only SharedArrayBuffers are
- * exempt, but they cannot be freed on demand. So when a large arena needs a segment, the next ones are
+ * exempt, but they cannot be freed on demand. So when an arena needs a full-sized segment, the next ones are
  * allocated too, during the same collection. They take only address space.
  *
  * Marking takes over a millisecond per MiB. A heap that is large after all, as with many long lists or
@@ -44,7 +44,11 @@ export function tuneFullCollections(): void {
 function fillReserve(arenaBytes: number): void {
   if (missingSegments > 0) return;
   const heapBytes = generationSizes().oldBytes;
-  const wanted = Math.max(Math.min(arenaBytes, RESERVE_BYTES), HEAP_FACTOR * heapBytes);
+  const wanted = Math.max(
+    Math.min(arenaBytes, RESERVE_BYTES),
+    RESERVE_MIN_BYTES,
+    HEAP_FACTOR * heapBytes,
+  );
   const bytes = Math.min(wanted, RESERVE_MAX_SHARE * v8Heap.limitBytes);
   if (bytes < RESERVE_MIN_BYTES || softLimit('address space') !== undefined) return;
   missingSegments = Math.floor(bytes / SEGMENT_BYTES);

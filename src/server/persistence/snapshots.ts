@@ -29,8 +29,8 @@ import type {
 import type { Config } from '../api/config.js';
 import { SnapshotWalk, type SnapshotWalkParts } from './snapshot-walk.js';
 
-/** With this much data, starting a process takes 2 ms, and the time grows with the size. */
-const LARGE_BYTES = 32 * 1024 * 1024;
+/** Starting a process stops the server for 10 ms or more, so that should come early, but not in a small test. */
+const LAUNCHER_FROM_BYTES = 4 * 1024 * 1024;
 /** The signal with which Redis cancels its child. It does not count as an error. */
 export const SIGUSR1 = 10;
 
@@ -205,10 +205,10 @@ export class Snapshots {
     return copy;
   }
 
-  /** Called by the cron: prepares the launcher shell once the data set grows large. */
+  /** Called by the cron: prepares the launcher shell before the data set grows large. */
   cron(): void {
     const { keyspace, launcher } = this.parts;
-    if (keyspace.usedBytes > LARGE_BYTES) launcher.prepare();
+    if (keyspace.usedBytes > LAUNCHER_FROM_BYTES) launcher.prepare();
   }
 
   /**
@@ -216,7 +216,7 @@ export class Snapshots {
    * small.
    */
   expect(bytes: number): void {
-    if (bytes > LARGE_BYTES / 2) this.parts.launcher.prepare();
+    if (bytes > LAUNCHER_FROM_BYTES / 2) this.parts.launcher.prepare();
   }
 
   /** Called at shutdown. */
