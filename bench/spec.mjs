@@ -23,8 +23,10 @@ const FLAGS = ['--bind', '127.0.0.1', '--enable-debug-command', 'yes'];
 const MEMTIER = process.env.MEMTIER_BENCHMARK || 'memtier_benchmark';
 /** @type {import('node:child_process').ExecFileOptionsWithStringEncoding} */
 const MEMTIER_LIMITS = { timeout: 120_000, killSignal: 'SIGKILL', maxBuffer: 2 ** 26 };
+/** A round takes this multiple of `--seconds`. Shorter ones would mostly measure connects and V8's compiler. */
+const ROUND_FACTOR = 4;
 /** The length of the warm-up, in rounds. */
-const WARM_UP_ROUNDS = 6;
+const WARM_UP_ROUNDS = 5;
 const MAX_ERROR_SHARE = 0.05;
 
 /** @typedef {import('./lib/servers.mjs').BenchServer} BenchServer */
@@ -96,7 +98,7 @@ async function compare([respd, redis], workload, { rounds, seconds }) {
     const warmUp = await round(redis, [
       ...args,
       '--test-time',
-      String(Math.ceil(seconds * WARM_UP_ROUNDS)),
+      String(Math.ceil(seconds * ROUND_FACTOR * WARM_UP_ROUNDS)),
     ]);
     // respd loads second, so a machine that runs out of memory would look like its failure.
     if (2 * residentBytes(redis.pid) > totalmem())
@@ -130,9 +132,9 @@ async function measure(file, options) {
   return result;
 }
 
-/** Without ROWS, a fixed third of the workloads runs. @param {string} name */
+/** Without ROWS, a fixed sixth of the workloads runs. Never tune respd on it. @param {string} name */
 function isSelected(name) {
-  return process.env.ROWS ? new RegExp(process.env.ROWS).test(name) : crc32(name) % 3 === 0;
+  return process.env.ROWS ? new RegExp(process.env.ROWS).test(name) : crc32(name) % 6 === 2;
 }
 
 /** @param {Options} options */
