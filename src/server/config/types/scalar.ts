@@ -57,7 +57,7 @@ export function yesNo(
   return { kind: YES_NO, default: fallback === 'yes', ...facts };
 }
 
-/** Declares a boolean directive, off by default, that also takes one more keyword. */
+/** Declares a boolean directive, off by default, that also takes more keywords. */
 export function yesNoOr<const Word extends string>(
   words: readonly Word[],
   facts: DirectiveFacts,
