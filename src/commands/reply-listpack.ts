@@ -6,8 +6,7 @@
  */
 
 import { elementBytes, type Listpack } from '../datastructs/listpack.js';
-import { scratch } from '../datastructs/memory/scratch.js';
-import { LastView } from '../datastructs/memory/views.js';
+import { viewOf } from '../datastructs/memory/views.js';
 import type { ReplyWriter } from '../resp/reply-writer.js';
 
 /** Header byte of a listpack string of up to 63 bytes: this value plus the length. */
@@ -26,9 +25,6 @@ const CRLF = 0x0a0d;
 /** The most bytes that a short string occupies, in the listpack or in the reply. */
 const SHORT_MAX_BYTES = 70;
 
-const SOURCE = scratch(new LastView());
-const TARGET = scratch(new LastView());
-
 /** `n` elements from position `p` on. @param step 1: each, 2: every second one, and so on */
 export function replyElements(
   reply: ReplyWriter,
@@ -40,16 +36,16 @@ export function replyElements(
   const { buf, off } = listpack.range;
   let at = off + p;
   let { pos } = reply;
-  const lastAt = lastPlace(SOURCE, buf);
-  let lastPos = lastPlace(TARGET, reply.buf);
-  const from = SOURCE.view;
-  let to = TARGET.view;
+  const lastAt = lastPlace(buf);
+  let lastPos = lastPlace(reply.buf);
+  const from = viewOf(buf);
+  let to = viewOf(reply.buf);
   for (let i = 0; i < n; i++) {
     if (i > 0) for (let k = 1; k < step; k++) at += elementBytes(buf, at);
     const b = buf[at]!;
     if (b >= STRING6 && b < STRING6_END && pos < lastPos && at < lastAt) {
       const len = b - STRING6;
-      pos = writeShort(from, at + 1, len, to, pos);
+      pos = writeShort(from!, at + 1, len, to!, pos);
       at += len + 2;
     } else {
       reply.pos = pos;
@@ -57,16 +53,16 @@ export function replyElements(
       reply.bulk(listpack.buf, listpack.off, listpack.len);
       at += elementBytes(buf, at);
       pos = reply.pos;
-      lastPos = lastPlace(TARGET, reply.buf);
-      to = TARGET.view;
+      lastPos = lastPlace(reply.buf);
+      to = viewOf(reply.buf);
     }
   }
   reply.pos = pos;
 }
 
 /** The offset below which a short string fits in the buffer's DataView; 0 if there is no view. */
-function lastPlace(last: LastView, buf: Uint8Array): number {
-  return last.finds(buf) ? buf.length - SHORT_MAX_BYTES : 0;
+function lastPlace(buf: Uint8Array): number {
+  return viewOf(buf) === undefined ? 0 : buf.length - SHORT_MAX_BYTES;
 }
 
 /** Writes a bulk string, possibly followed by garbage bytes. @returns the end of the bulk string */

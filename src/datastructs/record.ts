@@ -4,7 +4,8 @@
  * defragmentation finds them without knowing the other fields.
  */
 import { latin1Text } from '../text/latin1.js';
-import { bufferOf, copyWords, viewOf, withView } from './memory/views.js';
+import { copyBytes } from './memory/move-bytes.js';
+import { viewOf, withView } from './memory/views.js';
 
 export const RECORD_MAX_BYTES = 1024;
 const NO_VIEW = new DataView(new ArrayBuffer(0));
@@ -138,9 +139,8 @@ export class RecordWriter {
     for (let i = count; i < words.length; i++) this.address(words[i]!);
   }
 
-  /** The record must have at least 8 bytes. */
   copyTo(segment: Uint8Array, at: number): void {
-    copyWords(this.view, 0, this.length, viewOf(segment), at);
+    copyBytes(this.buffer, 0, this.length, segment, at);
   }
 }
 
@@ -151,7 +151,7 @@ export class RecordReader {
   private end = 0;
 
   open(segment: Uint8Array, at: number, end: number): void {
-    this.view = viewOf(segment);
+    this.view = viewOf(withView(segment));
     this.segment = segment;
     this.at = at;
     this.end = end;
@@ -189,7 +189,7 @@ export class RecordReader {
   latin1(): string {
     const length = this.int();
     this.at += length;
-    return latin1Text(bufferOf(this.segment!), this.at - length, length);
+    return latin1Text(withView(this.segment!), this.at - length, length);
   }
 
   /** @returns a copy */

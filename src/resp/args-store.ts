@@ -6,6 +6,7 @@
  * bench -- multi`.
  */
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
+import { withView } from '../datastructs/memory/views.js';
 import { Args } from './args.js';
 
 const CHUNK_BYTES = 2048;
@@ -16,7 +17,7 @@ const SHARED_PART = 1 / 4;
 export class ArgsStore {
   /** The total size of the arguments of all copies. */
   bytes = 0;
-  private buf = Buffer.allocUnsafeSlow(CHUNK_BYTES);
+  private buf = withView(Buffer.allocUnsafeSlow(CHUNK_BYTES));
   private offs = new Int32Array(CHUNK_ARGS);
   private lens = new Int32Array(CHUNK_ARGS);
   private hashes = new Int32Array(CHUNK_ARGS);
@@ -57,7 +58,7 @@ export class ArgsStore {
 
   private reserve(size: number, count: number): void {
     if (this.usedBytes + size > CHUNK_BYTES) {
-      this.buf = Buffer.allocUnsafeSlow(CHUNK_BYTES);
+      this.buf = withView(Buffer.allocUnsafeSlow(CHUNK_BYTES));
       this.usedBytes = 0;
     }
     if (this.usedArgs + count > CHUNK_ARGS) {

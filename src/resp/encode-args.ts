@@ -5,6 +5,7 @@
  *
  * This runs for every write command. It allocates nothing; guarded by `npm run bench`.
  */
+import { copyBytes } from '../datastructs/memory/move-bytes.js';
 import { writeInteger } from '../text/int64.js';
 import type { Args } from './args.js';
 
@@ -12,8 +13,6 @@ import type { Args } from './args.js';
 const ARG_OVERHEAD = 24;
 /** An upper bound on the array header. */
 const HEAD_BYTES = 24;
-/** Up to this many bytes, a loop copies faster than a native call. */
-const LOOP_COPY_MAX = 64;
 
 const CR = 13;
 const LF = 10;
@@ -35,9 +34,7 @@ export function writeArgs(dst: Buffer, start: number, args: Args): number {
   for (let i = base; i < base + count; i++) {
     const len = lens[i]!;
     at = writeHead(dst, at, DOLLAR, len);
-    const off = offs[i]!;
-    if (len > LOOP_COPY_MAX) buf.copy(dst, at, off, off + len);
-    else for (let k = 0; k < len; k++) dst[at + k] = buf[off + k]!;
+    copyBytes(buf, offs[i]!, len, dst, at);
     at += len;
     dst[at] = CR;
     dst[at + 1] = LF;

@@ -17,9 +17,8 @@
 
 import { bufferPool } from '../datastructs/memory/buffer-pool.js';
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
-import { scratch } from '../datastructs/memory/scratch.js';
-import { copyWords, LastView } from '../datastructs/memory/views.js';
-import { DOUBLE_TEXT, DOUBLE_VIEW, printDouble } from '../text/double.js';
+import { withView } from '../datastructs/memory/views.js';
+import { DOUBLE_TEXT, printDouble } from '../text/double.js';
 import { integerLength, writeInteger } from '../text/int64.js';
 import { writeLatin1 } from '../text/latin1.js';
 import { WRONG_TYPE } from './errors.js';
@@ -28,6 +27,8 @@ import { onOneLine, ReplyError } from './reply-error.js';
 
 /** A longer string may be split across buffers. */
 const LONG_BYTES = 16 * 1024;
+
+const DOUBLE_BYTES = withView(DOUBLE_TEXT);
 /**
  * A longer string calls `onGrown` immediately, so that a client over its output buffer limit runs
  * no further command.
@@ -37,14 +38,6 @@ const LIMIT_CHECK_BYTES = 64 * 1024;
 const OFFERED_MIN_BYTES = 48 * 1024;
 /** A smaller chunk is copied out, so that it does not occupy a whole block while it is queued. */
 const LENT_MIN_BYTES = REPLY_BLOCK_BYTES / 2;
-/**
- * Strings in this length range are copied four bytes at a time, if both buffers have a DataView.
- */
-const WORDS_MIN = 8;
-const WORDS_MAX = 128;
-
-const SOURCE = scratch(new LastView());
-const TARGET = scratch(new LastView());
 
 /** Called for every error reply, for INFO errorstats. */
 export type ErrorListener = (code: string) => void;
@@ -260,9 +253,7 @@ export class ReplyWriter {
     buf[pos] = 13;
     buf[pos + 1] = 10;
     pos += 2;
-    if (len >= WORDS_MIN && len <= WORDS_MAX && SOURCE.finds(src) && TARGET.finds(buf)) {
-      copyWords(SOURCE.view, off, len, TARGET.view, pos);
-    } else copyBytes(src, off, len, buf, pos);
+    copyBytes(src, off, len, buf, pos);
     pos += len;
     buf[pos] = 13;
     buf[pos + 1] = 10;
@@ -313,12 +304,11 @@ export class ReplyWriter {
     }
     const length = printDouble(n);
     if (this.resp3) {
-      this.ensure(length + WORDS_MIN);
+      this.ensure(length + 3);
       this.buf[this.pos++] = 44;
     } else this.header(36, length, length);
     const { buf, pos } = this;
-    if (TARGET.finds(buf)) copyWords(DOUBLE_VIEW, 0, Math.max(length, WORDS_MIN), TARGET.view, pos);
-    else copyBytes(DOUBLE_TEXT, 0, length, buf, pos);
+    copyBytes(DOUBLE_BYTES, 0, length, buf, pos);
     this.pos = pos + length;
     this.crlf();
   }

@@ -23,6 +23,7 @@
  *
  * `parse` allocates nothing except for quoted inline arguments; guarded by `npm run bench`.
  */
+import { viewOf, withView } from '../datastructs/memory/views.js';
 import { parseInteger } from '../text/int64.js';
 import { splitArgs } from '../text/quote.js';
 
@@ -58,6 +59,11 @@ const STAR = 42;
 const DOLLAR = 36;
 const DOUBLE_QUOTE = 34;
 const SINGLE_QUOTE = 39;
+const CRLF = 0x0a0d;
+/** `$000`. XOR with it turns the start of a bulk header into a zero and the values of three digits. */
+const DOLLAR_ZEROS = 0x30303024;
+/** What that makes of CR. */
+const END_OF_DIGITS = CR ^ 0x30;
 
 /** As in Valkey. Redis skips the two bytes, and so stores a cut value if the length is too small. */
 const BAD_TERMINATOR = 'invalid CRLF in request';
@@ -131,6 +137,7 @@ export class RequestReader {
     let count = 0;
     let begin = at;
     const { first, argc } = this;
+    const view = viewOf(withView(buf));
 
     scan: while (at < end && count < BATCH_REQUESTS && argTop < FULL_BATCH_ARGS) {
       begin = at;
@@ -150,10 +157,10 @@ export class RequestReader {
       }
 
       // *<count>\r\n, with a fast path for a single digit.
-      let c = buf[at + 1]! - 48;
+      const digit = buf[at + 1]! - 48;
       let multi: number;
-      if (at + 4 <= end && c > 0 && c <= 9 && buf[at + 2] === CR) {
-        multi = c;
+      if (at + 4 <= end && digit > 0 && digit <= 9 && buf[at + 2] === CR) {
+        multi = digit;
         at += 4;
       } else {
         multi = this.multibulkLength(buf, at, end);
@@ -179,34 +186,31 @@ export class RequestReader {
       for (let left = multi; left > 0; left--) {
         // $<length>\r\n<bytes>\r\n
         let size: number;
-        c = buf[at + 1]! - 48;
-        if (at + 4 <= end && c >= 0 && c <= 9 && buf[at + 2] === CR && buf[at] === DOLLAR) {
-          size = c;
+        // The fast paths are for one to three digits.
+        const head = at + ARG_MIN_BYTES <= end ? view.getInt32(at, true) ^ DOLLAR_ZEROS : -1;
+        const a = (head >> 8) & 0xff;
+        const b = (head >> 16) & 0xff;
+        const c = head >>> 24;
+        const isNumber = (head & 0xff) === 0 && a <= 9;
+        if (isNumber && b === END_OF_DIGITS) {
+          size = a;
           at += 4;
+        } else if (isNumber && a > 0 && b <= 9 && c === END_OF_DIGITS) {
+          size = a * 10 + b;
+          at += 5;
+        } else if (isNumber && a > 0 && b <= 9 && c <= 9 && buf[at + 4] === CR) {
+          size = a * 100 + b * 10 + c;
+          at += 6;
         } else {
-          const d = buf[at + 2]! - 48;
-          if (
-            at + 5 <= end &&
-            c > 0 &&
-            c <= 9 &&
-            d >= 0 &&
-            d <= 9 &&
-            buf[at + 3] === CR &&
-            buf[at] === DOLLAR
-          ) {
-            size = c * 10 + d;
-            at += 5;
-          } else {
-            size = this.bulkLength(buf, at, end);
-            if (size < 0) break scan;
-            at = this.next;
-          }
+          size = this.bulkLength(buf, at, end);
+          if (size < 0) break scan;
+          at = this.next;
         }
         if (end - at < size + 2) {
           this.wait(begin, at + size + 2, left - 1);
           break scan;
         }
-        if (buf[at + size] !== CR || buf[at + size + 1] !== LF) {
+        if (view.getUint16(at + size, true) !== CRLF) {
           this.fail(BAD_TERMINATOR);
           break scan;
         }

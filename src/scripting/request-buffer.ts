@@ -6,6 +6,7 @@
  *
  * Allocates only to grow; guarded by `npm run bench`.
  */
+import { withView } from '../datastructs/memory/views.js';
 import { Args } from '../resp/args.js';
 import { formatDouble } from '../text/double.js';
 import { INT64_MAX_LENGTH, writeInteger } from '../text/int64.js';
@@ -27,7 +28,7 @@ export class RequestBuffer {
   /** @param format for numbers other than safe integers */
   constructor(private readonly format: (n: number) => string = formatDouble) {
     this.args = new Args(
-      Buffer.allocUnsafeSlow(START_BYTES),
+      withView(Buffer.allocUnsafeSlow(START_BYTES)),
       new Int32Array(START_COUNT),
       new Int32Array(START_COUNT),
       new Int32Array(START_COUNT),
@@ -39,7 +40,7 @@ export class RequestBuffer {
     this.args.count = 0;
     this.end = 0;
     if (this.args.buf.length > KEEP_BYTES) {
-      this.args.buf = Buffer.allocUnsafeSlow(START_BYTES);
+      this.args.buf = withView(Buffer.allocUnsafeSlow(START_BYTES));
       this.name = '';
     }
   }
@@ -104,7 +105,7 @@ export class RequestBuffer {
     const { args } = this;
     const next = Buffer.allocUnsafeSlow(Math.min(MAX_BYTES, Math.max(bytes, args.buf.length * 2)));
     next.set(args.buf.subarray(0, this.end));
-    args.buf = next;
+    args.buf = withView(next);
     return true;
   }
 

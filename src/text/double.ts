@@ -222,7 +222,7 @@ export const DOUBLE_TEXT_BYTES = 32;
 const DIGITS = new DecimalDigits();
 /** The text of the double that was printed or formatted last. */
 export const DOUBLE_TEXT = Buffer.alloc(DOUBLE_TEXT_BYTES);
-export const DOUBLE_VIEW = new DataView(DOUBLE_TEXT.buffer);
+const DOUBLE_VIEW = new DataView(DOUBLE_TEXT.buffer);
 
 /**
  * Formats a double as Redis 7.2 does in replies and stored scores: `3`, `-0`, `0.1`, `1e+20`,

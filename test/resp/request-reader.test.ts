@@ -162,6 +162,19 @@ describe('RESP requests', () => {
     });
   });
 
+  it('have arguments of every length up to four digits', () => {
+    const args = Array.from({ length: 1100 }, (_, length) => 'x'.repeat(length));
+    const requests = args.map((arg) => ['ECHO', arg]);
+    expect(whole(requests.map(encode).join('')).requests).toEqual(requests);
+    for (const length of [9, 10, 99, 100, 999, 1000]) expectSameHoweverCut(encode([args[length]]));
+  });
+
+  it('reject any byte but a digit in a length', () => {
+    for (const byte of EVERY_BYTE.replace(/[\0\r0-9]/g, ''))
+      for (const length of [byte, `1${byte}`, `${byte}1`, `1${byte}1`, `11${byte}`, `111${byte}`])
+        expect(whole(`*1\r\n$${length}\r\nvalue\r\n`).error).toMatch('invalid bulk length');
+  });
+
   it('accept any byte in place of the LF after a length', () => {
     expect(whole('*2\rx$3\ryGET\r\n$1\rzk\r\n').requests).toEqual([['GET', 'k']]);
     expect(whole(`*10\rx${'$1\r\na\r\n'.repeat(10)}`).requests).toEqual([Array(10).fill('a')]);
@@ -344,6 +357,7 @@ describe('malformed requests', () => {
     ['*1\r\n$1 \r\n', 'invalid bulk length'],
     ['*1\r\n$01\r\n', 'invalid bulk length'],
     ['*1\r\n$00\r\n', 'invalid bulk length'],
+    ['*1\r\n$012\r\n', 'invalid bulk length'],
     ['*1\r\n$-0\r\n', 'invalid bulk length'],
     ['*3\r\n$3\r\nSET\r\n$1\r\nx\r\n$2000000000\r\n', 'invalid bulk length'],
     ['*1\r\n$536870913\r\n', 'invalid bulk length'],

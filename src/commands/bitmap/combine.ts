@@ -4,6 +4,7 @@
  */
 import type { ByteRange } from '../../datastructs/memory/byte-store.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
+import { withView } from '../../datastructs/memory/views.js';
 import type { Combiner } from '../../datastructs/simd/bitmaps.js';
 import { kernelsFor } from './kernels.js';
 
@@ -71,9 +72,9 @@ const RIGHT = new BigInt64Array(PIECE_BYTES / 8);
 const SEEN = new BigInt64Array(PIECE_BYTES / 8);
 
 const SCALAR: Combiner = {
-  left: new Uint8Array(LEFT.buffer),
-  right: new Uint8Array(RIGHT.buffer),
-  seen: new Uint8Array(SEEN.buffer),
+  left: withView(new Uint8Array(LEFT.buffer)),
+  right: withView(new Uint8Array(RIGHT.buffer)),
+  seen: withView(new Uint8Array(SEEN.buffer)),
   merge: (operator, size) => MERGE[operator]((size + 7) >>> 3),
 };
 

@@ -11,6 +11,8 @@
  *
  * Source: J.-P. Aumasson, D. J. Bernstein: SipHash (2012), and the authors' HalfSipHash reference.
  */
+import { viewOf } from '../memory/views.js';
+
 export class SipHasher {
   private readonly k0: number;
   private readonly k1: number;
@@ -32,9 +34,13 @@ export class SipHasher {
     let v2 = 0x6c796765 ^ k0;
     let v3 = 0x74656462 ^ k1;
     const end = off + (len & ~3);
+    const view = viewOf(buf);
     let at = off;
     for (; at < end; at += 4) {
-      const m = buf[at]! | (buf[at + 1]! << 8) | (buf[at + 2]! << 16) | (buf[at + 3]! << 24);
+      const m =
+        view !== undefined
+          ? view.getInt32(at, true)
+          : buf[at]! | (buf[at + 1]! << 8) | (buf[at + 2]! << 16) | (buf[at + 3]! << 24);
       v3 ^= m;
       v0 = (v0 + v1) | 0;
       v1 = ((v1 << 5) | (v1 >>> 27)) ^ v0;

@@ -1,11 +1,13 @@
 /**
- * Copying and comparing short byte ranges. A loop is faster than a native call, whose fixed cost
- * equals copying about 40 bytes. V8 rechecks both arrays in every iteration, so the loops are
- * unrolled four times.
+ * Copying and comparing short byte ranges. A loop is faster than a native call, whose fixed cost equals
+ * 30 to 40 steps. Between buffers that have views (views.ts), a step is four bytes. Otherwise the loops
+ * are unrolled, because V8 rechecks both arrays in every iteration.
  */
-import { rangeOf } from './views.js';
+import { rangeOf, viewOf } from './views.js';
 
 const NATIVE_COPY = 40;
+const NATIVE_COPY_WITH_VIEWS = 128;
+const WORD_BYTES = 4;
 /** The threshold for a native call within one array, where no view has to be created. */
 const NATIVE_MOVE = 16;
 const COMPARED_AT_ONCE = 16;
@@ -18,6 +20,35 @@ const nativeSet = Uint8Array.prototype.set;
 
 /** Copies `len` bytes. The ranges must not overlap (memcpy). */
 export function copyBytes(
+  from: Uint8Array,
+  off: number,
+  len: number,
+  to: Uint8Array,
+  at: number,
+): void {
+  const source = viewOf(from);
+  const target = viewOf(to);
+  const isWordy = len >= WORD_BYTES && len < NATIVE_COPY_WITH_VIEWS;
+  if (isWordy && source !== undefined && target !== undefined && areInt32(off + len, at + len))
+    copyWords(source, off, len, target, at);
+  else copyWithoutViews(from, off, len, to, at);
+}
+
+/** A query buffer can exceed 2 GiB. */
+function areInt32(a: number, b: number): boolean {
+  return (a | b) >= 0;
+}
+
+/** The last step may overlap the previous one. Without `| 0`, overflow checks would double the time. */
+function copyWords(from: DataView, off: number, len: number, to: DataView, at: number): void {
+  const last = (off + len - WORD_BYTES) | 0;
+  const distance = (at - off) | 0;
+  for (let i = off; i < last; i = (i + WORD_BYTES) | 0)
+    to.setInt32((i + distance) | 0, from.getInt32(i, true), true);
+  to.setInt32((last + distance) | 0, from.getInt32(last, true), true);
+}
+
+function copyWithoutViews(
   from: Uint8Array,
   off: number,
   len: number,
@@ -65,6 +96,13 @@ export function sameBytes(
 ): boolean {
   let i = aOff + len;
   let k = bOff + len;
+  const aView = viewOf(a);
+  const bView = viewOf(b);
+  if (len >= WORD_BYTES && aView !== undefined && bView !== undefined) {
+    for (; i > aOff + 4; i -= 4, k -= 4)
+      if (aView.getInt32(i - 4, true) !== bView.getInt32(k - 4, true)) return false;
+    return aView.getInt32(aOff, true) === bView.getInt32(bOff, true);
+  }
   for (; i > aOff + 3; i -= 4, k -= 4) {
     const last = (a[i - 1]! ^ b[k - 1]!) | (a[i - 2]! ^ b[k - 2]!);
     if ((last | (a[i - 3]! ^ b[k - 3]!) | (a[i - 4]! ^ b[k - 4]!)) !== 0) return false;
@@ -102,7 +140,13 @@ export function compareBytes(
 ): number {
   const n = Math.min(aLen, bLen);
   const looped = n < NATIVE_COMPARE ? n : COMPARED_AT_ONCE;
-  for (let i = 0; i < looped; i++) {
+  const aView = viewOf(a);
+  const bView = viewOf(b);
+  let i = 0;
+  if (aView !== undefined && bView !== undefined)
+    while (i < looped - 3 && aView.getInt32(aOff + i, true) === bView.getInt32(bOff + i, true))
+      i += 4;
+  for (; i < looped; i++) {
     const difference = a[aOff + i]! - b[bOff + i]!;
     if (difference !== 0) return difference;
   }

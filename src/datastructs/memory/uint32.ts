@@ -1,6 +1,9 @@
 /** Unaligned little-endian 32-bit reads and writes. `readUint32` returns a signed value. */
+import { viewOf } from './views.js';
 
 export function readUint32(bytes: Uint8Array, at: number): number {
+  const view = viewOf(bytes);
+  if (view !== undefined) return view.getInt32(at, true);
   return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
 }
 

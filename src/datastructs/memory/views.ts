@@ -1,91 +1,59 @@
 /**
- * Cached views of the buffers between which most bytes are copied: read buffers, arena segments and
- * reply blocks.
+ * Buffers that carry a DataView of themselves. These are the ones between which most bytes move: read
+ * buffers, arena segments and reply blocks.
  *
- * V8 checks a typed array on every access, so copying four bytes through a DataView costs as much
- * as copying one without. Creating a view costs as much as copying fifty bytes, so only long-lived
- * buffers get one.
+ * V8 checks a typed array on every access, so reading four bytes through a DataView costs as much as
+ * reading one without. Creating a view costs as much as copying fifty bytes, so only long-lived buffers
+ * get one.
+ *
+ * They all have one class, because V8 optimizes an access for at most four classes, and Uint8Array and
+ * Node's two kinds of Buffer are the other three. So a segment is a Buffer too.
  */
 
-interface Viewed {
-  readonly view: DataView;
-  /** A typed array's own getter calls into C++, which doubles the cost of a short native copy. */
-  readonly buffer: ArrayBufferLike;
-  readonly byteOffset: number;
-  asBuffer: Buffer | undefined;
+/** With a string key, V8 would not optimize the lookup in a typed array that lacks the property. */
+const VIEW = Symbol('view');
+/** The getter `buffer` is not inlined, and doubles the cost of a short native copy. */
+const MEMORY = Symbol('memory');
+
+export type Viewed = Buffer & { readonly [VIEW]: DataView };
+
+class ViewedBuffer extends Uint8Array {
+  declare readonly [VIEW]: DataView;
+  declare readonly [MEMORY]: ArrayBuffer;
+
+  constructor(buffer: ArrayBuffer, byteOffset: number, length: number) {
+    super(buffer, byteOffset, length);
+    this[VIEW] = new DataView(buffer, byteOffset, length);
+    this[MEMORY] = buffer;
+  }
+
+  /** Copies, as a Uint8Array's does and a Buffer's does not. */
+  override slice(start?: number, end?: number): Uint8Array<ArrayBuffer> {
+    return Uint8Array.prototype.slice.call(this, start, end);
+  }
+
+  static get [Symbol.species](): Uint8ArrayConstructor {
+    return Uint8Array;
+  }
 }
+Object.setPrototypeOf(ViewedBuffer.prototype, Buffer.prototype);
 
-const VIEWS = new WeakMap<Uint8Array, Viewed>();
-/** LastView does not look up smaller buffers. */
-const MIN_BYTES = 64 * 1024;
-
-/** Creates and registers a view of the buffer. @returns the buffer */
-export function withView<Bytes extends Uint8Array>(bytes: Bytes): Bytes {
-  if (VIEWS.has(bytes)) return bytes;
+/** @returns a buffer on the same memory that has a view */
+export function withView(bytes: Uint8Array): Viewed {
+  if (viewOf(bytes) !== undefined) return bytes as Viewed;
   const { buffer, byteOffset, length } = bytes;
-  VIEWS.set(bytes, {
-    view: new DataView(buffer, byteOffset, length),
-    buffer,
-    byteOffset,
-    asBuffer: undefined,
-  });
-  return bytes;
+  return new ViewedBuffer(buffer as ArrayBuffer, byteOffset, length) as Uint8Array as Viewed;
 }
 
-/** The view of a registered buffer. */
-export function viewOf(bytes: Uint8Array): DataView {
-  return VIEWS.get(bytes)!.view;
+/** Undefined unless the buffer is from `withView`. */
+export function viewOf(bytes: Viewed): DataView;
+export function viewOf(bytes: Uint8Array): DataView | undefined;
+export function viewOf(bytes: Uint8Array): DataView | undefined {
+  return (bytes as Partial<Viewed>)[VIEW];
 }
 
-/** A registered buffer as a Buffer, for converting text. */
-export function bufferOf(bytes: Uint8Array): Buffer {
-  const viewed = VIEWS.get(bytes)!;
-  viewed.asBuffer ??= Buffer.from(viewed.buffer, viewed.byteOffset, bytes.length);
-  return viewed.asBuffer;
-}
-
-/** Like `subarray`, but faster, most of all for a registered buffer. */
+/** Like `subarray`, but faster. */
 export function rangeOf(bytes: Uint8Array, off: number, len: number): Uint8Array {
-  const viewed = VIEWS.get(bytes);
-  return viewed === undefined
-    ? new Uint8Array(bytes.buffer, bytes.byteOffset + off, len)
-    : new Uint8Array(viewed.buffer, viewed.byteOffset + off, len);
-}
-
-/**
- * A one-entry cache for a call site that mostly sees the same buffer. It keeps that buffer alive.
- */
-export class LastView {
-  private bytes: Uint8Array | undefined = undefined;
-  view: DataView = new DataView(new ArrayBuffer(0));
-
-  /** Whether the buffer has a registered view. If so, sets `view` to it. */
-  finds(bytes: Uint8Array): boolean {
-    return bytes === this.bytes || (bytes.length >= MIN_BYTES && this.lookUp(bytes));
-  }
-
-  private lookUp(bytes: Uint8Array): boolean {
-    const view = VIEWS.get(bytes)?.view;
-    if (view === undefined) return false;
-    this.bytes = bytes;
-    this.view = view;
-    return true;
-  }
-}
-
-/** Copies `len` bytes, which must be at least 8. The last step may overlap the previous one. */
-export function copyWords(
-  from: DataView,
-  off: number,
-  len: number,
-  to: DataView,
-  at: number,
-): void {
-  const last = len - 8;
-  for (let i = 0; i < last; i += 8) {
-    to.setInt32(at + i, from.getInt32(off + i, true), true);
-    to.setInt32(at + i + 4, from.getInt32(off + i + 4, true), true);
-  }
-  to.setInt32(at + last, from.getInt32(off + last, true), true);
-  to.setInt32(at + last + 4, from.getInt32(off + last + 4, true), true);
+  const memory = (bytes as Partial<ViewedBuffer>)[MEMORY] ?? bytes.buffer;
+  return new Uint8Array(memory, bytes.byteOffset + off, len);
 }

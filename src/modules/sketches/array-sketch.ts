@@ -136,7 +136,7 @@ export abstract class ArraySketch extends ModuleValue {
   /** `bufferOf` as another type. These three allocate only for an array outside the arena. */
   protected dataOf(i: number): DataView {
     const bytes = this.bufferOf(i);
-    if (this.addressOf(i) !== 0) return viewOf(bytes);
+    if (this.addressOf(i) !== 0) return viewOf(bytes)!;
     return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 

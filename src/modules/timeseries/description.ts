@@ -6,7 +6,7 @@
  */
 import { SEGMENT_MASK, SEGMENT_SHIFT } from '../../datastructs/memory/arena.js';
 import { readUint32, writeUint32 } from '../../datastructs/memory/uint32.js';
-import { bufferOf } from '../../datastructs/memory/views.js';
+import { withView } from '../../datastructs/memory/views.js';
 import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import type { Piece, PieceStore } from '../../keyspace/module/pieces.js';
 import { latin1Text, writeLatin1 } from '../../text/latin1.js';
@@ -45,13 +45,13 @@ export class Description implements Piece {
   }
 
   get name(): string {
-    this.knownName ??= textAt(bufferOf(this.segment!), this.at);
+    this.knownName ??= textAt(withView(this.segment!), this.at);
     return this.knownName;
   }
 
   get labels(): readonly Label[] {
     if (this.unplaced !== undefined) return this.unplaced;
-    const buf = bufferOf(this.segment!);
+    const buf = withView(this.segment!);
     const labels = recent.slice();
     let count = 0;
     const end = this.at + this.capacityBytes;
@@ -74,7 +74,7 @@ export class Description implements Piece {
     this.at = at;
     this.unplaced = segment === undefined ? labels : undefined;
     if (segment === undefined) return;
-    const buf = bufferOf(segment);
+    const buf = withView(segment);
     let end = putText(buf, at, name);
     for (const label of labels) end = putText(buf, putText(buf, end, label[0]), label[1]);
   }

@@ -10,7 +10,7 @@
  */
 
 import type { Arena } from '../../datastructs/memory/arena.js';
-import { bufferOf } from '../../datastructs/memory/views.js';
+import { withView } from '../../datastructs/memory/views.js';
 import type { RecordReader, RecordWriter } from '../../datastructs/record.js';
 import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
@@ -241,7 +241,7 @@ export function labelIndexOf(db: Database): LabelIndex {
 /** The name of an entry's key, in latin1. */
 export function nameAt({ dict }: Database, e: number): string {
   dict.locate(e);
-  return latin1Text(bufferOf(dict.buf), dict.keyOff, dict.keyLen);
+  return latin1Text(withView(dict.buf), dict.keyOff, dict.keyLen);
 }
 
 /** The entry of a key, even if it has expired; 0 if there is none. */

@@ -12,6 +12,7 @@
  * goes back to the buffer pool.
  */
 import { bufferPool } from '../../datastructs/memory/buffer-pool.js';
+import { withView } from '../../datastructs/memory/views.js';
 import type { Args } from '../../resp/args.js';
 import { encodedBytesMax, writeArgs } from '../../resp/encode-args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
@@ -26,7 +27,7 @@ const COMMAND_OVERHEAD = 128;
 export const NO_DATABASE = -1;
 
 export class CommandBuffer {
-  private readonly first = Buffer.allocUnsafeSlow(FIRST_BYTES);
+  private readonly first = withView(Buffer.allocUnsafeSlow(FIRST_BYTES));
   /** The size to grow to at once, because the last large turn needed it. */
   private expectedBytes = 0;
   /** The first `length` bytes are pending. */
@@ -131,7 +132,7 @@ export class CommandBuffer {
     const bigger = bufferPool.take(Math.max(needed, rounded, 2 * bytes.length, expectedBytes));
     bytes.copy(bigger, 0, 0, this.length);
     if (bytes !== this.first) bufferPool.give(bytes);
-    this.bytes = bigger;
+    this.bytes = withView(bigger);
   }
 }
 

@@ -17,6 +17,7 @@
  * Memory use is one block or one command, since a length that reaches past the end of the file is
  * not trusted. `next` allocates nothing.
  */
+import { withView } from '../../datastructs/memory/views.js';
 import { Args } from '../../resp/args.js';
 
 /** `Disk.read`, bound to an open file. */
@@ -85,7 +86,7 @@ export class AofReader {
 
   // The batch: each argument's offset and length, and each command's first argument, argument count
   // and start.
-  buf = Buffer.allocUnsafeSlow(BLOCK_BYTES);
+  buf: Buffer = withView(Buffer.allocUnsafeSlow(BLOCK_BYTES));
   offs = new Int32Array(BATCH_ARGS);
   lens = new Int32Array(BATCH_ARGS);
   hashes = new Int32Array(BATCH_ARGS);
@@ -194,7 +195,7 @@ export class AofReader {
     capacity = Math.min(capacity, rest, COMMAND_MAX_BYTES);
     let to = this.buf;
     if (capacity > to.length || (to.length > KEPT_BYTES && capacity === BLOCK_BYTES)) {
-      to = Buffer.allocUnsafeSlow(capacity);
+      to = withView(Buffer.allocUnsafeSlow(capacity));
     }
     this.buf.copy(to, 0, this.at, this.end);
     this.base += this.at;

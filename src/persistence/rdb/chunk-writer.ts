@@ -13,6 +13,7 @@
 import { MAX_BUFFER_BYTES } from '../../datastructs/memory/buffer-limit.js';
 import { borrowBuffer, returnBuffer } from '../../datastructs/memory/buffer-pool.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
+import { withView } from '../../datastructs/memory/views.js';
 import { parseInteger } from '../../text/int64.js';
 import { lzfCompress } from '../lzf.js';
 import { ENCODED, LENGTH_14BIT, LENGTH_32BIT, LENGTH_64BIT, RdbString } from './format.js';
@@ -36,7 +37,7 @@ export type Compression = boolean | 'later';
 
 export class ChunkWriter {
   /** Borrowed. A view of it is valid until the next write or `clear`. */
-  buf = borrowBuffer(FIRST_BYTES);
+  buf = withView(borrowBuffer(FIRST_BYTES));
   /** Bytes written and not yet taken. */
   length = 0;
   /**
@@ -75,7 +76,7 @@ export class ChunkWriter {
     this.placeCount = 0;
     if (this.buf.length <= KEPT_BYTES) return;
     returnBuffer(this.buf);
-    this.buf = borrowBuffer(FIRST_BYTES);
+    this.buf = withView(borrowBuffer(FIRST_BYTES));
   }
 
   byte(value: number): void {
@@ -173,7 +174,7 @@ export class ChunkWriter {
     const bigger = borrowBuffer(Math.max(needed, Math.min(this.buf.length * 2, MAX_BUFFER_BYTES)));
     bigger.set(this.buf.subarray(0, this.length));
     returnBuffer(this.buf);
-    this.buf = bigger;
+    this.buf = withView(bigger);
   }
 
   private notePlace(len: number): void {

@@ -8,6 +8,7 @@
 
 import { readSync, writeFileSync, writeSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
+import { withView } from '../../datastructs/memory/views.js';
 import { sleepSync } from '../../platform/sleep.js';
 import { wouldBlock } from '../../text/system-error.js';
 import { nodeDisk } from '../disk.js';
@@ -35,7 +36,7 @@ const head = new Int32Array(FRAME_HEAD_BYTES / 4);
 const headBytes = new Uint8Array(head.buffer);
 const places = new Int32Array(FRAME_MAX_PLACES);
 const placeBytes = new Uint8Array(places.buffer);
-const payload = Buffer.allocUnsafeSlow(FRAME_MAX_BYTES);
+const payload = withView(Buffer.allocUnsafeSlow(FRAME_MAX_BYTES));
 
 /** @returns false at the end of the input */
 function readWhole(into: Uint8Array, len: number): boolean {

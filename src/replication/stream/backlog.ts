@@ -22,6 +22,7 @@
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { bufferPool } from '../../datastructs/memory/buffer-pool.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
+import { withView } from '../../datastructs/memory/views.js';
 
 /** The block size is the limit / LIMIT_SHARE, within these bounds. */
 const LIMIT_SHARE = 16;
@@ -174,7 +175,7 @@ export class Backlog {
   }
 
   private makeBlock(): Block {
-    const bytes = bufferPool.take(this.blockSize);
+    const bytes = withView(bufferPool.take(this.blockSize));
     this.memory += bytes.length;
     return new Block(bytes, this.end);
   }

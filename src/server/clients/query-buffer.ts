@@ -4,6 +4,7 @@
  */
 import { borrowBuffer, returnBuffer } from '../../datastructs/memory/buffer-pool.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
+import { withView } from '../../datastructs/memory/views.js';
 import { RequestProgress } from '../../resp/request-reader.js';
 import type { Transport } from './transport.js';
 
@@ -142,7 +143,7 @@ export class QueryBuffer extends RequestProgress {
 
   private resize(size: number): void {
     const used = this.end - this.start;
-    const next = size === 0 ? NO_BYTES : borrowBuffer(size);
+    const next = size === 0 ? NO_BYTES : withView(borrowBuffer(size));
     next.set(this.buf.subarray(this.start, this.end));
     returnBuffer(this.buf);
     this.buf = next;

@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SipHasher } from '../../../src/datastructs/hashing/siphash.js';
+import { withView } from '../../../src/datastructs/memory/views.js';
 
 /** HalfSipHash-c-d with 32 bits of output, written from the paper: the state as four numbers. */
 function reference(c: number, d: number, k0: number, k1: number, data: Uint8Array): number {
@@ -68,7 +69,8 @@ describe('the keyed hash', () => {
         const buf = new Uint8Array(data.length + off + 3).fill(0xee);
         buf.set(data, off);
         const expected = reference(1, 3, k0, k1, data) || 1;
-        expect(new SipHasher(k0, k1).hash(buf, off, data.length)).toBe(expected);
+        for (const each of [buf, withView(buf)])
+          expect(new SipHasher(k0, k1).hash(each, off, data.length)).toBe(expected);
       },
     );
     fc.assert(property, { numRuns: 2000 });

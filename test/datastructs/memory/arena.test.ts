@@ -324,6 +324,6 @@ test('a block is copied from one arena to another, whatever its size', () => {
     from.bytes[source >>> SEGMENT_SHIFT]!.set(bytes, (source & SEGMENT_MASK) << 3);
     to.copyBlock(from, source, target, size);
     const at = (target & SEGMENT_MASK) << 3;
-    expect(to.bytes[target >>> SEGMENT_SHIFT]!.subarray(at, at + size)).toEqual(bytes);
+    expect(to.bytes[target >>> SEGMENT_SHIFT]!.slice(at, at + size)).toEqual(bytes);
   }
 });

@@ -8,6 +8,8 @@ import {
   moveBytes,
   sameBytes,
 } from '../../../src/datastructs/memory/move-bytes.js';
+import { readUint32 } from '../../../src/datastructs/memory/uint32.js';
+import { viewOf, withView } from '../../../src/datastructs/memory/views.js';
 
 const bytes = fc.uint8Array({ minLength: 200, maxLength: 200 });
 const place = fc.nat(60);
@@ -73,4 +75,72 @@ it('finds the last difference at every offset', () => {
       expect(lastDifference(Buffer.alloc(len + 2), 1, other, 3, len)).toBe(at);
     }
   }
+});
+
+const plain = (array: Uint8Array) => array;
+
+describe.each([
+  ['two views', withView, withView],
+  ['a view and a plain array', withView, plain],
+  ['a plain array and a view', plain, withView],
+  ['plain arrays', plain, plain],
+])('between %s, at every length and alignment', (_, wrapA, wrapB) => {
+  const [content] = fc.sample(fc.uint8Array({ minLength: 180, maxLength: 180 }), { seed: 1 });
+
+  /** Each range ends with its buffer, so that a read beyond it fails. */
+  function* ranges() {
+    for (let len = 0; len <= 170; len++)
+      for (let aOff = 0; aOff < 4; aOff++)
+        for (let bOff = 0; bOff < 4; bOff++)
+          yield { a: wrapA(content.slice(0, aOff + len)), aOff, bOff, len };
+  }
+
+  it('a copy equals that of a plain loop', () => {
+    for (const { a, aOff, bOff, len } of ranges()) {
+      const [actual, expected] = [0, 1].map(() => new Uint8Array(bOff + len + 4).fill(7));
+      for (let i = 0; i < len; i++) expected[bOff + i] = a[aOff + i];
+      copyBytes(a, aOff, len, wrapB(actual), bOff);
+      if (Buffer.compare(actual, expected) !== 0) expect.unreachable(`${[aOff, bOff, len]}`);
+    }
+  });
+
+  it('a word is read as Node.js reads it', () => {
+    for (const { a, aOff, len } of ranges())
+      if (len === 4) expect(readUint32(a, aOff)).toBe(Buffer.from(a).readInt32LE(aOff));
+  });
+
+  it('a comparison finds each differing byte', () => {
+    for (const { a, aOff, bOff, len } of ranges()) {
+      const b = wrapB(Uint8Array.of(...Array(bOff).fill(7), ...a.subarray(aOff)));
+      for (let at = -1; at < len; at++) {
+        if (at >= 0) b[bOff + at] ^= 0x80;
+        const order = at < 0 ? 0 : Math.sign(a[aOff + at] - b[bOff + at]);
+        const isRight =
+          sameBytes(a, aOff, b, bOff, len) === at < 0 &&
+          Math.sign(compareBytes(a, aOff, len, b, bOff, len)) === order;
+        if (!isRight) expect.unreachable(`${[aOff, bOff, len, at]}`);
+        if (at >= 0) b[bOff + at] ^= 0x80;
+      }
+    }
+  });
+});
+
+it('bytes are copied across the offset 2^31', () => {
+  // Untouched pages take no memory.
+  const large = withView(new Uint8Array(2 ** 31 + 100));
+  const small = withView(Buffer.from('0123456789'.repeat(3)));
+  for (const at of [2 ** 31 - 30, 2 ** 31 - 15, 2 ** 31 + 50]) {
+    const back = withView(Buffer.alloc(30));
+    copyBytes(small, 0, 30, large, at);
+    copyBytes(large, at, 30, back, 0);
+    expect(back.toString()).toBe(small.toString());
+    expect(sameBytes(large, at, small, 0, 30)).toBe(true);
+  }
+});
+
+it('a buffer with a view is a Buffer whose slice is a copy', () => {
+  const viewed = withView(Buffer.from('abc'));
+  const copy = viewed.slice(1);
+  viewOf(viewed).setUint8(1, 0x78);
+  expect([viewed.toString(), copy]).toEqual(['axc', Uint8Array.of(0x62, 0x63)]);
 });
