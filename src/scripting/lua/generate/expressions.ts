@@ -512,21 +512,16 @@ export abstract class ExpressionWriter {
     return `Array.isArray($r) ? [${before}...$r] : [${before}$r]`;
   }
 
-  /** Builds the array in parts, which share their temporaries. */
+  /** Fills an array of the final length, so that the values share their temporaries. */
   private longList(values: readonly Expression[]): string {
-    const array = this.temp();
+    const fixed = isMulti(values.at(-1)) ? values.slice(0, -1) : values;
+    const array = this.assigned(`[${fixed.map(() => 'null').join()}]`, undefined);
     const checkpoint = this.checkpoints();
-    for (let at = 0; at < values.length; at += MAX_LISTED) {
-      const part = values.slice(at, at + MAX_LISTED);
-      const expands = at + MAX_LISTED >= values.length && isMulti(part.at(-1));
-      this.scoped(() => {
-        if (expands) return this.out.line(`${array} = ${array}.concat(${this.listOf(part)});`);
-        const items = part.map((e) => this.copy(e)).join(', ');
-        this.out.line(at === 0 ? `${array} = [${items}];` : `${array}.push(${items});`);
-      });
-      if (at + MAX_LISTED < values.length) checkpoint();
+    for (const [i, e] of fixed.entries()) {
+      this.scoped(() => this.out.line(`${array}[${i}] = ${this.copy(e)};`));
+      checkpoint();
     }
-    return array;
+    return fixed === values ? array : `${array}.concat(${this.listOf(values.slice(-1))})`;
   }
 
   // --- calls ---------------------------------------------------------------------------------------
