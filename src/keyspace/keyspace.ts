@@ -146,6 +146,14 @@ export class Keyspace {
     return total;
   }
 
+  /** The size of the arenas, including what a flush with loans has not freed yet. */
+  get arenaBytes(): number {
+    return this.databases.reduce(
+      (sum, { content }) => sum + content.arenas.sum('capacityBytes'),
+      0,
+    );
+  }
+
   /** `usedBytes` plus the unused capacity of the arenas. */
   get capacityBytes(): number {
     let total = 0;

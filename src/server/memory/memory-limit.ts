@@ -143,11 +143,14 @@ export class MemoryLimit implements MemoryGate {
   }
 
   waitsForFlush(requestBytes: number): boolean {
-    const { gate, maintenance } = this.parts;
-    const isLarge = requestBytes >= LARGE_REQUEST_BYTES;
-    const hasMore = maintenance.freeRemains(isLarge ? SLICE_US.flushForRequest : 0);
+    const { gate, keyspace, maintenance } = this.parts;
+    const lacksRoom =
+      requestBytes >= LARGE_REQUEST_BYTES &&
+      this.limitBytes > 0 &&
+      keyspace.arenaBytes + requestBytes > this.limitBytes;
+    const hasMore = maintenance.freeRemains(lacksRoom ? SLICE_US.flushForRequest : 0);
     gate.set(ServerGate.FreeingFlush, hasMore);
-    return hasMore && isLarge;
+    return hasMore && lacksRoom;
   }
 
   /** Sets `isFull` and `isOutOfMemory`. It is needed only while ServerGate.MemoryLimited is set. */

@@ -61,9 +61,11 @@ test('noeviction refuses writes during a slot export', async () => {
   await expect(opened.redis(server).set('a', 'b')).rejects.toThrow('OOM');
 });
 
-test('only a large write waits for the keys of a flush with loans', async () => {
+test.each([
+  { maxmemory: '300mb', waits: false },
+  { maxmemory: '5mb', waits: true },
+])('after a flush with loans, only a write that lacks room waits: $maxmemory', async (row) => {
   const server = await opened.server({
-    maxmemory: '300mb',
     'enable-debug-command': 'yes',
     debugArena: false,
   });
@@ -75,8 +77,9 @@ test('only a large write waits for the keys of a flush with loans', async () => 
   server.call('MOVE', 'hash', 1);
   server.call('DEBUG', 'POPULATE', 200_000);
   server.call('FLUSHDB', 'ASYNC');
+  server.call('CONFIG', 'SET', 'maxmemory', row.maxmemory);
   const written = writer.set('large', Buffer.alloc(200_000)).then(() => keyspace.hasRemains);
   await until(() => server.direct.server.gate.has(ServerGate.FreeingFlush));
   expect([await other.set('small', 1), keyspace.hasRemains]).toEqual(['OK', true]);
-  expect(await written).toBe(false);
+  expect(await written).toBe(!row.waits);
 });
