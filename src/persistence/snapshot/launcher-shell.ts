@@ -27,10 +27,10 @@ import {
   onLines,
   parseAnswer,
   STDERR_KEPT,
+  WORKER_ARGUMENTS,
   WORKER_FOLDER,
   type WorkerEvents,
   type WorkerProcess,
-  workerArguments,
   workerEnvironment,
   workerScript,
 } from './worker-process.js';
@@ -72,7 +72,7 @@ export class LauncherShell {
   static start(path: string): LauncherShell | undefined {
     let shell: ChildProcess;
     try {
-      shell = spawn(path, ['-c', SCRIPT, 'respd-launcher', ...workerArguments()], {
+      shell = spawn(path, ['-c', SCRIPT, 'respd-launcher', ...WORKER_ARGUMENTS], {
         stdio: ['pipe', 'pipe', 'ignore', 'pipe'],
         env: workerEnvironment(),
         cwd: WORKER_FOLDER,

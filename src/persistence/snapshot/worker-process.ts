@@ -73,25 +73,27 @@ const KEPT_VARIABLES = ['RESPD_INTERNALS', 'RESPD_SIMD', 'SystemRoot', 'TZ'];
  */
 export const WORKER_FOLDER = parse(process.execPath).root;
 
-/** Reads the script, whose length is the argument, and runs it. It exits if the server is gone. */
+/** The script is preceded by its length in bytes, padded to this width. */
+const LENGTH_DIGITS = 8;
+/** Reads the script and runs it. It exits if the server is gone. */
 const BOOTSTRAP = [
-  "const fs = require('node:fs'), code = Buffer.alloc(Number(process.argv.at(-1)));",
-  'for (let at = 0; at < code.length; )',
-  'try { at += fs.readSync(0, code, at, code.length - at, null) || process.exit(1); }',
+  "const fs = require('node:fs'), read = (length) => { const bytes = Buffer.alloc(length);",
+  'for (let at = 0; at < length; )',
+  'try { at += fs.readSync(0, bytes, at, length - at, null) || process.exit(1); }',
   "catch (error) { if (error.code !== 'EAGAIN') throw error; }",
+  'return String(bytes); };',
+  `const code = read(Number(read(${LENGTH_DIGITS})));`,
   "require('node:vm').runInThisContext('(require => {' + code + '\\n})', 'snapshot-worker')(require);",
 ].join(' ');
 
 /** The first thing to write to a worker's standard input. */
 export function workerScript(): string {
-  return embeddedFile('build/workers/snapshot.cjs');
+  const script = embeddedFile('build/workers/snapshot.cjs');
+  return String(Buffer.byteLength(script)).padStart(LENGTH_DIGITS) + script;
 }
 
-/** The arguments for the worker's Node.js. */
-export function workerArguments(): string[] {
-  const length = String(Buffer.byteLength(workerScript()));
-  return [...NODE_OPTIONS, '-e', BOOTSTRAP, length];
-}
+/** The arguments for the worker's Node.js. The cron uses them, so they must load no module. */
+export const WORKER_ARGUMENTS: readonly string[] = [...NODE_OPTIONS, '-e', BOOTSTRAP];
 
 export function workerEnvironment(): NodeJS.ProcessEnv {
   const env: NodeJS.ProcessEnv = { ...ENVIRONMENT };
@@ -106,7 +108,7 @@ export function workerEnvironment(): NodeJS.ProcessEnv {
 export function spawnWorker(node: string, events: WorkerEvents): WorkerProcess | undefined {
   let child: ChildProcess;
   try {
-    child = spawn(node, workerArguments(), {
+    child = spawn(node, WORKER_ARGUMENTS, {
       stdio: 'pipe',
       env: workerEnvironment(),
       cwd: WORKER_FOLDER,
