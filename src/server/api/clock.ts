@@ -34,7 +34,7 @@ export interface Clock {
   /**
    * Calls `callback` after the event loop has handled pending I/O, even if the clock is stopped.
    * @param kind `'rest'` to leave the core to other processes first, for about a millisecond of real time.
-   * Only the real clock does that.
+   * Only the real clock does that, and not on Windows.
    */
   defer(callback: () => void, kind?: 'rest'): void;
 }

@@ -15,6 +15,8 @@ import type { Clock, TimerHandle } from '../api/clock.js';
 const TOLERANCE_MS = 3;
 /** Timers longer than this are set in steps (Node's limit is 2^31-1 ms). */
 const LONGEST_TIMER_MS = 0x7fffffff;
+/** On Windows, a timer of 1 ms takes up to 16 ms. */
+const HAS_FINE_TIMERS = process.platform !== 'win32';
 
 export interface ServerClock extends Clock {
   /** Unix ms, as of the last `tick`. */
@@ -124,7 +126,7 @@ export class RealClock implements ServerClock {
 
   defer(callback: () => void, kind?: 'rest'): void {
     const run = guarded(callback, this.onError);
-    if (kind === 'rest') setTimeout(run, 1);
+    if (kind === 'rest' && HAS_FINE_TIMERS) setTimeout(run, 1);
     else setImmediate(run);
   }
 }
