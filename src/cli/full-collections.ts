@@ -50,7 +50,8 @@ function fillReserve(arenaBytes: number): void {
     HEAP_FACTOR * heapBytes,
   );
   const bytes = Math.min(wanted, RESERVE_MAX_SHARE * v8Heap.limitBytes);
-  if (bytes < RESERVE_MIN_BYTES || softLimit('address space') !== undefined) return;
+  if (bytes < RESERVE_MIN_BYTES) return;
+  if ((softLimit('address space') ?? softLimit('data size')) !== undefined) return;
   missingSegments = Math.floor(bytes / SEGMENT_BYTES);
   setImmediate(reserveSegment);
 }

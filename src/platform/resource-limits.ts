@@ -2,7 +2,9 @@
 import { readFileSync } from 'node:fs';
 
 /** @returns undefined if there is none, or if it is unknown */
-export function softLimit(resource: 'address space' | 'open files'): number | undefined {
+export function softLimit(
+  resource: 'address space' | 'data size' | 'open files',
+): number | undefined {
   try {
     const limits = readFileSync('/proc/self/limits', 'latin1');
     const soft = new RegExp(`^Max ${resource}\\s+(\\d+)`, 'm').exec(limits)?.[1];
