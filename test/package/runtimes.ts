@@ -40,6 +40,19 @@ describe.each([
     expect(runFile('runtime.mjs')).toBe('OK OK\n');
   });
 
+  test('long strings are compared between a short and a long buffer', () => {
+    write(
+      'compare.mjs',
+      `import { createServer } from 'respd';
+      const server = await createServer();
+      const keys = Array.from({ length: 6000 }, (_, i) => String(i).padStart(128, 'k'));
+      for (const key of keys) server.call('SET', key, key);
+      console.log(keys.filter((key) => server.call('SET', key, 1, 'IFEQ', key) === 'OK').length);
+      process.exit();`,
+    );
+    expect(runFile('compare.mjs')).toBe('6000\n');
+  });
+
   test.each(CHANGES)('every feature works with the package %s', (change) => {
     const warnings = featuresAfter(change, installInto(opened.folder()));
     write('upgrade.cjs', `${warnings}.then(console.log);`);

@@ -3,6 +3,7 @@
  * DELEX and Valkey's DELIFEQ delete a key on such a condition and are propagated as DEL.
  */
 import { xxh3 } from '../../datastructs/hashing/xxh3.js';
+import { compareBytes } from '../../datastructs/memory/move-bytes.js';
 import type { Database } from '../../keyspace/database.js';
 import { isString } from '../../keyspace/kinds.js';
 import { onDemand } from '../../platform/on-demand.js';
@@ -89,9 +90,9 @@ export function isComparisonMet({ args, db }: Call, e: number, bits: number, i: 
     return wantsEqual === (digestOf(db, e) === args.text(i).toLowerCase());
   }
   db.open(e);
-  return (
-    wantsEqual === (db.len === len && args.view(i).compare(db.buf, db.off, db.off + len) === 0)
-  );
+  const isEqual =
+    db.len === len && compareBytes(args.buf, args.off(i), len, db.buf, db.off, len) === 0;
+  return wantsEqual === isEqual;
 }
 
 /**

@@ -3,6 +3,7 @@
  * 30 to 40 steps. Between buffers that have views (views.ts), a step is four bytes. Otherwise the loops
  * are unrolled, because V8 rechecks both arrays in every iteration.
  */
+import { IS_DENO } from '../../platform/runtime.js';
 import { rangeOf, viewOf } from './views.js';
 
 const NATIVE_COPY = 40;
@@ -151,5 +152,7 @@ export function compareBytes(
     if (difference !== 0) return difference;
   }
   if (looped === n) return aLen - bLen;
+  // Deno checks the end in `b` against the length of `a`.
+  if (IS_DENO) return Buffer.compare(rangeOf(a, aOff, aLen), rangeOf(b, bOff, bLen));
   return nativeCompare.call(a, b, bOff, bOff + bLen, aOff, aOff + aLen);
 }
