@@ -80,9 +80,11 @@ export class RealClock implements ServerClock {
   private sync(us: number): void {
     this.lastSyncUs = us;
     const system = dateNow();
-    const ours = us / 1000 + this.offsetMs;
-    if (ours < system) this.offsetMs += system - ours;
-    else if (ours >= system + 1) this.offsetMs -= ours - (system + 0.999);
+    // The thread can be suspended between two readings, which must not look like a change.
+    const before = us / 1000 + this.offsetMs;
+    const after = performance.now() + this.offsetMs;
+    if (after < system) this.offsetMs += system - after;
+    else if (before >= system + 1) this.offsetMs -= before - (system + 0.999);
   }
 
   clone(): ServerClock {
