@@ -31,12 +31,10 @@ class ViewedBuffer extends Uint8Array {
   override slice(start?: number, end?: number): Uint8Array<ArrayBuffer> {
     return Uint8Array.prototype.slice.call(this, start, end);
   }
-
-  static get [Symbol.species](): Uint8ArrayConstructor {
-    return Uint8Array;
-  }
 }
 Object.setPrototypeOf(ViewedBuffer.prototype, Buffer.prototype);
+// With a static getter instead, Node.js 20 fails to optimize any function that inlines the constructor.
+Object.defineProperty(ViewedBuffer, Symbol.species, { value: Uint8Array });
 
 /** @returns a buffer on the same memory that has a view */
 export function withView(bytes: Uint8Array): Viewed {
