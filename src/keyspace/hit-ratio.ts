@@ -19,6 +19,8 @@ export interface HitRatioCurve {
   readonly sampledKeys: number;
   /** Empty unless the status is `ok`. `factor` is the size as a multiple of the current one. */
   readonly points: readonly { factor: number; bytes: number; ratio: number }[];
+  /** The server's own ratio over the same reads, and whether the point for its size agrees. */
+  readonly check?: { readonly countedRatio: number; readonly isReliable: boolean };
 }
 
 export interface HitRatioEstimate {

@@ -127,9 +127,13 @@ function slowLogLines(out: InfoLines, { stats }: InfoContext): void {
 
 function hitRatioLines(out: InfoLines, { keyspace }: InfoContext): void {
   if (keyspace.hitRatio === undefined) return;
-  const { points, sampledKeys, status } = keyspace.hitRatio.curve();
+  const { check, points, sampledKeys, status } = keyspace.hitRatio.curve();
   out.add('hit_ratio_status', status);
   out.add('hit_ratio_sampled_keys', sampledKeys);
+  if (check !== undefined) {
+    out.add('hit_ratio_counted', check.countedRatio.toFixed(4));
+    out.add('hit_ratio_reliable', Number(check.isReliable));
+  }
   for (const [i, { bytes, factor, ratio }] of points.entries())
     out.add(`hit_ratio_point${i}`, `factor=${factor},bytes=${bytes},ratio=${ratio.toFixed(4)}`);
 }

@@ -2,6 +2,7 @@
 import type { HitRatioCurve } from '../../keyspace/hit-ratio.js';
 import type { MemoryReport } from '../../server/api/server.js';
 import { humanBytes } from '../../text/memory-units.js';
+import type { Problem } from '../../text/problem.js';
 
 const MB = 1024 * 1024;
 /** Below this usage, the ratios are not meaningful. */
@@ -31,14 +32,18 @@ export function diagnose(report: MemoryReport, clients: number): string {
 }
 
 /** @returns the paragraph that follows the report while `hit-ratio-estimation` is on */
-export function describeCurve({ points, status }: HitRatioCurve): string {
+export function describeCurve({ check, points, status }: HitRatioCurve): string {
   if (status !== 'ok')
     return `No estimate of the hit ratio yet: the sample has ${status.replaceAll('-', ' ')}.\n`;
   const lines = points.map(
     ({ bytes, factor, ratio }) =>
       ` * ${humanBytes(bytes)} (${factor}x): ${(ratio * 100).toFixed(1)}%\n`,
   );
-  return `Estimated hit ratio under allkeys-lru, by maxmemory:\n\n${lines.join('')}`;
+  const doubt =
+    check?.isReliable === false
+      ? `\nThis estimate is unreliable: at its own size, the server has counted ${(check.countedRatio * 100).toFixed(1)}%. Under a policy other than allkeys-lru, that may be the cause.\n`
+      : '';
+  return `Estimated hit ratio under allkeys-lru, by maxmemory:\n\n${lines.join('')}${doubt}`;
 }
 
 function symptoms(report: MemoryReport, clients: number): string[] {
@@ -81,15 +86,14 @@ function symptoms(report: MemoryReport, clients: number): string[] {
   return found;
 }
 
-type Symptom = [problem: string, cure: string];
-
-export function fragmentation(activeBytes: number, allocatedBytes: number): Symptom | undefined {
+export function fragmentation(activeBytes: number, allocatedBytes: number): Problem | undefined {
   const freeBytes = activeBytes - allocatedBytes;
   if (!(activeBytes / allocatedBytes > FREE_BLOCKS_RATIO && freeBytes > MUCH_BYTES))
     return undefined;
   return [
     `Fragmentation: ${humanBytes(freeBytes)} are held in pages that are only partly used.`,
-    '`CONFIG SET activedefrag yes` compacts them.',
+    // By default, less than 100 MB are not defragmented.
+    'To compact them, send `CONFIG SET active-defrag-ignore-bytes 10mb` and `CONFIG SET activedefrag yes`.',
   ];
 }
 
@@ -98,11 +102,11 @@ export function clientBuffers(
   bytes: number,
   clients: number,
   largestBytes = 0,
-): Symptom | undefined {
+): Problem | undefined {
   if (!(bytes / Math.max(clients, 1) > BIG_CLIENT_BYTES || largestBytes > MUCH_BYTES))
     return undefined;
   return [
     `Client buffers: ${humanBytes(bytes)} for ${clients} clients.`,
-    'Check omem and qbuf in CLIENT LIST for clients that do not read their replies or that send huge requests.',
+    'In `CLIENT LIST`, a large omem shows a client that does not read its replies, and a large qbuf one that sends a huge request. Correct that program, or disconnect it with `CLIENT KILL ID CLIENT-ID`.',
   ];
 }

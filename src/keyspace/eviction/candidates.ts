@@ -15,7 +15,7 @@
  */
 import type { Database } from '../database.js';
 
-const POOL_SIZE = 16;
+export const POOL_SIZE = 16;
 
 export class EvictionPool {
   private count = 0;

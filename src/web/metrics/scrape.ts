@@ -125,6 +125,13 @@ function addHitRatios(metrics: Metrics, info: InfoFields): void {
     ratios.push([{ factor }, Number(ratio)]);
   }
   metrics.add('gauge', 'estimated_hit_ratio', 'Under LRU, by multiple of maxmemory.', ratios);
+  const isReliable = info.get('stats')?.get('hit_ratio_reliable');
+  if (isReliable !== undefined)
+    metrics.gauge(
+      'estimated_hit_ratio_reliable',
+      'Whether the estimate for maxmemory agrees with the counted hits.',
+      Number(isReliable),
+    );
 }
 
 function addCommands(metrics: Metrics, info: InfoFields): void {

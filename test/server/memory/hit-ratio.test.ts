@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createServer, type RespdServer } from '../../../src/index.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import { KeySample } from '../../../src/server/memory/hit-ratio/key-sample.js';
+import { ModelCaches } from '../../../src/server/memory/hit-ratio/model-caches.js';
 import { infoField, infoNumber } from '../../support/info.js';
 import { RespClient } from '../../support/resp-client.js';
 import { seeded } from '../../support/seeded.js';
@@ -54,12 +55,37 @@ async function loop(beforePass: () => unknown = () => {}): Promise<void> {
 
 it('shows the size at which a loop fits, until the statistics are reset', async () => {
   await loop();
-  expect(ratios()).toEqual(near(0, 0, 0, 0, 0.5));
+  const counted = infoNumber(info(), 'hit_ratio_counted');
+  expect(ratios()).toEqual([...near(0, 0, counted), expect.any(Number), ...near(0.5)]);
   expect(server.call('MEMORY', 'DOCTOR')).toMatch(/18.00M \(4x\): \d\d\.\d%/);
   const metrics = await fetch(`http://127.0.0.1:${server.httpPort}/metrics`);
   expect(await metrics.text()).toContain(`redis_estimated_hit_ratio{factor="4"} ${ratios()[4]}`);
   server.call('CONFIG', 'RESETSTAT');
   expect(server.call('MEMORY', 'DOCTOR')).toContain('too few reads');
+});
+
+it('follows the sampled eviction, which has hits in a loop that does not quite fit', async () => {
+  server.call('CONFIG', 'SET', 'maxmemory', '8500kb');
+  await loop();
+  server.call('CONFIG', 'RESETSTAT');
+  await loop();
+  const counted = infoNumber(info(), 'hit_ratio_counted');
+  expect(counted).toBeGreaterThan(0.3);
+  expect(counted).toBeLessThan(0.9);
+  expect(Math.abs(ratios()[2] - counted)).toBeLessThan(0.1);
+});
+
+it('marks an estimate that differs from the counted hits', async () => {
+  await loop();
+  expect(infoField(info(), 'hit_ratio_reliable')).toBe('1');
+  // In a loop, it has many more hits than LRU.
+  server.call('CONFIG', 'SET', 'maxmemory-policy', 'allkeys-random');
+  server.call('CONFIG', 'RESETSTAT');
+  await loop();
+  expect(infoField(info(), 'hit_ratio_reliable')).toBe('0');
+  expect(server.call('MEMORY', 'DOCTOR')).toContain('This estimate is unreliable');
+  const metrics = await fetch(`http://127.0.0.1:${server.httpPort}/metrics`);
+  expect(await metrics.text()).toContain('redis_estimated_hit_ratio_reliable 0');
 });
 
 it.each([
@@ -103,7 +129,7 @@ it('keeps a smaller sample where many keys fit', () => {
 
 it('lowers the sampling rate to bound the sample, and raises it after a flush', () => {
   const db = new Keyspace({ databases: 1, random: () => 0 }).databases[0]!;
-  const sample = new KeySample();
+  const sample = new KeySample(new ModelCaches({ samples: () => 5, now: () => 0 }));
   for (let i = 1; i < 1_000_000; i++) {
     const hash = Math.imul(i, 0x9e3779b1);
     if (sample.covers(hash)) sample.add(db, hash).isStored = true;

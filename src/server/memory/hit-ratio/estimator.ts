@@ -1,5 +1,5 @@
 /**
- * Estimates the hit ratio that LRU would have with more or less memory. The lookups of sampled keys
+ * Estimates the hit ratio that `allkeys-lru` would have with more or less memory. The lookups of sampled keys
  * (key-sample.ts) run against caches that are scaled down by the sampling rate (model-caches.ts).
  * It assumes that clients store a key after they miss it.
  *
@@ -19,17 +19,19 @@ import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { ClientFlag } from '../../api/client.js';
 import { CommandBit } from '../../api/command-table.js';
 import { KeySample } from './key-sample.js';
-import { ALL_CACHES } from './model-caches.js';
+import { ALL_CACHES, ModelCaches } from './model-caches.js';
 
 export interface EstimatorParts {
   readonly keyspace: Keyspace;
-  readonly clock: { now(): number };
-  readonly config: { readonly values: { readonly maxmemory: number } };
+  readonly clock: { now(): number; monotonicNow(): number };
+  readonly config: {
+    readonly values: { readonly maxmemory: number; readonly 'maxmemory-samples': number };
+  };
   readonly memory: { recentClientBytes(): number };
 }
 
 /** The approximate heap size of a sampled key with a TTL. */
-const KEY_BYTES = 300;
+const KEY_BYTES = 400;
 /** A key's share of the dict's tables in `Database.memoryBytes`. The rest is spare capacity. */
 const ENTRY_BYTES = 20;
 /** The sample's share of the reads: the least for a curve, and where the counts are halved. */
@@ -41,9 +43,11 @@ const MIN_KEYS = 64;
 const AMPLE_KEYS = 2048;
 const AMPLE_FITTING_KEYS = 4 * MIN_KEYS;
 const MAX_GUESSED_SHARE = 0.02;
+/** How far the model of the server's own size may be from the server. */
+const MAX_RELIABLE_ERROR = 0.025;
 
 export class HitRatioEstimator implements HitRatioEstimate {
-  private readonly sample = new KeySample();
+  private readonly sample: KeySample;
   /** The parts of the keyspace's counters that have been forgotten. */
   private pastHits = 0;
   private pastMisses = 0;
@@ -59,6 +63,11 @@ export class HitRatioEstimator implements HitRatioEstimate {
   private writeMs = 0;
 
   constructor(private readonly parts: EstimatorParts) {
+    const caches = new ModelCaches({
+      samples: () => parts.config.values['maxmemory-samples'],
+      now: () => parts.clock.monotonicNow(),
+    });
+    this.sample = new KeySample(caches);
     this.resetCounters();
     this.setLimits();
   }
@@ -111,7 +120,10 @@ export class HitRatioEstimator implements HitRatioEstimate {
       bytes: Math.round(factor * this.baseBytes),
       ratio: Math.min(Math.max((hits - extraMisses) / reads, 0), 1),
     }));
-    return { status: 'ok', sampledKeys, points };
+    const countedRatio = hits / reads;
+    const error = Math.abs(points.find(({ factor }) => factor === 1)!.ratio - countedRatio);
+    const check = { countedRatio, isReliable: error <= MAX_RELIABLE_ERROR };
+    return { status: 'ok', sampledKeys, points, check };
   }
 
   /** How many sampled keys fit in the smallest model. */

@@ -7,7 +7,7 @@
  */
 import type { Dict } from '../../../datastructs/dict.js';
 import type { Database } from '../../../keyspace/database.js';
-import { ModelCaches, NO_TTL, SampledKey } from './model-caches.js';
+import { type ModelCaches, NO_TTL, SampledKey } from './model-caches.js';
 
 const MAX_KEYS = 8192;
 /** A full sample is reduced to this share. */
@@ -18,13 +18,14 @@ const MAX_THRESHOLD = HASH_RANGE >> 5;
 const SWEPT_AT_ONCE = 128;
 
 export class KeySample {
-  readonly caches = new ModelCaches();
   size = 0;
   private threshold = MAX_THRESHOLD;
   private readonly tables = new Map<Dict, { db: Database; keys: Map<number, SampledKey> }>();
   /** The keys that write commands have looked up since `applyWrites`. */
   private written: SampledKey[] = [];
   private unswept = this.keys();
+
+  constructor(readonly caches: ModelCaches) {}
 
   /** The share of all keys that is sampled. */
   get rate(): number {

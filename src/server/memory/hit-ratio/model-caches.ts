@@ -1,11 +1,13 @@
 /**
- * Simulated LRU caches of several sizes, which hold the sizes and expiry times of sampled keys.
+ * Simulated caches of several sizes, which hold the sizes and expiry times of sampled keys. They evict as
+ * `allkeys-lru` does (keyspace/eviction): by random samples, a pool of candidates and a clock of whole
+ * seconds. An exact LRU would be far off for a loop, or for a cache that turns over within seconds.
  *
- * They share one list in order of use. A key has a bit for each cache that holds it, and each cache
- * evicts from its own position in the list. Reuse distances alone would not do: a deletion does not
+ * A key has a bit for each cache that holds it. Reuse distances alone would not do: a deletion does not
  * bring evicted keys back, and a TTL starts at the miss that loads the key, which depends on the size.
  */
 import type { Dict } from '../../../datastructs/dict.js';
+import { POOL_SIZE } from '../../../keyspace/eviction/candidates.js';
 
 /** The sizes, as multiples of the server's. */
 const FACTORS = [0.25, 0.35, 0.5, 0.75, 1, 1.5, 2, 3, 4];
@@ -13,11 +15,21 @@ export const ALL_CACHES = (1 << FACTORS.length) - 1;
 /** As `Database.expiry` returns it. */
 export const NO_TTL = -1;
 
+/** What the caches take from the server. */
+export interface ModelSettings {
+  /** `maxmemory-samples` */
+  samples(): number;
+  /** Monotonic time in ms. */
+  now(): number;
+}
+
 export class SampledKey {
-  older: SampledKey | undefined = undefined;
-  newer: SampledKey | undefined = undefined;
+  /** The second of its last use. */
+  usedAt = 0;
   /** The bits of the caches that hold it. */
   heldBy = 0;
+  /** The bits of the caches that have it in `keys`. */
+  listedIn = 0;
   bytes = 0;
   /** The expiry time in each cache, once the key has had a TTL. */
   expiriesMs: number[] | undefined = undefined;
@@ -40,47 +52,91 @@ export class SampledKey {
 class ModelCache {
   limitBytes = 0;
   usedBytes = 0;
-  /** The cache holds no key that is older than this one. */
-  oldest: SampledKey | undefined = undefined;
   /** How many more misses than the server it had, scaled to all keys. Negative for fewer. */
   extraMisses = 0;
+  /** The keys that it holds, and some that it has released. */
+  private keys: SampledKey[] = [];
+  private count = 0;
+  /** Park and Miller's generator. Drawing from the server's would change its seeded replies. */
+  private random = 1;
+  /** The candidates for eviction, the oldest last. */
+  private readonly pool: { readonly key: SampledKey; readonly usedAt: number }[] = [];
 
   constructor(
     readonly factor: number,
     readonly bit: number,
+    private readonly settings: ModelSettings,
   ) {}
 
+  holds(key: SampledKey): boolean {
+    return (key.heldBy & this.bit) !== 0;
+  }
+
+  add(key: SampledKey): void {
+    key.heldBy |= this.bit;
+    this.usedBytes += key.bytes;
+    this.count++;
+    if ((key.listedIn & this.bit) === 0) this.keys.push(key);
+    key.listedIn |= this.bit;
+  }
+
   release(key: SampledKey): void {
-    if ((key.heldBy & this.bit) !== 0) this.usedBytes -= key.bytes;
+    if (!this.holds(key)) return;
     key.heldBy &= ~this.bit;
+    this.usedBytes -= key.bytes;
+    if (this.keys.length > 2 * --this.count) this.unlistReleased();
   }
 
   evict(): void {
-    while (this.usedBytes > this.limitBytes && this.oldest !== undefined) {
-      this.release(this.oldest);
-      this.oldest = this.oldest.newer;
+    while (this.usedBytes > this.limitBytes && this.count > 0) {
+      for (let i = this.settings.samples(); i > 0; i--) this.offer(this.randomKey());
+      for (let best = this.pool.pop(); best !== undefined; best = this.pool.pop()) {
+        if (!this.holds(best.key) || best.key.usedAt !== best.usedAt) continue;
+        this.release(best.key);
+        break;
+      }
     }
+  }
+
+  private randomKey(): SampledKey {
+    for (;;) {
+      this.random = (this.random * 48_271) % 0x7fffffff;
+      const key = this.keys[this.random % this.keys.length]!;
+      if (this.holds(key)) return key;
+    }
+  }
+
+  private offer(key: SampledKey): void {
+    const { pool } = this;
+    const { usedAt } = key;
+    if (pool.length === POOL_SIZE && usedAt >= pool[0]!.usedAt) return;
+    if (pool.some((other) => other.key === key && other.usedAt === usedAt)) return;
+    pool.splice(pool.findLastIndex((other) => other.usedAt >= usedAt) + 1, 0, { key, usedAt });
+    if (pool.length > POOL_SIZE) pool.shift();
+  }
+
+  private unlistReleased(): void {
+    for (const key of this.keys) if (!this.holds(key)) key.listedIn &= ~this.bit;
+    this.keys = this.keys.filter((key) => this.holds(key));
   }
 }
 
 export class ModelCaches {
-  readonly all: readonly ModelCache[] = FACTORS.map((factor, i) => new ModelCache(factor, 1 << i));
-  private newest: SampledKey | undefined = undefined;
+  readonly all: readonly ModelCache[];
   private totalBytes = 0;
   private squaredBytes = 0;
+
+  constructor(private readonly settings: ModelSettings) {
+    this.all = FACTORS.map((factor, i) => new ModelCache(factor, 1 << i, settings));
+  }
 
   /** The mean size of the keys, weighted by size: a few large keys make a sample unreliable. */
   get weightedKeyBytes(): number {
     return this.squaredBytes / this.totalBytes;
   }
 
-  /** Makes a key the most recently used. */
   touch(key: SampledKey): void {
-    if (key === this.newest) return;
-    this.unlink(key);
-    key.older = this.newest;
-    if (this.newest !== undefined) this.newest.newer = key;
-    this.newest = key;
+    key.usedAt = Math.floor(this.settings.now() / 1000);
   }
 
   /** Touches a key, and adds it to the caches that lack it. */
@@ -89,10 +145,8 @@ export class ModelCaches {
     if (key.heldBy === ALL_CACHES) return;
     this.startTtl(key, ~key.heldBy, now);
     for (const cache of this.all) {
-      if ((key.heldBy & cache.bit) !== 0) continue;
-      key.heldBy |= cache.bit;
-      cache.usedBytes += key.bytes;
-      cache.oldest ??= key;
+      if (cache.holds(key)) continue;
+      cache.add(key);
       cache.evict();
     }
   }
@@ -118,7 +172,7 @@ export class ModelCaches {
     this.squaredBytes += grown * (bytes + key.bytes);
     key.bytes = bytes;
     for (const cache of this.all) {
-      if ((key.heldBy & cache.bit) !== 0) cache.usedBytes += grown;
+      if (cache.holds(key)) cache.usedBytes += grown;
       cache.evict();
     }
   }
@@ -126,15 +180,5 @@ export class ModelCaches {
   remove(key: SampledKey): void {
     for (const cache of this.all) cache.release(key);
     this.resize(key, 0);
-    this.unlink(key);
-  }
-
-  private unlink(key: SampledKey): void {
-    const { older, newer } = key;
-    for (const cache of this.all) if (cache.oldest === key) cache.oldest = newer;
-    if (older !== undefined) older.newer = newer;
-    if (newer !== undefined) newer.older = older;
-    if (this.newest === key) this.newest = older;
-    key.newer = undefined;
   }
 }

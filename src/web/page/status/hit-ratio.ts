@@ -36,6 +36,9 @@ export function hitRatioCurve(): (info: Info) => HTMLElement | null {
       .filter((_, i) => i % 2 === 0)
       .join(', ');
     chart.show('Estimated hit rate by memory size', factors, [ratios]);
-    return panel(chart, note(summary));
+    if (stats.hit_ratio_reliable !== '0') return panel(chart, note(summary));
+    const counted = format.percent(Number(stats.hit_ratio_counted));
+    const doubt = `This estimate is unreliable: at its own size, the server has counted ${counted}.`;
+    return panel(chart, note(summary), note(doubt));
   };
 }
